@@ -6,6 +6,7 @@
 #include <array>
 
 #include "base/parse_number.h"
+#include "base/temporary.h"
 #include "store/bytes.h"
 
 namespace gantry::broker::setting_keys {
@@ -15,6 +16,7 @@ std::optional<std::string_view> behind(std::string_view prefix, std::string_view
   if (!name.starts_with(prefix)) return std::nullopt;
   return name.substr(prefix.size());
 }
+void behind(std::string_view prefix, Temporary<std::string> auto&& name) = delete;
 
 // GROUP\nTOPIC\nQUEUE and what follows.
 std::optional<GroupQueue> parse_group_queue(std::optional<std::string_view> text) {

@@ -4,6 +4,7 @@
 #include <cstdlib>
 
 #include "base/near_name.h"
+#include "base/temporary.h"
 #include "controller/peer_list.h"
 #include "controller/properties.h"
 
@@ -97,6 +98,7 @@ std::vector<std::string_view> split(std::string_view text, std::string_view sepa
   }
   return words;
 }
+void split(Temporary<std::string> auto&& text, std::string_view separators) = delete;
 
 // The properties, and what was taken of them.
 class Taker {
@@ -229,8 +231,8 @@ Result<JavaConfig> read_java_properties(std::string_view text, std::string_view 
   auto notify = properties.take_bool("notifyBrokerRoleChanged", config.notify_role_changed);
   if (!notify) return std::unexpected(notify.error());
   config.notify_role_changed = *notify;
-  for (const std::string_view name : split(properties.take("configBlackList"), ";"))
-    config.config_black_list.emplace_back(name);
+  const std::string black_list = properties.take("configBlackList");
+  for (const std::string_view name : split(black_list, ";")) config.config_black_list.emplace_back(name);
 
   for (const auto& [name, property] : properties.rest()) {
     if (is_known(name)) {

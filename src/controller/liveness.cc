@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/temporary.h"
+
 namespace gantry::controller {
 
 using replication::BrokerFacts;
@@ -14,6 +16,7 @@ std::pair<std::string_view, std::string_view> set_names(std::string_view key) {
   const std::size_t end = key.find('\0');
   return {key.substr(0, end), key.substr(end + 1)};
 }
+void set_names(Temporary<std::string> auto&& key) = delete;
 
 }  // namespace
 

@@ -4,6 +4,7 @@
 
 #include <algorithm>
 
+#include "base/temporary.h"
 #include "lag/broker_facts.h"
 #include "queueing/topic_names.h"
 #include "wire/bodies/heartbeat.h"
@@ -71,6 +72,7 @@ std::pair<std::string_view, std::string_view> split_key(std::string_view key) {
   if (at == std::string_view::npos) return {};
   return {key.substr(0, at), key.substr(at + 1)};
 }
+void split_key(Temporary<std::string> auto&& key) = delete;
 
 bool is_own_topic(std::string_view topic) {
   return queueing::is_retry_topic(topic) || queueing::is_dead_letter_topic(topic) || queueing::is_system_topic(topic);

@@ -4,6 +4,8 @@
 #include <charconv>
 #include <cmath>
 
+#include "base/temporary.h"
+
 namespace gantry::exporter {
 namespace {
 
@@ -25,6 +27,7 @@ std::optional<std::string_view> nth_word(std::string_view text, std::size_t inde
     text.remove_prefix(word.size());
   }
 }
+void nth_word(Temporary<std::string> auto&& text, std::size_t index) = delete;
 
 // "1.5 GiB" in the words `at` and after. Rule: org.apache.rocketmq.common.MixAll.humanReadableByteCount.
 std::optional<double> bytes_at(std::string_view text, std::size_t at) {

@@ -9,6 +9,8 @@
 #include <string>
 #include <string_view>
 
+#include "base/temporary.h"
+
 namespace gantry::exporter {
 
 using Runtime = std::map<std::string, std::string>;
@@ -33,5 +35,6 @@ std::optional<double> read_runtime(const Runtime& runtime, const RuntimeNumber& 
 
 // "" when it does not say.
 std::string_view runtime_text(const Runtime& runtime, std::string_view key);
+void runtime_text(Temporary<Runtime> auto&& runtime, std::string_view key) = delete;
 
 }  // namespace gantry::exporter

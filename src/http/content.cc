@@ -8,6 +8,8 @@
 #include <array>
 #include <utility>
 
+#include "base/temporary.h"
+
 namespace gantry::http {
 
 namespace {
@@ -17,6 +19,7 @@ std::string_view trimmed(std::string_view text) {
   while (!text.empty() && text.back() == ' ') text.remove_suffix(1);
   return text;
 }
+void trimmed(Temporary<std::string> auto&& text) = delete;
 
 // Calls `each` with the trimmed parts of a comma-separated header until it returns true.
 template <class Each>

@@ -17,6 +17,7 @@
 #include "net/endpoint.h"
 #include "net/log_limit.h"
 #include "net/spawn.h"
+#include "net/tls_record.h"
 
 namespace gantry::http {
 
@@ -140,6 +141,12 @@ class Server::Impl : public std::enable_shared_from_this<Impl> {
     net::spawn(io_, "the HTTP session of " + session->remote, serve(shared_from_this(), session));
   }
 
+  void warn_if_tls(const Session& session, std::string_view received) {
+    if (config_.tls || !net::starts_tls_handshake(received) || !log_limit_.admit()) return;
+    spdlog::warn("the client {} speaks TLS, but port {} serves plain HTTP: use http:// instead of https://",
+                 session.remote, acceptor_->local_endpoint().port());
+  }
+
   // One connection, from its first request to its last. `self` keeps us alive.
   static asio::awaitable<void> serve(std::shared_ptr<Impl> self, SessionPtr session) {
     const ServerLimits& limits = self->config_.limits;
@@ -164,6 +171,7 @@ class Server::Impl : public std::enable_shared_from_this<Impl> {
             buffer.prepare(4'096), asio::redirect_error(asio::use_awaitable, error));
         buffer.commit(bytes);
         if (error) break;
+        self->warn_if_tls(*session, std::string_view(static_cast<const char*>(buffer.data().data()), buffer.size()));
       }
       session->stream->tcp().expires_after(limits.request_timeout);
       bhttp::request_parser<bhttp::string_body> parser;

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "base/temporary.h"
 #include "kube/scalar.h"
 
 namespace gantry::kube {
@@ -48,6 +49,7 @@ std::string_view trimmed(std::string_view text) {
   while (!text.empty() && text.back() == ' ') text.remove_suffix(1);
   return text;
 }
+void trimmed(Temporary<std::string> auto&& text) = delete;
 
 bool is_label_text(std::string_view text) {
   return std::ranges::all_of(text, [](char c) {

@@ -15,6 +15,7 @@
 #include <string_view>
 
 #include "base/error.h"
+#include "base/temporary.h"
 #include "http/client.h"
 #include "kube_api/access.h"
 
@@ -64,6 +65,7 @@ Error error_of(int status, std::string_view body);
 
 // Members of objects without exceptions; empty, or null, when there is none of that type.
 std::string_view text_of(const boost::json::object& object, std::string_view key);
+void text_of(Temporary<boost::json::object> auto&& object, std::string_view key) = delete;
 const boost::json::object* object_of(const boost::json::object& object, std::string_view key);
 
 }  // namespace gantry::kube_api

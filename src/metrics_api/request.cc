@@ -4,6 +4,7 @@
 #include <array>
 #include <vector>
 
+#include "base/temporary.h"
 #include "metrics_api/documents.h"
 
 namespace gantry::metrics_api {
@@ -19,6 +20,7 @@ std::vector<std::string_view> segments_of(std::string_view path) {
   }
   return segments;
 }
+void segments_of(Temporary<std::string> auto&& path) = delete;
 
 struct Known {
   std::string_view resource, kind, api_version;

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "base/parse_number.h"
+#include "base/temporary.h"
 
 namespace gantry::net {
 
@@ -16,6 +17,7 @@ std::string_view trimmed(std::string_view text) {
   while (!text.empty() && (text.back() == ' ' || text.back() == '\t')) text.remove_suffix(1);
   return text;
 }
+void trimmed(Temporary<std::string> auto&& text) = delete;
 
 bool host_has_only_sane_characters(std::string_view host) {
   return std::ranges::none_of(host, [](unsigned char c) { return c <= ' ' || c == 0x7f || c == '/' || c == '@'; });

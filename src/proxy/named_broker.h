@@ -8,6 +8,7 @@
 #include <string>
 
 #include "base/error.h"
+#include "base/temporary.h"
 #include "wire/command.h"
 
 namespace gantry::proxy {
@@ -18,6 +19,7 @@ Result<void> check_body(const wire::Command& request);
 // Of a message that is sent: wire::sys_flag. nullopt: it cannot be read.
 std::optional<std::int32_t> sys_flag_of(const wire::Command& message);
 std::string_view properties_of(const wire::Command& message);  // as they stand there: wire::find_property
+void properties_of(Temporary<wire::Command> auto&& message) = delete;
 // That its producer gave it, once for all attempts. May be empty.
 std::string unique_id_of(const wire::Command& message);
 

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "base/temporary.h"
 #include "wire/properties.h"
 
 namespace gantry::queueing {
@@ -12,6 +13,7 @@ std::string_view trim(std::string_view text) {
   while (!text.empty() && (text.back() == ' ' || text.back() == '\t')) text.remove_suffix(1);
   return text;
 }
+void trim(Temporary<std::string> auto&& text) = delete;
 
 }  // namespace
 

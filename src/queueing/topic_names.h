@@ -4,6 +4,8 @@
 #include <string>
 #include <string_view>
 
+#include "base/temporary.h"
+
 namespace gantry::queueing {
 
 inline constexpr std::string_view kRetryPrefix = "%RETRY%";
@@ -18,6 +20,7 @@ std::string pop_retry_topic(std::string_view topic, std::string_view group);
 
 // The topic that a group's POP retry topic belongs to; any other topic is its own.
 std::string_view pop_origin_topic(std::string_view topic, std::string_view group);
+void pop_origin_topic(Temporary<std::string> auto&& topic, std::string_view group) = delete;
 
 bool is_retry_topic(std::string_view topic);
 bool is_dead_letter_topic(std::string_view topic);

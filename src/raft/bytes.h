@@ -7,6 +7,7 @@
 #include <string_view>
 
 #include "base/fixed.h"
+#include "base/temporary.h"
 
 namespace gantry::raft {
 
@@ -19,6 +20,7 @@ inline void put_text(std::string& to, std::string_view text) {
 class ByteReader {
  public:
   explicit ByteReader(std::string_view bytes) : rest_(bytes) {}
+  explicit ByteReader(Temporary<std::string> auto&& bytes) = delete;
 
   template <std::unsigned_integral T>
   T number() {

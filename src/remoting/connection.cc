@@ -6,6 +6,7 @@
 #include <boost/asio/post.hpp>
 
 #include "net/endpoint.h"
+#include "net/tls_record.h"
 #include "wire/codes.h"
 
 namespace gantry::remoting {
@@ -118,6 +119,12 @@ bool Connection::cut() {
     }
     const std::string_view bytes = received_.view();
     const auto whole = wire::frame_size(bytes, limits.frame);
+    if (!whole && !tls_context_ && net::starts_tls_handshake(bytes)) {
+      shut({Errc::invalid_argument,
+            "the client speaks TLS, but this port has no certificate: start the server with --tls-cert and --tls-key, "
+            "or turn TLS off in the client (Java: -Dtls.enable=false)"});
+      break;
+    }
     if (!whole) {
       shut(in_context("unreadable frame", whole.error()));
       break;

@@ -12,6 +12,7 @@
 #include <utility>
 #include <vector>
 
+#include "base/temporary.h"
 #include "replication/outcome.h"
 #include "replication/replica_set.h"
 
@@ -24,6 +25,7 @@ bool is_address(std::string_view text);  // only its length and characters: it i
 
 // What stands before the first ';' of a check code.
 inline std::string_view address_in(std::string_view check_code) { return check_code.substr(0, check_code.find(';')); }
+void address_in(Temporary<std::string> auto&& check_code) = delete;
 
 // What is wrong with a set that comes from outside (import, snapshot): empty when nothing is.
 std::string fault_of(const ReplicaSet& set);

@@ -9,6 +9,7 @@
 #include <variant>
 #include <vector>
 
+#include "base/temporary.h"
 #include "replication/facts.h"
 #include "replication/replica_set.h"
 
@@ -102,5 +103,6 @@ using Command =
     std::variant<AlterSyncStateSet, ElectMaster, ApplyBrokerId, RegisterBroker, CleanBrokerData, ImportReplicaSet>;
 
 std::string_view broker_name_of(const Command& command);
+void broker_name_of(Temporary<Command> auto&& command) = delete;
 
 }  // namespace gantry::replication

@@ -10,6 +10,8 @@
 #include <string_view>
 #include <type_traits>
 
+#include "base/temporary.h"
+
 namespace gantry::wire {
 
 template <std::integral T>
@@ -57,6 +59,7 @@ class ByteWriter {
 class ByteReader {
  public:
   explicit ByteReader(std::string_view bytes) : rest_(bytes) {}
+  explicit ByteReader(Temporary<std::string> auto&& bytes) = delete;
 
   template <std::integral T>
   T get() {

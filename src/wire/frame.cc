@@ -2,6 +2,7 @@
 
 #include <limits>
 
+#include "base/temporary.h"
 #include "wire/bytes.h"
 #include "wire/header_binary.h"
 #include "wire/header_json.h"
@@ -16,6 +17,7 @@ constexpr std::uint32_t kHeaderLengthMask = 0xffffff;
 std::string_view body_of(std::string_view frame, std::size_t header_bytes) {
   return frame.substr(kHeadBytes + header_bytes);
 }
+void body_of(Temporary<std::string> auto&& frame, std::size_t header_bytes) = delete;
 
 }  // namespace
 

@@ -6,6 +6,8 @@
 #include <string>
 #include <string_view>
 
+#include "base/temporary.h"
+
 namespace gantry::wire {
 
 // Appends `text` as a quoted JSON string. Bytes that are not UTF-8 become U+FFFD, so the output is always valid.
@@ -18,6 +20,7 @@ bool is_printable(std::string_view text);
 class JsonScanner {
  public:
   explicit JsonScanner(std::string_view text) : text_(text) {}
+  explicit JsonScanner(Temporary<std::string> auto&& text) = delete;
 
   // The next byte that is not white space, '\0' at the end; the cursor stops before it.
   char peek() {

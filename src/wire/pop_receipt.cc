@@ -4,6 +4,7 @@
 #include <span>
 
 #include "base/parse_number.h"
+#include "base/temporary.h"
 #include "wire/decimal.h"
 
 namespace gantry::wire {
@@ -36,6 +37,7 @@ std::span<std::string_view> split(std::string_view text, char separator,
   }
   return {};
 }
+void split(Temporary<std::string> auto&& text, char separator, std::array<std::string_view, kPartsMax>& parts) = delete;
 
 // Entries "<retry> <a> <b>" joined by ';', as all three tables of a POP response are.
 template <class Entry, class ReadRest>

@@ -10,6 +10,7 @@
 #include <string_view>
 
 #include "base/error.h"
+#include "base/temporary.h"
 #include "wire/command.h"
 
 namespace gantry::wire {
@@ -71,6 +72,7 @@ Properties decode_properties(std::string_view encoded);
 
 // The value of one property in an encoded string, without decoding the others. The view points into `encoded`.
 std::optional<std::string_view> find_property(std::string_view encoded, std::string_view name);
+void find_property(Temporary<std::string> auto&& encoded, std::string_view name) = delete;
 
 // Replaces or adds one property of an encoded string. Fails as encode_properties; `encoded` is then unchanged.
 Result<void> set_property(std::string& encoded, std::string_view name, std::string_view value);
