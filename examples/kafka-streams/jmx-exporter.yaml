@@ -1,0 +1,31 @@
+# Rules for Prometheus' JMX exporter in a Kafka Streams application.
+# They match the main consumer of each stream thread. The restore consumer is left out: its lag is state that is being
+# loaded after a rebalance, and scaling on it would cause the next rebalance.
+includeObjectNames:
+  - kafka.consumer:type=consumer-fetch-manager-metrics,*
+  - kafka.consumer:type=consumer-coordinator-metrics,*
+rules:
+  - pattern: 'client-id=([^,]+-StreamThread-\d+-consumer), topic=([^,]+), partition=(\d+)><>records-lag:'
+    name: kafka_consumer_consumer_fetch_manager_metrics_records_lag
+    help: Records between the consumer's position and the end offset seen by its last fetch
+    type: GAUGE
+    labels: {client_id: $1, topic: $2, partition: $3}
+    cache: true
+  - pattern: 'client-id=([^,]+-StreamThread-\d+-consumer)><>records-consumed-total:'
+    name: kafka_consumer_consumer_fetch_manager_metrics_records_consumed_total
+    help: Records consumed
+    type: COUNTER
+    labels: {client_id: $1}
+    cache: true
+  - pattern: 'client-id=([^,]+-StreamThread-\d+-consumer)><>rebalance-total:'
+    name: kafka_consumer_consumer_coordinator_metrics_rebalance_total
+    help: Rebalances completed
+    type: COUNTER
+    labels: {client_id: $1}
+    cache: true
+  - pattern: 'client-id=([^,]+-StreamThread-\d+-consumer)><>assigned-partitions:'
+    name: kafka_consumer_consumer_coordinator_metrics_assigned_partitions
+    help: Partitions assigned to the consumer
+    type: GAUGE
+    labels: {client_id: $1}
+    cache: true
