@@ -52,7 +52,7 @@ describe('the page of a real gantry proxy', () => {
     const { page, errors } = await opened(url);
     await until('the empty page', async () => (await page.getByTestId('empty').count()) === 1);
     assert.match(await text(page, 'empty'), new RegExp(`setNamesrvAddr\\("127\\.0\\.0\\.1:${port}"\\)`));
-    await until('ready', async () => /Ready, no client is here/.test(await text(page, 'status')));
+    await until('ready', async () => /Ready, no clients connected/.test(await text(page, 'status')));
     await picture(page, 'proxy-empty');
     assert.deepEqual(errors, []);
   });
@@ -94,7 +94,7 @@ describe('the page of a real gantry proxy', () => {
     assert.match((await get(url, '/api/topics?sort=size')).error, /sort: expected one of rate, failures, name/);
 
     writeFileSync(mesh, `clusters: {blue: "${broker.found[0]}"}\nroutes: [{name: x, to: [{cluster: red}]}]\n`);
-    await until('the error of the file', async () => /Needs attention.*as it was: .*red/.test(await text(page, 'status')));
+    await until('the error of the file', async () => /Needs attention.*stays in use: .*red/.test(await text(page, 'status')));
     await picture(page, 'proxy-wrong-file');
     assert.deepEqual(errors, []);
     assert.ok(requests.every((asked) => asked.startsWith(url)), requests.find((asked) => !asked.startsWith(url)));
@@ -110,7 +110,7 @@ describe('the page of a real gantry proxy', () => {
     await until('serving', async () => /serving/.test(await text(page, 'broker')));
     own.signal('SIGSTOP');
     const sending = gantry(port, 'send', '--topic', 'orders', '--body', 'x').catch(() => {});
-    await until('no answers', async () => /no answers/.test(await text(page, 'broker')));
+    await until('unresponsive', async () => /unresponsive/.test(await text(page, 'broker')));
     assert.equal(await page.getByTestId('status').getAttribute('data-level'), 'error');
     await picture(page, 'proxy-hanging');
     own.signal('SIGCONT');

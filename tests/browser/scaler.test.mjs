@@ -65,7 +65,7 @@ describe('the page of a real gantry scaler', () => {
     const { url, keda } = await scaler();
     const { page, errors } = await opened(url);
     const empty = await page.getByTestId('empty').innerText();
-    assert.match(empty, /No ScaledObject has asked yet[\s\S]*scalerAddress: gantry-scaler[\s\S]*of several copies/);
+    assert.match(empty, /No ScaledObject has been polled yet[\s\S]*scalerAddress: gantry-scaler[\s\S]*only one scaler replica/);
     await picture(page, 'scaler-empty');
     await keda.poll(trigger('first'));
     await row(page, 'shop/first').waitFor();
@@ -162,7 +162,7 @@ describe('the page of a real gantry scaler', () => {
     await details.locator('canvas').first().waitFor();
     const text = await details.innerText();
     assert.match(text, /lag: 20 messages at 5 a replica make 4 replicas; 35 measured, 4 queues x 5/);
-    assert.match(text, /lag measured\s*35[\s\S]*told to KEDA\s*20/);
+    assert.match(text, /lag measured\s*35[\s\S]*reported to KEDA\s*20/);
     await picture(page, 'scaler-capped', { fullPage: true });
     assert.deepEqual(differences(await get(url, 'api/scaled-objects/shop/capped'), scaledObject), []);
     assert.deepEqual(errors, []);

@@ -45,7 +45,7 @@ export function App({ feed }: { feed: Feed }) {
             <Commands state={state} />
           </>
         ) : (
-          <p class="first-wait">{view.status === 'lost' ? 'No answer from gantry yet.' : 'Connecting to gantry …'}</p>
+          <p class="first-wait">{view.status === 'lost' ? 'No response from gantry yet.' : 'Connecting to gantry …'}</p>
         )}
       </main>
     </>

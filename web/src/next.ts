@@ -24,8 +24,8 @@ export function commandsFor(state: State): NextCommand[] {
   }
   return [
     ...read,
-    { what: 'Something looks wrong? Check the way to the cluster', command: `${gantry} doctor --namesrv ${servers}` },
-    { what: 'On a test cluster only: send 1,000 invented messages, which every group that reads the topic gets', command: send },
+    { what: 'Something looks wrong? Check connectivity to the cluster', command: `${gantry} doctor --namesrv ${servers}` },
+    { what: 'On a test cluster only: send 1,000 test messages, which every group that reads the topic gets', command: send },
   ];
 }
 

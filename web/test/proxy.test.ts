@@ -27,21 +27,21 @@ test('GivenAQuery_WhenWrittenIntoTheAddressAndReadAgain_ThenItIsTheSame', () => 
 test('GivenWhatTheProxySays_WhenJudged_ThenTheWorstIsTheTitleAndEachProblemSaysWhatFollows', () => {
   assert.deepEqual(verdictOf(proxy()), { level: 'busy', title: 'Serving 3 connections', problems: [] });
   assert.equal(verdictOf(proxy({ requests_rate: null })).level, 'idle');
-  assert.equal(verdictOf(proxy({ listeners: [] })).title, 'Ready, no client is here');
+  assert.equal(verdictOf(proxy({ listeners: [] })).title, 'Ready, no clients connected');
   assert.equal(verdictOf(proxy({ draining: true, ready: false, why: 'draining' })).title, 'Draining: 3 connections left');
   assert.deepEqual(verdictOf(proxy({ ready: false, why: 'no name server has answered yet', clusters: [] })), { level: 'error', title: 'Not ready: no name server has answered yet', problems: [] });
   const problems = (change: Partial<Proxy>) => verdictOf(proxy(change)).problems.join('\n');
   assert.match(problems({ clusters: [cluster({ answered: false })] }), /name servers of blue do not answer \(ns1:9876\)/);
-  assert.match(problems({ clusters: [cluster({ brokers: [broker({ ejected: true })] })] }), /broker-a of blue gives no answers/);
+  assert.match(problems({ clusters: [cluster({ brokers: [broker({ ejected: true })] })] }), /broker-a of blue is unresponsive/);
   assert.match(problems({ clusters: [cluster({ brokers: [broker({ master: null })] })] }), /has no master/);
   assert.match(problems({ clusters: [cluster({ brokers: [broker({ hidden: true })] })] }), /same name/);
-  assert.match(problems({ config_error: 'mesh.yaml:3: unknown cluster' }), /as it was: mesh\.yaml:3/);
+  assert.match(problems({ config_error: 'mesh.yaml:3: unknown cluster' }), /stays in use: mesh\.yaml:3/);
 });
 
 test('GivenABroker_WhenItsClusterIsSilent_ThenItIsNotCalledServing', () => {
   assert.equal(stateOf(broker(), cluster()).name, 'serving');
-  assert.equal(stateOf(broker(), cluster({ answered: false })).name, 'as last heard');
-  assert.equal(stateOf(broker({ ejected: true }), cluster()).name, 'no answers');
+  assert.equal(stateOf(broker(), cluster({ answered: false })).name, 'cached');
+  assert.equal(stateOf(broker({ ejected: true }), cluster()).name, 'unresponsive');
 });
 
 test('GivenNumbers_WhenShown_ThenUnknownIsNotZero', () => {

@@ -43,14 +43,14 @@ test('GivenASecondPage_WhenAnotherFilterIsChosen_ThenTheFirstPageIsShown', () =>
 
 test('GivenCounts_WhenJudged_ThenTheWorstIsTheVerdict', () => {
   const rows: [Partial<List['counts']>, string, string][] = [
-    [{}, 'idle', 'Waiting for the first question'],
+    [{}, 'idle', 'Waiting for the first request'],
     [{ idle: 3 }, 'idle', 'Healthy, nothing waiting'],
     [{ idle: 1999, active: 1 }, 'busy', '1 of 2,000 triggers is active'],
     [{ active: 2 }, 'busy', 'All 2 triggers are active'],
     [{ active: 1 }, 'busy', 'The only trigger is active'],
     [{ active: 2, idle: 2, error: 3 }, 'error', '3 of 7 triggers fail'],
-    [{ not_asked: 2 }, 'unknown', 'All 2 triggers are not asked about'],
-    [{ not_asked: 1 }, 'unknown', 'The only trigger is not asked about'],
+    [{ not_asked: 2 }, 'unknown', 'All 2 triggers are not polled'],
+    [{ not_asked: 1 }, 'unknown', 'The only trigger is not polled'],
   ];
   for (const [counts, level, title] of rows) assert.deepEqual(verdictOf(list(counts)), { level, title });
 });

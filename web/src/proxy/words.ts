@@ -17,14 +17,14 @@ export function connections(p: Proxy): number {
 }
 
 export function problemsOf(p: Proxy): string[] {
-  const problems = p.clusters.filter((c) => !c.answered).map((c) => `The name servers of ${c.name} do not answer (${c.name_servers}): ${c.brokers.length > 0 ? 'what was known of it is used' : 'nothing is known of it yet, and topics that may be there cannot be served'}.`);
+  const problems = p.clusters.filter((c) => !c.answered).map((c) => `The name servers of ${c.name} do not answer (${c.name_servers}): ${c.brokers.length > 0 ? 'cached routes are in use' : 'nothing is known of it yet, and topics that may be there cannot be served'}.`);
   for (const cluster of p.clusters) {
     for (const broker of cluster.brokers) {
       const wrong = wrongWith(broker);
       if (wrong) problems.push(`${broker.name} of ${cluster.name} ${wrong}`);
     }
   }
-  if (p.config_error) problems.push(`The configuration is not used as it is now, but as it was: ${p.config_error}`);
+  if (p.config_error) problems.push(`The configuration file is invalid, so the previous version stays in use: ${p.config_error}`);
   return problems;
 }
 
@@ -32,8 +32,8 @@ export function problemsOf(p: Proxy): string[] {
 export function wrongWith(broker: Broker): string | null {
   if (broker.hidden) return 'is not reached: another cluster has a broker of the same name. Give each a name of its own.';
   if (broker.master === null) return 'has no master: nothing can be sent to it.';
-  if (broker.ejected) return `gives no answers (${broker.master}): producers are told at once, and take other brokers.`;
-  if (broker.hangs) return `answers, but no messages that are sent to it (${broker.master}): does its disk hang? Producers take other brokers.`;
+  if (broker.ejected) return `is unresponsive (${broker.master}): sends fail fast and producers use other brokers.`;
+  if (broker.hangs) return `responds, but sends to it time out (${broker.master}): check its disk. Producers use other brokers.`;
   return null;
 }
 
@@ -43,7 +43,7 @@ export function verdictOf(p: Proxy): Verdict {
   if (p.draining) return { level: 'unknown', title: clients > 0 ? `Draining: ${plural(clients, 'connection')} left` : 'Drained: no client is left, and it can be stopped (SIGTERM)', problems };
   if (!p.ready) return { level: 'error', title: `Not ready: ${p.why}`, problems };
   if (problems.length > 0) return { level: 'error', title: 'Needs attention', problems };
-  if (clients === 0) return { level: 'idle', title: 'Ready, no client is here', problems };
+  if (clients === 0) return { level: 'idle', title: 'Ready, no clients connected', problems };
   return { level: isKnown(p.requests_rate) && p.requests_rate > 0 ? 'busy' : 'idle', title: `Serving ${plural(clients, 'connection')}`, problems };
 }
 
@@ -57,9 +57,9 @@ export function tabTitle(p: Proxy, live: boolean): string {
 export function stateOf(broker: Broker, cluster: Cluster): { name: string; tone: string } {
   if (broker.hidden) return { name: 'hidden', tone: 'tone-warn' };
   if (broker.master === null) return { name: 'no master', tone: 'tone-error' };
-  if (broker.ejected) return { name: 'no answers', tone: 'tone-error' };
-  if (broker.hangs) return { name: 'stores nothing', tone: 'tone-error' };
-  if (!cluster.answered) return { name: 'as last heard', tone: 'tone-unknown' };
+  if (broker.ejected) return { name: 'unresponsive', tone: 'tone-error' };
+  if (broker.hangs) return { name: 'sends time out', tone: 'tone-error' };
+  if (!cluster.answered) return { name: 'cached', tone: 'tone-unknown' };
   return { name: 'serving', tone: '' };
 }
 

@@ -17,7 +17,7 @@ export function App({ feed }: { feed: Feed }) {
       view={view}
       feed={feed}
       skip="Skip to the triggers"
-      where="scaled objects, as this scaler is asked about them"
+      where="scaled objects served by this scaler"
       title={list ? tabTitle(list, live) : 'Gantry scaler'}
       start="gantry scaler --http :8090"
     >

@@ -4,10 +4,10 @@ import type { Level } from '../health';
 import type { List, Metric, Problem, Replicas, Sample, Trigger, TriggerState } from './api';
 
 export const STATES: Record<TriggerState, { name: string; tone: string; help: string }> = {
-  error: { name: 'error', tone: 'tone-error', help: 'The last question could not be answered: KEDA gets an error, and the HPA keeps its replicas' },
+  error: { name: 'error', tone: 'tone-error', help: 'The last request failed: KEDA gets an error, and the HPA keeps its replicas' },
   active: { name: 'active', tone: 'tone-busy', help: 'The lag is above activationLagThreshold: KEDA keeps at least one replica' },
-  idle: { name: 'idle', tone: '', help: 'Nothing waits above activationLagThreshold' },
-  not_asked: { name: 'not asked', tone: 'tone-unknown', help: 'Nobody asks about it: not yet, or not any more because it was deleted, paused, or KEDA asks another copy of the scaler' },
+  idle: { name: 'idle', tone: '', help: 'The lag is at or below activationLagThreshold' },
+  not_asked: { name: 'not polled', tone: 'tone-unknown', help: 'KEDA is not polling this trigger here: it is new, deleted or paused, or KEDA uses another scaler replica' },
 };
 
 export function total(list: List): number {
@@ -23,8 +23,8 @@ export function verdictOf(list: List): Verdict {
   const { counts } = list;
   const all = total(list);
   if (counts.error > 0) return { level: 'error', title: `${ofAll(counts.error, all)} ${counts.error === 1 ? 'fails' : 'fail'}` };
-  if (all === 0) return { level: 'idle', title: 'Waiting for the first question' };
-  if (counts.not_asked === all) return { level: 'unknown', title: `${ofAll(all, all)} ${all === 1 ? 'is' : 'are'} not asked about` };
+  if (all === 0) return { level: 'idle', title: 'Waiting for the first request' };
+  if (counts.not_asked === all) return { level: 'unknown', title: `${ofAll(all, all)} ${all === 1 ? 'is' : 'are'} not polled` };
   if (counts.active > 0) return { level: 'busy', title: `${ofAll(counts.active, all)} ${counts.active === 1 ? 'is' : 'are'} active` };
   return { level: 'idle', title: 'Healthy, nothing waiting' };
 }

@@ -59,8 +59,8 @@ function Queues({ queues, reason }: { queues: Queue[]; reason: string | undefine
           <thead>
             <tr>
               <th scope="col">Queue</th>
-              <th scope="col" class="n" title="Where the group will read next">Consumed to</th>
-              <th scope="col" class="n" title="Where the next message will be stored">Stored to</th>
+              <th scope="col" class="n" title="Where the group will read next">Consumer offset</th>
+              <th scope="col" class="n" title="Where the next message will be stored">Broker offset</th>
               <th scope="col" class="n">Backlog</th>
               <th scope="col" class="bar-cell"><span class="sr-only">Share of the longest</span></th>
             </tr>

@@ -43,7 +43,7 @@ export function PolledPage({ view, feed, skip, where, title, start, children }: 
       </header>
       <Connection view={view} onRetry={() => feed.retryNow()} start={start} />
       <main id="main" tabIndex={-1} class={view.status === 'lost' && answered ? 'stale' : ''}>
-        {answered ? children : <p class="first-wait">{view.status === 'lost' ? 'No answer from gantry yet.' : 'Connecting to gantry …'}</p>}
+        {answered ? children : <p class="first-wait">{view.status === 'lost' ? 'No response from gantry yet.' : 'Connecting to gantry …'}</p>}
       </main>
     </>
   );

@@ -16,7 +16,7 @@ export function Status({ state, verdict, live }: { state: State; verdict: Verdic
     <div class={`status level-${verdict.level}`} data-testid="status" data-level={verdict.level}>
       <Icon level={verdict.level} />
       <div class="status-text">
-        <h1 aria-live="polite">{live ? verdict.title : `${verdict.title}, when last heard of`}</h1>
+        <h1 aria-live="polite">{live ? verdict.title : `${verdict.title}, at the last update`}</h1>
         {state.phase && !repeated && <p class="phase">{sentence(state.phase)}</p>}
         {shown.length > 0 && (
           <ul class="problems">

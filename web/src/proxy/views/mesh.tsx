@@ -42,7 +42,7 @@ function ClusterCard({ cluster }: { cluster: Cluster }) {
   return (
     <div class="mesh-part" data-testid="cluster">
       <h2>{cluster.name}</h2>
-      <p class={cluster.answered ? 'muted' : 'wrong-text'}>{cluster.answered ? '' : 'silent: '}name servers {cluster.name_servers}</p>
+      <p class={cluster.answered ? 'muted' : 'wrong-text'}>{cluster.answered ? '' : 'unresponsive: '}name servers {cluster.name_servers}</p>
       {cluster.brokers.length === 0 ? <p class="muted">No broker is known.</p> : (
         <ul class="brokers">{cluster.brokers.map((broker) => <BrokerLine key={broker.name} broker={broker} cluster={cluster} />)}</ul>
       )}
@@ -57,7 +57,7 @@ function BrokerLine({ broker: b, cluster }: { broker: Broker; cluster: Cluster }
       <span class="broker-name"><strong>{b.name}</strong> <span class="muted">{b.master}{b.slaves > 0 && `, ${plural(b.slaves, 'slave')}`}</span></span>
       <span class={`badge ${state.tone}`}>{state.name}</span>
       {!b.hidden && (
-        <span class="broker-facts" title={`${plural(b.connections, 'connection')}; ${count(b.active)} under way, ${count(b.waiting)} waiting for messages`}>
+        <span class="broker-facts" title={`${plural(b.connections, 'connection')}; ${count(b.active)} in flight, ${count(b.waiting)} waiting for messages`}>
           <Value value={b.requests_rate} show={rate} unit="/s" reason={NO_RATE} />
           {isKnown(b.unanswered_rate) && b.unanswered_rate > 0 && <span class="wrong-text"> {rate(b.unanswered_rate)}/s unanswered</span>}
         </span>

@@ -7,7 +7,7 @@ import { routeText, sendingText, shareText } from '../words';
 
 export function Routes({ proxy }: { proxy: Proxy }) {
   return (
-    <Section id="routes" title="Routes" hint={proxy.routes.length === 0 ? 'None: clients see all clusters as one.' : 'The first that matches counts; without a match, clients see all clusters as one.'}>
+    <Section id="routes" title="Routes" hint={proxy.routes.length === 0 ? 'None: clients see all clusters as one.' : 'The first matching route applies; without a match, clients see all clusters as one.'}>
       {proxy.routes.length > 0 && (
         <div class="card table-wrap">
           <table>
@@ -33,7 +33,7 @@ function Explain() {
       const explained = await orRefused(getJson<Explanation>(path, AbortSignal.timeout(5000)));
       setAnswer(explained instanceof Refused ? explained.message : explained);
     } catch {
-      setAnswer('No answer from the proxy.');
+      setAnswer('No response from the proxy.');
     }
   };
   return (
@@ -62,7 +62,7 @@ function Explained({ answer }: { answer: Explanation }) {
           <li key={`${to.cluster} ${to.brokers.join()}`}>
             <strong>{to.cluster}</strong>: {shareText(to.share)}{to.brokers.length > 0 && ` on ${to.brokers.join(', ')}`}
             {to.whyNone !== null && <span class="wrong-text"> ({to.whyNone})</span>}
-            {to.silent.length > 0 && <span class="wrong-text"> (no answers from {to.silent.join(', ')})</span>}
+            {to.silent.length > 0 && <span class="wrong-text"> (no response from {to.silent.join(', ')})</span>}
           </li>
         ))}
         {answer.skipped.map((s) => <li key={s.route} class="muted">{s.route} does not match: {s.because}</li>)}

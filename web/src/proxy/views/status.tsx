@@ -12,7 +12,7 @@ export function Status({ proxy, live }: { proxy: Proxy; live: boolean }) {
     <div class={`status level-${level}`} data-testid="status" data-level={level}>
       <Icon level={level} />
       <div class="status-text">
-        <h1 aria-live="polite">{live ? title : `${title}, when last heard of`}</h1>
+        <h1 aria-live="polite">{live ? title : `${title}, at the last update`}</h1>
         {problems.length > 0 && (
           <ul class="problems">
             {problems.slice(0, SHOWN_PROBLEMS).map((text) => <li key={text}>{text}</li>)}

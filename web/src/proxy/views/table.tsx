@@ -17,13 +17,13 @@ interface Props {
 
 const COLUMNS: Column<Order>[] = [
   { name: 'Topic', help: 'As clients name it, and the clusters that served it', order: 'name' },
-  { name: 'Send requests', help: 'A second; one may carry a batch of messages. The busiest topics first', order: 'rate', right: true },
-  { name: 'Read requests', help: 'Pull and POP, a second, also those that found nothing; one may bring many messages', order: null, right: true },
-  { name: 'Failures', help: 'Answers that say that something went wrong, a second', order: 'failures', right: true },
-  { name: 'A send takes', help: 'From the request to its answer, as this proxy sees it, on average', order: null, right: true },
+  { name: 'Send requests', help: 'Per second; one may carry a batch of messages. The busiest topics first', order: 'rate', right: true },
+  { name: 'Read requests', help: 'Pull and POP requests per second, including empty ones; one may return many messages', order: null, right: true },
+  { name: 'Failures', help: 'Error responses per second', order: 'failures', right: true },
+  { name: 'Send latency', help: 'Mean time from request to response, measured at this proxy', order: null, right: true },
 ];
 
-const NAMES: Record<string, string> = { '(none)': 'of no topic', '(others)': 'all other topics' };
+const NAMES: Record<string, string> = { '(none)': 'no topic', '(others)': 'all other topics' };
 
 export function Table({ view, list, onChange, onOpen }: Props) {
   const { query } = view;
@@ -67,7 +67,7 @@ function Row({ topic: t, open, onOpen }: { topic: Topic; open: boolean; onOpen: 
         <span class={isKnown(t.failures_rate) && t.failures_rate > 0 ? 'wrong-text' : ''}><Value value={t.failures_rate} show={rate} unit="/s" reason={NO_RATE} /></span>
         {t.failures > 0 && <span class="line muted small">{count(t.failures)} of {count(t.requests)} since the start</span>}
       </td>
-      <td class="n" data-label="A send takes">
+      <td class="n" data-label="Send latency">
         {isKnown(t.send_mean_us) ? <Value value={t.send_mean_us} show={latency} /> : <span class="muted">–</span>}
         <span class="line muted small">{p99Text(t.send_mean_us, t.send_p99_within_us)}</span>
       </td>

@@ -11,15 +11,15 @@ const TRIGGER = `triggers:
 export function Empty() {
   return (
     <section class="empty start" data-testid="empty" aria-labelledby="start-title">
-      <h2 id="start-title">No ScaledObject has asked yet</h2>
-      <p>A trigger appears here as soon as KEDA asks this scaler about it.</p>
+      <h2 id="start-title">No ScaledObject has been polled yet</h2>
+      <p>A trigger appears here as soon as KEDA polls it.</p>
       <ol>
         <li>
           Point a trigger of a ScaledObject at this scaler:
           <pre tabIndex={0}>{TRIGGER}</pre>
         </li>
-        <li>See what KEDA makes of it: <code>kubectl get scaledobject -A</code>, and why not: <code>kubectl describe scaledobject NAME</code>.</li>
-        <li>Still empty? KEDA's operator must reach the scaler's gRPC port (<code>kubectl -n keda logs deploy/keda-operator</code>); of several copies of the scaler it asks one, so look at the others, too.</li>
+        <li>Check its status: <code>kubectl get scaledobject -A</code>, and its errors: <code>kubectl describe scaledobject NAME</code>.</li>
+        <li>Still empty? KEDA's operator must reach the scaler's gRPC port (<code>kubectl -n keda logs deploy/keda-operator</code>); it uses only one scaler replica, so check the others too.</li>
       </ol>
     </section>
   );

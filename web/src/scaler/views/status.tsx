@@ -10,7 +10,7 @@ export function Status({ list, live, onOpen }: { list: List; live: boolean; onOp
     <div class={`status level-${verdict.level}`} data-testid="status" data-level={verdict.level}>
       <Icon level={verdict.level} />
       <div class="status-text">
-        <h1 aria-live="polite">{live ? verdict.title : `${verdict.title}, when last heard of`}</h1>
+        <h1 aria-live="polite">{live ? verdict.title : `${verdict.title}, at the last update`}</h1>
         {list.problems.length > 0 && (
           <ul class="problems">
             {list.problems.map((p) => (

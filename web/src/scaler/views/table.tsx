@@ -18,11 +18,11 @@ interface Props {
 const COLUMNS: Column<Order>[] = [
   { name: 'Scaled object', help: 'ScaledObject or ScaledJob, and what its trigger reads', order: 'name' },
   { name: 'State', help: 'Errors first', order: 'state' },
-  { name: 'Lag', help: 'Messages as told to KEDA, and why where it is not the measured lag; the age of the oldest one where lagSecondsThreshold asks for it', order: 'lag', right: true },
-  { name: 'Target', help: 'What one replica is to have: lagThreshold, lagSecondsThreshold', order: null, right: true },
-  { name: 'Desired', help: 'What the reading makes: lag / target, rounded up; the HPA adds tolerance, behaviour and bounds', order: null, right: true },
+  { name: 'Lag', help: 'Messages as reported to KEDA, and why where it is not the measured lag; the age of the oldest one where lagSecondsThreshold asks for it', order: 'lag', right: true },
+  { name: 'Target', help: 'Target per replica: lagThreshold, lagSecondsThreshold', order: null, right: true },
+  { name: 'Desired', help: 'Lag / target, rounded up; the HPA adds tolerance, behaviour and bounds', order: null, right: true },
   { name: 'Current', help: 'Replicas that the HPA counts', order: null, right: true },
-  { name: 'Asked', help: 'When KEDA last asked', order: 'asked', right: true },
+  { name: 'Last poll', help: 'When KEDA last polled this trigger', order: 'asked', right: true },
 ];
 
 export function Table({ list, view, onChange, onOpen }: Props) {
@@ -67,7 +67,7 @@ export function Table({ list, view, onChange, onOpen }: Props) {
 function Row({ trigger: t, now_ms, open, onOpen }: { trigger: Trigger; now_ms: number; open: boolean; onOpen: () => void }) {
   const state = STATES[t.state];
   const { replicas } = t;
-  const lost = t.error || 'not asked yet';
+  const lost = t.error || 'not polled yet';
   return (
     <tr class="trigger" data-testid="trigger" data-state={t.state}>
       <th scope="row">
@@ -98,14 +98,14 @@ function Row({ trigger: t, now_ms, open, onOpen }: { trigger: Trigger; now_ms: n
         <span class="line"><Value value={replicas.current} show={count} reason={replicas.unknown} /></span>
         {bounds(replicas) && <span class="line muted small" title="minReplicaCount to maxReplicaCount">of {bounds(replicas)}</span>}
       </td>
-      <td class="n muted" data-label="Asked">{t.asked_at_ms === null ? 'not yet' : ago(t.asked_at_ms, now_ms)}</td>
+      <td class="n muted" data-label="Last poll">{t.asked_at_ms === null ? 'not yet' : ago(t.asked_at_ms, now_ms)}</td>
     </tr>
   );
 }
 
 function measuredText(m: Metric): string {
   if (!m.why_counted || !isKnown(m.measured)) return 'Messages not yet consumed';
-  return `Measured: ${amount(m, m.measured)}. Told to KEDA: ${m.why_counted}`;
+  return `Measured: ${amount(m, m.measured)}. Reported to KEDA: ${m.why_counted}`;
 }
 
 function Reading({ metric: m }: { metric: Metric }) {
