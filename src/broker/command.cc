@@ -7,6 +7,7 @@
 
 #include "base/exit_code.h"
 #include "broker/broker.h"
+#include "net/early_signals.h"
 #include "net/open_files.h"
 #include "net/run_loop.h"
 #include "net/shutdown.h"
@@ -16,6 +17,7 @@ namespace gantry::broker {
 
 int run_broker(const Config& config) {
   net::raise_open_files_max();
+  net::defer_stop_signals();
   boost::asio::io_context io(1);
   auto broker = Broker::start(io, config);
   if (!broker) {

@@ -14,6 +14,7 @@
 #include <thread>
 
 #include "base/exit_code.h"
+#include "net/early_signals.h"
 
 namespace gantry::net {
 
@@ -101,6 +102,7 @@ class Shutdown::Impl : public std::enable_shared_from_this<Impl> {
 Shutdown::Shutdown(asio::io_context& io, std::function<void(int)> on_signal, std::chrono::milliseconds bound)
     : impl_(std::make_shared<Impl>(io, std::move(on_signal), bound)) {
   impl_->wait();
+  raise_deferred_stop_signal();
 }
 
 Shutdown::~Shutdown() {

@@ -10,6 +10,7 @@
 
 #include "base/exit_code.h"
 #include "net/alarm.h"
+#include "net/early_signals.h"
 #include "net/open_files.h"
 #include "net/run_loop.h"
 #include "net/shutdown.h"
@@ -39,6 +40,7 @@ std::string destinations_of(const routing::Route& route) {
 
 int run_proxy(Config config) {
   config.open_files_max = net::raise_open_files_max();
+  net::defer_stop_signals();
   boost::asio::io_context io(1);
   const std::string name_servers = config.mesh_file.empty()
                                        ? fmt::format("name server {}", config.mesh.clusters.front().addresses)

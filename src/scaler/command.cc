@@ -6,6 +6,7 @@
 #include <cstdio>
 
 #include "base/exit_code.h"
+#include "net/early_signals.h"
 #include "net/open_files.h"
 #include "net/run_loop.h"
 #include "net/shutdown.h"
@@ -27,6 +28,7 @@ std::string_view channel_of(const GrpcTls& tls) {
 
 int run_scaler(Config config) {
   net::raise_open_files_max();
+  net::defer_stop_signals();
   boost::asio::io_context io(1);
   const std::string grpc_host = config.grpc.host.empty() ? "0.0.0.0" : config.grpc.host;
   const std::string_view channel = channel_of(config.settings.grpc_tls);
