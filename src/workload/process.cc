@@ -6,7 +6,6 @@
 #include <spawn.h>
 #include <sys/mman.h>
 #include <sys/socket.h>
-#include <sys/syscall.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
@@ -22,7 +21,7 @@ namespace {
 using boost::system::error_code;
 
 constexpr const char* kOurselves = "/proc/self/exe";
-// Descriptors from here up cannot clash with those that the supervisor expects at 0 to 3.
+// Descriptors from here up cannot clash with those that the supervisor expects at 0 to 4.
 constexpr int kSafeFd = 10;
 
 class Fd {
@@ -102,6 +101,7 @@ struct TheirEnds {
   Fd control;
   Fd input;   // none: /dev/null
   Fd output;  // none: gantry's own
+  Fd lifeline;
 };
 
 int spawn_supervisor(const TheirEnds& ends, std::vector<std::string> argv, std::vector<std::string> environment,
@@ -117,8 +117,7 @@ int spawn_supervisor(const TheirEnds& ends, std::vector<std::string> argv, std::
     posix_spawn_file_actions_adddup2(&settings.actions, ends.output.get(), 2);
   }
   posix_spawn_file_actions_adddup2(&settings.actions, ends.control.get(), kControlFd);
-  // not every library opens with close-on-exec
-  posix_spawn_file_actions_addclosefrom_np(&settings.actions, kControlFd + 1);
+  posix_spawn_file_actions_adddup2(&settings.actions, ends.lifeline.get(), kLifelineFd);
   sigset_t none, all;
   sigemptyset(&none);
   sigfillset(&all);
@@ -173,19 +172,15 @@ Result<void> Process::spawn(const Command& command) {
     theirs.input = file_of(*command.input);
     if (theirs.input.get() < 0 || !theirs.input.move_up()) return no_resource("standard input", errno);
   }
-  if (!theirs.control.move_up() || !theirs.output.move_up()) return no_resource("descriptors", errno);
+  if (pipe2(pipe, O_CLOEXEC) != 0) return no_resource("pipe", errno);
+  Fd end(pipe[0]);
+  theirs.lifeline = Fd(pipe[1]);
+  if (!theirs.control.move_up() || !theirs.output.move_up() || !theirs.lifeline.move_up())
+    return no_resource("descriptors", errno);
   if (command.shares_output) theirs.output = Fd();
   if (int error = spawn_supervisor(theirs, std::move(argv), command.environment, supervisor_); error != 0) {
     supervisor_ = -1;
     return no_resource(command.file, error);
-  }
-  Fd end(static_cast<int>(syscall(SYS_pidfd_open, supervisor_, 0)));
-  if (end.get() < 0) {
-    const int error = errno;
-    ours = Fd();  // the supervisor sees the end and goes
-    waitpid(supervisor_, nullptr, 0);
-    supervisor_ = -1;
-    return no_resource("pidfd_open", error);
   }
   control_.assign(ours.release());
   output_.assign(output.release());
@@ -296,8 +291,10 @@ void Process::close() {
   if (supervisor_ > 0) {
     constexpr int patience_ms = 2000;
     pollfd end{end_.native_handle(), POLLIN, 0};
-    poll(&end, 1, patience_ms);
-    waitpid(supervisor_, nullptr, WNOHANG);
+    // The pipe closes just before the process can be reaped, so that short wait has to block.
+    const int options = poll(&end, 1, patience_ms) == 1 ? 0 : WNOHANG;
+    while (waitpid(supervisor_, nullptr, options) < 0 && errno == EINTR) {
+    }
     supervisor_ = -1;
   }
   end_.close(ignored);

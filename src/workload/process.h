@@ -81,7 +81,7 @@ class Process : public std::enable_shared_from_this<Process> {
   bool exit_known_ = false;
   boost::asio::posix::stream_descriptor control_;
   boost::asio::posix::stream_descriptor output_;
-  boost::asio::posix::stream_descriptor end_;  // pidfd of the supervisor
+  boost::asio::posix::stream_descriptor end_;  // read end of the pipe at kLifelineFd
   std::array<char, 64> report_buffer_;
   std::array<char, 16384> output_buffer_;
 };

@@ -1,5 +1,6 @@
 #include "workload/supervisor.h"
 
+#include <dirent.h>
 #include <fcntl.h>
 #include <poll.h>
 #include <signal.h>
@@ -13,6 +14,7 @@
 
 #include <cerrno>
 #include <cstdint>
+#include <cstdlib>
 #include <cstring>
 
 // Everything here runs before main, in a process with one thread: system calls only, no allocation, no exceptions.
@@ -120,10 +122,28 @@ class Supervisor {
   int status_ = 0;
 };
 
+// Not every library opens with close-on-exec. closefrom() would need glibc 2.34.
+void close_inherited_descriptors() {
+  const int list = open("/proc/self/fd", O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+  if (list < 0) return;
+  alignas(dirent64) char buffer[4096];
+  for (long size; (size = syscall(SYS_getdents64, list, buffer, sizeof buffer)) > 0;) {
+    for (long at = 0; at < size;) {
+      const auto* entry = reinterpret_cast<const dirent64*>(buffer + at);
+      const int fd = std::atoi(entry->d_name);
+      if (fd > kLifelineFd && fd != list) close(fd);
+      at += entry->d_reclen;
+    }
+  }
+  close(list);
+}
+
 [[noreturn]] void supervise(char** argv) {
+  close_inherited_descriptors();
   prctl(PR_SET_NAME, kSupervisorName);
   prctl(PR_SET_CHILD_SUBREAPER, 1);
   fcntl(kControlFd, F_SETFD, FD_CLOEXEC);
+  fcntl(kLifelineFd, F_SETFD, FD_CLOEXEC);
   // signals to the whole session are not meant for the supervisor
   sigset_t all;
   sigfillset(&all);

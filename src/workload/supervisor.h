@@ -19,6 +19,8 @@ namespace gantry::workload {
 inline constexpr const char* kSupervisorName = "replica-init";
 // The supervisor's end of a SOCK_SEQPACKET pair. Its environment, standard output and standard error are the replica's.
 inline constexpr int kControlFd = 3;
+// A pipe that only the supervisor holds open, so that its exit can be polled for. A pidfd would need Linux 5.3.
+inline constexpr int kLifelineFd = 4;
 
 // Gantry to supervisor: one byte. The end of the connection means: kill everything.
 enum class Order : char { terminate = 'T', kill = 'K' };
