@@ -4,6 +4,7 @@ project(gantry VERSION 0.1.0 LANGUAGES CXX)
 set(CMAKE_CXX_STANDARD 23)
 set(CMAKE_CXX_STANDARD_REQUIRED ON)
 set(CMAKE_CXX_EXTENSIONS OFF)
+set(CMAKE_CXX_SCAN_FOR_MODULES OFF)
 set(CMAKE_EXPORT_COMPILE_COMMANDS ON)
 
 option(GANTRY_TESTS "build the tests" ON)
@@ -11,6 +12,7 @@ set(GANTRY_SANITIZE "" CACHE STRING "value for -fsanitize=, empty for none")
 option(GANTRY_COVERAGE "count which lines run; see tools/coverage" OFF)
 
 include(cmake/toolchain.cmake)
+include(cmake/optimization.cmake)
 include(cmake/layer.cmake)
 include(cmake/web.cmake)
 include(cmake/example.cmake)
@@ -19,6 +21,7 @@ include(cmake/raft.cmake)
 include(cmake/layers.cmake)
 
 add_executable(gantry src/main.cc)
+gantry_prefer_optimized_objects(gantry)
 target_link_libraries(gantry PRIVATE gantry_cli gantry_flags)
 if(NOT GANTRY_SANITIZE)
   # Takes the place of malloc (docs/dependencies.md). Nothing names it, so a linker that drops what nobody needs must keep it.

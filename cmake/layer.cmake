@@ -1,13 +1,17 @@
 # gantry_layer(FOLDER PURE|EDGE [allowed...]): library gantry_FOLDER of every .cc below src/FOLDER, linked to exactly
 # the folders that it may include. A folder without a .cc yet is an interface library, so the table can be ahead.
 
-set(GANTRY_PCH_PURE <algorithm> <array> <charconv> <cstdint> <expected> <functional> <map> <memory> <optional> <span>
-                    <string> <string_view> <tuple> <unordered_map> <utility> <variant> <vector> <fmt/format.h>)
-set(GANTRY_PCH_EDGE ${GANTRY_PCH_PURE} <boost/asio.hpp> <boost/json.hpp> <chrono> <mutex> <spdlog/spdlog.h>)
+set(GANTRY_SEPARATE "" CACHE STRING "regex of the files being edited: they are compiled outside their unity batch")
+
+set(GANTRY_PCH_PURE <algorithm> <array> <charconv> <cmath> <cstdint> <deque> <expected> <functional> <map> <memory>
+                    <optional> <ranges> <set> <span> <string> <string_view> <tuple> <unordered_map> <utility> <variant>
+                    <vector> <fmt/format.h> <base/extern_templates.h>)
+set(GANTRY_PCH_EDGE ${GANTRY_PCH_PURE} <boost/asio.hpp> <boost/json.hpp> <chrono> <filesystem> <fstream> <mutex>
+                    <random> <spdlog/spdlog.h>)
 
 # What a folder needs beside other folders.
 set(GANTRY_USES_wire OpenSSL::Crypto ZLIB::ZLIB PkgConfig::LZ4 PkgConfig::ZSTD Boost::json)
-set(GANTRY_USES_kube yaml-cpp)
+set(GANTRY_USES_kube yaml-cpp::yaml-cpp)
 set(GANTRY_USES_base Boost::json PkgConfig::ISAL)
 set(GANTRY_USES_net OpenSSL::SSL OpenSSL::Crypto spdlog::spdlog)
 set(GANTRY_USES_http ZLIB::ZLIB Boost::json)
@@ -23,21 +27,48 @@ set(GANTRY_USES_proxy gantry_web_assets)
 
 function(gantry_layer folder kind)
   set(library gantry_${folder})
-  file(GLOB_RECURSE sources CONFIGURE_DEPENDS ${PROJECT_SOURCE_DIR}/src/${folder}/*.cc)
+  file(GLOB_RECURSE sources CONFIGURE_DEPENDS RELATIVE ${PROJECT_SOURCE_DIR}/src ${PROJECT_SOURCE_DIR}/src/${folder}/*.cc)
   list(TRANSFORM ARGN PREPEND gantry_ OUTPUT_VARIABLE allowed)
+  set(uses gantry_flags ${allowed} ${GANTRY_USES_${folder}})
+  if(kind STREQUAL "EDGE")
+    list(APPEND uses gantry_asio spdlog::spdlog)
+  endif()
   if(sources)
-    add_library(${library} STATIC ${sources})
-    target_link_libraries(${library} PUBLIC gantry_flags ${allowed} ${GANTRY_USES_${folder}})
-    if(kind STREQUAL "EDGE")
-      target_link_libraries(${library} PUBLIC spdlog::spdlog)
-    endif()
-    gantry_pch(${library} ${kind})
+    add_library(${library} STATIC)
   else()
     add_library(${library} INTERFACE)
-    target_link_libraries(${library} INTERFACE gantry_flags ${allowed} ${GANTRY_USES_${folder}})
   endif()
+  target_link_libraries(${library} INTERFACE ${uses})
+  foreach(source ${sources})
+    gantry_tier_of(${source} tier)
+    if(NOT TARGET ${library}_${tier})
+      gantry_batch(${library} ${tier} ${kind} ${uses})
+    endif()
+    target_sources(${library}_${tier} PRIVATE src/${source})
+    gantry_separate_edited(src/${source})
+  endforeach()
   set_property(GLOBAL APPEND PROPERTY GANTRY_LAYERS ${folder})
   set_property(GLOBAL PROPERTY GANTRY_KIND_${folder} ${kind})
+endfunction()
+
+# The files of one library and one optimization tier. They are compiled as one unit, because every unit instantiates
+# the same Asio and standard library templates again. ARGN: the libraries that they use.
+function(gantry_batch library tier kind)
+  set(batch ${library}_${tier})
+  add_library(${batch} OBJECT)
+  set_target_properties(${batch} PROPERTIES UNITY_BUILD_BATCH_SIZE 0)
+  target_link_libraries(${batch} PRIVATE ${ARGN})
+  target_compile_options(${batch} PRIVATE "$<$<CONFIG:Release>:${GANTRY_OPTIONS_${tier}}>")
+  gantry_pch(${batch} ${kind})
+  target_sources(${library} PRIVATE $<TARGET_OBJECTS:${batch}>)
+  set_property(GLOBAL APPEND PROPERTY GANTRY_OBJECTS_${tier} $<TARGET_OBJECTS:${batch}>)
+endfunction()
+
+function(gantry_separate_edited)
+  if(GANTRY_SEPARATE)
+    list(FILTER ARGN INCLUDE REGEX "${GANTRY_SEPARATE}")
+    set_property(SOURCE ${ARGN} PROPERTY SKIP_UNITY_BUILD_INCLUSION ON)
+  endif()
 endfunction()
 
 # One precompiled header for the pure folders, one for the edges; every target of a kind shares it.

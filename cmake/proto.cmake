@@ -1,6 +1,9 @@
 # The interfaces of proto/, generated below the build tree: library gantry_messages has the messages. Tests and measurements call
 # us with gRPC's own client: gantry_proto_clients() gives them library gantry_proto_client.
-find_package(Protobuf REQUIRED)
+find_package(Protobuf CONFIG QUIET)  # From version 22 on, only this form links the Abseil libraries that it needs.
+if(NOT Protobuf_FOUND)
+  find_package(Protobuf REQUIRED)
+endif()
 
 set(proto_source ${PROJECT_SOURCE_DIR}/proto)
 set(proto_out ${PROJECT_BINARY_DIR}/generated/proto)
@@ -30,7 +33,7 @@ target_include_directories(gantry_messages SYSTEM PUBLIC ${proto_out})
 target_link_libraries(gantry_messages PUBLIC gantry_flags)
 # PRIVATE: their compile flags would make the precompiled headers of those that use the messages useless
 target_link_libraries(gantry_messages PRIVATE protobuf::libprotobuf)
-target_compile_options(gantry_messages PRIVATE -w)
+target_compile_options(gantry_messages PRIVATE -w $<$<CONFIG:Release>:-O1>)
 set_target_properties(gantry_messages PROPERTIES UNITY_BUILD OFF)  # its files repeat names
 
 function(gantry_proto_clients)
@@ -39,6 +42,6 @@ function(gantry_proto_clients)
   add_library(gantry_proto_client STATIC ${proto_generated})
   target_link_libraries(gantry_proto_client PUBLIC gantry_messages)
   target_link_libraries(gantry_proto_client PRIVATE gRPC::grpc++)
-  target_compile_options(gantry_proto_client PRIVATE -w)
+  target_compile_options(gantry_proto_client PRIVATE -w $<$<CONFIG:Release>:-O1>)
   set_target_properties(gantry_proto_client PROPERTIES UNITY_BUILD OFF)
 endfunction()

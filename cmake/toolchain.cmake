@@ -4,7 +4,7 @@ find_package(OpenSSL REQUIRED)
 find_package(ZLIB REQUIRED)
 find_package(fmt REQUIRED)
 find_package(spdlog REQUIRED)
-find_package(Boost 1.81 REQUIRED COMPONENTS json)
+find_package(Boost 1.81 CONFIG REQUIRED COMPONENTS json)
 find_package(yaml-cpp REQUIRED)
 find_package(RocksDB REQUIRED)
 find_package(PkgConfig REQUIRED)
@@ -13,7 +13,11 @@ pkg_check_modules(ZSTD REQUIRED IMPORTED_TARGET libzstd)
 pkg_check_modules(ISAL REQUIRED IMPORTED_TARGET libisal)
 pkg_check_modules(RE2 REQUIRED re2)  # by its libraries: its -pthread does not fit the precompiled header
 pkg_check_modules(NGHTTP2 REQUIRED IMPORTED_TARGET libnghttp2)
-find_package(mimalloc 2 REQUIRED)
+pkg_check_modules(RDKAFKA REQUIRED IMPORTED_TARGET rdkafka>=2.0.2)
+find_package(mimalloc REQUIRED)
+if(NOT TARGET yaml-cpp::yaml-cpp)  # its name since 0.8
+  add_library(yaml-cpp::yaml-cpp ALIAS yaml-cpp)
+endif()
 
 find_program(CCACHE ccache)
 if(CCACHE)
@@ -35,9 +39,16 @@ if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
                          -fpch-preprocess)
   # a twentieth to a tenth of the time went into collecting garbage of a compiler that ends soon anyway
   target_compile_options(gantry_flags INTERFACE --param=ggc-min-heapsize=2097152)  # KiB
+else()
+  # libstdc++ 12 hides std::expected unless the compiler reports this version of concepts.
+  target_compile_options(gantry_flags INTERFACE -D__cpp_concepts=202002L -Wno-builtin-macro-redefined)
 endif()
-target_compile_definitions(gantry_flags INTERFACE FMT_HEADER_ONLY=0 SPDLOG_FMT_EXTERNAL SPDLOG_COMPILED_LIB
-                           BOOST_ASIO_NO_DEPRECATED)
+find_program(GANTRY_MOLD mold)
+if(GANTRY_MOLD)
+  target_link_options(gantry_flags INTERFACE -fuse-ld=mold)
+endif()
+target_compile_definitions(gantry_flags INTERFACE SPDLOG_FMT_EXTERNAL SPDLOG_COMPILED_LIB BOOST_ASIO_NO_DEPRECATED
+                           BOOST_ASIO_SEPARATE_COMPILATION)
 target_link_libraries(gantry_flags INTERFACE fmt::fmt Threads::Threads)
 if(GANTRY_SANITIZE)
   target_compile_options(gantry_flags INTERFACE -fsanitize=${GANTRY_SANITIZE})
@@ -50,3 +61,6 @@ if(GANTRY_COVERAGE)
   target_link_options(gantry_flags INTERFACE --coverage -Wl,--wrap=_exit,-u,__wrap__exit)
   target_link_libraries(gantry_flags INTERFACE gantry_coverage_exit)
 endif()
+
+add_library(gantry_asio STATIC cmake/asio.cc)
+target_link_libraries(gantry_asio PUBLIC gantry_flags Boost::headers OpenSSL::SSL)

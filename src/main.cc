@@ -1,3 +1,8 @@
 #include "cli/main.h"
 
-int main(int argc, char** argv) { return gantry::cli::main(argc, argv, GANTRY_VERSION); }
+#include "net/system_ca.h"
+
+int main(int argc, char** argv) {
+  gantry::net::locate_system_ca_certificates();
+  return gantry::cli::main(argc, argv, GANTRY_VERSION);
+}

@@ -3,6 +3,9 @@
 #pragma once
 
 #include <fmt/format.h>
+#if FMT_VERSION >= 110000
+#include <fmt/ranges.h>  // fmt::join moved there
+#endif
 
 #include <expected>
 #include <string>

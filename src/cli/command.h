@@ -2,7 +2,7 @@
 // kCommands in cli/command_table.h; a command lives in one file of cli/commands/.
 #pragma once
 
-#include <CLI/App.hpp>
+#include <CLI/CLI.hpp>
 #include <functional>
 #include <span>
 #include <string>

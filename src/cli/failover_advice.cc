@@ -8,8 +8,6 @@ namespace gantry::cli {
 
 namespace {
 
-using State = Findings::State;
-
 std::string_view value_of(const controller::Properties& settings, std::string_view name, std::string_view otherwise) {
   const auto found = settings.find(name);
   return found == settings.end() ? otherwise : std::string_view(found->second);
@@ -24,7 +22,7 @@ std::vector<std::string> advise_on_broker(std::string_view what, const controlle
   bool safe = true;
   const auto warn = [&](std::string found, std::string advice) {
     safe = false;
-    findings.add(State::warning, check, std::move(found), std::move(advice));
+    findings.add(Findings::State::warning, check, std::move(found), std::move(advice));
   };
   if (value_of(settings, "allAckInSyncStateSet", "false") != "true") {
     warn("allAckInSyncStateSet=false: messages are acknowledged that a member in sync does not have yet",
@@ -35,7 +33,7 @@ std::vector<std::string> advise_on_broker(std::string_view what, const controlle
     warn(fmt::format("minInSyncReplicas={}: messages are acknowledged that the master alone has", in_sync),
          "they are lost with its disk; set minInSyncReplicas=2");
   }
-  if (safe) findings.add(State::ok, check, "acknowledged messages survive the loss of the master");
+  if (safe) findings.add(Findings::State::ok, check, "acknowledged messages survive the loss of the master");
 
   std::vector<std::string> controllers;
   std::string_view rest = value_of(settings, "controllerAddr", "");
@@ -49,11 +47,11 @@ std::vector<std::string> advise_on_broker(std::string_view what, const controlle
 
 void advise_on_controller(std::string_view what, const controller::Properties& settings, Findings& findings) {
   if (value_of(settings, "enableElectUncleanMaster", "false") == "true") {
-    findings.add(State::warning, std::string(what),
+    findings.add(Findings::State::warning, std::string(what),
                  "enableElectUncleanMaster=true: a member that is not in sync may become master",
                  "what only the others have is lost then; set enableElectUncleanMaster=false");
   } else {
-    findings.add(State::ok, std::string(what), "only members in sync become master");
+    findings.add(Findings::State::ok, std::string(what), "only members in sync become master");
   }
 }
 

@@ -18,10 +18,10 @@ namespace json = boost::json;
 
 namespace {
 
-constexpr std::chrono::milliseconds kAskEveryWhileUnsure{500};
-constexpr std::chrono::milliseconds kAskEvery{5'000};
+constexpr std::chrono::milliseconds kProbeEveryWhileUnsure{500};
+constexpr std::chrono::milliseconds kProbeEvery{5'000};
 constexpr std::chrono::milliseconds kAskTimeout{1'000};
-constexpr std::chrono::seconds kSayEvery{60};
+constexpr std::chrono::seconds kWarnEvery{60};
 
 std::string own_address(const Config& config) { return config.own() ? net::to_string(config.own()->endpoint) : ""; }
 
@@ -66,7 +66,7 @@ TwinVerdict judge_twin(const Config& config, const Identity& own, const Instance
 }
 
 Twins::Twins(boost::asio::io_context& io, remoting::Client& client, const Config& config, const Identity& own)
-    : client_(client), config_(config), own_(own), again_(io, [this] { ask(); }), seen_limit_(kSayEvery) {}
+    : client_(client), config_(config), own_(own), again_(io, [this] { ask(); }), seen_limit_(kWarnEvery) {}
 
 void Twins::start(raft::NodeId node, std::string recorded, std::function<void()> alone,
                   std::function<void(const Error&)> found) {
@@ -110,16 +110,16 @@ void Twins::answered(const Result<PeerIdentity>& answer) {
   say(verdict);
   if (verdict.step == TwinVerdict::Step::alone && alone_) {
     why_.clear();
-    again_.ring_after(verdict.why.empty() ? kAskEvery : kAskEveryWhileUnsure);
+    again_.ring_after(verdict.why.empty() ? kProbeEvery : kProbeEveryWhileUnsure);
     return std::exchange(alone_, nullptr)();
   }
   if (alone_) why_ = verdict.why;
-  again_.ring_after(verdict.why.empty() ? kAskEvery : kAskEveryWhileUnsure);
+  again_.ring_after(verdict.why.empty() ? kProbeEvery : kProbeEveryWhileUnsure);
 }
 
 void Twins::say(const TwinVerdict& verdict) {
   const auto now = net::Alarm::Clock::now();
-  if (verdict.why == said_ && now - said_at_ < kSayEvery) return;
+  if (verdict.why == said_ && now - said_at_ < kWarnEvery) return;
   said_ = verdict.why;
   said_at_ = now;
   if (said_.empty()) return;
@@ -145,6 +145,6 @@ void Twins::asked(std::string_view body) {
   if (seen_limit_.admit()) spdlog::error("controller: {}", seen_);
 }
 
-std::string Twins::seen() const { return net::Alarm::Clock::now() - seen_at_ < kSayEvery ? seen_ : std::string(); }
+std::string Twins::seen() const { return net::Alarm::Clock::now() - seen_at_ < kWarnEvery ? seen_ : std::string(); }
 
 }  // namespace gantry::controller

@@ -38,7 +38,7 @@ Result<wire::HeartbeatData> read_heartbeat(std::string_view body) {
 }
 
 bool is_producer(const wire::HeartbeatData& client) {
-  constexpr std::string_view kOfEachClient = "CLIENT_INNER_PRODUCER";
+  static constexpr std::string_view kOfEachClient = "CLIENT_INNER_PRODUCER";
   return std::ranges::any_of(client.producer_data_set,
                              [](const auto& producer) { return producer.group_name != kOfEachClient; });
 }

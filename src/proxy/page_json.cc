@@ -185,7 +185,7 @@ std::string text_of(const routing::Match& match) {
   return parts.empty() ? "everything" : fmt::format("{}", fmt::join(parts, ", "));
 }
 
-json::object route_json(const routing::Route& route) {
+json::object route_row(const routing::Route& route) {
   json::array to;
   for (const routing::Destination& destination : route.destinations) {
     std::string subset;
@@ -237,7 +237,7 @@ json::object proxy_json(const RecentViews::Span& seen, std::int64_t now_ms) {
                                     {"answered", cluster.answered},
                                     {"brokers", std::move(brokers)}});
   }
-  for (const routing::Route& route : *view.routes) routes.push_back(route_json(route));
+  for (const routing::Route& route : *view.routes) routes.push_back(route_row(route));
   Counts lately;
   const Rates rate(seen);
   for (std::size_t place = 0; place < view.traffic.size(); ++place) {

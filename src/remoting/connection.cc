@@ -1,5 +1,6 @@
 #include "remoting/connection.h"
 
+#include <boost/asio/ssl/error.hpp>
 #include <spdlog/spdlog.h>
 
 #include <algorithm>

@@ -15,7 +15,7 @@ namespace pb = ::google::protobuf;
 // The file and what it imports, each once.
 void add_file(const pb::FileDescriptor& file, std::set<std::string>& added,
               reflection_wire::FileDescriptorResponse& response) {
-  if (!added.insert(file.name()).second) return;
+  if (!added.emplace(file.name()).second) return;
   pb::FileDescriptorProto proto;
   file.CopyTo(&proto);
   response.add_file_descriptor_proto(proto.SerializeAsString());

@@ -146,7 +146,11 @@ Result<std::unique_ptr<Database>> Database::open(const Options& options) {
 
   const std::vector<rocksdb::ColumnFamilyDescriptor> families = {
       {rocksdb::kDefaultColumnFamilyName, meta}, {"index", index}, {"keys", keys}, {"timers", timers}};
+#if ROCKSDB_MAJOR >= 10
+  std::unique_ptr<rocksdb::DB> db;
+#else
   rocksdb::DB* db = nullptr;
+#endif
   const auto status = rocksdb::DB::Open(database_options(options, database->env_.get()), options.directory, families,
                                         &database->families_, &db);
   if (!status.ok()) {
@@ -169,7 +173,7 @@ Result<std::unique_ptr<Database>> Database::open(const Options& options) {
     }
     return std::unexpected(std::move(error));
   }
-  database->db_.reset(db);
+  database->db_ = std::unique_ptr<rocksdb::DB>(std::move(db));
   return database;
 }
 

@@ -6,7 +6,7 @@
 namespace gantry::wire {
 namespace {
 
-constexpr std::array<std::string_view, 14> kNames = {"JAVA",   "CPP",  "DOTNET", "PYTHON", "DELPHI",
+constexpr std::array<std::string_view, 14> kLanguageNames = {"JAVA",   "CPP",  "DOTNET", "PYTHON", "DELPHI",
                                                      "ERLANG", "RUBY", "OTHER",  "HTTP",   "GO",
                                                      "PHP",    "OMS",  "RUST",   "NODE_JS"};
 constexpr std::uint8_t kOther = 7;
@@ -23,12 +23,12 @@ bool is_name(std::string_view text) {
 
 std::string_view language_name(const Language& language) {
   if (!language.name.empty()) return language.name;
-  return kNames[language.code < kNames.size() ? language.code : kOther];
+  return kLanguageNames[language.code < kLanguageNames.size() ? language.code : kOther];
 }
 
 Language language_of(std::string_view name) {
-  for (std::uint8_t code = 0; code < kNames.size(); ++code) {
-    if (kNames[code] == name) return {code, {}};
+  for (std::uint8_t code = 0; code < kLanguageNames.size(); ++code) {
+    if (kLanguageNames[code] == name) return {code, {}};
   }
   return {kOther, is_name(name) ? std::string(name) : std::string()};
 }

@@ -64,8 +64,8 @@ AnyConsumer any(std::shared_ptr<C> consumer) {
   return result;
 }
 
-struct State {
-  explicit State(asio::io_context& io) : finished(io), tick(io) {}
+struct ConsumeState {
+  explicit ConsumeState(asio::io_context& io) : finished(io), tick(io) {}
   std::uint64_t processed = 0;
   std::uint64_t acknowledged = 0;
   std::uint64_t unacknowledged = 0;  // handled, and no acknowledgement is known
@@ -120,7 +120,7 @@ AnyConsumer make_consumer(const ConsumeOptions& options, std::shared_ptr<rocketm
 }
 
 // Once a second: what is wrong when something is, and when no output was asked for "consumed 1234 (56/s)".
-asio::awaitable<void> show_progress(std::shared_ptr<State> state, bool with_rate) {
+asio::awaitable<void> show_progress(std::shared_ptr<ConsumeState> state, bool with_rate) {
   auto last_at = std::chrono::steady_clock::now();
   std::uint64_t last = 0;
   std::string shown;
@@ -141,7 +141,7 @@ asio::awaitable<void> show_progress(std::shared_ptr<State> state, bool with_rate
 }
 
 // What was asked for was done, or why not and what to do. Returns the exit code.
-int conclude(const ConsumeOptions& options, const State& state) {
+int conclude(const ConsumeOptions& options, const ConsumeState& state) {
   const std::string error = state.consumer.last_error();
   if (state.unacknowledged > 0) {
     print_error(fmt::format(
@@ -192,9 +192,9 @@ void check_one(const CLI::App& command, const ConsumeOptions& options) {
 }
 
 asio::awaitable<int> run_consume(const ConsumeOptions& options, std::shared_ptr<rocketmq::Cluster> cluster) {
-  auto state = std::make_shared<State>(cluster->io());
+  auto state = std::make_shared<ConsumeState>(cluster->io());
   // the state owns the consumer, which keeps these: they must not own the state
-  const std::weak_ptr<State> weak = state;
+  const std::weak_ptr<ConsumeState> weak = state;
   auto handler = [weak, &options, cluster](const ReceivedMessage&) -> asio::awaitable<Outcome> {
     if (options.cost.count() > 0) {
       asio::steady_timer work(cluster->io(), options.cost);

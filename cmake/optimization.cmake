@@ -1,0 +1,42 @@
+# How much each source file is optimized in a release build. Optimizing is about half of the compile time, so only code
+# that runs for every message gets all of it.
+#
+#   hot   -O2  request paths of the broker, the proxy and the controller
+#   warm  -O1  clients and pollers, which mostly wait for the network (the default)
+#   cold  -Og  command line, configuration, start-up and admin pages
+#
+# The patterns match paths below src/. A cold pattern overrides a hot one.
+set(GANTRY_HOT_SOURCES "(base|wire|queueing|replication|routing|net|remoting|store|raft|broker|proxy|controller)/")
+set(GANTRY_COLD_SOURCES
+    "(cli|kube|kube_api|scaling|autoscaler|workload|up)/"
+    "broker/handlers/(get_|put_|delete_|set_|clean_|clone_|reset_|query_(topic|message|subscription|consume_))"
+    "proxy/(admin_|page_json|stats|command|settings|mesh_file|watched_mesh)"
+    "controller/(certificates|command|config_file|directory|disk_usage|formation|founding|http_listener|identity)"
+    "controller/(java_|live_settings|member_|metrics_text|page_json|participation|peer_list|preflight|properties)"
+    "controller/(recovery|set_json|twins)"
+    "controller/handlers/(bootstrap|change_members|get_config|import_sets|list_|node_|take_snapshot|update_config)")
+set(GANTRY_OPTIONS_hot)
+set(GANTRY_OPTIONS_warm -O1)
+set(GANTRY_OPTIONS_cold -Og)
+
+# Sets `out` to hot, warm or cold for a path below src/.
+function(gantry_tier_of path out)
+  set(${out} warm PARENT_SCOPE)
+  if(path MATCHES "^${GANTRY_HOT_SOURCES}")
+    set(${out} hot PARENT_SCOPE)
+  endif()
+  foreach(pattern ${GANTRY_COLD_SOURCES})
+    if(path MATCHES "^${pattern}")
+      set(${out} cold PARENT_SCOPE)
+    endif()
+  endforeach()
+endfunction()
+
+# Lists the optimized objects first. The linker keeps the first copy of a template that it sees, and a cold copy would
+# slow down its hot callers.
+function(gantry_prefer_optimized_objects program)
+  foreach(tier hot warm)
+    get_property(objects GLOBAL PROPERTY GANTRY_OBJECTS_${tier})
+    target_sources(${program} PRIVATE ${objects})
+  endforeach()
+endfunction()
