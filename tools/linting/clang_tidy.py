@@ -1,0 +1,59 @@
+"""Runs clang-tidy. Library headers take most of its time, so files are batched and clean results are cached."""
+
+import collections
+import concurrent.futures
+import hashlib
+import json
+import os
+import pathlib
+import subprocess
+
+FLAGS = [
+    *(
+        "-std=c++23",
+        "-Isrc",
+        "-Itests",
+        "-isystem",
+        "build/release/generated",
+        "-isystem",
+        "build/release/generated/proto",
+    ),
+    *("-DSPDLOG_FMT_EXTERNAL", "-DSPDLOG_COMPILED_LIB", "-DBOOST_ASIO_SEPARATE_COMPILATION", "-I."),
+    *("-D__cpp_concepts=202002L", "-Wno-builtin-macro-redefined"),  # As in cmake/toolchain.cmake.
+]
+
+
+def batch_of(file: str) -> str:
+    """Files share a batch if they are linked into one program, so that their names cannot clash."""
+    if file.startswith(("src/", "cmake/")):
+        return "src"
+    program = file.rpartition("/")[0] if file.startswith(("tests/unit/", "tests/sim/")) else file
+    return program.replace("/", "-")
+
+
+def _check_batch(name: str, files: list[str], cache: pathlib.Path) -> bool:
+    unit = pathlib.Path("build/lint") / f"{name}.cc"
+    unit.parent.mkdir(parents=True, exist_ok=True)
+    unit.write_text("".join(f'#include "{file}"\n' for file in files))
+    source = subprocess.run(["clang++-19", "-E", "-C", *FLAGS, str(unit)], stdout=subprocess.PIPE, check=False)
+    if source.returncode != 0:
+        return False
+    clean = cache / hashlib.sha256(source.stdout + pathlib.Path(".clang-tidy").read_bytes()).hexdigest()
+    if clean.exists():
+        return True
+    only = json.dumps([{"name": file} for file in files])
+    command = ["clang-tidy-19", "--quiet", "--header-filter=.*", f"--line-filter={only}", str(unit), "--", *FLAGS]
+    if subprocess.call(command) != 0:
+        return False
+    clean.touch()
+    return True
+
+
+def check(files: list[str], cache: pathlib.Path) -> bool:
+    cache.mkdir(parents=True, exist_ok=True)
+    batches = collections.defaultdict(list)
+    for file in files:
+        batches[batch_of(file)].append(file)
+    with concurrent.futures.ThreadPoolExecutor(int(os.environ.get("JOBS", "2"))) as pool:
+        results = list(pool.map(lambda name: _check_batch(name, batches[name], cache), batches))
+    return all(results)
