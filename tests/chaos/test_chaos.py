@@ -34,7 +34,7 @@ def test_given_planted_lies_then_the_checker_finds_each(built):
 ])
 def test_given_a_fault_then_histories_are_linearizable_and_all_nodes_recover(built, tmp_path, nodes, fault):
     if not os.access(GANTRY, os.X_OK):
-        pytest.skip(f"no gantry binary at {GANTRY} (set GANTRY)")
+        pytest.fail(f"no gantry binary at {GANTRY} (set GANTRY)")
     done = subprocess.run([built / "chaos", "-executable", GANTRY, "-shim", built / "shim.so", "-nodes", str(nodes), "-faults", fault,
                            "-hold", "1500ms", "-out", tmp_path], capture_output=True, text=True, timeout=120)
     assert done.returncode == 0, done.stdout + done.stderr

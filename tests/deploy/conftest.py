@@ -17,7 +17,7 @@ from support import gantry  # noqa: E402
 def binary():
     path = gantry.binary()
     if not path:
-        pytest.skip(f"no gantry binary at {gantry.path()} (set GANTRY)")
+        pytest.fail(f"no gantry binary at {gantry.path()} (set GANTRY)")
     return path
 
 

@@ -24,7 +24,7 @@ def package(binary, tmp_path_factory):
     configuration = binary.parent / "CPackConfig.cmake"
     lacking = [tool for tool in ("cpack", "dpkg-deb", "dpkg-shlibdeps", "file") if not shutil.which(tool)]
     if lacking or not configuration.exists():
-        pytest.skip(f"no {', '.join(lacking) or configuration} here")
+        pytest.fail(f"no {', '.join(lacking) or configuration} here")
     directory = tmp_path_factory.mktemp("deb")
     run("cpack", "--config", configuration, "-B", directory)
     found, = directory.glob("gantry_*.deb")
@@ -98,7 +98,7 @@ def test_GivenAUnit_WhenItsCommandIsRead_ThenEveryOptionIsOneOfTheBinarys(unpack
     text = (unpacked[0] / "usr/lib/systemd/system" / unit).read_text()
     command = re.search(r"^ExecStart=/usr/bin/gantry (\S+) (.*)$", text, re.M)
     if f"\n  {command[1]} " not in run(binary, "--help"):
-        pytest.skip(f"this gantry has no command {command[1]}")
+        pytest.fail(f"this gantry has no command {command[1]}")
     options = re.findall(r"--[a-z-]+", command[2] + (unpacked[0] / "etc/gantry/broker.env").read_text().split("\n")[-2] * (command[1] == "broker"))
 
     known = re.findall(r"--[a-z-]+", run(binary, command[1], "--help"))

@@ -40,7 +40,7 @@ def test_given_what_run_installs_then_all_that_configuring_looks_for_is_there():
     assert configurations
     missing = {}
     for name, directory in configurations:
-        owners = {line.split(":")[0] for line in output("dpkg", "-S", directory).splitlines()}
+        owners = {owner.split(":")[0] for line in output("dpkg", "-S", directory).splitlines() for owner in line.split(": ")[0].split(", ")}
         if owners and not owners & installed:
             missing[name] = owners
     assert not missing, "move these to `build` in tools/setup"

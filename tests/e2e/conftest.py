@@ -87,7 +87,7 @@ def keda(plane, names):
 def binary():
     path = gantry.binary()
     if not path:
-        pytest.skip(f"no gantry binary at {gantry.path()} (set GANTRY)")
+        pytest.fail(f"no gantry binary at {gantry.path()} (set GANTRY)")
     return path
 
 
@@ -101,7 +101,7 @@ def brokers(binary, tmp_path_factory):
             directory = tmp_path_factory.mktemp(kind)
             if kind == "java":
                 if reason := java.setup():
-                    pytest.skip(reason)
+                    pytest.fail(reason)
                 running[kind] = stack.enter_context(rocketmq.apache(directory))
             else:
                 running[kind] = stack.enter_context(rocketmq.embedded(binary, directory))

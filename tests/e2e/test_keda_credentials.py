@@ -120,7 +120,7 @@ class JavaWithAcl:
 @pytest.fixture(scope="module")
 def java_acl(tmp_path_factory):
     if reason := java.setup():
-        pytest.skip(reason)
+        pytest.fail(reason)
     server = JavaWithAcl(tmp_path_factory.mktemp("java-acl"))
     yield server
     server.close()

@@ -99,7 +99,7 @@ def gantry_running(driver, binary, directory, *options, **broker):
 def peer():
     reason = java.setup()
     if reason:
-        pytest.skip(reason)
+        pytest.fail(reason)
 
 
 @pytest.fixture(scope="session")
@@ -121,7 +121,7 @@ def java_server(driver, tmp_path_factory):
 def binary():
     path = gantry.binary()
     if not path:
-        pytest.skip(f"no gantry binary at {gantry.path()} (set GANTRY)")
+        pytest.fail(f"no gantry binary at {gantry.path()} (set GANTRY)")
     return path
 
 

@@ -122,9 +122,9 @@ def test_given_a_producer_when_masters_are_killed_hang_and_are_cut_off_then_no_a
     took_s = []
     for fault in faults:
         for one in sets:
-            before = consumer.deliveries
             took_s.append((fault, len(one.brokers), fail(network, one, fault)))
-            consumer.delivered(before + 200, timeout_s=90)
+            delivered_before_recovery = set(consumer.keys)
+            wire.wait_until(lambda: len(consumer.keys) >= len(delivered_before_recovery) + 200, 90, "200 new messages")
     sent = producer.stop().outcome(60)
     acknowledged = {m["key"]: m["at_ms"] for m in sent["sent"] if m["status"] == "SEND_OK"}
     stopped = time.monotonic()
@@ -142,8 +142,10 @@ def test_given_a_producer_when_masters_are_killed_hang_and_are_cut_off_then_no_a
     record_property("summary", json.dumps(summary))
     print(json.dumps(summary))
     assert not missing, f"{summary}; {sorted(missing)[:10]}"
-    assert all(m["whole"] for m in messages)
-    assert len(acknowledged) > 400
+    assert not (damaged := [{**m, "acknowledged": m.get("key") in acknowledged} for m in messages if not m["whole"]]), json.dumps(damaged)
+    # Deliveries include duplicates and unacknowledged messages, so their count says nothing about acknowledgements.
+    assert any(m["key"] in acknowledged for m in messages[:200]), "no send succeeded before the first fault"
+    assert acknowledged.keys() - delivered_before_recovery, "no send succeeded after the last fault"
     for fault, _, seconds in took_s:
         assert seconds < FAILOVER_SECONDS_MAX[fault], took_s
 

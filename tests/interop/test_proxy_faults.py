@@ -123,6 +123,6 @@ def test_given_clients_when_proxies_and_brokers_fail_then_every_acknowledged_mes
         assert len(acknowledged) > 1_000
         # with the brokers and queues of what did come late, or not at all, and what the proxies said
         assert not missing, "\n".join([str(summary), str(places(sent["sent"], missing)), *(proxy.tail() for proxy in proxies)])
-        assert all(m["whole"] for m in messages)
+        assert not (damaged := [{**m, "acknowledged": m.get("key") in acknowledged} for m in messages if not m["whole"]]), json.dumps(damaged)
     record_property("summary", json.dumps(summary))
     print(json.dumps(summary))

@@ -15,7 +15,7 @@ from support import java
 def certificate(tmp_path_factory):
     """(certificate, key), PEM; the certificate is its own authority."""
     if not shutil.which("openssl"):
-        pytest.skip("no openssl to make a certificate with")
+        pytest.fail("no openssl to make a certificate with")
     directory = tmp_path_factory.mktemp("certificate")
     certificate, key = directory / "cert.pem", directory / "key.pem"
     subprocess.run(["openssl", "req", "-x509", "-newkey", "rsa:2048", "-nodes", "-days", "2", "-subj", "/CN=localhost",

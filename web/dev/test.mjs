@@ -37,6 +37,9 @@ if (step === 'check') {
   run(join(web, 'build.mjs'), '--tests', out);
   run('--test', ...testFiles(out));
 } else if (step === 'browser') {
+  Object.assign(process.env, env);
+  const { without } = await import('../../tests/browser/real.mjs');
+  if (without) throw new Error(`the browser tests cannot run: ${without}`);
   run('--test', '--test-concurrency=1', ...testFiles(join(web, '..', 'tests', 'browser')));
 } else {
   console.error('usage: node dev/test.mjs check|unit|browser BUILD_DIR');

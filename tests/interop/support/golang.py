@@ -13,7 +13,7 @@ def setup(directory, timeout_s=300):
         return None, "no Go"
     fetched = subprocess.run(["go", "mod", "download"], cwd=HERE, capture_output=True, text=True, timeout=timeout_s)
     if fetched.returncode != 0:
-        return None, f"the Go client cannot be fetched: {fetched.stderr.strip().splitlines()[-1]}"
+        raise RuntimeError(f"the Go client cannot be fetched:\n{fetched.stderr}")
     program = pathlib.Path(directory) / "rocketmq-go"
     done = subprocess.run(["go", "build", "-trimpath", "-buildvcs=false", "-mod=readonly", "-o", program, "."],
                           cwd=HERE, capture_output=True, text=True, timeout=timeout_s)

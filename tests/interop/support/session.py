@@ -1,5 +1,6 @@
 """What every session against real peers has: a time limit for each test, and the reasons of skips, counted."""
 import collections
+import os
 import re
 import signal
 
@@ -37,7 +38,7 @@ def pytest_configure(config):
 
 def leave_out_long(config, items):
     """Of a collection: those marked long, unless they were asked for."""
-    if config.getoption("--long", False):
+    if config.getoption("--long", False) or os.environ.get("GANTRY_LONG"):
         return
     long = [item for item in items if item.get_closest_marker("long")]
     config.hook.pytest_deselected(items=long)

@@ -353,7 +353,7 @@ std::string contents(const fs::path& file) {
 
 TEST(Golden, GivenARecordedFrameWhenDecodedAndEncodedThenItMeansTheSame) {
   const std::vector<Golden> frames = golden_frames();
-  if (frames.empty()) GTEST_SKIP() << "no golden frames are recorded here";
+  ASSERT_FALSE(frames.empty()) << "no golden frames are recorded here";
   for (const Golden& golden : frames) {
     SCOPED_TRACE(golden.description);
     const std::string bytes = contents(golden.file);

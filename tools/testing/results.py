@@ -1,0 +1,100 @@
+"""Test results: reading them from JUnit XML, deciding which failures may be retried, and the summary."""
+
+import collections
+import dataclasses
+import re
+from typing import Literal
+from xml.etree import ElementTree
+
+Outcome = Literal["passed", "failed", "skipped", "retried"]
+
+
+@dataclasses.dataclass(frozen=True)
+class Result:
+    name: str
+    outcome: Outcome
+    reason: str = ""
+    output: str = ""
+
+
+@dataclasses.dataclass(frozen=True)
+class SuiteResult:
+    name: str
+    results: list[Result]
+    seconds: float
+
+
+# Retries are granted by these lists alone. A check for lost, damaged or reordered messages is on none of them.
+WITHOUT_MESSAGE_CHECKS = re.compile(
+    r"web_browser|integration\.Scaler|tests/(deploy|sources)/"
+    r"|tests/e2e/test_(control_plane|keda_\w+|manifests|metrics_api)\.py"
+    r"|tests/interop/test_(controller_peers|dashboards|exporter)\.py"
+)
+SLOW_PEER = re.compile(r"AssertionError: no [^\n]*\b(route|broker|topic|master|members|boot)\b[^\n]* within \d")
+DURATION = r"(took|elapsed|seconds|now\(\)|_ms\b|_MS_|\b\d+m?s\b)"
+PYTEST_DURATION_CHECK = re.compile(rf"^>\s+assert (?=.* < ).*{DURATION}", re.M)
+GTEST_DURATION_CHECK = re.compile(rf"Expected: (?=.*\) <=? \().*{DURATION}")
+
+
+def may_retry(failure: Result) -> bool:
+    """True if a stalled machine explains the failure and no message can have been lost behind it."""
+    if re.search(r"Sanitizer|runtime error:", failure.output):
+        return False
+    if WITHOUT_MESSAGE_CHECKS.match(failure.name):
+        return True
+    if checks := re.findall(r":\d+: Failure\n(.*)", failure.output):
+        return all(GTEST_DURATION_CHECK.match(check) for check in checks)
+    return bool(SLOW_PEER.search(failure.reason) or PYTEST_DURATION_CHECK.search(failure.output))
+
+
+def parse_junit(xml: str) -> list[Result]:
+    """Reads the report of ctest, or of pytest with junit_family=xunit1."""
+    return [_result_of(case) for case in ElementTree.fromstring(xml).iter("testcase")]
+
+
+def _result_of(case: ElementTree.Element) -> Result:
+    name, output = case.get("name", ""), "".join(case.itertext())
+    if file := case.get("file"):
+        name = f"{file}::{name}"
+    for problem in (*case.findall("failure"), *case.findall("error")):
+        return Result(name, "failed", problem.get("message", ""), output)
+    if (skip := case.find("skipped")) is None:
+        return Result(name, "passed")
+    reason = skip.get("message", "")
+    if not file and not reason.startswith("SKIP_"):  # ctest also reports a missing program as skipped.
+        return Result(name, "failed", reason, output)
+    stated = re.search(r": Skipped\n(.+)", output)
+    return Result(name, "skipped", stated[1] if stated else reason)
+
+
+def merge_retry(first: list[Result], second: list[Result]) -> list[Result]:
+    passed = {result.name for result in second if result.outcome == "passed"}
+    return [
+        dataclasses.replace(result, outcome="retried")
+        if result.outcome == "failed" and result.name in passed
+        else result
+        for result in first
+    ]
+
+
+def _counts(results: list[Result]) -> tuple[int, int, int]:
+    count = collections.Counter(result.outcome for result in results)
+    return count["passed"] + count["retried"], count["failed"], count["skipped"]
+
+
+def summary(suites: list[SuiteResult]) -> str:
+    """Names every skip, retry and failure. The last line is the total."""
+    lines = ["=== summary"]
+    for suite in suites:
+        skips = collections.Counter(result.reason for result in suite.results if result.outcome == "skipped")
+        lines += [f"skipped in {suite.name} ({count}): {reason}" for reason, count in skips.items()]
+        for result in suite.results:
+            if label := {"retried": "passed only on retry", "failed": "FAILED"}.get(result.outcome):
+                lines.append(f"{label} in {suite.name}: {result.name}: {' '.join(result.reason.split())[:200]}")
+    for suite in suites:
+        passed, failed, skipped = _counts(suite.results)
+        lines.append(
+            f"{suite.name:<16}{passed:>6} passed {failed:>4} failed {skipped:>4} skipped {suite.seconds:7.0f} s"
+        )
+    passed, failed, skipped = _counts([result for suite in suites for result in suite.results])
+    return "\n".join([*lines, f"{passed} passed, {failed} failed, {skipped} skipped"])

@@ -1,0 +1,87 @@
+"""Builds and runs test suites."""
+
+import concurrent.futures
+import os
+import pathlib
+import re
+import subprocess
+import time
+
+from .results import Result, SuiteResult, may_retry, merge_retry, parse_junit
+from .suites import Suite
+
+ROOT = pathlib.Path(__file__).resolve().parents[2]
+REPORTS = ROOT / "build" / "test-reports"
+ENVIRONMENT = {
+    "GANTRY": f"{ROOT}/build/release/gantry",
+    "ASAN_OPTIONS": "detect_leaks=1:abort_on_error=1",
+    "LSAN_OPTIONS": f"suppressions={ROOT}/tests/lsan.supp:print_suppressions=0",
+    "UBSAN_OPTIONS": "halt_on_error=1:print_stacktrace=1",
+    # The sanitizer sees the memcpy calls of RocksDB and gRPC, but not the atomics around them.
+    "TSAN_OPTIONS": f"halt_on_error=1:ignore_noninstrumented_modules=1:suppressions={ROOT}/tests/tsan.supp",
+}
+
+
+def build(suites: list[Suite]) -> bool:
+    for preset in dict.fromkeys(suite.preset for suite in suites):
+        targets = {target for suite in suites if suite.preset == preset for target in suite.targets}
+        if targets and subprocess.run([ROOT / "tools/build", preset, *sorted(targets)], check=False).returncode != 0:
+            return False
+    return True
+
+
+def _command(suite: Suite, report: pathlib.Path, retry: list[str]) -> list[str]:
+    workers = 1 if retry else suite.workers
+    if suite.runner == "pytest":
+        parallel = [f"-n{workers}", "--dist=loadfile"] if workers > 1 else []
+        selection = retry or [*suite.arguments, "-m", "long" if suite.long else "not long"]
+        return ["python3", "-m", "pytest", "-q", f"--junit-xml={report}", *parallel, *selection]
+    if suite.runner == "ctest":
+        selection = ["-R", f"^({'|'.join(map(re.escape, retry))})$"] if retry else list(suite.arguments)
+        options = [f"-j{workers}", "--output-on-failure", "--no-tests=error", "--output-junit", str(report)]
+        return ["ctest", "--test-dir", f"build/{suite.preset}", *options, *selection]
+    return list(suite.arguments)
+
+
+def _run(suite: Suite, retry: list[str]) -> SuiteResult:
+    """Runs the whole suite, or the tests named in `retry`. Prints the log if something fails."""
+    started = time.monotonic()
+    REPORTS.mkdir(parents=True, exist_ok=True)
+    log = REPORTS / f"{suite.name}{'-retry' if retry else ''}.log"
+    report = log.with_suffix(".xml")
+    report.unlink(missing_ok=True)
+    print(f"=== {log.stem}: running, log in {log.relative_to(ROOT)}\n", end="", flush=True)
+    environment = {**os.environ, **ENVIRONMENT, "GANTRY_LONG": "1" if suite.long else ""}
+    with log.open("w") as output:
+        command = _command(suite, report, retry)
+        code = subprocess.call(
+            command, cwd=ROOT, env=environment, stdin=subprocess.DEVNULL, stdout=output, stderr=output
+        )
+    results = parse_junit(report.read_text(errors="replace")) if report.exists() else []
+    if code != 0:
+        print(
+            re.sub(r"(?m)^( +Start +\d+:.*|.* Passed +[\d.]+ sec)\n", "", log.read_text(errors="replace")), flush=True
+        )
+    tests_failed = code == {"pytest": 1, "ctest": 8}.get(suite.runner) and any(r.outcome == "failed" for r in results)
+    if suite.runner == "command" and code == 0:
+        results = [Result(suite.name, "passed")]
+    elif not results or (code != 0 and not tests_failed):
+        results.append(Result(suite.name, "failed", f"exit code {code} after {len(results)} tests"))
+    return SuiteResult(suite.name, results, time.monotonic() - started)
+
+
+def _retry(suite: Suite, first: SuiteResult) -> SuiteResult:
+    failures = [result for result in first.results if result.outcome == "failed"]
+    final = {failure.name for failure in failures if not may_retry(failure)}
+    names = sorted({failure.name for failure in failures} - final)
+    if not names:
+        return first
+    second = _run(suite, names)
+    return SuiteResult(suite.name, merge_retry(first.results, second.results), first.seconds + second.seconds)
+
+
+def run_stage(suites: list[Suite]) -> list[SuiteResult]:
+    """Runs the suites at the same time, then their retries one at a time."""
+    with concurrent.futures.ThreadPoolExecutor() as pool:
+        results = list(pool.map(lambda suite: _run(suite, []), suites))
+    return [_retry(suite, result) for suite, result in zip(suites, results, strict=True)]
