@@ -1,11 +1,11 @@
 # The same image as `make image` makes without Docker, for those who build with it:  docker build -t gantry .
-FROM debian:12 AS build
+FROM condaforge/miniforge3 AS build
 RUN apt-get update \
- && apt-get install -y --no-install-recommends make git python3 binutils ca-certificates \
+ && DEBIAN_FRONTEND=noninteractive apt-get install -y --no-install-recommends make ca-certificates tzdata \
  && rm -rf /var/lib/apt/lists/*
 WORKDIR /src
 COPY . .
-RUN make build && tools/image --root /image
+RUN make dist && tools/conda-env tools/image --binary build/dist/gantry/bin/gantry --root /image
 
 FROM scratch
 COPY --from=build /image/ /

@@ -1,40 +1,49 @@
 # Two commands matter: `make run` and `make test`. The others are below; `make help` lists them.
 SHELL := /bin/bash
-JOBS ?= 2
+export JOBS ?= 2
+# release builds from system packages, portable from environment.yml.
+PRESET ?= $(shell tools/default-preset)
+PREFIX ?= /usr/local
 PRESETS := release debug asan asan-ubsan tsan
-NINJA = ninja -C build/$(1) -j$(JOBS)
 
-.PHONY: help run test e2e check-all build $(PRESETS) bench fuzz chaos sim coverage format lint image deb install setup clean
+.PHONY: help run run-kafka test test-unit e2e check-all build $(PRESETS) portable bench fuzz chaos sim coverage format \
+        lint dist image deb install setup clean
 
 help:  ## this list
 	@sed -nE 's/^([a-z][a-z -]*):.*## (.*)/  make \1\t\2/p' $(MAKEFILE_LIST) | expand -t 20
 
-run: setup build/release/build.ninja  ## build what is needed and run the show: gantry up -f examples/orders.yaml
-	@test -x build/release/gantry || echo "building gantry: some minutes the first time" >&2
-	@NINJA_STATUS='[%f of %t, %es] ' $(call NINJA,release) $(if $(shell test -t 2 && echo tty),,--quiet) gantry
-	@exec build/release/gantry up -f examples/orders.yaml $(ARGS)
+run: build  ## build and run the RocketMQ demo: gantry up -f examples/orders.yaml
+	@exec build/$(PRESET)/gantry up -f examples/orders.yaml $(ARGS)
 
-build: release  ## the release binary: build/release/gantry
+run-kafka: build  ## build and run the Kafka Streams demo
+	@tools/setup kafka
+	@GANTRY=$(CURDIR)/build/$(PRESET)/gantry exec examples/kafka-streams/run $(ARGS)
 
-$(PRESETS): %: setup build/%/build.ninja  ## a preset: release, debug, asan, asan-ubsan, tsan
-	@$(call NINJA,$*) gantry
+build: $(PRESET)  ## the binary: build/release/gantry on Debian 12 and 13, otherwise build/portable/gantry
 
-build/%/build.ninja: CMakeLists.txt CMakePresets.json
-	@cmake --preset $* >build-$*.log 2>&1 || { cat build-$*.log; rm -f build-$*.log; exit 1; }; rm -f build-$*.log
+$(PRESETS): setup
+	@tools/build $@ gantry
+
+portable:
+	@tools/build $@ gantry
 
 setup:
 	@tools/setup run
 
-test:  ## everything that CI runs: unit (asan where others' bytes are read), integration, interop, chaos, e2e, deploy, page
+test:  ## what CI runs: lint, unit and integration tests, and each feature against its real peer
 	@tools/setup test
 	@tools/test
+
+test-unit:  ## only the unit tests and simulations
+	@tools/setup test
+	@tools/test --only unit,asan
 
 e2e: release  ## only the tests with a real Kubernetes and KEDA; builds those (half an hour, once) unless GANTRY_E2E_PREBUILT names an archive
 	@tools/setup test
 	@tests/e2e/cluster/setup >/dev/null
 	@GANTRY_E2E_BUILD=1 tools/test --only e2e
 
-check-all:  ## the long runs too: tsan, asan of all tests, coverage, fuzzing
+check-all:  ## also the long matrices, all sanitizers, the portable release, coverage and fuzzing
 	@tools/setup all
 	@tools/test --all
 
@@ -55,32 +64,40 @@ chaos: release  ## ten minutes of faults under real controllers; SECONDS=600 SEE
 	@tools/setup test
 	@tests/chaos/run $(or $(SECONDS),600) $(SEED)
 
-sim: setup build/release/build.ninja  ## SEEDS=10000 of the simulations of Raft and of the whole controller
-	@$(call NINJA,release) --quiet sim_raft sim_controller
+sim: setup  ## SEEDS=10000 of the simulations of Raft and of the whole controller
+	@tools/build release sim_raft sim_controller
 	@JOBS=$(JOBS) tests/sim/run $(or $(SEEDS),10000)
 
 coverage:  ## line coverage of src/ by unit and integration tests
 	@tools/setup all
 	@tools/coverage
 
-format:  ## clang-format in place
-	@tools/setup all
-	@git ls-files '*.cc' '*.h' | xargs clang-format-19 -i
+format:  ## format new C++ and Python files in place
+	@tools/setup test
+	@tools/lint --fix
 
-lint:  ## clang-format, clang-tidy, shellcheck
-	@tools/setup all
-	@tools/lint
+lint:  ## lint and type-check new files
+	@tools/setup test
+	@tools/test --only lint
 
-image: release  ## a container image without Docker: build/image/gantry.tar, gantry:VERSION
-	@tools/image
+dist: portable  ## the release for glibc 2.28 or newer: build/dist/gantry-VERSION-linux-x86_64.tar.gz
+	@tools/conda-env tools/dist
+
+image: dist  ## a container image of that release, without Docker: build/image/gantry.tar, gantry:VERSION
+	@tools/conda-env tools/image --binary build/dist/gantry/bin/gantry
 
 deb: release  ## a Debian package with systemd units: build/deb/gantry_VERSION_amd64.deb
 	@tools/setup test
 	@cpack --config build/release/CPackConfig.cmake -B build/deb >build/deb.log || { cat build/deb.log; exit 1; }
 	@ls build/deb/*.deb
 
-install: release  ## PREFIX=/usr/local
-	@cmake --install build/release --component program --prefix $(or $(PREFIX),/usr/local)
+ifeq ($(PRESET),portable)
+install: dist
+	@mkdir -p "$(DESTDIR)$(PREFIX)" && cp -R --remove-destination build/dist/gantry/. "$(DESTDIR)$(PREFIX)"
+else
+install: build  ## install the binary, completions and man page below PREFIX=/usr/local
+	@cmake --install build/$(PRESET) --component program --prefix "$(PREFIX)"
+endif
 
 clean:
 	rm -rf build
