@@ -1,0 +1,67 @@
+import pytest
+from testing import runner
+from testing.results import Result, may_retry, parse_junit, summary
+from testing.suites import Suite
+
+FAULTS = "tests/interop/test_proxy_faults.py::test"
+TOO_SLOW = "a.cc:1: Failure\nExpected: (took) < (500ms), actual: 1 vs 0\n"
+UNEQUAL = "a.cc:2: Failure\nExpected equality of these values:\n"
+
+
+@pytest.mark.parametrize(
+    "name, reason, output, expected",
+    [
+        (FAULTS, "assert False", '>   assert all(m["whole"] for m in messages)', False),
+        (FAULTS, "AssertionError", ">   assert not disordered(messages)", False),
+        (FAULTS, "AssertionError: no all messages within 10 s", "", False),
+        (FAULTS, "AssertionError: driver: no delivery of 9 of {'topic': 't'} within 30 s", "", False),
+        (FAULTS, "TimeoutError: the test ran for more than 75 s", "", False),
+        (FAULTS, "AssertionError: no route of orders within 30 s", "", True),
+        (FAULTS, "assert 12 < 11", ">   assert took_s < 11", True),
+        ("unit.Store.Case", "", TOO_SLOW, True),
+        ("unit.Store.Case", "", TOO_SLOW + UNEQUAL, False),
+        ("unit.Store.Case", "", TOO_SLOW + "ERROR: AddressSanitizer", False),
+        ("unit.Store.Case", "SEGFAULT", "", False),
+        ("web_browser", "", "", True),
+    ],
+)
+def test_which_failures_are_retried(name, reason, output, expected):
+    assert may_retry(Result(name, "failed", reason, output)) == expected
+
+
+def test_missing_test_program_is_a_failure():
+    (result,) = parse_junit('<s><testcase name="a"><skipped message="Unable to find executable"/></testcase></s>')
+    assert result.outcome == "failed"
+
+
+FLAKY_SUITE = """
+import pathlib, pytest
+
+def first_run(name):
+    return not pathlib.Path(name).exists() and not pathlib.Path(name).touch()
+
+def test_slow():
+    took_s = 9 if first_run("slow") else 0
+    assert took_s < 1
+
+def test_lossy():
+    assert not first_run("lossy")
+
+def test_needs_root():
+    pytest.skip("root is needed")
+"""
+
+
+def test_summary_names_retries_skips_and_empty_suites(tmp_path, monkeypatch):
+    monkeypatch.setattr(runner, "ROOT", tmp_path)
+    monkeypatch.setattr(runner, "REPORTS", tmp_path)
+    (tmp_path / "pytest.ini").write_text("[pytest]\njunit_family = xunit1\n")
+    (tmp_path / "test_a.py").write_text(FLAKY_SUITE)
+
+    text = summary(runner.run_stage([Suite("a", "pytest", ("test_a.py",)), Suite("b", "pytest", ("missing.py",))]))
+
+    assert "passed only on retry in a: test_a.py::test_slow" in text
+    assert "FAILED in a: test_a.py::test_lossy" in text
+    assert "skipped in a (1): root is needed" in text
+    assert "FAILED in b" in text
+    assert text.endswith("\n1 passed, 2 failed, 1 skipped")
