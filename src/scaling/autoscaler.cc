@@ -71,8 +71,8 @@ Decision step(const ScaledObjectSpec& spec, const State& state, const Observatio
     metrics = resolve_metrics(spec, state.failures_in_a_row, observation, decision.readings);
     decision.state.failures_in_a_row = metrics.failures_in_a_row;
   }
-  if (decision.polled) {
-    decision.state.next_poll_ms = now_ms + spec.polling_interval_ms;
+  if (decision.polled) decision.state.next_poll_ms = now_ms + spec.polling_interval_ms;
+  if (decision.polled && !spec.plain_hpa) {
     decision.active = activity(spec, metrics);
     decision.desired_replicas = poll_keda(spec, decision.state, metrics, current, now_ms, decision.poll);
   }

@@ -1,6 +1,7 @@
 #include "scaling/hpa.h"
 
 #include <algorithm>
+#include <limits>
 #include <optional>
 
 #include "base/words.h"
@@ -17,6 +18,10 @@ void explain_proposal(const ResolvedMetric& metric, const Proposal& proposal, co
     explanation.say(Topic::tolerance, "{} {}: {:.3g} of the target is close enough, {} {}", metric.trigger,
                     metric.spec.name, proposal.usage_ratio, plural(proposal.replicas, "replica"),
                     proposal.replicas == 1 ? "stays" : "stay");
+  } else if (is_per_pod(metric.spec.target_type)) {
+    explanation.say(Topic::proposal, "{} {}: {:.3g} times the target, with {} of {} reporting, asks for {}",
+                    metric.trigger, metric.spec.name, proposal.usage_ratio, metric.pods, counts.existing,
+                    plural(proposal.replicas, "replica"));
   } else if (metric.spec.target_type == TargetType::average_value) {
     explanation.say(Topic::proposal, "{} {}: {} / {} per replica asks for {}", metric.trigger, metric.spec.name,
                     *metric.value, metric.spec.target, plural(proposal.replicas, "replica"));
@@ -35,8 +40,12 @@ std::optional<int32_t> largest_proposal(const ScaledObjectSpec& spec, ResolvedMe
   const ResolvedMetric* winner = nullptr;
   bool unknown = metrics.error;
   for (ResolvedMetric& metric : metrics.metrics) {
+    unknown |= !metric.known();
     if (!metric.known()) continue;
-    const auto proposal = propose_replicas(metric.spec, *metric.value, counts, tolerances);
+    const Result<Proposal> proposal =
+        is_per_pod(metric.spec.target_type)
+            ? propose_from_pods(metric.spec, *metric.value, metric.pods, counts, tolerances)
+            : propose_replicas(metric.spec, *metric.value, counts, tolerances);
     if (!proposal) {
       unknown = true;
       explanation.say(Topic::unknown, "{} {}: {}", metric.trigger, metric.spec.name, proposal.error().message);
@@ -70,11 +79,35 @@ ScaledObjectSpec with_pauses_as_policies(const ScaledObjectSpec& spec) {
   return effective;
 }
 
+// The HPA's algorithm for an object without `behavior`: the highest recommendation of the scale-down window counts in
+// both directions, and one sync may double the replicas or raise them to 4.
+int32_t desired_without_behavior(const ScaledObjectSpec& spec, State& state, int32_t current, int32_t proposed,
+                                 int64_t now_ms, Explanation& explanation) {
+  constexpr int32_t kLeastScaleUpLimit = 4;
+  const int32_t highest =
+      stabilize(spec, state.recommendations, std::numeric_limits<int32_t>::max(), proposed, now_ms, explanation);
+  const int64_t limit = std::max<int64_t>(int64_t{2} * current, kLeastScaleUpLimit);
+  if (highest > limit && limit < spec.max_replica_count) {
+    explanation.say(Topic::policy, "{} rather than {}: without behavior, one step at most doubles or reaches {}", limit,
+                    highest, kLeastScaleUpLimit);
+    return static_cast<int32_t>(limit);
+  }
+  const int32_t bounded = std::clamp(highest, spec.hpa_min_replicas(), spec.max_replica_count);
+  if (bounded != highest) {
+    explanation.say(Topic::bounds, "{} rather than {}: the HPA's range is {} to {}", bounded, highest,
+                    spec.hpa_min_replicas(), spec.max_replica_count);
+  }
+  return bounded;
+}
+
 int32_t desired_by_metrics(const ScaledObjectSpec& spec, State& state, ResolvedMetrics& metrics,
                            const Observation& observation, int64_t now_ms, Explanation& explanation) {
   const ReplicaCounts counts{observation.current_replicas, observation.existing(), observation.ready()};
   const auto proposed = largest_proposal(spec, metrics, counts, explanation);
   if (!proposed) return counts.current;
+  if (!spec.has_behavior && !spec.pause.scale_in_paused && !spec.pause.scale_out_paused) {
+    return desired_without_behavior(spec, state, counts.current, *proposed, now_ms, explanation);
+  }
   const ScaledObjectSpec effective = with_pauses_as_policies(spec);
   const int32_t stable = stabilize(effective, state.recommendations, counts.current, *proposed, now_ms, explanation);
   return limit_rate(effective, state.scale_events, counts.current, stable, now_ms, explanation);

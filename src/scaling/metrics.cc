@@ -73,6 +73,23 @@ void resolve_unknown(const ScaledObjectSpec& spec, const Observation& observatio
                   to_string(fallback.behavior));
 }
 
+void resolve_per_pod(const TriggerReading* trigger, int32_t current_replicas, ResolvedMetric& metric,
+                     Explanation& explanation) {
+  if (current_replicas == 0) {
+    return explanation.say(Topic::reading, "{} {} has no value at 0 replicas", metric.trigger, metric.spec.name);
+  }
+  const auto read = reading_of(trigger, metric.spec.name);
+  if (!read) {
+    metric.error = read.error();
+    return explanation.say(Topic::unknown, "{} {} is unknown ({})", metric.trigger, metric.spec.name, metric.error);
+  }
+  metric.value = metric.measured = *read->value;
+  metric.pods = read->pods;
+  const char* unit = metric.spec.target_type == TargetType::utilization ? " %" : "";
+  explanation.say(Topic::reading, "{} {} averages {}{} over {}, target {}{}", metric.trigger, metric.spec.name,
+                  *metric.value, unit, plural(metric.pods, "replica"), metric.spec.target, unit);
+}
+
 }  // namespace
 
 std::string metric_key(size_t trigger_index, std::string_view metric_name) {
@@ -90,7 +107,9 @@ ResolvedMetrics resolve_metrics(const ScaledObjectSpec& spec, const std::map<std
     bool trigger_active = says_active.value_or(false);
     for (const MetricSpec& metric_spec : trigger.metrics) {
       ResolvedMetric metric{.key = metric_key(i, metric_spec.name), .trigger = trigger.name, .spec = metric_spec};
-      if (const auto read = reading_of(reading, metric_spec.name)) {
+      if (is_per_pod(metric_spec.target_type)) {
+        resolve_per_pod(reading, observation.current_replicas, metric, explanation);
+      } else if (const auto read = reading_of(reading, metric_spec.name)) {
         metric.value = *read->value;
         metric.measured = read->measured.value_or(*read->value);
         metric.why_counted = read->why_counted;
@@ -115,6 +134,11 @@ ResolvedMetrics resolve_metrics(const ScaledObjectSpec& spec, const std::map<std
       explanation.say(Topic::unknown, "{} is unknown ({})", trigger.name, why);
     }
     if (trigger_active) all.active_triggers.push_back(trigger.name);
+  }
+  // KEDA keeps an object active that has only cpu and memory triggers, because nothing could wake it from zero.
+  const auto per_pod = [](const ResolvedMetric& metric) { return is_per_pod(metric.spec.target_type); };
+  if (!all.metrics.empty() && std::ranges::all_of(all.metrics, per_pod)) {
+    all.active_triggers = {all.metrics.front().trigger};
   }
   return all;
 }

@@ -29,6 +29,7 @@ struct ResolvedMetric {
   bool active = false;             // as read: strictly greater than the activation threshold
   int32_t failures_in_a_row = 0;
   std::optional<int32_t> proposal;  // replicas that the HPA computed from it; absent until then, and when unknown
+  int32_t pods = 0;                 // as MetricReading::pods
 
   bool known() const { return value.has_value(); }
   bool operator==(const ResolvedMetric&) const = default;

@@ -54,4 +54,21 @@ Result<Proposal> propose_replicas(const MetricSpec& metric, double value, const 
   return proposal;
 }
 
+Proposal propose_from_pods(const MetricSpec& metric, double average, int32_t pods, const ReplicaCounts& counts,
+                           const Tolerances& tolerances) {
+  const double usage = std::round(average * 1000.0);
+  const double target = std::max(1.0, std::round(metric.target * 1000.0));
+  const int32_t missing = std::max(0, counts.existing - pods);
+  const bool up = usage > target;
+  const double fully_used = metric.target_type == TargetType::utilization ? std::max(to_milli(100), target) : target;
+  const double total = usage * pods + (up ? 0 : fully_used * missing);
+
+  Proposal proposal{.replicas = counts.current, .usage_ratio = total / (target * std::max(1, pods + missing))};
+  proposal.within_tolerance = tolerances.contains(proposal.usage_ratio);
+  if (proposal.within_tolerance || up != (proposal.usage_ratio > 1)) return proposal;
+  const int32_t replicas = ceil_to_count(total / target);
+  if (missing == 0 || up == (replicas > counts.current)) proposal.replicas = replicas;
+  return proposal;
+}
+
 }  // namespace gantry::scaling

@@ -35,4 +35,9 @@ struct Proposal {
 Result<Proposal> propose_replicas(const MetricSpec& metric, double value, const ReplicaCounts& counts,
                                   const Tolerances& tolerances);
 
+// For a per-pod metric whose `average` covers `pods` replicas. As in the HPA, a replica without a value counts as idle
+// when scaling up and as fully used when scaling down, so missing data only ever dampens a change.
+Proposal propose_from_pods(const MetricSpec& metric, double average, int32_t pods, const ReplicaCounts& counts,
+                           const Tolerances& tolerances);
+
 }  // namespace gantry::scaling

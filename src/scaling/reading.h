@@ -20,6 +20,7 @@ struct MetricReading {
   std::optional<double> measured;
   std::string why_counted;
   std::string why_short{};  // the same in a few words beside the number: "capped from 1,000"
+  int32_t pods = 0;         // per-pod metrics only: value is the average over this many pods
 
   bool operator==(const MetricReading&) const = default;
 };

@@ -153,7 +153,10 @@ Result<void> validate(const ScaledObjectSpec& spec) {
   return check_triggers(spec.triggers);
 }
 
-std::string_view to_string(TargetType type) { return name_in(kTargetTypes, type); }
+std::string_view to_string(TargetType type) {
+  if (type == TargetType::utilization) return "Utilization";
+  return name_in(kTargetTypes, type == TargetType::pod_average ? TargetType::average_value : type);
+}
 std::string_view to_string(FallbackBehavior behavior) { return name_in(kFallbackBehaviors, behavior); }
 std::string_view to_string(PolicyType type) { return name_in(kPolicyTypes, type); }
 std::string_view to_string(SelectPolicy policy) { return name_in(kSelectPolicies, policy); }

@@ -14,7 +14,11 @@
 namespace gantry::scaling {
 
 // How a metric becomes replicas. average_value: ceil(total / target). value: current ready replicas * total / target.
-enum class TargetType { average_value, value };
+// pod_average and utilization (percent of the request) are averages over the pods that reported a value.
+enum class TargetType { average_value, value, pod_average, utilization };
+
+// Per-pod metrics are read by the HPA alone: they take no part in KEDA's activation and have no fallback.
+inline bool is_per_pod(TargetType type) { return type == TargetType::pod_average || type == TargetType::utilization; }
 
 // One metric of a trigger. name is unique within its trigger; target is above 0 (the HPA counts in thousandths).
 struct MetricSpec {
@@ -108,6 +112,8 @@ struct ScaledObjectSpec {
   ScalingRules scale_up = default_scale_up();
   ScalingRules scale_down = default_scale_down();
   std::vector<TriggerSpec> triggers;
+  bool has_behavior = true;  // without a `behavior` field the HPA ignores policies and uses its older algorithm
+  bool plain_hpa = false;    // no KEDA: no activation, cooldown or scale to zero
 
   bool operator==(const ScaledObjectSpec&) const = default;
 
