@@ -23,6 +23,7 @@ struct Invocation {
 
 struct Command {
   const char* name;
+  const char* group;  // heading in `gantry --help`
   const char* summary;
   void (*declare)(CLI::App& command, Invocation& invocation);
 };

@@ -3,38 +3,52 @@
 #include <array>
 
 #include "cli/commands/declarations.h"
+#include "cli/examples.h"
+#include "cli/help_text.h"
 
 namespace gantry::cli {
 
 std::span<const Command> commands() {
+  static constexpr const char* kServers = "Servers";
+  static constexpr const char* kTools = "Tools";
   static constexpr std::array kCommands = {
-      Command{"up", "run broker, autoscaler, workers and page from one YAML", &declare_up},
-      Command{"broker", "run a name server and broker: one node, for development, CI and the edge", &declare_broker},
-      Command{"controller", "elect the masters of broker replica sets: in place of RocketMQ's controller",
-              &declare_controller},
-      Command{"proxy", "carry RocketMQ clients' requests to the brokers, behind one address", &declare_proxy},
-      Command{"scaler", "turn lag into replicas: KEDA external scaler, for clusters", &declare_scaler},
-      Command{"send", "send messages to a topic", &declare_send},
-      Command{"consume", "consume messages of a topic as a member of a group", &declare_consume},
-      Command{"lag", "show how far a consumer group is behind", &declare_lag},
-      Command{"topic", "list, create, delete and describe topics", &declare_topic},
-      Command{"group", "list, describe, reset and delete consumer groups", &declare_group},
-      Command{"exporter", "serve a cluster's numbers to Prometheus", &declare_exporter},
-      Command{"explain", "say why a running gantry up keeps the replicas that it keeps", &declare_explain},
-      Command{"doctor", "check a cluster as it is seen from here", &declare_doctor},
-      Command{"bench", "measure brokers, side by side", &declare_bench},
-      Command{"completion", "print a completion script for a shell", &declare_completion},
-      Command{"version", "print the version", &declare_version},
+      Command{"up", kServers, "run Kubernetes manifests locally, with autoscaling and a dashboard", &declare_up},
+      Command{"scaler", kServers, "serve consumer lag to KEDA and the Horizontal Pod Autoscaler", &declare_scaler},
+      Command{"exporter", kServers, "export RocketMQ metrics to Prometheus", &declare_exporter},
+      Command{"proxy", kServers, "route RocketMQ clients to brokers through one address", &declare_proxy},
+      Command{"controller", kServers, "run or manage a RocketMQ 5 controller (broker failover)", &declare_controller},
+      Command{"broker", kServers, "run a single-node RocketMQ name server and broker", &declare_broker},
+      Command{"send", kTools, "send messages to a topic", &declare_send},
+      Command{"consume", kTools, "consume messages from a topic", &declare_consume},
+      Command{"lag", kTools, "show the lag of a consumer group", &declare_lag},
+      Command{"topic", kTools, "list, create, delete and describe topics", &declare_topic},
+      Command{"group", kTools, "list, describe, reset and delete consumer groups", &declare_group},
+      Command{"explain", kTools, "explain a scaling decision or a proxy route", &declare_explain},
+      Command{"doctor", kTools, "check a cluster's connectivity and configuration", &declare_doctor},
+      Command{"bench", kTools, "benchmark brokers, proxies and controllers", &declare_bench},
+      Command{"completion", kTools, "print a shell completion script", &declare_completion},
+      Command{"man", kTools, "print the man page", &declare_man},
+      Command{"version", kTools, "print the version", &declare_version},
   };
   return kCommands;
 }
 
 void declare_all(CLI::App& root, Invocation& invocation) {
   root.require_subcommand(1);
+  // Subcommands inherit these settings. CLI11's default headings differ between versions.
+  root.formatter_fn(
+      [](const CLI::App* command, const std::string&, CLI::AppFormatMode) { return help_text(*command); });
+  root.group("Subcommands");
+  root.option_defaults()->group("Options");
+  root.set_help_flag("-h,--help", "show this help");
+  root.set_version_flag("--version", "gantry " + invocation.version, "print the version");
   invocation.root = &root;
   for (const Command& command : commands()) {
-    command.declare(*root.add_subcommand(command.name, command.summary), invocation);
+    CLI::App& subcommand = *root.add_subcommand(command.name, command.summary);
+    command.declare(subcommand, invocation);
+    subcommand.group(command.group);  // Set last, or the command's own subcommands would inherit it.
   }
+  add_examples(root);
 }
 
 }  // namespace gantry::cli

@@ -43,13 +43,12 @@ void add_security_options(CLI::App& command, ConnectionOptions& options) {
     option->each([&options](const std::string&) { options.tls = true; });
   };
   implies_tls(command.add_option("--tls-ca", options.ca_file,
-                                 "with TLS, also without --tls: PEM file of the authorities to trust (default: the "
-                                 "system's; env GANTRY_TLS_CA)"));
+                                 "CA certificate (PEM); implies --tls (default: system CAs; env GANTRY_TLS_CA)"));
   implies_tls(command.add_option("--tls-cert", options.certificate_file,
-                                 "the same: PEM certificate to show (env GANTRY_TLS_CERT)"));
+                                 "client certificate (PEM); implies --tls (env GANTRY_TLS_CERT)"));
   implies_tls(command.add_option("--tls-key", options.key_file, "PEM key of --tls-cert (env GANTRY_TLS_KEY)"));
   command.add_flag("--tls-insecure", options.insecure,
-                   "with --tls: accept any certificate (env GANTRY_TLS_INSECURE=true)");
+                   "with --tls: skip certificate verification (env GANTRY_TLS_INSECURE=true)");
 }
 
 void add_connection_options(CLI::App& command, ConnectionOptions& options) {

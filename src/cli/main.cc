@@ -59,8 +59,7 @@ int main(int words, char** argv, const char* version) {
   // standard output belongs to what was asked for; the log goes beside it
   spdlog::set_default_logger(spdlog::stderr_color_mt("gantry"));
   try {
-    CLI::App app("Gantry keeps Apache RocketMQ elastic: consumers come with the backlog and go with it.", "gantry");
-    app.set_version_flag("--version", std::string("gantry ") + version);
+    CLI::App app("Gantry: consumer autoscaling, a proxy, a controller and a broker for Apache RocketMQ.", "gantry");
     Invocation invocation;
     invocation.version = version;
     const int argc = words_of_ours(words, argv);

@@ -28,30 +28,31 @@ std::vector<std::string> controller_cases() {
 
 void declare_bench_controller(CLI::App& bench_command, Invocation& invocation) {
   auto options = std::make_shared<ControllerBenchOptions>();
-  CLI::App& command = *bench_command.add_subcommand("controller", "measure a controller");
+  CLI::App& command = *bench_command.add_subcommand("controller", "benchmark a controller cluster");
   add_output_option(command, options->format);
-  command.add_option("--endpoints", options->bench.endpoints, "HOST:PORT;HOST:PORT of all its nodes")->required();
-  command.add_option("--target", options->bench.target, "its name in the rows");
-  command.add_option("--pids", options->bench.pids, "its nodes' processes here, for their CPU and memory")
+  command.add_option("--endpoints", options->bench.endpoints, "all controller nodes, host:port;host:port")->required();
+  command.add_option("--target", options->bench.target, "label for the results");
+  command.add_option("--pids", options->bench.pids, "process IDs of local nodes, to report their CPU and memory")
       ->check(CLI::PositiveNumber)
       ->delimiter(',');
-  command.add_option("--case", options->bench.cases, "what to measure; fleet: brokers at their own pace")
+  command
+      .add_option("--case", options->bench.cases, "cases to run; fleet simulates brokers at their normal request rate")
       ->check(CLI::IsMember(controller_cases()))
       ->delimiter(',');
-  command.add_option("--in-flight", options->bench.in_flight, "requests under way")
+  command.add_option("--in-flight", options->bench.in_flight, "requests in flight")
       ->check(CLI::Range(1, 65536))
       ->delimiter(',');
-  command.add_option("--sets", options->bench.sets, "replica sets to make; at least as many as requests under way")
+  command.add_option("--sets", options->bench.sets, "replica sets to create; at least --in-flight")
       ->check(CLI::Range(1, 1'000'000));
-  command.add_option("--replicas", options->bench.replicas, "brokers of a set")->check(CLI::Range(2, 16));
-  command.add_option("--connections", options->bench.connections, "to each node")->check(CLI::Range(1, 10'000));
-  command.add_option("--seconds", options->bench.seconds, "of each measurement")->check(CLI::PositiveNumber);
+  command.add_option("--replicas", options->bench.replicas, "brokers per replica set")->check(CLI::Range(2, 16));
+  command.add_option("--connections", options->bench.connections, "connections per node")->check(CLI::Range(1, 10'000));
+  command.add_option("--seconds", options->bench.seconds, "duration of each measurement")->check(CLI::PositiveNumber);
   command
-      .add_option("--registered-max", options->bench.registered_max, "sets that one measurement of registration makes")
+      .add_option("--registered-max", options->bench.registered_max,
+                  "maximum replica sets created per registration measurement")
       ->check(CLI::Range(1, 10'000'000));
-  auto* keep = command.add_flag("--keep", options->bench.keep, "leave the replica sets that were made");
-  command
-      .add_option("--remove", options->bench.remove, "PREFIX:COUNT, as --keep said it: remove those, measure nothing")
+  auto* keep = command.add_flag("--keep", options->bench.keep, "keep the replica sets that the benchmark created");
+  command.add_option("--remove", options->bench.remove, "remove the sets left by --keep (PREFIX:COUNT) and exit")
       ->excludes(keep);
   command.callback([options, &invocation] {
     invocation.run = [options] {
@@ -67,21 +68,20 @@ void declare_bench(CLI::App& command, Invocation& invocation) {
   command.require_subcommand(1);
   declare_bench_controller(command, invocation);
   auto options = std::make_shared<BenchOptions>();
-  CLI::App& broker = *command.add_subcommand("broker", "measure brokers");
+  CLI::App& broker = *command.add_subcommand("broker", "benchmark brokers or proxies");
   add_output_option(broker, options->format);
-  broker.add_option("--target", options->targets,
-                    "NAME=NAMESRV[/PROXY][@PID]: a broker to measure, or a proxy before it; several are taken in turn");
-  broker.add_option("--case", options->bench.cases, "what to measure")
+  broker.add_option("--target", options->targets, "NAME=NAMESRV[/PROXY][@PID] of a broker or proxy; repeat to compare");
+  broker.add_option("--case", options->bench.cases, "cases to run")
       ->check(CLI::IsMember({"send", "batch", "pull", "pop", "lag"}))
       ->delimiter(',');
-  broker.add_option("--in-flight", options->bench.in_flight, "requests under way")
+  broker.add_option("--in-flight", options->bench.in_flight, "requests in flight")
       ->check(CLI::Range(1, 65536))
       ->delimiter(',');
-  broker.add_option("--size", options->bench.body_bytes, "bytes of a body")
+  broker.add_option("--size", options->bench.body_bytes, "body size in bytes")
       ->check(CLI::Range(1, (4 << 20) - 64 * 1024))
       ->delimiter(',');
-  broker.add_option("--seconds", options->bench.seconds, "of each measurement")->check(CLI::PositiveNumber);
-  broker.add_option("--queues", options->bench.queues, "queues of a topic")->check(CLI::Range(1, 65536));
+  broker.add_option("--seconds", options->bench.seconds, "duration of each measurement")->check(CLI::PositiveNumber);
+  broker.add_option("--queues", options->bench.queues, "queues per topic")->check(CLI::Range(1, 65536));
   broker.callback([options, &invocation] {
     invocation.run = [options] {
       options->bench.json = options->format == Format::json;

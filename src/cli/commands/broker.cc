@@ -84,17 +84,16 @@ void add_limits(CLI::App& command, BrokerOptions& options) {
         ->group("Limits");
   };
   options.retention = std::chrono::milliseconds(options.config.retention_ms);
-  add_duration(command, "--retention", options.retention, "older messages are deleted; 0s: never (default: 72h)")
+  add_duration(command, "--retention", options.retention, "delete messages older than this; 0s: never (default: 72h)")
       ->group("Limits");
-  size("--retention-bytes", options.config.retention_bytes,
-       "of all messages; then the oldest are deleted; 0: no limit");
-  size("--message-bytes-max", options.config.message_bytes_max, "of a message's body");
+  size("--retention-bytes", options.config.retention_bytes, "delete the oldest messages above this size; 0: no limit");
+  size("--message-bytes-max", options.config.message_bytes_max, "maximum message body size");
   remoting::ServerLimits& limits = options.config.limits;
-  size("--frame-bytes-max", limits.frame.frame_bytes_max, "of a request");
-  size("--header-bytes-max", limits.frame.header_bytes_max, "of a request's header");
-  count("--connections-max", limits.connections_max, "further ones are closed at once");
-  count("--in-flight-max", limits.in_flight_max, "requests of one connection without an answer; then it is not read");
-  count("--held-requests-max", options.config.held_requests_max, "pulls and pops that wait for messages");
+  size("--frame-bytes-max", limits.frame.frame_bytes_max, "maximum request size");
+  size("--header-bytes-max", limits.frame.header_bytes_max, "maximum request header size");
+  count("--connections-max", limits.connections_max, "maximum client connections");
+  count("--in-flight-max", limits.in_flight_max, "maximum requests in flight per connection");
+  count("--held-requests-max", options.config.held_requests_max, "maximum waiting long polls (pull and POP)");
 }
 
 }  // namespace
@@ -104,21 +103,21 @@ void declare_broker(CLI::App& command, Invocation& invocation) {
   command.add_option("--namesrv-listen", options->namesrv_listen, "address of the name server (port 0: any)")
       ->capture_default_str();
   command.add_option("--listen", options->listen, "address of the broker (port 0: any)")->capture_default_str();
-  command.add_option("--advertise", options->advertise,
-                     "host that routes tell clients (default: the broker's address)");
-  command.add_option("--data", options->data, "directory of the store (default: the user's state directory)");
-  command.add_option("--flush", options->flush, "when a message is acknowledged: async, written; sync, on the disk")
+  command.add_option("--advertise", options->advertise, "host advertised to clients (default: the listen address)");
+  command.add_option("--data", options->data, "data directory (default: the user's state directory)");
+  command.add_option("--flush", options->flush, "acknowledge after the write (async) or after fsync (sync)")
       ->check(CLI::IsMember({"async", "sync"}))
       ->capture_default_str();
   command.add_option("--cluster", options->cluster, "cluster name")->capture_default_str();
   command.add_option("--name", options->name, "broker name")->capture_default_str();
-  command.add_flag("--no-auto-create", options->no_auto_create, "refuse topics and groups that were not created");
+  command.add_flag("--no-auto-create", options->no_auto_create, "do not create topics and groups automatically");
   command.add_option("--user", options->users,
-                     "ACCESS_KEY:SECRET_KEY that may connect; may be repeated, the first is the administrator");
-  auto* certificate = add_file(command, "--tls-cert", options->tls_certificate, "PEM certificate: TLS beside plain");
+                     "ACCESS_KEY:SECRET_KEY of an ACL user; repeatable; the first is the administrator");
+  auto* certificate = add_file(command, "--tls-cert", options->tls_certificate,
+                               "server certificate (PEM); plaintext is still accepted");
   certificate->needs(
       add_file(command, "--tls-key", options->tls_key, "PEM key of the certificate")->needs(certificate));
-  add_file(command, "--tls-ca", options->tls_ca, "clients must show a certificate of this authority")
+  add_file(command, "--tls-ca", options->tls_ca, "CA certificate used to verify TLS clients (mTLS)")
       ->needs(certificate);
   add_limits(command, *options);
   command.callback([options, &invocation] {

@@ -269,15 +269,15 @@ void declare_consume(CLI::App& command, Invocation& invocation) {
   command.add_option("--mode", options->mode, "push, pull or pop")
       ->check(CLI::IsMember({"push", "pull", "pop"}))
       ->capture_default_str();
-  add_count(command, "--count,-c", options->count, "stop after so many messages (default: at a signal)");
-  command.add_option("--tag", options->tags, "only messages of these tags: \"A || B\"");
-  command.add_option("--from", options->from, "where a new group begins: earliest or latest")
+  add_count(command, "--count,-c", options->count, "stop after this many messages (default: run until interrupted)");
+  command.add_option("--tag", options->tags, "tag filter, such as \"A || B\"");
+  command.add_option("--from", options->from, "start position of a new group")
       ->check(CLI::IsMember({"earliest", "latest"}))
       ->capture_default_str();
-  add_duration(command, "--cost", options->cost, "time that a message takes, one at a time");
+  add_duration(command, "--cost", options->cost, "simulated processing time per message");
   add_duration(command, "--invisible", options->invisible,
-               "mode pop: after this time an unacknowledged message comes again (default 60s); renewed with --one");
-  command.add_flag("--one", options->one, "one message by pop, for the command of --exec; ends with its exit code");
+               "POP invisible time before redelivery; --one renews it (default: 60s)");
+  command.add_flag("--one", options->one, "POP one message, run --exec on it and return its exit code");
   command
       .add_option_function<std::string>(
           "--exec",
@@ -288,10 +288,11 @@ void declare_consume(CLI::App& command, Invocation& invocation) {
           "CMD [ARG...]: the rest of the line is the command, which reads the body from standard input and the rest "
           "from GANTRY_MESSAGE_ID, GANTRY_KEYS, ...; exit code 0 acknowledges the message")
       ->type_name("CMD");
-  add_duration(command, "--wait", options->wait, "--one: end with 0 when no message comes for so long (default 10s)");
-  add_duration(command, "--grace", options->grace, "--one: from SIGTERM to SIGKILL of the command (default 25s)");
+  add_duration(command, "--wait", options->wait,
+               "with --one: exit 0 if no message arrives in this time (default: 10s)");
+  add_duration(command, "--grace", options->grace, "with --one: time between SIGTERM and SIGKILL (default: 25s)");
   add_duration(command, "--retry-after", options->retry_after,
-               "--one: when a message comes again whose command failed (default 10s)");
+               "with --one: redelivery delay after the command fails (default: 10s)");
   command.callback([options, &command, &invocation] {
     check_one(command, *options);
     invocation.run = [options] {

@@ -20,6 +20,7 @@ void declare_explain(CLI::App& command, Invocation& invocation);
 void declare_doctor(CLI::App& command, Invocation& invocation);
 void declare_bench(CLI::App& command, Invocation& invocation);
 void declare_completion(CLI::App& command, Invocation& invocation);
+void declare_man(CLI::App& command, Invocation& invocation);
 void declare_version(CLI::App& command, Invocation& invocation);
 
 }  // namespace gantry::cli

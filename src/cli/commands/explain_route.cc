@@ -123,8 +123,7 @@ asio::awaitable<int> run_route(const RouteOptions& options) {
 }  // namespace
 
 void declare_explain_route(CLI::App& explain, Invocation& invocation) {
-  CLI::App& command =
-      *explain.add_subcommand("route", "where a running gantry proxy sends requests for a topic, and why");
+  CLI::App& command = *explain.add_subcommand("route", "explain how a running gantry proxy routes a topic");
   auto options = std::make_shared<RouteOptions>();
   add_output_option(command, options->format);
   const auto pair = CLI::Validator(

@@ -201,19 +201,17 @@ void declare_group(CLI::App& command, Invocation& invocation) {
   CLI::App& describe = declare_verb(command, "describe", "show clients and subscriptions of a group", options,
                                     invocation, &describe_group);
   add_group(describe, "group,--group,-g", options->group, "consumer group")->required();
-  CLI::App& reset =
-      declare_verb(command, "reset", "move a group to another point in time", options, invocation, &reset_group);
+  CLI::App& reset = declare_verb(command, "reset", "reset a group's offsets", options, invocation, &reset_group);
   add_group(reset, "group,--group,-g", options->group, "consumer group")->required();
   add_topic(reset, "--topic,-t", options->topic, "topic")->required();
   reset
       .add_option("--to", options->to,
-                  "now or latest (skips everything that waits), earliest, 2026-01-31T12:00:00Z, -10m, or Unix ms")
+                  "earliest, latest or now (skips the backlog), 2026-01-31T12:00:00Z, -10m, or Unix ms")
       ->required();
   CLI::App& remove =
       declare_verb(command, "delete", "delete a group and its offsets", options, invocation, &delete_group);
   add_group(remove, "group,--group,-g", options->group, "consumer group")->required();
-  remove.add_flag("--keep-offsets", options->keep_offsets,
-                  "leave its offsets, so that it goes on there when it comes back");
+  remove.add_flag("--keep-offsets", options->keep_offsets, "keep the group's committed offsets");
 }
 
 }  // namespace gantry::cli

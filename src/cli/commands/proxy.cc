@@ -116,21 +116,22 @@ Result<proxy::Config> to_config(const ProxyOptions& options) {
 }
 
 void declare_tls(CLI::App& command, ProxyOptions& options) {
-  auto* certificate =
-      add_file(command, "--tls-cert", options.tls.certificate_file, "PEM certificate: TLS for clients, beside plain");
+  auto* certificate = add_file(command, "--tls-cert", options.tls.certificate_file,
+                               "server certificate (PEM); plaintext is still accepted");
   certificate->needs(
       add_file(command, "--tls-key", options.tls.key_file, "PEM key of the certificate")->needs(certificate));
-  add_file(command, "--tls-ca", options.tls.ca_file, "who comes with TLS must show a certificate of this authority")
+  add_file(command, "--tls-ca", options.tls.ca_file, "CA certificate used to verify TLS clients (mTLS)")
       ->needs(certificate);
-  command.add_flag("--tls-required", options.tls_required, "close plain connections of clients");
+  command.add_flag("--tls-required", options.tls_required, "reject plaintext clients");
   command.add_flag("--upstream-tls", options.upstream_tls_on, "TLS to name servers and brokers");
   add_file(command, "--upstream-tls-ca", options.upstream_tls.ca_file,
-           "authority of their certificates (default: the system's)");
+           "CA certificate used to verify upstream servers (default: system CAs)");
   auto* own = add_file(command, "--upstream-tls-cert", options.upstream_tls.certificate_file,
-                       "PEM certificate that they are shown");
-  own->needs(add_file(command, "--upstream-tls-key", options.upstream_tls.key_file, "PEM key of it")->needs(own));
+                       "client certificate (PEM) for upstream servers");
+  own->needs(add_file(command, "--upstream-tls-key", options.upstream_tls.key_file, "PEM key of --upstream-tls-cert")
+                 ->needs(own));
   command.add_flag("--upstream-tls-insecure", options.upstream_tls_insecure,
-                   "accept any certificate of theirs, for a test");
+                   "skip upstream certificate verification (for testing)");
 }
 
 }  // namespace
@@ -145,42 +146,34 @@ void declare_proxy(CLI::App& command, Invocation& invocation) {
   command.add_option("--listen", options->listen, "address for clients, as name server and as broker (port 0: any)")
       ->capture_default_str();
   command.add_option("--advertise", options->advertise,
-                     "host:port that clients are told (default: where each of them reached the proxy)");
-  command.add_option(
-      "--broker-port", options->broker_ports,
-      "NAME=PORT: a port for one broker alone, for clients that do not say which they mean (Go, Java before "
-      "5.0, mqadmin); repeat it for each broker");
+                     "host:port advertised to clients (default: the address they connected to)");
+  command.add_option("--broker-port", options->broker_ports,
+                     "NAME=PORT: dedicated port per broker, for Go, mqadmin, Java 5.0.0 and older Java 4.x");
   command.add_flag("--vip-channel", options->vip_channel,
-                   "listen at each port less 2, too, where Java clients before 4.5 send");
+                   "also listen on each port minus 2, for Java clients before 4.5");
   command.add_option("--consumer-group", options->consumer_groups,
-                     "GROUP=OTHER: brokers know this group of all clients here as another one, which reads everything "
-                     "beside the first: for the proxy of a canary");
-  add_file(command, "--config", options->config,
-           "YAML file of clusters and routes, which is followed while the proxy runs");
-  command.add_flag("--check", options->check, "only read the options and --config, and say what a start would do");
-  command.add_option("--admin-listen", options->admin,
-                     "address for operators: /ready, /stats, /stats/prometheus, /clusters, /config_dump, ...");
-  command.add_option("--connections-max", options->connections_max, "of clients; more are closed at once")
+                     "GROUP=OTHER: rename a consumer group, so that a canary gets every message");
+  add_file(command, "--config", options->config, "YAML file of clusters and routes; reloaded when it changes");
+  command.add_flag("--check", options->check, "validate the configuration and exit");
+  command.add_option("--admin-listen", options->admin, "address of the dashboard and admin API (no authentication)");
+  command.add_option("--connections-max", options->connections_max, "maximum client connections")
       ->check(CLI::Range(1, 1'000'000))
       ->capture_default_str();
   command
       .add_option("--client-rate", options->client_rate_max,
-                  "requests a second that one client may make; more are told that the system is busy (default: any)")
+                  "requests per second per connection; more get SYSTEM_BUSY (default: no limit)")
       ->check(CLI::Range(1, 10'000'000));
   command
-      .add_option(
-          "--linger", options->linger_s,
-          "seconds: on SIGTERM send clients to the other proxies, and keep their places in consumer groups for so long "
-          "(35 is enough; default: there are no others)")
+      .add_option("--linger", options->linger_s,
+                  "seconds to drain clients to other proxies on SIGTERM; use 35 (default: off)")
       ->check(CLI::Range(0, 600));
-  auto* log = add_file(command, "--access-log", options->access_log.file,
-                       "file for a line of JSON a request; -: standard output");
-  command.add_option("--access-log-one-in", options->access_log.one_in, "log only one request in so many")
+  auto* log =
+      add_file(command, "--access-log", options->access_log.file, "JSON access log file; - for standard output");
+  command.add_option("--access-log-one-in", options->access_log.one_in, "log one request in N")
       ->check(CLI::Range(1, 1'000'000'000))
       ->needs(log);
   declare_tls(command, *options);
-  command
-      .add_option("--stat-prefix", options->stat_prefix, "of the numbers that Envoy's rocketmq_proxy filter has too")
+  command.add_option("--stat-prefix", options->stat_prefix, "prefix of the Envoy-compatible statistics")
       ->capture_default_str();
   command.callback([options, &invocation] {
     invocation.run = [options] {

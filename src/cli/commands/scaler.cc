@@ -80,16 +80,12 @@ void declare_scaler(CLI::App& command, Invocation& invocation) {
   command.add_option("--config", options->config_file, "YAML file: TLS, credentials, time limits; see docs/scaler.md");
   command.add_option("--grpc-listen", options->grpc_listen, "address of the KEDA external scaler (port 0: any)")
       ->capture_default_str();
-  command.add_option("--metrics-listen", options->metrics_listen,
-                     "address of /metrics for Prometheus (default: none): the scaler's own numbers, and those of the "
-                     "cluster in the section exporter");
+  command.add_option("--metrics-listen", options->metrics_listen, "address of /metrics for Prometheus (default: none)");
   command.add_option("--api-listen", options->api_listen,
                      "address of the metrics API for the HPA (default: none); see docs/metrics-api.md");
-  command.add_option("--kubeconfig", options->kubeconfig,
-                     "how the API server is reached (default: the account of the pod that it runs in)");
-  command.add_option("--http", options->http, "address of the page of scaled objects (default: none)");
-  command.add_flag("--check", options->check,
-                   "only read the configuration and the files that it names, and say what is wrong");
+  command.add_option("--kubeconfig", options->kubeconfig, "kubeconfig file (default: the pod's service account)");
+  command.add_option("--http", options->http, "address of the dashboard (default: none)");
+  command.add_flag("--check", options->check, "validate the configuration and the files it names, then exit");
   command.callback([options, &invocation] {
     invocation.run = [options] {
       auto config = to_config(*options);

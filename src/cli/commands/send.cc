@@ -201,24 +201,20 @@ void declare_send(CLI::App& command, Invocation& invocation) {
   add_connection_options(command, options->connection);
   add_output_option(command, options->format);
   add_topic(command, "--topic,-t", options->topic, "topic to send to")->required();
-  add_count(command, "--count,-c", options->count, "how many messages (default: 1)");
-  command.add_option("--size", options->size, "bytes of a body; text is cut or filled up")
+  add_count(command, "--count,-c", options->count, "number of messages (default: 1)");
+  command.add_option("--size", options->size, "body size in bytes; --body is truncated or padded to fit")
       ->check(CLI::Range(0, 4 << 20));
-  command.add_option("--body", options->body, "text of a body; {n} is the number of the message");
-  command.add_option(
-      "--key,-k", options->key,
-      "key of the messages, to find them by; {n} is the number of the message (default: one of its own for each)");
-  command.add_option("--tag", options->tag, "tag of the messages, for consumers to filter by");
-  command.add_option("--sharding-key", options->sharding_key, "send all to the queue of this key, in order");
+  command.add_option("--body", options->body, "message body; {n} is the sequence number");
+  command.add_option("--key,-k", options->key, "message key; {n} is the sequence number (default: a unique key)");
+  command.add_option("--tag", options->tag, "message tag");
+  command.add_option("--sharding-key", options->sharding_key, "send in order to the queue selected by this key");
   add_group(command, "--group,-g", options->group, "producer group");
-  command.add_option("--in-flight", options->in_flight, "messages on the way at the same time")
+  command.add_option("--in-flight", options->in_flight, "maximum messages in flight")
       ->check(CLI::Range(1, 4096))
       ->capture_default_str();
-  auto* batch = command.add_option("--batch", options->batch, "messages of one request")->check(CLI::Range(1, 1024));
-  add_duration(command, "--delay", options->delay, "the broker holds the messages back for so long (a timer)")
-      ->excludes(batch);
-  add_duration(command, "--give-up", options->give_up,
-               "how long to wait for a broker that goes away in the middle (default 10s)");
+  auto* batch = command.add_option("--batch", options->batch, "messages per request")->check(CLI::Range(1, 1024));
+  add_duration(command, "--delay", options->delay, "delivery delay (timer messages)")->excludes(batch);
+  add_duration(command, "--give-up", options->give_up, "how long to retry an unavailable broker (default: 10s)");
   run_on_cluster(command, invocation, options, run_send);
 }
 

@@ -160,15 +160,14 @@ void declare_topic(CLI::App& command, Invocation& invocation) {
   command.require_subcommand(1);
   auto options = std::make_shared<TopicOptions>();
   CLI::App& list = declare_verb(command, "list", "list topics", options, invocation, &list_topics);
-  list.add_flag("--all,-a", options->all, "also retry, dead-letter and system topics");
-  CLI::App& create =
-      declare_verb(command, "create", "create a topic, or change it", options, invocation, &create_topic);
+  list.add_flag("--all,-a", options->all, "include retry, dead-letter and system topics");
+  CLI::App& create = declare_verb(command, "create", "create or update a topic", options, invocation, &create_topic);
   add_topic(create, "topic,--topic,-t", options->topic, "name")->required();
   create.add_option("--queues,-q", options->queues, "queues on each broker")
       ->check(CLI::Range(1, 1024))
       ->capture_default_str();
-  create.add_flag("--shrink", options->shrink, "an existing topic may lose queues, with the messages in them");
-  create.add_flag("--order", options->order, "an ordered topic");
+  create.add_flag("--shrink", options->shrink, "allow removing queues, and their messages, from an existing topic");
+  create.add_flag("--order", options->order, "mark the topic as ordered");
   create.add_option("--type", options->type, "message type: NORMAL, FIFO, DELAY or TRANSACTION")
       ->check(CLI::IsMember({"NORMAL", "FIFO", "DELAY", "TRANSACTION"}));
   create.add_option("--broker,-b", options->brokers, "only on this broker; may be repeated");
