@@ -9,6 +9,7 @@
 set(GANTRY_HOT_SOURCES "(base|wire|queueing|replication|routing|net|remoting|store|raft|broker|proxy|controller)/")
 set(GANTRY_COLD_SOURCES
     "(cli|kube|kube_api|scaling|autoscaler|workload|up)/"
+    "(metrics_api|source_cron|source_prometheus)/"
     "broker/handlers/(get_|put_|delete_|set_|clean_|clone_|reset_|query_(topic|message|subscription|consume_))"
     "proxy/(admin_|page_json|stats|command|settings|mesh_file|watched_mesh)"
     "controller/(certificates|command|config_file|directory|disk_usage|formation|founding|http_listener|identity)"

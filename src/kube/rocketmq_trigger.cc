@@ -4,6 +4,7 @@
 #include <functional>
 #include <limits>
 
+#include "base/temporary.h"
 #include "kube/scalar.h"
 #include "kube/schema.h"
 
@@ -29,6 +30,7 @@ bool is_rocketmq_name(std::string_view name, std::size_t size_max) {
   });
 }
 
+void trimmed(Temporary<std::string> auto&&) = delete;
 std::string_view trimmed(std::string_view text) {
   while (!text.empty() && text.front() == ' ') text.remove_prefix(1);
   while (!text.empty() && text.back() == ' ') text.remove_suffix(1);
@@ -101,7 +103,8 @@ Option choice_option(M Metadata::* member, std::vector<std::pair<std::string, M>
 
 std::string read_name_servers(const std::string& text, Metadata& out) {
   auto addresses = split(text, ";,");
-  if (!std::ranges::all_of(addresses, is_address)) return "addresses host:port, separated by ';'";
+  std::erase(addresses, "");  // RocketMQ accepts a trailing separator
+  if (addresses.empty() || !std::ranges::all_of(addresses, is_address)) return "addresses host:port, separated by ';'";
   if (addresses.size() > kNameServersMax) return fmt::format("at most {} addresses", kNameServersMax);
   out.name_servers = std::move(addresses);
   return "";
@@ -134,6 +137,7 @@ std::string read_group(const std::string& text, Metadata& out) {
 const std::map<std::string, Option, std::less<>>& options() {
   static const std::map<std::string, Option, std::less<>> table = {
       {"scalerAddress", text_option(&Metadata::scaler_address)},
+      {"source", [](const std::string&, Metadata&) { return std::string(); }},
       {"nameServers", read_name_servers},
       {"topic", read_topic},
       {"topics", read_topics},
@@ -176,7 +180,11 @@ class Parser {
   Parser(const std::map<std::string, std::string>& metadata, FromEnv from_env)
       : metadata_(metadata), from_env_(from_env) {}
 
-  std::expected<Metadata, std::vector<MetadataProblem>> run() {
+  std::expected<Metadata, std::vector<MetadataProblem>> run(const std::set<std::string>& unresolved) {
+    // `gantry up` takes the cluster and its keys from its own flags, so their variables need not exist.
+    for (const char* name : {"nameServers", "accessKey", "secretKey"}) {
+      if (unresolved.contains(fmt::format("{}{}", name, kFromEnv))) given_.emplace_back(name);
+    }
     for (const auto& [key, text] : metadata_) read(key, text);
     check();
     if (!problems_.empty()) return std::unexpected(std::move(problems_));
@@ -256,8 +264,8 @@ class Parser {
 }  // namespace
 
 std::expected<RocketmqTriggerMetadata, std::vector<MetadataProblem>> parse_rocketmq_trigger(
-    const std::map<std::string, std::string>& metadata, FromEnv from_env) {
-  return Parser(metadata, from_env).run();
+    const std::map<std::string, std::string>& metadata, FromEnv from_env, const std::set<std::string>& unresolved) {
+  return Parser(metadata, from_env).run(unresolved);
 }
 
 std::map<std::string, std::string> resolve_from_env(std::map<std::string, std::string> metadata,

@@ -6,6 +6,7 @@
 #include <expected>
 #include <map>
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -60,7 +61,8 @@ enum class FromEnv {
 
 // Reports all problems, not only the first. The text of secretKey never appears in one.
 std::expected<RocketmqTriggerMetadata, std::vector<MetadataProblem>> parse_rocketmq_trigger(
-    const std::map<std::string, std::string>& metadata, FromEnv from_env = FromEnv::resolved);
+    const std::map<std::string, std::string>& metadata, FromEnv from_env = FromEnv::resolved,
+    const std::set<std::string>& unresolved = {});
 
 // What KEDA does before it calls a scaler: the values of `xFromEnv` keys become those of the scale target's variables;
 // keys whose variable does not exist are dropped.

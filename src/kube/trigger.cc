@@ -26,7 +26,13 @@ void read_external_metadata(Reading& reading, const Node& node, Trigger& out) {
   if (address == out.metadata.end()) {
     return reading.problem(metadata->line, "expected scalerAddress, which an external trigger needs, got nothing");
   }
-  if (!is_our_scaler(address->second)) return;
+  // The scaler's Service may have any name, so its own options identify it too.
+  const bool has_our_options = out.metadata.contains("source") || out.metadata.contains("nameServers") ||
+                               out.metadata.contains("nameServersFromEnv");
+  if (!has_our_options && !is_our_scaler(address->second)) return;
+  const auto source = out.metadata.find("source");
+  out.source = source == out.metadata.end() ? "rocketmq" : source->second;
+  if (out.source != "rocketmq") return;
   auto parsed = parse_rocketmq_trigger(out.metadata, FromEnv::names);
   if (parsed) {
     out.rocketmq = std::move(*parsed);
@@ -46,7 +52,9 @@ void check_trigger(Reading& reading, const Node& node, Trigger& out) {
   const bool is_external = out.type == "external" || out.type == "external-push";
   const bool is_resource = out.type == "cpu" || out.type == "memory";
   if (is_external) read_external_metadata(reading, node, out);
-  if (!is_external && !out.type.empty()) reading.ignore_entry("trigger of type " + quoted(out.type));
+  if (!is_external) out.source = out.type;
+  out.metadata_line = line_of(node, {"metadata"});
+  for (const auto& [key, value] : out.metadata) out.option_lines[key] = line_of(node, {"metadata", key});
   if (out.use_cached_metrics && (is_resource || out.type == "cron")) {
     Reading::Scope scope(reading, "useCachedMetrics");
     reading.problem(line_of(node, {"useCachedMetrics"}),

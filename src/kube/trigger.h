@@ -24,6 +24,11 @@ struct Trigger {
   std::optional<AuthenticationRef> authentication_ref;
   std::optional<MetricType> metric_type;  // absent: AverageValue
   int line = 0;
+  int metadata_line = 0;
+  std::map<std::string, int> option_lines;  // of each key of `metadata`
+  // What reads the trigger: the option `source` (default "rocketmq") for an external trigger of our scaler, nothing for
+  // one of another scaler, and otherwise its type.
+  std::string source;
   // Present for external and external-push triggers whose scalerAddress is our scaler: the ones that run in-process.
   std::optional<RocketmqTriggerMetadata> rocketmq;
 };

@@ -22,6 +22,11 @@ std::optional<Pod> pod_of(const json::object& object) {
       if (value.is_string()) pod.labels.emplace(key, std::string(value.get_string()));
     }
   }
+  if (const json::object* annotations = object_of(*metadata, "annotations")) {
+    for (const auto& [key, value] : *annotations) {
+      if (key.starts_with("prometheus.io/")) pod.scrape_annotations.emplace(key, text_of(*annotations, key));
+    }
+  }
   return pod;
 }
 

@@ -18,6 +18,7 @@ struct Pod {
   std::string name;
   std::string ip;
   kube::StringMap labels;
+  kube::StringMap scrape_annotations{};  // only prometheus.io/*: other annotations can be large
 };
 
 struct PodWatchConfig {

@@ -1,4 +1,4 @@
-// What the metrics API serves, and to whom: named metrics, each with the metadata of a RocketMQ trigger, and clusters whose
+// What the metrics API serves, and to whom: named metrics, each with the metadata of a trigger, and clusters whose
 // topics and groups may be named by an HPA's metric selector.
 #pragma once
 
@@ -8,25 +8,31 @@
 #include <string>
 #include <vector>
 
-#include "kube/rocketmq_trigger.h"
+#include "scrape/gauge.h"
+#include "triggers/source.h"
 
 namespace gantry::metrics_api {
 
 enum class Unit { messages, seconds };  // of lag: how many wait, and how long the oldest one has waited
 
-// The two metrics that every configured cluster has, for HPAs that name topic and group in their metric selector.
-inline constexpr std::string_view kLagMetric = "rocketmq-lag";
-inline constexpr std::string_view kLagSecondsMetric = "rocketmq-lag-seconds";
-
 struct Metric {
   std::string name;  // a segment of a URL path: an HPA's metric.name
   Unit unit = Unit::messages;
-  kube::RocketmqTriggerMetadata trigger;
+  triggers::TriggerDefinition trigger;
   std::map<std::string, std::string> labels;  // what a metric selector chooses by: topic, consumerGroup, cluster
   std::set<std::string> namespaces;           // whose HPAs may read it; empty: all
   std::set<std::string> objects;              // "services/orders": described objects that it is served for; empty: any
 };
 
+// A per-pod metric that is scraped from each pod.
+struct PodMetric {
+  std::string name;
+  scrape::GaugeQuery gauge;
+  scrape::EndpointOverride endpoint;
+  std::set<std::string> namespaces;  // whose pods may be scraped; empty: all
+};
+
+// Has the metrics SOURCE-lag and SOURCE-lag-seconds, for HPAs that name topic and group in their metric selector.
 struct Cluster {
   std::string name;
   std::map<std::string, std::string> metadata;  // of a trigger, without topic and group: nameServers, tls, mode, ...
@@ -47,6 +53,8 @@ struct Config {
   std::string certificate_file, key_file;  // PEM, followed when they change
   RequestHeader request_header;
   std::vector<Metric> metrics;
+  std::vector<PodMetric> pod_metrics;
+  triggers::SourceTable sources;
   std::vector<Cluster> clusters;
   bool watch_pods = true;       // false: metrics of pods are not served, and no right to list pods is needed
   std::string pod_namespace;    // whose pods are watched, for metrics of pods; empty: all

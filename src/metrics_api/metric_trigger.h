@@ -1,13 +1,17 @@
 // A metric's trigger out of its metadata, whether the configuration names the metric or an HPA's selector does.
 #pragma once
 
-#include "kube/rocketmq_trigger.h"
+#include "metrics_api/config.h"
 
 namespace gantry::metrics_api {
 
-// As kube::parse_rocketmq_trigger. Without lagThreshold nothing is capped at the queues: the HPA has its own maximum, and a
-// cap of ours would need the target value, which it does not tell.
-std::expected<kube::RocketmqTriggerMetadata, std::vector<kube::MetadataProblem>> parse_metric_trigger(
-    const std::map<std::string, std::string>& metadata);
+inline triggers::TriggerDefinition metric_trigger(triggers::Parameters metadata, Unit unit = Unit::messages) {
+  // A source measures the lag in seconds only for a trigger that has a threshold for it.
+  if (unit == Unit::seconds && !metadata.contains("lagSecondsThresholdFromEnv"))
+    metadata.emplace("lagSecondsThreshold", "1");
+  triggers::TriggerDefinition definition = triggers::external_definition(std::move(metadata));
+  definition.target_in_hpa = true;
+  return definition;
+}
 
 }  // namespace gantry::metrics_api

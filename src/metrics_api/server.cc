@@ -14,6 +14,7 @@
 #include "metrics_api/front_proxy.h"
 #include "metrics_api/pod_values.h"
 #include "metrics_api/request.h"
+#include "metrics_api/scraped_values.h"
 #include "net/log_limit.h"
 
 namespace gantry::metrics_api {
@@ -37,6 +38,13 @@ Result<double> value_of(const scaling::TriggerReading& reading, Unit unit) {
   return *value;
 }
 
+http::Response pods_response(const CustomRequest& request, const Result<std::vector<PodValue>>& values) {
+  if (!values) return status(in_context(fmt::format("metric {} of pods", request.metric), values.error()));
+  std::vector<ObjectValue> items;
+  for (const PodValue& value : *values) items.push_back({{"Pod", "v1", request.namespace_, value.pod}, value.value});
+  return object_values(request.metric, items, now());
+}
+
 }  // namespace
 
 class Server::Impl : public std::enable_shared_from_this<Impl> {
@@ -48,6 +56,7 @@ class Server::Impl : public std::enable_shared_from_this<Impl> {
         catalog_(std::move(catalog)),
         tls_(tls),
         cluster_(std::move(cluster)),
+        scraper_(io),
         server_(io, http::ServerConfig{.host = config_.host, .port = config_.port, .tls = tls}) {
     proxy_.allowed_names = config_.request_header.allowed_names;
     proxy_.username_headers = config_.request_header.username_headers;
@@ -171,6 +180,7 @@ class Server::Impl : public std::enable_shared_from_this<Impl> {
       list.push_back({"namespaces/" + name, false});
     }
     if (resources->external) return resource_list(kExternalGroup, kExternalVersion, "ExternalMetricValueList", list);
+    for (const std::string& name : catalog_.scraped_names()) list.push_back({"pods/" + name});
     return resource_list(kCustomGroup, kCustomVersion, "MetricValueList", list);
   }
 
@@ -198,6 +208,9 @@ class Server::Impl : public std::enable_shared_from_this<Impl> {
     if (request.name == "*" && !of_pods) {
       co_return status(Error{Errc::not_found, fmt::format("of {} only single ones have metrics", request.resource)});
     }
+    if (of_pods && catalog_.is_scraped(request.metric)) {
+      co_return co_await answer_scraped(std::move(request), std::move(selector), std::move(metric_selector));
+    }
     const std::string object = request.resource + "/" + request.name;
     auto queries = catalog_.find(request.namespace_, request.metric, metric_selector, of_pods ? "" : object);
     if (!queries) co_return status(queries.error());
@@ -216,23 +229,31 @@ class Server::Impl : public std::enable_shared_from_this<Impl> {
     co_return object_values(request.metric, {item}, now());
   }
 
-  asio::awaitable<http::Response> answer_pods(CustomRequest request, Query query, std::string selector_text) {
-    const std::string where = fmt::format("metric {} of pods", request.metric);
-    if (!pods_) co_return status(Error{Errc::not_found, where + ": pods are not watched here"});
+  Result<std::vector<kube_api::Pod>> find_pods(const CustomRequest& request, std::string_view selector_text) const {
+    if (!pods_) return fail(Errc::not_found, "pods are not watched here");
     auto selector = kube::parse_label_selector(selector_text);
-    if (!selector) co_return status(in_context("the pods' selector", selector.error()));
+    if (!selector) return std::unexpected(in_context("the pods' selector", selector.error()));
     auto pods = pods_->find(request.namespace_, *selector);
-    if (!pods) co_return status(in_context(where, pods.error()));
-    if (request.name != "*") std::erase_if(*pods, [&](const auto& pod) { return pod.name != request.name; });
+    if (pods && request.name != "*") std::erase_if(*pods, [&](const auto& pod) { return pod.name != request.name; });
+    return pods;
+  }
+
+  asio::awaitable<http::Response> answer_pods(CustomRequest request, Query query, std::string selector) {
+    const auto pods = find_pods(request, selector);
+    if (!pods) co_return pods_response(request, std::unexpected(pods.error()));
     auto held = co_await readers_.read_held(std::move(query.trigger));
-    if (!held) co_return status(Error{Errc::unavailable, where + ": " + held.error().message});
-    auto values = pod_values(*pods, *held, query.unit);
-    if (!values) co_return status(in_context(where, values.error()));
-    std::vector<ObjectValue> items;
-    for (PodValue& value : *values) {
-      items.push_back({{"Pod", "v1", request.namespace_, std::move(value.pod)}, value.value});
-    }
-    co_return object_values(request.metric, items, now());
+    if (!held) co_return pods_response(request, fail(Errc::unavailable, "{}", held.error().message));
+    co_return pods_response(request, pod_values(*pods, *held, query.unit));
+  }
+
+  asio::awaitable<http::Response> answer_scraped(CustomRequest request, std::string selector,
+                                                 std::string metric_selector) {
+    auto metric = catalog_.find_scraped(request.namespace_, request.metric, metric_selector);
+    if (!metric) co_return status(metric.error());
+    auto pods = find_pods(request, selector);
+    if (!pods) co_return pods_response(request, std::unexpected(pods.error()));
+    const auto values = co_await scraped_values(scraper_, std::move(*metric), std::move(*pods));
+    co_return pods_response(request, values);
   }
 
   Config config_;
@@ -244,6 +265,7 @@ class Server::Impl : public std::enable_shared_from_this<Impl> {
   std::shared_ptr<kube_api::Client> cluster_;
   std::optional<kube_api::Watch> front_proxies_;
   std::optional<kube_api::PodWatch> pods_;
+  scrape::Scraper scraper_;
   http::Server server_;
   net::LogLimit log_limit_;
 };

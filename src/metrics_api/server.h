@@ -10,20 +10,20 @@
 #include <memory>
 
 #include "base/error.h"
-#include "kube/rocketmq_trigger.h"
 #include "kube_api/client.h"
 #include "lag/held.h"
 #include "metrics_api/config.h"
 #include "scaling/reading.h"
+#include "triggers/source.h"
 
 namespace gantry::metrics_api {
 
 // Where the numbers come from.
 struct Readers {
-  // The trigger's metrics: messages first, then, if lag_seconds_threshold is set, seconds. An error: nothing could be read.
-  std::function<boost::asio::awaitable<Result<scaling::TriggerReading>>(kube::RocketmqTriggerMetadata)> read_trigger;
+  // The trigger's metrics: messages first, then, if lagSecondsThreshold is set, seconds. An error: nothing could be read.
+  std::function<boost::asio::awaitable<Result<scaling::TriggerReading>>(triggers::TriggerDefinition)> read_trigger;
   // Whose lag it is (lag/held.h), for metrics of pods. Empty: those are not served.
-  std::function<boost::asio::awaitable<Result<lag::HeldLag>>(kube::RocketmqTriggerMetadata)> read_held{};
+  std::function<boost::asio::awaitable<Result<lag::HeldLag>>(triggers::TriggerDefinition)> read_held{};
 };
 
 class Server {

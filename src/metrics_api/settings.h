@@ -7,10 +7,11 @@
 namespace gantry::metrics_api {
 
 // tls (certificate, key), requestHeader (clientCa, allowedNames, usernameHeaders), defaultCluster,
-// watchPods, podNamespace, podSelector, clusters[] (name, metadata, namespaces), metrics[] (name, unit, cluster, metadata, namespaces, objects).
-kube::Reader<Config> config_reader();
+// watchPods, podNamespace, podSelector, clusters[] (name, metadata, namespaces), metrics[] (name, unit, cluster, metadata, namespaces, objects, labels),
+// podMetrics[] (name, series, selector, aggregation, port, path, namespaces).
+kube::Reader<Config> config_reader(triggers::SourceTable sources);
 
 // The section alone, as a document. The error holds every problem, one a line, with file and line.
-Result<Config> read_config(std::string_view text, std::string_view file);
+Result<Config> read_config(std::string_view text, std::string_view file, triggers::SourceTable sources);
 
 }  // namespace gantry::metrics_api

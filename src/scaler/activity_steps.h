@@ -7,7 +7,7 @@
 #include <optional>
 #include <utility>
 
-#include "triggers/arrival_polls.h"
+#include "triggers/source.h"
 
 namespace gantry::scaler {
 
@@ -66,8 +66,8 @@ class ActivitySteps {
 
   void paused() { step_ = Step::read; }
 
-  void waited(triggers::ArrivalPolls::Outcome outcome) {
-    using Outcome = triggers::ArrivalPolls::Outcome;
+  void waited(triggers::Arrival outcome) {
+    using Outcome = triggers::Arrival;
     arrived_ = outcome == Outcome::arrived;
     step_ = outcome == Outcome::impossible ? Step::look : Step::read;
     // a reading may be older than what a broker said

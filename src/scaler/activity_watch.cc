@@ -1,26 +1,29 @@
 #include "scaler/activity_watch.h"
 
 #include "net/spawn.h"
-#include "rocketmq/gather.h"
+#include "rocketmq/wakeup.h"
 #include "scaler/look_budget.h"
-#include "triggers/trigger_value.h"
+#include "triggers/definition.h"
 
 namespace gantry::scaler {
 
 using boost::asio::awaitable;
 using std::chrono::milliseconds;
-using Outcome = triggers::ArrivalPolls::Outcome;
+using Outcome = triggers::Arrival;
 
 struct ActivityWatch::Trigger {
-  Trigger(boost::asio::io_context& io, std::string key, kube::RocketmqTriggerMetadata metadata, ActivitySteps steps)
+  Trigger(boost::asio::io_context& io, std::string key, std::shared_ptr<triggers::Trigger> bound, ActivitySteps steps)
       : key(std::move(key)),
-        metadata(std::move(metadata)),
-        what(fmt::format("{}/{}", this->metadata.consumer_group, fmt::join(this->metadata.topics, ","))),
+        bound(bound),
+        cluster(fmt::format("{}:{}", bound->info().source, triggers::normal_addresses(bound->info().addresses))),
+        what(fmt::format("{}/{}{}", bound->info().consumer_group, fmt::join(bound->info().topics, ","),
+                         bound->info().subject)),
         steps(steps),
         wakeup(io) {}
 
   std::string key;
-  kube::RocketmqTriggerMetadata metadata;
+  std::shared_ptr<triggers::Trigger> bound;
+  LookBudget::Cluster cluster;
   std::string what;  // that is read for it
   std::map<Id, Changed> subscribers;
   ActivitySteps steps;
@@ -52,8 +55,8 @@ ActivityWatch::ActivityWatch(boost::asio::io_context& io, std::shared_ptr<trigge
 
 ActivityWatch::~ActivityWatch() { stop(); }
 
-Result<ActivityWatch::Id> ActivityWatch::subscribe(const std::string& key,
-                                                   const kube::RocketmqTriggerMetadata& metadata, Changed changed) {
+Result<ActivityWatch::Id> ActivityWatch::subscribe(const std::string& key, std::shared_ptr<triggers::Trigger> bound,
+                                                   Changed changed) {
   if (state_->stopped) return fail(Errc::cancelled, "the scaler is stopping");
   auto& trigger = state_->triggers[key];
   if (!trigger) {
@@ -62,8 +65,8 @@ Result<ActivityWatch::Id> ActivityWatch::subscribe(const std::string& key,
       return fail(Errc::resource_exhausted, "{} triggers are watched already, the most that one scaler serves",
                   state_->config.triggers_max);
     }
-    trigger = std::make_shared<Trigger>(state_->io, key, metadata,
-                                        ActivitySteps(state_->config, state_->reader->reading_max_age()));
+    trigger = std::make_shared<Trigger>(state_->io, key, bound,
+                                        ActivitySteps(state_->config, state_->reader->reading_max_age(*bound)));
     net::spawn(state_->io, "the watch of a trigger", watch(state_, trigger));
   }
   const Id id = ++state_->last_id;
@@ -105,32 +108,6 @@ void ActivityWatch::stop() {
   state_->by_id.clear();
 }
 
-awaitable<Outcome> ActivityWatch::wait_for_arrival(std::shared_ptr<State> state, std::shared_ptr<Trigger> trigger) {
-  auto cluster = state->reader->cluster_of(trigger->metadata);
-  if (!cluster) co_return Outcome::impossible;
-  struct Waits {
-    std::size_t left = 0;
-    bool arrived = false, impossible = false;
-  };
-  auto waits = std::make_shared<Waits>();
-  for (lag::LagQuery& query : triggers::lag_queries(trigger->metadata)) {
-    ++waits->left;
-    net::spawn(state->io, "the wait of a trigger",
-               [](auto cluster, auto trigger, auto waits, std::string topic, std::string group,
-                  milliseconds at_most) -> awaitable<void> {
-                 const Outcome outcome = co_await cluster.arrivals->wait(std::move(topic), std::move(group), at_most);
-                 --waits->left;
-                 waits->arrived = waits->arrived || outcome == Outcome::arrived;
-                 waits->impossible = waits->impossible || outcome == Outcome::impossible;
-                 trigger->wakeup.notify();
-               }(*cluster, trigger, waits, std::move(query.topic), std::move(query.group), state->config.poll_time));
-  }
-  while (waits->left > 0 && !waits->arrived && !waits->impossible && !trigger->ended)
-    co_await trigger->wakeup.wait(rocketmq::kUntilWoken);
-  if (waits->arrived) co_return Outcome::arrived;
-  co_return waits->impossible ? Outcome::impossible : Outcome::nothing;
-}
-
 void ActivityWatch::tell(Trigger& trigger) {
   const bool active = trigger.steps.active().value_or(false);
   const auto subscribers = trigger.subscribers;  // one may unsubscribe while it is told
@@ -140,8 +117,7 @@ void ActivityWatch::tell(Trigger& trigger) {
 }
 
 awaitable<void> ActivityWatch::pause_until_look(std::shared_ptr<State> state, std::shared_ptr<Trigger> trigger) {
-  const auto cluster = state->reader->cluster_of(trigger->metadata);
-  const void* at = cluster ? cluster->cluster.get() : nullptr;
+  const LookBudget::Cluster& at = trigger->cluster;
   state->looks.begin(at, trigger->what);
   const milliseconds pause = state->looks.until_next(at, trigger->what, LookBudget::Clock::now());
   co_await trigger->wakeup.wait(pause);
@@ -156,14 +132,14 @@ awaitable<void> ActivityWatch::watch(std::shared_ptr<State> state, std::shared_p
     const std::uint64_t turn = steps.turn();
     const Step step = steps.step();
     if (step == Step::read) {
-      const auto read = co_await state->reader->read(trigger->metadata, steps.max_age());
+      const auto read = co_await trigger->bound->read(steps.max_age());
       if (trigger->ended || turn != steps.turn()) continue;
       if (steps.was_read(read ? read->value.active : std::nullopt)) tell(*trigger);
     } else if (step == Step::pause) {
       co_await trigger->wakeup.wait(steps.pause());
       if (turn == steps.turn()) steps.paused();
     } else if (step == Step::wait) {
-      const Outcome outcome = co_await wait_for_arrival(state, trigger);
+      const Outcome outcome = co_await trigger->bound->wait_for_arrival(state->config.poll_time);
       if (turn == steps.turn()) steps.waited(outcome);
     } else {
       co_await pause_until_look(state, trigger);

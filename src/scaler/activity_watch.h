@@ -1,6 +1,6 @@
 // Says when triggers become active, within a moment of the first message: what StreamIsActive pushes to KEDA. Triggers of
 // the same metadata are watched once, however many streams ask. While there is nothing to consume a broker is waited for
-// (triggers/arrival_polls.h); what a broker cannot be waited for, such as a backlog below the threshold, is looked at
+// (Trigger::wait_for_arrival); what a broker cannot be waited for, such as a backlog below the threshold, is looked at
 // again and again. Lives on the thread of its io_context.
 #pragma once
 
@@ -12,7 +12,6 @@
 #include <memory>
 #include <string>
 
-#include "kube/rocketmq_trigger.h"
 #include "scaler/activity_steps.h"
 #include "triggers/trigger_reader.h"
 
@@ -31,7 +30,7 @@ class ActivityWatch {
   ActivityWatch& operator=(const ActivityWatch&) = delete;
 
   // `key` stands for the trigger: equal keys are equal triggers.
-  Result<Id> subscribe(const std::string& key, const kube::RocketmqTriggerMetadata& trigger, Changed changed);
+  Result<Id> subscribe(const std::string& key, std::shared_ptr<triggers::Trigger> bound, Changed changed);
   void unsubscribe(Id id);  // unknown ids are ignored
 
   // Somebody else read the trigger, and its subscribers were told there that it is inactive: KEDA by its poll. Whatever comes
@@ -45,8 +44,6 @@ class ActivityWatch {
   struct Trigger;
   struct State;
   static boost::asio::awaitable<void> watch(std::shared_ptr<State> state, std::shared_ptr<Trigger> trigger);
-  static boost::asio::awaitable<triggers::ArrivalPolls::Outcome> wait_for_arrival(std::shared_ptr<State> state,
-                                                                                  std::shared_ptr<Trigger> trigger);
   static boost::asio::awaitable<void> pause_until_look(std::shared_ptr<State> state, std::shared_ptr<Trigger> trigger);
   static void tell(Trigger& trigger);
 

@@ -1,5 +1,7 @@
 #include "scaler/config.h"
 
+#include <fmt/ranges.h>
+
 #include "kube/schema.h"
 #include "metrics_api/settings.h"
 
@@ -66,13 +68,29 @@ kube::Reader<wire::Credentials> key(std::string wire::Credentials::* member) {
   };
 }
 
+void require_keys_or_parameters(kube::Reading& reading, const kube::Node& node, NamedCredentials& credentials) {
+  const auto given = [&](std::string_view name) {
+    const kube::Node* value = node.find(name);
+    return value != nullptr && value->kind != kube::Node::Kind::null;
+  };
+  if (!credentials.parameters.empty() && !given("accessKey") && !given("secretKey")) return;
+  for (const std::string_view name : {"accessKey", "secretKey"}) {
+    if (given(name)) continue;
+    kube::Reading::Scope scope(reading, name);
+    reading.problem(node.line, "expected a value, got nothing");
+  }
+}
+
 const Schema<NamedCredentials>& named_credentials_schema() {
   static const Schema<NamedCredentials> schema =
       Schema<NamedCredentials>()
-          .required("accessKey", &NamedCredentials::keys, key(&wire::Credentials::access_key))
-          .required("secretKey", &NamedCredentials::keys, key(&wire::Credentials::secret_key))
+          .optional("accessKey", &NamedCredentials::keys, key(&wire::Credentials::access_key))
+          .optional("secretKey", &NamedCredentials::keys, key(&wire::Credentials::secret_key))
           .optional("namespaces", &NamedCredentials::namespaces, kube::set_of(kube::dns_label()))
-          .optional("nameServers", &NamedCredentials::name_servers, kube::set_of(kube::word()));
+          .optional("nameServers", &NamedCredentials::name_servers, kube::set_of(kube::word()))
+          .optional("addresses", &NamedCredentials::name_servers, kube::set_of(kube::word()))
+          .optional("parameters", &NamedCredentials::parameters, kube::string_map())
+          .rule(require_keys_or_parameters);
   return schema;
 }
 
@@ -148,7 +166,59 @@ Settings::Exported to_exported(const ExporterPart& part) {
   return exported;
 }
 
+// The section `sources.NAME`.
+struct SourcePart {
+  std::optional<std::int64_t> reading_max_age_ms, request_timeout_ms, reading_timeout_ms, persistent_lag_after_ms;
+  std::vector<std::string> allowed_addresses{};
+  std::optional<triggers::Parameters> exporter{};
+
+  void apply_to(triggers::SourceSettings& settings) const {
+    using std::chrono::milliseconds;
+    if (reading_max_age_ms) settings.reading_max_age = milliseconds(*reading_max_age_ms);
+    if (request_timeout_ms) settings.request_timeout = milliseconds(*request_timeout_ms);
+    if (reading_timeout_ms) settings.reading_timeout = milliseconds(*reading_timeout_ms);
+    if (persistent_lag_after_ms) settings.persistent_after = milliseconds(*persistent_lag_after_ms);
+    settings.allowed_addresses.insert(allowed_addresses.begin(), allowed_addresses.end());
+  }
+};
+
+void read_allowed_address(kube::Reading& reading, const kube::Node& node, std::string& out) {
+  if (!net::parse_endpoint(node.text)) return reading.expected(node, "an address host:port");
+  out = node.text;
+}
+
+const Schema<SourcePart>& source_schema() {
+  static const Schema<SourcePart> schema =
+      Schema<SourcePart>()
+          .optional("readingMaxAge", &SourcePart::reading_max_age_ms, duration_of_at_least(100))
+          .optional("requestTimeout", &SourcePart::request_timeout_ms, duration_of_at_least(100))
+          .optional("readingTimeout", &SourcePart::reading_timeout_ms, duration_of_at_least(100))
+          .optional("persistentLagAfter", &SourcePart::persistent_lag_after_ms, duration_of_at_least(1'000))
+          .optional("allowedAddresses", &SourcePart::allowed_addresses,
+                    kube::list_of<std::string>(read_allowed_address, 1))
+          .optional("exporter", &SourcePart::exporter, kube::string_map());
+  return schema;
+}
+
+kube::Reader<std::map<std::string, SourcePart>> sources_reader(const triggers::SourceTable& table) {
+  return [&table](kube::Reading& reading, const kube::Node& node, std::map<std::string, SourcePart>& out) {
+    if (node.kind != kube::Node::Kind::mapping) return reading.expected(node, "a mapping of source names to settings");
+    for (const kube::Entry& entry : node.entries) {
+      kube::Reading::Scope scope(reading, entry.key);
+      const triggers::SourceType* type = table.find(entry.key);
+      if (type == nullptr) {
+        reading.problem(entry.line, fmt::format("expected one of {}", fmt::join(table.names(), ", ")));
+      } else if (entry.value.kind != kube::Node::Kind::null) {
+        source_schema().read(reading, entry.value, out[entry.key]);
+        if (out[entry.key].exporter && !type->create_collector)
+          reading.problem(kube::line_of(entry.value, {"exporter"}), "this source has no section exporter");
+      }
+    }
+  };
+}
+
 struct Document {
+  std::map<std::string, SourcePart> sources;
   std::optional<ExporterPart> exporter;
   GrpcPart grpc;
   Settings::Rocketmq rocketmq;
@@ -156,31 +226,37 @@ struct Document {
   std::optional<metrics_api::Config> metrics_api;
 };
 
-const Schema<Document>& document_schema() {
-  static const Schema<Document> schema =
-      Schema<Document>()
-          .optional("grpc", &Document::grpc, grpc_schema().reader())
-          .optional("exporter", &Document::exporter, exporter_schema().reader())
-          .optional("rocketmq", &Document::rocketmq, rocketmq_schema().reader())
-          .optional("credentials", &Document::credentials, credentials_schema().reader())
-          .optional("metricsApi", &Document::metrics_api, metrics_api::config_reader());
-  return schema;
+Schema<Document> document_schema(const triggers::SourceTable& sources) {
+  return Schema<Document>()
+      .optional("grpc", &Document::grpc, grpc_schema().reader())
+      .optional("exporter", &Document::exporter, exporter_schema().reader())
+      .optional("rocketmq", &Document::rocketmq, rocketmq_schema().reader())
+      .optional("credentials", &Document::credentials, credentials_schema().reader())
+      .optional("metricsApi", &Document::metrics_api, metrics_api::config_reader(sources))
+      .optional("sources", &Document::sources, sources_reader(sources));
 }
 
 }  // namespace
 
-Result<Settings> parse_settings(std::string_view text, std::string_view file) {
+Result<Settings> parse_settings(std::string_view text, std::string_view file, const triggers::SourceTable& sources) {
   auto documents = kube::read_documents(text, file);
   kube::Reading reading(file);
   Document document;
   if (documents.documents.size() > 1) reading.problem(documents.documents[1].line, "expected one document, got more");
-  if (!documents.documents.empty()) document_schema().read(reading, documents.documents.front(), document);
+  if (!documents.documents.empty()) document_schema(sources).read(reading, documents.documents.front(), document);
   std::vector<kube::Problem> problems = std::move(documents.problems);
   std::ranges::move(reading.problems(), std::back_inserter(problems));
   if (!problems.empty()) return std::unexpected(kube::to_error(problems));
   Settings settings;
   settings.grpc_tls = std::move(document.grpc.tls);
   settings.rocketmq = std::move(document.rocketmq);
+  const SourcePart rocketmq{settings.rocketmq.reading_max_age_ms, settings.rocketmq.request_timeout_ms,
+                            settings.rocketmq.reading_timeout_ms, settings.rocketmq.persistent_lag_after_ms};
+  rocketmq.apply_to(settings.sources["rocketmq"]);
+  for (const auto& [name, part] : document.sources) {
+    part.apply_to(settings.sources[name]);
+    if (part.exporter) settings.source_exporters[name] = *part.exporter;
+  }
   settings.credentials = std::move(document.credentials.clusters);
   settings.credentials_directory = std::move(document.credentials.directory);
   settings.metrics_api = std::move(document.metrics_api);

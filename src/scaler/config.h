@@ -27,6 +27,9 @@ struct Settings {
     std::int64_t reading_timeout_ms = 10'000;
     std::int64_t persistent_lag_after_ms = 30'000;
   } rocketmq;
+  // By source name. The entry of RocketMQ starts from the section above.
+  std::map<std::string, triggers::SourceSettings> sources;
+  std::map<std::string, triggers::Parameters> source_exporters;
   std::map<std::string, triggers::NamedCredentials> credentials;
   std::string credentials_directory;               // a folder for each name; empty: none
   std::optional<metrics_api::Config> metrics_api;  // without host and port
@@ -41,10 +44,12 @@ struct Settings {
 };
 
 // Fails with invalid_argument, a line for each problem: "scaler.yaml:3: rocketmq.readingMaxAge: expected a duration ...".
-Result<Settings> parse_settings(std::string_view text, std::string_view file);
+Result<Settings> parse_settings(std::string_view text, std::string_view file,
+                                const triggers::SourceTable& sources = {});
 
 struct Config {
   Settings settings;
+  triggers::SourceTable sources;  // has every source that `settings` names
   net::Endpoint grpc{"", 6000};
   std::optional<net::Endpoint> metrics;  // for Prometheus
   std::optional<net::Endpoint> api;      // the metrics API; settings.metrics_api is then set

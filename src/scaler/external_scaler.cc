@@ -1,5 +1,7 @@
 #include "scaler/external_scaler.h"
 
+#include <limits>
+
 #include "externalscaler.pb.h"
 #include "rpc/reflection.h"
 
@@ -33,12 +35,18 @@ std::string key_of(const ScaledObjectRef& ref) {
   return key;
 }
 
+// For the integer fields that older KEDA versions read. A query's value can exceed their range.
+std::int64_t whole_part(double value) {
+  constexpr auto kMax = std::numeric_limits<std::int64_t>::max();
+  return value >= static_cast<double>(kMax) ? kMax : static_cast<std::int64_t>(value);
+}
+
 std::string encode(const std::vector<scaling::MetricSpec>& specs) {
   wire::GetMetricSpecResponse response;
   for (const scaling::MetricSpec& spec : specs) {
     auto* to = response.add_metricspecs();
     to->set_metricname(spec.name);
-    to->set_targetsize(static_cast<std::int64_t>(spec.target));
+    to->set_targetsize(whole_part(spec.target));
     to->set_targetsizefloat(spec.target);
   }
   return response.SerializeAsString();
@@ -54,7 +62,7 @@ std::string encode(const std::string& metric_name, double value) {
   wire::GetMetricsResponse response;
   auto* metric = response.add_metricvalues();
   metric->set_metricname(metric_name);
-  metric->set_metricvalue(static_cast<std::int64_t>(value));
+  metric->set_metricvalue(whole_part(value));
   metric->set_metricvaluefloat(value);
   return response.SerializeAsString();
 }
@@ -147,10 +155,10 @@ void ExternalScaler::stream_is_active(const std::shared_ptr<rpc::Call>& call, co
     if (auto open = weak.lock()) open->send(encode(active));
   });
   if (!id) return call->finish(rpc::to_status(id.error()));
-  questions_->objects->pushes(ref, *trigger, true);
+  questions_->objects->pushes(ref, (*trigger)->info(), true);
   call->on_gone = [questions = questions_, watch = watch_, id = *id, ref, trigger = std::move(*trigger)] {
     watch->unsubscribe(id);
-    questions->objects->pushes(ref, trigger, false);
+    questions->objects->pushes(ref, trigger->info(), false);
   };
 }
 

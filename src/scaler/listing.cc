@@ -4,7 +4,6 @@
 #include <limits>
 
 #include "base/letter_case.h"
-#include "triggers/trigger_value.h"
 
 namespace gantry::scaler {
 namespace {
@@ -24,7 +23,7 @@ constexpr std::pair<std::string_view, bool> kDirectionWords[] = {{"asc", false},
 
 // Unknown before the largest: it may be anything, and somebody has to look.
 double rank_of(const TriggerRecord& record) {
-  return record.value_of(triggers::kLagMetric).value_or(std::numeric_limits<double>::infinity());
+  return record.value_of(record.main_metric()).value_or(std::numeric_limits<double>::infinity());
 }
 
 struct Row {

@@ -8,6 +8,7 @@
 #include "http/server.h"
 #include "net/io_thread.h"
 #include "prometheus/text_writer.h"
+#include "scaler/collectors.h"
 
 namespace gantry::scaler {
 
@@ -25,7 +26,7 @@ class MetricsListener::Impl {
       : main_(main), own_series_(std::make_shared<std::function<std::string()>>(std::move(own_series))) {}
   ~Impl() { stop(); }
 
-  Result<void> start(const net::Endpoint& listen, std::optional<Exported> exported) {
+  Result<void> start(const Config& config, std::optional<Exported> exported) {
     thread_.start();
     return thread_.call([&]() -> Result<void> {
       if (exported) {
@@ -36,6 +37,11 @@ class MetricsListener::Impl {
         if (!exporter) return std::unexpected(exporter.error());
         exporter_ = std::move(*exporter);
       }
+      auto collectors = create_collectors(thread_.io(), config);
+      if (!collectors) return std::unexpected(collectors.error());
+      collectors_ = std::move(*collectors);
+      for (const auto& collector : collectors_) collector->start();
+      const net::Endpoint& listen = *config.metrics;
       server_ =
           std::make_unique<http::Server>(thread_.io(), http::ServerConfig{.host = listen.host, .port = listen.port});
       server_->route_async("GET", "/metrics", [this](http::Request) { return metrics(); });
@@ -59,6 +65,7 @@ class MetricsListener::Impl {
     thread_.call([this] {
       if (server_) server_->stop();
       if (exporter_) exporter_->stop();
+      for (const auto& collector : collectors_) collector->stop();
       if (cluster_) cluster_->stop();
     });
     thread_.stop();
@@ -70,6 +77,7 @@ class MetricsListener::Impl {
     auto asked = call_back(own);
     std::string text = co_await boost::asio::co_spawn(main_, std::move(asked), boost::asio::use_awaitable);
     if (exporter_) text += exporter_->text();
+    for (const auto& collector : collectors_) text += collector->text();
     http::Response response = http::text(std::move(text));
     response.content_type = prometheus::kContentType;
     co_return response;
@@ -80,6 +88,7 @@ class MetricsListener::Impl {
   net::IoThread thread_{"metrics"};
   std::shared_ptr<rocketmq::Cluster> cluster_;
   std::unique_ptr<exporter::Exporter> exporter_;
+  Collectors collectors_;
   std::unique_ptr<http::Server> server_;
   bool stopped_ = false;
 };
@@ -87,12 +96,11 @@ class MetricsListener::Impl {
 MetricsListener::MetricsListener(std::unique_ptr<Impl> impl) : impl_(std::move(impl)) {}
 MetricsListener::~MetricsListener() = default;
 
-Result<std::unique_ptr<MetricsListener>> MetricsListener::start(boost::asio::io_context& io,
-                                                                const net::Endpoint& listen,
+Result<std::unique_ptr<MetricsListener>> MetricsListener::start(boost::asio::io_context& io, const Config& config,
                                                                 std::optional<Exported> exported,
                                                                 std::function<std::string()> own_series) {
   auto impl = std::make_unique<Impl>(io, std::move(own_series));
-  if (auto started = impl->start(listen, std::move(exported)); !started) return std::unexpected(started.error());
+  if (auto started = impl->start(config, std::move(exported)); !started) return std::unexpected(started.error());
   return std::unique_ptr<MetricsListener>(new MetricsListener(std::move(impl)));
 }
 

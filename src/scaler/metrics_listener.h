@@ -10,8 +10,8 @@
 #include <string>
 
 #include "exporter/config.h"
-#include "net/endpoint.h"
 #include "rocketmq/cluster.h"
+#include "scaler/config.h"
 
 namespace gantry::scaler {
 
@@ -21,8 +21,9 @@ class MetricsListener {
     rocketmq::ClusterConfig cluster;
     exporter::Config config;
   };
+  // Listens on config.metrics, and runs the exporters of the sources too.
   // own_series: called on `io`. Errors: those of the listener's address and of the exporter's settings.
-  static Result<std::unique_ptr<MetricsListener>> start(boost::asio::io_context& io, const net::Endpoint& listen,
+  static Result<std::unique_ptr<MetricsListener>> start(boost::asio::io_context& io, const Config& config,
                                                         std::optional<Exported> exported,
                                                         std::function<std::string()> own_series);
   ~MetricsListener();

@@ -1,7 +1,7 @@
 #include "scaler/own_series.h"
 
 #include "prometheus/text_writer.h"
-#include "triggers/trigger_value.h"
+#include "triggers/definition.h"
 
 namespace gantry::scaler {
 
@@ -9,7 +9,24 @@ using prometheus::SeriesType;
 
 namespace {
 constexpr std::size_t kTextBytesMax = 16 << 20;
+
+std::string trigger_labels(const TriggerRecord& record) {
+  if (!record.subject.empty()) {
+    return prometheus::labels({{"namespace", record.namespace_},
+                               {"name", record.name},
+                               {"source", record.source},
+                               {"subject", record.subject},
+                               {"address", record.addresses}});
+  }
+  const std::string topics = fmt::format("{}", fmt::join(record.topics, ","));
+  return prometheus::labels({{"namespace", record.namespace_},
+                             {"name", record.name},
+                             {"topics", topics},
+                             {"group", record.consumer_group},
+                             {"name_servers", record.addresses}});
 }
+
+}  // namespace
 
 std::string own_series(const ScaledObjects& objects, const OwnCounts& counts) {
   prometheus::TextWriter writer(kTextBytesMax);
@@ -19,7 +36,7 @@ std::string own_series(const ScaledObjects& objects, const OwnCounts& counts) {
   };
   single("gantry_scaler_triggers", "Triggers that were asked about in the last 15 minutes.", objects.records().size());
   single("gantry_scaler_watched_triggers", "Triggers watched for their first message.", counts.watched);
-  single("gantry_scaler_clusters", "RocketMQ clusters connected.", counts.clusters);
+  single("gantry_scaler_clusters", "Clusters connected.", counts.clusters);
   single("gantry_scaler_grpc_calls_open", "gRPC calls open, streams included.", counts.calls);
 
   const auto each = [&](const char* name, SeriesType type, const char* help, const auto& value) {
@@ -27,13 +44,7 @@ std::string own_series(const ScaledObjects& objects, const OwnCounts& counts) {
     for (const auto& [key, record] : objects.records()) {
       const std::optional<double> number = value(record);
       if (!number) continue;
-      const std::string topics = fmt::format("{}", fmt::join(record.topics, ","));
-      writer.sample(prometheus::labels({{"namespace", record.namespace_},
-                                        {"name", record.name},
-                                        {"topics", topics},
-                                        {"group", record.consumer_group},
-                                        {"name_servers", record.cluster()}}),
-                    *number);
+      writer.sample(trigger_labels(record), *number);
     }
   };
   const auto metric = [](std::string_view name) {
@@ -49,8 +60,13 @@ std::string own_series(const ScaledObjects& objects, const OwnCounts& counts) {
        metric(triggers::kLagSecondsMetric));
   each("gantry_scaler_trigger_lag_threshold_messages", SeriesType::gauge, "Messages a replica: lagThreshold.",
        [](const TriggerRecord& record) -> std::optional<double> {
-         if (record.lag_threshold == 0) return std::nullopt;  // its metadata could not be read
-         return record.lag_threshold;
+         if (record.metrics.empty() || record.main_metric() != triggers::kLagMetric) return std::nullopt;
+         return record.metrics.front().target;
+       });
+  each("gantry_scaler_trigger_value", SeriesType::gauge, "Value reported to KEDA by a trigger that measures no lag.",
+       [](const TriggerRecord& record) -> std::optional<double> {
+         if (record.main_metric() == triggers::kLagMetric) return std::nullopt;
+         return record.value_of(record.main_metric());
        });
   each("gantry_scaler_trigger_active", SeriesType::gauge, "1: active at the last question, 0: not.",
        [](const TriggerRecord& record) -> std::optional<double> {

@@ -3,6 +3,7 @@
 #include <filesystem>
 
 #include "net/watched_tls.h"
+#include "scaler/collectors.h"
 
 namespace gantry::scaler {
 namespace {
@@ -50,10 +51,21 @@ Result<void> check_files(const Settings& settings) {
   return {};
 }
 
+Result<void> check_config(const Config& config) {
+  boost::asio::io_context never_run;
+  if (const auto collectors = create_collectors(never_run, config); !collectors)
+    return std::unexpected(collectors.error());
+  return check_files(config.settings);
+}
+
 std::vector<std::string> without_effect(const Config& config) {
   std::vector<std::string> sentences;
   if (config.settings.exporter && !config.metrics)
     sentences.push_back("the section exporter has no effect without --metrics-listen");
+  for (const auto& [name, options] : config.settings.source_exporters) {
+    if (!config.metrics)
+      sentences.push_back(fmt::format("the section sources.{}.exporter has no effect without --metrics-listen", name));
+  }
   if (config.settings.metrics_api && !config.api)
     sentences.push_back("the section metricsApi has no effect without --api-listen");
   if (!config.kubeconfig.empty() && !config.http && !config.api)

@@ -12,6 +12,9 @@ namespace gantry::scaler {
 // Reads the files that the settings name. Errors: those of the first that cannot be used, with the path of its setting.
 Result<void> check_files(const Settings& settings);
 
+// check_files, and the options of the sources' exporters.
+Result<void> check_config(const Config& config);
+
 // The keys that the section exporter names, as they are now: they may be rotated. Only where it names any. Errors: those of
 // triggers::Credentials::find.
 Result<gantry::wire::Credentials> exporter_credentials(const Settings& settings);

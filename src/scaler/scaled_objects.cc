@@ -2,12 +2,14 @@
 
 #include <algorithm>
 
-#include "triggers/trigger_value.h"
+#include "kube/scalar.h"
+#include "triggers/definition.h"
 
 namespace gantry::scaler {
 namespace {
 
 constexpr std::size_t kIdOfClusterMax = 255;  // characters of its name servers
+constexpr std::size_t kSubjectBytesMax = 255;
 
 // Where the metadata was not understood, the record bears the names that were given: once mended it is the same trigger.
 std::string raw(const ScaledObjectRef& ref, const char* key) {
@@ -20,19 +22,26 @@ std::string raw_topics(const ScaledObjectRef& ref) {
   return topics.empty() ? raw(ref, "topic") : topics;
 }
 
-// `name_servers`: as they are written, or a trigger's list.
-std::string cluster_id(const auto& name_servers) {
-  return triggers::normal_name_servers(name_servers).substr(0, kIdOfClusterMax);
+std::string addresses_of(const ScaledObjectRef& ref, const triggers::TriggerInfo* trigger) {
+  if (trigger != nullptr) return triggers::normal_addresses(trigger->addresses).substr(0, kIdOfClusterMax);
+  return triggers::normal_addresses(raw(ref, "nameServers"));
 }
 
-std::string id_of(const ScaledObjectRef& ref, const kube::RocketmqTriggerMetadata* trigger) {
-  if (trigger != nullptr) {
-    return fmt::format("{}/{}@{}", trigger->consumer_group, fmt::join(trigger->topics, ","),
-                       cluster_id(trigger->name_servers));
-  }
-  const auto servers = ref.metadata.find("nameServers");
-  return fmt::format("{}/{}@{}", raw(ref, "consumerGroup"), raw_topics(ref),
-                     servers == ref.metadata.end() ? std::string() : cluster_id(servers->second));
+// A hash keeps long queries with the same beginning apart.
+std::string short_subject(const std::string& subject) {
+  if (subject.size() <= kSubjectBytesMax) return subject;
+  return fmt::format("{} #{:x}", kube::shortened(subject), std::hash<std::string>()(subject));
+}
+
+std::string group_and_topics(const triggers::TriggerInfo& trigger) {
+  return fmt::format("{}/{}", trigger.consumer_group, fmt::join(trigger.topics, ","));
+}
+
+// The part of the id before the addresses.
+std::string what_is_read(const ScaledObjectRef& ref, const triggers::TriggerInfo* trigger) {
+  if (trigger == nullptr) return fmt::format("{}/{}", raw(ref, "consumerGroup"), raw_topics(ref));
+  if (trigger->subject.empty()) return group_and_topics(*trigger);
+  return fmt::format("{}:{}", trigger->source, short_subject(trigger->subject));
 }
 
 // Why a metric is unknown says more than the answer to one question, and is the same for all of them.
@@ -40,24 +49,26 @@ std::string reason_of(const Result<triggers::TriggerRead>* read, std::string ans
   if (read == nullptr || !*read) return answered;
   for (const scaling::MetricReading& metric : (*read)->value.metrics) {
     if (metric.value) continue;
-    return metric.name == triggers::kLagMetric ? metric.value.error()
-                                               : fmt::format("{}: {}", metric.name, metric.value.error());
+    return metric.name != triggers::kLagSecondsMetric ? metric.value.error()
+                                                      : fmt::format("{}: {}", metric.name, metric.value.error());
   }
   return answered;
 }
 
-void describe(TriggerRecord& record, const kube::RocketmqTriggerMetadata& trigger) {
+void describe(TriggerRecord& record, const triggers::TriggerInfo& trigger) {
   record.topics = trigger.topics;
   record.consumer_group = trigger.consumer_group;
-  record.lag_threshold = static_cast<double>(trigger.lag_threshold);
-  record.lag_seconds_threshold = trigger.lag_seconds_threshold;
+  record.source = trigger.source;
+  record.subject = short_subject(trigger.subject);
+  record.metrics = trigger.metrics;
 }
 
 // A group that never consumed looks the same whether it is new or its name is wrong: an error it is not, but somebody
 // who wonders has to be told.
-std::string notice_of(const std::string& group, const std::vector<Result<lag::LagReading>>& readings) {
+std::string notice_of(const TriggerRecord& record, const triggers::TriggerRead& read) {
+  if (!read.notice.empty()) return read.notice;
   bool never = false;
-  for (const auto& reading : readings) {
+  for (const auto& reading : read.readings) {
     if (!reading || reading->consumers.value_or(0) > 0) return {};
     for (const lag::QueueReading& queue : reading->queues) {
       if (!queue.never_committed && queue.broker_offset != 0) return {};
@@ -67,8 +78,8 @@ std::string notice_of(const std::string& group, const std::vector<Result<lag::La
   if (!never) return {};
   return fmt::format(
       "group {} has never committed an offset here, and no consumer of it is connected: a new group, or is the name "
-      "wrong? (gantry group list)",
-      group);
+      "wrong?{}",
+      record.consumer_group, record.source == triggers::kDefaultSource ? " (gantry group list)" : "");
 }
 
 void keep_largest(std::optional<float>& kept, std::optional<float> value) {
@@ -100,24 +111,25 @@ TriggerState state_of(const TriggerRecord& record, std::int64_t now_ms) {
   return record.reading->active.value_or(false) ? TriggerState::active : TriggerState::idle;
 }
 
-TriggerRecord* ScaledObjects::find(const ScaledObjectRef& ref, const kube::RocketmqTriggerMetadata* trigger) {
-  Key key{ref.namespace_, ref.name, id_of(ref, trigger)};
+TriggerRecord* ScaledObjects::find(const ScaledObjectRef& ref, const triggers::TriggerInfo* trigger) {
+  std::string addresses = addresses_of(ref, trigger);
+  Key key{ref.namespace_, ref.name, fmt::format("{}@{}", what_is_read(ref, trigger), addresses)};
   if (auto found = records_.find(key); found != records_.end()) return &found->second;
-  if (trigger != nullptr) forget_mended(key);
+  if (trigger != nullptr) forget_mended(ref, *trigger);
   if (records_.size() >= kTriggersMax) return nullptr;
   TriggerRecord& record = records_[key];
   std::tie(record.namespace_, record.name, record.id) = std::move(key);
+  record.addresses = std::move(addresses);
   return &record;
 }
 
 // Of the same topics and group, and never understood: its name servers are mended now.
-void ScaledObjects::forget_mended(const Key& key) {
-  const auto& [namespace_, name, id] = key;
-  const std::string prefix = id.substr(0, id.find('@') + 1);
-  auto it = records_.lower_bound({namespace_, name, prefix});
-  while (it != records_.end() && it->second.namespace_ == namespace_ && it->second.name == name &&
+void ScaledObjects::forget_mended(const ScaledObjectRef& ref, const triggers::TriggerInfo& trigger) {
+  const std::string prefix = group_and_topics(trigger) + "@";
+  auto it = records_.lower_bound({ref.namespace_, ref.name, prefix});
+  while (it != records_.end() && it->second.namespace_ == ref.namespace_ && it->second.name == ref.name &&
          it->second.id.starts_with(prefix)) {
-    it = it->second.lag_threshold == 0 ? records_.erase(it) : std::next(it);
+    it = it->second.metrics.empty() ? records_.erase(it) : std::next(it);
   }
 }
 
@@ -135,7 +147,7 @@ void ScaledObjects::forget_replaced(const TriggerRecord& by) {
   }
 }
 
-ScaledObjects::Change ScaledObjects::record(const ScaledObjectRef& ref, const kube::RocketmqTriggerMetadata* trigger,
+ScaledObjects::Change ScaledObjects::record(const ScaledObjectRef& ref, const triggers::TriggerInfo* trigger,
                                             const Result<triggers::TriggerRead>* read, std::string error,
                                             std::int64_t now_ms) {
   TriggerRecord* record = find(ref, trigger);
@@ -150,8 +162,9 @@ ScaledObjects::Change ScaledObjects::record(const ScaledObjectRef& ref, const ku
   forget_replaced(*record);
   if (trigger != nullptr) {
     describe(*record, *trigger);
-  } else if (record->lag_threshold == 0) {
+  } else if (record->metrics.empty()) {
     record->consumer_group = raw(ref, "consumerGroup");
+    record->source = ref.metadata.contains("source") ? raw(ref, "source") : std::string(triggers::kDefaultSource);
     record->topics.clear();
     if (std::string topics = raw_topics(ref); !topics.empty()) record->topics = {std::move(topics)};
   }
@@ -159,7 +172,7 @@ ScaledObjects::Change ScaledObjects::record(const ScaledObjectRef& ref, const ku
   record->notice.clear();
   if (read != nullptr && *read) {
     record->reading = (*read)->value;
-    record->notice = notice_of(record->consumer_group, (*read)->readings);
+    record->notice = notice_of(*record, **read);
   }
   error = reason_of(read, std::move(error));
   if (error.size() > kErrorCharsMax) error = error.substr(0, kErrorCharsMax) + " ...";
@@ -169,8 +182,8 @@ ScaledObjects::Change ScaledObjects::record(const ScaledObjectRef& ref, const ku
     ++record->failed;
   }
   record->last_error = std::move(error);
-  const std::optional<float> lag = record->value_of(triggers::kLagMetric);
-  const std::optional<float> measured = record->measured_of(triggers::kLagMetric);
+  const std::optional<float> lag = record->value_of(record->main_metric());
+  const std::optional<float> measured = record->measured_of(record->main_metric());
   const std::optional<float> seconds = record->value_of(triggers::kLagSecondsMetric);
   if (record->history.empty() || now_ms - record->history.back().at_ms >= kHistoryStepMs) {
     if (record->history.size() >= kHistoryMax) record->history.pop_front();
@@ -184,7 +197,7 @@ ScaledObjects::Change ScaledObjects::record(const ScaledObjectRef& ref, const ku
   return failed ? Change::well : Change::fails;
 }
 
-void ScaledObjects::pushes(const ScaledObjectRef& ref, const kube::RocketmqTriggerMetadata& trigger, bool open) {
+void ScaledObjects::pushes(const ScaledObjectRef& ref, const triggers::TriggerInfo& trigger, bool open) {
   TriggerRecord* record = find(ref, &trigger);
   if (record == nullptr) return;
   if (open) {

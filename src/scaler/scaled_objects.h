@@ -13,7 +13,6 @@
 #include <tuple>
 #include <vector>
 
-#include "kube/rocketmq_trigger.h"
 #include "triggers/trigger_reader.h"
 
 namespace gantry::scaler {
@@ -39,8 +38,10 @@ struct TriggerRecord {
   std::string id;  // of the trigger in its object: "group/topic,topic@nameserver:port;nameserver:port"
   std::vector<std::string> topics;
   std::string consumer_group;
-  double lag_threshold = 0;  // 0: its metadata was never understood
-  std::optional<double> lag_seconds_threshold;
+  std::string source;
+  std::string subject;    // TriggerInfo::subject, shortened; when set, it replaces group and topics in the id
+  std::string addresses;  // as in its id: an object may read the same topic and group in two clusters
+  std::vector<scaling::MetricSpec> metrics;        // empty: its metadata was never understood
   std::optional<scaling::TriggerReading> reading;  // the last one, with its unknowns
   std::string last_error;             // of the last question: why not everything could be answered; empty: it could
   std::int64_t last_error_at_ms = 0;  // of the newest error, also when it is over; 0: never
@@ -54,8 +55,8 @@ struct TriggerRecord {
   std::uint32_t streams = 0;  // StreamIsActive that are open: one, and two while KEDA changes over
   std::deque<Sample> history;
 
-  // Its name servers, as in its id: an object may read the same topic and group in two clusters.
-  std::string_view cluster() const { return std::string_view(id).substr(std::min(id.find('@') + 1, id.size())); }
+  // The metric that is charted and sorted by.
+  std::string_view main_metric() const { return metrics.empty() ? triggers::kLagMetric : metrics.front().name; }
 
   // Of the last reading; null: it has no such metric, or there was none.
   const scaling::MetricReading* find(std::string_view metric) const {
@@ -92,16 +93,16 @@ class ScaledObjects {
   // error says why. Forgets the triggers of the same object that this one has replaced: nothing in a question names the
   // trigger, so one with other metadata is another; but KEDA polls all triggers of an object together, and one that is
   // no longer asked about while another that came after it is, was edited or taken out.
-  Change record(const ScaledObjectRef& ref, const kube::RocketmqTriggerMetadata* trigger,
+  Change record(const ScaledObjectRef& ref, const triggers::TriggerInfo* trigger,
                 const Result<triggers::TriggerRead>* read, std::string error, std::int64_t now_ms);
-  void pushes(const ScaledObjectRef& ref, const kube::RocketmqTriggerMetadata& trigger, bool open);
+  void pushes(const ScaledObjectRef& ref, const triggers::TriggerInfo& trigger, bool open);
 
   const std::map<Key, TriggerRecord>& records() const { return records_; }
   void forget_old(std::int64_t now_ms);
 
  private:
-  TriggerRecord* find(const ScaledObjectRef& ref, const kube::RocketmqTriggerMetadata* trigger);
-  void forget_mended(const Key& key);
+  TriggerRecord* find(const ScaledObjectRef& ref, const triggers::TriggerInfo* trigger);
+  void forget_mended(const ScaledObjectRef& ref, const triggers::TriggerInfo& trigger);
   void forget_replaced(const TriggerRecord& by);
 
   std::map<Key, TriggerRecord> records_;

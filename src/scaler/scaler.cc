@@ -28,21 +28,13 @@ Scaler::~Scaler() {
 
 Result<void> Scaler::begin() {
   const Settings& settings = config_.settings;
-  if (auto checked = check_files(settings); !checked) return checked;
+  if (auto checked = check_config(config_); !checked) return checked;
   for (const std::string& sentence : without_effect(config_)) spdlog::warn("scaler: {}", sentence);
-  triggers::ClusterPoolConfig pool;
-  auto tls = net::TlsContext::client(settings.rocketmq.tls.value_or(net::TlsFiles{}));
-  if (!tls) return std::unexpected(in_context("rocketmq.tls", tls.error()));
-  cluster_tls_ = *tls;
-  pool.tls = std::move(*tls);
-  pool.reading_max_age = std::chrono::milliseconds(settings.rocketmq.reading_max_age_ms);
-  pool.request_timeout = pool.connect_timeout = std::chrono::milliseconds(settings.rocketmq.request_timeout_ms);
-  pool.reading_timeout = std::chrono::milliseconds(settings.rocketmq.reading_timeout_ms);
-  pool.persistent_after = std::chrono::milliseconds(settings.rocketmq.persistent_lag_after_ms);
   questions_ = std::make_shared<Questions>();
   questions_->objects = std::make_shared<ScaledObjects>();
   questions_->reader = std::make_shared<triggers::TriggerReader>(
-      io_, std::move(pool), triggers::Credentials(settings.credentials, settings.credentials_directory));
+      io_, config_.sources, settings.sources,
+      triggers::Credentials(settings.credentials, settings.credentials_directory));
   watch_ = std::make_shared<ActivityWatch>(io_, questions_->reader);
   GrpcConfig grpc;
   grpc.host = config_.grpc.host;
@@ -96,14 +88,18 @@ Result<void> Scaler::begin_metrics() {
     exported->config = settings.exporter->config;
     exported->cluster.name_servers = settings.exporter->name_servers;
     exported->cluster.request_timeout = exported->config.request_timeout;
-    if (settings.exporter->tls) exported->cluster.tls = cluster_tls_;
+    if (settings.exporter->tls) {
+      auto tls = net::TlsContext::client(settings.rocketmq.tls.value_or(net::TlsFiles{}));
+      if (!tls) return std::unexpected(in_context("rocketmq.tls", tls.error()));
+      exported->cluster.tls = std::move(*tls);
+    }
     if (!settings.exporter->credentials.empty()) {
       auto found = exporter_credentials(settings);
       if (!found) return std::unexpected(in_context("exporter.credentials", found.error()));
       exported->cluster.credentials = std::move(*found);
     }
   }
-  auto listener = MetricsListener::start(io_, *config_.metrics, std::move(exported), [this] {
+  auto listener = MetricsListener::start(io_, config_, std::move(exported), [this] {
     return own_series(*questions_->objects, {questions_->reader->clusters(), watch_->triggers(), grpc_->calls()});
   });
   if (!listener) return std::unexpected(listener.error());

@@ -43,7 +43,6 @@ class Scaler {
 
   boost::asio::io_context& io_;
   Config config_;
-  std::shared_ptr<net::TlsContext> cluster_tls_;
   std::shared_ptr<Questions> questions_;
   std::shared_ptr<ActivityWatch> watch_;
   std::unique_ptr<ExternalScaler> grpc_;

@@ -4,7 +4,6 @@
 #include <boost/json/value.hpp>
 
 #include "scaling/proposal.h"
-#include "triggers/trigger_value.h"
 
 namespace gantry::scaler {
 namespace {
@@ -56,8 +55,7 @@ Metrics metrics_of(const TriggerRecord& record) {
         {"unknown", std::move(unknown)},
     });
   };
-  if (record.lag_threshold > 0) add(triggers::kLagMetric, record.lag_threshold);
-  if (record.lag_seconds_threshold) add(triggers::kLagSecondsMetric, *record.lag_seconds_threshold);
+  for (const scaling::MetricSpec& spec : record.metrics) add(spec.name, spec.target);
   if (!known) metrics.desired.reset();
   return metrics;
 }
@@ -82,6 +80,8 @@ json::object trigger_of(const TriggerRecord& record, const Replicas& replicas, s
       {"namespace", record.namespace_},
       {"name", record.name},
       {"id", record.id},
+      {"source", record.source},
+      {"subject", record.subject},
       {"topics", std::move(topics)},
       {"consumer_group", record.consumer_group},
       {"state", to_string(state_of(record, now_ms))},

@@ -1,45 +1,49 @@
 #include "triggers/trigger_reader.h"
 
-#include "rocketmq/gather.h"
-#include "triggers/trigger_value.h"
-
 namespace gantry::triggers {
 
-using boost::asio::awaitable;
-
-Result<PooledCluster> TriggerReader::cluster_of(const kube::RocketmqTriggerMetadata& trigger) {
-  ClusterAddress address;
-  address.name_servers = normal_name_servers(trigger.name_servers);
-  address.tls = trigger.tls;
-  address.access_key = trigger.access_key;
-  address.secret_key = trigger.secret_key;
-  if (!trigger.credentials.empty()) {
-    auto credentials = credentials_.find(trigger.credentials, {trigger.object_namespace, trigger.name_servers});
-    if (!credentials) return std::unexpected(credentials.error());
-    address.credentials = trigger.credentials;
-    address.access_key = std::move(credentials->access_key);
-    address.secret_key = std::move(credentials->secret_key);
+TriggerReader::TriggerReader(boost::asio::io_context& io, SourceTable table,
+                             std::map<std::string, SourceSettings> settings, Credentials credentials)
+    : table_(std::move(table)) {
+  const auto shared_credentials = std::make_shared<const Credentials>(std::move(credentials));
+  for (const std::string& name : table_.names()) {
+    const SourceContext context{io, settings[name], shared_credentials};
+    sources_.emplace(name, Running{table_.find(name)->create(context), context.settings});
   }
-  return pool_.get(address);
 }
 
-awaitable<Result<TriggerRead>> TriggerReader::read(kube::RocketmqTriggerMetadata trigger,
-                                                   std::chrono::milliseconds max_age) {
-  auto cluster = cluster_of(trigger);
-  if (!cluster) co_return std::unexpected(cluster.error());
-  auto queries = lag_queries(trigger);
-  for (lag::LagQuery& query : queries) query.needs = needs_of(trigger);
-  TriggerRead read;
-  if (queries.size() == 1) {  // nearly always: no coroutine of its own then
-    read.readings.push_back(co_await cluster->lag->read(std::move(queries.front()), max_age));
-  } else {
-    std::vector<awaitable<Result<lag::LagReading>>> reads;
-    reads.reserve(queries.size());
-    for (lag::LagQuery& query : queries) reads.push_back(cluster->lag->read(std::move(query), max_age));
-    read.readings = co_await rocketmq::gather(io_, std::move(reads));
+Parsed<std::shared_ptr<Trigger>> TriggerReader::bind(const TriggerDefinition& definition) {
+  const auto running = sources_.find(definition.source);
+  if (running == sources_.end()) return std::unexpected(table_.describe(definition).error());
+  auto trigger = running->second.source->bind(definition);
+  const std::set<std::string>& allowed = running->second.settings.allowed_addresses;
+  if (!trigger || definition.trusted() || allowed.empty()) return trigger;
+  for (const std::string& address : (*trigger)->info().addresses) {
+    if (allowed.contains(address)) continue;
+    const OptionProblem problem{
+        "", fmt::format("{} is not in sources.{}.allowedAddresses of the scaler's configuration", address,
+                        definition.source)};
+    return std::unexpected(std::vector{problem});
   }
-  read.value = trigger_value(trigger, read.readings);
-  co_return read;
+  return trigger;
+}
+
+std::chrono::milliseconds TriggerReader::reading_max_age(const Trigger& trigger) const {
+  return sources_.at(trigger.info().source).settings.reading_max_age;
+}
+
+std::size_t TriggerReader::clusters() const {
+  std::size_t clusters = 0;
+  for (const auto& [name, running] : sources_) clusters += running.source->clusters();
+  return clusters;
+}
+
+void TriggerReader::close_idle() {
+  for (const auto& [name, running] : sources_) running.source->close_idle();
+}
+
+void TriggerReader::stop() {
+  for (const auto& [name, running] : sources_) running.source->stop();
 }
 
 }  // namespace gantry::triggers

@@ -1,54 +1,40 @@
-// Reads what a trigger's metadata names and says what it is worth: credentials by name, the cluster, a reading for each
-// topic out of the cache, their value. What KEDA, the metrics API and the page ask goes through here, so all get one
-// answer. Lives on the thread of its io_context.
+// The running sources of one process. KEDA's requests, the metrics API and `gantry up` all bind their triggers here,
+// so they share connections and readings. Lives on the thread of its io_context.
 #pragma once
 
-#include <boost/asio/awaitable.hpp>
-#include <boost/asio/io_context.hpp>
-#include <chrono>
+#include <map>
 #include <memory>
-#include <vector>
+#include <string>
 
-#include "base/error.h"
-#include "kube/rocketmq_trigger.h"
-#include "lag/reading.h"
-#include "scaling/reading.h"
-#include "triggers/cluster_pool.h"
-#include "triggers/credentials.h"
+#include "triggers/source.h"
 
 namespace gantry::triggers {
 
-struct TriggerRead {
-  scaling::TriggerReading value;
-  std::vector<Result<lag::LagReading>> readings;  // one for each topic, in the trigger's order
-};
-
 class TriggerReader {
  public:
-  TriggerReader(boost::asio::io_context& io, ClusterPoolConfig pool, Credentials credentials)
-      : io_(io), pool_(io, std::move(pool)), credentials_(std::move(credentials)) {}
+  // `settings` is by source name; a source without an entry has the defaults.
+  TriggerReader(boost::asio::io_context& io, SourceTable table, std::map<std::string, SourceSettings> settings = {},
+                Credentials credentials = Credentials({}, ""));
 
-  // The cluster of a trigger, with the credentials that it has now. Errors: not_found or unavailable for credentials,
-  // those of ClusterPool::get.
-  Result<PooledCluster> cluster_of(const kube::RocketmqTriggerMetadata& trigger);
+  // Does no I/O. Reports the source's problems, an unknown source, and an address that the trigger may not use.
+  Parsed<std::shared_ptr<Trigger>> bind(const TriggerDefinition& definition);
 
-  // Readings that are at most `max_age` old. An error: nothing was asked (credentials, address, limits); what could not
-  // be read is inside the value.
-  boost::asio::awaitable<Result<TriggerRead>> read(kube::RocketmqTriggerMetadata trigger,
-                                                   std::chrono::milliseconds max_age);
-  boost::asio::awaitable<Result<TriggerRead>> read(kube::RocketmqTriggerMetadata trigger) {
-    return read(std::move(trigger), pool_.config().reading_max_age);
-  }
+  // The configured maximum age of the trigger's readings.
+  std::chrono::milliseconds reading_max_age(const Trigger& trigger) const;
 
-  std::chrono::milliseconds reading_max_age() const { return pool_.config().reading_max_age; }
-  void close_idle() { pool_.close_idle(); }
-  std::size_t clusters() const { return pool_.size(); }
-  void stop() { pool_.stop(); }
+  const SourceTable& table() const { return table_; }
+  std::size_t clusters() const;
+  void close_idle();
+  void stop();
 
  private:
-  boost::asio::io_context& io_;
-  ClusterPool pool_;
-  Credentials credentials_;
+  struct Running {
+    std::shared_ptr<Source> source;
+    SourceSettings settings;
+  };
+
+  SourceTable table_;
+  std::map<std::string, Running> sources_;
 };
 
 }  // namespace gantry::triggers

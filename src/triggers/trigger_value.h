@@ -11,12 +11,9 @@
 #include "lag/source.h"
 #include "scaling/reading.h"
 #include "scaling/spec.h"
+#include "triggers/definition.h"
 
 namespace gantry::triggers {
-
-// Names of the metrics that a RocketMQ trigger offers.
-inline constexpr std::string_view kLagMetric = "lag";                 // messages
-inline constexpr std::string_view kLagSecondsMetric = "lag-seconds";  // age of the oldest one, with lagSecondsThreshold
 
 // The metrics of a trigger with their targets, the same for GetMetricSpec and for the autoscaler of one machine.
 std::vector<scaling::MetricSpec> metric_specs(const kube::RocketmqTriggerMetadata& trigger,

@@ -43,7 +43,7 @@ export const state = {
 };
 
 const trigger = {
-  namespace: 's', name: 's', id: 's', topics: ['s'], consumer_group: 's', state: 's', active: 'b?',
+  namespace: 's', name: 's', id: 's', source: 's', subject: 's', topics: ['s'], consumer_group: 's', state: 's', active: 'b?',
   metrics: [{ name: 's', value: 'n?', measured: 'n?', why_counted: 's', why_short: 's', target: 'n', desired: 'n?', unknown: 's' }],
   desired: 'n?',
   replicas: { current: 'n?', hpa_desired: 'n?', min: 'n?', max: 'n?', hpa: 's', paused: 'b', fallback: 'b', problem: 's', unknown: 's' },

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { List, Metric, Trigger } from '../src/scaler/api';
 import { changed, FIRST, keyOf, listPath, objectPath, parseHash, toHash } from '../src/scaler/query';
-import { before, bounds, complaint, hpaText, problemText, reckoning, tabTitle, tellsOther, verdictOf, whyOther } from '../src/scaler/words';
+import { before, bounds, complaint, hpaText, problemText, reckoning, subjectText, tabTitle, tellsOther, verdictOf, whyOther } from '../src/scaler/words';
 
 const list = (counts: Partial<List['counts']>): List => ({
   now_ms: 0, counts: { error: 0, active: 0, idle: 0, not_asked: 0, ...counts }, problems: [], problems_left_out: 0, replicas_unknown: '', matched: 0, offset: 0, triggers: [],
@@ -11,7 +11,7 @@ const list = (counts: Partial<List['counts']>): List => ({
 const metric = (change: Partial<Metric>): Metric => ({ name: 'lag', value: 1234, measured: null, why_counted: '', why_short: '', target: 300, desired: 5, unknown: '', ...change });
 const replicas: Trigger['replicas'] = { current: 2, hpa_desired: 3, min: 0, max: 20, hpa: 'keda-hpa-orders', paused: false, fallback: false, problem: '', unknown: '' };
 const trigger: Trigger = {
-  namespace: 'shop', name: 'orders', id: 'workers/orders', topics: ['orders'], consumer_group: 'workers', state: 'active', active: true, metrics: [metric({})],
+  namespace: 'shop', name: 'orders', id: 'workers/orders', source: 'rocketmq', subject: '', topics: ['orders'], consumer_group: 'workers', state: 'active', active: true, metrics: [metric({})],
   desired: 5, replicas, error: '', notice: '', newest_error: '', newest_error_at_ms: null, asked_at_ms: 1, asked: 1, pushes: false,
 };
 
@@ -90,4 +90,11 @@ test('GivenATrigger_WhenSomethingIsWrong_ThenItsOwnErrorComesBeforeThatOfKuberne
   assert.equal(complaint(trigger), null);
   assert.equal(complaint({ ...trigger, replicas: { ...replicas, problem: 'HPA: x' } }), 'HPA: x');
   assert.equal(complaint({ ...trigger, state: 'error', error: 'no route', replicas: { ...replicas, problem: 'HPA: x' } }), 'no route');
+});
+
+test('triggers of other sources show their subject and fractional values', () => {
+  assert.equal(subjectText(trigger), 'workers reads orders');
+  assert.equal(subjectText({ ...trigger, source: 'kafka', topics: [] }), 'workers reads all its topics');
+  assert.equal(subjectText({ ...trigger, source: 'prometheus', subject: 'sum(up)' }), 'prometheus: sum(up)');
+  assert.match(reckoning(metric({ name: 'value', value: 0.75, target: 0.25, desired: 3 })), /^value: 0.75 at 0.25 /);
 });

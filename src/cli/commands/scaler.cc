@@ -5,6 +5,7 @@
 
 #include "cli/commands/declarations.h"
 #include "cli/connection.h"
+#include "cli/sources.h"
 #include "net/endpoint.h"
 #include "scaler/command.h"
 #include "scaler/preflight.h"
@@ -49,10 +50,11 @@ Result<scaler::Config> to_config(const ScalerOptions& options) {
   if (!options.config_file.empty()) {
     auto text = read_config(options.config_file);
     if (!text) return std::unexpected(text.error());
-    auto settings = scaler::parse_settings(*text, options.config_file);
+    auto settings = scaler::parse_settings(*text, options.config_file, trigger_sources());
     if (!settings) return std::unexpected(settings.error());
     config.settings = std::move(*settings);
   }
+  config.sources = trigger_sources(config.settings.rocketmq.tls.value_or(net::TlsFiles{}));
   auto grpc = listener("--grpc-listen", options.grpc_listen);
   if (!grpc) return std::unexpected(grpc.error());
   if (*grpc) config.grpc = **grpc;
@@ -91,7 +93,7 @@ void declare_scaler(CLI::App& command, Invocation& invocation) {
       auto config = to_config(*options);
       if (!config) return report(config.error());
       if (options->check) {
-        if (auto checked = scaler::check_files(config->settings); !checked) return report(checked.error());
+        if (auto checked = scaler::check_config(*config); !checked) return report(checked.error());
         for (const std::string& sentence : scaler::without_effect(*config)) fmt::print(stderr, "note: {}\n", sentence);
         fmt::print("ok\n");
         return 0;

@@ -2,19 +2,22 @@
 #include <cmath>
 
 #include "scaler/handlers/handlers.h"
-#include "triggers/trigger_value.h"
+#include "triggers/definition.h"
 
 namespace gantry::scaler {
 
 boost::asio::awaitable<Result<double>> get_metrics(Questions& questions, ScaledObjectRef ref, std::string metric_name) {
   auto trigger = parse_trigger(questions, ref);
   if (!trigger) co_return std::unexpected(trigger.error());
-  const auto specs = triggers::metric_specs(*trigger);
+  const auto& specs = (*trigger)->info().metrics;
   if (std::ranges::none_of(specs, [&](const auto& spec) { return spec.name == metric_name; })) {
+    if (specs.front().name != triggers::kLagMetric) {
+      co_return fail(Errc::invalid_argument, "metricName: expected {}, got \"{}\"", specs.front().name, metric_name);
+    }
     co_return fail(Errc::invalid_argument, "metricName: expected one of {}, {} (with lagSecondsThreshold), got \"{}\"",
                    triggers::kLagMetric, triggers::kLagSecondsMetric, metric_name);
   }
-  const auto read = co_await questions.reader->read(*trigger);
+  const auto read = co_await (*trigger)->read(questions.reader->reading_max_age(**trigger));
   Result<double> value = fail(Errc::internal, "{} is not among what was read", metric_name);
   if (!read) {
     value = std::unexpected(read.error());
@@ -29,7 +32,7 @@ boost::asio::awaitable<Result<double>> get_metrics(Questions& questions, ScaledO
       value = *metric->value;
     }
   }
-  record(questions, ref, &*trigger, &read, value ? std::string() : value.error().message);
+  record(questions, ref, &(*trigger)->info(), &read, value ? std::string() : value.error().message);
   co_return value;
 }
 

@@ -6,7 +6,6 @@
 #include <string>
 #include <vector>
 
-#include "kube/rocketmq_trigger.h"
 #include "net/log_limit.h"
 #include "scaler/scaled_objects.h"
 #include "scaling/spec.h"
@@ -22,12 +21,12 @@ struct Questions {
 
 // Records what became of a question, for the page; the log hears when a trigger begins to fail, and when it is well again.
 // As ScaledObjects::record.
-void record(Questions& questions, const ScaledObjectRef& ref, const kube::RocketmqTriggerMetadata* trigger,
+void record(Questions& questions, const ScaledObjectRef& ref, const triggers::TriggerInfo* trigger,
             const Result<triggers::TriggerRead>* read, const std::string& error);
 
 // The trigger that the metadata describes; invalid_argument names every option that is wrong, its value and what is
 // allowed. Recorded, so that the page shows it.
-Result<kube::RocketmqTriggerMetadata> parse_trigger(Questions& questions, const ScaledObjectRef& ref);
+Result<std::shared_ptr<triggers::Trigger>> parse_trigger(Questions& questions, const ScaledObjectRef& ref);
 
 // GetMetricSpec: no cluster is asked, so that a broker that is down does not take the HPA's metrics away.
 Result<std::vector<scaling::MetricSpec>> get_metric_spec(Questions& questions, const ScaledObjectRef& ref);

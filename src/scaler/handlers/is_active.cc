@@ -5,7 +5,7 @@ namespace gantry::scaler {
 boost::asio::awaitable<Result<bool>> is_active(Questions& questions, ScaledObjectRef ref) {
   auto trigger = parse_trigger(questions, ref);
   if (!trigger) co_return std::unexpected(trigger.error());
-  const auto read = co_await questions.reader->read(*trigger);
+  const auto read = co_await (*trigger)->read(questions.reader->reading_max_age(**trigger));
   Result<bool> active;
   if (!read) {
     active = std::unexpected(read.error());
@@ -16,7 +16,7 @@ boost::asio::awaitable<Result<bool>> is_active(Questions& questions, ScaledObjec
     active = fail(Errc::unavailable, "whether {}/{} is active is unknown: {}", ref.namespace_, ref.name,
                   metrics.empty() || metrics.front().value ? "nothing was read" : metrics.front().value.error());
   }
-  record(questions, ref, &*trigger, &read, active ? std::string() : active.error().message);
+  record(questions, ref, &(*trigger)->info(), &read, active ? std::string() : active.error().message);
   co_return active;
 }
 

@@ -4,6 +4,7 @@
 #include <gtest/gtest.h>
 
 #include "metrics_api/settings.h"
+#include "source_rocketmq/source.h"
 
 namespace gantry::metrics_api {
 namespace {
@@ -35,8 +36,15 @@ metrics:
   metadata: {nameServers: "other:9876", topics: "a,b", consumerGroup: ledger}
 )";
 
+// "other" stands for a second source of consumer lag.
+triggers::SourceTable sources() {
+  triggers::SourceType other = source_rocketmq::source_type();
+  other.name = "other";
+  return triggers::SourceTable({source_rocketmq::source_type(), other});
+}
+
 Catalog catalog() {
-  auto config = read_config(kConfig, "f.yaml");
+  auto config = read_config(kConfig, "f.yaml", sources());
   EXPECT_TRUE(config) << config.error().message;
   auto made = Catalog::make(*config);
   EXPECT_TRUE(made) << made.error().message;
@@ -65,10 +73,10 @@ TEST(Catalog, GivenNamesAndSelectorsWhenFoundThenTheTriggersAreThoseMeant) {
     ASSERT_TRUE(queries) << c.metric << " " << c.selector << ": " << queries.error().message;
     std::vector<std::string> got;
     for (const Query& query : *queries) {
-      got.push_back(query.trigger.topics.front() + "/" + query.trigger.consumer_group + "@" +
-                    query.trigger.name_servers.front());
+      const triggers::TriggerInfo info = sources().describe(query.trigger).value();
+      got.push_back(info.topics.front() + "/" + info.consumer_group + "@" + info.addresses.front());
       EXPECT_EQ(query.unit, c.unit);
-      EXPECT_EQ(query.trigger.lag_seconds_threshold.has_value(), c.unit == Unit::seconds);
+      EXPECT_EQ(info.metrics.size() == 2, c.unit == Unit::seconds);
     }
     EXPECT_EQ(got, c.expected) << c.metric << " " << c.selector;
   }
@@ -107,11 +115,21 @@ TEST(Catalog, GivenWhatIsNotServedWhenFoundThenTheErrorSaysWhatIs) {
   }
 }
 
-TEST(Catalog, GivenNoLagThresholdWhenFoundThenNothingCapsTheValue) {
+TEST(Catalog, GivenAnyMetricWhenFoundThenItsTargetIsLeftToTheHpa) {
   const Catalog found = catalog();
-  EXPECT_TRUE(found.find("shop", "rocketmq-lag", "topic=t,consumerGroup=g")->front().trigger.allow_idle_consumers);
-  EXPECT_TRUE(found.find("shop", "orders_lag", "consumerGroup=billing")->front().trigger.allow_idle_consumers);
-  EXPECT_FALSE(found.find("shop", "orders_lag", "consumerGroup=shipping")->front().trigger.allow_idle_consumers);
+  EXPECT_TRUE(found.find("shop", "rocketmq-lag", "topic=t,consumerGroup=g")->front().trigger.target_in_hpa);
+  EXPECT_TRUE(found.find("shop", "orders_lag", "consumerGroup=billing")->front().trigger.target_in_hpa);
+}
+
+TEST(Catalog, GivenClustersOfTwoSourcesThenEachSourceHasItsOwnMetricsAndDefault) {
+  Config config = read_config(kConfig, "f.yaml", sources()).value();
+  config.clusters.push_back({"events", {{"source", "other"}, {"nameServers", "events:1"}}, {}});
+  const Catalog found = Catalog::make(config).value();
+  EXPECT_THAT(found.names(), testing::Contains("other-lag-seconds"));
+  const Query query = found.find("shop", "other-lag", "topic=t,consumerGroup=g").value().front();
+  EXPECT_EQ(query.trigger.source, "other");
+  EXPECT_EQ(query.labels.at("cluster"), "events");
+  EXPECT_FALSE(found.find("shop", "rocketmq-lag", "topic=t,consumerGroup=g,cluster=events"));
 }
 
 TEST(Catalog, GivenMetricsAndClustersWhenListedThenEachNameIsThereOnce) {
@@ -150,18 +168,22 @@ TEST(MetricsSettings, GivenWrongSettingsWhenReadThenEachIsNamedWithItsLine) {
       {"clusters: [{name: a, metadata: {nameServers: \"h:1\", topic: t}}]",
        "clusters[0].metadata.topic: expected it in"},
       {"podSelector: \"a==b==\"", "podSelector: expected a label selector"},
+      {"podMetrics: [{name: a, port: 0}]", "podMetrics[0].port: expected"},
+      {"podMetrics: [{name: a, path: 'a b'}]", "podMetrics[0].path: expected a path"},
+      {"podMetrics: [{name: a, aggregation: median}]", "expected one of sum, max, min, average"},
+      {"podMetrics: [{name: a}]\nwatchPods: false", "f.yaml:4: watchPods: expected true"},
       {"metric: []", "metric"},
       {"metrics: 5", "metrics: expected a list"},
       {"metrics: [5]", "metrics[0]: expected a mapping"},
   };
   for (const Case& c : cases) {
-    auto config = read_config(head + c.text, "f.yaml");
+    auto config = read_config(head + c.text, "f.yaml", sources());
     ASSERT_FALSE(config) << c.text;
     EXPECT_THAT(config.error().message, HasSubstr(c.words)) << c.text;
   }
-  EXPECT_THAT(read_config("metrics: []", "f.yaml").error().message, HasSubstr("tls: expected a value"));
-  EXPECT_FALSE(read_config("", "f.yaml"));
-  EXPECT_FALSE(read_config("[", "f.yaml"));
+  EXPECT_THAT(read_config("metrics: []", "f.yaml", sources()).error().message, HasSubstr("tls: expected a value"));
+  EXPECT_FALSE(read_config("", "f.yaml", sources()));
+  EXPECT_FALSE(read_config("[", "f.yaml", sources()));
 }
 
 }  // namespace

@@ -14,6 +14,7 @@
 #include "http/client.h"
 #include "metrics_api/front_proxy.h"
 #include "metrics_api/request.h"
+#include "source_rocketmq/source.h"
 #include "unit/drive.h"
 #include "unit/kube_api/fake_api_server.h"
 #include "unit/net/certificates.h"
@@ -42,17 +43,18 @@ class MetricsServer : public testing::Test {
       config.request_header.allowed_names = {"front-proxy-client"};
     }
     config.clusters = {{.name = "shop", .metadata = {{"nameServers", "ns:9876"}}, .namespaces = {}}};
+    config.sources.put(source_rocketmq::source_type());
     Readers readers;
     readers.read_trigger =
-        [this](kube::RocketmqTriggerMetadata trigger) -> asio::awaitable<Result<scaling::TriggerReading>> {
-      asked.push_back(trigger.topics.front() + "/" + trigger.consumer_group);
+        [this](triggers::TriggerDefinition trigger) -> asio::awaitable<Result<scaling::TriggerReading>> {
+      asked.push_back(trigger.metadata.at("topic") + "/" + trigger.metadata.at("consumerGroup"));
       if (failed) co_return std::unexpected(*failed);
       scaling::TriggerReading reading;
       reading.metrics.push_back({"lag", value, {}, {}});
-      if (trigger.lag_seconds_threshold) reading.metrics.push_back({"lag_seconds", 12.5, {}, {}});
+      if (trigger.metadata.contains("lagSecondsThreshold")) reading.metrics.push_back({"lag_seconds", 12.5, {}, {}});
       co_return reading;
     };
-    readers.read_held = [this](kube::RocketmqTriggerMetadata) -> asio::awaitable<Result<lag::HeldLag>> {
+    readers.read_held = [this](triggers::TriggerDefinition) -> asio::awaitable<Result<lag::HeldLag>> {
       if (failed) co_return std::unexpected(*failed);
       co_return held;
     };

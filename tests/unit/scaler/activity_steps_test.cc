@@ -12,7 +12,7 @@ namespace {
 
 using std::chrono::milliseconds;
 using Step = ActivitySteps::Step;
-using Outcome = triggers::ArrivalPolls::Outcome;
+using Outcome = triggers::Arrival;
 
 struct Read {  // a reading, and whether it is news
   std::optional<bool> active;
@@ -116,27 +116,27 @@ TEST(ActivitySteps, GivenAReadingUnderWayWhenKedaIsToldOtherwiseThenItsTurnIsOve
 
 TEST(LookBudget, GivenManyThatLookThenOneClusterIsNotAskedTooOftenAndOthersAreNotMadeToWait) {
   LookBudget looks(milliseconds(100), 100);
-  const int big = 0, small = 0;
-  for (int i = 0; i < 50; ++i) looks.begin(&big, std::to_string(i));
-  looks.begin(&small, "1");
-  EXPECT_EQ(looks.interval(&big).count(), 500);
-  EXPECT_EQ(looks.interval(&small).count(), 100);
-  for (int i = 0; i < 50; ++i) looks.begin(&big, "1");
-  EXPECT_EQ(looks.interval(&big).count(), 500) << "one look serves all of a topic and group";
-  for (int i = 0; i < 50; ++i) looks.end(&big, std::to_string(i));
-  for (int i = 0; i < 50; ++i) looks.end(&big, "1");
-  EXPECT_EQ(looks.interval(&big).count(), 100);
+  const std::string big = "big", small = "small";
+  for (int i = 0; i < 50; ++i) looks.begin(big, std::to_string(i));
+  looks.begin(small, "1");
+  EXPECT_EQ(looks.interval(big).count(), 500);
+  EXPECT_EQ(looks.interval(small).count(), 100);
+  for (int i = 0; i < 50; ++i) looks.begin(big, "1");
+  EXPECT_EQ(looks.interval(big).count(), 500) << "one look serves all of a topic and group";
+  for (int i = 0; i < 50; ++i) looks.end(big, std::to_string(i));
+  for (int i = 0; i < 50; ++i) looks.end(big, "1");
+  EXPECT_EQ(looks.interval(big).count(), 100);
 }
 
 TEST(LookBudget, GivenSeveralOfOneTopicAndGroupThenTheyLookAtTheSameTime) {
   LookBudget looks(milliseconds(100), 100);
-  const int cluster = 0;
-  for (int i = 0; i < 20; ++i) looks.begin(&cluster, std::to_string(i));
+  const std::string cluster = "a";
+  for (int i = 0; i < 20; ++i) looks.begin(cluster, std::to_string(i));
   const LookBudget::Clock::time_point start(std::chrono::hours(7));
-  const auto first = start + looks.until_next(&cluster, "workers/orders", start);
+  const auto first = start + looks.until_next(cluster, "workers/orders", start);
   for (int ms = 1; ms < 1'000; ++ms) {
     const auto now = start + milliseconds(ms);
-    const auto left = looks.until_next(&cluster, "workers/orders", now);
+    const auto left = looks.until_next(cluster, "workers/orders", now);
     EXPECT_GT(left.count(), 0);
     EXPECT_LE(left.count(), 200);
     EXPECT_EQ((now + left - first).count() % std::chrono::nanoseconds(milliseconds(200)).count(), 0) << ms;

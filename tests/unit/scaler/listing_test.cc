@@ -4,7 +4,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
-#include "triggers/trigger_value.h"
+#include "triggers/definition.h"
 
 namespace gantry::scaler {
 namespace {
@@ -16,11 +16,11 @@ using testing::SizeIs;
 
 constexpr std::int64_t kNow = 1'700'000'000'000;
 
-kube::RocketmqTriggerMetadata trigger_on(const std::string& topic) {
-  kube::RocketmqTriggerMetadata trigger;
+triggers::TriggerInfo trigger_on(const std::string& topic) {
+  triggers::TriggerInfo trigger;
   trigger.topics = {topic};
   trigger.consumer_group = topic + "-workers";
-  trigger.lag_threshold = 100;
+  trigger.metrics = {{.name = "lag", .target = 100}};
   return trigger;
 }
 
@@ -208,9 +208,9 @@ TEST_F(Listed, GivenNameServersThatAreMendedThenTheirErrorIsOver) {
 TEST_F(Listed, GivenTwoTriggersOfOneObjectInDifferentClustersThenEachHasItsRecord) {
   const ScaledObjectRef ref{"orders", "shop", {}};
   auto east = trigger_on("orders"), west = east, east_again = east;
-  east.name_servers = {"east-1:9876", "east-2:9876"};
-  east_again.name_servers = {"East-2:9876", "east-1:9876"};
-  west.name_servers = {"west:9876"};
+  east.addresses = {"east-1:9876", "east-2:9876"};
+  east_again.addresses = {"East-2:9876", "east-1:9876"};
+  west.addresses = {"west:9876"};
   for (const auto* trigger : {&east, &west, &east_again}) objects.pushes(ref, *trigger, true);
   ASSERT_EQ(objects.records().size(), 2U);
   EXPECT_EQ(objects.records().begin()->second.streams, 2U) << "the same, written in another way";

@@ -19,11 +19,11 @@ using testing::Not;
 TEST(OwnSeries, GivenTriggersThenWhatIsUnknownHasNoSeries) {
   ScaledObjects objects;
   ScaledObjectRef ref{"orders", "shop", {}};
-  kube::RocketmqTriggerMetadata trigger;
+  triggers::TriggerInfo trigger;
   trigger.topics = {"orders", "returns"};
   trigger.consumer_group = "workers";
-  trigger.lag_threshold = 50;
-  trigger.name_servers = {"a:9876"};
+  trigger.metrics = {{.name = "lag", .target = 50}};
+  trigger.addresses = {"a:9876"};
   Result<triggers::TriggerRead> read = triggers::TriggerRead{};
   read->value.metrics.push_back({"lag", 120.0, 1'000.0, "4 queues x 30"});
   read->value.metrics.push_back({"lag-seconds", std::unexpected("the broker does not say"), {}, {}});
@@ -58,23 +58,23 @@ TEST(OwnSeries, GivenTriggersThenWhatIsUnknownHasNoSeries) {
 
 TEST(OwnSeries, GivenATriggerThatWasNeverAskedAboutThenNothingSaysThatItIsUp) {
   ScaledObjects objects;
-  kube::RocketmqTriggerMetadata trigger;
+  triggers::TriggerInfo trigger;
   trigger.topics = {"orders"};
   trigger.consumer_group = "workers";
-  trigger.lag_threshold = 50;
+  trigger.metrics = {{.name = "lag", .target = 50}};
   objects.pushes({"orders", "shop", {}}, trigger, true);
   EXPECT_THAT(own_series(objects, {}), Not(HasSubstr("gantry_scaler_trigger_up{")));
 }
 
 TEST(OwnSeries, GivenOneTopicInTwoClustersThenNoTwoSamplesHaveTheSameLabels) {
   ScaledObjects objects;
-  kube::RocketmqTriggerMetadata trigger;
+  triggers::TriggerInfo trigger;
   trigger.topics = {"orders"};
   trigger.consumer_group = "workers";
-  trigger.lag_threshold = 50;
+  trigger.metrics = {{.name = "lag", .target = 50}};
   const Result<triggers::TriggerRead> read = triggers::TriggerRead{};
   for (const char* name_server : {"a:9876", "b:9876"}) {
-    trigger.name_servers = {name_server};
+    trigger.addresses = {name_server};
     objects.record({"orders", "shop", {}}, &trigger, &read, "", 1'000);
   }
   std::istringstream lines(own_series(objects, {}));
@@ -86,8 +86,8 @@ TEST(OwnSeries, GivenOneTopicInTwoClustersThenNoTwoSamplesHaveTheSameLabels) {
 
 TEST(OwnSeries, GivenAllSeriesThenTheDocumentationNamesThemAndNoOther) {
   ScaledObjects objects;
-  kube::RocketmqTriggerMetadata trigger;
-  trigger.lag_threshold = 50;
+  triggers::TriggerInfo trigger;
+  trigger.metrics = {{.name = "lag", .target = 50}};
   Result<triggers::TriggerRead> read = triggers::TriggerRead{};
   read->value.metrics.push_back({"lag", 120.0, {}, {}});
   read->value.metrics.push_back({"lag-seconds", 1.0, {}, {}});

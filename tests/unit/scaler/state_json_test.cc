@@ -7,7 +7,7 @@
 #include <boost/json/parse.hpp>
 
 #include "base/json_text.h"
-#include "triggers/trigger_value.h"
+#include "triggers/definition.h"
 
 namespace gantry::scaler {
 namespace {
@@ -34,13 +34,13 @@ class StateJson : public testing::Test {
   ScaledObjects objects;
   Replicas replicas;
   ScaledObjectRef ref{"orders", "shop", {}};
-  kube::RocketmqTriggerMetadata trigger = [] {
-    kube::RocketmqTriggerMetadata made;
+  triggers::TriggerInfo trigger = [] {
+    triggers::TriggerInfo made;
     made.topics = {"orders"};
     made.consumer_group = "workers";
-    made.lag_threshold = 300;
-    made.name_servers = {"127.0.0.1:9876"};
-    made.lag_seconds_threshold = 30;
+    made.metrics = {{.name = "lag", .target = 300}};
+    made.addresses = {"127.0.0.1:9876"};
+    made.metrics.push_back({.name = "lag-seconds", .target = 30});
     return made;
   }();
 };

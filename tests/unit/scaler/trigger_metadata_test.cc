@@ -3,6 +3,7 @@
 #include <gtest/gtest.h>
 
 #include "scaler/handlers/handlers.h"
+#include "source_rocketmq/source.h"
 
 namespace gantry::scaler {
 namespace {
@@ -29,6 +30,10 @@ const Row kRows[] = {
     {"properly formed", {}, ""},
     {"several topics", {{"topic", kGone}, {"topics", "a,b"}}, ""},
     {"several name servers", {{"nameServers", "ns-0.ns:9876;ns-1.ns:9876"}}, ""},
+    {"a trailing separator", {{"nameServers", "a:1;b:2;"}}, ""},
+    {"only separators", {{"nameServers", ";"}}, "nameServers: expected addresses"},
+    {"the default source by name", {{"source", "rocketmq"}}, ""},
+    {"an unknown source", {{"source", "rabbitmq"}}, "source: expected one of rocketmq"},
     {"name servers by comma", {{"nameServers", "a:1,b:2"}}, ""},
     {"an address of IPv6", {{"nameServers", "[fd00::1]:9876"}}, ""},
     {"lag threshold", {{"lagThreshold", "50"}}, ""},
@@ -150,7 +155,9 @@ TEST_P(TriggerMetadata, GivenARowThenItIsTakenOrTheAnswerSaysWhatIsWrong) {
       ref.metadata[key] = value;
     }
   }
-  Questions questions{nullptr, std::make_shared<ScaledObjects>()};
+  boost::asio::io_context io;
+  const triggers::SourceTable sources({source_rocketmq::source_type()});
+  Questions questions{std::make_shared<triggers::TriggerReader>(io, sources), std::make_shared<ScaledObjects>()};
   const auto specs = get_metric_spec(questions, ref);
   const std::string expected = GetParam().error;
   if (expected.empty()) {

@@ -39,6 +39,22 @@ TEST_F(CredentialsTest, GivenFilesThenTheyAreReadEachTimeSoARotationNeedsNoResta
   EXPECT_EQ(credentials.find("orders", kOwn)->secret_key, "two");
 }
 
+TEST_F(CredentialsTest, GivenParametersThenAScaledObjectGetsThemOnlyForListedAddresses) {
+  put("orders/password", "hunter2\n");
+  put("orders/secretKey", "for RocketMQ only");
+  fs::create_directory(directory / "orders/..data");
+  const std::map<std::string, std::string> expected = {{"password", "hunter2"}};
+  EXPECT_EQ(credentials.parameters("orders", kOwn).value(), expected);
+  EXPECT_THAT(credentials.parameters("orders", {"shop", {"a:1"}}).error().message,
+              HasSubstr("must list the `addresses`"));
+  put("orders/addresses", "a:1\nb:2\n");
+  EXPECT_EQ(credentials.parameters("orders", {"shop", {"a:1"}}).value(), expected);
+  EXPECT_THAT(credentials.parameters("orders", {"shop", {"a:1", "c:3"}}).error().message, HasSubstr("address c:3"));
+  put("orders/namespaces", "payments");
+  EXPECT_EQ(credentials.parameters("orders", {"shop", {"a:1"}}).error().code, Errc::permission_denied);
+  EXPECT_EQ(credentials.parameters("../orders", kOwn).error().code, Errc::invalid_argument);
+}
+
 TEST_F(CredentialsTest, GivenConfiguredOnesThenTheyComeFirst) {
   NamedCredentials own;
   own.keys.access_key = "own";

@@ -45,6 +45,10 @@ export interface Trigger {
   name: string;
   /** Of the trigger in its object: "group/topic,topic@nameserver:port;nameserver:port". */
   id: string;
+  /** "rocketmq", "kafka", "prometheus" or "cron". */
+  source: string;
+  /** The query or schedule; empty for a trigger on consumer lag. */
+  subject: string;
   topics: string[];
   consumer_group: string;
   /** error: the last question, or a part of it, could not be answered. not_asked: not yet, or not any more. */
@@ -71,7 +75,7 @@ export interface Trigger {
 }
 
 export interface Metric {
-  /** "lag" in messages, "lag-seconds" in seconds. */
+  /** "lag" in messages, "lag-seconds" in seconds; "value" of a query, "replicas" of a schedule. */
   name: string;
   /** What KEDA is told. null: `unknown` says why. */
   value: Maybe;

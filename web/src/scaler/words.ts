@@ -5,8 +5,8 @@ import type { List, Metric, Problem, Replicas, Sample, Trigger, TriggerState } f
 
 export const STATES: Record<TriggerState, { name: string; tone: string; help: string }> = {
   error: { name: 'error', tone: 'tone-error', help: 'The last request failed: KEDA gets an error, and the HPA keeps its replicas' },
-  active: { name: 'active', tone: 'tone-busy', help: 'The lag is above activationLagThreshold: KEDA keeps at least one replica' },
-  idle: { name: 'idle', tone: '', help: 'The lag is at or below activationLagThreshold' },
+  active: { name: 'active', tone: 'tone-busy', help: 'The value is above the activation threshold: KEDA keeps at least one replica' },
+  idle: { name: 'idle', tone: '', help: 'The value is at or below the activation threshold' },
   not_asked: { name: 'not polled', tone: 'tone-unknown', help: 'KEDA is not polling this trigger here: it is new, deleted or paused, or KEDA uses another scaler replica' },
 };
 
@@ -52,7 +52,25 @@ export function isAge(metric: Metric): boolean {
 
 /** In the metric's own unit: "1,234" or "12.5 s". */
 export function amount(metric: Metric, v: number): string {
-  return isAge(metric) ? seconds(v) : count(v);
+  if (isAge(metric)) return seconds(v);
+  return metric.name === 'lag' ? count(v) : decimal(v);
+}
+
+/** A value without a unit, to the thousandths that the HPA counts in. */
+export function decimal(v: number): string {
+  return v.toLocaleString('en-US', { maximumFractionDigits: 3 });
+}
+
+/** What a trigger reads: "billing reads orders" or "prometheus: sum(up)". */
+export function subjectText(trigger: Trigger): string {
+  if (trigger.subject) return `${trigger.source}: ${trigger.subject}`;
+  if (!trigger.consumer_group && trigger.topics.length === 0) return trigger.source;
+  return `${trigger.consumer_group || 'no group'} reads ${topicsText(trigger)}`;
+}
+
+/** A valid trigger without topics covers every topic of its group. */
+export function topicsText(trigger: Trigger): string {
+  return trigger.topics.join(', ') || (trigger.metrics.length > 0 ? 'all its topics' : 'no topic');
 }
 
 export function seconds(v: number): string {
@@ -61,7 +79,7 @@ export function seconds(v: number): string {
 
 /** "1,234 messages at 300 a replica make 5 replicas". */
 export function reckoning(metric: Metric): string {
-  const unit = isAge(metric) ? '' : metric.value === 1 ? ' message' : ' messages';
+  const unit = metric.name !== 'lag' ? '' : metric.value === 1 ? ' message' : ' messages';
   if (!isKnown(metric.value)) return `${metric.name} is unknown: ${metric.unknown}`;
   const what = `${metric.name}: ${amount(metric, metric.value)}${unit} at ${amount(metric, metric.target)} a replica`;
   return isKnown(metric.desired) ? `${what} make ${plural(metric.desired, 'replica')}` : what;

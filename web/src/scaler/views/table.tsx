@@ -5,7 +5,7 @@ import { Unknown, Value } from '../../views/value';
 import type { List, Metric, Trigger } from '../api';
 import type { View } from '../feed';
 import { keyOf, type Order, type Query } from '../query';
-import { amount, bounds, complaint, isAge, STATES, whyOther } from '../words';
+import { amount, bounds, complaint, isAge, STATES, subjectText, whyOther } from '../words';
 import { Details } from './details';
 
 interface Props {
@@ -74,7 +74,7 @@ function Row({ trigger: t, now_ms, open, onOpen }: { trigger: Trigger; now_ms: n
         <button type="button" class="link object-name" aria-expanded={open} onClick={onOpen}>
           <span class="muted">{t.namespace}/</span>{t.name}
         </button>
-        <span class="block muted">{t.consumer_group || 'no group'} reads {t.topics.join(', ') || 'no topic'}</span>
+        <span class="block muted">{subjectText(t)}</span>
       </th>
       <td data-label="State">
         <span class="badges">
@@ -104,7 +104,7 @@ function Row({ trigger: t, now_ms, open, onOpen }: { trigger: Trigger; now_ms: n
 }
 
 function measuredText(m: Metric): string {
-  if (!m.why_counted || !isKnown(m.measured)) return 'Messages not yet consumed';
+  if (!m.why_counted || !isKnown(m.measured)) return m.name === 'lag' ? 'Messages not yet consumed' : 'The value reported to KEDA';
   return `Measured: ${amount(m, m.measured)}. Reported to KEDA: ${m.why_counted}`;
 }
 

@@ -6,7 +6,7 @@
 #include <string>
 #include <vector>
 
-namespace gantry::triggers {
+namespace gantry::source_rocketmq {
 
 class PollPlaces {
  public:
@@ -41,4 +41,4 @@ class PollPlaces {
   std::vector<std::map<std::string, std::size_t>> held_;  // by connection and broker
 };
 
-}  // namespace gantry::triggers
+}  // namespace gantry::source_rocketmq

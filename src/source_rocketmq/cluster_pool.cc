@@ -1,11 +1,9 @@
-#include "triggers/cluster_pool.h"
-
-#include <set>
+#include "source_rocketmq/cluster_pool.h"
 
 #include "lag/rocketmq_lag.h"
 #include "triggers/marked_lag.h"
 
-namespace gantry::triggers {
+namespace gantry::source_rocketmq {
 namespace {
 
 void disconnect(const PooledCluster& pooled) {
@@ -21,22 +19,6 @@ wire::Credentials keys_of(const ClusterAddress& address) {
 }
 
 }  // namespace
-
-std::string normal_name_servers(std::string_view text) {
-  std::set<std::string> servers;
-  while (!text.empty()) {
-    const std::size_t end = std::min(text.find_first_of(";, \t\r\n"), text.size());
-    std::string server(text.substr(0, end));
-    for (char& c : server) c = c >= 'A' && c <= 'Z' ? static_cast<char>(c - 'A' + 'a') : c;
-    if (!server.empty()) servers.insert(std::move(server));
-    text.remove_prefix(std::min(end + 1, text.size()));
-  }
-  return fmt::format("{}", fmt::join(servers, ";"));
-}
-
-std::string normal_name_servers(const std::vector<std::string>& servers) {
-  return normal_name_servers(fmt::format("{}", fmt::join(servers, ";")));
-}
 
 Result<PooledCluster> ClusterPool::get(const ClusterAddress& address) {
   const auto now = std::chrono::steady_clock::now();
@@ -69,11 +51,12 @@ Result<PooledCluster> ClusterPool::get(const ClusterAddress& address) {
   if (!cluster) return std::unexpected(cluster.error());
   lag::RocketmqLagConfig reading;
   reading.timeout = config_.reading_timeout;
-  auto source =
-      std::make_shared<MarkedLag>(std::make_shared<lag::RocketmqLag>(*cluster, reading), config_.persistent_after);
-  PooledCluster pooled{
-      *cluster, std::make_shared<LagCache>(io_, std::move(source), config_.reading_max_age, LagCache::ReadAhead::on),
-      std::make_shared<ArrivalPolls>(io_, *cluster)};
+  auto source = std::make_shared<triggers::MarkedLag>(std::make_shared<lag::RocketmqLag>(*cluster, reading),
+                                                      config_.persistent_after);
+  PooledCluster pooled{*cluster,
+                       std::make_shared<triggers::LagCache>(io_, std::move(source), config_.reading_max_age,
+                                                            triggers::LagCache::ReadAhead::on),
+                       std::make_shared<ArrivalPolls>(io_, *cluster)};
   clusters_.emplace(std::move(key), Entry{pooled, address.access_key, address.secret_key, now});
   return pooled;
 }
@@ -91,4 +74,4 @@ void ClusterPool::stop() {
   clusters_.clear();
 }
 
-}  // namespace gantry::triggers
+}  // namespace gantry::source_rocketmq

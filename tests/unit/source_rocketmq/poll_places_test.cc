@@ -1,8 +1,8 @@
-#include "triggers/poll_places.h"
+#include "source_rocketmq/poll_places.h"
 
 #include <gtest/gtest.h>
 
-namespace gantry::triggers {
+namespace gantry::source_rocketmq {
 namespace {
 
 TEST(PollPlaces, GivenSeveralBrokersThenEachHasAllPlacesOfItsConnections) {
@@ -18,4 +18,4 @@ TEST(PollPlaces, GivenSeveralBrokersThenEachHasAllPlacesOfItsConnections) {
 }
 
 }  // namespace
-}  // namespace gantry::triggers
+}  // namespace gantry::source_rocketmq

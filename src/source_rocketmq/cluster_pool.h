@@ -15,18 +15,14 @@
 #include "base/error.h"
 #include "net/tls.h"
 #include "rocketmq/cluster.h"
-#include "triggers/arrival_polls.h"
+#include "source_rocketmq/arrival_polls.h"
 #include "triggers/lag_cache.h"
 #include "triggers/marked_lag.h"
 
-namespace gantry::triggers {
-
-// The same list for the same name servers, however it was written: each once, in lower case, sorted, "host:port;host:port".
-std::string normal_name_servers(std::string_view text);
-std::string normal_name_servers(const std::vector<std::string>& servers);
+namespace gantry::source_rocketmq {
 
 struct ClusterAddress {
-  std::string name_servers;  // as normal_name_servers() makes them, so that a cluster is connected once
+  std::string name_servers;  // as normal_addresses() makes them, so that a cluster is connected once
   bool tls = false;
   std::string credentials;  // their name, if they have one: the keys of a name may be rotated, and the cluster stays
   std::string access_key;   // empty: no credentials
@@ -41,14 +37,14 @@ struct ClusterPoolConfig {
   std::chrono::milliseconds request_timeout{2'000};   // of one request
   std::chrono::milliseconds reading_timeout{10'000};  // of a reading with all its requests
   std::chrono::milliseconds reading_max_age{2'000};
-  std::chrono::milliseconds persistent_after = kPersistentAfter;  // see marked_lag.h
-  std::chrono::milliseconds idle_after{600'000};                  // a cluster that nobody asked for is disconnected
-  std::size_t clusters_max = 256;                                 // then resource_exhausted
+  std::chrono::milliseconds persistent_after = triggers::kPersistentAfter;  // see marked_lag.h
+  std::chrono::milliseconds idle_after{600'000};  // a cluster that nobody asked for is disconnected
+  std::size_t clusters_max = 256;                 // then resource_exhausted
 };
 
 struct PooledCluster {
   std::shared_ptr<rocketmq::Cluster> cluster;
-  std::shared_ptr<LagCache> lag;
+  std::shared_ptr<triggers::LagCache> lag;
   std::shared_ptr<ArrivalPolls> arrivals;
 };
 
@@ -78,4 +74,4 @@ class ClusterPool {
   std::map<ClusterAddress, Entry> clusters_;  // the keys of credentials with a name are left out
 };
 
-}  // namespace gantry::triggers
+}  // namespace gantry::source_rocketmq

@@ -1,17 +1,17 @@
-#include "triggers/cluster_pool.h"
+#include "source_rocketmq/cluster_pool.h"
 
 #include <gtest/gtest.h>
 
-namespace gantry::triggers {
+namespace gantry::source_rocketmq {
 namespace {
 
 TEST(ClusterPool, GivenTheSameNameServersWrittenInAnotherWayThenItIsTheSameCluster) {
   for (const char* text : {"a:9876;b:9876", "b:9876;a:9876", " a:9876 ; b:9876 ", "a:9876,b:9876",
                            "a:9876;b:9876;a:9876;", "A:9876;b:9876"}) {
-    EXPECT_EQ(normal_name_servers(text), "a:9876;b:9876") << text;
+    EXPECT_EQ(triggers::normal_addresses(text), "a:9876;b:9876") << text;
   }
-  EXPECT_EQ(normal_name_servers(" ; "), "");
-  EXPECT_NE(normal_name_servers("a:9877"), normal_name_servers("a:9876"));
+  EXPECT_EQ(triggers::normal_addresses(" ; "), "");
+  EXPECT_NE(triggers::normal_addresses("a:9877"), triggers::normal_addresses("a:9876"));
 }
 
 // What a cluster was seen to hold is remembered by its reader: a broker that is down must not be forgotten, and its
@@ -38,4 +38,4 @@ TEST(ClusterPool, GivenKeysOfANameThatAreRotatedThenTheClusterStaysAndOtherKeysA
 }
 
 }  // namespace
-}  // namespace gantry::triggers
+}  // namespace gantry::source_rocketmq

@@ -15,8 +15,9 @@
 
 #include "rocketmq/cluster.h"
 #include "rocketmq/wakeup.h"
+#include "triggers/source.h"
 
-namespace gantry::triggers {
+namespace gantry::source_rocketmq {
 
 class ArrivalPolls {
  public:
@@ -25,11 +26,7 @@ class ArrivalPolls {
   static constexpr std::size_t kHeldByConnectionMax = 1'000;
   static constexpr std::size_t kConnectionsMax = 16;  // to each broker; further polls of it are impossible
 
-  enum class Outcome {
-    arrived,     // there is something to consume, as the broker sees it
-    nothing,     // not within the time
-    impossible,  // a broker did not take the request: look yourself
-  };
+  using Outcome = triggers::Arrival;
 
   // Routes come from `cluster`; the held requests go over clusters of the same configuration.
   ArrivalPolls(boost::asio::io_context& io, std::shared_ptr<rocketmq::Cluster> cluster);
@@ -51,4 +48,4 @@ class ArrivalPolls {
   std::shared_ptr<State> state_;
 };
 
-}  // namespace gantry::triggers
+}  // namespace gantry::source_rocketmq

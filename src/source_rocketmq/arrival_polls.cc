@@ -1,12 +1,12 @@
-#include "triggers/arrival_polls.h"
+#include "source_rocketmq/arrival_polls.h"
 
 #include "net/spawn.h"
 #include "rocketmq/identity.h"
-#include "triggers/poll_places.h"
+#include "source_rocketmq/poll_places.h"
 #include "wire/codes.h"
 #include "wire/headers/pop.h"
 
-namespace gantry::triggers {
+namespace gantry::source_rocketmq {
 
 using boost::asio::awaitable;
 using std::chrono::milliseconds;
@@ -133,4 +133,4 @@ void ArrivalPolls::stop() {
   }
 }
 
-}  // namespace gantry::triggers
+}  // namespace gantry::source_rocketmq

@@ -1,0 +1,82 @@
+#include "source_prometheus/query_result.h"
+
+#include <algorithm>
+#include <boost/json/parse.hpp>
+#include <cmath>
+
+#include "prometheus/text_reader.h"
+
+namespace gantry::source_prometheus {
+namespace {
+
+namespace json = boost::json;
+
+constexpr std::size_t kQuotedErrorBytesMax = 300;
+
+// The string at a JSON pointer; empty when there is none.
+std::string string_at(const json::value& document, std::string_view pointer) {
+  boost::system::error_code missing;
+  const json::value* value = document.find_pointer(pointer, missing);
+  return value != nullptr && value->is_string() ? std::string(value->get_string()) : std::string();
+}
+
+std::unexpected<Error> query_failure(int status, const json::value& document) {
+  if (status == 401 || status == 403) {
+    return fail(Errc::unauthenticated, "HTTP status {}: check authModes and the credentials", status);
+  }
+  if (string_at(document, "/errorType").empty()) {
+    return fail(Errc::unavailable, "HTTP status {} without a query result: check serverAddress", status);
+  }
+  std::string reason = string_at(document, "/error").substr(0, kQuotedErrorBytesMax);
+  std::ranges::replace_if(reason, [](char c) { return c < ' ' || c > '~'; }, ' ');
+  return fail(Errc::unavailable, "the query failed: {}", reason);
+}
+
+}  // namespace
+
+Result<std::optional<double>> parse_query_result(int status, std::string_view body) {
+  boost::system::error_code invalid;
+  const json::value document = json::parse(body, invalid);
+  const json::value* result = document.find_pointer("/data/result", invalid);
+  if (status / 100 != 2 || string_at(document, "/status") != "success" || result == nullptr || !result->is_array()) {
+    return query_failure(status, document);
+  }
+  const std::string type = string_at(document, "/data/resultType");
+  if (type == "vector") {
+    const std::size_t series = result->get_array().size();
+    if (series == 0) return std::nullopt;
+    if (series > 1) {
+      return fail(Errc::invalid_argument, "the query returned {} series: aggregate them, for example with sum()",
+                  series);
+    }
+  } else if (type != "scalar") {
+    return fail(Errc::invalid_argument, "the query must return an instant vector or a scalar");
+  }
+  const auto value = prometheus::parse_sample_value(string_at(*result, type == "vector" ? "/0/value/1" : "/1"));
+  if (!value) return fail(Errc::corrupt, "the query's result is not a number");
+  return std::isfinite(*value) ? value : std::nullopt;
+}
+
+triggers::TriggerRead reading_of(const Options& options, const Result<std::optional<double>>& result) {
+  constexpr std::string_view kNoValue = "the query's result is empty, NaN or infinite";
+  triggers::TriggerRead read;
+  scaling::MetricReading& metric = read.value.metrics.emplace_back();
+  metric.name = kValueMetric;
+  if (!result || (!*result && !options.ignore_null_values)) {
+    const std::string_view cause = result ? kNoValue : result.error().message;
+    metric.value = std::unexpected(fmt::format("Prometheus at {}: {}", options.address, cause));
+    return read;
+  }
+  const double value = result->value_or(0);
+  metric.value = std::max(0.0, value);
+  read.value.active = value > options.activation_threshold;
+  if (!*result)
+    read.notice = fmt::format("{}, which counts as 0 (ignoreNullValues: \"false\" makes it an error)", kNoValue);
+  if (value < 0) {
+    metric.measured = value;
+    metric.why_counted = metric.why_short = "a negative value counts as 0";
+  }
+  return read;
+}
+
+}  // namespace gantry::source_prometheus

@@ -1,0 +1,18 @@
+// Turns the response to an instant query into a trigger's reading. Pure.
+#pragma once
+
+#include <optional>
+#include <string_view>
+
+#include "source_prometheus/options.h"
+#include "triggers/source.h"
+
+namespace gantry::source_prometheus {
+
+// The one value of a vector or scalar result. Empty when the vector is empty, or the value is NaN or infinite.
+// Errors quote only Prometheus' own error field, never the body of some other server.
+Result<std::optional<double>> parse_query_result(int status, std::string_view body);
+
+triggers::TriggerRead reading_of(const Options& options, const Result<std::optional<double>>& result);
+
+}  // namespace gantry::source_prometheus

@@ -1,0 +1,129 @@
+#include "source_prometheus/source.h"
+
+#include "scrape/response_cache.h"
+#include "source_prometheus/options.h"
+#include "source_prometheus/query_result.h"
+
+namespace gantry::source_prometheus {
+namespace {
+
+using boost::asio::awaitable;
+using std::chrono::milliseconds;
+using triggers::Parsed;
+using triggers::TriggerDefinition;
+
+constexpr const char* kSourceName = "prometheus";
+constexpr std::size_t kResponseBytesMax = 1 << 20;
+constexpr std::size_t kTlsContextsMax = 64;
+// An idle push trigger is polled ten times a second, far more often than Prometheus gets new samples.
+constexpr milliseconds kQueryIntervalMin{1'000};
+
+triggers::TriggerInfo info_of(const Options& options) {
+  triggers::TriggerInfo info;
+  info.source = kSourceName;
+  info.metrics.push_back({kValueMetric, scaling::TargetType::average_value, options.threshold});
+  info.activation_threshold = options.activation_threshold;
+  info.addresses.push_back(options.address);
+  info.subject = options.query;
+  return info;
+}
+
+Parsed<triggers::TriggerInfo> describe(const TriggerDefinition& definition) {
+  const auto options = parse_options(definition);
+  if (!options) return std::unexpected(options.error());
+  return info_of(*options);
+}
+
+class PrometheusSource : public triggers::Source, public std::enable_shared_from_this<PrometheusSource> {
+ public:
+  explicit PrometheusSource(const triggers::SourceContext& context)
+      : context_(context),
+        responses_(std::make_shared<scrape::ResponseCache>(
+            context.io, std::max(kQueryIntervalMin, context.settings.reading_max_age))) {}
+
+  Parsed<std::shared_ptr<triggers::Trigger>> bind(const TriggerDefinition& definition) override;
+  void close_idle() override { responses_->evict(); }
+
+  // Called for every reading, so that rotated credentials take effect.
+  Result<Options> apply_credentials(const TriggerDefinition& definition, const Options& options) const {
+    if (options.credentials.empty()) return options;
+    auto parameters =
+        context_.credentials->parameters(options.credentials, {definition.object_namespace, {options.address}});
+    if (!parameters) return std::unexpected(parameters.error());
+    auto applied = parse_options(with_credentials(definition, std::move(*parameters)));
+    if (applied) return std::move(*applied);
+    return fail(Errc::invalid_argument, "credentials {}: {}", options.credentials,
+                triggers::to_string(applied.error()));
+  }
+
+  awaitable<Result<triggers::TriggerRead>> query(Options options, milliseconds max_age) {
+    http::GetOptions request;
+    request.timeout = options.timeout.value_or(context_.settings.request_timeout);
+    request.body_bytes_max = kResponseBytesMax;
+    request.headers = options.headers;
+    if (options.tls) {
+      auto tls = tls_context(*options.tls);
+      if (!tls) co_return std::unexpected(tls.error());
+      request.tls = std::move(*tls);
+    }
+    const auto response =
+        co_await responses_->get(options.url, std::move(request), std::max(max_age, kQueryIntervalMin));
+    if (!response) co_return reading_of(options, std::unexpected(response.error()));
+    co_return reading_of(options, parse_query_result((*response)->status, (*response)->body));
+  }
+
+ private:
+  // Contexts are cached because loading the system's CA certificates is slow.
+  Result<std::shared_ptr<net::TlsContext>> tls_context(const TlsOptions& options) {
+    if (const auto found = tls_contexts_.find(options); found != tls_contexts_.end()) return found->second;
+    net::TlsFiles files;
+    files.ca_text = options.ca;
+    files.certificate_text = options.certificate;
+    files.key_text = options.key;
+    files.verify_peer = options.verify;
+    auto context = net::TlsContext::client(files);
+    if (!context) return std::unexpected(in_context("ca, cert or key", context.error()));
+    if (tls_contexts_.size() >= kTlsContextsMax) tls_contexts_.clear();
+    tls_contexts_.emplace(options, *context);
+    return context;
+  }
+
+  triggers::SourceContext context_;
+  std::shared_ptr<scrape::ResponseCache> responses_;
+  std::map<TlsOptions, std::shared_ptr<net::TlsContext>> tls_contexts_;
+};
+
+class PrometheusTrigger : public triggers::Trigger {
+ public:
+  PrometheusTrigger(std::shared_ptr<PrometheusSource> source, TriggerDefinition definition, Options options)
+      : Trigger(info_of(options)),
+        source_(std::move(source)),
+        definition_(std::move(definition)),
+        options_(std::move(options)) {}
+
+  awaitable<Result<triggers::TriggerRead>> read(milliseconds max_age) override {
+    auto options = source_->apply_credentials(definition_, options_);
+    if (!options) co_return std::unexpected(options.error());
+    co_return co_await source_->query(std::move(*options), max_age);
+  }
+
+ private:
+  std::shared_ptr<PrometheusSource> source_;
+  TriggerDefinition definition_;
+  Options options_;
+};
+
+Parsed<std::shared_ptr<triggers::Trigger>> PrometheusSource::bind(const TriggerDefinition& definition) {
+  auto options = parse_options(definition);
+  if (!options) return std::unexpected(options.error());
+  return std::make_shared<PrometheusTrigger>(shared_from_this(), definition, std::move(*options));
+}
+
+}  // namespace
+
+triggers::SourceType source_type() {
+  return {kSourceName, describe,
+          [](const triggers::SourceContext& context) { return std::make_shared<PrometheusSource>(context); }};
+}
+
+}  // namespace gantry::source_prometheus

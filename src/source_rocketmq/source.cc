@@ -1,0 +1,228 @@
+#include "source_rocketmq/source.h"
+
+#include "kube/rocketmq_trigger.h"
+#include "lag/group_clients.h"
+#include "lag/rocketmq_lag.h"
+#include "net/spawn.h"
+#include "rocketmq/gather.h"
+#include "source_rocketmq/cluster_pool.h"
+#include "triggers/trigger_value.h"
+
+namespace gantry::source_rocketmq {
+namespace {
+
+using boost::asio::awaitable;
+using std::chrono::milliseconds;
+using triggers::Arrival;
+using triggers::Parsed;
+using triggers::TriggerDefinition;
+
+constexpr const char* kSourceName = "rocketmq";
+
+Parsed<kube::RocketmqTriggerMetadata> options_of(const TriggerDefinition& definition) {
+  auto options = kube::parse_rocketmq_trigger(definition.metadata, kube::FromEnv::resolved, definition.unresolved);
+  if (!options) {
+    std::vector<triggers::OptionProblem> problems;
+    for (const auto& problem : options.error()) problems.push_back({problem.key, problem.message});
+    return std::unexpected(std::move(problems));
+  }
+  options->object_namespace = definition.object_namespace;
+  if (definition.target_in_hpa && !definition.metadata.contains("lagThreshold") && !options->limit_to_queues_with_lag) {
+    options->allow_idle_consumers = true;
+  }
+  return std::move(*options);
+}
+
+triggers::TriggerInfo info_of(const kube::RocketmqTriggerMetadata& options) {
+  triggers::TriggerInfo info;
+  info.source = kSourceName;
+  info.metrics = triggers::metric_specs(options);
+  info.activation_threshold = static_cast<double>(options.activation_lag_threshold);
+  info.addresses = options.name_servers;
+  info.topics = options.topics;
+  info.consumer_group = options.consumer_group;
+  for (lag::LagQuery& query : triggers::lag_queries(options)) {
+    info.subscriptions.push_back({std::move(query.topic), std::move(query.group)});
+  }
+  info.shared_queues = options.mode == kube::ConsumeMode::pop;
+  return info;
+}
+
+Parsed<triggers::TriggerInfo> describe(const TriggerDefinition& definition) {
+  const auto options = options_of(definition);
+  if (!options) return std::unexpected(options.error());
+  return info_of(*options);
+}
+
+// A source that knows which cluster a trigger reads.
+class RocketmqSource : public triggers::Source, public std::enable_shared_from_this<RocketmqSource> {
+ public:
+  explicit RocketmqSource(boost::asio::io_context& io) : io_(io) {}
+
+  Parsed<std::shared_ptr<triggers::Trigger>> bind(const TriggerDefinition& definition) override;
+  // Called for every reading, so that rotated credentials take effect.
+  virtual Result<PooledCluster> cluster_of(const kube::RocketmqTriggerMetadata& options) = 0;
+  boost::asio::io_context& io() const { return io_; }
+
+ private:
+  boost::asio::io_context& io_;
+};
+
+// The long polls of one trigger, one for each topic. The first arrival or failure ends the wait.
+struct TopicWaits {
+  explicit TopicWaits(boost::asio::io_context& io) : changed(io) {}
+
+  std::size_t pending = 0;
+  Arrival outcome = Arrival::nothing;
+  rocketmq::Wakeup changed;
+};
+
+awaitable<void> wait_for_topic(std::shared_ptr<ArrivalPolls> polls, triggers::Subscription subscription,
+                               milliseconds at_most, std::shared_ptr<TopicWaits> waits) {
+  const Arrival outcome = co_await polls->wait(subscription.topic, subscription.group, at_most);
+  --waits->pending;
+  if (outcome != Arrival::nothing && waits->outcome != Arrival::arrived) waits->outcome = outcome;
+  waits->changed.notify();
+}
+
+class RocketmqTrigger : public triggers::Trigger {
+ public:
+  RocketmqTrigger(std::shared_ptr<RocketmqSource> source, kube::RocketmqTriggerMetadata options, bool with_details)
+      : Trigger(info_of(options)),
+        source_(std::move(source)),
+        options_(std::move(options)),
+        with_details_(with_details) {}
+
+  awaitable<Result<triggers::TriggerRead>> read(milliseconds max_age) override {
+    auto cluster = source_->cluster_of(options_);
+    if (!cluster) co_return std::unexpected(cluster.error());
+    std::vector<awaitable<Result<lag::LagReading>>> reads;
+    for (lag::LagQuery& query : triggers::lag_queries(options_)) {
+      if (!with_details_) query.needs = triggers::needs_of(options_);
+      reads.push_back(cluster->lag->read(std::move(query), max_age));
+    }
+    triggers::TriggerRead result;
+    if (reads.size() == 1) {  // The usual case needs no coroutine of its own.
+      result.readings.push_back(co_await std::move(reads.front()));
+    } else {
+      result.readings = co_await rocketmq::gather(source_->io(), std::move(reads));
+    }
+    result.value = triggers::trigger_value(options_, result.readings);
+    co_return result;
+  }
+
+  awaitable<Result<lag::HeldLag>> read_per_consumer(milliseconds max_age) override {
+    auto total = co_await read(max_age);
+    if (!total) co_return std::unexpected(total.error());
+    std::vector<lag::LagReading> readings;
+    std::vector<std::string> topics;
+    for (auto& reading : total->readings) {
+      if (!reading) co_return std::unexpected(reading.error());
+      topics.push_back(reading->topic);
+      readings.push_back(std::move(*reading));
+    }
+    auto cluster = source_->cluster_of(options_);
+    if (!cluster) co_return std::unexpected(cluster.error());
+    auto clients = co_await lag::read_group_clients(cluster->cluster, readings.front().group, std::move(topics));
+    if (!clients) co_return std::unexpected(clients.error());
+    co_return lag::hold(readings, *clients);
+  }
+
+  awaitable<Arrival> wait_for_arrival(milliseconds at_most) override {
+    const auto cluster = source_->cluster_of(options_);
+    if (!cluster) co_return Arrival::impossible;
+    const auto waits = std::make_shared<TopicWaits>(source_->io());
+    for (const triggers::Subscription& subscription : info().subscriptions) {
+      ++waits->pending;
+      net::spawn(source_->io(), "the long poll of a trigger",
+                 wait_for_topic(cluster->arrivals, subscription, at_most, waits));
+    }
+    while (waits->pending > 0 && waits->outcome == Arrival::nothing)
+      co_await waits->changed.wait(rocketmq::kUntilWoken);
+    co_return waits->outcome;
+  }
+
+ private:
+  std::shared_ptr<RocketmqSource> source_;
+  kube::RocketmqTriggerMetadata options_;
+  bool with_details_;
+};
+
+Parsed<std::shared_ptr<triggers::Trigger>> RocketmqSource::bind(const TriggerDefinition& definition) {
+  auto options = options_of(definition);
+  if (!options) return std::unexpected(options.error());
+  return std::make_shared<RocketmqTrigger>(shared_from_this(), std::move(*options), definition.with_details);
+}
+
+ClusterPoolConfig pool_config(const triggers::SourceSettings& settings, const net::TlsFiles& tls) {
+  ClusterPoolConfig config;
+  // The scaler checks these files at its start. Without a context, the pool rejects triggers that ask for TLS.
+  config.tls = net::TlsContext::client(tls).value_or(nullptr);
+  config.reading_max_age = settings.reading_max_age;
+  config.request_timeout = config.connect_timeout = settings.request_timeout;
+  config.reading_timeout = settings.reading_timeout;
+  config.persistent_after = settings.persistent_after.value_or(config.persistent_after);
+  return config;
+}
+
+class PooledSource : public RocketmqSource {
+ public:
+  PooledSource(const triggers::SourceContext& context, const net::TlsFiles& tls)
+      : RocketmqSource(context.io),
+        pool_(context.io, pool_config(context.settings, tls)),
+        credentials_(context.credentials) {}
+
+  Result<PooledCluster> cluster_of(const kube::RocketmqTriggerMetadata& options) override {
+    ClusterAddress address{triggers::normal_addresses(options.name_servers), options.tls, options.credentials,
+                           options.access_key, options.secret_key};
+    if (!options.credentials.empty()) {
+      auto keys = credentials_->find(options.credentials, {options.object_namespace, options.name_servers});
+      if (!keys) return std::unexpected(keys.error());
+      address.access_key = std::move(keys->access_key);
+      address.secret_key = std::move(keys->secret_key);
+    }
+    return pool_.get(address);
+  }
+
+  std::size_t clusters() const override { return pool_.size(); }
+  void close_idle() override { pool_.close_idle(); }
+  void stop() override { pool_.stop(); }
+
+ private:
+  ClusterPool pool_;
+  std::shared_ptr<const triggers::Credentials> credentials_;
+};
+
+class SingleClusterSource : public RocketmqSource {
+ public:
+  SingleClusterSource(const triggers::SourceContext& context, const std::shared_ptr<rocketmq::Cluster>& cluster)
+      : RocketmqSource(context.io) {
+    auto lag = std::make_shared<triggers::MarkedLag>(std::make_shared<lag::RocketmqLag>(cluster));
+    cluster_.cluster = cluster;
+    cluster_.lag = std::make_shared<triggers::LagCache>(context.io, std::move(lag), context.settings.reading_max_age);
+    cluster_.arrivals = std::make_shared<ArrivalPolls>(context.io, cluster);
+  }
+
+  Result<PooledCluster> cluster_of(const kube::RocketmqTriggerMetadata&) override { return cluster_; }
+  std::size_t clusters() const override { return 1; }
+  void stop() override { cluster_.arrivals->stop(); }
+
+ private:
+  PooledCluster cluster_;
+};
+
+}  // namespace
+
+triggers::SourceType source_type(net::TlsFiles tls) {
+  return {kSourceName, describe, [tls = std::move(tls)](const triggers::SourceContext& context) {
+            return std::make_shared<PooledSource>(context, tls);
+          }};
+}
+
+triggers::SourceType source_type_on(std::shared_ptr<rocketmq::Cluster> cluster) {
+  return {kSourceName, describe, [cluster = std::move(cluster)](const triggers::SourceContext& context) {
+            return std::make_shared<SingleClusterSource>(context, cluster);
+          }};
+}
+
+}  // namespace gantry::source_rocketmq
