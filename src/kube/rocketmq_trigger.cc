@@ -103,7 +103,7 @@ Option choice_option(M Metadata::* member, std::vector<std::pair<std::string, M>
 
 std::string read_name_servers(const std::string& text, Metadata& out) {
   auto addresses = split(text, ";,");
-  std::erase(addresses, "");  // RocketMQ accepts a trailing separator
+  if (addresses.back().empty()) addresses.pop_back();  // RocketMQ accepts a trailing separator
   if (addresses.empty() || !std::ranges::all_of(addresses, is_address)) return "addresses host:port, separated by ';'";
   if (addresses.size() > kNameServersMax) return fmt::format("at most {} addresses", kNameServersMax);
   out.name_servers = std::move(addresses);

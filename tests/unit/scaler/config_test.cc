@@ -3,6 +3,8 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include "source_rocketmq/source.h"
+
 namespace gantry::scaler {
 namespace {
 
@@ -36,7 +38,7 @@ metricsApi:
   clusters: [{name: main, metadata: {nameServers: "ns:9876"}}]
   watchPods: false
 )",
-                                       "scaler.yaml");
+                                       "scaler.yaml", triggers::SourceTable({source_rocketmq::source_type()}));
   ASSERT_TRUE(settings) << settings.error().message;
   EXPECT_EQ(settings->grpc_tls.client_ca_file, "/tls/ca.crt");
   ASSERT_TRUE(settings->metrics_api);

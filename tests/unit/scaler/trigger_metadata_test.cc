@@ -155,9 +155,10 @@ TEST_P(TriggerMetadata, GivenARowThenItIsTakenOrTheAnswerSaysWhatIsWrong) {
       ref.metadata[key] = value;
     }
   }
-  boost::asio::io_context io;
-  const triggers::SourceTable sources({source_rocketmq::source_type()});
-  Questions questions{std::make_shared<triggers::TriggerReader>(io, sources), std::make_shared<ScaledObjects>()};
+  static boost::asio::io_context io;
+  static const triggers::SourceTable sources({source_rocketmq::source_type()});
+  static const auto reader = std::make_shared<triggers::TriggerReader>(io, sources);
+  Questions questions{reader, std::make_shared<ScaledObjects>()};
   const auto specs = get_metric_spec(questions, ref);
   const std::string expected = GetParam().error;
   if (expected.empty()) {
