@@ -14,7 +14,7 @@ set(GANTRY_COLD_SOURCES
     "proxy/(admin_|page_json|stats|command|settings|mesh_file|watched_mesh)"
     "controller/(certificates|command|config_file|directory|disk_usage|formation|founding|http_listener|identity)"
     "controller/(java_|live_settings|member_|metrics_text|page_json|participation|peer_list|preflight|properties)"
-    "controller/(recovery|set_json|twins)"
+    "controller/(alerts|listen_address|recovery|set_json|twins)"
     "controller/handlers/(bootstrap|change_members|get_config|import_sets|list_|node_|take_snapshot|update_config)")
 set(GANTRY_OPTIONS_hot)
 set(GANTRY_OPTIONS_warm -O1)

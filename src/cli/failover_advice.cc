@@ -1,8 +1,8 @@
-#include "cli/failover_advice.h"
-
 #include <fmt/format.h>
 
 #include "base/parse_number.h"
+#include "base/temporary.h"
+#include "cli/failover_advice.h"
 
 namespace gantry::cli {
 
@@ -12,19 +12,25 @@ std::string_view value_of(const controller::Properties& settings, std::string_vi
   const auto found = settings.find(name);
   return found == settings.end() ? otherwise : std::string_view(found->second);
 }
+void value_of(Temporary<controller::Properties> auto&& settings, std::string_view name,
+              std::string_view otherwise) = delete;
+
+bool is_enabled(const controller::Properties& settings, std::string_view name) {
+  return controller::parse_boolean(value_of(settings, name, "false")).value_or(false);
+}
 
 }  // namespace
 
 std::vector<std::string> advise_on_broker(std::string_view what, const controller::Properties& settings,
                                           Findings& findings) {
-  if (value_of(settings, "enableControllerMode", "false") != "true") return {};
+  if (!is_enabled(settings, "enableControllerMode")) return {};
   const std::string check = fmt::format("{} failover", what);
   bool safe = true;
   const auto warn = [&](std::string found, std::string advice) {
     safe = false;
     findings.add(Findings::State::warning, check, std::move(found), std::move(advice));
   };
-  if (value_of(settings, "allAckInSyncStateSet", "false") != "true") {
+  if (!is_enabled(settings, "allAckInSyncStateSet")) {
     warn("allAckInSyncStateSet=false: messages are acknowledged that a member in sync does not have yet",
          "it may become master and they are lost; set allAckInSyncStateSet=true");
   }
@@ -46,7 +52,7 @@ std::vector<std::string> advise_on_broker(std::string_view what, const controlle
 }
 
 void advise_on_controller(std::string_view what, const controller::Properties& settings, Findings& findings) {
-  if (value_of(settings, "enableElectUncleanMaster", "false") == "true") {
+  if (is_enabled(settings, "enableElectUncleanMaster")) {
     findings.add(Findings::State::warning, std::string(what),
                  "enableElectUncleanMaster=true: a member that is not in sync may become master",
                  "what only the others have is lost then; set enableElectUncleanMaster=false");

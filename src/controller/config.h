@@ -30,7 +30,9 @@ struct Config {
   std::vector<Peer> peers;  // the founding members, the same on each; of one that joins: itself and some members
   bool join = false;        // never forms a group: waits until one has taken it in (member_changes.h)
   std::optional<net::Endpoint> http;  // probes, /metrics and the page; none: they are not served
-  std::string listen_host;            // empty: the host of our own endpoint
+  std::string listen_host;            // empty: see listen_address.h
+  std::string java_bind_address;      // bindAddress of a properties file
+  std::string java_store_path;        // controllerStorePath of a properties file
   std::string data_directory;
   bool unclean_election = false;    // enableElectUncleanMaster: a master out of the sync-state set loses messages
   bool notify_role_changed = true;  // notifyBrokerRoleChanged: 1008 to brokers

@@ -13,6 +13,7 @@ class Doors;
 struct Config;
 struct Identity;
 class MemberChanges;
+class FailoverMonitor;
 class Forwarder;
 class LiveSettings;
 class Twins;
@@ -32,6 +33,7 @@ struct ControllerContext {
   const Identity& identity;
   MemberChanges& members;
   Twins& twins;
+  FailoverMonitor& monitor;
   std::function<Result<void>()> bootstrap;  // forms a group although peers are silent; founding.h
   std::function<std::string()> waits_for;   // why this controller is of no group yet, and what to do; empty: it is
 };

@@ -12,9 +12,12 @@
 #include "controller/directory.h"
 #include "controller/disk_usage.h"
 #include "controller/doors.h"
+#include "controller/failover_monitor.h"
 #include "controller/forwarder.h"
 #include "controller/guard.h"
+#include "controller/heartbeat_relay.h"
 #include "controller/http_listener.h"
+#include "controller/listen_address.h"
 #include "controller/live_settings.h"
 #include "controller/member_changes.h"
 #include "controller/member_watch.h"
@@ -39,6 +42,7 @@ constexpr std::chrono::milliseconds kTick{20};
 constexpr int kLooksMax = 16;  // at the sockets, before what has gathered goes out
 constexpr std::size_t kSnapshotPlaces = 8;
 constexpr std::chrono::milliseconds kRetireMax{1'000};
+constexpr std::chrono::milliseconds kHeartbeatReportTimeout{3'000};
 constexpr std::chrono::milliseconds kIdentityTimeout{1'500};  // to ask a node that is to be taken in who it is
 
 MonotonicMs monotonic_ms() {
@@ -78,6 +82,7 @@ class Controller::Impl final : public ReplicatedLog {
         doors_(io, client_, replica_),
         member_changes_(config_, replica_, directory_, member_changes_env()),
         member_watch_(client_, replica_, directory_, group_status()),
+        monitor_(replica_, config_, find_java_store(config_)),
         context_{replica_,
                  forwarder_,
                  directory_,
@@ -92,6 +97,7 @@ class Controller::Impl final : public ReplicatedLog {
                  participation_.identity(),
                  member_changes_,
                  participation_.twins(),
+                 monitor_,
                  [this] { return participation_.force_founding(); },
                  [this] {
                    NodeView view;
@@ -103,9 +109,11 @@ class Controller::Impl final : public ReplicatedLog {
 
   Result<void> start(Controller& owner) {
     if (auto checked = check_config(config_); !checked) return checked;
+    const ListenAddress listen = choose_listen_address(config_);
+    if (!listen.note.empty()) spdlog::info("controller: {}", listen.note);
     remoting::ServerConfig server;
-    server.host = config_.listen_host.empty() ? config_.own()->endpoint.host : config_.listen_host;
-    server.port = config_.own()->endpoint.port;
+    server.host = listen.endpoint.host;
+    server.port = listen.endpoint.port;
     server.limits.connections_max = config_.connections_max;
     server.tls = certificates_.current().clients;
     server.tls_required = config_.tls_required;
@@ -119,6 +127,9 @@ class Controller::Impl final : public ReplicatedLog {
     // the port first: a second controller on this machine should hear of the port, not of the log
     if (auto started = server_->start(); !started) return started;
 
+    // The monitor repeats this warning, but only once the group has formed.
+    if (const auto store = find_java_store(config_); store && is_first_start(config_))
+      monitor_.warn(import_pending_alert(*store, config_));
     listen_to_replica(owner);
     if (auto opened = participation_.open(); !opened) return opened;
 
@@ -231,9 +242,24 @@ class Controller::Impl final : public ReplicatedLog {
     };
   }
 
+  HeartbeatRelay::Fetch heartbeat_fetcher() {
+    return [this](const raft::Member& peer, std::string query, HeartbeatRelay::Done done) {
+      wire::Command request = wire::make_request(wire::request_code::kGantryControllerHeartbeats);
+      request.body = std::move(query);
+      client_.call(peer.address, std::move(request), kHeartbeatReportTimeout,
+                   [done = std::move(done)](Result<wire::Command> response) {
+                     if (!response) return done(std::unexpected(response.error()));
+                     if (response->code != wire::response_code::kSuccess)
+                       return done(fail(Errc::unavailable, "response code {}", response->code));
+                     done(std::move(response->body));
+                   });
+    };
+  }
+
   Participation::Env participation_env() {
     return {[this](raft::NodeId self) {
               if (config_.spread_brokers) doors_.start(self);
+              relay_.emplace(replica_, self, heartbeat_fetcher());
             },
             [this](const Error& error) { replica_.on_failed(error); }};
   }
@@ -316,6 +342,7 @@ class Controller::Impl final : public ReplicatedLog {
     view.snapshot = meters_.raft->snapshot;
     view.raft_silent_ms = view.member ? meters_.raft->silent_ms() : 0;
     view.connections = server_->stats().connections;
+    view.failover = monitor_.health();
     if (view.member) member_watch_.add_to(view);
     return view;
   }
@@ -344,6 +371,8 @@ class Controller::Impl final : public ReplicatedLog {
     ticking_.ring_after(kTick);  // whatever happens below
     if (certificates_.look()) use_certificates();
     replica_.tick();
+    if (relay_) relay_->tick();
+    monitor_.tick();
     member_changes_.tick();
     member_watch_.tick(http_ && participation_.raft() != nullptr);
   }
@@ -379,6 +408,8 @@ class Controller::Impl final : public ReplicatedLog {
   Doors doors_;
   MemberChanges member_changes_;
   MemberWatch member_watch_;
+  FailoverMonitor monitor_;
+  std::optional<HeartbeatRelay> relay_;  // Set once this node is a member of a group.
   ControllerContext context_;
   std::optional<remoting::Server> server_;
   std::unique_ptr<HttpListener> http_;

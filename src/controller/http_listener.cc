@@ -108,7 +108,10 @@ class HttpListener::Impl {
     const auto node = co_await ask_node();
     if (!node) co_return stopped();
     const Readiness readiness = readiness_of(*node);
-    co_return http::text(readiness.why + "\n", readiness.ready ? 200 : 503);
+    // Alerts do not fail the probe: that would cut off the import, and the replica sets that do work.
+    std::string body = readiness.why + "\n";
+    for (const Alert& alert : node->failover.alerts) body += "warning: " + alert.message + "\n";
+    co_return http::text(std::move(body), readiness.ready ? 200 : 503);
   }
 
   awaitable<http::Response> metrics() {

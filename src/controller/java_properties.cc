@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <cstdlib>
 
+#include "base/letter_case.h"
 #include "base/near_name.h"
 #include "base/temporary.h"
 #include "controller/peer_list.h"
@@ -38,7 +39,6 @@ constexpr std::string_view kWithoutEffect[] = {"scanNotActiveBrokerInterval",
                                                "jRaftScanWaitTimeoutMs",
                                                "jRaftSnapshotIntervalSecs",
                                                "listenPort",
-                                               "bindAddress",
                                                "serverWorkerThreads",
                                                "serverCallbackExecutorThreads",
                                                "serverSelectorThreads",
@@ -111,12 +111,12 @@ class Taker {
     std::string value = std::move(node->second.value);
     lines_.insert_or_assign(std::string(name), node->second.line);
     all_.erase(node);
-    while (value.ends_with(' ')) value.pop_back();
+    while (value.ends_with(' ') || value.ends_with('\t')) value.pop_back();
     return value;
   }
   Result<bool> take_bool(std::string_view name, bool otherwise) {
     const std::string value = take(name, otherwise ? "true" : "false");
-    if (value == "true" || value == "false") return value == "true";
+    if (const auto parsed = parse_boolean(value)) return *parsed;
     return fail(Errc::invalid_argument, "{}: {}: expected true or false, got {}", place(name), name, value);
   }
   std::unexpected<Error> wrong(std::string_view name, std::string_view expected, std::string_view got) const {
@@ -173,8 +173,28 @@ Result<void> read_jraft(Taker& properties, Config& config) {
   return {};
 }
 
-constexpr std::string_view kTaken[] = {"controllerType", "controllerStorePath", "enableElectUncleanMaster",
-                                       "notifyBrokerRoleChanged", "configBlackList"};
+// Java selects JRaft only for the exact spelling "jRaft" and runs DLedger otherwise.
+Result<bool> selects_jraft(const std::string& type, const Taker& properties, std::vector<std::string>& warnings) {
+  if (lowered(type) == "dledger") return false;
+  if (lowered(type) != "jraft") return properties.wrong("controllerType", "DLedger or jRaft", type);
+  if (type == "jRaft" || !properties.rest().contains("controllerDLegerPeers")) return true;
+  warnings.push_back(fmt::format(
+      "{}: controllerType={} selects the DLedger settings, as it does in Java; write jRaft for the JRaft settings",
+      properties.place("controllerType"), type));
+  return false;
+}
+
+void warn_of_embedded_mode(Taker& properties, std::vector<std::string>& warnings) {
+  if (parse_boolean(properties.take("enableControllerInNamesrv")) != true) return;
+  warnings.push_back(fmt::format(
+      "{}: enableControllerInNamesrv: Gantry starts no name server. Keep the Java name server running, and restart it "
+      "without this key so that it releases the controller's port; see docs/controller-migration.md",
+      properties.place("enableControllerInNamesrv")));
+}
+
+constexpr std::string_view kTaken[] = {"controllerType",           "controllerStorePath", "enableElectUncleanMaster",
+                                       "notifyBrokerRoleChanged",  "configBlackList",     "bindAddress",
+                                       "enableControllerInNamesrv"};
 
 // Where there is something of ours in its place.
 std::string advice_on(std::string_view name, std::string_view value) {
@@ -213,17 +233,22 @@ Result<JavaConfig> read_java_properties(std::string_view text, std::string_view 
   JavaConfig java;
   Config& config = java.config;
   const std::string type = properties.take("controllerType", "DLedger");
-  if (type != "DLedger" && type != "jRaft") return properties.wrong("controllerType", "DLedger or jRaft", type);
-  if (auto read = type == "jRaft" ? read_jraft(properties, config) : read_dledger(properties, config); !read)
+  const auto jraft = selects_jraft(type, properties, java.warnings);
+  if (!jraft) return std::unexpected(jraft.error());
+  if (auto read = *jraft ? read_jraft(properties, config) : read_dledger(properties, config); !read)
     return fail(read.error().code, "{}{}", read.error().message, misspelt(properties.rest(), file));
 
   const char* home = std::getenv("HOME");
-  const std::string directory =
-      properties.take("controllerStorePath", fmt::format("{}/{}Controller", home ? home : "/tmp", type));
+  const std::string default_directory = fmt::format("{}/{}Controller", home ? home : "/tmp", type);
+  const std::string directory = properties.take("controllerStorePath", default_directory);
+  config.java_store_path = directory.empty() ? default_directory : directory;
   // beside the Java controller's own files, which stay as they are for the way back
   std::string folder = "gantry-" + config.self;
   std::ranges::replace(folder, ':', '-');
   config.data_directory = directory + "/" + folder;
+
+  config.java_bind_address = properties.take("bindAddress");
+  warn_of_embedded_mode(properties, java.warnings);
 
   auto unclean = properties.take_bool("enableElectUncleanMaster", config.unclean_election);
   if (!unclean) return std::unexpected(unclean.error());

@@ -7,7 +7,7 @@
 //     jraftConfig.jRaftGroupId, jRaftInitConf=host:raftPort,... jRaftServerId=host:raftPort and
 //     jRaftControllerRPCAddr=host:port,...: clients and our peers use the latter, in the order of jRaftInitConf
 //   both
-//     controllerStorePath, enableElectUncleanMaster, notifyBrokerRoleChanged, configBlackList
+//     controllerStorePath, enableElectUncleanMaster, notifyBrokerRoleChanged, configBlackList, bindAddress
 //   what tunes the Java process alone (thread pools, mapped files, scan intervals, its exporter) is accepted and listed
 #pragma once
 
@@ -29,8 +29,9 @@ struct JavaConfig {
     bool operator==(const Left&) const = default;
   };
   Config config;
-  std::vector<Left> without_effect;  // known to the Java controller, of no use here
-  std::vector<Left> unknown;         // known to neither: of another part, or a typing error where there is advice
+  std::vector<Left> without_effect;   // known to the Java controller, of no use here
+  std::vector<Left> unknown;          // known to neither: of another part, or a typing error where there is advice
+  std::vector<std::string> warnings;  // Each starts with the file and line.
 };
 
 // `file`: named in errors, which name the property, its value and what was expected.

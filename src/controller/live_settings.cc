@@ -47,12 +47,13 @@ Result<std::vector<std::string>> LiveSettings::update(std::string_view text) {
     }
     const bool ours = std::ranges::find(kBooleans, name) != std::end(kBooleans);
     if (!ours) not_ours.push_back(name);
-    if (ours && value != "true" && value != "false") {
+    if (ours && !parse_boolean(value)) {
       return fail(Errc::invalid_argument, "{}: expected true or false, got {}", name, value);
     }
   }
   for (const auto& [name, value] : changes) {
-    if (const auto setting = values_.find(name); setting != values_.end()) setting->second = value;
+    if (const auto setting = values_.find(name); setting != values_.end())
+      setting->second = to_text(parse_boolean(value) == true);
   }
   if (on_change) on_change();
   return not_ours;

@@ -58,9 +58,7 @@ std::uint32_t Liveness::add(std::string_view cluster_name, std::string_view brok
   return index;
 }
 
-Liveness::Seen Liveness::on_heartbeat(const Heartbeat& heartbeat, MonotonicMs now) {
-  begin(now);
-  std::uint32_t index = find(heartbeat.cluster_name, heartbeat.broker_name, heartbeat.broker_id);
+Liveness::Seen Liveness::admit(const Heartbeat& heartbeat, std::uint32_t& index, MonotonicMs now) {
   const bool back = index == kNone || !alive(brokers_[index], now);
   if (back || brokers_[index].address != heartbeat.address) {
     const Standing standing = standing_of_ ? standing_of_(heartbeat) : Standing::stranger;
@@ -68,29 +66,55 @@ Liveness::Seen Liveness::on_heartbeat(const Heartbeat& heartbeat, MonotonicMs no
     if (index == kNone && size() >= brokers_max_ && standing != Standing::member) return Seen::refused;
   }
   if (index == kNone) index = add(heartbeat.cluster_name, heartbeat.broker_name, heartbeat.broker_id);
+  return back ? Seen::back : Seen::again;
+}
+
+Liveness::Seen Liveness::on_heartbeat(const Heartbeat& heartbeat, MonotonicMs now) {
+  begin(now);
+  std::uint32_t index = find(heartbeat.cluster_name, heartbeat.broker_name, heartbeat.broker_id);
+  const Seen seen = admit(heartbeat, index, now);
+  if (seen == Seen::elsewhere) remember_misplaced(heartbeat, now);
+  if (seen == Seen::elsewhere || seen == Seen::refused) return seen;
   Broker& broker = brokers_[index];
-  if (broker.connection != heartbeat.connection || broker.closed) {
+  if (broker.connection != heartbeat.connection || broker.direct != Direct::open) {
     take_off(index);
     connections_[heartbeat.connection].push_back(index);
     broker.connection = heartbeat.connection;
   }
   // Of two heartbeats on their way at once the one with less data is the older; a broker that came back may have less.
-  if (back || heartbeat.epoch > broker.epoch ||
+  if (!receives_directly(broker, now) || heartbeat.epoch > broker.epoch ||
       (heartbeat.epoch == broker.epoch && heartbeat.max_offset > broker.max_offset)) {
     broker.epoch = heartbeat.epoch;
     broker.max_offset = heartbeat.max_offset;
   }
+  broker.direct = Direct::open;
+  broker.direct_seen = now;
+  broker.revision = ++revision_;
+  mark_alive(index, heartbeat, now);
+  return seen;
+}
+
+void Liveness::mark_alive(std::uint32_t index, const Heartbeat& heartbeat, MonotonicMs seen) {
+  Broker& broker = brokers_[index];
   if (broker.address != heartbeat.address) broker.address = heartbeat.address;
   broker.priority = heartbeat.priority;
   broker.timeout_ms = std::clamp(heartbeat.timeout_ms, kTimeoutMinMs, kTimeoutMaxMs);
-  broker.last_seen = now;
+  broker.last_seen = seen;
   broker.closed = false;
   broker.heard = true;
   broker.told = false;
   // The wheel looks when the timeout of some former heartbeat is over, and then again later: not moved each time. Only
   // a shorter timeout needs an earlier look.
   if (broker.due < 0 || broker.due > deadline(broker)) schedule(index, deadline(broker));
-  return back ? Seen::back : Seen::again;
+}
+
+void Liveness::mark_closed(Broker& broker, std::vector<LostBroker>& all) {
+  broker.closed = true;
+  broker.presumed_until = 0;
+  broker.relays.clear();
+  // Another controller may read the broker's last heartbeat slightly later. That must not revive the broker.
+  broker.relays_ignored_until = std::max(turned_, broker.last_seen) + std::min(kBacklogMs, broker.timeout_ms / 2);
+  if (!std::exchange(broker.told, true)) all.push_back(lost(broker, LostBroker::Why::connection_closed));
 }
 
 void Liveness::take_off(std::uint32_t index) {
@@ -107,9 +131,11 @@ void Liveness::on_closed(std::uint64_t connection, std::vector<LostBroker>& all)
   connections_.erase(found);
   for (const std::uint32_t index : indices) {
     Broker& broker = brokers_[index];
-    broker.closed = true;
-    broker.presumed_until = 0;
-    if (!std::exchange(broker.told, true)) all.push_back(lost(broker, LostBroker::Why::connection_closed));
+    // A connection that stopped carrying heartbeats says nothing about a broker that now sends them elsewhere.
+    const bool obsolete = !broker.relays.empty() && !receives_directly(broker, broker.last_seen);
+    broker.direct = Direct::closed;
+    broker.revision = ++revision_;
+    if (!obsolete) mark_closed(broker, all);
   }
 }
 
@@ -175,6 +201,7 @@ void Liveness::lead(MonotonicMs now) {
 }
 
 void Liveness::stood_still(MonotonicMs ms, MonotonicMs now) {
+  backlog_until_ = now + kBacklogMs;
   for (Broker& broker : brokers_) {
     if (broker.last_seen + broker.timeout_ms >= now - ms) broker.last_seen += ms;
     if (broker.presumed_until >= now - ms) broker.presumed_until += ms;
@@ -259,6 +286,8 @@ void Liveness::moved(std::string_view cluster_name, std::string_view broker_name
   take_off(index);
   Broker& broker = brokers_[index];
   broker.connection = 0;
+  broker.direct = Direct::none;
+  broker.relays.clear();
   broker.closed = broker.told = true;
   broker.presumed_until = 0;
   broker.last_seen = now;
@@ -295,6 +324,27 @@ void Liveness::forget_silent(MonotonicMs now, std::size_t count, const IsMember&
 std::size_t Liveness::alive_count(MonotonicMs now) const {
   return static_cast<std::size_t>(std::ranges::count_if(
       brokers_, [&](const Broker& broker) { return broker.set != nullptr && alive(broker, now); }));
+}
+
+bool Liveness::any_alive(std::string_view cluster_name, std::string_view broker_name, MonotonicMs now) const {
+  const auto set = sets_.find(key(cluster_name, broker_name));
+  return set != sets_.end() &&
+         std::ranges::any_of(set->second, [&](std::uint32_t index) { return alive(brokers_[index], now); });
+}
+
+std::optional<std::size_t> Liveness::visit_alive(std::size_t offset, std::size_t count, MonotonicMs now,
+                                                 const std::function<void(const Heartbeat&)>& visit) const {
+  const std::size_t end = std::min(offset + count, brokers_.size());
+  for (std::size_t index = offset; index < end; ++index) {
+    if (brokers_[index].set && alive(brokers_[index], now)) visit(latest_heartbeat(brokers_[index]));
+  }
+  return end < brokers_.size() ? std::optional(end) : std::nullopt;
+}
+
+Heartbeat Liveness::latest_heartbeat(const Broker& broker) {
+  const auto [cluster_name, broker_name] = set_names(*broker.set);
+  return {cluster_name, broker_name,       broker.id,         broker.address,
+          broker.epoch, broker.max_offset, broker.timeout_ms, broker.priority};
 }
 
 LostBroker Liveness::lost(const Broker& broker, LostBroker::Why why) const {

@@ -6,16 +6,21 @@
 //
 // A leader presumes more than it saw: until one heartbeat timeout after its own election a broker is not called silent,
 // since it may just not have spoken to this node yet.
+//
+// A heartbeat is direct (from the broker) or relayed (from another controller's report). Either keeps a broker alive.
 #pragma once
 
 #include <array>
 #include <cstdint>
+#include <deque>
 #include <functional>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <unordered_map>
 #include <vector>
 
+#include "controller/heartbeat_report.h"
 #include "controller/spread.h"
 #include "replication/facts.h"
 #include "replication/replica_set.h"
@@ -75,6 +80,14 @@ class Liveness {
   // It has ended, but not by the brokers' doing: they have the rest of their timeouts to be heard on another one.
   void on_dropped(std::uint64_t connection);
 
+  // One page of the direct heartbeats and closed connections, for another controller.
+  HeartbeatReport report(const HeartbeatQuery& query, MonotonicMs now) const;
+  // `controller` received the heartbeat at `seen` or later, by this node's clock. An outdated one returns Seen::again.
+  Seen on_relayed(std::uint64_t controller, const Heartbeat& heartbeat, MonotonicMs seen, MonotonicMs now);
+  // The broker closed its connection to `controller`. It is lost if no other controller receives its heartbeats.
+  void on_relayed_close(std::uint64_t controller, const Heartbeat& heartbeat, MonotonicMs now,
+                        std::vector<LostBroker>& lost);
+
   // Who became silent since the last call; each loss is told once. To be called every kSlotMs or so.
   void expire(MonotonicMs now, std::vector<LostBroker>& lost);
 
@@ -119,10 +132,29 @@ class Liveness {
   void forget_silent(MonotonicMs now, std::size_t count, const IsMember& is_member);
   std::size_t size() const { return brokers_.size() - free_.size(); }
   std::size_t alive_count(MonotonicMs now) const;
+  std::size_t direct_count(MonotonicMs now) const;  // Live brokers that send heartbeats to this node.
+  bool any_alive(std::string_view cluster_name, std::string_view broker_name, MonotonicMs now) const;
+  // Visits the live brokers among `count` entries from `offset`. Returns the next offset, or nullopt at the end.
+  std::optional<std::size_t> visit_alive(std::size_t offset, std::size_t count, MonotonicMs now,
+                                         const std::function<void(const Heartbeat&)>& visit) const;
 
  private:
   static constexpr std::uint32_t kNone = 0xffff'ffff;
   static constexpr std::size_t kSlots = 1'024;
+  static constexpr std::size_t kMisplacedMax = 256;  // The oldest is dropped; brokers repeat their heartbeats.
+  static constexpr MonotonicMs kBacklogMs = 500;     // Allowed for reading what arrived during a stall.
+
+  enum class Direct : std::uint8_t { none, open, closed };  // The broker's heartbeat connection to this node.
+  struct Relay {
+    std::uint64_t controller = 0;
+    MonotonicMs seen = 0;
+  };
+  // A heartbeat with Standing::elsewhere. The leader needs it to correct an outdated registration.
+  struct Misplaced {
+    ReportedHeartbeat heartbeat;
+    MonotonicMs seen = 0;
+    std::uint64_t revision = 0;
+  };
 
   // What facts() reads comes first, in one cache line: writes ask for the facts of sets at random.
   struct alignas(64) Broker {
@@ -141,6 +173,11 @@ class Liveness {
     const std::string* set = nullptr;  // the key in sets_; null: free
     std::string address;
     MonotonicMs due = -1;  // when the wheel looks at it; -1: it does not
+    Direct direct = Direct::none;
+    MonotonicMs direct_seen = 0;
+    std::uint64_t revision = 0;  // Of the last direct heartbeat or close.
+    std::vector<Relay> relays;   // The other controllers that receive its heartbeats.
+    MonotonicMs relays_ignored_until = 0;
   };
   struct Place {
     std::uint32_t broker = kNone;
@@ -160,6 +197,15 @@ class Liveness {
   bool alive(const Broker& broker, MonotonicMs now) const {
     return !broker.closed && now <= broker.last_seen + broker.timeout_ms;
   }
+  static bool receives_directly(const Broker& broker, MonotonicMs now) {
+    return broker.direct == Direct::open && now <= broker.direct_seen + broker.timeout_ms;
+  }
+  static Heartbeat latest_heartbeat(const Broker& broker);
+  // Decides whether the heartbeat counts. If it does and `index` is kNone, adds the broker and sets `index`.
+  Seen admit(const Heartbeat& heartbeat, std::uint32_t& index, MonotonicMs now);
+  void mark_alive(std::uint32_t index, const Heartbeat& heartbeat, MonotonicMs seen);
+  void mark_closed(Broker& broker, std::vector<LostBroker>& lost);
+  void remember_misplaced(const Heartbeat& heartbeat, MonotonicMs now);
   MonotonicMs deadline(const Broker& broker) const;
   void begin(MonotonicMs now);
   void presume(std::uint32_t index, MonotonicMs until);  // to be alive; a loss is told once more after it
@@ -178,6 +224,10 @@ class Liveness {
   MonotonicMs turned_ = 0;  // slots before this time are done
   bool begun_ = false;      // turned_ is set
   bool leading_ = false;
+  std::uint64_t revision_ = 0;  // Counts direct heartbeats and closes.
+  std::deque<Misplaced> misplaced_;
+  // Heartbeats read before this time may have waited through a stall. Their age is unknown, so they are not reported.
+  MonotonicMs backlog_until_ = 0;
   mutable std::string key_;  // of the look-up under way: its memory is used again
 };
 

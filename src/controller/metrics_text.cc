@@ -43,7 +43,7 @@ class Text {
     if (disk_bytes) {
       gauge("dledger_disk_usage_bytes", "Bytes of the files below the controller's directory.", own_, *disk_bytes);
     }
-    out_.family("active_broker_num", SeriesType::gauge, "Brokers of a set whose heartbeats come here.");
+    out_.family("active_broker_num", SeriesType::gauge, "Live brokers of a replica set.");
     for (const SetView& view : sets_) {
       out_.sample(with({{"cluster", view.set.cluster_name}, {"broker_set", view.set.broker_name}}), view.alive());
     }
@@ -80,7 +80,10 @@ class Text {
     gauge("gantry_controller_connections", "Connections of brokers and clients.", {}, numbers_.server.connections);
     counter("gantry_controller_connections_refused_total", "Connections closed at once: too many.",
             numbers_.server.refused);
-    gauge("gantry_controller_brokers_alive", "Brokers whose heartbeats come here.", {}, node_.brokers_alive);
+    gauge("gantry_controller_brokers_alive", "Brokers whose heartbeats reach any controller.", {}, node_.brokers_alive);
+    gauge("gantry_controller_brokers_direct", "Brokers that send heartbeats to this controller.", {},
+          node_.brokers_direct);
+    if (node_.leader) failover();
     counter("gantry_controller_heartbeats_refused_total", "Heartbeats of brokers of no set, dropped at their limit.",
             node_.heartbeats_refused);
     sets();
@@ -96,6 +99,15 @@ class Text {
   std::string take() { return out_.take(); }
 
  private:
+  void failover() {
+    const FailoverHealth& health = node_.failover;
+    gauge("gantry_controller_unknown_brokers", "Running brokers that cannot fail over: their set or id is unknown.", {},
+          health.unknown_brokers);
+    gauge("gantry_controller_import_pending", "1: the Java controller's data was found and has not been imported.", {},
+          health.import_pending ? 1 : 0);
+    gauge("gantry_controller_sets_near_id_limit", "Replica sets that use at least three quarters of their broker ids.",
+          {}, health.sets_near_id_limit);
+  }
   void log() {
     gauge("gantry_controller_term", "Term of the group.", {}, node_.term);
     gauge("gantry_controller_commit_index", "Newest entry of the log known to be committed.", {}, node_.commit);

@@ -150,6 +150,7 @@ json::object node_json(const NodeView& node, const std::vector<SetView>& sets, s
           {"commit_index", node.member ? json::value(node.commit) : json::value(nullptr)},
           {"applied_index", node.member ? json::value(node.applied) : json::value(nullptr)},
           {"brokers_alive", node.brokers_alive},
+          {"alerts", alerts_json(node.failover.alerts)},
           {"members", std::move(members)},
           {"sets",
            {{"total", sets.size()},

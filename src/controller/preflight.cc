@@ -5,9 +5,11 @@
 #include <algorithm>
 #include <filesystem>
 
+#include "controller/alerts.h"
 #include "controller/certificates.h"
 #include "controller/formation.h"
 #include "controller/identity.h"
+#include "controller/listen_address.h"
 
 namespace gantry::controller {
 
@@ -47,6 +49,17 @@ Result<std::string> of_directory(const Config& config) {
                                                                 : "of a node that is of no group yet");
 }
 
+void warn_of_java_store(const Config& config, Plan& plan) {
+  const auto store = find_java_store(config);
+  if (!store) return;
+  plan.import_pending = is_first_start(config);
+  const Alert alert = import_pending_alert(*store, config);
+  // After the first start, only the running group knows whether the import took place.
+  plan.warnings.push_back(
+      fmt::format("{}{}; {}", plan.import_pending ? "" : "unless `gantry controller sets` lists your replica sets, ",
+                  alert.message, alert.advice));
+}
+
 }  // namespace
 
 Result<void> check_config(const Config& config) {
@@ -67,17 +80,23 @@ Result<void> check_config(const Config& config) {
   return {};
 }
 
+bool is_first_start(const Config& config) {
+  std::error_code error;
+  if (!std::filesystem::exists(config.data_directory + "/identity.json", error)) return true;
+  const auto identity = load_identity(config.data_directory);
+  return identity && identity->stage == Identity::Stage::empty;
+}
+
 Plan plan_of(const Config& config) {
   Plan plan;
-  const auto& own = *config.own();
+  const ListenAddress listen = choose_listen_address(config);
   plan.steps.push_back(
       fmt::format("{} of group {}, of {}: {}", config.self, config.group, config.peers.size(), peers_text(config)));
-  plan.steps.push_back(fmt::format(
-      "listens on {} for brokers, clients and peers{}",
-      net::to_string({config.listen_host.empty() ? own.endpoint.host : config.listen_host, own.endpoint.port}),
-      config.tls.certificate_file.empty() ? ""
-      : config.tls_required               ? ", with TLS alone"
-                                          : ", plain and with TLS"));
+  plan.steps.push_back(fmt::format("listens on {} for brokers, clients and peers{}", net::to_string(listen.endpoint),
+                                   config.tls.certificate_file.empty() ? ""
+                                   : config.tls_required               ? ", with TLS alone"
+                                                                       : ", plain and with TLS"));
+  if (!listen.note.empty()) plan.steps.push_back(listen.note);
   plan.steps.push_back(config.http ? fmt::format("page, metrics and probes on {}", net::to_string(*config.http))
                                    : std::string("no page, metrics and probes: there is no HTTP address"));
   if (auto directory = of_directory(config)) {
@@ -94,6 +113,7 @@ Plan plan_of(const Config& config) {
     if (std::string others = identity ? peers_without_effect(config, *identity) : std::string(); !others.empty())
       plan.warnings.push_back(std::move(others));
   }
+  warn_of_java_store(config, plan);
   if (config.peers.size() % 2 == 0)
     plan.warnings.push_back(fmt::format("{} controllers survive the loss of {}, as {} would: take an odd number",
                                         config.peers.size(), (config.peers.size() - 1) / 2, config.peers.size() - 1));

@@ -2,6 +2,7 @@
 #pragma once
 
 #include <map>
+#include <optional>
 #include <string>
 #include <string_view>
 
@@ -20,5 +21,8 @@ using NumberedProperties = std::map<std::string, NumberedProperty, std::less<>>;
 // Never fails: every text is a properties file. Of a name that comes twice the last one counts.
 Properties parse_properties(std::string_view text);
 NumberedProperties parse_numbered_properties(std::string_view text);
+
+// "true" or "false" in any letter case. Java reads every other text as false, which would hide a typo.
+std::optional<bool> parse_boolean(std::string_view text);
 
 }  // namespace gantry::controller

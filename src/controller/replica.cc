@@ -130,9 +130,34 @@ void Replica::heartbeat(const Heartbeat& heartbeat) {
   const auto seen = liveness_.on_heartbeat(heartbeat, now());
   if (seen == Liveness::Seen::refused) return refused(heartbeat);
   if (seen == Liveness::Seen::elsewhere) return elsewhere(heartbeat);
-  if (seen != Liveness::Seen::back || !leading_) return;
-  const ReplicaSet* set = state_.find(heartbeat.broker_name);
-  if (set && set->cluster_name == heartbeat.cluster_name && !set->master_id && set->in_sync(heartbeat.broker_id))
+  if (seen == Liveness::Seen::back) elect_if_awaited(heartbeat);
+}
+
+void Replica::merge_heartbeats(raft::NodeId from, const HeartbeatReport& report, MonotonicMs requested_at) {
+  if (failed_) return;
+  notice_standstill();
+  std::vector<LostBroker> closed;
+  std::vector<Heartbeat> returned;
+  for (const ReportedHeartbeat& one : report.heartbeats) {
+    const Heartbeat heartbeat{one.cluster_name, one.broker_name, one.broker_id,  one.address,
+                              one.epoch,        one.max_offset,  one.timeout_ms, one.priority};
+    if (one.closed) {
+      liveness_.on_relayed_close(from, heartbeat, now(), closed);
+      continue;
+    }
+    const auto seen = liveness_.on_relayed(from, heartbeat, requested_at - one.age_ms, now());
+    if (seen == Liveness::Seen::back) returned.push_back(heartbeat);
+    if (seen == Liveness::Seen::elsewhere && leading_) elsewhere(heartbeat);
+  }
+  // Elections wait until the whole report is merged, so that they see every candidate in it.
+  lost(closed);
+  for (const Heartbeat& heartbeat : returned) elect_if_awaited(heartbeat);
+}
+
+void Replica::elect_if_awaited(const Heartbeat& returned) {
+  if (!leading_) return;
+  const ReplicaSet* set = state_.find(returned.broker_name);
+  if (set && set->cluster_name == returned.cluster_name && !set->master_id && set->in_sync(returned.broker_id))
     elect(set->broker_name, ElectionReason::member_returned, std::nullopt);
 }
 

@@ -66,6 +66,8 @@ class Replica final : public LogListener {
   void stop();  // whatever waits is told; nothing is done any more, and on_stopped is not called
 
   void heartbeat(const Heartbeat& heartbeat);
+  // Ages count back from `requested_at`, so a delayed report never makes a heartbeat look newer than it is.
+  void merge_heartbeats(raft::NodeId from, const HeartbeatReport& report, MonotonicMs requested_at);
   // by_peer: the broker ended it, so it is gone; else nothing is known of it but by its heartbeats, which may come again.
   void connection_closed(std::uint64_t connection, bool by_peer);
 
@@ -74,6 +76,8 @@ class Replica final : public LogListener {
   replication::Command with_facts(replication::Command command) const;
 
   const replication::State& state() const { return state_; }
+  const replication::Member* member(std::string_view cluster_name, std::string_view broker_name,
+                                    std::int64_t broker_id) const;  // null: it is none
   const Liveness& liveness() const { return liveness_; }
   Liveness& liveness() { return liveness_; }
   std::vector<replication::BrokerFacts> facts(std::string_view broker_name) const;
@@ -84,6 +88,8 @@ class Replica final : public LogListener {
   const raft::Output::Leadership& leadership() const { return leadership_; }
   const raft::Members& members() const { return members_; }
   raft::Index applied() const { return applied_; }
+  // A leader is known, and this node has applied log entries or a snapshot.
+  bool has_state() const { return leadership_.leader != 0 && applied_ > 0; }
   std::size_t gathered() const { return writes_.gathered() + reads_.gathered(); }  // for the next flush()
   std::size_t writes_waiting() const { return writes_.waiting(); }
   std::size_t reads_waiting() const { return reads_.waiting(); }
@@ -116,8 +122,7 @@ class Replica final : public LogListener {
   void forget_cleaned(const replication::ReplicaSet& before);
   void begin_to_lead_when_ready();
   void lost(const std::vector<LostBroker>& brokers);
-  const replication::Member* member(std::string_view cluster_name, std::string_view broker_name,
-                                    std::int64_t broker_id) const;  // null: it is none
+  void elect_if_awaited(const Heartbeat& returned);
   Liveness::Standing standing_of(const Heartbeat& heartbeat) const;
   void refused(const Heartbeat& heartbeat);
   void elsewhere(const Heartbeat& heartbeat);

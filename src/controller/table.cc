@@ -34,6 +34,7 @@ constexpr Route kRoutes[] = {
     {kGantryControllerStatus, "GANTRY_CONTROLLER_STATUS", handle_node_status},
     {kGantryControllerSets, "GANTRY_CONTROLLER_SETS", handle_list_sets},
     {kGantryControllerIdentity, "GANTRY_CONTROLLER_IDENTITY", handle_node_identity},
+    {kGantryControllerHeartbeats, "GANTRY_CONTROLLER_HEARTBEATS", handle_report_heartbeats},
     {kGantryControllerMembers, "GANTRY_CONTROLLER_MEMBERS", handle_list_members},
     {kGantryControllerChangeMembers, "GANTRY_CONTROLLER_CHANGE_MEMBERS", handle_change_members, always},
     {kGantryControllerTransfer, "GANTRY_CONTROLLER_TRANSFER", handle_transfer, always},

@@ -10,6 +10,7 @@
 #include <string_view>
 #include <vector>
 
+#include "controller/alerts.h"
 #include "controller/log_meter.h"
 #include "controller/raft_gauges.h"
 #include "controller/replica.h"
@@ -46,6 +47,8 @@ struct NodeView {
   std::size_t sets = 0;
   std::size_t connections = 0;
   std::vector<MemberView> members;
+  std::size_t brokers_direct = 0;  // Live brokers that send heartbeats to this node.
+  FailoverHealth failover;
 };
 
 // Whether clients are served well here: this node knows a leader and has applied what is committed.

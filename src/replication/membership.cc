@@ -53,7 +53,9 @@ Applied State::apply_id(const ApplyBrokerId& command) {
                   sets_.size());
   }
   if (set != nullptr && set->members.size() >= kMembersMax) {
-    return refuse(Verdict::invalid_request, "{} has {} members, the most it can: clean those that are gone",
+    return refuse(Verdict::invalid_request,
+                  "{} has {} members, the limit of broker ids per replica set: free unused ids with mqadmin "
+                  "cleanBrokerMetadata -b",
                   set->broker_name, set->members.size());
   }
   if (auto refused = refuse_more_members(1)) return *std::move(refused);
@@ -70,8 +72,9 @@ Applied State::register_broker(const RegisterBroker& command) {
   if (set == nullptr) {
     return refuse(
         Verdict::broker_need_to_be_registered,
-        "broker set {} is not known here: apply for a broker id first (a broker that has one already must forget "
-        "it: remove the file at its storePathBrokerIdentity)",
+        "broker set {} is not known here: if a Java controller managed it, run gantry controller import; otherwise "
+        "apply for a broker id first (a broker that has one already must forget it: remove the file at its "
+        "storePathBrokerIdentity)",
         command.broker_name);
   }
   const Member* member = set->member(command.broker_id);

@@ -13,7 +13,7 @@ inline constexpr std::int32_t kGantryControllerSets = 19'002;
 // A controller's own data: empty or of a group, and which peers founded that; and which process it is. No body, or
 // {"token", "instance", "where", "address"} of who asks: another process on a copy of the same directory is noticed by both.
 inline constexpr std::int32_t kGantryControllerIdentity = 19'003;
-// The broker heartbeats that this controller receives, polled by the leader. The bodies are binary: see
+// The broker heartbeats that this controller receives, polled by its peers. The bodies are binary: see
 // controller/heartbeat_report.h.
 inline constexpr std::int32_t kGantryControllerHeartbeats = 19'004;
 

@@ -75,6 +75,7 @@ Result<FromProperties> from_properties(const std::string& file) {
     spdlog::info("{}:{}: {} has no effect here: {}", file, left.line, left.name,
                  left.advice.empty() ? "it is for the Java process, or for the other form of the file" : left.advice);
   }
+  for (const std::string& warning : java->warnings) spdlog::warn("{}", warning);
   FromProperties read{std::move(java->config)};
   for (const auto& left : java->unknown) {
     if (!left.advice.empty()) ++read.misspelt;
@@ -137,7 +138,8 @@ int check(const controller::Config& config, std::size_t misspelt) {
                    "the properties have names that are unknown, and nearly known ones (see above): "
                    "correct them; a start would go on without"});
   }
-  fmt::print("ok\n");
+  fmt::print("{}\n",
+             plan.import_pending ? "the configuration is valid, but failover needs the import (see above)" : "ok");
   return 0;
 }
 
@@ -146,12 +148,12 @@ int check(const controller::Config& config, std::size_t misspelt) {
 void declare_controller(CLI::App& command, Invocation& invocation) {
   auto options = std::make_shared<ControllerOptions>();
   auto* properties = command.add_option("--properties", options->properties,
-                                        "controller.properties of the Java controller; nothing else is needed");
+                                        "the Java controller's properties file (to migrate its state, see `import`)");
   auto* file =
       command.add_option("--config", options->config_file,
-                         "YAML file with all settings; options beside it count more, flags also as --FLAG=false");
+                         "YAML configuration file; command-line options override it (--FLAG=false turns a flag off)");
   file->excludes(properties);
-  command.add_option("--self", options->self, "id of this controller among the peers")
+  command.add_option("--self", options->self, "name of this node in the peer list")
       ->capture_default_str()
       ->excludes(properties);
   auto* self = command.get_option("--self");
@@ -159,37 +161,38 @@ void declare_controller(CLI::App& command, Invocation& invocation) {
       ->capture_default_str()
       ->excludes(properties)
       ->excludes(file);
-  command.add_option("--group", options->group, "name of the group; others are refused")
+  command.add_option("--group", options->group, "Raft group name; nodes of other groups are rejected")
       ->capture_default_str()
       ->excludes(properties)
       ->excludes(file);
-  command.add_option("--listen-host", options->listen_host, "address to listen on (default: the host of --self)");
-  command.add_option("--data", options->data, "directory of the log (default: the user's state directory)");
+  command.add_option(
+      "--listen-host", options->listen_host,
+      "address to listen on (default: this node's peer address if it is a local IP, else all interfaces)");
+  command.add_option("--data", options->data, "data directory (default: the user's state directory)");
   command.add_option("--http", options->http,
-                     "address of the page, /metrics for Prometheus, /healthz and /readyz (default: none)");
+                     "address for the dashboard, /metrics, /healthz and /readyz (default: disabled)");
   const auto add_switch = [&](const char* name, bool controller::Config::* setting, const char* help) {
     Switch& one = options->switches.emplace_back(setting);
     one.option = command.add_flag(name, one.value, help);
   };
   add_switch("--join", &controller::Config::join,
-             "never form a group: wait until one has taken this controller in (members add)");
+             "wait to be added to an existing group with `members add` instead of forming one");
   add_switch("--unclean-election", &controller::Config::unclean_election,
-             "elect a master out of the sync-state set when nobody else is left: loses messages");
-  add_switch(
-      "--lease-reads", &controller::Config::lease_reads,
-      "the leader answers reads for 240 ms without asking the others: safe only with clocks that agree to a tenth");
+             "elect an out-of-sync replica when no in-sync replica is alive (can lose messages)");
+  add_switch("--lease-reads", &controller::Config::lease_reads,
+             "serve reads under a 240 ms leader lease (safe only if clock rates differ by less than 10%)");
   add_switch("--spread-brokers", &controller::Config::spread_brokers,
-             "name each broker a controller of its own instead of the leader, so that their requests spread");
+             "distribute broker requests across all controllers instead of only the leader");
   command.add_option("--user", options->users,
                      fmt::format("ACCESS_KEY:SECRET_KEY of an operator; only operators may then {}; may be repeated",
                                  controller::kOperatorsMay));
   add_file(command, "--tls-cert", options->tls.certificate_file,
-           "PEM certificate: TLS between controllers, and beside plain for clients");
-  add_file(command, "--tls-key", options->tls.key_file, "PEM key of the certificate");
+           "PEM certificate; enables TLS between controllers and optional TLS for clients");
+  add_file(command, "--tls-key", options->tls.key_file, "PEM private key for --tls-cert");
   add_file(command, "--tls-ca", options->tls.ca_file,
-           "authority of the controllers' certificates; a client that shows one of it is an operator");
-  add_switch("--tls-required", &controller::Config::tls_required, "close plain connections of clients");
-  command.add_flag("--check", options->check, "only read the configuration, and say what a start would do");
+           "CA certificate used to verify peers; clients with a certificate from this CA are operators");
+  add_switch("--tls-required", &controller::Config::tls_required, "reject plaintext client connections");
+  command.add_flag("--check", options->check, "validate the configuration, print what a start would do, and exit");
   declare_controller_operations(command, invocation);
   declare_controller_import(command, invocation);
   command.require_subcommand(0, 1);

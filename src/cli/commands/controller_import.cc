@@ -55,18 +55,32 @@ class Import {
         deadline_(Clock::now() + options.timeout) {}
 
   asio::awaitable<int> run() {
+    if (auto running = co_await check_old_running(); !running) co_return report(running.error());
     if (auto read = co_await read_old(); !read) co_return report(read.error());
     print_error(fmt::format(
-        "{} sets read of {}. Now stop all of those controllers: nothing is written before none of them answers",
+        "read {} replica sets from {}. Now stop all of those controllers: the import continues when they are down",
         export_.sets.size(), options_.from));
     if (auto silent = co_await until_silent(); !silent) co_return report(silent.error());
     co_await ask_brokers();
-    print_error(fmt::format("they are silent; writing to {}, which may be started now", options_.endpoints));
+    print_error(fmt::format("the old controllers are down; writing to {}: start the Gantry controllers now",
+                            options_.endpoints));
     co_await write_new();
     co_return show();
   }
 
  private:
+  asio::awaitable<Result<void>> check_old_running() {
+    for (const std::string& address : old_->endpoints()) {
+      const bool running = co_await answers(address);
+      if (running) co_return Result<void>{};
+    }
+    co_return fail(Errc::unavailable,
+                   "no Java controller is running at {}, so nothing was imported. If they were stopped before any "
+                   "import, stop Gantry, "
+                   "start them again with their old store and repeat this command; see docs/controller-migration.md",
+                   options_.from);
+  }
+
   // What the name servers and the old controllers say now.
   asio::awaitable<Result<void>> read_old() {
     rocketmq::AdminQueries queries(cluster_);
@@ -302,14 +316,15 @@ asio::awaitable<int> import(const ImportOptions& options, std::shared_ptr<rocket
 
 void declare_controller_import(CLI::App& controller, Invocation& invocation) {
   auto options = std::make_shared<ImportOptions>();
-  CLI::App& command = *controller.add_subcommand(
-      "import", "take over from running controllers: read them, wait until they are stopped, write to ours");
-  command.add_option("--from", options->from, "all controllers that run now: host:port;host:port")->required();
-  command.add_option("--endpoints", options->endpoints, "controllers of ours: host:port;host:port")
+  CLI::App& command =
+      *controller.add_subcommand("import", "migrate replica sets from running Java controllers to Gantry");
+  command.add_option("--from", options->from, "all controllers to migrate from: host:port;host:port")->required();
+  command.add_option("--endpoints", options->endpoints, "Gantry controllers to import into: host:port;host:port")
       ->envname("ROCKETMQ_CONTROLLER_ADDR")
       ->capture_default_str();
   add_connection_options(command, options->connection);
-  add_duration(command, "--timeout", options->timeout, "in all, also for stopping and starting (default: 10m)");
+  add_duration(command, "--timeout", options->timeout,
+               "total time limit, including stopping and starting controllers (default: 10m)");
   add_output_option(command, options->format);
   run_on_cluster(command, invocation, options, &import);
 }

@@ -206,31 +206,34 @@ void declare_controller_members(CLI::App& controller, Invocation& invocation) {
     });
     return &command;
   };
-  auto* members = declare(controller, "members", "the group: who is in it; add, remove or replace one", &list_members);
+  auto* members =
+      declare(controller, "members", "list, add, remove or replace members of the Raft group", &list_members);
   members->require_subcommand(0, 1);
   const auto wait = [&](CLI::App* command) {
-    command->add_option("--wait", options->wait_s, "seconds to wait until it is a voter; 0: do not")
+    command->add_option("--wait", options->wait_s, "seconds to wait for promotion to voter (0: do not wait)")
         ->capture_default_str()
         ->check(CLI::Range(0, 3600));
   };
-  auto* add = declare(*members, "add", "take a controller in that was started with --join", &add_member);
+  auto* add = declare(*members, "add", "add a controller that was started with --join", &add_member);
   add->add_option("member", options->member, "NAME-HOST:PORT, as in --peers")->required();
   wait(add);
-  auto* remove = declare(*members, "remove", "take a controller out of the group", &remove_member);
-  remove->add_option("member", options->member, "its name or id")->required();
+  auto* remove = declare(*members, "remove", "remove a controller from the group", &remove_member);
+  remove->add_option("member", options->member, "member name or id")->required();
   const auto force_quorum = [&](CLI::App* command) {
-    command->add_flag("--force", options->force, "although the group then has no majority that lives");
+    command->add_flag("--force", options->force, "proceed even if the group would lose its quorum");
   };
   force_quorum(remove);
-  auto* replace = declare(*members, "replace", "give a controller that lost its directory a new id", &replace_member);
-  replace->add_option("member", options->member, "its name; NAME-HOST:PORT when it is elsewhere now")->required();
+  auto* replace =
+      declare(*members, "replace", "re-add a controller that lost its data, under a new id", &replace_member);
+  replace->add_option("member", options->member, "member name, or NAME-HOST:PORT if its address changed")->required();
   wait(replace);
   force_quorum(replace);
-  auto* to = declare(controller, "transfer", "hand the leadership over", &transfer);
-  to->add_option("member", options->member, "name or id of who shall lead (default: who is closest)");
-  declare(controller, "snapshot", "write a snapshot now, on each of the endpoints", &take_snapshot);
-  auto* force = declare(controller, "bootstrap", "form a group although peers are gone for good", &bootstrap);
-  force->add_flag("--force", options->force, "you know that they are; without it the risk is told");
+  auto* to = declare(controller, "transfer", "transfer leadership to another controller", &transfer);
+  to->add_option("member", options->member, "name or id of the new leader (default: the most up-to-date voter)");
+  declare(controller, "snapshot", "write a snapshot on each endpoint", &take_snapshot);
+  auto* force =
+      declare(controller, "bootstrap", "form a new group without peers that are permanently lost", &bootstrap);
+  force->add_flag("--force", options->force, "confirm that the peers are lost (otherwise only the risk is printed)");
   declare_controller_recover(controller, invocation);
 }
 

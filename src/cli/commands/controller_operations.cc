@@ -11,6 +11,7 @@
 #include "cli/commands/controller_requests.h"
 #include "cli/commands/declarations.h"
 #include "cli/connection.h"
+#include "cli/controller_alerts.h"
 #include "cli/controller_group.h"
 #include "cli/output.h"
 #include "rocketmq/controller_client.h"
@@ -45,6 +46,7 @@ asio::awaitable<int> show_status(const OperationOptions& options, ClientPtr clie
                        {"term", nullptr},
                        {"applied_index", nullptr},
                        {"brokers_alive", nullptr},
+                       {"unknown_brokers", nullptr},
                        {"alive", false}});
       continue;
     }
@@ -57,20 +59,28 @@ asio::awaitable<int> show_status(const OperationOptions& options, ClientPtr clie
       result["term"] = term;
       result["commit_index"] = node.at("commit_index");
     }
-    nodes.push_back(json::object{{"id", node.at("name")},
-                                 {"address", address},
-                                 {"role", node.at("role")},
-                                 {"term", node.at("term")},
-                                 {"applied_index", node.at("applied_index")},
-                                 {"brokers_alive", node.at("brokers_alive")},
-                                 {"alive", true}});
+    nodes.push_back(json::object{
+        {"id", node.at("name")},
+        {"address", address},
+        {"role", node.at("role")},
+        {"term", node.at("term")},
+        {"applied_index", node.at("applied_index")},
+        {"brokers_alive", node.at("brokers_alive")},
+        {"unknown_brokers", node.contains("unknown_brokers") ? node.at("unknown_brokers") : json::value(nullptr)},
+        {"alive", true}});
   }
   const bool led = !result.at("leader").is_null();
   if (options.controllers.format == Format::table) {
-    print_list(nodes, {"id", "address", "role", "term", "applied_index", "brokers_alive"}, options.controllers.format);
+    print_list(nodes, {"id", "address", "role", "term", "applied_index", "brokers_alive", "unknown_brokers"},
+               options.controllers.format);
     if (!led) print_error(why_no_leader(answers));
+    for (const json::value& alert : controller_alerts(answers)) {
+      print_error(fmt::format("warning: {}; {}", std::string_view(alert.at("message").as_string()),
+                              std::string_view(alert.at("advice").as_string())));
+    }
   } else {
     result["nodes"] = std::move(nodes);
+    result["alerts"] = controller_alerts(answers);
     print_object(result, options.controllers.format);
   }
   co_return led ? kDone : kFailed;
@@ -161,18 +171,17 @@ void declare_controller_operations(CLI::App& controller, Invocation& invocation)
     });
     return &command;
   };
-  declare("status", "the controllers: who leads, how far each is", &show_status);
-  declare("sets", "replica sets: master, epochs, who is in sync", &show_sets);
-  auto* explain = declare("explain", "why this master: the last elections of a set", &explain_set);
-  explain->add_option("set", options->set, "broker name of the set")->required();
-  auto* elect = declare("elect", "hold an election, or make one broker the master", &elect_master);
-  elect->add_option("set", options->set, "broker name of the set")->required();
-  elect->add_option("--cluster", options->cluster, "cluster name of the set, when it is to be checked");
+  declare("status", "show each controller's role and log position, and failover alerts", &show_status);
+  declare("sets", "list replica sets with their master, epochs and in-sync replicas", &show_sets);
+  auto* explain = declare("explain", "show a replica set's recent elections and their reasons", &explain_set);
+  explain->add_option("set", options->set, "broker name of the replica set")->required();
+  auto* elect = declare("elect", "run a master election, or make a given broker the master", &elect_master);
+  elect->add_option("set", options->set, "broker name of the replica set")->required();
+  elect->add_option("--cluster", options->cluster, "fail unless the replica set belongs to this cluster");
   elect
-      ->add_option(
-          "--broker-id", options->broker_id,
-          "who shall be master (default: whoever is best); the others follow it anew, and until one is in sync "
-          "again sends are refused where minInSyncReplicas=2")
+      ->add_option("--broker-id", options->broker_id,
+                   "broker to make master (default: the best candidate); with minInSyncReplicas=2, sends fail "
+                   "until another replica is in sync again")
       ->check(CLI::Range(std::int64_t{1}, std::numeric_limits<std::int64_t>::max()).description(""));
   declare_controller_members(controller, invocation);
 }

@@ -114,14 +114,12 @@ int recover(RecoverOptions options) {
 void declare_controller_recover(CLI::App& controller, Invocation& invocation) {
   auto options = std::make_shared<RecoverOptions>();
   CLI::App& command =
-      *controller.add_subcommand("recover", "a new group from one directory, when a majority of them is lost for good");
-  command.add_option("--from", options->from, "directory of the controller that is left; it stays as it is")
-      ->required();
-  command.add_option("--to", options->to, "directory to be made, of the first member of the new group")->required();
-  command.add_option("--group", options->group, "name of the new group, another one than that of the old group")
-      ->required();
+      *controller.add_subcommand("recover", "rebuild the group from one surviving node after permanent loss of quorum");
+  command.add_option("--from", options->from, "data directory of the surviving node (not modified)")->required();
+  command.add_option("--to", options->to, "data directory to create for the new group's first member")->required();
+  command.add_option("--group", options->group, "name of the new group; must differ from the old name")->required();
   command.add_option("--address", options->address, "HOST:PORT of the first member (default: as in the old group)");
-  command.add_flag("--force", options->force, "you know what may be lost; without it the risk is told");
+  command.add_flag("--force", options->force, "accept possible data loss (otherwise only the risk is printed)");
   add_security_options(command, options->connection);
   command.callback([options, &invocation] { invocation.run = [options] { return recover(*options); }; });
 }

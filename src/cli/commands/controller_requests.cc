@@ -52,7 +52,8 @@ void add_controller_options(CLI::App& command, ControllersOptions& options) {
   if (const char* value = std::getenv("ROCKETMQ_CONTROLLER_ADDR"); value != nullptr && *value != '\0')
     options.endpoints = value;
   command
-      .add_option("--endpoints", options.endpoints, "controllers: host:port;host:port (env ROCKETMQ_CONTROLLER_ADDR)")
+      .add_option("--endpoints", options.endpoints,
+                  "controller addresses: host:port;host:port (env ROCKETMQ_CONTROLLER_ADDR)")
       ->capture_default_str();
   add_security_options(command, options.connection);
   add_output_option(command, options.format);

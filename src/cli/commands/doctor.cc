@@ -5,6 +5,7 @@
 #include "base/parse_number.h"
 #include "cli/commands/declarations.h"
 #include "cli/connection.h"
+#include "cli/controller_alerts.h"
 #include "cli/controller_group.h"
 #include "cli/failover_advice.h"
 #include "cli/output.h"
@@ -170,6 +171,7 @@ asio::awaitable<Result<std::string>> check_controllers(ClusterPtr cluster, std::
                                                        Findings& findings) {
   const auto answers = co_await ask_group(cluster->remoting(), std::move(addresses), kStatusWithin);
   advise_on_group(answers, findings);
+  advise_on_failover(answers, findings);
   std::vector<std::string> ours;
   for (const NodeAnswer& one : answers) {
     const bool answered = one.status || one.status.error().code == Errc::unimplemented;

@@ -4,6 +4,7 @@
 
 #include "controller/config.h"
 #include "controller/directory.h"
+#include "controller/failover_monitor.h"
 #include "controller/handlers/handlers.h"
 
 namespace gantry::controller {
@@ -21,6 +22,7 @@ json::object to_json(const raft::GroupStatus& status, const ControllerContext& c
     return status.id == 0 ? json::value(nullptr) : json::value(number);
   };
   const Directory& directory = controller.directory;
+  const FailoverHealth& health = controller.monitor.health();
   json::array members;
   for (const auto& member : status.members) {
     members.push_back({{"id", member.member.id},
@@ -41,6 +43,9 @@ json::object to_json(const raft::GroupStatus& status, const ControllerContext& c
           {"snapshot_index", of_the_log(status.snapshot)},
           {"sets", controller.replica.state().sets().size()},
           {"brokers_alive", controller.replica.liveness().alive_count(controller.replica.now())},
+          {"brokers_direct", controller.replica.liveness().direct_count(controller.replica.now())},
+          {"unknown_brokers", status.leader == 0 ? json::value(nullptr) : json::value(health.unknown_brokers)},
+          {"alerts", alerts_json(health.alerts)},
           {"writes_waiting", controller.replica.writes_waiting()},
           {"reads_waiting", controller.replica.reads_waiting()},
           {"members", std::move(members)}};

@@ -1,12 +1,27 @@
 // CONTROLLER_REGISTER_BROKER (1003): a broker that has its id says where it is, and is told who the master is.
 #include "controller/answers.h"
+#include "controller/failover_monitor.h"
 #include "controller/forwarder.h"
 #include "controller/handlers/handlers.h"
 #include "wire/headers/controller.h"
 
 namespace gantry::controller {
 
+namespace {
+
+// Before 5.1.1, brokers registered by address alone.
+void refuse_old_broker(FailoverMonitor& monitor, remoting::Request& request) {
+  constexpr std::string_view kReason = "brokerId is missing: this controller needs RocketMQ 5.1.1 or later on brokers";
+  const std::string_view name = request.command.fields.get("brokerName").substr(0, replication::kNameBytesMax);
+  monitor.warn("old_broker",
+               fmt::format("refused to register broker {:?} from {}: {}", name, request.from->address(), kReason));
+  request.reply.send(wire::response_code::kControllerInvalidRequest, kReason);
+}
+
+}  // namespace
+
 void handle_register_broker(ControllerContext& controller, remoting::Request request) {
+  if (!request.command.fields.find("brokerId")) return refuse_old_broker(controller.monitor, request);
   if (!controller.replica.leads()) return controller.forwarder.forward(std::move(request));
   auto header = wire::decode_header<wire::RegisterBrokerToControllerRequestHeader>(request.command.fields);
   if (!header) return request.reply.send(wire::response_code::kControllerInvalidRequest, header.error().message);
@@ -17,13 +32,19 @@ void handle_register_broker(ControllerContext& controller, remoting::Request req
   command.broker_id = header->broker_id;
   command.address = header->broker_address;
   replica.request(std::move(command),
-                  [reply = std::move(request.reply), cluster_name = header->cluster_name,
-                   name = header->broker_name](const Result<replication::Applied>& applied) mutable {
+                  [reply = std::move(request.reply), &monitor = controller.monitor,
+                   broker = std::move(*header)](const Result<replication::Applied>& applied) mutable {
                     if (!applied) return refuse(reply, applied.error());
                     const auto& outcome = applied->outcome;
+                    if (outcome.verdict == replication::Verdict::broker_need_to_be_registered) {
+                      monitor.on_unknown_registration(
+                          {broker.cluster_name, broker.broker_name, broker.broker_id, broker.broker_address});
+                    } else if (outcome.verdict != replication::Verdict::success) {
+                      monitor.warn("registration", "refused to register a broker: " + outcome.remark);
+                    }
                     wire::RegisterBrokerToControllerResponseHeader answer;
-                    answer.cluster_name = cluster_name;
-                    answer.broker_name = name;
+                    answer.cluster_name = broker.cluster_name;
+                    answer.broker_name = broker.broker_name;
                     if (outcome.verdict == replication::Verdict::success && outcome.master_id) {
                       answer.master_broker_id = outcome.master_id;
                       answer.master_address = outcome.master_address;

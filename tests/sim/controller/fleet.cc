@@ -17,6 +17,8 @@ Fleet::Fleet(Surroundings& world, Outside outside, std::size_t sets, std::size_t
       broker.check_code = fmt::format("{};{}", broker.address(), i);
       broker.place = world.founders.list.size() + 1 + brokers_.size();
       broker.timeout_ms = static_cast<std::int64_t>(world.random.between(150, 400));
+      // A relayed heartbeat passes two controllers, and their threads pause even after healing.
+      if (world.plan.partial_reach) broker.timeout_ms += 150;
       broker.priority = static_cast<std::int32_t>(world.random.below(3));
       broker.comes_ms = world.random.between(200, 900);
       brokers_.push_back(std::move(broker));
@@ -47,6 +49,8 @@ void Fleet::disturb() {
 void Fleet::come_up(Broker& broker) {
   broker.up = true;
   ++broker.life;
+  if (world_.plan.partial_reach)
+    broker.reaches = world_.random.between(1, (std::uint64_t{1} << world_.founders.list.size()) - 1);
   broker.moves += world_.random.one_in(5);
   broker.registered = broker.has_asked = broker.asking = false;
   broker.master.reset();
@@ -67,6 +71,15 @@ void Fleet::close(Broker& broker, raft::NodeId node) {
   on_the_way(broker, node, [connection](controller::Replica& replica) { replica.connection_closed(connection, true); });
 }
 
+void Fleet::stop_masters(const replication::State& state) {
+  for (auto& broker : brokers_) {
+    const auto* set = state.find(broker.set);
+    if (!broker.up || !set || set->master_id != broker.id) continue;
+    if (world_.random.one_in(2)) broker.connections.clear();
+    go_down(broker, 1'000'000);
+  }
+}
+
 void Fleet::controller_crashed(raft::NodeId node) {
   for (auto& broker : brokers_) broker.connections.erase(node);
 }
@@ -84,6 +97,7 @@ void Fleet::send_heartbeats(Broker& broker) {
   const bool leads = broker.master == broker.id;
   broker.max_offset += static_cast<std::int64_t>(world_.random.below(leads ? 100 : 60));
   for (const auto& member : world_.founders.list) {
+    if ((broker.reaches >> (member.id - 1) & 1) == 0) continue;
     auto& connection = broker.connections[member.id];
     if (connection == 0) connection = next_connection_++;
     on_the_way(broker, member.id, [broker, connection](controller::Replica& replica) {

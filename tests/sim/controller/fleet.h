@@ -20,6 +20,7 @@ struct Broker {
   raft::NodeId place = 0;  // in the network
   std::int64_t timeout_ms = 300;
   std::int32_t priority = 0;
+  std::uint64_t reaches = ~std::uint64_t{0};  // Bit N - 1 is set if it sends heartbeats to controller N.
 
   bool up = false;
   std::uint64_t life = 0;  // counts its starts
@@ -58,6 +59,7 @@ class Fleet {
   void pass();     // a millisecond
   void disturb();  // brokers and connections that die
   void controller_crashed(raft::NodeId node);
+  void stop_masters(const replication::State& state);  // For good. Some are killed and some hang.
 
   const std::vector<Broker>& brokers() const { return brokers_; }
   // Every set that can have a live master has one, as far as its brokers and the state know; else what is missing.

@@ -62,6 +62,9 @@ void Node::start() {
                                    replica_->flush();
                                  });
                                }});
+  const bool old_release = world_.plan.upgrade && version_ == kOldVersion;
+  if (world_.plan.partial_reach && world_.plan.bug != Bug::no_relay && !old_release)
+    relay_.emplace(*replica_, id_, world_.heartbeat_fetcher(id_), kServiceTickMs / 2);
   raft_.next_tick = service_.next_tick = local_now();
 }
 
@@ -71,6 +74,7 @@ void Node::crash() {
   joined_.clear();
   writing_.reset();
   driver_.reset();
+  relay_.reset();
   replica_.reset();
   store_.crash();
   world_.history.crashed(id_);
@@ -94,6 +98,7 @@ void Node::pass() {
   if (!failed_ && world_.now_ms >= service_.busy_until && local_now() >= service_.next_tick) {
     service_.next_tick = local_now() + kServiceTickMs;
     replica_->tick();
+    if (relay_) relay_->tick();
   }
   if (writing_ && world_.now_ms >= writing_until_) {
     auto work = std::move(*std::exchange(writing_, std::nullopt));

@@ -11,6 +11,7 @@
 #include <variant>
 #include <vector>
 
+#include "controller/heartbeat_relay.h"
 #include "controller/log_driver.h"
 #include "controller/replica.h"
 #include "sim/controller/clock.h"
@@ -35,6 +36,7 @@ struct Surroundings {
   raft::Members founders;
   controller::ReplicaSettings settings;
   std::uint64_t lease_ms = 0;
+  std::function<controller::HeartbeatRelay::Fetch(raft::NodeId from)> heartbeat_fetcher{};
 
   // Of a clock, in thousandths: the lease is safe with these.
   std::uint64_t some_rate() const { return random.between(600, 1'600); }
@@ -66,6 +68,7 @@ class Node final : public controller::LogDriverHost, public controller::Replicat
     store_.heal();
   }
   bool up() const { return replica_.has_value(); }
+  bool shares_heartbeats() const { return relay_.has_value(); }
   bool failed() const { return failed_; }  // the process ends by itself
   void pass();                             // a millisecond
 
@@ -136,6 +139,7 @@ class Node final : public controller::LogDriverHost, public controller::Replicat
   Thread raft_;
   std::optional<controller::LogDriver> driver_;
   std::optional<controller::Replica> replica_;
+  std::optional<controller::HeartbeatRelay> relay_;
   std::uint32_t version_ = kOldVersion;
   std::uint32_t running_version_ = kOldVersion;
   std::map<raft::NodeId, std::uint32_t> heard_versions_;

@@ -36,6 +36,9 @@ class World {
         surroundings_{plan_, random_, network_, truth_, history_, counts_, now_ms_, founders(), settings()} {
     // shorter than ten ticks of the fastest voter, on the slowest leader's clock
     if (random_.one_in(2) || plan.bug == Bug::fast_lease) surroundings_.lease_ms = 25;
+    surroundings_.heartbeat_fetcher = [this](NodeId from) {
+      return std::bind_front(&World::fetch_heartbeats, this, from);
+    };
     for (const auto& member : surroundings_.founders.list) {
       auto forward = [this, from = member.id](NodeId to, History::Id op, const Request& request, Node::Reply reply) {
         forward_write(from, to, op, request, std::move(reply));
@@ -69,6 +72,7 @@ class World {
       pass();
     }
     heal();
+    if (plan_.partial_reach) check_failover();
     judge();
   }
 
@@ -202,6 +206,24 @@ class World {
     });
   }
 
+  void fetch_heartbeats(NodeId from, const raft::Member& peer, const std::string& query,
+                        const controller::HeartbeatRelay::Done& done) {
+    auto finish = [this, from, done, open = std::make_shared<bool>(true)](const Result<std::string>& report) {
+      if (std::exchange(*open, false)) node(from).on_service([done, report](controller::Replica&) { done(report); });
+    };
+    at(now_ms_ + 150, [finish] { finish(fail(Errc::timeout, "no response")); });
+    const auto there = network_.travel_ms(from, peer.id);
+    const auto back = network_.travel_ms(peer.id, from);
+    if (!there || !back) return;
+    at(now_ms_ + *there, [this, to = peer.id, query, back, finish] {
+      if (!node(to).shares_heartbeats()) return finish(fail(Errc::unavailable, "not supported"));
+      node(to).on_service([this, query, back, finish](controller::Replica& replica) {
+        const auto report = replica.liveness().report(*controller::decode_heartbeat_query(query), replica.now());
+        at(now_ms_ + *back, [finish, bytes = controller::encode_heartbeat_report(report)] { finish(bytes); });
+      });
+    });
+  }
+
   void note(History::Id op, const std::string& set, const Result<Answer>& answer) {
     if (!answer) {
       const auto code = answer.error().code;
@@ -267,6 +289,23 @@ class World {
     }
     counts_.healed_ms = now_ms_ - since;
     read_all();
+  }
+
+  void check_failover() {
+    const auto run_then_expect_masters = [this](std::uint64_t ms, std::string_view when) {
+      for (std::uint64_t step = 0; step < ms; ++step) pass();
+      if (const auto missing = fleet_->missing(truth_.newest())) broken("{}: {}", when, *missing);
+    };
+    for (auto& one : nodes_) one->clock().change_rate(now_ms_, 1'000);
+    run_then_expect_masters(3'000, "with all brokers restarted");
+    const auto elections = truth_.elections();
+    for (auto& one : nodes_) {
+      if (one->leads()) one->transfer(any());
+    }
+    run_then_expect_masters(1'000, "after a leadership transfer");
+    if (truth_.elections() != elections) broken("a live master was replaced");
+    fleet_->stop_masters(truth_.newest());
+    run_then_expect_masters(1'500, "after the masters failed");
   }
 
   // A write through any node.

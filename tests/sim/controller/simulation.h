@@ -30,6 +30,7 @@ enum class Bug {
   fast_lease,            // a lease on clocks that differ by more than it allows for
   lossy_entry,           // a leader applies what it proposed, not what it wrote in an older version
   old_snapshot,          // a snapshot is written in an older version than entries that led to it
+  no_relay,              // controllers do not share heartbeats
 };
 
 struct Plan {
@@ -37,6 +38,9 @@ struct Plan {
   std::uint64_t steps = 4'000;  // of a millisecond, with faults; then the healing
   Bug bug = Bug::none;
   bool upgrade = false;  // nodes begin in an old version, and come back in a new one, each at another time (versions.h)
+  // Controllers share heartbeats, and a broker may reach only some of them. After healing, live masters must keep their
+  // role and failed ones must be replaced.
+  bool partial_reach = false;
 };
 
 struct Report {

@@ -63,6 +63,21 @@ TEST(ControllerSimulation, GivenAnUpgradeNodeByNodeAmongFaultsThenAllStaysTheSam
   EXPECT_GT(sum.committed, sum.new_entries);
 }
 
+TEST(ControllerSimulation, GivenPartialReachThenLiveMastersStayAndFailedOnesAreReplaced) {
+  for (auto [seed, last] = seeds(60); seed <= last; ++seed) {
+    const Plan plan{.seed = seed, .steps = steps(Plan{}.steps), .upgrade = seed % 3 == 0, .partial_reach = true};
+    const auto report = simulate(plan);
+    ASSERT_FALSE(report.failure) << told(plan, *report.failure, "GivenPartialReach");
+  }
+}
+
+TEST(ControllerSimulation, GivenNoRelayThenPartialReachBreaksFailover) {
+  int failures = 0;
+  for (std::uint64_t seed = 1; seed <= 10; ++seed)
+    failures += simulate({.seed = seed, .bug = Bug::no_relay, .partial_reach = true}).failure.has_value();
+  EXPECT_GT(failures, 0);
+}
+
 TEST(ControllerSimulation, GivenTheSameSeedThenTheSameRun) {
   auto once = simulate({.seed = 42});
   auto again = simulate({.seed = 42});

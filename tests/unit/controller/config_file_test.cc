@@ -125,7 +125,7 @@ TEST(ControllerPreflight, GivenAConfigurationThatCannotWorkThenWhy) {
 TEST(ControllerPreflight, GivenAConfigurationThenWhatAStartWouldDoAndWhatIsRisky) {
   Plan plan = plan_of(three());
   EXPECT_THAT(plan.steps, Contains(HasSubstr("n0 of group gantry-controller, of 3: n0-a:1;n1-b:1;n2-c:1")));
-  EXPECT_THAT(plan.steps, Contains(HasSubstr("listens on a:1")));
+  EXPECT_THAT(plan.steps, Contains(HasSubstr("all interfaces, because a is a host name")));
   EXPECT_THAT(plan.steps,
               Contains(HasSubstr("/nowhere/at/all, which is empty: forms group gantry-controller once every peer")));
   EXPECT_THAT(plan.warnings, IsEmpty());

@@ -136,6 +136,37 @@ TEST(JavaProperties, GivenAMistakeThenNamesThatAreRightAreNotCalledUnknown) {
   EXPECT_THAT(java.error().message, testing::Not(HasSubstr("is unknown")));
 }
 
+TEST(JavaProperties, BlackListKeepsEveryName) {
+  const auto java = read_java_properties(std::string(kDledger) + "configBlackList=enableElectUncleanMaster;b", "f");
+  EXPECT_THAT(java.value().config.config_black_list, ElementsAre("enableElectUncleanMaster", "b"));
+}
+
+TEST(JavaProperties, BooleansAndTheTypeMayHaveAnyLetterCase) {
+  const auto java = read_java_properties(
+      std::string(kDledger) + "controllerType=dledger\nenableElectUncleanMaster=TRUE\nnotifyBrokerRoleChanged=False",
+      "f");
+  ASSERT_TRUE(java) << java.error().message;
+  EXPECT_TRUE(java->config.unclean_election);
+  EXPECT_FALSE(java->config.notify_role_changed);
+  LiveSettings settings(java->config);
+  ASSERT_TRUE(settings.update("notifyBrokerRoleChanged=True"));
+  EXPECT_TRUE(settings.notify_role_changed());
+}
+
+TEST(JavaProperties, FileWithBothFormsSelectsTheOneThatJavaRuns) {
+  const std::string jraft = "controllerType=JRAFT\njRaftInitConf=a:1\njRaftControllerRPCAddr=a:2\njRaftServerId=a:1\n";
+  EXPECT_EQ(read_java_properties(jraft, "f").value().config.self, "a:1");
+  const JavaConfig both = read_java_properties(jraft + kDledger, "f").value();
+  EXPECT_EQ(both.config.self, "n1");
+  EXPECT_THAT(both.warnings, ElementsAre(HasSubstr("f:1: controllerType=JRAFT selects the DLedger settings")));
+}
+
+TEST(JavaProperties, EmbeddedModeGetsAdvice) {
+  const JavaConfig java = read_java_properties(std::string(kDledger) + "enableControllerInNamesrv=True", "f").value();
+  EXPECT_THAT(java.unknown, IsEmpty());
+  EXPECT_THAT(java.warnings, ElementsAre(HasSubstr("f:5: enableControllerInNamesrv: Gantry starts no name server")));
+}
+
 TEST(LiveSettings, GivenAChangeThenItIsTakenWholeOrNotAtAll) {
   Config config = read_java_properties(kDledger, "f")->config;
   config.config_black_list = {"notifyBrokerRoleChanged"};

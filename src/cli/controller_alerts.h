@@ -1,0 +1,19 @@
+// Turns the controllers' status responses into findings about failover, for `gantry controller status` and
+// `gantry doctor`. Controllers of earlier releases report no alerts.
+#pragma once
+
+#include <boost/json/array.hpp>
+#include <vector>
+
+#include "cli/controller_group.h"
+#include "cli/findings.h"
+
+namespace gantry::cli {
+
+// Objects with kind, critical, message and advice. Each kind comes from one controller, preferably the leader.
+boost::json::array controller_alerts(const std::vector<NodeAnswer>& answers);
+
+// Adds the alerts, and the controllers that do not receive every broker's heartbeats.
+void advise_on_failover(const std::vector<NodeAnswer>& answers, Findings& findings);
+
+}  // namespace gantry::cli

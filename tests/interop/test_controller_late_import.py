@@ -1,0 +1,58 @@
+"""docs/controller-migration.md, "If the Java controllers are already stopped", with the real controller and brokers."""
+
+import contextlib
+import shlex
+
+import pytest
+from support import gantry, replicas, wire
+from support.controller_node import ControllerNode
+from support.process import Process
+
+
+def succeeds(*arguments):
+    return gantry.command(*arguments, check=False).returncode == 0
+
+
+@pytest.mark.long
+@pytest.mark.seconds(900)
+@pytest.mark.parametrize("kind", ["dledger", "jraft"])
+def test_import_after_gantry_was_started_without_one(peer, tmp_path, kind):
+    with replicas.two_in_sync(tmp_path, kind, 1) as (old, namesrv, brokers), contextlib.ExitStack() as stack:
+
+        def wait_for_set(wanted, what):
+            return replicas.wait_for_state(old.list, wanted, 180, what)[0]
+
+        topic = ["--namesrv", namesrv, "--topic", "kept"]
+        wire.wait_until(lambda: succeeds("topic", "create", *topic, "--queues", "1"), 60, "the topic")
+        wire.wait_until(lambda: all(b'"kept"' in wire.call(b.address, 21).body for b in brokers), 60, "its replication")
+        gantry.command("send", *topic, "--count", "50")
+        before = replicas.state(old.leader_address)
+
+        # The mistake: Gantry starts on the Java controller's file and store, and then the master restarts.
+        old.close()
+        properties = tmp_path / "controller-0" / "controller.conf"
+        node = stack.enter_context(ControllerNode(old.list[0], "--properties", properties))
+        advice = node.wait_for_log("has not been imported").split("`")[1]
+        command = shlex.split(advice.replace("NAMESRV_HOST:9876", namesrv))[1:]
+        node.wait_for_status(lambda status: status["unknown_brokers"] == 2, "both unknown brokers")
+        assert "no Java controller is running" in gantry.command(*command, check=False).stderr
+        master = replicas.by_address(brokers, before["address"])
+        master.kill()
+
+        node.terminate()
+        old.nodes[0].start().up()
+        master.start().up()
+        wait_for_set(lambda state: state["master"] and len(state["in_sync"]) == 2, "recovery under Java")
+        importing = Process([gantry.path(), *command])
+        stack.callback(importing.kill)
+        importing.wait_for(lambda process: any("Now stop all" in line for line in process.err), 60, "the prompt")
+        old.close()
+        node.start()
+        assert importing.wait(120) == 0, importing.tail()
+        node.wait_for_status(lambda status: status["brokers_alive"] == 2 and not status["alerts"], "no alert")
+
+        imported = wait_for_set(lambda state: state["master"] and len(state["in_sync"]) == 2, "both in sync")
+        replicas.by_address(brokers, imported["address"]).kill()
+        wait_for_set(lambda state: state["master"] not in (None, imported["master"]), "a new master")
+        messages = gantry.lines("consume", *topic, "--group", "late", "--mode", "pull", "--count", "50", timeout_s=120)
+        assert len(messages) == 50
