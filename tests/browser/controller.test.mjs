@@ -57,9 +57,23 @@ describe('the page of a real gantry controller', () => {
     await ready(url);
     const { page, errors } = await opened(url);
     await until('the empty page', async () => (await page.getByTestId('empty').count()) === 1);
-    assert.match(await page.getByTestId('empty').innerText(), new RegExp(`No broker has come yet[\\s\\S]*controllerAddr=127\\.0\\.0\\.1:${port}[\\s\\S]*minInSyncReplicas=2`));
+    assert.match(await page.getByTestId('empty').innerText(), new RegExp(`No brokers registered[\\s\\S]*controllerAddr=127\\.0\\.0\\.1:${port}[\\s\\S]*minInSyncReplicas=2`));
     assert.match(await page.getByTestId('members').innerText(), /n0\s*leader/);
     await picture(page, 'controller-empty');
+    assert.deepEqual(errors, []);
+  });
+
+  check('GivenABrokerOfAnUnknownSet_WhenOpened_ThenAnAlertNamesItAndTheFix', async () => {
+    const { url, port } = await start();
+    await ready(url);
+    const broker = await join_(port, 'orders-a');
+    broker.name = '<b>legacy</b>';
+    const { page, errors } = await opened(url);
+    await until('the alert', async () => (await page.getByTestId('alerts').count()) === 1);
+    assert.match(await page.getByTestId('alerts').innerText(), /<b>legacy<\/b>[\s\S]*register them again/);
+    assert.match(await page.getByTestId('status').innerText(), /Some brokers cannot fail over/);
+    assert.deepEqual(differences(await get(url, '/api/controller'), controller), []);
+    await picture(page, 'controller-alert');
     assert.deepEqual(errors, []);
   });
 
@@ -83,7 +97,7 @@ describe('the page of a real gantry controller', () => {
     const details = page.getByTestId('details');
     await until('its elections', async () => /instead of 1: the connection of the master closed/.test(await details.innerText()));
     const text = await details.innerText();
-    assert.match(text, /1 10\.1\.\S+ silent not in sync/);
+    assert.match(text, /1 10\.1\.\S+ offline not in sync/);
     assert.match(text, /2 10\.1\.\S+ master alive in sync epoch 1, offset [\d,]+/);
     assert.match(text, /the first master of the set/);
     assert.match(text, /2: elected \(in sync, epoch 1/);
@@ -122,7 +136,7 @@ describe('the page of a real gantry controller', () => {
     assert.equal((await fetch(new URL('/readyz', url))).status, 503);
     const { page } = await opened(url);
     await until('the reason', async () => /not ready: .*no answer yet of n1/.test(await page.getByTestId('why').innerText()));
-    assert.match(await page.getByTestId('status').innerText(), /Of no group yet/);
+    assert.match(await page.getByTestId('status').innerText(), /Waiting to join a group/);
     await picture(page, 'controller-forming');
   });
 
@@ -142,14 +156,14 @@ describe('the page of a real gantry controller', () => {
     await nodes[2].stop();
     for (const n of [0, 1]) {  // one of them is a follower, which hears nothing of it by itself
       const { page: ofOne } = await opened(nodes[n].found[0]);
-      await until('n2 is silent', async () => /n2\s*(follower|learner|voter)\s*silent/.test(await ofOne.getByTestId('members').innerText()));
+      await until('n2 is unreachable', async () => /n2\s*(follower|learner|voter)\s*unreachable/.test(await ofOne.getByTestId('members').innerText()));
       await picture(ofOne, `controller-silent-member-${n}`);
     }
     await nodes[1].stop();
     const { page } = await opened(url);
-    await until('nobody leads', async () => /No controller leads/.test(await page.getByTestId('status').innerText()));
+    await until('nobody leads', async () => /No leader elected/.test(await page.getByTestId('status').innerText()));
     assert.equal(await page.getByTestId('set').count(), 1);
-    assert.match(await page.getByTestId('why').innerText(), /a majority of them must run[\s\S]*What is shown is what it had applied/);
+    assert.match(await page.getByTestId('why').innerText(), /a majority of them must run[\s\S]*Showing its last applied state/);
     await picture(page, 'controller-no-leader');
     await nodes[0].stop();
     await until('stale', async () => (await page.getByTestId('connection').count()) === 1);

@@ -29,13 +29,13 @@ test('GivenAQuery_WhenAsked_ThenThePathsNameWhatTheServerKnows', () => {
 
 const controller = (change: Partial<Controller>): Controller => ({
   now_ms: 0, name: 'n0', address: 'a:1', group: 'g', ready: true, why: '', role: 'follower', term: 1, leader: 'n1', leader_address: 'b:1',
-  commit_index: 1, applied_index: 1, brokers_alive: 0, members: [], sets: { total: 0, healthy: 0, degraded: 0, no_master: 0, new: 0 }, ...change,
+  commit_index: 1, applied_index: 1, brokers_alive: 0, alerts: [], members: [], sets: { total: 0, healthy: 0, degraded: 0, no_master: 0, new: 0 }, ...change,
 });
 
 test('GivenWhatTheControllerSays_WhenJudged_ThenTheWorstIsTheTitle', () => {
   const sets = { total: 5, healthy: 2, degraded: 1, no_master: 1, new: 1 };
-  assert.deepEqual(verdictOf(controller({ role: null, leader: null })), { level: 'unknown', title: 'Of no group yet' });
-  assert.deepEqual(verdictOf(controller({ leader: null, sets })), { level: 'error', title: 'No controller leads' });
+  assert.deepEqual(verdictOf(controller({ role: null, leader: null })), { level: 'unknown', title: 'Waiting to join a group' });
+  assert.deepEqual(verdictOf(controller({ leader: null, sets })), { level: 'error', title: 'No leader elected' });
   assert.deepEqual(verdictOf(controller({ sets })), { level: 'error', title: '1 of 5 sets has no master' });
   assert.deepEqual(verdictOf(controller({ sets: { ...sets, no_master: 0 } })), { level: 'busy', title: '1 of 5 sets is degraded' });
   assert.deepEqual(verdictOf(controller({ sets: { ...sets, no_master: 0, degraded: 0 } })), { level: 'idle', title: 'All 4 sets with a master are healthy' });
@@ -46,8 +46,8 @@ test('GivenControllersThatAreSilentOrOneThatWasRemoved_WhenJudged_ThenThatIsTheT
   const member = (name: string, alive: boolean | null = true) => ({ id: 1, name, address: `${name}:1`, voter: true, alive, lag: 0 });
   const sets = { total: 2, healthy: 2, degraded: 0, no_master: 0, new: 0 };
   const members = [member('n0'), member('n1'), member('n2', false)];
-  assert.deepEqual(verdictOf(controller({ members, sets })), { level: 'busy', title: 'Controller n2 is silent' });
-  assert.equal(verdictOf(controller({ members: [...members, member('n3', false)], sets })).title, 'Controllers n2, n3 are silent');
+  assert.deepEqual(verdictOf(controller({ members, sets })), { level: 'busy', title: 'Controller n2 is unreachable' });
+  assert.equal(verdictOf(controller({ members: [...members, member('n3', false)], sets })).title, 'Controllers n2, n3 are unreachable');
   assert.equal(verdictOf(controller({ members, sets: { ...sets, healthy: 1, no_master: 1 } })).level, 'error');
   assert.equal(verdictOf(controller({ members: [member('n0'), member('n1', null)], sets })).level, 'idle');
   assert.deepEqual(verdictOf(controller({ members: [member('n1')], sets })), { level: 'unknown', title: 'Removed from the group' });
@@ -72,7 +72,7 @@ test('GivenASetWithoutAMaster_WhenOpened_ThenTheNextStepNamesWhoIsToBeStartedAnd
   assert.match(steps({})[0]!, /^Start one of the brokers 1 \(b1:1\), 2 \(b2:1\): it was in sync/);
   const alone = steps({ in_sync: [2], replicas: [replica(2, false), replica(3, true)] });
   assert.match(alone[0]!, /^Start broker 2 \(b2:1\)/);
-  assert.match(alone[1]!, /Only when none of them ever comes back: broker 3 \(b3:1\) is alive, but what only the others have would be lost/);
+  assert.match(alone[1]!, /Only if they are permanently lost: broker 3 \(b3:1\) is alive, but messages it has not replicated would be lost/);
   assert.match(steps({ replicas: [replica(1, true)] })[0]!, /becomes master within seconds\. If not.*gantry controller elect s --endpoints n0:9878/);
   assert.match(steps({ state: 'new' })[0]!, /Start a broker/);
   assert.deepEqual(steps({ state: 'healthy' }), []);

@@ -29,8 +29,18 @@ export interface Controller {
   commit_index: number | null;
   applied_index: number | null;
   brokers_alive: number;
+  /** Critical ones first. */
+  alerts: Alert[];
   members: Member[];
   sets: { total: number } & Record<SetState, number>;
+}
+
+export interface Alert {
+  kind: 'import_pending' | 'unknown_brokers' | 'broker_id_limit';
+  /** Failover does not work now. */
+  critical: boolean;
+  message: string;
+  advice: string;
 }
 
 export interface Member {

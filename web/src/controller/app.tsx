@@ -2,6 +2,7 @@
 // opened one, the newest elections.
 import { PolledPage, useFeed } from '../views/polled_page';
 import type { Feed } from './feed';
+import { Alerts } from './views/alerts';
 import { Elections } from './views/elections';
 import { Empty } from './views/empty';
 import { Members } from './views/members';
@@ -26,8 +27,9 @@ export function App({ feed }: { feed: Feed }) {
       {controller && list ? (
         <>
           <Status controller={controller} live={live} />
+          {controller.alerts.length > 0 && <Alerts alerts={controller.alerts} />}
           {controller.members.length > 0 && <Members controller={controller} />}
-          {controller.sets.total === 0 ? <Empty controller={controller} /> : (
+          {controller.sets.total === 0 ? controller.alerts.length === 0 && <Empty controller={controller} /> : (
             <>
               <Toolbar controller={controller} query={view.query} onChange={(change) => feed.choose(change)} />
               <Table controller={controller} view={view} list={list} now_ms={controller.now_ms} onChange={(change) => feed.choose(change)} onOpen={(name) => feed.open(name)} />

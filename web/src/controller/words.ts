@@ -4,10 +4,10 @@ import type { Level } from '../health';
 import type { Controller, Replica, ReplicaSet, SetState } from './api';
 
 export const STATES: Record<SetState, { name: string; tone: string; help: string }> = {
-  no_master: { name: 'no master', tone: 'tone-error', help: 'No member in sync is alive: nothing can be written to it until one is back' },
-  degraded: { name: 'degraded', tone: 'tone-warn', help: 'It has a master, but a member is silent or not in sync' },
-  new: { name: 'new', tone: 'tone-unknown', help: 'It never had a master: the first of its brokers that asks becomes it' },
-  healthy: { name: 'healthy', tone: '', help: 'Every member is alive and in sync' },
+  no_master: { name: 'no master', tone: 'tone-error', help: 'No in-sync replica is alive: writes fail until one returns' },
+  degraded: { name: 'degraded', tone: 'tone-warn', help: 'Has a master, but a replica is offline or out of sync' },
+  new: { name: 'new', tone: 'tone-unknown', help: 'No master yet: the first broker to request an election becomes master' },
+  healthy: { name: 'healthy', tone: '', help: 'All replicas are alive and in sync' },
 };
 
 export interface Verdict {
@@ -16,13 +16,14 @@ export interface Verdict {
 }
 
 export function verdictOf(c: Controller): Verdict {
-  if (c.role === null) return { level: 'unknown', title: 'Of no group yet' };
+  if (c.role === null) return { level: 'unknown', title: 'Waiting to join a group' };
   if (wasRemoved(c)) return { level: 'unknown', title: 'Removed from the group' };
-  if (c.leader === null) return { level: 'error', title: 'No controller leads' };
+  if (c.leader === null) return { level: 'error', title: 'No leader elected' };
+  if (c.alerts.some((alert) => alert.critical)) return { level: 'error', title: 'Some brokers cannot fail over' };
   const { sets } = c;
   const silent = c.members.filter((m) => m.voter && m.alive === false).map((m) => m.name);
   if (silent.length > 0 && sets.no_master === 0)
-    return { level: 'busy', title: `${silent.length === 1 ? 'Controller' : 'Controllers'} ${silent.join(', ')} ${silent.length === 1 ? 'is' : 'are'} silent` };
+    return { level: 'busy', title: `${silent.length === 1 ? 'Controller' : 'Controllers'} ${silent.join(', ')} ${silent.length === 1 ? 'is' : 'are'} unreachable` };
   if (sets.total === 0) return { level: 'idle', title: 'Waiting for the first broker' };
   if (sets.no_master > 0) return { level: 'error', title: `${ofAll(sets.no_master, sets.total)} ${sets.no_master === 1 ? 'has' : 'have'} no master` };
   if (sets.degraded > 0) return { level: 'busy', title: `${ofAll(sets.degraded, sets.total)} ${sets.degraded === 1 ? 'is' : 'are'} degraded` };
@@ -62,20 +63,20 @@ export function ids(list: number[]): string {
 }
 
 export function replicaText(replica: Replica): string {
-  return isKnown(replica.max_offset) ? `epoch ${replica.epoch}, offset ${count(replica.max_offset)}` : 'nothing heard here';
+  return isKnown(replica.max_offset) ? `epoch ${replica.epoch}, offset ${count(replica.max_offset)}` : 'no heartbeat received';
 }
 
 /** What an operator does next about a set without a master; empty where nothing is to be done. */
 export function nextSteps(set: ReplicaSet, controller: { address: string }): string[] {
   const named = (all: Replica[]) => all.map((r) => `${r.id} (${r.address})`).join(', ');
-  if (set.state === 'new') return ['Start a broker of the set: the first one that asks becomes master.'];
+  if (set.state === 'new') return ['Start a broker of the set: the first to request an election becomes master.'];
   if (set.state !== 'no_master') return [];
   const inSync = set.replicas.filter((r) => set.in_sync.includes(r.id));
   const others = set.replicas.filter((r) => r.alive && !set.in_sync.includes(r.id));
   if (inSync.some((r) => r.alive))
-    return [`Broker ${named(inSync.filter((r) => r.alive))} is in sync and alive: it becomes master within seconds. If not, hold an election: gantry controller elect ${set.set} --endpoints ${controller.address}`];
-  const steps = [`Start ${inSync.length === 1 ? 'broker' : 'one of the brokers'} ${inSync.length > 0 ? named(inSync) : ids(set.in_sync)}: it was in sync, has every message that was acknowledged, and becomes master by itself.`];
+    return [`Broker ${named(inSync.filter((r) => r.alive))} is in sync and alive: it becomes master within seconds. If not, run an election: gantry controller elect ${set.set} --endpoints ${controller.address}`];
+  const steps = [`Start ${inSync.length === 1 ? 'broker' : 'one of the brokers'} ${inSync.length > 0 ? named(inSync) : ids(set.in_sync)}: it was in sync, has every acknowledged message, and becomes master automatically.`];
   if (others.length > 0)
-    steps.push(`Only when none of them ever comes back: broker ${named(others)} is alive, but what only the others have would be lost. mqadmin updateControllerConfig -a ${controller.address} -k enableElectUncleanMaster -v true lets it become master; on every controller, and false again after it.`);
+    steps.push(`Only if they are permanently lost: broker ${named(others)} is alive, but messages it has not replicated would be lost. mqadmin updateControllerConfig -a ${controller.address} -k enableElectUncleanMaster -v true lets it become master; run it on every controller, and set it back to false afterwards.`);
   return steps;
 }

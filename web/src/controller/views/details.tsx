@@ -15,14 +15,14 @@ export function Details({ set, view, controller, now_ms }: { set: ReplicaSet; vi
           <ol class="next-steps" data-testid="next-steps">{steps.map((step) => <li key={step}>{step}</li>)}</ol>
         </>
       )}
-      <h3>Members</h3>
+      <h3>Replicas</h3>
       <p class="muted">In sync: {ids(set.in_sync)} (epoch {set.sync_state_set_epoch}). A master is elected among these.</p>
       <ul class="replicas">
         {set.replicas.map((r) => (
           <li key={r.id}>
             <strong>{r.id}</strong> <span>{r.address}</span>{' '}
             {r.id === set.master_id && <span class="badge tone-busy">master</span>}{' '}
-            <span class={`badge ${r.alive ? '' : 'tone-error'}`}>{r.alive ? 'alive' : 'silent'}</span>{' '}
+            <span class={`badge ${r.alive ? '' : 'tone-error'}`}>{r.alive ? 'alive' : 'offline'}</span>{' '}
             <span class={`badge ${r.in_sync ? '' : 'tone-warn'}`}>{r.in_sync ? 'in sync' : 'not in sync'}</span>{' '}
             <span class="muted">{replicaText(r)}</span>
           </li>
@@ -31,7 +31,7 @@ export function Details({ set, view, controller, now_ms }: { set: ReplicaSet; vi
       {known ? (
         <>
           <h3>Elections</h3>
-          {known.elections.length === 0 && <p class="note-line">None yet: the first of its brokers that asks becomes master.</p>}
+          {known.elections.length === 0 && <p class="note-line">None yet: the first broker to request an election becomes master.</p>}
           <ol class="history">
             {known.elections.map((e, i) => (
               <li key={e.epoch}>
@@ -42,7 +42,7 @@ export function Details({ set, view, controller, now_ms }: { set: ReplicaSet; vi
             ))}
           </ol>
         </>
-      ) : <p class="note-line">{view.set_error || 'The elections are on their way …'}</p>}
+      ) : <p class="note-line">{view.set_error || 'Loading elections …'}</p>}
     </div>
   );
 }

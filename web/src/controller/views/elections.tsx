@@ -5,7 +5,7 @@ import type { ElectionOfSet } from '../api';
 export function Elections({ elections, now_ms, searched, onOpen }: { elections: ElectionOfSet[]; now_ms: number; searched: boolean; onOpen: (name: string) => void }) {
   return (
     <section class="elections" aria-labelledby="elections-title" data-testid="elections">
-      <h2 id="elections-title">Newest elections{searched ? ' of what matches' : ''}</h2>
+      <h2 id="elections-title">Recent elections{searched ? ' in matching sets' : ''}</h2>
       {elections.length === 0 ? <p class="muted">None.</p> : (
         <ol class="history card">
           {elections.map((e) => (

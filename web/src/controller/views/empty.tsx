@@ -1,4 +1,4 @@
-// No broker has come yet: what to do next.
+// No brokers registered: what to do next.
 import type { Controller } from '../api';
 
 export function Empty({ controller: c }: { controller: Controller }) {
@@ -6,7 +6,7 @@ export function Empty({ controller: c }: { controller: Controller }) {
   if (c.members.length === 0) {
     return (
       <section class="empty start" data-testid="empty" aria-labelledby="start-title">
-        <h2 id="start-title">No group of controllers yet</h2>
+        <h2 id="start-title">The controller group has not formed yet</h2>
         <p>{c.why}</p>
       </section>
     );
@@ -14,16 +14,16 @@ export function Empty({ controller: c }: { controller: Controller }) {
   const addresses = c.members.map((m) => m.address).join(';');
   return (
     <section class="empty start" data-testid="empty" aria-labelledby="start-title">
-      <h2 id="start-title">No broker has come yet</h2>
+      <h2 id="start-title">No brokers registered</h2>
       <p>A replica set appears here as soon as its first broker has registered.</p>
       <ol>
         <li>
-          Tell each broker of the controllers, in its <code>broker.conf</code>:
+          Add the controllers to each broker's <code>broker.conf</code>:
           <pre tabIndex={0}>{`enableControllerMode=true\ncontrollerAddr=${addresses}\nallAckInSyncStateSet=true\nminInSyncReplicas=2`}</pre>
-          With these no acknowledged message is lost. Take three brokers a set: with two, nothing can be sent while one of them is down.
+          These settings keep every acknowledged message. Use three brokers per set: with two, sends fail while one is down.
         </li>
-        <li>See who leads: <code>gantry controller status --endpoints '{addresses}'</code></li>
-        <li>Still empty? Brokers must reach every controller at these very addresses, and their <code>broker.log</code> says what they were answered.</li>
+        <li>Check the leader: <code>gantry controller status --endpoints '{addresses}'</code></li>
+        <li>Still empty? Brokers must reach every controller at these addresses. Check their <code>broker.log</code> for errors.</li>
       </ol>
     </section>
   );

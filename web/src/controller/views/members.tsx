@@ -12,9 +12,9 @@ export function Members({ controller: c }: { controller: Controller }) {
             <strong>{member.name}</strong>
             <span class={`badge ${role === 'leader' ? 'tone-busy' : ''}`}>{role}</span>
             {member.alive === false && (
-              <span class="badge tone-error" title="Its leader has not heard of it for a second or longer. Is it running? gantry controller members">silent</span>
+              <span class="badge tone-error" title="No response to the leader for at least a second. Check with: gantry controller members">unreachable</span>
             )}
-            <span class="muted">{member.address}{member.name === c.name ? ', this one' : ''}</span>
+            <span class="muted">{member.address}{member.name === c.name ? ' (this node)' : ''}</span>
           </li>
         );
       })}

@@ -18,13 +18,13 @@ interface Props {
 }
 
 const COLUMNS: Column<Order>[] = [
-  { name: 'Set', help: 'Broker name, and its cluster', order: 'name' },
-  { name: 'State', help: 'Those without a master first', order: 'state' },
+  { name: 'Replica set', help: 'Broker name and cluster', order: 'name' },
+  { name: 'State', help: 'Sets without a master sort first', order: 'state' },
   { name: 'Master', help: 'Id and address', order: null },
-  { name: 'Epoch', help: 'Grows with every change of the master', order: 'epoch', right: true },
+  { name: 'Epoch', help: 'Increases with every master change', order: 'epoch', right: true },
   { name: 'In sync', help: 'Ids of the sync-state set, and its epoch', order: null, right: true },
-  { name: 'Alive', help: 'Members whose heartbeats come here', order: null, right: true },
-  { name: 'Changed', help: 'When the master changed last', order: 'changed', right: true },
+  { name: 'Alive', help: 'Replicas with a recent heartbeat', order: null, right: true },
+  { name: 'Changed', help: 'Time of the last master change', order: 'changed', right: true },
 ];
 
 export function Table({ controller, view, list, now_ms, onChange, onOpen }: Props) {
@@ -74,7 +74,7 @@ function Row({ set: s, now_ms, open, onOpen }: { set: ReplicaSet; now_ms: number
         <span class="line muted small">epoch {count(s.sync_state_set_epoch)}</span>
       </td>
       <td class="n" data-label="Alive">{aliveText(s)}</td>
-      <td class="n muted" data-label="Changed">{isKnown(s.changed_at_ms) ? (s.changed_at_ms > 0 ? ago(s.changed_at_ms, now_ms) : <Unknown reason="taken over from another controller" />) : 'never'}</td>
+      <td class="n muted" data-label="Changed">{isKnown(s.changed_at_ms) ? (s.changed_at_ms > 0 ? ago(s.changed_at_ms, now_ms) : <Unknown reason="imported from another controller" />) : 'never'}</td>
     </tr>
   );
 }
