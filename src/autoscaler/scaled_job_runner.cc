@@ -30,7 +30,7 @@ void ScaledJobRunner::stop() {
 awaitable<void> ScaledJobRunner::run(std::shared_ptr<ScaledJobRunner> self) {
   while (!self->stopped_) {
     std::vector<scaling::TriggerReading> readings;
-    for (const kube::Trigger& trigger : object_.triggers) readings.push_back(co_await read_(trigger));
+    for (std::size_t i = 0; i < spec_.triggers.size(); ++i) readings.push_back(co_await read_(i));
     if (stopped_) co_return;
     decide(readings);
     clean_up();

@@ -1,10 +1,8 @@
 #include "autoscaler/scaled_job_spec.h"
 
-#include "autoscaler/scaled_object_spec.h"
-
 namespace gantry::autoscaler {
 
-Result<scaling::ScaledJobSpec> spec_of(const kube::ScaledJob& object) {
+Result<scaling::ScaledJobSpec> spec_of(const kube::ScaledJob& object, std::vector<scaling::TriggerSpec> triggers) {
   scaling::ScaledJobSpec spec;
   spec.polling_interval_ms = std::int64_t{object.polling_interval_s} * 1'000;
   spec.min_replica_count = object.min_replica_count;
@@ -18,9 +16,7 @@ Result<scaling::ScaledJobSpec> spec_of(const kube::ScaledJob& object) {
   spec.successful_jobs_history_limit = object.successful_jobs_history_limit;
   spec.failed_jobs_history_limit = object.failed_jobs_history_limit;
   spec.paused = object.paused;
-  for (std::size_t i = 0; i < object.triggers.size(); ++i) {
-    spec.triggers.push_back(trigger_spec_of(object.triggers[i], i));
-  }
+  spec.triggers = std::move(triggers);
   if (auto valid = scaling::validate(spec); !valid) {
     return std::unexpected(
         in_context(fmt::format("{}:{}: ScaledJob {}", object.file, object.line, object.metadata.name), valid.error()));

@@ -9,6 +9,6 @@
 namespace gantry::autoscaler {
 
 // Fails with invalid_argument when scaling::validate refuses it.
-Result<scaling::ScaledJobSpec> spec_of(const kube::ScaledJob& object);
+Result<scaling::ScaledJobSpec> spec_of(const kube::ScaledJob& object, std::vector<scaling::TriggerSpec> triggers);
 
 }  // namespace gantry::autoscaler

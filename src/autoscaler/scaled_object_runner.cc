@@ -75,7 +75,9 @@ awaitable<void> ScaledObjectRunner::run(std::shared_ptr<ScaledObjectRunner> self
 awaitable<scaling::Observation> ScaledObjectRunner::observe() {
   scaling::Observation observation;
   // one after the other: readings are shared and cached, so a second trigger of a group costs nothing
-  for (const kube::Trigger& trigger : object_.triggers) observation.triggers.push_back(co_await read_(trigger));
+  for (std::size_t i = 0; i < autoscaler_->spec().triggers.size(); ++i) {
+    observation.triggers.push_back(co_await read_(i));
+  }
   const ScaleTarget::Replicas replicas = target_.replicas();
   observation.current_replicas = replicas.desired;
   observation.status_replicas = replicas.existing;

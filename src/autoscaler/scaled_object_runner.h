@@ -31,8 +31,8 @@ struct ScaleTarget {
   std::function<void(std::int32_t)> scale;
 };
 
-// Reads one trigger of the object; what fails is an error inside the reading. One trigger is read after the other.
-using ReadTrigger = std::function<boost::asio::awaitable<scaling::TriggerReading>(const kube::Trigger& trigger)>;
+// Reads one trigger of the spec; what fails is an error inside the reading. One trigger is read after the other.
+using ReadTrigger = std::function<boost::asio::awaitable<scaling::TriggerReading>(std::size_t index)>;
 
 // Epoch milliseconds; for what is shown only, it may jump.
 using WallClock = std::function<std::int64_t()>;
@@ -44,7 +44,7 @@ class ScaledObjectRunner : public std::enable_shared_from_this<ScaledObjectRunne
   // this time of the first message instead of at the next poll.
   static constexpr std::chrono::milliseconds kPushInterval{200};
 
-  // All on the one thread that runs `io`. `object` must have triggers, `spec` come from spec_of(object).
+  // All on the one thread that runs `io`. `spec` must come from spec_of(object).
   ScaledObjectRunner(boost::asio::io_context& io, kube::ScaledObject object, scaling::ScaledObjectSpec spec,
                      ScaleTarget target, ReadTrigger read, WallClock wall_clock = now_ms);
 

@@ -1,7 +1,6 @@
 #include "autoscaler/scaled_object_spec.h"
 
 #include "scaling/spec.h"
-#include "triggers/trigger_value.h"
 
 namespace gantry::autoscaler {
 namespace {
@@ -42,21 +41,8 @@ scaling::FallbackSpec fallback_of(const kube::Fallback& from) {
 
 }  // namespace
 
-scaling::TriggerSpec trigger_spec_of(const kube::Trigger& from, std::size_t index) {
-  scaling::TriggerSpec trigger;
-  trigger.name = from.name.empty() ? fmt::format("s{}-{}", index, from.type) : from.name;
-  const auto type = from.metric_type == kube::Trigger::MetricType::value ? scaling::TargetType::value
-                                                                         : scaling::TargetType::average_value;
-  if (!from.rocketmq) {
-    trigger.metrics.push_back({from.type, type, 1});
-    return trigger;
-  }
-  trigger.activation_threshold = static_cast<double>(from.rocketmq->activation_lag_threshold);
-  trigger.metrics = triggers::metric_specs(*from.rocketmq, type);
-  return trigger;
-}
-
-Result<scaling::ScaledObjectSpec> spec_of(const kube::ScaledObject& object) {
+Result<scaling::ScaledObjectSpec> spec_of(const kube::ScaledObject& object,
+                                          std::vector<scaling::TriggerSpec> triggers) {
   scaling::ScaledObjectSpec spec;
   spec.polling_interval_ms = std::int64_t{object.polling_interval_s} * 1'000;
   spec.cooldown_period_ms = std::int64_t{object.cooldown_period_s} * 1'000;
@@ -73,11 +59,13 @@ Result<scaling::ScaledObjectSpec> spec_of(const kube::ScaledObject& object) {
   spec.pause.scale_in_paused = object.keda.paused_scale_in;
   spec.pause.scale_out_paused = object.keda.paused_scale_out;
   spec.pause.force_activation = object.keda.force_activation;
-  for (std::size_t i = 0; i < object.triggers.size(); ++i)
-    spec.triggers.push_back(trigger_spec_of(object.triggers[i], i));
+  spec.has_behavior = object.behavior.present;
+  spec.plain_hpa = object.is_hpa();
+  if (spec.plain_hpa) spec.polling_interval_ms = spec.hpa_sync_period_ms;
+  spec.triggers = std::move(triggers);
   if (auto valid = scaling::validate(spec); !valid) {
     return std::unexpected(in_context(
-        fmt::format("{}:{}: ScaledObject {}", object.file, object.line, object.metadata.name), valid.error()));
+        fmt::format("{}:{}: {} {}", object.file, object.line, object.kind(), object.metadata.name), valid.error()));
   }
   return spec;
 }

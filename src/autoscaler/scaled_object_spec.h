@@ -8,11 +8,7 @@
 
 namespace gantry::autoscaler {
 
-// Fails with invalid_argument when scaling::validate refuses it. Triggers that this machine cannot read get a metric
-// all the same, so that they count as unknown and block scaling down, rather than being silently left out.
-Result<scaling::ScaledObjectSpec> spec_of(const kube::ScaledObject& object);
-
-// One of its triggers, or of a ScaledJob's.
-scaling::TriggerSpec trigger_spec_of(const kube::Trigger& from, std::size_t index);
+// `triggers` has one entry for each trigger or HPA metric. Fails with invalid_argument when scaling::validate does.
+Result<scaling::ScaledObjectSpec> spec_of(const kube::ScaledObject& object, std::vector<scaling::TriggerSpec> triggers);
 
 }  // namespace gantry::autoscaler

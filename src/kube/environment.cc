@@ -93,6 +93,14 @@ Result<void> add_all(const Manifest& manifest, const std::string& namespace_, st
 
 }  // namespace
 
+PodFields fields_of(const ObjectMeta& owner, const PodTemplate& pod) {
+  return {.name = owner.name,
+          .namespace_ = owner.namespace_,
+          .uid = owner.name,
+          .labels = pod.metadata.labels,
+          .annotations = pod.metadata.annotations};
+}
+
 std::string expand_variables(std::string_view text, const StringMap& environment) {
   std::string out;
   while (!text.empty()) {

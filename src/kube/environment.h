@@ -17,6 +17,9 @@ struct PodFields {
   StringMap annotations;
 };
 
+// The fields of a pod that does not exist yet: it is named after the object that owns the template.
+PodFields fields_of(const ObjectMeta& owner, const PodTemplate& pod);
+
 // envFrom first, then env in order; a later definition wins; $(VAR) in a value refers to what was defined before. Keys
 // of envFrom that are no variable names are left out, as the kubelet does. Errors: not_found, naming the missing object
 // or key and the variable; invalid_argument for a fieldRef that is not known. No value of a Secret is in an error.

@@ -28,6 +28,18 @@ void read_hpa_sync_period(Reading& reading, const Node& node, GantryAnnotations&
   out.hpa_sync_period_ms = period_ms;
 }
 
+void read_load_command(Reading& reading, const Node& node, GantryAnnotations& out) {
+  read_command(reading, node, out.load_command);
+}
+
+void read_watch(Reading& reading, const Node& node, GantryAnnotations& out) {
+  list_of(trigger_schema().reader())(reading, node, out.watch);
+}
+
+void read_metric_sources(Reading& reading, const Node& node, GantryAnnotations& out) {
+  list_of(trigger_schema().reader())(reading, node, out.metrics);
+}
+
 // A ScaledJob's annotations, and the template that one of them changes.
 struct OfJob {
   GantryAnnotations& annotations;
@@ -39,7 +51,10 @@ struct OfJob {
 void read_gantry_annotations_of_scaled_object(Reading& reading, const Node& object, GantryAnnotations& out) {
   static const std::vector<Annotation<GantryAnnotations>> table = {{"gantry/generator", read_generator},
                                                                    {"gantry/hpa-sync-period", read_hpa_sync_period},
-                                                                   {"gantry/embedded-broker", read_embedded_broker}};
+                                                                   {"gantry/embedded-broker", read_embedded_broker},
+                                                                   {"gantry/load-command", read_load_command},
+                                                                   {"gantry/watch", read_watch},
+                                                                   {"gantry/metrics", read_metric_sources}};
   read_gantry_annotations(reading, object, table, out);
 }
 
@@ -49,6 +64,8 @@ void read_gantry_annotations_of_scaled_job(Reading& reading, const Node& object,
       {"gantry/generator", [](Reading& r, const Node& n, OfJob& job) { read_generator(r, n, job.annotations); }},
       {"gantry/embedded-broker",
        [](Reading& r, const Node& n, OfJob& job) { read_embedded_broker(r, n, job.annotations); }},
+      {"gantry/load-command", [](Reading& r, const Node& n, OfJob& job) { read_load_command(r, n, job.annotations); }},
+      {"gantry/local-env", [](Reading& r, const Node& n, OfJob& job) { read_local_env(r, n, job.pod); }},
       {"gantry/local-command", [](Reading& r, const Node& n, OfJob& job) { read_local_command(r, n, job.pod); }}};
   OfJob both{out, pod};
   read_gantry_annotations(reading, object, table, both);

@@ -5,10 +5,14 @@
 //   gantry/hpa-sync-period: 1s        how often the HPA's part of a decision is made (Kubernetes: 15s)
 //   gantry/embedded-broker: "true"    start a name server and broker, unless an existing cluster is named
 //   gantry/local-command: [...]       a ScaledJob's only (a Deployment has its own): see pod_template.h
+//   gantry/load-command: [...]        a program that generates load, run once
+//   gantry/watch: [TRIGGER, ...]      consumer groups that are charted without being scaled on
+//   gantry/metrics: [TRIGGER, ...]    the sources of an HPA's metrics, matched by the trigger's name
 #pragma once
 
 #include "kube/metadata.h"
 #include "kube/pod_template.h"
+#include "kube/trigger.h"
 
 namespace gantry::kube {
 
@@ -25,6 +29,9 @@ struct GantryAnnotations {
   std::optional<Generator> generator;
   std::optional<std::int64_t> hpa_sync_period_ms;
   bool embedded_broker = false;
+  std::optional<std::vector<std::string>> load_command{};
+  std::vector<Trigger> watch{};
+  std::vector<Trigger> metrics{};
 };
 
 void read_gantry_annotations_of_scaled_object(Reading& reading, const Node& object, GantryAnnotations& out);

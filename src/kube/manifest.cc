@@ -3,6 +3,10 @@
 #include <algorithm>
 #include <set>
 
+#include "base/near_name.h"
+#include "kube/candidates.h"
+#include "kube/hpa.h"
+#include "kube/kubectl_yaml.h"
 #include "kube/scalar.h"
 
 namespace gantry::kube {
@@ -14,7 +18,7 @@ using Load = void (*)(Loader&, const Node&);
 struct Kind {
   std::string_view api_version;
   std::string_view kind;
-  Load load = nullptr;  // nullptr: accepted and ignored
+  Load load = nullptr;
 };
 
 const std::vector<Kind>& kinds();
@@ -31,7 +35,7 @@ class Loader {
     for (const Kind& row : kinds()) {
       if (row.api_version != api_version || row.kind != kind) continue;
       reading_.object(row.kind);
-      return row.load != nullptr ? row.load(*this, node) : ignore_object(node, kind);
+      return row.load(*this, node);
     }
     refuse_kind(node, api_version, kind);
   }
@@ -42,6 +46,18 @@ class Loader {
     object.line = node.line;
     object.file = reading_.file();
     schema.read(reading_, node, object);
+  }
+
+  template <class T>
+  void add_candidate(const Node& node, const Schema<T>& schema, std::vector<Candidate<T>>& candidates) {
+    Reading reading(reading_.file());
+    reading.object(node.find("kind")->text);
+    Candidate<T>& candidate = candidates.emplace_back();
+    candidate.object.line = node.line;
+    candidate.object.file = reading.file();
+    schema.read(reading, node, candidate.object);
+    candidate.problems = std::move(reading.problems());
+    candidate.ignored.assign(reading.ignored().begin(), reading.ignored().end());
   }
 
   void add_list(const Node& node) {
@@ -87,12 +103,13 @@ class Loader {
   }
 
   void refuse_kind(const Node& node, const std::string& api_version, const std::string& kind) {
-    // a group of somebody else's custom resources: nothing is known about it, and nothing need be
+    // Other kinds are unrelated to the run, unless one looks like a misspelling of a kind that is run here.
     const std::string_view group = std::string_view(api_version).substr(0, api_version.find('/'));
-    const bool is_known_group = std::ranges::any_of(
-        kinds(), [&](const Kind& row) { return row.api_version.substr(0, row.api_version.find('/')) == group; });
-    const bool is_custom = group.find('.') != std::string_view::npos && !group.ends_with(".k8s.io") && !is_known_group;
-    if (is_custom) return ignore_object(node, kind);
+    const bool is_misspelt = std::ranges::any_of(kinds(), [&](const Kind& row) {
+      const bool is_foreign = group.contains('.') && !row.api_version.starts_with(group);
+      return !is_foreign && !nearest_name(kind, std::span(&row.kind, 1)).empty();
+    });
+    if (!is_misspelt) return ignore_object(node, kind);
     Reading::Scope scope(reading_, "kind");
     std::string message =
         fmt::format("expected a kind that Kubernetes has, got {} of {}", quoted(kind), quoted(api_version));
@@ -107,6 +124,16 @@ class Loader {
 
 void load_deployment(Loader& loader, const Node& node) {
   loader.add(node, deployment_schema(), loader.manifest.deployments);
+}
+void load_stateful_set(Loader& loader, const Node& node) {
+  loader.add_candidate(node, stateful_set_schema(), loader.manifest.stateful_sets);
+}
+void load_hpa(Loader& loader, const Node& node) {
+  const std::string& version = node.find("apiVersion")->text;
+  loader.add_candidate(node, hpa_schema(version), loader.manifest.hpas);
+  if (!version.contains("beta")) return;
+  loader.manifest.notes.push_back(fmt::format("{}:{}: {} was removed from Kubernetes; clusters need autoscaling/v2",
+                                              loader.manifest.hpas.back().object.file, node.line, version));
 }
 void load_scaled_object(Loader& loader, const Node& node) {
   loader.add(node, scaled_object_schema(), loader.manifest.scaled_objects);
@@ -132,46 +159,14 @@ const std::vector<Kind>& kinds() {
       {"keda.sh/v1alpha1", "ScaledJob", load_scaled_job},
       {"keda.sh/v1alpha1", "TriggerAuthentication", load_authentication},
       {"keda.sh/v1alpha1", "ClusterTriggerAuthentication", load_authentication},
+      {"apps/v1", "StatefulSet", load_stateful_set},
+      {"autoscaling/v1", "HorizontalPodAutoscaler", load_hpa},
+      {"autoscaling/v2", "HorizontalPodAutoscaler", load_hpa},
+      {"autoscaling/v2beta1", "HorizontalPodAutoscaler", load_hpa},
+      {"autoscaling/v2beta2", "HorizontalPodAutoscaler", load_hpa},
       {"v1", "ConfigMap", load_config_map},
       {"v1", "Secret", load_secret},
       {"v1", "List", load_list},
-      // accepted and listed as ignored
-      {"v1", "Namespace"},
-      {"v1", "Service"},
-      {"v1", "ServiceAccount"},
-      {"v1", "Pod"},
-      {"v1", "Endpoints"},
-      {"v1", "PersistentVolume"},
-      {"v1", "PersistentVolumeClaim"},
-      {"v1", "ResourceQuota"},
-      {"v1", "LimitRange"},
-      {"v1", "ReplicationController"},
-      {"v1", "PodTemplate"},
-      {"v1", "Node"},
-      {"v1", "Event"},
-      {"apps/v1", "StatefulSet"},
-      {"apps/v1", "DaemonSet"},
-      {"apps/v1", "ReplicaSet"},
-      {"apps/v1", "ControllerRevision"},
-      {"batch/v1", "Job"},
-      {"batch/v1", "CronJob"},
-      {"autoscaling/v1", "HorizontalPodAutoscaler"},
-      {"autoscaling/v2", "HorizontalPodAutoscaler"},
-      {"policy/v1", "PodDisruptionBudget"},
-      {"networking.k8s.io/v1", "Ingress"},
-      {"networking.k8s.io/v1", "IngressClass"},
-      {"networking.k8s.io/v1", "NetworkPolicy"},
-      {"rbac.authorization.k8s.io/v1", "Role"},
-      {"rbac.authorization.k8s.io/v1", "RoleBinding"},
-      {"rbac.authorization.k8s.io/v1", "ClusterRole"},
-      {"rbac.authorization.k8s.io/v1", "ClusterRoleBinding"},
-      {"scheduling.k8s.io/v1", "PriorityClass"},
-      {"storage.k8s.io/v1", "StorageClass"},
-      {"apiregistration.k8s.io/v1", "APIService"},
-      {"apiextensions.k8s.io/v1", "CustomResourceDefinition"},
-      {"admissionregistration.k8s.io/v1", "ValidatingWebhookConfiguration"},
-      {"admissionregistration.k8s.io/v1", "MutatingWebhookConfiguration"},
-      {"coordination.k8s.io/v1", "Lease"},
   };
   return table;
 }
@@ -211,17 +206,18 @@ void check_references(const Manifest& manifest, std::vector<Problem>& problems) 
   for (const ScaledObject& object : manifest.scaled_objects) {
     const Deployment* target = manifest.deployment(object.metadata.namespace_, object.scale_target_ref.name);
     const std::string path = "spec.scaleTargetRef.name";
-    if (target == nullptr) {
+    if (target == nullptr || target->kind() != object.scale_target_ref.kind) {
       problems.push_back(
           {object.file, object.line, path,
-           fmt::format(
-               "expected a Deployment of namespace {} in these files, got {}, which is none (other kinds are not run "
-               "on one machine)",
-               object.metadata.namespace_, quoted(object.scale_target_ref.name))});
+           fmt::format("expected a {} of namespace {} in these files, got {}, which is none (other kinds are not run "
+                       "on one machine)",
+                       object.scale_target_ref.kind, object.metadata.namespace_,
+                       quoted(object.scale_target_ref.name))});
     } else if (auto [first, is_new] = scaled_by.try_emplace(target, &object); !is_new) {
-      problems.push_back({object.file, object.line, path,
-                          fmt::format("expected a Deployment of its own, got {}, which ScaledObject {} scales",
-                                      quoted(target->metadata.name), quoted(first->second->metadata.name))});
+      problems.push_back(
+          {object.file, object.line, path,
+           fmt::format("expected a {} of its own, got {}, which {} {} scales", target->kind(),
+                       quoted(target->metadata.name), first->second->kind(), quoted(first->second->metadata.name))});
     }
     check_authentications(manifest, object, problems);
   }
@@ -256,8 +252,10 @@ const TriggerAuthentication* Manifest::trigger_authentication(std::string_view n
 
 std::expected<Manifest, std::vector<Problem>> parse_manifest(std::string_view text, std::string_view file,
                                                              const Limits& limits) {
-  Documents read = read_documents(text, file, limits);
+  std::vector<Problem> warnings;
+  Documents read = read_kubectl_documents(text, file, limits, warnings);
   Loader loader(file, limits);
+  for (const Problem& warning : warnings) loader.manifest.notes.push_back(to_string(warning));
   for (const Node& document : read.documents) loader.load(document);
   return loader.finish(std::move(read.problems));
 }
@@ -279,7 +277,11 @@ std::expected<Manifest, std::vector<Problem>> parse_manifests(const std::vector<
     append(all.config_maps, one->config_maps);
     append(all.secrets, one->secrets);
     append(all.ignored, one->ignored);
+    append(all.notes, one->notes);
+    append(all.stateful_sets, one->stateful_sets);
+    append(all.hpas, one->hpas);
   }
+  if (problems.empty()) problems = adopt_candidates(all);
   // references are followed only in files that are themselves sound: else one slip shows as two problems
   if (problems.empty()) {
     check_unique(all.deployments, problems);
@@ -295,48 +297,6 @@ std::expected<Manifest, std::vector<Problem>> parse_manifests(const std::vector<
   const auto repeated = std::ranges::unique(all.ignored);
   all.ignored.erase(repeated.begin(), repeated.end());
   return all;
-}
-
-namespace {
-
-// Every trigger of every object.
-template <class Visit>
-void for_each_trigger(Manifest& manifest, Visit visit) {
-  for (ScaledObject& object : manifest.scaled_objects) std::ranges::for_each(object.triggers, visit);
-  for (ScaledJob& object : manifest.scaled_jobs) std::ranges::for_each(object.triggers, visit);
-}
-
-}  // namespace
-
-void redirect_name_servers(Manifest& manifest, const std::string& name_servers) {
-  std::set<std::string> before;
-  for_each_trigger(manifest, [&](const Trigger& trigger) {
-    auto found = trigger.metadata.find("nameServers");
-    if (trigger.rocketmq && found != trigger.metadata.end()) before.insert(found->second);
-  });
-  const auto redirect = [&](std::string& value) {
-    if (before.contains(value)) value = name_servers;
-  };
-  const auto redirect_pod = [&](PodTemplate& pod) {
-    for (Container& container : pod.containers) {
-      for (EnvVar& variable : container.env) redirect(variable.value);
-    }
-  };
-  for (ConfigMap& object : manifest.config_maps) {
-    for (auto& [key, value] : object.data) redirect(value);
-  }
-  for (Secret& object : manifest.secrets) {
-    for (auto& [key, value] : object.data) redirect(value);
-  }
-  for (Deployment& object : manifest.deployments) redirect_pod(object.pod);
-  for (ScaledJob& object : manifest.scaled_jobs) redirect_pod(object.job.pod);
-  for_each_trigger(manifest, [&](Trigger& trigger) {
-    if (!trigger.rocketmq) return;
-    auto found = trigger.metadata.find("nameServers");
-    if (found != trigger.metadata.end()) redirect(found->second);
-    auto parsed = parse_rocketmq_trigger(trigger.metadata, FromEnv::names);
-    if (parsed) trigger.rocketmq = std::move(*parsed);
-  });
 }
 
 }  // namespace gantry::kube

@@ -11,6 +11,15 @@
 
 namespace gantry::kube {
 
+// An object that may have nothing to do with the run, such as a database's StatefulSet. Its problems count only if it
+// is used.
+template <class T>
+struct Candidate {
+  T object;
+  std::vector<Problem> problems;
+  std::vector<std::string> ignored;
+};
+
 struct Manifest {
   std::vector<Deployment> deployments;
   std::vector<ScaledObject> scaled_objects;
@@ -21,6 +30,17 @@ struct Manifest {
   // What Kubernetes knows and this machine cannot use, each once: "Service orders", "Deployment
   // spec.template.spec.affinity".
   std::vector<std::string> ignored;
+  std::vector<std::string> notes;  // accepted, but the user should know: a removed API version, a duplicate key
+  // parse_manifests() moves those that are used to `deployments` and `scaled_objects` (candidates.h).
+  std::vector<Candidate<Deployment>> stateful_sets;
+  std::vector<Candidate<ScaledObject>> hpas;
+
+  // Calls `visit` with every ScaledObject, HPA and ScaledJob.
+  template <class Visit>
+  void for_each_autoscaler(Visit visit) {
+    for (ScaledObject& object : scaled_objects) visit(object);
+    for (ScaledJob& object : scaled_jobs) visit(object);
+  }
 
   // nullptr when absent.
   const Deployment* deployment(std::string_view namespace_, std::string_view name) const;
@@ -43,10 +63,5 @@ std::expected<Manifest, std::vector<Problem>> parse_manifest(std::string_view te
 // that do not exist, a Deployment with two ScaledObjects.
 std::expected<Manifest, std::vector<Problem>> parse_manifests(const std::vector<Source>& sources,
                                                               const Limits& limits = {});
-
-// Puts another RocketMQ cluster behind the manifest: values equal to a trigger's nameServers (in ConfigMaps, Secrets,
-// container environments, trigger metadata) become `name_servers`. So a manifest that names an in-cluster address runs
-// unmodified against a broker on this machine.
-void redirect_name_servers(Manifest& manifest, const std::string& name_servers);
 
 }  // namespace gantry::kube

@@ -12,13 +12,18 @@ void move_to_line(Node& node, int line) {
   }
 }
 
+// Templates often render an empty namespace, which means the default one.
+void read_namespace(Reading& reading, const Node& node, ObjectMeta& out) {
+  if (node.kind != Node::Kind::scalar || !node.text.empty()) dns_label()(reading, node, out.namespace_);
+}
+
 }  // namespace
 
 const Schema<ObjectMeta>& object_meta_schema() {
   static const Schema<ObjectMeta> schema =
       Schema<ObjectMeta>()
           .required("name", &ObjectMeta::name, dns_subdomain())
-          .optional("namespace", &ObjectMeta::namespace_, dns_label())
+          .optional_as("namespace", read_namespace)
           .optional("labels", &ObjectMeta::labels, string_map())
           .optional("annotations", &ObjectMeta::annotations, string_map())
           .ignored({"generateName", "selfLink", "uid", "resourceVersion", "generation", "creationTimestamp",

@@ -10,6 +10,7 @@
 #include <set>
 #include <streambuf>
 
+#include "kube/kubectl_yaml.h"
 #include "kube/scalar.h"
 
 namespace gantry::kube {
@@ -22,7 +23,8 @@ struct Stop {
 
 class Builder final : public YAML::EventHandler {
  public:
-  Builder(std::string_view file, const Limits& limits, Documents& out) : file_(file), limits_(limits), out_(out) {}
+  Builder(std::string_view file, const Limits& limits, Documents& out, std::vector<Problem>* warnings)
+      : file_(file), limits_(limits), out_(out), warnings_(warnings) {}
 
   void OnDocumentStart(const YAML::Mark& mark) override {
     stack_.clear();
@@ -44,6 +46,7 @@ class Builder final : public YAML::EventHandler {
   void OnNull(const YAML::Mark& mark, YAML::anchor_t anchor) override {
     Node node;
     node.line = line_of(mark);
+    count(1, 0, node.line);
     finish(std::move(node), anchor);
   }
 
@@ -186,13 +189,26 @@ class Builder final : public YAML::EventHandler {
     } else if (!top.keys.insert(top.entry.key).second) {
       if (out_.problems.size() >= limits_.problems_max)
         stop(line, "too many problems: the rest of the file was not read");
-      out_.problems.push_back({file_, top.entry.line, path(), "expected each key once, got it a second time"});
+      repeat_key(top, std::move(node));
     } else {
       top.entry.value = std::move(node);
       top.node.entries.push_back(std::move(top.entry));
     }
     top.entry = Entry{};
     top.has_key = false;
+  }
+
+  void repeat_key(Frame& top, Node value) {
+    // A repeated top-level key nearly always means a missing "---": accepting it would drop a whole object.
+    if (warnings_ == nullptr || stack_.size() == 1) {
+      out_.problems.push_back({file_, top.entry.line, path(), "expected each key once, got it a second time"});
+      return;
+    }
+    if (warnings_->size() < limits_.problems_max)
+      warnings_->push_back({file_, top.entry.line, path(), "duplicate key; the last value is used"});
+    top.entry.value = std::move(value);
+    const auto earlier = std::ranges::find(top.node.entries, top.entry.key, &Entry::key);
+    *earlier = std::move(top.entry);
   }
 
   void merge(Frame& top, Node node, int line) {
@@ -209,6 +225,7 @@ class Builder final : public YAML::EventHandler {
   std::string file_;
   const Limits& limits_;
   Documents& out_;
+  std::vector<Problem>* warnings_;  // null: duplicate keys are problems
   std::vector<Frame> stack_;
   std::map<YAML::anchor_t, Anchored> anchors_;
   Node root_;
@@ -224,6 +241,12 @@ class ViewBuffer : public std::streambuf {
     setg(begin, begin, begin + text.size());
   }
 };
+
+// yaml-cpp reports a tab in the indentation as some other syntax error. `line` counts from 0.
+bool is_indented_with_tab(std::string_view text, int line) {
+  for (; line > 0 && text.contains('\n'); --line) text.remove_prefix(text.find('\n') + 1);
+  return text.substr(0, text.find_first_not_of(" \t")).contains('\t');
+}
 
 }  // namespace
 
@@ -244,7 +267,10 @@ std::string describe(const Node& node) {
   return node.type == Node::Type::text ? quoted(node.text) : shortened(node.text);
 }
 
-Documents read_documents(std::string_view text, std::string_view file, const Limits& limits) {
+namespace {
+
+Documents parse_documents(std::string_view text, std::string_view file, const Limits& limits,
+                          std::vector<Problem>* warnings) {
   Documents out;
   const std::string name(file);
   if (text.size() > limits.text_bytes_max) {
@@ -255,18 +281,30 @@ Documents read_documents(std::string_view text, std::string_view file, const Lim
   try {
     ViewBuffer buffer(text);
     std::istream stream(&buffer);
-    Builder builder(file, limits, out);
+    Builder builder(file, limits, out, warnings);
     YAML::Parser parser(stream);
     while (parser.HandleNextDocument(builder)) {
     }
   } catch (const Stop& stop) {
     out.problems.push_back(stop.problem);
   } catch (const YAML::Exception& error) {
-    out.problems.push_back({name, error.mark.line + 1, "", "expected YAML: " + error.msg});
+    const char* hint = is_indented_with_tab(text, error.mark.line) ? " (indented with a tab; use spaces)" : "";
+    out.problems.push_back({name, error.mark.line + 1, "", "expected YAML: " + error.msg + hint});
   } catch (const std::exception& error) {
     out.problems.push_back({name, 0, "", fmt::format("expected YAML: {}", error.what())});
   }
   return out;
+}
+
+}  // namespace
+
+Documents read_documents(std::string_view text, std::string_view file, const Limits& limits) {
+  return parse_documents(text, file, limits, nullptr);
+}
+
+Documents read_kubectl_documents(std::string_view text, std::string_view file, const Limits& limits,
+                                 std::vector<Problem>& warnings) {
+  return parse_documents(text, file, limits, &warnings);
 }
 
 }  // namespace gantry::kube

@@ -49,6 +49,7 @@ Reader<std::string> env_name() {
 }
 
 void check_value_or_source(Reading& reading, const Node& node, EnvVar& out) {
+  out.line = node.line;
   if (!out.value.empty() && out.value_from) {
     reading.problem(line_of(node, {"valueFrom"}), "expected either value or valueFrom, got both");
   }
@@ -97,11 +98,14 @@ const Schema<Container>& container_schema() {
           .optional("workingDir", &Container::working_dir, text())
           .optional("env", &Container::env, list_of(env_var_schema().reader()))
           .optional("envFrom", &Container::env_from, list_of(env_from_schema().reader()))
-          .ignored({"ports", "resources", "resizePolicy", "restartPolicy", "restartPolicyRules", "volumeMounts",
-                    "volumeDevices", "livenessProbe", "readinessProbe", "startupProbe", "lifecycle",
-                    "terminationMessagePath", "terminationMessagePolicy", "imagePullPolicy", "securityContext", "stdin",
-                    "stdinOnce", "tty"})
-          .rule([](Reading& reading, const Node&, Container& out) {
+          .optional("ports", &Container::ports, container_ports_reader())
+          .optional("volumeMounts", &Container::volume_mounts, volume_mounts_reader())
+          .optional("resources", &Container::requests, resource_requests_reader())
+          .ignored({"resizePolicy", "restartPolicy", "restartPolicyRules", "volumeDevices", "livenessProbe",
+                    "readinessProbe", "startupProbe", "lifecycle", "terminationMessagePath", "terminationMessagePolicy",
+                    "imagePullPolicy", "securityContext", "stdin", "stdinOnce", "tty"})
+          .rule([](Reading& reading, const Node& node, Container& out) {
+            out.line = node.line;
             if (!out.image.empty()) reading.ignore("image");
           });
   return schema;
@@ -124,8 +128,8 @@ const Schema<PodTemplate>& pod_spec_schema() {
       Schema<PodTemplate>()
           .required("containers", &PodTemplate::containers, list_of(container_schema().reader(), 1))
           .optional("terminationGracePeriodSeconds", &PodTemplate::termination_grace_period_s, integer(0))
-          .ignored({"volumes",
-                    "initContainers",
+          .optional("volumes", &PodTemplate::empty_dirs, empty_dirs_reader())
+          .ignored({"initContainers",
                     "ephemeralContainers",
                     "restartPolicy",
                     "activeDeadlineSeconds",
@@ -187,7 +191,15 @@ const Schema<PodTemplate>& pod_template_schema() {
   return schema;
 }
 
+void read_local_env(Reading& reading, const Node& node, PodTemplate& pod) {
+  string_map()(reading, node, pod.local_env);
+}
+
 void read_local_command(Reading& reading, const Node& node, PodTemplate& pod) {
+  read_command(reading, node, pod.local_command);
+}
+
+void read_command(Reading& reading, const Node& node, std::optional<std::vector<std::string>>& out) {
   constexpr std::string_view what = "a command line or a JSON list of strings";
   std::vector<std::string> words;
   if (node.kind == Node::Kind::sequence) {
@@ -201,7 +213,7 @@ void read_local_command(Reading& reading, const Node& node, PodTemplate& pod) {
   }
   if (words.empty() || words[0].empty())
     return reading.problem(node.line, fmt::format("expected {}, got an empty one", what));
-  pod.local_command = std::move(words);
+  out = std::move(words);
 }
 
 void settle_main_container(Reading& reading, const Node& object, const ObjectMeta& metadata,

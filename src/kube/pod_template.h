@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "kube/metadata.h"
+#include "kube/pod_resources.h"
 
 namespace gantry::kube {
 
@@ -31,6 +32,7 @@ struct EnvVar {
   std::string name;
   std::string value;  // $(OTHER) refers to variables defined before it
   std::optional<EnvVarSource> value_from;
+  int line = 0;
 };
 
 // A whole ConfigMap or Secret.
@@ -53,6 +55,10 @@ struct Container {
   std::string working_dir;  // empty: that of gantry
   std::vector<EnvVar> env;
   std::vector<EnvFromSource> env_from;
+  std::vector<ContainerPort> ports{};
+  std::vector<VolumeMount> volume_mounts{};
+  ResourceRequests requests{};
+  int line = 0;
 };
 
 struct PodTemplate {
@@ -64,6 +70,8 @@ struct PodTemplate {
   std::optional<std::vector<std::string>> local_command;
   // What the annotation kubectl.kubernetes.io/default-container of that object names; the template's own goes first.
   std::string default_container;
+  StringMap local_env{};               // from the annotation gantry/local-env: overrides env on this machine
+  std::set<std::string> empty_dirs{};  // names of the emptyDir volumes
 
   // The container that is run here: the one that the annotation names, else the first. The others belong to the cluster
   // (sidecars).
@@ -76,6 +84,10 @@ const Schema<PodTemplate>& pod_template_schema();
 // which container is run and how, and reports a container that cannot be run here.
 void settle_main_container(Reading& reading, const Node& object, const ObjectMeta& metadata,
                            std::initializer_list<std::string_view> path_of_template, PodTemplate& pod);
+// Reads a command line or a list of arguments. Leaves `out` unchanged when it reports a problem.
+void read_command(Reading& reading, const Node& node, std::optional<std::vector<std::string>>& out);
+// Reads gantry/local-env.
+void read_local_env(Reading& reading, const Node& node, PodTemplate& pod);
 // Reads gantry/local-command.
 void read_local_command(Reading& reading, const Node& node, PodTemplate& pod);
 

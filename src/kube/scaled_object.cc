@@ -39,7 +39,8 @@ const Schema<HpaBehavior>& behavior_schema() {
   static const Schema<HpaBehavior> schema =
       Schema<HpaBehavior>()
           .optional("scaleUp", &HpaBehavior::scale_up, rules_schema().reader())
-          .optional("scaleDown", &HpaBehavior::scale_down, rules_schema().reader());
+          .optional("scaleDown", &HpaBehavior::scale_down, rules_schema().reader())
+          .rule([](Reading&, const Node&, HpaBehavior& out) { out.present = true; });
   return schema;
 }
 
@@ -78,7 +79,7 @@ const Schema<ScaleTargetRef>& target_schema() {
       Schema<ScaleTargetRef>()
           .required("name", &ScaleTargetRef::name, dns_subdomain())
           .optional("apiVersion", &ScaleTargetRef::api_version, one_of({"apps/v1"}))
-          .optional("kind", &ScaleTargetRef::kind, one_of({"Deployment"}))
+          .optional("kind", &ScaleTargetRef::kind, one_of({"Deployment", "StatefulSet"}))
           .optional("envSourceContainerName", &ScaleTargetRef::env_source_container_name, dns_label());
   return schema;
 }
@@ -155,6 +156,8 @@ void read_keda_annotations(Reading& reading, const Node& node, ScaledObject& out
 }
 
 }  // namespace
+
+Reader<HpaBehavior> hpa_behavior_reader() { return behavior_schema().reader(); }
 
 const Schema<ScaledObject>& scaled_object_schema() {
   static const Schema<ScaledObject> schema =

@@ -3,6 +3,7 @@
 #pragma once
 
 #include "kube/gantry_annotations.h"
+#include "kube/hpa_metric.h"
 #include "kube/metadata.h"
 #include "kube/quantity.h"
 #include "kube/trigger.h"
@@ -27,6 +28,7 @@ struct HpaScalingRules {
 struct HpaBehavior {
   std::optional<HpaScalingRules> scale_up;
   std::optional<HpaScalingRules> scale_down;
+  bool present = false;  // even an empty `behavior` changes the HPA's algorithm
 };
 
 struct Fallback {
@@ -72,8 +74,15 @@ struct ScaledObject {
 
   KedaAnnotations keda;
   GantryAnnotations gantry;
+
+  // A plain HorizontalPodAutoscaler (hpa.h) has these instead of triggers.
+  std::vector<HpaMetric> hpa_metrics{};
+
+  bool is_hpa() const { return !hpa_metrics.empty(); }
+  std::string_view kind() const { return is_hpa() ? "HorizontalPodAutoscaler" : "ScaledObject"; }
 };
 
 const Schema<ScaledObject>& scaled_object_schema();
+Reader<HpaBehavior> hpa_behavior_reader();
 
 }  // namespace gantry::kube

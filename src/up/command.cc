@@ -13,8 +13,10 @@
 #include "base/exit_code.h"
 #include "base/json_text.h"
 #include "broker/broker.h"
+#include "net/early_signals.h"
 #include "net/io_thread.h"
 #include "net/shutdown.h"
+#include "source_rocketmq/source.h"
 #include "up/page.h"
 #include "up/plan.h"
 #include "up/problems.h"
@@ -26,8 +28,8 @@
 namespace gantry::up {
 namespace {
 
-constexpr std::chrono::milliseconds kGrace{1'200};  // of workers at the end: everything stops within 2 s
-constexpr std::chrono::milliseconds kStopBound{2'000};
+// Beyond Options::stop_timeout: by default everything stops within 2 s.
+constexpr std::chrono::milliseconds kStopMargin{800};
 
 int report_error(const Error& error) {
   std::fprintf(stderr, "gantry up: %s\n", error.message.c_str());
@@ -80,6 +82,7 @@ class EmbeddedBroker {
 
 Result<std::shared_ptr<rocketmq::Cluster>> make_cluster(boost::asio::io_context& io, const Options& options,
                                                         const std::string& name_servers) {
+  if (name_servers.empty()) return nullptr;
   rocketmq::ClusterConfig config;
   config.name_servers = name_servers;
   if (!options.access_key.empty()) config.credentials = wire::Credentials{options.access_key, options.secret_key};
@@ -135,8 +138,65 @@ Options settings_for(const Plan& plan, Options options) {
   return options;
 }
 
+void point_workers_at_clusters(Plan& plan, const Options& options) {
+  plan.worker_environment = options.environment;
+  plan.worker_environment.insert(options.worker_environment.begin(), options.worker_environment.end());
+  const auto point_at = [&plan](const ClusterKind& kind, const std::string& addresses, bool replaced) {
+    if (replaced) apply_redirect(*plan.manifest, plan.redirect(kind, addresses));
+    if (!addresses.empty()) plan.worker_environment[std::string(kind.variable)] = addresses;
+  };
+  point_at(kRocketmq, plan.name_servers, plan.embedded || options.name_servers);
+  point_at(kKafka, plan.bootstrap_servers, options.bootstrap_servers.has_value());
+}
+
+// The absolute path, because a replica may have another working directory. Empty stays empty.
+Result<std::string> ensure_directory(std::string_view flag, const std::string& path) {
+  if (path.empty()) return path;
+  std::error_code error;
+  const std::filesystem::path absolute = std::filesystem::absolute(path, error);
+  if (!error) std::filesystem::create_directories(absolute, error);
+  if (error) return fail(Errc::invalid_argument, "{} {}: cannot be created: {}", flag, path, error.message());
+  return absolute.string();
+}
+
+// Sets the plan's directories. The result owns the volumes if they are temporary.
+Result<std::optional<TemporaryDirectory>> prepare_directories(Plan& plan, const Options& options) {
+  auto logs = ensure_directory("--logs", options.log_dir);
+  if (!logs) return std::unexpected(logs.error());
+  auto volumes = ensure_directory("--volumes", options.volume_dir);
+  if (!volumes) return std::unexpected(volumes.error());
+  plan.log_dir = std::move(*logs);
+  plan.volume_dir = std::move(*volumes);
+  if (!plan.volume_dir.empty() || std::ranges::none_of(plan.manifest->deployments, workload::needs_volumes))
+    return std::nullopt;
+  auto temporary = TemporaryDirectory::create();
+  if (!temporary) return std::unexpected(temporary.error());
+  plan.volume_dir = temporary->path();
+  return std::optional(std::move(*temporary));
+}
+
+void print_notes(const Plan& plan) {
+  for (const std::string& ignored : plan.manifest->ignored)
+    std::printf("not used on one machine: %s\n", ignored.c_str());
+  for (const std::string& note : plan.manifest->notes) std::printf("note: %s\n", note.c_str());
+  if (!plan.generator_off.empty()) std::printf("%s\n", plan.generator_off.c_str());
+}
+
+void print_addresses(const std::string& url, const Plan& plan) {
+  std::printf("page         %s\n", url.c_str());
+  if (!plan.name_servers.empty()) {
+    std::printf("name server  %s%s\n", plan.name_servers.c_str(),
+                plan.embedded ? " (embedded: one node, for development)" : "");
+  }
+  if (!plan.bootstrap_servers.empty()) std::printf("kafka        %s\n", plan.bootstrap_servers.c_str());
+  if (!plan.volume_dir.empty()) std::printf("volumes      %s\n", plan.volume_dir.c_str());
+  std::printf("Ctrl-C stops everything\n\n");
+  std::fflush(stdout);
+}
+
 int run_show(const Options& options, Plan plan) {
   if (auto writable = check_report(options.report_file); !writable) return report_error(writable.error());
+  net::defer_stop_signals();
   boost::asio::io_context io(1);
   std::unique_ptr<EmbeddedBroker> embedded;
   if (plan.embedded) {
@@ -148,27 +208,23 @@ int run_show(const Options& options, Plan plan) {
     plan.name_servers = embedded->name_server();
   }
   const Options settings = settings_for(plan, options);
-  kube::redirect_name_servers(*plan.manifest, plan.name_servers);
-  plan.worker_environment = settings.worker_environment;
-  plan.worker_environment["NAMESRV_ADDR"] = plan.name_servers;
+  point_workers_at_clusters(plan, settings);
+  const auto temporary_volumes = prepare_directories(plan, options);
+  if (!temporary_volumes) return report_error(temporary_volumes.error());
   auto cluster = make_cluster(io, settings, plan.name_servers);
   if (!cluster) return report_error(cluster.error());
-  for (const std::string& ignored : plan.manifest->ignored)
-    std::printf("not used on one machine: %s\n", ignored.c_str());
+  triggers::SourceTable sources = options.sources;
+  if (*cluster) sources.put(source_rocketmq::source_type_on(*cluster));
+  print_notes(plan);
 
-  if (!plan.generator_off.empty()) std::printf("%s\n", plan.generator_off.c_str());
-
-  const std::string name_servers = plan.name_servers;
-  auto created = Show::create(io, std::move(plan), *cluster);
+  auto created = Show::create(io, std::move(plan), *cluster, std::move(sources));
   if (!created) return report_error(created.error());
   Show& show = **created;
   Page page(io, options.http_host, options.http_port, show, Program{options.version, workload::own_command()});
   if (auto started = page.start(); !started) {
     return report_error(in_context("the page (another address: --http HOST:PORT)", started.error()));
   }
-  std::printf("page         %s\nname server  %s%s\nCtrl-C stops everything\n\n", page.url().c_str(),
-              name_servers.c_str(), embedded ? " (embedded: one node, for development)" : "");
-  std::fflush(stdout);
+  print_addresses(page.url(), show.plan());
 
   TerminalView view;
   ProblemLog problem_log;
@@ -177,7 +233,7 @@ int run_show(const Options& options, Plan plan) {
   const auto stop = [&] {
     if (stopping) return;
     stopping = true;
-    boost::asio::co_spawn(io, show.stop(kGrace), [&](std::exception_ptr) {
+    boost::asio::co_spawn(io, show.stop(options.stop_timeout), [&](std::exception_ptr) {
       page.stop();
       if (listening != nullptr) listening->finish();
       io.stop();
@@ -189,7 +245,7 @@ int run_show(const Options& options, Plan plan) {
         show.interrupted();
         stop();
       },
-      kStopBound);
+      options.stop_timeout + kStopMargin);
   listening = &shutdown;
   boost::asio::steady_timer end(io);
   if (options.duration) {
@@ -206,7 +262,7 @@ int run_show(const Options& options, Plan plan) {
     page.push();
     // two samples in a row, so that the record shows that it stayed so
     absorbed_samples = show.absorbed() ? absorbed_samples + 1 : 0;
-    if (options.duration && absorbed_samples >= 2) stop();
+    if (options.duration && (absorbed_samples >= 2 || !show.load_error().empty())) stop();
   };
   show.start();
   io.run();
@@ -223,6 +279,11 @@ int run(const Options& options) {
     spdlog::set_pattern("\r\033[K[%Y-%m-%d %H:%M:%S.%e] [%n] [%^%l%$] %v");
   auto plan = make_plan(options);
   if (!plan) return report_error(plan.error());
+  if (options.check) {
+    print_notes(*plan);
+    std::printf("ok: the manifest is valid; nothing was started\n");
+    return kDone;
+  }
   return run_show(options, std::move(*plan));
 }
 

@@ -11,6 +11,7 @@
 
 #include "net/endpoint.h"
 #include "net/tls.h"
+#include "triggers/source.h"
 
 namespace gantry::up {
 
@@ -34,6 +35,14 @@ struct Options {
   std::optional<std::chrono::seconds> duration;  // headless: at most that long, then stop
   std::string report_file;                       // JSON with samples and the verdict; empty: none
   std::string version;                           // shown on the page
+
+  triggers::SourceTable sources;
+  std::optional<std::string> bootstrap_servers;    // a Kafka cluster to use instead of the manifest's
+  std::map<std::string, std::string> environment;  // for replicas and load commands, unless the YAML sets the name
+  std::string volume_dir;                          // empty: a temporary one, removed at the end
+  std::string log_dir;                             // empty: the replicas' output is not written to files
+  std::chrono::milliseconds stop_timeout{1'200};   // between SIGTERM and SIGKILL at the end of the run
+  bool check = false;                              // validate and start nothing
 };
 
 }  // namespace gantry::up

@@ -54,6 +54,7 @@ std::string phase_text(const Situation& now) {
   if (!now.lag_unknown.empty()) return "the lag is unknown: " + now.lag_unknown;
   if (now.burst && !now.burst->error.empty()) return "the burst waits: " + now.burst->error;
   if (!now.failing_workers.empty()) return now.failing_workers;
+  if (!now.lag_watched) return fmt::format("{} running; no consumer group is watched", plural(now.replicas, "replica"));
   return now.burst ? with_burst(now, *now.burst) : without_burst(now);
 }
 

@@ -31,6 +31,7 @@ struct Situation {
   std::int32_t replicas = 0;
   std::int32_t replicas_at_rest = 0;
   std::optional<BurstSituation> burst;
+  bool lag_watched = true;  // false: no trigger reads a consumer group
 };
 
 std::string phase_text(const Situation& situation);

@@ -4,15 +4,13 @@
 
 #include "autoscaler/scaled_job_spec.h"
 #include "autoscaler/scaled_object_spec.h"
+#include "kube/candidates.h"
 #include "kube/environment.h"
 #include "net/text_file.h"
 #include "up/example.h"
 
 namespace gantry::up {
 namespace {
-
-constexpr std::string_view kSupportedTriggers =
-    "a trigger that gantry up reads: type external or external-push with a scalerAddress of gantry-scaler";
 
 std::string joined(const std::vector<std::string>& words, char separator) {
   std::string all;
@@ -26,44 +24,42 @@ std::string names(const std::vector<kube::Source>& sources) {
   return joined(files, ' ');
 }
 
-// The cluster that the triggers name, when there is one for all of them.
-Result<std::string> name_servers_of(const kube::Manifest& manifest) {
+// The RocketMQ cluster that the triggers name, when there is one for all of them. Empty if no trigger reads RocketMQ.
+Result<std::string> name_servers_of(const Plan& plan) {
   std::string found;
-  std::string differs;
-  const auto look = [&](const auto& object) {
-    for (const kube::Trigger& trigger : object.triggers) {
-      if (!trigger.rocketmq || !differs.empty()) continue;
-      const std::string servers = joined(trigger.rocketmq->name_servers, ';');
-      if (!found.empty() && servers != found) {
-        differs = fmt::format(
-            "{}:{}: this trigger's nameServers are {}, others' are {}: gantry up works on one cluster; "
-            "name it with --namesrv",
-            object.file, trigger.line, servers, found);
-      }
-      found = servers;
+  const Input* unnamed = nullptr;
+  for (const Input* input : plan.all_inputs()) {
+    if (input->definition.source != kRocketmq.source) continue;
+    if (input->named_cluster.empty()) {
+      unnamed = input;
+      continue;
     }
-  };
-  std::ranges::for_each(manifest.scaled_objects, look);
-  std::ranges::for_each(manifest.scaled_jobs, look);
-  if (!differs.empty()) return fail(Errc::invalid_argument, "{}", differs);
-  return found;
+    std::vector<std::string> addresses;
+    const auto endpoints = net::parse_endpoints(input->named_cluster);
+    if (!endpoints) return std::unexpected(in_context(input->location + ": nameServers", endpoints.error()));
+    for (const net::Endpoint& endpoint : *endpoints) addresses.push_back(net::to_string(endpoint));
+    const std::string servers = joined(addresses, ';');
+    if (!found.empty() && triggers::normal_addresses(servers) != triggers::normal_addresses(found)) {
+      return fail(Errc::invalid_argument,
+                  "{}: this trigger's nameServers are {}, others' are {}: gantry up works on one cluster; "
+                  "name it with --namesrv",
+                  input->location, servers, found);
+    }
+    found = servers;
+  }
+  if (!found.empty() || unnamed == nullptr) return found;
+  return fail(
+      Errc::invalid_argument,
+      "{}: no trigger names a RocketMQ cluster; use --namesrv, or the annotation gantry/embedded-broker: \"true\"",
+      unnamed->location);
 }
 
-// Triggers that are not read here would be unknown for ever, and an unknown never scales down.
-template <class Object>
-std::string unsupported_triggers(const Object& object) {
-  std::string problems;
-  for (std::size_t i = 0; i < object.triggers.size(); ++i) {
-    const kube::Trigger& trigger = object.triggers[i];
-    if (trigger.rocketmq) continue;
-    const auto address = trigger.metadata.find("scalerAddress");
-    const std::string got = address == trigger.metadata.end()
-                                ? fmt::format("type {}", trigger.type)
-                                : fmt::format("type {} of the scaler at {}", trigger.type, address->second);
-    problems += fmt::format("{}{}:{}: spec.triggers[{}]: expected {}, got {}", problems.empty() ? "" : "\n",
-                            object.file, trigger.line, i, kSupportedTriggers, got);
+std::string bootstrap_servers_of(const Plan& plan) {
+  std::set<std::string> clusters;
+  for (const Input* input : plan.all_inputs()) {
+    if (input->definition.source == kKafka.source) clusters.insert(input->named_cluster);
   }
-  return problems;
+  return clusters.size() == 1 ? *clusters.begin() : "";
 }
 
 // Options of our scaler's triggers that change nothing on one machine: said, not passed over.
@@ -75,6 +71,7 @@ void add_unused_options(std::string_view kind, const Object& object, std::vector
       {"credentials", ": say --access-key and --secret-key to gantry up"},
   };
   for (std::size_t i = 0; i < object.triggers.size(); ++i) {
+    if (object.triggers[i].source != kRocketmq.source) continue;
     const auto& metadata = object.triggers[i].metadata;
     for (const auto& [option, instead] : kUnused) {
       const auto given = metadata.find(option);
@@ -85,7 +82,159 @@ void add_unused_options(std::string_view kind, const Object& object, std::vector
   }
 }
 
+// Collects the lines of one error.
+struct PlanErrors {
+  std::vector<std::string> lines;
+
+  void add(const std::vector<kube::Problem>& problems) {
+    for (const kube::Problem& problem : problems) lines.push_back(kube::to_string(problem));
+  }
+  Result<void> result() const {
+    if (lines.empty()) return {};
+    return fail(Errc::invalid_argument, "{}", joined(lines, '\n'));
+  }
+};
+
+// An HPA beside KEDA objects may depend on a metrics adapter that only the cluster has.
+void drop_unreadable_hpas(kube::Manifest& manifest, const Options& options) {
+  std::vector<kube::ScaledObject> kept;
+  for (const kube::ScaledObject& object : manifest.scaled_objects) {
+    std::vector<kube::Problem> problems;
+    if (object.is_hpa() && kube::is_optional_hpa(manifest, object))
+      problems = plan_inputs(manifest, object, options).problems;
+    if (problems.empty()) {
+      kept.push_back(object);
+      continue;
+    }
+    manifest.ignored.push_back(
+        fmt::format("{} {}: {}", object.kind(), object.metadata.name, kube::to_string(problems.front())));
+    std::erase_if(manifest.deployments, [&](const kube::Deployment& target) {
+      return target.stateful && !target.pod.local_command && kube::is_target_of(target, object);
+    });
+  }
+  manifest.scaled_objects = std::move(kept);
+}
+
+Result<void> plan_objects(Plan& plan, const Options& options) {
+  kube::Manifest& manifest = *plan.manifest;
+  PlanErrors errors;
+  const auto add_object = [&](std::string_view kind, const auto& object, auto& specs, std::vector<ObjectInputs>& all) {
+    const ObjectInputs& inputs = all.emplace_back(plan_inputs(manifest, object, options));
+    if (!inputs.problems.empty()) return errors.add(inputs.problems);
+    manifest.notes.insert(manifest.notes.end(), inputs.notes.begin(), inputs.notes.end());
+    add_unused_options(kind, object, manifest.ignored);
+    auto spec = autoscaler::spec_of(object, inputs.specs());
+    if (!spec) return errors.lines.push_back(spec.error().message);
+    specs.push_back(std::move(*spec));
+    plan.embedded |= object.gantry.embedded_broker;
+  };
+  for (const auto& object : manifest.scaled_objects) add_object(object.kind(), object, plan.specs, plan.inputs);
+  for (const auto& object : manifest.scaled_jobs) add_object("ScaledJob", object, plan.job_specs, plan.job_inputs);
+
+  // what a container's environment refers to is there
+  const auto check_environment = [&](std::string_view kind, const auto& object, const kube::PodTemplate& pod) {
+    auto environment = kube::resolve_environment(manifest, pod.main_container(), kube::fields_of(object.metadata, pod));
+    if (environment) return;
+    errors.lines.push_back(fmt::format("{}:{}: {} {}: {}", object.file, object.line, kind, object.metadata.name,
+                                       environment.error().message));
+  };
+  for (const auto& object : manifest.deployments) check_environment(object.kind(), object, object.pod);
+  for (const auto& object : manifest.scaled_jobs) check_environment("ScaledJob", object, object.job.pod);
+  return errors.result();
+}
+
+std::int32_t count_replicas_at_rest(const Plan& plan) {
+  std::int64_t count = 0;
+  for (std::size_t i = 0; i < plan.specs.size(); ++i) {
+    const scaling::ScaledObjectSpec& spec = plan.specs[i];
+    const bool can_idle = std::ranges::count(plan.inputs[i].scaled_on, Input::Kind::source, &Input::kind) > 0;
+    count += can_idle ? spec.idle_replica_count.value_or(spec.min_replica_count) : spec.hpa_min_replicas();
+  }
+  for (const scaling::ScaledJobSpec& spec : plan.job_specs) count += spec.jobs_min();
+  for (const kube::Deployment& workload : plan.manifest->deployments) {
+    if (!kube::is_autoscaled(*plan.manifest, workload)) count += workload.replicas;
+  }
+  return static_cast<std::int32_t>(count);
+}
+
+Result<void> choose_clusters(Plan& plan, const Options& options) {
+  PlanErrors errors;
+  if (options.name_servers) {
+    plan.embedded = false;
+    plan.name_servers = *options.name_servers;
+    errors.add(stray_addresses(*plan.manifest, plan.redirect(kRocketmq, plan.name_servers)));
+  } else if (plan.embedded) {
+    errors.add(stray_addresses(*plan.manifest, plan.redirect(kRocketmq, net::to_string(options.namesrv_listen))));
+  } else {
+    auto named = name_servers_of(plan);
+    if (!named) return std::unexpected(named.error());
+    plan.name_servers = *named;
+  }
+  plan.bootstrap_servers = options.bootstrap_servers.value_or(bootstrap_servers_of(plan));
+  if (options.bootstrap_servers)
+    errors.add(stray_addresses(*plan.manifest, plan.redirect(kKafka, plan.bootstrap_servers)));
+  plan.new_broker = plan.embedded && options.data_dir.empty();
+  if (!plan.embedded && !options.embedded_only.empty()) {
+    errors.lines.push_back(
+        fmt::format("{}: without effect, as no broker is embedded{}", joined(options.embedded_only, ' '),
+                    plan.name_servers.empty() ? "" : ": the cluster at " + plan.name_servers + " is used"));
+  }
+  return errors.result();
+}
+
+// Invented messages are for a broker that is ours; another's consumers would take them for real.
+Result<void> plan_load(Plan& plan, const Options& options, const std::string& files) {
+  std::string generator_file;
+  bool has_command = false;
+  plan.manifest->for_each_autoscaler([&](const auto& object) {
+    has_command |= object.gantry.load_command.has_value();
+    if (!object.gantry.generator || plan.generator) return;
+    plan.generator = object.gantry.generator;
+    generator_file = object.file;
+  });
+  if (options.generate && !plan.generator && !has_command) {
+    return fail(Errc::invalid_argument,
+                "--generate: there is no annotation gantry/generator in {}, nor gantry/load-command", files);
+  }
+  plan.run_load_commands = has_command && options.generate;
+  if (has_command && !options.generate)
+    plan.manifest->notes.emplace_back("gantry/load-command runs only with --generate");
+  if (!plan.generator || plan.embedded) return {};
+  if (plan.name_servers.empty()) {
+    return fail(Errc::invalid_argument, "{}: gantry/generator sends to RocketMQ only; use gantry/load-command",
+                generator_file);
+  }
+  if (!options.generate) {
+    plan.generator.reset();
+    plan.generator_off =
+        fmt::format("the generator of {} is off on a cluster that is not embedded; --generate turns it on",
+                    std::filesystem::path(generator_file).filename().string());
+  }
+  return {};
+}
+
 }  // namespace
+
+std::vector<const Input*> Plan::all_inputs() const {
+  std::vector<const Input*> all;
+  for (const auto* objects : {&inputs, &job_inputs}) {
+    for (const ObjectInputs& object : *objects) {
+      for (const Input& input : object.scaled_on) all.push_back(&input);
+      for (const Input& input : object.watched) all.push_back(&input);
+    }
+  }
+  return all;
+}
+
+Redirect Plan::redirect(const ClusterKind& kind, std::string to) const {
+  Redirect result{kind, {}, std::move(to)};
+  for (const Input* input : all_inputs()) {
+    if (input->definition.source != kind.source) continue;
+    const auto named = addresses_in(input->named_cluster);
+    result.from.insert(result.from.end(), named.begin(), named.end());
+  }
+  return result;
+}
 
 Result<Plan> make_plan(const Options& options) {
   std::vector<kube::Source> sources;
@@ -100,86 +249,16 @@ Result<Plan> make_plan(const Options& options) {
 
   Plan plan;
   plan.manifest = std::make_shared<kube::Manifest>(std::move(*manifest));
-  std::string problems;
-  std::string generator_file;
-  const auto add_problem = [&problems](const std::string& problem) {
-    if (!problem.empty()) problems += (problems.empty() ? "" : "\n") + problem;
-  };
-  // what ScaledObjects and ScaledJobs have in common; the spec goes to `specs`, what is there at rest is returned
-  const auto add_object = [&](std::string_view kind, const auto& object, auto& specs, auto at_rest) {
-    add_problem(unsupported_triggers(object));
-    add_unused_options(kind, object, plan.manifest->ignored);
-    auto spec = autoscaler::spec_of(object);
-    if (!spec) return add_problem(spec.error().message);
-    plan.replicas_at_rest += at_rest(*spec);
-    specs.push_back(std::move(*spec));
-    if (object.gantry.generator && !plan.generator) {
-      plan.generator = object.gantry.generator;
-      generator_file = object.file;
-    }
-    plan.embedded |= object.gantry.embedded_broker;
-  };
-  for (const kube::ScaledObject& object : plan.manifest->scaled_objects) {
-    add_object("ScaledObject", object, plan.specs, [](const scaling::ScaledObjectSpec& spec) {
-      return spec.idle_replica_count.value_or(spec.min_replica_count);
-    });
-  }
-  for (const kube::ScaledJob& object : plan.manifest->scaled_jobs) {
-    add_object("ScaledJob", object, plan.job_specs,
-               [](const scaling::ScaledJobSpec& spec) { return static_cast<std::int32_t>(spec.jobs_min()); });
-  }
-  // what a container's environment refers to is there
-  const auto check_environment = [&](std::string_view kind, const auto& object, const kube::PodTemplate& pod) {
-    auto environment = kube::resolve_environment(*plan.manifest, pod.main_container(),
-                                                 {.name = object.metadata.name,
-                                                  .namespace_ = object.metadata.namespace_,
-                                                  .uid = object.metadata.name,
-                                                  .labels = pod.metadata.labels,
-                                                  .annotations = pod.metadata.annotations});
-    if (environment) return;
-    add_problem(fmt::format("{}:{}: {} {}: {}", object.file, object.line, kind, object.metadata.name,
-                            environment.error().message));
-  };
-  for (const kube::Deployment& object : plan.manifest->deployments) {
-    check_environment("Deployment", object, object.pod);
-  }
-  for (const kube::ScaledJob& object : plan.manifest->scaled_jobs) {
-    check_environment("ScaledJob", object, object.job.pod);
-  }
-  if (!problems.empty()) return fail(Errc::invalid_argument, "{}", problems);
-  if (plan.manifest->scaled_objects.empty() && plan.manifest->scaled_jobs.empty()) {
-    return fail(Errc::invalid_argument, "{}: no ScaledObject or ScaledJob in it: there is nothing to scale",
+  drop_unreadable_hpas(*plan.manifest, options);
+  if (auto planned = plan_objects(plan, options); !planned) return std::unexpected(planned.error());
+  if (plan.specs.empty() && plan.job_specs.empty()) {
+    return fail(Errc::invalid_argument,
+                "{}: no ScaledObject or ScaledJob in it, and no HorizontalPodAutoscaler: there is nothing to scale",
                 names(sources));
   }
-  if (options.name_servers) {
-    plan.embedded = false;
-    plan.name_servers = *options.name_servers;
-  } else if (!plan.embedded) {
-    auto named = name_servers_of(*plan.manifest);
-    if (!named) return std::unexpected(named.error());
-    if (named->empty()) {
-      return fail(
-          Errc::invalid_argument,
-          "{}: no trigger names a RocketMQ cluster; use --namesrv, or the annotation gantry/embedded-broker: \"true\"",
-          names(sources));
-    }
-    plan.name_servers = *named;
-  }
-  plan.new_broker = plan.embedded && options.data_dir.empty();
-  if (!plan.embedded && !options.embedded_only.empty()) {
-    return fail(Errc::invalid_argument, "{}: without effect, as no broker is embedded: the cluster at {} is used",
-                joined(options.embedded_only, ' '), plan.name_servers);
-  }
-  if (options.generate && !plan.generator) {
-    return fail(Errc::invalid_argument, "--generate: there is no annotation gantry/generator in {}", names(sources));
-  }
-  // invented messages are for a broker that is ours; another's consumers would take them for real
-  if (plan.generator && !plan.embedded && !options.generate) {
-    plan.generator.reset();
-    plan.generator_off =
-        fmt::format("the generator of {} is off on a cluster that is not embedded; --generate turns it on",
-                    std::filesystem::path(generator_file).filename().string());
-  }
+  plan.replicas_at_rest = count_replicas_at_rest(plan);
+  if (auto chosen = choose_clusters(plan, options); !chosen) return std::unexpected(chosen.error());
+  if (auto planned = plan_load(plan, options, names(sources)); !planned) return std::unexpected(planned.error());
   return plan;
 }
 

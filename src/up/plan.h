@@ -10,7 +10,9 @@
 #include "kube/manifest.h"
 #include "scaling/scaled_job_spec.h"
 #include "scaling/spec.h"
+#include "up/inputs.h"
 #include "up/options.h"
+#include "up/redirect.h"
 
 namespace gantry::up {
 
@@ -25,6 +27,17 @@ struct Plan {
   std::map<std::string, std::string> worker_environment;  // unless the YAML sets it: how to reach the cluster
   std::string name_servers;                               // of the cluster to use; with an embedded broker set later
   std::int32_t replicas_at_rest = 0;                      // of all objects together, with the jobs that always run
+
+  std::vector<ObjectInputs> inputs;      // of manifest->scaled_objects, in their order
+  std::vector<ObjectInputs> job_inputs;  // of manifest->scaled_jobs, in their order
+  std::string bootstrap_servers;         // of the Kafka cluster; empty: there is none, or several
+  bool run_load_commands = false;
+  std::string volume_dir;  // set by whoever runs the plan
+  std::string log_dir;     // the same
+
+  std::vector<const Input*> all_inputs() const;
+  // From the addresses that the triggers of this kind name.
+  Redirect redirect(const ClusterKind& kind, std::string to) const;
 };
 
 // Reads the files. The error's message has a line for each problem, with file, line and path.

@@ -18,7 +18,7 @@ void add_readings(const Show& show, std::vector<Problem>& problems) {
     told.insert(runner.last_error());
     problems.push_back({fmt::format("{} {}", kind, runner.object().metadata.name), runner.last_error()});
   };
-  for (const auto& runner : show.runners()) add_runner("scaled object", *runner);
+  for (const auto& runner : show.runners()) add_runner(runner->object().is_hpa() ? "HPA" : "scaled object", *runner);
   for (const auto& object : show.scaled_jobs()) add_runner("scaled job", object->runner());
   for (std::size_t i = 0; i < show.groups().size(); ++i) {
     const auto& reading = show.groups()[i];
@@ -70,6 +70,7 @@ std::vector<Problem> problems_of(const Show& show) {
   }
   if (show.generator() != nullptr && !show.generator()->last_error().empty())
     problems.push_back({"the burst", "cannot be sent now, is tried again: " + show.generator()->last_error()});
+  if (std::string error = show.load_error(); !error.empty()) problems.push_back({"load", std::move(error)});
   return problems;
 }
 

@@ -7,13 +7,10 @@
 #include <boost/json/value.hpp>
 
 #include "base/words.h"
+#include "up/nullable.h"
 
 namespace gantry::up {
 namespace {
-
-boost::json::value nullable(std::optional<std::int64_t> value) {
-  return value ? boost::json::value(*value) : boost::json::value(nullptr);
-}
 
 // "1 replica is", "2 replicas are"
 std::string count_of(std::int64_t number, std::string_view noun) {
@@ -21,14 +18,15 @@ std::string count_of(std::int64_t number, std::string_view noun) {
 }
 
 std::string complaint(const History& history, const Evidence& evidence, const Sample& last) {
-  if (!history.max_lag()) return "the lag was never known";
-  if (*history.max_lag() == 0) return "no backlog was seen";
+  if (!evidence.load_error.empty()) return evidence.load_error;
+  if (evidence.lag_watched && !history.max_lag()) return "the lag was never known";
+  if (history.max_lag() == 0) return "no backlog was seen";
   if (history.max_replicas() <= evidence.replicas_at_rest) {
     return fmt::format("replicas never rose above {}", evidence.replicas_at_rest);
   }
   if (!evidence.burst_complete) return "the generator has not sent its whole burst";
-  if (!last.lag) return "the lag is unknown at the end";
-  if (*last.lag != 0) return fmt::format("{} left at the end", count_of(*last.lag, "message"));
+  if (evidence.lag_watched && !last.lag) return "the lag is unknown at the end";
+  if (last.lag.value_or(0) != 0) return fmt::format("{} left at the end", count_of(*last.lag, "message"));
   if (last.retry.value_or(0) > 0) return "messages that failed are left to be tried again at the end";
   if (last.replicas > evidence.replicas_at_rest) {
     return fmt::format("{} left at the end, expected {}: their cooldownPeriod may take longer than this run",
@@ -56,6 +54,13 @@ std::string doubts(const Deliveries& deliveries) {
 }
 
 boost::json::object to_json(const Sample& sample) {
+  boost::json::array instances;
+  for (const InstanceSample& instance : sample.instances) {
+    instances.push_back({{"name", instance.name},
+                         {"cpu_cores", nullable(instance.cpu_cores)},
+                         {"memory_bytes", nullable(instance.memory_bytes)},
+                         {"records_lag", nullable(instance.records_lag)}});
+  }
   return {{"t_s", sample.t_s},
           {"lag", nullable(sample.lag)},
           {"in_flight", nullable(sample.in_flight)},
@@ -63,7 +68,10 @@ boost::json::object to_json(const Sample& sample) {
           {"replicas", sample.replicas},
           {"incoming", nullable(sample.incoming)},
           {"sent", nullable(sample.sent)},
-          {"consumed", nullable(sample.consumed)}};
+          {"consumed", nullable(sample.consumed)},
+          {"records_lag", nullable(sample.records_lag)},
+          {"rebalance", sample.rebalance},
+          {"instances", std::move(instances)}};
 }
 
 void History::add(const Sample& sample) {
@@ -73,7 +81,10 @@ void History::add(const Sample& sample) {
   if (samples_.size() <= kSamplesMax) return;
   const std::size_t older = kSamplesMax / 2;
   std::size_t kept = 0;
-  for (std::size_t i = 0; i < older; i += 2) samples_[kept++] = samples_[i];
+  for (std::size_t i = 0; i < older; i += 2) {
+    samples_[i].rebalance |= samples_[i + 1].rebalance;
+    samples_[kept++] = samples_[i];
+  }
   samples_.erase(samples_.begin() + static_cast<std::ptrdiff_t>(kept),
                  samples_.begin() + static_cast<std::ptrdiff_t>(older));
 }
@@ -101,7 +112,10 @@ Verdict judge(const History& history, const Evidence& evidence) {
   if (!verdict.ok && !evidence.failing_workers.empty()) verdict.reason += "; " + evidence.failing_workers;
   if (!verdict.ok && evidence.interrupted)
     verdict.reason = fmt::format("interrupted after {:.0f} s: {}", last.t_s, verdict.reason);
-  if (verdict.ok) {
+  if (verdict.ok && !verdict.max_lag) {
+    verdict.reason = fmt::format("replicas rose to {} and are back at {}; no consumer group was watched",
+                                 verdict.max_replicas, verdict.final_replicas);
+  } else if (verdict.ok) {
     verdict.reason = fmt::format("a backlog of {} was absorbed by up to {}, {} back at {}", grouped(*verdict.max_lag),
                                  plural(verdict.max_replicas, "replica"),
                                  verdict.max_replicas == 1 ? "now" : "which are", verdict.final_replicas);

@@ -13,6 +13,14 @@
 
 namespace gantry::up {
 
+// One running replica at one moment. Empty: unknown.
+struct InstanceSample {
+  std::string name;
+  std::optional<double> cpu_cores;
+  std::optional<std::int64_t> memory_bytes;
+  std::optional<double> records_lag;  // as its Kafka consumers report it
+};
+
 // Everything watched, summed, at one moment. Empty: unknown.
 struct Sample {
   double t_s = 0;  // since the start
@@ -24,6 +32,9 @@ struct Sample {
   std::optional<std::int64_t> incoming;  // stored in the watched topics since the start, whoever sent it
   std::optional<std::int64_t> sent;      // of these, by our generator; empty also without one
   std::optional<std::int64_t> consumed;
+  std::optional<double> records_lag{};  // summed over the replicas that report it, as Prometheus would
+  bool rebalance = false;               // a consumer group has rebalanced since the previous sample
+  std::vector<InstanceSample> instances{};
 };
 
 boost::json::object to_json(const Sample& sample);
@@ -56,6 +67,8 @@ struct Evidence {
   std::string failing_workers;           // at the last sample: which, and why; empty: none
   bool interrupted = false;              // by a signal
   std::optional<Deliveries> deliveries;  // empty: workers do not say what they handle
+  std::string load_error{};
+  bool lag_watched = true;  // false: no trigger reads a consumer group, so only the replicas are judged
 };
 
 struct Verdict {

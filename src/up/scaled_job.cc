@@ -2,23 +2,15 @@
 
 #include <spdlog/spdlog.h>
 
-#include "triggers/trigger_value.h"
-
 namespace gantry::up {
 
 Result<std::unique_ptr<ScaledJob>> ScaledJob::create(boost::asio::io_context& io,
                                                      std::shared_ptr<const kube::Manifest> manifest,
                                                      const kube::ScaledJob& object, const scaling::ScaledJobSpec& spec,
-                                                     std::map<std::string, std::string> environment,
+                                                     std::string group, std::map<std::string, std::string> environment,
                                                      autoscaler::ReadTrigger read, Witness* witness) {
   std::unique_ptr<ScaledJob> out(new ScaledJob());
-  out->group_ = object.metadata.name;
-  for (const kube::Trigger& trigger : object.triggers) {
-    if (const auto queries = triggers::lag_queries(trigger); !queries.empty()) {
-      out->group_ = queries.front().group;
-      break;
-    }
-  }
+  out->group_ = std::move(group);
   workload::JobSetOptions options;
   options.environment = std::move(environment);
   if (witness != nullptr) witness->watch(out->group_, object.job.pod, options);

@@ -18,7 +18,7 @@ class ScaledJob {
   static Result<std::unique_ptr<ScaledJob>> create(boost::asio::io_context& io,
                                                    std::shared_ptr<const kube::Manifest> manifest,
                                                    const kube::ScaledJob& object, const scaling::ScaledJobSpec& spec,
-                                                   std::map<std::string, std::string> environment,
+                                                   std::string group, std::map<std::string, std::string> environment,
                                                    autoscaler::ReadTrigger read, Witness* witness);
 
   const kube::ScaledJob& object() const { return runner_->object(); }

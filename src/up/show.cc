@@ -5,11 +5,10 @@
 #include <algorithm>
 #include <numeric>
 
-#include "lag/rocketmq_lag.h"
+#include "kube/candidates.h"
 #include "net/spawn.h"
+#include "rocketmq/admin.h"
 #include "rocketmq/gather.h"
-#include "triggers/marked_lag.h"
-#include "triggers/trigger_value.h"
 #include "up/problems.h"
 
 namespace gantry::up {
@@ -17,9 +16,6 @@ namespace {
 
 using boost::asio::awaitable;
 
-constexpr std::chrono::milliseconds kLagMaxAge{250};  // below every sampling and push interval
-// Three samples: they come a second apart, a little sooner or later. As on the page.
-constexpr double kRateWindowS = 2.5;
 constexpr std::int32_t kTopicQueues = 8;
 constexpr std::chrono::milliseconds kCreateAgain{500};
 constexpr int kCreateAttempts = 20;
@@ -35,9 +31,13 @@ std::string failing_workers_among(const std::vector<Problem>& problems) {
   return text.empty() ? first_about("jobs of", problems) : text;
 }
 
-// Adds a part to a sum that is unknown as soon as a part is.
-void add(std::optional<std::int64_t>& sum, std::optional<std::int64_t> part) {
-  sum = sum && part ? std::optional(*sum + *part) : std::nullopt;
+// The group that a workload's replicas consume as, for all we know; its own name when no trigger says.
+std::string consumer_group_of(const Plan& plan, const kube::Deployment& workload) {
+  for (std::size_t i = 0; i < plan.inputs.size(); ++i) {
+    if (kube::is_target_of(workload, plan.manifest->scaled_objects[i]))
+      return plan.inputs[i].consumer_group(workload.metadata.name);
+  }
+  return workload.metadata.name;
 }
 
 // Of a Deployment or a JobSet.
@@ -49,18 +49,20 @@ awaitable<bool> stopped(Workers& workers, std::chrono::milliseconds grace) {
 
 }  // namespace
 
-Show::Show(boost::asio::io_context& io, Plan plan, std::shared_ptr<rocketmq::Cluster> cluster)
+Show::Show(boost::asio::io_context& io, Plan plan, std::shared_ptr<rocketmq::Cluster> cluster,
+           triggers::SourceTable sources)
     : io_(io),
       plan_(std::move(plan)),
       cluster_(std::move(cluster)),
-      admin_(cluster_),
-      lag_(io, std::make_shared<triggers::MarkedLag>(std::make_shared<lag::RocketmqLag>(cluster_)), kLagMaxAge),
-      consumption_(plan_.new_broker),
+      reader_(io, std::move(sources)),
+      group_monitor_(io, cluster_, plan_.new_broker),
+      replica_monitor_(io, deployments_),
       wakeup_(io) {}
 
 Result<std::unique_ptr<Show>> Show::create(boost::asio::io_context& io, Plan plan,
-                                           std::shared_ptr<rocketmq::Cluster> cluster) {
-  std::unique_ptr<Show> show(new Show(io, std::move(plan), std::move(cluster)));
+                                           std::shared_ptr<rocketmq::Cluster> cluster, triggers::SourceTable sources) {
+  std::unique_ptr<Show> show(new Show(io, std::move(plan), std::move(cluster), std::move(sources)));
+  if (auto bound = show->bind_triggers(); !bound) return std::unexpected(bound.error());
   if (show->plan_.generator) {
     // keys of this run only: an existing cluster may hold those of an earlier one
     const std::string prefix = fmt::format("{}-{}-", show->plan_.generator->topic, autoscaler::now_ms());
@@ -78,7 +80,9 @@ Result<void> Show::make_deployments() {
   for (const kube::Deployment& deployment : plan_.manifest->deployments) {
     workload::DeploymentOptions options;
     options.environment = plan_.worker_environment;
-    groups_of_deployments_.push_back(consumer_group_of(*plan_.manifest, deployment));
+    options.volume_directory = plan_.volume_dir;
+    options.log_directory = plan_.log_dir;
+    groups_of_deployments_.push_back(consumer_group_of(plan_, deployment));
     if (witness_) witness_->watch(groups_of_deployments_.back(), deployment.pod, options);
     auto made = workload::Deployment::create(io_, plan_.manifest, deployment, std::move(options));
     if (!made) return std::unexpected(made.error());
@@ -102,14 +106,13 @@ autoscaler::ScaleTarget Show::target_of(workload::Deployment* deployment) {
 void Show::make_runners() {
   for (std::size_t i = 0; i < plan_.manifest->scaled_objects.size(); ++i) {
     const kube::ScaledObject& object = plan_.manifest->scaled_objects[i];
-    auto deployment = std::ranges::find_if(deployments_, [&](const auto& d) {
-      return d->name() == object.scale_target_ref.name && d->namespace_() == object.metadata.namespace_;
-    });
-    if (deployment == deployments_.end()) continue;  // refused by the manifest's own checks
+    // The manifest's own checks have made sure that the target exists.
+    workload::Deployment* target =
+        std::ranges::find_if(deployments_, [&](const auto& d) { return kube::is_target_of(d->spec(), object); })->get();
+    targets_.push_back(target);
     runners_.push_back(std::make_shared<autoscaler::ScaledObjectRunner>(
-        io_, object, plan_.specs[i], target_of(deployment->get()),
-        [this](const kube::Trigger& trigger) { return read_trigger(trigger); }));
-    watch(object.triggers);
+        io_, object, plan_.specs[i], target_of(target),
+        [this, i, target](std::size_t index) { return read_input(&plan_.inputs[i].scaled_on[index], target); }));
   }
 }
 
@@ -117,34 +120,55 @@ Result<void> Show::make_scaled_jobs() {
   for (std::size_t i = 0; i < plan_.manifest->scaled_jobs.size(); ++i) {
     const kube::ScaledJob& object = plan_.manifest->scaled_jobs[i];
     auto made = ScaledJob::create(
-        io_, plan_.manifest, object, plan_.job_specs[i], plan_.worker_environment,
-        [this](const kube::Trigger& trigger) { return read_trigger(trigger); }, witness_ ? &*witness_ : nullptr);
+        io_, plan_.manifest, object, plan_.job_specs[i], plan_.job_inputs[i].consumer_group(object.metadata.name),
+        plan_.worker_environment,
+        [this, i](std::size_t index) { return read_input(&plan_.job_inputs[i].scaled_on[index], nullptr); },
+        witness_ ? &*witness_ : nullptr);
     if (!made) return std::unexpected(made.error());
     scaled_jobs_.push_back(std::move(*made));
-    watch(object.triggers);
   }
   return {};
 }
 
-void Show::watch(const std::vector<kube::Trigger>& read) {
-  for (const kube::Trigger& trigger : read) {
-    for (const lag::LagQuery& query : triggers::lag_queries(trigger)) {
-      const bool known = std::ranges::any_of(
-          watched_, [&](const auto& w) { return w.topic == query.topic && w.group == query.group; });
-      if (!known) watched_.push_back(query);
-    }
+Result<void> Show::bind_triggers() {
+  for (const Input* input : plan_.all_inputs()) {
+    if (input->kind != Input::Kind::source) continue;
+    auto trigger = reader_.bind(input->definition);
+    if (!trigger) return fail(Errc::invalid_argument, "{}: {}", input->location, triggers::to_string(trigger.error()));
+    group_monitor_.watch(bound_[input] = std::move(*trigger));
   }
+  return {};
 }
 
-awaitable<scaling::TriggerReading> Show::read_trigger(const kube::Trigger& trigger) {
-  if (!trigger.rocketmq) {
-    scaling::TriggerReading reading;
-    reading.error = fmt::format("{}: triggers of this type, or of another scaler, cannot be read here", trigger.type);
-    co_return reading;
+awaitable<scaling::TriggerReading> Show::read_input(const Input* input, const workload::Deployment* target) {
+  if (input->kind != Input::Kind::source) co_return replica_monitor_.read(*target, *input);
+  auto read = co_await bound_.at(input)->read(kReadingMaxAge);
+  if (read) co_return std::move(read->value);
+  scaling::TriggerReading failed;
+  failed.error = read.error().message;
+  co_return failed;
+}
+
+void Show::start_load() {
+  if (generator_) generator_->start();
+  if (!plan_.run_load_commands) return;
+  plan_.manifest->for_each_autoscaler([this](const auto& object) {
+    if (!object.gantry.load_command) return;
+    const std::string log =
+        plan_.log_dir.empty() ? "" : fmt::format("{}/{}-load.log", plan_.log_dir, object.metadata.name);
+    load_commands_.emplace_back(io_, *object.gantry.load_command, plan_.worker_environment, log);
+  });
+}
+
+bool Show::load_complete() const {
+  return (!generator_ || generator_->complete()) && std::ranges::all_of(load_commands_, &LoadCommand::succeeded);
+}
+
+std::string Show::load_error() const {
+  for (const LoadCommand& command : load_commands_) {
+    if (!command.error().empty()) return "the load command failed: " + command.error();
   }
-  std::vector<Result<lag::LagReading>> readings;
-  for (const lag::LagQuery& query : triggers::lag_queries(trigger)) readings.push_back(co_await lag_.read(query));
-  co_return triggers::trigger_value(*trigger.rocketmq, readings);
+  return "";
 }
 
 void Show::start() { net::spawn(io_, "the loop of gantry up", run()); }
@@ -157,7 +181,8 @@ awaitable<void> Show::run() {
   }
   for (auto& runner : runners_) runner->start();
   for (auto& object : scaled_jobs_) object->runner().start();
-  if (generator_) generator_->start();
+  replica_monitor_.start();
+  start_load();
   while (!stopped_) {
     const auto next = std::chrono::steady_clock::now() + kSampleInterval;
     co_await sample();
@@ -169,7 +194,13 @@ awaitable<void> Show::run() {
 
 // An empty broker has no topics: without this the first reading would be an error until the first message.
 awaitable<void> Show::create_topics() {
-  for (const lag::LagQuery& query : watched_) {
+  std::vector<triggers::Subscription> wanted;
+  for (const Input* input : plan_.all_inputs()) {
+    if (input->info.source == kRocketmq.source)
+      std::ranges::copy(input->info.subscriptions, std::back_inserter(wanted));
+  }
+  rocketmq::AdminQueries admin(cluster_);
+  for (const triggers::Subscription& query : wanted) {
     wire::TopicConfig topic;
     topic.topic_name = query.topic;
     topic.read_queue_nums = kTopicQueues;
@@ -177,7 +208,7 @@ awaitable<void> Show::create_topics() {
     for (int attempt = 0; attempt < kCreateAttempts && !stopped_; ++attempt) {
       auto known = co_await cluster_->route(query.topic, rocketmq::Freshness::now);
       if (known) break;
-      auto created = co_await admin_.create_topic(topic);
+      auto created = co_await admin.create_topic(topic);
       if (created) break;
       spdlog::warn("topic {} cannot be created yet: {}", query.topic, created.error().message);
       co_await wakeup_.wait(kCreateAgain);
@@ -189,34 +220,25 @@ awaitable<void> Show::stop(std::chrono::milliseconds grace) {
   stopped_ = true;
   wakeup_.notify();
   if (generator_) generator_->stop();
+  for (LoadCommand& command : load_commands_) command.stop();
+  replica_monitor_.stop();
   for (auto& runner : runners_) runner->stop();
   for (auto& object : scaled_jobs_) object->runner().stop();
   std::vector<awaitable<bool>> ends;  // of all at the same time: the grace is there once
   for (auto& deployment : deployments_) ends.push_back(stopped(*deployment, grace));
   for (auto& object : scaled_jobs_) ends.push_back(stopped(object->jobs(), grace));
   co_await rocketmq::gather(io_, std::move(ends));
-  cluster_->stop();
+  reader_.stop();
+  if (cluster_) cluster_->stop();
 }
 
 awaitable<void> Show::sample() {
-  Sample sample;
   const bool sent_all = generator_ && generator_->complete();  // before the reading: what it finds is after the burst
-  std::vector<Result<lag::LagReading>> groups;
-  for (const lag::LagQuery& query : watched_) groups.push_back(co_await lag_.read(query));
-  groups_ = std::move(groups);
-  sample.lag = sample.in_flight = sample.oldest_age_ms = sample.retry = 0;
-  for (const auto& reading : groups_) {
-    add(sample.lag, reading ? reading->lag : std::nullopt);
-    add(sample.in_flight, reading ? reading->in_flight : std::nullopt);
-    add(sample.retry, reading ? reading->retry : std::nullopt);
-    const auto age = reading ? reading->oldest_age_ms : std::nullopt;
-    sample.oldest_age_ms =
-        sample.oldest_age_ms && age ? std::optional(std::max(*sample.oldest_age_ms, *age)) : std::nullopt;
-  }
+  Sample sample = co_await group_monitor_.read();
+  if (stopped_) co_return;  // replicas that are being stopped must not count as scaled in
+  replica_monitor_.add_to(sample);
   if (witness_) count_consumers();
-  look_for_progress();
   sample.t_s = std::round(uptime_s() * 10) / 10;
-  co_await read_topics(sample.t_s);
   std::int32_t existing = 0;
   for (const auto& deployment : deployments_) {
     sample.replicas += deployment->ready();
@@ -231,8 +253,6 @@ awaitable<void> Show::sample() {
   replicas_at_work_ = existing > plan_.replicas_at_rest;
   failing_workers_ = failing_workers_among(problems_of(*this));
   if (generator_) sample.sent = generator_->sent();
-  sample.incoming = incoming_since_start();
-  sample.consumed = consumption_.update(watched_, groups_);
   burst_over_ |= burst_consumed_ && sample.lag.value_or(0) > 0;
   burst_consumed_ |= sent_all && sample.lag == 0 && sample.retry.value_or(0) == 0;
   last_ = sample;
@@ -242,7 +262,7 @@ awaitable<void> Show::sample() {
 }
 
 void Show::count_consumers() {
-  for (const auto& [group, consumers] : consumers_by_group(watched_, groups_)) {
+  for (const auto& [group, consumers] : consumers_by_group(watched(), groups())) {
     std::int64_t processes = 0;
     for (std::size_t d = 0; d < deployments_.size(); ++d) {
       if (groups_of_deployments_[d] == group)
@@ -255,97 +275,22 @@ void Show::count_consumers() {
   }
 }
 
-awaitable<void> Show::read_topics(double now_s) {
-  std::vector<TopicView> views;
-  std::vector<std::string> names;
-  for (const lag::LagQuery& query : watched_) {
-    if (std::ranges::find(names, query.topic) == names.end()) names.push_back(query.topic);
-  }
-  for (const std::string& name : names) {
-    TopicView view{name, 0, 0, {}};
-    std::optional<std::int64_t> ends = 0;
-    auto route = co_await cluster_->route(name);
-    std::vector<wire::BrokerData> brokers;
-    if (route) {
-      brokers = route->brokers;
-    } else {
-      view.queues = view.messages = ends = std::nullopt;
-    }
-    for (const wire::BrokerData& broker : brokers) {
-      const std::string* master = rocketmq::master_of(broker);
-      // no conditional operator around co_await: g++ 12 copies its result bit by bit
-      Result<wire::TopicStatsTable> stats = fail(Errc::unavailable, "no master");
-      if (master != nullptr) stats = co_await admin_.topic_stats(*master, name);
-      if (!stats) {
-        view.queues = view.messages = ends = std::nullopt;
-        break;
-      }
-      for (const auto& [queue, offsets] : stats->offset_table) {
-        add(view.queues, 1);
-        add(view.messages, offsets.max_offset - offsets.min_offset);
-        add(ends, offsets.max_offset);
-      }
-    }
-    Arrivals& arrivals = arrivals_[name];
-    arrivals.known = ends.has_value();
-    if (!route && route.error().code == Errc::not_found && !arrivals.first) arrivals.unborn = true;
-    if (ends) {
-      if (!arrivals.first) arrivals.first = plan_.new_broker || arrivals.unborn ? 0 : *ends;
-      arrivals.count = std::max(arrivals.count, *ends - *arrivals.first);
-    }
-    auto& past = topic_offsets_[name];
-    if (ends) past.emplace_back(now_s, *ends);
-    while (past.size() > 2 && now_s - past[1].first >= kRateWindowS) past.pop_front();
-    if (ends && past.size() > 1 && past.back().first > past.front().first) {
-      view.rate = std::max(0.0, static_cast<double>(past.back().second - past.front().second) /
-                                    (past.back().first - past.front().first));
-    }
-    views.push_back(std::move(view));
-  }
-  topics_ = std::move(views);
-}
-
-// What is in the topics' queues now and was not when they were first seen.
-std::optional<std::int64_t> Show::incoming_since_start() {
-  std::int64_t total = 0;
-  for (const auto& [topic, arrivals] : arrivals_) {
-    if (!arrivals.known) return std::nullopt;
-    total += arrivals.count;
-  }
-  return total;
-}
-
-void Show::look_for_progress() {
-  progress_.resize(groups_.size());
-  for (std::size_t i = 0; i < groups_.size(); ++i) {
-    if (!groups_[i]) continue;
-    std::int64_t offsets = 0;
-    for (const lag::QueueReading& queue : groups_[i]->queues) offsets += queue.consumer_offset.value_or(0);
-    if (std::exchange(progress_[i].offsets, offsets) != offsets) progress_[i].since_s = uptime_s();
-  }
-}
-
-std::string Show::missing_consumers(std::size_t watched) const {
-  if (watched >= groups_.size() || !groups_[watched] || watched >= progress_.size()) return "";
-  const lag::LagReading& reading = *groups_[watched];
+std::string Show::missing_consumers(std::size_t index) const {
+  if (!groups()[index]) return "";
+  const lag::LagReading& reading = *groups()[index];
   GroupAtWork now;
   now.lag = reading.lag;
   now.consumers = reading.consumers;
   now.pop = reading.pop;
-  now.standstill_s = uptime_s() - progress_[watched].since_s;
-  std::set<const workload::Deployment*> counted;
-  for (const auto& runner : runners_) {
-    const kube::ScaledObject& object = runner->object();
-    const bool reads = std::ranges::any_of(object.triggers, [&](const kube::Trigger& trigger) {
-      if (!trigger.rocketmq || trigger.rocketmq->consumer_group != watched_[watched].group) return false;
-      now.pop |= trigger.rocketmq->mode == kube::ConsumeMode::pop;
+  now.standstill_s = group_monitor_.standstill_s(index);
+  for (std::size_t i = 0; i < targets_.size(); ++i) {
+    const bool reads = std::ranges::any_of(plan_.inputs[i].scaled_on, [&](const Input& input) {
+      if (input.info.consumer_group != group_monitor_.info(index).consumer_group) return false;
+      now.pop |= input.info.shared_queues;
       return true;
     });
-    const auto deployment = std::ranges::find_if(deployments_, [&](const auto& d) {
-      return d->name() == object.scale_target_ref.name && d->namespace_() == object.metadata.namespace_;
-    });
-    if (!reads || deployment == deployments_.end() || !counted.insert(deployment->get()).second) continue;
-    for (const workload::ReplicaStatus& replica : (*deployment)->replicas()) {
+    if (!reads) continue;
+    for (const workload::ReplicaStatus& replica : targets_[i]->replicas()) {
       if (replica.state != workload::ReplicaState::running || !replica.started_at) continue;
       ++now.running;
       const std::chrono::duration<double> runs = std::chrono::system_clock::now() - *replica.started_at;
@@ -372,7 +317,7 @@ std::optional<double> Show::rate(std::optional<std::int64_t> Sample::* member) c
 
 std::string Show::phase() const {
   Situation now;
-  for (const auto& reading : groups_) {
+  for (const auto& reading : groups()) {
     if (reading && reading->lag) continue;
     now.lag_unknown = !reading                   ? reading.error().message
                       : reading->unknown.empty() ? "no reason given"
@@ -384,7 +329,10 @@ std::string Show::phase() const {
   now.missing_consumers = first_about("group", problems);
   now.lag = last_.lag.value_or(0);
   now.retry = last_.retry.value_or(0);
-  now.groups = groups_.size();
+  std::set<std::string> names;
+  for (const lag::LagQuery& query : watched()) names.insert(query.group);
+  now.groups = names.size();
+  now.lag_watched = !group_monitor_.empty();
   now.replicas = last_.replicas;
   now.replicas_at_rest = plan_.replicas_at_rest;
   now.burst = burst_situation();
@@ -408,7 +356,9 @@ std::optional<BurstSituation> Show::burst_situation() const {
 Evidence Show::evidence() const {
   Evidence evidence;
   evidence.replicas_at_rest = plan_.replicas_at_rest;
-  if (generator_) evidence.burst_complete = generator_->complete();
+  evidence.burst_complete = load_complete();
+  evidence.load_error = load_error();
+  evidence.lag_watched = !group_monitor_.empty();
   evidence.replicas_at_work = replicas_at_work_;
   evidence.failing_workers = failing_workers_;
   evidence.interrupted = interrupted_;
@@ -427,6 +377,8 @@ bool Show::all_have_spoken() const {
   return std::ranges::none_of(deployments_, ends) && std::ranges::none_of(scaled_jobs_, runs);
 }
 
-bool Show::absorbed() const { return generator_ && generator_->complete() && all_have_spoken() && verdict().ok; }
+bool Show::absorbed() const {
+  return (generator_ || !load_commands_.empty()) && load_complete() && all_have_spoken() && verdict().ok;
+}
 
 }  // namespace gantry::up

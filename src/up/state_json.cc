@@ -4,7 +4,7 @@
 #include <boost/json/value.hpp>
 #include <cmath>
 
-#include "triggers/trigger_value.h"
+#include "up/nullable.h"
 
 namespace gantry::up {
 namespace {
@@ -12,11 +12,6 @@ namespace {
 namespace json = boost::json;
 
 constexpr std::size_t kOutputLines = 20;
-
-template <class T>
-json::value nullable(const std::optional<T>& value) {
-  return value ? json::value(*value) : json::value(nullptr);
-}
 
 json::value rounded(std::optional<double> value) {
   return value ? json::value(std::round(*value * 10) / 10) : json::value(nullptr);
@@ -28,7 +23,8 @@ std::int64_t epoch_ms(std::chrono::system_clock::time_point at) {
 
 json::object totals_of(const Show& show) {
   const Sample& last = show.last_sample();
-  std::optional<std::int64_t> ready = 0;
+  std::optional<std::int64_t> ready;
+  if (!show.groups().empty()) ready = 0;
   for (const auto& reading : show.groups()) {
     const auto part = reading ? reading->ready : std::nullopt;
     ready = ready && part ? std::optional(*ready + *part) : std::nullopt;
@@ -50,7 +46,8 @@ bool is_note(std::string_view reason) {
   return reason.ends_with(lag::kNeverCommitted) || reason.ends_with(lag::kPopNotTold);
 }
 
-json::object group_of(const lag::LagQuery& query, const Result<lag::LagReading>& result, const std::string& problem) {
+json::object group_of(const std::string& source, const lag::LagQuery& query, const Result<lag::LagReading>& result,
+                      const std::string& problem) {
   lag::LagReading reading;
   if (result) {
     reading = *result;
@@ -69,6 +66,7 @@ json::object group_of(const lag::LagQuery& query, const Result<lag::LagReading>&
   }
   return {{"topic", query.topic},
           {"group", query.group},
+          {"source", source},
           {"lag", nullable(reading.lag)},
           {"in_flight", nullable(reading.in_flight)},
           {"ready", nullable(reading.ready)},
@@ -82,26 +80,25 @@ json::object group_of(const lag::LagQuery& query, const Result<lag::LagReading>&
           {"problem", problem}};
 }
 
-std::string metric_text(const kube::Trigger& trigger, const std::string& metric) {
-  const auto queries = triggers::lag_queries(trigger);
-  if (queries.empty()) return metric;
+std::string metric_text(const Input& input, const std::string& metric) {
+  const triggers::TriggerInfo& info = input.info;
+  if (info.consumer_group.empty()) return info.subject.empty() ? metric : info.subject;
+  if (info.subscriptions.empty()) return fmt::format("{} of {}", metric, info.consumer_group);
   std::string topics;
-  for (const lag::LagQuery& query : queries) topics += (topics.empty() ? "" : ",") + query.topic;
-  return fmt::format("{} of {}/{}", metric, topics, queries.front().group);
+  for (const triggers::Subscription& each : info.subscriptions) topics += (topics.empty() ? "" : ",") + each.topic;
+  return fmt::format("{} of {}/{}", metric, topics, info.subscriptions.front().group);
 }
 
 // read: the newest metrics, in the order of the specs; may be empty.
-json::array triggers_of(const std::vector<kube::Trigger>& written, const std::vector<scaling::TriggerSpec>& specs,
-                        const std::vector<scaling::ResolvedMetric>& read) {
+json::array triggers_of(const ObjectInputs& inputs, const std::vector<scaling::ResolvedMetric>& read) {
   json::array triggers;
   std::size_t next = 0;
-  for (std::size_t i = 0; i < specs.size(); ++i) {
-    const kube::Trigger& trigger = written[i];
-    for (const scaling::MetricSpec& metric : specs[i].metrics) {
+  for (const Input& trigger : inputs.scaled_on) {
+    for (const scaling::MetricSpec& metric : trigger.spec.metrics) {
       const scaling::ResolvedMetric* now = next < read.size() ? &read[next] : nullptr;
       const bool counted = now != nullptr && !now->why_counted.empty();
       ++next;
-      triggers.push_back({{"name", specs[i].name},
+      triggers.push_back({{"name", trigger.spec.name},
                           {"type", trigger.type},
                           {"metric", metric_text(trigger, metric.name)},
                           {"value", now != nullptr ? nullable(now->measured) : json::value(nullptr)},
@@ -124,13 +121,14 @@ json::array lines_of(const scaling::Explanation& explanation) {
   return lines;
 }
 
-json::object scaled_object_of(const autoscaler::ScaledObjectRunner& runner) {
+json::object scaled_object_of(const autoscaler::ScaledObjectRunner& runner, const ObjectInputs& inputs) {
   const kube::ScaledObject& object = runner.object();
   const scaling::ScaledObjectSpec& spec = runner.autoscaler().spec();
   const auto replicas = runner.replicas();
   const bool decided = runner.decided_at_ms().has_value();
   return {{"name", object.metadata.name},
           {"namespace", object.metadata.namespace_},
+          {"kind", std::string(object.kind())},
           {"target", fmt::format("{}/{}", object.scale_target_ref.kind, object.scale_target_ref.name)},
           {"min", spec.min_replica_count},
           {"max", spec.max_replica_count},
@@ -138,13 +136,13 @@ json::object scaled_object_of(const autoscaler::ScaledObjectRunner& runner) {
           {"desired", decided ? json::value(replicas.desired) : json::value(nullptr)},
           {"paused", spec.pause.paused || spec.pause.paused_replicas.has_value()},
           {"active", nullable(runner.active())},
-          {"triggers", triggers_of(object.triggers, spec.triggers, runner.autoscaler().metrics())},
+          {"triggers", triggers_of(inputs, runner.autoscaler().metrics())},
           {"last_error", runner.last_error()},
           {"explanation", lines_of(runner.explain())},
           {"decided_at_ms", nullable(runner.decided_at_ms())}};
 }
 
-json::object scaled_job_of(const ScaledJob& scaled_job) {
+json::object scaled_job_of(const ScaledJob& scaled_job, const ObjectInputs& inputs) {
   const autoscaler::ScaledJobRunner& runner = scaled_job.runner();
   const workload::JobSet& jobs = scaled_job.jobs();
   const std::optional<scaling::JobDecision>& decision = runner.decision();
@@ -161,8 +159,7 @@ json::object scaled_job_of(const ScaledJob& scaled_job) {
           {"failed", jobs.failed()},
           {"paused", runner.spec().paused},
           {"active", told ? json::value(decision->active) : json::value(nullptr)},
-          {"triggers", triggers_of(scaled_job.object().triggers, runner.spec().triggers,
-                                   decision ? decision->metrics : std::vector<scaling::ResolvedMetric>())},
+          {"triggers", triggers_of(inputs, decision ? decision->metrics : std::vector<scaling::ResolvedMetric>())},
           {"last_error", runner.last_error()},
           {"last_failure", jobs.last_error()},
           {"explanation", lines_of(decision ? decision->explanation : scaling::Explanation())},
@@ -243,20 +240,22 @@ json::object worker_of(const workload::JobSet& jobs, const workload::JobStatus& 
 json::object state_json(const Show& show, const Program& program) {
   json::array groups, topics, objects, jobs, workers;
   for (std::size_t i = 0; i < show.groups().size(); ++i)
-    groups.push_back(group_of(show.watched()[i], show.groups()[i], show.missing_consumers(i)));
+    groups.push_back(
+        group_of(show.group_monitor().info(i).source, show.watched()[i], show.groups()[i], show.missing_consumers(i)));
   for (const TopicView& topic : show.topics()) {
     topics.push_back({{"topic", topic.topic},
                       {"queues", nullable(topic.queues)},
                       {"messages", nullable(topic.messages)},
                       {"rate", rounded(topic.rate)}});
   }
-  for (const auto& runner : show.runners()) objects.push_back(scaled_object_of(*runner));
+  for (const auto& runner : show.runners())
+    objects.push_back(scaled_object_of(*runner, show.plan().inputs[objects.size()]));
   for (const auto& deployment : show.deployments()) {
     for (const workload::ReplicaStatus& replica : deployment->replicas())
       workers.push_back(worker_of(*deployment, replica));
   }
   for (const auto& object : show.scaled_jobs()) {
-    jobs.push_back(scaled_job_of(*object));
+    jobs.push_back(scaled_job_of(*object, show.plan().job_inputs[jobs.size()]));
     for (const workload::JobStatus& job : object->jobs().jobs()) {
       if (!workload::is_finished(job.state)) workers.push_back(worker_of(object->jobs(), job));
     }
@@ -273,6 +272,9 @@ json::object state_json(const Show& show, const Program& program) {
           {"now_ms", autoscaler::now_ms()},
           {"mode", show.plan().embedded ? "embedded" : "cluster"},
           {"name_servers", std::move(name_servers)},
+          {"bootstrap_servers", show.plan().bootstrap_servers},
+          {"lag_watched", !show.group_monitor().empty()},
+          {"load_error", show.load_error()},
           {"uptime_s", std::round(show.uptime_s() * 10) / 10},
           {"phase", show.phase()},
           {"totals", totals_of(show)},

@@ -3,8 +3,6 @@
 #include <algorithm>
 #include <utility>
 
-#include "triggers/trigger_value.h"
-
 namespace gantry::up {
 namespace {
 
@@ -19,18 +17,6 @@ bool has_said_all(const workload::Exit& exit, bool ours) {
 }
 
 }  // namespace
-
-std::string consumer_group_of(const kube::Manifest& manifest, const kube::Deployment& deployment) {
-  for (const kube::ScaledObject& object : manifest.scaled_objects) {
-    if (object.scale_target_ref.name != deployment.metadata.name ||
-        object.metadata.namespace_ != deployment.metadata.namespace_)
-      continue;
-    for (const kube::Trigger& trigger : object.triggers) {
-      if (const auto queries = triggers::lag_queries(trigger); !queries.empty()) return queries.front().group;
-    }
-  }
-  return deployment.metadata.name;
-}
 
 std::map<std::string, std::int64_t> consumers_by_group(const std::vector<lag::LagQuery>& watched,
                                                        const std::vector<Result<lag::LagReading>>& readings) {

@@ -15,10 +15,6 @@
 
 namespace gantry::up {
 
-// The group that a deployment's workers consume as, for all we know: that of the first trigger which scales it; its own
-// name when there is none.
-std::string consumer_group_of(const kube::Manifest& manifest, const kube::Deployment& deployment);
-
 // How many consumers each group has by the readings of one sample, as far as they say so. A group that reads several
 // topics has a reading for each of them, and all of these see the same consumers.
 std::map<std::string, std::int64_t> consumers_by_group(const std::vector<lag::LagQuery>& watched,

@@ -1,11 +1,12 @@
-// A Kubernetes Deployment as local processes: set_replicas(n) starts and stops them. What the ReplicaSet controller and
-// the kubelet do on a cluster, as far as one machine needs it.
+// A Kubernetes Deployment or StatefulSet as local processes: set_replicas(n) starts and stops them. What the workload's
+// controller and the kubelet do on a cluster, as far as one machine needs it.
 #pragma once
 
 #include <boost/asio/awaitable.hpp>
 #include <map>
 
 #include "kube/manifest.h"
+#include "workload/pod_sandbox.h"
 #include "workload/replica.h"
 
 namespace gantry::workload {
@@ -24,6 +25,7 @@ struct DeploymentOptions {
   std::function<void(std::string_view replica, const Exit& exit)> on_end;
   // After every change of a replica's state. Must not destroy the Deployment.
   std::function<void()> on_change;
+  std::string volume_directory{};  // parent of the replicas' volumes; empty: they get none
 };
 
 // All calls on the thread of the io_context, which must outlive the Deployment.
@@ -42,6 +44,9 @@ class Deployment {
 
   const std::string& name() const { return spec_.metadata.name; }
   const std::string& namespace_() const { return spec_.metadata.namespace_; }
+  const kube::Deployment& spec() const { return spec_; }
+  // The local port that stands for a containerPort of the replica with this index.
+  std::optional<std::uint16_t> local_port(int index, std::int32_t container_port) const;
 
   // Errors: invalid_argument (negative, or above replicas_max), cancelled (after stop()).
   Result<void> set_replicas(int count);
@@ -62,8 +67,11 @@ class Deployment {
   Deployment(boost::asio::io_context& io, std::shared_ptr<const kube::Manifest> manifest, kube::Deployment spec,
              DeploymentOptions options);
 
-  Result<Command> command_for(const std::string& replica) const;
-  void add_replica();
+  Result<Command> command_for(int index, const PodSandbox& sandbox) const;
+  std::string replica_name(int index) const;
+  void reconcile_stateful_set();
+  Result<Command> prepare_replica(int index);
+  void add_replica(int index);
   void remove_replica();
   void remove(int index);
   void changed(int index);
@@ -75,7 +83,9 @@ class Deployment {
   DeploymentOptions options_;
   int desired_ = 0;
   bool stopped_ = false;
+  bool reconciling_ = false;
   std::string last_error_;
+  std::map<int, PodSandbox> sandboxes_;               // by index
   std::map<int, std::unique_ptr<Replica>> replicas_;  // by index; terminating ones keep theirs until they are gone
   boost::asio::steady_timer all_gone_;                // never expires by itself: cancelled when the last replica goes
 };

@@ -33,6 +33,9 @@ Result<Command> pod_command(const kube::Manifest& manifest, const kube::PodTempl
   if (!variables) return std::unexpected(variables.error());
 
   for (const auto& [name, value] : environment) variables->try_emplace(name, value);
+  kube::StringMap known = *variables;
+  known.try_emplace("POD_NAME", identity.name);
+  for (const auto& [name, value] : pod.local_env) (*variables)[name] = kube::expand_variables(value, known);
   Command command;
   if (pod.local_command) {
     command.argv = kube::resolve_command(*pod.local_command, *variables);

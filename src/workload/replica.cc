@@ -39,10 +39,10 @@ std::string_view to_string(ReplicaState state) {
   return "Unknown";
 }
 
-Replica::Replica(boost::asio::io_context& io, int index, std::string name, Command command, RestartPolicy restart,
+Replica::Replica(boost::asio::io_context& io, int index, std::string name, Prepare prepare, RestartPolicy restart,
                  OutputLimits limits, std::string log_file, Events events)
     : io_(io),
-      command_(std::move(command)),
+      prepare_(std::move(prepare)),
       restart_(restart),
       events_(std::move(events)),
       output_(limits, std::move(log_file)),
@@ -65,6 +65,12 @@ void Replica::start() { run(); }
 
 // The handlers name `this` without keeping it: the destructor abandons the process, which then calls none of them.
 void Replica::run() {
+  if (prepare_) {
+    auto command = prepare_();
+    if (!command) return end_run(ReplicaState::failed, command.error().message);
+    command_ = std::move(*command);
+    prepare_ = nullptr;
+  }
   run_since_ = steady_clock::now();
   lines_before_ = output_.lines_ever();
   auto process =

@@ -56,7 +56,10 @@ class Replica {
     std::function<void()> gone;  // after stop(): no process is left; the replica may be destroyed in it
   };
 
-  Replica(boost::asio::io_context& io, int index, std::string name, Command command, RestartPolicy restart,
+  // Called before each start until it has succeeded once. A failure is retried like a failed start.
+  using Prepare = std::function<Result<Command>()>;
+
+  Replica(boost::asio::io_context& io, int index, std::string name, Prepare prepare, RestartPolicy restart,
           OutputLimits limits, std::string log_file, Events events);
   ~Replica();
   Replica(const Replica&) = delete;
@@ -83,6 +86,7 @@ class Replica {
 
   boost::asio::io_context& io_;
   const std::chrono::steady_clock::time_point created_at_ = std::chrono::steady_clock::now();
+  Prepare prepare_;
   Command command_;
   RestartPolicy restart_;
   Events events_;

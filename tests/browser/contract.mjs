@@ -2,7 +2,8 @@
 // Kinds: n number, n? number or null, s string, s? string or null, b boolean, b? boolean or null; [x] list of x; {..} object, with $null
 // also null.
 
-const sample = { t_s: 'n', lag: 'n?', in_flight: 'n?', oldest_age_ms: 'n?', replicas: 'n', incoming: 'n?', sent: 'n?', consumed: 'n?' };
+const sample = { t_s: 'n', lag: 'n?', in_flight: 'n?', oldest_age_ms: 'n?', replicas: 'n', incoming: 'n?', sent: 'n?', consumed: 'n?',
+  records_lag: 'n?', rebalance: 'b', instances: [{ name: 's', cpu_cores: 'n?', memory_bytes: 'n?', records_lag: 'n?' }] };
 
 export const history = { samples: [sample] };
 
@@ -12,6 +13,9 @@ export const state = {
   now_ms: 'n',
   mode: 's',
   name_servers: ['s'],
+  bootstrap_servers: 's',
+  lag_watched: 'b',
+  load_error: 's',
   uptime_s: 'n',
   phase: 's',
   totals: {
@@ -19,13 +23,13 @@ export const state = {
   },
   generator: { $null: true, topic: 's', total: 'n', sent: 'n', error: 's' },
   groups: [{
-    topic: 's', group: 's', lag: 'n?', in_flight: 'n?', ready: 'n?', oldest_age_ms: 'n?', retry: 'n?', dlq: 'n?', consumers: 'n?',
+    topic: 's', group: 's', source: 's', lag: 'n?', in_flight: 'n?', ready: 'n?', oldest_age_ms: 'n?', retry: 'n?', dlq: 'n?', consumers: 'n?',
     queues: [{ broker: 's', queue_id: 'n', broker_offset: 'n?', consumer_offset: 'n?', lag: 'n?' }],
     unknown: ['s'], notes: ['s'], problem: 's',
   }],
   topics: [{ topic: 's', queues: 'n?', messages: 'n?', rate: 'n?' }],
   scaled_objects: [{
-    name: 's', namespace: 's', target: 's', min: 'n', max: 'n', current: 'n', desired: 'n?', paused: 'b', active: 'b?',
+    name: 's', namespace: 's', kind: 's', target: 's', min: 'n', max: 'n', current: 'n', desired: 'n?', paused: 'b', active: 'b?',
     triggers: [{ name: 's', type: 's', metric: 's', value: 'n?', target: 'n?', target_type: 's', error: 's', counted_as: 'n?', why_counted: 's' }],
     last_error: 's',
     explanation: [{ key: 's', text: 's' }],

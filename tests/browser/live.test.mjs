@@ -10,6 +10,7 @@ import { after, before, describe, test } from 'node:test';
 import { fileURLToPath } from 'node:url';
 import { differences, history, state } from './contract.mjs';
 import { launch, open } from './browser.mjs';
+import { startGantry } from './gantry.mjs';
 import { binary, picture, without } from './real.mjs';
 
 const example = readFileSync(resolve(dirname(fileURLToPath(import.meta.url)), '../../examples/orders.yaml'), 'utf8');
@@ -134,5 +135,23 @@ describe('the page of a real gantry up', () => {
     assert.match(await page.getByTestId('status').innerText(), /keeps? failing: \/bin\/sh exited with code 3[\s\S]*cannot open ledger\.db/);
     assert.match(await page.getByTestId('worker').first().innerText(), /cannot open ledger\.db/);
     await picture(page, 'live-dying', { fullPage: true });
+  });
+
+  check('GivenAnHpaWithoutABroker_WhenItScalesOut_ThenEachReplicaIsChartedAndTheRebalanceIsMarked', async () => {
+    const manifest = fileURLToPath(new URL('../../examples/hpa-statefulset.yaml', import.meta.url));
+    const { found: [url], stop } = await startGantry(binary, ['up', '-f', manifest, '--http', '127.0.0.1:0', '--volumes', dir], [/page +(http:\S+)/]);
+    cleanup.push(() => stop('SIGINT'));
+    const { page, errors, close } = await open(browser, url);
+    const chart = (label) => page.getByRole('group', { name: label }).waitFor();
+    await chart(/^records-lag per replica.*app-0 now 0/);
+    writeFileSync(join(dir, 'default/state-app-0/metrics'), 'demo_records_lag 150\ndemo_rebalance_total 1\n');
+    await chart(/^records-lag per replica.*app-0 now 150.*app-1 now 0/);
+    await chart(/^CPU per replica.*app-1 now \d/);
+    await chart(/^Memory per replica.*app-1 now [1-9]/);
+    assert.match(await page.locator('.axis-note').innerText(), /mark rebalances \(1\)/);
+    await page.getByRole('heading', { name: 'Healthy', exact: true }).waitFor();
+    assert.deepEqual(differences(await (await fetch(new URL('api/state', url))).json(), state), []);
+    assert.deepEqual(errors, []);
+    await close();
   });
 });

@@ -191,6 +191,7 @@ export class Simulation {
       incoming: blind ? null : Math.floor(this.sent),
       sent: Math.floor(this.sent),
       consumed: blind ? null : Math.floor(this.consumed),
+      records_lag: null, rebalance: false, instances: [],
     });
   }
 
@@ -245,6 +246,7 @@ export class Simulation {
       now_ms: Math.round(this.epoch_ms + this.t * 1000),
       mode: this.scenario === 'unknown' ? 'cluster' : this.mode,
       name_servers: [this.nameServer],
+      bootstrap_servers: '', lag_watched: true, load_error: '',
       uptime_s: this.t,
       phase: this.phase(),
       generator: empty ? null : { topic: 'orders', total: BURST_MESSAGES, sent: Math.floor(this.sent), error: '' },
@@ -265,13 +267,13 @@ export class Simulation {
           topic: 'orders', group: 'orders-workers',
           lag: known(lag), in_flight: known(inFlight), ready: known(lag - inFlight), oldest_age_ms: known(this.oldestAge_ms()),
           retry: 0, dlq: 0, consumers: this.workers.filter((w) => w.state === 'running').length,
-          queues, unknown: blind ? [reason] : [], notes: [], problem: '',
+          source: 'rocketmq', queues, unknown: blind ? [reason] : [], notes: [], problem: '',
         },
       ],
       topics: empty ? [] : [{ topic: 'orders', queues: QUEUES, messages: blind ? null : Math.floor(this.sent), rate: blind ? null : this.rates.send }],
       scaled_objects: empty ? [] : [
         {
-          name: 'orders', namespace: 'default', target: 'Deployment/orders-worker', min: 0, max: MAX_REPLICAS,
+          name: 'orders', namespace: 'default', kind: 'ScaledObject', target: 'Deployment/orders-worker', min: 0, max: MAX_REPLICAS,
           current: this.workers.length, desired: this.desired, paused: false, active: blind ? null : lag > 0,
           triggers: [
             {

@@ -27,6 +27,12 @@ export interface State {
   mode: 'embedded' | 'cluster';
   /** `host:port` of each name server in use. Goes into the commands that the page shows. */
   name_servers: string[];
+  /** The Kafka cluster in use, as `host:port,host:port`. Empty when there is none, or several. */
+  bootstrap_servers: string;
+  /** False when no trigger reads a consumer group. Every figure about messages is then null. */
+  lag_watched: boolean;
+  /** Why a gantry/load-command failed; otherwise empty. */
+  load_error: string;
   /** Since this process started; a value that shrinks tells the page that the server was restarted. */
   uptime_s: number;
   /** One sentence on what is going on now, as "a burst of 3,000 messages is being sent: 1,200 so far". May be empty. */
@@ -79,6 +85,8 @@ export interface Totals {
 export interface Group {
   topic: string;
   group: string;
+  /** "rocketmq" or "kafka". Kafka has partitions for queues, and no in_flight, ready, retry or dlq. */
+  source: string;
   lag: Maybe;
   in_flight: Maybe;
   ready: Maybe;
@@ -121,6 +129,8 @@ export interface Topic {
 export interface ScaledObject {
   name: string;
   namespace: string;
+  /** "ScaledObject" or "HorizontalPodAutoscaler", whose `triggers` are its metrics. */
+  kind: string;
   /** What is scaled, as "Deployment/orders-worker". */
   target: string;
   /** minReplicaCount and maxReplicaCount. */
@@ -185,7 +195,7 @@ export interface Trigger {
   why_counted: string;
   /** The value wanted per replica (AverageValue) or in all (Value): see target_type. */
   target: Maybe;
-  target_type: 'AverageValue' | 'Value';
+  target_type: 'AverageValue' | 'Value' | 'Utilization';
   /** Empty when the last reading succeeded. */
   error: string;
 }
@@ -227,6 +237,20 @@ export interface Sample {
   incoming: Maybe;
   sent: Maybe;
   consumed: Maybe;
+  /** The Kafka consumers' own `records-lag`, summed over the replicas that export it. */
+  records_lag: Maybe;
+  /** A consumer group has rebalanced since the previous sample. */
+  rebalance: boolean;
+  /** Running replicas of Deployments and StatefulSets, at most 32. */
+  instances: Instance[];
+}
+
+export interface Instance {
+  name: string;
+  cpu_cores: Maybe;
+  /** Resident set size of the process and its descendants. */
+  memory_bytes: Maybe;
+  records_lag: Maybe;
 }
 
 export interface History {

@@ -35,8 +35,8 @@ export function App({ feed }: { feed: Feed }) {
         {state ? (
           <>
             <Status state={state} verdict={verdictOf(state)} live={live} />
-            <Figures state={state} />
-            <Charts samples={view.samples} />
+            {state.lag_watched && <Figures state={state} />}
+            <Charts state={state} samples={view.samples} />
             <div class="columns">
               <Scaling state={state} />
               <Workers state={state} />

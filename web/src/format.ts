@@ -5,7 +5,7 @@ import type { Maybe } from './api';
 export const UNKNOWN = 'unknown';
 
 /** What "in flight" means, for tooltips. */
-export const IN_FLIGHT = 'Fetched ahead by consumers and not yet acknowledged: being worked on, or next in their hands';
+export const IN_FLIGHT = 'Fetched by consumers and not yet acknowledged';
 
 const whole = new Intl.NumberFormat('en-US', { maximumFractionDigits: 0 });
 const oneDigit = new Intl.NumberFormat('en-US', { maximumFractionDigits: 1 });
@@ -20,6 +20,13 @@ export function count(v: Maybe | undefined): string {
   if (Math.abs(v) >= 1e9) return `${(v / 1e9).toFixed(2)}G`;
   if (Math.abs(v) >= 1e6) return `${(v / 1e6).toFixed(2)}M`;
   return whole.format(v);
+}
+
+export const MIB = 1 << 20;
+
+/** Keeps the fraction of a small value, such as CPU cores: 0.125 -> "0.125". */
+export function precise(v: Maybe | undefined): string {
+  return isKnown(v) && Math.abs(v) < 100 ? String(Number(v.toPrecision(3))) : count(v);
 }
 
 /** Axis labels: 1500 -> "1.5k". */

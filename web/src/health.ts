@@ -24,6 +24,11 @@ export function isBroken(worker: Worker): boolean {
   return BROKEN_WORKERS.has(worker.state);
 }
 
+/** Kafka has no in-flight or ready counts, so their totals do not exist either. */
+export function readsKafka(state: State): boolean {
+  return state.groups.some((group) => group.source === 'kafka');
+}
+
 export function problemsOf(state: State): Problem[] {
   const problems: Problem[] = [];
   const told = new Set<string>(); // a trigger and its group often fail for the same reason; once is enough
@@ -49,6 +54,7 @@ export function problemsOf(state: State): Problem[] {
     const why = first.error || first.exit;
     problems.push({ level: 'error', text: `worker ${first.name}${rest} ${broken.length > 1 ? 'keep' : 'keeps'} failing${why ? `: ${why}` : ''}`, section: 'workers' });
   }
+  if (state.load_error) problems.push({ level: 'error', text: state.load_error, section: 'scaling' });
   if (state.generator?.error) {
     problems.push({ level: 'error', text: `the burst cannot be sent now and is tried again: ${state.generator.error}`, section: 'figures' });
   }
@@ -65,6 +71,7 @@ export function problemsOf(state: State): Problem[] {
 export function verdictOf(state: State): Verdict {
   const problems = problemsOf(state);
   if (problems.some((p) => p.level === 'error')) return { level: 'error', title: 'Needs attention', problems };
+  if (problems.length === 0 && !state.lag_watched) return { level: 'idle', title: 'Healthy', problems };
   if (problems.length > 0 || !isKnown(state.totals.lag)) return { level: 'unknown', title: 'Partly unknown', problems };
   if (state.totals.lag > 0) return { level: 'busy', title: 'Working off a backlog', problems };
   return { level: 'idle', title: 'Healthy, nothing waiting', problems };
@@ -79,6 +86,7 @@ export function whyUnknown(state: State): string {
 
 /** The title of the browser tab: the backlog and the replicas, readable while the tab is in the background. */
 export function tabTitle(state: State, live: boolean): string {
-  const text = `${count(state.totals.lag)} waiting · ${plural(state.totals.replicas, 'replica')} · Gantry`;
+  const lag = state.lag_watched ? `${count(state.totals.lag)} waiting · ` : '';
+  const text = `${lag}${plural(state.totals.replicas, 'replica')} · Gantry`;
   return live ? text : `(stale) ${text}`;
 }

@@ -27,7 +27,9 @@ export function merge(server: Sample[], ours: Sample[]): Sample[] {
 /** Drops every second sample of the older half. */
 function thin(samples: Sample[]): Sample[] {
   const half = samples.length >> 1;
-  return samples.filter((_, i) => i >= half || i % 2 === 0);
+  return samples
+    .map((sample, i) => (i + 1 < half && samples[i + 1]?.rebalance ? { ...sample, rebalance: true } : sample))
+    .filter((_, i) => i >= half || i % 2 === 0);
 }
 
 /** The samples of the last `seconds`; Infinity for all. */

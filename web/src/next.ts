@@ -7,8 +7,23 @@ export interface NextCommand {
 }
 
 export function commandsFor(state: State): NextCommand[] {
-  const servers = quoted(state.name_servers.join(';') || '127.0.0.1:9876');
-  const group = state.groups[0];
+  const commands = [...kafkaCommands(state), ...(state.name_servers.length > 0 ? rocketmqCommands(state) : [])];
+  return commands.length > 0 ? commands : [{ what: 'Validate a manifest', command: `${quoted(state.command)} up --check -f FILE.yaml` }];
+}
+
+function kafkaCommands(state: State): NextCommand[] {
+  const group = state.groups.find((g) => g.source === 'kafka');
+  if (!group || !state.bootstrap_servers) return [];
+  const options = `--bootstrap-server ${quoted(state.bootstrap_servers)} --group ${quoted(group.group)}`;
+  return [
+    { what: 'Read the lag as JSON', command: `${quoted(state.command)} lag ${options} -o json` },
+    { what: 'Check the cluster and the group for common problems', command: `${quoted(state.command)} doctor ${options}` },
+  ];
+}
+
+function rocketmqCommands(state: State): NextCommand[] {
+  const servers = quoted(state.name_servers.join(';'));
+  const group = state.groups.find((g) => g.source === 'rocketmq');
   const topic = quoted(group?.topic ?? state.topics[0]?.topic ?? 'orders');
   const gantry = quoted(state.command);
   const send = `${gantry} send --namesrv ${servers} --topic ${topic} --count 1000`;

@@ -5,10 +5,10 @@ import { problemsOf, tabTitle, verdictOf, whyUnknown } from '../src/health';
 import { commandsFor } from '../src/next';
 
 const group: Group = {
-  topic: 'orders', group: 'workers', lag: 0, in_flight: 0, ready: 0, oldest_age_ms: 0, retry: 0, dlq: 0, consumers: 0, queues: [], unknown: [], notes: [], problem: '',
+  topic: 'orders', group: 'workers', source: 'rocketmq', lag: 0, in_flight: 0, ready: 0, oldest_age_ms: 0, retry: 0, dlq: 0, consumers: 0, queues: [], unknown: [], notes: [], problem: '',
 };
 const object: ScaledObject = {
-  name: 'orders', namespace: 'default', target: 'Deployment/orders', min: 0, max: 10, current: 0, desired: 0, paused: false, active: false,
+  name: 'orders', namespace: 'default', kind: 'ScaledObject', target: 'Deployment/orders', min: 0, max: 10, current: 0, desired: 0, paused: false, active: false,
   triggers: [{ name: 'lag', type: 'external', metric: 'lag', value: 0, target: 5, target_type: 'AverageValue', error: '', counted_as: null, why_counted: '' }], last_error: '', explanation: [], decided_at_ms: null,
 };
 const job: ScaledJob = {
@@ -20,12 +20,17 @@ const worker: Worker = { name: 'w-1', deployment: 'orders', state: 'running', pi
 function stateWith(change: Partial<State>, lag: number | null = 0): State {
   return {
     version: '0', command: 'gantry', now_ms: 0, mode: 'embedded', name_servers: ['127.0.0.1:9876'], uptime_s: 1, phase: '',
-    generator: null,
+    generator: null, bootstrap_servers: '', lag_watched: true, load_error: '',
     totals: { incoming: 0, sent: 0, consumed: 0, lag, in_flight: 0, ready: 0, oldest_age_ms: 0, replicas: 0, incoming_rate: 0, consume_rate: 0 },
     groups: [group], topics: [], scaled_objects: [object], scaled_jobs: [job], workers: [], ...change,
-    sample: { t_s: 0, lag, in_flight: 0, oldest_age_ms: 0, replicas: 0, incoming: 0, sent: 0, consumed: 0 },
+    sample: { t_s: 0, lag, in_flight: 0, oldest_age_ms: 0, replicas: 0, incoming: 0, sent: 0, consumed: 0, records_lag: null, rebalance: false, instances: [] },
   };
 }
+
+test('GivenOnlyKafka_WhenCommandsAreOffered_ThenTheyNameItsCluster', () => {
+  const state = stateWith({ mode: 'cluster', name_servers: [], bootstrap_servers: 'k:9092', groups: [{ ...group, source: 'kafka', group: 'a b' }] });
+  assert.deepEqual(commandsFor(state).map((c) => c.command), ["gantry lag --bootstrap-server k:9092 --group 'a b' -o json", "gantry doctor --bootstrap-server k:9092 --group 'a b'"]);
+});
 
 test('GivenNothingWaiting_WhenJudged_ThenIdle', () => assert.equal(verdictOf(stateWith({})).level, 'idle'));
 test('GivenABacklog_WhenJudged_ThenBusy', () => assert.equal(verdictOf(stateWith({}, 7)).level, 'busy'));

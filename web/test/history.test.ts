@@ -2,8 +2,20 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { Sample } from '../src/api';
 import { append, lastSeconds, MAX_SAMPLES, merge, peak, rates, spanToShow, unknownRanges } from '../src/history';
+import { instanceNames, instanceValues, rebalanceTimes } from '../src/instances';
 
-const at = (t_s: number, more: Partial<Sample> = {}): Sample => ({ t_s, lag: 0, in_flight: 0, oldest_age_ms: 0, replicas: 0, incoming: 0, sent: 0, consumed: 0, ...more });
+const at = (t_s: number, more: Partial<Sample> = {}): Sample => ({ t_s, lag: 0, in_flight: 0, oldest_age_ms: 0, replicas: 0, incoming: 0, sent: 0, consumed: 0, records_lag: null, rebalance: false, instances: [], ...more });
+
+test('GivenReplicasThatComeAndGo_WhenCharted_ThenTheirLinesHaveGaps', () => {
+  const pod = (name: string) => ({ name, cpu_cores: 0, memory_bytes: 1, records_lag: null });
+  const samples = [at(1, { instances: [pod('a-10')] }), at(2, { instances: [pod('a-2')] })];
+  assert.deepEqual(instanceNames(samples), ['a-2', 'a-10']);
+  assert.deepEqual(instanceValues(samples, 'a-2', 'cpu_cores'), [null, 0]);
+});
+
+test('GivenOneRebalanceReportedTwice_WhenMarked_ThenItHasOneMark', () => {
+  assert.deepEqual(rebalanceTimes([at(0), ...[1, 3, 9].map((t_s) => at(t_s, { rebalance: true }))]), [1, 9]);
+});
 
 test('GivenANewerSample_WhenAppended_ThenItIsLast', () => {
   assert.deepEqual(append([at(1)], at(2)).map((s) => s.t_s), [1, 2]);

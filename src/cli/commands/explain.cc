@@ -54,8 +54,8 @@ asio::awaitable<int> run_explain(const ExplainOptions& options) {
 void declare_explain(CLI::App& command, Invocation& invocation) {
   auto options = std::make_shared<ExplainOptions>();
   add_output_option(command, options->format);
-  command.add_option("name", options->name, "scaled object (default: all)");
-  command.add_option("--http", options->url, "page of the gantry up to ask, http://host:port");
+  command.add_option("name", options->name, "ScaledObject, ScaledJob or HPA (default: all)");
+  command.add_option("--http", options->url, "dashboard address of a running gantry up, http://host:port");
   declare_explain_route(command, invocation);
   command.callback([options, &command, &invocation] {
     if (!command.get_subcommands().empty()) return;  // it has its own

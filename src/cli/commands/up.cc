@@ -1,6 +1,7 @@
 // gantry up: broker, autoscaler, generator, workers and page from Kubernetes YAML.
 #include "cli/commands/declarations.h"
 #include "cli/connection.h"
+#include "cli/sources.h"
 #include "cli/values.h"
 #include "net/endpoint.h"
 #include "up/command.h"
@@ -15,6 +16,9 @@ struct UpOptions {
   std::string namesrv_listen = "127.0.0.1:9876";
   std::string listen = "127.0.0.1:10911";
   std::chrono::microseconds duration{0};
+  std::chrono::microseconds stop_timeout = up.stop_timeout;
+  std::optional<std::string> bootstrap_servers;
+  std::vector<std::string> environment;
   bool name_servers_given = false;
 };
 
@@ -35,6 +39,19 @@ Result<up::Options> to_options(const UpOptions& options) {
     if (!servers) return std::unexpected(in_context("--namesrv", servers.error()));
     result.name_servers = options.connection.name_servers;
   }
+  if (options.bootstrap_servers) {
+    auto servers = net::parse_endpoints(*options.bootstrap_servers);
+    if (!servers) return std::unexpected(in_context("--bootstrap-server", servers.error()));
+    std::string& list = result.bootstrap_servers.emplace();
+    for (const net::Endpoint& server : *servers) list += (list.empty() ? "" : ",") + net::to_string(server);
+  }
+  for (const std::string& variable : options.environment) {
+    const std::size_t equals = variable.find('=');
+    if (equals == 0 || equals == std::string::npos) return fail(Errc::invalid_argument, "--env: expected NAME=VALUE");
+    result.environment[variable.substr(0, equals)] = variable.substr(equals + 1);
+  }
+  result.stop_timeout = std::chrono::ceil<std::chrono::milliseconds>(options.stop_timeout);
+  result.sources = trigger_sources();
   auto cluster = cluster_config(options.connection);
   if (!cluster) return std::unexpected(cluster.error());
   result.access_key = options.connection.access_key;
@@ -55,25 +72,33 @@ void declare_up(CLI::App& command, Invocation& invocation) {
   // otherwise
   add_connection_options(command, options->connection);
   command.get_option("--namesrv")
-      ->description(
-          "an existing cluster, host:port;host:port (default: the embedded broker, or the YAML's name servers)")
+      ->description("RocketMQ cluster to use instead of the manifest's or the embedded broker, host:port;host:port")
       ->default_str("");
   command
       .add_option("--file,-f", options->up.files,
-                  "Kubernetes YAML; may be repeated (default: the example, which is built in)")
+                  "Kubernetes manifest; may be repeated (default: the built-in example)")
       ->check(CLI::ExistingFile);
+  command.add_option("--bootstrap-server", options->bootstrap_servers,
+                     "Kafka cluster to use instead of the manifest's, host:port,host:port");
+  command.add_flag("--check", options->up.check, "validate the manifests and exit without starting anything");
+  command.add_option("--env", options->environment, "NAME=VALUE for replicas and load commands; may be repeated")
+      ->default_str("");
+  command.add_option("--volumes", options->up.volume_dir,
+                     "directory for the replicas' volumes (default: a temporary one)");
+  command.add_option("--logs", options->up.log_dir, "directory for one log file per replica");
+  add_duration(command, "--stop-timeout", options->stop_timeout,
+               "time for replicas to shut down when the run ends (default: 1.2s)");
   command.add_flag("--generate", options->up.generate,
-                   "send the burst of the YAML also to a cluster that is not embedded");
+                   "run the manifest's load command, and its generator even on an external cluster");
   add_duration(command, "--duration", options->duration, "run headless for at most this long");
   command.add_option("--report", options->up.report_file, "write samples and the verdict to this file, as JSON");
   command.add_option("--http", options->http,
-                     "address of the page (port 0: any, as with --duration unless it is given)");
+                     "dashboard address (port 0 picks a free port, the default with --duration)");
   command.add_option("--data", options->up.data_dir, "directory of the embedded broker (default: a temporary one)");
   command.add_option("--namesrv-listen", options->namesrv_listen,
                      "address of the embedded name server (with --duration: any port)");
   command.add_option("--listen", options->listen, "address of the embedded broker (with --duration: any port)");
-  command.add_option("--advertise", options->up.advertised_host,
-                     "host by which clients reach the embedded broker, when it listens on all addresses");
+  command.add_option("--advertise", options->up.advertised_host, "host that the embedded broker advertises to clients");
   command.callback([options, &command, &invocation] {
     options->name_servers_given = command.count("--namesrv") > 0;
     // several headless runs at the same time must not fail for a port that nobody asked for

@@ -49,7 +49,7 @@ struct World {
     target.replicas = [this] { return ScaleTarget::Replicas{replicas, replicas, replicas}; };
     target.scale = [this](std::int32_t n) { replicas = n; };
     runner = std::make_shared<ScaledObjectRunner>(
-        io, object, spec, target, [this](const kube::Trigger&) { return read(); }, [this] { return wall_ms; });
+        io, object, spec, target, [this](std::size_t) { return read(); }, [this] { return wall_ms; });
   }
   ~World() {
     runner->stop();

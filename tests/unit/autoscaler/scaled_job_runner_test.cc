@@ -46,7 +46,7 @@ struct JobWorld {
       std::erase_if(finished, [&](const auto& job) { return job.name == name; });
     };
     runner = std::make_shared<ScaledJobRunner>(
-        io, object, spec, target, [this](const kube::Trigger&) { return read(); }, [] { return 1'700'000'000'000; });
+        io, object, spec, target, [this](std::size_t) { return read(); }, [] { return 1'700'000'000'000; });
   }
   ~JobWorld() {
     runner->stop();
@@ -130,14 +130,10 @@ TEST(ScaledJobSpecOf, GivenEveryOptionThenItArrives) {
                      .custom_running_job_percentage = 0.5,
                      .multiple_scalers_calculation = "sum"};
   object.paused = true;
-  EXPECT_THAT(spec_of(object).error().message, HasSubstr("f.yaml:3: ScaledJob resize: triggers: expected at least"));
-  kube::Trigger& trigger = object.triggers.emplace_back();
-  trigger.type = "external";
-  trigger.rocketmq.emplace();
-  trigger.rocketmq->lag_threshold = 2;
-  trigger.rocketmq->activation_lag_threshold = 6;
+  EXPECT_THAT(spec_of(object, {}).error().message,
+              HasSubstr("f.yaml:3: ScaledJob resize: triggers: expected at least"));
 
-  const auto spec = spec_of(object);
+  const auto spec = spec_of(object, {{"queue", 6, {{"lag", scaling::TargetType::average_value, 2}}}});
 
   ASSERT_TRUE(spec);
   EXPECT_EQ(spec->polling_interval_ms, 7'000);

@@ -10,8 +10,10 @@ namespace {
 
 using testing::HasSubstr;
 
+const std::vector<scaling::TriggerSpec> kOneTrigger = {{"backlog", 3, {{"lag", scaling::TargetType::value, 25}}}};
+
 // What the fields of a ScaledObject's spec become.
-Result<scaling::ScaledObjectSpec> spec(const std::string& fields, const std::string& more_metadata = {}) {
+Result<scaling::ScaledObjectSpec> spec(const std::string& fields) {
   auto manifest = kube::parse_manifests(
       {{"a.yaml",
         "apiVersion: apps/v1\nkind: Deployment\nmetadata: {name: w}\nspec:\n  selector: {matchLabels: {app: w}}\n"
@@ -21,10 +23,9 @@ Result<scaling::ScaledObjectSpec> spec(const std::string& fields, const std::str
         "  scaleTargetRef: {name: w}\n" +
             fields +
             "  triggers:\n  - type: external\n    metadata: {scalerAddress: \"gantry-scaler:6000\", topic: t, "
-            "consumerGroup: g, nameServers: \"ns:9876\"" +
-            more_metadata + "}\n"}});
+            "consumerGroup: g, nameServers: \"ns:9876\"}\n"}});
   if (!manifest) return std::unexpected(kube::to_error(manifest.error()));
-  return spec_of(manifest->scaled_objects.at(0));
+  return spec_of(manifest->scaled_objects.at(0), kOneTrigger);
 }
 
 TEST(ScaledObjectSpec, GivenEachFallbackBehaviourThenItIsThatOfTheRules) {
@@ -45,20 +46,9 @@ TEST(ScaledObjectSpec, GivenEachFallbackBehaviourThenItIsThatOfTheRules) {
   EXPECT_FALSE(spec("")->fallback);
 }
 
-TEST(ScaledObjectSpec, GivenSecondsAsAThresholdThenTheyAreAMetricOfTheirOwn) {
-  auto made = spec("  pollingInterval: 2\n  cooldownPeriod: 9\n  minReplicaCount: 1\n  maxReplicaCount: 7\n",
-                   ", lagThreshold: \"50\", activationLagThreshold: \"5\", lagSecondsThreshold: \"30\"");
-  ASSERT_TRUE(made) << made.error().message;
-  EXPECT_EQ(made->polling_interval_ms, 2'000);
-  EXPECT_EQ(made->cooldown_period_ms, 9'000);
-  EXPECT_EQ(made->min_replica_count, 1);
-  EXPECT_EQ(made->max_replica_count, 7);
-  const scaling::TriggerSpec& trigger = made->triggers.at(0);
-  EXPECT_EQ(trigger.name, "s0-external");
-  EXPECT_EQ(trigger.activation_threshold, 5);
-  ASSERT_EQ(trigger.metrics.size(), 2U);
-  EXPECT_EQ(trigger.metrics[0].target, 50);
-  EXPECT_EQ(trigger.metrics[1].target, 30);
+TEST(ScaledObjectSpec, GivenAnEmptyBehaviorThenItDiffersFromNone) {
+  EXPECT_FALSE(spec("")->has_behavior);
+  EXPECT_TRUE(spec("  advanced: {horizontalPodAutoscalerConfig: {behavior: {}}}\n")->has_behavior);
 }
 
 TEST(ScaledObjectSpec, GivenRulesThatContradictThenTheErrorNamesFileAndObject) {
@@ -113,7 +103,7 @@ spec:
 TEST(SpecOf, GivenAScaledObjectThenEveryFieldReachesScaling) {
   auto manifest = kube::parse_manifests({{"so.yaml", kYaml}});
   ASSERT_TRUE(manifest) << kube::to_error(manifest.error()).message;
-  auto spec = spec_of(manifest->scaled_objects.at(0));
+  auto spec = spec_of(manifest->scaled_objects.at(0), kOneTrigger);
   ASSERT_TRUE(spec) << spec.error().message;
   EXPECT_EQ(spec->polling_interval_ms, 5'000);
   EXPECT_EQ(spec->cooldown_period_ms, 60'000);
@@ -131,12 +121,7 @@ TEST(SpecOf, GivenAScaledObjectThenEveryFieldReachesScaling) {
   EXPECT_EQ(spec->scale_down.select_policy, scaling::SelectPolicy::disabled);
   EXPECT_EQ(spec->scale_down.tolerance, 0.2);
   EXPECT_EQ(spec->scale_down.policies.at(0), (scaling::ScalingPolicy{scaling::PolicyType::percent, 50, 8}));
-  ASSERT_EQ(spec->triggers.size(), 1u);
-  EXPECT_EQ(spec->triggers[0].name, "backlog");
-  EXPECT_EQ(spec->triggers[0].activation_threshold, 3);
-  ASSERT_EQ(spec->triggers[0].metrics.size(), 2u);
-  EXPECT_EQ(spec->triggers[0].metrics[0], (scaling::MetricSpec{"lag", scaling::TargetType::value, 25}));
-  EXPECT_EQ(spec->triggers[0].metrics[1].target, 40);
+  EXPECT_EQ(spec->triggers, kOneTrigger);
 }
 
 }  // namespace

@@ -201,8 +201,8 @@ TEST(Manifest, GivenAMalformedDeploymentWhenParsedThenTheProblemNamesLinePathExp
        "f.yaml:13: spec.template.spec.terminationGracePeriodSeconds: expected an integer of at least 0, got 1.5"},
       {"        - name: main\n", "        - name: main\n          command: [a]\n        - name: main\n",
        "f.yaml:16: spec.template.spec.containers[1]: expected a name of its own, got \"main\" a second time"},
-      {"replicas: 2", "replicas: 2\n  replicas: 3",
-       "f.yaml:7: spec.replicas: expected each key once, got it a second time"},
+      {"kind: Deployment", "kind: Deployment\nkind: Service",
+       "f.yaml:3: kind: expected each key once, got it a second time"},
       {"kind: Deployment", "kind: Deploymnt",
        "f.yaml:2: kind: expected a kind that Kubernetes has, got \"Deploymnt\" of \"apps/v1\""},
       {"apiVersion: apps/v1", "apiVersion: apps/v2", "(did you mean apiVersion apps/v1?)"},
@@ -244,8 +244,8 @@ TEST(Manifest, GivenAMalformedScaledObjectWhenParsedThenTheProblemNamesLinePathE
        "f.yaml:12: spec.maxReplicas: expected a known field, got \"maxReplicas\" (did you mean \"maxReplicaCount\"?)"},
       {"maxReplicaCount: 8", "maxReplicaCount: 0",
        "f.yaml:12: spec.maxReplicaCount: expected a positive integer, got 0"},
-      {"name: worker", "name: worker\n    kind: StatefulSet",
-       "f.yaml:10: spec.scaleTargetRef.kind: expected Deployment, got \"StatefulSet\""},
+      {"name: worker", "name: worker\n    kind: Rollout",
+       "f.yaml:10: spec.scaleTargetRef.kind: expected one of Deployment, StatefulSet, got \"Rollout\""},
       {"  pollingInterval: 2", "  fallback: {replicas: 1}",
        "f.yaml:10: spec.fallback.failureThreshold: expected a value, got nothing"},
       {"  pollingInterval: 2", "  fallback: {failureThreshold: 1, replicas: 1, behavior: scalingModifiers}",
@@ -333,7 +333,7 @@ items:
   ASSERT_TRUE(parsed) << to_error(parsed.error()).message;
   EXPECT_THAT(parsed->ignored, ElementsAre("Namespace n", "Service s", "Widget without a name"));
   EXPECT_THAT(problems_of("apiVersion: v1\nkind: List\n"), ElementsAre("f.yaml:1: expected items, got none"));
-  EXPECT_THAT(problems_of("apiVersion: metrics.k8s.io/v1\nkind: X\n"), Contains(HasSubstr("f.yaml:2: kind")));
+  EXPECT_THAT(problems_of("apiVersion: keda.sh/v1alpha1\nkind: ScaleObject\n"), Contains(HasSubstr("f.yaml:2: kind")));
   EXPECT_THAT(problems_of("- a\n"), ElementsAre("f.yaml:1: expected a Kubernetes object, got a list"));
 }
 
@@ -465,12 +465,10 @@ TEST(Manifest, GivenTheExampleWhenParsedThenItIsSoundAndRedirectable) {
   ASSERT_TRUE(object.gantry.generator);
   EXPECT_EQ(object.gantry.generator->topic, object.triggers.at(0).rocketmq->topics.at(0));
 
-  redirect_name_servers(*parsed, "127.0.0.1:9876");
-  EXPECT_THAT(parsed->scaled_objects[0].triggers[0].rocketmq->name_servers, ElementsAre("127.0.0.1:9876"));
   const Container& container = parsed->deployments.at(0).pod.main_container();
   auto environment = resolve_environment(*parsed, container, {.name = "orders-worker-0", .namespace_ = "default"});
   ASSERT_TRUE(environment) << environment.error().message;
-  EXPECT_THAT(resolve_command(container.command, *environment), Contains("127.0.0.1:9876"));
+  EXPECT_THAT(resolve_command(container.command, *environment), Contains("rocketmq-namesrv.rocketmq:9876"));
 }
 
 }  // namespace

@@ -206,16 +206,5 @@ TEST(ScaledJob, GivenFilesThatBelongTogetherThenNamesAndReferencesAreChecked) {
   EXPECT_THAT(lines, Contains(HasSubstr("expected a TriggerAuthentication, got \"nobody\"")));
 }
 
-TEST(ScaledJob, GivenAnotherClusterThenTheNameServersOfTriggersAndContainersAreReplaced) {
-  auto parsed = parse_manifest(with("            command:",
-                                    "            env: [{name: NAMESRV_ADDR, value: \"a:9876\"}]\n"
-                                    "            command:"),
-                               "f.yaml");
-  ASSERT_TRUE(parsed) << to_string(parsed.error().front());
-  redirect_name_servers(*parsed, "127.0.0.1:1");
-  EXPECT_EQ(parsed->scaled_jobs[0].job.pod.containers[0].env[0].value, "127.0.0.1:1");
-  EXPECT_THAT(parsed->scaled_jobs[0].triggers[0].rocketmq->name_servers, ElementsAre("127.0.0.1:1"));
-}
-
 }  // namespace
 }  // namespace gantry::kube

@@ -8,6 +8,7 @@
 #include <fstream>
 
 #include "paths.h"
+#include "source_rocketmq/source.h"
 #include "up/example.h"
 
 namespace gantry::up {
@@ -43,8 +44,40 @@ class PlanTest : public testing::Test {
     const std::string text = object("other", "");
     return text.substr(0, text.find("- type: external")) + "- " + trigger + "\n";
   }
+  // A workload "app" whose container has these fields, and an HPA for it.
+  static std::string hpa(const std::string& version, const std::string& spec, const std::string& container = {},
+                         const std::string& annotations = {}) {
+    return fmt::format(R"(---
+apiVersion: apps/v1
+kind: StatefulSet
+metadata: {{name: app}}
+spec:
+  selector: {{matchLabels: {{app: w}}}}
+  template:
+    metadata: {{labels: {{app: w}}}}
+    spec: {{containers: [{{name: w, command: ["true"], {}}}]}}
+---
+apiVersion: autoscaling/{}
+kind: HorizontalPodAutoscaler
+metadata: {{name: app, annotations: {{{}}}}}
+spec:
+  scaleTargetRef: {{kind: StatefulSet, name: app}}
+  maxReplicas: 4
+  {}
+)",
+                       container, version, annotations, spec);
+  }
+  static std::string changed(std::string text, const std::string& from, const std::string& to) {
+    return text.replace(text.find(from), from.size(), to);
+  }
+  static Options on_test_cluster() {
+    Options options;
+    options.name_servers = "test:19876";
+    return options;
+  }
   Result<Plan> plan(const std::string& yaml, Options options = {}) {
     options.files = {file("up.yaml", yaml)};
+    options.sources.put(source_rocketmq::source_type());
     return make_plan(options);
   }
 
@@ -96,15 +129,17 @@ TEST_F(PlanTest, GivenWhatCannotRunTogetherThenTheErrorSaysWhatToChange) {
            object("b", "ns:1", "  minReplicaCount: 9\n  maxReplicaCount: 3\n"),
        {"up.yaml:17: spec.minReplicaCount", "which is 2, got 5", "up.yaml:38:", "which is 3, got 9"}},
       {"a trigger of another type",
-       with_trigger("{type: kafka, metadata: {topic: t}}"),
-       {"up.yaml:18: spec.triggers[0]: expected", "external or external-push", "gantry-scaler, got type kafka"}},
-      {"a resource", with_trigger("{type: cpu, metadata: {value: \"50\"}}"), {"got type cpu"}},
+       with_trigger("{type: redis, metadata: {topic: t}}"),
+       {"up.yaml:18: spec.triggers[0]: expected", "external or external-push", "gantry-scaler, got type redis"}},
+      {"a resource",
+       with_trigger("{type: cpu, metadata: {value: \"50\"}}"),
+       {"expected metricType Utilization or AverageValue"}},
       {"another scaler",
        with_trigger("{type: external, metadata: {scalerAddress: \"mine:1\"}}"),
        {"got type external of the scaler at mine:1"}},
       {"one of two cannot be read",
-       object("a", "ns:1") + "  - {type: cron, metadata: {timezone: UTC}}\n",
-       {"up.yaml:20: spec.triggers[1]", "got type cron"}},
+       object("a", "ns:1") + "  - {type: redis, metadata: {timezone: UTC}}\n",
+       {"up.yaml:20: spec.triggers[1]", "got type redis"}},
       {"nothing to scale", "apiVersion: v1\nkind: ConfigMap\nmetadata: {name: a}\n", {"no ScaledObject"}},
   };
   for (const Case& c : cases) {
@@ -169,7 +204,9 @@ TEST_F(PlanTest, GivenOptionsOfTheEmbeddedBrokerWhenThereIsNoneThenTheyAreRefuse
 }
 
 TEST_F(PlanTest, GivenNoFileThenTheExampleThatIsBuiltInIsTaken) {
-  auto made = make_plan({});
+  Options options;
+  options.sources.put(source_rocketmq::source_type());
+  auto made = make_plan(options);
   ASSERT_TRUE(made) << made.error().message;
   EXPECT_TRUE(made->embedded);
   EXPECT_EQ(made->manifest->scaled_objects.at(0).metadata.name, "orders");
@@ -184,6 +221,119 @@ TEST_F(PlanTest, GivenAFileThatCannotBeReadThenItIsNamed) {
     auto made = make_plan(options);
     ASSERT_FALSE(made) << name;
     EXPECT_THAT(made.error().message, HasSubstr(name));
+  }
+}
+
+TEST_F(PlanTest, GivenThresholdsThenEachIsAMetricOfTheTriggersType) {
+  auto made = plan(changed(object("a", "ns:1"), "metadata: {scalerAddress",
+                           "metricType: Value\n    metadata: {lagThreshold: '50', activationLagThreshold: '5', "
+                           "lagSecondsThreshold: '30', scalerAddress"));
+  ASSERT_TRUE(made) << made.error().message;
+  const scaling::TriggerSpec expected{
+      "s0-external", 5, {{"lag", scaling::TargetType::value, 50}, {"lag-seconds", scaling::TargetType::value, 30}}};
+  EXPECT_EQ(made->specs.at(0).triggers.at(0), expected);
+}
+
+TEST_F(PlanTest, GivenEachFormOfHpaMetricThenItHasItsTarget) {
+  using enum scaling::TargetType;
+  const std::string labels = "{matchLabels: {topic: t, consumerGroup: g}}";
+  const std::tuple<std::string, std::string, scaling::MetricSpec> cases[] = {
+      {"v1", "targetCPUUtilizationPercentage: 60", {"cpu", utilization, 60}},
+      {"v2", "", {"cpu", utilization, 80}},
+      {"v2",
+       "metrics: [{type: Resource, resource: {name: memory, target: {type: AverageValue, averageValue: 1Ki}}}]",
+       {"memory", pod_average, 1024}},
+      {"v2beta2",
+       "metrics: [{type: Pods, pods: {metric: {name: m}, target: {type: AverageValue, averageValue: 2k}}}]",
+       {"m", pod_average, 2000}},
+      {"v2beta1",
+       "metrics: [{type: Pods, pods: {metricName: m, targetAverageValue: 10000}}]",
+       {"m", pod_average, 10000}},
+      {"v2beta1",
+       "metrics: [{type: Resource, resource: {name: cpu, targetAverageUtilization: 5}}]",
+       {"cpu", utilization, 5}},
+      {"v2beta1",
+       "metrics: [{type: External, external: {metricName: rocketmq-lag, targetAverageValue: 7, metricSelector: " +
+           labels + "}}]",
+       {"lag", average_value, 7}},
+      {"v2",
+       "metrics: [{type: External, external: {target: {type: Value, value: 60}, metric: {name: rocketmq-lag-seconds, "
+       "selector: " +
+           labels + "}}}]",
+       {"lag-seconds", value, 60}},
+  };
+  for (const auto& [version, spec, expected] : cases) {
+    SCOPED_TRACE(spec);
+    auto made = plan(hpa(version, spec, "ports: [{name: metrics, containerPort: 1}], resources: {limits: {cpu: 1}}"),
+                     on_test_cluster());
+    ASSERT_TRUE(made) << made.error().message;
+    EXPECT_THAT(made->specs.at(0).triggers.at(0).metrics, testing::ElementsAre(expected));
+    EXPECT_TRUE(made->specs[0].plain_hpa);
+    EXPECT_EQ(made->replicas_at_rest, 1);
+    EXPECT_EQ(made->manifest->notes.size(), version.contains("beta") ? 1U : 0U);
+  }
+}
+
+TEST_F(PlanTest, GivenAnHpaThatCannotRunThenItIsAnErrorAloneAndIgnoredBesideKeda) {
+  const std::pair<const char*, const char*> cases[] = {
+      {"minReplicas: 5", "up.yaml:17: spec.minReplicas: expected at most maxReplicas"},
+      {"metrics: [{type: Pod}]", "expected a metric of type Resource"},
+      {"metrics: [7]", "expected a metric of type Resource"},
+      {"metrics: [{type: Pods}]", "spec.metrics[0].pods: expected a value"},
+      {"metrics: [{type: Pods, pods: {metric: {name: m}, target: {value: 1}}}]", "expected an average value"},
+      {"metrics: [{type: Pods, pods: {metric: {name: m}, target: {averageValue: 0}}}]", "expected a target above 0"},
+      {"metrics: [{type: Pods, pods: {metric: {name: m}, target: {averageValue: 1}}}]", "expected a port to scrape"},
+      {"metrics: [{type: External, external: {metric: {name: m}, target: {value: 1}}}]", "gantry/metrics, got \"m\""},
+  };
+  for (const auto& [spec, message] : cases) {
+    auto made = plan(hpa("v2", spec));
+    ASSERT_FALSE(made) << spec;
+    EXPECT_THAT(made.error().message, HasSubstr(message));
+    made = plan(hpa("v2", spec) + object("a", "ns:1"));
+    ASSERT_TRUE(made) << made.error().message;
+    EXPECT_THAT(made->manifest->ignored, testing::Contains(HasSubstr(message)));
+    EXPECT_EQ(made->manifest->deployments.size(), 1U) << "its StatefulSet is not started";
+  }
+}
+
+TEST_F(PlanTest, GivenWhatKubectlAcceptsThenItRuns) {
+  auto made = plan(changed(object("a", "ns:1"), "{name: a}", "{name: a, namespace: '', labels: {x: old, x: new}}") +
+                   "---\n{apiVersion: gateway.networking.k8s.io/v1, kind: HTTPRoute, metadata: {name: r}}\n"
+                   "---\n{apiVersion: apps/v1, kind: StatefulSet, metadata: {name: database}}\n");
+  ASSERT_TRUE(made) << made.error().message;
+  EXPECT_EQ(made->manifest->deployments.at(0).metadata.labels.at("x"), "new");
+  EXPECT_THAT(made->manifest->notes, testing::ElementsAre(HasSubstr("up.yaml:4: metadata.labels.x: duplicate key")));
+  EXPECT_THAT(made->manifest->ignored, testing::IsSupersetOf({"HTTPRoute r", "StatefulSet database"}));
+}
+
+TEST_F(PlanTest, GivenNameServersFromTheWorkersEnvironmentThenTheyAreUsedAndRedirected) {
+  auto made = plan(changed(changed(object("a", "NS"), "nameServers:", "nameServersFromEnv:"), "image: i",
+                           "env: [{name: NS, value: 'prod:9876'}], args: ['-n=prod:9876']"));
+  ASSERT_TRUE(made) << made.error().message;
+  EXPECT_EQ(made->name_servers, "prod:9876");
+  apply_redirect(*made->manifest, made->redirect(kRocketmq, "test:1"));
+  const kube::Container& container = made->manifest->deployments.at(0).pod.main_container();
+  EXPECT_EQ(container.env.at(0).value, "test:1");
+  EXPECT_EQ(container.args.at(0), "-n=test:1");
+}
+
+TEST_F(PlanTest, GivenAnAddressThatCannotBeRedirectedThenTheRunIsRefusedWithItsLine) {
+  const std::pair<const char*, bool> cases[] = {
+      {"args: ['prod.mq.svc:9876', 'db:5432', 'test:19876', prod.mq]", false},
+      {"args: ['10.0.0.7:9876']", true},
+      {"args: [--namesrv, 'other:1234']", true},
+      {"env: [{name: NAMESRV_ADDR, value: 'prod.mq:9876;other:1234'}]", true},
+      {"env: [{name: MQ_HOST, value: prod.mq}]", true},
+      {"env: [{name: A, value: prod.mq}], args: ['$(A):9876']", true},
+  };
+  for (const auto& [fields, refused] : cases) {
+    const std::string yaml = changed(object("a", "prod.mq:9876"), "image: i", fields);
+    EXPECT_TRUE(plan(yaml)) << "the manifest's own cluster needs no redirect";
+    const auto made = plan(yaml, on_test_cluster());
+    ASSERT_EQ(!made, refused) << fields;
+    if (refused) {
+      EXPECT_THAT(made.error().message, HasSubstr("up.yaml:10: "));
+    }
   }
 }
 

@@ -32,6 +32,10 @@ interface Props {
   /** The y axis reaches at least this far. */
   atLeast: number;
   wholeNumbers?: boolean;
+  /** Times at which a dotted vertical line is drawn. */
+  marks?: number[];
+  /** For lines in which gaps are normal: shown instead of "unknown", and gaps are not shaded. */
+  gapText?: string;
 }
 
 const SYNC = 'gantry-time';
@@ -44,7 +48,7 @@ export function Chart(props: Props) {
   const plot = useRef<uPlot | null>(null);
   latest.current = props;
 
-  // Made once, and anew when the theme changes the colours; before the first paint, so that it is never an empty grid.
+  // Made once, and again when the theme or the set of lines changes; before the first paint, so that it is never an empty grid.
   useLayoutEffect(() => {
     const make = () => {
       plot.current?.destroy();
@@ -61,7 +65,7 @@ export function Chart(props: Props) {
       plot.current?.destroy();
       plot.current = null;
     };
-  }, []);
+  }, [props.lines.map((line) => line.name).join('\n')]);
 
   useLayoutEffect(() => {
     plot.current?.setData(dataOf(props));
@@ -105,7 +109,7 @@ function sayAll(props: Props, at: number): string {
 }
 
 function sayOne(props: Props, v: Maybe | undefined): string {
-  return isKnown(v) ? props.show(v) : UNKNOWN;
+  return isKnown(v) ? props.show(v) : props.gapText ?? UNKNOWN;
 }
 
 /** What someone hears who cannot see the lines. */
@@ -123,7 +127,7 @@ function describe(u: uPlot | null, props: Props, legend: HTMLElement): void {
   legend.querySelectorAll('dd').forEach((dd, i) => {
     const v = props.lines[i]?.values[at];
     dd.textContent = sayOne(props, v);
-    dd.className = isKnown(v) ? '' : 'unknown';
+    dd.className = isKnown(v) ? '' : props.gapText ? 'muted' : 'unknown';
   });
 }
 
@@ -195,6 +199,7 @@ function create(host: HTMLElement, latest: { current: Props }, onCursor: () => v
     ],
     hooks: {
       drawClear: [(u) => shadeUnknown(u, latest.current, colour('--unknown-shade'))],
+      drawAxes: [(u) => drawMarks(u, latest.current.marks ?? [], colour('--warn'))],
       setCursor: [onCursor],
     },
   };
@@ -210,8 +215,24 @@ function widest(u: uPlot, labels: string[]): number {
   return Math.ceil(width);
 }
 
+function drawMarks(u: uPlot, marks: number[], stroke: string): void {
+  u.ctx.save();
+  u.ctx.strokeStyle = stroke;
+  u.ctx.lineWidth = devicePixelRatio;
+  u.ctx.setLineDash([2 * devicePixelRatio, 3 * devicePixelRatio]);
+  u.ctx.beginPath();
+  for (const t_s of marks) {
+    const x = Math.round(u.valToPos(t_s, 'x', true)) + 0.5;
+    u.ctx.moveTo(x, u.bbox.top);
+    u.ctx.lineTo(x, u.bbox.top + u.bbox.height);
+  }
+  u.ctx.stroke();
+  u.ctx.restore();
+}
+
 /** A shaded band where the first line is unknown: a gap that nobody can take for zero. */
 function shadeUnknown(u: uPlot, props: Props, fill: string): void {
+  if (props.gapText) return;
   const xs = props.t_s;
   const values = props.lines[0]?.values ?? [];
   if (peak(values) === null && values.length < 3) return; // just started: rates need two samples

@@ -1,9 +1,12 @@
-// The four trends on one time axis.
+// The trends on one time axis.
 import { useMemo, useState } from 'preact/hooks';
-import type { Sample } from '../api';
-import { count, duration, IN_FLIGHT, rate, shortCount } from '../format';
+import type { Sample, State } from '../api';
+import { count, duration, IN_FLIGHT, isKnown, rate, shortCount } from '../format';
 import { lastSeconds, rates, spanToShow } from '../history';
+import { readsKafka } from '../health';
+import { rebalanceTimes } from '../instances';
 import { Chart } from './chart';
+import { InstanceCharts } from './instance_charts';
 import { Section } from './section';
 
 const SPANS = [
@@ -13,7 +16,8 @@ const SPANS = [
   [Infinity, 'All'],
 ] as const;
 
-export function Charts({ samples }: { samples: Sample[] }) {
+export function Charts({ state, samples }: { state: State; samples: Sample[] }) {
+  const kafka = readsKafka(state);
   const [chosen, setSpan] = useState<number | null>(null);
   const span = useMemo(() => chosen ?? spanToShow(samples, SPANS.map(([seconds]) => seconds), 300), [samples, chosen]);
   const data = useMemo(() => {
@@ -24,6 +28,14 @@ export function Charts({ samples }: { samples: Sample[] }) {
     const from = samples.length - shown.length;
     return {
       t_s: shown.map((s) => s.t_s),
+      shown,
+      marks: rebalanceTimes(shown),
+      lag: [
+        { name: 'true lag', help: 'End offset minus committed offset, read from the brokers', colour: '--c-backlog', values: shown.map((s) => s.lag), fill: true },
+        ...(shown.some((s) => isKnown(s.records_lag))
+          ? [{ name: 'records-lag', help: 'What the consumers report over JMX, as of their last fetch', colour: '--c-replicas', values: shown.map((s) => s.records_lag), dashed: true }]
+          : []),
+      ],
       backlog: [
         { name: 'backlog', help: 'Messages stored and not yet consumed', colour: '--c-backlog', values: shown.map((s) => s.lag), fill: true },
         { name: 'in flight', help: IN_FLIGHT, colour: '--c-flight', values: shown.map((s) => s.in_flight), dashed: true },
@@ -52,12 +64,14 @@ export function Charts({ samples }: { samples: Sample[] }) {
   return (
     <Section id="trends" title="Trends" aside={spans}>
       <div class="charts">
-        <Chart title="Backlog" unit="messages" help="Messages stored and not yet consumed; dashed: those in flight, fetched by a consumer and not yet acknowledged." t_s={data.t_s} lines={data.backlog} show={count} axis={shortCount} atLeast={10} />
-        <Chart title="Replicas" unit="worker processes" help="Worker processes running." t_s={data.t_s} lines={data.replicas} show={count} axis={shortCount} atLeast={4} wholeNumbers />
-        <Chart title="Throughput" unit="messages/s" help="Messages consumed, and messages stored in the topics whoever sent them, per second over three seconds." t_s={data.t_s} lines={data.throughput} show={rate} axis={shortCount} atLeast={10} />
-        <Chart title="Oldest message" unit="age" help="Age of the oldest message not yet consumed." t_s={data.t_s} lines={data.age} show={(v) => (v === 0 ? '0 s' : duration(v))} axis={(v) => (v === 0 ? '0' : duration(v))} atLeast={1000} />
+        {kafka && <Chart title="Consumer lag" unit="messages" help="Messages produced and not yet committed by the group." t_s={data.t_s} marks={data.marks} lines={data.lag} show={count} axis={shortCount} atLeast={10} />}
+        {state.lag_watched && !kafka && <Chart title="Backlog" unit="messages" help="Messages stored and not yet consumed; dashed: those in flight, fetched by a consumer and not yet acknowledged." t_s={data.t_s} marks={data.marks} lines={data.backlog} show={count} axis={shortCount} atLeast={10} />}
+        <Chart title="Replicas" unit="worker processes" help="Worker processes running." t_s={data.t_s} marks={data.marks} lines={data.replicas} show={count} axis={shortCount} atLeast={4} wholeNumbers />
+        {state.lag_watched && <Chart title="Throughput" unit="messages/s" help="Messages consumed, and messages stored in the topics whoever sent them, per second over three seconds." t_s={data.t_s} marks={data.marks} lines={data.throughput} show={rate} axis={shortCount} atLeast={10} />}
+        {state.lag_watched && <Chart title="Oldest message" unit="age" help="Age of the oldest message not yet consumed." t_s={data.t_s} marks={data.marks} lines={data.age} show={(v) => (v === 0 ? '0 s' : duration(v))} axis={(v) => (v === 0 ? '0' : duration(v))} atLeast={1000} />}
+        <InstanceCharts samples={data.shown} marks={data.marks} />
       </div>
-      <p class="axis-note">Time since the start, minutes:seconds. A shaded band means unknown, not zero.</p>
+      <p class="axis-note">Time since the start, minutes:seconds. A shaded band means unknown, not zero.{data.marks.length > 0 && ` Dotted vertical lines mark rebalances (${count(data.marks.length)}).`}</p>
     </Section>
   );
 }

@@ -2,7 +2,7 @@
 import type { ComponentChildren } from 'preact';
 import type { State } from '../api';
 import { count, duration, IN_FLIGHT, isKnown, rate } from '../format';
-import { whyUnknown } from '../health';
+import { readsKafka, whyUnknown } from '../health';
 import { Value } from './value';
 
 export function Figures({ state }: { state: State }) {
@@ -17,10 +17,12 @@ export function Figures({ state }: { state: State }) {
   const blocked = !isKnown(totals.lag);
   return (
     <div class="figures" id="figures">
-      <Figure name="Backlog" id="backlog" help="Messages stored and not yet consumed, over all groups: those ready plus those in flight.">
+      <Figure name={readsKafka(state) ? 'Consumer lag' : 'Backlog'} id="backlog" help="Messages stored and not yet consumed, over all groups.">
         <p class="big"><Value value={totals.lag} show={count} unit={totals.lag === 1 ? 'message' : 'messages'} reason={why} /></p>
         <p class="sub">
-          {blocked ? why : (
+          {blocked ? why : readsKafka(state) ? (
+            isKnown(state.sample.records_lag) ? `records-lag reports ${count(state.sample.records_lag)}` : 'from committed offsets'
+          ) : (
             <>
               <span title="Not yet handed to any consumer"><Value value={totals.ready} show={count} reason={why} /> ready</span>
               <span title={IN_FLIGHT}><Value value={totals.in_flight} show={count} reason={why} /> in flight</span>
@@ -28,7 +30,7 @@ export function Figures({ state }: { state: State }) {
           )}
         </p>
       </Figure>
-      <Figure name="Oldest message" id="age" help="Age of the oldest message that nobody has consumed yet: how late the last customer is.">
+      <Figure name="Oldest message" id="age" help="Age of the oldest message not yet consumed.">
         <p class="big">
           {totals.lag === 0 ? <span class="value quiet">none</span> : <Value value={totals.oldest_age_ms} show={duration} reason={why} />}
         </p>

@@ -1,5 +1,6 @@
 // Top bar: what this is, where it is connected to, whether the figures are live, the way to each section, the theme.
 import { useEffect, useState } from 'preact/hooks';
+import type { State } from '../api';
 import type { FeedView } from '../feed';
 import { duration } from '../format';
 import { onTheme, theme, toggleTheme } from '../theme';
@@ -12,6 +13,11 @@ const LINKS = [
   ['commands', 'Try it'],
 ] as const;
 
+function clusterText(state: State): string {
+  const rocketmq = state.mode === 'embedded' ? 'embedded broker' : state.name_servers.length > 0 && 'RocketMQ cluster';
+  return [rocketmq, state.bootstrap_servers && 'Kafka cluster'].filter(Boolean).join(' and ');
+}
+
 export function Header({ view }: { view: FeedView }) {
   const { state } = view;
   return (
@@ -23,8 +29,8 @@ export function Header({ view }: { view: FeedView }) {
         </a>
         {state && (
           <p class="where" title={`gantry ${state.version}, running for ${duration(state.uptime_s * 1000)}`}>
-            {state.mode === 'embedded' ? 'embedded broker' : 'RocketMQ cluster'}
-            <span class="where-address">{state.name_servers.join(', ')}</span>
+            {clusterText(state)}
+            <span class="where-address">{[...state.name_servers, state.bootstrap_servers].filter(Boolean).join(', ')}</span>
           </p>
         )}
         <LiveBadge status={view.status} />

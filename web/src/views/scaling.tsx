@@ -1,12 +1,12 @@
 // Scaled objects and scaled jobs: what was read, what follows from it, and why, in the words of `gantry explain`.
 import type { ExplanationLine, Maybe, ScaledJob, ScaledObject, State, Trigger } from '../api';
-import { ago, count, isKnown, plural } from '../format';
+import { ago, count, isKnown, plural, precise } from '../format';
 import { Section } from './section';
 import { Unknown, Value } from './value';
 
 export function Scaling({ state }: { state: State }) {
   return (
-    <Section id="scaling" title="Scaling" hint="Each scaled object turns a reading into a number of replicas.">
+    <Section id="scaling" title="Scaling" hint="The current metrics of each autoscaler, and the reasons for its last decision.">
       {state.scaled_objects.length + state.scaled_jobs.length === 0 && (
         <p class="empty">No scaled object is loaded. Give one with <code>gantry up -f FILE.yaml</code>: the same ScaledObject or ScaledJob that KEDA takes.</p>
       )}
@@ -24,7 +24,7 @@ function Card({ object: o, now_ms }: { object: ScaledObject; now_ms: number }) {
           <h3>{o.name} <small>{o.namespace}</small></h3>
           <p class="muted">scales {o.target}</p>
         </div>
-        <Activity object={o} />
+        {o.kind === 'HorizontalPodAutoscaler' ? <span class="badge" title={o.kind}>HPA</span> : <Activity object={o} />}
       </header>
       <Gauge object={o} />
       {o.last_error && <p class="error-line" role="alert"><strong>Last error:</strong> {o.last_error}</p>}
@@ -65,7 +65,7 @@ function Triggers({ triggers }: { triggers: Trigger[] }) {
     <div class="table-wrap">
       <table class="stackable">
         <thead>
-          <tr><th scope="col">Trigger</th><th scope="col">Measures</th><th scope="col" class="n">Reading</th><th scope="col" class="n" title="What one replica is meant to carry (AverageValue), or the reading wanted in all (Value)">Target</th></tr>
+          <tr><th scope="col">Trigger</th><th scope="col">Metric</th><th scope="col" class="n">Value</th><th scope="col" class="n" title="Per replica (AverageValue), in total (Value) or as a percentage of the request (Utilization)">Target</th></tr>
         </thead>
         <tbody>{triggers.map((t) => <TriggerRow key={t.name} trigger={t} />)}</tbody>
       </table>
@@ -122,14 +122,16 @@ function Gauge({ object: o }: { object: ScaledObject }) {
   );
 }
 
+const TARGET_UNITS = { Value: 'total', AverageValue: 'per replica', Utilization: '% of the request' };
+
 function TriggerRow({ trigger: t }: { trigger: Trigger }) {
   return (
     <>
       <tr>
         <th scope="row">{t.name}<small class="block muted">{t.type}</small></th>
-        <td data-label="Measures">{t.metric}</td>
-        <td data-label="Reading" class="n"><Value value={t.value} show={count} reason={t.error} /></td>
-        <td data-label="Target" class="n"><span><Value value={t.target} show={count} reason="the trigger names none" /> <small class="muted">{t.target_type === 'Value' ? 'in all' : 'per replica'}</small></span></td>
+        <td data-label="Metric">{t.metric}</td>
+        <td data-label="Value" class="n"><Value value={t.value} show={precise} reason={t.error} /></td>
+        <td data-label="Target" class="n"><span><Value value={t.target} show={precise} reason="the trigger names none" /> <small class="muted">{TARGET_UNITS[t.target_type]}</small></span></td>
       </tr>
       {t.why_counted && <tr class="note-row"><td colSpan={4}>Counted as {count(t.counted_as)}: {t.why_counted}</td></tr>}
       {t.error && <tr class="reason-row"><td colSpan={4}>{t.error}</td></tr>}
