@@ -118,11 +118,15 @@ asio::awaitable<Result<void>> ask(std::shared_ptr<Wire> wire, std::string url_te
   error = co_await stream.connect_handshake(name);
   if (error) co_return std::unexpected(failed(url, "make a TLS connection to", error));
 
-  bhttp::request<bhttp::empty_body> request(bhttp::verb::get, url.target, 11);
+  bhttp::request<bhttp::string_body> request(options.post_body ? bhttp::verb::post : bhttp::verb::get, url.target, 11);
   request.set(bhttp::field::host, url.host_header);
   request.set(bhttp::field::user_agent, "gantry");
   for (const auto& [name, value] : options.headers) request.set(name, value);
   request.keep_alive(false);
+  if (options.post_body) {
+    request.body() = *options.post_body;
+    request.prepare_payload();
+  }
   co_await bhttp::async_write(stream, request, asio::redirect_error(asio::use_awaitable, error));
   if (error) co_return std::unexpected(failed(url, "write to", error));
   co_return Result<void>{};

@@ -20,6 +20,7 @@ struct GetOptions {
   std::map<std::string, std::string> headers{};
   std::shared_ptr<net::TlsContext> tls{};  // https: authorities and client certificate; empty: the system's, none
   std::string tls_server_name{};           // https: that the certificate must name; empty: the host of the URL
+  std::optional<std::string> post_body{};  // when set, the request is a POST with this body
 };
 
 struct GetResult {
