@@ -14,7 +14,7 @@ std::span<const Command> commands() {
   static constexpr std::array kCommands = {
       Command{"up", kServers, "run Kubernetes manifests locally, with autoscaling and a dashboard", &declare_up},
       Command{"scaler", kServers, "serve consumer lag to KEDA and the Horizontal Pod Autoscaler", &declare_scaler},
-      Command{"exporter", kServers, "export RocketMQ metrics to Prometheus", &declare_exporter},
+      Command{"exporter", kServers, "export RocketMQ or Kafka metrics to Prometheus", &declare_exporter},
       Command{"proxy", kServers, "route RocketMQ clients to brokers through one address", &declare_proxy},
       Command{"controller", kServers, "run or manage a RocketMQ 5 controller (broker failover)", &declare_controller},
       Command{"broker", kServers, "run a single-node RocketMQ name server and broker", &declare_broker},

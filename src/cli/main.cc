@@ -59,7 +59,7 @@ int main(int words, char** argv, const char* version) {
   // standard output belongs to what was asked for; the log goes beside it
   spdlog::set_default_logger(spdlog::stderr_color_mt("gantry"));
   try {
-    CLI::App app("Gantry: consumer autoscaling, a proxy, a controller and a broker for Apache RocketMQ.", "gantry");
+    CLI::App app("Gantry: autoscaling for Kafka and RocketMQ, and a RocketMQ proxy, controller and broker.", "gantry");
     Invocation invocation;
     invocation.version = version;
     const int argc = words_of_ours(words, argv);

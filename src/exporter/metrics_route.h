@@ -17,7 +17,7 @@ inline http::Response link_to_metrics(const http::Request&) {
 }
 
 // Before Server::start(). `exporter` must live as long as the server answers.
-inline void serve_metrics(http::Server& server, const Exporter& exporter) {
+void serve_metrics(http::Server& server, const auto& exporter) {
   server.get("/metrics", [&exporter](const http::Request&) {
     http::Response response = http::text(exporter.text());
     response.content_type = prometheus::kContentType;

@@ -8,6 +8,7 @@
 #include "cli/controller_alerts.h"
 #include "cli/controller_group.h"
 #include "cli/failover_advice.h"
+#include "cli/kafka_doctor.h"
 #include "cli/output.h"
 #include "net/endpoint.h"
 #include "rocketmq/admin.h"
@@ -25,6 +26,7 @@ using ClusterPtr = std::shared_ptr<rocketmq::Cluster>;
 
 struct DoctorOptions {
   ConnectionOptions connection;
+  KafkaDoctorOptions kafka;
   const CLI::Option* name_servers = nullptr;
   std::string controllers;  // with them alone nothing is asked of name servers
   Format format = Format::table;
@@ -261,12 +263,17 @@ void declare_doctor(CLI::App& command, Invocation& invocation) {
   auto options = std::make_shared<DoctorOptions>();
   add_connection_options(command, options->connection);
   options->name_servers = command.get_option("--namesrv");
-  command.add_option(
-      "--controllers", options->controllers,
-      "host:port;host:port of controllers: who leads, who is behind or silent, what their brokers' settings "
-      "lose; without --namesrv these alone");
+  command.add_option("--controllers", options->controllers,
+                     "controllers to check, host:port;host:port; without --namesrv, check only these");
   add_output_option(command, options->format);
-  run_on_cluster(command, invocation, options, run_doctor);
+  add_kafka_doctor_options(command, options->kafka);
+  command.callback([options, &invocation] {
+    invocation.run = [options] {
+      if (options->kafka.cluster.selected())
+        return run_kafka_doctor(options->kafka, options->connection, options->format);
+      return run_with_cluster(options->connection, std::bind_front(run_doctor, std::cref(*options)));
+    };
+  });
 }
 
 }  // namespace gantry::cli

@@ -6,8 +6,11 @@
 
 #include "cli/commands/declarations.h"
 #include "cli/connection.h"
+#include "cli/kafka_connection.h"
 #include "cli/values.h"
+#include "exporter/kafka_exporter.h"
 #include "exporter/metrics_route.h"
+#include "net/early_signals.h"
 #include "net/endpoint.h"
 #include "net/run_loop.h"
 #include "net/shutdown.h"
@@ -17,6 +20,7 @@ namespace {
 
 struct ExporterOptions {
   ConnectionOptions connection;
+  KafkaOptions kafka;
   std::string listen = "127.0.0.1:5557";
   std::chrono::microseconds interval = std::chrono::seconds(15);
   std::string names = "all";
@@ -37,33 +41,56 @@ exporter::Config to_exporter_config(const ExporterOptions& options) {
   return config;
 }
 
-int run_exporter(const ExporterOptions& options) {
-  auto connection = cluster_config(options.connection);
-  if (!connection) return report(connection.error());
+// Serves the text of `source` until a signal, then calls `stop`.
+int serve_exporter(boost::asio::io_context& io, const ExporterOptions& options, const auto& source,
+                   const std::function<void()>& stop) {
   auto listen = net::parse_listen_endpoint(options.listen);
   if (!listen) return report(in_context("--listen", listen.error()));
-  boost::asio::io_context io(1);
-  auto cluster = rocketmq::Cluster::create(io, std::move(*connection));
-  if (!cluster) return report(cluster.error());
-  auto exporter = exporter::Exporter::start(io, *cluster, to_exporter_config(options));
-  if (!exporter) return report(exporter.error());
+  net::defer_stop_signals();
   http::ServerConfig server_config;
   server_config.host = listen->host;
   server_config.port = listen->port;
   http::Server server(io, server_config);
-  exporter::serve_metrics(server, **exporter);
+  exporter::serve_metrics(server, source);
   if (auto started = server.start(); !started) return report(started.error());
   spdlog::info("exporter: {}metrics, a cycle every {} s", server.url(),
                std::chrono::duration<double>(options.interval).count());
   net::Shutdown shutdown(io, [&](int signal) {
     spdlog::info("exporter: signal {}, stopping", signal);
     server.stop();
-    (*exporter)->stop();
-    (*cluster)->stop();
+    stop();
     shutdown.finish();
   });
   net::run_loop(io, "exporter");
   return shutdown.forced() ? kForced : kDone;
+}
+
+int run_kafka_exporter(const ExporterOptions& options) {
+  exporter::KafkaExporterConfig config;
+  config.connection = [&options] { return kafka_settings(options.kafka, options.connection); };
+  if (const auto settings = config.connection(); !settings) return report(settings.error());
+  config.interval = std::chrono::duration_cast<std::chrono::milliseconds>(options.interval);
+  if (!config.has_valid_interval()) return report({Errc::invalid_argument, "--interval: expected 100ms to 24h"});
+  if (options.policy == "latest") config.policy = kafka::ResetPolicy::latest;
+  boost::asio::io_context io(1);
+  exporter::KafkaExporter exporter(std::move(config));
+  exporter.start();
+  return serve_exporter(io, options, exporter, [&] { exporter.stop(); });
+}
+
+int run_exporter(const ExporterOptions& options) {
+  if (options.kafka.selected()) return run_kafka_exporter(options);
+  auto connection = cluster_config(options.connection);
+  if (!connection) return report(connection.error());
+  boost::asio::io_context io(1);
+  auto cluster = rocketmq::Cluster::create(io, std::move(*connection));
+  if (!cluster) return report(cluster.error());
+  auto exporter = exporter::Exporter::start(io, *cluster, to_exporter_config(options));
+  if (!exporter) return report(exporter.error());
+  return serve_exporter(io, options, **exporter, [&] {
+    (*exporter)->stop();
+    (*cluster)->stop();
+  });
 }
 
 }  // namespace
@@ -71,29 +98,25 @@ int run_exporter(const ExporterOptions& options) {
 void declare_exporter(CLI::App& command, Invocation& invocation) {
   auto options = std::make_shared<ExporterOptions>();
   add_connection_options(command, options->connection);
-  command.add_option("--listen", options->listen, "where Prometheus finds /metrics")
-      ->type_name("HOST:PORT")
-      ->capture_default_str();
-  add_duration(command, "--interval", options->interval, "from the start of a reading to the next (default: 15s)");
-  command
-      .add_option("--names", options->names, "gantry: clean names; well-known: those of the Apache exporter; all: both")
+  command.add_option("--listen", options->listen, "address of /metrics")->type_name("HOST:PORT")->capture_default_str();
+  add_duration(command, "--interval", options->interval, "collection interval (default: 15s)");
+  command.add_option("--names", options->names, "metric names: gantry, well-known (the Apache exporter's) or all")
       ->check(CLI::IsMember({"all", "gantry", "well-known"}))
       ->capture_default_str();
-  command
-      .add_option("--offset-reset-policy", options->policy,
-                  "where a group begins that has never committed: earliest or latest")
+  command.add_option("--offset-reset-policy", options->policy, "start position of a group with no committed offset")
       ->check(CLI::IsMember({"earliest", "latest"}))
       ->capture_default_str();
-  command.add_flag("--no-client-details", options->no_client_details, "do not ask consumers for their running info");
+  command.add_flag("--no-client-details", options->no_client_details, "do not collect per-consumer metrics");
   command.add_flag("--message-sizes", options->message_sizes,
-                   "ask the Apache broker for bytes a second and messages sent back, two requests for each pair");
-  command.add_option("--pairs-max", options->config.pairs_max, "pairs of topic and group that are exposed")
+                   "collect byte rates and send-back counts (two more requests per topic and group)");
+  command.add_option("--pairs-max", options->config.pairs_max, "maximum topic and group pairs to export")
       ->check(CLI::PositiveNumber)
       ->capture_default_str();
-  command
-      .add_option("--in-flight", options->config.requests_in_flight_max, "requests to the cluster at a time, to 1024")
+  command.add_option("--in-flight", options->config.requests_in_flight_max, "maximum requests in flight")
       ->check(CLI::Range(1, 1'024))
       ->capture_default_str();
+  add_kafka_options(command, options->kafka);
+  options->kafka.selector->excludes("--names", "--no-client-details", "--message-sizes", "--pairs-max", "--in-flight");
   command.callback([options, &invocation] { invocation.run = [options] { return run_exporter(*options); }; });
 }
 

@@ -4,6 +4,7 @@
 
 #include "cli/commands/declarations.h"
 #include "cli/connection.h"
+#include "cli/kafka_connection.h"
 #include "cli/output.h"
 #include "cli/values.h"
 #include "lag/rocketmq_lag.h"
@@ -18,6 +19,7 @@ constexpr std::chrono::seconds kDelayedTimeMax{60};  // to read messages that ar
 
 struct LagOptions {
   ConnectionOptions connection;
+  KafkaOptions kafka;
   Format format = Format::table;
   std::string topic;
   std::string group;
@@ -98,23 +100,79 @@ asio::awaitable<int> run_lag(const LagOptions& options, std::shared_ptr<rocketmq
   co_return kDone;
 }
 
+void print_kafka_lag(const kafka::GroupLag& group, Format format) {
+  lag::LagReading reading = kafka::to_reading(group, group.partitions);
+  if (!group.description) reading.unknown.push_back("consumers: " + group.description.error().message);
+  json::object object = to_json(reading, false);
+  json::array& queues = object["queues"].as_array();
+  for (std::size_t i = 0; i < queues.size(); ++i) {
+    const kafka::PartitionLag& one = group.partitions[i];
+    json::object& queue = queues[i].as_object();
+    queue["topic"] = one.partition.topic;
+    queue["partition"] = one.partition.id;
+    queue["oldest_age_ms"] = or_null(one.age_ms);
+    queue["never_committed"] = one.never_committed;
+  }
+  if (format != Format::table) return print_object(object, format);
+  print_list(queues, {"topic", "partition", "broker", "broker_offset", "consumer_offset", "lag", "oldest_age_ms"},
+             format);
+  print("\n");
+  json::object sums;
+  for (const char* name : {"lag", "oldest_age_ms", "consumers"}) sums[name] = object[name];
+  print_object(sums, format);
+  for (const std::string& reason : reading.unknown) print("unknown: " + reason + "\n");
+}
+
+int run_kafka_lag(const LagOptions& options) {
+  const auto settings = kafka_settings(options.kafka, options.connection);
+  if (!settings) return report(settings.error());
+  auto query = kafka_query(options.group, options.topic);
+  if (!query) return report(query.error());
+  if (options.policy == "latest") query->policy = kafka::ResetPolicy::latest;
+  kafka::LagReader reader(*settings, {});
+  const auto group = reader.read({*query}).front();
+  if (!group) return report(group.error());
+  print_kafka_lag(*group, options.format);
+  if (!group->has_commits()) {
+    print_error(fmt::format("group {} has no committed offset here: counted from {} (is the name right?)",
+                            options.group, options.policy));
+  }
+  return kDone;
+}
+
+// Kafka allows names that RocketMQ does not; kafka_query checks those.
+CLI::Option* check_only_for_rocketmq(CLI::Option* name, const KafkaOptions& kafka) {
+  CLI::Validator* validator = name->get_validator(0);
+  validator->operation([check = *validator, &kafka](std::string& text) { return kafka.selected() ? "" : check(text); });
+  return name;
+}
+
 }  // namespace
 
 void declare_lag(CLI::App& command, Invocation& invocation) {
   auto options = std::make_shared<LagOptions>();
   add_connection_options(command, options->connection);
   add_output_option(command, options->format);
-  add_topic(command, "--topic,-t", options->topic, "topic")->required();
-  add_group(command, "--group,-g", options->group, "consumer group")->required();
-  command
-      .add_option("--offset-reset-policy", options->policy,
-                  "where a group begins that has never committed: earliest or latest")
+  add_kafka_options(command, options->kafka);
+  check_only_for_rocketmq(
+      add_topic(command, "--topic,-t", options->topic,
+                "topic (required for RocketMQ; for Kafka the default is all that the group consumes)"),
+      options->kafka);
+  check_only_for_rocketmq(add_group(command, "--group,-g", options->group, "consumer group"), options->kafka)
+      ->required();
+  command.add_option("--offset-reset-policy", options->policy, "start position of a group with no committed offset")
       ->check(CLI::IsMember({"earliest", "latest"}))
       ->capture_default_str();
   command.add_flag("--delayed", options->delayed,
-                   "count also messages that wait at the brokers for their delivery time; at Apache brokers those sent "
-                   "with a delay level are read for it");
-  run_on_cluster(command, invocation, options, run_lag);
+                   "include delayed messages (reads the delay-level queues of Apache brokers)");
+  options->kafka.selector->excludes("--delayed");
+  command.callback([options, &invocation] {
+    if (!options->kafka.selected() && options->topic.empty()) throw CLI::RequiredError("--topic");
+    invocation.run = [options] {
+      if (options->kafka.selected()) return run_kafka_lag(*options);
+      return run_with_cluster(options->connection, std::bind_front(run_lag, std::cref(*options)));
+    };
+  });
 }
 
 }  // namespace gantry::cli

@@ -1,0 +1,134 @@
+#include "cli/kafka_doctor.h"
+
+#include <thread>
+
+#include "base/words.h"
+#include "cli/kafka_advice.h"
+#include "cli/values.h"
+
+namespace gantry::cli {
+namespace {
+
+void check_kafka_library(Findings& findings) {
+  if (kafka::library_supports_kafka4_scram())
+    return findings.add(Findings::State::ok, "librdkafka", kafka::library_version());
+  findings.add(Findings::State::warning, "librdkafka", kafka::library_version(),
+               "SCRAM with Kafka 4 and the members of KIP-848 groups need a newer one, as in the portable release");
+}
+
+// Reads one offset from each leader: a reachable bootstrap server says nothing about the advertised addresses.
+void check_kafka_brokers(kafka::AdminClient& admin, const kafka::ClusterMetadata& metadata, Findings& findings) {
+  std::map<std::int32_t, kafka::TopicPartition> led_by;
+  for (const auto& [topic, partitions] : metadata.topics) {
+    for (std::int32_t id = 0; id < std::ssize(partitions); ++id) led_by.insert({partitions[id].leader, {topic, id}});
+  }
+  for (const auto& [id, address] : metadata.brokers) {
+    if (!led_by.contains(id)) continue;
+    const std::string check = fmt::format("broker {} {}", id, address);
+    if (const auto end = admin.log_offsets({led_by.at(id)}, kafka::LogEdge::end).at(led_by.at(id))) {
+      findings.add(Findings::State::ok, check, "responds");
+    } else {
+      findings.add(Findings::State::failed, check, end.error().message,
+                   "clients must be able to reach this address; check advertised.listeners");
+    }
+  }
+}
+
+void check_streams_state(kafka::AdminClient& admin, const kafka::ClusterMetadata& metadata, const std::string& group,
+                         Findings& findings) {
+  std::vector<kafka::TopicPartition> changelogs;
+  for (const auto& [topic, partitions] : metadata.topics) {
+    if (!topic.starts_with(group + "-") || !topic.ends_with("-changelog")) continue;
+    for (std::int32_t id = 0; id < std::ssize(partitions); ++id) changelogs.push_back({topic, id});
+  }
+  if (changelogs.empty()) return;
+  const kafka::Offsets starts = admin.log_offsets(changelogs, kafka::LogEdge::start);
+  std::int64_t largest = 0;
+  for (const auto& [partition, end] : admin.log_offsets(changelogs, kafka::LogEdge::end)) {
+    if (!end) return findings.add(Findings::State::warning, "state", "size unknown: " + end.error().message);
+    largest = std::max(largest, *end - starts.at(partition).value_or(0));
+  }
+  advise_on_streams_state(largest, findings);
+}
+
+std::optional<std::chrono::seconds> measure_commit_interval(kafka::AdminClient& admin, const std::string& group,
+                                                            std::chrono::microseconds watch) {
+  constexpr std::chrono::milliseconds kPollInterval{250};
+  struct LastCommit {
+    std::int64_t offset;
+    std::optional<kafka::Clock::time_point> seen_at;  // empty for the commit that was there at the start
+  };
+  std::map<kafka::TopicPartition, LastCommit> last_commits;
+  const auto deadline = kafka::Clock::now() + watch;
+  for (auto now = kafka::Clock::now(); now < deadline; now = kafka::Clock::now()) {
+    const kafka::Offsets commits = admin.committed_offsets({{group, {}}}).front().value_or(kafka::Offsets{});
+    for (const auto& [partition, offset] : commits) {
+      if (!offset) continue;
+      LastCommit& last = last_commits.try_emplace(partition, LastCommit{*offset, {}}).first->second;
+      if (last.offset == *offset) continue;
+      if (last.seen_at) return std::chrono::round<std::chrono::seconds>(now - *last.seen_at);
+      last = {*offset, now};
+    }
+    std::this_thread::sleep_for(kPollInterval);
+  }
+  return std::nullopt;
+}
+
+void check_kafka_group(kafka::LagReader& reader, const kafka::LagQuery& query, Findings& findings) {
+  const auto group = reader.read({query}).front();
+  if (!group) return findings.add(Findings::State::failed, "group " + query.group, group.error().message);
+  advise_on_kafka_offsets(*group, findings);
+  advise_on_kafka_members(*group, findings);
+  for (const auto partitions : group->by_topic()) {
+    const std::string& topic = partitions.front().partition.topic;
+    advise_on_kafka_topic(topic, reader.admin().topic_config(topic), findings);
+  }
+}
+
+}  // namespace
+
+void add_kafka_doctor_options(CLI::App& command, KafkaDoctorOptions& options) {
+  add_kafka_options(command, options.cluster);
+  CLI::Option* group =
+      command.add_option("--group,-g", options.group, "consumer group or Streams application.id to check");
+  group->group("Kafka")->needs(options.cluster.selector);
+  command.add_option("--topic,-t", options.topic, "topic to check (default: all that the group consumes)")
+      ->group("Kafka")
+      ->needs(group);
+  add_duration(command, "--watch", options.watch,
+               "measure the group's commit interval for up to this long, such as 70s")
+      ->group("Kafka")
+      ->needs(group);
+}
+
+int run_kafka_doctor(const KafkaDoctorOptions& options, const ConnectionOptions& connection, Format format) {
+  const auto settings = kafka_settings(options.cluster, connection);
+  if (!settings) return report(settings.error());
+  const auto query = kafka_query(options.group, options.topic);
+  if (!query && !options.group.empty()) return report(query.error());
+
+  Findings findings;
+  check_kafka_library(findings);
+  kafka::LagReader reader(*settings, {});
+  kafka::AdminClient& admin = reader.admin();
+  if (const auto metadata = admin.metadata()) {
+    const kafka::ClusterMetadata& cluster = **metadata;
+    findings.add(Findings::State::ok, "cluster",
+                 plural(std::ssize(cluster.brokers), "broker") + ", " + plural(std::ssize(cluster.topics), "topic"));
+    check_kafka_brokers(admin, cluster, findings);
+    advise_on_kafka_replication(cluster, findings);
+    if (query) {
+      check_kafka_group(reader, *query, findings);
+      check_streams_state(admin, cluster, query->group, findings);
+      if (options.watch.count() > 0)
+        advise_on_commit_interval(measure_commit_interval(admin, query->group, options.watch), findings);
+    }
+  } else {
+    findings.add(Findings::State::failed, "cluster", metadata.error().message,
+                 "--bootstrap-server, --tls and --sasl must match one of the broker's listeners");
+  }
+  print_list(findings.list(), {"state", "check", "found", "advice"}, format);
+  return findings.failed() ? kFailed : kDone;
+}
+
+}  // namespace gantry::cli

@@ -1,0 +1,152 @@
+#include "kafka/group_lag.h"
+
+#include <algorithm>
+#include <limits>
+
+#include "base/words.h"
+
+namespace gantry::kafka {
+namespace {
+
+constexpr std::size_t kReasonsMax = 10;
+
+// Adds a partition to the totals of a topic or a member. One unknown part makes the total unknown.
+void add_to_totals(auto& totals, const PartitionLag& partition) {
+  if (!totals.lag || !partition.lag) {
+    totals.lag.reset();
+  } else {
+    *totals.lag += std::min(*partition.lag, std::numeric_limits<std::int64_t>::max() - *totals.lag);
+  }
+  if (!totals.oldest_age_ms || !partition.age_ms) {
+    totals.oldest_age_ms.reset();
+  } else {
+    totals.oldest_age_ms = std::max(*totals.oldest_age_ms, *partition.age_ms);
+  }
+}
+
+// Each distinct reason once, those for an unknown lag first.
+std::vector<std::string> unknown_reasons(std::span<const PartitionLag> partitions) {
+  std::map<std::pair<bool, std::string_view>, std::vector<const TopicPartition*>> affected;
+  for (const PartitionLag& one : partitions) {
+    if (!one.unknown.empty()) affected[{one.lag.has_value(), one.unknown}].push_back(&one.partition);
+  }
+  std::vector<std::string> reasons;
+  for (const auto& [reason, where] : affected) {
+    if (reasons.size() == kReasonsMax) break;
+    const std::string others = where.size() > 1 ? " and " + plural(std::ssize(where) - 1, "other") : "";
+    reasons.push_back(fmt::format("{} partition {}{}: {}", where[0]->topic, where[0]->id, others, reason.second));
+  }
+  return reasons;
+}
+
+}  // namespace
+
+bool GroupLag::has_commits() const {
+  return std::ranges::any_of(partitions, [](const PartitionLag& one) { return one.committed.has_value(); });
+}
+
+std::vector<std::span<const PartitionLag>> GroupLag::by_topic() const {
+  std::vector<std::span<const PartitionLag>> topics;
+  for (auto first = partitions.begin(); first != partitions.end();) {
+    const auto last = std::find_if(first, partitions.end(), [&](const PartitionLag& one) {
+      return one.partition.topic != first->partition.topic;
+    });
+    topics.emplace_back(first, last);
+    first = last;
+  }
+  return topics;
+}
+
+void compute_lag(PartitionLag& partition) {
+  if (!partition.unknown.empty() || !partition.log_end) return;
+  const std::int64_t end = *partition.log_end;
+  if (partition.committed > end) {
+    partition.unknown = fmt::format(
+        "committed offset {} is beyond the log end {}; if the topic was recreated or truncated, reset the group's "
+        "offsets",
+        *partition.committed, end);
+    return;
+  }
+  const std::int64_t from = partition.committed.value_or(partition.policy == ResetPolicy::latest ? end : 0);
+  // Deleted records cannot be consumed. The start is read after the end, so it may have passed it.
+  partition.lag = end - std::min(end, std::max(from, partition.log_start.value_or(0)));
+  if (partition.lag == 0) partition.age_ms = 0;
+}
+
+void apply_probe(PartitionLag& partition, const Result<NextRecord>& record, std::int64_t now_unix_ms) {
+  if (!record) {
+    partition.unknown = "the age is unknown and the lag is an upper bound: " + record.error().message;
+  } else if (record->offset >= partition.log_end) {
+    partition.lag = 0;
+    partition.age_ms = 0;
+  } else if (record->timestamp_ms) {
+    partition.age_ms = std::max<std::int64_t>(0, now_unix_ms - *record->timestamp_ms);
+    partition.open_transaction = record->kind == NextRecord::Kind::in_open_transaction;
+  } else {
+    partition.unknown = "the age is unknown: no timestamp was found for the oldest record";
+  }
+}
+
+bool is_repartition_topic(std::string_view topic, std::string_view application_id) {
+  if (!topic.starts_with(application_id)) return false;
+  const std::string_view rest = topic.substr(application_id.size());
+  if (!rest.starts_with('-')) return false;
+  return rest.ends_with("-repartition") || rest.ends_with("-subscription-registration-topic") ||
+         rest.ends_with("-subscription-response-topic") ||
+         (rest.starts_with("-KTABLE-FK-JOIN-SUBSCRIPTION-") && rest.ends_with("-topic"));
+}
+
+lag::LagReading to_reading(const GroupLag& group, std::span<const PartitionLag> partitions) {
+  lag::LagReading reading;
+  reading.group = group.group;
+  reading.lag = reading.oldest_age_ms = 0;
+  if (group.description) reading.consumers = std::ssize(group.description->members);
+  reading.queues.reserve(partitions.size());
+  std::string_view topic;
+  for (const PartitionLag& one : partitions) {
+    if (one.partition.topic != topic) reading.topic += (topic.empty() ? "" : ",") + one.partition.topic;
+    topic = one.partition.topic;
+    lag::QueueReading& queue = reading.queues.emplace_back();
+    queue.broker = std::to_string(one.leader);
+    queue.queue_id = one.partition.id;
+    queue.broker_offset = one.log_end;
+    queue.consumer_offset = one.committed;
+    queue.lag = one.lag;
+    queue.oldest_age_ms = one.age_ms;
+    queue.never_committed = one.never_committed;
+    add_to_totals(reading, one);
+  }
+  reading.unknown = unknown_reasons(partitions);
+  return reading;
+}
+
+Result<lag::HeldLag> lag_per_member(const GroupLag& group) {
+  if (!group.description)
+    return fail(Errc::unavailable, "members of group {}: {}", group.group, group.description.error().message);
+  if (group.description->rebalancing) return fail(Errc::unavailable, "group {} is rebalancing", group.group);
+  lag::HeldLag held;
+  std::map<TopicPartition, std::size_t> owners;
+  for (const GroupMember& member : group.description->members) {
+    for (const TopicPartition& partition : member.assignment) owners[partition] = held.clients.size();
+    lag::ClientLag& client = held.clients.emplace_back();
+    client.client_id = member.client_id;
+    client.addresses = {lag::address_of_remote("[" + member.host + "]")};  // shortens Java's spelling of IPv6
+    client.lag = client.oldest_age_ms = 0;
+  }
+  held.waiting_without_client = 0;
+  for (const PartitionLag& one : group.partitions) {
+    const auto owner = owners.find(one.partition);
+    if (owner == owners.end()) {
+      ++held.queues_without_client;
+      if (one.lag != 0) ++*held.waiting_without_client;
+      continue;
+    }
+    lag::ClientLag& client = held.clients[owner->second];
+    ++client.queues;
+    add_to_totals(client, one);
+    if (!one.unknown.empty()) client.unknown = one.unknown;
+  }
+  return held;
+}
+
+}  // namespace gantry::kafka

@@ -1,0 +1,62 @@
+// The lag of a consumer group, and the arithmetic that derives it from offsets. Pure.
+#pragma once
+
+#include <optional>
+#include <span>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "kafka/cluster_state.h"
+#include "lag/held.h"
+#include "lag/reading.h"
+
+namespace gantry::kafka {
+
+// Where a consumer starts in a partition without a committed offset: its auto.offset.reset.
+enum class ResetPolicy { earliest, latest };
+
+struct PartitionLag {
+  TopicPartition partition;
+  std::int32_t leader = kNoLeader;
+  ResetPolicy policy = ResetPolicy::earliest;
+
+  bool never_committed = false;
+  std::optional<std::int64_t> committed;
+  std::optional<std::int64_t> log_start;  // not read when the group is at the end
+  std::optional<std::int64_t> log_end;
+
+  std::optional<std::int64_t> lag;
+  std::optional<std::int64_t> age_ms;  // of the oldest unconsumed record; 0 without lag
+  bool open_transaction = false;       // that record is not yet visible to read_committed consumers
+  std::string unknown;                 // why the lag is empty, or else the age
+
+  // Where the group will continue. Requires a known lag.
+  Position position() const { return {partition, *log_end - *lag}; }
+};
+
+struct GroupLag {
+  std::string group;
+  std::vector<PartitionLag> partitions;  // sorted by topic and id
+  Result<GroupDescription> description;
+
+  bool has_commits() const;
+  std::vector<std::span<const PartitionLag>> by_topic() const;
+};
+
+// Sets `lag` from the offsets. The commit must have been read before the log end.
+void compute_lag(PartitionLag& partition);
+
+// Refines a positive lag with the result of a probe at position().
+void apply_probe(PartitionLag& partition, const Result<NextRecord>& record, std::int64_t now_unix_ms);
+
+// Whether Kafka Streams would give this name to a repartition or foreign-key join topic of the application.
+bool is_repartition_topic(std::string_view topic, std::string_view application_id);
+
+// Sums up `partitions` of `group`. A queue is a partition, and its broker is the leader's id.
+lag::LagReading to_reading(const GroupLag& group, std::span<const PartitionLag> partitions);
+
+// The lag of each member. Fails when the members or their assignments are unknown.
+Result<lag::HeldLag> lag_per_member(const GroupLag& group);
+
+}  // namespace gantry::kafka

@@ -1,0 +1,159 @@
+#include "kafka/handle.h"
+
+#include <fmt/ranges.h>
+#include <spdlog/spdlog.h>
+
+#include <algorithm>
+#include <array>
+
+namespace gantry::kafka {
+namespace {
+
+constexpr std::size_t kPartitionsPerRequest = 250;
+
+void log_at_debug(const rd_kafka_t* /*client*/, int /*level*/, const char* facility, const char* text) {
+  spdlog::debug("librdkafka {}: {}", facility, text);
+}
+
+// Drops "(after 3ms in state CONNECT)", which would make every repetition of an error look like a new one.
+std::string without_timing(std::string_view reason) { return std::string(reason.substr(0, reason.rfind(" (after "))); }
+
+}  // namespace
+
+std::string library_version() { return rd_kafka_version_str(); }
+
+bool library_supports_kafka4_scram() {
+  constexpr int kVersion261 = 0x02060100;
+  return rd_kafka_version() >= kVersion261;
+}
+
+std::vector<std::span<const TopicPartition>> split_into_requests(std::span<const TopicPartition> partitions) {
+  std::vector<std::span<const TopicPartition>> requests;
+  for (std::size_t first = 0; first < partitions.size(); first += kPartitionsPerRequest)
+    requests.push_back(partitions.subspan(first, std::min(kPartitionsPerRequest, partitions.size() - first)));
+  return requests;
+}
+
+PartitionList to_partition_list(std::span<const TopicPartition> partitions, std::int64_t offset) {
+  PartitionList list(rd_kafka_topic_partition_list_new(static_cast<int>(partitions.size())));
+  for (const TopicPartition& partition : partitions)
+    rd_kafka_topic_partition_list_add(list.get(), partition.topic.c_str(), partition.id)->offset = offset;
+  return list;
+}
+
+Result<std::unique_ptr<Handle>> Handle::open(ClientContext& context, Properties properties) {
+  properties.merge(connection_properties(context.settings));
+  properties.insert({{"client.id", "gantry"},
+                     {"allow.auto.create.topics", "false"},
+                     {"enable.auto.commit", "false"},
+                     {"enable.auto.offset.store", "false"},
+                     {"socket.nagle.disable", "true"},
+                     {"socket.keepalive.enable", "true"},
+                     {"reconnect.backoff.ms", "20"},
+                     {"reconnect.backoff.max.ms", "1000"}});
+  std::unique_ptr<Handle> handle(new Handle(context));
+  Owned<rd_kafka_conf_t, rd_kafka_conf_destroy> config(rd_kafka_conf_new());
+  std::array<char, 512> reason{};
+  for (const auto& [name, value] : properties) {
+    if (rd_kafka_conf_set(config.get(), name.c_str(), value.c_str(), reason.data(), reason.size()) != RD_KAFKA_CONF_OK)
+      return fail(Errc::invalid_argument, "librdkafka {} rejects {}: {}", library_version(), name, reason.data());
+  }
+  rd_kafka_conf_set_opaque(config.get(), handle.get());
+  rd_kafka_conf_set_error_cb(config.get(), on_error);
+  rd_kafka_conf_set_log_cb(config.get(), log_at_debug);
+  handle->client_.reset(rd_kafka_new(RD_KAFKA_CONSUMER, config.get(), reason.data(), reason.size()));
+  if (!handle->client_) return fail(Errc::invalid_argument, "cannot create a Kafka client: {}", reason.data());
+  (void)config.release();  // the client owns it now
+  handle->queue_.reset(rd_kafka_queue_new(handle->client()));
+  return handle;
+}
+
+Result<void> Handle::refresh_token() {
+  if (context_.settings.sasl != Sasl::oauthbearer) return {};
+  const auto token = context_.tokens.current(context_.settings, context_.timeouts.connect);
+  if (!token) return std::unexpected(token.error());
+  if (*token == token_) return {};
+  std::vector<const char*> extensions;
+  for (const auto& [name, value] : context_.settings.oauth_extensions)
+    extensions.insert(extensions.end(), {name.c_str(), value.c_str()});
+  // TokenProvider renews tokens and the broker checks their expiry, so librdkafka is given a distant one.
+  const auto expiry = std::chrono::system_clock::now().time_since_epoch() + std::chrono::years(10);
+  std::array<char, 512> reason{};
+  const auto code =
+      rd_kafka_oauthbearer_set_token(client(), token->c_str(), expiry / std::chrono::milliseconds(1), "gantry",
+                                     extensions.data(), extensions.size(), reason.data(), reason.size());
+  if (code != RD_KAFKA_RESP_ERR_NO_ERROR)
+    return fail(Errc::unauthenticated, "the OAuth token or an extension contains characters that SASL does not allow");
+  token_ = *token;
+  return {};
+}
+
+void Handle::poll_errors() { rd_kafka_poll(client(), 0); }
+
+void Handle::forget_errors() {
+  poll_errors();
+  rejection_.reset();
+  network_error_.clear();
+  all_brokers_down_ = false;
+}
+
+void Handle::on_error(rd_kafka_t* /*client*/, int code, const char* reason, void* self) {
+  Handle& handle = *static_cast<Handle*>(self);
+  if (code == RD_KAFKA_RESP_ERR__ALL_BROKERS_DOWN) {
+    handle.all_brokers_down_ = true;
+  } else if (code == RD_KAFKA_RESP_ERR__SSL) {
+    handle.rejection_ = "TLS failed: " + without_timing(reason);
+  } else if (code == RD_KAFKA_RESP_ERR__AUTHENTICATION) {
+    handle.rejection_ = "authentication failed: " + without_timing(reason);
+    const Sasl sasl = handle.context_.settings.sasl;
+    if ((sasl == Sasl::scram_sha256 || sasl == Sasl::scram_sha512) && !library_supports_kafka4_scram()) {
+      *handle.rejection_ += fmt::format(
+          "; the likely cause is librdkafka {}: SCRAM with Kafka 4 needs 2.6.1 or newer, as in Gantry's portable "
+          "release",
+          library_version());
+    }
+  } else {
+    handle.network_error_ = without_timing(reason);
+  }
+}
+
+Error Handle::error_of(rd_kafka_resp_err_t code) const {
+  switch (code) {
+    case RD_KAFKA_RESP_ERR_TOPIC_AUTHORIZATION_FAILED:
+      return {Errc::permission_denied, "not authorized for the topic: offsets need Describe, record ages need Read"};
+    case RD_KAFKA_RESP_ERR_GROUP_AUTHORIZATION_FAILED:
+      return {Errc::permission_denied, "not authorized for the group: grant Describe on it"};
+    case RD_KAFKA_RESP_ERR__TIMED_OUT:
+    case RD_KAFKA_RESP_ERR__TIMED_OUT_QUEUE:
+    case RD_KAFKA_RESP_ERR__TRANSPORT:
+    case RD_KAFKA_RESP_ERR__ALL_BROKERS_DOWN:
+      if (rejection_) return {Errc::unauthenticated, *rejection_};
+      return {Errc::timeout,
+              fmt::format("no response from Kafka at {}: {}", fmt::join(context_.settings.bootstrap_servers, ","),
+                          network_error_.empty() ? "check the address and the listener's TLS and SASL settings"
+                                                 : network_error_)};
+    default: return {Errc::unavailable, rd_kafka_err2str(code)};
+  }
+}
+
+Result<Offsets> Handle::list_offsets(std::span<const TopicPartition> partitions, std::int64_t which) {
+  if (context_.cancelled) return fail(Errc::cancelled, "shutting down");
+  const PartitionList list = to_partition_list(partitions, which);
+  const auto code =
+      rd_kafka_offsets_for_times(client(), list.get(), static_cast<int>(context_.timeouts.request.count()));
+  poll_errors();
+  if (code != RD_KAFKA_RESP_ERR_NO_ERROR) return std::unexpected(error_of(code));
+  Offsets offsets;
+  for (const auto& entry : items(list->elems, list->cnt)) {
+    Result<std::int64_t> offset = entry.offset;
+    if (entry.err != RD_KAFKA_RESP_ERR_NO_ERROR) {
+      offset = std::unexpected(error_of(entry.err));
+    } else if (entry.offset < 0) {
+      offset = fail(Errc::unavailable, "the leader returned no offset");
+    }
+    offsets.emplace_hint(offsets.end(), TopicPartition{entry.topic, entry.partition}, std::move(offset));
+  }
+  return offsets;
+}
+
+}  // namespace gantry::kafka

@@ -1,0 +1,176 @@
+#include "kafka/record_prober.h"
+
+#include <algorithm>
+
+#include "kafka/handle.h"
+
+namespace gantry::kafka {
+namespace {
+
+constexpr std::size_t kPartitionsPerRound = 100;
+constexpr std::size_t kOpenTopicsMax = 5'000;  // then the handle is replaced
+
+using FetchRound = std::map<TopicPartition, std::int64_t>;
+using FetchedMessage = Owned<rd_kafka_message_t, rd_kafka_message_destroy>;
+
+// A client has one fetch position per partition, so several positions in one partition take several rounds.
+FetchRound take_round(std::set<Position>& positions) {
+  FetchRound round;
+  for (auto next = positions.begin(); next != positions.end() && round.size() < kPartitionsPerRound;) {
+    next = round.emplace(next->partition, next->offset).second ? positions.erase(next) : std::next(next);
+  }
+  return round;
+}
+
+}  // namespace
+
+// One librdkafka consumer with a fixed isolation level.
+class RecordProber::Fetcher {
+ public:
+  Fetcher(ClientContext& context, NextRecord::Kind finds) : context_(context), finds_(finds) {}
+
+  NextRecords fetch(std::set<Position> positions, Clock::time_point deadline) {
+    NextRecords found;
+    while (!positions.empty() && Clock::now() < deadline && !context_.cancelled) {
+      FetchRound round = take_round(positions);
+      auto outcome = fetch_round(round, found);
+      if (!outcome && outcome.error().code == Errc::unavailable) {
+        close();  // a new handle knows about added partitions and new leaders
+        outcome = fetch_round(round, found);
+      }
+      if (outcome) continue;
+      for (const auto& [partition, offset] : round) found[{partition, offset}] = std::unexpected(outcome.error());
+      close();
+    }
+    return found;
+  }
+
+ private:
+  Result<void> open() {
+    if (topics_.size() > kOpenTopicsMax) close();
+    if (!handle_) {
+      const char* isolation = finds_ == NextRecord::Kind::committed ? "read_committed" : "read_uncommitted";
+      auto handle = Handle::open(context_, {{"isolation.level", isolation},
+                                            {"enable.partition.eof", "true"},
+                                            {"auto.offset.reset", "error"},
+                                            {"auto.commit.enable", "false"},
+                                            {"fetch.wait.max.ms", "1"},
+                                            {"fetch.error.backoff.ms", "50"},
+                                            {"max.partition.fetch.bytes", "16384"},
+                                            {"fetch.max.bytes", "1048576"},
+                                            {"queued.max.messages.kbytes", "16384"}});
+      if (!handle) return std::unexpected(handle.error());
+      handle_ = std::move(*handle);
+    }
+    return handle_->refresh_token();
+  }
+
+  void close() {
+    topics_.clear();
+    handle_.reset();
+  }
+
+  // Moves partitions from `round` to `found`. An error applies to those that remain.
+  Result<void> fetch_round(FetchRound& round, NextRecords& found) {
+    if (auto opened = open(); !opened) return opened;
+    if (auto opened = open_topics(round); !opened) return opened;
+    if (auto skipped = skip_unreadable(round, found); !skipped) return skipped;
+    for (const auto& [partition, offset] : round)
+      rd_kafka_consume_start_queue(topics_.at(partition.topic).get(), partition.id, offset, handle_->queue());
+
+    Error failure{Errc::timeout, "the fetch timed out"};
+    const auto deadline = Clock::now() + context_.timeouts.request;
+    while (!round.empty() && Clock::now() < deadline && !context_.cancelled) {
+      const FetchedMessage message(rd_kafka_consume_queue(handle_->queue(), kWaitSliceMs));
+      if (!message || message->rkt == nullptr) continue;
+      const auto entry = round.find({rd_kafka_topic_name(message->rkt), message->partition});
+      if (entry == round.end()) continue;
+      if (message->err == RD_KAFKA_RESP_ERR__UNKNOWN_PARTITION) {
+        failure = handle_->error_of(message->err);
+        break;
+      }
+      found[{entry->first, entry->second}] = to_next_record(*message);
+      stop(entry->first);
+      round.erase(entry);
+    }
+    for (const auto& entry : round) stop(entry.first);
+    discard_prefetched();
+    if (!round.empty()) return std::unexpected(failure);
+    return {};
+  }
+
+  Result<void> open_topics(const FetchRound& round) {
+    for (const auto& [partition, offset] : round) {
+      auto& topic = topics_[partition.topic];
+      if (!topic) topic.reset(rd_kafka_topic_new(handle_->client(), partition.topic.c_str(), nullptr));
+      if (!topic) return std::unexpected(handle_->error_of(rd_kafka_last_error()));
+    }
+    return {};
+  }
+
+  // A fetch beyond the last stable offset would get neither a record nor an end-of-partition event.
+  Result<void> skip_unreadable(FetchRound& round, NextRecords& found) {
+    std::vector<TopicPartition> partitions;
+    for (const auto& entry : round) partitions.push_back(entry.first);
+    const auto ends = handle_->list_offsets(partitions, RD_KAFKA_OFFSET_END);
+    if (!ends) return std::unexpected(ends.error());
+    for (const auto& [partition, end] : *ends) {
+      const std::int64_t offset = round.at(partition);
+      if (!end) return std::unexpected(end.error());
+      if (offset < *end) continue;
+      found[{partition, offset}] = NextRecord{NextRecord::Kind::none, offset};
+      round.erase(partition);
+    }
+    return {};
+  }
+
+  Result<NextRecord> to_next_record(const rd_kafka_message_t& message) const {
+    if (message.err == RD_KAFKA_RESP_ERR__PARTITION_EOF) return NextRecord{NextRecord::Kind::none, message.offset};
+    if (message.err != RD_KAFKA_RESP_ERR_NO_ERROR) return std::unexpected(handle_->error_of(message.err));
+    NextRecord record{finds_, message.offset};
+    if (const auto timestamp_ms = rd_kafka_message_timestamp(&message, nullptr); timestamp_ms >= 0)
+      record.timestamp_ms = timestamp_ms;
+    return record;
+  }
+
+  void stop(const TopicPartition& partition) { rd_kafka_consume_stop(topics_.at(partition.topic).get(), partition.id); }
+
+  void discard_prefetched() {
+    while (auto* message = rd_kafka_consume_queue(handle_->queue(), 0)) rd_kafka_message_destroy(message);
+  }
+
+  ClientContext& context_;
+  NextRecord::Kind finds_;
+  std::unique_ptr<Handle> handle_;
+  std::map<std::string, Owned<rd_kafka_topic_t, rd_kafka_topic_destroy>> topics_;  // destroyed before the handle
+};
+
+RecordProber::RecordProber(ClientContext& context)
+    : context_(context),
+      committed_(std::make_unique<Fetcher>(context, NextRecord::Kind::committed)),
+      uncommitted_(std::make_unique<Fetcher>(context, NextRecord::Kind::in_open_transaction)) {}
+
+RecordProber::~RecordProber() = default;
+
+NextRecords RecordProber::probe(const std::map<Position, std::int64_t>& log_ends) {
+  const auto deadline = Clock::now() + context_.timeouts.probes;
+  std::set<Position> positions;
+  for (const auto& entry : log_ends) positions.insert(entry.first);
+  NextRecords found = committed_->fetch(std::move(positions), deadline);
+
+  // A fetch that ends before the high watermark has run into an open transaction.
+  std::set<Position> blocked;
+  for (const auto& [position, record] : found) {
+    if (record && record->kind == NextRecord::Kind::none && record->offset < log_ends.at(position))
+      blocked.insert({position.partition, record->offset});
+  }
+  const NextRecords hidden = uncommitted_->fetch(std::move(blocked), deadline);
+  for (auto& [position, record] : found) {
+    if (!record) continue;
+    if (const auto entry = hidden.find({position.partition, record->offset}); entry != hidden.end())
+      record = entry->second;
+  }
+  return found;
+}
+
+}  // namespace gantry::kafka

@@ -1,0 +1,30 @@
+// Fetches the first record at or after a position. That gives the age of a backlog, and shows when an offset difference
+// consists only of transaction markers, aborted records or compacted gaps. It joins no group and commits nothing.
+#pragma once
+
+#include <memory>
+#include <set>
+
+#include "kafka/client_context.h"
+#include "kafka/cluster_state.h"
+
+namespace gantry::kafka {
+
+class RecordProber {
+ public:
+  explicit RecordProber(ClientContext& context);  // connects on first use; `context` must outlive the prober
+  ~RecordProber();
+
+  // `log_ends` has the positions to probe, each with its partition's high watermark. Blocks for about
+  // Timeouts::probes at most; positions that were not reached by then have no entry.
+  NextRecords probe(const std::map<Position, std::int64_t>& log_ends);
+
+ private:
+  class Fetcher;
+
+  ClientContext& context_;
+  std::unique_ptr<Fetcher> committed_;
+  std::unique_ptr<Fetcher> uncommitted_;  // only for records that an open transaction hides from the other
+};
+
+}  // namespace gantry::kafka

@@ -1,0 +1,32 @@
+// Supplies the token for SASL OAUTHBEARER, from a file or by OAuth's client credentials grant.
+#pragma once
+
+#include <string>
+#include <string_view>
+
+#include "kafka/cluster_state.h"
+#include "kafka/connection_settings.h"
+
+namespace gantry::kafka {
+
+struct IssuedToken {
+  std::string value;
+  std::chrono::seconds lifetime{};
+};
+
+// Parses the body of a token endpoint's response (RFC 6749, section 5.1). An error repeats nothing of the body.
+Result<IssuedToken> parse_token_response(std::string_view body);
+
+class TokenProvider {
+ public:
+  // Reads the file on every call, so a rotated token is used at once. An endpoint's token is renewed after half of its
+  // lifetime, which blocks for up to `timeout`. Errors: unauthenticated.
+  Result<std::string> current(const ConnectionSettings& settings, std::chrono::milliseconds timeout);
+
+ private:
+  Result<std::string> token_;
+  Clock::time_point renew_at_{};
+  Clock::time_point expires_at_{};
+};
+
+}  // namespace gantry::kafka

@@ -1,0 +1,43 @@
+#include "source_kafka/collector.h"
+
+#include "exporter/kafka_exporter.h"
+#include "kube/scalar.h"
+#include "source_kafka/connection_options.h"
+
+namespace gantry::source_kafka {
+namespace {
+
+class KafkaCollector : public triggers::SeriesCollector {
+ public:
+  explicit KafkaCollector(exporter::KafkaExporterConfig config) : exporter_(std::move(config)) {}
+
+  void start() override { exporter_.start(); }
+  std::string text() const override { return exporter_.text(); }
+  void stop() override { exporter_.stop(); }
+
+ private:
+  exporter::KafkaExporter exporter_;
+};
+
+}  // namespace
+
+triggers::Parsed<std::shared_ptr<triggers::SeriesCollector>> create_collector(const triggers::SourceContext& context,
+                                                                              const triggers::Parameters& options) {
+  const triggers::TriggerDefinition definition{"kafka", options};
+  triggers::OptionReader reader(definition);
+  exporter::KafkaExporterConfig config;
+  config.connection = [connection = read_connection_options(reader, definition.trusted()), definition,
+                       credentials = context.credentials] {
+    return resolve_connection(connection, definition, *credentials);
+  };
+  if (const auto text = reader.text("interval")) {
+    config.interval = std::chrono::milliseconds(kube::parse_duration_ms(*text).value_or(0));
+    if (!config.has_valid_interval()) reader.expected("interval", "a duration from 100ms to 24h");
+  }
+  if (reader.choice("offsetResetPolicy", {"earliest", "latest"}) == "latest")
+    config.policy = kafka::ResetPolicy::latest;
+  if (auto problems = reader.finish(); !problems.empty()) return std::unexpected(std::move(problems));
+  return std::make_shared<KafkaCollector>(std::move(config));
+}
+
+}  // namespace gantry::source_kafka

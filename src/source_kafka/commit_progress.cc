@@ -1,0 +1,72 @@
+#include "source_kafka/commit_progress.h"
+
+#include <algorithm>
+
+namespace gantry::source_kafka {
+namespace {
+
+// A rebalance adds a commit or two, so a shorter streak says nothing about the commit interval.
+constexpr int kTellingStreak = 4;
+
+CommitProgress after_commit(const CommitProgress& progress, const kafka::PartitionLag& before,
+                            const kafka::PartitionLag& now, CommitProgress::Duration elapsed) {
+  const std::int64_t arrived = std::max<std::int64_t>(0, *now.log_end - *before.log_end);
+  CommitProgress next;
+  next.lag_at_commit = std::max<std::int64_t>(0, *now.lag - arrived);
+  next.age_at_commit_ms = next.lag_at_commit > 0 ? now.age_ms : 0;
+  next.uncertainty = elapsed;
+  next.streak = progress.streak + 1;
+  next.streak_length = progress.streak_length + elapsed;
+  return next;
+}
+
+CommitProgress without_commit(CommitProgress progress, bool was_behind, CommitProgress::Duration elapsed) {
+  if (was_behind) progress.stalled_for += elapsed;
+  progress.streak = 0;
+  progress.streak_length = {};
+  return progress;
+}
+
+// The index of the partition in an earlier reading, if its lag was known there.
+std::optional<std::size_t> find_known(const TrackedLag* reading, const kafka::TopicPartition& partition) {
+  if (reading == nullptr) return std::nullopt;
+  const auto& all = reading->group.partitions;
+  const auto found = std::ranges::lower_bound(all, partition, {}, &kafka::PartitionLag::partition);
+  if (found == all.end() || found->partition != partition || !found->lag) return std::nullopt;
+  return found - all.begin();
+}
+
+}  // namespace
+
+bool CommitProgress::is_between_commits(std::chrono::milliseconds interval) const {
+  const auto overdue_after = interval * 5 / 4;
+  // Consumers that commit between any two readings show no sawtooth.
+  const bool commits_faster = streak >= kTellingStreak && streak_length / (streak - 1) < interval * 9 / 10;
+  return stalled_for < overdue_after && uncertainty < overdue_after && !commits_faster;
+}
+
+TrackedLag track_commits(const TrackedLag* previous, bool interrupted, kafka::GroupLag group,
+                         kafka::Clock::time_point now) {
+  const bool may_have_members = group.description ? !group.description->members.empty() : group.has_commits();
+  std::vector<CommitProgress> all;
+  all.reserve(group.partitions.size());
+  for (const kafka::PartitionLag& partition : group.partitions) {
+    CommitProgress& progress = all.emplace_back();
+    const auto index = partition.lag > 0 ? find_known(previous, partition.partition) : std::nullopt;
+    if (index) {
+      const kafka::PartitionLag& before = previous->group.partitions[*index];
+      const auto elapsed = now - previous->read_at;
+      progress = partition.committed == before.committed
+                     ? without_commit(previous->progress[*index], before.lag > 0 && !interrupted, elapsed)
+                     : after_commit(previous->progress[*index], before, partition, elapsed);
+    }
+    // Without history, or without consumers, none of the lag can be assumed to be processed already.
+    if (!index || !may_have_members) {
+      progress.lag_at_commit = partition.lag.value_or(0);
+      progress.age_at_commit_ms = partition.age_ms;
+    }
+  }
+  return {std::move(group), std::move(all), now};
+}
+
+}  // namespace gantry::source_kafka

@@ -1,0 +1,41 @@
+// Follows a group's commits from one reading to the next. Pure: time comes with the readings.
+//
+// Lag that is computed from committed offsets is a sawtooth: it rises between two commits even when the consumers keep
+// up. Only its low points, just after each commit, show how far behind they really are.
+#pragma once
+
+#include <optional>
+#include <vector>
+
+#include "kafka/group_lag.h"
+
+namespace gantry::source_kafka {
+
+struct CommitProgress {
+  using Duration = kafka::Clock::duration;
+
+  // The last low point: records that the last commit left over although the reading before it had already seen them.
+  std::int64_t lag_at_commit = 0;
+  std::optional<std::int64_t> age_at_commit_ms;
+  Duration uncertainty{};  // the time between the two readings around that commit
+
+  Duration stalled_for{};  // with lag and without a commit; failed readings do not count
+
+  int streak = 0;  // consecutive readings that each found a new commit
+  Duration streak_length{};
+
+  // Whether the low point describes consumers that commit every `interval` better than the current lag does.
+  bool is_between_commits(std::chrono::milliseconds interval) const;
+};
+
+struct TrackedLag {
+  kafka::GroupLag group;
+  std::vector<CommitProgress> progress;  // one for each of group.partitions
+  kafka::Clock::time_point read_at;
+};
+
+// `previous` is the last successful reading, or null. `interrupted` says that a reading has failed since.
+TrackedLag track_commits(const TrackedLag* previous, bool interrupted, kafka::GroupLag group,
+                         kafka::Clock::time_point now);
+
+}  // namespace gantry::source_kafka

@@ -1,0 +1,118 @@
+#include "source_kafka/source.h"
+
+#include "source_kafka/cluster_readings.h"
+#include "source_kafka/collector.h"
+#include "source_kafka/trigger_value.h"
+
+namespace gantry::source_kafka {
+namespace {
+
+class KafkaSource : public triggers::Source, public std::enable_shared_from_this<KafkaSource> {
+ public:
+  static constexpr std::size_t kClustersMax = 128;  // each costs several threads; then resource_exhausted
+
+  explicit KafkaSource(triggers::SourceContext context) : context_(std::move(context)) {}
+
+  triggers::Parsed<std::shared_ptr<triggers::Trigger>> bind(const triggers::TriggerDefinition& definition) override;
+  std::size_t clusters() const override { return clusters_.size(); }
+
+  void close_idle() override {
+    for (const auto& entry : clusters_) entry.second->forget_idle();
+    std::erase_if(clusters_, [](const auto& entry) { return entry.second->empty(); });
+  }
+
+  void stop() override {
+    stopped_ = true;
+    for (const auto& entry : clusters_) entry.second->stop();
+    clusters_.clear();
+  }
+
+  Result<std::shared_ptr<ClusterReadings>> cluster_of(const ConnectionOptions& options,
+                                                      const triggers::TriggerDefinition& definition) {
+    if (stopped_) return fail(Errc::cancelled, "shutting down");
+    const auto connection = resolve_connection(options, definition, *context_.credentials);
+    if (!connection) return std::unexpected(connection.error());
+    if (const auto found = clusters_.find(*connection); found != clusters_.end()) return found->second;
+    if (clusters_.size() >= kClustersMax)
+      return fail(Errc::resource_exhausted, "triggers use more than {} combinations of Kafka cluster and credentials",
+                  kClustersMax);
+    auto cluster = std::make_shared<ClusterReadings>(context_.io);
+    cluster->start(*connection, context_.settings);
+    clusters_.emplace(*connection, cluster);
+    return cluster;
+  }
+
+  const triggers::SourceSettings& settings() const { return context_.settings; }
+
+ private:
+  triggers::SourceContext context_;
+  std::map<kafka::ConnectionSettings, std::shared_ptr<ClusterReadings>> clusters_;
+  bool stopped_ = false;
+};
+
+class KafkaTrigger : public triggers::Trigger {
+ public:
+  KafkaTrigger(std::shared_ptr<KafkaSource> source, triggers::TriggerDefinition definition, TriggerOptions options)
+      : Trigger(to_trigger_info(options)),
+        source_(std::move(source)),
+        definition_(std::move(definition)),
+        options_(std::move(options)) {}
+
+  boost::asio::awaitable<Result<triggers::TriggerRead>> read(std::chrono::milliseconds max_age) override {
+    const auto cluster = source_->cluster_of(options_.connection, definition_);
+    if (!cluster) co_return std::unexpected(cluster.error());
+    const SharedReading reading = co_await (*cluster)->read(options_.query, max_age);
+    co_return to_trigger_read(reading);
+  }
+
+  boost::asio::awaitable<Result<lag::HeldLag>> read_per_consumer(std::chrono::milliseconds max_age) override {
+    const auto cluster = source_->cluster_of(options_.connection, definition_);
+    if (!cluster) co_return std::unexpected(cluster.error());
+    kafka::LagQuery query = options_.query;
+    query.fresh_members = true;
+    const SharedReading reading = co_await (*cluster)->read(query, max_age);
+    if (!reading) co_return std::unexpected(reading.error());
+    co_return kafka::lag_per_member(settled_lag(options_, **reading));
+  }
+
+ private:
+  triggers::TriggerRead to_trigger_read(const SharedReading& reading) const {
+    triggers::TriggerRead read;
+    if (!reading) {
+      read.value = unknown_value(options_, reading.error().message);
+      read.readings.assign(std::max<std::size_t>(1, options_.query.topics.size()), std::unexpected(reading.error()));
+      return read;
+    }
+    const kafka::GroupLag& group = (*reading)->group;
+    read.value = trigger_value(options_, **reading, source_->settings().persistent_after);
+    for (const auto topic : group.by_topic()) read.readings.emplace_back(kafka::to_reading(group, topic));
+    if (!group.has_commits())
+      read.notice = fmt::format("group {} has not committed an offset yet, so offsetResetPolicy applies", group.group);
+    return read;
+  }
+
+  std::shared_ptr<KafkaSource> source_;
+  triggers::TriggerDefinition definition_;
+  TriggerOptions options_;
+};
+
+triggers::Parsed<std::shared_ptr<triggers::Trigger>> KafkaSource::bind(const triggers::TriggerDefinition& definition) {
+  auto options = parse_trigger_options(definition);
+  if (!options) return std::unexpected(options.error());
+  return std::make_shared<KafkaTrigger>(shared_from_this(), definition, std::move(*options));
+}
+
+triggers::Parsed<triggers::TriggerInfo> describe_trigger(const triggers::TriggerDefinition& definition) {
+  const auto options = parse_trigger_options(definition);
+  if (!options) return std::unexpected(options.error());
+  return to_trigger_info(*options);
+}
+
+}  // namespace
+
+triggers::SourceType source_type() {
+  const auto create = [](const triggers::SourceContext& context) { return std::make_shared<KafkaSource>(context); };
+  return {"kafka", describe_trigger, create, create_collector};
+}
+
+}  // namespace gantry::source_kafka

@@ -1,0 +1,166 @@
+#include "source_kafka/trigger_value.h"
+
+#include <algorithm>
+
+#include "base/words.h"
+
+namespace gantry::source_kafka {
+namespace {
+
+// Sums are doubles, like the metric, so that no offset or threshold can overflow them.
+struct LagTotals {
+  std::int64_t partitions = 0;
+  std::int64_t partitions_with_lag = 0;
+  double measured = 0;
+  double without_offset = 0;  // left out by scaleToZeroOnInvalidOffset
+  double keep_alive = 0;      // added so that a consumer starts and commits its first offset
+  double persistent = 0;      // left out by excludePersistentLag
+  double since_commit = 0;    // left out until the next commit
+  std::int64_t oldest_age_ms = 0;
+  std::string lag_unknown;
+  std::string age_unknown;
+
+  double waiting() const { return measured - without_offset + keep_alive; }
+};
+
+kafka::PartitionLag settle(kafka::PartitionLag partition, const CommitProgress& progress,
+                           std::chrono::seconds interval) {
+  if (!partition.lag || !progress.is_between_commits(interval)) return partition;
+  partition.lag = std::min(*partition.lag, progress.lag_at_commit);
+  if (partition.age_ms && progress.age_at_commit_ms)
+    partition.age_ms = std::min(partition.age_ms, progress.age_at_commit_ms);
+  return partition;
+}
+
+// With `latest`, records that arrive before the first commit are skipped, so KEDA keeps a consumer running. A group that
+// has committed elsewhere may never commit in a partition without records, which must not keep it running for ever.
+bool needs_first_commit(const kafka::PartitionLag& partition, bool group_has_commits) {
+  if (!partition.never_committed || partition.policy != kafka::ResetPolicy::latest) return false;
+  return !group_has_commits || partition.log_end > partition.log_start.value_or(0);
+}
+
+void keep_first_reason(std::string& reason, const kafka::PartitionLag& one) {
+  if (reason.empty()) reason = fmt::format("{} partition {}: {}", one.partition.topic, one.partition.id, one.unknown);
+}
+
+LagTotals sum_partitions(const TriggerOptions& options, const TrackedLag& reading,
+                         std::chrono::milliseconds persistent_after) {
+  LagTotals totals;
+  const bool has_commits = reading.group.has_commits();
+  for (std::size_t i = 0; i < reading.progress.size(); ++i) {
+    const kafka::PartitionLag& one = reading.group.partitions[i];
+    if (!options.covers(one.partition.id)) continue;
+    ++totals.partitions;
+    const auto lag = static_cast<double>(one.lag.value_or(0));
+    totals.measured += lag;
+    if (!one.lag) {
+      keep_first_reason(totals.lag_unknown, one);
+    } else if (one.never_committed && options.scale_to_zero_on_invalid_offset) {
+      totals.without_offset += lag;
+    } else if (needs_first_commit(one, has_commits)) {
+      ++totals.keep_alive;
+      ++totals.partitions_with_lag;
+    } else if (options.exclude_persistent_lag && one.committed && reading.progress[i].stalled_for >= persistent_after) {
+      totals.persistent += lag;
+    } else if (lag > 0) {
+      const kafka::PartitionLag settled = settle(one, reading.progress[i], options.commit_interval);
+      ++totals.partitions_with_lag;
+      totals.since_commit += lag - static_cast<double>(*settled.lag);
+      totals.oldest_age_ms = std::max(totals.oldest_age_ms, settled.age_ms.value_or(0));
+      if (!settled.age_ms) keep_first_reason(totals.age_unknown, one);
+    }
+  }
+  if (totals.partitions == 0) totals.lag_unknown = "partitionLimitation matches no partition of the topic";
+  return totals;
+}
+
+// The smallest divisor of the partition count at which each consumer's share is within the threshold.
+std::int64_t even_consumer_count(double lag, std::int64_t partitions, double threshold) {
+  for (std::int64_t consumers = 1; consumers < partitions; ++consumers) {
+    if (partitions % consumers == 0 && lag <= static_cast<double>(consumers) * threshold) return consumers;
+  }
+  return partitions;
+}
+
+// Changes the counted value and records why, if it differs.
+void adjust(scaling::MetricReading& metric, double value, std::string_view summary, std::string_view rule) {
+  if (value == *metric.value) return;
+  if (!metric.measured) metric.measured = *metric.value;
+  metric.why_short = fmt::format("{} {}", summary, grouped(static_cast<std::int64_t>(std::min(*metric.value, 9e18))));
+  metric.why_counted += fmt::format("{}{} ({})", metric.why_counted.empty() ? "" : "; ", metric.why_short, rule);
+  metric.value = value;
+}
+
+void cap_at_partitions(scaling::MetricReading& metric, const TriggerOptions& options, const LagTotals& totals) {
+  if (options.allow_idle_consumers) return;
+  const std::int64_t threshold = options.lag_threshold;
+  const bool with_lag = options.limit_to_partitions_with_lag;
+  const std::int64_t consumers = with_lag ? totals.partitions_with_lag : totals.partitions;
+  adjust(metric, std::min(*metric.value, static_cast<double>(consumers) * static_cast<double>(threshold)),
+         "capped from",
+         fmt::format("{}{} x {}: further consumers would be idle", plural(consumers, "partition"),
+                     with_lag ? " with lag" : "", threshold));
+}
+
+void count_messages(scaling::MetricReading& metric, const TriggerOptions& options, const LagTotals& totals) {
+  metric.value = totals.measured;
+  adjust(metric, *metric.value - totals.without_offset, "reduced from",
+         "scaleToZeroOnInvalidOffset: partitions without a commit do not count");
+  adjust(metric, *metric.value + totals.keep_alive, "raised from",
+         "offsetResetPolicy latest: a partition without a commit counts 1");
+  adjust(metric, *metric.value - totals.persistent, "reduced from",
+         "excludePersistentLag: stalled partitions do not count");
+  if (*metric.value == 0) return;
+  // At least 1, because an HPA may scale to zero on the value alone.
+  adjust(metric, std::max(1.0, *metric.value - totals.since_commit), "at the last commit; now",
+         "commitIntervalSeconds: newer records may already be processed");
+  if (options.ensure_even_distribution) {
+    const auto threshold = static_cast<double>(options.lag_threshold);
+    const std::int64_t consumers = even_consumer_count(*metric.value, totals.partitions, threshold);
+    adjust(metric, static_cast<double>(consumers) * threshold, "rounded from",
+           fmt::format("ensureEvenDistributionOfPartitions: {} for {}", plural(consumers, "consumer"),
+                       plural(totals.partitions, "partition")));
+  }
+  cap_at_partitions(metric, options, totals);
+}
+
+}  // namespace
+
+scaling::TriggerReading unknown_value(const TriggerOptions& options, const std::string& reason) {
+  scaling::TriggerReading value;
+  value.metrics.push_back({std::string(triggers::kLagMetric), std::unexpected(reason), {}, {}});
+  if (options.lag_seconds_threshold)
+    value.metrics.push_back({std::string(triggers::kLagSecondsMetric), std::unexpected(reason), {}, {}});
+  return value;
+}
+
+scaling::TriggerReading trigger_value(const TriggerOptions& options, const TrackedLag& reading,
+                                      std::optional<std::chrono::milliseconds> persistent_after) {
+  const auto default_persistent_after = std::max(3 * options.commit_interval, std::chrono::seconds(30));
+  const LagTotals totals = sum_partitions(options, reading, persistent_after.value_or(default_persistent_after));
+  const bool active = totals.waiting() > static_cast<double>(options.activation_lag_threshold);
+  if (!totals.lag_unknown.empty()) {
+    scaling::TriggerReading value = unknown_value(options, totals.lag_unknown);
+    if (active)
+      value.active = true;  // some partitions can show that there is work; only all can show that there is none
+    return value;
+  }
+  scaling::TriggerReading value = unknown_value(options, totals.age_unknown);
+  value.active = active;
+  count_messages(value.metrics.front(), options, totals);
+  if (options.lag_seconds_threshold && totals.age_unknown.empty())
+    value.metrics.back().value = static_cast<double>(totals.oldest_age_ms) / 1'000;
+  return value;
+}
+
+kafka::GroupLag settled_lag(const TriggerOptions& options, const TrackedLag& reading) {
+  kafka::GroupLag settled{reading.group.group, {}, reading.group.description};
+  for (std::size_t i = 0; i < reading.progress.size(); ++i) {
+    const kafka::PartitionLag& one = reading.group.partitions[i];
+    if (options.covers(one.partition.id))
+      settled.partitions.push_back(settle(one, reading.progress[i], options.commit_interval));
+  }
+  return settled;
+}
+
+}  // namespace gantry::source_kafka

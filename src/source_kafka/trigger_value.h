@@ -1,0 +1,20 @@
+// Turns a group's lag into the value of a trigger, by the rules of KEDA's Kafka scaler. Pure.
+#pragma once
+
+#include "scaling/reading.h"
+#include "source_kafka/commit_progress.h"
+#include "source_kafka/trigger_options.h"
+
+namespace gantry::source_kafka {
+
+// `persistent_after` is for excludePersistentLag. Its default is three commit intervals, and at least 30 s.
+scaling::TriggerReading trigger_value(const TriggerOptions& options, const TrackedLag& reading,
+                                      std::optional<std::chrono::milliseconds> persistent_after = {});
+
+// A reading in which every metric of the trigger is unknown.
+scaling::TriggerReading unknown_value(const TriggerOptions& options, const std::string& reason);
+
+// The partitions that the trigger covers. Those that are between two commits have their lag and age of the last one.
+kafka::GroupLag settled_lag(const TriggerOptions& options, const TrackedLag& reading);
+
+}  // namespace gantry::source_kafka

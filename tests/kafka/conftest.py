@@ -1,0 +1,43 @@
+"""Gantry against a real Kafka broker.
+
+KAFKA_VERSION selects the broker's version. GANTRY_RDKAFKA=newest runs Gantry on the librdkafka of the confluent-kafka
+package instead of the one it was linked with.
+"""
+
+import sys
+import uuid
+from pathlib import Path
+
+import pytest
+
+ROOT = Path(__file__).resolve().parents[2]
+sys.path += [str(ROOT / folder) for folder in ("tests/interop", "tests/e2e", "examples/kafka-streams")]
+
+from gantry_process import Gantry  # noqa: E402
+from kafka_broker import Broker  # noqa: E402
+from support import session  # noqa: E402
+
+bounded = session.bounded(300)
+
+
+@pytest.fixture(scope="session")
+def broker(tmp_path_factory):
+    with Broker(tmp_path_factory.mktemp("broker")) as running:
+        yield running
+
+
+@pytest.fixture(scope="session")
+def gantry(tmp_path_factory):
+    return Gantry(tmp_path_factory.mktemp("gantry"))
+
+
+@pytest.fixture(scope="module")
+def scaler(gantry):
+    with gantry.scaler() as running:
+        yield running
+
+
+@pytest.fixture
+def name():
+    """A new name for the test's topic and group. RocketMQ would reject the dot."""
+    return f"test.{uuid.uuid4().hex[:8]}"

@@ -1,0 +1,258 @@
+"""Lag as `gantry lag`, the scaler, the exporter and `gantry doctor` report it. All tests share one broker."""
+
+import json
+import os
+import time
+
+import pytest
+from confluent_kafka import TopicPartition
+from confluent_kafka.admin import NewPartitions
+from gantry_process import scrape
+from kafka_broker import eventually, results
+from local_kafka import free_ports
+
+EARLIEST = {"offsetResetPolicy": "earliest"}
+
+
+def first_value(trigger):
+    """The scaler's metadata may be a second older than the topic."""
+    eventually(lambda: "does not exist" not in str(trigger.value()))
+    return trigger.value()
+
+
+def seconds_ago(seconds):
+    return int((time.time() - seconds) * 1000)
+
+
+def test_lag_has_the_fields_of_rocketmq(broker, gantry, name):
+    broker.backlog(name, [10, 20, 0], [4, 20])
+    reading = gantry.lag(broker.bootstrap, name, "-t", name)
+    queues = reading.pop("queues")
+    assert reading.pop("oldest_age_ms") > 0
+    not_in_kafka = dict.fromkeys(["in_flight", "ready", "retry", "dlq"])
+    assert reading == {"topic": name, "group": name, "lag": 6, "consumers": 0, "unknown": [], **not_in_kafka}
+    assert [(q["broker_offset"], q["consumer_offset"], q["lag"]) for q in queues] == [
+        (10, 4, 6),
+        (20, 20, 0),
+        (0, None, 0),
+    ]
+
+
+def test_without_a_topic_the_groups_own_repartition_topics_count(broker, gantry, name):
+    broker.backlog(name, [10], [7])
+    broker.backlog(f"{name}-totals-repartition", [20])
+    broker.backlog(f"{name}-totals-changelog", [100])
+    broker.backlog(f"{name}-v2-totals-repartition", [200])
+    broker.commit(f"{name}-v2", name, [0])
+    reading = gantry.lag(broker.bootstrap, name, "--offset-reset-policy", "latest")
+    assert {q["topic"]: q["lag"] for q in reading["queues"]} == {name: 3, f"{name}-totals-repartition": 20}
+
+
+@pytest.mark.parametrize("protocol", ["classic", "consumer"])
+def test_a_live_group(broker, gantry, name, protocol):
+    broker.backlog(name, [10])
+    with broker.member(name, {"group.protocol": protocol}) as consumer:
+        consumer.commit(offsets=[TopicPartition(name, 0, 3)], asynchronous=False)
+        reading = gantry.lag(broker.bootstrap, name)
+    assert reading["lag"] == 7
+    assert reading["consumers"] == 1 or (protocol == "consumer" and "KIP-848" in reading["unknown"][0])
+
+
+def test_a_drained_transactional_topic_scales_to_zero(broker, gantry, scaler, name):
+    """kedacore/keda#5675"""
+    broker.create_topic(name)
+    broker.begin_transaction(name, [5]).commit_transaction()
+    broker.begin_transaction(name, [5]).abort_transaction()
+    broker.wait_for_end(name, 12)
+    broker.commit(name, name, [5])
+    trigger = scaler.trigger(broker.bootstrap, name)
+    assert gantry.lag(broker.bootstrap, name)["lag"] == 0
+    assert (first_value(trigger), trigger.active()) == (0, False)
+    broker.produce(name, [1])
+    assert trigger.active() is True
+
+
+@pytest.mark.parametrize("committed", [0, 2])
+def test_records_in_an_open_transaction_count_until_it_aborts(broker, gantry, name, committed):
+    broker.backlog(name, [0], [committed])
+    producer = broker.begin_transaction(name, [5])
+    reading = gantry.lag(broker.bootstrap, name)
+    assert (reading["lag"], reading["unknown"]) == (5 - committed, [])
+    producer.abort_transaction()
+    eventually(lambda: gantry.lag(broker.bootstrap, name)["lag"] == 0)
+
+
+@pytest.mark.parametrize("committed", [[], [10]])
+def test_deleted_records_do_not_count(broker, scaler, name, committed):
+    """kedacore/keda#7936 and #5274"""
+    broker.backlog(name, [100], committed)
+    trigger = scaler.trigger(broker.bootstrap, name, **EARLIEST)
+    broker.delete_records(name, 60)
+    assert first_value(trigger) == 40
+    broker.delete_records(name, 100)
+    assert (trigger.value(), trigger.active()) == (0, False)
+
+
+@pytest.mark.parametrize("policy", ["earliest", "latest"])
+def test_empty_partitions_add_no_lag(broker, scaler, name, policy):
+    """kedacore/keda#3149"""
+    broker.backlog(name, [5, 0, 0], [5])
+    assert first_value(scaler.trigger(broker.bootstrap, name, offsetResetPolicy=policy)) == 0
+
+
+@pytest.mark.parametrize(("policy", "lag", "value"), [("earliest", 30, 30), ("latest", 0, 2)])
+def test_a_missing_commit_follows_the_options(broker, gantry, scaler, name, policy, lag, value):
+    """seglo/kafka-lag-exporter#45 and kedacore/keda#4910"""
+    broker.backlog(name, [10, 20])
+    reading = gantry.lag(broker.bootstrap, name, "-t", name, "--offset-reset-policy", policy)
+    assert reading["lag"] == lag
+    assert all(q["never_committed"] and q["consumer_offset"] is None for q in reading["queues"])
+    assert first_value(scaler.trigger(broker.bootstrap, name, offsetResetPolicy=policy)) == value
+    to_zero = scaler.trigger(broker.bootstrap, name, offsetResetPolicy=policy, scaleToZeroOnInvalidOffset="true")
+    assert (to_zero.value(), to_zero.active()) == (0, False)
+
+
+def test_a_commit_beyond_the_end_is_unknown(broker, gantry, scaler, name):
+    """danielqsj/kafka_exporter#76"""
+    broker.backlog(name, [5], [50])
+    assert gantry.lag(broker.bootstrap, name)["lag"] is None
+    trigger = scaler.trigger(broker.bootstrap, name)
+    assert "50 is beyond the log end 5" in first_value(trigger)
+    assert "50 is beyond the log end 5" in trigger.active()
+
+
+def test_the_age_is_that_of_the_oldest_waiting_record(broker, scaler, name):
+    """seglo/kafka-lag-exporter#175"""
+    broker.create_topic(name)
+    broker.produce(name, [1], timestamp=seconds_ago(75 * 3600))
+    broker.produce(name, [1000], timestamp=seconds_ago(600))
+    broker.commit(name, name, [1])
+    trigger = scaler.trigger(broker.bootstrap, name, lagSecondsThreshold="60")
+    assert first_value(trigger) == 1000
+    assert 600 <= trigger.value("lag-seconds") < 900
+
+
+@pytest.mark.parametrize("codec", ["none", "gzip", "snappy", "lz4", "zstd"])
+def test_the_age_of_records_larger_than_a_probes_fetch(broker, gantry, name, codec):
+    broker.create_topic(name, 3)
+    producer = broker.producer({"compression.type": codec})
+    broker.produce(name, [2, 2, 2], producer, os.urandom(200_000).hex(), timestamp=seconds_ago(600))
+    assert 600_000 <= gantry.lag(broker.bootstrap, name, "-t", name)["oldest_age_ms"] < 900_000
+
+
+def test_a_deleted_group_is_unknown_or_follows_the_reset_policy(broker, scaler, name):
+    broker.backlog(name, [10], [10])
+    trigger = scaler.trigger(broker.bootstrap, name, **EARLIEST)
+    assert first_value(trigger) == 0
+    results(broker.admin.delete_consumer_groups([name]))
+    assert trigger.value() == 10
+    assert "no committed offsets" in scaler.trigger(broker.bootstrap, name, topic="").value()
+
+
+def test_a_topic_that_is_deleted_recreated_and_extended(broker, scaler, name):
+    broker.backlog(name, [10], [8])
+    trigger = scaler.trigger(broker.bootstrap, name, lagSecondsThreshold="60", **EARLIEST)
+    assert first_value(trigger) == 2
+    broker.delete_topic(name)
+    eventually(lambda: "does not exist" in str(trigger.value()))
+    broker.backlog(name, [3, 4])  # fails if Gantry's requests made the broker create the topic
+    assert first_value(trigger) == 7
+    results(broker.admin.create_partitions([NewPartitions(name, 3)]))
+    eventually(lambda: len(broker.admin.list_topics(name, timeout=30).topics[name].partitions) == 3)
+    broker.produce(name, [0, 0, 5], timestamp=seconds_ago(600))
+    eventually(lambda: trigger.value() == 12)
+    assert trigger.value("lag-seconds") >= 600
+
+
+def test_records_since_the_last_commit_of_a_live_group_count_once_it_leaves_them_over(broker, scaler, name):
+    broker.backlog(name, [0], [0])
+    with broker.member(name) as consumer:
+        trigger = scaler.trigger(broker.bootstrap, name, commitIntervalSeconds="300")
+        assert first_value(trigger) == 0
+        broker.produce(name, [500])
+        assert (trigger.value(), trigger.active()) == (1, True)
+        assert scaler.trigger(broker.bootstrap, name, commitIntervalSeconds="0").value() == 500
+        consumer.commit(offsets=[TopicPartition(name, 0, 100)], asynchronous=False)
+        eventually(lambda: trigger.value() == 400)
+
+
+def test_the_exporter_uses_the_names_of_kafka_exporter(broker, gantry, name):
+    broker.backlog(name, [10, 20], [4, 15])
+    broker.delete_records(name, 2)
+    odd_group = 'a "quoted" \\ name'
+    broker.commit(odd_group, name, [9, 99])
+    [port] = free_ports(1)
+    with gantry.server(port, "exporter", "--bootstrap-server", broker.bootstrap, "--listen", f"127.0.0.1:{port}"):
+        eventually(lambda: scrape(port)["gantry_kafka_up",])
+        samples = scrape(port)
+    expected = {
+        ("kafka_brokers",): 1,
+        ("kafka_broker_info", broker.bootstrap, "1"): 1,
+        ("kafka_topic_partitions", name): 2,
+        ("kafka_topic_partition_current_offset", "1", name): 20,
+        ("kafka_topic_partition_oldest_offset", "0", name): 2,
+        ("kafka_topic_partition_in_sync_replica", "0", name): 1,
+        ("kafka_topic_partition_under_replicated_partition", "0", name): 0,
+        ("kafka_consumergroup_current_offset", name, "0", name): 4,
+        ("kafka_consumergroup_current_offset_sum", name, name): 19,
+        ("kafka_consumergroup_lag", name, "1", name): 5,
+        ("kafka_consumergroup_lag_sum", name, name): 11,
+        ("kafka_consumergroup_members", name): 0,
+        ("kafka_consumergroup_lag", odd_group, "0", name): 1,
+        ("kafka_consumergroup_lag", odd_group, "1", name): None,
+        ("kafka_consumergroup_lag_sum", odd_group, name): None,
+    }
+    assert {key: samples.get(key) for key in expected} == expected
+    assert samples["gantry_kafka_consumergroup_lag_seconds", name, name] > 0
+
+
+def test_the_scaler_exports_the_same_series(broker, gantry, name):
+    broker.backlog(name, [10], [4])
+    with gantry.scaler({"exporter": {"bootstrapServers": broker.bootstrap, "interval": "1s"}}) as scaler:
+        eventually(lambda: scrape(scaler.metrics_port).get(("kafka_consumergroup_lag_sum", name, name)) == 6)
+
+
+def diagnose(gantry, broker, group, *arguments):
+    """The exit code of `gantry doctor`, and the checks that are not ok."""
+    done = gantry.run("doctor", "--bootstrap-server", broker.bootstrap, "-g", group, "-o", "json", *arguments)
+    return done.returncode, {row["check"] for row in json.loads(done.stdout) if row["state"] != "ok"} - {"librdkafka"}
+
+
+def test_doctor_fails_only_once_the_lag_is_unknown(broker, gantry, name):
+    broker.backlog(name, [10, 10], [5, 5])
+    assert diagnose(gantry, broker, name) == (0, set())
+    broker.commit(name, name, [50])
+    assert diagnose(gantry, broker, name) == (1, {f"lag in {name}"})
+
+
+def test_doctor_finds_the_traps(broker, gantry, name):
+    broker.create_topic(name, 3, config={"cleanup.policy": "compact,delete"})
+    broker.produce(name, [10, 2000, 1], key="k")
+    broker.commit(name, name, [1, 0])
+    broker.delete_records(name, 5)
+    broker.backlog(f"{name}-totals-changelog", [10_001])
+    with broker.member(name, {"group.instance.id": "a", "client.id": "app-StreamThread-1-consumer"}):
+        code, checks = diagnose(gantry, broker, name, "--watch", "1ms")
+    of_topics = {"compaction", "skew", "retention", "missing commits", "state"}
+    assert (code, checks) == (
+        0,
+        of_topics | {"static membership", "leaving the group", "records-lag", "commit interval"},
+    )
+
+
+@pytest.mark.parametrize(
+    ("arguments", "message"),
+    [
+        (["-t", "a b"], "--topic: a Kafka topic name"),
+        (["--sasl", "GSSAPI"], "--sasl: expected"),
+        (["--sasl", "PLAIN", "--username", "u"], "username and a password"),
+        (["--username", "u"], "need --sasl"),
+        (["--tls-ca", "missing.pem"], "missing.pem"),
+        (["--tls-ca", __file__], "ssl.ca.pem"),
+        (["--delayed"], "excludes"),
+    ],
+)
+def test_wrong_usage(broker, gantry, arguments, message):
+    done = gantry.run("lag", "--bootstrap-server", broker.bootstrap, "-g", "g", *arguments)
+    assert done.returncode == 2
+    assert message in done.stderr

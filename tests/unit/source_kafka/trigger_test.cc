@@ -1,0 +1,157 @@
+#include <gmock/gmock.h>
+
+#include "source_kafka/trigger_value.h"
+
+namespace gantry::source_kafka {
+namespace {
+
+using triggers::Parameters;
+
+triggers::TriggerDefinition scaled_object_with(Parameters metadata) {
+  metadata.insert({{"bootstrapServers", "kafka:9092"}, {"consumerGroup", "g"}, {"topic", "t"}});
+  return {.source = "kafka", .metadata = std::move(metadata), .object_namespace = "shop"};
+}
+
+// Feeds a trigger with readings of a group that has one member.
+class TriggerRun {
+ public:
+  explicit TriggerRun(Parameters metadata)
+      : options_(parse_trigger_options(scaled_object_with(std::move(metadata))).value()) {}
+
+  double value(int second, std::int64_t committed, const std::vector<std::int64_t>& ends) {
+    kafka::GroupLag group;
+    group.description->members.resize(members);
+    for (int id = 0; id < std::ssize(ends); ++id) {
+      group.partitions.push_back({.partition = {"t", id}, .committed = committed, .log_end = ends[id]});
+      kafka::compute_lag(group.partitions.back());
+    }
+    last_ =
+        track_commits(&last_, interrupted, std::move(group), kafka::Clock::time_point(std::chrono::seconds(second)));
+    return trigger_value(options_, last_).metrics.at(0).value.value_or(-1);
+  }
+  std::optional<bool> active() const { return trigger_value(options_, last_).active; }
+
+  std::size_t members = 1;
+  bool interrupted = false;
+
+ private:
+  TriggerOptions options_;
+  TrackedLag last_;
+};
+
+TEST(KafkaTrigger, RejectsBadOptions) {
+  const std::vector<std::pair<Parameters, std::string>> cases{
+      {{{"bootstrapServers", "kafka"}}, "bootstrapServers"},
+      {{{"bootstrapServers", "SSL://kafka:9093"}}, "bootstrapServers"},
+      {{{"consumerGroup", ""}}, "consumerGroup"},
+      {{{"topic", "^orders.*"}}, "topic"},
+      {{{"lagThreshold", "0"}}, "lagThreshold"},
+      {{{"lagTreshold", "5"}}, "lagThreshold"},
+      {{{"commitIntervalSeconds", "30000"}}, "at most 3600"},
+      {{{"partitionLimitation", "3-1"}}, "partitionLimitation"},
+      {{{"partitionLimitation", "-1"}}, "partitionLimitation"},
+      {{{"limitToPartitionsWithLag", "true"}, {"allowIdleConsumers", "true"}}, "cannot be combined"},
+      {{{"ensureEvenDistributionOfPartitions", "true"}, {"topic", ""}}, "needs a topic"},
+      {{{"sasl", "gssapi"}}, "sasl"},
+      {{{"sasl", "plaintext"}}, "username and a password"},
+      {{{"password", "p"}}, "passwordFromEnv"},
+      {{{"sasl", "oauthbearer"}, {"oauthTokenFile", "token"}}, "may not name a file"},
+      {{{"oauthTokenEndpointUri", "https://a@b/"}}, "oauthTokenEndpointUri"},
+  };
+  for (const auto& [metadata, message] : cases) {
+    const auto options = parse_trigger_options(scaled_object_with(metadata));
+    ASSERT_FALSE(options) << message;
+    EXPECT_THAT(triggers::to_string(options.error()), testing::HasSubstr(message));
+  }
+}
+
+TEST(KafkaTrigger, CannotRedirectOrWeakenNamedCredentials) {
+  const triggers::NamedCredentials named{.name_servers = {"kafka:9092"}, .parameters = {{"tls", "enable"}}};
+  const triggers::Credentials credentials({{"shop", named}}, "");
+  const auto resolve = [&](Parameters metadata) {
+    metadata["credentials"] = "shop";
+    const auto definition = scaled_object_with(metadata);
+    return resolve_connection(parse_trigger_options(definition).value().connection, definition, credentials);
+  };
+  const auto settings = resolve({{"tls", "disable"}, {"unsafeSsl", "true"}, {"ca", "other"}}).value();
+  EXPECT_TRUE(settings.tls && settings.verify_server && settings.ca_pem.empty());
+  EXPECT_FALSE(resolve({{"bootstrapServers", "other:9092"}}));
+  EXPECT_FALSE(resolve({{"oauthTokenEndpointUri", "https://other/token"}}));
+}
+
+TEST(KafkaTrigger, AppliesTheOptionsOfKeda) {
+  struct Case {
+    Parameters metadata;
+    std::vector<std::int64_t> lags;  // -1: unknown, also as the value
+    double value;
+    std::optional<bool> active;
+  };
+  const std::vector<Case> cases{
+      {{}, {0, 0}, 0, false},
+      {{}, {25, 0}, 20, true},
+      {{}, {0, -1}, -1, {}},
+      {{}, {5, -1}, -1, true},
+      {{{"allowIdleConsumers", "true"}}, {25, 0}, 25, true},
+      {{{"limitToPartitionsWithLag", "true"}}, {25, 0}, 10, true},
+      {{{"activationLagThreshold", "25"}}, {25, 0}, 20, false},
+      {{{"activationLagThreshold", "24"}}, {25, 0}, 20, true},
+      {{{"ensureEvenDistributionOfPartitions", "true"}}, {21, 0, 0, 0}, 40, true},
+      {{{"ensureEvenDistributionOfPartitions", "true"}}, {11, 0, 0, 0}, 20, true},
+      {{{"partitionLimitation", "0, 2-3"}}, {1, -1, 4, 8}, 13, true},
+      {{{"partitionLimitation", "7"}}, {1}, -1, {}},
+      {{{"lagThreshold", "9223372036854775807"}}, {3, 4}, 7, true},
+  };
+  for (const Case& c : cases) {
+    TriggerRun run(c.metadata);
+    EXPECT_EQ(run.value(0, 0, c.lags), c.value) << "case " << &c - cases.data();
+    EXPECT_EQ(run.active(), c.active) << "case " << &c - cases.data();
+  }
+}
+
+TEST(KafkaTrigger, HidesTheSawtoothAtEveryPollingIntervalAndPhase) {
+  for (int poll = 1; poll <= 30; ++poll) {
+    for (int phase = 0; phase < 30; ++phase) {
+      TriggerRun run({});
+      for (int second = phase; second < 400; second += poll) {
+        const double value = run.value(second, second / 30 * 30 * 85, {second * 85});
+        ASSERT_TRUE(second < 30 || value <= 1) << "poll " << poll << ", second " << second;
+      }
+    }
+  }
+}
+
+TEST(KafkaTrigger, CountsABacklogAtTheNextCommitOrWhenThatIsOverdue) {
+  TriggerRun run(Parameters{{"allowIdleConsumers", "true"}});
+  EXPECT_EQ(run.value(0, 0, {0}), 0);
+  EXPECT_EQ(run.value(15, 0, {1'000}), 1);
+  EXPECT_EQ(run.value(30, 300, {2'000}), 700);
+  EXPECT_EQ(run.value(60, 300, {3'000}), 700);
+  EXPECT_EQ(run.value(75, 300, {4'000}), 3'700);
+}
+
+TEST(KafkaTrigger, CountsEverythingWithoutMembersOrWithFrequentCommits) {
+  TriggerRun run(Parameters{{"allowIdleConsumers", "true"}});
+  run.members = 0;
+  run.value(0, 0, {0});
+  EXPECT_EQ(run.value(1, 0, {500}), 500);
+  run.members = 1;
+  EXPECT_EQ(run.value(2, 0, {500}), 500);
+  for (int poll = 1; poll < 4; ++poll) run.value(15 * poll, 1'000 * poll, {1'000 * poll + 500});
+  EXPECT_EQ(run.value(60, 4'000, {4'500}), 500);
+}
+
+TEST(KafkaTrigger, ExcludesPersistentLagAfterThreeCommitIntervalsWithoutOutages) {
+  TriggerRun run(Parameters{{"excludePersistentLag", "true"}});
+  run.value(0, 0, {5});
+  run.interrupted = true;
+  run.value(100, 0, {5});
+  run.interrupted = false;
+  EXPECT_EQ(run.value(189, 0, {5}), 5);
+  EXPECT_EQ(run.value(190, 0, {5}), 0);
+  EXPECT_EQ(run.active(), true);
+  EXPECT_EQ(run.value(191, 1, {5}), 4);
+}
+
+}  // namespace
+
+}  // namespace gantry::source_kafka
