@@ -4,18 +4,13 @@
 includeObjectNames:
   - kafka.consumer:type=consumer-fetch-manager-metrics,*
   - kafka.consumer:type=consumer-coordinator-metrics,*
+  - kafka.streams:type=stream-thread-metrics,*
 rules:
   - pattern: 'client-id=([^,]+-StreamThread-\d+-consumer), topic=([^,]+), partition=(\d+)><>records-lag:'
     name: kafka_consumer_consumer_fetch_manager_metrics_records_lag
     help: Records between the consumer's position and the end offset seen by its last fetch
     type: GAUGE
     labels: {client_id: $1, topic: $2, partition: $3}
-    cache: true
-  - pattern: 'client-id=([^,]+-StreamThread-\d+-consumer)><>records-consumed-total:'
-    name: kafka_consumer_consumer_fetch_manager_metrics_records_consumed_total
-    help: Records consumed
-    type: COUNTER
-    labels: {client_id: $1}
     cache: true
   - pattern: 'client-id=([^,]+-StreamThread-\d+-consumer)><>rebalance-total:'
     name: kafka_consumer_consumer_coordinator_metrics_rebalance_total
@@ -28,4 +23,10 @@ rules:
     help: Partitions assigned to the consumer
     type: GAUGE
     labels: {client_id: $1}
+    cache: true
+  - pattern: 'thread-id=([^,]+)><>process-total:'
+    name: kafka_streams_stream_thread_metrics_process_total
+    help: Records processed
+    type: COUNTER
+    labels: {thread_id: $1}
     cache: true

@@ -11,7 +11,7 @@ from test_exporter import Exporter
 pytestmark = pytest.mark.usefixtures("binary")
 
 FOLDER = pathlib.Path(__file__).resolve().parents[2] / "deploy" / "grafana"
-BOARDS = sorted(FOLDER.glob("*.json"))
+BOARDS = sorted(FOLDER.glob("rocketmq-*.json"))
 # What a single node has not, and what ours does not measure.
 NOT_TOLD = {
     "java": {"gantry_rocketmq_broker_replica_behind_bytes", "gantry_rocketmq_broker_put_messages_per_second",

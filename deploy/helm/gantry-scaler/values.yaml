@@ -59,7 +59,8 @@ config: {}
 
 # Credentials of RocketMQ clusters that a trigger refers to by name. Secrets with the keys accessKey and secretKey,
 # and optionally namespaces and nameServers: who may use the name, and with which name servers. A changed Secret is
-# taken over without a restart.
+# taken over without a restart. For Kafka and Prometheus, the keys are the trigger's authentication parameters (sasl,
+# username, password, ...) and addresses, the servers they may be sent to.
 credentials: []
 #  - name: orders-cluster
 #    secretName: rocketmq-orders
@@ -91,6 +92,8 @@ networkPolicy:
   metricsNamespaces: []
   # Ports of name servers and brokers, anywhere.
   rocketmqPorts: [9876, 10909, 10911]
+  # Ports of other trigger sources: Kafka brokers, OAuth token endpoints, Prometheus, and pods that are scraped.
+  sourcePorts: []
   # Ports of the API server, for page and metricsApi.
   apiServerPorts: [443, 6443]
 

@@ -38,6 +38,12 @@ spec:
     {{- end }}
   egress:
     {{- include "gantry.egressToRocketmq" . | nindent 4 }}
+    {{- with .Values.networkPolicy.sourcePorts }}
+    - ports: # Kafka, Prometheus and scraped pods
+        {{- range . }}
+        - {port: {{ . }}, protocol: TCP}
+        {{- end }}
+    {{- end }}
     {{- if include "gantry.asksApiServer" . }}
     - ports: # the API server
         {{- range .Values.networkPolicy.apiServerPorts }}
