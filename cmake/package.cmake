@@ -2,6 +2,22 @@
 install(TARGETS gantry RUNTIME DESTINATION bin COMPONENT program)
 
 set(deploy ${PROJECT_SOURCE_DIR}/deploy)
+
+# Installs what `gantry ARGN` prints as share/DIRECTORY/NAME.
+function(gantry_install_output directory name)
+  set(file ${PROJECT_BINARY_DIR}/generated/${name})
+  install(CODE "execute_process(COMMAND \"$<TARGET_FILE:gantry>\" ${ARGN} OUTPUT_FILE \"${file}\" COMMAND_ERROR_IS_FATAL ANY)"
+          COMPONENT program)
+  install(FILES ${file} DESTINATION share/${directory} COMPONENT program)
+endfunction()
+gantry_install_output(bash-completion/completions gantry "completion bash")
+gantry_install_output(fish/vendor_completions.d gantry.fish "completion fish")
+gantry_install_output(man/man1 gantry.1 man)
+install(FILES ${deploy}/completion.zsh RENAME _gantry DESTINATION share/zsh/site-functions COMPONENT program)
+install(FILES LICENSE DESTINATION share/doc/gantry COMPONENT program)
+# Debian looks for these two in places of its own.
+install(FILES ${deploy}/completion.zsh RENAME _gantry DESTINATION share/zsh/vendor-completions COMPONENT system EXCLUDE_FROM_ALL)
+install(FILES LICENSE RENAME copyright DESTINATION share/doc/gantry COMPONENT system EXCLUDE_FROM_ALL)
 install(FILES ${deploy}/systemd/gantry-broker.service ${deploy}/systemd/gantry-scaler.service
               ${deploy}/systemd/gantry-controller.service ${deploy}/systemd/gantry-proxy.service
         DESTINATION lib/systemd/system COMPONENT system EXCLUDE_FROM_ALL)
@@ -25,7 +41,7 @@ set(CPACK_COMPONENTS_GROUPING ALL_COMPONENTS_IN_ONE)
 set(CPACK_DEBIAN_FILE_NAME DEB-DEFAULT)
 set(CPACK_DEBIAN_PACKAGE_SECTION net)
 set(CPACK_DEBIAN_PACKAGE_SHLIBDEPS ON)
-set(CPACK_DEBIAN_PACKAGE_DEPENDS "ca-certificates, systemd | systemd-standalone-sysusers")
+set(CPACK_DEBIAN_PACKAGE_DEPENDS "ca-certificates, tzdata, systemd | systemd-standalone-sysusers")
 set(CPACK_DEBIAN_PACKAGE_CONTROL_STRICT_PERMISSION ON)
 set(CPACK_DEBIAN_PACKAGE_CONTROL_EXTRA
     ${deploy}/debian/conffiles ${deploy}/debian/postinst ${deploy}/debian/prerm ${deploy}/debian/postrm)

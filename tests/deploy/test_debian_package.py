@@ -76,6 +76,13 @@ def test_GivenThePackage_WhenItsScriptsAreChecked_ThenTheyAreShellAndConffilesAr
     assert sorted(listed) == sorted(f"/{path.relative_to(files)}" for path in (files / "etc").rglob("*") if path.is_file())
 
 
+@pytest.mark.parametrize("path, text", [
+    ("doc/gantry/copyright", "Apache License"), ("man/man1/gantry.1", ".TH"), ("bash-completion/completions/gantry", "--namesrv"),
+    ("fish/vendor_completions.d/gantry.fish", "complete -c gantry"), ("zsh/vendor-completions/_gantry", "#compdef gantry")])
+def test_package_installs_licence_man_page_and_completions(unpacked, path, text):
+    assert text in (unpacked[0] / "usr/share" / path).read_text()
+
+
 def test_GivenThePackage_WhenItsBinaryIsRead_ThenItIsStripped(unpacked):
     assert ", stripped" in run("file", unpacked[0] / "usr/bin/gantry")
 
