@@ -9,6 +9,7 @@ import urllib.request
 import pytest
 from support import gantry, ports, wire
 from support.controller_node import ControllerNode
+from support.process import Process
 
 HEARTBEAT, REGISTER, UPDATE_CONFIG, GET_CONFIG, CLEAN, APPLY_ID, IMPORT = 904, 1003, 1009, 1010, 1011, 1013, 19020
 SET = {"clusterName": "Shop", "brokerName": "broker-a"}
@@ -149,3 +150,34 @@ def test_wildcard_bind_address_listens_on_all_interfaces(tmp_path):
     with running(tmp_path, "bindAddress=0.0.0.0") as (node, _):
         node.wait_for_log("listening on all interfaces")
         assert wire.call(node.address.replace("127.0.0.1", "127.0.0.2"), GET_CONFIG).code == 0
+
+
+def test_import_keeps_sets_that_a_restarted_name_server_has_forgotten(tmp_path):
+    (tmp_path / "new").mkdir()
+    with running(tmp_path) as (old, _), running(tmp_path / "new") as (new, _), contextlib.ExitStack() as stack:
+        for name in "ab":
+            assert apply_for_id(old, 1, {**SET, "brokerName": name}).code == 0
+        namesrv = stack.enter_context(socket.create_server(("127.0.0.1", 0)))
+        namesrv.settimeout(30)
+        addresses = [
+            "--from",
+            old.address,
+            "--endpoints",
+            new.address,
+            "--namesrv",
+            f"127.0.0.1:{namesrv.getsockname()[1]}",
+        ]
+        importing = Process([gantry.path(), "controller", "import", *addresses])
+        stack.callback(importing.kill)
+        with namesrv.accept()[0] as connection, connection.makefile("rb") as requests:
+            for known in ["ab", "a", "a"]:
+                size = requests.read(4)
+                request = wire.parse(size + requests.read(int.from_bytes(size, "big")))
+                header = json.dumps({"code": 0, "flag": wire.RESPONSE_FLAG, "opaque": request.opaque}).encode()
+                table = {name: {"brokerName": name, "cluster": "Shop", "brokerAddrs": {}} for name in known}
+                frame = len(header).to_bytes(4, "big") + header + json.dumps({"brokerAddrTable": table}).encode()
+                connection.sendall(len(frame).to_bytes(4, "big") + frame)
+        namesrv.close()
+        old.kill()
+        assert importing.wait(60) == 0, importing.tail()
+        assert new.status()["sets"] == 2

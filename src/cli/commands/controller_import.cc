@@ -86,10 +86,10 @@ class Import {
     rocketmq::AdminQueries queries(cluster_);
     auto info = co_await queries.cluster_info();
     if (!info) co_return std::unexpected(info.error());
-    std::map<std::string, std::string> names;
-    for (const auto& [name, broker] : info->broker_addr_table) names.emplace(name, broker.cluster);
-    if (names.empty()) co_return fail(Errc::not_found, "the name server knows no broker: is it the right one?");
-    auto read = co_await rocketmq::export_sets(old_, std::move(names));
+    // Names accumulate: a name server that restarts during the import knows only some brokers at first.
+    for (const auto& [name, broker] : info->broker_addr_table) names_.emplace(name, broker.cluster);
+    if (names_.empty()) co_return fail(Errc::not_found, "the name server knows no broker: is it the right one?");
+    auto read = co_await rocketmq::export_sets(old_, names_);
     if (!read) co_return std::unexpected(read.error().error);
     export_ = std::move(*read);
     co_return Result<void>{};
@@ -290,6 +290,7 @@ class Import {
   std::shared_ptr<rocketmq::Cluster> cluster_;
   std::shared_ptr<ControllerClient> old_, new_;
   Clock::time_point deadline_;
+  std::map<std::string, std::string> names_;  // The cluster of each broker name seen so far.
   ControllerExport export_;
   std::set<std::string> not_checked_;
   std::map<std::string, std::string> refused_, unsure_;  // by set, why
