@@ -13,6 +13,15 @@ def succeeds(*arguments):
     return gantry.command(*arguments, check=False).returncode == 0
 
 
+def send_messages(namesrv, brokers):
+    """Stores 50 messages and returns the options that name their topic."""
+    topic = ["--namesrv", namesrv, "--topic", "kept"]
+    wire.wait_until(lambda: succeeds("topic", "create", *topic, "--queues", "1"), 60, "the topic")
+    wire.wait_until(lambda: all(b'"kept"' in wire.call(b.address, 21).body for b in brokers), 60, "its replication")
+    gantry.command("send", *topic, "--count", "50")
+    return topic
+
+
 @pytest.mark.long
 @pytest.mark.seconds(900)
 @pytest.mark.parametrize("kind", ["dledger", "jraft"])
@@ -22,10 +31,7 @@ def test_import_after_gantry_was_started_without_one(peer, tmp_path, kind):
         def wait_for_set(wanted, what):
             return replicas.wait_for_state(old.list, wanted, 180, what)[0]
 
-        topic = ["--namesrv", namesrv, "--topic", "kept"]
-        wire.wait_until(lambda: succeeds("topic", "create", *topic, "--queues", "1"), 60, "the topic")
-        wire.wait_until(lambda: all(b'"kept"' in wire.call(b.address, 21).body for b in brokers), 60, "its replication")
-        gantry.command("send", *topic, "--count", "50")
+        topic = send_messages(namesrv, brokers)
         before = replicas.state(old.leader_address)
 
         # The mistake: Gantry starts on the Java controller's file and store, and then the master restarts.
@@ -56,3 +62,30 @@ def test_import_after_gantry_was_started_without_one(peer, tmp_path, kind):
         wait_for_set(lambda state: state["master"] not in (None, imported["master"]), "a new master")
         messages = gantry.lines("consume", *topic, "--group", "late", "--mode", "pull", "--count", "50", timeout_s=120)
         assert len(messages) == 50
+
+
+@pytest.mark.long
+@pytest.mark.seconds(900)
+def test_registering_brokers_again_keeps_the_messages(peer, tmp_path):
+    with replicas.two_in_sync(tmp_path, "dledger", 1) as (old, namesrv, brokers):
+        topic = send_messages(namesrv, brokers)
+        master = replicas.by_address(brokers, replicas.state(old.leader_address)["address"])
+        slave = next(broker for broker in brokers if broker is not master)
+        old.close()
+        with ControllerNode(old.list[0], "--properties", tmp_path / "controller-0" / "controller.conf") as node:
+            node.wait_for_status(lambda status: status["unknown_brokers"] == 2, "both unknown brokers")
+            for broker in brokers:
+                broker.terminate(60)
+            store = master.directory / "store"
+            for file in [store / "brokerIdentity", *store.glob("epochFileCheckpoint*")]:
+                file.unlink()
+            master.start()
+            replicas.wait_for_state(old.list, lambda state: state["address"] == master.address, 180, "the master")
+            (slave.directory / "store").rename(slave.directory / "old-store")
+            slave.start()
+            replicas.wait_for_state(old.list, lambda state: len(state["in_sync"]) == 2, 180, "both in sync")
+            wire.wait_until(lambda: b'"kept"' in wire.call(slave.address, 21).body, 60, "the topic on the slave")
+            master.kill()
+            replicas.wait_for_state(old.list, lambda state: state["address"] == slave.address, 60, "a new master")
+            messages = gantry.lines("consume", *topic, "--group", "g", "--mode", "pull", "--count", "50", timeout_s=120)
+            assert len(messages) == 50
