@@ -32,19 +32,6 @@ void read_external_metadata(Reading& reading, const Node& node, Trigger& out) {
   if (!has_our_options && !is_our_scaler(address->second)) return;
   const auto source = out.metadata.find("source");
   out.source = source == out.metadata.end() ? "rocketmq" : source->second;
-  if (out.source != "rocketmq") return;
-  auto parsed = parse_rocketmq_trigger(out.metadata, FromEnv::names);
-  if (parsed) {
-    out.rocketmq = std::move(*parsed);
-    return;
-  }
-  for (const MetadataProblem& problem : parsed.error()) {
-    // a value that is no string was reported when the map was read
-    const Node* value = metadata->find(problem.key);
-    if (value != nullptr && (value->kind != Node::Kind::scalar || value->type != Node::Type::text)) continue;
-    Reading::Scope key(reading, problem.key);
-    reading.problem(line_of(*metadata, {problem.key}), problem.message);
-  }
 }
 
 void check_trigger(Reading& reading, const Node& node, Trigger& out) {
@@ -52,8 +39,9 @@ void check_trigger(Reading& reading, const Node& node, Trigger& out) {
   const bool is_external = out.type == "external" || out.type == "external-push";
   const bool is_resource = out.type == "cpu" || out.type == "memory";
   if (is_external) read_external_metadata(reading, node, out);
-  if (!is_external) out.source = out.type;
-  out.metadata_line = line_of(node, {"metadata"});
+  // KEDA has no type "rocketmq": a manifest with it would run here and fail in a cluster.
+  if (!is_external && out.type != "rocketmq") out.source = out.type;
+  if (const Node* metadata = node.find("metadata")) out.metadata_line = metadata->line;
   for (const auto& [key, value] : out.metadata) out.option_lines[key] = line_of(node, {"metadata", key});
   if (out.use_cached_metrics && (is_resource || out.type == "cron")) {
     Reading::Scope scope(reading, "useCachedMetrics");
@@ -82,6 +70,11 @@ const Schema<Trigger>& trigger_schema() {
                                     {"Utilization", Metric::utilization}}))
           .rule(check_trigger);
   return schema;
+}
+
+bool is_our_scaler(std::string_view scaler_address) {
+  const std::string_view label = scaler_address.substr(0, scaler_address.find_first_of(".:"));
+  return label == "gantry-scaler" || label == "gantry";
 }
 
 void check_trigger_names(Reading& reading, const std::vector<Trigger>& triggers) {

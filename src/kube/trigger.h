@@ -5,7 +5,6 @@
 #include <string>
 #include <vector>
 
-#include "kube/rocketmq_trigger.h"
 #include "kube/schema.h"
 
 namespace gantry::kube {
@@ -29,11 +28,13 @@ struct Trigger {
   // What reads the trigger: the option `source` (default "rocketmq") for an external trigger of our scaler, nothing for
   // one of another scaler, and otherwise its type.
   std::string source;
-  // Present for external and external-push triggers whose scalerAddress is our scaler: the ones that run in-process.
-  std::optional<RocketmqTriggerMetadata> rocketmq;
 };
 
 const Schema<Trigger>& trigger_schema();
+
+// Whether `scalerAddress` names our scaler: the host's first label is "gantry-scaler" (its Service's default name) or
+// "gantry". Such triggers are run in-process on this machine.
+bool is_our_scaler(std::string_view scaler_address);
 
 // KEDA's ValidateTriggers: names are unique. `triggers` are those of spec.triggers.
 void check_trigger_names(Reading& reading, const std::vector<Trigger>& triggers);

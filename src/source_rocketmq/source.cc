@@ -1,12 +1,12 @@
 #include "source_rocketmq/source.h"
 
-#include "kube/rocketmq_trigger.h"
 #include "lag/group_clients.h"
 #include "lag/rocketmq_lag.h"
 #include "net/spawn.h"
 #include "rocketmq/gather.h"
 #include "source_rocketmq/cluster_pool.h"
-#include "triggers/trigger_value.h"
+#include "source_rocketmq/rocketmq_trigger.h"
+#include "source_rocketmq/trigger_value.h"
 
 namespace gantry::source_rocketmq {
 namespace {
@@ -19,32 +19,28 @@ using triggers::TriggerDefinition;
 
 constexpr const char* kSourceName = "rocketmq";
 
-Parsed<kube::RocketmqTriggerMetadata> options_of(const TriggerDefinition& definition) {
-  auto options = kube::parse_rocketmq_trigger(definition.metadata, kube::FromEnv::resolved, definition.unresolved);
-  if (!options) {
-    std::vector<triggers::OptionProblem> problems;
-    for (const auto& problem : options.error()) problems.push_back({problem.key, problem.message});
-    return std::unexpected(std::move(problems));
-  }
+Parsed<RocketmqTriggerMetadata> options_of(const TriggerDefinition& definition) {
+  auto options = parse_rocketmq_trigger(definition.metadata, definition.unresolved);
+  if (!options) return options;
   options->object_namespace = definition.object_namespace;
   if (definition.target_in_hpa && !definition.metadata.contains("lagThreshold") && !options->limit_to_queues_with_lag) {
     options->allow_idle_consumers = true;
   }
-  return std::move(*options);
+  return options;
 }
 
-triggers::TriggerInfo info_of(const kube::RocketmqTriggerMetadata& options) {
+triggers::TriggerInfo info_of(const RocketmqTriggerMetadata& options) {
   triggers::TriggerInfo info;
   info.source = kSourceName;
-  info.metrics = triggers::metric_specs(options);
+  info.metrics = metric_specs(options);
   info.activation_threshold = static_cast<double>(options.activation_lag_threshold);
   info.addresses = options.name_servers;
   info.topics = options.topics;
   info.consumer_group = options.consumer_group;
-  for (lag::LagQuery& query : triggers::lag_queries(options)) {
+  for (lag::LagQuery& query : lag_queries(options)) {
     info.subscriptions.push_back({std::move(query.topic), std::move(query.group)});
   }
-  info.shared_queues = options.mode == kube::ConsumeMode::pop;
+  info.shared_queues = options.mode == ConsumeMode::pop;
   return info;
 }
 
@@ -61,7 +57,7 @@ class RocketmqSource : public triggers::Source, public std::enable_shared_from_t
 
   Parsed<std::shared_ptr<triggers::Trigger>> bind(const TriggerDefinition& definition) override;
   // Called for every reading, so that rotated credentials take effect.
-  virtual Result<PooledCluster> cluster_of(const kube::RocketmqTriggerMetadata& options) = 0;
+  virtual Result<PooledCluster> cluster_of(const RocketmqTriggerMetadata& options) = 0;
   boost::asio::io_context& io() const { return io_; }
 
  private:
@@ -87,7 +83,7 @@ awaitable<void> wait_for_topic(std::shared_ptr<ArrivalPolls> polls, triggers::Su
 
 class RocketmqTrigger : public triggers::Trigger {
  public:
-  RocketmqTrigger(std::shared_ptr<RocketmqSource> source, kube::RocketmqTriggerMetadata options, bool with_details)
+  RocketmqTrigger(std::shared_ptr<RocketmqSource> source, RocketmqTriggerMetadata options, bool with_details)
       : Trigger(info_of(options)),
         source_(std::move(source)),
         options_(std::move(options)),
@@ -97,8 +93,8 @@ class RocketmqTrigger : public triggers::Trigger {
     auto cluster = source_->cluster_of(options_);
     if (!cluster) co_return std::unexpected(cluster.error());
     std::vector<awaitable<Result<lag::LagReading>>> reads;
-    for (lag::LagQuery& query : triggers::lag_queries(options_)) {
-      if (!with_details_) query.needs = triggers::needs_of(options_);
+    for (lag::LagQuery& query : lag_queries(options_)) {
+      if (!with_details_) query.needs = needs_of(options_);
       reads.push_back(cluster->lag->read(std::move(query), max_age));
     }
     triggers::TriggerRead result;
@@ -107,7 +103,7 @@ class RocketmqTrigger : public triggers::Trigger {
     } else {
       result.readings = co_await rocketmq::gather(source_->io(), std::move(reads));
     }
-    result.value = triggers::trigger_value(options_, result.readings);
+    result.value = trigger_value(options_, result.readings);
     co_return result;
   }
 
@@ -144,7 +140,7 @@ class RocketmqTrigger : public triggers::Trigger {
 
  private:
   std::shared_ptr<RocketmqSource> source_;
-  kube::RocketmqTriggerMetadata options_;
+  RocketmqTriggerMetadata options_;
   bool with_details_;
 };
 
@@ -172,7 +168,7 @@ class PooledSource : public RocketmqSource {
         pool_(context.io, pool_config(context.settings, tls)),
         credentials_(context.credentials) {}
 
-  Result<PooledCluster> cluster_of(const kube::RocketmqTriggerMetadata& options) override {
+  Result<PooledCluster> cluster_of(const RocketmqTriggerMetadata& options) override {
     ClusterAddress address{triggers::normal_addresses(options.name_servers), options.tls, options.credentials,
                            options.access_key, options.secret_key};
     if (!options.credentials.empty()) {
@@ -203,7 +199,7 @@ class SingleClusterSource : public RocketmqSource {
     cluster_.arrivals = std::make_shared<ArrivalPolls>(context.io, cluster);
   }
 
-  Result<PooledCluster> cluster_of(const kube::RocketmqTriggerMetadata&) override { return cluster_; }
+  Result<PooledCluster> cluster_of(const RocketmqTriggerMetadata&) override { return cluster_; }
   std::size_t clusters() const override { return 1; }
   void stop() override { cluster_.arrivals->stop(); }
 

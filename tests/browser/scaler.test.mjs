@@ -73,6 +73,18 @@ describe('the page of a real gantry scaler', () => {
     assert.deepEqual(errors, []);
   });
 
+  check('GivenACronTrigger_WhenOpened_ThenItsScheduleShowsAndNothingCountsMessages', async () => {
+    const { url, keda } = await scaler();
+    const metadata = { source: 'cron', timezone: 'UTC', start: '0 8 * * *', end: '0 18 * * *', desiredReplicas: '3' };
+    await keda.poll({ namespace: 'shop', name: 'office', metadata });
+    const { page, errors } = await opened(url);
+    await row(page, 'cron: 0 8 * * * to 0 18 * * * (UTC)').getByRole('button').click();
+    await page.getByText('as reported').waitFor();
+    assert.doesNotMatch(await page.getByTestId('details').innerText(), /messages|Consumer group/);
+    await picture(page, 'scaler-cron');
+    assert.deepEqual(errors, []);
+  });
+
   check('GivenTriggers_WhenAsked_ThenReadingsTargetsReplicasErrorsAndHistoryShow', async () => {
     const api = await startApiServer({
       '/apis/keda.sh/v1alpha1/scaledobjects': [

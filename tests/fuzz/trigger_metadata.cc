@@ -4,9 +4,7 @@
 #include <string>
 
 #include "fuzz.h"
-#include "kube/rocketmq_trigger.h"
-
-namespace kube = gantry::kube;
+#include "source_rocketmq/rocketmq_trigger.h"
 
 FUZZ_TARGET(input) {
   const bool secret_elsewhere = input.find("hunter2") != std::string_view::npos;
@@ -19,7 +17,7 @@ FUZZ_TARGET(input) {
     metadata[std::string(line.substr(0, equals))] = line.substr(std::min(equals + 1, line.size()));
   }
   metadata["secretKeyFromEnv"] = "hunter2-the-secret";
-  const auto trigger = kube::parse_rocketmq_trigger(metadata);
+  const auto trigger = gantry::source_rocketmq::parse_rocketmq_trigger(metadata);
   if (!trigger) {
     FUZZ_CHECK(!trigger.error().empty());
     for (const auto& problem : trigger.error()) {

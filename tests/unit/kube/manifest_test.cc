@@ -93,9 +93,9 @@ TEST(Manifest, GivenAScaledObjectWhenParsedThenDefaultsAreThoseOfKeda) {
   EXPECT_EQ(object.max_replica_count, 8);
   EXPECT_FALSE(object.fallback);
   EXPECT_EQ(object.scale_target_ref.kind, "Deployment");
-  ASSERT_TRUE(object.triggers.at(0).rocketmq);
-  EXPECT_THAT(object.triggers[0].rocketmq->name_servers, ElementsAre("a:9876", "b:9876"));
-  EXPECT_EQ(object.triggers[0].rocketmq->lag_threshold, 5);
+  EXPECT_EQ(object.triggers.at(0).source, "rocketmq");
+  EXPECT_EQ(object.triggers[0].option_lines.at("lagThreshold"), 20);
+  EXPECT_EQ(object.triggers[0].metadata.at("lagThreshold"), "5");
 }
 
 TEST(Manifest, GivenEveryOptionOfAScaledObjectWhenParsedThenItArrives) {
@@ -221,17 +221,10 @@ TEST(Manifest, GivenAMalformedDeploymentWhenParsedThenTheProblemNamesLinePathExp
 
 TEST(Manifest, GivenAMalformedScaledObjectWhenParsedThenTheProblemNamesLinePathExpectedAndFound) {
   const BadCase cases[] = {
-      {"lagThreshold: \"5\"", "lagThreshold: \"5x\"",
-       "f.yaml:20: spec.triggers[0].metadata.lagThreshold: expected a positive integer, got \"5x\""},
       {"lagThreshold: \"5\"", "lagThreshold: 5",
        "f.yaml:20: spec.triggers[0].metadata.lagThreshold: expected a string (in quotes), got 5"},
-      {"lagThreshold: \"5\"", "lagTreshold: \"5\"",
-       "f.yaml:20: spec.triggers[0].metadata.lagTreshold: expected a known field, got \"lagTreshold\" (did you mean "
-       "\"lagThreshold\"?)"},
       {"        scalerAddress: gantry-scaler.gantry-system:6000\n", "",
        "f.yaml:16: spec.triggers[0].metadata: expected scalerAddress"},
-      {"        topic: orders\n", "",
-       "f.yaml:16: spec.triggers[0].metadata.topic: expected topic or topics, got neither"},
       {"pollingInterval: 2", "pollingInterval: 0",
        "f.yaml:10: spec.pollingInterval: expected a positive integer, got 0"},
       {"minReplicaCount: 0", "minReplicaCount: 9",
@@ -463,7 +456,7 @@ TEST(Manifest, GivenTheExampleWhenParsedThenItIsSoundAndRedirectable) {
   const ScaledObject& object = parsed->scaled_objects.at(0);
   EXPECT_TRUE(object.gantry.embedded_broker);
   ASSERT_TRUE(object.gantry.generator);
-  EXPECT_EQ(object.gantry.generator->topic, object.triggers.at(0).rocketmq->topics.at(0));
+  EXPECT_EQ(object.gantry.generator->topic, object.triggers.at(0).metadata.at("topic"));
 
   const Container& container = parsed->deployments.at(0).pod.main_container();
   auto environment = resolve_environment(*parsed, container, {.name = "orders-worker-0", .namespace_ = "default"});

@@ -74,8 +74,8 @@ TEST(ScaledJob, GivenOneWhenParsedThenFieldsAreTypedAndDefaultsAreKedas) {
   EXPECT_EQ(object.failed_jobs_history_limit, 100);
   EXPECT_EQ(object.strategy.strategy, "default");
   EXPECT_EQ(object.strategy.multiple_scalers_calculation, "max");
-  ASSERT_TRUE(object.triggers.at(0).rocketmq);
-  EXPECT_EQ(object.triggers[0].rocketmq->consumer_group, "resizers");
+  EXPECT_EQ(object.triggers.at(0).source, "rocketmq");
+  EXPECT_EQ(object.triggers[0].metadata.at("consumerGroup"), "resizers");
   EXPECT_FALSE(object.paused);
 }
 
@@ -179,7 +179,7 @@ TEST(ScaledJob, GivenAMalformedOneWhenParsedThenTheProblemNamesLinePathExpectedA
       {"maxReplicaCount: 8", "rollout: {pace: slow}", "spec.rollout.pace: expected a known field"},
       {"    - type: external\n", "    - type: external\n      metricType: AverageValue\n",
        "f.yaml:21: spec.triggers[0].metricType: expected nothing, because a ScaledJob has no HPA"},
-      {"lagThreshold: \"1\"", "lagThreshold: 5x", "lagThreshold"},
+      {"lagThreshold: \"1\"", "lagThreshold: 5", "lagThreshold"},
       {"  name: resize\n", "  name: resize\n  annotations: {gantry/hpa-sync-period: 1s}\n", "gantry/hpa-sync-period"},
       {"  name: resize\n", "  name: resize\n  annotations: {gantry/local-command: \"[]\"}\n", "got an empty one"},
   };

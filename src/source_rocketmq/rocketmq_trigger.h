@@ -10,9 +10,9 @@
 #include <string>
 #include <vector>
 
-#include "base/error.h"
+#include "triggers/definition.h"
 
-namespace gantry::kube {
+namespace gantry::source_rocketmq {
 
 enum class ConsumeMode { automatic, classic, pop };
 
@@ -45,32 +45,11 @@ struct RocketmqTriggerMetadata {
   // Of the object that the trigger is of; no option: who is asked knows it. nullopt: its own configuration.
   std::optional<std::string> object_namespace;
   std::string access_key, secret_key;  // from …FromEnv only: they do not belong into a manifest
-  // Options given as nameFromEnv whose variable is not resolved yet: option -> variable.
-  std::map<std::string, std::string> from_env;
 };
 
-struct MetadataProblem {
-  std::string key;      // the option; empty when it is about none in particular
-  std::string message;  // "expected a positive integer, got \"5x\""
-};
+// Reports all problems, not only the first. The text of secretKey never appears in one. The arguments are those of a
+// triggers::TriggerDefinition.
+triggers::Parsed<RocketmqTriggerMetadata> parse_rocketmq_trigger(const triggers::Parameters& metadata,
+                                                                 const std::set<std::string>& unresolved = {});
 
-enum class FromEnv {
-  names,     // a manifest: `xFromEnv` holds the name of a variable
-  resolved,  // KEDA has replaced the name by the value, and kept the key
-};
-
-// Reports all problems, not only the first. The text of secretKey never appears in one.
-std::expected<RocketmqTriggerMetadata, std::vector<MetadataProblem>> parse_rocketmq_trigger(
-    const std::map<std::string, std::string>& metadata, FromEnv from_env = FromEnv::resolved,
-    const std::set<std::string>& unresolved = {});
-
-// What KEDA does before it calls a scaler: the values of `xFromEnv` keys become those of the scale target's variables;
-// keys whose variable does not exist are dropped.
-std::map<std::string, std::string> resolve_from_env(std::map<std::string, std::string> metadata,
-                                                    const std::map<std::string, std::string>& environment);
-
-// Whether `scalerAddress` names our scaler: the host's first label is "gantry-scaler" (its Service's default name) or
-// "gantry". Such triggers are run in-process on this machine.
-bool is_our_scaler(std::string_view scaler_address);
-
-}  // namespace gantry::kube
+}  // namespace gantry::source_rocketmq

@@ -1,4 +1,4 @@
-#include "kube/rocketmq_trigger.h"
+#include "source_rocketmq/rocketmq_trigger.h"
 
 #include <algorithm>
 #include <functional>
@@ -8,7 +8,7 @@
 #include "kube/scalar.h"
 #include "kube/schema.h"
 
-namespace gantry::kube {
+namespace gantry::source_rocketmq {
 namespace {
 
 using Metadata = RocketmqTriggerMetadata;
@@ -51,7 +51,7 @@ bool is_address(std::string_view text) {
   const std::size_t colon = text.rfind(':');
   if (colon == std::string_view::npos || colon == 0) return false;
   std::string_view host = text.substr(0, colon);
-  auto port = parse_integer(text.substr(colon + 1));
+  auto port = kube::parse_integer(text.substr(colon + 1));
   if (!port || *port < 1 || *port > 65535) return false;
   const bool bracketed = host.size() > 2 && host.front() == '[' && host.back() == ']';
   if (bracketed) host = host.substr(1, host.size() - 2);
@@ -64,7 +64,7 @@ bool is_address(std::string_view text) {
 template <class M>
 Option integer_option(M Metadata::* member, std::int64_t min) {
   return [=](const std::string& text, Metadata& out) -> std::string {
-    auto value = parse_integer(text);
+    auto value = kube::parse_integer(text);
     if (!value || *value < min) return min > 0 ? "a positive integer" : "an integer of at least 0";
     out.*member = *value;
     return "";
@@ -137,7 +137,6 @@ std::string read_group(const std::string& text, Metadata& out) {
 const std::map<std::string, Option, std::less<>>& options() {
   static const std::map<std::string, Option, std::less<>> table = {
       {"scalerAddress", text_option(&Metadata::scaler_address)},
-      {"source", [](const std::string&, Metadata&) { return std::string(); }},
       {"nameServers", read_name_servers},
       {"topic", read_topic},
       {"topics", read_topics},
@@ -177,10 +176,9 @@ bool is_credential(std::string_view option) { return option == "accessKey" || op
 
 class Parser {
  public:
-  Parser(const std::map<std::string, std::string>& metadata, FromEnv from_env)
-      : metadata_(metadata), from_env_(from_env) {}
+  explicit Parser(const triggers::Parameters& metadata) : metadata_(metadata) {}
 
-  std::expected<Metadata, std::vector<MetadataProblem>> run(const std::set<std::string>& unresolved) {
+  triggers::Parsed<Metadata> run(const std::set<std::string>& unresolved) {
     // `gantry up` takes the cluster and its keys from its own flags, so their variables need not exist.
     for (const char* name : {"nameServers", "accessKey", "secretKey"}) {
       if (unresolved.contains(fmt::format("{}{}", name, kFromEnv))) given_.emplace_back(name);
@@ -208,14 +206,10 @@ class Parser {
     given_.push_back(name);
     if (text.size() > kValueBytesMax)
       return problem(key, fmt::format("expected at most {} bytes, got {}", kValueBytesMax, text.size()));
-    if (from_env && from_env_ == FromEnv::names) {
-      if (text.empty()) return problem(key, "expected the name of a variable, got \"\"");
-      out_.from_env[name] = text;
-      return;
-    }
     const std::string expected = option->second(text, out_);
     if (expected.empty()) return;
-    problem(key, fmt::format("expected {}, got {}", expected, is_credential(name) ? "another value" : quoted(text)));
+    problem(key,
+            fmt::format("expected {}, got {}", expected, is_credential(name) ? "another value" : kube::quoted(text)));
   }
 
   bool given(std::string_view name) const { return std::ranges::find(given_, name) != given_.end(); }
@@ -251,43 +245,20 @@ class Parser {
   static std::string unknown(const std::string& key) {
     std::vector<std::string_view> known;
     for (const auto& [name, option] : options()) known.push_back(name);
-    return unknown_field_message(key, known);
+    return kube::unknown_field_message(key, known);
   }
 
   const std::map<std::string, std::string>& metadata_;
-  FromEnv from_env_;
   Metadata out_;
   std::vector<std::string> given_;
-  std::vector<MetadataProblem> problems_;
+  std::vector<triggers::OptionProblem> problems_;
 };
 
 }  // namespace
 
-std::expected<RocketmqTriggerMetadata, std::vector<MetadataProblem>> parse_rocketmq_trigger(
-    const std::map<std::string, std::string>& metadata, FromEnv from_env, const std::set<std::string>& unresolved) {
-  return Parser(metadata, from_env).run(unresolved);
+triggers::Parsed<RocketmqTriggerMetadata> parse_rocketmq_trigger(const triggers::Parameters& metadata,
+                                                                 const std::set<std::string>& unresolved) {
+  return Parser(metadata).run(unresolved);
 }
 
-std::map<std::string, std::string> resolve_from_env(std::map<std::string, std::string> metadata,
-                                                    const std::map<std::string, std::string>& environment) {
-  for (auto entry = metadata.begin(); entry != metadata.end();) {
-    if (!entry->first.ends_with(kFromEnv)) {
-      ++entry;
-      continue;
-    }
-    auto variable = environment.find(entry->second);
-    if (variable == environment.end()) {
-      entry = metadata.erase(entry);
-    } else {
-      (entry++)->second = variable->second;
-    }
-  }
-  return metadata;
-}
-
-bool is_our_scaler(std::string_view scaler_address) {
-  const std::string_view label = scaler_address.substr(0, scaler_address.find_first_of(".:"));
-  return label == "gantry-scaler" || label == "gantry";
-}
-
-}  // namespace gantry::kube
+}  // namespace gantry::source_rocketmq

@@ -1,9 +1,11 @@
-#include "kube/rocketmq_trigger.h"
+#include "source_rocketmq/rocketmq_trigger.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
-namespace gantry::kube {
+#include "triggers/manifest_trigger.h"
+
+namespace gantry::source_rocketmq {
 namespace {
 
 using testing::ElementsAre;
@@ -123,7 +125,7 @@ TEST(RocketmqTrigger, GivenABadOptionWhenParsedThenTheProblemNamesItAndWhatIsAll
     auto parsed = parse_rocketmq_trigger(map);
     ASSERT_FALSE(parsed) << c.key << "=" << c.value;
     bool found = false;
-    for (const MetadataProblem& p : parsed.error()) {
+    for (const auto& p : parsed.error()) {
       found = found || (p.key == c.problem_key && p.message == c.problem);
       EXPECT_THAT(p.message, Not(HasSubstr("hunter2")));
     }
@@ -142,26 +144,25 @@ TEST(RocketmqTrigger, GivenNothingWhenParsedThenEverythingNeededIsNamed) {
 TEST(RocketmqTrigger, GivenOptionsFromTheEnvironmentWhenResolvedThenTheyCountAsGiven) {
   const Map map = {
       {"nameServersFromEnv", "NS"}, {"topic", "t"}, {"consumerGroupFromEnv", "G"}, {"lagThresholdFromEnv", "NONE"}};
-  auto manifest = parse_rocketmq_trigger(map, FromEnv::names);
-  ASSERT_TRUE(manifest);
-  EXPECT_EQ(manifest->from_env, (Map{{"nameServers", "NS"}, {"consumerGroup", "G"}, {"lagThreshold", "NONE"}}));
-  const Map resolved = resolve_from_env(map, {{"NS", "ns:1"}, {"G", "g"}});
+  kube::Trigger written;
+  written.metadata = map;
+  const Map resolved = triggers::definition_of(written, {{"NS", "ns:1"}, {"G", "g"}}, {}).metadata;
   EXPECT_EQ(resolved, (Map{{"nameServersFromEnv", "ns:1"}, {"topic", "t"}, {"consumerGroupFromEnv", "g"}}));
   auto parsed = parse_rocketmq_trigger(resolved);
   ASSERT_TRUE(parsed);
   EXPECT_EQ(parsed->consumer_group, "g");
-  EXPECT_FALSE(
-      parse_rocketmq_trigger({{"nameServersFromEnv", ""}, {"topic", "t"}, {"consumerGroup", "g"}}, FromEnv::names));
+  EXPECT_FALSE(parse_rocketmq_trigger({{"nameServersFromEnv", ""}, {"topic", "t"}, {"consumerGroup", "g"}}));
+  EXPECT_TRUE(parse_rocketmq_trigger({{"topic", "t"}, {"consumerGroup", "g"}}, {"nameServersFromEnv"}));
 }
 
 TEST(RocketmqTrigger, GivenAScalerAddressThenOursIsKnownByItsFirstLabel) {
   for (auto ours :
        {"gantry-scaler:6000", "gantry-scaler.gantry-system:6000", "gantry-scaler.x.svc.cluster.local:1", "gantry:1"}) {
-    EXPECT_TRUE(is_our_scaler(ours)) << ours;
+    EXPECT_TRUE(kube::is_our_scaler(ours)) << ours;
   }
   for (auto other : {"", "keda-add-ons-http:1", "my-gantry-scaler:1", "x.gantry-scaler:1"})
-    EXPECT_FALSE(is_our_scaler(other)) << other;
+    EXPECT_FALSE(kube::is_our_scaler(other)) << other;
 }
 
 }  // namespace
-}  // namespace gantry::kube
+}  // namespace gantry::source_rocketmq

@@ -1,12 +1,12 @@
-#include "triggers/trigger_value.h"
+#include "source_rocketmq/trigger_value.h"
 
 #include <gtest/gtest.h>
 
-namespace gantry::triggers {
+namespace gantry::source_rocketmq {
 namespace {
 
-kube::RocketmqTriggerMetadata trigger() {
-  kube::RocketmqTriggerMetadata t;
+RocketmqTriggerMetadata trigger() {
+  RocketmqTriggerMetadata t;
   t.topics = {"orders"};
   t.consumer_group = "g";
   t.lag_threshold = 100;
@@ -33,10 +33,9 @@ lag::LagReading reading(std::optional<std::int64_t> lag, std::size_t queues = 4)
 double value(const scaling::TriggerReading& r, std::size_t metric = 0) { return r.metrics.at(metric).value.value(); }
 
 TEST(LagQueries, GivenATriggerThenEachTopicIsReadInItsOrder) {
-  kube::Trigger ours;
-  ours.rocketmq = trigger();
-  ours.rocketmq->topics = {"orders", "bills"};
-  ours.rocketmq->offset_reset_policy = kube::OffsetResetPolicy::latest;
+  auto ours = trigger();
+  ours.topics = {"orders", "bills"};
+  ours.offset_reset_policy = OffsetResetPolicy::latest;
   const auto queries = lag_queries(ours);
   ASSERT_EQ(queries.size(), 2u);
   EXPECT_EQ(queries[0].topic, "orders");
@@ -44,8 +43,6 @@ TEST(LagQueries, GivenATriggerThenEachTopicIsReadInItsOrder) {
   EXPECT_EQ(queries[1].group, "g");
   EXPECT_EQ(queries[1].policy, lag::OffsetResetPolicy::latest);
 }
-
-TEST(LagQueries, GivenATriggerOfAnotherScalerThenNothingIsRead) { EXPECT_TRUE(lag_queries(kube::Trigger{}).empty()); }
 
 TEST(TriggerValue, GivenAKnownLagThenItIsTheValueAndActiveMeansStrictlyGreater) {
   auto t = trigger();
@@ -80,7 +77,7 @@ TEST(TriggerValue, GivenAQueueThatIsUnknownThenTheKnownOnesActivateAndNeverDeact
   EXPECT_EQ(beyond.active, true);
   t.include_in_flight = false;
   EXPECT_FALSE(trigger_value(t, {r}).active.has_value()) << "whether the 6 are in flight is not known";
-  t.mode = kube::ConsumeMode::pop;
+  t.mode = ConsumeMode::pop;
   EXPECT_FALSE(trigger_value(t, {r}).active.has_value()) << "7";
   r.retry = 4;
   EXPECT_EQ(trigger_value(t, {r}).active, true);
@@ -92,7 +89,7 @@ TEST(TriggerValue, GivenAQueueThatIsUnknownThenTheKnownOnesActivateAndNeverDeact
   t.scale_to_zero_on_invalid_offset = true;
   EXPECT_FALSE(trigger_value(t, {r}).active.has_value());
   t.scale_to_zero_on_invalid_offset = false;
-  t.offset_reset_policy = kube::OffsetResetPolicy::latest;
+  t.offset_reset_policy = OffsetResetPolicy::latest;
   t.activation_lag_threshold = 11;
   EXPECT_EQ(trigger_value(t, {r}).active, true) << "one more for the queue without a commit";
   r.queues[1].lag = r.queues[2].lag = std::numeric_limits<std::int64_t>::max();
@@ -150,7 +147,7 @@ TEST(TriggerValue, GivenOnlyDelayedMessagesThenTheyActivateAndLimitsHoldForThemT
   t.limit_to_queues_with_lag = true;
   EXPECT_EQ(value(trigger_value(t, {r})), 100) << "in which queues they will be is not known: one consumer is ready";
   t.limit_to_queues_with_lag = false;
-  t.mode = kube::ConsumeMode::pop;
+  t.mode = ConsumeMode::pop;
   EXPECT_EQ(value(trigger_value(t, {r})), 1'000);
 }
 
@@ -169,7 +166,7 @@ TEST(TriggerValue, GivenMessagesInFlightThenTheyAreLeftOutOnlyWhenAskedFor) {
   EXPECT_EQ(trigger_value(t, {r}).active, false) << "all is being worked on";
   r.in_flight.reset();
   EXPECT_FALSE(trigger_value(t, {r}).metrics[0].value) << "unknown is not zero";
-  t.mode = kube::ConsumeMode::pop;
+  t.mode = ConsumeMode::pop;
   EXPECT_EQ(value(trigger_value(t, {r})), 8) << "a broker that does not tell it leaves it out of the lag";
 }
 
@@ -228,7 +225,7 @@ TEST(TriggerValue, GivenRetriesInFlightThenTheyAreLeftOutWithTheOthers) {
 
 TEST(TriggerValue, GivenMessagesDoneBehindOneInWorkThenTheyAreNoReasonForAJob) {
   auto t = trigger();
-  t.mode = kube::ConsumeMode::pop;
+  t.mode = ConsumeMode::pop;
   t.include_in_flight = false;
   auto r = reading(8);  // the offset stays at the first message, which is in work; the seven behind it are done
   r.in_flight = 1;
@@ -302,7 +299,7 @@ TEST(TriggerValue, GivenQueuesWithoutACommitThenThePolicySaysWhatTheyCount) {
   t.scale_to_zero_on_invalid_offset = true;
   EXPECT_EQ(value(trigger_value(t, {r})), 30);
 
-  t.offset_reset_policy = kube::OffsetResetPolicy::latest;
+  t.offset_reset_policy = OffsetResetPolicy::latest;
   auto fresh = queues_of({0, 0, 0, 0});
   for (auto& q : fresh.queues) q.never_committed = true;
   EXPECT_EQ(value(trigger_value(t, {fresh})), 0);
@@ -337,7 +334,7 @@ TEST(TriggerValue, GivenMessagesInFlightInAQueueThatIsLeftOutThenTheyAreLeftOutO
 
 TEST(NeedsOf, GivenATriggerThenOnlyWhatItsOptionsUseIsAskedFor) {
   auto t = trigger();
-  t.mode = kube::ConsumeMode::classic;
+  t.mode = ConsumeMode::classic;
   t.include_retry = false;
   const lag::LagNeeds least = needs_of(t);
   EXPECT_FALSE(least.age || least.retry || least.dead_letter || least.consumers || least.delayed);
@@ -348,7 +345,7 @@ TEST(NeedsOf, GivenATriggerThenOnlyWhatItsOptionsUseIsAskedFor) {
   t.include_in_flight = false;
   EXPECT_TRUE(needs_of(t).consumers) << "what was fetched is nobody's once nobody is connected";
   t.include_in_flight = true;
-  t.mode = kube::ConsumeMode::automatic;
+  t.mode = ConsumeMode::automatic;
   EXPECT_TRUE(needs_of(t).consumers);
   t.include_delayed = true;
   EXPECT_TRUE(needs_of(t).delayed && lag_queries(t)[0].needs.delayed);
@@ -413,9 +410,9 @@ TEST(TriggerValue, GivenPopThenThereIsNoCapByQueues) {
   auto r = reading(10'000);
   r.pop = true;
   EXPECT_EQ(value(trigger_value(t, {r})), 10'000);
-  t.mode = kube::ConsumeMode::classic;
+  t.mode = ConsumeMode::classic;
   EXPECT_EQ(value(trigger_value(t, {r})), 400);
-  t.mode = kube::ConsumeMode::pop;
+  t.mode = ConsumeMode::pop;
   r.pop = false;
   EXPECT_EQ(value(trigger_value(t, {r})), 10'000);
 }
@@ -427,11 +424,11 @@ TEST(TriggerValue, GivenAThresholdInSecondsThenTheAgeIsASecondMetric) {
   old.oldest_age_ms = 90'000;
   const auto both = trigger_value(t, {reading(1), old});
   ASSERT_EQ(both.metrics.size(), 2u);
-  EXPECT_EQ(both.metrics[1].name, kLagSecondsMetric);
+  EXPECT_EQ(both.metrics[1].name, triggers::kLagSecondsMetric);
   EXPECT_EQ(value(both, 1), 90);
   old.oldest_age_ms.reset();
   EXPECT_FALSE(trigger_value(t, {old}).metrics[1].value);
 }
 
 }  // namespace
-}  // namespace gantry::triggers
+}  // namespace gantry::source_rocketmq

@@ -1,4 +1,4 @@
-#include "triggers/trigger_value.h"
+#include "source_rocketmq/trigger_value.h"
 
 #include <algorithm>
 #include <limits>
@@ -7,7 +7,7 @@
 #include "base/words.h"
 #include "queueing/topic_names.h"
 
-namespace gantry::triggers {
+namespace gantry::source_rocketmq {
 namespace {
 
 using Value = std::expected<double, std::string>;
@@ -43,8 +43,7 @@ struct Messages {
 
 // Messages of queues in which the group has never committed, and what KEDA's Kafka scaler makes of them: a group that will
 // begin at the end is given one message a queue, so that a consumer comes and commits before messages pass it by.
-void count_uncommitted(const kube::RocketmqTriggerMetadata& trigger, const lag::LagReading& reading,
-                       Messages& messages) {
+void count_uncommitted(const RocketmqTriggerMetadata& trigger, const lag::LagReading& reading, Messages& messages) {
   std::int64_t queues = 0, lag = 0;
   for (const lag::QueueReading& queue : reading.queues) {
     if (!queue.never_committed) continue;
@@ -60,7 +59,7 @@ void count_uncommitted(const kube::RocketmqTriggerMetadata& trigger, const lag::
         fmt::format("without {} in which the group has never committed an offset "
                     "(scaleToZeroOnInvalidOffset: \"true\")",
                     plural(queues, "queue")));
-  } else if (trigger.offset_reset_policy == kube::OffsetResetPolicy::latest) {
+  } else if (trigger.offset_reset_policy == OffsetResetPolicy::latest) {
     messages.add(queues);
     messages.fresh_queues = queues;
     messages.explain(
@@ -81,7 +80,7 @@ std::int64_t even_consumers(std::int64_t messages, std::int64_t queues, std::int
 }
 
 // A classic consumer without a queue is idle: more of them than queues would only cost.
-void limit_to_queues(const kube::RocketmqTriggerMetadata& trigger, const lag::LagReading& reading, Messages& messages) {
+void limit_to_queues(const RocketmqTriggerMetadata& trigger, const lag::LagReading& reading, Messages& messages) {
   const auto with_lag = [](const lag::QueueReading& q) { return q.lag.value_or(1) > 0; };
   const auto useful = trigger.limit_to_queues_with_lag ? std::ranges::count_if(reading.queues, with_lag)
                                                        : static_cast<std::ptrdiff_t>(reading.queues.size());
@@ -122,8 +121,7 @@ struct Counted {
 };
 
 // Messages that wait for a retry and count: not those that were taken again, where the broker tells.
-std::int64_t retries_of(const kube::RocketmqTriggerMetadata& trigger, const lag::LagReading& reading,
-                        Counted& counted) {
+std::int64_t retries_of(const RocketmqTriggerMetadata& trigger, const lag::LagReading& reading, Counted& counted) {
   const std::int64_t all = reading.retry.value_or(0);
   std::int64_t retries = trigger.include_in_flight ? all : reading.retry_ready.value_or(all);
   for (const auto& [broker, shared] : reading.group_retries) {
@@ -142,15 +140,15 @@ std::int64_t delayed_retries_of(const lag::LagReading& reading, Counted& counted
 }
 
 // Messages of one topic that want a consumer.
-std::expected<Messages, std::string> messages_of(const kube::RocketmqTriggerMetadata& trigger,
-                                                 const lag::LagReading& reading, Counted& before) {
+std::expected<Messages, std::string> messages_of(const RocketmqTriggerMetadata& trigger, const lag::LagReading& reading,
+                                                 Counted& before) {
   if (!reading.lag) return std::unexpected(why_unknown(reading));
   Messages messages;
   messages.measured = messages.waiting = messages.counted = *reading.lag;
   count_uncommitted(trigger, reading, messages);
   if (!trigger.include_in_flight) {
     // an Apache broker does not tell it of a group that pops, because there it is no lag in the first place
-    const bool pops = trigger.mode == kube::ConsumeMode::pop || reading.pop;
+    const bool pops = trigger.mode == ConsumeMode::pop || reading.pop;
     if (!reading.in_flight && !pops) return std::unexpected(why_unknown(reading));
     std::int64_t in_flight = taken(reading);
     for (const lag::QueueReading& queue : reading.queues) {
@@ -200,18 +198,16 @@ std::expected<Messages, std::string> messages_of(const kube::RocketmqTriggerMeta
                       lag, plural(queues, "queue")));
     }
   }
-  const bool classic =
-      trigger.mode == kube::ConsumeMode::classic || (trigger.mode == kube::ConsumeMode::automatic && !reading.pop);
+  const bool classic = trigger.mode == ConsumeMode::classic || (trigger.mode == ConsumeMode::automatic && !reading.pop);
   messages.before_limits = messages.counted;
   if (classic) limit_to_queues(trigger, reading, messages);
   return messages;
 }
 
 // What waits in a topic at least, when not all of it could be read: what is unknown counts as nothing here.
-std::int64_t surely_waiting(const kube::RocketmqTriggerMetadata& trigger, const lag::LagReading& reading,
-                            Counted& before) {
-  const bool pops = trigger.mode == kube::ConsumeMode::pop || reading.pop;
-  const bool one_a_fresh_queue = trigger.offset_reset_policy == kube::OffsetResetPolicy::latest;
+std::int64_t surely_waiting(const RocketmqTriggerMetadata& trigger, const lag::LagReading& reading, Counted& before) {
+  const bool pops = trigger.mode == ConsumeMode::pop || reading.pop;
+  const bool one_a_fresh_queue = trigger.offset_reset_policy == OffsetResetPolicy::latest;
   std::int64_t waiting = trigger.include_retry ? retries_of(trigger, reading, before) : 0;
   const auto add = [&](std::int64_t more) {
     if (__builtin_add_overflow(waiting, more, &waiting)) waiting = std::numeric_limits<std::int64_t>::max();
@@ -233,7 +229,7 @@ std::int64_t surely_waiting(const kube::RocketmqTriggerMetadata& trigger, const 
   return waiting;
 }
 
-std::expected<Messages, std::string> total(const kube::RocketmqTriggerMetadata& trigger,
+std::expected<Messages, std::string> total(const RocketmqTriggerMetadata& trigger,
                                            const std::vector<Result<lag::LagReading>>& readings) {
   Messages sum;
   Counted before;
@@ -280,17 +276,18 @@ Value seconds_of(const lag::LagReading& reading) {
 
 }  // namespace
 
-std::vector<scaling::MetricSpec> metric_specs(const kube::RocketmqTriggerMetadata& trigger, scaling::TargetType type) {
+std::vector<scaling::MetricSpec> metric_specs(const RocketmqTriggerMetadata& trigger, scaling::TargetType type) {
   std::vector<scaling::MetricSpec> specs;
-  specs.push_back({std::string(kLagMetric), type, static_cast<double>(trigger.lag_threshold)});
+  specs.push_back({std::string(triggers::kLagMetric), type, static_cast<double>(trigger.lag_threshold)});
   if (trigger.lag_seconds_threshold)
-    specs.push_back({std::string(kLagSecondsMetric), type, static_cast<double>(*trigger.lag_seconds_threshold)});
+    specs.push_back(
+        {std::string(triggers::kLagSecondsMetric), type, static_cast<double>(*trigger.lag_seconds_threshold)});
   return specs;
 }
 
-std::vector<lag::LagQuery> lag_queries(const kube::RocketmqTriggerMetadata& trigger) {
-  const auto policy = trigger.offset_reset_policy == kube::OffsetResetPolicy::latest ? lag::OffsetResetPolicy::latest
-                                                                                     : lag::OffsetResetPolicy::earliest;
+std::vector<lag::LagQuery> lag_queries(const RocketmqTriggerMetadata& trigger) {
+  const auto policy = trigger.offset_reset_policy == OffsetResetPolicy::latest ? lag::OffsetResetPolicy::latest
+                                                                               : lag::OffsetResetPolicy::earliest;
   std::vector<lag::LagQuery> queries;
   for (const std::string& topic : trigger.topics) {
     queries.push_back({queueing::with_namespace(trigger.rocketmq_namespace, topic),
@@ -300,26 +297,22 @@ std::vector<lag::LagQuery> lag_queries(const kube::RocketmqTriggerMetadata& trig
   return queries;
 }
 
-std::vector<lag::LagQuery> lag_queries(const kube::Trigger& trigger) {
-  return trigger.rocketmq ? lag_queries(*trigger.rocketmq) : std::vector<lag::LagQuery>();
-}
-
-lag::LagNeeds needs_of(const kube::RocketmqTriggerMetadata& trigger) {
+lag::LagNeeds needs_of(const RocketmqTriggerMetadata& trigger) {
   lag::LagNeeds needs;
   needs.age = trigger.lag_seconds_threshold.has_value();
   needs.retry = trigger.include_retry;
   needs.dead_letter = false;
   needs.delayed = trigger.include_delayed;
   // only they say whether a group pops, and in whose hands messages are
-  needs.consumers = trigger.mode == kube::ConsumeMode::automatic || !trigger.include_in_flight;
+  needs.consumers = trigger.mode == ConsumeMode::automatic || !trigger.include_in_flight;
   return needs;
 }
 
-scaling::TriggerReading trigger_value(const kube::RocketmqTriggerMetadata& trigger,
+scaling::TriggerReading trigger_value(const RocketmqTriggerMetadata& trigger,
                                       const std::vector<Result<lag::LagReading>>& readings) {
   scaling::TriggerReading result;
   scaling::MetricReading& lag = result.metrics.emplace_back();
-  lag.name = kLagMetric;
+  lag.name = triggers::kLagMetric;
   if (const auto messages = total(trigger, readings)) {
     lag.value = static_cast<double>(messages->counted);
     if (!messages->why.empty()) lag.measured = static_cast<double>(messages->measured);
@@ -344,8 +337,8 @@ scaling::TriggerReading trigger_value(const kube::RocketmqTriggerMetadata& trigg
     const Value age = reading ? seconds_of(*reading) : Value(std::unexpected(reading.error().message));
     if (seconds) seconds = age ? Value(std::max(*seconds, *age)) : age;
   }
-  result.metrics.push_back({std::string(kLagSecondsMetric), seconds, {}, {}});
+  result.metrics.push_back({std::string(triggers::kLagSecondsMetric), seconds, {}, {}});
   return result;
 }
 
-}  // namespace gantry::triggers
+}  // namespace gantry::source_rocketmq
