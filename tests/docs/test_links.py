@@ -47,7 +47,7 @@ def test_pages_named_in_source_files_exist(folder):
     missing = [
         (page_name(file), name)
         for file in (ROOT / folder).rglob("*")
-        if file.is_file()
+        if file.is_file() and not {"node_modules", "__pycache__", "target"} & set(file.relative_to(ROOT).parts)
         for name in re.findall(r"(?<![\w/])docs/[\w/-]+\.md", file.read_text(errors="replace"))
         if not (ROOT / name).exists()
     ]
