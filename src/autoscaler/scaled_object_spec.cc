@@ -1,9 +1,14 @@
 #include "autoscaler/scaled_object_spec.h"
 
+#include <algorithm>
+
 #include "scaling/spec.h"
 
 namespace gantry::autoscaler {
 namespace {
+
+// A plain HPA's polls decide nothing: they keep the values on the dashboard current between syncs.
+constexpr std::int64_t kHpaRefreshMs = 2'000;
 
 scaling::ScalingRules rules_of(const std::optional<kube::HpaScalingRules>& from, scaling::ScalingRules rules) {
   if (!from) return rules;
@@ -61,7 +66,7 @@ Result<scaling::ScaledObjectSpec> spec_of(const kube::ScaledObject& object,
   spec.pause.force_activation = object.keda.force_activation;
   spec.has_behavior = object.behavior.present;
   spec.plain_hpa = object.is_hpa();
-  if (spec.plain_hpa) spec.polling_interval_ms = spec.hpa_sync_period_ms;
+  if (spec.plain_hpa) spec.polling_interval_ms = std::min(spec.hpa_sync_period_ms, kHpaRefreshMs);
   spec.triggers = std::move(triggers);
   if (auto valid = scaling::validate(spec); !valid) {
     return std::unexpected(in_context(

@@ -72,8 +72,9 @@ void GroupMonitor::keep(const triggers::TriggerInfo& info, Result<triggers::Trig
     readings.assign(std::max<std::size_t>(1, info.subscriptions.size()), std::unexpected(error));
   }
   for (std::size_t i = 0; i < readings.size(); ++i) {
-    lag::LagQuery query{readings[i] ? readings[i]->topic : "*", info.consumer_group};
+    lag::LagQuery query{"*", info.consumer_group};
     if (i < info.subscriptions.size()) query = {info.subscriptions[i].topic, info.subscriptions[i].group};
+    if (readings[i]) query.topic = readings[i]->topic;
     if (!seen.insert(topic_key(info, query.topic) + ' ' + query.group).second) continue;
     watched_.push_back(std::move(query));
     readings_.push_back(std::move(readings[i]));

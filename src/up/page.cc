@@ -6,7 +6,10 @@
 namespace gantry::up {
 
 Page::Page(boost::asio::io_context& io, const std::string& host, std::uint16_t port, const Show& show, Program program)
-    : show_(show), program_(std::move(program)), server_(io, http::ServerConfig{.host = host, .port = port}) {
+    : show_(show),
+      program_(std::move(program)),
+      server_(io, http::ServerConfig{.host = host, .port = port}),
+      repeat_(io) {
   std::vector<http::Asset> assets;
   for (const web::Asset& asset : web::page("app")) assets.push_back({asset.path, asset.text()});
   server_.assets(assets);
@@ -20,7 +23,22 @@ Page::Page(boost::asio::io_context& io, const std::string& host, std::uint16_t p
                  });
 }
 
+Result<void> Page::start() {
+  push();
+  return server_.start();
+}
+
+void Page::stop() {
+  repeat_.cancel();
+  server_.stop();
+}
+
 void Page::push() {
+  // An unresponsive broker delays the next sample, and the dashboard takes a silent stream for a dead server.
+  repeat_.expires_after(2 * Show::kSampleInterval);
+  repeat_.async_wait([this](boost::system::error_code cancelled) {
+    if (!cancelled) push();
+  });
   if (listeners_.size() > 0) listeners_.push("state", json_text(state_json(show_, program_)));
 }
 

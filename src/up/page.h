@@ -2,6 +2,7 @@
 #pragma once
 
 #include <boost/asio/io_context.hpp>
+#include <boost/asio/steady_timer.hpp>
 #include <memory>
 #include <string>
 
@@ -16,16 +17,17 @@ class Page {
   // `show` must outlive the page.
   Page(boost::asio::io_context& io, const std::string& host, std::uint16_t port, const Show& show, Program program);
 
-  Result<void> start() { return server_.start(); }
+  Result<void> start();
   std::string url() const { return server_.url(); }
   void push();  // the newest state, to everybody who listens
-  void stop() { server_.stop(); }
+  void stop();
 
  private:
   const Show& show_;
   Program program_;
   http::Server server_;
   http::Broadcast listeners_;
+  boost::asio::steady_timer repeat_;
 };
 
 }  // namespace gantry::up

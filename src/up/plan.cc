@@ -230,7 +230,7 @@ Redirect Plan::redirect(const ClusterKind& kind, std::string to) const {
   Redirect result{kind, {}, std::move(to)};
   for (const Input* input : all_inputs()) {
     if (input->definition.source != kind.source) continue;
-    const auto named = addresses_in(input->named_cluster);
+    const auto named = addresses_in(input->named_cluster, kind);
     result.from.insert(result.from.end(), named.begin(), named.end());
   }
   return result;

@@ -77,7 +77,7 @@ bool looks_like_cluster(const net::Endpoint& found, std::string setting, const R
     if (found.port != 0) return found.port == old.port;
     // Host and port may be configured separately, and then neither can be replaced by an address list.
     if (is_cluster_setting && found.host == std::to_string(old.port)) return true;
-    return found.host == old.host && !is_local_host(old.host) && (is_cluster_setting || setting.ends_with("host"));
+    return found.host == old.host && (is_cluster_setting || (setting.ends_with("host") && !is_local_host(old.host)));
   });
 }
 
@@ -145,10 +145,12 @@ void redirect_pod(kube::PodTemplate& pod, const Redirect& redirect) {
 
 }  // namespace
 
-std::vector<net::Endpoint> addresses_in(std::string_view text) {
+std::vector<net::Endpoint> addresses_in(std::string_view list, const ClusterKind& kind) {
   std::vector<net::Endpoint> addresses;
-  for (AddressToken& token : address_tokens(text)) {
-    if (token.endpoint.port != 0) addresses.push_back(std::move(token.endpoint));
+  for (AddressToken& token : address_tokens(list)) {
+    if (list.substr(token.end).starts_with("://")) continue;
+    if (token.endpoint.port == 0) token.endpoint.port = kind.usual_port;
+    addresses.push_back(std::move(token.endpoint));
   }
   return addresses;
 }

@@ -13,8 +13,8 @@ struct Redirect {
   std::string to;                   // an address list
 };
 
-// Every host:port in a text.
-std::vector<net::Endpoint> addresses_in(std::string_view text);
+// The addresses of a list. Kafka clients accept a host without a port.
+std::vector<net::Endpoint> addresses_in(std::string_view list, const ClusterKind& kind);
 
 // Replaces each address, or list of addresses, of the old cluster. Other spellings of a host count too: localhost for
 // 127.0.0.1, and longer or shorter DNS names of a Service.

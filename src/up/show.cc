@@ -232,9 +232,23 @@ awaitable<void> Show::stop(std::chrono::milliseconds grace) {
   if (cluster_) cluster_->stop();
 }
 
+// Decisions and samples both fall on whole seconds, so a sample would often show a scale-out half done.
+awaitable<void> Show::wait_for_pending_replicas() {
+  constexpr std::chrono::milliseconds kStep{20};
+  constexpr int kStepsMax = 20;
+  const auto has_pending = [](const auto& deployment) {
+    return std::ranges::count(deployment->replicas(), workload::ReplicaState::pending,
+                              &workload::ReplicaStatus::state) > 0;
+  };
+  for (int step = 0; step < kStepsMax && !stopped_ && std::ranges::any_of(deployments_, has_pending); ++step) {
+    co_await wakeup_.wait(kStep);
+  }
+}
+
 awaitable<void> Show::sample() {
   const bool sent_all = generator_ && generator_->complete();  // before the reading: what it finds is after the burst
   Sample sample = co_await group_monitor_.read();
+  co_await wait_for_pending_replicas();
   if (stopped_) co_return;  // replicas that are being stopped must not count as scaled in
   replica_monitor_.add_to(sample);
   if (witness_) count_consumers();

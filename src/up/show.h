@@ -91,6 +91,7 @@ class Show {
   boost::asio::awaitable<void> run();
   boost::asio::awaitable<void> create_topics();
   boost::asio::awaitable<void> sample();
+  boost::asio::awaitable<void> wait_for_pending_replicas();
   std::optional<double> rate(std::optional<std::int64_t> Sample::* member) const;
   std::optional<BurstSituation> burst_situation() const;
 

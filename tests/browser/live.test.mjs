@@ -80,9 +80,10 @@ describe('the page of a real gantry up', () => {
   });
 
   check('GivenTheExample_WhenItsBurstComes_ThenLagRisesReplicasComeFromZeroAndGoAgain', async () => {
-    const url = await up(quick);
+    const url = await up(quick.replace('"start_after": "2s"', '"start_after": "5s"'));
     const { page, errors, requests } = await opened(url);
-    assert.equal(await figure(page, 'replicas').then((t) => t[0]), '0');
+    // From the history, because the burst may begin before a slow browser has opened the page.
+    assert.equal((await (await fetch(new URL('api/history', url))).json()).samples[0].replicas, 0);
     await until(page, 'backlog', (n) => n > 500);
     await until(page, 'replicas', (n) => n >= 4);
     // what is said while it works, in one moment
