@@ -62,7 +62,9 @@ std::vector<Problem> adopt_candidates(Manifest& manifest) {
     }
   }
   for (Candidate<Deployment>& set : std::exchange(manifest.stateful_sets, {})) {
-    if (is_autoscaled(manifest, set.object) || set.object.metadata.annotations.contains("gantry/local-command")) {
+    // One without a valid name may be the missing target of an autoscaler, so its problems are reported.
+    if (set.object.metadata.name.empty() || is_autoscaled(manifest, set.object) ||
+        set.object.metadata.annotations.contains("gantry/local-command")) {
       adopt(set, manifest.deployments);
     } else {
       manifest.ignored.push_back("StatefulSet " + set.object.metadata.name);

@@ -140,6 +140,7 @@ TEST_F(PlanTest, GivenWhatCannotRunTogetherThenTheErrorSaysWhatToChange) {
       {"one of two cannot be read",
        object("a", "ns:1") + "  - {type: redis, metadata: {timezone: UTC}}\n",
        {"up.yaml:20: spec.triggers[1]", "got type redis"}},
+      {"a target with an invalid name", changed(hpa("v2", ""), "app}", "App}"), {"up.yaml:4: metadata.name"}},
       {"nothing to scale", "apiVersion: v1\nkind: ConfigMap\nmetadata: {name: a}\n", {"no ScaledObject"}},
   };
   for (const Case& c : cases) {
