@@ -331,6 +331,7 @@ std::optional<double> Show::rate(std::optional<std::int64_t> Sample::* member) c
 
 std::string Show::phase() const {
   Situation now;
+  if (history_.empty() && !group_monitor_.empty()) now.lag_unknown = "not read yet";
   for (const auto& reading : groups()) {
     if (reading && reading->lag) continue;
     now.lag_unknown = !reading                   ? reading.error().message

@@ -149,6 +149,7 @@ describe('the page of a real gantry up', () => {
     await chart(/^records-lag per replica.*app-0 now 150.*app-1 now 0/);
     await chart(/^CPU per replica.*app-1 now \d/);
     await chart(/^Memory per replica.*app-1 now [1-9]/);
+    await picture(page, 'hpa', { fullPage: true });
     assert.match(await page.locator('.axis-note').innerText(), /mark rebalances \(1\)/);
     await page.getByRole('heading', { name: 'Healthy', exact: true }).waitFor();
     assert.deepEqual(differences(await (await fetch(new URL('api/state', url))).json(), state), []);

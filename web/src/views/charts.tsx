@@ -63,6 +63,7 @@ export function Charts({ state, samples }: { state: State; samples: Sample[] }) 
 
   return (
     <Section id="trends" title="Trends" aside={spans}>
+      <p class="axis-note">Time since the start, minutes:seconds. A shaded band means unknown, not zero.{data.marks.length > 0 && ` Dotted vertical lines mark rebalances (${count(data.marks.length)}).`}</p>
       <div class="charts">
         {kafka && <Chart title="Consumer lag" unit="messages" help="Messages produced and not yet committed by the group." t_s={data.t_s} marks={data.marks} lines={data.lag} show={count} axis={shortCount} atLeast={10} />}
         {state.lag_watched && !kafka && <Chart title="Backlog" unit="messages" help="Messages stored and not yet consumed; dashed: those in flight, fetched by a consumer and not yet acknowledged." t_s={data.t_s} marks={data.marks} lines={data.backlog} show={count} axis={shortCount} atLeast={10} />}
@@ -71,7 +72,6 @@ export function Charts({ state, samples }: { state: State; samples: Sample[] }) 
         {state.lag_watched && <Chart title="Oldest message" unit="age" help="Age of the oldest message not yet consumed." t_s={data.t_s} marks={data.marks} lines={data.age} show={(v) => (v === 0 ? '0 s' : duration(v))} axis={(v) => (v === 0 ? '0' : duration(v))} atLeast={1000} />}
         <InstanceCharts samples={data.shown} marks={data.marks} />
       </div>
-      <p class="axis-note">Time since the start, minutes:seconds. A shaded band means unknown, not zero.{data.marks.length > 0 && ` Dotted vertical lines mark rebalances (${count(data.marks.length)}).`}</p>
     </Section>
   );
 }

@@ -34,19 +34,19 @@ export function Figures({ state }: { state: State }) {
         <p class="big">
           {totals.lag === 0 ? <span class="value quiet">none</span> : <Value value={totals.oldest_age_ms} show={duration} reason={why} />}
         </p>
-        <p class="sub">{totals.lag === 0 ? 'nothing waits' : isKnown(totals.oldest_age_ms) ? 'waiting to be consumed' : why}</p>
+        <p class="sub">{totals.lag === 0 ? 'no lag' : isKnown(totals.oldest_age_ms) ? 'waiting to be consumed' : why}</p>
       </Figure>
       <Figure name="Replicas" id="replicas" help="Worker processes running now, and how many the last decision asked for.">
         <p class="big">
           <span class="value">{count(totals.replicas)}</span>
           {isKnown(wanted) && wanted !== totals.replicas && (
-            <span class="toward"> → {count(wanted)}<span class="sr-only"> wanted</span></span>
+            <span class="toward"> → {count(wanted)}<span class="sr-only"> desired</span></span>
           )}
         </p>
         <p class="sub">
           {scaled.length === 0 && 'no scaled object'}
           {state.scaled_objects.length > 0 && !blocked && isKnown(wanted) && (
-            <span title="What the last decision asked for">{wanted === totals.replicas ? `${count(wanted)} wanted` : wanted > totals.replicas ? 'starting' : 'stopping'}</span>
+            <span title="What the last decision asked for">{wanted === totals.replicas ? `${count(wanted)} desired` : wanted > totals.replicas ? 'starting' : 'stopping'}</span>
           )}
           {scaled.length > 0 && <span>at most {count(max)}</span>}
           {blocked && scaled.length > 0 && <span>held: backlog unknown</span>}
