@@ -35,7 +35,7 @@ class Broker:
         self.port, self.controller_port = free_ports(2)
         self.bootstrap = f"127.0.0.1:{self.port}"
         self.settings = {}
-        self._client = {"bootstrap.servers": self.bootstrap, "log_level": 0}
+        self._client = {"bootstrap.servers": self.bootstrap, "log_level": 0, "allow.auto.create.topics": False}
         self._running = contextlib.ExitStack()
 
     def __enter__(self):
@@ -73,13 +73,12 @@ class Broker:
         eventually(lambda: topic not in self.admin.list_topics(timeout=30).topics)
 
     def producer(self, settings=None):
-        producer = Producer(self._client | (settings or {}))
-        producer.list_topics(timeout=30)  # connects now, which spares the first record a retry delay
-        return producer
+        return Producer(self._client | (settings or {}))
 
     def produce(self, topic, counts, producer=None, value=b"word", **record):
         """Writes counts[i] records to partition i."""
         producer = self.producer() if producer is None else producer
+        producer.list_topics(topic, timeout=30)  # spares the first record a wait for the metadata
         for partition, count in enumerate(counts):
             for _ in range(count):
                 producer.produce(topic, value, partition=partition, **record)

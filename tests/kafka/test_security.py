@@ -6,6 +6,8 @@ import json
 import subprocess
 import threading
 import time
+import urllib.request
+from pathlib import Path
 
 import pytest
 from confluent_kafka import admin
@@ -196,3 +198,23 @@ def test_each_missing_permission_is_named(broker, gantry, name):
     eventually(lambda: "record ages need Read" in output())
     reading = json.loads(output())
     assert (reading["lag"], reading["oldest_age_ms"]) == (6, None)
+
+
+def test_up_scales_a_keda_manifest_from_zero_and_back(broker, gantry):
+    allow(broker, "describe", "group", "payments")
+    allow(broker, "read", "topic", "payments")
+    broker.backlog("payments", [0], [0])
+    broker.begin_transaction("payments", [50]).commit_transaction()
+    [port] = free_ports(1)
+    manifest = Path(__file__).with_name("sasl_manifest.yaml")
+    with gantry.server(
+        port, "up", "-f", manifest, "--bootstrap-server", broker.at["SASL"], "--http", f"127.0.0.1:{port}"
+    ):
+
+        def replicas():
+            with urllib.request.urlopen(f"http://127.0.0.1:{port}/api/state", timeout=30) as response:
+                return json.load(response)["totals"]["replicas"]
+
+        eventually(replicas, "replica")
+        broker.commit("payments", "payments", [50])
+        eventually(lambda: replicas() == 0, "scale to zero")
