@@ -41,7 +41,7 @@ test-unit:  ## only the unit tests and simulations
 e2e: release  ## only the tests with a real Kubernetes and KEDA; builds those (half an hour, once) unless GANTRY_E2E_PREBUILT names an archive
 	@tools/setup test
 	@tests/e2e/cluster/setup >/dev/null
-	@GANTRY_E2E_BUILD=1 tools/test --only e2e
+	@GANTRY_E2E_BUILD=1 tools/test --only e2e,e2e-long
 
 check-all:  ## also the long matrices, all sanitizers, the portable release, coverage and fuzzing
 	@tools/setup all

@@ -1,0 +1,61 @@
+"""Runs the portable release without root in bare file systems of other Debian releases."""
+
+import json
+import os
+import pathlib
+import subprocess
+import sys
+
+import pytest
+
+ROOT = pathlib.Path(__file__).resolve().parents[2]
+CACHE = pathlib.Path(os.environ.get("XDG_CACHE_HOME", pathlib.Path.home() / ".cache")) / "gantry"
+pytestmark = pytest.mark.long
+
+
+@pytest.fixture(scope="module")
+def release(tmp_path_factory):
+    directory = tmp_path_factory.mktemp("release")
+    directory.chmod(0o755)
+    archive = subprocess.check_output(["make", "-s", "dist"], cwd=ROOT, text=True, timeout=3600).split()[-1]
+    subprocess.run(["tar", "-xf", ROOT / archive, "--strip-components=1", "-C", directory], check=True)
+    return directory
+
+
+@pytest.fixture(params=["bullseye", "trixie"])
+def bare_root(request):
+    if os.geteuid() != 0:
+        pytest.skip("root is needed, for debootstrap")
+    root = CACHE / f"rootfs-{request.param}"
+    if not (root / "complete").exists():
+        # --foreign only unpacks the essential packages, which is all that the release may rely on.
+        subprocess.run(["debootstrap", "--variant=minbase", "--foreign", request.param, root], check=True, timeout=900)
+        (root / "complete").touch()
+    return root
+
+
+def test_demo_runs_as_nobody(release, bare_root):
+    script = """
+        mkdir -p "$0/any where" && mount --bind "$1" "$0/any where"
+        mount --rbind /proc "$0/proc" && mount --rbind /dev "$0/dev" && mount -t tmpfs tmpfs "$0/tmp"
+        env -i /usr/sbin/chroot --userspec=65534:65534 "$0" "/any where/bin/gantry" \
+            up --duration 180s --report /tmp/r >&2
+        cat "$0/tmp/r"
+    """
+    report = subprocess.check_output(["unshare", "--mount", "sh", "-ec", script, bare_root, release], timeout=240)
+
+    verdict = json.loads(report)["verdict"]
+    assert verdict["lost"] == 0 and verdict["max_replicas"] > 1
+
+
+def test_archive_has_completions_man_page_and_licences(release):
+    for name in ("bash-completion/completions/gantry", "man/man1/gantry.1", "doc/gantry/LICENSE"):
+        assert (release / "share" / name).stat().st_size > 1000
+    assert "librdkafka 2." in (release / "share/doc/gantry/THIRD-PARTY-NOTICES").read_text()
+    assert list((release / "share/doc/gantry/licenses/rocksdb").iterdir())
+
+
+@pytest.mark.parametrize("tests", ["tests/compat", "tests/deploy/test_image.py"])
+def test_release_passes_the_compatibility_and_image_tests(release, tests):
+    environment = {**os.environ, "GANTRY": str(release / "bin/gantry")}
+    assert subprocess.call([sys.executable, "-m", "pytest", "-q", tests], cwd=ROOT, env=environment, timeout=600) == 0
