@@ -6,7 +6,7 @@ import { spawn } from 'node:child_process';
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join, resolve } from 'node:path';
-import { after, before, describe, test } from 'node:test';
+import { after, afterEach, before, describe, test } from 'node:test';
 import { fileURLToPath } from 'node:url';
 import { differences, history, state } from './contract.mjs';
 import { launch, open } from './browser.mjs';
@@ -73,8 +73,11 @@ describe('the page of a real gantry up', () => {
     dir = mkdtempSync(join(tmpdir(), 'gantry-live-'));
     browser = await launch();
   });
+  // A page that stays open keeps redrawing and slows down the later tests.
+  afterEach(async () => {
+    for (const undo of cleanup.splice(0).reverse()) await undo();
+  });
   after(async () => {
-    for (const undo of cleanup.reverse()) await undo();
     await browser?.close();
     if (dir) rmSync(dir, { recursive: true, force: true });
   });

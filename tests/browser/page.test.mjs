@@ -6,7 +6,7 @@
 import assert from 'node:assert/strict';
 import { mkdirSync } from 'node:fs';
 import { join } from 'node:path';
-import { after, before, describe, test } from 'node:test';
+import { after, afterEach, before, describe, test } from 'node:test';
 import { launch, mock, open, skip } from './browser.mjs';
 
 const BURST = { scenario: 'burst', from: 22, speed: 0 }; // 22 s into the minute, and there it stays
@@ -38,8 +38,11 @@ describe('the page', () => {
   before(async () => {
     if (!skip) browser = await launch();
   });
+  // A page that stays open keeps redrawing and slows down the later tests.
+  afterEach(async () => {
+    for (const undo of cleanup.splice(0).reverse()) await undo();
+  });
   after(async () => {
-    for (const undo of cleanup.reverse()) await undo();
     await browser?.close();
   });
 

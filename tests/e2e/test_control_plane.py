@@ -36,7 +36,7 @@ def test_GivenAKubelet_WhenAPodIsDeleted_ThenItsProcessHasItsGracePeriod(plane, 
         plane.api.apply(POD, namespace)
         path = f"/api/v1/namespaces/{namespace}/pods/polite"
         wait_until(lambda: "started by test" in (tmp_path / "polite.log").read_text(), 20, "started process")
-        assert plane.api.get(path)["status"]["phase"] == "Running"
+        wait_until(lambda: plane.api.get(path)["status"]["phase"] == "Running", 20, "running pod")
 
         plane.api.kubectl("delete", "pod", "polite", "-n", namespace, "--wait=false")
 

@@ -39,7 +39,7 @@ def test_given_java_controllers_when_imported_then_brokers_keep_their_master_and
         # at once, in their place: what the import reads meanwhile may be the new one's answer
         port = int(old.list[0].split(":")[1])
         ours = replicas.Controllers(directory / "ours", "gantry", 1, port=port)
-        importing.wait_for(lambda p: p.code is not None, 30, "its end")
+        importing.wait(30)
         assert importing.code == 0, importing.tail()
         result = json.loads("\n".join(importing.out))
         assert [(row["set"], row["result"], row["remark"]) for row in result] == [(replicas.SET, "imported", "")]
@@ -87,7 +87,7 @@ def test_given_an_election_under_ours_when_the_way_back_is_taken_then_java_goes_
     old.close()
     ours = replicas.Controllers(directory / "ours", "gantry", 1, port=int(old.list[0].split(":")[1]))
     try:
-        importing.wait_for(lambda p: p.code is not None, 30, "its end")
+        importing.wait(30)
         assert importing.code == 0, importing.tail()
         wire.wait_until(lambda: status(ours.list[0])["brokers_alive"] == 2, 60, "heartbeats of both")
         master = replicas.by_address(brokers, before["address"])

@@ -2,9 +2,7 @@
 import os
 import socket
 
-# Each parallel worker (gw0, gw1, ...) has a range of its own, 1,000 below the previous one.
-_SHIFT = 1000 * int(os.environ.get("PYTEST_XDIST_WORKER", "gw0").removeprefix("gw"))
-FIRST, LAST = (int(port) - _SHIFT for port in os.environ.get("GANTRY_INTEROP_PORTS", "19300-19399").split("-"))
+FIRST, LAST = (int(port) for port in os.environ.get("GANTRY_INTEROP_PORTS", "19300-19399").split("-"))
 # two runs at the same time start at different places: a port found free is taken only some seconds later
 _next = FIRST + os.getpid() * 17 % (LAST - FIRST + 1)
 

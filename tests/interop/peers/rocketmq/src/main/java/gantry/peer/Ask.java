@@ -37,6 +37,7 @@ final class Ask {
         AtomicInteger replies = new AtomicInteger(), under_way = new AtomicInteger();
         for (int i = 0; !scenario.over(); ++i) {
             String text = "k" + i;
+            boolean registered = replies.get() > 0; // Decided now: an early request can time out after the first reply.
             under_way.incrementAndGet();
             producer.request(new Message(scenario.topic(), text.getBytes(StandardCharsets.UTF_8)), new RequestCallback() {
                 @Override public void onSuccess(Message reply) {
@@ -45,7 +46,7 @@ final class Ask {
                 }
                 @Override public void onException(Throwable e) {
                     under_way.decrementAndGet();
-                    if (replies.get() > 0) scenario.error(text + ": " + e);
+                    if (registered) scenario.error(text + ": " + e);
                 }
             }, 1000);
             Thread.sleep(o.number("pause_ms", 50));
