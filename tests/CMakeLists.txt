@@ -25,7 +25,9 @@ endfunction()
 
 # `make test` runs each unit test once: those of folders that read what others send, and that others build on, under the
 # address sanitizer (label "unit-input"), the rest with the release build, as integration tests and simulations.
-set(GANTRY_INPUT_FOLDERS base controller http kube net proxy queueing raft remoting replication rocketmq routing rpc wire)
+set(GANTRY_INPUT_FOLDERS base controller http kafka kube kube_api metrics_api net proxy queueing raft remoting replication
+                         rocketmq routing rpc scaler scrape source_cron source_kafka source_prometheus source_rocketmq
+                         triggers wire)
 foreach(target input_tests other_unit_tests integration_tests)
   add_custom_target(${target})
 endforeach()
