@@ -25,7 +25,8 @@ install(FILES ${deploy}/systemd/gantry.conf DESTINATION lib/sysusers.d COMPONENT
 install(FILES ${deploy}/systemd/scaler.yaml ${deploy}/systemd/broker.env ${deploy}/systemd/controller.yaml
               ${deploy}/systemd/proxy.yaml
         DESTINATION /etc/gantry COMPONENT system EXCLUDE_FROM_ALL)
-install(FILES README.md CHANGELOG.md docs/keda.md docs/controller.md docs/proxy.md docs/upgrade.md DESTINATION share/doc/gantry COMPONENT system EXCLUDE_FROM_ALL)
+install(DIRECTORY docs DESTINATION share/doc/gantry COMPONENT system EXCLUDE_FROM_ALL)
+install(FILES README.md CHANGELOG.md DESTINATION share/doc/gantry COMPONENT system EXCLUDE_FROM_ALL)
 
 set(CPACK_GENERATOR DEB)
 set(CPACK_PACKAGE_NAME gantry)
