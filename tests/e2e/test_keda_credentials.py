@@ -126,6 +126,7 @@ def java_acl(tmp_path_factory):
     server.close()
 
 
+@pytest.mark.long
 @pytest.mark.parametrize("trigger, rights", [("external", READS), ("external-push", READS), ("external-push", WAITS)],
                          ids=["external-get", "push-get", "push-get-sub"])
 def test_GivenAJavaBrokerThatGrantsNoMore_WhenLagComes_ThenTheRightsOfTheGuideAreEnough(
@@ -152,6 +153,7 @@ def test_GivenAJavaBrokerThatGrantsNoMore_WhenLagComes_ThenTheRightsOfTheGuideAr
         scaler.kill()
 
 
+@pytest.mark.long
 @pytest.mark.parametrize("missing", READS)
 def test_GivenOneRightLess_WhenLagIsRead_ThenItIsUnknownAndTheErrorSaysWhy(java_acl, missing):
     topic = f"less-{missing.partition(':')[0].lower()}"

@@ -123,7 +123,7 @@ class BrokerHangs(BrokerGone):
         os.kill(cluster.process.pid, signal.SIGCONT)
 
 
-FAULTS = [Killed, Stopped, BrokerGone, BrokerHangs]
+FAULTS = [BrokerGone, *(pytest.param(fault, marks=pytest.mark.long) for fault in (Killed, Stopped, BrokerHangs))]
 
 
 @pytest.mark.parametrize("fault", FAULTS, ids=lambda fault: fault.__name__)
@@ -190,7 +190,7 @@ def test_GivenAMutualTlsChannel_WhenTheCertificateIsWrong_ThenReplicasAreKeptUnt
         scaler.kill()
 
 
-@pytest.mark.parametrize("end", ["stop", "kill"])
+@pytest.mark.parametrize("end", [pytest.param("stop", marks=pytest.mark.long), "kill"])
 def test_GivenAnIdleWorkload_WhenTheScalerIsRestarted_ThenAMessageOfTheMeantimeStillStartsIt(plane, keda, own_scaler, brokers, namespace, end):
     cluster = brokers("gantry")
     topic = cluster.topic("restart")
@@ -256,6 +256,7 @@ class TwoBrokers:
             process.kill()
 
 
+@pytest.mark.long
 @pytest.mark.seconds(200)
 def test_GivenTwoBrokersWithLag_WhenOneIsReplacedDuringTraffic_ThenReplicasAreKept(plane, keda, scaler, brokers, namespace, tmp_path):
     """The lag lies on the broker that goes. The name server forgets it at once, so its queues are no part of the route any more:

@@ -6,7 +6,7 @@ from support import replicas, wire
 
 
 def group(kind, size):
-    marks = () if (kind, size) in (("dledger", 1), ("gantry", 3)) else (pytest.mark.long,)
+    marks = () if (kind, size) == ("gantry", 3) else (pytest.mark.long,)
     return pytest.param((kind, size), id=f"{kind}-{size}", marks=marks)
 
 

@@ -55,6 +55,7 @@ def test_given_messages_that_a_consumer_sent_back_then_they_count_as_delayed_ret
     until(server, topic, group, delayed=0, delayed_retry=0, retry=0)
 
 
+@pytest.mark.long
 def test_given_an_account_with_the_rights_of_the_documentation_then_it_is_told_and_without_them_why_not(java_acl_server, tmp_path):
     server, account = java_acl_server, ["--access-key", "counter", "--secret-key", "counts-only"]
     (tmp_path / "conf").mkdir()

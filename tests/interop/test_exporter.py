@@ -160,6 +160,7 @@ def test_given_a_real_broker_then_it_tells_what_the_apache_exporter_reads(java_s
     assert not [labels for name, labels in exporter.samples() if name == "gantry_exporter_errors_total" and ("request", "client_details") not in labels]
 
 
+@pytest.mark.long
 def test_given_an_account_that_may_only_look_then_nothing_is_refused(java_acl_server, tmp_path):
     (tmp_path / "conf").mkdir()
     (tmp_path / "conf" / "tools.yml").write_text("accessKey: rocketmq\nsecretKey: 12345678\n")

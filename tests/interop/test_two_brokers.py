@@ -40,7 +40,7 @@ def behind_a_port_each(binary, two_brokers):
         yield server
 
 
-@pytest.fixture(params=["two_brokers", "behind_one_port", "behind_a_port_each"])
+@pytest.fixture(params=[pytest.param("two_brokers", marks=pytest.mark.long), "behind_one_port", "behind_a_port_each"])
 def server(request):
     return request.getfixturevalue(request.param)
 
@@ -64,7 +64,7 @@ def test_given_two_brokers_then_messages_of_both_come_once_and_in_order(two_brok
         assert got["disorder"] == 0
 
 
-@pytest.fixture(scope="module", params=["two_brokers", "behind_a_port_each", "gantry", "gantry_behind_proxy"])
+@pytest.fixture(scope="module", params=[pytest.param("two_brokers", marks=pytest.mark.long), "behind_a_port_each", "gantry", "gantry_behind_proxy"])
 def go_results(request, tmp_path_factory):
     """Of each kind, and the brokers that there are."""
     ours = request.param.startswith("gantry")

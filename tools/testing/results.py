@@ -30,7 +30,10 @@ WITHOUT_MESSAGE_CHECKS = re.compile(
     r"|tests/e2e/test_(control_plane|keda_\w+|manifests|metrics_api)\.py"
     r"|tests/interop/test_(controller_peers|dashboards|exporter)\.py"
 )
-SLOW_PEER = re.compile(r"AssertionError: no [^\n]*\b(route|broker|topic|master|members|boot)\b[^\n]* within \d")
+SLOW_PEER = re.compile(
+    r"AssertionError: no [^\n]*\b(route|broker|topic|master|members|boot)\b[^\n]* within \d"
+    r"|\[TIMEOUT_CLEAN_QUEUE\]broker busy"  # Apache's broker rejects a send that was queued for 200 ms.
+)
 DURATION = r"(took|elapsed|seconds|now\(\)|_ms\b|_MS_|\b\d+m?s\b)"
 PYTEST_DURATION_CHECK = re.compile(rf"^>\s+assert (?=.* < ).*{DURATION}", re.M)
 GTEST_DURATION_CHECK = re.compile(rf"Expected: (?=.*\) <=? \().*{DURATION}")

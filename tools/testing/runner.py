@@ -33,9 +33,8 @@ def build(suites: list[Suite]) -> bool:
 def _command(suite: Suite, report: pathlib.Path, retry: list[str]) -> list[str]:
     workers = 1 if retry else suite.workers
     if suite.runner == "pytest":
-        parallel = [f"-n{workers}", "--dist=loadfile"] if workers > 1 else []
         selection = retry or [*suite.arguments, "-m", "long" if suite.long else "not long"]
-        return ["python3", "-m", "pytest", "-q", f"--junit-xml={report}", *parallel, *selection]
+        return ["python3", "-m", "pytest", "-q", f"--junit-xml={report}", *selection]
     if suite.runner == "ctest":
         selection = ["-R", f"^({'|'.join(map(re.escape, retry))})$"] if retry else list(suite.arguments)
         options = [f"-j{workers}", "--output-on-failure", "--no-tests=error", "--output-junit", str(report)]
