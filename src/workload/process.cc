@@ -265,6 +265,9 @@ void Process::wait_for_end() {
   end_.async_wait(boost::asio::posix::stream_descriptor::wait_read,
                   [self = shared_from_this()](const error_code& error) {
                     if (error || self->done_) return;
+                    // Asio can deliver an event of a closed descriptor to the next one that is registered.
+                    pollfd end{self->end_.native_handle(), POLLIN, 0};
+                    if (poll(&end, 1, 0) != 1) return self->wait_for_end();
                     self->drain();
                     self->close();
                     if (!self->exit_known_)
