@@ -121,14 +121,17 @@ class InputPlanner {
 
   Input reject_type(const kube::Trigger& trigger) {
     const std::string address = value_or_empty(trigger.metadata, "scalerAddress");
+    auto types = options_.sources.names();
+    std::erase(types, kRocketmq.source);  // KEDA has no such type.
     return reject(fmt::format(
         "expected a trigger that gantry up reads: type {}, cpu or memory (not in a ScaledJob), or type external or "
         "external-push with a scalerAddress of gantry-scaler, got type {}{}",
-        fmt::join(options_.sources.names(), ", "), trigger.type,
-        address.empty() ? "" : " of the scaler at " + address));
+        fmt::join(types, ", "), trigger.type, address.empty() ? "" : " of the scaler at " + address));
   }
 
-  Input source_input(const kube::Trigger& trigger, bool target_in_hpa) {
+  Input source_input(kube::Trigger trigger, bool target_in_hpa) {
+    // KEDA never sees an HPA's gantry/metrics annotation, so there the type may name any source.
+    if (target_in_hpa && trigger.source.empty()) trigger.source = trigger.type;
     const bool is_ours = !trigger.source.empty() && trigger.source != trigger.type;
     if (!is_ours && options_.sources.find(trigger.source) == nullptr) return reject_type(trigger);
     auto authentication = authentication_of(trigger);
