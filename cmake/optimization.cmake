@@ -19,12 +19,12 @@ set(GANTRY_COLD_SOURCES
 set(GANTRY_OPTIONS_hot)
 set(GANTRY_OPTIONS_warm -O1)
 set(GANTRY_OPTIONS_cold -Og)
-# From g++ 13 on, -O2 implies this flag, and a precompiled header is rejected unless all tiers agree on it.
+# From g++ 13 on, -O2 implies these flags, and a precompiled header is rejected unless all tiers agree on them.
 include(CheckCXXCompilerFlag)
 check_cxx_compiler_flag(-munroll-only-small-loops GANTRY_HAS_SMALL_UNROLL)
 if(GANTRY_HAS_SMALL_UNROLL)
-  list(APPEND GANTRY_OPTIONS_warm -munroll-only-small-loops)
-  list(APPEND GANTRY_OPTIONS_cold -munroll-only-small-loops)
+  list(APPEND GANTRY_OPTIONS_warm -munroll-only-small-loops -mvzeroupper)
+  list(APPEND GANTRY_OPTIONS_cold -munroll-only-small-loops -mvzeroupper)
 endif()
 
 # Sets `out` to hot, warm or cold for a path below src/.
