@@ -31,6 +31,9 @@ def bare_root(request):
         # --foreign only unpacks the essential packages, which is all that the release may rely on.
         subprocess.run(["debootstrap", "--variant=minbase", "--foreign", request.param, root], check=True, timeout=900)
         (root / "complete").touch()
+    if (root / "proc").is_symlink():  # debootstrap makes it one when it runs in a container.
+        (root / "proc").unlink()
+        (root / "proc").mkdir()
     return root
 
 
