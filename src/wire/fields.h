@@ -62,22 +62,18 @@ inline Result<void> parse(std::string_view, std::string_view text, std::string& 
   return {};
 }
 
-inline Result<void> parse(std::string_view name, std::string_view text, bool& out) {
-  // Java's Boolean.parseBoolean: anything but "true" is false; we refuse what is neither
-  if (text == "true") {
-    out = true;
-  } else if (text == "false") {
-    out = false;
-  } else {
-    return std::unexpected(malformed(name, "true or false", text));
-  }
+// As Java's Boolean.parseBoolean: "true" in any case is true, and all else is false. The C++ client sends "0".
+inline Result<void> parse(std::string_view, std::string_view text, bool& out) {
+  out = text.size() == 4 && (text[0] | 0x20) == 't' && (text[1] | 0x20) == 'r' && (text[2] | 0x20) == 'u' &&
+        (text[3] | 0x20) == 'e';
   return {};
 }
 
 template <std::integral T>
 Result<void> parse(std::string_view name, std::string_view text, T& out) {
-  if (!parse_number(text, out)) return std::unexpected(malformed(name, "an integer", text));
-  return {};
+  if (parse_number(text, out)) return {};
+  if (text.starts_with('+') && !text.starts_with("+-") && parse_number(text.substr(1), out)) return {};
+  return std::unexpected(malformed(name, "an integer", text));
 }
 
 template <class T>
@@ -108,7 +104,13 @@ Result<void> read(const Fields& fields, const FieldOf<Owner, Value>& field, Head
     if (field.required && !is_optional<Value>) return std::unexpected(missing(field.name));
     return {};
   }
-  return parse(field.name, *text, header.*(field.member));
+  Result<void> parsed = parse(field.name, *text, header.*(field.member));
+  // Clients write an unset number as "" or "null". Java skips such a field.
+  if (!parsed && (!field.required || is_optional<Value>) && (text->empty() || *text == "null")) {
+    if constexpr (is_optional<Value>) (header.*(field.member)).reset();
+    parsed = {};
+  }
+  return parsed;
 }
 
 }  // namespace fields_detail

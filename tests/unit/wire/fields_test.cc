@@ -70,9 +70,25 @@ TEST(Header, GivenBooleansAndDefaultsWhenReadThenTheRulesOfTheTableHold) {
   EXPECT_EQ(header->queue_id, -1) << "the default of a field that may be missing";
   fields.set("isForce", "false");
   EXPECT_FALSE(decode_header<ResetOffsetRequestHeader>(fields)->is_force);
-  fields.set("isForce", "yes");
-  EXPECT_EQ(decode_header<ResetOffsetRequestHeader>(fields).error().message,
-            "header field isForce: expected true or false, got \"yes\"");
+  for (const char* text : {"yes", "0", "1", "", "true "}) {
+    fields.set("isForce", text);
+    EXPECT_FALSE(decode_header<ResetOffsetRequestHeader>(fields).value().is_force) << text;
+  }
+  fields.set("isForce", "True");
+  EXPECT_TRUE(decode_header<ResetOffsetRequestHeader>(fields).value().is_force);
+}
+
+TEST(Header, AcceptsAPlusSignAndSkipsUnsetOptionalNumbers) {
+  Command command = make_request(request_code::kPullMessage, sample_pull());
+  command.fields.set("queueId", "+3");
+  command.fields.set("maxMsgBytes", "");
+  command.fields.set("requestSource", "null");
+  const auto header = decode_header<PullMessageRequestHeader>(command.fields).value();
+  EXPECT_EQ(header.queue_id, 3);
+  EXPECT_EQ(header.max_message_bytes, std::nullopt);
+  EXPECT_EQ(header.request_source, std::nullopt);
+  command.fields.set("queueId", "+-3");
+  EXPECT_FALSE(decode_header<PullMessageRequestHeader>(command.fields));
 }
 
 TEST(SendHeader, GivenLongOrShortNamesWhenReadByTheCodeThenBothGiveTheSame) {
