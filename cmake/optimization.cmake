@@ -11,7 +11,7 @@ set(GANTRY_COLD_SOURCES
     "(cli|kube|kube_api|scaling|autoscaler|workload|up)/"
     "(metrics_api|source_cron|source_prometheus)/"
     "broker/handlers/(get_|put_|delete_|set_|clean_|clone_|reset_|query_(topic|message|subscription|consume_))"
-    "proxy/(admin_|page_json|stats|command|settings|mesh_file|watched_mesh)"
+    "proxy/(admin/(admin_|page_json|stats)|command|config/)"
     "controller/(certificates|command|config_file|directory|disk_usage|formation|founding|http_listener|identity)"
     "controller/(java_|live_settings|member_|metrics_text|page_json|participation|peer_list|preflight|properties)"
     "controller/(alerts|listen_address|recovery|set_json|twins)"

@@ -16,10 +16,10 @@
 #include "net/shutdown.h"
 #include "net/tls.h"
 #include "net/unused_memory.h"
-#include "proxy/access_log.h"
-#include "proxy/draining.h"
+#include "proxy/admin/access_log.h"
+#include "proxy/config/watched_mesh.h"
+#include "proxy/downstream/draining.h"
 #include "proxy/proxy.h"
-#include "proxy/watched_mesh.h"
 
 namespace gantry::proxy {
 

@@ -1,7 +1,7 @@
 // gantry proxy: runs a proxy until it is told to stop, or only looks at what it was told.
 #pragma once
 
-#include "proxy/config.h"
+#include "proxy/config/config.h"
 
 namespace gantry::proxy {
 

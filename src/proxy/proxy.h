@@ -9,7 +9,7 @@
 #include <string>
 
 #include "base/error.h"
-#include "proxy/config.h"
+#include "proxy/config/config.h"
 
 namespace gantry::proxy {
 
@@ -24,7 +24,7 @@ class Proxy {
 
   std::uint16_t port() const;
   std::string admin_url() const;  // "http://127.0.0.1:9901/"; empty: there is none
-  // Takes no new clients, and lets those that are here go, as proxy/draining.h says. `done` is called, maybe at once, when none is left or it takes too
+  // Takes no new clients, and lets those that are here go, as proxy/downstream/draining.h says. `done` is called, maybe at once, when none is left or it takes too
   // long. others_go_on: while Config::keep_places says so.
   void drain(std::function<void()> done, bool others_go_on);
   // Closes every connection; idempotent. What was under way refers to the proxy until `io` was polled once more: only then may it go.

@@ -37,8 +37,8 @@ endif()
 file(GLOB_RECURSE sources CONFIGURE_DEPENDS ${GANTRY_ROOT}/src/base/*.cc ${GANTRY_ROOT}/src/wire/*.cc
      ${GANTRY_ROOT}/src/kube/*.cc ${GANTRY_ROOT}/src/replication/*.cc ${GANTRY_ROOT}/src/rpc/framing.cc
      ${GANTRY_ROOT}/src/raft/log_format.cc ${GANTRY_ROOT}/src/raft/log_replay.cc ${GANTRY_ROOT}/src/routing/*.cc
-     ${GANTRY_ROOT}/src/net/endpoint.cc ${GANTRY_ROOT}/src/proxy/named_broker.cc ${GANTRY_ROOT}/src/proxy/request_table.cc
-     ${GANTRY_ROOT}/src/proxy/cluster_answers.cc ${GANTRY_ROOT}/src/proxy/mesh_file.cc
+     ${GANTRY_ROOT}/src/net/endpoint.cc ${GANTRY_ROOT}/src/proxy/protocol/named_broker.cc ${GANTRY_ROOT}/src/proxy/protocol/request_table.cc
+     ${GANTRY_ROOT}/src/proxy/router/cluster_answers.cc ${GANTRY_ROOT}/src/proxy/config/mesh_file.cc
      ${GANTRY_ROOT}/src/source_rocketmq/rocketmq_trigger.cc ${GANTRY_ROOT}/src/prometheus/text_reader.cc)
 add_library(gantry_pure STATIC ${sources})
 target_include_directories(gantry_pure PUBLIC ${GANTRY_ROOT}/src)

@@ -1,5 +1,5 @@
 // The file of clusters and routes: what is accepted can be used, and what is not says why.
-#include "proxy/mesh_file.h"
+#include "proxy/config/mesh_file.h"
 
 #include <algorithm>
 

@@ -4,7 +4,7 @@
 #include <vector>
 
 #include "fuzz.h"
-#include "proxy/cluster_answers.h"
+#include "proxy/router/cluster_answers.h"
 
 namespace proxy = gantry::proxy;
 

@@ -1,7 +1,7 @@
 // A client's request as the proxy reads it: whom it is for comes out of headers, receipts and bodies that anybody may write.
 #include "fuzz.h"
-#include "proxy/named_broker.h"
-#include "proxy/request_table.h"
+#include "proxy/protocol/named_broker.h"
+#include "proxy/protocol/request_table.h"
 #include "wire/codes.h"
 
 namespace wire = gantry::wire;

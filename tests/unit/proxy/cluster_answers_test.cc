@@ -1,4 +1,4 @@
-#include "proxy/cluster_answers.h"
+#include "proxy/router/cluster_answers.h"
 
 #include <fmt/format.h>
 #include <gtest/gtest.h>

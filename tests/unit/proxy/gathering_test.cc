@@ -1,4 +1,4 @@
-#include "proxy/gathering.h"
+#include "proxy/downstream/gathering.h"
 
 #include <gtest/gtest.h>
 

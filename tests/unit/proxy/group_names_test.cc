@@ -1,4 +1,4 @@
-#include "proxy/group_names.h"
+#include "proxy/filters/group_names.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>

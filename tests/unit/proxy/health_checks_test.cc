@@ -1,4 +1,4 @@
-#include "proxy/health_checks.h"
+#include "proxy/upstream/health_checks.h"
 
 #include <gtest/gtest.h>
 

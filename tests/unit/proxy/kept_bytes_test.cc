@@ -1,4 +1,4 @@
-#include "proxy/kept_bytes.h"
+#include "proxy/upstream/kept_bytes.h"
 
 #include <gtest/gtest.h>
 

@@ -1,4 +1,4 @@
-#include "proxy/mesh_file.h"
+#include "proxy/config/mesh_file.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>

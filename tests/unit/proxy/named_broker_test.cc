@@ -1,4 +1,4 @@
-#include "proxy/named_broker.h"
+#include "proxy/protocol/named_broker.h"
 
 #include <gtest/gtest.h>
 

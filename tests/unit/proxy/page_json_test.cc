@@ -1,4 +1,4 @@
-#include "proxy/page_json.h"
+#include "proxy/admin/page_json.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>

@@ -10,8 +10,8 @@
 #include <set>
 
 #include "http/client.h"
-#include "proxy/broker_directory.h"
-#include "proxy/draining.h"
+#include "proxy/discovery/broker_directory.h"
+#include "proxy/downstream/draining.h"
 #include "remoting/client.h"
 #include "unit/drive.h"
 #include "unit/net/certificates.h"

@@ -1,4 +1,4 @@
-#include "proxy/session.h"
+#include "proxy/downstream/session.h"
 
 #include <gtest/gtest.h>
 

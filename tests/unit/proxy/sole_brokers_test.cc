@@ -1,4 +1,4 @@
-#include "proxy/sole_brokers.h"
+#include "proxy/router/sole_brokers.h"
 
 #include <gtest/gtest.h>
 

@@ -1,4 +1,4 @@
-#include "proxy/stats.h"
+#include "proxy/admin/stats.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>

@@ -1,5 +1,5 @@
 // The contract between the page and `gantry proxy`: what the server sends, and nothing else. The C++ side
-// (src/proxy/page_json.cc) writes exactly these shapes; the page reads nothing that is not named here.
+// (src/proxy/admin/page_json.cc) writes exactly these shapes; the page reads nothing that is not named here.
 //
 //   GET /api/proxy                                               one Proxy
 //   GET /api/topics[?search=&state=&sort=&offset=&limit=]        one List; query.ts says what each may be

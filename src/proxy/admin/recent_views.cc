@@ -1,0 +1,16 @@
+#include "proxy/admin/recent_views.h"
+
+namespace gantry::proxy {
+
+void RecentViews::add(std::int64_t at_ms, ProxyView view) {
+  while (!views_.empty() && at_ms - views_.front().at_ms > kWindowMs) views_.pop_front();
+  views_.push_back({at_ms, std::make_shared<const ProxyView>(std::move(view))});
+}
+
+RecentViews::Span RecentViews::span() const {
+  const Taken& now = views_.back();
+  if (views_.size() == 1) return {now.view, nullptr, 0};
+  return {now.view, views_.front().view, now.at_ms - views_.front().at_ms};
+}
+
+}  // namespace gantry::proxy

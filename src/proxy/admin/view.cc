@@ -1,0 +1,30 @@
+#include "proxy/admin/view.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+
+namespace gantry::proxy {
+
+const EndpointView* endpoint_at(const ProxyView& view, std::string_view address) {
+  const auto found = std::ranges::find(view.endpoints, address, &EndpointView::address);
+  return found == view.endpoints.end() ? nullptr : &*found;
+}
+
+Readiness readiness_of(const ProxyView& view) {
+  if (view.draining) return {false, "draining"};
+  // what name servers have said once goes on to serve clients while they are silent, and those that come anew must reach it
+  const auto is_known = [](const ClusterView& cluster) { return cluster.answered || !cluster.brokers.empty(); };
+  if (std::ranges::none_of(view.clusters, is_known)) return {false, "no name server has answered yet"};
+  // clients are served all the same, and with no proxy ready they would be cut off from every cluster
+  std::string why = "LIVE";
+  for (const ClusterView& cluster : view.clusters) {
+    if (!cluster.answered)
+      why +=
+          fmt::format("; no name server of cluster {} ({}) answers: clients are told {}", cluster.name,
+                      cluster.name_servers, is_known(cluster) ? "what is known of it" : "of the other clusters alone");
+  }
+  return {true, std::move(why)};
+}
+
+}  // namespace gantry::proxy

@@ -1,0 +1,68 @@
+// What probes, Prometheus and people are told: values, copied on the proxy's thread, so that what is made of them costs clients nothing.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <memory>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "proxy/admin/traffic.h"
+#include "proxy/config/config.h"
+
+namespace gantry::proxy {
+
+struct BrokerView {
+  std::string name;
+  std::string master;  // empty: it has none
+  std::size_t slaves = 0;
+  bool hidden = false;  // another cluster has a broker of that name, which is reached in its place
+  std::string reached;  // the address that is asked: the master's, or without one a slave's, to read; empty: none
+};
+
+struct ClusterView {
+  std::string name, name_servers;
+  bool answered = false;  // the name servers, when they were asked last
+  std::vector<BrokerView> brokers;
+};
+
+struct EndpointView {
+  std::string address;
+  std::size_t connections = 0, active = 0, waiting = 0;
+  std::uint64_t requests = 0, failures = 0, refused = 0;
+  bool ejected = false;  // it gives no answers
+  bool hangs = false;    // it answers, but no messages that are sent
+};
+
+struct ListenerView {
+  std::string address;
+  std::string broker;  // empty: all
+  std::size_t connections = 0;
+  std::uint64_t accepted = 0, refused = 0;
+};
+
+struct ProxyView {
+  std::vector<ClusterView> clusters;
+  std::vector<EndpointView> endpoints;
+  std::vector<ListenerView> listeners;
+  std::vector<Traffic::Series> traffic;
+  std::uint64_t malformed_requests = 0, malformed_responses = 0;  // each ended its connection
+  std::uint64_t rate_limited = 0;                                 // requests refused
+  std::shared_ptr<const routing::RouteTable> routes;
+  std::string config_error;  // of the file as it is now; what it said before is in use
+  bool draining = false;
+};
+
+// Null: nobody has had to do with it.
+const EndpointView* endpoint_at(const ProxyView& view, std::string_view address);
+
+// Whether clients are served here: some cluster's brokers are known, and it does not drain.
+struct Readiness {
+  bool ready = false;
+  std::string why;  // one line, for both
+};
+Readiness readiness_of(const ProxyView& view);
+
+}  // namespace gantry::proxy

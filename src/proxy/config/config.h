@@ -1,0 +1,76 @@
+// What a proxy is told: where it listens, whose name servers it asks, what it tells clients.
+#pragma once
+
+#include <chrono>
+#include <cstdint>
+#include <functional>
+#include <limits>
+#include <map>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "net/endpoint.h"
+#include "net/tls.h"
+#include "proxy/admin/access_log.h"
+#include "proxy/upstream/endpoints.h"
+#include "remoting/server.h"
+#include "routing/route_table.h"
+
+namespace gantry::proxy {
+
+struct NameServers {
+  std::string cluster;    // what routes call it
+  std::string addresses;  // "host:port;host:port"
+
+  bool operator==(const NameServers&) const = default;
+};
+
+// What may change while the proxy runs.
+struct Mesh {
+  std::vector<NameServers> clusters;  // at least one
+  routing::RouteTable routes;         // where none matches, a topic is what all clusters have of it
+};
+
+inline constexpr std::uint16_t kVipPortBelow = 2;  // how far below a broker's port its "VIP channel" is
+
+struct Config {
+  std::string mesh_file;  // read again when it changes; empty: `mesh` stays as it is
+  Mesh mesh{{{"default", "127.0.0.1:9876"}}, {}};
+  net::Endpoint listen{"127.0.0.1", 8080};
+  // What routes name in the brokers' place. None: the address at which each client reached us, which is right unless something
+  // translates addresses between us.
+  std::optional<net::Endpoint> advertised;
+  // Brokers with a port of their own on the same host, by name: whatever comes there is for them. For clients that do not say in their
+  // requests which broker they mean.
+  std::map<std::string, std::uint16_t, std::less<>> broker_ports;
+  // Consumer groups that brokers know by other names than clients do: these by those. No two have the same.
+  std::map<std::string, std::string, std::less<>> consumer_groups;
+  // Also listen at each port less 2, where Java clients before 4.5 send: their "VIP channel", which brokers have there.
+  bool vip_channel = false;
+  // Of this process: each connection is one.
+  std::size_t open_files_max = std::numeric_limits<std::size_t>::max();
+  // One connection carries what a client has under way with all brokers, a long poll for each queue among it.
+  remoting::ServerLimits limits{.in_flight_max = 65'536};
+  // Clients may come with TLS beside plain; its authority: that they must show a certificate of. Files that change are read again.
+  std::optional<net::TlsFiles> tls;
+  bool tls_required = false;                  // plain connections are closed
+  std::optional<net::TlsFiles> upstream_tls;  // to name servers and brokers, of all clusters
+  std::optional<net::Endpoint> admin;         // where operators are answered; none: nowhere
+  std::string stat_prefix = "gantry";         // as of Envoy's filter, in the names of its numbers
+  EndpointLimits endpoint_limits;
+  std::uint32_t client_rate_max = 0;  // requests a second of one connection, what ends something aside; 0: any
+  std::optional<AccessLogConfig> access_log;
+  // Of a request that waits for no message; of one that does, this beside its own time. Clients have given up long before.
+  std::chrono::milliseconds request_timeout{15'000};
+  // After a broker was restarted. Clients tell brokers every 30 s of what groups they are, and we hear of a broker within 5 s.
+  std::chrono::milliseconds members_known_after{45'000};
+  // Of new queues: they ask for them every 30 s, and share them every 20 s. See routing/live_routes.h.
+  std::chrono::milliseconds consumers_know_after{60'000};
+  // A cluster whose name servers are silent for so long is away, and not just restarted or slow to be reached by a proxy that was.
+  std::chrono::milliseconds away_after{10'000};
+  // On SIGTERM, where there are other proxies: see proxy/downstream/draining.h. Zero: there are none.
+  std::chrono::milliseconds keep_places{0};
+};
+
+}  // namespace gantry::proxy

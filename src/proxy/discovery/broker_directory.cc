@@ -1,0 +1,209 @@
+#include "proxy/discovery/broker_directory.h"
+
+#include <spdlog/spdlog.h>
+
+#include <algorithm>
+#include <set>
+#include <utility>
+
+#include "net/spawn.h"
+#include "proxy/protocol/probe.h"
+#include "rocketmq/gather.h"
+#include "rocketmq/identity.h"
+#include "rocketmq/route.h"
+#include "wire/body.h"
+#include "wire/codes.h"
+
+namespace gantry::proxy {
+
+namespace asio = boost::asio;
+
+namespace {
+
+constexpr std::string_view kMarkField = "gantryAskedBy";  // name servers take no notice of fields that they do not know
+
+}  // namespace
+
+BrokerDirectory::BrokerDirectory(std::shared_ptr<rocketmq::Cluster> cluster, std::function<void()> on_answer,
+                                 std::chrono::milliseconds away_after)
+    : cluster_(std::move(cluster)),
+      on_answer_(std::move(on_answer)),
+      alarm_(cluster_->io(),
+             [this] {
+               alarm_.ring_after(kEvery);  // also when it was asked just now and is not asked again
+               refresh([] {});
+             }),
+      away_after_(away_after),
+      mark_(rocketmq::next_message_id()) {}
+
+void BrokerDirectory::start() {
+  refresh([] {});
+}
+
+void BrokerDirectory::stop() {
+  *alive_ = false;
+  alarm_.stop();
+  tell();
+}
+
+const std::string* BrokerDirectory::address_of(const wire::BrokerData& broker, bool reads) {
+  if (const std::string* master = rocketmq::master_of(broker)) return master;
+  return (reads || broker.enable_acting_master) && !broker.broker_addrs.empty() ? &broker.broker_addrs.begin()->second
+                                                                                : nullptr;  // ascending by id
+}
+
+const std::string* BrokerDirectory::address(std::string_view broker, bool reads) const {
+  const auto found = brokers_.find(broker);
+  return found == brokers_.end() ? nullptr : address_of(found->second, reads);
+}
+
+std::vector<std::string> BrokerDirectory::masters() const {
+  std::vector<std::string> all;
+  for (const auto& [name, broker] : brokers_) {
+    if (const std::string* master = rocketmq::master_of(broker)) all.push_back(*master);
+  }
+  return all;
+}
+
+void BrokerDirectory::refresh(Done done) {
+  if (!*alive_ || (!asking_ && std::chrono::steady_clock::now() - asked_at_ < kNotBefore)) return done();
+  waiting_.push_back(std::move(done));
+  if (!std::exchange(asking_, true)) net::spawn(cluster_->io(), "the look-up of brokers", ask(cluster_, alive_));
+}
+
+// It may begin when `this` is gone.
+asio::awaitable<void> BrokerDirectory::ask(std::shared_ptr<rocketmq::Cluster> cluster, std::shared_ptr<bool> alive) {
+  if (!*alive) co_return;
+  auto question = wire::make_request(wire::request_code::kGetBrokerClusterInfo);
+  question.fields.add(kMarkField, mark_);
+  auto answer = co_await cluster->ask_name_server(std::move(question), std::chrono::steady_clock::now() + kPatience);
+  if (!*alive) co_return;
+  const bool is_news = answered_ || !was_asked_;  // that they are silent
+  leads_back_ = std::exchange(came_back_, false);
+  if (answer && answer->code == wire::response_code::kSuccess) {
+    auto info = wire::decode_body<wire::ClusterInfo>(answer->body);
+    if (info) {
+      Brokers named(std::make_move_iterator(info->broker_addr_table.begin()),
+                    std::make_move_iterator(info->broker_addr_table.end()));
+      Brokers missing = masters_missing_in(named);
+      std::vector<asio::awaitable<Result<wire::Command>>> questions;
+      for (const auto& [name, broker] : missing)
+        questions.push_back(cluster->call(*rocketmq::master_of(broker), probe(),
+                                          missed_.contains(name) ? kMissedPatience : kBrokerPatience));
+      const auto answers = co_await rocketmq::gather(cluster->io(), std::move(questions));
+      if (!*alive) co_return;
+      auto its = answers.begin();
+      std::erase_if(missing, [&](const auto&) { return !*its++; });
+      // one that brokers do not register with any more, or not yet, would have us forget them, while others know them
+      if (named.empty() || !missing.empty()) cluster->turn_to_next_name_server();
+      take(std::move(named), std::move(missing));
+      co_return end_round(true);
+    }
+    spdlog::warn("proxy: the name servers' answer cannot be read: {}", info.error().message);
+  } else if (is_news) {
+    spdlog::warn("proxy: {}; asked again every second",
+                 answer ? fmt::format("the name server answers with code {}: {}", answer->code, answer->remark)
+                        : answer.error().message);
+  }
+  end_round(false);  // what they said last stays when they say nothing: the brokers are mostly still there
+}
+
+BrokerDirectory::Brokers BrokerDirectory::masters_missing_in(const Brokers& named) {
+  std::set<std::string_view> taken;  // addresses: whoever was master there may be a slave now, or another broker
+  for (const auto& [name, broker] : named) {
+    for (const auto& [id, address] : broker.broker_addrs) taken.insert(address);
+  }
+  if (!named.empty() && std::exchange(inherited_, false)) {
+    const bool are_the_same = std::ranges::any_of(brokers_, [&](const auto& known) {
+      const std::string* master = rocketmq::master_of(known.second);
+      return master != nullptr && taken.contains(*master);
+    });
+    if (!are_the_same) {
+      for (const auto& [name, broker] : brokers_) {
+        if (named.contains(name))
+          spdlog::error(
+              "proxy: name server {} knows another broker {} than the one before: consumers that were not stopped take "
+              "their offsets along, and may miss messages: restart them, and set their offsets back",
+              cluster_->config().name_servers, name);
+      }
+      brokers_.clear();
+    }
+  }
+  Brokers missing;
+  const auto look_at = [&](const std::string& name, const wire::BrokerData& broker) {
+    const auto named_now = named.find(name);
+    const bool has_master = named_now != named.end() && rocketmq::master_of(named_now->second) != nullptr;
+    const std::string* master = rocketmq::master_of(broker);
+    if (!has_master && master != nullptr && !taken.contains(*master)) missing.emplace(name, broker);
+  };
+  for (const auto& [name, broker] : brokers_) {
+    if (!was_unnamed_for_long(name)) look_at(name, broker);
+  }
+  for (const auto& [name, missed] : missed_) {
+    if (missed.restarts && std::chrono::steady_clock::now() - missed.since <= kUnnamedFor)
+      look_at(name, *missed.restarts);
+  }
+  return missing;
+}
+
+bool BrokerDirectory::was_unnamed_for_long(std::string_view broker) const {
+  const auto since = unnamed_.find(broker);
+  return since != unnamed_.end() && std::chrono::steady_clock::now() - since->second > kUnnamedFor;
+}
+
+void BrokerDirectory::inherit(const BrokerDirectory& former) {
+  brokers_ = former.brokers_;
+  inherited_ = true;
+}
+
+void BrokerDirectory::end_round(bool answered) {
+  asking_ = false;
+  asked_at_ = std::chrono::steady_clock::now();
+  if (answered && !answered_ && was_asked_)
+    spdlog::info("proxy: name server {} answers", cluster_->config().name_servers);
+  was_asked_ = true;
+  if (answered) heard_at_ = asked_at_;
+  answered_ = answered;
+  alarm_.ring_after(answered_ ? kEvery : kAgain);
+  on_answer_();
+  tell();
+}
+
+void BrokerDirectory::take(Brokers brokers, Brokers unnamed) {
+  const auto now = std::chrono::steady_clock::now();
+  if (!unnamed.empty() && unnamed_.empty())
+    spdlog::warn(
+        "proxy: the name servers do not name {} of the brokers that answer, as after a restart of theirs or of the "
+        "broker's: they stay in use",
+        unnamed.size());
+  for (const auto& [name, broker] : brokers_) {
+    if (!brokers.contains(name) && !unnamed.contains(name))
+      missed_.try_emplace(name, now, was_unnamed_for_long(name) ? std::nullopt : std::optional(broker));
+  }
+  const auto before = std::exchange(unnamed_, {});
+  for (auto& [name, broker] : unnamed) {
+    const auto since = before.find(name);
+    unnamed_.emplace(name, since == before.end() ? now : since->second);
+    brokers.insert_or_assign(name, std::move(broker));
+  }
+  std::erase_if(missed_, [&](const auto& missed) {
+    return brokers.contains(missed.first) || now - missed.second.since > kMissedFor;
+  });
+  const auto same = [](const auto& one, const auto& other) {
+    return one.first == other.first && one.second.broker_addrs == other.second.broker_addrs;
+  };
+  if (!std::ranges::equal(brokers_, brokers, same)) cluster_->renew_routes();
+  brokers_ = std::move(brokers);
+}
+
+bool BrokerDirectory::comes_back(const wire::Command& request) {
+  if (request.fields.get(kMarkField) != mark_) return false;
+  came_back_ = leads_back_ = true;
+  return true;
+}
+
+void BrokerDirectory::tell() {
+  for (Done& done : std::exchange(waiting_, {})) done();
+}
+
+}  // namespace gantry::proxy

@@ -1,0 +1,103 @@
+// Messages whose queue a route lets the proxy choose, and those whose broker is away: another one of the topic takes them, as stock clients
+// would have it when they cannot connect. To them the proxy is still there, and a refusal by it ends an asynchronous send. Lives on the proxy's thread.
+#pragma once
+
+#include <boost/asio/awaitable.hpp>
+#include <boost/asio/io_context.hpp>
+#include <chrono>
+#include <functional>
+#include <memory>
+#include <optional>
+#include <random>
+#include <set>
+#include <string>
+#include <unordered_map>
+#include <vector>
+
+#include "proxy/discovery/upstreams.h"
+#include "proxy/downstream/session.h"
+#include "proxy/router/forwarder.h"
+#include "proxy/router/name_service.h"
+#include "proxy/upstream/endpoints.h"
+#include "remoting/server.h"
+
+namespace gantry::proxy {
+
+class Balancer {
+ public:
+  using RoutePtr = std::shared_ptr<const routing::Route>;
+
+  // Told of each message where it goes, before it does, and anew when another broker is tried. Empty: nowhere, it is refused.
+  using Whither = std::function<void(remoting::Request& message, std::string_view broker)>;
+
+  // timeout: of one broker's answer. All that is referred to outlives what is under way.
+  Balancer(boost::asio::io_context& io, Upstreams& upstreams, NameService& names, Endpoints& endpoints,
+           Forwarder& forwarder, std::chrono::milliseconds timeout, SessionOf session_of, Whither whither)
+      : io_(io),
+        upstreams_(upstreams),
+        names_(names),
+        endpoints_(endpoints),
+        forwarder_(forwarder),
+        timeout_(timeout),
+        session_of_(std::move(session_of)),
+        whither_(std::move(whither)) {}
+
+  struct Ruling {
+    RoutePtr route;            // that has a say in where the message goes; null: the producer alone has
+    bool misdirected = false;  // the producer's broker is none of the route's, and readers would never find it there
+    // It cannot be changed: half of a transaction, whose broker will be told its end, and what is signed.
+    bool must_stay = false;
+  };
+  // broker: the producer's choice.
+  Ruling ruling_of(const remoting::Request& request, std::string_view topic,
+                   const std::optional<std::string>& broker) const;
+  void send(remoting::Request request, Ruling ruling, std::optional<std::string> broker);
+  // A consumer locks queues, as those do that read in order: their messages stay with the producer's choice.
+  void reads_in_order(const wire::Command& lock);
+
+ private:
+  static constexpr std::chrono::seconds kQueuesMaxAge{5}, kNoQueuesMaxAge{1};
+  static constexpr std::size_t kTopicsMax = 10'000;
+
+  struct Sending;
+  using SendingPtr = std::shared_ptr<Sending>;
+  // Of a topic, those that can be written where the route leads.
+  struct Queues {
+    std::vector<routing::Queues>
+        brokers;  // by name, as producers have them in their lists; empty: not known yet, or there is none
+    std::optional<std::chrono::steady_clock::time_point> asked_at;
+    bool is_ordered = false;  // it says so itself, and its messages wait for their own broker
+    bool asking = false;
+    bool closed = false;      // it exists, and none can be written
+    bool of_another = false;  // those of the topic after which brokers create this one, which does not exist yet
+    std::vector<SendingPtr> waiting;  // for the first answer
+    std::uint64_t turn = 0;           // of round_robin
+  };
+  using QueuesPtr = std::shared_ptr<Queues>;
+
+  bool is_away(const remoting::Request& request,
+               const std::string& broker) const;  // or its client is not connected yet
+  void find_queues(const SendingPtr& sending);
+  QueuesPtr queues_of(const routing::Route& route, const std::string& topic);
+  // model: the topic after which brokers create it.
+  boost::asio::awaitable<void> ask(std::string topic, std::string model, RoutePtr route, QueuesPtr queues);
+  std::optional<std::string> next_broker(Sending& sending);
+  void attempt(const SendingPtr& sending);
+  void hand_to(const SendingPtr& sending, std::string broker, bool may_look_again);
+  void refused(const SendingPtr& sending, std::string broker, wire::Command refusal);
+
+  boost::asio::io_context& io_;
+  Upstreams& upstreams_;
+  NameService& names_;
+  Endpoints& endpoints_;
+  Forwarder& forwarder_;
+  const std::chrono::milliseconds timeout_;
+  const SessionOf session_of_;
+  const Whither whither_;
+  std::unordered_map<std::string, QueuesPtr> queues_;         // by route and topic
+  std::set<std::string, std::less<>> ordered_;                // topics that are read in order
+  std::shared_ptr<const routing::RouteTable> queues_are_of_;  // with others they are asked for anew
+  std::mt19937_64 random_{std::random_device{}()};
+};
+
+}  // namespace gantry::proxy

@@ -1,0 +1,34 @@
+#include "proxy/router/fan_out.h"
+
+#include <algorithm>
+#include <chrono>
+
+#include "wire/codes.h"
+
+namespace gantry::proxy {
+
+namespace {
+
+// A client has given up after 3 s.
+constexpr std::chrono::milliseconds kAllPatience{2'500}, kOnePatience{1'500};
+
+}  // namespace
+
+boost::asio::awaitable<Result<FannedOut>> fan_out(wire::Command request, std::vector<BrokerAt> brokers) {
+  const auto deadline = std::chrono::steady_clock::now() + kAllPatience;
+  FannedOut all;
+  for (const BrokerAt& broker : brokers) {
+    const auto left = std::chrono::ceil<std::chrono::milliseconds>(deadline - std::chrono::steady_clock::now());
+    const auto time = std::clamp(left, std::chrono::milliseconds(1), kOnePatience);
+    auto answer = co_await broker.upstream->cluster->call(broker.address, request, time);
+    if (!answer) co_return std::unexpected(answer.error());
+    if (answer->code == wire::response_code::kSuccess) {
+      all.answers.push_back({broker.upstream->name, std::move(answer->body)});
+    } else {
+      all.refusal = std::move(*answer);
+    }
+  }
+  co_return all;
+}
+
+}  // namespace gantry::proxy

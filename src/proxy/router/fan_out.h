@@ -1,0 +1,23 @@
+// Asks several brokers what a client has asked, for an answer that is made of theirs.
+#pragma once
+
+#include <boost/asio/awaitable.hpp>
+#include <optional>
+#include <vector>
+
+#include "proxy/discovery/topic_brokers.h"
+#include "proxy/router/cluster_answers.h"
+#include "wire/command.h"
+
+namespace gantry::proxy {
+
+struct FannedOut {
+  std::vector<ClusterAnswer> answers;
+  std::optional<wire::Command> refusal;  // of the last broker that had another answer than SUCCESS
+};
+
+// One after another, while the client may wait. Errors: one has not answered. A part of the answers would be worse than none: who
+// hears of a part of his group, or of its queues, takes or leaves what he should not.
+boost::asio::awaitable<Result<FannedOut>> fan_out(wire::Command request, std::vector<BrokerAt> brokers);
+
+}  // namespace gantry::proxy
