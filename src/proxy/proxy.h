@@ -1,5 +1,5 @@
 // The proxy: clients find brokers and name servers behind one address. It hands their requests to the broker that each is for, over
-// connections that belong to the client alone (session.h), and the brokers' requests back.
+// connections that belong to the client alone (upstream/upstream_session.h), and the brokers' requests back.
 #pragma once
 
 #include <boost/asio/io_context.hpp>

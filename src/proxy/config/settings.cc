@@ -25,8 +25,8 @@ Result<void> check_name_servers(const std::string& addresses, const net::Endpoin
   return {};
 }
 
-void warn_of_settings(const Config& config, const Upstreams& upstreams) {
-  const std::size_t brokers = std::max<std::size_t>(upstreams.masters().size(), 1);
+void warn_of_settings(const Config& config, const Clusters& clusters) {
+  const std::size_t brokers = std::max<std::size_t>(clusters.masters().size(), 1);
   if (const std::size_t clients = config.open_files_max / (1 + brokers); clients < config.limits.connections_max)
     spdlog::info(
         "proxy: {} open files are enough for {} clients, as each takes one and one for each of {} brokers, and "
@@ -34,7 +34,7 @@ void warn_of_settings(const Config& config, const Upstreams& upstreams) {
         config.open_files_max, clients, brokers, config.limits.connections_max);
   for (const auto& [broker, port] : config.broker_ports) {
     // it may come later, or was mistyped
-    if (upstreams.all_asked() && !upstreams.masters().empty() && upstreams.owner(broker) == nullptr)
+    if (!clusters.any_pending() && !clusters.masters().empty() && clusters.owner(broker) == nullptr)
       spdlog::warn("proxy: port {} is for broker {}, which no name server knows", port, broker);
     if (std::ranges::any_of(config.broker_ports,
                             [&](const auto& other) { return other.second + kVipPortBelow == port; }))

@@ -5,7 +5,7 @@
 
 #include "base/error.h"
 #include "proxy/config/config.h"
-#include "proxy/discovery/upstreams.h"
+#include "proxy/discovery/clusters.h"
 
 namespace gantry::proxy {
 
@@ -13,6 +13,6 @@ namespace gantry::proxy {
 Result<void> check_name_servers(const std::string& addresses, const net::Endpoint& listen);
 
 // What the log should say once the brokers are known.
-void warn_of_settings(const Config& config, const Upstreams& upstreams);
+void warn_of_settings(const Config& config, const Clusters& clusters);
 
 }  // namespace gantry::proxy

@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "net/spawn.h"
+#include "proxy/discovery/discovery.h"
 #include "proxy/protocol/probe.h"
 #include "rocketmq/gather.h"
 #include "rocketmq/identity.h"
@@ -46,25 +47,6 @@ void BrokerDirectory::stop() {
   tell();
 }
 
-const std::string* BrokerDirectory::address_of(const wire::BrokerData& broker, bool reads) {
-  if (const std::string* master = rocketmq::master_of(broker)) return master;
-  return (reads || broker.enable_acting_master) && !broker.broker_addrs.empty() ? &broker.broker_addrs.begin()->second
-                                                                                : nullptr;  // ascending by id
-}
-
-const std::string* BrokerDirectory::address(std::string_view broker, bool reads) const {
-  const auto found = brokers_.find(broker);
-  return found == brokers_.end() ? nullptr : address_of(found->second, reads);
-}
-
-std::vector<std::string> BrokerDirectory::masters() const {
-  std::vector<std::string> all;
-  for (const auto& [name, broker] : brokers_) {
-    if (const std::string* master = rocketmq::master_of(broker)) all.push_back(*master);
-  }
-  return all;
-}
-
 void BrokerDirectory::refresh(Done done) {
   if (!*alive_ || (!asking_ && std::chrono::steady_clock::now() - asked_at_ < kNotBefore)) return done();
   waiting_.push_back(std::move(done));
@@ -76,7 +58,8 @@ asio::awaitable<void> BrokerDirectory::ask(std::shared_ptr<rocketmq::Cluster> cl
   if (!*alive) co_return;
   auto question = wire::make_request(wire::request_code::kGetBrokerClusterInfo);
   question.fields.add(kMarkField, mark_);
-  auto answer = co_await cluster->ask_name_server(std::move(question), std::chrono::steady_clock::now() + kPatience);
+  auto answer =
+      co_await cluster->ask_name_server(std::move(question), std::chrono::steady_clock::now() + kDiscoveryTimeout);
   if (!*alive) co_return;
   const bool is_news = answered_ || !was_asked_;  // that they are silent
   leads_back_ = std::exchange(came_back_, false);
@@ -192,7 +175,7 @@ void BrokerDirectory::take(Brokers brokers, Brokers unnamed) {
   const auto same = [](const auto& one, const auto& other) {
     return one.first == other.first && one.second.broker_addrs == other.second.broker_addrs;
   };
-  if (!std::ranges::equal(brokers_, brokers, same)) cluster_->renew_routes();
+  if (!std::ranges::equal(brokers_, brokers, same)) ++version_;
   brokers_ = std::move(brokers);
 }
 

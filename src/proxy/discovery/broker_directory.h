@@ -23,10 +23,8 @@ namespace gantry::proxy {
 class BrokerDirectory {
  public:
   static constexpr std::chrono::milliseconds kEvery{5'000};
-  static constexpr std::chrono::milliseconds kAgain{1'000};    // when no name server has answered
-  static constexpr std::chrono::milliseconds kNotBefore{200};  // after the last answer, however many ask
-  // That name servers may take. Clients wait for 3 s, and close their connection then, which is their only one.
-  static constexpr std::chrono::milliseconds kPatience{1'500};
+  static constexpr std::chrono::milliseconds kAgain{1'000};           // when no name server has answered
+  static constexpr std::chrono::milliseconds kNotBefore{200};         // after the last answer, however many ask
   static constexpr std::chrono::milliseconds kBrokerPatience{1'000};  // that a broker may take
   static constexpr std::chrono::milliseconds kMissedPatience{200};  // that one may which was down before: clients wait
 
@@ -39,8 +37,6 @@ class BrokerDirectory {
   void start();
   void stop();  // who waits in refresh() is told
 
-  // Of the master; without one, for who only reads or where slaves stand in for it, that of the slave with the lowest id. Null: there is none.
-  static const std::string* address_of(const wire::BrokerData& broker, bool reads);
   // One that is restarted is not known for a while, and stays this cluster's: another may have one of that name.
   bool claims(std::string_view broker) const { return brokers_.contains(broker) || missed_.contains(broker); }
   using Brokers = std::map<std::string, wire::BrokerData, std::less<>>;  // by name
@@ -59,9 +55,7 @@ class BrokerDirectory {
   // asked here: then it is remembered until an answer comes from elsewhere.
   bool comes_back(const wire::Command& request);
   bool leads_back() const { return leads_back_; }
-  const std::string* address(std::string_view broker,
-                             bool reads) const;  // null also: unknown. Valid until the next turn
-  std::vector<std::string> masters() const;      // addresses
+  std::uint64_t version() const { return version_; }  // Changes when a broker joins, leaves or moves.
   // Called once the name servers were asked anew; at once when they just were.
   using Done = std::move_only_function<void()>;
   void refresh(Done done);
@@ -78,6 +72,7 @@ class BrokerDirectory {
 
   std::shared_ptr<rocketmq::Cluster> cluster_;
   Brokers brokers_;
+  std::uint64_t version_ = 0;
   static constexpr std::chrono::minutes kUnnamedFor{2};  // brokers register at least once a minute
   std::map<std::string, std::chrono::steady_clock::time_point, std::less<>>
       unnamed_;             // of these, those that the name servers did not name last, since when

@@ -7,13 +7,12 @@
 #include <vector>
 
 #include "base/error.h"
-#include "proxy/discovery/upstreams.h"
-#include "rocketmq/cluster.h"
+#include "proxy/discovery/clusters.h"
 
 namespace gantry::proxy {
 
 struct BrokerAt {
-  UpstreamPtr upstream;
+  ClusterPtr cluster;
   std::string name;
   std::string address;  // empty: it has no master, and no slave that would do
 };
@@ -24,7 +23,7 @@ struct TopicBrokers {
 };
 
 // reads: a slave does while there is no master.
-boost::asio::awaitable<TopicBrokers> brokers_of(std::string topic, std::vector<UpstreamPtr> clusters, bool reads,
-                                                rocketmq::Deadline deadline);
+boost::asio::awaitable<TopicBrokers> brokers_of(std::string topic, std::vector<ClusterPtr> clusters, bool reads,
+                                                Discovery::Deadline deadline);
 
 }  // namespace gantry::proxy

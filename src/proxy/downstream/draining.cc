@@ -5,88 +5,106 @@
 #include <algorithm>
 #include <utility>
 
+#include "proxy/protocol/client_version.h"
 #include "wire/codes.h"
 
 namespace gantry::proxy {
 
-namespace {
+namespace code = wire::request_code;
 
-constexpr std::chrono::milliseconds kEvery{100};
+void Draining::add(const std::shared_ptr<UpstreamSession>& session) {
+  auto& client = connected_[session->client()->id()];
+  if (client) return;
+  client = std::make_shared<ClientDrain>(session);
+  if (has_begun_) client->close_after_next_response();
+}
 
-}  // namespace
-
-void Draining::begin(std::chrono::milliseconds keep_places, std::function<void()> done) {
-  keep_places_ = keep_places;
+void Draining::begin(std::chrono::milliseconds linger, std::function<void()> done) {
+  linger_ = linger;
   if (done) done_ = std::move(done);
   if (!std::exchange(has_begun_, true)) {
     began_ = Clock::now();
     spdlog::info("proxy: takes no new clients, and lets those that are here go {}",
-                 keep_places.count() > 0 ? "to the others with their next heartbeat" : "when they have their answers");
+                 lingers() ? "to the others with their next heartbeat" : "when they have their answers");
   }
-  look();
+  tick();
 }
 
 void Draining::stop() {
   alarm_.stop();
   done_ = nullptr;
-  places_.clear();
+  connected_.clear();
+  lingering_.clear();
 }
 
-bool Draining::waits_for_heartbeat(const Session& session) const {
-  if (keep_places_.count() == 0 || Clock::now() - began_ >= kHeartbeats) return false;
-  const auto& said = session.introduction().heartbeat();
-  return said && Session::hears_go_away(*said) && !session.was_sent_away();
+bool Draining::waits_for_heartbeat(const ClientDrain& client) const {
+  return lingers() && Clock::now() - began_ < kHeartbeats && client.supports_go_away() && !client.go_away_sent_at();
 }
 
-bool Draining::takes(remoting::Request& request, Session& session) {
-  if (keep_places_.count() == 0 || request.command.is_oneway()) return true;
-  const bool ends_membership =
-      request.command.code == wire::request_code::kUnregisterClient;  // here, where it was begun
-  const bool says_all = request.command.code == wire::request_code::kHeartBeat;
-  if (waits_for_heartbeat(session) && (ends_membership || !(says_all || session.is_going()))) return true;
-  // who has not gone by then, as a proxy before this one that hands on what we say, does when its connection ends
-  if (Clock::now() - std::max(began_, session.sent_away_at()) < kGone) session.heard();
-  if (Session::hears_go_away(request.command) && !ends_membership) {
-    session.send_away(std::move(request));
-    return false;
+bool Draining::admit(ActiveRequest& request) {
+  const auto found = connected_.find(request.from->id());
+  if (found == connected_.end() || request.command.is_oneway()) return true;
+  ClientDrain& client = *found->second;
+  if (lingers()) {
+    // UNREGISTER_CLIENT only works on the connections that registered the client.
+    const bool unregisters = request.command.code == code::kUnregisterClient;
+    const bool moves_now = request.command.code == code::kHeartBeat || client.is_go_away_delayed();
+    if (waits_for_heartbeat(client) && (unregisters || !moves_now)) return true;
+    // A client that ignores GO_AWAY, such as another proxy, must not postpone the close for ever.
+    if (Clock::now() - client.go_away_sent_at().value_or(began_) < kGone) client.record_activity();
+    if (supports_go_away(request.command) && !unregisters) {
+      client.send_go_away(std::move(request.reply));
+      return false;
+    }
+    client.close_after_next_response();
   }
-  session.leave_after_next();
-  return true;
+  if (routing::routed_as(request.command.code) != routing::kSends) return true;
+  // A busy producer would never become idle.
+  recorder_.record(request, request.broker_name());
+  request.reply.send(wire::response_code::kServiceNotAvailable, kStoppingRemark);
+  client.close_when_idle();
+  return false;
 }
 
-void Draining::left(std::shared_ptr<Session> session) {
-  if (has_begun_ && keep_places_.count() > 0 && session->has_place()) {
-    session->keep_place();
-    places_.push_back({std::move(session), Clock::now() + keep_places_});
+void Draining::on_disconnect(UpstreamSession& session) {
+  const auto entry = connected_.extract(session.client()->id());
+  if (entry && lingers() && entry.mapped()->can_keep_membership()) {
+    entry.mapped()->release_duplicate_memberships();
+    lingering_[entry.key()] = {entry.mapped(), Clock::now() + linger_};
   } else {
-    session->close();
+    session.close();
   }
   if (has_begun_) alarm_.ring_after({});
 }
 
-void Draining::look() {
+void Draining::on_broker_request(const UpstreamSession& session, const remoting::Request& request) {
+  const auto found = lingering_.find(session.client()->id());
+  if (found != lingering_.end()) found->second.client->on_broker_request(request);
+}
+
+void Draining::advance(ClientDrain& client, bool is_late) const {
+  if (client.is_go_away_delayed()) return client.continue_go_away();
+  if (waits_for_heartbeat(client)) return;
+  if (is_late) return client.close_now();
+  const bool gets_go_away_on_next_poll = client.session().has_long_polls() && client.supports_go_away();
+  const bool is_quiet = Clock::now() - std::max(began_, client.last_activity()) >= kQuiet;
+  if (!lingers() || (is_quiet && !gets_go_away_on_next_poll)) client.close_when_idle();
+}
+
+void Draining::tick() {
+  constexpr std::chrono::milliseconds kInterval{100};
   const auto now = Clock::now();
-  const bool is_late = now - began_ >= (keep_places_.count() > 0 ? kLongPatience : kPatience);
-  bool any = false;
-  for_each_([&](Session& session) {
-    any = true;
-    if (session.is_going()) return session.go_on();
-    if (waits_for_heartbeat(session)) return;
-    const bool is_quiet = now - std::max(began_, session.heard_at()) >= kQuiet && !session.will_ask_again();
-    if (is_late) {
-      session.leave_now();
-    } else if (is_quiet || keep_places_.count() == 0) {
-      session.leave();
-    }
+  const bool is_late = now - began_ >= (lingers() ? kLongPatience : kPatience);
+  for (const auto& [id, client] : connected_) advance(*client, is_late);
+  std::erase_if(lingering_, [&](const auto& entry) {
+    UpstreamSession& session = entry.second.client->session();
+    const bool has_ended = entry.second.until <= now || session.connections().empty();
+    if (has_ended) session.close();
+    return has_ended;
   });
-  std::erase_if(places_, [&](const Place& place) {
-    const bool is_over = place.until <= now || !place.session->has_connections();
-    if (is_over) place.session->close();
-    return is_over;
-  });
-  const bool is_over = (!any && places_.empty()) || (is_late && keep_places_.count() == 0);
-  if (is_over && done_) return std::exchange(done_, nullptr)();
-  if (!is_over) alarm_.ring_after(kEvery);
+  const bool is_over = (connected_.empty() && lingering_.empty()) || (is_late && !lingers());
+  if (!is_over) return alarm_.ring_after(kInterval);
+  if (done_) std::exchange(done_, nullptr)();
 }
 
 }  // namespace gantry::proxy

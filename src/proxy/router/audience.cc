@@ -36,12 +36,12 @@ void meet_at(std::vector<MeetingPlace>& places, const std::vector<std::string>& 
 }  // namespace
 
 asio::awaitable<Audience> audience_of(wire::HeartbeatData client, std::set<std::string, std::less<>> topics,
-                                      std::vector<UpstreamPtr> clusters) {
+                                      std::vector<ClusterPtr> clusters) {
   Audience audience;
-  const auto deadline = std::chrono::steady_clock::now() + BrokerDirectory::kPatience;
+  const auto deadline = std::chrono::steady_clock::now() + kDiscoveryTimeout;
   if (is_producer(client)) {
-    for (const UpstreamPtr& upstream : clusters)
-      std::ranges::copy(upstream->brokers.masters(), std::back_inserter(audience.addresses));
+    for (const ClusterPtr& cluster : clusters)
+      std::ranges::copy(cluster->masters(), std::back_inserter(audience.addresses));
     if (audience.addresses.size() > kMastersTold) {
       audience.addresses.clear();
       for (const std::string& topic : topics) {
@@ -65,9 +65,9 @@ asio::awaitable<Audience> audience_of(wire::HeartbeatData client, std::set<std::
         // an error is a topic that does not exist yet, as a rule the group's own for retries
         const TopicBrokers found = co_await brokers_of(subscription.topic, clusters, true, deadline);
         if (found.error && found.error->code != Errc::not_found)  // who says nothing may have it
-          for (const UpstreamPtr& upstream : clusters) in.insert(upstream->name);
+          for (const ClusterPtr& cluster : clusters) in.insert(cluster->name);
         for (const BrokerAt& broker : found.all) {
-          in.insert(broker.upstream->name);
+          in.insert(broker.cluster->name);
           if (!broker.address.empty()) brokers.push_back(broker.address);
         }
         std::ranges::sort(brokers);

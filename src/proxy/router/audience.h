@@ -8,7 +8,7 @@
 #include <string>
 #include <vector>
 
-#include "proxy/discovery/upstreams.h"
+#include "proxy/discovery/clusters.h"
 #include "proxy/upstream/introduction.h"
 #include "wire/bodies/heartbeat.h"
 
@@ -22,6 +22,6 @@ struct Audience {
 
 // topics: that it has sent to, or may.
 boost::asio::awaitable<Audience> audience_of(wire::HeartbeatData client, std::set<std::string, std::less<>> topics,
-                                             std::vector<UpstreamPtr> clusters);
+                                             std::vector<ClusterPtr> clusters);
 
 }  // namespace gantry::proxy

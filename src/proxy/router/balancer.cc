@@ -9,6 +9,7 @@
 #include "net/spawn.h"
 #include "proxy/protocol/named_broker.h"
 #include "proxy/protocol/request_table.h"
+#include "proxy/protocol/responses.h"
 #include "wire/bodies/queue_lock.h"
 #include "wire/body.h"
 #include "wire/codes.h"
@@ -70,8 +71,7 @@ const std::string& name_of(const routing::Queues& queues) { return queues.broker
 }  // namespace
 
 struct Balancer::Sending {
-  Sending(remoting::Request its_request, std::string its_topic, Ruling ruling, std::optional<std::string> broker,
-          std::shared_ptr<Session> session)
+  Sending(ActiveRequest&& its_request, std::string its_topic, Ruling ruling)
       : request(std::move(its_request)),
         topic(std::move(its_topic)),
         route(std::move(ruling.route)),
@@ -79,12 +79,13 @@ struct Balancer::Sending {
                 : is_signed(request.command) ? Balance::producer
                                              : route->sending.balance),
         retries(ruling.misdirected ? route->sending.retries.value_or(0) : route->sending.retries_max()),
-        busy(std::move(session)) {
+        busy(request.session->keep_busy()) {
+    const auto& broker = request.broker;
     if (broker && (ruling.misdirected || balance == Balance::producer)) former = former_queue(request.command, *broker);
-    if (!ruling.misdirected) own = std::move(broker);
+    if (!ruling.misdirected) own = broker;
   }
 
-  remoting::Request request;
+  ActiveRequest request;
   std::string topic;
   RoutePtr route;
   Balance balance;
@@ -94,17 +95,16 @@ struct Balancer::Sending {
   QueuesPtr queues;
   std::vector<std::string> tried;        // brokers that did not take it
   std::optional<wire::Command> refusal;  // what the last of them said
-  Session::Busy busy;
+  UpstreamSession::BusyGuard busy;
 };
 
 // One that only hangs may go on in a moment, and what was sent to it before would come after this.
-bool Balancer::is_away(const remoting::Request& request, const std::string& broker) const {
-  const std::string* address = upstreams_.master(broker);
+bool Balancer::is_away(const ActiveRequest& request, const std::string& broker) const {
+  const std::string* address = context_.clusters.master(broker);
   if (address == nullptr) return true;
-  const Endpoint& endpoint = endpoints_.at(*address);
+  const Endpoint& endpoint = context_.pool.endpoints.at(*address);
   if (endpoint.health.is_ejected()) return endpoint.refuses_connections;
-  const auto session = session_of_(request.from);
-  return session && !session->is_connected_to(*address);
+  return !request.session->is_connected_to(*address) && request.session->has_client();
 }
 
 void Balancer::reads_in_order(const wire::Command& lock) {
@@ -117,14 +117,13 @@ void Balancer::reads_in_order(const wire::Command& lock) {
   }
 }
 
-Balancer::Ruling Balancer::ruling_of(const remoting::Request& request, std::string_view topic,
-                                     const std::optional<std::string>& broker) const {
+Balancer::Ruling Balancer::ruling_of(const ActiveRequest& request, std::string_view topic) const {
+  const auto& broker = request.broker;
   // of a longer name there is none, and what is asked for is kept
-  if (topic.size() > kTopicBytesMax || routing::routed_as(request.command.code) != routing::kSends) return {};
-  auto route = names_.has_routes() ? names_.sends_of(topic, request) : nullptr;
+  if (topic.size() > kTopicBytesMax) return {};
+  auto route = context_.rules.find(routing::kSends, topic, request);
   const bool stays = must_stay(request.command), is_bound = is_signed(request.command);
-  if (route && broker && names_.is_misdirected(*route, topic, request, *broker))
-    return {route, true, stays || is_bound};
+  if (route && context_.rules.is_misdirected(*route, request)) return {route, true, stays || is_bound};
   if (stays) return {};
   const bool chooses = route && route->sending.balance != Balance::producer;
   if (chooses && !is_bound) return {std::move(route)};
@@ -132,52 +131,51 @@ Balancer::Ruling Balancer::ruling_of(const remoting::Request& request, std::stri
   const bool is_said = route && route->sending.retries;
   if (is_said && *route->sending.retries == 0) return {};
   if (!is_said && (ordered_.contains(topic) || !is_away(request, *broker))) return {};
-  return {route ? std::move(route) : names_.everywhere()};
+  return {route ? std::move(route) : context_.rules.configured().everywhere()};
 }
 
-void Balancer::send(remoting::Request request, Ruling ruling, std::optional<std::string> broker) {
-  if (queues_are_of_ != names_.routes()) {
+void Balancer::send(ActiveRequest&& request, Ruling ruling) {
+  if (queues_are_of_ != context_.rules.configured().table()) {
     queues_.clear();
-    queues_are_of_ = names_.routes();
+    queues_are_of_ = context_.rules.configured().table();
   }
   auto topic = named_topic(request.command).value_or(std::string());
   if (ruling.misdirected && ruling.must_stay) {
-    whither_(request, {});
+    context_.recorder.record(request, {});
     return request.reply.send(rc::kTopicNotExist,
                               fmt::format("route {} has topic {} elsewhere than on broker {}: ask for its route again",
-                                          ruling.route->name, topic, *broker));
+                                          ruling.route->name, topic, *request.broker));
   }
-  auto session = session_of_(request.from);
-  const auto sending = std::make_shared<Sending>(std::move(request), std::move(topic), std::move(ruling),
-                                                 std::move(broker), std::move(session));
+  const auto sending = std::make_shared<Sending>(std::move(request), std::move(topic), std::move(ruling));
   if (sending->own && sending->balance == Balance::producer) return attempt(sending);
   find_queues(sending);
 }
 
 void Balancer::find_queues(const SendingPtr& sending) {
-  const QueuesPtr queues = queues_of(*sending->route, sending->topic);
+  const QueuesPtr queues = queues_of(sending->route, sending->topic);
   const auto max_age = queues->brokers.empty() || queues->of_another ? kNoQueuesMaxAge : kQueuesMaxAge;
   const bool is_old = !queues->asked_at || std::chrono::steady_clock::now() - *queues->asked_at > max_age;
   if (is_old && !std::exchange(queues->asking, true)) {
     const wire::Command& message = sending->request.command;
     std::string model(message.fields.get(names_of(message.code).model, wire::kAutoCreateTopic));
-    net::spawn(io_, "a question for a topic's queues", ask(sending->topic, std::move(model), sending->route, queues));
+    net::spawn(context_.io, "a question for a topic's queues",
+               ask(sending->topic, std::move(model), sending->route, queues));
   }
   if (queues->brokers.empty() && queues->asking) return queues->waiting.push_back(sending);
   sending->queues = queues;
   attempt(sending);
 }
 
-Balancer::QueuesPtr Balancer::queues_of(const routing::Route& route, const std::string& topic) {
+Balancer::QueuesPtr Balancer::queues_of(const RoutePtr& route, const std::string& topic) {
   // not by its name: one that was changed may count beside what it was
-  const std::string key = fmt::format("{} {}", fmt::ptr(&route), topic);
+  const std::string key = fmt::format("{} {}", fmt::ptr(route.get()), topic);
   if (const auto known = queues_.find(key); known != queues_.end()) return known->second;
   if (queues_.size() >= kTopicsMax) {  // any: what is in use is there again with its next message
     std::size_t bucket = random_() % queues_.bucket_count();
     while (queues_.begin(bucket) == queues_.end(bucket)) bucket = (bucket + 1) % queues_.bucket_count();
     queues_.erase(std::string(queues_.begin(bucket)->first));
   }
-  return queues_.emplace(key, std::make_shared<Queues>()).first->second;
+  return queues_.emplace(key, std::make_shared<Queues>(Queues{.route = route})).first->second;
 }
 
 asio::awaitable<void> Balancer::ask(std::string topic, std::string model, RoutePtr route, QueuesPtr queues) {
@@ -223,9 +221,9 @@ std::optional<std::string> Balancer::next_broker(Sending& sending) {
   std::vector<std::uint32_t> weights(destinations.size(), 0);  // 0: nobody is there to take it
   const std::int64_t now = steady_now_ms();
   for (const routing::Queues& queues : sending.queues->brokers) {
-    const std::string* address = upstreams_.master(name_of(queues));
+    const std::string* address = context_.clusters.master(name_of(queues));
     const bool tried = std::ranges::find(sending.tried, name_of(queues)) != sending.tried.end();
-    Endpoint* endpoint = address == nullptr ? nullptr : &endpoints_.at(*address);
+    Endpoint* endpoint = address == nullptr ? nullptr : &context_.pool.endpoints.at(*address);
     const bool answers = endpoint != nullptr && !endpoint->health.refuses(now) && !endpoint->storing.refuses(now);
     const auto* destination = routing::destination_of(*sending.route, queues.cluster, queues.broker);
     const bool takes =
@@ -257,51 +255,42 @@ void Balancer::attempt(const SendingPtr& sending) {
   auto broker = next_broker(*sending);
   if (!broker && sending->refusal) return reply.send(std::move(*sending->refusal));
   if (!broker) {
-    whither_(sending->request, {});
+    context_.recorder.record(sending->request, {});
     return reply.send(
         rc::kServiceNotAvailable,
         fmt::format("no queue of topic {} can be written where route {} leads: if there is none, create it there",
                     sending->topic, sending->route->name));
   }
-  whither_(sending->request, *broker);
+  context_.recorder.record(sending->request, *broker);
+  if (sending->request.chosen_broker) *sending->request.chosen_broker = *broker;
   hand_to(sending, std::move(*broker), true);
 }
 
 void Balancer::hand_to(const SendingPtr& sending, std::string broker, bool may_look_again) {
-  remoting::Request& request = sending->request;
-  const auto session = session_of_(request.from);
-  if (!session && !request.command.is_oneway()) return;  // nobody is there to be told
-  const std::string* address = upstreams_.master(broker);
+  ActiveRequest& request = sending->request;
+  const std::string* address = context_.clusters.master(broker);
   if (address == nullptr && may_look_again) {  // producers hear of a new one before we do
-    return upstreams_.look_for(broker, false, [this, sending, broker] { hand_to(sending, broker, false); });
+    return context_.clusters.wait_for_broker(broker, false,
+                                             [this, sending, broker] { hand_to(sending, broker, false); });
   }
   if (address == nullptr) {
     const std::string why = no_such_broker(broker);
     return refused(sending, std::move(broker), request.reply.response(rc::kServiceNotAvailable, why));
   }
-  if (request.command.is_oneway()) return forwarder_.forward_to(*address, std::move(request));
-  if (auto may = forwarder_.may_send(*address, sending->topic); !may)
-    return refused(sending, std::move(broker), request.reply.response(rc::kServiceNotAvailable, may.error().message));
-  if (forwarder_.waits_for(*address, sending->topic, request.command)) {
-    return forwarder_.held().hold(
-        *address, unique_id_of(request.command), [this, sending, address = *address, broker](bool answers) mutable {
-          if (answers) return hand_to(sending, std::move(broker), false);
-          auto refusal = sending->request.reply.response(rc::kServiceNotAvailable, no_answers(address));
-          refused(sending, std::move(broker), std::move(refusal));
-        });
-  }
+  if (request.command.is_oneway() || !request.session->has_client())
+    return context_.dispatcher.forward(*address, std::move(request));
   const bool last = sending->tried.size() >= sending->retries;
   // of itself it only does what clients do that cannot connect
   const bool hears_answers = sending->route->sending.retries || sending->balance != Balance::producer;
-  session->send(*address, last ? std::move(request.command) : request.command, timeout_,
-                [this, sending, hears_answers, broker = std::move(broker)](Result<wire::Command>&& answer) mutable {
-                  auto& reply = sending->request.reply;
-                  const bool again = answer ? hears_answers && surely_not_stored(answer->code)
-                                            : Session::surely_not_done(answer.error());
-                  wire::Command told = answer ? std::move(*answer) : Session::no_answer(reply, answer.error());
-                  if (!again) return reply.send(std::move(told));
-                  refused(sending, std::move(broker), std::move(told));
-                });
+  context_.dispatcher.send(
+      *address, request.session, last ? std::move(request.command) : request.command,
+      [this, sending, hears_answers, broker = std::move(broker)](Result<wire::Command>&& answer) mutable {
+        auto& reply = sending->request.reply;
+        const bool again = answer ? hears_answers && surely_not_stored(answer->code) : was_not_executed(answer.error());
+        wire::Command told = answer ? std::move(*answer) : transport_failure("broker", answer.error());
+        if (!again) return reply.send(std::move(told));
+        refused(sending, std::move(broker), std::move(told));
+      });
 }
 
 void Balancer::refused(const SendingPtr& sending, std::string broker, wire::Command refusal) {

@@ -14,11 +14,8 @@
 #include <unordered_map>
 #include <vector>
 
-#include "proxy/discovery/upstreams.h"
-#include "proxy/downstream/session.h"
-#include "proxy/router/forwarder.h"
 #include "proxy/router/name_service.h"
-#include "proxy/upstream/endpoints.h"
+#include "proxy/router/router_context.h"
 #include "remoting/server.h"
 
 namespace gantry::proxy {
@@ -27,20 +24,7 @@ class Balancer {
  public:
   using RoutePtr = std::shared_ptr<const routing::Route>;
 
-  // Told of each message where it goes, before it does, and anew when another broker is tried. Empty: nowhere, it is refused.
-  using Whither = std::function<void(remoting::Request& message, std::string_view broker)>;
-
-  // timeout: of one broker's answer. All that is referred to outlives what is under way.
-  Balancer(boost::asio::io_context& io, Upstreams& upstreams, NameService& names, Endpoints& endpoints,
-           Forwarder& forwarder, std::chrono::milliseconds timeout, SessionOf session_of, Whither whither)
-      : io_(io),
-        upstreams_(upstreams),
-        names_(names),
-        endpoints_(endpoints),
-        forwarder_(forwarder),
-        timeout_(timeout),
-        session_of_(std::move(session_of)),
-        whither_(std::move(whither)) {}
+  Balancer(const RouterContext& context, NameService& names) : context_(context), names_(names) {}
 
   struct Ruling {
     RoutePtr route;            // that has a say in where the message goes; null: the producer alone has
@@ -48,10 +32,8 @@ class Balancer {
     // It cannot be changed: half of a transaction, whose broker will be told its end, and what is signed.
     bool must_stay = false;
   };
-  // broker: the producer's choice.
-  Ruling ruling_of(const remoting::Request& request, std::string_view topic,
-                   const std::optional<std::string>& broker) const;
-  void send(remoting::Request request, Ruling ruling, std::optional<std::string> broker);
+  Ruling ruling_of(const ActiveRequest& request, std::string_view topic) const;
+  void send(ActiveRequest&& request, Ruling ruling);
   // A consumer locks queues, as those do that read in order: their messages stay with the producer's choice.
   void reads_in_order(const wire::Command& lock);
 
@@ -63,6 +45,7 @@ class Balancer {
   using SendingPtr = std::shared_ptr<Sending>;
   // Of a topic, those that can be written where the route leads.
   struct Queues {
+    RoutePtr route;  // Keeps the address in the cache key from being reused.
     std::vector<routing::Queues>
         brokers;  // by name, as producers have them in their lists; empty: not known yet, or there is none
     std::optional<std::chrono::steady_clock::time_point> asked_at;
@@ -75,10 +58,10 @@ class Balancer {
   };
   using QueuesPtr = std::shared_ptr<Queues>;
 
-  bool is_away(const remoting::Request& request,
+  bool is_away(const ActiveRequest& request,
                const std::string& broker) const;  // or its client is not connected yet
   void find_queues(const SendingPtr& sending);
-  QueuesPtr queues_of(const routing::Route& route, const std::string& topic);
+  QueuesPtr queues_of(const RoutePtr& route, const std::string& topic);
   // model: the topic after which brokers create it.
   boost::asio::awaitable<void> ask(std::string topic, std::string model, RoutePtr route, QueuesPtr queues);
   std::optional<std::string> next_broker(Sending& sending);
@@ -86,14 +69,8 @@ class Balancer {
   void hand_to(const SendingPtr& sending, std::string broker, bool may_look_again);
   void refused(const SendingPtr& sending, std::string broker, wire::Command refusal);
 
-  boost::asio::io_context& io_;
-  Upstreams& upstreams_;
+  const RouterContext context_;
   NameService& names_;
-  Endpoints& endpoints_;
-  Forwarder& forwarder_;
-  const std::chrono::milliseconds timeout_;
-  const SessionOf session_of_;
-  const Whither whither_;
   std::unordered_map<std::string, QueuesPtr> queues_;         // by route and topic
   std::set<std::string, std::less<>> ordered_;                // topics that are read in order
   std::shared_ptr<const routing::RouteTable> queues_are_of_;  // with others they are asked for anew

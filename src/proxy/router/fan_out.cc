@@ -14,16 +14,17 @@ constexpr std::chrono::milliseconds kAllPatience{2'500}, kOnePatience{1'500};
 
 }  // namespace
 
-boost::asio::awaitable<Result<FannedOut>> fan_out(wire::Command request, std::vector<BrokerAt> brokers) {
+boost::asio::awaitable<Result<FannedOut>> fan_out(remoting::Client& transport, wire::Command request,
+                                                  std::vector<BrokerAt> brokers) {
   const auto deadline = std::chrono::steady_clock::now() + kAllPatience;
   FannedOut all;
   for (const BrokerAt& broker : brokers) {
     const auto left = std::chrono::ceil<std::chrono::milliseconds>(deadline - std::chrono::steady_clock::now());
     const auto time = std::clamp(left, std::chrono::milliseconds(1), kOnePatience);
-    auto answer = co_await broker.upstream->cluster->call(broker.address, request, time);
-    if (!answer) co_return std::unexpected(answer.error());
+    auto answer = co_await transport.call(broker.address, request, time);
+    if (!answer) co_return std::unexpected(in_context("broker " + broker.name, answer.error()));
     if (answer->code == wire::response_code::kSuccess) {
-      all.answers.push_back({broker.upstream->name, std::move(answer->body)});
+      all.answers.push_back({broker.cluster->name, std::move(answer->body)});
     } else {
       all.refusal = std::move(*answer);
     }

@@ -7,6 +7,7 @@
 
 #include "proxy/discovery/topic_brokers.h"
 #include "proxy/router/cluster_answers.h"
+#include "remoting/client.h"
 #include "wire/command.h"
 
 namespace gantry::proxy {
@@ -18,6 +19,7 @@ struct FannedOut {
 
 // One after another, while the client may wait. Errors: one has not answered. A part of the answers would be worse than none: who
 // hears of a part of his group, or of its queues, takes or leaves what he should not.
-boost::asio::awaitable<Result<FannedOut>> fan_out(wire::Command request, std::vector<BrokerAt> brokers);
+boost::asio::awaitable<Result<FannedOut>> fan_out(remoting::Client& transport, wire::Command request,
+                                                  std::vector<BrokerAt> brokers);
 
 }  // namespace gantry::proxy

@@ -9,13 +9,12 @@
 #include <memory>
 #include <string>
 #include <string_view>
-#include <unordered_map>
 #include <vector>
 
-#include "proxy/discovery/upstreams.h"
+#include "proxy/discovery/clusters.h"
 #include "proxy/router/cluster_answers.h"
+#include "proxy/router/route_rules.h"
 #include "remoting/server.h"
-#include "routing/live_routes.h"
 #include "routing/route_table.h"
 
 namespace gantry::proxy {
@@ -46,27 +45,10 @@ class NameService {
  public:
   // Where a client that asks finds a broker.
   using Address = std::function<std::string(const remoting::Peer& client, std::string_view broker)>;
-  // consumers_know_after: as in Config.
-  NameService(Upstreams& upstreams, Address address, std::chrono::milliseconds consumers_know_after)
-      : upstreams_(upstreams), address_(std::move(address)), routes_(consumers_know_after.count()) {}
+  NameService(boost::asio::io_context& io, const Clusters& clusters, const RouteRules& rules, Address address)
+      : io_(io), clusters_(clusters), rules_(rules), address_(std::move(address)) {}
 
-  void use(routing::RouteTable routes);  // the clusters that they name are in use already
-  std::shared_ptr<const routing::RouteTable> routes() const { return routes_.table(); }
-
-  boost::asio::awaitable<void> answer(remoting::Request request);
-  // The route that counts for who reads this topic there. Null: none.
-  std::shared_ptr<const routing::Route> reads_of(std::string_view topic, const remoting::Request& request) const;
-  // The same of who sends.
-  std::shared_ptr<const routing::Route> sends_of(std::string_view topic, const remoting::Request& request) const;
-  // Whether clients were told of a broker beside this one for the topic, as far as is known, which takes messages.
-  using Takes = std::function<bool(const std::string& address)>;
-  bool has_other_broker(std::string_view topic, std::string_view address, const Takes& takes) const;
-  bool has_routes() const;
-  // Of a request that has no route. The same one until use().
-  std::shared_ptr<const routing::Route> everywhere() const { return routes_.everywhere(); }
-  // Whether what is sent there by this route is looked for by no reader: a producer that knew no route yet, or another one, chose that broker.
-  bool is_misdirected(const routing::Route& route, std::string_view topic, const remoting::Request& request,
-                      std::string_view broker) const;
+  boost::asio::awaitable<void> answer(ActiveRequest request);
   struct Writable {
     bool exists = false;  // the topic, where the route leads
     std::vector<routing::Queues> queues;
@@ -82,33 +64,21 @@ class NameService {
     std::vector<ClusterAnswer> answers;
     wire::Command last;  // the newest answer, whatever its code
   };
-  static constexpr std::size_t kKnownMax = 10'000;
 
   // Errors: of one that does not answer and whose last answer is not known. Without it clients would leave its queues.
-  boost::asio::awaitable<Result<Asked>> ask(std::vector<UpstreamPtr> whom, wire::Command request);
-  // Whether name servers do not name a broker that answers, as after a restart, and it is in what they said before of the same thing.
-  static boost::asio::awaitable<bool> have_forgotten(UpstreamPtr upstream, std::string before);
-  void remember(const std::string& key, const std::string& answer);
-  std::vector<UpstreamPtr> clusters_of(const routing::Route* sends, const routing::Route* reads) const;
+  boost::asio::awaitable<Result<Asked>> ask(std::vector<ClusterPtr> whom, wire::Command request);
+  std::vector<ClusterPtr> clusters_of(const routing::Route* sends, const routing::Route* reads) const;
   std::string why_none(const std::string& topic, const routing::Destination& destination,
                        const std::vector<routing::Queues>& all) const;
   View view_for(const remoting::Peer* client) const;
-  std::shared_ptr<const routing::Route> route_of(const routing::Request& request) const;
-  // Whether one of the brokers is meant that clients were told of for the topic, as far as is known.
-  using ToldOf = std::function<bool(const Upstream&, const BrokerDirectory::Brokers::value_type&)>;
-  bool any_told_of(std::string_view topic, const ToldOf& is_meant) const;
-  // Whether clients were told of a queue of the topic that this route writes, and its broker has a master.
-  bool takes_some(const routing::Route& route, std::string_view topic) const;
   // route: null for all clusters.
   boost::asio::awaitable<Result<std::vector<routing::Queues>>> queues_of_topic(std::string topic,
                                                                                const routing::Route* route);
 
-  Upstreams& upstreams_;
+  boost::asio::io_context& io_;
+  const Clusters& clusters_;
+  const RouteRules& rules_;
   Address address_;
-  routing::LiveRoutes routes_;
-  std::unordered_map<std::string, std::string> known_;  // the last answer, by cluster, code and topic
 };
-
-routing::Labels labels_of(const remoting::Peer& client);
 
 }  // namespace gantry::proxy

@@ -1,9 +1,8 @@
-#include "proxy/downstream/session.h"
-
 #include <gtest/gtest.h>
 
 #include <boost/asio/io_context.hpp>
 
+#include "proxy/upstream/upstream_session.h"
 #include "wire/bodies/heartbeat.h"
 #include "wire/codes.h"
 #include "wire/signature.h"
@@ -22,19 +21,18 @@ remoting::Request heartbeat(std::size_t bytes) {
 
 TEST(Session, GivenMoreThanAllMayKeepThenNothingIsKeptOfItUntilLessIsSaid) {
   boost::asio::io_context io;
-  remoting::Client brokers(io, {});
-  Endpoints endpoints({});
-  KeptBytes kept(1'000, 1'000);
-  auto session = std::make_shared<Session>(
-      nullptr, brokers, endpoints, kept, [](std::string_view) { return std::string(); }, [](std::uint64_t) {});
+  Clusters clusters([] {});
+  BrokerPool pool{clusters, Endpoints({}), KeptBytes(1'000, 1'000), {io, {}}, {io, {}}};
+  const KeptBytes& kept = pool.heartbeat_bytes;
+  auto session = std::make_shared<UpstreamSession>(nullptr, pool);
 
-  session->heartbeat({}, {{"orders", {{"127.0.0.1:1"}}}}, {}, heartbeat(2'000), 1s, true);
+  session->registration().heartbeat({}, {{"orders", {{"127.0.0.1:1"}}}}, {}, heartbeat(2'000), 1s, true);
   EXPECT_EQ(kept.now(), 0U);
-  EXPECT_TRUE(session->introduction().meetings_of("orders").empty());
+  EXPECT_TRUE(session->registration().introduction().meetings_of("orders").empty());
 
-  session->heartbeat({}, {{"orders", {{"127.0.0.1:1"}}}}, {}, heartbeat(500), 1s, true);
+  session->registration().heartbeat({}, {{"orders", {{"127.0.0.1:1"}}}}, {}, heartbeat(500), 1s, true);
   EXPECT_GE(kept.now(), 500U);
-  EXPECT_FALSE(session->introduction().meetings_of("orders").empty());
+  EXPECT_FALSE(session->registration().introduction().meetings_of("orders").empty());
 
   session.reset();
   EXPECT_EQ(kept.now(), 0U);
@@ -42,35 +40,33 @@ TEST(Session, GivenMoreThanAllMayKeepThenNothingIsKeptOfItUntilLessIsSaid) {
 
 TEST(Session, GivenRoomThenOneClientHasNotAllOfIt) {
   boost::asio::io_context io;
-  remoting::Client brokers(io, {});
-  Endpoints endpoints({});
-  KeptBytes kept(std::size_t{1} << 30, 256 * 1024);
-  const auto session = std::make_shared<Session>(
-      nullptr, brokers, endpoints, kept, [](std::string_view) { return std::string(); }, [](std::uint64_t) {});
+  Clusters clusters([] {});
+  BrokerPool pool{clusters, Endpoints({}), KeptBytes(std::size_t{1} << 30, 256 * 1024), {io, {}}, {io, {}}};
+  const KeptBytes& kept = pool.heartbeat_bytes;
+  const auto session = std::make_shared<UpstreamSession>(nullptr, pool);
 
-  session->heartbeat({}, {}, {}, heartbeat(1'000'000), 1s, true);
+  session->registration().heartbeat({}, {}, {}, heartbeat(1'000'000), 1s, true);
 
   EXPECT_EQ(kept.now(), 0U);
 }
 
 TEST(Session, GivenAClientWhoseGroupsHaveLeftThenNothingOfItCounts) {
   boost::asio::io_context io;
-  remoting::Client brokers(io, {});
-  Endpoints endpoints({});
-  KeptBytes kept(100'000, 100'000);
-  const auto session = std::make_shared<Session>(
-      nullptr, brokers, endpoints, kept, [](std::string_view) { return std::string(); }, [](std::uint64_t) {});
+  Clusters clusters([] {});
+  BrokerPool pool{clusters, Endpoints({}), KeptBytes(100'000, 100'000), {io, {}}, {io, {}}};
+  const KeptBytes& kept = pool.heartbeat_bytes;
+  const auto session = std::make_shared<UpstreamSession>(nullptr, pool);
   wire::HeartbeatData client;
   client.producer_data_set.emplace_back().group_name = "orders";
   remoting::Request said = heartbeat(0);
   said.command.body = wire::encode_body(client);
-  session->heartbeat({}, {}, {}, std::move(said), 1s, true);
+  session->registration().heartbeat({}, {}, {}, std::move(said), 1s, true);
   ASSERT_GT(kept.now(), 0U);
 
   remoting::Request leaves;
   leaves.command = wire::make_request(wire::request_code::kUnregisterClient);
   leaves.command.fields.set("producerGroup", "orders");
-  session->unregister(std::move(leaves), 1s);
+  session->registration().unregister(std::move(leaves), 1s);
 
   EXPECT_EQ(kept.now(), 0U);
 }
@@ -78,24 +74,23 @@ TEST(Session, GivenAClientWhoseGroupsHaveLeftThenNothingOfItCounts) {
 // A signature is of the body as it was: brokers would refuse another one.
 TEST(Session, GivenASignedHeartbeatWhenOneOfItsGroupsLeavesThenNothingOfItIsSaidToOthers) {
   boost::asio::io_context io;
-  remoting::Client brokers(io, {});
-  Endpoints endpoints({});
-  KeptBytes kept(100'000, 100'000);
-  const auto session = std::make_shared<Session>(
-      nullptr, brokers, endpoints, kept, [](std::string_view) { return std::string(); }, [](std::uint64_t) {});
+  Clusters clusters([] {});
+  BrokerPool pool{clusters, Endpoints({}), KeptBytes(100'000, 100'000), {io, {}}, {io, {}}};
+  const KeptBytes& kept = pool.heartbeat_bytes;
+  const auto session = std::make_shared<UpstreamSession>(nullptr, pool);
   wire::HeartbeatData client;
   client.producer_data_set.emplace_back().group_name = "orders";
   client.producer_data_set.emplace_back().group_name = "bills";
   remoting::Request said = heartbeat(0);
   said.command.body = wire::encode_body(client);
   wire::sign(said.command, {"user", "secret", {}});
-  session->heartbeat({}, {}, {}, std::move(said), 1s, true);
+  session->registration().heartbeat({}, {}, {}, std::move(said), 1s, true);
   ASSERT_GT(kept.now(), 0U);
 
   remoting::Request leaves;
   leaves.command = wire::make_request(wire::request_code::kUnregisterClient);
   leaves.command.fields.set("producerGroup", "orders");
-  session->unregister(std::move(leaves), 1s);
+  session->registration().unregister(std::move(leaves), 1s);
 
   EXPECT_EQ(kept.now(), 0U);
 }

@@ -1,4 +1,4 @@
-#include "proxy/router/held_messages.h"
+#include "proxy/upstream/held_messages.h"
 
 #include <utility>
 #include <vector>

@@ -1,0 +1,30 @@
+#include "proxy/admin/request_recorder.h"
+
+#include <utility>
+
+namespace gantry::proxy {
+
+Result<void> RequestRecorder::open_access_log(const AccessLogConfig& config) {
+  auto opened = AccessLog::open(config);
+  if (!opened) return std::unexpected(opened.error());
+  access_log_ = std::move(*opened);
+  return {};
+}
+
+void RequestRecorder::record(ActiveRequest& request, std::string_view broker) {
+  if (request.is_internal) return;
+  const Cluster* owner = broker.empty() ? nullptr : clusters_.owner(broker);
+  const std::string_view cluster = owner == nullptr ? std::string_view() : owner->name;
+  if (std::exchange(request.is_recorded, true)) {
+    if (access_log_) access_log_->goes_to(request.reply, cluster, broker);
+    return;
+  }
+  const std::string_view topic = request.topic();
+  // Lookups are not counted by topic, because mistyped names would use up the limited number of series.
+  const bool is_lookup = request.kind().answered_by == AnsweredBy::name_server;
+  request.reply.came_at(request.received_us);
+  traffic_.begin(request, is_lookup ? std::string_view() : topic, cluster);
+  if (access_log_) access_log_->begin(request, {topic, cluster, broker});
+}
+
+}  // namespace gantry::proxy

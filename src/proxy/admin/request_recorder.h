@@ -1,0 +1,30 @@
+// Enters client requests in the metrics and the access log. It outlives every request.
+#pragma once
+
+#include <memory>
+#include <string_view>
+
+#include "proxy/admin/access_log.h"
+#include "proxy/admin/traffic.h"
+#include "proxy/discovery/clusters.h"
+#include "proxy/protocol/active_request.h"
+
+namespace gantry::proxy {
+
+class RequestRecorder {
+ public:
+  explicit RequestRecorder(const Clusters& clusters) : clusters_(clusters) {}
+
+  Result<void> open_access_log(const AccessLogConfig& config);
+  // Call it once the broker is known, or with an empty name if there is none. After several calls for one request, the
+  // metrics have the first broker's cluster and the access log has the last broker.
+  void record(ActiveRequest& request, std::string_view broker);
+  const Traffic& traffic() const { return traffic_; }
+
+ private:
+  const Clusters& clusters_;
+  Traffic traffic_;
+  std::unique_ptr<AccessLog> access_log_;  // Null when disabled.
+};
+
+}  // namespace gantry::proxy

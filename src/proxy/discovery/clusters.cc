@@ -1,0 +1,187 @@
+#include "proxy/discovery/clusters.h"
+
+#include <algorithm>
+#include <iterator>
+
+namespace gantry::proxy {
+
+namespace {
+
+const wire::BrokerData* find_broker(const Cluster& cluster, std::string_view name) {
+  const auto& brokers = cluster.discovery->brokers();
+  const auto found = brokers.find(name);
+  return found == brokers.end() ? nullptr : &found->second;
+}
+
+void update_labels(Cluster& cluster) {
+  cluster.labels.clear();
+  for (const auto& [name, broker] : cluster.discovery->brokers()) {
+    routing::Labels& labels = cluster.labels[name] = {{"broker", name}, {"cluster", broker.cluster}};
+    if (broker.zone_name) labels.emplace("zone", *broker.zone_name);
+  }
+}
+
+}  // namespace
+
+routing::Labels Cluster::labels_of(std::string_view broker) const {
+  const auto found = labels.find(broker);
+  return found == labels.end() ? routing::Labels{{"broker", std::string(broker)}} : found->second;
+}
+
+std::vector<std::string> Cluster::masters() const {
+  std::vector<std::string> addresses;
+  for (const auto& [broker_name, broker] : discovery->brokers()) {
+    if (const std::string* master = rocketmq::master_of(broker)) addresses.push_back(*master);
+  }
+  return addresses;
+}
+
+const std::string* broker_address(const wire::BrokerData& broker, bool reads) {
+  if (const std::string* master = rocketmq::master_of(broker)) return master;
+  const bool slave_serves = (reads || broker.enable_acting_master) && !broker.broker_addrs.empty();
+  return slave_serves ? &broker.broker_addrs.begin()->second : nullptr;
+}
+
+std::string no_such_broker(std::string_view name) {
+  return fmt::format("broker {} is not known to the name servers, or has no master", name);
+}
+
+void Clusters::use(std::vector<ClusterPtr> clusters) {
+  const auto previous = std::exchange(all_, std::move(clusters));
+  on_demand_ = all_.size() == 1 ? all_.front()->discovery->on_demand() : nullptr;
+  for (const ClusterPtr& cluster : all_) {
+    if (std::ranges::find(previous, cluster) != previous.end()) continue;
+    if (tls_) cluster->discovery->use_tls(tls_);
+    update_labels(*cluster);
+    cluster->discovery->start([this, added = cluster.get()] { updated(*added); });
+  }
+  for (const ClusterPtr& cluster : previous) {
+    if (std::ranges::find(all_, cluster) == all_.end()) cluster->discovery->stop();
+  }
+}
+
+void Clusters::use_tls(std::shared_ptr<net::TlsContext> tls) {
+  tls_ = std::move(tls);
+  for (const ClusterPtr& cluster : all_) cluster->discovery->use_tls(tls_);
+}
+
+bool Clusters::any_pending() const {
+  return std::ranges::any_of(
+      all_, [](const auto& cluster) { return cluster->discovery->state() == DiscoveryState::pending; });
+}
+
+bool Clusters::has_missing_brokers() const {
+  return std::ranges::any_of(all_, [](const auto& cluster) { return cluster->discovery->has_missing_brokers(); });
+}
+
+const Cluster* Clusters::owner(std::string_view broker) const {
+  for (const ClusterPtr& cluster : all_) {
+    const BrokerPresence presence = cluster->discovery->presence(broker);
+    if (presence == BrokerPresence::retained) return owner_of_retained(*cluster, broker);
+    if (presence != BrokerPresence::unknown) return cluster.get();
+    if (cluster->discovery->state() == DiscoveryState::pending) break;
+  }
+  return nullptr;
+}
+
+// The broker has moved if another cluster now lists it at the same address.
+const Cluster* Clusters::owner_of_retained(const Cluster& former, std::string_view broker) const {
+  const auto address_in = [&](const Cluster& cluster) {
+    const wire::BrokerData* data = find_broker(cluster, broker);
+    return data == nullptr ? nullptr : broker_address(*data, false);
+  };
+  const std::string* address = address_in(former);
+  for (const ClusterPtr& cluster : all_) {
+    if (cluster->discovery->presence(broker) != BrokerPresence::listed) continue;
+    const std::string* listed = address_in(*cluster);
+    if (listed != nullptr && address != nullptr && *listed == *address) return cluster.get();
+  }
+  return &former;
+}
+
+const wire::BrokerData* Clusters::find(std::string_view broker) const {
+  const Cluster* cluster = all_.size() == 1 ? all_.front().get() : owner(broker);
+  return cluster == nullptr ? nullptr : find_broker(*cluster, broker);
+}
+
+const std::string* Clusters::address(std::string_view broker, bool reads) const {
+  const wire::BrokerData* data = find(broker);
+  return data == nullptr ? nullptr : broker_address(*data, reads);
+}
+
+const std::string* Clusters::master(std::string_view broker) const {
+  const wire::BrokerData* data = find(broker);
+  return data == nullptr ? nullptr : rocketmq::master_of(*data);
+}
+
+std::vector<std::string> Clusters::masters() const {
+  std::vector<std::string> addresses;
+  for (const ClusterPtr& cluster : all_) std::ranges::move(cluster->masters(), std::back_inserter(addresses));
+  return addresses;
+}
+
+Clusters::Location Clusters::locate(std::string_view address) const {
+  for (const ClusterPtr& cluster : all_) {
+    for (const auto& [name, broker] : cluster->discovery->brokers()) {
+      if (std::ranges::any_of(broker.broker_addrs, [&](const auto& entry) { return entry.second == address; }))
+        return {cluster->name, name};
+    }
+  }
+  return {};
+}
+
+std::optional<std::set<std::string_view>> Clusters::all_addresses() const {
+  std::set<std::string_view> addresses;
+  for (const ClusterPtr& cluster : all_) {
+    if (cluster->discovery->state() != DiscoveryState::live) return std::nullopt;
+    for (const auto& [name, broker] : cluster->discovery->brokers()) {
+      for (const auto& [id, address] : broker.broker_addrs) addresses.insert(address);
+    }
+  }
+  return addresses;
+}
+
+bool Clusters::any_broker_of(std::string_view topic, const BrokerPredicate& predicate) const {
+  for (const ClusterPtr& cluster : all_) {
+    for (const auto& [name, broker] : cluster->discovery->brokers()) {
+      if (predicate(*cluster, broker) && cluster->discovery->has_cached_route(topic, name)) return true;
+    }
+  }
+  return false;
+}
+
+void Clusters::refresh(Discovery::Done done) {
+  struct Countdown {
+    std::size_t remaining;
+    Discovery::Done done;
+  };
+  const auto count_down = [state = std::make_shared<Countdown>(all_.size() + 1, std::move(done))] {
+    if (--state->remaining == 0) state->done();
+  };
+  for (const ClusterPtr& cluster : all_) cluster->discovery->refresh(count_down);
+  count_down();
+}
+
+void Clusters::wait_for_broker(std::string broker, bool reads, Discovery::Done done) {
+  const auto position =
+      waiters_.insert(waiters_.end(), std::make_shared<Waiter>(std::move(broker), reads, std::move(done)));
+  refresh([this, position, waiter = *position] {
+    if (!waiter->done) return;  // updated() has already removed it.
+    waiters_.erase(position);
+    std::exchange(waiter->done, nullptr)();
+  });
+}
+
+void Clusters::updated(Cluster& cluster) {
+  update_labels(cluster);
+  on_update_();
+  std::vector<Discovery::Done> ready;
+  waiters_.remove_if([&](const auto& waiter) {
+    if (address(waiter->broker, waiter->reads) == nullptr) return false;
+    ready.push_back(std::exchange(waiter->done, nullptr));
+    return true;
+  });
+  for (Discovery::Done& done : ready) done();
+}
+
+}  // namespace gantry::proxy

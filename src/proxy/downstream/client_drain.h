@@ -1,0 +1,59 @@
+// The steps that move one client off a stopping proxy. It exists from the start of the drain until the client's broker
+// connections close. Draining decides when each step happens.
+#pragma once
+
+#include <chrono>
+#include <memory>
+#include <optional>
+#include <string_view>
+#include <vector>
+
+#include "proxy/upstream/upstream_session.h"
+
+namespace gantry::proxy {
+
+inline constexpr std::string_view kStoppingRemark = "this proxy is stopping: connect again";
+
+class ClientDrain : public std::enable_shared_from_this<ClientDrain> {
+ public:
+  using Clock = std::chrono::steady_clock;
+
+  explicit ClientDrain(std::shared_ptr<UpstreamSession> session) : session_(std::move(session)) {}
+  ~ClientDrain() { session_->on_idle(nullptr); }
+  ClientDrain(const ClientDrain&) = delete;
+  ClientDrain& operator=(const ClientDrain&) = delete;
+
+  UpstreamSession& session() const { return *session_; }
+  void record_activity() { last_activity_ = Clock::now(); }
+  Clock::time_point last_activity() const { return last_activity_; }
+
+  // Step 1, for clients that support it: respond with GO_AWAY.
+  bool supports_go_away() const;
+  void send_go_away(remoting::Reply reply);
+  // A signed producer's GO_AWAY is delayed. Call continue_go_away() about every 100 ms meanwhile.
+  bool is_go_away_delayed() const { return !delayed_.empty(); }
+  void continue_go_away();
+  std::optional<Clock::time_point> go_away_sent_at() const { return go_away_sent_at_; }
+
+  // Step 2: close the client's connection.
+  void close_after_next_response();
+  void close_when_idle();
+  void close_now();
+
+  // Step 3, after the client has disconnected: keep its group memberships until it is back through another proxy.
+  bool can_keep_membership() const;
+  // Closes each broker connection where the client has registered again, because it would count twice.
+  void release_duplicate_memberships();
+  void on_broker_request(const remoting::Request& request);
+
+ private:
+  const Introduction& introduction() const { return session_->registration().introduction(); }
+
+  const std::shared_ptr<UpstreamSession> session_;
+  std::vector<remoting::Reply> delayed_;
+  Clock::time_point last_activity_, delayed_since_;
+  std::optional<Clock::time_point> go_away_sent_at_;
+  bool closed_by_proxy_ = false;
+};
+
+}  // namespace gantry::proxy

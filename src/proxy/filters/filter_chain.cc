@@ -1,0 +1,56 @@
+#include "proxy/filters/filter_chain.h"
+
+#include <ranges>
+
+#include "proxy/protocol/named_broker.h"
+#include "proxy/upstream/upstream_session.h"
+
+namespace gantry::proxy {
+
+std::shared_ptr<FilterChain> FilterChain::create(const FilterStage& stage, std::shared_ptr<UpstreamSession> session) {
+  std::shared_ptr<FilterChain> chain(new FilterChain(stage, std::move(session)));
+  for (const FilterFactory& factory : stage.factories)
+    chain->filters_.push_back(factory(FilterContext(chain, chain->filters_.size())));
+  return chain;
+}
+
+void FilterChain::run_from(std::size_t position, ActiveRequest&& request) {
+  for (; position < filters_.size(); ++position) {
+    if (filters_[position]->on_request(request) == FilterStatus::stop) return;
+  }
+  stage_.route(std::move(request));
+}
+
+FilterStatus FilterChain::on_broker_request(remoting::Request& request, std::string_view broker) {
+  for (const auto& filter : filters_ | std::views::reverse) {
+    if (filter->on_broker_request(request, broker) == FilterStatus::stop) return FilterStatus::stop;
+  }
+  return FilterStatus::next;
+}
+
+void FilterChain::close() {
+  for (const auto& filter : filters_) filter->on_close();
+  std::exchange(filters_, {}).clear();  // A filter's destructor may still use the chain.
+}
+
+const std::shared_ptr<remoting::Peer>& FilterContext::client() const { return chain_->session_->client(); }
+
+ActiveRequest FilterContext::take(ActiveRequest& request) const {
+  chain_->stage_.recorder.record(request, request.broker_name());
+  return std::move(request);
+}
+
+void FilterContext::resume(ActiveRequest&& request) const { chain_->run_from(position_ + 1, std::move(request)); }
+
+void FilterContext::call(wire::Command request, std::optional<std::string> broker, OnResponse on_response) const {
+  ActiveRequest active;
+  active.reply = remoting::Reply(request, std::move(on_response));
+  active.broker = broker ? std::move(broker) : named_broker(request);
+  active.command = std::move(request);
+  active.from = client();
+  active.session = chain_->session_;
+  active.is_internal = true;
+  resume(std::move(active));
+}
+
+}  // namespace gantry::proxy

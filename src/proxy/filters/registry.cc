@@ -1,0 +1,17 @@
+#include "proxy/filters/registry.h"
+
+namespace gantry::proxy {
+
+Result<std::vector<FilterFactory>> make_filters(const FilterEnvironment& environment) {
+  const Config& config = environment.config;
+  std::vector<FilterFactory> filters;
+  filters.push_back(offset_query_filter());
+  // The filters below see the group names that the brokers use.
+  if (!config.consumer_groups.empty()) filters.push_back(group_rename_filter(config));
+  filters.push_back(request_reply_filter());
+  filters.push_back(member_list_filter());
+  filters.push_back(transaction_check_filter());
+  return filters;
+}
+
+}  // namespace gantry::proxy

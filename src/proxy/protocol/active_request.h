@@ -1,0 +1,36 @@
+// A request on its way through the pipeline: downstream, filters, router, upstream.
+#pragma once
+
+#include <cstdint>
+#include <memory>
+#include <optional>
+#include <string>
+#include <string_view>
+
+#include "proxy/protocol/request_table.h"
+#include "remoting/server.h"
+
+namespace gantry::proxy {
+
+class UpstreamSession;
+
+// Each stage either responds through `reply` or moves the request to a later stage.
+struct ActiveRequest : remoting::Request {
+  // The client's broker connections. Never null, but closed once the client has disconnected.
+  std::shared_ptr<UpstreamSession> session;
+  // The broker named by the request, or else by the port that it arrived on.
+  std::optional<std::string> broker;
+  // The router can move a send to another broker. If a filter sets this, the router stores that broker's name here.
+  std::shared_ptr<std::string> chosen_broker;
+  std::int64_t received_us = 0;    // On Traffic::clock_us().
+  bool is_on_broker_port = false;  // Arrived on a port dedicated to one broker.
+  bool is_recorded = false;        // Already counted in the metrics and the access log.
+  bool is_internal = false;        // Issued by a filter, not by the client.
+
+  const RequestKind& kind() const { return kind_of(command.code); }
+  // The topic in the header, or empty. Valid until the header changes.
+  std::string_view topic() const { return command.fields.get(kind().topic_field); }
+  std::string_view broker_name() const { return broker ? std::string_view(*broker) : std::string_view(); }
+};
+
+}  // namespace gantry::proxy

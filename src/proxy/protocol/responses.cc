@@ -1,0 +1,38 @@
+#include "proxy/protocol/responses.h"
+
+#include <utility>
+
+#include "wire/codes.h"
+#include "wire/headers/pull.h"
+
+namespace gantry::proxy {
+
+namespace rc = wire::response_code;
+
+bool was_not_executed(const Error& error) {
+  return error.code == Errc::unavailable || error.code == Errc::resource_exhausted;
+}
+
+wire::Command transport_failure(std::string_view peer, const Error& error) {
+  // A timeout must not become SYSTEM_BUSY, which tells a proxy in front of this one that nothing was stored.
+  const bool is_unknown = !was_not_executed(error);
+  return wire::make_response({}, is_unknown ? rc::kSystemError : remoting::to_response_code(error.code),
+                             fmt::format("the proxy has no answer of the {}{}: {}", peer,
+                                         is_unknown ? ", and whether it was done is unknown" : "", error.message));
+}
+
+wire::Command empty_pull_response(std::int64_t offset, std::string_view remark) {
+  auto response = wire::make_response({}, rc::kPullNotFound, remark);
+  wire::encode_header(wire::PullMessageResponseHeader{.next_begin_offset = offset, .max_offset = offset},
+                      response.fields);
+  return response;
+}
+
+void respond_with_body(remoting::Reply& reply, Result<std::string> body) {
+  if (!body) return reply.fail(body.error());
+  auto response = reply.response(rc::kSuccess);
+  response.body = std::move(*body);
+  reply.send(std::move(response));
+}
+
+}  // namespace gantry::proxy

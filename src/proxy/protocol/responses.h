@@ -1,0 +1,25 @@
+// Responses that the proxy builds itself.
+#pragma once
+
+#include <cstdint>
+#include <string>
+#include <string_view>
+
+#include "base/error.h"
+#include "remoting/server.h"
+
+namespace gantry::proxy {
+
+// Whether a transport error proves that the peer did not execute the request.
+bool was_not_executed(const Error& error);
+
+// The retryable response for a request that `peer` ("broker" or "client") did not respond to.
+wire::Command transport_failure(std::string_view peer, const Error& error);
+
+// A pull response without messages. The consumer pulls from `offset` again at once.
+wire::Command empty_pull_response(std::int64_t offset, std::string_view remark);
+
+// Sends SUCCESS with the body, or the error.
+void respond_with_body(remoting::Reply& reply, Result<std::string> body);
+
+}  // namespace gantry::proxy

@@ -1,0 +1,104 @@
+#include "proxy/router/group_router.h"
+
+#include <spdlog/spdlog.h>
+
+#include <utility>
+#include <vector>
+
+#include "net/spawn.h"
+#include "proxy/protocol/responses.h"
+#include "proxy/router/audience.h"
+#include "proxy/router/fan_out.h"
+#include "rocketmq/wakeup.h"
+#include "wire/codes.h"
+
+namespace gantry::proxy {
+
+namespace asio = boost::asio;
+namespace rc = wire::response_code;
+
+void GroupRouter::heartbeat(ActiveRequest&& request) {
+  Registration& registration = request.session->registration();
+  if (!request.session->has_client() || registration.reply_if_duplicate(request)) return;
+  auto client = read_heartbeat(request.command.body);
+  if (!client) {
+    // Clients hardly report this, although they will receive no messages.
+    if (invalid_heartbeat_log_.admit())
+      spdlog::warn("proxy: {}: heartbeat refused: {}", request.from->address(), client.error().message);
+    return request.reply.fail(client.error());
+  }
+  if (!request.broker)
+    return net::spawn(context_.io, "a heartbeat", broadcast_heartbeat(std::move(request), std::move(*client)));
+
+  // On a broker's own port, the client registers with that broker only.
+  const std::string* address = context_.clusters.address(*request.broker, true);
+  if (address == nullptr) return request.reply.send(rc::kServiceNotAvailable, no_such_broker(*request.broker));
+  registration.heartbeat({*address}, {}, {}, std::move(request), context_.config.request_timeout, !client->without_sub);
+}
+
+asio::awaitable<void> GroupRouter::broadcast_heartbeat(ActiveRequest request, wire::HeartbeatData client) {
+  UpstreamSession& session = *request.session;
+  Registration& registration = session.registration();
+  const bool is_full = !client.without_sub;
+  Audience audience =
+      co_await audience_of(std::move(client), registration.introduction().topics(), context_.clusters.all());
+  if (!session.has_client() || registration.reply_if_duplicate(request)) co_return;
+  // The client must not stay a member on brokers that have left every cluster.
+  if (const auto known = context_.clusters.all_addresses())
+    session.close_if([&](const std::string& address, const auto&) { return !known->contains(address); });
+  registration.heartbeat(audience.addresses, std::move(audience.meetings), std::move(audience.homes),
+                         std::move(request), context_.config.request_timeout, is_full);
+}
+
+void GroupRouter::unregister(ActiveRequest&& request) {
+  UpstreamSession& session = *request.session;
+  if (session.has_client()) session.registration().unregister(std::move(request), context_.config.request_timeout);
+}
+
+void GroupRouter::list_members(ActiveRequest&& request) {
+  const std::string_view group = request.command.fields.get("consumerGroup");
+  std::set<std::string> addresses;  // Stays empty before the connection's first heartbeat.
+  for (const MeetingPlace& candidates : request.session->registration().introduction().meetings_of(group)) {
+    if (const std::string* address = best_informed(candidates)) addresses.insert(*address);
+  }
+  if (addresses.size() == 1) return context_.dispatcher.forward(*addresses.begin(), std::move(request));
+  net::spawn(context_.io, "a member list", merge_member_lists(std::move(request), std::move(addresses)));
+}
+
+// Prefers a broker that has been up long enough to have every member's heartbeat. Null if none is healthy.
+const std::string* GroupRouter::best_informed(const MeetingPlace& addresses) {
+  const std::string* fallback = nullptr;
+  for (const std::string& address : addresses) {
+    const Endpoint& endpoint = context_.pool.endpoints.at(address);
+    if (endpoint.health.is_ejected() || context_.clusters.locate(address).broker.empty()) continue;
+    const auto up_since_ms = endpoint.up_since_ms();
+    if (up_since_ms && steady_now_ms() - *up_since_ms >= context_.config.members_known_after.count()) return &address;
+    if (fallback == nullptr) fallback = &address;
+  }
+  return fallback;
+}
+
+asio::awaitable<void> GroupRouter::merge_member_lists(ActiveRequest request, std::set<std::string> addresses) {
+  const auto busy = request.session->keep_busy();
+  if (context_.clusters.masters().empty()) {
+    const auto refreshed = std::make_shared<rocketmq::Wakeup>(context_.io);
+    context_.clusters.refresh([refreshed] { refreshed->notify(); });
+    co_await refreshed->wait(rocketmq::kUntilWoken);
+  }
+  std::vector<BrokerAt> brokers;
+  for (const ClusterPtr& cluster : context_.clusters.all()) {
+    for (const auto& [name, broker] : cluster->discovery->brokers()) {
+      const std::string* address = broker_address(broker, true);
+      if (address == nullptr || context_.pool.endpoints.at(*address).health.is_ejected()) continue;
+      if (addresses.empty() || addresses.contains(*address)) brokers.push_back({cluster, name, *address});
+    }
+  }
+  if (brokers.empty() || brokers.size() < addresses.size())
+    co_return request.reply.send(rc::kServiceNotAvailable, "a broker that knows members of the group is unavailable");
+  auto responses = co_await fan_out(context_.pool.shared, request.command, std::move(brokers));
+  if (!responses) co_return request.reply.fail(responses.error());
+  if (responses->answers.empty()) co_return request.reply.send(std::move(*responses->refusal));
+  respond_with_body(request.reply, merge_lists(responses->answers));
+}
+
+}  // namespace gantry::proxy

@@ -1,0 +1,24 @@
+// What the parts of the router work with. All of it outlives the requests.
+#pragma once
+
+#include <boost/asio/io_context.hpp>
+
+#include "proxy/admin/request_recorder.h"
+#include "proxy/config/config.h"
+#include "proxy/discovery/clusters.h"
+#include "proxy/router/route_rules.h"
+#include "proxy/upstream/dispatcher.h"
+
+namespace gantry::proxy {
+
+struct RouterContext {
+  boost::asio::io_context& io;
+  const Config& config;
+  Clusters& clusters;
+  const RouteRules& rules;
+  BrokerPool& pool;
+  Dispatcher& dispatcher;
+  RequestRecorder& recorder;
+};
+
+}  // namespace gantry::proxy

@@ -1,0 +1,29 @@
+// The upstream state that all clients share. It outlives every session.
+#pragma once
+
+#include <cstdint>
+#include <memory>
+#include <unordered_map>
+
+#include "proxy/discovery/clusters.h"
+#include "proxy/upstream/endpoints.h"
+#include "proxy/upstream/kept_bytes.h"
+#include "remoting/client.h"
+
+namespace gantry::proxy {
+
+class UpstreamSession;
+
+struct BrokerPool {
+  Clusters& clusters;
+  Endpoints endpoints;
+  // Limits the heartbeats kept for replay, in total and per client. One usually takes a few KiB.
+  KeptBytes heartbeat_bytes{std::size_t{256} * 1024 * 1024, 256 * 1024};
+  // Opens the sessions' connections and sends the health probes.
+  remoting::Client transport;
+  // For requests without a client identity. Their timeouts close connections, which a probe would misread.
+  remoting::Client shared;
+  std::unordered_map<std::uint64_t, std::weak_ptr<UpstreamSession>> session_by_connection{};
+};
+
+}  // namespace gantry::proxy

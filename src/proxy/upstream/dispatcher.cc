@@ -1,0 +1,155 @@
+#include "proxy/upstream/dispatcher.h"
+
+#include <algorithm>
+#include <boost/asio/steady_timer.hpp>
+#include <map>
+#include <utility>
+
+#include "base/parse_number.h"
+#include "proxy/protocol/named_broker.h"
+#include "proxy/protocol/responses.h"
+#include "queueing/topic_names.h"
+#include "wire/codes.h"
+
+namespace gantry::proxy {
+
+namespace rc = wire::response_code;
+
+namespace {
+
+// Zero unless the request is a long poll.
+std::chrono::milliseconds long_poll_time(const ActiveRequest& request) {
+  constexpr std::int64_t kWaitMsMax = 600'000;
+  const std::string_view field = request.kind().waits_field;
+  std::int64_t wait_ms = 0;
+  if (field.empty() || !parse_number(request.command.fields.get(field), wait_ms)) return {};
+  return std::chrono::milliseconds(std::clamp<std::int64_t>(wait_ms, 0, kWaitMsMax));
+}
+
+remoting::ResponseCallback relay_to(remoting::Reply reply) {
+  return [reply = std::move(reply)](Result<wire::Command>&& result) mutable {
+    reply.send(result ? std::move(*result) : transport_failure("broker", result.error()));
+  };
+}
+
+}  // namespace
+
+Dispatcher::Dispatcher(boost::asio::io_context& io, BrokerPool& pool, std::chrono::milliseconds timeout)
+    : io_(io),
+      pool_(pool),
+      timeout_(timeout),
+      held_(io),
+      health_checks_(
+          io, pool.endpoints, pool.transport, [this](const std::string& address) { on_ejected(address); },
+          [this](const std::string& address) { held_.answers(address); },
+          [this](const std::string& address) { on_sends_stalled(address); }) {}
+
+void Dispatcher::forward(const std::string& address, ActiveRequest&& request) {
+  UpstreamSession& session = *request.session;
+  if (!session.has_client()) return forward_without_client(address, std::move(request));
+  const bool is_send = routing::routed_as(request.command.code) == routing::kSends;
+  const auto wait = is_send ? std::chrono::milliseconds(0) : long_poll_time(request);
+  if (is_foreign_retry_topic(address, request)) return hide_foreign_retries(std::move(request), wait);
+  if (is_send && !request.command.is_oneway() && admit(address, request.command) != Admission::send)
+    return send(address, request.session, std::move(request.command), relay_to(std::move(request.reply)));
+  const Endpoint::Load load{.bytes = request.command.body.size(), .waits = wait.count() > 0, .stores = is_send};
+  session.forward(address, std::move(request), timeout_ + wait, load);
+}
+
+void Dispatcher::send(const std::string& address, const std::shared_ptr<UpstreamSession>& session,
+                      wire::Command message, remoting::ResponseCallback on_result) {
+  if (!session->has_client()) return on_result(fail(Errc::cancelled, "the client has disconnected"));
+  const Admission admission = admit(address, message);
+  if (admission == Admission::send) return session->send(address, std::move(message), timeout_, std::move(on_result));
+  if (admission == Admission::reject) {
+    ++pool_.endpoints.at(address).refused;
+    return on_result(fail(Errc::unavailable, "broker {} answers, but stores no messages", address));
+  }
+  std::string id = unique_id_of(message);
+  held_.hold(address, std::move(id),
+             [this, address, session, busy = session->keep_busy(), message = std::move(message),
+              on_result = std::move(on_result)](bool has_recovered) mutable {
+               if (has_recovered) return send(address, session, std::move(message), std::move(on_result));
+               on_result(std::unexpected(Error{Errc::unavailable, no_answers(address)}));
+             });
+}
+
+// Rejecting a message only helps if the producer can retry on another broker. Otherwise the message waits.
+Dispatcher::Admission Dispatcher::admit(const std::string& address, const wire::Command& message) {
+  Endpoint& endpoint = pool_.endpoints.at(address);
+  const std::int64_t now_ms = steady_now_ms();
+  const bool sends_stall = endpoint.storing.refuses(now_ms);
+  const bool hangs = endpoint.health.refuses(now_ms) && !endpoint.refuses_connections;
+  if (!sends_stall && !hangs) return Admission::send;
+  if (has_healthy_alternative(message.fields.get(kind_of(message.code).topic_field), address))
+    return sends_stall ? Admission::reject : Admission::send;
+  return hangs && !held_.was_in_vain(unique_id_of(message)) ? Admission::hold : Admission::send;
+}
+
+bool Dispatcher::has_healthy_alternative(std::string_view topic, std::string_view address) const {
+  const std::int64_t now_ms = steady_now_ms();
+  return pool_.clusters.any_broker_of(topic, [&](const Cluster&, const wire::BrokerData& broker) {
+    const std::string* other = broker_address(broker, false);
+    return other != nullptr && *other != address && !pool_.endpoints.gives_no_answers(*other, true, now_ms);
+  });
+}
+
+// A client's last one-way requests and a filter's cleanup still matter. Nobody waits for the other requests.
+void Dispatcher::forward_without_client(const std::string& address, ActiveRequest&& request) {
+  if (request.command.is_oneway()) {
+    pool_.shared.oneway(address, std::move(request.command));
+    request.reply.send(rc::kSuccess);
+  } else if (request.is_internal) {
+    pool_.shared.call(address, std::move(request.command), timeout_, relay_to(std::move(request.reply)));
+  }
+}
+
+// Two applications in different clusters can use the same group name. The merged route of the retry topic then lists
+// both clusters, but each application must only use its own.
+bool Dispatcher::is_foreign_retry_topic(const std::string& address, const ActiveRequest& request) const {
+  if (pool_.clusters.all().size() < 2) return false;
+  const std::string_view topic = request.topic();
+  if (!topic.starts_with(queueing::kRetryPrefix)) return false;
+  const std::string_view group = topic.substr(queueing::kRetryPrefix.size());
+  return !request.session->registration().introduction().is_at_home(group, pool_.clusters.locate(address).cluster);
+}
+
+void Dispatcher::hide_foreign_retries(ActiveRequest&& request, std::chrono::milliseconds wait) {
+  static constexpr std::string_view kRemark = "this retry queue belongs to another application's group of that name";
+  if (wait.count() == 0) return request.reply.send(rc::kServiceNotAvailable, kRemark);
+  std::int64_t offset = 0;
+  parse_number(request.command.fields.get("queueOffset"), offset);
+  const auto timer = std::make_shared<boost::asio::steady_timer>(io_, wait);
+  timer->async_wait([timer, offset, reply = std::move(request.reply)](const boost::system::error_code&) mutable {
+    reply.send(empty_pull_response(offset, kRemark));
+  });
+}
+
+std::vector<std::shared_ptr<UpstreamSession>> Dispatcher::sessions_at(const std::string& address) const {
+  std::vector<std::shared_ptr<UpstreamSession>> sessions;
+  for (const auto& [id, weak] : pool_.session_by_connection) {
+    auto session = weak.lock();
+    if (!session) continue;
+    const auto found = session->connections().find(address);
+    if (found != session->connections().end() && found->second->peer->id() == id)
+      sessions.push_back(std::move(session));
+  }
+  return sessions;
+}
+
+// Fails the requests now. After 3 s a client would close its connection, which also serves the healthy brokers.
+void Dispatcher::on_ejected(const std::string& address) {
+  for (const auto& session : sessions_at(address)) session->abort(address);
+}
+
+void Dispatcher::on_sends_stalled(const std::string& address) {
+  std::map<std::string, bool> by_topic;
+  const auto can_retry_elsewhere = [&](const std::string& topic) {
+    const auto [entry, is_new] = by_topic.try_emplace(topic);
+    if (is_new) entry->second = has_healthy_alternative(topic, address);
+    return entry->second;
+  };
+  for (const auto& session : sessions_at(address)) session->fail_sends(address, can_retry_elsewhere);
+}
+
+}  // namespace gantry::proxy
