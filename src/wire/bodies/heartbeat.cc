@@ -36,6 +36,20 @@ Result<void> check_consumer(const ConsumerData& consumer, const HeartbeatLimits&
   return result;
 }
 
+// The C++ client writes an enum as its ordinal, which fastjson accepts.
+void name_ordinal(std::string& value, std::initializer_list<std::string_view> names) {
+  const auto ordinal = parse_number<std::size_t>(value);
+  if (ordinal && *ordinal < names.size()) value = names.begin()[*ordinal];
+}
+
+void name_ordinals(ConsumerData& consumer) {
+  name_ordinal(consumer.consume_type, {kConsumeActively, kConsumePassively, kConsumePop});
+  name_ordinal(consumer.message_model, {kBroadcasting, kClustering});
+  name_ordinal(consumer.consume_from_where,
+               {kConsumeFromLastOffset, "CONSUME_FROM_LAST_OFFSET_AND_FROM_MIN_WHEN_BOOT_FIRST", "CONSUME_FROM_MIN_OFFSET",
+                "CONSUME_FROM_MAX_OFFSET", kConsumeFromFirstOffset, kConsumeFromTimestamp});
+}
+
 }  // namespace
 
 GANTRY_WIRE_BODY(SubscriptionData);
@@ -55,7 +69,8 @@ Result<HeartbeatData> decode_heartbeat(std::string_view body, const HeartbeatLim
   for (const ProducerData& producer : heartbeat->producer_data_set) {
     if (result) result = check_name("producer group", producer.group_name, limits);
   }
-  for (const ConsumerData& consumer : heartbeat->consumer_data_set) {
+  for (ConsumerData& consumer : heartbeat->consumer_data_set) {
+    name_ordinals(consumer);
     if (result) result = check_consumer(consumer, limits);
   }
   if (!result) return std::unexpected(result.error());
