@@ -84,6 +84,17 @@ Result<void> check(const Config& config) {
 
 }  // namespace
 
+Result<void> set_advertised_address(Config& config, const std::string& text) {
+  boost::system::error_code not_an_ip;
+  boost::asio::ip::make_address(text, not_an_ip);
+  Result<net::Endpoint> address = net::Endpoint{text, 0};
+  if (not_an_ip && text.contains(':')) address = net::parse_endpoint(text.ends_with(']') ? text + ":0" : text);
+  if (!address) return std::unexpected(in_context("--advertise", address.error()));
+  config.advertised_host = address->host;
+  config.advertised_port = address->port;
+  return {};
+}
+
 std::string default_data_directory() {
   if (const char* state = std::getenv("XDG_STATE_HOME"); state != nullptr && *state == '/')
     return std::string(state) + "/gantry/broker";
@@ -112,11 +123,12 @@ class Broker::Impl {
     if (auto started = namesrv_server_->start(); !started)
       return std::unexpected(in_context("name server", started.error()));
     if (auto started = broker_server_->start(); !started) return std::unexpected(in_context("broker", started.error()));
-    address_ = net::to_string(net::Endpoint{*host, broker_server_->port()});
+    const std::uint16_t port = config_.advertised_port != 0 ? config_.advertised_port : broker_server_->port();
+    address_ = net::to_string(net::Endpoint{*host, port});
     namesrv_address_ = net::to_string(
         net::Endpoint{is_wildcard(config_.namesrv_host) ? *host : config_.namesrv_host, namesrv_server_->port()});
 
-    if (auto opened = open_store(std::move(*delays), store_host(io_, *host, broker_server_->port())); !opened)
+    if (auto opened = open_store(std::move(*delays), store_host(io_, *host, port)); !opened)
       return opened;
     serve();
     messages_->start();
@@ -236,6 +248,9 @@ class Broker::Impl {
     const std::int64_t now_ms = store_->now_ms();
     clients_.drop_silent(now_ms);
     locks_.forget_expired(now_ms);
+    topics_->housekeep(now_ms);
+ counters_.received.sample(now_ms);
+ counters_.delivered.sample(now_ms);
     // the second quiet interval after traffic: by then what was flushed in the first is free to be given back
     const auto quiet = [&](std::size_t newer, std::size_t older) {
       return counters_.samples.size() > older &&

@@ -73,6 +73,16 @@ std::shared_ptr<remoting::Peer> Clients::consumer_peer(std::string_view group, s
   return nullptr;
 }
 
+std::shared_ptr<remoting::Peer> Clients::producer_peer(std::string_view client_id) const {
+  std::optional<std::uint64_t> newest;
+  for (const auto& [group, members] : producers_) {
+    for (const auto& [connection, member] : members) {
+      if (member.client_id == client_id && connection > newest) newest = connection;
+    }
+  }
+  return newest ? peer(*newest) : nullptr;
+}
+
 void Clients::notify(const queueing::GroupMembership::Change& change) {
   if (change.notify.empty() || (notify_allowed && !notify_allowed(change.group))) return;
   for (const auto connection : change.notify) {

@@ -36,6 +36,8 @@ class Clients {
   std::shared_ptr<remoting::Peer> peer(std::uint64_t connection) const;
   // The connection of a consumer by its client id.
   std::shared_ptr<remoting::Peer> consumer_peer(std::string_view group, std::string_view client_id) const;
+  // The newest connection of a producer in any group, or null.
+  std::shared_ptr<remoting::Peer> producer_peer(std::string_view client_id) const;
 
   // Tells the connections that the consumers of a group changed, unless notify_allowed says that the group does not want it.
   std::function<bool(std::string_view group)> notify_allowed;

@@ -30,6 +30,7 @@ struct Config {
   std::uint16_t port = 10911;  // 0: any free one
   // What routes tell clients to connect to; empty: `host`, or this machine's first address when that is 0.0.0.0 or ::.
   std::string advertised_host;
+  std::uint16_t advertised_port = 0;  // 0: the port that the broker listens on
 
   std::string data_directory;  // empty: ${XDG_STATE_HOME:-~/.local/state}/gantry/broker
   store::Flush flush = store::Flush::async;
@@ -44,6 +45,7 @@ struct Config {
 
   std::size_t message_bytes_max = 4 * 1024 * 1024;  // body
   std::size_t topics_max = 10'000;
+  std::size_t light_queues_max = 20'000;  // A send that would create more is rejected.
   std::size_t groups_max = 10'000;
   std::int32_t queues_per_topic_max = 1'024;
   std::size_t held_requests_max = 100'000;  // long polls waiting for messages
@@ -59,6 +61,9 @@ struct Config {
   std::vector<User> users;                           // empty: no access control
   std::shared_ptr<rocksdb::FileSystem> file_system;  // tests only: faults under the store
 };
+
+// Reads the value of --advertise: HOST, HOST:PORT, or empty for the listen address. Fails with invalid_argument.
+Result<void> set_advertised_address(Config& config, const std::string& text);
 
 // ${XDG_STATE_HOME:-~/.local/state}/gantry/broker
 std::string default_data_directory();

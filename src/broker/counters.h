@@ -4,6 +4,8 @@
 #include <cstdint>
 #include <deque>
 
+#include "broker/traffic.h"
+
 namespace gantry::broker {
 
 struct Counters {
@@ -19,6 +21,19 @@ struct Counters {
   };
   static constexpr std::int64_t kSampleMs = 10'000;
   std::deque<Sample> samples;
+  Traffic received;
+  Traffic delivered;
+
+  void count_in(std::uint64_t messages, std::uint64_t bytes) {
+    messages_in += messages;
+    bytes_in += bytes;
+    received.add(messages, bytes);
+  }
+  void count_out(std::uint64_t messages, std::uint64_t bytes) {
+    messages_out += messages;
+    bytes_out += bytes;
+    delivered.add(messages, bytes);
+  }
 };
 
 }  // namespace gantry::broker

@@ -5,6 +5,8 @@
 #include <algorithm>
 
 #include "base/parse_number.h"
+#include "broker/light_queues.h"
+#include "queueing/topic_names.h"
 #include "wire/message_id.h"
 #include "wire/properties.h"
 
@@ -19,6 +21,7 @@ constexpr std::size_t kKeysMax = 32;                                  // of one 
 // What the broker needs of a message's properties, found in one pass.
 struct Known {
   std::string_view tags, keys, unique_key, delay_level, deliver_ms, delay_sec, delay_ms, transaction;
+  bool has_light_queues = false;
 };
 
 Known known_properties(std::string_view encoded) {
@@ -41,10 +44,21 @@ Known known_properties(std::string_view encoded) {
       known.delay_ms = value;
     } else if (name == property::kTransactionPrepared) {
       known.transaction = value;
+    } else if (name == kLightQueuesProperty) {
+      known.has_light_queues = true;
     }
     return true;
   });
   return known;
+}
+
+constexpr std::size_t kFanOutBytesMax = 32 * 1024 * 1024;  // of a message and its copies in light queues
+constexpr std::size_t kCopyOverheadBytes = 1024;  // An upper bound for a copy's topic, added properties and log entry.
+
+std::size_t fan_out_bytes(const wire::MessageView& message) {
+  const std::size_t list_bytes = message.property(kLightQueuesProperty).value_or("").size();
+  const std::size_t copy_bytes = message.body.size() + message.properties.size() - list_bytes + kCopyOverheadBytes;
+  return list_bytes + copy_bytes * (light_queues_of(message.properties).size() + 1);
 }
 
 }  // namespace
@@ -64,6 +78,9 @@ std::string Messages::message_id(std::uint64_t physical_offset) const {
 
 Result<Messages::Stored> Messages::put(Topic& topic, std::int32_t queue_id, wire::MessageView message) {
   const Known known = known_properties(message.properties);
+  if (known.has_light_queues) {
+    if (auto admitted = admit_light_queues(topic, message); !admitted) return std::unexpected(admitted.error());
+  }
   if (known.transaction == "true") return put_now(topic, queue_id, message);
   std::optional<std::int64_t> due_ms;
   if (!known.deliver_ms.empty()) {
@@ -96,12 +113,18 @@ Result<Messages::Stored> Messages::put(Topic& topic, std::int32_t queue_id, wire
                 config_.timer_delay_ms_max / 1000);
   }
   if (*due_ms <= store_.now_ms()) return put_now(topic, queue_id, message);
-  return put_later(topic, queue_id, message, *due_ms, kTimerTopic, 0);
+  auto stored = put_later(topic, queue_id, message, *due_ms, kTimerTopic, 0);
+  if (stored) stored->timer_due_ms = *due_ms;
+  return stored;
 }
 
 Result<Messages::Stored> Messages::put_now(Topic& topic, std::int32_t queue_id, wire::MessageView message) {
   if (auto admitted = store_.admit_append(); !admitted) return std::unexpected(admitted.error());
   const Known known = known_properties(message.properties);
+  const bool fans_out = known.has_light_queues && feeds_light_queues(topic.config.topic_name);
+  if (fans_out) {
+    if (auto admitted = store_.admit_bytes(fan_out_bytes(message)); !admitted) return std::unexpected(admitted.error());
+  }
   message.topic = topic.config.topic_name;
   message.queue_id = queue_id;
   message.store_host = store_host_;
@@ -125,10 +148,63 @@ Result<Messages::Stored> Messages::put_now(Topic& topic, std::int32_t queue_id, 
   if (auto encoded = wire::encode_record(message, place->bytes); !encoded) return std::unexpected(encoded.error());
 
   log.append(queue, *place);
-  ++topic.messages_in;
-  topic.bytes_in += place->bytes.size();
+  topic.received.add(1, place->bytes.size());
   last_record_ = {place->bytes.data(), place->bytes.size()};
+  if (fans_out) {
+    if (auto copied = copy_to_light_queues(message); !copied) return std::unexpected(copied.error());
+  }
   return Stored{place->physical_offset, place->queue_offset, message.store_timestamp_ms};
+}
+
+Result<void> Messages::admit_light_queues(const Topic& topic, const wire::MessageView& message) {
+  const auto names = light_queues_of(message.properties);
+  if (names.empty() || !feeds_light_queues(topic.config.topic_name)) return {};
+  if (fan_out_bytes(message) > kFanOutBytesMax) {
+    return fail(Errc::invalid_argument, "copies for {} light queues exceed {} MiB: name fewer queues per message",
+                names.size(), kFanOutBytesMax >> 20);
+  }
+  if (message.properties.size() + kCopyOverheadBytes > wire::kPropertiesBytesMax) {
+    return fail(Errc::invalid_argument, "a message for light queues can have at most {} bytes of properties",
+                wire::kPropertiesBytesMax - kCopyOverheadBytes);
+  }
+  return topics_.create_light_queues(names);
+}
+
+// Each copy names only its own queue and offset. Clients look up the offset by the position of the name in the list.
+Result<void> Messages::copy_to_light_queues(wire::MessageView message) {
+  std::string properties(message.properties);
+  for (const std::string_view name : light_queues_of(message.properties)) {
+    if (!queueing::is_valid_topic(name)) continue;  // Possible in a timer that an older version stored.
+    Topic light = topics_.open_light_queue(name);
+    const std::string offset = std::to_string(topics_.queue(light, 0).next_offset());
+    auto set = wire::set_property(properties, kLightQueuesProperty, name);
+    if (set) set = wire::set_property(properties, kLightQueueOffsetsProperty, offset);
+    if (!set) return set;
+    message.properties = properties;
+    if (auto stored = put_now(light, 0, message); !stored) return std::unexpected(stored.error());
+  }
+  return {};
+}
+
+Result<void> Messages::recall(const RecallHandle& handle) {
+  if (handle.due_ms <= store_.now_ms()) return fail(Errc::invalid_argument, "the delivery time has passed");
+  const auto record = store_.timer_record(handle.due_ms, handle.physical_offset);
+  if (!record && record.error().code == Errc::not_found) return {};
+  if (!record) return std::unexpected(record.error());
+  const auto message = wire::decode_record(*record);
+  if (!message) return std::unexpected(message.error());
+  const std::string offset_id = wire::encode_offset_message_id({message->store_host, message->physical_offset});
+  if (message->property(wire::property::kRealTopic) != handle.topic ||
+      message->property(wire::property::kUniqueKey).value_or(offset_id) != handle.message_id)
+    return fail(Errc::invalid_argument, "the handle does not match the stored message");
+  store_.erase_timer(handle.due_ms, handle.physical_offset);
+  if (!recalling_.insert(handle.physical_offset).second) return {};
+  store_.when_durable([this, handle, alive = alive_](const Result<void>& result) {
+    if (!*alive) return;
+    recalling_.erase(handle.physical_offset);
+    if (result) no_longer_waiting(handle.topic);
+  });
+  return {};
 }
 
 // The message waits under the topic that Java brokers use for it, so that it can be seen there, and as a timer that
@@ -222,6 +298,7 @@ void Messages::deliver_due() {
 }
 
 bool Messages::deliver(const store::Store::Timer& timer, std::vector<std::string>& delivered) {
+  if (recalling_.contains(timer.sequence)) return true;
   auto message = wire::decode_record(timer.record);
   const auto real_topic = message ? message->property(wire::property::kRealTopic) : std::nullopt;
   if (!real_topic) {

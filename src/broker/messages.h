@@ -8,12 +8,14 @@
 #include <functional>
 #include <map>
 #include <memory>
+#include <set>
 #include <string>
 #include <string_view>
 #include <vector>
 
 #include "base/error.h"
 #include "broker/config.h"
+#include "broker/recall_handle.h"
 #include "broker/topics.h"
 #include "net/alarm.h"
 #include "queueing/delay_levels.h"
@@ -31,6 +33,7 @@ class Messages {
     std::uint64_t physical_offset = 0;
     std::int64_t queue_offset = 0;
     std::int64_t store_time_ms = 0;
+    std::int64_t timer_due_ms = 0;  // 0 unless it waits as a timer message, which can be recalled
   };
   // Appends to `topic`, or keeps the message until its time when its properties ask for that. The message is durable,
   // and visible, only when Store::when_durable says so. `message`: everything but topic, queue, offsets, store time and
@@ -39,6 +42,13 @@ class Messages {
 
   // As put, without looking at delays: what is due now.
   Result<Stored> put_now(Topic& topic, std::int32_t queue_id, wire::MessageView message);
+
+  // Validates and creates the light queues that a message names, so that a delayed delivery cannot be rejected later.
+  Result<void> admit_light_queues(const Topic& topic, const wire::MessageView& message);
+
+  // Cancels a timer message, durably with the current batch. Repeating it succeeds. Fails with invalid_argument if the
+  // message is due, or if the handle does not describe it.
+  Result<void> recall(const RecallHandle& handle);
 
   std::string message_id(std::uint64_t physical_offset) const;  // the offset message id
   const queueing::DelayLevels& delay_levels() const { return delay_levels_; }
@@ -56,6 +66,7 @@ class Messages {
   }
 
  private:
+  Result<void> copy_to_light_queues(wire::MessageView message);
   Result<Stored> put_later(Topic& topic, std::int32_t queue_id, const wire::MessageView& message, std::int64_t due_ms,
                            std::string_view waiting_topic, std::int32_t waiting_queue);
   void arm(std::int64_t due_ms);
@@ -74,6 +85,7 @@ class Messages {
   std::string_view last_record_;  // that was put, until the next is
   net::Alarm alarm_;
   std::map<std::string, std::int64_t, std::less<>> waiting_;
+  std::set<std::uint64_t> recalling_;  // Timers whose removal is not durable yet, so reads still find them.
   std::int64_t delivered_until_ms_ = 0;  // where the search for due timers begins: no durable one is before
   bool delivering_ = false;              // what was delivered is not durable yet: its timers are still seen
   // what waits for the store may be called when this is gone

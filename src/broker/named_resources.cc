@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "broker/light_queues.h"
+#include "wire/batch.h"
 #include "wire/bodies/assignment.h"
 #include "wire/bodies/batch_ack.h"
 #include "wire/bodies/heartbeat.h"
@@ -47,6 +49,14 @@ Result<NamedResources> names_in_fields(const wire::Command& request) {
 Result<NamedResources> names_of_send(const wire::Command& request) {
   NamedResources named;
   for (const auto name : {"topic", "b"}) add_field(request.fields, name, named.topics);
+  const auto add_light_queues = [&named](std::string_view properties) {
+    for (const std::string_view name : light_queues_of(properties)) named.topics.emplace_back(name);
+  };
+  for (const auto name : {"properties", "i"}) add_light_queues(request.fields.get(name));
+  if (!request.body.contains(kLightQueuesProperty)) return named;
+  if (const auto batch = wire::decode_batch(request.body)) {
+    for (const auto& entry : *batch) add_light_queues(entry.properties);
+  }
   return named;
 }
 

@@ -16,6 +16,7 @@
 
 #include "base/error.h"
 #include "broker/groups.h"
+#include "broker/message_filter.h"
 #include "broker/messages.h"
 #include "broker/offsets.h"
 #include "broker/pop_settings.h"
@@ -24,7 +25,6 @@
 #include "net/log_limit.h"
 #include "queueing/ordered_pop.h"
 #include "queueing/pop_queue.h"
-#include "queueing/subscription.h"
 #include "store/store.h"
 #include "wire/pop_receipt.h"
 
@@ -46,7 +46,7 @@ class Pops {
     bool from_max = false;  // where a group without an offset begins: the newest message, else the oldest
     bool order = false;
     std::string attempt_id;
-    queueing::Subscription subscription;
+    MessageFilter filter;
     std::string broker_name;
   };
   struct Found {
@@ -57,6 +57,7 @@ class Pops {
     std::vector<wire::PopMessageOffsets> offsets;
     std::vector<wire::PopOrderCount> order_counts;
     std::optional<Error> error;  // a queue could not be read to the end: the first such
+    bool interrupted = false;    // A filtered scan stopped before the end of a queue.
   };
 
   Pops(boost::asio::io_context& io, store::Store& store, Topics& topics, Groups& groups, Offsets& offsets,

@@ -30,6 +30,14 @@ RequestMode RequestModes::find(std::string_view topic, std::string_view group) c
   return found != modes_.end() ? found->second : RequestMode{};
 }
 
+void RequestModes::for_each(const std::function<void(std::string_view, std::string_view, RequestMode)>& visit) const {
+  for (const auto& [key, mode] : modes_) {
+    const std::string_view names = std::string_view(key).substr(setting_keys::kRequestModePrefix.size());
+    const std::size_t separator = names.find('\n');
+    visit(names.substr(0, separator), names.substr(separator + 1), mode);
+  }
+}
+
 void RequestModes::set(std::string_view topic, std::string_view group, RequestMode mode) {
   const std::string key = setting_keys::request_mode_key(topic, group);
   modes_[key] = mode;

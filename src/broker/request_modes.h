@@ -3,6 +3,7 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <map>
 #include <string>
 #include <string_view>
@@ -25,6 +26,7 @@ class RequestModes {
   Result<void> load();
   RequestMode find(std::string_view topic, std::string_view group) const;  // pull when nothing was set
   void set(std::string_view topic, std::string_view group, RequestMode mode);
+  void for_each(const std::function<void(std::string_view topic, std::string_view group, RequestMode)>& visit) const;
 
  private:
   store::Store& store_;

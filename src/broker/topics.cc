@@ -4,6 +4,7 @@
 
 #include <algorithm>
 
+#include "broker/light_queues.h"
 #include "broker/setting_keys.h"
 #include "broker/stored_settings.h"
 #include "queueing/delay_levels.h"
@@ -20,6 +21,14 @@ wire::TopicConfig config_of(std::string_view name, std::int32_t queues, std::int
   config.read_queue_nums = config.write_queue_nums = queues;
   config.perm = perm;
   return config;
+}
+
+Topic light_queue_topic(std::string_view name) {
+  Topic topic;
+  topic.config = config_of(name, 1);
+  topic.queues.resize(1);
+  topic.is_light_queue = true;
+  return topic;
 }
 
 }  // namespace
@@ -44,6 +53,9 @@ Result<void> Topics::load() {
   (void)add(config_of("OFFSET_MOVED_EVENT", 1), false);
   (void)add(config_of("RMQ_SYS_TRACE_TOPIC", 1), false);
   (void)add(config_of(config_.cluster_name + "_REPLY_TOPIC", 1), false);
+  store_.log().for_each_queue([this](const store::Queue& queue) {
+    if (queue.topic().starts_with(kLightQueuePrefix)) light_queues_.insert(queue.topic());
+  });
   return read_settings(store_, setting_keys::kTopicPrefix,
                        [this](std::string_view name, std::string_view value) -> Result<void> {
                          auto config = wire::decode_body<wire::TopicConfig>(value);
@@ -57,7 +69,52 @@ Result<void> Topics::load() {
 
 Topic* Topics::find(std::string_view name) {
   auto found = topics_.find(name);
-  return found == topics_.end() ? nullptr : found->second.get();
+  return found == topics_.end() ? find_light_queue(name) : found->second.get();
+}
+
+Topic* Topics::find_light_queue(std::string_view name) {
+  if (!name.starts_with(kLightQueuePrefix) || !queueing::is_valid_topic(name)) return nullptr;
+  // Requests for queues that do not exist must not fill the memory.
+  if (light_queue_cache_.size() >= config_.held_requests_max + config_.light_queues_max && !light_queues_.contains(name))
+    return nullptr;
+  const auto [entry, is_new] = light_queue_cache_.try_emplace(std::string(name));
+  if (is_new) entry->second = light_queue_topic(name);
+  return &entry->second;
+}
+
+Result<void> Topics::create_light_queues(const std::vector<std::string_view>& names) {
+  std::vector<std::string_view> missing;
+  for (const std::string_view name : names) {
+    if (!queueing::is_valid_topic(name)) {
+      return fail(Errc::invalid_argument, "light queue \"{}\": expected at most 127 letters, digits, %, |, - or _",
+                  name.substr(0, 200));
+    }
+    if (!light_queues_.contains(name)) missing.push_back(name);
+  }
+  if (!missing.empty() && light_queues_.size() + missing.size() > config_.light_queues_max) {
+    return fail(Errc::resource_exhausted, "the broker holds at most {} light queues: delete unused ones",
+                config_.light_queues_max);
+  }
+  for (const std::string_view name : missing) open_light_queue(name);
+  return {};
+}
+
+Topic Topics::open_light_queue(std::string_view name) {
+  Topic topic = light_queue_topic(name);
+  queue(topic, 0);
+  light_queues_.insert(topic.config.topic_name);
+  return topic;
+}
+
+void Topics::housekeep(std::int64_t now_ms) {
+  light_queue_cache_.clear();
+  for (auto& [name, topic] : topics_) {
+    topic->received.sample(now_ms);
+    for (auto& [group, traffic] : topic->delivered) traffic.sample(now_ms);
+    std::erase_if(topic->delivered, [now_ms](const auto& entry) {
+      return entry.second.read(Traffic::Unit::messages, now_ms).stats_day.sum == 0;
+    });
+  }
 }
 
 bool Topics::is_system(std::string_view name) const {
@@ -119,10 +176,9 @@ Result<Topic*> Topics::add(wire::TopicConfig config, bool save) {
 }
 
 bool Topics::remove(std::string_view name) {
-  auto found = topics_.find(name);
-  if (found == topics_.end()) return false;
-  const std::string topic = found->first;
-  topics_.erase(found);
+  const std::string topic(name);
+  if (topics_.erase(topic) + light_queues_.erase(topic) == 0) return false;
+  light_queue_cache_.erase(topic);
   store_.erase(setting_keys::topic_key(topic));
   store_.log().drop(topic);
   changed();

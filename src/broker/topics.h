@@ -6,6 +6,7 @@
 #include <functional>
 #include <map>
 #include <memory>
+#include <set>
 #include <string>
 #include <string_view>
 #include <unordered_map>
@@ -13,6 +14,7 @@
 
 #include "base/error.h"
 #include "broker/config.h"
+#include "broker/traffic.h"
 #include "store/store.h"
 #include "wire/bodies/topic.h"
 #include "wire/headers/send.h"
@@ -28,8 +30,9 @@ inline constexpr std::string_view kHalfTopic = "RMQ_SYS_TRANS_HALF_TOPIC";
 struct Topic {
   wire::TopicConfig config;
   std::vector<store::Queue*> queues;  // by id; null until written
-  std::uint64_t messages_in = 0;      // since the start of the process
-  std::uint64_t bytes_in = 0;
+  bool is_light_queue = false;
+  Traffic received;
+  std::unordered_map<std::string, Traffic> delivered;  // by consumer group
 
   bool writable() const { return (config.perm & wire::perm::kWrite) != 0; }
   bool readable() const { return (config.perm & wire::perm::kRead) != 0; }
@@ -42,7 +45,8 @@ class Topics {
 
   Result<void> load();
 
-  // Pointers stay valid until the topic is removed.
+  // Pointers stay valid until the topic is removed. Every valid light queue name is found, even before its first
+  // message; those pointers are only valid until the next housekeep().
   Topic* find(std::string_view name);
   // Creates or changes. Fails with invalid_argument on a bad name, permission_denied on a system topic,
   // resource_exhausted at a limit.
@@ -59,6 +63,14 @@ class Topics {
   // nullptr when nothing was ever written to it.
   store::Queue* written_queue(Topic& topic, std::int32_t queue_id);
 
+  // Creates the light queues that do not exist yet, all or none. Fails with invalid_argument or resource_exhausted.
+  Result<void> create_light_queues(const std::vector<std::string_view>& names);
+  // A light queue to append to. It is created if needed, even above the limit, because its message was accepted.
+  Topic open_light_queue(std::string_view name);
+
+  // Samples the traffic counters and empties the cache of light queues.
+  void housekeep(std::int64_t now_ms);
+
   std::size_t size() const { return topics_.size(); }
   const wire::DataVersion& version() const { return version_; }
   void for_each(const std::function<void(Topic&)>& visit);  // in the order of names
@@ -72,11 +84,14 @@ class Topics {
     std::size_t operator()(std::string_view text) const { return std::hash<std::string_view>{}(text); }
   };
   Result<Topic*> add(wire::TopicConfig config, bool save);
+  Topic* find_light_queue(std::string_view name);
   void changed();
 
   store::Store& store_;
   const Config& config_;
   std::unordered_map<std::string, std::unique_ptr<Topic>, TextHash, std::equal_to<>> topics_;
+  std::unordered_map<std::string, Topic> light_queue_cache_;
+  std::set<std::string, std::less<>> light_queues_;  // Those that exist in the store.
   wire::DataVersion version_;
 };
 

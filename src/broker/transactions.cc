@@ -48,6 +48,7 @@ void Transactions::start() {
 Result<Messages::Stored> Transactions::put_half(Topic& topic, std::int32_t queue_id, const wire::MessageView& message) {
   Topic* half_topic = topics_.find(kHalfTopic);
   if (half_topic == nullptr) return fail(Errc::internal, "topic {} is missing", kHalfTopic);
+  if (auto admitted = messages_.admit_light_queues(topic, message); !admitted) return std::unexpected(admitted.error());
   std::string properties(message.properties);
   auto set = wire::set_property(properties, wire::property::kRealTopic, topic.config.topic_name);
   if (set) set = wire::set_property(properties, wire::property::kRealQueueId, std::to_string(queue_id));

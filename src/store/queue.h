@@ -53,6 +53,7 @@ class Queue {
   std::int64_t min_offset() const { return state_.min_offset; }  // the oldest message that is still there
   // One past the newest message that is stored as promised: consumers see nothing beyond.
   std::int64_t max_offset() const { return state_.max_offset; }
+  std::int64_t next_offset() const { return state_.next_offset; }  // The offset that the next append gets.
 
  private:
   friend class QueueTable;

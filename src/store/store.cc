@@ -146,6 +146,14 @@ void Store::erase_timer(std::int64_t due_ms, std::uint64_t sequence) {
   (void)commit_->rows().Delete(database_->family(Family::timers), TimerKey(due_ms, sequence));
 }
 
+Result<std::string> Store::timer_record(std::int64_t due_ms, std::uint64_t sequence) {
+  std::string record;
+  const auto status = database_->db().Get({}, database_->family(Family::timers), TimerKey(due_ms, sequence), &record);
+  if (status.IsNotFound()) return fail(Errc::not_found, "there is no such timer");
+  if (!status.ok()) return std::unexpected(to_error(status, "reading a timer"));
+  return record;
+}
+
 Result<std::vector<Store::Timer>> Store::due_timers(std::int64_t from_ms, std::int64_t now_ms, std::size_t max) {
   std::vector<Timer> due;
   std::unique_ptr<rocksdb::Iterator> rows(database_->db().NewIterator({}, database_->family(Family::timers)));

@@ -53,6 +53,7 @@ class Store {
   };
   Result<void> add_timer(std::int64_t due_ms, std::uint64_t sequence, std::string_view record);
   void erase_timer(std::int64_t due_ms, std::uint64_t sequence);
+  Result<std::string> timer_record(std::int64_t due_ms, std::uint64_t sequence);  // not_found if it is not stored
   // Stored timers with from_ms <= due <= now_ms, the earliest first.
   Result<std::vector<Timer>> due_timers(std::int64_t from_ms, std::int64_t now_ms, std::size_t max);
   Result<std::optional<std::int64_t>> next_due_ms(std::int64_t from_ms);  // nullopt: none is stored
@@ -70,6 +71,8 @@ class Store {
 
   // Fails with resource_exhausted when the disk is nearly full: appends are to be refused, all else goes on.
   Result<void> admit_append();
+  // Checks that appends of this total size fit into the current batch, for a caller that needs all of them or none.
+  Result<void> admit_bytes(std::size_t bytes) { return commit_->admit(bytes); }
 
   // Deletes what retention no longer keeps (log_retention.h says what of it on a full disk); also done every minute.
   void enforce_retention() { log_->enforce_retention(now_ms()); }

@@ -46,7 +46,8 @@ class EmbeddedBroker {
     config.namesrv_port = options.namesrv_listen.port;
     config.host = options.broker_listen.host;
     config.port = options.broker_listen.port;
-    config.advertised_host = options.advertised_host;
+    if (auto set = broker::set_advertised_address(config, options.advertised_host); !set)
+      return std::unexpected(set.error());
     config.data_directory = options.data_dir;
     if (options.data_dir.empty()) {
       auto temporary = TemporaryDirectory::create();

@@ -14,7 +14,8 @@ void handle_get_broker_config(BrokerContext& broker, remoting::Request request) 
       "brokerName={}\nbrokerClusterName={}\nbrokerId=0\nbrokerIP1={}\nlistenPort={}\nnamesrvAddr={}\nflushDiskType={}\n"
       "autoCreateTopicEnable={}\nautoCreateSubscriptionGroup={}\ndefaultTopicQueueNums={}\nmaxMessageSize={}"
       "\nfileReservedTime={}\n"
-      "messageDelayLevel={}\nbrokerRole=ASYNC_MASTER\ntransactionTimeOut={}\ntransactionCheckMax={}\n",
+      "messageDelayLevel={}\nbrokerRole=ASYNC_MASTER\ntransactionTimeOut={}\ntransactionCheckMax={}\n"
+      "enablePropertyFilter=true\nenableLmq=true\nenableMultiDispatch=true\nrecallMessageEnable=true\n",
       config.broker_name, config.cluster_name, broker.address.substr(0, broker.address.rfind(':')),
       broker.address.substr(broker.address.rfind(':') + 1), broker.namesrv_address,
       config.flush == store::Flush::sync ? "SYNC_FLUSH" : "ASYNC_FLUSH", config.auto_create_topics,

@@ -11,7 +11,7 @@ void handle_get_route_info(BrokerContext& broker, remoting::Request request) {
   auto header = wire::decode_header<wire::GetRouteInfoRequestHeader>(request.command.fields);
   if (!header) return request.reply.fail(header.error());
   const Topic* topic = broker.topics.find(header->topic);
-  if (topic == nullptr) {
+  if (topic == nullptr || topic->is_light_queue) {
     return request.reply.send(wire::response_code::kTopicNotExist,
                               "No topic route info in name server for the topic: " + header->topic);
   }

@@ -22,6 +22,7 @@ void handle_set_write_permission(BrokerContext& broker, remoting::Request reques
 // messages
 void handle_send_message(BrokerContext& broker, remoting::Request request);
 void handle_end_transaction(BrokerContext& broker, remoting::Request request);
+void handle_recall_message(BrokerContext& broker, remoting::Request request);
 void handle_send_back(BrokerContext& broker, remoting::Request request);
 void handle_pull_message(BrokerContext& broker, remoting::Request request);
 void handle_query_message(BrokerContext& broker, remoting::Request request);
@@ -34,6 +35,7 @@ void handle_batch_ack_message(BrokerContext& broker, remoting::Request request);
 void handle_change_invisible_time(BrokerContext& broker, remoting::Request request);
 void handle_notification(BrokerContext& broker, remoting::Request request);
 void handle_query_assignment(BrokerContext& broker, remoting::Request request);
+void handle_get_all_request_modes(BrokerContext& broker, remoting::Request request);
 void handle_set_message_request_mode(BrokerContext& broker, remoting::Request request);
 
 // offsets
@@ -83,6 +85,7 @@ void handle_query_topics_by_consumer(BrokerContext& broker, remoting::Request re
 void handle_query_subscription_by_consumer(BrokerContext& broker, remoting::Request request);
 void handle_get_delay_offsets(BrokerContext& broker, remoting::Request request);
 void handle_get_timer_metrics(BrokerContext& broker, remoting::Request request);
+void handle_get_broker_stats(BrokerContext& broker, remoting::Request request);
 void handle_get_runtime_info(BrokerContext& broker, remoting::Request request);
 void handle_get_broker_config(BrokerContext& broker, remoting::Request request);
 

@@ -24,10 +24,6 @@ std::string_view reason_of(std::int32_t request_code) {
     case code::kResetMasterFlushOffset:
     case code::kNotifyMinBrokerIdChange:
     case 1007: return "it has no replicas";  // GET_BROKER_EPOCH_CACHE
-    case code::kViewBrokerStatsData: return "it keeps no statistics by name";
-    case code::kRecallMessage: return "it does not take back a message that waits for its time";
-    case code::kSendReplyMessage:
-    case code::kSendReplyMessageV2: return "it does not pass on replies to messages";
     default: break;
   }
   if (request_code >= 1'001 && request_code <= 1'018) return "it has no controller";

@@ -8,7 +8,6 @@
 #include "broker/handlers/pop_support.h"
 #include "broker/handlers/support.h"
 #include "broker/pops.h"
-#include "broker/tag_filter.h"
 #include "broker/topics.h"
 #include "queueing/topic_names.h"
 #include "wire/headers/pop.h"
@@ -47,7 +46,7 @@ Pops::Found take(BrokerContext& broker, const Pop& pop, Topic& topic) {
   Pops::Wanted retry_wanted;
   if (retry != nullptr) {
     retry_wanted = pop.wanted;
-    retry_wanted.subscription = queueing::Subscription{};
+    retry_wanted.filter = MessageFilter{};
   }
   if (retry_first) take_from(broker, *retry, -1, retry_wanted, found);
   take_from(broker, topic, pop.queue_id, pop.wanted, found);
@@ -67,9 +66,8 @@ void answer(BrokerContext& broker, Pop& pop, Pops::Found found, std::int32_t res
   const bool any = found.messages > 0;
   wire::Command response = response_with(pop.reply, header, response_code, any ? "FOUND" : "NO_MESSAGE_IN_QUEUE");
   response.body = std::move(found.body);
-  broker.counters.messages_out += found.messages;
-  broker.counters.bytes_out += response.body.size();
   if (any) {
+ broker.counters.count_out(found.messages, response.body.size());
     broker.reply_when_durable(std::move(pop.reply), std::move(response));
   } else {
     pop.reply.send(std::move(response));
@@ -84,11 +82,16 @@ void serve(BrokerContext& broker, std::shared_ptr<Pop> pop, Arrivals::Clock::tim
   pop->wanted.pop_time_ms = broker.now_ms();
   Pops::Found found = take(broker, *pop, *topic);
   if (found.error) broker.unreadable(pop->wanted.topic, pop->queue_id, *found.error);
-  if (found.messages > 0) return answer(broker, *pop, std::move(found), code::kSuccess);
+  if (found.messages > 0) {
+ topic->delivered[pop->wanted.group].add(found.messages, found.body.size());
+ return answer(broker, *pop, std::move(found), code::kSuccess);
+}
   if (found.error) return pop->reply.send(code::kSystemError, found.error->message);
   if (Arrivals::Clock::now() >= deadline) return answer(broker, *pop, std::move(found), code::kPollingTimeout);
+  // An interrupted scan continues in the next turn of the event loop, without waiting for a new message.
+  const auto wake_at = found.interrupted ? Arrivals::Clock::now() : deadline;
   auto waits = broker.arrivals.wait(pop->wanted.topic, pop->queue_id < 0 ? Arrivals::kAnyQueue : pop->queue_id,
-                                    deadline, [&broker, pop, deadline](bool) { serve(broker, pop, deadline); });
+                                    wake_at, [&broker, pop, deadline](bool) { serve(broker, pop, deadline); });
   if (!waits) answer(broker, *pop, std::move(found), code::kPollingFull);
 }
 
@@ -121,8 +124,9 @@ void handle_pop_message(BrokerContext& broker, remoting::Request request) {
     return request.reply.send(code::kNoPermission,
                               fmt::format("consumer group {} may not consume", header->consumer_group));
   }
-  auto subscription = parse_subscription(header->topic, header->exp.value_or("*"), header->exp_type.value_or("TAG"), 0);
-  if (!subscription) return request.reply.send(code::kSubscriptionParseFailed, subscription.error().message);
+  const bool has_filter = header->exp && !header->exp->empty();
+ auto filter = has_filter ? parse_filter(header->exp_type.value_or(""), *header->exp) : MessageFilter{};
+  if (!filter) return request.reply.send(code::kSubscriptionParseFailed, filter.error().message);
 
   auto pop = std::make_shared<Pop>();
   pop->reply = std::move(request.reply);
@@ -135,7 +139,7 @@ void handle_pop_message(BrokerContext& broker, remoting::Request request) {
   pop->wanted.from_max = header->init_mode == 1;
   pop->wanted.order = header->order.value_or(false);
   pop->wanted.attempt_id = header->attempt_id.value_or("");
-  pop->wanted.subscription = std::move(*subscription);
+  pop->wanted.filter = std::move(*filter);
   pop->wanted.broker_name = broker.config.broker_name;
   const auto wait = std::chrono::milliseconds(std::clamp<std::int64_t>(header->poll_time_ms, 0, kPollMsMax));
   serve(broker, std::move(pop), Arrivals::Clock::now() + wait);

@@ -10,7 +10,6 @@
 #include "broker/handlers/support.h"
 #include "broker/offsets.h"
 #include "broker/queue_scan.h"
-#include "broker/tag_filter.h"
 #include "broker/topics.h"
 #include "store/store.h"
 #include "wire/bodies/heartbeat.h"
@@ -29,7 +28,7 @@ struct Pull {
   remoting::Reply reply;
   std::shared_ptr<remoting::Peer> from;
   wire::PullMessageRequestHeader header;
-  queueing::Subscription subscription;
+  MessageFilter filter;
   std::int32_t group_sys_flag = 0;
   std::int64_t scan_from = 0;  // everything before was looked at and did not match
 };
@@ -54,7 +53,7 @@ Found scan(BrokerContext& broker, const Pull& pull, const store::Queue& queue) {
   const auto bytes_max =
       std::min(broker.config.pull_bytes_max,
                static_cast<std::size_t>(std::max(pull.header.max_message_bytes.value_or(INT32_MAX), 100)));
-  auto scanned = scan_queue(broker.store.log(), queue, pull.scan_from, pull.subscription, {wanted, bytes_max},
+  auto scanned = scan_queue(broker.store.log(), queue, pull.scan_from, pull.filter, {wanted, bytes_max},
                             [&](std::int64_t, std::string_view record) {
                               if (found.body.empty())
                                 found.body.reserve(std::min(bytes_max, wanted * (record.size() + std::size_t{64})));
@@ -103,8 +102,7 @@ Found find_messages(BrokerContext& broker, const Pull& pull, const store::Queue*
 
 void answer(BrokerContext& broker, Pull pull, Found found, std::int32_t topic_sys_flag) {
   if (found.code == code::kSuccess) {
-    broker.counters.messages_out += found.messages;
-    broker.counters.bytes_out += found.body.size();
+    broker.counters.count_out(found.messages, found.body.size());
     broker.offsets.pulled(pull.header.consumer_group, pull.header.topic, pull.header.queue_id, found.next_offset);
   }
   wire::PullMessageResponseHeader header;
@@ -136,21 +134,23 @@ void serve(BrokerContext& broker, std::shared_ptr<Pull> pull, Arrivals::Clock::t
   if (found.code == code::kSystemError) return pull->reply.send(found.code, found.reason);
   if (found.code == code::kPullNotFound && waited)
     found.code = code::kPullRetryImmediately;  // tells the client to move on
+  if (found.messages != 0) topic->delivered[pull->header.consumer_group].add(found.messages, found.body.size());
   const std::int32_t topic_sys_flag = topic->config.topic_sys_flag;
   answer(broker, std::move(*pull), std::move(found), topic_sys_flag);
 }
 
-// The subscription of this pull; else the request is answered.
-std::optional<queueing::Subscription> subscription_of(BrokerContext& broker, remoting::Reply& reply,
+// The filter of this pull; else the request is answered.
+std::optional<MessageFilter> filter_of(BrokerContext& broker, remoting::Reply& reply,
                                                       const wire::PullMessageRequestHeader& header,
                                                       const wire::SubscriptionGroupConfig& group) {
-  if ((header.sys_flag & wire::pull_flag::kSubscription) != 0) {
-    auto parsed = parse_subscription(header.topic, header.subscription.value_or("*"),
-                                     header.expression_type.value_or(""), header.sub_version);
-    if (parsed) return std::move(*parsed);
-    reply.send(parsed.error().code == Errc::unimplemented ? code::kSystemError : code::kSubscriptionParseFailed,
-               parsed.error().message);
+  const auto parse = [&reply](std::string_view type, std::string_view expression) -> std::optional<MessageFilter> {
+    auto filter = parse_filter(type, expression);
+    if (filter) return std::move(*filter);
+    reply.send(code::kSubscriptionParseFailed, filter.error().message);
     return std::nullopt;
+  };
+  if ((header.sys_flag & wire::pull_flag::kSubscription) != 0) {
+    return parse(header.expression_type.value_or(""), header.subscription.value_or("*"));
   }
   const auto* state = broker.clients.consumers().find(header.consumer_group);
   if (state == nullptr) {
@@ -171,12 +171,9 @@ std::optional<queueing::Subscription> subscription_of(BrokerContext& broker, rem
     reply.send(code::kSubscriptionNotLatest, "the consumer's subscription not latest");
     return std::nullopt;
   }
-  if (!subscription->expression_type.empty() && subscription->expression_type != wire::kExpressionTag) {
-    reply.send(code::kSystemError,
-               "The broker does not support consumer to filter message by " + subscription->expression_type);
-    return std::nullopt;
-  }
-  return *subscription;
+  if (!subscription->expression_type.empty() && subscription->expression_type != wire::kExpressionTag)
+    return parse(subscription->expression_type, subscription->sub_string);
+  return MessageFilter{*subscription, std::nullopt};
 }
 
 }  // namespace
@@ -195,8 +192,8 @@ void handle_pull_message(BrokerContext& broker, remoting::Request request) {
     return request.reply.send(code::kNoPermission,
                               fmt::format("the topic[{}] pulling message is forbidden", header->topic));
   }
-  auto subscription = subscription_of(broker, request.reply, *header, **group);
-  if (!subscription) return;
+  auto filter = filter_of(broker, request.reply, *header, **group);
+  if (!filter) return;
   if ((header->sys_flag & wire::pull_flag::kCommitOffset) != 0) {
     broker.offsets.commit(header->consumer_group, header->topic, header->queue_id, header->commit_offset);
   }
@@ -209,7 +206,7 @@ void handle_pull_message(BrokerContext& broker, remoting::Request request) {
   pull->reply = std::move(request.reply);
   pull->from = std::move(request.from);
   pull->header = std::move(*header);
-  pull->subscription = std::move(*subscription);
+  pull->filter = std::move(*filter);
   serve(broker, std::move(pull), deadline, may_wait);
 }
 

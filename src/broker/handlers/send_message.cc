@@ -1,10 +1,11 @@
-// SEND_MESSAGE (10), SEND_MESSAGE_V2 (310), SEND_BATCH_MESSAGE (320).
+// SEND_MESSAGE (10), SEND_MESSAGE_V2 (310), SEND_BATCH_MESSAGE (320), SEND_REPLY_MESSAGE (324) and its V2 (325).
 // Rule: org.apache.rocketmq.broker.processor.SendMessageProcessor, AbstractSendMessageProcessor.
 #include <algorithm>
 
 #include "broker/config.h"
 #include "broker/groups.h"
 #include "broker/handlers/handlers.h"
+#include "broker/handlers/push_reply.h"
 #include "broker/handlers/support.h"
 #include "broker/messages.h"
 #include "broker/topics.h"
@@ -30,10 +31,14 @@ bool is_batch(const remoting::Request& request, const wire::SendMessageRequestHe
   return request.command.code == wire::request_code::kSendBatchMessage || header.batch.value_or(false);
 }
 
+bool is_reply(const wire::Command& request) {
+  return request.code == wire::request_code::kSendReplyMessage || request.code == wire::request_code::kSendReplyMessageV2;
+}
+
 // The topic to write to, made when it may be; else the request is answered.
 Topic* topic_to_send(BrokerContext& broker, remoting::Reply& reply, const wire::SendMessageRequestHeader& header) {
   Topic* topic = broker.topics.find(header.topic);
-  if (topic == nullptr) {
+  if (topic == nullptr || topic->is_light_queue) {
     if (!queueing::is_valid_topic(header.topic)) {
       reply.send(code::kInvalidParameter,
                  "the topic's name is not valid: expected 1 to 127 letters, digits, %, |, - or _");
@@ -124,19 +129,28 @@ void send_one(BrokerContext& broker, remoting::Request request, wire::SendMessag
   if (header.properties && header.properties->find(wire::property::kPopCk) != std::string::npos) {
     wire::erase_property(*header.properties, wire::property::kPopCk);  // a receipt of another message
   }
+  if (header.properties && header.properties->contains(wire::property::kReplyToClient)) {
+    // The consumer of a request derives the reply topic from this property.
+    const auto set = wire::set_property(*header.properties, wire::property::kCluster, broker.config.cluster_name);
+    if (!set) return refuse_append(request.reply, set.error());
+  }
   const wire::MessageView message = message_of(request, header);
   const auto transaction = message.property(wire::property::kTransactionPrepared);
   auto stored = transaction == "true" ? broker.transactions.put_half(*target->topic, target->queue_id, message)
                                       : broker.messages.put(*target->topic, target->queue_id, message);
   if (!stored) return refuse_append(request.reply, stored.error());
-  ++broker.counters.messages_in;
-  broker.counters.bytes_in += request.command.body.size();
+  broker.counters.count_in(1, request.command.body.size());
   wire::SendMessageResponseHeader answer;
   answer.msg_id = broker.messages.message_id(stored->physical_offset);
   answer.queue_id = target->queue_id;
   answer.queue_offset = stored->queue_offset;
   if (auto unique = message.property(wire::property::kUniqueKey)) answer.transaction_id.emplace(*unique);
+  if (stored->timer_due_ms != 0 && !queueing::is_retry_topic(header.topic)) {
+    answer.recall_handle = encode_recall_handle({header.topic, broker.config.broker_name, stored->timer_due_ms,
+                                                 answer.transaction_id.value_or(answer.msg_id), stored->physical_offset});
+  }
   auto response = response_with(request.reply, answer);
+  if (is_reply(request.command)) return push_reply(broker, std::move(request), std::move(header), std::move(response));
   broker.reply_when_durable(std::move(request.reply), std::move(response));
 }
 
@@ -168,8 +182,7 @@ void send_batch(BrokerContext& broker, remoting::Request request, const wire::Se
     ids += broker.messages.message_id(stored->physical_offset);
     if (!first_offset) first_offset = stored->queue_offset;
   }
-  broker.counters.messages_in += entries->size();
-  broker.counters.bytes_in += request.command.body.size();
+  broker.counters.count_in(entries->size(), request.command.body.size());
   wire::SendMessageResponseHeader answer;
   answer.msg_id = std::move(ids);
   answer.queue_id = target->queue_id;

@@ -38,7 +38,7 @@ Result<broker::Config> to_config(const BrokerOptions& options) {
   config.namesrv_port = namesrv->port;
   config.host = listen->host;
   config.port = listen->port;
-  config.advertised_host = options.advertise;
+  if (auto set = broker::set_advertised_address(config, options.advertise); !set) return std::unexpected(set.error());
   config.data_directory = options.data;
   config.flush = options.flush == "sync" ? store::Flush::sync : store::Flush::async;
   config.cluster_name = options.cluster;
@@ -103,7 +103,7 @@ void declare_broker(CLI::App& command, Invocation& invocation) {
   command.add_option("--namesrv-listen", options->namesrv_listen, "address of the name server (port 0: any)")
       ->capture_default_str();
   command.add_option("--listen", options->listen, "address of the broker (port 0: any)")->capture_default_str();
-  command.add_option("--advertise", options->advertise, "host advertised to clients (default: the listen address)");
+  command.add_option("--advertise", options->advertise, "HOST[:PORT] advertised to clients (default: the listen address)");
   command.add_option("--data", options->data, "data directory (default: the user's state directory)");
   command.add_option("--flush", options->flush, "acknowledge after the write (async) or after fsync (sync)")
       ->check(CLI::IsMember({"async", "sync"}))

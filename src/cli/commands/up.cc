@@ -98,7 +98,7 @@ void declare_up(CLI::App& command, Invocation& invocation) {
   command.add_option("--namesrv-listen", options->namesrv_listen,
                      "address of the embedded name server (with --duration: any port)");
   command.add_option("--listen", options->listen, "address of the embedded broker (with --duration: any port)");
-  command.add_option("--advertise", options->up.advertised_host, "host that the embedded broker advertises to clients");
+  command.add_option("--advertise", options->up.advertised_host, "HOST[:PORT] that the embedded broker advertises");
   command.callback([options, &command, &invocation] {
     options->name_servers_given = command.count("--namesrv") > 0;
     // several headless runs at the same time must not fail for a port that nobody asked for

@@ -106,6 +106,11 @@ TEST(AccessControlTest, GivenTheTableThenEachRequestNeedsTheRightsOfWhatItNames)
       {request::kSendMessageV2, {{"b", "other"}}, refused},
       {request::kSendMessageV2, {{"b", "other"}, {"topic", "orders-1"}}, refused},
       {request::kSendBatchMessage, {{"b", "other"}}, refused},
+      {request::kSendMessageV2, {{"b", "orders-1"}, {"i", "INNER_MULTI_DISPATCH\x01%LMQ%other"}}, refused},
+      {request::kSendReplyMessage, {{"topic", "other"}}, refused},
+      {request::kSendReplyMessageV2, {{"b", "other"}}, refused},
+      {request::kRecallMessage, {{"topic", "orders-1"}}, allowed},
+      {request::kRecallMessage, {{"topic", "other"}}, refused},
       {request::kSendMessage, {{"topic", "%RETRY%g"}}, allowed},
       {request::kSendMessage, {{"topic", "%RETRY%h"}}, refused},
 

@@ -352,14 +352,16 @@ TEST(ClientAdmin, GivenARequestForAConsumerThenItIsPassedOnAndItsAnswerBack) {
   EXPECT_THAT(seen, HasSubstr("direct"));
 }
 
-TEST(ClientAdmin, GivenAFilterExpressionThenOnlyTagsAreTaken) {
+TEST(ClientAdmin, GivenAFilterExpressionThenItMustBeValid) {
   BrokerFixture f;
   wire::CheckClientRequestBody body{"c", "g", {}, {.expression_type = "TAG", .sub_string = "*", .topic = "t"}};
   EXPECT_EQ(f.call(request::kCheckClientConfig, std::map<std::string, std::string>(), wire::encode_body(body)).code,
             code::kSuccess);
   body.subscription_data.expression_type = "SQL92";
   EXPECT_EQ(f.call(request::kCheckClientConfig, std::map<std::string, std::string>(), wire::encode_body(body)).code,
-            code::kSystemError);
+            code::kSubscriptionParseFailed);
+  body.subscription_data.sub_string = "a > 1";
+  EXPECT_EQ(f.call(request::kCheckClientConfig, {}, wire::encode_body(body)).code, code::kSuccess);
 }
 
 }  // namespace

@@ -311,7 +311,7 @@ TEST(Pop, GivenABadRequestThenItIsRefusedWithTheReason) {
       {"no such queue", [](auto& h) { h.queue_id = 4; }, code::kInvalidParameter, "queueId[4] is illegal"},
       {"no such group", [](auto& h) { h.consumer_group = "h"; }, code::kSubscriptionGroupNotExist, "h"},
       {"stopped group", [](auto& h) { h.consumer_group = "stopped"; }, code::kNoPermission, "may not consume"},
-      {"not tags", [](auto& h) { h.exp_type = "SQL92"; }, code::kSubscriptionParseFailed, ""},
+      {"invalid SQL", [](auto& h) { h.exp_type = "SQL92"; }, code::kSubscriptionParseFailed, ""},
   };
   for (const Case& c : cases) {
     auto header = PopFixture::pop_header();

@@ -101,8 +101,8 @@ TEST(Pull, GivenTagsThenOnlyTheMatchingComeAndTheOffsetMovesOn) {
   EXPECT_EQ(none.fields.get("nextBeginOffset"), "4");
   EXPECT_EQ(f.pull("g", "t", 0, 0, "||").code, code::kSubscriptionParseFailed);
   auto header = f.pull_header("g", "t", 0, 0);
-  header.expression_type = "SQL92";
-  EXPECT_EQ(f.call(request::kPullMessage, header).code, code::kSystemError);
+  header.expression_type = "REGEX";
+  EXPECT_EQ(f.call(request::kPullMessage, header).code, code::kSubscriptionParseFailed);
 }
 
 TEST(Pull, GivenLimitsThenAnAnswerHoldsNoMore) {
