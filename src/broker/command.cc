@@ -24,12 +24,12 @@ int run_broker(const Config& config) {
     fmt::print(stderr, "gantry broker: {}\n", broker.error().message);
     return exit_code_of(broker.error());
   }
-  spdlog::info("broker: one node, for development, CI and the edge; at scale use Apache RocketMQ's brokers");
+  spdlog::info("broker: single node without replication, for development, CI and edge sites");
   spdlog::info("broker: name server {}, broker {} ({} of {}), data {}, flush {}", (*broker)->namesrv_address(),
                (*broker)->address(), config.broker_name, config.cluster_name, (*broker)->data_directory(),
                config.flush == store::Flush::sync ? "sync" : "async");
   if (config.flush == store::Flush::async)
-    spdlog::info("broker: an acknowledged message survives kill -9; for the loss of power use --flush sync");
+    spdlog::info("broker: acknowledged messages survive a process crash; use --flush sync to survive power loss");
   net::UnusedMemory unused(io);
   net::Shutdown shutdown(io, [&](int signal) {
     spdlog::info("broker: signal {}, stopping", signal);

@@ -178,7 +178,7 @@ Result<std::optional<TemporaryDirectory>> prepare_directories(Plan& plan, const 
 
 void print_notes(const Plan& plan) {
   for (const std::string& ignored : plan.manifest->ignored)
-    std::printf("not used on one machine: %s\n", ignored.c_str());
+    std::printf("ignored locally: %s\n", ignored.c_str());
   for (const std::string& note : plan.manifest->notes) std::printf("note: %s\n", note.c_str());
   if (!plan.generator_off.empty()) std::printf("%s\n", plan.generator_off.c_str());
 }
@@ -187,11 +187,11 @@ void print_addresses(const std::string& url, const Plan& plan) {
   std::printf("page         %s\n", url.c_str());
   if (!plan.name_servers.empty()) {
     std::printf("name server  %s%s\n", plan.name_servers.c_str(),
-                plan.embedded ? " (embedded: one node, for development)" : "");
+                plan.embedded ? " (embedded, single node)" : "");
   }
   if (!plan.bootstrap_servers.empty()) std::printf("kafka        %s\n", plan.bootstrap_servers.c_str());
   if (!plan.volume_dir.empty()) std::printf("volumes      %s\n", plan.volume_dir.c_str());
-  std::printf("Ctrl-C stops everything\n\n");
+  std::printf("Press Ctrl-C to stop\n\n");
   std::fflush(stdout);
 }
 
@@ -223,7 +223,7 @@ int run_show(const Options& options, Plan plan) {
   Show& show = **created;
   Page page(io, options.http_host, options.http_port, show, Program{options.version, workload::own_command()});
   if (auto started = page.start(); !started) {
-    return report_error(in_context("the page (another address: --http HOST:PORT)", started.error()));
+    return report_error(in_context("dashboard (change its address with --http HOST:PORT)", started.error()));
   }
   print_addresses(page.url(), show.plan());
 

@@ -66,9 +66,9 @@ std::string bootstrap_servers_of(const Plan& plan) {
 template <class Object>
 void add_unused_options(std::string_view kind, const Object& object, std::vector<std::string>& unused) {
   constexpr std::pair<const char*, const char*> kUnused[] = {
-      {"tls", ": say --tls to gantry up"},
-      {"authMode", ": say --access-key and --secret-key to gantry up"},
-      {"credentials", ": say --access-key and --secret-key to gantry up"},
+      {"tls", ": pass --tls to gantry up"},
+      {"authMode", ": pass --access-key and --secret-key to gantry up"},
+      {"credentials", ": pass --access-key and --secret-key to gantry up"},
   };
   for (std::size_t i = 0; i < object.triggers.size(); ++i) {
     if (object.triggers[i].source != kRocketmq.source) continue;
@@ -176,7 +176,7 @@ Result<void> choose_clusters(Plan& plan, const Options& options) {
   plan.new_broker = plan.embedded && options.data_dir.empty();
   if (!plan.embedded && !options.embedded_only.empty()) {
     errors.lines.push_back(
-        fmt::format("{}: without effect, as no broker is embedded{}", joined(options.embedded_only, ' '),
+        fmt::format("{}: only valid with the embedded broker{}", joined(options.embedded_only, ' '),
                     plan.name_servers.empty() ? "" : ": the cluster at " + plan.name_servers + " is used"));
   }
   return errors.result();
@@ -207,7 +207,7 @@ Result<void> plan_load(Plan& plan, const Options& options, const std::string& fi
   if (!options.generate) {
     plan.generator.reset();
     plan.generator_off =
-        fmt::format("the generator of {} is off on a cluster that is not embedded; --generate turns it on",
+        fmt::format("the generator of {} is disabled on an external cluster; --generate turns it on",
                     std::filesystem::path(generator_file).filename().string());
   }
   return {};

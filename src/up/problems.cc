@@ -69,7 +69,7 @@ std::vector<Problem> problems_of(const Show& show) {
       problems.push_back({"group " + show.watched()[i].group, std::move(missing)});
   }
   if (show.generator() != nullptr && !show.generator()->last_error().empty())
-    problems.push_back({"the burst", "cannot be sent now, is tried again: " + show.generator()->last_error()});
+    problems.push_back({"generator", "send failed, retrying: " + show.generator()->last_error()});
   if (std::string error = show.load_error(); !error.empty()) problems.push_back({"load", std::move(error)});
   return problems;
 }
@@ -98,7 +98,7 @@ void ProblemLog::update(const std::vector<Problem>& problems) {
       spdlog::warn("{}: {}", problem.about, problem.text);
   }
   for (const auto& [about, open] : open_) {
-    if (open.said && !now.contains(about)) spdlog::info("{}: well again", about);
+    if (open.said && !now.contains(about)) spdlog::info("{}: recovered", about);
   }
   open_ = std::move(now);
 }

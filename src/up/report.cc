@@ -27,12 +27,12 @@ std::string complaint(const History& history, const Evidence& evidence, const Sa
   if (!evidence.burst_complete) return "the generator has not sent its whole burst";
   if (evidence.lag_watched && !last.lag) return "the lag is unknown at the end";
   if (last.lag.value_or(0) != 0) return fmt::format("{} left at the end", count_of(*last.lag, "message"));
-  if (last.retry.value_or(0) > 0) return "messages that failed are left to be tried again at the end";
+  if (last.retry.value_or(0) > 0) return "retries are still pending at the end";
   if (last.replicas > evidence.replicas_at_rest) {
     return fmt::format("{} left at the end, expected {}: their cooldownPeriod may take longer than this run",
                        count_of(last.replicas, "replica"), evidence.replicas_at_rest);
   }
-  if (evidence.replicas_at_work) return "replicas that do not run are left at the end";
+  if (evidence.replicas_at_work) return "some replicas are still starting, restarting or stopping at the end";
   if (evidence.deliveries && evidence.deliveries->lost > 0) return "of the messages " + doubts(*evidence.deliveries);
   return "";
 }
@@ -47,9 +47,9 @@ std::string doubts(const Deliveries& deliveries) {
   };
   add(deliveries.lost, "was", "were", "lost");
   add(deliveries.unacknowledged, "was", "were",
-      "handled by a worker that never learned whether its acknowledgement was taken");
+      "processed without a confirmed acknowledgement");
   add(deliveries.out_of_sight, "has", "have",
-      "no known end: a worker that was killed, or a consumer that is not of this run, may have handled it");
+      "an unknown outcome (possibly processed by a killed worker or an external consumer)");
   return text;
 }
 
@@ -113,12 +113,10 @@ Verdict judge(const History& history, const Evidence& evidence) {
   if (!verdict.ok && evidence.interrupted)
     verdict.reason = fmt::format("interrupted after {:.0f} s: {}", last.t_s, verdict.reason);
   if (verdict.ok && !verdict.max_lag) {
-    verdict.reason = fmt::format("replicas rose to {} and are back at {}; no consumer group was watched",
+    verdict.reason = fmt::format("scaled out to {}, then in to {}; no consumer group was watched",
                                  verdict.max_replicas, verdict.final_replicas);
   } else if (verdict.ok) {
-    verdict.reason = fmt::format("a backlog of {} was absorbed by up to {}, {} back at {}", grouped(*verdict.max_lag),
-                                 plural(verdict.max_replicas, "replica"),
-                                 verdict.max_replicas == 1 ? "now" : "which are", verdict.final_replicas);
+    verdict.reason = fmt::format("cleared a backlog of {} with up to {}, then scaled in to {}", grouped(*verdict.max_lag), plural(verdict.max_replicas, "replica"), verdict.final_replicas);
     if (verdict.unknown.value_or(0) > 0) verdict.reason += "; of its messages " + doubts(*evidence.deliveries);
   }
   return verdict;

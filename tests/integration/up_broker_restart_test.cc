@@ -36,10 +36,10 @@ class UpBrokerRestart : public WithUp, public testing::WithParamInterface<const 
     const auto done = ended.out.rfind("done: ");
     ASSERT_NE(done, std::string::npos) << ended.out;
     const bool all_known = verdict.at("unknown") == 0;
-    EXPECT_EQ(ended.out.find("done: the burst of 1,200 is consumed", done) != std::string::npos, all_known)
+    EXPECT_EQ(ended.out.find("done: burst of 1,200 consumed", done) != std::string::npos, all_known)
         << ended.out;
     EXPECT_THAT(std::string(verdict.at("reason").as_string()),
-                testing::HasSubstr(all_known ? "are back at 0" : "; of its messages "));
+                testing::HasSubstr(all_known ? "scaled in to 0" : "; of its messages "));
     RecordProperty("unknown", static_cast<int>(verdict.at("unknown").as_int64()));
   }
   bool workers_are_at_work() {

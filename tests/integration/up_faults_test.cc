@@ -105,7 +105,7 @@ TEST_F(UpFaults, GivenAnUnknownTopicThenItIsSaidAndWhenItIsCreatedAllIsWell) {
   Running create(directory, {"topic", "create", "--topic", "orders", "--namesrv", name_server});
   EXPECT_EQ(create.wait().code, 0);
   ASSERT_TRUE(state_comes([](const json::object& s) { return s.at("totals").at("lag").is_int64(); }));
-  EXPECT_TRUE(eventually([&] { return up->err().find("scaled object orders: well again") != std::string::npos; }));
+  EXPECT_TRUE(eventually([&] { return up->err().find("scaled object orders: recovered") != std::string::npos; }));
   expect_ends_within_2_s(SIGINT);
 }
 
@@ -138,7 +138,7 @@ TEST_F(UpFaults, GivenWorkersOfAnotherGroupThenItIsSaidThatNoneIsAConsumerOfThis
                text(s.at("groups").at(0).at("problem")).ends_with("but none is a consumer of group orders-workers");
       },
       std::chrono::seconds(30)));
-  EXPECT_THAT(text(state().at("phase")), HasSubstr(" replicas run, but none is a consumer of group orders-workers"));
+  EXPECT_THAT(text(state().at("phase")), HasSubstr(" replicas running, but none is a consumer of group orders-workers"));
   EXPECT_TRUE(eventually([&] { return up->out().find("none is a consumer of group") != std::string::npos; }));
   EXPECT_THAT(up->err(), HasSubstr("group orders-workers: "));
   expect_ends_within_2_s(SIGINT);
@@ -271,7 +271,7 @@ TEST_F(UpFaults, GivenAFullDiskThenSendsFailClearlyConsumptionGoesOnAndSpaceHeal
   ASSERT_TRUE(state_comes([](const json::object& s) {
     return text(s.at("generator").at("error")).find("free some") != std::string::npos;
   }));
-  EXPECT_TRUE(eventually([&] { return up->out().find("the burst waits: ") != std::string::npos; }));
+  EXPECT_TRUE(eventually([&] { return up->out().find("cannot send the burst: ") != std::string::npos; }));
   EXPECT_THAT(up->err(), AllOf(HasSubstr("the burst: cannot be sent now"), HasSubstr("free some")));
   // reading, deciding and consuming go on
   std::int64_t consumed = -1;
@@ -283,7 +283,7 @@ TEST_F(UpFaults, GivenAFullDiskThenSendsFailClearlyConsumptionGoesOnAndSpaceHeal
   }));
   ASSERT_TRUE(small.resize("400m"));
   EXPECT_TRUE(state_comes([](const json::object& s) { return s.at("generator").at("sent") == 8000; }));
-  EXPECT_TRUE(eventually([&] { return up->err().find("the burst: well again") != std::string::npos; })) << up->err();
+  EXPECT_TRUE(eventually([&] { return up->err().find("generator: recovered") != std::string::npos; })) << up->err();
   expect_ends_within_2_s(SIGINT);
 }
 

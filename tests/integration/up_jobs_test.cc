@@ -95,7 +95,7 @@ TEST_F(UpJobs, GivenMessagesInTheirSecondTryThenNoMoreJobsThanMessagesRunAndTheE
     const json::object now = state();
     ASSERT_FALSE(now.empty());
     EXPECT_LE(job_of(now).at("running").as_int64(), 2);
-    EXPECT_THAT(std::string(now.at("phase").as_string()), testing::Not(HasSubstr("absorbed")));
+    EXPECT_THAT(std::string(now.at("phase").as_string()), testing::Not(HasSubstr(" consumed")));
     EXPECT_THAT(up->out(), testing::Not(HasSubstr("100 % consumed")));
   }
 }

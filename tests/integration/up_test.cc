@@ -115,19 +115,19 @@ TEST_F(Up, GivenNothingToScaleOrNoClusterThenItSaysWhatToDo) {
 
 TEST_F(Up, GivenNoFileThenTheExampleRunsWhereverItIsStarted) {
   const Outcome outcome = run("up --duration 2s" + std::string(kAnyPorts), "cd " + directory_.string() + " && ");
-  EXPECT_THAT(outcome.output, HasSubstr("a burst of 12,000 messages is about to be sent"));
+  EXPECT_THAT(outcome.output, HasSubstr("preparing a burst of 12,000 messages"));
 }
 
 TEST_F(Up, GivenAClusterThatIsNotOursThenNothingIsSentToItAndWhatHasNoEffectIsRefused) {
   const std::string yaml = " -f " + file("orders.yaml", example()) + " --http 127.0.0.1:0 --namesrv 127.0.0.1:1 ";
   const Outcome outcome = run("up" + yaml + "--duration 2s");
-  EXPECT_THAT(outcome.output, HasSubstr("the generator of orders.yaml is off on a cluster that is not embedded; "
+  EXPECT_THAT(outcome.output, HasSubstr("the generator of orders.yaml is disabled on an external cluster; "
                                         "--generate turns it on\n"));
-  EXPECT_THAT(outcome.output, testing::Not(HasSubstr("the burst")));
+  EXPECT_THAT(outcome.output, testing::Not(HasSubstr("burst of")));
   for (const std::string option : {"--namesrv-listen 127.0.0.1:0", "--listen 127.0.0.1:0", "--data /tmp/none"}) {
     const Outcome refused = run("up" + yaml + option);
     EXPECT_EQ(refused.exit_code, 2) << refused.output;
-    EXPECT_THAT(refused.output, HasSubstr(option.substr(0, option.find(' ')) + ": without effect"));
+    EXPECT_THAT(refused.output, HasSubstr(option.substr(0, option.find(' ')) + ": only valid with"));
   }
 }
 

@@ -201,12 +201,12 @@ export class Simulation {
 
   phase() {
     if (this.scenario === 'empty') return 'no scaled object is configured: send messages, or start with -f FILE';
-    if (this.t < BURST_AT_S) return `a burst of ${BURST} messages is about to be sent`;
-    if (this.sent < BURST_MESSAGES) return `a burst of ${BURST} messages is being sent: ${Math.floor(this.sent).toLocaleString('en-US')} so far`;
+    if (this.t < BURST_AT_S) return `preparing a burst of ${BURST} messages`;
+    if (this.sent < BURST_MESSAGES) return `sending a burst of ${BURST} messages: ${Math.floor(this.sent).toLocaleString('en-US')} so far`;
     if (this.blind) return 'broker-b does not answer: the backlog is unknown, replicas are held';
-    if (this.lag > 0) return `the burst of ${BURST} is sent; ${this.lag.toLocaleString('en-US')} messages wait, ${this.workers.length} replicas work on them`;
-    if (this.workers.length > 0) return `the burst of ${BURST} is absorbed, ${this.workers.length} replicas go after the cooldown`;
-    return `done: the burst of ${BURST} is consumed, replicas are back at 0`;
+    if (this.lag > 0) return `burst of ${BURST} sent; ${this.lag.toLocaleString('en-US')} messages pending, ${this.workers.length} replicas running`;
+    if (this.workers.length > 0) return `burst of ${BURST} consumed, scaling in from ${this.workers.length} to 0 after the cooldown`;
+    return `done: burst of ${BURST} consumed, scaled in to 0`;
   }
 
   state() {
@@ -296,10 +296,10 @@ export class Simulation {
 
 /** Workers of a group of another name: what waits grows old, and is more than the queues let count. */
 function late(state) {
-  const problem = '4 replicas run, but none is a consumer of group orders-workers';
+  const problem = '4 replicas running, but none is a consumer of group orders-workers';
   return {
     ...state,
-    phase: `43,533 messages wait; ${problem}`,
+    phase: `43,533 messages pending; ${problem}`,
     totals: { ...state.totals, lag: 43533, ready: 43533, in_flight: 0, oldest_age_ms: 100_000, consumed: 0, consume_rate: 0 },
     groups: [{ ...state.groups[0], lag: 43533, oldest_age_ms: null, consumers: 0, notes: ['gantry: age: the group has never committed an offset'], problem }],
     scaled_objects: [{
@@ -329,7 +329,7 @@ function crowd(state) {
       ...state.groups[0], topic: long, group: `${long}-group-${g}`, lag: null, dlq: 12,
       unknown: [`broker-a: connection refused by ${long}`, 'broker-b: no answer within 3 s'],
       notes: [`broker-${long}: age: the group has never committed an offset`],
-      problem: `97 replicas run, but none is a consumer of group ${long}`,
+      problem: `97 replicas running, but none is a consumer of group ${long}`,
       queues: times(64, (q) => ({
         broker: `broker-${long}`, queue_id: q, broker_offset: 123456789012,
         consumer_offset: q % 3 ? 123456780000 : null, lag: q % 3 ? 9012 * q : null,

@@ -31,7 +31,7 @@ TEST(Phase, GivenASituationThenTheSentenceIsTrueOfWhatItCounts) {
   Situation doubtful = with_burst(0, 0, 3'000);
   doubtful.burst->doubts = "3 were lost";
   Situation strangers = situation(301, 4);
-  strangers.missing_consumers = "4 replicas run, but none is a consumer of group billers";
+  strangers.missing_consumers = "4 replicas running, but none is a consumer of group billers";
   Situation retried = situation(0, 6);
   retried.retry = 2;
   Situation burst_retried = with_burst(0, 6, 3'000);
@@ -44,28 +44,28 @@ TEST(Phase, GivenASituationThenTheSentenceIsTrueOfWhatItCounts) {
     Situation now;
     const char* text;
   } cases[] = {
-      {retried, "no other messages wait, messages that failed are tried again"},
-      {burst_retried, "the burst of 3,000 is sent; messages that failed are tried again"},
-      {all_gone_but_retried, "the burst of 3,000 is sent; messages that failed are tried again"},
-      {retried_after, "no other messages wait, messages that failed are tried again"},
-      {situation(0, 0), "no messages wait; replicas start when some come"},
-      {situation(0, 1, 1), "no messages wait; more replicas start when some come"},
-      {situation(0, 2), "no messages wait, 2 replicas go after the cooldown"},
-      {situation(0, 1), "no messages wait, 1 replica goes after the cooldown"},
-      {situation(0, 2, 1), "no messages wait, 1 of 2 replicas goes after the cooldown"},
-      {situation(1, 0), "1 message waits for a first replica"},
-      {situation(1, 1), "1 message waits, 1 replica works on it"},
-      {two_groups, "1,301 messages wait in 2 groups, 1 replica works on them"},
-      {strangers, "301 messages wait; 4 replicas run, but none is a consumer of group billers"},
-      {with_burst(0, 0, 0), "a burst of 3,000 messages is about to be sent"},
-      {with_burst(40, 1, 1'040), "a burst of 3,000 messages is being sent: 1,040 so far"},
-      {with_burst(976, 4, 3'000), "the burst of 3,000 is sent; 976 messages wait, 4 replicas work on them"},
-      {with_burst(0, 4, 3'000), "the burst of 3,000 is absorbed, 4 replicas go after the cooldown"},
-      {with_burst(976, 4, 3'000, true), "976 messages wait, 4 replicas work on them"},
-      {with_burst(0, 4, 3'000, true), "no messages wait, 4 replicas go after the cooldown"},
-      {with_burst(0, 0, 3'000), "done: the burst of 3,000 is consumed, replicas are back at 0"},
-      {doubtful, "done: of the burst of 3,000 messages 3 were lost; replicas are back at 0"},
-      {unsent, "the burst waits: the disk is full"},
+      {retried, "retrying failed messages"},
+      {burst_retried, "burst of 3,000 sent; retrying failed messages"},
+      {all_gone_but_retried, "burst of 3,000 sent; retrying failed messages"},
+      {retried_after, "retrying failed messages"},
+      {situation(0, 0), "idle, waiting for messages"},
+      {situation(0, 1, 1), "idle, waiting for messages"},
+      {situation(0, 2), "no backlog, scaling in from 2 to 0 after the cooldown"},
+      {situation(0, 1), "no backlog, scaling in from 1 to 0 after the cooldown"},
+      {situation(0, 2, 1), "no backlog, scaling in from 2 to 1 after the cooldown"},
+      {situation(1, 0), "1 message pending, waiting for the first replica"},
+      {situation(1, 1), "1 message pending, 1 replica running"},
+      {two_groups, "1,301 messages pending in 2 groups, 1 replica running"},
+      {strangers, "301 messages pending; 4 replicas running, but none is a consumer of group billers"},
+      {with_burst(0, 0, 0), "preparing a burst of 3,000 messages"},
+      {with_burst(40, 1, 1'040), "sending a burst of 3,000 messages: 1,040 so far"},
+      {with_burst(976, 4, 3'000), "burst of 3,000 sent; 976 messages pending, 4 replicas running"},
+      {with_burst(0, 4, 3'000), "burst of 3,000 consumed, scaling in from 4 to 0 after the cooldown"},
+      {with_burst(976, 4, 3'000, true), "976 messages pending, 4 replicas running"},
+      {with_burst(0, 4, 3'000, true), "no backlog, scaling in from 4 to 0 after the cooldown"},
+      {with_burst(0, 0, 3'000), "done: burst of 3,000 consumed, scaled in to 0"},
+      {doubtful, "done: of 3,000 messages, 3 were lost; scaled in to 0"},
+      {unsent, "cannot send the burst: the disk is full"},
       {failing, "2 of 2 replicas fail"},
       {unknown, "the lag is unknown: broker-a: refused"},
   };
@@ -74,10 +74,10 @@ TEST(Phase, GivenASituationThenTheSentenceIsTrueOfWhatItCounts) {
 
 TEST(Phase, GivenReplicasThatAreNoConsumersThenThatIsSaidOnceTheyHadTimeToJoin) {
   const GroupAtWork idle{.lag = 301, .consumers = 0, .running = 4, .longest_run_s = 11, .standstill_s = 11};
-  EXPECT_EQ(missing_consumers_text("billers", idle), "4 replicas run, but none is a consumer of group billers");
+  EXPECT_EQ(missing_consumers_text("billers", idle), "4 replicas running, but none is a consumer of group billers");
   GroupAtWork one = idle;
   one.running = 1;
-  EXPECT_EQ(missing_consumers_text("billers", one), "1 replica runs, but it is no consumer of group billers");
+  EXPECT_EQ(missing_consumers_text("billers", one), "1 replica running, but it is not a consumer of group billers");
   const auto excused = [&](auto change) {
     GroupAtWork other = idle;
     change(other);

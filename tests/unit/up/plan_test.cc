@@ -160,8 +160,8 @@ TEST_F(PlanTest, GivenTriggerOptionsThatChangeNothingHereThenTheyAreSaid) {
   EXPECT_THAT(made->manifest->ignored,
               testing::UnorderedElementsAre(
                   "Deployment spec.template.spec.containers[].image",
-                  "ScaledObject spec.triggers[0].metadata.credentials: say --access-key and --secret-key to gantry up",
-                  "ScaledObject spec.triggers[0].metadata.tls: say --tls to gantry up"));
+                  "ScaledObject spec.triggers[0].metadata.credentials: pass --access-key and --secret-key to gantry up",
+                  "ScaledObject spec.triggers[0].metadata.tls: pass --tls to gantry up"));
 }
 
 TEST_F(PlanTest, GivenABurstAndAClusterThatIsNotOursThenNothingIsSentUnlessAskedFor) {
@@ -178,7 +178,7 @@ TEST_F(PlanTest, GivenABurstAndAClusterThatIsNotOursThenNothingIsSentUnlessAsked
   ASSERT_TRUE(made);
   EXPECT_FALSE(made->generator);
   EXPECT_EQ(made->generator_off,
-            "the generator of up.yaml is off on a cluster that is not embedded; --generate turns it on");
+            "the generator of up.yaml is disabled on an external cluster; --generate turns it on");
   options.generate = true;
   made = plan(yaml, options);
   ASSERT_TRUE(made);
@@ -199,7 +199,7 @@ TEST_F(PlanTest, GivenOptionsOfTheEmbeddedBrokerWhenThereIsNoneThenTheyAreRefuse
     auto made = plan(given ? yaml : object("a", "ns:9876"), options);
     ASSERT_FALSE(made);
     EXPECT_EQ(made.error().code, Errc::invalid_argument);
-    EXPECT_THAT(made.error().message, HasSubstr("--listen --data: without effect, as no broker is embedded"));
+    EXPECT_THAT(made.error().message, HasSubstr("--listen --data: only valid with the embedded broker"));
     options.name_servers.reset();
   }
 }

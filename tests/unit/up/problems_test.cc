@@ -35,22 +35,22 @@ TEST_F(ProblemLogTest, GivenALagThatIsUnknownForTheReasonOfItsScaledObjectThenIt
   // now the scaled object has read it too, and says the same
   EXPECT_EQ(written({{"scaled object so", "a: refused"}, {"lag of t/g", "a: refused", false, true}}),
             "warning scaled object so: a: refused\n");
-  EXPECT_EQ(written({}), "info lag of t/g: well again\ninfo scaled object so: well again\n");
+  EXPECT_EQ(written({}), "info lag of t/g: recovered\ninfo scaled object so: recovered\n");
 }
 
 TEST_F(ProblemLogTest, GivenWhatOnlyEverRepeatedAnotherThenItsEndIsNotSaidEither) {
   EXPECT_EQ(written({{"scaled object so", "refused"}, {"lag of t/g", "refused", false, true}}),
             "warning scaled object so: refused\n");
   // the scaled object is well, the group is not: from now on it has to be said
-  EXPECT_EQ(written({{"lag of t/g", "refused"}}), "warning lag of t/g: refused\ninfo scaled object so: well again\n");
-  EXPECT_EQ(written({}), "info lag of t/g: well again\n");
+  EXPECT_EQ(written({{"lag of t/g", "refused"}}), "warning lag of t/g: refused\ninfo scaled object so: recovered\n");
+  EXPECT_EQ(written({}), "info lag of t/g: recovered\n");
 }
 
 TEST_F(ProblemLogTest, GivenATextThatDiffersInNumbersOnlyThenItIsSaidOnce) {
   EXPECT_EQ(written({{"deployment d", "2 fail", true}}), "");
-  EXPECT_EQ(written({{"the burst", "again in 1,005 s"}}),
-            "warning the burst: again in 1,005 s\ninfo deployment d: well again\n");
-  EXPECT_EQ(written({{"the burst", "again in 4 s"}}), "");
+  EXPECT_EQ(written({{"generator", "again in 1,005 s"}}),
+            "warning generator: again in 1,005 s\ninfo deployment d: recovered\n");
+  EXPECT_EQ(written({{"generator", "again in 4 s"}}), "");
 }
 
 }  // namespace

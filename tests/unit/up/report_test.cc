@@ -60,7 +60,7 @@ TEST(Verdict, GivenAnyPartMissingThenItIsNotOkAndSaysWhy) {
       {{sample(0, 500, 4), sample(1, std::nullopt, 0)}, {}, "unknown at the end"},
       {{sample(0, 500, 4), sample(1, 7, 0)}, {}, "7 messages are left"},
       {{sample(0, 500, 4), sample(1, 0, 2)}, {}, "2 replicas are left"},
-      {{sample(0, 500, 4), retried}, {}, "are left to be tried again"},
+      {{sample(0, 500, 4), retried}, {}, "retries are still pending"},
       {good, lost, "of the messages 3 were lost"},
       {{sample(0, 500, 4), sample(1, 1, 0)}, {}, "1 message is left"},
       {{sample(0, 500, 4), sample(1, 0, 1)}, {}, "1 replica is left"},
@@ -81,7 +81,7 @@ TEST(Verdict, GivenWorkersThatFailOrAnInterruptionThenTheReasonSaysSo) {
             "replicas never rose above 0; 6 of 6 replicas fail; w-0: ./w.sh could not be started");
   failing.failing_workers.clear();
   EXPECT_EQ(judge(history({sample(0, 500, 2), sample(1, 0, 0)}), failing).reason,
-            "replicas that do not run are left at the end");
+            "some replicas are still starting, restarting or stopping at the end");
   Evidence interrupted;
   interrupted.interrupted = true;
   EXPECT_EQ(judge(history({sample(0, 500, 4), sample(7, 300, 4)}), interrupted).reason,
@@ -118,8 +118,8 @@ TEST(Verdict, GivenMessagesWhoseEndIsUnknownThenNoneOfThemIsCalledLostAndTheReas
   EXPECT_TRUE(verdict.ok);
   EXPECT_EQ(verdict.lost, 0);
   EXPECT_EQ(verdict.unknown, 7);
-  EXPECT_THAT(verdict.reason, HasSubstr("2 were handled by a worker that never learned"));
-  EXPECT_THAT(verdict.reason, HasSubstr("5 have no known end"));
+  EXPECT_THAT(verdict.reason, HasSubstr("2 were processed without a confirmed acknowledgement"));
+  EXPECT_THAT(verdict.reason, HasSubstr("5 have an unknown outcome"));
   EXPECT_EQ(boost::json::value(to_json(absorbed, verdict)).at("verdict").at("unknown"), 7);
 }
 
