@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "base/parse_number.h"
+#include "net/address_list.h"
 #include "base/temporary.h"
 
 namespace gantry::net {
@@ -72,14 +73,30 @@ Result<Endpoint> parse_endpoint(std::string_view text) { return parse(text, Use:
 
 Result<Endpoint> parse_listen_endpoint(std::string_view text) { return parse(text, Use::listen); }
 
+std::vector<std::string> split_address_list(std::string_view text) {
+  std::vector<std::string> entries;
+  while (!text.empty()) {
+    const std::size_t end = std::min(text.find_first_of(";, \t\r\n"), text.size());
+    if (end > 0) entries.emplace_back(text.substr(0, end));
+    text.remove_prefix(std::min(end + 1, text.size()));
+  }
+  return entries;
+}
+
+Result<std::string> rejoin_address_list(std::string_view text, char separator) {
+  const auto endpoints = parse_endpoints(text);
+  if (!endpoints) return std::unexpected(endpoints.error());
+  std::string list;
+  for (const Endpoint& endpoint : *endpoints) {
+    if (!list.empty()) list += separator;
+    list += to_string(endpoint);
+  }
+  return list;
+}
+
 Result<std::vector<Endpoint>> parse_endpoints(std::string_view text) {
   std::vector<Endpoint> all;
-  std::string_view rest = text;
-  while (!rest.empty()) {
-    const std::size_t end = std::min(rest.find_first_of(";, "), rest.size());
-    const std::string_view one = trimmed(rest.substr(0, end));
-    rest.remove_prefix(std::min(end + 1, rest.size()));
-    if (one.empty()) continue;
+  for (const std::string& one : split_address_list(text)) {
     auto endpoint = parse_endpoint(one);
     if (!endpoint) return std::unexpected(endpoint.error());
     all.push_back(std::move(*endpoint));

@@ -6,6 +6,7 @@
 
 #include "base/temporary.h"
 #include "kube/scalar.h"
+#include "net/address_list.h"
 #include "kube/schema.h"
 
 namespace gantry::source_rocketmq {
@@ -102,8 +103,7 @@ Option choice_option(M Metadata::* member, std::vector<std::pair<std::string, M>
 }
 
 std::string read_name_servers(const std::string& text, Metadata& out) {
-  auto addresses = split(text, ";,");
-  if (addresses.back().empty()) addresses.pop_back();  // RocketMQ accepts a trailing separator
+  auto addresses = net::split_address_list(text);
   if (addresses.empty() || !std::ranges::all_of(addresses, is_address)) return "addresses host:port, separated by ';'";
   if (addresses.size() > kNameServersMax) return fmt::format("at most {} addresses", kNameServersMax);
   out.name_servers = std::move(addresses);

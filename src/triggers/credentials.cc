@@ -1,3 +1,4 @@
+#include "net/address_list.h"
 #include "triggers/credentials.h"
 
 #include <algorithm>
@@ -75,9 +76,7 @@ Result<NamedCredentials> read_named(const std::string& directory, const std::str
     if (!std::filesystem::exists(folder + file, missing) && !missing) continue;
     auto text = read_key(folder + file);
     if (!text) return std::unexpected(text.error());
-    std::ranges::replace_if(*text, [](char c) { return c == ',' || c == ';'; }, ' ');
-    std::istringstream list(std::move(*text));
-    words->insert(std::istream_iterator<std::string>(list), {});
+    for (std::string& word : net::split_address_list(*text)) words->insert(std::move(word));
     if (words->empty()) return fail(Errc::unavailable, "credentials: {}{} is empty", folder, file);
   }
   return credentials;

@@ -3,6 +3,7 @@
 #include <fmt/ranges.h>
 
 #include "base/letter_case.h"
+#include "net/address_list.h"
 
 namespace gantry::triggers {
 
@@ -22,11 +23,7 @@ std::string to_string(const std::vector<OptionProblem>& problems) {
 
 std::string normal_addresses(std::string_view text) {
   std::set<std::string> addresses;
-  while (!text.empty()) {
-    const std::size_t end = std::min(text.find_first_of(";, \t\r\n"), text.size());
-    if (end > 0) addresses.insert(lowered(std::string(text.substr(0, end))));
-    text.remove_prefix(std::min(end + 1, text.size()));
-  }
+  for (const std::string& address : net::split_address_list(text)) addresses.insert(lowered(address));
   return fmt::format("{}", fmt::join(addresses, ";"));
 }
 

@@ -7,6 +7,7 @@
 #include "kube/candidates.h"
 #include "kube/environment.h"
 #include "net/text_file.h"
+#include "net/address_list.h"
 #include "up/example.h"
 
 namespace gantry::up {
@@ -34,11 +35,9 @@ Result<std::string> name_servers_of(const Plan& plan) {
       unnamed = input;
       continue;
     }
-    std::vector<std::string> addresses;
-    const auto endpoints = net::parse_endpoints(input->named_cluster);
-    if (!endpoints) return std::unexpected(in_context(input->location + ": nameServers", endpoints.error()));
-    for (const net::Endpoint& endpoint : *endpoints) addresses.push_back(net::to_string(endpoint));
-    const std::string servers = joined(addresses, ';');
+    const auto list = net::rejoin_address_list(input->named_cluster, ';');
+    if (!list) return std::unexpected(in_context(input->location + ": nameServers", list.error()));
+    const std::string& servers = *list;
     if (!found.empty() && triggers::normal_addresses(servers) != triggers::normal_addresses(found)) {
       return fail(Errc::invalid_argument,
                   "{}: this trigger's nameServers are {}, others' are {}: gantry up works on one cluster; "

@@ -4,6 +4,7 @@
 #include <boost/json/value.hpp>
 #include <cmath>
 
+#include "net/address_list.h"
 #include "up/nullable.h"
 
 namespace gantry::up {
@@ -261,12 +262,7 @@ json::object state_json(const Show& show, const Program& program) {
     }
   }
   json::array name_servers;
-  std::string_view list = show.plan().name_servers;
-  while (!list.empty()) {
-    const std::size_t end = std::min(list.find(';'), list.size());
-    name_servers.emplace_back(list.substr(0, end));
-    list.remove_prefix(std::min(end + 1, list.size()));
-  }
+  for (const std::string& address : net::split_address_list(show.plan().name_servers)) name_servers.emplace_back(address);
   return {{"version", program.version},
           {"command", program.command},
           {"now_ms", autoscaler::now_ms()},

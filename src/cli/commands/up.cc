@@ -4,6 +4,7 @@
 #include "cli/sources.h"
 #include "cli/values.h"
 #include "net/endpoint.h"
+#include "net/address_list.h"
 #include "up/command.h"
 
 namespace gantry::cli {
@@ -35,15 +36,14 @@ Result<up::Options> to_options(const UpOptions& options) {
   result.namesrv_listen = *namesrv;
   result.broker_listen = *listen;
   if (options.name_servers_given) {
-    auto servers = net::parse_endpoints(options.connection.name_servers);
+    auto servers = net::rejoin_address_list(options.connection.name_servers, ';');
     if (!servers) return std::unexpected(in_context("--namesrv", servers.error()));
-    result.name_servers = options.connection.name_servers;
+    result.name_servers = *servers;
   }
   if (options.bootstrap_servers) {
-    auto servers = net::parse_endpoints(*options.bootstrap_servers);
+    auto servers = net::rejoin_address_list(*options.bootstrap_servers, ',');
     if (!servers) return std::unexpected(in_context("--bootstrap-server", servers.error()));
-    std::string& list = result.bootstrap_servers.emplace();
-    for (const net::Endpoint& server : *servers) list += (list.empty() ? "" : ",") + net::to_string(server);
+    result.bootstrap_servers = *servers;
   }
   for (const std::string& variable : options.environment) {
     const std::size_t equals = variable.find('=');

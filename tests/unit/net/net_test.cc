@@ -82,7 +82,7 @@ TEST(Endpoint, GivenWhereToListenThenTheHostMayBeLeftOutForAllAddresses) {
 
 TEST(Endpoint, GivenAListWhenParsedThenEachSeparatorCounts) {
   const std::vector<Endpoint> expected = {{"a", 1}, {"b", 2}, {"::1", 3}};
-  for (std::string_view text : {"a:1;b:2;[::1]:3", "a:1, b:2,[::1]:3;", ";a:1 b:2 ; [::1]:3"}) {
+  for (std::string_view text : {"a:1;b:2;[::1]:3", "a:1, b:2,[::1]:3;", ";a:1 b:2 ; [::1]:3", "a:1\r\nb:2\t[::1]:3\n"}) {
     EXPECT_EQ(parse_endpoints(text).value(), expected) << text;
   }
   EXPECT_FALSE(parse_endpoints(""));

@@ -33,7 +33,7 @@ TEST(RocketmqTrigger, GivenOnlyWhatIsNeededWhenParsedThenDefaultsApply) {
 }
 
 TEST(RocketmqTrigger, GivenEveryOptionWhenParsedThenItArrives) {
-  auto parsed = parse_rocketmq_trigger({{"nameServers", "a:1; [::1]:2,c.d:65535"},
+  auto parsed = parse_rocketmq_trigger({{"nameServers", "a:1;; [::1]:2,c.d:65535\n"},
                                         {"topics", "a, b"},
                                         {"consumerGroup", "g%|_-1"},
                                         {"lagThreshold", "5"},
@@ -93,7 +93,6 @@ TEST(RocketmqTrigger, GivenABadOptionWhenParsedThenTheProblemNamesItAndWhatIsAll
       {"nameServers", ":1", "nameServers", addresses + "\":1\""},
       {"nameServers", "a:0", "nameServers", addresses + "\"a:0\""},
       {"nameServers", "a:65536", "nameServers", addresses + "\"a:65536\""},
-      {"nameServers", "a:1;;b:1", "nameServers", addresses + "\"a:1;;b:1\""},
       {"nameServers", "a b:1", "nameServers", addresses + "\"a b:1\""},
       {"topic", "a b", "topic",
        "expected a topic name (letters, digits, '-', '_', '%' and '|', at most 127 characters), got \"a b\""},
