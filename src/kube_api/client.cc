@@ -15,7 +15,6 @@ namespace {
 
 constexpr std::size_t kBodyBytesMax = 64 * 1024 * 1024;  // 500 objects of the 1.5 MiB that etcd takes do not occur
 constexpr std::chrono::seconds kTlsAge{60};              // then authorities and certificates are read again
-constexpr std::chrono::seconds kWatchTime{240};          // the server ends a watch after it
 constexpr int kDepthMax = 64;
 constexpr int kBeginningsMax = 2;
 
@@ -162,10 +161,10 @@ asio::awaitable<Result<void>> Client::watch(http::LineStream& stream, std::strin
   if (!request) co_return std::unexpected(request.error());
   http::LineOptions lines;
   lines.request = std::move(*request);
-  lines.idle_timeout = kWatchTime + std::chrono::seconds(30);
+  lines.idle_timeout = options.watch_time * 3 / 2;
   const std::string url = access_.server + with_selectors(std::move(path), options) +
                           fmt::format("watch=1&allowWatchBookmarks=true&timeoutSeconds={}&resourceVersion={}",
-                                      kWatchTime.count(), http::percent_encode(resource_version));
+                                      options.watch_time.count(), http::percent_encode(resource_version));
   auto status = co_await stream.open(url, std::move(lines));
   if (!status) co_return std::unexpected(status.error());
   if (*status == 200) co_return Result<void>{};

@@ -26,6 +26,8 @@ struct ListOptions {
   std::size_t page_items = 500;     // the server is asked for no more at once, so that neither side holds all of it
   std::size_t items_max = 200'000;  // then resource_exhausted
   std::chrono::milliseconds timeout{15'000};  // of one page
+  // The server ends a watch after this time. On a quiet list, that is the only sign that it still responds.
+  std::chrono::seconds watch_time{25};
 };
 
 class Client {

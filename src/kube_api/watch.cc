@@ -28,7 +28,6 @@ class Watch::Loop : public std::enable_shared_from_this<Loop> {
   }
 
   std::optional<Clock::time_point> fresh_at() const {
-    if (watching_) return Clock::now();
     return fresh_at_;
   }
   const std::string& last_error() const { return error_; }
@@ -69,11 +68,11 @@ class Watch::Loop : public std::enable_shared_from_this<Loop> {
     ListOptions options = config_.list;
     auto opened = co_await client_->watch(stream_, config_.path, std::move(options), version_);
     if (!opened) co_return opened;
-    watching_ = was_open_ = true;
+    was_open_ = true;
+    fresh_at_ = Clock::now();
     error_.clear();
     auto ended = co_await events();
-    watching_ = false;
-    fresh_at_ = Clock::now();
+    if (ended || ended.error().code != Errc::timeout) fresh_at_ = Clock::now();
     stream_.close();
     co_return ended;
   }
@@ -105,6 +104,7 @@ class Watch::Loop : public std::enable_shared_from_this<Loop> {
       if (!event) co_return std::unexpected(event.error());
       auto taken = take(*event);
       if (!taken) co_return taken;
+      fresh_at_ = Clock::now();
     }
     co_return Result<void>{};
   }
@@ -142,7 +142,6 @@ class Watch::Loop : public std::enable_shared_from_this<Loop> {
   std::string version_;  // empty: to be listed
   std::string error_ = "not listed yet";
   std::optional<Clock::time_point> fresh_at_;
-  bool watching_ = false;
   bool was_open_ = false;
   bool stopped_ = false;
 };

@@ -135,6 +135,18 @@ TEST_F(KubeApi, GivenAWatchThatIsTooOldOrBrokenWhenItEndsThenItIsListedAnewOrGon
   EXPECT_EQ(lists, 3);
 }
 
+TEST_F(KubeApi, AWatchOnAHangingServerTimesOutAndDoesNotCountAsFresh) {
+  serve_list();
+  WatchConfig config{.path = "/api/v1/pods", .retry_min = 1h};
+  config.list.watch_time = 1s;
+  Watch watch(client, config, {.begin_list = [] {}, .end_list = [] {}});
+  watch.start();
+  ASSERT_TRUE(test::run_until(io, [&] { return watch.last_error().empty(); }));
+  const auto last_contact = watch.fresh_at();
+  ASSERT_TRUE(test::run_until(io, [&] { return !watch.last_error().empty(); }));
+  EXPECT_EQ(watch.fresh_at(), last_contact);
+}
+
 TEST_F(KubeApi, GivenAnApiServerThatRefusesWhenWatchedThenPodsAreUnknownWithItsReason) {
   list_status = 403;
   page = R"({"kind":"Status","code":403,"message":"pods is forbidden"})";
