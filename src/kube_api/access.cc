@@ -1,5 +1,6 @@
 #include "kube_api/access.h"
 
+#include <boost/json/serialize.hpp>
 #include <cstdlib>
 #include <filesystem>
 #include <fstream>
@@ -43,6 +44,7 @@ class Kubeconfig {
     access.namespace_ = text(**context, "namespace");
     if (auto read = read_cluster(**cluster, access); !read) return std::unexpected(read.error());
     if (auto read = read_user(**user, access); !read) return std::unexpected(read.error());
+    if (auto read = read_exec(**user, **cluster, access); !read) return std::unexpected(read.error());
     return access;
   }
 
@@ -89,10 +91,8 @@ class Kubeconfig {
   }
 
   Result<void> read_user(const Node& user, Access& access) const {
-    for (std::string_view plugin : {"exec", "auth-provider"}) {
-      if (user.find(plugin) == nullptr) continue;
-      return fail(Errc::invalid_argument, "{}: users that sign in by {} are not served: use a token or a certificate",
-                  file_, plugin);
+    if (user.find("auth-provider") != nullptr) {
+      return fail(Errc::invalid_argument, "{}: auth-provider is not supported: use exec, a token or a certificate", file_);
     }
     access.token = text(user, "token");
     access.token_file = path(text(user, "tokenFile"));
@@ -104,6 +104,51 @@ class Kubeconfig {
     if (!key) return std::unexpected(key.error());
     access.tls.certificate_text = std::move(*certificate);
     access.tls.key_text = std::move(*key);
+    return {};
+  }
+
+  static const std::vector<Node>& items(const Node& node, std::string_view key) {
+    static const std::vector<Node> none;
+    const Node* list = node.find(key);
+    return list != nullptr ? list->items : none;
+  }
+
+  // The value of KUBERNETES_EXEC_INFO, from which a plugin learns the version to respond in.
+  static std::string exec_info(const Node& exec, const Node& cluster) {
+    boost::json::object spec;
+    spec["interactive"] = false;
+    if (text(exec, "provideClusterInfo") == "true") {
+      boost::json::object& info = spec["cluster"].emplace_object();
+      for (const char* key : {"server", "tls-server-name", "certificate-authority-data"}) {
+        if (cluster.find(key) != nullptr) info[key] = text(cluster, key);
+      }
+      info["insecure-skip-tls-verify"] = text(cluster, "insecure-skip-tls-verify") == "true";
+    }
+    return boost::json::serialize(
+        boost::json::object{{"apiVersion", text(exec, "apiVersion")}, {"kind", "ExecCredential"}, {"spec", spec}});
+  }
+
+  Result<void> read_exec(const Node& user, const Node& cluster, Access& access) const {
+    const Node* exec = user.find("exec");
+    const bool has_static_credentials = !access.token.empty() || !access.token_file.empty() ||
+                                        !access.tls.certificate_file.empty() || !access.tls.certificate_text.empty();
+    if (exec == nullptr || exec->kind == Node::Kind::null || has_static_credentials) return {};  // as kubectl does
+    const auto invalid = [&](std::string_view problem) {
+      return fail(Errc::invalid_argument, "{}:{}: exec.{}", file_, exec->line, problem);
+    };
+    ExecConfig& config = access.exec.emplace();
+    config.api_version = text(*exec, "apiVersion");
+    if (config.api_version != "client.authentication.k8s.io/v1" && config.api_version != "client.authentication.k8s.io/v1beta1")
+      return invalid("apiVersion: expected client.authentication.k8s.io/v1 or client.authentication.k8s.io/v1beta1");
+    if (text(*exec, "interactiveMode") == "Always")
+      return invalid("interactiveMode: a server cannot answer prompts; use IfAvailable or Never");
+    const std::string command = text(*exec, "command");
+    if (command.empty()) return invalid("command: expected a program, got nothing");
+    config.argv.push_back(command.contains('/') ? path(command) : command);
+    for (const Node& argument : items(*exec, "args")) config.argv.push_back(argument.text);
+    for (const Node& entry : items(*exec, "env")) config.environment[text(entry, "name")] = text(entry, "value");
+    config.environment["KUBERNETES_EXEC_INFO"] = exec_info(*exec, cluster);
+    config.install_hint = text(*exec, "installHint");
     return {};
   }
 

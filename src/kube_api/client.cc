@@ -4,6 +4,7 @@
 #include <fstream>
 
 #include "http/percent_encoding.h"
+#include "kube_api/exec_plugin.h"
 #include "kube/scalar.h"
 
 namespace gantry::kube_api {
@@ -74,6 +75,31 @@ const json::object* object_of(const json::object& object, std::string_view key) 
   return value == nullptr ? nullptr : value->if_object();
 }
 
+Client::Client(asio::io_context& io, Access access) : io_(io), access_(std::move(access)) {
+  if (access_.exec) plugin_ = std::make_shared<ExecPlugin>(io, *access_.exec);
+}
+
+void Client::stop() {
+  if (plugin_) plugin_->stop();
+}
+
+asio::awaitable<Result<http::GetOptions>> Client::authenticated_request() {
+  if (plugin_) {
+    auto credential = co_await plugin_->credential();
+    if (!credential) co_return std::unexpected(credential.error());
+    if (credential->certificate != access_.tls.certificate_text) tls_.reset();
+    access_.token = std::move(credential->token);
+    access_.tls.certificate_text = std::move(credential->certificate);
+    access_.tls.key_text = std::move(credential->key);
+  }
+  co_return request();
+}
+
+Error Client::on_failure(int status, std::string_view body) {
+  if (status == 401 && plugin_) plugin_->invalidate();
+  return error_of(status, body);
+}
+
 Result<http::GetOptions> Client::request() {
   http::GetOptions options;
   const auto now = std::chrono::steady_clock::now();
@@ -101,12 +127,12 @@ Result<http::GetOptions> Client::request() {
 }
 
 asio::awaitable<Result<json::object>> Client::get(std::string path) {
-  auto options = request();
+  auto options = co_await authenticated_request();
   if (!options) co_return std::unexpected(options.error());
   std::string url = access_.server + path;
   auto answer = co_await http::get(std::move(url), std::move(*options));
   if (!answer) co_return std::unexpected(answer.error());
-  if (answer->status != 200) co_return std::unexpected(error_of(answer->status, answer->body));
+  if (answer->status != 200) co_return std::unexpected(on_failure(answer->status, answer->body));
   co_return parse_object(answer->body);
 }
 
@@ -157,7 +183,7 @@ asio::awaitable<Result<json::array>> Client::list(std::string path, ListOptions 
 
 asio::awaitable<Result<void>> Client::watch(http::LineStream& stream, std::string path, ListOptions options,
                                             std::string resource_version) {
-  auto request = this->request();
+  auto request = co_await authenticated_request();
   if (!request) co_return std::unexpected(request.error());
   http::LineOptions lines;
   lines.request = std::move(*request);
@@ -169,7 +195,7 @@ asio::awaitable<Result<void>> Client::watch(http::LineStream& stream, std::strin
   if (!status) co_return std::unexpected(status.error());
   if (*status == 200) co_return Result<void>{};
   const std::string body = co_await stream.rest();
-  co_return std::unexpected(error_of(*status, body));
+  co_return std::unexpected(on_failure(*status, body));
 }
 
 }  // namespace gantry::kube_api

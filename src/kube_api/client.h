@@ -30,9 +30,13 @@ struct ListOptions {
   std::chrono::seconds watch_time{25};
 };
 
+class ExecPlugin;
+
 class Client {
  public:
-  Client(boost::asio::io_context& io, Access access) : io_(io), access_(std::move(access)) {}
+  Client(boost::asio::io_context& io, Access access);
+
+  void stop();  // Kills a running credential plugin, which would delay the shutdown.
 
   // path: "/apis/keda.sh/v1alpha1/namespaces/shop/scaledobjects/orders".
   boost::asio::awaitable<Result<boost::json::object>> get(std::string path);
@@ -52,10 +56,13 @@ class Client {
   const Access& access() const { return access_; }
 
  private:
+  boost::asio::awaitable<Result<http::GetOptions>> authenticated_request();
   Result<http::GetOptions> request();
+  Error on_failure(int status, std::string_view body);
 
   boost::asio::io_context& io_;
   Access access_;
+  std::shared_ptr<ExecPlugin> plugin_;  // null without Access::exec
   std::shared_ptr<net::TlsContext> tls_;
   std::chrono::steady_clock::time_point tls_at_{};
 };

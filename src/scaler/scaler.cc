@@ -139,6 +139,7 @@ void Scaler::stop(std::chrono::milliseconds bound, std::function<void()> done) {
     if (page_) page_->stop();
     if (replicas_) replicas_->stop();
     if (api_) api_->stop();
+    if (api_server_) api_server_->stop();
     if (metrics_) metrics_->stop();
     questions_->reader->stop();
     done();

@@ -102,6 +102,7 @@ struct TheirEnds {
   Fd input;   // none: /dev/null
   Fd output;  // none: gantry's own
   Fd lifeline;
+  bool shares_errors = false;
 };
 
 int spawn_supervisor(const TheirEnds& ends, std::vector<std::string> argv, std::vector<std::string> environment,
@@ -114,7 +115,7 @@ int spawn_supervisor(const TheirEnds& ends, std::vector<std::string> argv, std::
   }
   if (ends.output.get() >= 0) {
     posix_spawn_file_actions_adddup2(&settings.actions, ends.output.get(), 1);
-    posix_spawn_file_actions_adddup2(&settings.actions, ends.output.get(), 2);
+    if (!ends.shares_errors) posix_spawn_file_actions_adddup2(&settings.actions, ends.output.get(), 2);
   }
   posix_spawn_file_actions_adddup2(&settings.actions, ends.control.get(), kControlFd);
   posix_spawn_file_actions_adddup2(&settings.actions, ends.lifeline.get(), kLifelineFd);
@@ -177,6 +178,7 @@ Result<void> Process::spawn(const Command& command) {
   theirs.lifeline = Fd(pipe[1]);
   if (!theirs.control.move_up() || !theirs.output.move_up() || !theirs.lifeline.move_up())
     return no_resource("descriptors", errno);
+  theirs.shares_errors = command.shares_errors;
   if (command.shares_output) theirs.output = Fd();
   if (int error = spawn_supervisor(theirs, std::move(argv), command.environment, supervisor_); error != 0) {
     supervisor_ = -1;

@@ -24,6 +24,7 @@ struct Command {
   std::string working_dir;               // empty: that of gantry
   std::optional<std::string> input;      // what it reads from standard input; without: nothing
   bool shares_output = false;            // writes to gantry's own standard output and error, on_output hears nothing
+  bool shares_errors = false;  // the same for standard error only
 };
 
 // How a run ended. Exactly one of the three is set.

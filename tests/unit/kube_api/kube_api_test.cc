@@ -291,7 +291,7 @@ contexts:
   EXPECT_EQ(token->token, "secret");
   EXPECT_EQ(token->tls.ca_text, "PEM");
   EXPECT_FALSE(token->tls.verify_peer);
-  EXPECT_THAT(from_kubeconfig(text, "f", "exec").error().message, HasSubstr("exec are not served"));
+  EXPECT_THAT(from_kubeconfig(text, "f", "exec").error().message, HasSubstr("exec.apiVersion: expected"));
   EXPECT_THAT(from_kubeconfig(text, "f", "broken").error().message, HasSubstr("no cluster \"none\""));
   EXPECT_THAT(from_kubeconfig(text, "f", "none").error().message, HasSubstr("no context \"none\""));
   EXPECT_FALSE(from_kubeconfig("a: [", "f"));
