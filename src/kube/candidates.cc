@@ -4,6 +4,8 @@
 #include <iterator>
 #include <utility>
 
+#include "kube/environment.h"
+
 namespace gantry::kube {
 
 bool is_target_of(const Deployment& workload, const ScaledObject& object) {
@@ -29,6 +31,11 @@ std::string why_hpa_cannot_run(const Manifest& manifest, const Candidate<ScaledO
     if (set.problems.empty() && is_target_of(set.object, hpa.object)) target = &set.object;
   }
   if (target == nullptr) return "its target is not run";
+  if (target->stateful && manifest.deployment(target->metadata.namespace_, target->metadata.name) != nullptr)
+    return "a Deployment has the same name as its target";
+  const auto environment =
+      resolve_environment(manifest, target->pod.main_container(), fields_of(target->metadata, target->pod));
+  if (!environment) return environment.error().message;
   const bool name_taken = std::ranges::any_of(manifest.scaled_objects, [&](const ScaledObject& other) {
     return other.metadata.name == hpa.object.metadata.name &&
            other.metadata.namespace_ == hpa.object.metadata.namespace_;
@@ -61,9 +68,12 @@ std::vector<Problem> adopt_candidates(Manifest& manifest) {
       manifest.ignored.push_back(fmt::format("HorizontalPodAutoscaler {}: {}", hpa.object.metadata.name, reason));
     }
   }
+  const bool scales_a_set = std::ranges::any_of(manifest.scaled_objects, [](const ScaledObject& object) {
+    return object.scale_target_ref.kind == "StatefulSet";
+  });
   for (Candidate<Deployment>& set : std::exchange(manifest.stateful_sets, {})) {
     // One without a valid name may be the missing target of an autoscaler, so its problems are reported.
-    if (set.object.metadata.name.empty() || is_autoscaled(manifest, set.object) ||
+    if ((scales_a_set && set.object.metadata.name.empty()) || is_autoscaled(manifest, set.object) ||
         set.object.metadata.annotations.contains("gantry/local-command")) {
       adopt(set, manifest.deployments);
     } else {

@@ -47,7 +47,7 @@ Result<Quantity> parse_quantity(std::string_view text) {
   rest.remove_prefix(digits);
 
   double factor = 1;
-  const bool has_exponent = rest.size() > 1 && (rest[0] == 'e' || rest[0] == 'E');  // a lone E means 10^18
+  const bool has_exponent = rest.size() > 1 && rest != "Ei" && (rest[0] == 'e' || rest[0] == 'E');  // a lone E means 10^18
   if (has_exponent) {
     rest.remove_prefix(1);
     if (rest[0] == '+') rest.remove_prefix(1);

@@ -307,6 +307,28 @@ TEST_F(PlanTest, GivenWhatKubectlAcceptsThenItRuns) {
   EXPECT_THAT(made->manifest->ignored, testing::IsSupersetOf({"HTTPRoute r", "StatefulSet database"}));
 }
 
+TEST_F(PlanTest, InvalidPortsVolumesAndResourcesAreListedAndIgnored) {
+  for (const std::string field : {"ports: [{containerPort: $PORT}]", "ports: 80", "resources: {limits: {memory: 1GB}}",
+                                  "volumeMounts: [{name: ../data, mountPath: /data}]"}) {
+    auto made = plan(changed(object("a", "ns:1"), "image: i", field));
+    ASSERT_TRUE(made) << made.error().message;
+    EXPECT_THAT(made->manifest->ignored, testing::Contains(HasSubstr("up.yaml:10: "))) << field;
+    const kube::Container& container = made->manifest->deployments.at(0).pod.main_container();
+    EXPECT_TRUE(container.ports.empty() && container.volume_mounts.empty() && container.requests.empty()) << field;
+  }
+  EXPECT_TRUE(plan(changed(object("a", "ns:1"), "containers:", "volumes: [x]\n      containers:")));
+}
+
+TEST_F(PlanTest, AStatefulSetThatCannotRunDoesNotStopAScaledObject) {
+  for (const std::string& other : {std::string("---\n{apiVersion: apps/v1, kind: StatefulSet, metadata: {name: $DB}}"),
+                                   hpa("v1", "", "envFrom: [{secretRef: {name: absent}}]"),
+                                   changed(changed(hpa("v1", ""), "name: app}", "name: a}"), "name: app}", "name: a}")}) {
+    auto made = plan(object("a", "ns:1") + other);
+    ASSERT_TRUE(made) << made.error().message;
+    EXPECT_EQ(made->manifest->deployments.size(), 1U);
+  }
+}
+
 TEST_F(PlanTest, GivenNameServersFromTheWorkersEnvironmentThenTheyAreUsedAndRedirected) {
   auto made = plan(changed(changed(object("a", "NS"), "nameServers:", "nameServersFromEnv:"), "image: i",
                            "env: [{name: NS, value: 'prod:9876'}], args: ['-n=prod:9876']"));
