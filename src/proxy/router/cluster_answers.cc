@@ -9,6 +9,7 @@
 #include <utility>
 
 #include "base/parse_number.h"
+#include "proxy/router/strict_order.h"
 #include "wire/bodies/topic.h"
 #include "wire/fastjson.h"
 
@@ -168,6 +169,16 @@ void leave_announced(Part& part, const std::vector<routing::Queues>& announced) 
   }
 }
 
+void weigh_strict_order(std::vector<Part>& parts, const std::vector<routing::Queues>& queues,
+                        const routing::Route& sends) {
+  std::map<std::string, std::string> lists;
+  for (const Part& part : parts) {
+    if (auto list = text_of(part.body.get_object(), "orderTopicConf"); !list.empty())
+      lists.emplace(part.cluster, std::move(list));
+  }
+  if (!lists.empty()) parts.front().body.get_object()["orderTopicConf"] = weighted_order_list(lists, queues, sends);
+}
+
 // Whether the answer names a broker that is not reached, since another cluster's has its name.
 bool hides_some(std::vector<Part>& parts, const View& view) {
   return std::ranges::any_of(parts, [&](Part& part) {
@@ -192,12 +203,16 @@ Result<std::string> merge_routes(std::span<const ClusterAnswer> answers, const V
   if (!parts) return std::unexpected(parts.error());
   auto queues = queues_in(*parts, view);
   if (!queues) return std::unexpected(queues.error());
+  if (sends != nullptr) weigh_strict_order(*parts, *queues, *sends);
   if (sends != nullptr || reads != nullptr || parts->size() > 1 || hides_some(*parts, view)) {
     const auto announced = routing::announce(std::move(*queues), sends, reads);
     for (Part& part : *parts) leave_announced(part, announced);
   }
   for (Part& part : *parts) {
     for (json::value& broker : *list_of(part.body, "brokerDatas")) replace_addresses(broker, view);
+    // Its keys are broker addresses, and filter servers cannot be reached through the proxy.
+    if (auto* filter_servers = part.body.get_object().if_contains("filterServerTable"))
+      filter_servers->emplace_object();
   }
   return merged(std::move(*parts));
 }
@@ -234,6 +249,16 @@ Result<std::string> merge_assignments(std::span<const ClusterAnswer> answers, co
       return queue == nullptr || !may_read(part.cluster, name_of(*queue));
     });
     all->erase(hidden.begin(), hidden.end());
+  }
+  return merged(std::move(*parts));
+}
+
+Result<std::string> merge_system_topics(std::span<const ClusterAnswer> answers, const View& view) {
+  auto parts = parse(answers);
+  if (!parts) return std::unexpected(parts.error());
+  for (Part& part : *parts) {
+    auto* fields = part.body.if_object();
+    if (fields != nullptr && !text_of(*fields, "brokerAddr").empty()) (*fields)["brokerAddr"] = view.address({});
   }
   return merged(std::move(*parts));
 }

@@ -40,6 +40,9 @@ Result<std::string> merge_cluster_infos(std::span<const ClusterAnswer> answers, 
 using MayRead = std::function<bool(std::string_view cluster, std::string_view broker)>;
 Result<std::string> merge_assignments(std::span<const ClusterAnswer> answers, const MayRead& may_read);
 
+// Bodies of GET_SYSTEM_TOPIC_LIST_FROM_NS (304). The broker to ask for further topics becomes the proxy's main port.
+Result<std::string> merge_system_topics(std::span<const ClusterAnswer> answers, const View& view);
+
 // Any others: the first, and what the others have more in their lists and maps.
 Result<std::string> merge_lists(std::span<const ClusterAnswer> answers);
 

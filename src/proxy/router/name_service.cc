@@ -122,10 +122,11 @@ asio::awaitable<void> NameService::answer(ActiveRequest request) {
     co_return request.reply.send(std::move(asked->last));
   }
   const View view = view_for(request.from.get());
-  auto body = kind == code::kGetRouteinfoByTopic    ? merge_routes(asked->answers, view, sends.get(), reads.get())
-              : kind == code::kGetBrokerClusterInfo ? merge_cluster_infos(asked->answers, view)
-              : asked->answers.size() > 1           ? merge_lists(asked->answers)
-                                                    : std::move(asked->answers.front().body);
+  auto body = kind == code::kGetRouteinfoByTopic        ? merge_routes(asked->answers, view, sends.get(), reads.get())
+              : kind == code::kGetBrokerClusterInfo     ? merge_cluster_infos(asked->answers, view)
+              : kind == code::kGetSystemTopicListFromNs ? merge_system_topics(asked->answers, view)
+              : asked->answers.size() > 1               ? merge_lists(asked->answers)
+                                                        : std::move(asked->answers.front().body);
   if (!body) co_return request.reply.fail(in_context("the name servers' answer", body.error()));
   respond_with_body(request.reply, std::move(body));
 }

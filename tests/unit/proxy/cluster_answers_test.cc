@@ -32,6 +32,21 @@ TEST(ClusterAnswers, GivenARouteThenBrokersKeepTheirNamesAndQueuesAndHaveOurAddr
       << "the second has no master, and producers see it";
 }
 
+TEST(ClusterAnswers, StrictOrderFollowsTheWeightsEvenWhileABrokerIsDown) {
+  const ClusterAnswer without_b{"main",
+                                R"({"brokerDatas":[{"brokerAddrs":{0:"x:1"},"brokerName":"a"}],)"
+                                R"("queueDatas":[{"brokerName":"a","perm":6,"readQueueNums":4,"writeQueueNums":4}],)"
+                                R"("filterServerTable":{"x:1":["x:2"]},"orderTopicConf":"b:4;a:4"})"};
+  const std::tuple<std::uint32_t, std::uint32_t, std::string> cases[] = {
+      {1, 1, "b:4;a:4"}, {0, 1, "b:4"}, {1, 0, "a:4"}, {1, 4, "b:4;a:1"}};
+  for (const auto& [a, b, expected] : cases) {
+    const routing::Route route{"r", {}, {{"main", a, {{"broker", "a"}}}, {"main", b, {{"broker", "b"}}}}};
+    const std::string body = merge_routes({&without_b, 1}, behind("p:2"), &route, &route).value();
+    EXPECT_TRUE(body.contains(fmt::format(R"("orderTopicConf":"{}")", expected))) << body;
+    EXPECT_FALSE(body.contains("x:1")) << body;
+  }
+}
+
 TEST(ClusterAnswers, GivenAClusterThenSo) {
   const auto info = rewrite_cluster_info(
       R"({"brokerAddrTable":{"a":{"brokerAddrs":{0:"x:1"},"brokerName":"a"}},"clusterAddrTable":{"c":["a"]}})", "p:2");
