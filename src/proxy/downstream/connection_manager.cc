@@ -17,7 +17,7 @@ ConnectionManager::ConnectionManager(boost::asio::io_context& io, const FilterSt
       filters_(filters),
       pool_(pool),
       requests_per_s_max_(requests_per_s_max),
-      draining_(io, filters.recorder) {
+      draining_(io, pool, filters.recorder) {
   pool_.transport.handle_others([this](remoting::Request&& request) { on_broker_request(std::move(request)); });
   pool_.transport.on_closed([this](const auto& broker, const remoting::Closing& closing) {
     if (closing.why.code == Errc::corrupt) ++counters_.malformed_responses;

@@ -74,6 +74,7 @@ void Draining::on_disconnect(UpstreamSession& session) {
   } else {
     session.close();
   }
+  last_disconnect_ = Clock::now();
   if (has_begun_) alarm_.ring_after({});
 }
 
@@ -92,7 +93,7 @@ void Draining::advance(ClientDrain& client, bool is_late) const {
 }
 
 void Draining::tick() {
-  constexpr std::chrono::milliseconds kInterval{100};
+  constexpr std::chrono::milliseconds kInterval{100}, kCleanupTimeMax{500};
   const auto now = Clock::now();
   const bool is_late = now - began_ >= (lingers() ? kLongPatience : kPatience);
   for (const auto& [id, client] : connected_) advance(*client, is_late);
@@ -103,7 +104,8 @@ void Draining::tick() {
     return has_ended;
   });
   const bool is_over = (connected_.empty() && lingering_.empty()) || (is_late && !lingers());
-  if (!is_over) return alarm_.ring_after(kInterval);
+  const bool is_cleaning_up = pool_.cleanup_requests > 0 && now - last_disconnect_ < kCleanupTimeMax;
+  if (!is_over || is_cleaning_up) return alarm_.ring_after(kInterval);
   if (done_) std::exchange(done_, nullptr)();
 }
 

@@ -27,8 +27,8 @@ class Draining {
   static constexpr std::chrono::seconds kGone{3};           // The time that a client has to obey GO_AWAY.
   static constexpr std::chrono::seconds kQuiet{1};  // After this idle time, closing is unlikely to hit a request.
 
-  Draining(boost::asio::io_context& io, RequestRecorder& recorder)
-      : recorder_(recorder), alarm_(io, [this] { tick(); }) {}
+  Draining(boost::asio::io_context& io, const BrokerPool& pool, RequestRecorder& recorder)
+      : pool_(pool), recorder_(recorder), alarm_(io, [this] { tick(); }) {}
 
   // Add the connected clients before begin(), and later ones as they appear. Idempotent.
   void add(const std::shared_ptr<UpstreamSession>& session);
@@ -54,11 +54,12 @@ class Draining {
   void tick();
   void advance(ClientDrain& client, bool is_late) const;
 
+  const BrokerPool& pool_;
   RequestRecorder& recorder_;
   net::Alarm alarm_;
   bool has_begun_ = false;
   std::chrono::milliseconds linger_{0};
-  Clock::time_point began_;
+  Clock::time_point began_, last_disconnect_;
   std::function<void()> done_;
   std::map<std::uint64_t, std::shared_ptr<ClientDrain>> connected_;  // Both by client connection ID.
   std::map<std::uint64_t, Lingering> lingering_;

@@ -23,6 +23,7 @@ struct BrokerPool {
   remoting::Client transport;
   // For requests without a client identity. Their timeouts close connections, which a probe would misread.
   remoting::Client shared;
+  std::size_t cleanup_requests = 0;  // In flight for filters whose client has disconnected.
   std::unordered_map<std::uint64_t, std::weak_ptr<UpstreamSession>> session_by_connection{};
 };
 

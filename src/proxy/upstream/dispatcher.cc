@@ -100,7 +100,12 @@ void Dispatcher::forward_without_client(const std::string& address, ActiveReques
     pool_.shared.oneway(address, std::move(request.command));
     request.reply.send(rc::kSuccess);
   } else if (request.is_internal) {
-    pool_.shared.call(address, std::move(request.command), timeout_, relay_to(std::move(request.reply)));
+    ++pool_.cleanup_requests;
+    pool_.shared.call(address, std::move(request.command), timeout_,
+                      [this, relay = relay_to(std::move(request.reply))](Result<wire::Command>&& result) mutable {
+                        --pool_.cleanup_requests;
+                        relay(std::move(result));
+                      });
   }
 }
 
