@@ -42,6 +42,7 @@ constexpr Place kOfClients[] = {
     {code::kUnlockBatchMq, {}, true},
     {code::kQueryAssignment, {}, true},
     {code::kPopMessage, "consumerGroup"},
+    {kPopLiteMessage, "consumerGroup"},
     {code::kPeekMessage, "consumerGroup"},
     {code::kAckMessage, "consumerGroup"},
     {code::kBatchAckMessage, {}, true},

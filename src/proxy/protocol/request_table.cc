@@ -48,9 +48,20 @@ constexpr RequestKind kKinds[] = {
     {kSetMessageRequestMode, every_broker},
     {kCheckClientConfig, broker_of_topic, "topic", "bname", true},
     {kGetConsumerListByGroup, broker_of_group, "topic", "bname", true},
+    {kGetSystemTopicListFromBroker, any_broker, ""},
+
+    {kPutKvConfig, name_server_admin, ""},
+    {kDeleteKvConfig, name_server_admin, ""},
+    {kWipeWritePermOfBroker, name_server_admin, ""},
+    {kAddWritePermOfBroker, name_server_admin, ""},
+    {kRegisterTopicInNamesrv, name_server_admin, ""},
+    {kUpdateNamesrvConfig, name_server_admin, ""},
+    {kGetNamesrvConfig, name_server_admin, ""},
+    {kDeleteTopicInNamesrv, name_server_admin, ""},  // See filters/topic_deletion.cc.
 };
 
-constexpr RequestKind kOther;
+// Every long poll that RocketMQ has added since POP states its wait in pollTime.
+constexpr RequestKind kOther{.waits_field = "pollTime"};
 
 }  // namespace
 

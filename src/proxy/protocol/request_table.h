@@ -10,8 +10,12 @@ namespace gantry::proxy {
 
 inline constexpr std::size_t kTopicBytesMax = 255;  // RocketMQ has no longer names: a longer one is not kept
 
+inline constexpr std::int32_t kPopLiteMessage = 200070;  // POP on a LITE topic, since RocketMQ 5.5.
+
 enum class AnsweredBy {
   name_server,
+  name_server_admin,  // Rejected, unless there is one broker only: the embedded one is its own name server.
+  any_broker,
   named_broker,     // the one that it names; when it names none, that of its topic, if it has only one
   broker_of_topic,  // any of them
   broker_of_group,  // any of those that the group's members tell of themselves; when that is not known, all together

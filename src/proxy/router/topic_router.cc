@@ -33,6 +33,7 @@ Error no_broker_available(std::string_view topic) {
 asio::awaitable<void> TopicRouter::route(ActiveRequest request) {
   const auto busy = request.session->keep_busy();
   const RequestKind& kind = request.kind();
+  if (kind.answered_by == AnsweredBy::any_broker) co_return to_any_master(std::move(request));
   auto topic = named_topic(request.command);
   if (!topic) co_return to_only_master(std::move(request));
   if (kind.answered_by == AnsweredBy::every_cluster)
@@ -50,9 +51,22 @@ asio::awaitable<void> TopicRouter::route(ActiveRequest request) {
   context_.dispatcher.forward(broker->address, std::move(request));
 }
 
+void TopicRouter::to_any_master(ActiveRequest&& request) {
+  for (const std::string& address : context_.clusters.masters()) {
+    if (!context_.pool.endpoints.at(address).health.is_ejected())
+      return context_.dispatcher.forward(address, std::move(request));
+  }
+  request.reply.send(rc::kServiceNotAvailable, "no broker is available");
+}
+
 void TopicRouter::to_only_master(ActiveRequest&& request) {
   const auto masters = context_.clusters.masters();
   if (masters.size() == 1) return context_.dispatcher.forward(masters.front(), std::move(request));
+  if (request.kind().answered_by == AnsweredBy::name_server_admin)
+    return request.reply.send(
+        rc::kRequestCodeNotSupported,
+        fmt::format("the proxy does not change name servers or show their settings: send {} to the real name server",
+                    wire::name_of_request(request.command.code)));
   reject_ambiguous(request, fmt::format("{} brokers", masters.size()));
 }
 

@@ -20,6 +20,7 @@ class TopicRouter {
   boost::asio::awaitable<void> route(ActiveRequest request);
 
  private:
+  void to_any_master(ActiveRequest&& request);
   void to_only_master(ActiveRequest&& request);
   void to_only_broker_of(const std::string& topic, const std::vector<BrokerAt>& brokers, ActiveRequest&& request);
   boost::asio::awaitable<void> to_every_broker(std::vector<BrokerAt> brokers, ActiveRequest request);

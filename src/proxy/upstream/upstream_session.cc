@@ -136,7 +136,7 @@ void UpstreamSession::start(const std::string& address, wire::Command&& request,
   call->epoch = connection.epoch;
   if (call->load.waits) {
     call->pull_offset = pull_offset_of(request);
-    call->is_pop = request.code == code::kPopMessage;
+    call->is_pop = request.code == code::kPopMessage || request.code == kPopLiteMessage;
     if (call->is_pop) ++pops_;
     long_polls_.push_back(*call);
   } else {
