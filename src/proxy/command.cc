@@ -17,6 +17,7 @@
 #include "net/tls.h"
 #include "net/unused_memory.h"
 #include "proxy/admin/access_log.h"
+#include "proxy/admin/log_format.h"
 #include "proxy/config/watched_mesh.h"
 #include "proxy/downstream/draining.h"
 #include "proxy/proxy.h"
@@ -39,6 +40,7 @@ std::string destinations_of(const routing::Route& route) {
 }  // namespace
 
 int run_proxy(Config config) {
+  escape_log_messages();
   config.open_files_max = net::raise_open_files_max();
   net::defer_stop_signals();
   boost::asio::io_context io(1);
@@ -102,6 +104,8 @@ int check_proxy(const Config& config) {
   }
   for (const routing::Route& route : mesh.routes) fmt::print("route {}: to {}\n", route.name, destinations_of(route));
   for (const auto& [broker, port] : config.broker_ports) fmt::print("port {}: broker {} alone\n", port, broker);
+  if (const auto& range = config.broker_port_range)
+    fmt::print("ports {}-{}: one per discovered broker\n", range->first, range->last);
   for (const auto& [group, other] : config.consumer_groups)
     fmt::print("consumer group {}: {} to brokers\n", group, other);
   fmt::print("clients: {}\nok\n", net::to_string(config.listen));

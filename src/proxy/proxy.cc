@@ -44,7 +44,7 @@ class Proxy::Impl {
     } else if (auto used = use(config_.mesh); !used) {
       return used;
     }
-    auto filters = make_filters({io_, config_, clusters_});
+    auto filters = make_filters({io_, config_, clusters_, addresses_});
     if (!filters) return std::unexpected(filters.error());
     filters_.factories = std::move(*filters);
     if (auto listening = listeners_.start(); !listening) return listening;
@@ -93,10 +93,17 @@ class Proxy::Impl {
   static remoting::ClientConfig broker_client(const Config& config) {
     remoting::ClientConfig client;
     client.frame = config.limits.frame;
+    client.frame.header_bytes_max = client.frame.frame_bytes_max;      // A batch's response lists every message ID.
     client.connections_max = std::numeric_limits<std::size_t>::max();  // the clients' connections bound them
     // What was read of a client is taken: it is held up by not being read, as by its broker, and not by refusals.
     client.unsent_bytes_max = 2 * (config.limits.in_flight_bytes_max + config.limits.frame.frame_bytes_max);
     return client;
+  }
+
+  void assign_broker_ports() {
+    for (const ClusterPtr& cluster : clusters_.all()) {
+      for (const auto& [name, broker] : cluster->discovery->brokers()) listeners_.assign_port(name);
+    }
   }
 
   Result<void> start_tls() {
@@ -161,6 +168,7 @@ class Proxy::Impl {
                    .malformed_requests = connections_.counters().malformed_requests,
                    .malformed_responses = connections_.counters().malformed_responses,
                    .rate_limited = connections_.counters().rate_limited,
+                   .brokers_without_port = listeners_.brokers_without_port(),
                    .routes = rules_.configured().table(),
                    .config_error = watched_ ? watched_->error() : std::string(),
                    .draining = connections_.is_draining()};
@@ -195,7 +203,8 @@ class Proxy::Impl {
   Config config_;
 
   // The stages, last one first, because each refers to those after it in the pipeline.
-  Clusters clusters_{[] {}};
+  AdvertisedAddresses addresses_{io_, config_.advertised};
+  Clusters clusters_{[this] { assign_broker_ports(); }};
   RequestRecorder recorder_{clusters_};
   BrokerPool pool_{.clusters = clusters_,
                    .endpoints = Endpoints(config_.endpoint_limits),
@@ -204,12 +213,13 @@ class Proxy::Impl {
   Dispatcher dispatcher_{io_, pool_, config_.request_timeout};
   RouteRules rules_{clusters_, config_.consumers_know_after};
   NameService names_{io_, clusters_, rules_, [this](const remoting::Peer& client, std::string_view broker) {
-                       return listeners_.address_for(client, broker);
+                       listeners_.assign_port(broker);  // A route can name a broker before discovery does.
+                       return addresses_.address(client, broker);
                      }};
   Router router_{{io_, config_, clusters_, rules_, pool_, dispatcher_, recorder_}, names_};
   FilterStage filters_{{}, recorder_, [this](ActiveRequest&& request) { router_.route(std::move(request)); }};
   ConnectionManager connections_{io_, filters_, pool_, config_.client_rate_max};
-  Listeners listeners_{io_, config_, connections_};
+  Listeners listeners_{io_, config_, connections_, addresses_};
 
   Gathering gathering_;
   std::optional<WatchedMesh> watched_;

@@ -1,5 +1,6 @@
 """A cluster of two real brokers, behind the proxy and without it: which of them a request is for matters here."""
 import contextlib
+import json
 
 import pytest
 
@@ -15,7 +16,7 @@ def two_brokers(driver, tmp_path_factory):
     namesrv_port = ports.free(1)
     namesrv = f"127.0.0.1:{namesrv_port}"
     with contextlib.ExitStack() as stack:
-        stack.callback(java.namesrv(tmp_path_factory.mktemp("namesrv"), namesrv_port).kill)
+        stack.callback(java.namesrv(tmp_path_factory.mktemp("namesrv"), namesrv_port, "orderMessageEnable=true").kill)
         addresses = []
         for name in BROKERS:
             port = ports.free(4) + 2
@@ -35,7 +36,8 @@ def behind_one_port(binary, two_brokers):
 
 @pytest.fixture(scope="module")
 def behind_a_port_each(binary, two_brokers):
-    options = [option for name in BROKERS for option in ("--broker-port", f"{name}={ports.free(1)}")]
+    first = ports.free(7)
+    options = ["--broker-ports", f"{first}-{first + 3}", "--broker-port", f"{BROKERS[0]}={first + 6}"]
     with proxied(binary, two_brokers, *options) as server:
         yield server
 
@@ -62,6 +64,42 @@ def test_given_two_brokers_then_messages_of_both_come_once_and_in_order(two_brok
     assert {m["broker"] for m in got["messages"]} == set(BROKERS)
     if mode == "orderly":
         assert got["disorder"] == 0
+
+
+def test_mqadmin_deletes_a_topic_from_brokers_and_name_server(two_brokers, behind_a_port_each):
+    topic = topic_on_all(two_brokers, two_brokers.name("old"))
+    assert "does not change name servers" in wire.call(behind_a_port_each.namesrv, 216, {"topic": topic}).remark
+    assert "from NameServer success" in behind_a_port_each.admin("deleteTopic", "-c", two_brokers.cluster, "-t", topic)
+    assert wire.call(two_brokers.namesrv, 105, {"topic": topic}).code == 17
+    assert two_brokers.request(202, {"topic": topic}).code == 17
+
+
+@pytest.mark.long
+def test_mqadmin_tracks_a_consumed_message(two_brokers, behind_a_port_each):
+    server = behind_a_port_each
+    topic = topic_on_all(two_brokers, server.name("tracked"))
+    server.send(topic, 16)
+    consumer = server.start("push", topic, server.name("group"), n=17, timeout_s=60).delivered(16)
+    query = ("queryMsgByOffset", "-t", topic, "-b", BROKERS[1], "-i", 0, "-o", 0)
+    wire.wait_until(lambda: "trackType=CONSUMED" in server.admin(*query), 30, "the committed offset")
+    consumer.stop()
+
+
+def test_the_system_topic_list_leads_to_the_proxy(behind_one_port):
+    address = json.loads(wire.call(behind_one_port.namesrv, 304).body)["brokerAddr"]
+    assert address == behind_one_port.namesrv
+    assert b"SCHEDULE_TOPIC_XXXX" in wire.call(address, 305).body
+
+
+def test_weight_0_applies_to_a_strictly_ordered_topic(binary, two_brokers, tmp_path):
+    topic = topic_on_all(two_brokers, two_brokers.name("ledger"))
+    two_brokers.admin("updateOrderConf", "-m", "put", "-t", topic, "-v", "broker-a:4;broker-b:4")
+    assert b"broker-a:4" in wire.call(two_brokers.namesrv, 105, {"topic": topic}).body
+    to = [{"cluster": "default", "weight": weight, "subset": {"broker": name}} for weight, name in enumerate(BROKERS)]
+    (tmp_path / "mesh.yaml").write_text(json.dumps({"routes": [{"name": "move", "to": to}]}))
+    with proxied(binary, two_brokers, "--config", tmp_path / "mesh.yaml") as server:
+        server.send(topic, 80)
+    assert two_brokers.queue_sum(30, topic) == 0
 
 
 @pytest.fixture(scope="module", params=[pytest.param("two_brokers", marks=pytest.mark.long), "behind_a_port_each", "gantry", "gantry_behind_proxy"])

@@ -16,13 +16,13 @@ namespace {
 struct ProxyOptions {
   std::string name_servers;
   std::string listen = "127.0.0.1:8080";
-  std::string advertise;
+  std::string advertise, broker_port_range;
   std::vector<std::string> broker_ports, consumer_groups;
   std::string config, admin, stat_prefix = "gantry";
   proxy::AccessLogConfig access_log;
   std::size_t connections_max = proxy::Config{}.limits.connections_max;
   std::uint32_t client_rate_max = 0, linger_s = 0;
-  bool vip_channel = false;
+  bool vip_channel = false, keep_store_hosts = false;
   net::TlsFiles tls, upstream_tls;
   bool check = false, tls_required = false, upstream_tls_on = false, upstream_tls_insecure = false;
 };
@@ -48,6 +48,24 @@ Result<void> read_broker_ports(const std::vector<std::string>& options, proxy::C
                   "ports {} and {} are 2 apart: Java clients before 4.5 would take the first for broker {}", below,
                   port, broker);
   }
+  return {};
+}
+
+Result<void> read_broker_port_range(const std::string& option, proxy::Config& config) {
+  if (option.empty()) return {};
+  const auto range = proxy::parse_port_range(option);
+  if (!range) return std::unexpected(range.error());
+  if (config.admin && range->contains(config.admin->port))
+    return fail(Errc::invalid_argument, "the range includes port {} of --admin-listen", config.admin->port);
+  std::vector<std::uint16_t> others{config.listen.port};
+  for (const auto& [broker, port] : config.broker_ports) others.push_back(port);
+  for (const std::uint16_t port : others) {
+    if (range->contains(port) || range->contains(port - proxy::kVipPortBelow))
+      return fail(Errc::invalid_argument,
+                  "the range includes port {} of --listen or --broker-port, or its VIP channel {}", port,
+                  port - proxy::kVipPortBelow);
+  }
+  config.broker_port_range = *range;
   return {};
 }
 
@@ -93,6 +111,9 @@ Result<proxy::Config> to_config(const ProxyOptions& options) {
   config.vip_channel = options.vip_channel;
   if (auto read = read_broker_ports(options.broker_ports, config); !read)
     return std::unexpected(in_context("--broker-port", read.error()));
+  if (auto read = read_broker_port_range(options.broker_port_range, config); !read)
+    return std::unexpected(in_context("--broker-ports", read.error()));
+  config.keep_store_hosts = options.keep_store_hosts;
   if (auto read = read_consumer_groups(options.consumer_groups, config); !read)
     return std::unexpected(in_context("--consumer-group", read.error()));
   config.limits.connections_max = options.connections_max;
@@ -149,6 +170,10 @@ void declare_proxy(CLI::App& command, Invocation& invocation) {
                      "host:port advertised to clients (default: the address they connected to)");
   command.add_option("--broker-port", options->broker_ports,
                      "NAME=PORT: dedicated port per broker, for Go, mqadmin, Java 5.0.0 and older Java 4.x");
+  command.add_option("--broker-ports", options->broker_port_range,
+                     "FROM-TO: give every discovered broker a dedicated port from this range");
+  command.add_flag("--keep-store-hosts", options->keep_store_hosts,
+                   "leave broker addresses in messages and message IDs; clients may bypass the proxy");
   command.add_flag("--vip-channel", options->vip_channel,
                    "also listen on each port minus 2, for Java clients before 4.5");
   command.add_option("--consumer-group", options->consumer_groups,

@@ -145,6 +145,9 @@ std::string prometheus_text(const ProxyView& view, std::string_view prefix) {
   out.family("gantry_proxy_rate_limited_total", SeriesType::counter,
              "Requests refused because their client made more than --client-rate.");
   out.sample({}, static_cast<double>(view.rate_limited));
+  out.family("gantry_proxy_brokers_without_port", SeriesType::gauge,
+             "Brokers whose port in --broker-ports collides or is in use.");
+  out.sample({}, static_cast<double>(view.brokers_without_port));
   out.family("gantry_proxy_cluster_reachable", SeriesType::gauge,
              "1: the cluster's name servers answered when they were asked last.");
   for (const ClusterView& cluster : view.clusters)

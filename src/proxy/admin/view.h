@@ -50,6 +50,7 @@ struct ProxyView {
   std::vector<Traffic::Series> traffic;
   std::uint64_t malformed_requests = 0, malformed_responses = 0;  // each ended its connection
   std::uint64_t rate_limited = 0;                                 // requests refused
+  std::size_t brokers_without_port = 0;
   std::shared_ptr<const routing::RouteTable> routes;
   std::string config_error;  // of the file as it is now; what it said before is in use
   bool draining = false;

@@ -13,6 +13,7 @@
 #include "net/endpoint.h"
 #include "net/tls.h"
 #include "proxy/admin/access_log.h"
+#include "proxy/config/port_range.h"
 #include "proxy/upstream/endpoints.h"
 #include "remoting/server.h"
 #include "routing/route_table.h"
@@ -44,6 +45,8 @@ struct Config {
   // Brokers with a port of their own on the same host, by name: whatever comes there is for them. For clients that do not say in their
   // requests which broker they mean.
   std::map<std::string, std::uint16_t, std::less<>> broker_ports;
+  std::optional<PortRange> broker_port_range;  // Gives every other broker a port.
+  bool keep_store_hosts = false;               // Leaves the brokers' addresses in messages and message IDs.
   // Consumer groups that brokers know by other names than clients do: these by those. No two have the same.
   std::map<std::string, std::string, std::less<>> consumer_groups;
   // Also listen at each port less 2, where Java clients before 4.5 send: their "VIP channel", which brokers have there.

@@ -88,6 +88,10 @@ class Discovery {
   // Responds to a read-only name server request (see protocol/request_table.cc) as a name server would, with the
   // brokers' real addresses. An absent topic is the response TOPIC_NOT_EXIST, not an error.
   virtual boost::asio::awaitable<Result<wire::Command>> query(wire::Command request) = 0;
+  // Executes DELETE_TOPIC_IN_NAMESRV.
+  virtual boost::asio::awaitable<Result<void>> delete_route(wire::Command /*request*/) {
+    co_return fail(Errc::unimplemented, "this proxy does not change name servers: use the real name server");
+  }
   // Whether this object itself sent the request, which means that its source leads back to the proxy.
   virtual bool detect_loop(const wire::Command& /*request*/) { return false; }
 

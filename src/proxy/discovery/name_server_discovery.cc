@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "proxy/protocol/request_table.h"
+#include "rocketmq/gather.h"
 #include "rocketmq/wakeup.h"
 #include "wire/codes.h"
 
@@ -188,6 +189,22 @@ Result<rocketmq::Route> NameServerDiscovery::route_of_unlisted_topic(const std::
     return fail(Errc::unavailable, "topic {}: no broker is registered with name server {}: is one running?", topic,
                 source());
   return fail(Errc::not_found, "topic {} does not exist, or its broker is down (see: gantry doctor)", topic);
+}
+
+asio::awaitable<Result<void>> NameServerDiscovery::delete_route(wire::Command request) {
+  request.flag = 0;  // Needs responses, even if the client does not.
+  // Name servers do not replicate to each other.
+  std::vector<asio::awaitable<Result<wire::Command>>> calls;
+  for (const std::string& address : name_servers_->name_servers())
+    calls.push_back(name_servers_->call_name_server(address, request));
+  const auto responses = co_await rocketmq::gather(name_servers_->io(), std::move(calls));
+  const std::string topic(request.fields.get("topic"));
+  responses_.erase(cache_key(code::kGetRouteinfoByTopic, topic));
+  routes_.erase(topic);
+  for (const auto& response : responses) {
+    if (!response) co_return std::unexpected(response.error());
+  }
+  co_return Result<void>();
 }
 
 Result<std::vector<ClusterPtr>> name_server_clusters(asio::io_context& io, const std::vector<NameServers>& wanted,

@@ -37,6 +37,7 @@ class NameServerDiscovery final : public Discovery {
   boost::asio::awaitable<Result<rocketmq::Route>> route(std::string topic, Deadline deadline) override;
   bool has_cached_route(std::string_view topic, std::string_view broker) const override;
   boost::asio::awaitable<Result<wire::Command>> query(wire::Command request) override;
+  boost::asio::awaitable<Result<void>> delete_route(wire::Command request) override;
   bool detect_loop(const wire::Command& request) override { return directory_.comes_back(request); }
 
  private:

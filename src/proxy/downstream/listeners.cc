@@ -1,5 +1,7 @@
 #include "proxy/downstream/listeners.h"
 
+#include <spdlog/spdlog.h>
+
 #include <utility>
 
 #include "net/endpoint.h"
@@ -11,6 +13,8 @@ Result<void> Listeners::start() {
   for (const auto& [broker, port] : config_.broker_ports) {
     if (auto opened = open(broker, port); !opened) return opened;
   }
+  addresses_.start(main_port());
+  is_accepting_ = true;
   return {};
 }
 
@@ -23,7 +27,7 @@ Result<void> Listeners::open(const std::string& broker, std::uint16_t port) {
       return listening;
     }
   }
-  if (!broker.empty()) broker_ports_.emplace(broker, bound_port);
+  if (!broker.empty()) addresses_.set_broker_port(broker, bound_port);
   return {};
 }
 
@@ -47,18 +51,48 @@ void Listeners::use_tls(std::shared_ptr<net::TlsContext> tls) {
 }
 
 void Listeners::stop_accepting() {
+  is_accepting_ = false;
   for (Listener& listener : listeners_) listener.server.stop_accepting();
 }
 
 void Listeners::stop() {
+  is_accepting_ = false;
+  addresses_.stop();
   for (Listener& listener : listeners_) listener.server.stop();
 }
 
-std::string Listeners::address_for(const remoting::Peer& client, std::string_view broker) const {
-  std::uint16_t port = config_.advertised ? config_.advertised->port : main_port();
-  if (const auto dedicated = broker_ports_.find(broker); dedicated != broker_ports_.end()) port = dedicated->second;
-  if (config_.advertised) return net::to_string(net::Endpoint{config_.advertised->host, port});
-  return net::to_string(boost::asio::ip::tcp::endpoint(client.local_endpoint().address(), port));
+void Listeners::assign_port(std::string_view broker) {
+  if (!config_.broker_port_range || !is_accepting_ || broker.empty() || config_.broker_ports.contains(broker)) return;
+  const std::uint16_t port = port_of_broker(broker, *config_.broker_port_range);
+  Claim& claim = claims_.try_emplace(port, Claim{std::string(broker)}).first->second;
+  if (claim.broker != broker) {
+    claim.is_contested = true;
+    return withdraw_port(port, claim.broker, std::string(broker));
+  }
+  if (claim.is_open || claim.is_contested) return;
+  const auto opened = open(claim.broker, port);
+  claim.is_open = opened.has_value();
+  if (opened) {
+    unassigned_.erase(claim.broker);
+    spdlog::info("proxy: port {} serves broker {}", port, broker);
+  } else if (unassigned_.insert(claim.broker).second) {
+    spdlog::error("proxy: --broker-ports: broker {} has no port: {}", broker, opened.error().message);
+  }
+}
+
+// Another replica may have discovered the two in the opposite order, so neither keeps the port. Open connections stay
+// with the broker that they were made for.
+void Listeners::withdraw_port(std::uint16_t port, const std::string& owner, const std::string& rival) {
+  if (!unassigned_.insert(rival).second) return;
+  unassigned_.insert(owner);
+  addresses_.remove_broker_port(owner);
+  for (Listener& listener : listeners_) {
+    if (listener.broker == owner) listener.server.stop_accepting();
+  }
+  spdlog::error(
+      "proxy: --broker-ports: brokers {} and {} collide on port {}, so neither gets it: give the newer one a "
+      "port outside the range with --broker-port NAME=PORT",
+      owner, rival, port);
 }
 
 std::vector<ListenerView> Listeners::views() const {

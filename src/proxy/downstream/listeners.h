@@ -6,20 +6,23 @@
 #include <list>
 #include <map>
 #include <memory>
+#include <set>
 #include <string>
 #include <string_view>
 #include <vector>
 
 #include "proxy/admin/view.h"
 #include "proxy/config/config.h"
+#include "proxy/discovery/advertised_addresses.h"
 #include "proxy/downstream/connection_manager.h"
 
 namespace gantry::proxy {
 
 class Listeners {
  public:
-  Listeners(boost::asio::io_context& io, const Config& config, ConnectionManager& connections)
-      : io_(io), config_(config), connections_(connections) {}
+  Listeners(boost::asio::io_context& io, const Config& config, ConnectionManager& connections,
+            AdvertisedAddresses& addresses)
+      : io_(io), config_(config), connections_(connections), addresses_(addresses) {}
 
   Result<void> start();  // An error names the port.
   void use_tls(std::shared_ptr<net::TlsContext> tls);
@@ -27,8 +30,10 @@ class Listeners {
   void stop();
 
   std::uint16_t main_port() const { return listeners_.front().server.port(); }
-  // The "host:port" at which this client reaches the broker.
-  std::string address_for(const remoting::Peer& client, std::string_view broker) const;
+  // Opens the broker's port in the range of --broker-ports, unless it already has one. If the port is in use, or if two
+  // brokers map to it, they are served on the main port and the problem is logged once.
+  void assign_port(std::string_view broker);
+  std::size_t brokers_without_port() const { return unassigned_.size(); }
   std::vector<ListenerView> views() const;
 
  private:
@@ -41,14 +46,24 @@ class Listeners {
   // Opens the port and, if enabled, its VIP channel.
   Result<void> open(const std::string& broker, std::uint16_t port);
   Result<void> listen(const std::string& broker, std::uint16_t port);
+  void withdraw_port(std::uint16_t port, const std::string& owner, const std::string& rival);
 
   boost::asio::io_context& io_;
   const Config& config_;
   ConnectionManager& connections_;
+  AdvertisedAddresses& addresses_;
   std::shared_ptr<net::TlsContext> tls_;
   std::shared_ptr<std::size_t> open_connections_ = std::make_shared<std::size_t>(0);  // One limit for all ports.
   std::list<Listener> listeners_;                                                     // The main port comes first.
-  std::map<std::string, std::uint16_t, std::less<>> broker_ports_;
+  bool is_accepting_ = false;
+
+  // A port belongs to its first broker for the life of the process, because clients may still have it in their routes.
+  struct Claim {
+    std::string broker;
+    bool is_open = false, is_contested = false;
+  };
+  std::map<std::uint16_t, Claim> claims_;
+  std::set<std::string> unassigned_;
 };
 
 }  // namespace gantry::proxy

@@ -6,6 +6,7 @@
 
 #include "base/error.h"
 #include "proxy/config/config.h"
+#include "proxy/discovery/advertised_addresses.h"
 #include "proxy/discovery/clusters.h"
 #include "proxy/filters/filter.h"
 
@@ -16,6 +17,7 @@ struct FilterEnvironment {
   boost::asio::io_context& io;
   const Config& config;
   Clusters& clusters;
+  const AdvertisedAddresses& addresses;
 };
 
 // The filters that the configuration enables, from the client's side to the brokers'. An error stops the start-up.
@@ -26,6 +28,9 @@ FilterFactory group_rename_filter(const Config& config);
 FilterFactory member_list_filter();
 FilterFactory offset_query_filter();
 FilterFactory request_reply_filter();
+FilterFactory send_back_filter(const Clusters& clusters);
+FilterFactory store_host_filter(const AdvertisedAddresses& addresses);
+FilterFactory topic_deletion_filter(boost::asio::io_context& io, const Clusters& clusters);
 FilterFactory transaction_check_filter();
 
 // The factory of a filter without per-connection state.

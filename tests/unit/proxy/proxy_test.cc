@@ -145,6 +145,58 @@ TEST_F(ProxyTest, GivenARequestThatNamesItsBrokerThenThatAnswers) {
   EXPECT_EQ(call(code::kPullMessage, {{"topic", "both"}, {"bname", "gone"}}).code, rc::kServiceNotAvailable);
 }
 
+TEST_F(ProxyTest, AnUnknownRequestWithAPollTimeOutlastsTheRequestTimeout) {
+  Config config;
+  config.mesh.clusters = {{"default", "127.0.0.1:" + std::to_string(names.port())}};
+  config.listen.port = 0;
+  config.request_timeout = 50ms;
+  const auto impatient = Proxy::start(io, std::move(config)).value();
+  a.hangs_on = 200099;
+  auto poll = wire::make_request(a.hangs_on);
+  poll.fields.add("bname", "a");
+  poll.fields.add("pollTime", "20000");
+  std::optional<std::int32_t> response;
+  client.call("127.0.0.1:" + std::to_string(impatient->port()), poll, 30s,
+              [&](Result<wire::Command>&& got) { response = got ? got->code : -1; });
+  ASSERT_TRUE(test::run_until(io, [&] { return !a.unanswered.empty(); }));
+  test::run_until(io, [] { return false; }, 400ms);
+  a.unanswered.front().reply.send(rc::kPollingTimeout);
+  EXPECT_TRUE(test::run_until(io, [&] { return response.has_value(); }));
+  EXPECT_EQ(response, rc::kPollingTimeout);
+  impatient->stop();
+  test::run_until(io, [] { return false; }, 10ms);
+}
+
+TEST_F(ProxyTest, ARequesterIsRegisteredWithEveryBrokerBeforeItsFirstRequestMessage) {
+  call(code::kSendMessageV2, {{"b", "both"}, {"n", "a"}});
+  for (int i = 0; i < 2; ++i)
+    call(code::kSendMessageV2, {{"a", "shop"}, {"b", "both"}, {"n", "a"}, {"i", "REPLY_TO_CLIENT\001me\002"}});
+  EXPECT_THAT(a.asked, ElementsAre(code::kSendMessageV2, code::kHeartBeat, code::kSendMessageV2, code::kSendMessageV2));
+  ASSERT_TRUE(test::run_until(io, [&] { return !b.bodies.empty(); }));
+  EXPECT_THAT(b.bodies, ElementsAre(HasSubstr(R"("clientID":"me")")));
+}
+
+TEST_F(ProxyTest, ARouteIsDeletedOnlyAfterEveryBrokerHasDeletedTheTopic) {
+  int deletions = 0;
+  names.handle(code::kDeleteTopicInNamesrv, [&](remoting::Request request) {
+    ++deletions;
+    request.reply.send(rc::kSuccess);
+  });
+  const auto delete_route = [&] { return call(code::kDeleteTopicInNamesrv, {{"topic", "both"}}).code; };
+  EXPECT_EQ(delete_route(), rc::kNoPermission);
+  a.answers = rc::kTopicNotExist;
+  b.answers = rc::kNoPermission;
+  call(code::kDeleteTopicInBroker, {{"topic", "both"}, {"bname", "b"}});
+  EXPECT_EQ(delete_route(), rc::kNoPermission) << "b has rejected the deletion";
+  EXPECT_EQ(deletions, 0);
+
+  b.answers = rc::kSuccess;
+  call(code::kDeleteTopicInBroker, {{"topic", "both"}, {"bname", "b"}});
+  b.answers = rc::kNoPermission;  // As with ACL, for the proxy's unsigned query.
+  EXPECT_EQ(delete_route(), rc::kSuccess);
+  EXPECT_EQ(deletions, 1);
+}
+
 // It would be the broker that the operator does not mean.
 TEST_F(ProxyTest, GivenATopicOnOneBrokerWhenItIsMadeOnAnotherThenNobodyGuesses) {
   EXPECT_EQ(call(code::kUpdateAndCreateTopic, {{"topic", "only-b"}, {"writeQueueNums", "8"}}).code,

@@ -1,0 +1,63 @@
+#include "proxy/discovery/advertised_addresses.h"
+
+#include <algorithm>
+#include <set>
+
+namespace gantry::proxy {
+
+namespace asio = boost::asio;
+
+wire::Host to_wire_host(const asio::ip::address& address) {
+  if (address.is_v6() && address.to_v6().is_v4_mapped())
+    return to_wire_host(asio::ip::make_address_v4(asio::ip::v4_mapped, address.to_v6()));
+  if (address.is_v6()) return {.address = address.to_v6().to_bytes(), .v6 = true};
+  wire::Host host;
+  std::ranges::copy(address.to_v4().to_bytes(), host.address.begin());
+  return host;
+}
+
+void AdvertisedAddresses::start(std::uint16_t main_port) {
+  main_port_ = configured_ ? configured_->port : main_port;
+  if (!configured_) return;
+  boost::system::error_code is_name;
+  const auto address = asio::ip::make_address(configured_->host, is_name);
+  if (is_name) return resolve();
+  *resolved_ = to_wire_host(address);
+}
+
+void AdvertisedAddresses::stop() {
+  alarm_.stop();
+  resolver_.cancel();
+}
+
+void AdvertisedAddresses::resolve() {
+  constexpr std::chrono::seconds kInterval{30};
+  alarm_.ring_after(kInterval);
+  if (resolved_.use_count() > 1) return;  // The previous lookup is still in flight.
+  resolver_.async_resolve(
+      configured_->host, "0",
+      [resolved = resolved_](const boost::system::error_code&, const asio::ip::tcp::resolver::results_type& results) {
+        // The lowest address is the same on every replica, and IPv4 sorts first.
+        std::set<asio::ip::address> addresses;
+        for (const auto& result : results) addresses.insert(result.endpoint().address());
+        if (!addresses.empty()) *resolved = to_wire_host(*addresses.begin());
+      });
+}
+
+std::uint16_t AdvertisedAddresses::port_of(std::string_view broker) const {
+  const auto dedicated = broker_ports_.find(broker);
+  return dedicated == broker_ports_.end() ? main_port_ : dedicated->second;
+}
+
+std::string AdvertisedAddresses::address(const remoting::Peer& client, std::string_view broker) const {
+  if (configured_) return net::to_string(net::Endpoint{configured_->host, port_of(broker)});
+  return net::to_string(asio::ip::tcp::endpoint(client.local_endpoint().address(), port_of(broker)));
+}
+
+wire::Host AdvertisedAddresses::store_host(const wire::Host& local, std::string_view broker) const {
+  wire::Host host = resolved_->value_or(local);
+  host.port = port_of(broker);
+  return host;
+}
+
+}  // namespace gantry::proxy

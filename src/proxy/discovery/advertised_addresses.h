@@ -1,0 +1,54 @@
+// The addresses that clients are given in place of the brokers' own.
+#pragma once
+
+#include <boost/asio/ip/tcp.hpp>
+#include <cstdint>
+#include <map>
+#include <memory>
+#include <optional>
+#include <string>
+#include <string_view>
+
+#include "net/alarm.h"
+#include "net/endpoint.h"
+#include "remoting/server.h"
+#include "wire/host.h"
+
+namespace gantry::proxy {
+
+// The address in the form that message records use, with port 0.
+wire::Host to_wire_host(const boost::asio::ip::address& address);
+
+class AdvertisedAddresses {
+ public:
+  // Without `configured`, each client is given the address that it connected to.
+  AdvertisedAddresses(boost::asio::io_context& io, std::optional<net::Endpoint> configured)
+      : configured_(std::move(configured)), resolver_(io), alarm_(io, [this] { resolve(); }) {}
+
+  void start(std::uint16_t main_port);
+  void stop();
+
+  void set_broker_port(const std::string& broker, std::uint16_t port) { broker_ports_[broker] = port; }
+  void remove_broker_port(const std::string& broker) { broker_ports_.erase(broker); }
+  bool has_broker_ports() const { return !broker_ports_.empty(); }
+
+  // "host:port", for routes.
+  std::string address(const remoting::Peer& client, std::string_view broker) const;
+  // For message records, which cannot hold a host name. `local` is the address that the client connected to; it is
+  // also used while a configured name does not resolve.
+  wire::Host store_host(const wire::Host& local, std::string_view broker) const;
+
+ private:
+  std::uint16_t port_of(std::string_view broker) const;
+  void resolve();
+
+  const std::optional<net::Endpoint> configured_;
+  std::uint16_t main_port_ = 0;
+  std::map<std::string, std::uint16_t, std::less<>> broker_ports_;
+  // Shared with the lookup in flight, which can outlive this object.
+  std::shared_ptr<std::optional<wire::Host>> resolved_ = std::make_shared<std::optional<wire::Host>>();
+  boost::asio::ip::tcp::resolver resolver_;
+  net::Alarm alarm_;
+};
+
+}  // namespace gantry::proxy
