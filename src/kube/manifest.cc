@@ -6,7 +6,7 @@
 #include "base/near_name.h"
 #include "kube/candidates.h"
 #include "kube/hpa.h"
-#include "kube/kubectl_yaml.h"
+#include "yaml/kubectl_yaml.h"
 #include "kube/scalar.h"
 
 namespace gantry::kube {

@@ -6,7 +6,7 @@
 #include <fstream>
 #include <sstream>
 
-#include "kube/node.h"
+#include "kube/schema.h"
 #include "kube/scalar.h"
 
 namespace gantry::kube_api {

@@ -4,7 +4,7 @@
 #include <string>
 #include <vector>
 
-#include "kube/problem.h"
+#include "kube/schema.h"
 #include "kube/trigger.h"
 #include "triggers/definition.h"
 

@@ -5,7 +5,7 @@
 #include <utility>
 
 #include "base/parse_number.h"
-#include "kube/schema.h"
+#include "yaml/schema.h"
 #include "net/endpoint.h"
 #include "wire/code_names.h"
 
@@ -13,9 +13,9 @@ namespace gantry::proxy {
 
 namespace {
 
-using kube::Node;
-using kube::Reading;
-using kube::Schema;
+using yaml::Node;
+using yaml::Reading;
+using yaml::Schema;
 using routing::Destination;
 using routing::Match;
 using routing::NamedMatch;
@@ -32,7 +32,7 @@ std::optional<StringMatch> read_string_match(Reading& reading, const Node& node)
   if (node.kind == Node::Kind::mapping && node.entries.size() == 1) {
     using enum StringMatch::Kind;
     static constexpr StringMatch::Kind kKinds[] = {exact, prefix, suffix, regex};
-    const kube::Entry& entry = node.entries.front();
+    const yaml::Entry& entry = node.entries.front();
     const auto* found = std::ranges::find(kKinds, std::string_view(entry.key),
                                           [](StringMatch::Kind one) { return routing::to_string(one); });
     if (found == std::end(kKinds)) {
@@ -68,7 +68,7 @@ void read_code(Reading& reading, const Node& node, std::int32_t& out) {
 
 void read_named(Reading& reading, const Node& node, std::vector<NamedMatch>& out) {
   if (node.kind != Node::Kind::mapping) return reading.expected(node, "a mapping of names to texts");
-  for (const kube::Entry& entry : node.entries) {
+  for (const yaml::Entry& entry : node.entries) {
     Reading::Scope scope(reading, entry.key);
     if (auto match = read_string_match(reading, entry.value)) out.push_back({entry.key, std::move(*match)});
   }
@@ -82,8 +82,8 @@ void read_source(Reading& reading, const Node& node, std::vector<NamedMatch>& ou
 }
 
 void read_labels(Reading& reading, const Node& node, routing::Labels& out) {
-  kube::StringMap labels;
-  kube::string_map()(reading, node, labels);
+  yaml::StringMap labels;
+  yaml::string_map()(reading, node, labels);
   for (auto& [name, value] : labels) {
     static constexpr std::string_view kKnown[] = {"broker", "cluster", "zone"};
     if (std::ranges::find(kKnown, name) == std::end(kKnown)) {
@@ -96,7 +96,7 @@ void read_labels(Reading& reading, const Node& node, routing::Labels& out) {
 
 void read_natural(Reading& reading, const Node& node, std::int32_t max, std::uint32_t& out) {
   std::int32_t value = static_cast<std::int32_t>(out);
-  kube::integer(0, max)(reading, node, value);
+  yaml::integer(0, max)(reading, node, value);
   out = static_cast<std::uint32_t>(value);
 }
 
@@ -108,24 +108,24 @@ const Schema<Match>& match_schema() {
   static const Schema<Match> schema =
       Schema<Match>()
           .optional_as("topic", read_topic)
-          .optional("codes", &Match::codes, kube::list_of(kube::Reader<std::int32_t>(read_code), 1))
-          .optional("headers", &Match::headers, kube::Reader<std::vector<NamedMatch>>(read_named))
-          .optional("source", &Match::source, kube::Reader<std::vector<NamedMatch>>(read_source));
+          .optional("codes", &Match::codes, yaml::list_of(yaml::Reader<std::int32_t>(read_code), 1))
+          .optional("headers", &Match::headers, yaml::Reader<std::vector<NamedMatch>>(read_named))
+          .optional("source", &Match::source, yaml::Reader<std::vector<NamedMatch>>(read_source));
   return schema;
 }
 
 const Schema<Destination>& destination_schema() {
   static const Schema<Destination> schema =
       Schema<Destination>()
-          .required("cluster", &Destination::cluster, kube::word())
-          .optional("weight", &Destination::weight, kube::Reader<std::uint32_t>(read_weight))
-          .optional("subset", &Destination::subset, kube::Reader<routing::Labels>(read_labels));
+          .required("cluster", &Destination::cluster, yaml::word())
+          .optional("weight", &Destination::weight, yaml::Reader<std::uint32_t>(read_weight))
+          .optional("subset", &Destination::subset, yaml::Reader<routing::Labels>(read_labels));
   return schema;
 }
 
 void read_balance(Reading& reading, const Node& node, Route& out) {
   static const auto read =
-      kube::choice<routing::Balance>({std::begin(routing::kBalances), std::end(routing::kBalances)});
+      yaml::choice<routing::Balance>({std::begin(routing::kBalances), std::end(routing::kBalances)});
   read(reading, node, out.sending.balance);
 }
 
@@ -136,11 +136,11 @@ void read_retries(Reading& reading, const Node& node, Route& out) {
 const Schema<Route>& route_schema() {
   static const Schema<Route> schema =
       Schema<Route>()
-          .required("name", &Route::name, kube::word())
+          .required("name", &Route::name, yaml::word())
           .optional("match", &Route::match, match_schema().reader())
           .optional_as("balance", read_balance)
           .optional_as("retries", read_retries)
-          .required("to", &Route::destinations, kube::list_of(destination_schema().reader(), 1));
+          .required("to", &Route::destinations, yaml::list_of(destination_schema().reader(), 1));
   return schema;
 }
 
@@ -148,7 +148,7 @@ void read_clusters(Reading& reading, const Node& node, std::vector<NameServers>&
   if (node.kind != Node::Kind::mapping || node.entries.empty())
     return reading.expected(node, "a mapping of names to name servers, such as blue: 10.0.0.1:9876");
   out.clear();
-  for (const kube::Entry& entry : node.entries) {
+  for (const yaml::Entry& entry : node.entries) {
     Reading::Scope scope(reading, entry.key);
     if (entry.value.kind != Node::Kind::scalar || !net::parse_endpoints(entry.value.text)) {
       reading.expected(entry.value, "host:port;host:port");
@@ -161,8 +161,8 @@ void read_clusters(Reading& reading, const Node& node, std::vector<NameServers>&
 const Schema<Mesh>& mesh_schema() {
   static const Schema<Mesh> schema =
       Schema<Mesh>()
-          .optional("clusters", &Mesh::clusters, kube::Reader<std::vector<NameServers>>(read_clusters))
-          .optional("routes", &Mesh::routes, kube::list_of(route_schema().reader()));
+          .optional("clusters", &Mesh::clusters, yaml::Reader<std::vector<NameServers>>(read_clusters))
+          .optional("routes", &Mesh::routes, yaml::list_of(route_schema().reader()));
   return schema;
 }
 
@@ -195,7 +195,7 @@ void check_routes(Reading& reading, const Node& document, const Mesh& mesh) {
 }  // namespace
 
 Result<Mesh> parse_mesh(std::string_view text, std::string_view file, std::vector<NameServers> clusters) {
-  auto documents = kube::read_documents(text, file);
+  auto documents = yaml::read_documents(text, file);
   Reading reading(file);
   Mesh mesh{std::move(clusters), {}};
   if (documents.documents.empty() && documents.problems.empty())
@@ -208,9 +208,9 @@ Result<Mesh> parse_mesh(std::string_view text, std::string_view file, std::vecto
       reading.problem(1, "expected clusters, such as \"clusters: {blue: 10.0.0.1:9876}\", here or by --namesrv");
     if (reading.problems().empty()) check_routes(reading, document, mesh);
   }
-  std::vector<kube::Problem> problems = std::move(documents.problems);
+  std::vector<yaml::Problem> problems = std::move(documents.problems);
   std::ranges::move(reading.problems(), std::back_inserter(problems));
-  if (!problems.empty()) return std::unexpected(kube::to_error(problems));
+  if (!problems.empty()) return std::unexpected(yaml::to_error(problems));
   return mesh;
 }
 

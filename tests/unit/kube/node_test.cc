@@ -1,4 +1,4 @@
-#include "kube/node.h"
+#include "kube/schema.h"
 
 #include <gmock/gmock.h>
 

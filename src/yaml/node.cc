@@ -1,4 +1,4 @@
-#include "kube/node.h"
+#include "yaml/node.h"
 
 #include <yaml-cpp/eventhandler.h>
 #include <yaml-cpp/exceptions.h>
@@ -10,10 +10,10 @@
 #include <set>
 #include <streambuf>
 
-#include "kube/kubectl_yaml.h"
-#include "kube/scalar.h"
+#include "yaml/kubectl_yaml.h"
+#include "yaml/scalar.h"
 
-namespace gantry::kube {
+namespace gantry::yaml {
 namespace {
 
 // Thrown through yaml-cpp by the handler and caught below: the parser has no other way to be stopped.
@@ -307,4 +307,4 @@ Documents read_kubectl_documents(std::string_view text, std::string_view file, c
   return parse_documents(text, file, limits, &warnings);
 }
 
-}  // namespace gantry::kube
+}  // namespace gantry::yaml

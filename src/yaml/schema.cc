@@ -1,11 +1,11 @@
-#include "kube/schema.h"
+#include "yaml/schema.h"
 
 #include <algorithm>
 
 #include "base/near_name.h"
-#include "kube/scalar.h"
+#include "yaml/scalar.h"
 
-namespace gantry::kube {
+namespace gantry::yaml {
 namespace {
 
 bool is_text(const Node& node) { return node.kind == Node::Kind::scalar && node.type == Node::Type::text; }
@@ -179,4 +179,4 @@ int line_of(const Node& object, std::initializer_list<std::string_view> path) {
   return line;
 }
 
-}  // namespace gantry::kube
+}  // namespace gantry::yaml

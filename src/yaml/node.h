@@ -8,9 +8,9 @@
 #include <string_view>
 #include <vector>
 
-#include "kube/problem.h"
+#include "yaml/problem.h"
 
-namespace gantry::kube {
+namespace gantry::yaml {
 
 struct Limits {
   std::size_t text_bytes_max = 1 << 20;
@@ -55,4 +55,4 @@ struct Documents {
 // Reads all documents of `text`. After a syntax error the rest of the text is not read; what came before is returned.
 Documents read_documents(std::string_view text, std::string_view file, const Limits& limits = {});
 
-}  // namespace gantry::kube
+}  // namespace gantry::yaml

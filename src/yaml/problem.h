@@ -7,7 +7,7 @@
 
 #include "base/error.h"
 
-namespace gantry::kube {
+namespace gantry::yaml {
 
 struct Problem {
   std::string file;
@@ -24,4 +24,4 @@ std::string to_string(const Problem& problem);
 // One error for all of them, a line each. problems must not be empty.
 Error to_error(const std::vector<Problem>& problems);
 
-}  // namespace gantry::kube
+}  // namespace gantry::yaml

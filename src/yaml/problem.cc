@@ -1,6 +1,6 @@
-#include "kube/problem.h"
+#include "yaml/problem.h"
 
-namespace gantry::kube {
+namespace gantry::yaml {
 
 std::string to_string(const Problem& problem) {
   std::string out = problem.file;
@@ -18,4 +18,4 @@ Error to_error(const std::vector<Problem>& problems) {
   return Error{Errc::invalid_argument, std::move(text)};
 }
 
-}  // namespace gantry::kube
+}  // namespace gantry::yaml

@@ -1,0 +1,26 @@
+// Small texts inside documents: how a plain YAML scalar is resolved, durations, and how a value is shown in an error.
+#pragma once
+
+#include <cstdint>
+#include <string>
+#include <string_view>
+
+#include "base/error.h"
+#include "yaml/node.h"
+
+namespace gantry::yaml {
+
+// The YAML 1.1 rules that Kubernetes' reader applies to a scalar without quotes.
+Node::Type resolve_plain_scalar(std::string_view text);
+
+// A whole decimal number, nothing around it. Errors: invalid_argument (also when out of range).
+Result<std::int64_t> parse_integer(std::string_view text);
+
+// A Go duration, as in metav1.Duration: "1.5s", "500ms", "1h30m". Not negative. In milliseconds, below 100 years.
+Result<std::int64_t> parse_duration_ms(std::string_view text);
+
+// For error messages: in quotes, control characters escaped, cut at 60 characters.
+std::string quoted(std::string_view text);
+std::string shortened(std::string_view text);
+
+}  // namespace gantry::yaml
