@@ -12,9 +12,13 @@ SCRIPT = pathlib.Path(__file__).resolve().parent.parent / "peers" / "rocketmq" /
 LACKING = 77
 
 
-def setup(timeout_s=600):
+def _environment(version, env=None):
+    return {**os.environ, **({"ROCKETMQ_VERSION": version} if version else {}), **(env or {})}
+
+
+def setup(timeout_s=600, version=None):
     """None when the peer can run here, else the reason why it cannot. Fetches the jars on the first run."""
-    done = subprocess.run([SCRIPT, "setup"], capture_output=True, text=True, timeout=timeout_s)
+    done = subprocess.run([SCRIPT, "setup"], capture_output=True, text=True, timeout=timeout_s, env=_environment(version))
     if done.returncode == 0:
         return None
     if done.returncode == LACKING:
@@ -22,8 +26,10 @@ def setup(timeout_s=600):
     raise RuntimeError(f"{SCRIPT} setup failed:\n{done.stderr}")
 
 
-def _started(command, env, ready):
-    server = Process([SCRIPT, *command], env=env)
+def _started(command, env, ready, version):
+    if version:
+        setup(version=version)  # a download must not count against the time to start
+    server = Process([SCRIPT, *command], env=_environment(version, env))
     try:
         server.wait_for(lambda p: any(ready in line for line in p.out), 60, f"{ready!r} from {command[0]}")
     except AssertionError:
@@ -32,24 +38,35 @@ def _started(command, env, ready):
     return server
 
 
-def cluster(directory, namesrv_port, broker_port, *settings, env=None):
+def cluster(directory, namesrv_port, broker_port, *settings, env=None, version=None):
     """Name server and broker in one JVM, up when this returns. `settings` are lines of broker.conf."""
-    return _started(["cluster", directory, namesrv_port, broker_port, *settings], env, "The broker[")
+    return _started(["cluster", directory, namesrv_port, broker_port, *settings], env, "The broker[", version)
 
 
-def namesrv(directory, port, *settings, env=None):
-    return _started(["namesrv", directory, port, *settings], env, "The Name Server boot success")
+def namesrv(directory, port, *settings, env=None, version=None):
+    return _started(["namesrv", directory, port, *settings], env, "The Name Server boot success", version)
 
 
-def broker(directory, port, namesrv_address, *settings, env=None, acl=False):
-    return _started(["broker-acl" if acl else "broker", directory, port, namesrv_address, *settings], env, "The broker[")
+def broker(directory, port, namesrv_address, *settings, env=None, acl=False, version=None):
+    return _started(["broker-acl" if acl else "broker", directory, port, namesrv_address, *settings], env, "The broker[", version)
 
 
-def mqadmin(directory, *arguments, timeout_s=60):
+def mqadmin(directory, *arguments, timeout_s=60, version=None):
     """mqadmin in a JVM of its own; what it printed."""
     done = subprocess.run([SCRIPT, "admin", *map(str, arguments)], capture_output=True, text=True, timeout=timeout_s,
-                          env={**os.environ, "ADMIN_DIR": str(directory)})
+                          env=_environment(version, {"ADMIN_DIR": str(directory)}))
     return done.stdout + done.stderr
+
+
+def program(source, directory, *arguments, version=None, env=None, prefix=(), **options):
+    """Starts a Java program of one file with the stock client of `version`, and returns its Process.
+
+    `prefix` goes before the command, such as `ip netns exec NAME`. `options` are those of Process."""
+    env = _environment(version, env)
+    built = subprocess.run([SCRIPT, "compile", source], capture_output=True, text=True, timeout=600, env=env)
+    if built.returncode != 0:
+        raise RuntimeError(f"cannot compile {source}:\n{built.stderr}")
+    return Process([*prefix, SCRIPT, "run", directory, source, *arguments], env=env, **options)
 
 
 class Scenario:

@@ -1,6 +1,5 @@
 <?xml version="1.0" encoding="UTF-8"?>
-<!-- The real Apache RocketMQ from Maven Central, and our driver of its Java client. Built by ./rocketmq into a cache
-     outside of the source tree; only up to process-classes: the driver runs from its class files. -->
+<!-- The jars of Apache RocketMQ. ./rocketmq sets rocketmq.version and copies them to a cache outside the source tree. -->
 <project xmlns="http://maven.apache.org/POM/4.0.0"
          xmlns:xsi="http://www.w3.org/2001/XMLSchema-instance"
          xsi:schemaLocation="http://maven.apache.org/POM/4.0.0 http://maven.apache.org/xsd/maven-4.0.0.xsd">
@@ -8,11 +7,6 @@
   <groupId>gantry</groupId>
   <artifactId>rocketmq-peer</artifactId>
   <version>1</version>
-  <properties>
-    <rocketmq.version>5.3.3</rocketmq.version>
-    <maven.compiler.release>11</maven.compiler.release>
-    <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>
-  </properties>
   <dependencies>
     <dependency>
       <groupId>org.apache.rocketmq</groupId><artifactId>rocketmq-namesrv</artifactId><version>${rocketmq.version}</version>
@@ -42,24 +36,12 @@
     <plugins>
       <plugin>
         <groupId>org.apache.maven.plugins</groupId>
-        <artifactId>maven-compiler-plugin</artifactId>
-        <version>3.10.1</version>
-      </plugin>
-      <plugin>
-        <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-dependency-plugin</artifactId>
         <version>3.6.1</version>
-        <executions>
-          <execution>
-            <id>jars</id>
-            <phase>process-classes</phase>
-            <goals><goal>copy-dependencies</goal></goals>
-            <configuration>
-              <outputDirectory>${project.build.directory}/lib</outputDirectory>
-              <includeScope>runtime</includeScope>
-            </configuration>
-          </execution>
-        </executions>
+        <configuration>
+          <outputDirectory>${project.basedir}/lib</outputDirectory>
+          <includeScope>runtime</includeScope>
+        </configuration>
       </plugin>
     </plugins>
   </build>
