@@ -18,9 +18,9 @@
 #include "net/unused_memory.h"
 #include "proxy/admin/access_log.h"
 #include "proxy/admin/log_format.h"
-#include "proxy/config/watched_mesh.h"
 #include "proxy/downstream/draining.h"
 #include "proxy/proxy.h"
+#include "route_config/watched_mesh.h"
 
 namespace gantry::proxy {
 
@@ -93,7 +93,7 @@ int check_proxy(const Config& config) {
   }
   Mesh mesh = config.mesh;
   if (!config.mesh_file.empty()) {
-    auto read = read_mesh(config.mesh_file, std::move(mesh.clusters));
+    auto read = route_config::read_mesh(config.mesh_file, std::move(mesh.clusters));
     if (!read) return refused(read.error());
     mesh = std::move(*read);
   }

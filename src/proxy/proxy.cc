@@ -12,7 +12,6 @@
 #include "proxy/admin/request_recorder.h"
 #include "proxy/admin/view.h"
 #include "proxy/config/settings.h"
-#include "proxy/config/watched_mesh.h"
 #include "proxy/discovery/name_server_discovery.h"
 #include "proxy/downstream/connection_manager.h"
 #include "proxy/downstream/gathering.h"
@@ -20,6 +19,7 @@
 #include "proxy/filters/registry.h"
 #include "proxy/router/router.h"
 #include "rocketmq/route.h"
+#include "route_config/watched_mesh.h"
 
 namespace gantry::proxy {
 
@@ -222,7 +222,7 @@ class Proxy::Impl {
   Listeners listeners_{io_, config_, connections_, addresses_};
 
   Gathering gathering_;
-  std::optional<WatchedMesh> watched_;
+  std::optional<route_config::WatchedMesh> watched_;
   std::shared_ptr<net::WatchedTls> tls_, upstream_tls_;
   net::Alarm tls_alarm_{io_, [this] { use_tls(); }};
   std::unique_ptr<AdminListener> admin_;

@@ -39,7 +39,7 @@ file(GLOB_RECURSE sources CONFIGURE_DEPENDS ${GANTRY_ROOT}/src/base/*.cc ${GANTR
      ${GANTRY_ROOT}/src/kube/*.cc ${GANTRY_ROOT}/src/replication/*.cc ${GANTRY_ROOT}/src/rpc/framing.cc
      ${GANTRY_ROOT}/src/raft/log_format.cc ${GANTRY_ROOT}/src/raft/log_replay.cc ${GANTRY_ROOT}/src/routing/*.cc
      ${GANTRY_ROOT}/src/net/endpoint.cc ${GANTRY_ROOT}/src/proxy/protocol/named_broker.cc ${GANTRY_ROOT}/src/proxy/protocol/request_table.cc
-     ${GANTRY_ROOT}/src/proxy/router/cluster_answers.cc ${GANTRY_ROOT}/src/proxy/config/mesh_file.cc
+     ${GANTRY_ROOT}/src/proxy/router/cluster_answers.cc ${GANTRY_ROOT}/src/route_config/mesh_file.cc
      ${GANTRY_ROOT}/src/proxy/protocol/store_hosts.cc ${GANTRY_ROOT}/src/proxy/router/strict_order.cc
      ${GANTRY_ROOT}/src/source_rocketmq/rocketmq_trigger.cc ${GANTRY_ROOT}/src/prometheus/text_reader.cc)
 file(GLOB sql92_sources CONFIGURE_DEPENDS ${GANTRY_ROOT}/src/sql92/*.cc)

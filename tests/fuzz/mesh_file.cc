@@ -1,14 +1,14 @@
 // The file of clusters and routes: what is accepted can be used, and what is not says why.
-#include "proxy/config/mesh_file.h"
+#include "route_config/mesh_file.h"
 
 #include <algorithm>
 
 #include "fuzz.h"
 
-namespace proxy = gantry::proxy;
+namespace route_config = gantry::route_config;
 
 FUZZ_TARGET(input) {
-  const auto mesh = proxy::parse_mesh(input, "mesh.yaml", {{"default", "127.0.0.1:9876"}});
+  const auto mesh = route_config::parse_mesh(input, "mesh.yaml", {{"default", "127.0.0.1:9876"}});
   if (!mesh) {
     FUZZ_CHECK(!mesh.error().message.empty());
     return;
@@ -17,7 +17,7 @@ FUZZ_TARGET(input) {
   for (const auto& route : mesh->routes) {
     FUZZ_CHECK(!route.destinations.empty());
     for (const auto& destination : route.destinations) {
-      FUZZ_CHECK(std::ranges::find(mesh->clusters, destination.cluster, &proxy::NameServers::cluster) !=
+      FUZZ_CHECK(std::ranges::find(mesh->clusters, destination.cluster, &route_config::NameServers::cluster) !=
                  mesh->clusters.end());
     }
   }

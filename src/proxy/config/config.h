@@ -16,22 +16,12 @@
 #include "proxy/config/port_range.h"
 #include "proxy/upstream/endpoints.h"
 #include "remoting/server.h"
-#include "routing/route_table.h"
+#include "route_config/mesh.h"
 
 namespace gantry::proxy {
 
-struct NameServers {
-  std::string cluster;    // what routes call it
-  std::string addresses;  // "host:port;host:port"
-
-  bool operator==(const NameServers&) const = default;
-};
-
-// What may change while the proxy runs.
-struct Mesh {
-  std::vector<NameServers> clusters;  // at least one
-  routing::RouteTable routes;         // where none matches, a topic is what all clusters have of it
-};
+using route_config::Mesh;
+using route_config::NameServers;
 
 inline constexpr std::uint16_t kVipPortBelow = 2;  // how far below a broker's port its "VIP channel" is
 

@@ -1,11 +1,11 @@
-#include "proxy/config/mesh_file.h"
+#include "route_config/mesh_file.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
 #include "wire/codes.h"
 
-namespace gantry::proxy {
+namespace gantry::route_config {
 namespace {
 
 using routing::StringMatch;
@@ -106,4 +106,4 @@ TEST(MeshFile, GivenWhatCannotBeThenEachProblemSaysWhereAndWhatIsExpected) {
 }
 
 }  // namespace
-}  // namespace gantry::proxy
+}  // namespace gantry::route_config

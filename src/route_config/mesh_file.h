@@ -4,12 +4,12 @@
 #include <string_view>
 
 #include "base/error.h"
-#include "proxy/config/config.h"
+#include "route_config/mesh.h"
 
-namespace gantry::proxy {
+namespace gantry::route_config {
 
 // A file without clusters leaves `clusters` as it is, if there are any; a route's cluster must be one of them. Fails with invalid_argument, a line for each problem:
 // "mesh.yaml:7: routes[0].to[1].cluster: expected one of blue, green, got "grean"".
 Result<Mesh> parse_mesh(std::string_view text, std::string_view file, std::vector<NameServers> clusters);
 
-}  // namespace gantry::proxy
+}  // namespace gantry::route_config

@@ -1,4 +1,4 @@
-#include "proxy/config/mesh_file.h"
+#include "route_config/mesh_file.h"
 
 #include <algorithm>
 #include <set>
@@ -9,7 +9,7 @@
 #include "net/endpoint.h"
 #include "wire/code_names.h"
 
-namespace gantry::proxy {
+namespace gantry::route_config {
 
 namespace {
 
@@ -214,4 +214,4 @@ Result<Mesh> parse_mesh(std::string_view text, std::string_view file, std::vecto
   return mesh;
 }
 
-}  // namespace gantry::proxy
+}  // namespace gantry::route_config

@@ -9,9 +9,9 @@
 
 #include "net/alarm.h"
 #include "net/file_stamps.h"
-#include "proxy/config/config.h"
+#include "route_config/mesh.h"
 
-namespace gantry::proxy {
+namespace gantry::route_config {
 
 // The file as it is now. Errors: as those of parse_mesh, also when it cannot be read.
 Result<Mesh> read_mesh(const std::string& file, std::vector<NameServers> clusters);
@@ -39,4 +39,4 @@ class WatchedMesh {
   std::string error_;
 };
 
-}  // namespace gantry::proxy
+}  // namespace gantry::route_config

@@ -1,20 +1,20 @@
-#include "proxy/config/watched_mesh.h"
+#include "route_config/watched_mesh.h"
 
 #include <spdlog/spdlog.h>
 
 #include <utility>
 
 #include "net/text_file.h"
-#include "proxy/config/mesh_file.h"
+#include "route_config/mesh_file.h"
 
-namespace gantry::proxy {
+namespace gantry::route_config {
 
 Result<Mesh> read_mesh(const std::string& file, std::vector<NameServers> clusters) {
   auto text = net::read_text_file(file);
   if (!text) return std::unexpected(text.error());
   auto mesh = parse_mesh(*text, file, clusters);
   if (mesh && !clusters.empty() && mesh->clusters != clusters)
-    spdlog::warn("proxy: the clusters are those of {}, and not {} of --namesrv or NAMESRV_ADDR", file,
+    spdlog::warn("routes: the clusters are those of {}, and not {} of --namesrv or NAMESRV_ADDR", file,
                  clusters.front().addresses);
   return mesh;
 }
@@ -41,10 +41,10 @@ void WatchedMesh::look() {
   const auto loaded = load();
   error_ = loaded ? std::string() : loaded.error().message;
   if (loaded) {
-    spdlog::info("proxy: {} was changed, and is in use", file_);
+    spdlog::info("routes: {} was changed, and is in use", file_);
   } else {
-    spdlog::error("proxy: {} was changed, and is not used: {}", file_, error_);
+    spdlog::error("routes: {} was changed, and is not used: {}", file_, error_);
   }
 }
 
-}  // namespace gantry::proxy
+}  // namespace gantry::route_config
