@@ -17,8 +17,8 @@ struct NameServers {
 
 // What may change while the proxy runs.
 struct Mesh {
-  std::vector<NameServers> clusters;  // at least one
-  routing::RouteTable routes;         // where none matches, a topic is what all clusters have of it
+  std::vector<NameServers> clusters;    // at least one
+  routing::RouteTable routes;           // where none matches, a topic is what all clusters have of it
   std::vector<std::string> warnings{};  // settings of the file that have no effect, each with its line
 };
 

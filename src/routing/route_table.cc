@@ -25,7 +25,7 @@ std::string_view difference_but_for_headers(const Match& match, const Request& r
   if (!match.codes.empty() && std::ranges::find(match.codes, request.code) == match.codes.end()) return "code";
   for (const NamedMatch& label : match.source) {
     const auto found = request.source.find(label.name);
-    if (found == request.source.end() || !label.value.matches(found->second)) return label.name;
+    if (!(found == request.source.end() ? label.matches(std::nullopt) : label.matches(found->second))) return label.name;
   }
   return {};
 }
@@ -35,8 +35,7 @@ std::string_view difference_but_for_headers(const Match& match, const Request& r
 std::string_view difference(const Match& match, const Request& request) {
   if (const auto other = difference_but_for_headers(match, request); !other.empty()) return other;
   for (const NamedMatch& header : match.headers) {
-    const auto value = request.headers.find(header.name);
-    if (!value || !header.value.matches(*value)) return header.name;
+    if (!header.matches(request.headers.find(header.name))) return header.name;
   }
   return {};
 }

@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "routing/balance.h"
+#include "routing/named_match.h"
 #include "routing/string_match.h"
 #include "wire/codes.h"
 #include "wire/command.h"
@@ -30,11 +31,6 @@ struct Request {
   std::int32_t code = 0;  // kSends or kReads
   const wire::Fields& headers;
   const Labels& source;
-};
-
-struct NamedMatch {
-  std::string name;
-  StringMatch value;  // what is not there never matches
 };
 
 // All that is given must hold.

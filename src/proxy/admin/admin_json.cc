@@ -8,8 +8,22 @@ namespace json = boost::json;
 
 namespace {
 
-json::value match_json(const routing::StringMatch& match) {
-  return json::object{{std::string(routing::to_string(match.kind())), match.text()}};
+json::object match_json(const routing::StringMatch& match) {
+  json::object out;
+  out[routing::to_string(match.kind())] = match.text();
+  if (match.ignore_case()) out["ignoreCase"] = true;
+  return out;
+}
+
+json::object match_json(const routing::NamedMatch& match) {
+  json::object out;
+  if (const auto* text = std::get_if<routing::StringMatch>(&match.value)) out = match_json(*text);
+  if (const auto* presence = std::get_if<routing::Presence>(&match.value)) out["present"] = presence->present;
+  if (const auto* range = std::get_if<routing::IntegerRange>(&match.value))
+    out["range"] = json::object{{"start", range->start}, {"end", range->end}};
+  if (match.invert) out["invert"] = true;
+  if (match.missing_as_empty) out["missingAsEmpty"] = true;
+  return out;
 }
 
 json::value labels_json(const routing::Labels& labels) {
@@ -20,7 +34,12 @@ json::value labels_json(const routing::Labels& labels) {
 
 json::value named_json(const std::vector<routing::NamedMatch>& matches) {
   json::object all;
-  for (const auto& match : matches) all[match.name] = match_json(match.value);
+  for (const auto& match : matches) {
+    const auto [first, is_new] = all.emplace(match.name, match_json(match));
+    if (is_new) continue;
+    // Envoy's routes may put several conditions on one header.
+    first->value().as_object().emplace("and", json::array()).first->value().as_array().push_back(match_json(match));
+  }
   return all;
 }
 

@@ -170,18 +170,13 @@ json::object broker_json(const BrokerView& broker, const RecentViews::Span& seen
   return one;
 }
 
-std::string text_of(const routing::StringMatch& match) {
-  if (match.kind() == routing::StringMatch::Kind::exact) return match.text();
-  return fmt::format("{} {}", routing::to_string(match.kind()), match.text());
-}
-
 // "topic prefix orders-, SEND_MESSAGE_V2, from address prefix 10.1."
 std::string text_of(const routing::Match& match) {
   std::vector<std::string> parts;
-  if (match.topic) parts.push_back("topic " + text_of(*match.topic));
+  if (match.topic) parts.push_back("topic " + routing::describe(*match.topic));
   for (const std::int32_t code : match.codes) parts.push_back(code == routing::kSends ? "who sends" : "who reads");
-  for (const auto& header : match.headers) parts.push_back(fmt::format("{}: {}", header.name, text_of(header.value)));
-  for (const auto& label : match.source) parts.push_back(fmt::format("from {} {}", label.name, text_of(label.value)));
+  for (const auto& header : match.headers) parts.push_back(fmt::format("{}: {}", header.name, describe(header)));
+  for (const auto& label : match.source) parts.push_back(fmt::format("from {} {}", label.name, describe(label)));
   return parts.empty() ? "everything" : fmt::format("{}", fmt::join(parts, ", "));
 }
 

@@ -42,7 +42,7 @@ routes:
   EXPECT_EQ(canary.match.topic->kind(), StringMatch::Kind::prefix);
   EXPECT_EQ(canary.match.codes, (std::vector<std::int32_t>{routing::kSends, routing::kSends}));
   EXPECT_EQ(canary.match.headers.at(0).name, "i");
-  EXPECT_EQ(canary.match.source.at(0).value.text(), "10.1.");
+  EXPECT_EQ(describe(canary.match.source.at(0)), "prefix 10.1.");
   EXPECT_EQ(canary.destinations.at(1).weight, 10u);
   EXPECT_EQ(canary.destinations.at(1).subset, (routing::Labels{{"broker", "c"}}));
   EXPECT_EQ(mesh->routes[1].destinations.at(0).weight, 1u);
