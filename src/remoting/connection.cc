@@ -7,6 +7,7 @@
 #include <boost/asio/post.hpp>
 
 #include "net/endpoint.h"
+#include "net/proxy_protocol.h"
 #include "net/tls_record.h"
 #include "wire/codes.h"
 
@@ -57,6 +58,7 @@ Connection::Connection(std::shared_ptr<Hub> hub, std::uint64_t id, std::string a
       unsent_(hub_->spare_piece()) {}
 
 Connection::Tcp::endpoint Connection::local_endpoint() const {
+  if (proxied_destination_) return *proxied_destination_;
   error_code none;
   return net::unmapped(socket_.local_endpoint(none));
 }
@@ -124,6 +126,12 @@ bool Connection::cut() {
       shut({Errc::invalid_argument,
             "the client speaks TLS, but this port has no certificate: start the server with --tls-cert and --tls-key, "
             "or turn TLS off in the client (Java: -Dtls.enable=false)"});
+      break;
+    }
+    if (!whole && net::starts_proxy_header(bytes)) {
+      shut({Errc::permission_denied,
+            "unexpected PROXY protocol header: give the load balancer's address to --proxy-protocol-from of gantry "
+            "proxy or gantry broker, or turn the PROXY protocol off in the load balancer"});
       break;
     }
     if (!whole) {

@@ -64,6 +64,7 @@ class Connection final : public Peer, public std::enable_shared_from_this<Connec
 
   void adopt(Tcp::socket socket);
   void sniff(std::shared_ptr<const OtherProtocol> other);
+  void read_proxy_header(std::unique_ptr<std::string> bytes, std::shared_ptr<const OtherProtocol> other);
   void handshake(boost::asio::ssl::stream_base::handshake_type side, const net::CertificateCheck& check);
   void open();
 
@@ -99,6 +100,8 @@ class Connection final : public Peer, public std::enable_shared_from_this<Connec
   std::uint64_t id_;
   std::string address_;
   Tcp::endpoint endpoint_;
+  std::optional<Tcp::endpoint> proxied_destination_;  // from a PROXY protocol header
+  bool proxy_header_allowed_ = false;
   State state_ = State::connecting;
 
   Tcp::socket socket_;

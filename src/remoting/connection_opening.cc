@@ -1,6 +1,9 @@
 // How a connection comes to be open: what it speaks, and over what.
 #include <boost/asio/ip/address.hpp>
+#include <boost/asio/read.hpp>
 
+#include "net/endpoint.h"
+#include "net/proxy_protocol.h"
 #include "remoting/connection.h"
 #include "remoting/first_byte.h"
 
@@ -21,7 +24,8 @@ void Connection::adopt(Tcp::socket socket) {
 
 void Connection::serve(Tcp::socket socket, const ServerConfig& config) {
   adopt(std::move(socket));
-  if (!config.tls && !config.other) return open();
+  proxy_header_allowed_ = net::is_in_subnets(endpoint_.address(), config.limits.proxy_protocol_from);
+  if (!config.tls && !config.other && !proxy_header_allowed_) return open();
   tls_context_ = config.tls;
   tls_required_ = config.tls_required;
   sniff(config.other);
@@ -48,6 +52,12 @@ void Connection::sniff(std::shared_ptr<const OtherProtocol> other) {
   wait_for_first_byte(socket_, [self = shared_from_this(), other = std::move(other)](error_code error, char first) {
     if (self->state_ == State::closed) return;
     if (error) return self->shut({Errc::unavailable, "closed before the first byte"});
+    // Only one header counts: a second one would be the client's own.
+    if (std::exchange(self->proxy_header_allowed_, false) && net::starts_proxy_header({&first, 1})) {
+      self->frame_begun_ = Clock::now();  // the header has the time of one frame
+      self->hub_->wake_by(*self->frame_begun_ + self->hub_->limits().frame_timeout);
+      return self->read_proxy_header(std::make_unique<std::string>(), other);
+    }
     if (other && first == other->first_byte) {
       Tcp::socket socket = std::move(self->socket_);
       self->shut({Errc::cancelled, "it speaks another protocol"});
@@ -61,6 +71,30 @@ void Connection::sniff(std::shared_ptr<const OtherProtocol> other) {
     self->tls_ = std::make_unique<Tls>(self->socket_, self->tls_context_->native());
     self->handshake(asio::ssl::stream_base::server, {});
   });
+}
+
+void Connection::read_proxy_header(std::unique_ptr<std::string> bytes, std::shared_ptr<const OtherProtocol> other) {
+  const auto header = net::parse_proxy_header(*bytes);
+  if (!header) return shut(in_context("invalid PROXY protocol header", header.error()));
+  if (header->missing_bytes == 0) {
+    if (header->addresses) {
+      endpoint_ = header->addresses->source;
+      address_ = net::to_string(endpoint_);
+      proxied_destination_ = header->addresses->destination;
+    }
+    frame_begun_.reset();
+    return sniff(std::move(other));
+  }
+  const std::size_t received = bytes->size();
+  bytes->resize(received + header->missing_bytes);
+  const auto room = asio::buffer(*bytes) + received;
+  asio::async_read(socket_, room,
+                   [self = shared_from_this(), bytes = std::move(bytes), other = std::move(other)](
+                       error_code error, std::size_t) mutable {
+                     if (self->state_ == State::closed) return;
+                     if (error) return self->shut({Errc::unavailable, "closed inside the PROXY protocol header"});
+                     self->read_proxy_header(std::move(bytes), std::move(other));
+                   });
 }
 
 void Connection::handshake(asio::ssl::stream_base::handshake_type side, const net::CertificateCheck& check) {

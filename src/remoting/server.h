@@ -10,8 +10,10 @@
 #include <functional>
 #include <memory>
 #include <string>
+#include <vector>
 
 #include "base/error.h"
+#include "net/subnet.h"
 #include "net/tls.h"
 #include "wire/command.h"
 #include "wire/frame.h"
@@ -123,6 +125,9 @@ struct ServerLimits {
                                                         // flight and unsent answers; then whoever holds most is closed
   std::chrono::milliseconds idle_timeout{120'000};      // no frame for that long: closed (Java: 120 s)
   std::chrono::milliseconds frame_timeout{30'000};      // a frame begun must be whole within that time
+  // Only these load balancers may start a connection with a PROXY protocol header, whose addresses the Peer then
+  // reports. A header from anyone else closes the connection.
+  std::vector<net::Subnet> proxy_protocol_from{};
 };
 
 // Another protocol on the same port, told apart by the first byte that a client sends: one that begins no remoting frame

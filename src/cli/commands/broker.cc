@@ -4,6 +4,7 @@
 #include "broker/command.h"
 #include "cli/commands/declarations.h"
 #include "cli/connection.h"
+#include "cli/subnet_option.h"
 #include "cli/values.h"
 #include "net/endpoint.h"
 
@@ -119,6 +120,7 @@ void declare_broker(CLI::App& command, Invocation& invocation) {
       add_file(command, "--tls-key", options->tls_key, "PEM key of the certificate")->needs(certificate));
   add_file(command, "--tls-ca", options->tls_ca, "CA certificate used to verify TLS clients (mTLS)")
       ->needs(certificate);
+  add_proxy_protocol(command, options->config.limits.proxy_protocol_from);
   add_limits(command, *options);
   command.callback([options, &invocation] {
     invocation.run = [options] {

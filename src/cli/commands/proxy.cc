@@ -5,6 +5,7 @@
 #include "base/parse_number.h"
 #include "cli/commands/declarations.h"
 #include "cli/connection.h"
+#include "cli/subnet_option.h"
 #include "cli/values.h"
 #include "net/endpoint.h"
 #include "proxy/command.h"
@@ -20,6 +21,7 @@ struct ProxyOptions {
   std::vector<std::string> broker_ports, consumer_groups;
   std::string config, admin, stat_prefix = "gantry";
   proxy::AccessLogConfig access_log;
+  std::vector<net::Subnet> proxy_protocol_from;
   std::size_t connections_max = proxy::Config{}.limits.connections_max;
   std::uint32_t client_rate_max = 0, linger_s = 0;
   bool vip_channel = false, keep_store_hosts = false;
@@ -117,6 +119,7 @@ Result<proxy::Config> to_config(const ProxyOptions& options) {
   if (auto read = read_consumer_groups(options.consumer_groups, config); !read)
     return std::unexpected(in_context("--consumer-group", read.error()));
   config.limits.connections_max = options.connections_max;
+  config.limits.proxy_protocol_from = options.proxy_protocol_from;
   config.client_rate_max = options.client_rate_max;
   config.keep_places = std::chrono::seconds(options.linger_s);
   if (!options.access_log.file.empty()) config.access_log = options.access_log;
@@ -181,6 +184,7 @@ void declare_proxy(CLI::App& command, Invocation& invocation) {
   add_file(command, "--config", options->config, "YAML file of clusters and routes; reloaded when it changes");
   command.add_flag("--check", options->check, "validate the configuration and exit");
   command.add_option("--admin-listen", options->admin, "address of the dashboard and admin API (no authentication)");
+  add_proxy_protocol(command, options->proxy_protocol_from);
   command.add_option("--connections-max", options->connections_max, "maximum client connections")
       ->check(CLI::Range(1, 1'000'000))
       ->capture_default_str();
