@@ -9,12 +9,6 @@
   <version>1</version>
   <dependencies>
     <dependency>
-      <groupId>org.apache.rocketmq</groupId><artifactId>rocketmq-namesrv</artifactId><version>${rocketmq.version}</version>
-    </dependency>
-    <dependency>
-      <groupId>org.apache.rocketmq</groupId><artifactId>rocketmq-broker</artifactId><version>${rocketmq.version}</version>
-    </dependency>
-    <dependency>
       <groupId>org.apache.rocketmq</groupId><artifactId>rocketmq-client</artifactId><version>${rocketmq.version}</version>
     </dependency>
     <dependency>
@@ -22,6 +16,18 @@
     </dependency>
   </dependencies>
   <profiles>
+    <!-- Some releases, such as 4.9.8, published a client but no servers. -->
+    <profile>
+      <id>servers</id>
+      <dependencies>
+        <dependency>
+          <groupId>org.apache.rocketmq</groupId><artifactId>rocketmq-namesrv</artifactId><version>${rocketmq.version}</version>
+        </dependency>
+        <dependency>
+          <groupId>org.apache.rocketmq</groupId><artifactId>rocketmq-broker</artifactId><version>${rocketmq.version}</version>
+        </dependency>
+      </dependencies>
+    </profile>
     <!-- many jars more, which only measurements need -->
     <profile>
       <id>proxy</id>
