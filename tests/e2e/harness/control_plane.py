@@ -80,7 +80,8 @@ class ControlPlane:
                  "--listen-peer-urls", peer_url, "--initial-advertise-peer-urls", peer_url,
                  "--initial-cluster", f"e2e={peer_url}")
         private, public = self._service_account_keys
-        self.run("kube-apiserver", "--etcd-servers", etcd_url, "--bind-address", IP, "--advertise-address", IP,
+        self.api_server = self.run(
+                 "kube-apiserver", "--etcd-servers", etcd_url, "--bind-address", IP, "--advertise-address", IP,
                  "--secure-port", self.port, "--service-cluster-ip-range", "10.96.0.0/16",
                  # it would write an Endpoints with a loopback address, which is refused
                  "--endpoint-reconciler-type", "none",
