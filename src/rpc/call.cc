@@ -10,10 +10,14 @@ void Call::send(std::string_view message) {
   if (!connection) return;
   unsent_.erase(0, std::exchange(sent_, 0));
   const std::string framed = frame_message(message);
-  const bool full = !unsent_.empty() && unsent_.size() + framed.size() > kUnsentBytesMax;
-  if (full || !connection->unsent_bytes_.take(framed.size())) return connection->give_up(*this);
+  if (!is_writable() || !connection->unsent_bytes_.take(framed.size())) return connection->give_up(*this);
   unsent_ += framed;
   connection->submit(*this);
+}
+
+void Call::resume_reading() {
+  if (!std::exchange(paused_, false)) return;
+  if (auto connection = connection_.lock()) connection->resume_reading(stream_);
 }
 
 void Call::finish(Status status) {

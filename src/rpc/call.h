@@ -2,20 +2,28 @@
 // then what they send is dropped.
 #pragma once
 
+#include <chrono>
 #include <functional>
 #include <memory>
+#include <optional>
 #include <string>
 
 #include "rpc/framing.h"
+#include "rpc/metadata.h"
 #include "rpc/status.h"
 
 namespace gantry::rpc {
 
 class Connection;
 
+struct Peer {
+  std::string address;      // "host:port"
+  std::string common_name;  // of the verified client certificate; empty without one
+};
+
 class Call : public std::enable_shared_from_this<Call> {
  public:
-  static constexpr std::size_t kUnsentBytesMax = 64 * 1024;  // a caller that does not read more than that is ended
+  static constexpr std::size_t kUnsentBytesMax = 64 * 1024;  // see is_writable()
 
   Call(std::weak_ptr<Connection> connection, std::int32_t stream, std::size_t message_bytes_max)
       : connection_(std::move(connection)), stream_(stream), reader_(message_bytes_max) {}
@@ -25,11 +33,24 @@ class Call : public std::enable_shared_from_this<Call> {
   void finish(Status status);
   bool is_open() const { return !finished_ && !gone_; }
 
+  // Backpressure. A writable call takes one more message of any size that ServerLimits::unsent_bytes allows. Sending to
+  // a call that is not writable resets it, so wait for on_writable.
+  bool is_writable() const { return is_open() && unsent_.size() - sent_ < kUnsentBytesMax; }
+  // While paused, on_message and on_ended are not called, and HTTP/2 flow control stops the client's stream.
+  void pause_reading() { paused_ = true; }
+  void resume_reading();
+
+  const Peer& peer() const { return *peer_; }
+  const Metadata& metadata() const { return metadata_; }  // empty without MethodOptions::keep_metadata
+  // From the client's grpc-timeout. Within a second after it, the call ends with DEADLINE_EXCEEDED.
+  std::optional<std::chrono::steady_clock::time_point> deadline() const { return deadline_; }
+
   // What comes from the caller. on_ended: no more messages will come. on_gone: the call is over, however it ended: by
   // finish(), by the caller, by a fault, with the connection; called once, and nothing else after it.
   std::function<void(std::string message)> on_message;
   std::function<void()> on_ended;
   std::function<void()> on_gone;
+  std::function<void()> on_writable;  // the call was not writable, and is again
 
  private:
   friend class Connection;
@@ -37,12 +58,16 @@ class Call : public std::enable_shared_from_this<Call> {
   std::weak_ptr<Connection> connection_;
   std::int32_t stream_;
   MessageReader reader_;
+  std::shared_ptr<const Peer> peer_;
+  Metadata metadata_;
+  std::optional<std::chrono::steady_clock::time_point> deadline_;
   std::string unsent_;    // framed messages
   std::size_t sent_ = 0;  // of them
   Status status_;
   bool answered_ = false;  // the response's headers were submitted
   bool finished_ = false;
   bool gone_ = false;
+  bool paused_ = false;
   bool long_lived_ = false;  // a stream: ended with OK when the server drains
 };
 

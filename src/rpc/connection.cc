@@ -24,6 +24,7 @@ constexpr std::size_t kReadBytes = 16 * 1024;
 constexpr std::size_t kWriteBytes = 64 * 1024;   // gathered for one write; more waits for the next
 constexpr std::size_t kQueuedFramesMax = 1'000;  // while more wait for a write, the caller is not read
 constexpr std::chrono::seconds kLookForOverdue{1};
+constexpr std::size_t kHeaderOverheadBytes = 32;  // per field, as in RFC 9113 6.5.2
 constexpr std::uint32_t kConnectionWindow = 4 << 20;
 
 // gRPC demands h2 by ALPN, and Go's client refuses servers that do not choose it.
@@ -81,13 +82,11 @@ struct Connection::Callbacks {
     const auto found = self(user).streams_.find(frame->hd.stream_id);
     if (found == self(user).streams_.end()) return 0;
     Stream& stream = found->second;
-    stream.header_bytes += name_size + value_size;
+    stream.header_bytes += name_size + value_size + kHeaderOverheadBytes;
     if (stream.header_bytes > self(user).limits_.header_bytes_max) return NGHTTP2_ERR_TEMPORAL_CALLBACK_FAILURE;
     const std::string_view key(reinterpret_cast<const char*>(name), name_size);
     const std::string_view text(reinterpret_cast<const char*>(value), value_size);
-    if (key == ":path") stream.method = text;
-    if (key == ":method") stream.http_method = text;
-    if (key == "content-type") stream.content_type = text;
+    if (frame->headers.cat == NGHTTP2_HCAT_REQUEST) stream.headers.emplace_back(key, text);
     return 0;
   }
 
@@ -114,8 +113,9 @@ struct Connection::Callbacks {
     return 0;
   }
 
-  static int data(nghttp2_session*, std::uint8_t, std::int32_t id, const std::uint8_t* bytes, std::size_t size,
+  static int data(nghttp2_session* session, std::uint8_t, std::int32_t id, const std::uint8_t* bytes, std::size_t size,
                   void* user) {
+    nghttp2_session_consume_connection(session, size);  // A paused call must not stall the others.
     const auto found = self(user).streams_.find(id);
     // what comes after the end is nobody's, and must not be kept
     if (found == self(user).streams_.end() || !found->second.call || !found->second.call->is_open()) return 0;
@@ -164,6 +164,7 @@ bool Connection::open_session() {
   nghttp2_option* option = nullptr;
   const bool made = nghttp2_option_new(&option) == 0;
   if (made) nghttp2_option_set_no_closed_streams(option, 1);  // they would be kept for priorities, which nobody uses
+  if (made) nghttp2_option_set_no_auto_window_update(option, 1);
   const bool opened = made && nghttp2_session_server_new2(&session_, callbacks, this, option) == 0;
   nghttp2_option_del(option);
   nghttp2_session_callbacks_del(callbacks);
@@ -182,6 +183,10 @@ asio::awaitable<void> Connection::run(std::shared_ptr<Connection> self) {
   self->limit_handshake();
   const error_code refused = co_await self->stream_.accept_handshake();
   if (!refused && self->open_session()) {
+    Peer peer{self->remote_, {}};
+    if (const auto certificate = self->stream_.peer(); certificate && certificate->not_verified.empty())
+      peer.common_name = certificate->common_name;
+    self->peer_ = std::make_shared<const Peer>(std::move(peer));
     self->flush();
     std::vector<std::uint8_t> buffer(kReadBytes);
     while (!self->closed_) {
@@ -230,21 +235,37 @@ bool Connection::take(const std::uint8_t* bytes, std::size_t size) {
 }
 
 void Connection::begin_call(std::int32_t id, Stream& stream) {
-  std::string method, http_method, content_type;  // a call of hours does not keep them
-  method.swap(stream.method);
-  http_method.swap(stream.http_method);
-  content_type.swap(stream.content_type);
+  Metadata headers = std::exchange(stream.headers, {});  // a call of hours does not keep them
+  const std::string path(find_metadata(headers, ":path").value_or(""));
+  const std::string_view http_method = find_metadata(headers, ":method").value_or("");
+  const std::string_view content_type = find_metadata(headers, "content-type").value_or("");
   if (http_method != "POST") return refuse(id, "405", {Code::unimplemented, "gRPC calls are POST requests"});
   if (!content_type.starts_with("application/grpc"))
     return refuse(id, "415", {Code::unknown, "expected content-type application/grpc"});
   if (!calls_.take(1))
     return refuse(id, "200", {Code::resource_exhausted, "too many calls are open, the most that this server takes"});
   stream.admitted = true;
-  stream.call = std::make_shared<Call>(weak_from_this(), id, limits_.message_bytes_max);
+  const Method* method = table_->find(path);
+  if (method == nullptr)
+    return refuse(id, "200", {Code::unimplemented, fmt::format("there is no method {} here", path)});
+  const std::size_t message_bytes_max = method->options.message_bytes_max.value_or(limits_.message_bytes_max);
+  stream.call = std::make_shared<Call>(weak_from_this(), id, message_bytes_max);
   await_caller(stream);
   const auto call = stream.call;
-  if (!table_->open(method, call, call->long_lived_))
-    call->finish({Code::unimplemented, fmt::format("there is no method {} here", method)});
+  call->peer_ = peer_;
+  call->long_lived_ = method->streaming;
+  if (const auto text = find_metadata(headers, "grpc-timeout")) {
+    const auto timeout = parse_timeout(*text);
+    if (!timeout) return call->finish({Code::internal, "malformed grpc-timeout: expected digits and a unit, as in 5S"});
+    call->deadline_ = Clock::now() + *timeout;
+  }
+  if (method->options.keep_metadata) {
+    if (!unfinished_bytes_.take(stream.header_bytes))
+      return call->finish({Code::resource_exhausted, "the open calls hold too much metadata"});
+    stream.metadata_bytes = stream.header_bytes;
+    call->metadata_ = std::move(headers);
+  }
+  method->open(call);
 }
 
 // Ends a stream that never became a call.
@@ -260,14 +281,15 @@ void Connection::refuse(std::int32_t id, const char* http_status, Status status)
 
 void Connection::read_messages(Stream& stream) {
   const auto call = stream.call;
-  while (call && call->is_open()) {
+  while (call && call->is_open() && !call->paused_) {
     auto message = call->reader_.next();
     if (!message) return call->finish(to_status(message.error()));
     if (!*message) break;
     stream.due = Clock::time_point::max();
     if (call->on_message) call->on_message(std::move(**message));
   }
-  if (!stream.ended || !call || !call->is_open()) return;
+  if (!stream.ended || !call || !call->is_open() || call->paused_) return;
+  if (std::exchange(stream.end_reported, true)) return;
   if (!call->reader_.empty()) return call->finish({Code::internal, "the call ended in the middle of a message"});
   if (call->on_ended) call->on_ended();
 }
@@ -277,6 +299,8 @@ void Connection::message_bytes(Stream& stream, std::string_view bytes) {
   const auto call = stream.call;
   call->reader_.add(bytes);
   read_messages(stream);
+  stream.window_bytes += bytes.size();
+  if (!call->paused_) nghttp2_session_consume_stream(session_, call->stream_, std::exchange(stream.window_bytes, 0));
   unfinished_bytes_.give_back(std::exchange(stream.unfinished_bytes, 0));
   const std::size_t pending = call->reader_.pending_bytes();
   if (pending == 0) return;
@@ -287,6 +311,16 @@ void Connection::message_bytes(Stream& stream, std::string_view bytes) {
   }
   call->finish({Code::resource_exhausted, "too many requests are not whole yet, the most that this server keeps"});
   call->reader_.clear();
+}
+
+// Posted, because the handler may call this from its on_message.
+void Connection::resume_reading(std::int32_t id) {
+  asio::post(io_, [self = shared_from_this(), id] {
+    const auto found = self->streams_.find(id);
+    if (self->closed_ || found == self->streams_.end() || !found->second.call->is_open()) return;
+    self->message_bytes(found->second, {});
+    self->flush();
+  });
 }
 
 void Connection::drop_unsent(Call& call) {
@@ -314,14 +348,21 @@ void Connection::look_for_overdue() {
   const auto now = Clock::now();
   bool awaited = false;
   for (auto& [id, stream] : streams_) {
-    if (stream.due <= now && stream.call->is_open()) {
+    if (!stream.call) continue;
+    const bool open = stream.call->is_open();
+    const bool has_deadline = open && stream.call->deadline_;
+    if (has_deadline && *stream.call->deadline_ <= now) {
+      stream.call->finish({Code::deadline_exceeded, "the deadline of the call has passed"});
+    } else if (open && stream.call->paused_) {
+      stream.due = Clock::time_point::max();  // The client is waiting for us.
+    } else if (stream.due <= now && open) {
       stream.call->finish(
           {Code::deadline_exceeded, fmt::format("no whole request within {} ms", limits_.caller_timeout.count())});
     } else if (stream.due <= now) {
       stream.due = Clock::time_point::max();
       give_up(*stream.call);
     }
-    awaited = awaited || stream.due != Clock::time_point::max();
+    awaited = awaited || has_deadline || stream.due != Clock::time_point::max();
   }
   if (awaited) overdue_.ring_after(std::min<Clock::duration>(kLookForOverdue, limits_.caller_timeout));
 }
@@ -359,7 +400,13 @@ ssize_t Connection::read_call(std::int32_t id, std::uint8_t* to, std::size_t siz
   Call& call = *found->second.call;
   const std::size_t filled = std::min(size, call.unsent_.size() - call.sent_);
   std::copy_n(call.unsent_.data() + call.sent_, filled, to);
+  const bool was_writable = call.is_writable();
   call.sent_ += filled;
+  if (!was_writable && call.is_writable()) {
+    asio::post(io_, [drained = found->second.call] {
+      if (drained->is_writable() && drained->on_writable) drained->on_writable();
+    });
+  }
   unsent_bytes_.give_back(filled);
   if (call.sent_ == call.unsent_.size()) {
     std::string().swap(call.unsent_);
@@ -384,14 +431,14 @@ void Connection::stream_closed(std::int32_t id) {
   streams_.erase(found);
   if (stream.admitted) calls_.give_back(1);
   if (!stream.call) return;
-  unfinished_bytes_.give_back(stream.unfinished_bytes);
+  unfinished_bytes_.give_back(stream.unfinished_bytes + stream.metadata_bytes);
   drop_unsent(*stream.call);
   stream.call->reader_.clear();  // who serves the call may keep it
   stream.call->gone_ = true;
-  if (stream.call->on_gone) stream.call->on_gone();
+  if (const auto on_gone = std::exchange(stream.call->on_gone, nullptr)) on_gone();
   // callbacks hold who serves the call, and that often holds the call
   stream.call->on_message = nullptr;
-  stream.call->on_ended = stream.call->on_gone = nullptr;
+  stream.call->on_ended = stream.call->on_writable = nullptr;
 }
 
 void Connection::flush_soon() {

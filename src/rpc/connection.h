@@ -25,13 +25,19 @@ struct Budgets {
   Budget calls, unfinished_bytes, unsent_bytes;
 };
 
+struct Method {
+  BothWays open;  // sets the callbacks of a new call
+  MethodOptions options;
+  bool streaming = false;
+};
+
 // What a connection asks of its server.
 class CallTable {
  public:
   virtual ~CallTable() = default;
   virtual Budgets& budgets() = 0;  // live as long as the table
-  // Sets the callbacks of a call of that method, and whether it is a stream; false: there is no such method.
-  virtual bool open(const std::string& method, const std::shared_ptr<Call>& call, bool& long_lived) = 0;
+  // Null if there is no such method.
+  virtual const Method* find(const std::string& method) = 0;
   virtual void closed(Connection* connection) = 0;
   // A caller could not be spoken to: for the log. Not told of those who only look whether the port is open.
   virtual void refused(const std::string& remote, const std::string& why) = 0;
@@ -58,12 +64,15 @@ class Connection : public std::enable_shared_from_this<Connection> {
 
   struct Stream {
     std::shared_ptr<Call> call;
-    std::string method, http_method, content_type;  // until the call begins
+    Metadata headers;  // until the call begins
     std::size_t header_bytes = 0;
+    std::size_t metadata_bytes = 0;                    // taken from the budget of unfinished bytes
+    std::size_t window_bytes = 0;                      // received, and not yet returned to the flow-control window
     std::size_t unfinished_bytes = 0;                  // taken of the budget
     Clock::time_point due = Clock::time_point::max();  // until then the caller has to go on: see caller_timeout
     bool admitted = false;
     bool ended = false;  // by the caller
+    bool end_reported = false;
   };
 
   static boost::asio::awaitable<void> run(std::shared_ptr<Connection> self);
@@ -73,6 +82,7 @@ class Connection : public std::enable_shared_from_this<Connection> {
   void begin_call(std::int32_t id, Stream& stream);
   void read_messages(Stream& stream);
   void message_bytes(Stream& stream, std::string_view bytes);
+  void resume_reading(std::int32_t id);
   void drop_unsent(Call& call);
   void give_up(Call& call);  // its caller does not take what it is sent
   void await_caller(Stream& stream);
@@ -89,6 +99,7 @@ class Connection : public std::enable_shared_from_this<Connection> {
   boost::asio::io_context& io_;
   http::Stream stream_;
   std::string remote_;
+  std::shared_ptr<const Peer> peer_;  // set after the handshake
   std::shared_ptr<CallTable> table_;
   ServerLimits limits_;
   Share calls_, unfinished_bytes_, unsent_bytes_;

@@ -2,11 +2,12 @@
 
 #include <spdlog/spdlog.h>
 
+#include <boost/asio/bind_cancellation_slot.hpp>
+#include <boost/asio/cancellation_signal.hpp>
 #include <boost/asio/co_spawn.hpp>
 #include <boost/asio/steady_timer.hpp>
 #include <map>
 #include <utility>
-#include <variant>
 
 #include "net/acceptor.h"
 #include "net/endpoint.h"
@@ -38,6 +39,25 @@ void take_one(const std::shared_ptr<Call>& call, std::function<void(std::shared_
   };
 }
 
+void run_unary(asio::io_context& io, asio::awaitable<Result<std::string>> handler, const std::shared_ptr<Call>& call,
+               bool cancellable) {
+  const auto cancel = cancellable ? std::make_shared<asio::cancellation_signal>() : nullptr;
+  if (cancel) call->on_gone = [cancel] { cancel->emit(asio::cancellation_type::terminal); };
+  auto respond = [call, cancel](std::exception_ptr thrown, Result<std::string> response) {
+    call->on_gone = nullptr;
+    if (cancel && !call->is_open()) return;  // A cancelled coroutine ends with an exception, which is no fault.
+    if (thrown) {
+      net::log_escaped("a gRPC handler", thrown);
+      return call->finish({Code::internal, "a fault of the server, see its log"});
+    }
+    if (!response) return call->finish(to_status(response.error()));
+    call->send(*response);
+    call->finish({});
+  };
+  asio::co_spawn(io, std::move(handler),
+                 asio::bind_cancellation_slot(cancel ? cancel->slot() : asio::cancellation_slot(), std::move(respond)));
+}
+
 }  // namespace
 
 class Server::Impl final : public CallTable, public std::enable_shared_from_this<Impl> {
@@ -45,7 +65,8 @@ class Server::Impl final : public CallTable, public std::enable_shared_from_this
   Impl(asio::io_context& io, ServerConfig config)
       : io_(io), config_(std::move(config)), budgets_(std::make_unique<Budgets>(config_.limits)) {}
 
-  std::map<std::string, std::variant<Unary, ServerStream, BothWays>, std::less<>>& methods() { return methods_; }
+  std::map<std::string, Method, std::less<>>& methods() { return methods_; }
+  asio::io_context& io() { return io_; }
   std::uint16_t port() const { return acceptor_ ? acceptor_->local_endpoint().port() : 0; }
   std::size_t connections() const { return connections_.size(); }
   std::size_t calls() const { return budgets_->calls.used(); }
@@ -79,36 +100,12 @@ class Server::Impl final : public CallTable, public std::enable_shared_from_this
     if (log_limit_.admit()) spdlog::warn("gRPC: a caller at {} was refused: {}", remote, why);
   }
 
-  bool open(const std::string& method, const std::shared_ptr<Call>& call, bool& long_lived) override {
+  const Method* find(const std::string& method) override {
     const auto found = methods_.find(method);
-    if (found == methods_.end()) return false;
-    long_lived = !std::holds_alternative<Unary>(found->second);
-    if (const auto* unary = std::get_if<Unary>(&found->second)) {
-      take_one(call, [this, handler = *unary](std::shared_ptr<Call> call, std::string request) {
-        answer(handler, std::move(call), std::move(request));
-      });
-    } else if (const auto* stream = std::get_if<ServerStream>(&found->second)) {
-      take_one(call, *stream);
-    } else {
-      std::get<BothWays>(found->second)(call);
-    }
-    return true;
+    return found == methods_.end() ? nullptr : &found->second;
   }
 
  private:
-  void answer(const Unary& handler, std::shared_ptr<Call> call, std::string request) {
-    asio::co_spawn(io_, handler(std::move(request)),
-                   [call = std::move(call)](std::exception_ptr thrown, Result<std::string> response) {
-                     if (thrown) {
-                       net::log_escaped("a gRPC handler", thrown);
-                       return call->finish({Code::internal, "a fault of the server, see its log"});
-                     }
-                     if (!response) return call->finish(to_status(response.error()));
-                     call->send(*response);
-                     call->finish({});
-                   });
-  }
-
   void accepted(tcp::socket socket, std::string remote) {
     if (connections_.size() >= config_.limits.connections_max) {
       if (log_limit_.admit()) spdlog::warn("refused a gRPC connection of {}: {} are open", remote, connections_.size());
@@ -134,7 +131,7 @@ class Server::Impl final : public CallTable, public std::enable_shared_from_this
 
   asio::io_context& io_;
   ServerConfig config_;
-  std::map<std::string, std::variant<Unary, ServerStream, BothWays>, std::less<>> methods_;
+  std::map<std::string, Method, std::less<>> methods_;
   std::shared_ptr<net::Acceptor> acceptor_;
   std::unique_ptr<Budgets> budgets_;
   std::map<Connection*, std::shared_ptr<Connection>> connections_;
@@ -147,14 +144,25 @@ Server::~Server() {
   impl_->methods().clear();  // they may hold who holds us
 }
 
-void Server::unary(std::string method, Unary handler) {
-  impl_->methods().insert_or_assign(std::move(method), std::move(handler));
+void Server::unary(std::string method, Unary handler, MethodOptions options) {
+  const ServerStream run = [&io = impl_->io(), handler = std::make_shared<Unary>(std::move(handler))](
+                               std::shared_ptr<Call> call, std::string request) {
+    run_unary(io, (*handler)(std::move(request)), call, false);
+  };
+  impl_->methods()[std::move(method)] = {[run](std::shared_ptr<Call> call) { take_one(call, run); }, options, false};
 }
-void Server::server_stream(std::string method, ServerStream handler) {
-  impl_->methods().insert_or_assign(std::move(method), std::move(handler));
+void Server::cancellable_unary(std::string method, CancellableUnary handler, MethodOptions options) {
+  const ServerStream run = [&io = impl_->io(), handler = std::make_shared<CancellableUnary>(std::move(handler))](
+                               std::shared_ptr<Call> call, std::string request) {
+    run_unary(io, (*handler)(call, std::move(request)), call, true);
+  };
+  impl_->methods()[std::move(method)] = {[run](std::shared_ptr<Call> call) { take_one(call, run); }, options, false};
 }
-void Server::both_ways(std::string method, BothWays handler) {
-  impl_->methods().insert_or_assign(std::move(method), std::move(handler));
+void Server::server_stream(std::string method, ServerStream handler, MethodOptions options) {
+  both_ways(std::move(method), [handler](std::shared_ptr<Call> call) { take_one(call, handler); }, options);
+}
+void Server::both_ways(std::string method, BothWays handler, MethodOptions options) {
+  impl_->methods()[std::move(method)] = {std::move(handler), options, true};
 }
 Result<void> Server::start() { return impl_->start(); }
 std::uint16_t Server::port() const { return impl_->port(); }

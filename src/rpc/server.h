@@ -8,6 +8,7 @@
 #include <cstdint>
 #include <functional>
 #include <memory>
+#include <optional>
 #include <string>
 
 #include "base/error.h"
@@ -43,8 +44,16 @@ struct ServerConfig {
   ServerLimits limits;
 };
 
+struct MethodOptions {
+  std::optional<std::size_t> message_bytes_max{};  // replaces that of ServerLimits
+  bool keep_metadata = false;                      // it then counts towards ServerLimits::unfinished_bytes
+};
+
 // One message in, one out. An error becomes its status.
 using Unary = std::function<boost::asio::awaitable<Result<std::string>>(std::string request)>;
+// A unary handler that sees its call. The coroutine is cancelled if the client cancels, disconnects or times out.
+using CancellableUnary =
+    std::function<boost::asio::awaitable<Result<std::string>>(std::shared_ptr<const Call> call, std::string request)>;
 // One message in, any number out: the handler keeps the call.
 using ServerStream = std::function<void(std::shared_ptr<Call> call, std::string request)>;
 // Messages both ways: the handler sets the call's callbacks.
@@ -58,9 +67,10 @@ class Server {
   Server& operator=(const Server&) = delete;
 
   // method: "/package.Service/Method". Register before start().
-  void unary(std::string method, Unary handler);
-  void server_stream(std::string method, ServerStream handler);
-  void both_ways(std::string method, BothWays handler);
+  void unary(std::string method, Unary handler, MethodOptions options = {});
+  void cancellable_unary(std::string method, CancellableUnary handler, MethodOptions options = {});
+  void server_stream(std::string method, ServerStream handler, MethodOptions options = {});
+  void both_ways(std::string method, BothWays handler, MethodOptions options = {});
 
   Result<void> start();  // binds and accepts; a port in use is named in the error
   std::uint16_t port() const;

@@ -63,12 +63,14 @@ class RawClient {
   RawClient(const RawClient&) = delete;
 
   // Begins a call and sends these bytes; then the call stays open, or ends with them.
-  std::int32_t call(const std::string& method, std::string bytes, bool ends = false) {
-    const std::vector<std::pair<std::string, std::string>> fields = {{":method", "POST"},
-                                                                     {":scheme", "http"},
-                                                                     {":path", method},
-                                                                     {":authority", "test"},
-                                                                     {"content-type", "application/grpc"}};
+  std::int32_t call(const std::string& method, std::string bytes, bool ends = false,
+                    const std::map<std::string, std::string>& metadata = {}) {
+    std::vector<std::pair<std::string, std::string>> fields = {{":method", "POST"},
+                                                               {":scheme", "http"},
+                                                               {":path", method},
+                                                               {":authority", "test"},
+                                                               {"content-type", "application/grpc"}};
+    fields.insert(fields.end(), metadata.begin(), metadata.end());
     std::vector<nghttp2_nv> list;
     for (const auto& [name, value] : fields) {
       list.push_back({reinterpret_cast<std::uint8_t*>(const_cast<char*>(name.data())),
@@ -96,6 +98,7 @@ class RawClient {
     write();
   }
 
+  std::size_t unsent_bytes(std::int32_t id) { return requests_[id].bytes.size(); }
   Answer& answer(std::int32_t id) { return answers_[id]; }
   std::size_t closed_calls() const {
     std::size_t closed = 0;

@@ -168,5 +168,92 @@ TEST_F(RpcServerTest, GivenAnAnswerThatIsNotTakenThenItsCallEndsAtTheDeadline) {
   EXPECT_EQ(server->calls(), 0U);
 }
 
+TEST_F(RpcServerTest, AHandlerThatWaitsUntilWritableSendsFarMoreThanTheBuffer) {
+  start({});
+  const auto client = connect();
+  const auto id = client->call(kWatch, frame_message(""));
+  ASSERT_TRUE(until([&] { return !watched.empty(); }));
+  Call& call = *watched.front();
+  int sent = 0;
+  call.on_writable = [&] {
+    for (; sent < 200 && call.is_writable(); ++sent) call.send(std::string(50'000, 'x'));
+    if (sent == 200) call.finish({});
+  };
+  call.on_writable();
+  EXPECT_EQ(sent, 2);
+  ASSERT_TRUE(until([&] { return client->answer(id).closed; }));
+  EXPECT_EQ(client->answer(id).status(), 0);
+  EXPECT_EQ(client->answer(id).data.size(), 200 * (50'000 + kPrefixBytes));
+}
+
+TEST_F(RpcServerTest, APausedCallStopsItsClientWithoutStallingOthersOrLosingMessages) {
+  start({});
+  int received = 0;
+  int ended = 0;
+  server->both_ways("/test/Upload", [&](std::shared_ptr<Call> call) {
+    call->on_message = [&](const std::string&) {
+      if (++received == 1) watched.front()->pause_reading();
+    };
+    call->on_ended = [&] { ++ended; };
+    watched.push_back(std::move(call));
+  });
+  const auto client = connect();
+  std::string upload;
+  for (int i = 0; i < 500; ++i) upload += frame_message(std::string(1'000, 'x'));
+  const auto id = client->call("/test/Upload", upload, true);
+  for (int i = 0; i < 3; ++i) EXPECT_TRUE(echoes(*client));
+  EXPECT_EQ(received, 1);
+  EXPECT_EQ(client->unsent_bytes(id), upload.size() - NGHTTP2_INITIAL_WINDOW_SIZE);
+  watched.front()->resume_reading();
+  ASSERT_TRUE(until([&] { return ended == 1; }));
+  EXPECT_EQ(received, 500);
+}
+
+TEST_F(RpcServerTest, AMethodSeesMetadataAndPeerAndHasItsOwnMessageLimit) {
+  start({.message_bytes_max = 10});
+  server->cancellable_unary(
+      "/test/Who",
+      [](std::shared_ptr<const Call> call, std::string) -> awaitable<Result<std::string>> {
+        co_return fmt::format("{} at {}", find_metadata(call->metadata(), "x-user").value_or(""), call->peer().address);
+      },
+      {.message_bytes_max = 100, .keep_metadata = true});
+  const auto client = connect();
+  const auto who = client->call("/test/Who", frame_message(std::string(100, 'x')), true, {{"x-user", "billing"}});
+  const auto echo = client->call(kEcho, frame_message(std::string(100, 'x')), true);
+  ASSERT_TRUE(until([&] { return client->closed_calls() == 2; }));
+  EXPECT_THAT(client->answer(who).data, HasSubstr("billing at 127.0.0.1:"));
+  EXPECT_EQ(client->answer(echo).status(), static_cast<int>(Code::resource_exhausted));
+}
+
+TEST_F(RpcServerTest, AUnaryHandlerIsCancelledByItsDeadlineOrADisconnect) {
+  start({});
+  int started = 0;
+  int cancelled = 0;
+  server->cancellable_unary("/test/Slow",
+                            [&](std::shared_ptr<const Call>, std::string) -> awaitable<Result<std::string>> {
+                              ++started;
+                              boost::asio::steady_timer timer(io, 1h);
+                              boost::system::error_code error;
+                              co_await timer.async_wait(boost::asio::redirect_error(boost::asio::use_awaitable, error));
+                              ++cancelled;
+                              co_return "late";
+                            });
+  auto client = connect();
+  client->call("/test/Slow", frame_message(""), true);
+  const auto id = client->call("/test/Slow", frame_message(""), true, {{"grpc-timeout", "20m"}});
+  ASSERT_TRUE(until([&] { return started == 2 && cancelled == 1 && client->answer(id).closed; }));
+  EXPECT_EQ(client->answer(id).status(), static_cast<int>(Code::deadline_exceeded));
+  client.reset();
+  EXPECT_TRUE(until([&] { return cancelled == 2; }));
+}
+
+TEST(GrpcTimeout, IsDigitsAndAUnit) {
+  EXPECT_EQ(parse_timeout("5S"), 5'000ms);
+  EXPECT_EQ(parse_timeout("250m"), 250ms);
+  EXPECT_EQ(parse_timeout("2M"), 2min);
+  EXPECT_EQ(parse_timeout("99999999H"), kTimeoutMax);
+  for (const char* text : {"", "S", "5", "5s", "-5S", "1.5S"}) EXPECT_FALSE(parse_timeout(text)) << text;
+}
+
 }  // namespace
 }  // namespace gantry::rpc
