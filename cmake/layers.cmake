@@ -14,6 +14,7 @@ gantry_layer(queueing   PURE base wire)
 gantry_layer(prometheus PURE base wire)
 gantry_layer(replication PURE base)
 gantry_layer(routing    PURE base wire)
+gantry_layer(xds        PURE base wire routing)
 
 gantry_layer(net        EDGE base)
 gantry_layer(remoting   EDGE base wire net)

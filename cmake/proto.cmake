@@ -38,6 +38,7 @@ set_target_properties(gantry_messages PROPERTIES UNITY_BUILD OFF)  # its files r
 
 function(gantry_proto_clients)
   find_package(gRPC CONFIG REQUIRED)
+  list(FILTER protos EXCLUDE REGEX "/xds_[a-z]+.proto$")  # They declare no services.
   gantry_generate(grpc.pb --grpc_out=${proto_out} --plugin=protoc-gen-grpc=$<TARGET_FILE:gRPC::grpc_cpp_plugin>)
   add_library(gantry_proto_client STATIC ${proto_generated})
   target_link_libraries(gantry_proto_client PUBLIC gantry_messages)
