@@ -37,6 +37,7 @@ gantry_layer(exporter   EDGE base wire prometheus queueing net http lag rocketmq
 gantry_layer(source_kafka EDGE base net scaling kube lag kafka triggers exporter)
 
 gantry_layer(broker     EDGE base wire queueing sql92 net remoting store)
+gantry_layer(xds_server EDGE base wire prometheus routing xds route_config net remoting http rpc rocketmq)
 gantry_layer(proxy      EDGE base wire prometheus queueing routing route_config net remoting http rocketmq)
 gantry_layer(controller EDGE base wire prometheus replication yaml net remoting http raft)
 gantry_layer(autoscaler EDGE base net scaling kube triggers workload)
@@ -44,4 +45,4 @@ gantry_layer(up         EDGE base wire net http kube scaling lag rocketmq worklo
 gantry_layer(metrics_api EDGE base net http scaling kube kube_api lag triggers scrape)
 gantry_layer(scaler     EDGE base wire net http rpc kube kube_api metrics_api scaling lag rocketmq triggers prometheus exporter)
 gantry_layer(bench      EDGE base wire net remoting rocketmq)
-gantry_layer(cli        EDGE base wire queueing net remoting http kube scaling lag rocketmq workload triggers autoscaler broker controller proxy up scaler bench exporter source_rocketmq source_prometheus source_cron kafka source_kafka)
+gantry_layer(cli        EDGE base wire queueing net remoting http kube scaling lag rocketmq workload triggers autoscaler broker controller proxy xds_server up scaler bench exporter source_rocketmq source_prometheus source_cron kafka source_kafka)

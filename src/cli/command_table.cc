@@ -16,6 +16,7 @@ std::span<const Command> commands() {
       Command{"scaler", kServers, "serve consumer lag to KEDA and the Horizontal Pod Autoscaler", &declare_scaler},
       Command{"exporter", kServers, "export RocketMQ or Kafka metrics to Prometheus", &declare_exporter},
       Command{"proxy", kServers, "route RocketMQ clients to brokers through one address", &declare_proxy},
+      Command{"xds", kServers, "serve topic routes to proxies over xDS, on demand", &declare_control_plane},
       Command{"controller", kServers, "run or manage a RocketMQ 5 controller (broker failover)", &declare_controller},
       Command{"broker", kServers, "run a single-node RocketMQ name server and broker", &declare_broker},
       Command{"send", kTools, "send messages to a topic", &declare_send},

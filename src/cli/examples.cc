@@ -35,6 +35,7 @@ constexpr auto kUsageExamples = std::to_array<UsageExample>({
     {"controller bootstrap", "gantry controller bootstrap --endpoints 'ctl0:9878;ctl1:9878'"},
     {"controller recover", "gantry controller recover --from ./survivor --to ./recovered --group orders-2"},
     {"controller import", "gantry controller import --from old0:9878 --namesrv ns1:9876 --endpoints ctl0:9878"},
+    {"xds", "gantry xds --namesrv 'ns1:9876;ns2:9876' --listen :18000 --admin-listen 127.0.0.1:18001"},
     {"proxy", "gantry proxy --namesrv 'ns1:9876;ns2:9876' --listen :8080 --admin-listen 127.0.0.1:9901"},
     {"proxy", "gantry proxy --config routes.yaml --check"},
     {"scaler", "gantry scaler --http 127.0.0.1:8090 --metrics-listen :9090"},

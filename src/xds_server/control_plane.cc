@@ -1,0 +1,117 @@
+#include "xds_server/control_plane.h"
+
+#include <spdlog/spdlog.h>
+
+#include "base/exit_code.h"
+#include "net/early_signals.h"
+#include "net/open_files.h"
+#include "net/run_loop.h"
+#include "net/shutdown.h"
+#include "net/unused_memory.h"
+#include "route_config/watched_mesh.h"
+#include "rpc/health.h"
+#include "xds_server/admin.h"
+
+namespace gantry::xds_server {
+namespace {
+
+constexpr std::chrono::seconds kDrainTimeout{1};
+constexpr std::chrono::seconds kShutdownTimeout{5};
+
+rpc::ServerConfig grpc_config(const Config& config, std::shared_ptr<net::WatchedTls> tls) {
+  rpc::ServerConfig grpc{config.listen.host, config.listen.port, std::move(tls), {}};
+  grpc.limits.connections_max = config.connections_max;
+  // A proxy needs one stream. A load balancer may multiplex those of many.
+  grpc.limits.calls = {.all_max = 2 * config.connections_max, .one_max = 1'024, .one_sure = 2};
+  grpc.limits.unfinished_bytes = {.all_max = 128 << 20, .one_max = 32 << 20, .one_sure = 16 << 10};
+  grpc.limits.unsent_bytes = {.all_max = 256 << 20, .one_max = 32 << 20, .one_sure = 16 << 10};
+  return grpc;
+}
+
+class ControlPlane {
+ public:
+  static Result<std::unique_ptr<ControlPlane>> create(boost::asio::io_context& io, const Config& config) {
+    const auto tls = config.tls ? net::WatchedTls::server(*config.tls) : nullptr;
+    if (!tls) return std::unexpected(tls.error());
+    const auto upstream_tls = config.upstream_tls ? net::WatchedTls::client(*config.upstream_tls) : nullptr;
+    if (!upstream_tls) return std::unexpected(upstream_tls.error());
+    auto plane = std::make_unique<ControlPlane>(io, config, *tls, *upstream_tls);
+    const auto configured = config.routes_file.empty() ? plane->configure({config.clusters, {}}) : plane->file_.start();
+    if (!configured) return std::unexpected(configured.error());
+    return plane;
+  }
+
+  ControlPlane(boost::asio::io_context& io, const Config& config, std::shared_ptr<net::WatchedTls> tls,
+               std::shared_ptr<net::WatchedTls> upstream_tls)
+      : io_(io),
+        config_(config),
+        publisher_(io, cache_, {config.poll_interval, config.poll_topics, std::move(upstream_tls)}),
+        file_(io, config.routes_file, config.clusters,
+              [this](const route_config::Mesh& mesh) { return configure(mesh); }),
+        grpc_(io, grpc_config(config, std::move(tls))),
+        ads_(io, grpc_, cache_),
+        health_(rpc::Health::serve(grpc_, {std::string(xds::kAdsService)})) {}
+
+  Result<void> listen() {
+    if (auto started = grpc_.start(); !started) return started;
+    const char* security = !config_.tls ? "plaintext" : config_.tls->ca_file.empty() ? "TLS" : "mTLS";
+    spdlog::info("xds: listening on {} ({})", net::to_string(net::Endpoint{config_.listen.host, grpc_.port()}),
+                 security);
+    if (!config_.admin) return {};
+    admin_.emplace(io_, http::ServerConfig{.host = config_.admin->host, .port = config_.admin->port});
+    add_admin_routes(*admin_, {cache_, publisher_, ads_, [this] { return file_.error(); }});
+    if (auto started = admin_->start(); !started) return started;
+    spdlog::info("xds: admin on {}", admin_->url());
+    return {};
+  }
+
+  // Proxies keep their resources, and reconnect to another replica.
+  void drain(std::function<void()> done) {
+    if (admin_) admin_->stop();
+    health_->not_serving();
+    grpc_.drain(kDrainTimeout, std::move(done));
+  }
+
+ private:
+  Result<void> configure(const route_config::Mesh& mesh) {
+    for (const std::string& warning : mesh.warnings) spdlog::warn("xds: {}", warning);
+    return publisher_.configure(mesh);
+  }
+
+  boost::asio::io_context& io_;
+  const Config& config_;
+  ResourceCache cache_;
+  Publisher publisher_;
+  route_config::WatchedMesh file_;
+  rpc::Server grpc_;
+  AdsService ads_;
+  std::shared_ptr<rpc::Health> health_;
+  std::optional<http::Server> admin_;
+};
+
+}  // namespace
+
+Result<int> run_control_plane(const Config& config) {
+  net::raise_open_files_max();
+  net::defer_stop_signals();
+  boost::asio::io_context io(1);
+  const auto plane = ControlPlane::create(io, config);
+  if (!plane) return std::unexpected(plane.error());
+  if (auto listening = (*plane)->listen(); !listening) return std::unexpected(listening.error());
+  net::UnusedMemory unused_memory(io);
+  const auto on_signal = [&](int signal) {
+    spdlog::info("xds: stopping on signal {}", signal);
+    (*plane)->drain([&io] { io.stop(); });
+  };
+  const net::Shutdown shutdown(io, on_signal, kShutdownTimeout);
+  net::run_loop(io, "xds", net::IdleLoop::sleeps);
+  return shutdown.forced() ? kForced : kDone;
+}
+
+Result<void> check_control_plane(const Config& config) {
+  boost::asio::io_context io(1);
+  if (const auto plane = ControlPlane::create(io, config); !plane) return std::unexpected(plane.error());
+  return {};
+}
+
+}  // namespace gantry::xds_server

@@ -1,0 +1,71 @@
+// The name servers of one RocketMQ cluster, and the brokers that they list. Runs on the thread of its io_context.
+//
+// Name servers do not replicate: a restarted one is empty until each broker registers again, up to 30 s later. So
+// queries go to the one that lists the most masters, and a master that drops off the list stays while it responds.
+#pragma once
+
+#include <boost/asio/io_context.hpp>
+#include <chrono>
+#include <cstdint>
+#include <functional>
+#include <map>
+#include <memory>
+#include <string>
+#include <vector>
+
+#include "net/watched_tls.h"
+#include "remoting/client.h"
+#include "xds_server/topology.h"
+
+namespace gantry::xds_server {
+
+// No callback runs after destruction.
+class NameServers {
+ public:
+  using Clock = std::chrono::steady_clock;
+  using OnResponse = std::function<void(Result<wire::Command>)>;
+
+  // A proxy waits 1.5 s for a route, which leaves time to try a second name server.
+  static constexpr std::chrono::milliseconds kRequestTimeout{1'000};
+  static constexpr std::chrono::minutes kUnregisteredMax{2};
+
+  // `tls` is null for plaintext.
+  NameServers(boost::asio::io_context& io, std::shared_ptr<net::WatchedTls> tls);
+
+  void set_addresses(std::vector<std::string> addresses);
+  const std::vector<std::string>& addresses() const { return addresses_; }
+
+  // Lists the brokers again. If no name server lists any, the known brokers stay and error() says why.
+  void refresh(std::function<void()> done);
+  // Gives a SUCCESS or TOPIC_NOT_EXIST response, or an error. Requires is_available().
+  void query_route(const std::string& topic, OnResponse done);
+  // Adds a broker that a route named before the next refresh. Returns whether it is new.
+  bool add_broker(const wire::BrokerData& broker) { return brokers_.try_emplace(broker.broker_name, broker).second; }
+
+  const Brokers& brokers() const { return brokers_; }
+  // Whether the broker is known only because it still responds.
+  bool is_unregistered(const std::string& broker) const { return unregistered_since_.contains(broker); }
+  bool is_available() const { return !ranked_.empty(); }
+  const std::string& error() const { return error_; }
+
+ private:
+  using Responses = std::vector<Result<wire::Command>>;
+  void call(const std::string& address, const wire::Command& request, OnResponse done);
+  void call_all(const std::vector<std::string>& addresses, std::int32_t code, std::function<void(Responses)> done);
+  void call_in_turn(std::vector<std::string> addresses, const wire::Command& request, OnResponse done);
+  Brokers rank(const std::vector<std::string>& addresses, const Responses& responses);
+  std::vector<wire::BrokerData> masters_missing_from(const Brokers& listed) const;
+  void update_brokers(Brokers listed, std::function<void()> done);
+
+  std::shared_ptr<net::WatchedTls> tls_;
+  remoting::Client client_;
+  std::vector<std::string> addresses_;  // sorted, so that replicas break ties alike
+  std::vector<std::string> ranked_;     // those that list brokers, best first
+  bool addresses_changed_ = false;
+  Brokers brokers_;
+  std::map<std::string, Clock::time_point> unregistered_since_;
+  std::string error_ = "no name server has responded yet";
+  std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);
+};
+
+}  // namespace gantry::xds_server
