@@ -20,10 +20,11 @@ install(FILES ${deploy}/completion.zsh RENAME _gantry DESTINATION share/zsh/vend
 install(FILES LICENSE RENAME copyright DESTINATION share/doc/gantry COMPONENT system EXCLUDE_FROM_ALL)
 install(FILES ${deploy}/systemd/gantry-broker.service ${deploy}/systemd/gantry-scaler.service
               ${deploy}/systemd/gantry-controller.service ${deploy}/systemd/gantry-proxy.service
+              ${deploy}/systemd/gantry-xds.service
         DESTINATION lib/systemd/system COMPONENT system EXCLUDE_FROM_ALL)
 install(FILES ${deploy}/systemd/gantry.conf DESTINATION lib/sysusers.d COMPONENT system EXCLUDE_FROM_ALL)
 install(FILES ${deploy}/systemd/scaler.yaml ${deploy}/systemd/broker.env ${deploy}/systemd/controller.yaml
-              ${deploy}/systemd/proxy.yaml
+              ${deploy}/systemd/proxy.yaml ${deploy}/systemd/xds.yaml
         DESTINATION /etc/gantry COMPONENT system EXCLUDE_FROM_ALL)
 install(DIRECTORY docs DESTINATION share/doc/gantry COMPONENT system EXCLUDE_FROM_ALL)
 install(FILES README.md CHANGELOG.md DESTINATION share/doc/gantry COMPONENT system EXCLUDE_FROM_ALL)

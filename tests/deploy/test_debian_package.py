@@ -8,8 +8,8 @@ import subprocess
 import pytest
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
-UNITS = ["gantry-broker.service", "gantry-controller.service", "gantry-proxy.service", "gantry-scaler.service"]
-CONFFILES = ["/etc/gantry/broker.env", "/etc/gantry/controller.yaml", "/etc/gantry/proxy.yaml", "/etc/gantry/scaler.yaml"]
+UNITS = ["gantry-broker.service", "gantry-controller.service", "gantry-proxy.service", "gantry-scaler.service", "gantry-xds.service"]
+CONFFILES = ["/etc/gantry/broker.env", "/etc/gantry/controller.yaml", "/etc/gantry/proxy.yaml", "/etc/gantry/scaler.yaml", "/etc/gantry/xds.yaml"]
 EXPOSURE_MAX = 2.0  # of 10, as `systemd-analyze security` counts
 
 

@@ -14,6 +14,7 @@ ROLES = [
     "proxy --listen {port} --namesrv {unused}",
     "scaler --grpc-listen {port} --http 127.0.0.1:0",
     "up --namesrv-listen {port} --listen 127.0.0.1:0 --http 127.0.0.1:0",
+    "xds --listen {port} --namesrv {unused}",
 ]
 
 

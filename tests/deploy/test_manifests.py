@@ -17,7 +17,7 @@ ALL = sorted((ROOT / "deploy" / "kubernetes").glob("*.yaml"))
 CONTROLLERS = [path for path in ALL if path.stem.startswith("controller")]  # test_controller_manifests.py is about them
 PROXIES = [path for path in ALL if path.stem.startswith("proxy")]  # test_proxy_manifests.py runs them
 MANIFESTS = [path for path in ALL if path not in CONTROLLERS]
-SCALERS = [path for path in MANIFESTS if path not in PROXIES]
+SCALERS = [path for path in MANIFESTS if path not in PROXIES and not path.stem.startswith("xds")]
 
 
 def objects(path, kind):

@@ -17,7 +17,8 @@ ROOT = pathlib.Path(__file__).resolve().parents[2]
 CHART = ROOT / "deploy" / "helm" / "gantry-scaler"
 CONTROLLER_CHART = ROOT / "deploy" / "helm" / "gantry-controller"
 PROXY_CHART = ROOT / "deploy" / "helm" / "gantry-proxy"
-PROFILES = sorted(path for chart in (CHART, CONTROLLER_CHART, PROXY_CHART) for path in (chart / "profiles").glob("*.yaml"))
+XDS_CHART = ROOT / "deploy" / "helm" / "gantry-xds"
+PROFILES = sorted(path for chart in (CHART, CONTROLLER_CHART, PROXY_CHART, XDS_CHART) for path in (chart / "profiles").glob("*.yaml"))
 PLAIN = sorted((ROOT / "deploy" / "kubernetes").glob("*.yaml"))
 EXAMPLES = sorted((ROOT / "deploy" / "examples").glob("*.yaml"))
 NAMESPACE = "gantry-system"
@@ -109,7 +110,7 @@ def test_GivenTheChart_WhenThePlainManifestsAreRenderedAgain_ThenTheyAreTheSame(
     assert {path.name: path.read_text() for path in tmp_path.iterdir()} == {path.name: path.read_text() for path in PLAIN}
 
 
-@pytest.mark.parametrize("chart", [CHART, CONTROLLER_CHART, PROXY_CHART], ids=lambda chart: chart.name)
+@pytest.mark.parametrize("chart", [CHART, CONTROLLER_CHART, PROXY_CHART, XDS_CHART], ids=lambda chart: chart.name)
 def test_GivenAChart_WhenLinted_ThenHelmHasNothingToSay(helm, chart):
     done = subprocess.run([helm, "lint", "--strict", chart], capture_output=True, text=True)
 

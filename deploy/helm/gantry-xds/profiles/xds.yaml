@@ -1,0 +1,2 @@
+# One cluster, plaintext, two replicas.
+nameServers: rocketmq-namesrv.rocketmq:9876

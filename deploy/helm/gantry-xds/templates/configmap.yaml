@@ -1,0 +1,10 @@
+apiVersion: v1
+kind: ConfigMap
+metadata:
+  name: {{ include "gantry.name" . }}
+  namespace: {{ .Release.Namespace }}
+  labels:
+    {{- include "gantry.labels" . | nindent 4 }}
+data:
+  mesh.yaml: |
+    {{- include "gantry.config" . | nindent 4 }}
