@@ -6,7 +6,7 @@ PRESET ?= $(shell tools/default-preset)
 PREFIX ?= /usr/local
 PRESETS := release debug asan asan-ubsan tsan
 
-.PHONY: help run run-kafka test test-unit e2e check-all build $(PRESETS) portable bench fuzz chaos sim coverage format \
+.PHONY: help run run-kafka run-mesh test test-unit e2e check-all build $(PRESETS) portable bench fuzz chaos sim coverage format \
         lint dist image deb install setup clean
 
 help:  ## this list
@@ -18,6 +18,9 @@ run: build  ## build and run the RocketMQ demo: gantry up -f examples/orders.yam
 run-kafka: build  ## build and run the Kafka Streams demo
 	@tools/setup kafka
 	@GANTRY=$(CURDIR)/build/$(PRESET)/gantry exec examples/kafka-streams/run $(ARGS)
+
+run-mesh: build  ## build and run the xDS demo: two brokers, the control plane and a proxy
+	@GANTRY=$(CURDIR)/build/$(PRESET)/gantry exec examples/mesh/run $(ARGS)
 
 build: $(PRESET)  ## the binary: build/release/gantry on Debian 12 and 13, otherwise build/portable/gantry
 
@@ -53,6 +56,7 @@ bench: release  ## measurements beside the Java broker; results: bench/README.md
 	@bench/exporter
 	@bench/scaler
 	@bench/proxy
+	@bench/xds
 	@bench/controller --seconds 2
 	@bench/activation || echo "no Kubernetes and KEDA here to measure activation with: see tests/e2e/README.md"
 
