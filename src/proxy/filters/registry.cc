@@ -9,7 +9,7 @@ Result<std::vector<FilterFactory>> make_filters(const FilterEnvironment& environ
   if (!config.keep_store_hosts) filters.push_back(send_back_filter(environment.clusters));
   // The filters below see the group names that the brokers use.
   if (!config.consumer_groups.empty()) filters.push_back(group_rename_filter(config));
-  filters.push_back(request_reply_filter());
+  filters.push_back(producer_registration_filter());
   filters.push_back(member_list_filter());
   filters.push_back(transaction_check_filter());
   filters.push_back(topic_deletion_filter(environment.io, environment.clusters));

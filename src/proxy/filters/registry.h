@@ -27,7 +27,7 @@ Result<std::vector<FilterFactory>> make_filters(const FilterEnvironment& environ
 FilterFactory group_rename_filter(const Config& config);
 FilterFactory member_list_filter();
 FilterFactory offset_query_filter();
-FilterFactory request_reply_filter();
+FilterFactory producer_registration_filter();
 FilterFactory send_back_filter(const Clusters& clusters);
 FilterFactory store_host_filter(const AdvertisedAddresses& addresses);
 FilterFactory topic_deletion_filter(boost::asio::io_context& io, const Clusters& clusters);

@@ -7,6 +7,7 @@
 #include "wire/bodies/heartbeat.h"
 #include "wire/bodies/queue_lock.h"
 #include "wire/codes.h"
+#include "wire/message.h"
 #include "wire/pop_receipt.h"
 
 namespace gantry::proxy {
@@ -55,6 +56,10 @@ std::optional<std::int32_t> sys_flag_of(const wire::Command& message) {
   std::int32_t flags = 0;
   const std::string_view field = message.code == code::kSendMessage ? "sysFlag" : "f";
   return parse_number(message.fields.get(field, "0"), flags) ? std::optional(flags) : std::nullopt;
+}
+
+bool is_half_message(const wire::Command& message) {
+  return (sys_flag_of(message).value_or(0) & wire::sys_flag::kTransactionMask) == wire::sys_flag::kTransactionPrepared;
 }
 
 std::string_view properties_of(const wire::Command& message) {

@@ -18,6 +18,7 @@ Result<void> check_body(const wire::Command& request);
 
 // Of a message that is sent: wire::sys_flag. nullopt: it cannot be read.
 std::optional<std::int32_t> sys_flag_of(const wire::Command& message);
+bool is_half_message(const wire::Command& message);
 std::string_view properties_of(const wire::Command& message);  // as they stand there: wire::find_property
 void properties_of(Temporary<wire::Command> auto&& message) = delete;
 // That its producer gave it, once for all attempts. May be empty.

@@ -10,7 +10,6 @@
 #include "proxy/router/fan_out.h"
 #include "wire/code_names.h"
 #include "wire/codes.h"
-#include "wire/message.h"
 
 namespace gantry::proxy {
 
@@ -18,11 +17,6 @@ namespace asio = boost::asio;
 namespace rc = wire::response_code;
 
 namespace {
-
-bool is_half_message(const wire::Command& request) {
-  return routing::routed_as(request.code) == routing::kSends &&
-         (sys_flag_of(request).value_or(0) & wire::sys_flag::kTransactionMask) == wire::sys_flag::kTransactionPrepared;
-}
 
 Error no_broker_available(std::string_view topic) {
   return {Errc::unavailable, fmt::format("no broker of topic {} is available", topic)};
@@ -87,7 +81,7 @@ void TopicRouter::to_only_broker_of(const std::string& topic, const std::vector<
         rc::kServiceNotAvailable,
         fmt::format("topic {} has just moved to broker {}, and this request may be for the previous one: retry in {} s",
                     topic, broker.name, SoleBrokers::kSettledMs / 1'000));
-  if (is_half_message(request.command)) {
+  if (routing::routed_as(request.command.code) == routing::kSends && is_half_message(request.command)) {
     // Its one-way END_TRANSACTION names neither broker nor topic, so the commit would be lost without an error.
     const std::size_t masters = context_.clusters.masters().size();
     if (masters > 1) return reject_ambiguous(request, fmt::format("{} brokers", masters));

@@ -176,6 +176,15 @@ TEST_F(ProxyTest, ARequesterIsRegisteredWithEveryBrokerBeforeItsFirstRequestMess
   EXPECT_THAT(b.bodies, ElementsAre(HasSubstr(R"("clientID":"me")")));
 }
 
+TEST_F(ProxyTest, EachProducerGroupIsRegisteredOnceBeforeItsFirstHalfMessage) {
+  call(code::kSendMessageV2, {{"b", "both"}, {"n", "a"}});
+  for (const char* group : {"shop", "shop", "bank"})
+    call(code::kSendMessageV2, {{"a", group}, {"b", "both"}, {"n", "a"}, {"f", "4"}});
+  constexpr auto kSend = code::kSendMessageV2;
+  ASSERT_THAT(a.asked, ElementsAre(kSend, code::kHeartBeat, kSend, kSend, code::kHeartBeat, kSend));
+  EXPECT_THAT(a.bodies.back(), testing::AllOf(HasSubstr("shop"), HasSubstr("bank")));
+}
+
 TEST_F(ProxyTest, ARouteIsDeletedOnlyAfterEveryBrokerHasDeletedTheTopic) {
   int deletions = 0;
   names.handle(code::kDeleteTopicInNamesrv, [&](remoting::Request request) {
