@@ -399,7 +399,7 @@ ssize_t Connection::read_call(std::int32_t id, std::uint8_t* to, std::size_t siz
   if (found == streams_.end() || !found->second.call) return NGHTTP2_ERR_TEMPORAL_CALLBACK_FAILURE;
   Call& call = *found->second.call;
   const std::size_t filled = std::min(size, call.unsent_.size() - call.sent_);
-  std::copy_n(call.unsent_.data() + call.sent_, filled, to);
+  call.unsent_.copy(reinterpret_cast<char*>(to), filled, call.sent_);
   const bool was_writable = call.is_writable();
   call.sent_ += filled;
   if (!was_writable && call.is_writable()) {
