@@ -5,6 +5,7 @@
 #include <gtest/gtest.h>
 
 #include <boost/json.hpp>
+#include <ctime>
 #include <filesystem>
 #include <fstream>
 #include <set>
@@ -662,12 +663,12 @@ TEST_F(ProxyTest, GivenThousandsOfRequestsForABrokerThatNobodyKnowsThenOthersDoN
     request.fields.add("bname", "nobody");
     requests += remoting::frame_of(request);
   }
-  const auto from = std::chrono::steady_clock::now();
+  const auto from = std::clock();  // CPU time, which holds on a busy machine.
   asks.send(requests);
   std::size_t got = 0;
   ASSERT_TRUE(test::run_until(io, [&] { return (got += asks.take_frames().size()) == kMany; }, 30s));
   // each looked at all others: minutes with a sanitizer
-  EXPECT_LT(std::chrono::steady_clock::now() - from, 4s);
+  EXPECT_LT(std::clock() - from, 4 * CLOCKS_PER_SEC);
 }
 
 // As after a reconnect: what the first connection said of itself is not known to the second.
