@@ -5,9 +5,10 @@
 #include <utility>
 
 #include "base/parse_number.h"
-#include "yaml/schema.h"
 #include "net/endpoint.h"
+#include "route_config/envoy_file.h"
 #include "wire/code_names.h"
+#include "yaml/schema.h"
 
 namespace gantry::route_config {
 
@@ -203,10 +204,19 @@ Result<Mesh> parse_mesh(std::string_view text, std::string_view file, std::vecto
   if (documents.documents.size() > 1) reading.problem(documents.documents[1].line, "expected one document, got more");
   if (!documents.documents.empty()) {
     const Node& document = documents.documents.front();
-    mesh_schema().read(reading, document, mesh);
+    const bool is_envoy = is_envoy_file(document);
+    if (is_envoy) {
+      if (const Node* listed = document.find("clusters")) {
+        const Reading::Scope scope(reading, "clusters");
+        read_clusters(reading, *listed, mesh.clusters);
+      }
+      read_envoy_file(reading, document, mesh);
+    } else {
+      mesh_schema().read(reading, document, mesh);
+    }
     if (mesh.clusters.empty() && reading.problems().empty())
       reading.problem(1, "expected clusters, such as \"clusters: {blue: 10.0.0.1:9876}\", here or by --namesrv");
-    if (reading.problems().empty()) check_routes(reading, document, mesh);
+    if (!is_envoy && reading.problems().empty()) check_routes(reading, document, mesh);
   }
   std::vector<yaml::Problem> problems = std::move(documents.problems);
   std::ranges::move(reading.problems(), std::back_inserter(problems));

@@ -13,7 +13,9 @@ Result<Mesh> read_mesh(const std::string& file, std::vector<NameServers> cluster
   auto text = net::read_text_file(file);
   if (!text) return std::unexpected(text.error());
   auto mesh = parse_mesh(*text, file, clusters);
-  if (mesh && !clusters.empty() && mesh->clusters != clusters)
+  if (!mesh) return mesh;
+  for (const std::string& warning : mesh->warnings) spdlog::warn("routes: {}", warning);
+  if (!clusters.empty() && mesh->clusters != clusters)
     spdlog::warn("routes: the clusters are those of {}, and not {} of --namesrv or NAMESRV_ADDR", file,
                  clusters.front().addresses);
   return mesh;

@@ -35,7 +35,7 @@ if(CCACHE)
 endif()
 
 file(GLOB_RECURSE sources CONFIGURE_DEPENDS ${GANTRY_ROOT}/src/base/*.cc ${GANTRY_ROOT}/src/wire/*.cc
-     ${GANTRY_ROOT}/src/yaml/*.cc
+     ${GANTRY_ROOT}/src/yaml/*.cc ${GANTRY_ROOT}/src/route_config/envoy_*.cc ${GANTRY_ROOT}/src/net/proxy_protocol.cc
      ${GANTRY_ROOT}/src/kube/*.cc ${GANTRY_ROOT}/src/replication/*.cc ${GANTRY_ROOT}/src/rpc/framing.cc
      ${GANTRY_ROOT}/src/raft/log_format.cc ${GANTRY_ROOT}/src/raft/log_replay.cc ${GANTRY_ROOT}/src/routing/*.cc
      ${GANTRY_ROOT}/src/net/endpoint.cc ${GANTRY_ROOT}/src/proxy/protocol/named_broker.cc ${GANTRY_ROOT}/src/proxy/protocol/request_table.cc

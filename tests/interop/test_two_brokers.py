@@ -21,7 +21,7 @@ def two_brokers(driver, tmp_path_factory):
         for name in BROKERS:
             port = ports.free(4) + 2
             broker = java.broker(tmp_path_factory.mktemp(name), port, namesrv, f"brokerName={name}",
-                                 "transactionCheckInterval=1000", "transactionTimeOut=500")
+                                 "transactionCheckInterval=1000", "transactionTimeOut=500", "recallMessageEnable=true")
             stack.callback(broker.kill)
             addresses.append(f"127.0.0.1:{port}")
         wire.wait_until(lambda: all(a.encode() in wire.call(namesrv, 106).body for a in addresses), 20, "both brokers")
@@ -89,6 +89,16 @@ def test_the_system_topic_list_leads_to_the_proxy(behind_one_port):
     address = json.loads(wire.call(behind_one_port.namesrv, 304).body)["brokerAddr"]
     assert address == behind_one_port.namesrv
     assert b"SCHEDULE_TOPIC_XXXX" in wire.call(address, 305).body
+
+
+def test_an_envoy_route_confines_a_topic_to_one_broker(binary, two_brokers, tmp_path):
+    topic = topic_on_all(two_brokers, two_brokers.name("invoices"))
+    match = {"topic": {"exact": topic}, "headers": [{"name": "code", "exact_match": 105}]}
+    route = {"cluster": "default", "metadata_match": {"filter_metadata": {"envoy.lb": {"broker_name": BROKERS[1]}}}}
+    (tmp_path / "envoy.json").write_text(json.dumps({"routes": [{"match": match, "route": route}]}))
+    with proxied(binary, two_brokers, "--config", tmp_path / "envoy.json") as server:
+        server.send(topic, 16)
+        assert {m["broker"] for m in server.consume("push", topic, server.name("group"), 16)["messages"]} == {BROKERS[1]}
 
 
 def test_weight_0_applies_to_a_strictly_ordered_topic(binary, two_brokers, tmp_path):

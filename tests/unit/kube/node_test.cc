@@ -1,6 +1,6 @@
-#include "kube/schema.h"
-
 #include <gmock/gmock.h>
+
+#include "kube/schema.h"
 
 namespace gantry::kube {
 namespace {
