@@ -220,6 +220,7 @@ spec:
             - --broker-port=broker-b=8082
             - --advertise=gantry-proxy.gantry-system.svc:8080
             - --admin-listen=:9901
+            - --admin-drain-from=127.0.0.1,::1
             - --connections-max=10000
             - --client-rate=5000
             - --linger=35

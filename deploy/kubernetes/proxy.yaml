@@ -193,6 +193,7 @@ spec:
             - --listen=:8080
             - --advertise=gantry-proxy.gantry-system.svc:8080
             - --admin-listen=:9901
+            - --admin-drain-from=127.0.0.1,::1
             - --connections-max=10000
             - --linger=35
           ports:

@@ -138,7 +138,7 @@ class Proxy::Impl {
       net::spawn(io_, "the explanation of a route", explain(std::move(question), std::move(answer)));
     };
     sources.drain = [this] { drain(nullptr, true); };
-    auto admin = AdminListener::start(io_, *config_.admin, config_.stat_prefix, std::move(sources));
+    auto admin = AdminListener::start(io_, *config_.admin, config_.admin_access, config_.stat_prefix, std::move(sources));
     if (!admin) return std::unexpected(admin.error());
     admin_ = std::move(*admin);
     return {};

@@ -46,9 +46,15 @@ service:
   externalTrafficPolicy: Cluster # of a load balancer. Local: routes by source, and the access log, see the clients' own addresses
   annotations: {}
 
-# For operators: the page, metrics, and the request to take no new clients. Without a password, so it is on a Service of its own.
+# For operators: the page, metrics, and the request to take no new clients. Reading needs no password, so it is on a Service of its own.
 admin:
   port: 9901
+  # Addresses or CIDR ranges that may POST /drain_listeners, in addition to the pod itself and `kubectl port-forward`.
+  drainFrom: []
+  tokenSecretName: "" # a Secret with the key `token`: a bearer token that may drain from any address
+
+# Addresses or CIDR ranges of load balancers that send the PROXY protocol.
+proxyProtocolFrom: []
 
 # TLS for clients, beside plain on the same ports. A Secret with tls.crt and tls.key, for the host that clients are told (`advertise`).
 tls:

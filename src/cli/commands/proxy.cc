@@ -21,6 +21,7 @@ struct ProxyOptions {
   std::vector<std::string> broker_ports, consumer_groups;
   std::string config, admin, stat_prefix = "gantry";
   proxy::AccessLogConfig access_log;
+  proxy::AdminAccess admin_access;
   std::vector<net::Subnet> proxy_protocol_from;
   std::size_t connections_max = proxy::Config{}.limits.connections_max;
   std::uint32_t client_rate_max = 0, linger_s = 0;
@@ -102,6 +103,10 @@ Result<proxy::Config> to_config(const ProxyOptions& options) {
     if (!admin) return std::unexpected(in_context("--admin-listen", admin.error()));
     config.admin = std::move(*admin);
   }
+  config.admin_access = options.admin_access;
+  if (const std::string& file = options.admin_access.token_file; !file.empty()) {
+    if (auto token = proxy::read_admin_token(file); !token) return std::unexpected(token.error());
+  }
   auto listen = net::parse_listen_endpoint(options.listen);
   if (!listen) return std::unexpected(in_context("--listen", listen.error()));
   config.listen = std::move(*listen);
@@ -181,9 +186,12 @@ void declare_proxy(CLI::App& command, Invocation& invocation) {
                    "also listen on each port minus 2, for Java clients before 4.5");
   command.add_option("--consumer-group", options->consumer_groups,
                      "GROUP=OTHER: rename a consumer group, so that a canary gets every message");
-  add_file(command, "--config", options->config, "YAML file of clusters and routes; reloaded when it changes");
+  add_file(command, "--config", options->config, "routes in Gantry's or Envoy's YAML; reloaded when they change");
   command.add_flag("--check", options->check, "validate the configuration and exit");
-  command.add_option("--admin-listen", options->admin, "address of the dashboard and admin API (no authentication)");
+  command.add_option("--admin-listen", options->admin, "address of the dashboard and admin API");
+  add_subnets(command, "--admin-drain-from", options->admin_access.drain_from,
+              "addresses that may drain without a token (default: all, unless a token is set)");
+  add_file(command, "--admin-token-file", options->admin_access.token_file, "file with a bearer token that may drain");
   add_proxy_protocol(command, options->proxy_protocol_from);
   command.add_option("--connections-max", options->connections_max, "maximum client connections")
       ->check(CLI::Range(1, 1'000'000))

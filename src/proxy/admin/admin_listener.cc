@@ -1,8 +1,11 @@
 #include "proxy/admin/admin_listener.h"
 
+#include <spdlog/spdlog.h>
+
 #include <utility>
 
 #include "base/parse_number.h"
+#include "http/guard.h"
 #include "http/server_thread.h"
 #include "net/alarm.h"
 #include "net/spawn.h"
@@ -76,8 +79,11 @@ Result<AdminListener::Question> read_question(const http::Request& request) {
 
 class AdminListener::Impl {
  public:
-  Impl(asio::io_context& io, std::string stat_prefix, Sources sources)
-      : stat_prefix_(std::move(stat_prefix)), sources_(std::move(sources)), http_("admin", io) {}
+  Impl(asio::io_context& io, AdminAccess access, std::string stat_prefix, Sources sources)
+      : access_(std::move(access)),
+        stat_prefix_(std::move(stat_prefix)),
+        sources_(std::move(sources)),
+        http_("admin", io) {}
 
   Result<void> start(const net::Endpoint& listen) {
     return http_.start(listen, [this](http::Server& server) { add_routes(server); });
@@ -110,7 +116,7 @@ class AdminListener::Impl {
     show(server, "/config_dump",
          [](const ProxyView& view, const http::Request&) { return http::json(config_json(view)); });
     server.route_async("GET", "/explain", [this](http::Request request) { return explain(std::move(request)); });
-    server.route_async("POST", "/drain_listeners", [this](http::Request) { return drain(); });
+    server.route_async("POST", "/drain_listeners", [this](http::Request request) { return drain(std::move(request)); });
   }
 
   void add_page(http::Server& server) {
@@ -178,7 +184,13 @@ class AdminListener::Impl {
     co_return http::json(explanation_json(**explanation));
   }
 
-  awaitable<http::Response> drain() {
+  awaitable<http::Response> drain(http::Request request) {
+    if (const auto allowed = authorize_drain(access_, request); !allowed) {
+      http::Response refusal = http::error(allowed.error());
+      if (refusal.status == 401) refusal.headers.emplace_back("WWW-Authenticate", "Bearer");
+      co_return refusal;
+    }
+    spdlog::info("proxy: {} requested a drain", request.remote);
     std::function<bool()> ask = [this] {
       sources_.drain();
       return true;
@@ -189,6 +201,7 @@ class AdminListener::Impl {
         "OK: no new clients are taken, and those that are here are let go. The process stays until SIGTERM\n");
   }
 
+  const AdminAccess access_;
   const std::string stat_prefix_;
   const Sources sources_;
   http::ServerThread http_;
@@ -202,8 +215,11 @@ AdminListener::AdminListener(std::unique_ptr<Impl> impl) : impl_(std::move(impl)
 AdminListener::~AdminListener() { stop(); }
 
 Result<std::unique_ptr<AdminListener>> AdminListener::start(asio::io_context& io, const net::Endpoint& listen,
-                                                            std::string stat_prefix, Sources sources) {
-  auto impl = std::make_unique<Impl>(io, std::move(stat_prefix), std::move(sources));
+                                                            AdminAccess access, std::string stat_prefix,
+                                                            Sources sources) {
+  if (access.is_open() && !http::is_loopback_host(net::to_string(listen)))
+    spdlog::warn("proxy: anyone who reaches the admin port can drain it: set --admin-drain-from or --admin-token-file");
+  auto impl = std::make_unique<Impl>(io, std::move(access), std::move(stat_prefix), std::move(sources));
   if (auto started = impl->start(listen); !started) {
     impl->stop();
     return std::unexpected(started.error());

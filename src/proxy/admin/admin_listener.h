@@ -9,6 +9,7 @@
 
 #include "base/error.h"
 #include "net/endpoint.h"
+#include "proxy/admin/admin_access.h"
 #include "proxy/admin/view.h"
 #include "proxy/router/name_service.h"
 
@@ -30,7 +31,7 @@ class AdminListener {
   };
   // Errors name the address.
   static Result<std::unique_ptr<AdminListener>> start(boost::asio::io_context& io, const net::Endpoint& listen,
-                                                      std::string stat_prefix, Sources sources);
+                                                      AdminAccess access, std::string stat_prefix, Sources sources);
   ~AdminListener();  // stop()
 
   std::string url() const;

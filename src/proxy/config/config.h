@@ -13,6 +13,7 @@
 #include "net/endpoint.h"
 #include "net/tls.h"
 #include "proxy/admin/access_log.h"
+#include "proxy/admin/admin_access.h"
 #include "proxy/config/port_range.h"
 #include "proxy/upstream/endpoints.h"
 #include "remoting/server.h"
@@ -51,6 +52,7 @@ struct Config {
   std::optional<net::TlsFiles> upstream_tls;  // to name servers and brokers, of all clusters
   std::optional<net::Endpoint> admin;         // where operators are answered; none: nowhere
   std::string stat_prefix = "gantry";         // as of Envoy's filter, in the names of its numbers
+  AdminAccess admin_access;
   EndpointLimits endpoint_limits;
   std::uint32_t client_rate_max = 0;  // requests a second of one connection, what ends something aside; 0: any
   std::optional<AccessLogConfig> access_log;

@@ -32,6 +32,13 @@ routes:
 {{- end }}
 - --advertise={{ include "gantry.advertised" . }}
 - --admin-listen=:{{ .Values.admin.port }}
+- --admin-drain-from=127.0.0.1,::1{{ range .Values.admin.drainFrom }},{{ . }}{{ end }}
+{{- if .Values.admin.tokenSecretName }}
+- --admin-token-file=/etc/gantry/admin/token
+{{- end }}
+{{- with .Values.proxyProtocolFrom }}
+- --proxy-protocol-from={{ join "," . }}
+{{- end }}
 - --connections-max={{ int .Values.connectionsMax }}
 {{- if .Values.clientRate }}
 - --client-rate={{ int .Values.clientRate }}

@@ -108,6 +108,11 @@ spec:
             - name: config
               mountPath: /etc/gantry/proxy
               readOnly: true
+            {{- if .Values.admin.tokenSecretName }}
+            - name: admin-token
+              mountPath: /etc/gantry/admin
+              readOnly: true
+            {{- end }}
             {{- if .Values.tls.secretName }}
             - name: tls
               mountPath: /etc/gantry/tls/clients
@@ -127,6 +132,12 @@ spec:
         - name: config
           configMap:
             name: {{ include "gantry.name" . }}
+        {{- with .Values.admin.tokenSecretName }}
+        - name: admin-token
+          secret:
+            secretName: {{ . }}
+            defaultMode: 0440
+        {{- end }}
         {{- with .Values.tls.secretName }}
         - name: tls
           secret:
