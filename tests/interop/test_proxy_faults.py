@@ -7,7 +7,7 @@ import signal
 
 import pytest
 
-from support import gantry, java, ports, wire
+from support import commit_log, gantry, java, ports, wire
 
 BROKERS = ["broker-a", "broker-b"]
 # A Java broker that hung can handle a heartbeat after the close of its connection. Then it has one member too many, which gets half of the queues,
@@ -19,6 +19,7 @@ class Broker:
     def __init__(self, directory, name, namesrv):
         self._directory, self._name, self._namesrv, self._port = directory, name, namesrv, ports.free(4) + 2
         self.address = f"127.0.0.1:{self._port}"
+        self.torn = set()  # (broker, topic, queue, offset) of records that a kill left incomplete
         self.start()
 
     def start(self):
@@ -26,6 +27,8 @@ class Broker:
 
     def kill(self):
         self._process.kill()
+        if position := commit_log.torn_position(self._directory):
+            self.torn.add((self._name, *position))
 
     def hang(self):
         self._process.signal(signal.SIGSTOP)
@@ -65,6 +68,10 @@ def disordered(messages):
             wrong.append(message["key"])
         last[queue] = message["offset"]
     return wrong
+
+
+def position_of(topic, message):
+    return message["broker"], topic, message["queue"], message["offset"]
 
 
 def places(sent, keys):
@@ -117,6 +124,10 @@ def test_given_clients_when_proxies_and_brokers_fail_then_every_acknowledged_mes
         acknowledged = {m["key"] for m in sent["sent"] if m["status"] == "SEND_OK"}
         missing = consumers[topic].delivered_all(acknowledged, GHOST_SECONDS_MAX)
         messages = consumers[topic].stop().outcome(30)["messages"]
+        # Only a record that was seen torn in the killed broker's own file, and was not acknowledged, is exempt.
+        torn = {position for broker in brokers for position in broker.torn} - {position_of(topic, m) for m in sent["sent"]}
+        messages = [m for m in messages if position_of(topic, m) not in torn]
+        missing |= acknowledged - {m.get("key") for m in messages}
         summary[topic] = {"acknowledged": len(acknowledged), "deliveries": len(messages), "missing": len(missing), "refused": len(sent["errors"])}
         if topic == "orderly":
             assert not disordered(messages)
