@@ -188,4 +188,5 @@ bounded = session.bounded(SCENARIO_SECONDS_MAX)
 def pytest_collection_modifyitems(config, items):
     session.leave_out_long(config, items)
     # all tests against the real servers first: they tell whether the tests are true
-    items.sort(key=lambda item: "gantry" in item.name)
+    # (the client matrix stays together, because one run of a client covers all servers)
+    items.sort(key=lambda item: "gantry" in item.name and item.path.name != "test_client_matrix.py")
