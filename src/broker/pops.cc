@@ -157,8 +157,12 @@ void Pops::take(Topic& topic, std::int32_t queue_id, const Wanted& wanted, Found
     return;
   }
   // messages that retention deleted are passed over
-  if (state.queue.next_offset() < queue->min_offset()) {
-    state.queue.pop(queue->min_offset(), {}, wanted.pop_time_ms, wanted.invisible_ms);
+  std::int64_t first = queue->min_offset();
+  // So are those that the group has pulled since its last POP.
+  const auto committed = state.moved ? std::nullopt : offsets_.find(key.group, key.topic, queue_id);
+  if (committed && *committed <= queue->max_offset()) first = std::max(first, *committed);
+  if (state.queue.next_offset() < first) {
+    state.queue.pop(first, {}, wanted.pop_time_ms, wanted.invisible_ms);
     state.moved = true;
     mark(key, state);
   }
@@ -278,6 +282,8 @@ queueing::OrderedPop::Ack Pops::renew_ordered(const Key& key, std::int64_t offse
   if (found == states_.end() || !found->second.ordered) return queueing::OrderedPop::Ack::unknown;
   const auto outcome = found->second.ordered->renew(offset, pop_time_ms, visible_at_ms);
   schedule(key, found->second);
+  // No timer is set for a batch that is visible already.
+  if (!found->second.ordered->blocked("", store_.now_ms()) && on_available) on_available(key.topic, key.queue_id);
   return outcome;
 }
 

@@ -22,7 +22,8 @@ namespace {
 // With access control: the right was given by group and topic, and an offset must not lead to the message of another
 // topic, which would then be copied where this group reads it.
 bool may_come_back(const wire::MessageView& message, const wire::ConsumerSendMsgBackRequestHeader& header) {
-  return message.topic == header.origin_topic || message.topic == queueing::retry_topic(header.group);
+  return queueing::pop_origin_topic(message.topic, header.group) == header.origin_topic ||
+         message.topic == header.origin_topic || message.topic == queueing::retry_topic(header.group);
 }
 
 }  // namespace
@@ -63,7 +64,8 @@ void handle_send_back(BrokerContext& broker, remoting::Request request) {
   auto put_property = [&](std::string_view name, std::string_view value) {
     if (set) set = wire::set_property(properties, name, value);
   };
-  if (!original->property(property::kRetryTopic)) put_property(property::kRetryTopic, original->topic);
+  if (!original->property(property::kRetryTopic))
+    put_property(property::kRetryTopic, queueing::pop_origin_topic(original->topic, header->group));
   if (!original->property(property::kOriginMessageId)) {
     put_property(property::kOriginMessageId,
                  broker.messages.message_id(static_cast<std::uint64_t>(original->physical_offset)));
