@@ -44,6 +44,8 @@ file(GLOB_RECURSE sources CONFIGURE_DEPENDS ${GANTRY_ROOT}/src/base/*.cc ${GANTR
      ${GANTRY_ROOT}/src/source_rocketmq/rocketmq_trigger.cc ${GANTRY_ROOT}/src/prometheus/text_reader.cc)
 file(GLOB sql92_sources CONFIGURE_DEPENDS ${GANTRY_ROOT}/src/sql92/*.cc)
 add_library(gantry_pure STATIC ${sources} ${sql92_sources})
+target_sources(gantry_pure PRIVATE ${GANTRY_ROOT}/src/pull_via_pop/popped_batch.cc ${GANTRY_ROOT}/src/pull_via_pop/users.cc
+               ${GANTRY_ROOT}/src/queueing/topic_names.cc)
 target_include_directories(gantry_pure PUBLIC ${GANTRY_ROOT}/src)
 target_compile_options(gantry_pure PRIVATE -fsanitize=fuzzer-no-link)
 target_link_libraries(gantry_pure PUBLIC fmt::fmt OpenSSL::Crypto ZLIB::ZLIB PkgConfig::LZ4 PkgConfig::ZSTD PkgConfig::ISAL Boost::json yaml-cpp

@@ -1,0 +1,38 @@
+// What is known about a consumer's settings. A POP must state them, but a pull does not, so they come from heartbeats,
+// lock requests and status reports (GET_CONSUMER_RUNNING_INFO).
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "wire/bodies/consumer.h"
+#include "wire/headers/pull.h"
+
+namespace gantry::pull_via_pop {
+
+struct Subscription {
+  std::string type, expression;
+  std::int64_t version = 0;
+};
+
+struct ClientProfile {
+  void apply(const wire::ConsumerData& heartbeat);
+  void apply(const wire::ConsumerRunningInfo& report);
+
+  // Empty while the client's current filter is unknown. A POP with an older filter would skip messages for good.
+  std::optional<Subscription> subscription_for(const wire::PullMessageRequestHeader& pull) const;
+  // How many messages the client processes at once.
+  std::int64_t concurrency() const;
+
+  bool is_orderly = false;
+  bool is_push = false;
+  bool commits_in_pulls = false;  // Other clients commit on a timer.
+  bool starts_at_end = false;     // If the group has no offset yet.
+  std::optional<std::int64_t> reported_concurrency;
+  std::map<std::string, Subscription> subscriptions;  // By topic.
+};
+
+}  // namespace gantry::pull_via_pop

@@ -1,0 +1,25 @@
+// The settings of --pull-via-pop.
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <set>
+#include <string>
+
+#include "pull_via_pop/users.h"
+
+namespace gantry::pull_via_pop {
+
+struct Settings {
+  // The POP invisible time. A queue without pulls or commits for two thirds of it gives up its messages.
+  std::int64_t invisible_ms = 30'000;
+  std::int64_t concurrency = 0;  // If positive, replaces ClientProfile::concurrency().
+};
+
+struct Config {
+  std::set<std::string, std::less<>> groups;  // As the brokers name them.
+  Settings settings;
+  Users users;
+};
+
+}  // namespace gantry::pull_via_pop

@@ -1,0 +1,127 @@
+// The state machine that serves one pull consumer from POP. Feed it events, then call advance() and carry out the
+// actions. Times are milliseconds on a monotonic clock.
+//
+// A queue's pull and its POP are independent. Push consumers report progress only in their next pull, so pulls return
+// early and empty while the POP keeps waiting on the broker.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "pull_via_pop/client_profile.h"
+#include "pull_via_pop/config.h"
+#include "pull_via_pop/leases.h"
+#include "pull_via_pop/prefetch_window.h"
+#include "pull_via_pop/virtual_queue.h"
+
+namespace gantry::pull_via_pop {
+
+using PullId = std::uint64_t;
+
+struct PullResponse {
+  PullId id = 0;
+  std::int32_t code = 0;
+  std::int64_t next_offset = 0;
+  std::string records{};
+  std::string error{};  // Empty for SUCCESS and PULL_NOT_FOUND.
+};
+
+struct PopRequest {
+  wire::MessageQueue queue;
+  wire::Command command;
+};
+
+struct Actions {
+  std::vector<PullResponse> responses;
+  std::vector<PopRequest> pops;              // Each needs one call of on_pop_response().
+  std::vector<LeaseRequest> lease_requests;  // Each needs one call of on_lease_response().
+  bool request_report = false;               // Needs one call of on_report().
+  std::int64_t wake_at_ms = kNever;          // When to call advance() if nothing else happens.
+};
+
+class Consumer {
+ public:
+  static constexpr std::size_t kQueuesMax = 4'096;     // Pulls of further queues fail.
+  static constexpr std::int64_t kLeasesMax = 100'000;  // No further POP starts until the client commits.
+
+  // `unique_id` must differ between all consumers of the group, across proxies.
+  Consumer(std::string group, std::string unique_id, Settings settings);
+  Consumer(const Consumer&) = delete;
+  Consumer& operator=(const Consumer&) = delete;
+
+  ClientProfile& profile() { return profile_; }
+  // The response to an offset query. The client may commit it, so it never covers an unfinished message.
+  std::int64_t committed_offset(const wire::MessageQueue& name, std::int64_t unix_ms) const;
+
+  // The pull's offset must be virtual. Every pull gets exactly one response.
+  void on_pull(PullId id, const wire::MessageQueue& name, wire::PullMessageRequestHeader header, std::int64_t now_ms);
+  void on_commit(const wire::MessageQueue& name, std::int64_t offset, std::int64_t now_ms);
+  void on_pop_response(const wire::MessageQueue& name, const wire::Command& response, std::int64_t now_ms);
+  void on_lease_response(LeaseId id, const wire::Command& response, std::int64_t now_ms) {
+    leases_.on_response(id, response, now_ms);
+  }
+  // Any error except a timeout means that the client cannot report its status.
+  void on_report(const Result<wire::ConsumerRunningInfo>& report, std::int64_t now_ms);
+  // Releases all messages. No pull may follow.
+  void close();
+
+  Actions advance(std::int64_t now_ms);
+  // Whether it is closed and has nothing left to send or to wait for.
+  bool is_done() const { return is_closed_ && queues_.empty() && leases_.size() == 0; }
+
+ private:
+  struct Queue {
+    Queue(Leases& leases, std::int64_t offset) : messages(leases, offset) {}
+
+    VirtualQueue messages;
+    wire::PullMessageRequestHeader last_pull;
+    std::optional<PullId> waiting_pull;
+    std::int64_t respond_by_ms = 0;
+    std::int64_t active_ms = 0;    // The last commit or pull response.
+    std::int64_t progress_ms = 0;  // Since when the oldest uncommitted message has been the oldest.
+    std::int64_t received_before_report = 0;
+
+    std::int64_t popping = 0;            // How many messages the POP in flight asks for. 0 without one.
+    std::int64_t reserved_until_ms = 0;  // Until then, they count against the prefetch window.
+    std::uint64_t pop_number = 0;        // Of the last POP. Queues take turns by it.
+    std::uint64_t attempt = 0;           // Repeated after a lost response, so that the broker returns the same message.
+    bool has_backlog = false;
+    bool pop_failed = false;
+    bool is_recovering = false;
+  };
+  using Queues = std::map<wire::MessageQueue, Queue>;
+  enum class Reports { pending, unknown, supported, unsupported };
+
+  void commit(Queue& queue, std::int64_t offset, std::int64_t now_ms);
+  void respond(Queue& queue, std::int64_t now_ms);
+  void fail_pull(Queue& queue, std::int32_t code, const std::string& error, std::int64_t now_ms);
+  std::int64_t hold_time_ms(const Queue& queue, std::int64_t now_ms) const;
+  bool expire_if_idle(Queues::value_type& entry, std::int64_t now_ms);
+  void start_pops(std::int64_t now_ms);
+  bool start_pop(Queues::value_type& entry, std::int64_t count, std::int64_t now_ms);
+  bool commits_hide_progress(std::int64_t now_ms) const;
+  void request_report(std::int64_t now_ms);
+  void wake_at(std::int64_t time_ms);
+
+  std::string group_, unique_id_;
+  Settings settings_;
+  ClientProfile profile_;
+  Leases leases_;
+  Queues queues_;
+  PrefetchWindow window_;
+  Actions actions_;
+  std::uint64_t pops_ = 0;
+  Reports reports_ = Reports::pending;
+  std::int64_t next_report_ms_ = 0;  // kNever while a request is in flight.
+  std::int64_t report_interval_ms_ = 0;
+  bool is_closed_ = false;
+};
+
+// The error text for a pull or commit at an offset of the client's own choice.
+std::string seek_error(std::string_view group, std::int64_t offset);
+
+}  // namespace gantry::pull_via_pop

@@ -1,0 +1,118 @@
+#include "pull_via_pop/leases.h"
+
+#include "wire/codes.h"
+#include "wire/headers/pop.h"
+
+namespace gantry::pull_via_pop {
+namespace {
+
+constexpr std::int64_t kLeaseRetryMs = 500;
+// Lets the departing consumer's own polls close first. They could otherwise take the message again. An orderly
+// consumer has no poll on a queue whose message it holds.
+constexpr std::int64_t kUnorderedReleaseDelayMs = 500;
+
+template <class Header>
+Header header_for(const std::string& group, const Receipt& receipt) {
+  Header header;
+  header.consumer_group = group;
+  header.topic = receipt.topic;
+  header.queue_id = receipt.handle.queue_id;
+  header.extra_info = wire::encode_receipt(receipt.handle);
+  header.offset = *receipt.handle.queue_offset;
+  header.broker_name = receipt.handle.broker_name;
+  return header;
+}
+
+wire::Command invisible_time_request(const std::string& group, const Receipt& receipt, std::int64_t invisible_ms) {
+  auto header = header_for<wire::ChangeInvisibleTimeRequestHeader>(group, receipt);
+  header.invisible_time_ms = invisible_ms;
+  return wire::make_request(wire::request_code::kChangeMessageInvisibletime, header);
+}
+
+void apply_renewal(const wire::Command& response, Receipt& receipt) {
+  if (receipt.is_orderly()) return;  // These receipts stay valid.
+  const auto header = wire::decode_header<wire::ChangeInvisibleTimeResponseHeader>(response.fields);
+  if (!header) return;
+  receipt.handle.start_offset = *receipt.handle.queue_offset;
+  receipt.handle.pop_time_ms = header->pop_time_ms;
+  receipt.handle.invisible_time_ms = header->invisible_time_ms;
+  receipt.handle.revive_queue_id = header->revive_queue_id;
+}
+
+}  // namespace
+
+wire::Command release_request(const std::string& group, const Receipt& receipt) {
+  return invisible_time_request(group, receipt, receipt.is_orderly() ? 0 : kUnorderedReleaseDelayMs);
+}
+
+LeaseId Leases::add(Receipt receipt, std::int64_t now_ms) {
+  const LeaseId id = ++last_id_;
+  Lease& lease = leases_[id];
+  lease.receipt = std::move(receipt);
+  lease.expires_ms = now_ms + invisible_ms_;
+  schedule(id, lease, now_ms + invisible_ms_ / 2);
+  return id;
+}
+
+void Leases::finish(LeaseId id, Operation operation) {
+  const auto found = leases_.find(id);
+  if (found == leases_.end()) return;  // It has expired.
+  Lease& lease = found->second;
+  lease.next = operation;
+  if (lease.in_flight != Operation::none) return;
+  due_.erase({lease.due_ms, id});
+  schedule(id, lease, 0);
+}
+
+void Leases::schedule(LeaseId id, Lease& lease, std::int64_t due_ms) {
+  lease.due_ms = due_ms;
+  due_.emplace(due_ms, id);
+}
+
+std::int64_t Leases::next_due_ms() const {
+  return due_.empty() || in_flight_ >= kRequestsMax ? kNever : due_.begin()->first;
+}
+
+std::vector<LeaseRequest> Leases::take_due(std::int64_t now_ms) {
+  std::vector<LeaseRequest> requests;
+  while (next_due_ms() <= now_ms) {
+    const LeaseId id = due_.extract(due_.begin()).value().second;
+    Lease& lease = leases_.at(id);
+    // Apache's broker accepts an expired receipt for a new invisible time, and would redeliver the message twice.
+    if (now_ms >= lease.expires_ms && lease.next != Operation::acknowledge) {
+      leases_.erase(id);
+      continue;
+    }
+    lease.in_flight = lease.next;
+    ++in_flight_;
+    requests.push_back({id, lease.receipt.handle.broker_name, request_for(lease)});
+  }
+  return requests;
+}
+
+wire::Command Leases::request_for(const Lease& lease) const {
+  if (lease.next == Operation::renew) return invisible_time_request(group_, lease.receipt, invisible_ms_);
+  if (lease.next == Operation::release) return release_request(group_, lease.receipt);
+  return wire::make_request(wire::request_code::kAckMessage,
+                            header_for<wire::AckMessageRequestHeader>(group_, lease.receipt));
+}
+
+void Leases::on_response(LeaseId id, const wire::Command& response, std::int64_t now_ms) {
+  namespace code = wire::response_code;
+  Lease& lease = leases_.at(id);
+  const Operation operation = std::exchange(lease.in_flight, Operation::none);
+  --in_flight_;
+  if (response.code == code::kSuccess && operation == Operation::renew) {
+    apply_renewal(response, lease.receipt);
+    lease.expires_ms = now_ms + invisible_ms_;
+    return schedule(id, lease, lease.next == Operation::renew ? now_ms + invisible_ms_ / 2 : 0);
+  }
+  const bool is_invalid = response.code == code::kNoMessage || response.code == code::kMessageIllegal;
+  if (response.code == code::kSuccess || is_invalid || now_ms >= lease.expires_ms) {
+    leases_.erase(id);
+  } else {
+    schedule(id, lease, now_ms + kLeaseRetryMs);
+  }
+}
+
+}  // namespace gantry::pull_via_pop

@@ -1,0 +1,72 @@
+// The messages that one consumer holds on the brokers. Each lease is renewed until it is acknowledged or released.
+// A renewal replaces the receipt, so a lease has at most one request in flight.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <limits>
+#include <set>
+#include <string>
+#include <unordered_map>
+#include <utility>
+#include <vector>
+
+#include "pull_via_pop/popped_batch.h"
+
+namespace gantry::pull_via_pop {
+
+inline constexpr std::int64_t kNever = std::numeric_limits<std::int64_t>::max();
+
+using LeaseId = std::uint64_t;
+
+struct LeaseRequest {
+  LeaseId id = 0;
+  std::string broker;
+  wire::Command command;
+};
+
+// The CHANGE_MESSAGE_INVISIBLETIME request that hands a message to the group's other consumers.
+wire::Command release_request(const std::string& group, const Receipt& receipt);
+
+class Leases {
+ public:
+  static constexpr std::size_t kRequestsMax = 512;  // In flight. Further requests wait.
+
+  Leases(std::string group, std::int64_t invisible_ms) : group_(std::move(group)), invisible_ms_(invisible_ms) {}
+
+  LeaseId add(Receipt receipt, std::int64_t now_ms);
+  // Call one of these once per lease. A failed request is retried until the broker redelivers the message anyway.
+  void acknowledge(LeaseId id) { finish(id, Operation::acknowledge); }
+  void release(LeaseId id) { finish(id, Operation::release); }
+
+  // The requests to send now. Each needs one call of on_response().
+  std::vector<LeaseRequest> take_due(std::int64_t now_ms);
+  void on_response(LeaseId id, const wire::Command& response, std::int64_t now_ms);
+  std::int64_t next_due_ms() const;
+
+  bool contains(LeaseId id) const { return leases_.contains(id); }
+  std::size_t size() const { return leases_.size(); }
+
+ private:
+  enum class Operation { none, renew, acknowledge, release };
+  struct Lease {
+    Receipt receipt;
+    std::int64_t expires_ms = 0;
+    std::int64_t due_ms = 0;
+    Operation next = Operation::renew;
+    Operation in_flight = Operation::none;
+  };
+
+  void finish(LeaseId id, Operation operation);
+  void schedule(LeaseId id, Lease& lease, std::int64_t due_ms);
+  wire::Command request_for(const Lease& lease) const;
+
+  std::string group_;
+  std::int64_t invisible_ms_;
+  std::unordered_map<LeaseId, Lease> leases_;
+  std::set<std::pair<std::int64_t, LeaseId>> due_;  // The leases without a request in flight.
+  std::size_t in_flight_ = 0;
+  LeaseId last_id_ = 0;
+};
+
+}  // namespace gantry::pull_via_pop

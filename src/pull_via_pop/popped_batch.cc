@@ -1,0 +1,109 @@
+#include "pull_via_pop/popped_batch.h"
+
+#include <algorithm>
+
+#include "queueing/topic_names.h"
+#include "wire/headers/pop.h"
+#include "wire/message.h"
+
+namespace gantry::pull_via_pop {
+namespace {
+
+// The topic behind a POP retry topic of either naming scheme. Other names are returned unchanged.
+std::string_view without_pop_retry_prefix(std::string_view topic, std::string_view group) {
+  for (const std::string& prefix : {wire::pop_retry_topic_v1("", group), wire::pop_retry_topic_v2("", group)}) {
+    if (topic.starts_with(prefix)) return topic.substr(prefix.size());
+  }
+  return topic;
+}
+
+class BatchReader {
+ public:
+  BatchReader(wire::PopMessageResponseHeader header, std::vector<wire::PopStartOffset> starts, std::string_view group,
+              const wire::MessageQueue& queue)
+      : header_(std::move(header)), starts_(std::move(starts)), group_(group), queue_(queue) {}
+
+  Result<void> add(const wire::MessageView& message, PoppedBatch& batch) const {
+    if ((message.sys_flag & wire::sys_flag::kInnerBatch) != 0)
+      return fail(Errc::unimplemented, "topic {} uses batch consume queues, which cannot be converted", queue_.topic);
+    auto receipt = receipt_of(message);
+    if (!receipt) return std::unexpected(receipt.error());
+    const bool is_retry = queueing::is_retry_topic(receipt->topic);
+    batch.receipts.push_back(std::move(*receipt));
+    if (is_retry) return append_retry(message, batch.records);
+    batch.records.append(message.record);
+    return {};
+  }
+
+ private:
+  Result<Receipt> receipt_of(const wire::MessageView& message) const {
+    // A broker that hides the retry topic's name puts the receipt into the message.
+    if (const auto text = message.property(wire::property::kPopCk)) {
+      auto handle = wire::decode_receipt(*text);
+      if (handle && handle->pop_time_ms == header_.pop_time_ms) {
+        handle->queue_offset = handle->queue_offset.value_or(message.queue_offset);
+        std::string topic = wire::real_topic(queue_.topic, group_, handle->retry);
+        return Receipt{std::move(topic), std::move(*handle)};
+      }
+    }
+    const wire::RetryKind kind = wire::retry_kind_of(message.topic);
+    const auto start = std::ranges::find_if(starts_, [&](const wire::PopStartOffset& entry) {
+      return entry.retry == kind && entry.queue_id == message.queue_id;
+    });
+    if (start == starts_.end())
+      return fail(Errc::corrupt, "the POP response has no start offset for queue {}", message.queue_id);
+    return Receipt{std::string(message.topic),
+                   {start->start_offset, header_.pop_time_ms, header_.invisible_time_ms, header_.revive_queue_id, kind,
+                    queue_.broker_name, message.queue_id, message.queue_offset}};
+  }
+
+  Result<void> append_retry(wire::MessageView message, std::string& records) const {
+    std::string properties(message.properties);
+    wire::erase_property(properties, wire::property::kPopCk);
+    // When a redelivered message is sent back, the broker records the POP retry topic as its original topic.
+    if (const auto origin = message.property(wire::property::kRetryTopic)) {
+      auto set = wire::set_property(properties, wire::property::kRetryTopic, without_pop_retry_prefix(*origin, group_));
+      if (!set) return set;
+    }
+    message.properties = properties;
+    message.topic = queue_.topic;
+    message.queue_id = queue_.queue_id;
+    return wire::encode_record(message, records);
+  }
+
+  wire::PopMessageResponseHeader header_;
+  std::vector<wire::PopStartOffset> starts_;
+  std::string_view group_;
+  const wire::MessageQueue& queue_;
+};
+
+}  // namespace
+
+Result<PoppedBatch> read_popped_batch(const wire::Command& response, std::string_view group,
+                                      const wire::MessageQueue& queue) {
+  auto header = wire::decode_header<wire::PopMessageResponseHeader>(response.fields);
+  if (!header) return std::unexpected(header.error());
+  auto starts = wire::decode_start_offsets(header->start_offset_info.value_or(""));
+  if (!starts) return std::unexpected(starts.error());
+
+  const BatchReader reader(std::move(*header), std::move(*starts), group, queue);
+  PoppedBatch batch;
+  batch.records.reserve(response.body.size());
+  Result<void> added;
+  const auto read = wire::for_each_message(response.body, [&](const wire::MessageView& message) {
+    added = reader.add(message, batch);
+    return added.has_value();
+  });
+  if (!read) return std::unexpected(read.error());
+  if (!added) return std::unexpected(added.error());
+  return batch;
+}
+
+void renumber(std::string& records, std::int64_t first_offset) {
+  (void)wire::for_each_message(records, [&](const wire::MessageView& message) {
+    const auto position = static_cast<std::size_t>(message.record.data() - records.data());
+    wire::patch_queue_offset(std::span(records).subspan(position), first_offset++);
+  });
+}
+
+}  // namespace gantry::pull_via_pop

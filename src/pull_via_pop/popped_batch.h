@@ -1,0 +1,35 @@
+// Turns a POP response into the records of a pull response, and the receipts that acknowledge them.
+#pragma once
+
+#include <cstdint>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "base/error.h"
+#include "wire/bodies/message_queue.h"
+#include "wire/command.h"
+#include "wire/pop_receipt.h"
+
+namespace gantry::pull_via_pop {
+
+struct Receipt {
+  std::string topic;        // Where the message is stored. For a redelivery, this is a POP retry topic.
+  wire::PopReceipt handle;  // Always has a queue offset.
+
+  bool is_orderly() const { return handle.revive_queue_id == wire::kPopOrderReviveQueue; }
+};
+
+struct PoppedBatch {
+  std::string records;
+  std::vector<Receipt> receipts;  // One per record.
+};
+
+// Reads a successful POP response. Redelivered messages are made to look like messages of `queue`.
+Result<PoppedBatch> read_popped_batch(const wire::Command& response, std::string_view group,
+                                      const wire::MessageQueue& queue);
+
+// Gives the records of a PoppedBatch consecutive queue offsets.
+void renumber(std::string& records, std::int64_t first_offset);
+
+}  // namespace gantry::pull_via_pop

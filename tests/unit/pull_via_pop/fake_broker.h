@@ -1,0 +1,84 @@
+// A model of a broker's POP state for one topic. Like a real broker, it reports success for stale receipts.
+#pragma once
+
+#include <algorithm>
+#include <string>
+#include <vector>
+
+#include "wire/codes.h"
+#include "wire/headers/pop.h"
+#include "wire/message.h"
+#include "wire/pop_receipt.h"
+
+namespace gantry::pull_via_pop {
+
+class FakeBroker {
+ public:
+  struct Message {
+    std::int64_t visible_at_ms = 0, receipt = 0;
+    std::string attempt;
+    bool acknowledged = false;
+  };
+
+  FakeBroker(std::size_t queue_count, std::size_t length) : queues(queue_count, std::vector<Message>(length)) {}
+
+  wire::Command handle(const wire::Command& request, std::int64_t now_ms) {
+    if (request.code == wire::request_code::kPopMessage) return pop(request, now_ms);
+    const auto receipt = wire::decode_receipt(request.fields.get("extraInfo")).value();
+    Message& message = queues.at(receipt.queue_id).at(*receipt.queue_offset);
+    wire::Command response;
+    if (receipt.pop_time_ms != message.receipt) return response;
+    if (request.code == wire::request_code::kAckMessage) {
+      message.acknowledged = true;
+      return response;
+    }
+    const auto header = wire::decode_header<wire::ChangeInvisibleTimeRequestHeader>(request.fields).value();
+    message.visible_at_ms = now_ms + header.invisible_time_ms;
+    if (receipt.revive_queue_id != wire::kPopOrderReviveQueue) message.receipt = ++receipts_;
+    wire::encode_header(wire::ChangeInvisibleTimeResponseHeader{message.receipt, header.invisible_time_ms, 0},
+                        response.fields);
+    return response;
+  }
+
+  bool is_drained() const {
+    return std::ranges::all_of(queues,
+                               [](const auto& queue) { return std::ranges::all_of(queue, &Message::acknowledged); });
+  }
+
+  std::vector<std::vector<Message>> queues;
+
+ private:
+  // A record's physical offset is its real queue offset, which identifies it after renumbering.
+  wire::Command pop(const wire::Command& request, std::int64_t now_ms) {
+    const auto wanted = wire::decode_header<wire::PopMessageRequestHeader>(request.fields).value();
+    auto& queue = queues.at(wanted.queue_id);
+    wire::Command response;
+    wire::PopMessageResponseHeader header;
+    header.pop_time_ms = ++receipts_;
+    header.revive_queue_id = *wanted.order ? wire::kPopOrderReviveQueue : 0;
+    header.start_offset_info = wire::encode_start_offsets({{wire::RetryKind::normal, wanted.queue_id, 0}});
+    for (int offset = 0, count = 0; offset < std::ssize(queue) && count < wanted.max_messages; ++offset) {
+      Message& message = queue[offset];
+      if (message.acknowledged) continue;
+      if (now_ms < message.visible_at_ms && wanted.attempt_id != message.attempt) {
+        if (*wanted.order) break;
+        continue;
+      }
+      message = {now_ms + wanted.invisible_time_ms, header.pop_time_ms, wanted.attempt_id.value_or(""), false};
+      wire::MessageView record;
+      record.topic = wanted.topic;
+      record.queue_id = wanted.queue_id;
+      record.queue_offset = record.physical_offset = offset;
+      wire::encode_record(record, response.body).value();
+      header.rest_num = std::ssize(queue) - offset - 1;
+      ++count;
+    }
+    if (response.body.empty()) response.code = wire::response_code::kPollingTimeout;
+    wire::encode_header(header, response.fields);
+    return response;
+  }
+
+  std::int64_t receipts_ = 0;
+};
+
+}  // namespace gantry::pull_via_pop

@@ -1,0 +1,52 @@
+// Seeded properties of the conversion. SEEDS=5000 runs more seeds, and SEEDS=17-17 replays one.
+#include "sim/seeds.h"
+#include "unit/pull_via_pop/simulation.h"
+
+namespace gantry::pull_via_pop {
+namespace {
+
+void simulate(const Scenario& scenario, std::uint64_t seed_count,
+              const std::function<void(const Simulation&)>& check = nullptr) {
+  const sim::Seeds seeds = sim::seeds(seed_count);
+  for (std::uint64_t seed = seeds.first; seed <= seeds.last && !testing::Test::HasFailure(); ++seed) {
+    SCOPED_TRACE(testing::Message() << "seed " << seed);
+    Simulation simulation(scenario, seed);
+    simulation.run();
+    if (check) check(simulation);
+  }
+}
+
+TEST(Conversion, LosesNothingUnderFaults) { simulate({.threads = 3, .work_ms = 800, .faults_until_ms = 20'000}, 25); }
+
+TEST(Conversion, LosesNothingUnderFaultsWithTimerCommits) {
+  simulate({.work_ms = 400, .timer_commits = true, .faults_until_ms = 20'000}, 25);
+}
+
+TEST(Conversion, KeepsOrderUnderFaults) { simulate({.messages = 20, .orderly = true, .faults_until_ms = 40'000}, 25); }
+
+TEST(Conversion, KeepsEightConsumersOnTwoQueuesEquallyBusy) {
+  for (const bool timer_commits : {false, true}) {
+    simulate({.clients = 8, .messages = 400, .timer_commits = timer_commits}, 2, [](const Simulation& run) {
+      for (const int share : run.shares) EXPECT_NEAR(share, 100, 20);
+      EXPECT_EQ(run.completed_ms.size(), 800u);
+      EXPECT_LT(run.completed_ms.back(), 5'000);  // The work alone takes 4 s.
+    });
+  }
+}
+
+TEST(Conversion, RenewsASlowMessageAndKeepsDeliveringBehindIt) {
+  const Scenario scenario{.clients = 1, .threads = 4, .queues = 1, .messages = 200, .first_message_ms = 30'000};
+  simulate(scenario, 2, [](const Simulation& run) {
+    ASSERT_EQ(run.completed_ms.size(), 200u);
+    EXPECT_LT(run.completed_ms[198], 5'000);
+  });
+}
+
+TEST(Conversion, OccupiesAllThreadsOfASlowConsumer) {
+  simulate({.clients = 1, .threads = 50, .messages = 250, .work_ms = 2'000}, 2, [](const Simulation& run) {
+    EXPECT_LT(run.completed_ms.back(), 25'000);  // The work alone takes 20 s.
+  });
+}
+
+}  // namespace
+}  // namespace gantry::pull_via_pop

@@ -1,0 +1,259 @@
+// A seeded simulation of clients, their Consumer state machines and a broker, joined by a faulty network.
+// It checks on every step that only processed messages are acknowledged, and that orderly delivery skips nothing.
+#pragma once
+
+#include <gtest/gtest.h>
+
+#include <deque>
+#include <functional>
+#include <map>
+#include <memory>
+#include <random>
+#include <set>
+
+#include "pull_via_pop/consumer.h"
+#include "pull_via_pop/virtual_offset.h"
+#include "unit/pull_via_pop/fake_broker.h"
+
+namespace gantry::pull_via_pop {
+
+struct Scenario {
+  int clients = 3, threads = 1, queues = 2, messages = 40;  // Messages are per queue.
+  std::int64_t work_ms = 40;
+  std::int64_t first_message_ms = 0;  // Extra work for message 0 of each queue.
+  bool orderly = false;
+  bool timer_commits = false;  // Like the lite pull consumer.
+  std::int64_t faults_until_ms = 0;
+};
+
+class Simulation {
+ public:
+  static constexpr std::int64_t kInvisibleMs = 9'000;
+
+  Simulation(Scenario scenario, std::uint64_t seed)
+      : shares(scenario.clients), scenario_(scenario), random_(seed), broker_(scenario.queues, scenario.messages) {}
+
+  // Runs until all messages are acknowledged, then checks that closing leaves nothing behind.
+  void run() {
+    for (int i = 0; i < scenario_.clients; ++i) clients_.push_back(start_client(i));
+    inject_faults();
+    while (!broker_.is_drained() && now_ < 300'000 && !events_.empty()) step();
+    EXPECT_TRUE(broker_.is_drained());
+    scenario_.faults_until_ms = 0;
+    for (Client* client : clients_) kill(*client);
+    while (!events_.empty()) step();
+    for (const Link& link : links_) EXPECT_TRUE(link.crashed || (link.consumer.is_done() && link.pulls.empty()));
+  }
+
+  std::vector<int> shares;                 // Messages processed, by client.
+  std::vector<std::int64_t> completed_ms;  // When each was.
+
+ private:
+  struct Link;
+  struct Cursor {
+    std::int64_t next = 0;
+    PullId pull = 0;
+    std::set<std::int64_t> cached;
+    std::int64_t committable() const { return cached.empty() ? next : *cached.begin(); }
+  };
+  struct Task {
+    int queue;
+    std::int64_t offset, real_offset;
+  };
+  struct Client {
+    int index = 0, busy = 0;
+    bool dead = false;
+    std::int64_t paused_until_ms = 0;
+    Link* link = nullptr;
+    std::vector<Cursor> cursors;
+    std::deque<Task> tasks;
+  };
+  struct Link {  // One connection to a proxy.
+    Link(Client& owner, std::size_t number) : client(owner), consumer("g", std::to_string(number), {kInvisibleMs}) {}
+    Client& client;
+    Consumer consumer;
+    std::map<PullId, int> pulls;
+    std::int64_t wake_at_ms = kNever;
+    bool crashed = false;
+  };
+  using Event = std::function<void()>;
+
+  static wire::MessageQueue name(int queue) { return {"b", queue, "t"}; }
+  std::int64_t below(std::int64_t bound) { return static_cast<std::int64_t>(random_() % bound); }
+  bool fault() { return now_ < scenario_.faults_until_ms && below(25) == 0; }
+  std::int64_t latency() { return fault() ? below(2 * kInvisibleMs) : 1 + below(3); }
+  void after(std::int64_t delay_ms, Event event) { events_.emplace(now_ + delay_ms, std::move(event)); }
+  void step() {
+    const auto event = events_.extract(events_.begin());
+    now_ = event.key();
+    event.mapped()();
+  }
+  void at_client(Client& client, std::int64_t delay_ms, const Event& event) {
+    after(delay_ms, [=, this, &client] {
+      if (now_ < client.paused_until_ms) return at_client(client, client.paused_until_ms - now_, event);
+      if (!client.dead) event();
+    });
+  }
+
+  void inject_faults() {
+    if (now_ >= scenario_.faults_until_ms) return;
+    Client*& client = clients_[below(scenario_.clients)];
+    switch (below(4)) {
+      case 0:
+        kill(*client);
+        client = start_client(client->index);
+        break;
+      case 1: client->paused_until_ms = now_ + below(2 * kInvisibleMs); break;
+      case 2: client->link->crashed = true; [[fallthrough]];
+      default: disconnect(*client); connect(*client);
+    }
+    after(below(2'000), [this] { inject_faults(); });
+  }
+
+  Client* start_client(int index) {
+    Client& client = all_clients_.emplace_back();
+    client.index = index;
+    client.cursors.resize(scenario_.queues);
+    for (Cursor& cursor : client.cursors) cursor.next = first_virtual_offset(now_, scenario_.orderly);
+    connect(client);
+    commit_regularly(client);
+    return &client;
+  }
+  void connect(Client& client) {
+    client.link = &links_.emplace_back(client, links_.size());
+    for (int queue = 0; queue < scenario_.queues; ++queue) pull(client, queue);
+  }
+  void disconnect(Client& client) {
+    client.link->consumer.close();
+    advance(*client.link);
+  }
+  void kill(Client& client) {
+    client.dead = true;
+    disconnect(client);
+  }
+
+  void commit_regularly(Client& client) {
+    for (int queue = 0; queue < scenario_.queues; ++queue)
+      client.link->consumer.on_commit(name(queue), client.cursors[queue].committable(), now_);
+    advance(*client.link);
+    at_client(client, 5'000, [this, &client] { commit_regularly(client); });
+  }
+
+  void pull(Client& client, int queue) {
+    Cursor& cursor = client.cursors[queue];
+    wire::PullMessageRequestHeader header;
+    header.queue_offset = cursor.next;
+    header.commit_offset = cursor.committable();
+    header.max_messages = 32;
+    header.suspend_timeout_ms = 15'000;
+    header.sys_flag = wire::pull_flag::kSuspend | wire::pull_flag::kSubscription |
+                      (scenario_.timer_commits ? 0 : wire::pull_flag::kCommitOffset);
+    cursor.pull = ++pulls_;
+    client.link->pulls[cursor.pull] = queue;
+    client.link->consumer.on_pull(cursor.pull, name(queue), header, now_);
+    advance(*client.link);
+  }
+
+  void receive(Client& client, int queue, const PullResponse& response) {
+    Cursor& cursor = client.cursors[queue];
+    if (response.id != cursor.pull) return;
+    EXPECT_NE(response.code, wire::response_code::kIllegalOperation);
+    if (response.error.empty() && !fault()) {  // A lost response makes the client repeat its pull.
+      wire::for_each_message(response.records, [&](const wire::MessageView& record) {
+        EXPECT_GE(record.queue_offset, cursor.next);
+        EXPECT_LT(record.queue_offset, response.next_offset);
+        const std::int64_t real = record.physical_offset;
+        EXPECT_TRUE(!scenario_.orderly || real == 0 || processed_.contains({queue, real - 1}));
+        cursor.cached.insert(record.queue_offset);
+        client.tasks.push_back({queue, record.queue_offset, real});
+      }).value();
+      cursor.next = response.next_offset;
+    }
+    work(client);
+    pull(client, queue);
+  }
+
+  void work(Client& client) {
+    for (; client.busy < scenario_.threads && !client.tasks.empty(); client.tasks.pop_front()) {
+      const Task task = client.tasks.front();
+      ++client.busy;
+      const std::int64_t extra_ms = task.real_offset == 0 ? scenario_.first_message_ms : 0;
+      at_client(client, scenario_.work_ms / 2 + below(scenario_.work_ms) + extra_ms, [this, &client, task] {
+        processed_.insert({task.queue, task.real_offset});
+        completed_ms.push_back(now_);
+        ++shares[client.index];
+        client.cursors[task.queue].cached.erase(task.offset);
+        --client.busy;
+        work(client);
+      });
+    }
+  }
+
+  void report(Link& link) {
+    wire::ConsumerRunningInfo info;
+    info.properties["PROP_THREADPOOL_CORE_SIZE"] = std::to_string(scenario_.threads);
+    for (int queue = 0; queue < scenario_.queues; ++queue)
+      info.mq_table[name(queue)].cached_msg_count = static_cast<int>(link.client.cursors[queue].cached.size());
+    link.consumer.on_report(info, now_);
+    advance(link);
+  }
+
+  // Either the request or its response can be lost.
+  void call(Link& link, const wire::Command& request, const std::function<void(const wire::Command&)>& done) {
+    if (request.code == wire::request_code::kAckMessage) {
+      const auto header = wire::decode_header<wire::AckMessageRequestHeader>(request.fields).value();
+      EXPECT_TRUE(processed_.contains({header.queue_id, header.offset})) << "acknowledged before it was processed";
+    }
+    after(latency(), [=, this, &link] {
+      wire::Command lost;
+      lost.code = wire::response_code::kSystemError;
+      const wire::Command response = fault() ? lost : broker_.handle(request, now_);
+      after(response.code == wire::response_code::kPollingTimeout ? 500 : latency(), [=, this, &link] {
+        done(fault() ? lost : response);
+        advance(link);
+      });
+    });
+  }
+
+  void advance(Link& link) {
+    if (link.crashed) return;
+    const Actions actions = link.consumer.advance(now_);
+    for (const PullResponse& response : actions.responses) {
+      const int queue = link.pulls.at(response.id);
+      link.pulls.erase(response.id);
+      at_client(link.client, 1, [=, this, &link] { receive(link.client, queue, response); });
+    }
+    for (const PopRequest& pop : actions.pops) {
+      call(link, pop.command, [this, &link, queue = pop.queue](const wire::Command& response) {
+        link.consumer.on_pop_response(queue, response, now_);
+      });
+    }
+    for (const LeaseRequest& request : actions.lease_requests) {
+      call(link, request.command, [this, &link, id = request.id](const wire::Command& response) {
+        link.consumer.on_lease_response(id, response, now_);
+      });
+    }
+    if (actions.request_report) at_client(link.client, 2, [this, &link] { report(link); });
+    ASSERT_GT(actions.wake_at_ms, now_);
+    if (actions.wake_at_ms >= link.wake_at_ms) return;
+    link.wake_at_ms = actions.wake_at_ms;
+    after(link.wake_at_ms - now_, [this, &link] {
+      if (link.wake_at_ms != now_) return;
+      link.wake_at_ms = kNever;
+      advance(link);
+    });
+  }
+
+  Scenario scenario_;
+  std::mt19937_64 random_;
+  FakeBroker broker_;
+  std::int64_t now_ = 0;
+  PullId pulls_ = 0;
+  std::multimap<std::int64_t, Event> events_;
+  std::deque<Client> all_clients_;
+  std::deque<Link> links_;
+  std::vector<Client*> clients_;
+  std::set<std::pair<int, std::int64_t>> processed_;
+};
+
+}  // namespace gantry::pull_via_pop
