@@ -10,6 +10,7 @@
 #include "cli/failover_advice.h"
 #include "cli/kafka_doctor.h"
 #include "cli/output.h"
+#include "cli/pull_via_pop_doctor.h"
 #include "net/endpoint.h"
 #include "rocketmq/admin.h"
 #include "rocketmq/identity.h"
@@ -244,6 +245,7 @@ asio::awaitable<int> run_doctor(const DoctorOptions& options, ClusterPtr cluster
       }
       std::vector<std::string> addresses(controllers.begin(), controllers.end());
       co_await check_controllers(cluster, std::move(addresses), findings);
+      co_await check_converted_groups(cluster, findings);
       auto creating = co_await cluster->route(wire::kAutoCreateTopic);
       if (creating) {
         findings.add(FindingState::warning, "autoCreateTopicEnable", "on: a send to an unknown topic creates it",
