@@ -20,6 +20,8 @@ struct Mesh {
   std::vector<NameServers> clusters;    // at least one
   routing::RouteTable routes;           // where none matches, a topic is what all clusters have of it
   std::vector<std::string> warnings{};  // settings of the file that have no effect, each with its line
+
+  std::vector<std::string> pull_via_pop{};  // Converted groups. The proxy applies them only at start-up.
 };
 
 }  // namespace gantry::route_config

@@ -163,6 +163,7 @@ const Schema<Mesh>& mesh_schema() {
   static const Schema<Mesh> schema =
       Schema<Mesh>()
           .optional("clusters", &Mesh::clusters, yaml::Reader<std::vector<NameServers>>(read_clusters))
+          .optional("pullViaPop", &Mesh::pull_via_pop, yaml::list_of(yaml::word()))
           .optional("routes", &Mesh::routes, yaml::list_of(route_schema().reader()));
   return schema;
 }

@@ -74,6 +74,13 @@ connectionsMax: 10000
 # Requests a second of one client, heartbeats, acknowledgements and the like aside; more are told that the system is busy. 0: any.
 clientRate: 0
 
+# Groups whose pull and push consumers are served from POP. Read docs/pull-via-pop.md before changing the list.
+pullViaPop:
+  groups: []
+  secretName: "" # A Secret whose key `credentials` holds ACCESS_KEY:SECRET_KEY lines.
+  invisible: "" # Default: 30s.
+  concurrency: 0 # Default: detected.
+
 serviceAccount:
   name: "" # default: the release's name
   annotations: {}

@@ -5,6 +5,7 @@
 #include "base/parse_number.h"
 #include "cli/commands/declarations.h"
 #include "cli/connection.h"
+#include "cli/pull_via_pop_options.h"
 #include "cli/subnet_option.h"
 #include "cli/values.h"
 #include "net/endpoint.h"
@@ -22,6 +23,7 @@ struct ProxyOptions {
   std::string config, admin, stat_prefix = "gantry";
   proxy::AccessLogConfig access_log;
   proxy::AdminAccess admin_access;
+  PullViaPopOptions pull_via_pop;
   std::vector<net::Subnet> proxy_protocol_from;
   std::size_t connections_max = proxy::Config{}.limits.connections_max;
   std::uint32_t client_rate_max = 0, linger_s = 0;
@@ -123,6 +125,9 @@ Result<proxy::Config> to_config(const ProxyOptions& options) {
   config.keep_store_hosts = options.keep_store_hosts;
   if (auto read = read_consumer_groups(options.consumer_groups, config); !read)
     return std::unexpected(in_context("--consumer-group", read.error()));
+  auto conversion = options.pull_via_pop.to_config();
+  if (!conversion) return std::unexpected(conversion.error());
+  config.pull_via_pop = std::move(*conversion);
   config.limits.connections_max = options.connections_max;
   config.limits.proxy_protocol_from = options.proxy_protocol_from;
   config.client_rate_max = options.client_rate_max;
@@ -209,6 +214,7 @@ void declare_proxy(CLI::App& command, Invocation& invocation) {
   command.add_option("--access-log-one-in", options->access_log.one_in, "log one request in N")
       ->check(CLI::Range(1, 1'000'000'000))
       ->needs(log);
+  options->pull_via_pop.add_to(command);
   declare_tls(command, *options);
   command.add_option("--stat-prefix", options->stat_prefix, "prefix of the Envoy-compatible statistics")
       ->capture_default_str();

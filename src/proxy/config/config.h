@@ -16,6 +16,7 @@
 #include "proxy/admin/admin_access.h"
 #include "proxy/config/port_range.h"
 #include "proxy/upstream/endpoints.h"
+#include "pull_via_pop/config.h"
 #include "remoting/server.h"
 #include "route_config/mesh.h"
 
@@ -40,6 +41,7 @@ struct Config {
   bool keep_store_hosts = false;               // Leaves the brokers' addresses in messages and message IDs.
   // Consumer groups that brokers know by other names than clients do: these by those. No two have the same.
   std::map<std::string, std::string, std::less<>> consumer_groups;
+  gantry::pull_via_pop::Config pull_via_pop;
   // Also listen at each port less 2, where Java clients before 4.5 send: their "VIP channel", which brokers have there.
   bool vip_channel = false;
   // Of this process: each connection is one.

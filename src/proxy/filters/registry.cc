@@ -9,6 +9,11 @@ Result<std::vector<FilterFactory>> make_filters(const FilterEnvironment& environ
   if (!config.keep_store_hosts) filters.push_back(send_back_filter(environment.clusters));
   // The filters below see the group names that the brokers use.
   if (!config.consumer_groups.empty()) filters.push_back(group_rename_filter(config));
+  if (!config.pull_via_pop.groups.empty()) {
+    filters.push_back(orderly_takeover_filter(config));
+    filters.push_back(pull_via_pop_filter(environment));
+  }
+  filters.push_back(virtual_offset_guard_filter());
   filters.push_back(producer_registration_filter());
   filters.push_back(member_list_filter());
   filters.push_back(transaction_check_filter());

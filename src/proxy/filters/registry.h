@@ -27,11 +27,14 @@ Result<std::vector<FilterFactory>> make_filters(const FilterEnvironment& environ
 FilterFactory group_rename_filter(const Config& config);
 FilterFactory member_list_filter();
 FilterFactory offset_query_filter();
+FilterFactory orderly_takeover_filter(const Config& config);
+FilterFactory pull_via_pop_filter(const FilterEnvironment& environment);
 FilterFactory producer_registration_filter();
 FilterFactory send_back_filter(const Clusters& clusters);
 FilterFactory store_host_filter(const AdvertisedAddresses& addresses);
 FilterFactory topic_deletion_filter(boost::asio::io_context& io, const Clusters& clusters);
 FilterFactory transaction_check_filter();
+FilterFactory virtual_offset_guard_filter();
 
 // The factory of a filter without per-connection state.
 inline FilterFactory shared_filter(std::shared_ptr<Filter> filter) {

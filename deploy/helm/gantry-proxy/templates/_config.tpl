@@ -40,6 +40,20 @@ routes:
 - --proxy-protocol-from={{ join "," . }}
 {{- end }}
 - --connections-max={{ int .Values.connectionsMax }}
+{{- with .Values.pullViaPop }}
+{{- range .groups }}
+- --pull-via-pop={{ . }}
+{{- end }}
+{{- if .secretName }}
+- --pull-via-pop-credentials=/etc/gantry/pull-via-pop/credentials
+{{- end }}
+{{- with .invisible }}
+- --pull-via-pop-invisible={{ . }}
+{{- end }}
+{{- with .concurrency }}
+- --pull-via-pop-concurrency={{ int . }}
+{{- end }}
+{{- end }}
 {{- if .Values.clientRate }}
 - --client-rate={{ int .Values.clientRate }}
 {{- end }}

@@ -113,6 +113,11 @@ spec:
               mountPath: /etc/gantry/admin
               readOnly: true
             {{- end }}
+            {{- if (.Values.pullViaPop).secretName }}
+            - name: pull-via-pop
+              mountPath: /etc/gantry/pull-via-pop
+              readOnly: true
+            {{- end }}
             {{- if .Values.tls.secretName }}
             - name: tls
               mountPath: /etc/gantry/tls/clients
@@ -134,6 +139,12 @@ spec:
             name: {{ include "gantry.name" . }}
         {{- with .Values.admin.tokenSecretName }}
         - name: admin-token
+          secret:
+            secretName: {{ . }}
+            defaultMode: 0440
+        {{- end }}
+        {{- with (.Values.pullViaPop).secretName }}
+        - name: pull-via-pop
           secret:
             secretName: {{ . }}
             defaultMode: 0440

@@ -1,0 +1,138 @@
+#include "proxy/filters/pull_via_pop/consumer_driver.h"
+
+#include <spdlog/spdlog.h>
+
+#include <boost/asio/post.hpp>
+#include <random>
+
+#include "proxy/protocol/responses.h"
+#include "rocketmq/identity.h"
+#include "wire/codes.h"
+#include "wire/headers/group.h"
+
+namespace gantry::proxy {
+namespace {
+
+std::int64_t alarm_clock_ms() {
+  return std::chrono::floor<std::chrono::milliseconds>(net::Alarm::Clock::now().time_since_epoch()).count();
+}
+
+std::string random_consumer_id() {
+  std::random_device random;
+  return fmt::format("{:08x}{:08x}", random(), random());
+}
+
+Result<wire::ConsumerRunningInfo> decode_status_report(const Result<wire::Command>& response) {
+  if (!response) return std::unexpected(response.error());
+  if (response->code != wire::response_code::kSuccess) return fail(Errc::unimplemented, "{}", response->remark);
+  return wire::decode_body<wire::ConsumerRunningInfo>(response->body);
+}
+
+}  // namespace
+
+ConsumerDriver::ConsumerDriver(boost::asio::io_context& io, FilterContext context, Identity identity,
+                               pull_via_pop::Settings settings)
+    : io_(io),
+      context_(std::move(context)),
+      identity_(std::move(identity)),
+      consumer_(identity_.group, random_consumer_id(), settings),
+      alarm_(io, [this] { schedule(); }) {}
+
+std::int64_t ConsumerDriver::committed_offset(const wire::MessageQueue& queue) const {
+  return consumer_.committed_offset(queue, rocketmq::unix_now_ms());
+}
+
+void ConsumerDriver::on_heartbeat(const std::string& client_id, const wire::ConsumerData& data) {
+  client_id_ = client_id;
+  consumer_.profile().apply(data);
+  schedule();
+}
+
+void ConsumerDriver::on_pull(const wire::MessageQueue& queue, wire::PullMessageRequestHeader header,
+                             remoting::Reply reply) {
+  pulls_.emplace(++last_pull_, std::move(reply));
+  consumer_.on_pull(last_pull_, queue, std::move(header), alarm_clock_ms());
+  schedule();
+}
+
+void ConsumerDriver::on_commit(const wire::MessageQueue& queue, std::int64_t offset) {
+  consumer_.on_commit(queue, offset, alarm_clock_ms());
+  schedule();
+}
+
+void ConsumerDriver::close() {
+  consumer_.close();
+  advance();
+}
+
+// Batches the events of one loop turn. It also keeps a response that arrives inside call() from re-entering advance().
+void ConsumerDriver::schedule() {
+  if (std::exchange(is_scheduled_, true)) return;
+  boost::asio::post(io_, [self = shared_from_this()] {
+    self->is_scheduled_ = false;
+    self->advance();
+  });
+}
+
+void ConsumerDriver::advance() {
+  pull_via_pop::Actions actions = consumer_.advance(alarm_clock_ms());
+  for (auto& response : actions.responses) respond(std::move(response));
+  for (auto& pop : actions.pops) {
+    // With access control, Apache's broker reads bornTime before it has replaced a 0 with its own time.
+    if (identity_.signer) pop.command.fields.set("bornTime", std::to_string(rocketmq::unix_now_ms()));
+    call(std::move(pop.command), pop.queue.broker_name, [this, queue = pop.queue](wire::Command&& response) {
+      consumer_.on_pop_response(queue, response, alarm_clock_ms());
+    });
+  }
+  for (auto& request : actions.lease_requests) {
+    call(std::move(request.command), request.broker, [this, id = request.id](wire::Command&& response) {
+      if (response.code != wire::response_code::kSuccess)
+        warn(fmt::format("cannot acknowledge or renew a message, so it may be delivered again: {}", response.remark));
+      consumer_.on_lease_response(id, response, alarm_clock_ms());
+    });
+  }
+  if (actions.request_report) request_report();
+  if (actions.wake_at_ms != pull_via_pop::kNever)
+    alarm_.ring_at(net::Alarm::Clock::time_point(std::chrono::milliseconds(actions.wake_at_ms)));
+}
+
+void ConsumerDriver::respond(pull_via_pop::PullResponse&& response) {
+  remoting::Reply reply = std::move(pulls_.extract(response.id).mapped());
+  if (!response.error.empty()) {
+    warn(response.error);
+    return reply.send(response.code, response.error);
+  }
+  wire::Command command = empty_pull_response(response.next_offset, {});
+  command.code = response.code;
+  command.body = std::move(response.records);
+  reply.send(std::move(command));
+}
+
+// Keeps this object alive until `on_response` has run.
+void ConsumerDriver::call(wire::Command request, const std::string& broker, FilterContext::OnResponse on_response) {
+  if (identity_.signer) wire::sign(request, *identity_.signer);
+  context_.call(std::move(request), broker,
+                [self = shared_from_this(), on_response = std::move(on_response)](wire::Command&& response) mutable {
+                  on_response(std::move(response));
+                  self->schedule();
+                });
+}
+
+void ConsumerDriver::request_report() {
+  constexpr std::chrono::seconds kTimeout{3};
+  const wire::GetConsumerRunningInfoRequestHeader header{identity_.client_group, client_id_};
+  context_.client()->send_request(wire::make_request(wire::request_code::kGetConsumerRunningInfo, header), kTimeout,
+                                  [weak = weak_from_this()](Result<wire::Command>&& response) {
+                                    const auto self = weak.lock();
+                                    if (!self) return;
+                                    self->consumer_.on_report(decode_status_report(response), alarm_clock_ms());
+                                    self->schedule();
+                                  });
+}
+
+void ConsumerDriver::warn(std::string_view problem) {
+  if (context_.client()->is_open() && log_limit_.admit())
+    spdlog::warn("proxy: {} in group {}: {:?}", context_.client()->address(), identity_.group, problem);
+}
+
+}  // namespace gantry::proxy

@@ -1,0 +1,55 @@
+// Connects a pull_via_pop::Consumer to the clock, the client and the brokers. After close(), its requests in flight
+// keep it alive. If the last of them fails, the message is redelivered after its invisible time.
+#pragma once
+
+#include <memory>
+#include <string>
+#include <unordered_map>
+
+#include "net/alarm.h"
+#include "net/log_limit.h"
+#include "proxy/filters/filter.h"
+#include "pull_via_pop/consumer.h"
+
+namespace gantry::proxy {
+
+class ConsumerDriver : public std::enable_shared_from_this<ConsumerDriver> {
+ public:
+  struct Identity {
+    std::string group;
+    std::string client_group;  // Differs if --consumer-group renames it.
+    pull_via_pop::Signer signer;
+  };
+  ConsumerDriver(boost::asio::io_context& io, FilterContext context, Identity identity,
+                 pull_via_pop::Settings settings);
+
+  const pull_via_pop::Signer& signer() const { return identity_.signer; }
+  pull_via_pop::ClientProfile& profile() { return consumer_.profile(); }
+  std::int64_t committed_offset(const wire::MessageQueue& queue) const;
+
+  void on_heartbeat(const std::string& client_id, const wire::ConsumerData& data);
+  void on_pull(const wire::MessageQueue& queue, wire::PullMessageRequestHeader header, remoting::Reply reply);
+  void on_commit(const wire::MessageQueue& queue, std::int64_t offset);
+  void close();
+
+ private:
+  void schedule();
+  void advance();
+  void respond(pull_via_pop::PullResponse&& response);
+  void call(wire::Command request, const std::string& broker, FilterContext::OnResponse on_response);
+  void request_report();
+  void warn(std::string_view problem);
+
+  boost::asio::io_context& io_;
+  const FilterContext context_;
+  const Identity identity_;
+  std::string client_id_ = "unknown";  // Until the first heartbeat. Java reports its status under any id.
+  pull_via_pop::Consumer consumer_;
+  std::unordered_map<pull_via_pop::PullId, remoting::Reply> pulls_;
+  pull_via_pop::PullId last_pull_ = 0;
+  net::Alarm alarm_;
+  net::LogLimit log_limit_{std::chrono::seconds(10)};
+  bool is_scheduled_ = false;
+};
+
+}  // namespace gantry::proxy

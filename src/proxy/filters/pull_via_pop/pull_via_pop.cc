@@ -1,0 +1,263 @@
+// Applies --pull-via-pop. Each consumer of a listed group is told that it is the only member, so it pulls every queue.
+// Its pulls and commits go to a ConsumerDriver. Heartbeats and send-backs reach the brokers unchanged, and so do the
+// requests of broadcasting consumers and of tools that are not members.
+#include <spdlog/spdlog.h>
+
+#include <algorithm>
+#include <map>
+#include <set>
+
+#include "base/parse_number.h"
+#include "net/spawn.h"
+#include "proxy/discovery/topic_brokers.h"
+#include "proxy/filters/pull_via_pop/consumer_driver.h"
+#include "proxy/filters/registry.h"
+#include "proxy/protocol/responses.h"
+#include "proxy/upstream/introduction.h"
+#include "pull_via_pop/virtual_offset.h"
+#include "wire/bodies/queue_lock.h"
+#include "wire/codes.h"
+#include "wire/headers/offset.h"
+
+namespace gantry::proxy {
+
+namespace code = wire::request_code;
+namespace rc = wire::response_code;
+
+namespace {
+
+class PullViaPopFilter final : public Filter, public std::enable_shared_from_this<PullViaPopFilter> {
+ public:
+  PullViaPopFilter(FilterContext context, const FilterEnvironment& environment)
+      : context_(std::move(context)), environment_(environment), config_(environment.config.pull_via_pop) {}
+
+  FilterStatus on_request(ActiveRequest& request) override {
+    switch (request.command.code) {
+      case code::kPullMessage:
+      case code::kLitePullMessage:
+      case code::kQueryConsumerOffset:
+      case code::kUpdateConsumerOffset: return on_queue_request(request);
+      case code::kGetConsumerListByGroup: return on_member_list(request);
+      case code::kLockBatchMq: on_lock(request); break;
+      case code::kHeartBeat: on_heartbeat(request.command); break;
+      case code::kUnregisterClient: on_unregister(request.command); break;
+      default: break;
+    }
+    return FilterStatus::next;
+  }
+
+  // An offset reset takes effect on the broker. The client must keep its virtual offsets.
+  FilterStatus on_broker_request(remoting::Request& request, std::string_view /*broker*/) override {
+    if (request.command.code != code::kResetConsumerClientOffset) return FilterStatus::next;
+    const Member* member = find_member(request.command.fields.get("group"));
+    if (member == nullptr || !member->driver) return FilterStatus::next;
+    request.reply.send(rc::kSuccess);
+    return FilterStatus::stop;
+  }
+
+  void on_close() override {
+    for (auto& [group, member] : members_) leave(member);
+  }
+
+ private:
+  struct Member {
+    std::string group;
+    std::optional<wire::ConsumerData> heartbeat;
+    std::shared_ptr<ConsumerDriver> driver;
+    std::set<std::string> queried_early;  // Queues whose real offset the client read before its first heartbeat.
+    bool locks_queues = false;
+    bool has_left = false;
+  };
+
+  // Null unless the group is converted.
+  Member* find_member(std::string_view group) {
+    const auto listed = config_.groups.find(group);
+    if (listed == config_.groups.end()) return nullptr;
+    const auto [entry, is_new] = members_.try_emplace(*listed);
+    Member& member = entry->second;
+    if (is_new) member.group = group;
+    return member.heartbeat && member.heartbeat->message_model == wire::kBroadcasting ? nullptr : &member;
+  }
+
+  void on_heartbeat(const wire::Command& request) {
+    auto heartbeat = read_heartbeat(request.body);
+    if (!heartbeat) return;
+    client_id_ = std::move(heartbeat->client_id);
+    for (wire::ConsumerData& data : heartbeat->consumer_data_set) {
+      Member* member = find_member(data.group_name);
+      if (member == nullptr) continue;
+      if (member->driver) member->driver->on_heartbeat(client_id_, data);
+      if (!member->heartbeat || !heartbeat->without_sub) member->heartbeat = std::move(data);
+      member->has_left = false;
+    }
+  }
+
+  void on_unregister(const wire::Command& request) {
+    const auto found = members_.find(request.fields.get("consumerGroup"));
+    if (found != members_.end()) leave(found->second);
+  }
+
+  static void leave(Member& member) {
+    member.heartbeat.reset();
+    member.locks_queues = false;
+    member.has_left = true;
+    if (const auto driver = std::exchange(member.driver, nullptr)) driver->close();
+  }
+
+  FilterStatus on_member_list(ActiveRequest& request) {
+    const Member* member = find_member(request.command.fields.get("consumerGroup"));
+    if (member == nullptr) return FilterStatus::next;
+    remoting::Reply reply = context_.take(request).reply;
+    if (member->heartbeat) {
+      respond_with_body(reply, wire::encode_body(wire::GetConsumerListByGroupResponseBody{{client_id_}}));
+    } else {
+      reply.send(rc::kSystemError, fmt::format("group {} is served by POP; send a heartbeat first", member->group));
+    }
+    return FilterStatus::stop;
+  }
+
+  // Orderly POP does the locking, so every lock is granted. The request still goes to the broker, which dead-letters
+  // an orderly consumer's failed messages only while the group holds a lock.
+  void on_lock(ActiveRequest& request) {
+    auto lock = wire::decode_body<wire::LockBatchRequestBody>(request.command.body);
+    Member* member = lock ? find_member(lock->consumer_group) : nullptr;
+    if (member == nullptr || (!member->heartbeat && !member->driver)) return;
+    member->locks_queues = true;
+    on_response(request, [granted = wire::LockBatchResponseBody{std::move(lock->mq_set)}](wire::Command& response) {
+      if (response.code == rc::kSuccess) response.body = wire::encode_body(granted);
+    });
+  }
+
+  // The offset that a pull or a commit states.
+  static std::int64_t offset_of(const wire::Command& request) {
+    const char* field = request.code == code::kUpdateConsumerOffset ? "commitOffset" : "queueOffset";
+    return parse_number<std::int64_t>(request.fields.get(field)).value_or(-1);
+  }
+
+  static std::string queue_key(const ActiveRequest& request) {
+    const wire::Fields& fields = request.command.fields;
+    return fmt::format("{:.10} {:.255} {:.255}", fields.get("queueId"), request.topic(), fields.get("bname"));
+  }
+
+  FilterStatus on_queue_request(ActiveRequest& request) {
+    Member* member = find_member(request.command.fields.get("consumerGroup"));
+    if (member == nullptr) return FilterStatus::next;
+    // After a reconnect, a consumer is recognised by its virtual offsets until it sends a heartbeat.
+    if (!member->heartbeat && !member->driver && !pull_via_pop::is_virtual(offset_of(request.command))) {
+      const bool has_room = member->queried_early.size() < pull_via_pop::Consumer::kQueuesMax;
+      if (request.command.code == code::kQueryConsumerOffset && has_room)
+        member->queried_early.insert(queue_key(request));
+      return FilterStatus::next;
+    }
+    if (!request.broker) request.broker = only_cached_broker(request.topic());
+    ActiveRequest taken = context_.take(request);
+    if (taken.broker) {
+      serve(*member, taken);
+    } else {
+      net::spawn(environment_.io, "a broker lookup", look_up_and_serve(shared_from_this(), member, std::move(taken)));
+    }
+    return FilterStatus::stop;
+  }
+
+  // Receipts need the broker's name, which Go and old Java clients do not send.
+  std::optional<std::string> only_cached_broker(std::string_view topic) const {
+    std::optional<std::string> name;
+    const bool has_several = environment_.clusters.any_broker_of(
+        topic, [&](const Cluster&, const auto& broker) { return std::exchange(name, broker.broker_name).has_value(); });
+    return has_several ? std::nullopt : name;
+  }
+
+  static boost::asio::awaitable<void> look_up_and_serve(std::shared_ptr<PullViaPopFilter> self, Member* member,
+                                                        ActiveRequest request) {
+    const std::string topic(request.topic());
+    const auto deadline = std::chrono::steady_clock::now() + kDiscoveryTimeout;
+    const TopicBrokers brokers = co_await brokers_of(topic, self->environment_.clusters.all(), true, deadline);
+    if (brokers.all.size() == 1) {
+      request.broker = brokers.all.front().name;
+      self->serve(*member, request);
+    } else if (brokers.all.empty()) {
+      self->reject(request, rc::kServiceNotAvailable, fmt::format("no known broker has topic {}", topic));
+    } else {
+      self->reject(request, rc::kVersionNotSupported,
+                   fmt::format("the request does not say which broker of topic {} it is for; give each broker its own "
+                               "port with --broker-port",
+                               topic));
+    }
+  }
+
+  void serve(Member& member, ActiveRequest& request) {
+    if (member.has_left) return request.reply.send(rc::kConsumerNotOnline, "the consumer has left its group");
+    auto signer = config_.users.authenticate(request.command);
+    if (!signer)
+      return reject(request, rc::kNoPermission, fmt::format("group {}: {}", member.group, signer.error().message));
+    const auto queue_id = parse_number<std::int32_t>(request.command.fields.get("queueId"));
+    if (!queue_id || *queue_id < 0 || request.topic().size() > kNameBytesMax || request.broker->size() > kNameBytesMax)
+      return reject(request, rc::kInvalidParameter, "the request's topic, broker name or queueId is invalid");
+
+    const wire::MessageQueue queue{*request.broker, *queue_id, std::string(request.topic())};
+    ConsumerDriver& driver = driver_of(member, std::move(*signer));
+    const std::int64_t offset = offset_of(request.command);
+    if (request.command.code == code::kQueryConsumerOffset) {
+      wire::Command response = request.reply.response(rc::kSuccess);
+      wire::encode_header(wire::QueryConsumerOffsetResponseHeader{driver.committed_offset(queue)}, response.fields);
+      request.reply.send(std::move(response));
+    } else if (!pull_via_pop::is_virtual(offset)) {
+      // A consumer that started before its conversion adopts a virtual offset. Push consumers cannot seek at all.
+      const bool is_pull = request.command.code != code::kUpdateConsumerOffset;
+      if (is_pull && (driver.profile().is_push || member.queried_early.erase(queue_key(request)) > 0))
+        return request.reply.send(empty_pull_response(driver.committed_offset(queue), {}));
+      reject(request, rc::kIllegalOperation, pull_via_pop::seek_error(member.group, offset));
+    } else if (request.command.code == code::kUpdateConsumerOffset) {
+      driver.on_commit(queue, offset);
+      request.reply.send(rc::kSuccess);
+    } else if (auto header = wire::decode_header<wire::PullMessageRequestHeader>(request.command.fields)) {
+      driver.on_pull(queue, std::move(*header), std::move(request.reply));
+    } else {
+      request.reply.fail(header.error());
+    }
+  }
+
+  // A driver serves one user, so nobody receives or acknowledges messages with another user's permissions.
+  ConsumerDriver& driver_of(Member& member, pull_via_pop::Signer signer) {
+    const auto user = [](const pull_via_pop::Signer& keys) {
+      return keys ? std::pair(keys->access_key, keys->security_token) : std::pair<std::string, std::string>();
+    };
+    if (member.driver && user(member.driver->signer()) != user(signer)) std::exchange(member.driver, nullptr)->close();
+    if (!member.driver) {
+      ConsumerDriver::Identity identity{member.group, member.group, std::move(signer)};
+      for (const auto& [client_group, broker_group] : environment_.config.consumer_groups) {
+        if (broker_group == member.group) identity.client_group = client_group;
+      }
+      member.driver =
+          std::make_shared<ConsumerDriver>(environment_.io, context_, std::move(identity), config_.settings);
+      if (member.heartbeat) member.driver->on_heartbeat(client_id_, *member.heartbeat);
+    }
+    if (member.locks_queues) member.driver->profile().is_orderly = true;
+    return *member.driver;
+  }
+
+  // Also logs, because clients retry these errors without telling the application.
+  void reject(ActiveRequest& request, std::int32_t response_code, const std::string& reason) {
+    if (log_limit_.admit()) spdlog::warn("proxy: {}: {:?}", request.from->address(), reason);
+    request.reply.send(response_code, reason);
+  }
+
+  static constexpr std::size_t kNameBytesMax = 512;
+
+  const FilterContext context_;
+  const FilterEnvironment environment_;
+  const pull_via_pop::Config& config_;
+  std::string client_id_;
+  std::map<std::string, Member, std::less<>> members_;  // By group. Entries are never removed.
+  net::LogLimit log_limit_{std::chrono::seconds(10)};
+};
+
+}  // namespace
+
+FilterFactory pull_via_pop_filter(const FilterEnvironment& environment) {
+  return [environment](FilterContext context) {
+    return std::make_shared<PullViaPopFilter>(std::move(context), environment);
+  };
+}
+
+}  // namespace gantry::proxy
