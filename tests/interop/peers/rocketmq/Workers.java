@@ -1,0 +1,120 @@
+import java.time.Instant;
+import java.time.temporal.ChronoUnit;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import org.apache.rocketmq.acl.common.AclClientRPCHook;
+import org.apache.rocketmq.acl.common.SessionCredentials;
+import org.apache.rocketmq.client.consumer.DefaultLitePullConsumer;
+import org.apache.rocketmq.client.consumer.DefaultMQPushConsumer;
+import org.apache.rocketmq.client.consumer.MessageSelector;
+import org.apache.rocketmq.client.consumer.listener.ConsumeConcurrentlyStatus;
+import org.apache.rocketmq.client.consumer.listener.ConsumeOrderlyStatus;
+import org.apache.rocketmq.client.consumer.listener.MessageListenerConcurrently;
+import org.apache.rocketmq.client.consumer.listener.MessageListenerOrderly;
+import org.apache.rocketmq.common.message.MessageExt;
+import org.apache.rocketmq.common.message.MessageQueue;
+import org.apache.rocketmq.remoting.RPCHook;
+
+/** Stock consumers that log the start and end of each message. support/workers.py describes the options. */
+public final class Workers {
+    private static final Map<String, String> OPTIONS = new HashMap<>();
+
+    public static void main(String[] arguments) throws Exception {
+        for (String argument : arguments) {
+            String[] pair = argument.substring(1).split("=", 2);
+            OPTIONS.put(pair[0], pair[1]);
+        }
+        List<Runnable> shutdowns = new ArrayList<>();
+        for (int i = 0; i < number("consumers", 1); i++) {
+            shutdowns.add(isMode("lite") || isMode("seek") ? startLite(i) : startPush(i));
+        }
+        shutdowns.forEach(shutdown -> Runtime.getRuntime().addShutdownHook(new Thread(shutdown)));
+        System.out.println("ready");
+    }
+
+    private static Runnable startPush(int index) throws Exception {
+        DefaultMQPushConsumer consumer = new DefaultMQPushConsumer(signer());
+        consumer.setConsumerGroup(OPTIONS.get("group"));
+        consumer.setNamesrvAddr(OPTIONS.get("namesrv"));
+        consumer.setConsumeThreadMin(number("threads", consumer.getConsumeThreadMin()));
+        consumer.setMaxReconsumeTimes(number("retries", consumer.getMaxReconsumeTimes()));
+        consumer.subscribe(OPTIONS.get("topic"), selector());
+        if (isMode("pop")) {
+            // Reflection lets this file compile against RocketMQ 4.
+            consumer.getClass().getMethod("setClientRebalance", boolean.class).invoke(consumer, false);
+        }
+        if (isMode("orderly")) {
+            consumer.registerMessageListener((MessageListenerOrderly) (messages, context) ->
+                process(index, messages.get(0))
+                    ? ConsumeOrderlyStatus.SUCCESS : ConsumeOrderlyStatus.SUSPEND_CURRENT_QUEUE_A_MOMENT);
+        } else {
+            consumer.registerMessageListener((MessageListenerConcurrently) (messages, context) -> {
+                context.setDelayLevelWhenNextConsume(1);
+                return process(index, messages.get(0))
+                    ? ConsumeConcurrentlyStatus.CONSUME_SUCCESS : ConsumeConcurrentlyStatus.RECONSUME_LATER;
+            });
+        }
+        consumer.start();
+        return consumer::shutdown;
+    }
+
+    private static Runnable startLite(int index) throws Exception {
+        DefaultLitePullConsumer consumer = new DefaultLitePullConsumer(OPTIONS.get("group"), signer());
+        consumer.setNamesrvAddr(OPTIONS.get("namesrv"));
+        consumer.subscribe(OPTIONS.get("topic"), selector());
+        consumer.start();
+        while (isMode("seek") && consumer.poll().isEmpty()) {
+            System.out.println("waiting for the first message");
+        }
+        if (isMode("seek")) {
+            for (MessageQueue queue : consumer.fetchMessageQueues(OPTIONS.get("topic"))) {
+                consumer.seek(queue, 0);
+            }
+        }
+        new Thread(() -> {
+            while (consumer.isRunning()) {
+                consumer.poll().forEach(message -> process(index, message));
+            }
+        }).start();
+        return consumer::shutdown;
+    }
+
+    private static boolean process(int index, MessageExt message) {
+        log("start", index, message);
+        int workMs = number("work_ms", 0);
+        try {
+            Thread.sleep(index == 0 ? number("first_work_ms", workMs) : workMs);
+        } catch (InterruptedException e) {
+            return false;
+        }
+        boolean succeeded = !message.getKeys().equals(OPTIONS.get("fail"));
+        log(succeeded ? "done" : "failed", index, message);
+        return succeeded;
+    }
+
+    private static void log(String kind, int index, MessageExt message) {
+        System.out.println("event " + kind + " " + ProcessHandle.current().pid() + "/" + index + " "
+            + message.getKeys() + " " + message.getTopic() + " " + message.getReconsumeTimes() + " "
+            + message.getBornTimestamp() + " " + ChronoUnit.MICROS.between(Instant.EPOCH, Instant.now()));
+    }
+
+    private static MessageSelector selector() {
+        return OPTIONS.containsKey("sql")
+            ? MessageSelector.bySql(OPTIONS.get("sql")) : MessageSelector.byTag(OPTIONS.getOrDefault("tag", "*"));
+    }
+
+    private static RPCHook signer() {
+        String[] keys = OPTIONS.getOrDefault("user", "").split(":");
+        return keys.length == 2 ? new AclClientRPCHook(new SessionCredentials(keys[0], keys[1])) : null;
+    }
+
+    private static boolean isMode(String mode) {
+        return mode.equals(OPTIONS.get("mode"));
+    }
+
+    private static int number(String name, int fallback) {
+        return OPTIONS.containsKey(name) ? Integer.parseInt(OPTIONS.get(name)) : fallback;
+    }
+}

@@ -1,0 +1,13 @@
+"""Parametrizes a test by broker and client."""
+
+import pytest
+
+
+def peers(*quick, clients=("java", "go")):
+    """Every combination. Those not listed in `quick`, as "broker-client", are marked long."""
+    cases = [
+        pytest.param(broker, client, marks=() if f"{broker}-{client}" in quick else pytest.mark.long)
+        for broker in ("apache", "embedded")
+        for client in clients
+    ]
+    return pytest.mark.parametrize(("broker", "client"), cases)

@@ -1,0 +1,72 @@
+"""Converted consumers on brokers with access control."""
+
+import pytest
+from support import wire
+
+from .matrix import peers
+
+pytestmark = pytest.mark.seconds(240)
+ADMIN = ("rocketmq", "12345678")
+
+
+@pytest.fixture
+def group(request, new_group, broker):
+    server = request.getfixturevalue("java_acl_server" if broker == "apache" else "gantry_acl_server")
+    return new_group(server, queues=1, admin=ADMIN)
+
+
+def proxy_with_users(group, *users):
+    file = group.directory / "users"
+    file.write_text("".join(f"{access_key}:{secret_key}\n" for access_key, secret_key in users))
+    return group.proxy("--pull-via-pop-credentials", file, "--pull-via-pop-invisible=6s")
+
+
+def pull(group, proxy, user):
+    fields = {"consumerGroup": group.name, "topic": group.topic, "queueId": "0", "queueOffset": str(2**60)}
+    fields |= {"maxMsgNums": "1", "sysFlag": "6", "subscription": "*", "subVersion": "0", "commitOffset": "0"}
+    return wire.call(proxy.address, 11, {**fields, "suspendTimeoutMillis": "15000"}, timeout_s=20, credentials=user)
+
+
+def redeliver_and_dead_letter(group, client, proxy, user):
+    """Makes the proxy send every kind of request, on the topic and on both retry topics."""
+    group.send(5)
+    stuck = group.start(client, proxy.address, user=":".join(user), work_ms=600_000)
+    group.wait(lambda: len(group.history.of("start")) >= 5, "delivery")
+    stuck.kill()
+    group.start(client, proxy.address, user=":".join(user), fail="m-3", retries=2)
+    group.drain(group.sent - {"m-3"})
+    group.wait(group.dead_letters, "dead letter")
+
+
+@peers("embedded-go")
+def test_the_proxy_signs_as_the_consumers_user(group, client):
+    redeliver_and_dead_letter(group, client, proxy_with_users(group, ADMIN), ADMIN)
+
+
+@peers("embedded-raw", clients=["raw"])
+def test_unverified_requests_get_no_messages(group):
+    group.send(1)
+    assert "--pull-via-pop-credentials FILE" in pull(group, group.proxy(), ADMIN).remark
+    proxy = proxy_with_users(group, ADMIN)
+    assert "signature" in pull(group, proxy, (ADMIN[0], "mistyped")).remark
+    assert "is not in the proxy's" in pull(group, proxy, ("unlisted", "secret")).remark
+    assert not pull(group, proxy, None).body
+    assert group.committed() == 0
+
+
+@pytest.mark.long
+@pytest.mark.parametrize(("broker", "client"), [("apache", "java")])
+def test_the_broker_still_applies_each_users_permissions(group, client):
+    allowed, denied = (f"allowed-{group.name}", "secret-1"), (f"denied-{group.name}", "secret-2")
+    for name, password in (allowed, denied):
+        user = {"username": name, "password": password, "userType": "Normal"}
+        assert group.request(3001, user, username=name).code == 0
+    resources = (f"Topic:{group.topic}", f"Group:{group.name}")
+    entries = [{"resource": resource, "actions": ["Sub"], "decision": "Allow"} for resource in resources]
+    subject = f"User:{allowed[0]}"
+    assert group.request(3006, {"subject": subject, "policies": [{"entries": entries}]}, subject=subject).code == 0
+
+    proxy = proxy_with_users(group, allowed, denied)
+    assert "no permission" in pull(group, proxy, denied).remark
+    redeliver_and_dead_letter(group, client, proxy, allowed)
+    assert "cannot acknowledge" not in proxy.tail()

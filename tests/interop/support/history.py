@@ -1,0 +1,51 @@
+"""Checks what consumers logged. A message's key is SEQUENCE-NUMBER; each sequence is sent in order to one queue."""
+
+import collections
+import dataclasses
+
+
+@dataclasses.dataclass(frozen=True)
+class Event:
+    kind: str  # start, done or failed
+    consumer: str
+    key: str
+    topic: str
+    attempt: int
+    sent_ms: int
+    time_us: int
+
+
+class History:
+    def __init__(self):
+        self.events = []
+        self.done = set()
+
+    def read(self, line):
+        if line.startswith("event ") and line.endswith("\n"):
+            _, kind, consumer, key, topic, *numbers = line.split()
+            self.events.append(Event(kind, consumer, key, topic, *map(int, numbers)))
+            if kind == "done":
+                self.done.add(key)
+
+    def of(self, kind):
+        return sorted((event for event in self.events if event.kind == kind), key=lambda event: event.time_us)
+
+    def shares(self):
+        return collections.Counter(event.consumer for event in self.of("done"))
+
+    def repeats(self):
+        starts = self.of("start")
+        return len(starts) - len({event.key for event in starts})
+
+    def order_violations(self, sent, dead_letters=()):
+        """Lists the lost messages, and those that started before their predecessor was done or dead-lettered."""
+        settled_us = {event.key: event.time_us for event in self.of("failed") if event.key in dead_letters}
+        for event in self.of("done"):
+            settled_us.setdefault(event.key, event.time_us)
+        violations = [f"{key} was lost" for key in sent if key not in settled_us]
+        for event in self.of("start"):
+            sequence, number = event.key.rsplit("-", 1)
+            predecessor = f"{sequence}-{int(number) - 1}"
+            if predecessor in sent and settled_us.get(predecessor, float("inf")) > event.time_us:
+                violations.append(f"{event.consumer} started {event.key} before {predecessor} was done")
+        return violations

@@ -1,0 +1,126 @@
+"""A topic and a consumer group with their proxies and stock consumers, for tests and benchmarks of --pull-via-pop."""
+
+import contextlib
+import functools
+import json
+import subprocess
+import uuid
+
+from . import gantry, golang, java, ports, wire
+from .history import History
+from .process import Process
+
+JAVA_SOURCE = golang.HERE.parent / "rocketmq" / "Workers.java"
+
+
+@functools.cache
+def go_program():
+    program = gantry.ROOT / "build" / "go-workers"
+    command = ["go", "build", "-trimpath", "-buildvcs=false", "-mod=readonly", "-o", program, "./workers"]
+    subprocess.run(command, cwd=golang.HERE, check=True, timeout=300)
+    return program
+
+
+class Proxy(gantry.Proxy):
+    """A proxy that can take over the address of a stopped one."""
+
+    def __init__(self, namesrv, options, address):
+        self.address = address or f"127.0.0.1:{ports.free(1)}"
+        self._command = [gantry.path(), "proxy", "--namesrv", namesrv, "--listen", self.address, *options]
+        self.start()
+
+    @property
+    def pid(self):
+        return self._process.pid
+
+
+class Group(contextlib.ExitStack):
+    """`server` has the addresses `namesrv` and `broker`. `admin` is a pair of ACL keys. Exiting stops all processes."""
+
+    def __init__(self, server, directory, queues=2, admin=None):
+        super().__init__()
+        self.server, self.directory, self.queues, self.admin = server, directory, queues, admin
+        self.name, self.topic = (f"{stem}-{uuid.uuid4().hex[:8]}" for stem in ("group", "topic"))
+        self.history = History()
+        self.sent = set()
+        self._processes = []
+        # Clients would otherwise take up to 50 s to discover the retry topic.
+        self._create_topic(f"%RETRY%{self.name}", 1)
+        self._create_topic(self.topic, queues)
+
+    def _create_topic(self, topic, queues):
+        self.command("topic", "create", topic, "--queues", queues)
+        self.wait(lambda: wire.call(self.server.namesrv, 105, {"topic": topic}).code == 0, f"route of {topic}")
+
+    def command(self, *arguments, **options):
+        keys = ["--access-key", self.admin[0], "--secret-key", self.admin[1]] if self.admin else []
+        return gantry.command(*arguments, "--namesrv", self.server.namesrv, *keys, **options)
+
+    def request(self, code, body=None, **fields):
+        encoded = json.dumps(body).encode() if body else b""
+        fields = {name: str(value) for name, value in fields.items()}
+        return wire.call(self.server.broker, code, fields, encoded, credentials=self.admin)
+
+    def send(self, count, sequence="m", *options, ordered=False):
+        options += ("--sharding-key", sequence) if ordered else ()
+        self.command("send", "-t", self.topic, "-c", count, "--key", sequence + "-{n}", *options, timeout_s=120)
+        keys = {f"{sequence}-{number}" for number in range(count)}
+        self.sent |= keys
+        return keys
+
+    def proxy(self, *options, convert=True, address=None):
+        options += ("--pull-via-pop", self.name) if convert else ()
+        proxy = Proxy(self.server.namesrv, options, address)
+        self.callback(proxy.kill)
+        self._processes.append(proxy)
+        return proxy
+
+    def start(self, client, address, **options):
+        """Starts consumers. `client` is go, java or a Java client's version.
+
+        Both take mode (push, orderly), tag, work_ms, retries, user and fail (the key of a message that always fails).
+        Go adds the mode broadcast. Java adds the modes lite, seek and pop, and the options sql, threads, consumers (in
+        one JVM) and first_work_ms (of the first of those)."""
+        options = {"namesrv": address, "topic": self.topic, "group": self.name, **options}
+        arguments = [f"-{name}={value}" for name, value in options.items()]
+        home = self.directory / f"{self.name}-{len(self._processes)}"
+        if client == "go":
+            process = Process([go_program(), *arguments], env={"HOME": str(home)}, on_line=self.history.read)
+        else:
+            version = None if client == "java" else client
+            process = java.program(JAVA_SOURCE, home, *arguments, version=version, on_line=self.history.read)
+        self.callback(process.kill)
+        self._processes.append(process)
+        process.wait_for(lambda _: "ready" in process.out, 90, "start of the consumers")
+        return process
+
+    def wait(self, condition, what, timeout_s=70):
+        try:
+            return wire.wait_until(condition, timeout_s, what)
+        except AssertionError as error:
+            logs = "\n".join(process.tail() for process in self._processes)
+            raise AssertionError(f"{error}; {len(self.history.done)} of {len(self.sent)} done\n{logs}") from None
+
+    def drain(self, keys=None, timeout_s=70):
+        self.wait(lambda: (keys or self.sent) <= self.history.done, "consumption of every message", timeout_s)
+
+    def warm_up(self, consumers):
+        """Sends messages until so many consumers have processed one, then clears the events."""
+
+        def all_active():
+            self.drain(self.send(2 * consumers, f"warm{len(self.sent)}"))
+            return len(self.history.shares()) >= consumers
+
+        self.wait(all_active, f"{consumers} active consumers")
+        self.history.events.clear()
+
+    def committed(self):
+        """The sum of the group's offsets on the broker."""
+        responses = (self.request(14, consumerGroup=self.name, topic=self.topic, queueId=q) for q in range(self.queues))
+        return sum(int(response.fields.get("offset", 0)) for response in responses)
+
+    def dead_letters(self):
+        return int(self.request(30, topic=f"%DLQ%{self.name}", queueId=0).fields.get("offset", 0))
+
+    def redeliveries(self):
+        return int(self.request(30, topic=f"%RETRY%{self.name}_{self.topic}", queueId=0).fields.get("offset", 0))
