@@ -7,13 +7,16 @@ PREFIX ?= /usr/local
 PRESETS := release debug asan asan-ubsan tsan
 
 .PHONY: help run run-kafka run-mesh test test-unit e2e check-all build $(PRESETS) portable bench fuzz chaos sim coverage format \
-        lint dist image deb install setup clean
+        run-pop lint dist image deb install setup clean
 
 help:  ## this list
 	@sed -nE 's/^([a-z][a-z -]*):.*## (.*)/  make \1\t\2/p' $(MAKEFILE_LIST) | expand -t 20
 
 run: build  ## build and run the RocketMQ demo: gantry up -f examples/orders.yaml
 	@exec build/$(PRESET)/gantry up -f examples/orders.yaml $(ARGS)
+
+run-pop: build  ## build and run the demo that scales a pull consumer past its queue count
+	@GANTRY=$(CURDIR)/build/$(PRESET)/gantry exec examples/pull-via-pop/run $(ARGS)
 
 run-kafka: build  ## build and run the Kafka Streams demo
 	@tools/setup kafka
@@ -56,6 +59,7 @@ bench: release  ## measurements beside the Java broker; results: bench/README.md
 	@bench/exporter
 	@bench/scaler
 	@bench/proxy
+	@bench/pull_via_pop
 	@bench/xds
 	@bench/controller --seconds 2
 	@bench/activation || echo "no Kubernetes and KEDA here to measure activation with: see tests/e2e/README.md"
