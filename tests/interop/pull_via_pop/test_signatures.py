@@ -61,7 +61,7 @@ def test_the_broker_still_applies_each_users_permissions(group, client):
     for name, password in (allowed, denied):
         user = {"username": name, "password": password, "userType": "Normal"}
         assert group.request(3001, user, username=name).code == 0
-    resources = (f"Topic:{group.topic}", f"Group:{group.name}")
+    resources = (f"Topic:{group.topic}", f"Group:{group.name}", f"Group:{group.name}_{group.topic}")
     entries = [{"resource": resource, "actions": ["Sub"], "decision": "Allow"} for resource in resources]
     subject = f"User:{allowed[0]}"
     assert group.request(3006, {"subject": subject, "policies": [{"entries": entries}]}, subject=subject).code == 0
