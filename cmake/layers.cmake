@@ -16,6 +16,7 @@ gantry_layer(prometheus PURE base wire)
 gantry_layer(replication PURE base)
 gantry_layer(routing    PURE base wire)
 gantry_layer(xds        PURE base wire routing)
+gantry_layer(xds_client PURE base wire routing xds)
 
 gantry_layer(net        EDGE base)
 gantry_layer(remoting   EDGE base wire net)
@@ -39,7 +40,7 @@ gantry_layer(source_kafka EDGE base net scaling kube lag kafka triggers exporter
 
 gantry_layer(broker     EDGE base wire queueing sql92 net remoting store)
 gantry_layer(xds_server EDGE base wire prometheus routing xds route_config net remoting http rpc rocketmq)
-gantry_layer(proxy      EDGE base wire pull_via_pop prometheus queueing routing route_config net remoting http rocketmq)
+gantry_layer(proxy      EDGE base wire pull_via_pop prometheus queueing routing route_config net remoting http rocketmq yaml rpc xds xds_client)
 gantry_layer(controller EDGE base wire prometheus replication yaml net remoting http raft)
 gantry_layer(autoscaler EDGE base net scaling kube triggers workload)
 gantry_layer(up         EDGE base wire net http kube scaling lag rocketmq workload triggers autoscaler broker scrape source_rocketmq)

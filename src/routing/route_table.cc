@@ -57,6 +57,10 @@ bool leads_to(const Route& route, std::string_view cluster) {
 }
 
 bool is_of(const Destination& destination, std::string_view cluster, const Labels& broker) {
+  if (!destination.brokers.empty()) {
+    const auto name = broker.find("broker");
+    if (name == broker.end() || !std::ranges::binary_search(destination.brokers, name->second)) return false;
+  }
   return destination.cluster == cluster && std::ranges::all_of(destination.subset, [&](const auto& label) {
            const auto own = broker.find(label.first);
            return own != broker.end() && own->second == label.second;

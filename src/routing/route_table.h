@@ -44,6 +44,7 @@ struct Destination {
   std::string cluster;
   std::uint32_t weight = 1;  // of what is sent, relative to the others'; 0: it is read, and nothing new comes there
   Labels subset;             // brokers that have all of these labels
+  std::vector<std::string> brokers{};  // sorted names that narrow the subset further; empty: any
 };
 
 struct Route {

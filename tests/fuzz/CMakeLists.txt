@@ -75,3 +75,9 @@ foreach(source rpc/call rpc/connection rpc/metadata rpc/status http/stream net/a
 endforeach()
 target_link_libraries(fuzz_grpc_connection PRIVATE PkgConfig::NGHTTP2 spdlog::spdlog)
 set_target_properties(fuzz_grpc_connection fuzz_xds_resources PROPERTIES UNITY_BUILD ON)
+
+protobuf_generate_cpp(ads_messages ads_headers ${GANTRY_ROOT}/proto/xds_discovery.proto)
+file(GLOB xds_client_sources CONFIGURE_DEPENDS ${GANTRY_ROOT}/src/xds_client/*.cc)
+target_sources(fuzz_xds_client PRIVATE ${xds_sources} ${xds_client_sources} ${xds_messages} ${ads_messages})
+target_include_directories(fuzz_xds_client SYSTEM PRIVATE ${CMAKE_CURRENT_BINARY_DIR})
+target_link_libraries(fuzz_xds_client PRIVATE protobuf::libprotobuf)
