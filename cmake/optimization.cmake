@@ -12,6 +12,7 @@ set(GANTRY_COLD_SOURCES
     "(metrics_api|source_cron|source_prometheus)/"
     "broker/handlers/(get_|put_|delete_|set_|clean_|clone_|reset_|query_(topic|message|subscription|consume_))"
     "proxy/(admin/(admin_|page_json|stats)|command|config/)"
+    "proxy/(admin/xds_view|discovery/xds_(connection|responses))"
     "controller/(certificates|command|config_file|directory|disk_usage|formation|founding|http_listener|identity)"
     "controller/(java_|live_settings|member_|metrics_text|page_json|participation|peer_list|preflight|properties)"
     "controller/(alerts|listen_address|recovery|set_json|twins)"

@@ -44,7 +44,8 @@ int run_proxy(Config config) {
   config.open_files_max = net::raise_open_files_max();
   net::defer_stop_signals();
   boost::asio::io_context io(1);
-  const std::string name_servers = config.mesh_file.empty()
+  const std::string name_servers = config.xds ? "control plane " + config.xds->servers
+                                   : config.mesh_file.empty()
                                        ? fmt::format("name server {}", config.mesh.clusters.front().addresses)
                                        : config.mesh_file;
   const std::string host = config.listen.host;
@@ -97,6 +98,7 @@ int check_proxy(const Config& config) {
     if (!read) return refused(read.error());
     mesh = std::move(*read);
   }
+  if (config.xds) fmt::print("control plane: {}\n", config.xds->servers);
   for (const NameServers& one : mesh.clusters) {
     if (auto known = net::parse_endpoints(one.addresses); !known)
       return refused(in_context(fmt::format("cluster {}", one.cluster), known.error()));

@@ -13,6 +13,7 @@
 #include "proxy/admin/view.h"
 #include "proxy/config/settings.h"
 #include "proxy/discovery/name_server_discovery.h"
+#include "proxy/discovery/xds_discovery.h"
 #include "proxy/downstream/connection_manager.h"
 #include "proxy/downstream/gathering.h"
 #include "proxy/downstream/listeners.h"
@@ -42,7 +43,7 @@ class Proxy::Impl {
     if (auto secured = start_tls(); !secured) return secured;
     if (watched_) {
       if (auto read = watched_->start(); !read) return read;
-    } else if (auto used = use(config_.mesh); !used) {
+    } else if (auto used = config_.xds ? use_xds() : use(config_.mesh); !used) {
       return used;
     }
     auto filters = make_filters({io_, config_, clusters_, addresses_});
@@ -77,6 +78,17 @@ class Proxy::Impl {
     if (!clusters) return std::unexpected(clusters.error());
     clusters_.use(std::move(*clusters));
     rules_.use(std::move(mesh.routes));
+    return {};
+  }
+
+  Result<void> use_xds() {
+    auto discovery = XdsDiscovery::create(io_, *config_.xds);
+    if (!discovery) return std::unexpected(discovery.error());
+    XdsDiscovery* xds = discovery->get();
+    const auto cluster = std::make_shared<Cluster>(std::string(xds_client::kProxyCluster), std::move(*discovery));
+    xds_ = {cluster, xds};
+    clusters_.use({cluster});
+    rules_.use({});
     return {};
   }
 
@@ -212,6 +224,7 @@ class Proxy::Impl {
                                 .ejected = endpoint.health.is_ejected(),
                                 .hangs = endpoint.storing.hangs(steady_now_ms())});
     }
+    if (xds_) view.xds = std::make_shared<const XdsView>(xds_->view());
     return view;
   }
 
@@ -239,6 +252,7 @@ class Proxy::Impl {
 
   Gathering gathering_;
   std::optional<std::vector<std::string>> converted_in_file_;  // As of start-up.
+  std::shared_ptr<XdsDiscovery> xds_;  // null with name servers
   std::optional<route_config::WatchedMesh> watched_;
   std::shared_ptr<net::WatchedTls> tls_, upstream_tls_;
   net::Alarm tls_alarm_{io_, [this] { use_tls(); }};

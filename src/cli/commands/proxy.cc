@@ -6,6 +6,7 @@
 #include "cli/commands/declarations.h"
 #include "cli/connection.h"
 #include "cli/pull_via_pop_options.h"
+#include "cli/proxy_xds_options.h"
 #include "cli/subnet_option.h"
 #include "cli/values.h"
 #include "net/endpoint.h"
@@ -28,6 +29,7 @@ struct ProxyOptions {
   std::size_t connections_max = proxy::Config{}.limits.connections_max;
   std::uint32_t client_rate_max = 0, linger_s = 0;
   bool vip_channel = false, keep_store_hosts = false;
+  ProxyXdsOptions xds;
   net::TlsFiles tls, upstream_tls;
   bool check = false, tls_required = false, upstream_tls_on = false, upstream_tls_insecure = false;
 };
@@ -99,6 +101,7 @@ Result<proxy::Config> to_config(const ProxyOptions& options) {
   } else if (!options.config.empty()) {
     config.mesh.clusters.clear();  // it has its own: one that is cut short must not mean those of this machine
   }
+  if (auto applied = options.xds.apply(config); !applied) return std::unexpected(applied.error());
   config.stat_prefix = options.stat_prefix;
   if (!options.admin.empty()) {
     auto admin = net::parse_listen_endpoint(options.admin);
@@ -216,6 +219,7 @@ void declare_proxy(CLI::App& command, Invocation& invocation) {
       ->needs(log);
   options->pull_via_pop.add_to(command);
   declare_tls(command, *options);
+  options->xds.declare(command);
   command.add_option("--stat-prefix", options->stat_prefix, "prefix of the Envoy-compatible statistics")
       ->capture_default_str();
   command.callback([options, &invocation] {

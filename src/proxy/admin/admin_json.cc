@@ -1,6 +1,7 @@
 #include "proxy/admin/admin_json.h"
 
 #include "proxy/admin/text_or_null.h"
+#include "proxy/admin/xds_view.h"
 
 namespace gantry::proxy {
 
@@ -69,8 +70,10 @@ json::value config_json(const ProxyView& view) {
   for (const ClusterView& cluster : view.clusters) clusters[cluster.name] = cluster.name_servers;
   json::array routes;
   for (const routing::Route& route : *view.routes) routes.push_back(route_json(route));
-  return json::object{
+  json::object dump{
       {"clusters", std::move(clusters)}, {"routes", std::move(routes)}, {"error", text_or_null(view.config_error)}};
+  if (view.xds) dump["xds"] = xds_config_json(*view.xds);
+  return dump;
 }
 
 json::value clusters_json(const ProxyView& view) {

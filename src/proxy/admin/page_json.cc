@@ -9,6 +9,7 @@
 
 #include "base/letter_case.h"
 #include "proxy/admin/text_or_null.h"
+#include "proxy/admin/xds_view.h"
 #include "wire/code_names.h"
 
 namespace gantry::proxy {
@@ -239,17 +240,19 @@ json::object proxy_json(const RecentViews::Span& seen, std::int64_t now_ms) {
     if (const Traffic::Series* before = rate.before(place)) lately.add(view.traffic[place], *before);
   }
   const Readiness readiness = readiness_of(view);
-  return {{"now_ms", now_ms},
-          {"ready", readiness.ready},
-          {"why", readiness.why},
-          {"draining", view.draining},
-          {"config_error", text_or_null(view.config_error)},
-          {"rates_over_ms", seen.before ? json::value(seen.ms) : json::value(nullptr)},
-          {"requests_rate", rate(lately.requests, 0)},
-          {"failures_rate", rate(lately.failed, 0)},
-          {"listeners", std::move(listeners)},
-          {"clusters", std::move(clusters)},
-          {"routes", std::move(routes)}};
+  json::object page{{"now_ms", now_ms},
+                    {"ready", readiness.ready},
+                    {"why", readiness.why},
+                    {"draining", view.draining},
+                    {"config_error", text_or_null(view.config_error)},
+                    {"rates_over_ms", seen.before ? json::value(seen.ms) : json::value(nullptr)},
+                    {"requests_rate", rate(lately.requests, 0)},
+                    {"failures_rate", rate(lately.failed, 0)},
+                    {"listeners", std::move(listeners)},
+                    {"clusters", std::move(clusters)},
+                    {"routes", std::move(routes)}};
+  if (view.xds) page["xds"] = xds_dashboard_json(*view.xds);
+  return page;
 }
 
 json::object topics_json(const RecentViews::Span& seen, const TopicQuery& query) {

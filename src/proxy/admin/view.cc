@@ -4,6 +4,8 @@
 
 #include <algorithm>
 
+#include "proxy/admin/xds_view.h"
+
 namespace gantry::proxy {
 
 const EndpointView* endpoint_at(const ProxyView& view, std::string_view address) {
@@ -15,6 +17,11 @@ Readiness readiness_of(const ProxyView& view) {
   if (view.draining) return {false, "draining"};
   // what name servers have said once goes on to serve clients while they are silent, and those that come anew must reach it
   const auto is_known = [](const ClusterView& cluster) { return cluster.answered || !cluster.brokers.empty(); };
+  if (view.xds) {
+    const std::string stale = xds_stale_reason(*view.xds);
+    if (std::ranges::none_of(view.clusters, is_known)) return {false, stale.empty() ? "waiting for brokers" : stale};
+    return {true, stale.empty() ? "LIVE" : "LIVE; routes are stale: " + stale};
+  }
   if (std::ranges::none_of(view.clusters, is_known)) return {false, "no name server has answered yet"};
   // clients are served all the same, and with no proxy ready they would be cut off from every cluster
   std::string why = "LIVE";

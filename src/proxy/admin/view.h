@@ -43,6 +43,8 @@ struct ListenerView {
   std::uint64_t accepted = 0, refused = 0;
 };
 
+struct XdsView;
+
 struct ProxyView {
   std::vector<ClusterView> clusters;
   std::vector<EndpointView> endpoints;
@@ -54,6 +56,7 @@ struct ProxyView {
   std::shared_ptr<const routing::RouteTable> routes;
   std::string config_error;  // of the file as it is now; what it said before is in use
   bool draining = false;
+  std::shared_ptr<const XdsView> xds{};  // null with name servers
 };
 
 // Null: nobody has had to do with it.

@@ -15,6 +15,7 @@
 #include "proxy/admin/access_log.h"
 #include "proxy/admin/admin_access.h"
 #include "proxy/config/port_range.h"
+#include "proxy/config/xds_config.h"
 #include "proxy/upstream/endpoints.h"
 #include "pull_via_pop/config.h"
 #include "remoting/server.h"
@@ -30,6 +31,7 @@ inline constexpr std::uint16_t kVipPortBelow = 2;  // how far below a broker's p
 struct Config {
   std::string mesh_file;  // read again when it changes; empty: `mesh` stays as it is
   Mesh mesh{{{"default", "127.0.0.1:9876"}}, {}};
+  std::optional<XdsConfig> xds;  // replaces `mesh` and `mesh_file`
   net::Endpoint listen{"127.0.0.1", 8080};
   // What routes name in the brokers' place. None: the address at which each client reached us, which is right unless something
   // translates addresses between us.

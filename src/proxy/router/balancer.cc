@@ -123,7 +123,11 @@ Balancer::Ruling Balancer::ruling_of(const ActiveRequest& request, std::string_v
   if (topic.size() > kTopicBytesMax) return {};
   auto route = context_.rules.find(routing::kSends, topic, request);
   const bool stays = must_stay(request.command), is_bound = is_signed(request.command);
-  if (route && context_.rules.is_misdirected(*route, request)) return {route, true, stays || is_bound};
+  if (route && context_.rules.is_misdirected(*route, request)) {
+    // On-demand rules also leave out a broker that is only restarting. Moving its messages would break their order.
+    const bool is_ordered = context_.clusters.on_demand() != nullptr && ordered_.contains(topic);
+    return {route, true, stays || is_bound || is_ordered};
+  }
   if (stays) return {};
   const bool chooses = route && route->sending.balance != Balance::producer;
   if (chooses && !is_bound) return {std::move(route)};

@@ -134,6 +134,7 @@ asio::awaitable<void> NameService::answer(ActiveRequest request) {
 // all: the queues of the topic, wherever.
 std::string NameService::why_none(const std::string& topic, const routing::Destination& destination,
                                   const std::vector<routing::Queues>& all) const {
+  if (clusters_.on_demand() != nullptr) return "the control plane lists no queues for the topic there";
   const auto found = std::ranges::find(clusters_.all(), destination.cluster, &Cluster::name);
   if (found == clusters_.all().end()) return "it is no cluster any more";
   const Cluster& cluster = **found;
