@@ -25,6 +25,47 @@ export interface Proxy {
   listeners: Listener[];
   clusters: Cluster[];
   routes: Route[];
+  /** Present with --xds. Written by src/proxy/admin/xds_view.cc. */
+  xds?: Xds;
+}
+
+export interface Xds {
+  servers: string;
+  node_id: string;
+  connected: boolean;
+  /** The control plane in use and its protocol; null while disconnected. */
+  server: string | null;
+  protocol: 'delta' | 'sotw' | null;
+  disconnected_ms: Maybe;
+  /** Why all routes may be out of date. */
+  stale_reason: string | null;
+  parked_requests: number;
+  /** Brokers that serve reads, but accept sends for none of the loaded topics. */
+  read_only_brokers: string[];
+  topics_total: number;
+  /** At most 50: first those with problems, then the most recently updated. */
+  topics: XdsTopic[];
+}
+
+export interface XdsTopic {
+  topic: string;
+  state: 'loading' | 'ready' | 'missing' | 'unavailable';
+  stale: boolean;
+  /** The resource that is rejected, missing or late. */
+  problem: string | null;
+  version: string | null;
+  /** How long the first fetch took; null if it has not succeeded in time. */
+  fetch_ms: Maybe;
+  /** Since the last update. */
+  age_ms: Maybe;
+  clusters: string[];
+  brokers: XdsBroker[];
+}
+
+export interface XdsBroker {
+  name: string;
+  read_queues: number;
+  write_queues: number;
 }
 
 export interface Listener {

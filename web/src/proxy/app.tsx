@@ -8,6 +8,7 @@ import { Routes } from './views/routes';
 import { Status } from './views/status';
 import { Table } from './views/table';
 import { Toolbar } from './views/toolbar';
+import { XdsRoutes } from './views/xds';
 import { tabTitle } from './words';
 
 export function App({ feed }: { feed: Feed }) {
@@ -33,7 +34,7 @@ export function App({ feed }: { feed: Feed }) {
               <Table view={view} list={list} onChange={(change) => feed.choose(change)} onOpen={(name) => feed.open(name)} />
             </>
           )}
-          <Routes proxy={proxy} />
+          {proxy.xds ? <XdsRoutes xds={proxy.xds} /> : <Routes proxy={proxy} />}
         </>
       ) : null}
     </PolledPage>

@@ -1,7 +1,8 @@
 // The mesh in words: the verdict over it, what is wrong with a broker, how long requests take. Pure.
 import { count, duration, isKnown, plural, rate } from '../format';
 import type { Level } from '../health';
-import type { Broker, Cluster, Proxy } from './api';
+import type { Broker, Cluster, Proxy, Xds } from './api';
+import { xdsProblems } from './xds';
 
 /** Why there is no rate. */
 export const NO_RATE = 'known two seconds after the start';
@@ -17,7 +18,7 @@ export function connections(p: Proxy): number {
 }
 
 export function problemsOf(p: Proxy): string[] {
-  const problems = p.clusters.filter((c) => !c.answered).map((c) => `The name servers of ${c.name} do not answer (${c.name_servers}): ${c.brokers.length > 0 ? 'cached routes are in use' : 'nothing is known of it yet, and topics that may be there cannot be served'}.`);
+  const problems = p.xds ? xdsProblems(p.xds) : p.clusters.filter((c) => !c.answered).map((c) => `The name servers of ${c.name} do not answer (${c.name_servers}): ${c.brokers.length > 0 ? 'cached routes are in use' : 'nothing is known of it yet, and topics that may be there cannot be served'}.`);
   for (const cluster of p.clusters) {
     for (const broker of cluster.brokers) {
       const wrong = wrongWith(broker);
@@ -54,12 +55,13 @@ export function tabTitle(p: Proxy, live: boolean): string {
 }
 
 /** The state of a broker as a badge. */
-export function stateOf(broker: Broker, cluster: Cluster): { name: string; tone: string } {
+export function stateOf(broker: Broker, cluster: Cluster, xds?: Xds): { name: string; tone: string } {
   if (broker.hidden) return { name: 'hidden', tone: 'tone-warn' };
   if (broker.master === null) return { name: 'no master', tone: 'tone-error' };
   if (broker.ejected) return { name: 'unresponsive', tone: 'tone-error' };
   if (broker.hangs) return { name: 'sends time out', tone: 'tone-error' };
-  if (!cluster.answered) return { name: 'cached', tone: 'tone-unknown' };
+  if (xds?.read_only_brokers.includes(broker.name)) return { name: 'read-only', tone: 'tone-warn' };
+  if (!cluster.answered || xds?.stale_reason) return { name: 'cached', tone: 'tone-unknown' };
   return { name: 'serving', tone: '' };
 }
 

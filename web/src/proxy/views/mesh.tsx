@@ -1,7 +1,7 @@
 // The way of a request: from clients through this proxy to the brokers of each cluster.
 import { count, isKnown, plural, rate } from '../../format';
 import { Value } from '../../views/value';
-import type { Broker, Cluster, Proxy } from '../api';
+import type { Broker, Cluster, Proxy, Xds } from '../api';
 import { connections, NO_RATE, stateOf } from '../words';
 
 export function Mesh({ proxy }: { proxy: Proxy }) {
@@ -32,26 +32,27 @@ export function Mesh({ proxy }: { proxy: Proxy }) {
       </div>
       <span class="mesh-arrow" aria-hidden="true" />
       <div class="mesh-clusters">
-        {proxy.clusters.map((cluster) => <ClusterCard key={cluster.name} cluster={cluster} />)}
+        {proxy.clusters.map((cluster) => <ClusterCard key={cluster.name} cluster={cluster} xds={proxy.xds} />)}
       </div>
     </section>
   );
 }
 
-function ClusterCard({ cluster }: { cluster: Cluster }) {
+function ClusterCard({ cluster, xds }: { cluster: Cluster; xds: Xds | undefined }) {
+  const source = xds ? `control plane ${xds.server ?? xds.servers}, node ${xds.node_id}` : `name servers ${cluster.name_servers}`;
   return (
     <div class="mesh-part" data-testid="cluster">
       <h2>{cluster.name}</h2>
-      <p class={cluster.answered ? 'muted' : 'wrong-text'}>{cluster.answered ? '' : 'unresponsive: '}name servers {cluster.name_servers}</p>
+      <p class={cluster.answered ? 'muted' : 'wrong-text'}>{cluster.answered ? '' : 'unresponsive: '}{source}</p>
       {cluster.brokers.length === 0 ? <p class="muted">No broker is known.</p> : (
-        <ul class="brokers">{cluster.brokers.map((broker) => <BrokerLine key={broker.name} broker={broker} cluster={cluster} />)}</ul>
+        <ul class="brokers">{cluster.brokers.map((broker) => <BrokerLine key={broker.name} broker={broker} cluster={cluster} xds={xds} />)}</ul>
       )}
     </div>
   );
 }
 
-function BrokerLine({ broker: b, cluster }: { broker: Broker; cluster: Cluster }) {
-  const state = stateOf(b, cluster);
+function BrokerLine({ broker: b, cluster, xds }: { broker: Broker; cluster: Cluster; xds: Xds | undefined }) {
+  const state = stateOf(b, cluster, xds);
   return (
     <li data-testid="broker">
       <span class="broker-name"><strong>{b.name}</strong> <span class="muted">{b.master}{b.slaves > 0 && `, ${plural(b.slaves, 'slave')}`}</span></span>

@@ -23,7 +23,7 @@ export function Routes({ proxy }: { proxy: Proxy }) {
   );
 }
 
-function Explain() {
+export function Explain() {
   const [topic, setTopic] = useState('');
   const [code, setCode] = useState('SEND_MESSAGE_V2');
   const [answer, setAnswer] = useState<Explanation | string | null>(null);
