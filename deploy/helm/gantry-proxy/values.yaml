@@ -28,6 +28,14 @@ routes: []
 #      - {cluster: blue, weight: 90}
 #      - {cluster: green, weight: 10}
 
+# An xDS control plane in place of nameServers, clusters and routes (docs/xds.md). The node ID is the pod's name.
+xds:
+  servers: "" # host:port;host:port
+  tls:
+    enabled: false
+    caConfigMapName: "" # a ConfigMap with the key ca.crt; empty: the image's CA certificates
+    secretName: "" # tls.crt and tls.key, for mTLS
+
 # Clients' name server, and their broker.
 port: 8080
 

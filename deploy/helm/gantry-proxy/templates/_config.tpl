@@ -25,7 +25,11 @@ routes:
 
 {{- define "gantry.args" -}}
 - proxy
+{{- if (.Values.xds).servers }}
+{{- include "gantry.xdsArgs" . }}
+{{- else }}
 - --config=/etc/gantry/proxy/mesh.yaml
+{{- end }}
 - --listen=:{{ .Values.port }}
 {{- range $broker, $port := .Values.brokerPorts }}
 - --broker-port={{ $broker }}={{ $port }}

@@ -5,6 +5,8 @@ metadata:
   namespace: {{ .Release.Namespace }}
   labels:
     {{- include "gantry.labels" . | nindent 4 }}
+{{- if not (.Values.xds).servers }}
 data:
   mesh.yaml: |
     {{- include "gantry.config" . | nindent 4 }}
+{{- end }}

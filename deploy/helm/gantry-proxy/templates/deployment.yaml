@@ -133,6 +133,16 @@ spec:
               mountPath: /etc/gantry/tls/upstream
               readOnly: true
             {{- end }}
+            {{- if ((.Values.xds).tls).caConfigMapName }}
+            - name: xds-ca
+              mountPath: /etc/gantry/tls/xds-ca
+              readOnly: true
+            {{- end }}
+            {{- if ((.Values.xds).tls).secretName }}
+            - name: xds-tls
+              mountPath: /etc/gantry/tls/xds
+              readOnly: true
+            {{- end }}
       volumes:
         - name: config
           configMap:
@@ -162,6 +172,17 @@ spec:
         {{- end }}
         {{- with .Values.upstreamTls.secretName }}
         - name: upstream-tls
+          secret:
+            secretName: {{ . }}
+            defaultMode: 0440
+        {{- end }}
+        {{- with ((.Values.xds).tls).caConfigMapName }}
+        - name: xds-ca
+          configMap:
+            name: {{ . }}
+        {{- end }}
+        {{- with ((.Values.xds).tls).secretName }}
+        - name: xds-tls
           secret:
             secretName: {{ . }}
             defaultMode: 0440

@@ -32,6 +32,12 @@ spec:
     - ports: # DNS
         - {port: 53, protocol: UDP}
         - {port: 53, protocol: TCP}
+    {{- with (.Values.xds).servers }}
+    - ports: # control plane
+        {{- range splitList ";" . }}
+        - {port: {{ splitList ":" . | last }}, protocol: TCP}
+        {{- end }}
+    {{- end }}
     - ports: # name servers and brokers
         {{- range .Values.networkPolicy.rocketmqPorts }}
         - {port: {{ . }}, protocol: TCP}
