@@ -8,6 +8,7 @@ std::string_view to_string(Topic topic) {
   switch (topic) {
     case Topic::paused: return "paused";
     case Topic::reading: return "reading";
+    case Topic::sizing: return "sizing";
     case Topic::unknown: return "unknown";
     case Topic::fallback: return "fallback";
     case Topic::activation: return "activation";

@@ -14,6 +14,7 @@ namespace gantry::scaling {
 enum class Topic {
   paused,         // an annotation holds scaling, wholly or in one direction
   reading,        // a metric's value, its target and whether it activates
+  sizing,         // the arithmetic of a delay target
   unknown,        // a metric could not be read, and what that holds back
   fallback,       // what an unreadable metric counts as
   activation,     // to and from zero (or idle): active or not

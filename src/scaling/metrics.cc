@@ -115,6 +115,7 @@ ResolvedMetrics resolve_metrics(const ScaledObjectSpec& spec, const std::map<std
         metric.why_counted = read->why_counted;
         metric.active = says_active.value_or(*metric.measured > trigger.activation_threshold);
         trigger_active |= metric.active;
+        for (const std::string& line : read->sizing) explanation.say(Topic::sizing, "{}", line);
         explain_known(metric, trigger, says_active, explanation);
       } else {
         metric.error = read.error();

@@ -21,6 +21,7 @@ struct MetricReading {
   std::string why_counted;
   std::string why_short{};  // the same in a few words beside the number: "capped from 1,000"
   int32_t pods = 0;         // per-pod metrics only: value is the average over this many pods
+  std::vector<std::string> sizing{};  // the arithmetic of a delay target, one step per line
 
   bool operator==(const MetricReading&) const = default;
 };

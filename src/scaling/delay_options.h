@@ -1,0 +1,18 @@
+// The trigger options targetDelaySeconds, replicaCapacity and rebalanceCostSeconds as values.
+#pragma once
+
+#include <optional>
+
+namespace gantry::scaling {
+
+struct DelayOptions {
+  std::optional<double> target_s;          // absent: the lag threshold proposes the replica count
+  std::optional<double> replica_capacity;  // messages per second; absent: learned
+  std::optional<double> rebalance_cost_s;  // absent: no scale-out is declined
+  int consumers_per_replica = 1;
+  double commit_interval_s = 5;  // how far committed offsets may trail the work; RocketMQ's clients use 5 s
+
+  bool enabled() const { return target_s || rebalance_cost_s; }
+};
+
+}  // namespace gantry::scaling

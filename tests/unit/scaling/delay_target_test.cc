@@ -1,0 +1,121 @@
+#include "scaling/delay_target.h"
+
+#include <gmock/gmock.h>
+
+#include <cmath>
+
+namespace gantry::scaling {
+namespace {
+
+using testing::HasSubstr;
+
+constexpr double kThreshold = 1'000;
+
+// A group with evenly loaded partitions, read by one scaler.
+struct Group {
+  explicit Group(DelayOptions given) : options(given), estimator(given) {}
+
+  // Returns the replicas that the HPA would derive, or -1 for an unknown value.
+  int read(int at_s, double produced, double lag, std::optional<int32_t> replicas) {
+    FlowSample sample{int64_t{at_s} * 1'000, {}, replicas, partitions == 1};
+    sample.partitions.assign(partitions, {produced / partitions, lag / partitions});
+    sample.partitions.front().lag += hot_lag;
+    flow = estimator.update(sample);
+    reading = {.metrics = {{"lag", lag + hot_lag}}, .active = lag > 0};
+    apply_delay_target(options, flow, kThreshold, 0, reading);
+    return static_cast<int>(std::ceil(reading.metrics.front().value.value_or(-kThreshold) / kThreshold));
+  }
+
+  int at_rate(double rate, double lag, std::optional<int32_t> replicas) {
+    read(0, 0, lag, replicas);
+    return read(30, 30 * rate, lag, replicas);
+  }
+
+  std::string last_line() const { return reading.metrics.front().sizing.back(); }
+
+  DelayOptions options;
+  FlowEstimator estimator;
+  int partitions = 1;
+  double hot_lag = 0;
+  Flow flow;
+  TriggerReading reading;
+};
+
+constexpr DelayOptions kConfigured{.target_s = 30, .replica_capacity = 100, .commit_interval_s = 0};
+constexpr DelayOptions kLearning{.target_s = 30};
+
+TEST(DelayTarget, CarriesTheRateAndClearsTheBacklog) {
+  EXPECT_EQ(Group(kConfigured).at_rate(1'000, 0, 2), 12);
+  EXPECT_EQ(Group(kConfigured).at_rate(1'000, 9'000, 2), 15);
+  EXPECT_EQ(Group(kConfigured).at_rate(1'000, 0, 10), 10) << "enough, although without headroom";
+  EXPECT_EQ(Group(kConfigured).at_rate(1'000, 0, 30), 12);
+  EXPECT_EQ(Group(kConfigured).at_rate(1'000, 9'000, 30), 30) << "no scale-in while behind";
+  EXPECT_EQ(Group(kConfigured).at_rate(0, 0, 3), 0);
+}
+
+TEST(DelayTarget, SizesForTheReplicaWithTheMostPartitions) {
+  for (const auto& [rate, replicas] : {std::pair{410, 6}, {610, 12}, {5'000, 12}}) {
+    Group group(kConfigured);
+    group.partitions = 12;
+    EXPECT_EQ(group.at_rate(rate, 0, 1), replicas);
+  }
+}
+
+TEST(DelayTarget, WithoutHistoryScalesOutOnTheThresholdButNeverIn) {
+  EXPECT_EQ(Group(kConfigured).read(0, 9'000, 9'000, 6), 9);
+  EXPECT_EQ(Group(kConfigured).read(0, 9'000, 0, std::nullopt), -1);
+  Group group(kConfigured);
+  EXPECT_EQ(group.read(0, 9'000, 0, 6), 6);
+  EXPECT_EQ(group.reading.active, true);
+  EXPECT_EQ(group.read(600, 9'001, 0, 6), 6) << "after a gap";
+  EXPECT_EQ(group.read(630, 10, 0, 6), 6) << "after the topic was created again";
+}
+
+TEST(DelayTarget, TwoScalersAgreeOnAlternateReadings) {
+  std::array scalers = {Group(kLearning), Group(kLearning)};
+  for (int i = 0; i < 8; ++i) scalers.at(i % 2).read(15 * i, 500.0 * 15 * i, 300.0 * 15 * i, 2);
+  for (Group& scaler : scalers) {
+    EXPECT_EQ(scaler.read(120, 60'000, 36'000, 2), 17);
+    EXPECT_DOUBLE_EQ(scaler.flow.capacity, 100);
+  }
+}
+
+TEST(DelayTarget, LearnsNothingFromConsumersThatAreNotSaturated) {
+  Group sawtooth({.target_s = 60, .commit_interval_s = 30});
+  Group slow_messages(kLearning);
+  Group stalled(kLearning);
+  for (int t = 0; t < 290; t += 7) {
+    EXPECT_EQ(sawtooth.read(t, 100.0 * t, 100.0 * (t % 30), 4), 4);
+    slow_messages.read(t, 100.0 * t, 1'000, 4);
+    stalled.read(t, 100.0 * t, 100.0 * t, 4);
+  }
+  for (const Group* group : {&sawtooth, &slow_messages, &stalled}) EXPECT_FALSE(group->flow.capacity_known);
+}
+
+TEST(DelayTarget, TriesFewerReplicasWhenCapacityStaysUnknown) {
+  Group group(kLearning);
+  for (int t = 0; t < 300; t += 15) EXPECT_EQ(group.read(t, 100.0 * t, 0, 10), 10);
+  EXPECT_EQ(group.read(300, 30'000, 0, 10), 8);
+}
+
+TEST(RebalanceCost, DeclinesAScaleOutThatWouldFinishLater) {
+  DelayOptions options = kConfigured;
+  options.rebalance_cost_s = 30;
+  Group group(options);
+  EXPECT_EQ(group.at_rate(300, 4'000, 4), 4);
+  EXPECT_THAT(group.last_line(), HasSubstr("declined: the backlog clears in 40 s with 4 replicas"));
+  EXPECT_GT(Group(options).at_rate(300, 40'000, 4), 4);
+  EXPECT_GT(Group(options).at_rate(401, 0, 4), 4) << "the current replicas would never catch up";
+}
+
+TEST(RebalanceCost, DeclinesForAHotPartitionUnlessItsReplicaCanBeRelieved) {
+  for (const auto& [rate, current, expected] : {std::tuple{0, 2, 2}, {80, 2, 8}, {0, 0, 8}}) {
+    Group group({.rebalance_cost_s = 1});
+    group.partitions = 8;
+    group.hot_lag = 8'000;
+    EXPECT_EQ(group.at_rate(rate, 0, current), expected);
+  }
+}
+
+}  // namespace
+}  // namespace gantry::scaling
