@@ -54,6 +54,8 @@ Metrics metrics_of(const TriggerRecord& record) {
         {"desired", or_null(desired)},
         {"unknown", std::move(unknown)},
     });
+    if (reading != nullptr && !reading->sizing.empty())
+      metrics.json.back().as_object()["sizing"] = json::array(reading->sizing.begin(), reading->sizing.end());
   };
   for (const scaling::MetricSpec& spec : record.metrics) add(spec.name, spec.target);
   if (!known) metrics.desired.reset();

@@ -108,6 +108,7 @@ triggers::TriggerInfo to_trigger_info(const TriggerOptions& options) {
   add_metric(triggers::kLagMetric, options.lag_threshold);
   if (options.lag_seconds_threshold) add_metric(triggers::kLagSecondsMetric, *options.lag_seconds_threshold);
   info.activation_threshold = static_cast<double>(options.activation_lag_threshold);
+  info.delay.commit_interval_s = static_cast<double>(options.commit_interval.count());
   info.addresses = options.connection.addresses;
   info.consumer_group = options.query.group;
   for (const std::string& topic : options.query.topics) {

@@ -9,6 +9,7 @@
 #include <string_view>
 #include <vector>
 
+#include "scaling/delay_options.h"
 #include "scaling/spec.h"
 
 namespace gantry::triggers {
@@ -76,6 +77,7 @@ struct TriggerInfo {
   std::string consumer_group;
   std::vector<Subscription> subscriptions;  // one for each of `topics`
   bool shared_queues = false;               // the options say that all consumers read all queues (RocketMQ's POP)
+  scaling::DelayOptions delay{};            // a source sets only the commit interval; see delay_options.h
 };
 
 // One spelling for a list of servers: each once, in lower case, sorted, "host:port;host:port".

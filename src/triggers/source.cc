@@ -5,6 +5,7 @@
 #include <algorithm>
 
 #include "kube/scalar.h"
+#include "triggers/delay_options.h"
 
 namespace gantry::triggers {
 
@@ -34,7 +35,7 @@ std::vector<std::string> SourceTable::names() const {
 }
 
 Parsed<TriggerInfo> SourceTable::describe(const TriggerDefinition& definition) const {
-  if (const SourceType* type = find(definition.source)) return type->describe(definition);
+  if (const SourceType* type = find(definition.source)) return describe_with_delay_options(*type, definition);
   const OptionProblem problem{
       "source", fmt::format("expected one of {}, got {}", fmt::join(names(), ", "), kube::quoted(definition.source))};
   return std::unexpected(std::vector{problem});

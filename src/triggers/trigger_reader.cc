@@ -1,10 +1,13 @@
 #include "triggers/trigger_reader.h"
 
+#include "triggers/delay_options.h"
+#include "triggers/delay_trigger.h"
+
 namespace gantry::triggers {
 
 TriggerReader::TriggerReader(boost::asio::io_context& io, SourceTable table,
                              std::map<std::string, SourceSettings> settings, Credentials credentials)
-    : table_(std::move(table)) {
+    : table_(std::move(table)), histories_(std::make_shared<FlowHistories>()) {
   const auto shared_credentials = std::make_shared<const Credentials>(std::move(credentials));
   for (const std::string& name : table_.names()) {
     const SourceContext context{io, settings[name], shared_credentials};
@@ -12,10 +15,19 @@ TriggerReader::TriggerReader(boost::asio::io_context& io, SourceTable table,
   }
 }
 
+Parsed<std::shared_ptr<Trigger>> TriggerReader::bind_to(Source& source, const TriggerDefinition& definition) {
+  if (!has_delay_options(definition)) return source.bind(definition);
+  auto info = table_.describe(definition);
+  if (!info) return std::unexpected(info.error());
+  auto lag = source.bind(without_delay_options(definition));
+  if (!lag) return lag;
+  return with_delay_target(std::move(*lag), definition, std::move(*info), histories_);
+}
+
 Parsed<std::shared_ptr<Trigger>> TriggerReader::bind(const TriggerDefinition& definition) {
   const auto running = sources_.find(definition.source);
   if (running == sources_.end()) return std::unexpected(table_.describe(definition).error());
-  auto trigger = running->second.source->bind(definition);
+  auto trigger = bind_to(*running->second.source, definition);
   const std::set<std::string>& allowed = running->second.settings.allowed_addresses;
   if (!trigger || definition.trusted() || allowed.empty()) return trigger;
   for (const std::string& address : (*trigger)->info().addresses) {

@@ -10,6 +10,8 @@
 
 namespace gantry::triggers {
 
+class FlowHistories;
+
 class TriggerReader {
  public:
   // `settings` is by source name; a source without an entry has the defaults.
@@ -33,7 +35,10 @@ class TriggerReader {
     SourceSettings settings;
   };
 
+  Parsed<std::shared_ptr<Trigger>> bind_to(Source& source, const TriggerDefinition& definition);
+
   SourceTable table_;
+  std::shared_ptr<FlowHistories> histories_;
   std::map<std::string, Running> sources_;
 };
 

@@ -84,6 +84,8 @@ export interface Metric {
   why_counted: string;
   /** The same in a few words, to stand beside the value: "capped from 1,000", "1 of it a retry"; empty where nothing is to be said. */
   why_short: string;
+  /** The arithmetic of a delay target, one step per line; absent without one. */
+  sizing?: string[];
   /** Per replica (AverageValue). */
   target: number;
   /** ceil(value / target). */

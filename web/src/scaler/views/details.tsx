@@ -13,6 +13,7 @@ export function Details({ trigger: t, view, now_ms }: { trigger: Trigger; view: 
   return (
     <div class="details" data-testid="details">
       <ul class="reckoning">
+        {t.metrics.flatMap((m) => m.sizing ?? []).map((line) => <li key={line}>{line}</li>)}
         {t.metrics.map((m) => (
           <li key={m.name}>
             {reckoning(m)}
