@@ -51,6 +51,11 @@ target_compile_options(gantry_pure PRIVATE -fsanitize=fuzzer-no-link)
 target_link_libraries(gantry_pure PUBLIC fmt::fmt OpenSSL::Crypto ZLIB::ZLIB PkgConfig::LZ4 PkgConfig::ZSTD PkgConfig::ISAL Boost::json yaml-cpp
                       PkgConfig::RE2 OpenSSL::SSL)
 
+find_package(absl CONFIG REQUIRED)
+file(GLOB timeseries CONFIGURE_DEPENDS ${GANTRY_ROOT}/src/timeseries/*.cc)
+target_sources(gantry_pure PRIVATE ${timeseries})
+target_link_libraries(gantry_pure PUBLIC absl::time)
+
 file(GLOB targets CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/*.cc)
 foreach(source ${targets})
   get_filename_component(name ${source} NAME_WE)
