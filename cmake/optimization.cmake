@@ -8,8 +8,8 @@
 # The patterns match paths below src/. A cold pattern overrides a hot one.
 set(GANTRY_HOT_SOURCES "(base|wire|pull_via_pop|queueing|replication|routing|net|remoting|store|raft|broker|proxy|controller)/")
 set(GANTRY_COLD_SOURCES
-    "(cli|yaml|route_config|kube|kube_api|scaling|autoscaler|workload|up)/"
-    "(metrics_api|source_cron|source_prometheus)/"
+    "(cli|yaml|route_config|kube|kube_api|autoscaler|workload|up)/"
+    "(policy_file|metrics_api|source_cron|source_prometheus)/"
     "broker/handlers/(get_|put_|delete_|set_|clean_|clone_|reset_|query_(topic|message|subscription|consume_))"
     "proxy/(admin/(admin_|page_json|stats)|command|config/)"
     "proxy/(admin/xds_view|discovery/xds_(connection|responses))"

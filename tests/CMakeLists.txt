@@ -27,7 +27,7 @@ endfunction()
 # address sanitizer (label "unit-input"), the rest with the release build, as integration tests and simulations.
 set(GANTRY_INPUT_FOLDERS base controller http kafka kube kube_api metrics_api net proxy queueing raft remoting replication
                          rocketmq routing rpc scaler scrape source_cron source_kafka source_prometheus source_rocketmq
-                         pull_via_pop sql92 route_config triggers wire xds xds_client xds_server)
+                         pull_via_pop sql92 route_config timeseries triggers wire xds xds_client xds_server)
 foreach(target input_tests other_unit_tests integration_tests)
   add_custom_target(${target})
 endforeach()

@@ -25,6 +25,7 @@ std::span<const Command> commands() {
       Command{"topic", kTools, "list, create, delete and describe topics", &declare_topic},
       Command{"group", kTools, "list, describe, reset and delete consumer groups", &declare_group},
       Command{"explain", kTools, "explain a scaling decision or a proxy route", &declare_explain},
+      Command{"simulate", kTools, "try scaling policies on a recorded or built-in load", &declare_simulate},
       Command{"doctor", kTools, "check a cluster's connectivity and configuration", &declare_doctor},
       Command{"bench", kTools, "benchmark brokers, proxies and controllers", &declare_bench},
       Command{"completion", kTools, "print a shell completion script", &declare_completion},

@@ -1,0 +1,100 @@
+// gantry simulate: tries scaling policies on a recorded or built-in load.
+#include "cli/commands/declarations.h"
+#include "cli/connection.h"
+#include "cli/simulate_run.h"
+#include "cli/values.h"
+#include "timeseries/cells.h"
+
+namespace gantry::cli {
+namespace {
+
+template <class Milliseconds>
+CLI::Option* add_simulated_time(CLI::App& command, const std::string& name, Milliseconds& value, std::int64_t min_ms,
+                                const std::string& help) {
+  const auto parse = [&value, name, min_ms](const std::string& text) {
+    const auto duration = parse_duration(text);
+    if (!duration) throw CLI::ValidationError(name, duration.error().message);
+    const std::int64_t ms = duration->count() / 1'000;
+    if (ms < min_ms || ms > timeseries::kSpanMaxMs)
+      throw CLI::ValidationError(name, fmt::format("expected {}ms to 366d", min_ms));
+    value = ms;
+  };
+  return command.add_option_function<std::string>(name, parse, help)->type_name("DURATION");
+}
+
+// CLI::Range would accept "nan".
+template <class Number>
+CLI::Option* add_simulated_number(CLI::App& command, const std::string& name, Number& value, double min, double max,
+                                  const std::string& help) {
+  const auto parse = [&value, name, min, max](const std::string& text) {
+    const auto number = timeseries::parse_plain_number(text);
+    if (!number || *number < min || *number > max)
+      throw CLI::ValidationError(name, fmt::format("expected a number from {} to {}", min, max));
+    value = *number;
+  };
+  return command.add_option_function<std::string>(name, parse, help)->type_name("NUMBER");
+}
+
+void declare_simulation_input(CLI::App& command, SimulateOptions& options) {
+  command.add_option("--policy", options.policy_files, "files with ScaledObjects or HPAs")->type_name("FILE");
+  add_file(command, "--load", options.load,
+           "arrival rates: a CSV file, a Prometheus range result, a gantry up report, or steady, step, burst or daily");
+  add_file(command, "--readings", options.readings, "replay recorded lag (CSV t_s,lag) instead of a load")
+      ->excludes("--load");
+  add_simulated_number(command, "--rate", options.peak_rate, 0.0001, 1e9,
+                       "scale the load to this peak, in messages a second (default for patterns: 1000)")
+      ->needs("--load");
+  add_simulated_time(command, "--duration", options.duration_ms, 1'000,
+                     "length of the run (default: the file's; daily 24h; other patterns 2h)");
+  command.add_option("--column", options.read.column, "CSV column, or part of a Prometheus series' labels");
+  command.add_option("--decimal", options.read.decimal, "decimal mark of an ambiguous CSV file")
+      ->check(CLI::IsMember({"point", "comma"}));
+  command.add_option("--date-order", options.read.date_order, "date order of an ambiguous CSV file")
+      ->check(CLI::IsMember({"dmy", "mdy"}));
+}
+
+void declare_simulation_model(CLI::App& command, SimulateOptions& options) {
+  simulator::Workload& workload = options.workload;
+  add_simulated_number(command, "--capacity", options.capacity, 0.0001, 1e9,
+                       "messages a second that one replica handles (default: a policy's replicaCapacity, or 100)");
+  add_simulated_time(command, "--startup", workload.startup_ms, 0, "time until a new replica joins (default: 10s)");
+  add_simulated_time(command, "--rebalance-pause", workload.rebalance_pause_ms, 0,
+                     "time that the group stops when replicas join or leave (default: 3s)");
+  command.add_option("--partitions", workload.partitions, "partitions or queues (default: no limit)")
+      ->check(CLI::Range(1, 10'000));
+  add_simulated_number(command, "--hot-share", workload.hot_share, 0, 1,
+                       "share of the messages that have one key, from 0 to 1")
+      ->needs("--partitions");
+  command
+      .add_option("--initial-replicas", workload.initial_replicas,
+                  "replicas at the start (default: enough for the first rate; with --readings, the manifest's)")
+      ->check(CLI::Range(0, 1'000'000));
+  add_simulated_time(command, "--sync-period", options.sync_period_ms, 100,
+                     "time between HPA decisions (default: 15s)");
+}
+
+}  // namespace
+
+void declare_simulate(CLI::App& command, Invocation& invocation) {
+  auto options = std::make_shared<SimulateOptions>();
+  declare_simulation_input(command, *options);
+  declare_simulation_model(command, *options);
+  CLI::Option* suggest =
+      command.add_flag("--suggest")->description("print the cheapest settings that meet the target, as YAML");
+  add_simulated_time(command, "--target-delay", options->target_delay_ms, 1, "longest time that a message may wait")
+      ->needs(suggest);
+  suggest->needs("--target-delay")->needs("--load");
+  add_output_option(command, options->format);
+  command.add_flag("--no-samples", options->without_samples, "leave the samples out of JSON and YAML");
+  add_file(command, "--report,--html", options->report_file, "write an HTML report with charts to this file");
+  command.callback([options, &invocation] {
+    if (options->load.empty() && options->readings.empty()) throw CLI::RequiredError("--load or --readings");
+    if (options->policy_files.empty() && !options->target_delay_ms) throw CLI::RequiredError("--policy");
+    invocation.run = [options] {
+      const auto done = run_simulate(*options);
+      return done ? kDone : report(done.error());
+    };
+  });
+}
+
+}  // namespace gantry::cli

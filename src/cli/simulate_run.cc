@@ -1,0 +1,216 @@
+#include "cli/simulate_run.h"
+
+#include <filesystem>
+#include <fstream>
+
+#include "base/json_text.h"
+#include "base/words.h"
+#include "cli/sources.h"
+#include "net/text_file.h"
+#include "policy_file/policy_editor.h"
+#include "simulator/patterns.h"
+#include "simulator/report.h"
+
+namespace gantry::cli {
+namespace {
+
+class SimulateRun {
+ public:
+  explicit SimulateRun(SimulateOptions options) : options_(std::move(options)), sources_(trigger_sources({})) {}
+
+  Result<void> run() {
+    if (auto read = read_policy_files(); !read) return read;
+    if (auto read = read_input(); !read) return read;
+    if (auto valid = check_size(); !valid) return valid;
+    choose_capacity();
+    for (const std::string& note : notes_) print_error("note: " + note);
+    if (options_.target_delay_ms) return print_suggestion();
+    run_policies();
+    if (options_.format == Format::table) {
+      print(fmt::format("{}\n\n{}", fmt::join(description(), "\n"), to_table(simulator::summary_rows(outcomes_))));
+    } else {
+      const boost::json::value report = simulator::report_json(outcomes_, !options_.without_samples);
+      print(options_.format == Format::json ? json_text(report) + "\n" : to_yaml(report));
+    }
+    return write_report();
+  }
+
+ private:
+  static constexpr double kDefaultPeakRate = 1'000;
+
+  bool replays() const { return !options_.readings.empty(); }
+  const std::string& input_name() const { return replays() ? options_.readings : options_.load; }
+
+  Result<void> add_policies(std::string text, const std::string& file) {
+    auto read = policy_file::read_policies(text, file, sources_, options_.sync_period_ms);
+    if (!read) return std::unexpected(read.error());
+    policy_text_ = std::move(text);
+    std::ranges::move(read->notes, std::back_inserter(notes_));
+    for (policy_file::FilePolicy& one : read->policies) {
+      if (std::ranges::any_of(policies_, [&](const auto& other) { return other.policy.name == one.policy.name; }))
+        one.policy.name += fmt::format(" ({})", file);
+      for (std::size_t i = 0; replays() && i < one.policy.triggers.size(); ++i) {
+        const simulator::LagTrigger& trigger = one.policy.triggers[i];
+        if (!trigger.reports_lag || one.policy.spec.triggers[i].metrics.size() > 1)
+          return fail(Errc::invalid_argument, "{}:{}: --readings has no ages for a lag in seconds; use --load", file,
+                      one.line);
+        if (trigger.delay.enabled())
+          notes_.push_back(fmt::format("{}:{}: --readings has no rates, so only lagThreshold applies", file, one.line));
+      }
+      policies_.push_back(std::move(one));
+    }
+    return {};
+  }
+
+  Result<void> read_policy_files() {
+    if (options_.policy_files.empty()) return add_policies(std::string(policy_file::kStarterPolicy), "built-in policy");
+    for (const std::string& file : options_.policy_files) {
+      auto text = net::read_text_file(file);
+      if (!text) return std::unexpected(text.error());
+      if (auto added = add_policies(std::move(*text), file); !added) return added;
+    }
+    return {};
+  }
+
+  Result<void> read_input() {
+    if (auto pattern = simulator::load_pattern(options_.load, options_.peak_rate.value_or(kDefaultPeakRate),
+                                               options_.duration_ms)) {
+      series_ = std::move(*pattern);
+      return {};
+    }
+    const auto text = net::read_text_file(input_name(), timeseries::kFileBytesMax);
+    if (!text) {
+      return fail(Errc::invalid_argument, "{}{}", text.error().message,
+                  replays() ? "" : "; the built-in loads are steady, step, burst and daily");
+    }
+    if (replays()) options_.read.quantity = timeseries::Quantity::lag;
+    auto series = timeseries::read_series(*text, options_.read);
+    if (!series) return std::unexpected(in_context(input_name(), series.error()));
+    series_ = std::move(*series);
+    for (const std::string& note : series_.notes) notes_.push_back(input_name() + ": " + note);
+    if (options_.duration_ms) {
+      std::erase_if(series_.points, [&](const auto& point) { return point.at_ms >= *options_.duration_ms; });
+      series_.points.push_back({*options_.duration_ms, series_.points.back().value});
+    }
+    if (const double peak = peak_value(); options_.peak_rate && peak > 0) {
+      for (timeseries::Point& point : series_.points) point.value = *point.value / peak * *options_.peak_rate;
+    }
+    return {};
+  }
+
+  double peak_value() const {
+    return std::ranges::max(series_.points, {}, &timeseries::Point::value).value.value_or(0);
+  }
+
+  Result<void> check_size() const {
+    const std::int64_t end_ms = series_.points.back().at_ms;
+    if (end_ms == 0)
+      return fail(Errc::invalid_argument, "{} has one sample; add its end time or pass --duration", input_name());
+    std::int64_t samples = 0;
+    for (const auto& one : policies_) samples += end_ms / one.policy.spec.hpa_sync_period_ms;
+    if (samples <= simulator::kSamplesMax) return {};
+    return fail(Errc::invalid_argument,
+                "the run has {} HPA syncs, and the limit is {}; lower --duration or raise --sync-period",
+                grouped(samples), grouped(simulator::kSamplesMax));
+  }
+
+  void choose_capacity() {
+    for (const auto& one : policies_) {
+      if (!options_.capacity) options_.capacity = one.policy.triggers.front().delay.replica_capacity;
+    }
+    options_.workload.capacity = options_.capacity.value_or(options_.workload.capacity);
+    if (!options_.capacity && !replays())
+      notes_.push_back(
+          fmt::format("assuming {} messages a second per replica; set --capacity", options_.workload.capacity));
+  }
+
+  void run_policies() {
+    for (const auto& one : policies_) {
+      outcomes_.push_back(replays() ? simulator::replay(one.policy, series_, options_.workload)
+                                    : simulator::simulate(one.policy, series_, options_.workload));
+    }
+  }
+
+  std::vector<std::string> description() const {
+    const auto time = [](std::int64_t ms) { return simulator::duration_text(static_cast<double>(ms) / 1'000); };
+    const simulator::Workload& workload = options_.workload;
+    const std::string input =
+        fmt::format("{}, {}", json_text(boost::json::value(input_name())), time(series_.points.back().at_ms));
+    const std::string partitions =
+        workload.partitions > 0 ? plural(workload.partitions, "partition") : "no partition limit";
+    if (replays()) return {fmt::format("Readings: {}, {}", input, partitions)};
+    return {fmt::format("Load: {}, up to {:g} messages a second", input, peak_value()),
+            fmt::format("Replicas: {:g} messages a second each, {} start-up, {} rebalance pause, {}", workload.capacity,
+                        time(workload.startup_ms), time(workload.rebalance_pause_ms), partitions)};
+  }
+
+  Result<void> print_suggestion() {
+    if (policies_.size() > 1)
+      return fail(Errc::invalid_argument, "--suggest tunes one policy, got {}", policies_.size());
+    const policy_file::FilePolicy& base = policies_.front();
+    const auto object = policy_file::editable_object(policy_text_, base);
+    if (!object) return std::unexpected(object.error());
+    // Each candidate is read from the YAML that would be printed, so the output is exactly what was simulated.
+    const auto policy_with = [&](const simulator::Settings& settings) -> Result<simulator::Policy> {
+      const std::string text = to_yaml(policy_file::with_settings(*object, base, settings));
+      const auto read = policy_file::read_policies(text, "suggestion", sources_, options_.sync_period_ms);
+      if (!read) return std::unexpected(read.error());
+      return read->policies.front().policy;
+    };
+    if (base.policy.shared_queues) options_.workload.partitions = 0;
+    const simulator::Search search{static_cast<double>(*options_.target_delay_ms) / 1'000,
+                                   base.policy.spec.min_replica_count, base.policy.spec.max_replica_count,
+                                   base.supports_delay_target, policy_with};
+    auto best = simulator::suggest(search, series_, options_.workload);
+    if (!best) return std::unexpected(best.error());
+    const boost::json::value suggested = policy_file::with_settings(*object, base, best->settings);
+    print(options_.format == Format::json ? json_text(suggested) + "\n"
+                                          : suggestion_comment(*best) + to_yaml(suggested));
+    if (!options_.report_file.empty() && !options_.policy_files.empty()) run_policies();
+    best->outcome.name = "suggested";
+    outcomes_.push_back(std::move(best->outcome));
+    return write_report();
+  }
+
+  std::string suggestion_comment(const simulator::Suggestion& best) const {
+    const double hours = static_cast<double>(series_.points.back().at_ms) / 3'600'000;
+    return fmt::format(
+        "# {}\n# Result: worst delay {:.1f} s, {:.2f} replica-hours, {}\n"
+        "# Without autoscaling: {}, {:.2f} replica-hours\n",
+        fmt::join(description(), "\n# "), *best.outcome.worst_age_ms / 1'000, best.outcome.replica_hours,
+        plural(best.outcome.scale_events, "scale event"), plural(best.fixed_replicas, "replica"),
+        best.fixed_replicas * hours);
+  }
+
+  Result<void> write_report() const {
+    if (options_.report_file.empty()) return {};
+    std::vector<std::string> inputs = options_.policy_files;
+    inputs.push_back(input_name());
+    for (const std::string& input : inputs) {
+      std::error_code missing;
+      if (std::filesystem::equivalent(input, options_.report_file, missing))
+        return fail(Errc::invalid_argument, "--report would overwrite the input {}", input);
+    }
+    std::vector<std::string> paragraphs = description();
+    for (const std::string& note : notes_) paragraphs.push_back("Note: " + note);
+    std::ofstream file(options_.report_file);
+    file << simulator::report_html(outcomes_, paragraphs);
+    file.close();
+    if (file) return {};
+    return fail(Errc::unavailable, "cannot write {}: {}", options_.report_file, std::generic_category().message(errno));
+  }
+
+  SimulateOptions options_;
+  triggers::SourceTable sources_;
+  std::vector<policy_file::FilePolicy> policies_;
+  std::string policy_text_;  // of the last file
+  timeseries::Series series_;
+  std::vector<std::string> notes_;
+  std::vector<simulator::Outcome> outcomes_;
+};
+
+}  // namespace
+
+Result<void> run_simulate(SimulateOptions options) { return SimulateRun(std::move(options)).run(); }
+
+}  // namespace gantry::cli

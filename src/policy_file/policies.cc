@@ -1,0 +1,194 @@
+#include "policy_file/policies.h"
+
+#include <algorithm>
+
+#include "autoscaler/scaled_object_spec.h"
+#include "base/letter_case.h"
+#include "kube/candidates.h"
+#include "kube/hpa.h"
+#include "triggers/manifest_trigger.h"
+#include "triggers/option_reader.h"
+#include "yaml/kubectl_yaml.h"
+
+namespace gantry::policy_file {
+namespace {
+
+// Empty if the trigger does not measure consumer lag. The scaler's Service may have any name.
+std::string lag_source_of(const kube::Trigger& trigger) {
+  std::string source = trigger.type;
+  if (source.starts_with("external")) {
+    const bool has_group =
+        trigger.metadata.contains("consumerGroup") || trigger.metadata.contains("consumerGroupFromEnv");
+    if (trigger.source.empty() && !has_group) return "";
+    source = triggers::external_definition(trigger.metadata).source;
+  }
+  return source == "rocketmq" || source == "kafka" ? source : "";
+}
+
+// Replaces what only a connection needs, so that the source still validates everything else.
+triggers::TriggerDefinition offline_definition(const kube::Trigger& trigger) {
+  triggers::TriggerDefinition definition = triggers::definition_of(trigger, {}, {});
+  definition.source = lag_source_of(trigger);
+  for (const char* key :
+       {"sasl", "tls", "authMode", "credentials", "username", "password", "accessKey", "secretKey", "ca", "cert", "key",
+        "keyPassword", "nameServers", "bootstrapServers", "topic", "topics", "consumerGroup"}) {
+    definition.metadata.erase(key);
+    definition.unresolved.erase(fmt::format("{}FromEnv", key));
+  }
+  definition.metadata[definition.source == "kafka" ? "bootstrapServers" : "nameServers"] = "unused.invalid:1";
+  definition.metadata["topic"] = definition.metadata["consumerGroup"] = "simulated";
+  return definition;
+}
+
+// Unlike kube::parse_manifest(), this does not require workloads that could run locally: only their replicas matter.
+void collect_objects(const std::vector<yaml::Node>& nodes, yaml::Reading& reading, kube::Manifest& manifest) {
+  for (const yaml::Node& node : nodes) {
+    const yaml::Node* kind = node.find("kind");
+    const yaml::Node* version = node.find("apiVersion");
+    if (kind == nullptr || version == nullptr) {
+      reading.problem(node.line, "expected a Kubernetes object with apiVersion and kind");
+    } else if (kind->text == "ScaledObject" || kind->text == "HorizontalPodAutoscaler") {
+      kube::ScaledObject& object = manifest.scaled_objects.emplace_back();
+      object.line = node.line;
+      object.file = reading.file();
+      const auto& schema =
+          kind->text == "ScaledObject" ? kube::scaled_object_schema() : kube::hpa_schema(version->text);
+      schema.read(reading, node, object);
+    } else if (kind->text == "Deployment" || kind->text == "StatefulSet") {
+      yaml::Reading ignored(reading.file());
+      const auto& schema = kind->text == "Deployment" ? kube::deployment_schema() : kube::stateful_set_schema();
+      schema.read(ignored, node, manifest.deployments.emplace_back());
+    } else if (const yaml::Node* items = node.find("items")) {
+      collect_objects(items->items, reading, manifest);
+    }
+  }
+}
+
+class PolicyBuilder {
+ public:
+  PolicyBuilder(const kube::ScaledObject& object, const triggers::SourceTable& sources, std::vector<std::string>& notes)
+      : object_(object), sources_(sources), notes_(notes) {}
+
+  Result<FilePolicy> build() {
+    for (std::size_t i = 0; i < object_.triggers.size(); ++i) {
+      const kube::Trigger& trigger = object_.triggers[i];
+      if (lag_source_of(trigger).empty()) {
+        note(trigger.line, fmt::format("the {} trigger is not simulated", trigger.type));
+      } else if (const auto added = add_trigger(trigger, i); !added) {
+        return std::unexpected(added.error());
+      }
+    }
+    for (std::size_t i = 0; i < object_.hpa_metrics.size(); ++i) {
+      if (const auto added = add_metric(object_.hpa_metrics[i], i); !added) return std::unexpected(added.error());
+    }
+    if (specs_.empty()) return std::move(result_);
+    auto spec = autoscaler::spec_of(object_, std::move(specs_));
+    if (!spec) return std::unexpected(spec.error());
+    if (spec->plain_hpa) spec->polling_interval_ms = spec->hpa_sync_period_ms;
+    result_.policy.name = object_.metadata.name;
+    result_.policy.spec = std::move(*spec);
+    result_.line = object_.line;
+    return std::move(result_);
+  }
+
+ private:
+  void note(int line, std::string_view text) { notes_.push_back(fmt::format("{}:{}: {}", object_.file, line, text)); }
+
+  Result<void> add_trigger(const kube::Trigger& trigger, std::size_t position) {
+    triggers::TriggerDefinition definition = offline_definition(trigger);
+    definition.target_in_hpa = object_.is_hpa();
+    auto info = sources_.describe(definition);
+    if (!definition.unresolved.empty()) {
+      const triggers::OptionProblem problem{*definition.unresolved.begin(),
+                                            "a simulation has no environment; write the value itself"};
+      info = std::unexpected(std::vector{problem});
+    }
+    if (!info) return std::unexpected(yaml::to_error(triggers::locate(info.error(), trigger, position, object_.file)));
+
+    triggers::OptionReader reader(definition);
+    const auto flag = [&](const char* name) { return reader.boolean(name).value_or(false); };
+    result_.policy.triggers.push_back({
+        .lag_threshold = info->metrics.front().target,
+        .capped = !flag("allowIdleConsumers") && (!object_.is_hpa() || definition.metadata.contains("lagThreshold")),
+        .capped_at_partitions_with_lag = flag("limitToPartitionsWithLag") || flag("limitToQueuesWithLag"),
+        .even_distribution = flag("ensureEvenDistributionOfPartitions") || flag("ensureEvenDistributionOfQueues"),
+        .pushes = trigger.type == "external-push",
+        .delay = info->delay,
+    });
+    if (info->delay.commit_interval_s > scaling::DelayOptions().commit_interval_s) {
+      note(trigger.line,
+           fmt::format("commits are simulated as immediate; with commitIntervalSeconds {}, real scaling can "
+                       "react that much later",
+                       info->delay.commit_interval_s));
+    }
+    const bool by_value = trigger.metric_type == kube::Trigger::MetricType::value;
+    for (scaling::MetricSpec& metric : info->metrics) {
+      if (by_value) metric.target_type = scaling::TargetType::value;
+    }
+    if (specs_.empty())
+      result_.supports_delay_target = trigger.type.starts_with("external") && !by_value && !object_.is_hpa();
+    specs_.push_back({fmt::format("s{}", position), info->activation_threshold, info->metrics});
+    result_.policy.shared_queues |= info->shared_queues;
+    result_.positions.push_back(position);
+    return {};
+  }
+
+  Result<void> add_metric(const kube::HpaMetric& metric, std::size_t position) {
+    const bool named_lag = contains_in_any_case(metric.name, "lag");
+    if (metric.is_resource() || (!named_lag && object_.hpa_metrics.size() > 1)) {
+      note(metric.line, fmt::format("the metric {} is not simulated", metric.name));
+      return {};
+    }
+    const bool in_seconds = metric.name.ends_with("seconds");
+    if (!named_lag) note(metric.line, fmt::format("the metric {} is simulated as the group's lag", metric.name));
+    const auto defined = std::ranges::find(object_.gantry.metrics, metric.name, &kube::Trigger::name);
+    const bool has_options = defined != object_.gantry.metrics.end() && !lag_source_of(*defined).empty();
+    kube::Trigger plain;
+    plain.type = triggers::kDefaultSource;
+    if (auto added = add_trigger(has_options ? *defined : plain, position); !added) return added;
+    const bool by_value = metric.target_type == kube::HpaMetric::Target::value;
+    specs_.back().metrics = {
+        {metric.name, by_value ? scaling::TargetType::value : scaling::TargetType::average_value, metric.target}};
+    result_.policy.triggers.back().reports_lag = !in_seconds;
+    return {};
+  }
+
+  const kube::ScaledObject& object_;
+  const triggers::SourceTable& sources_;
+  std::vector<std::string>& notes_;
+  std::vector<scaling::TriggerSpec> specs_;
+  FilePolicy result_;
+};
+
+}  // namespace
+
+Result<PolicyFile> read_policies(std::string_view text, const std::string& file, const triggers::SourceTable& sources,
+                                 std::optional<std::int64_t> sync_period_ms) {
+  std::vector<yaml::Problem> warnings;
+  const yaml::Documents read = yaml::read_kubectl_documents(text, file, {}, warnings);
+  if (!read.problems.empty()) return std::unexpected(yaml::to_error(read.problems));
+  yaml::Reading reading(file);
+  kube::Manifest manifest;
+  collect_objects(read.documents, reading, manifest);
+  if (!reading.problems().empty()) return std::unexpected(yaml::to_error(reading.problems()));
+  PolicyFile result;
+  for (const yaml::Problem& warning : warnings) result.notes.push_back(yaml::to_string(warning));
+  for (kube::ScaledObject& object : manifest.scaled_objects) {
+    if (sync_period_ms) object.gantry.hpa_sync_period_ms = sync_period_ms;
+    auto built = PolicyBuilder(object, sources, result.notes).build();
+    if (!built) return std::unexpected(built.error());
+    if (built->positions.empty()) continue;
+    if (!sync_period_ms && object.gantry.hpa_sync_period_ms)
+      result.notes.push_back(
+          fmt::format("{}:{}: using gantry/hpa-sync-period; for a cluster, pass --sync-period 15s", file, object.line));
+    for (const kube::Deployment& target : manifest.deployments) {
+      if (kube::is_target_of(target, object)) built->policy.manifest_replicas = target.replicas;
+    }
+    result.policies.push_back(std::move(*built));
+  }
+  if (!result.policies.empty()) return result;
+  return fail(Errc::invalid_argument,
+              "{}: expected a ScaledObject with a RocketMQ or Kafka trigger, or an HPA on a lag metric", file);
+}
+
+}  // namespace gantry::policy_file

@@ -1,0 +1,25 @@
+// Reads ScaledObjects and HPAs as policies for the simulator. Their targets, addresses and credentials are not needed.
+#pragma once
+
+#include "simulator/model.h"
+#include "triggers/source.h"
+
+namespace gantry::policy_file {
+
+struct FilePolicy {
+  simulator::Policy policy;
+  int line = 0;                          // of the object
+  std::vector<std::size_t> positions{};  // of the simulated entries in spec.triggers or spec.metrics
+  bool supports_delay_target = false;    // the first of them is an AverageValue trigger of Gantry's scaler
+};
+
+struct PolicyFile {
+  std::vector<FilePolicy> policies;  // at least one
+  std::vector<std::string> notes;    // what the simulation leaves out
+};
+
+// `sync_period_ms` overrides the annotation gantry/hpa-sync-period. Errors are invalid_argument, with file and line.
+Result<PolicyFile> read_policies(std::string_view text, const std::string& file, const triggers::SourceTable& sources,
+                                 std::optional<std::int64_t> sync_period_ms);
+
+}  // namespace gantry::policy_file

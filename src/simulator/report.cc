@@ -1,0 +1,73 @@
+#include "simulator/report.h"
+
+#include <fmt/format.h>
+
+#include <boost/json/array.hpp>
+#include <boost/json/value.hpp>
+#include <cmath>
+
+namespace gantry::simulator {
+namespace {
+
+namespace json = boost::json;
+
+json::value rounded_or_null(std::optional<double> value, double steps_per_unit = 1) {
+  return value ? json::value(std::round(*value * steps_per_unit) / steps_per_unit) : json::value(nullptr);
+}
+
+json::array samples_json(const std::vector<Sample>& samples) {
+  json::array all;
+  all.reserve(samples.size());
+  for (const Sample& sample : samples) {
+    json::object object(5);
+    object["t_s"] = static_cast<double>(sample.at_ms) / 1'000;
+    object["rate"] = rounded_or_null(sample.rate, 1'000);
+    object["lag"] = rounded_or_null(sample.lag);
+    object["oldest_age_ms"] = rounded_or_null(sample.oldest_age_ms);
+    object["replicas"] = sample.replicas;
+    all.push_back(std::move(object));
+  }
+  return all;
+}
+
+}  // namespace
+
+std::string duration_text(double seconds) {
+  if (seconds >= 2 * 86'400) return fmt::format("{:.3g} d", seconds / 86'400);
+  if (seconds >= 3'600) return fmt::format("{:.3g} h", seconds / 3'600);
+  return seconds >= 300 ? fmt::format("{:.3g} min", seconds / 60) : fmt::format("{:.4g} s", seconds);
+}
+
+std::vector<std::vector<std::string>> summary_rows(const std::vector<Outcome>& outcomes) {
+  const auto seconds = [](std::optional<double> ms) { return ms ? fmt::format("{:.1f}", *ms / 1'000) : "-"; };
+  const auto count = [](std::optional<double> value) { return value ? fmt::format("{:.0f}", *value) : "-"; };
+  std::vector<std::vector<std::string>> rows = {{"POLICY", "REPLICA-HOURS", "P99 DELAY (S)", "WORST (S)",
+                                                 "SCALE EVENTS", "PEAK REPLICAS", "PEAK LAG", "FINAL LAG"}};
+  for (const Outcome& one : outcomes) {
+    rows.push_back({one.name, fmt::format("{:.2f}", one.replica_hours), seconds(one.p99_delay_ms),
+                    seconds(one.worst_age_ms), std::to_string(one.scale_events), std::to_string(one.peak_replicas),
+                    count(one.peak_lag), count(one.samples.back().lag)});
+  }
+  return rows;
+}
+
+json::object report_json(const std::vector<Outcome>& outcomes, bool with_samples) {
+  json::array policies;
+  for (const Outcome& one : outcomes) {
+    json::object policy{{"name", one.name},
+                        {"replica_hours", rounded_or_null(one.replica_hours, 1e6)},
+                        {"worst_age_ms", rounded_or_null(one.worst_age_ms)},
+                        {"p99_delay_ms", rounded_or_null(one.p99_delay_ms)},
+                        {"scale_events", one.scale_events},
+                        {"peak_replicas", one.peak_replicas},
+                        {"peak_lag", rounded_or_null(one.peak_lag)},
+                        {"final_lag", rounded_or_null(one.samples.back().lag)}};
+    if (with_samples) policy["samples"] = samples_json(one.samples);
+    policies.push_back(std::move(policy));
+  }
+  json::object report;
+  report["policies"] = std::move(policies);
+  return report;
+}
+
+}  // namespace gantry::simulator

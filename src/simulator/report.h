@@ -1,0 +1,21 @@
+// The results of simulations as a table, as JSON and as a web page.
+#pragma once
+
+#include <boost/json/object.hpp>
+
+#include "simulator/model.h"
+
+namespace gantry::simulator {
+
+// A heading row and one row for each outcome.
+std::vector<std::vector<std::string>> summary_rows(const std::vector<Outcome>& outcomes);
+
+boost::json::object report_json(const std::vector<Outcome>& outcomes, bool with_samples);
+
+// One file without scripts or external resources. `paragraphs` describe the run, in plain text.
+std::string report_html(const std::vector<Outcome>& outcomes, const std::vector<std::string>& paragraphs);
+
+// "90 s", "30 min", "1.5 h", "7 d"
+std::string duration_text(double seconds);
+
+}  // namespace gantry::simulator

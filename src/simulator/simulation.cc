@@ -1,0 +1,198 @@
+#include "simulator/simulation.h"
+
+#include <algorithm>
+#include <cmath>
+
+#include "scaling/autoscaler.h"
+#include "scaling/delay_target.h"
+#include "simulator/replica_model.h"
+#include "simulator/topic_model.h"
+
+namespace gantry::simulator {
+namespace {
+
+constexpr std::int64_t kStepMs = 5'000;     // the longest step between events
+constexpr std::int64_t kPushDelayMs = 250;  // from the first message to the activation by an external-push trigger
+constexpr double kHourMs = 3'600'000;
+
+struct PartitionCounts {
+  std::int32_t all = 0;  // 0: no limit
+  std::int32_t with_lag = 0;
+};
+
+double counted_lag(const LagTrigger& trigger, double lag, PartitionCounts partitions) {
+  if (partitions.all == 0 || lag == 0) return lag;
+  if (trigger.even_distribution) {
+    std::int32_t replicas = 1;
+    while (replicas < partitions.all && (partitions.all % replicas != 0 || lag > replicas * trigger.lag_threshold))
+      ++replicas;
+    return replicas * trigger.lag_threshold;
+  }
+  const std::int32_t useful = trigger.capped_at_partitions_with_lag ? partitions.with_lag : partitions.all;
+  return trigger.capped ? std::min(lag, useful * trigger.lag_threshold) : lag;
+}
+
+scaling::Observation observe(const Policy& policy, const Sample& sample, PartitionCounts partitions) {
+  scaling::Observation observation{.current_replicas = sample.replicas};
+  for (std::size_t i = 0; i < policy.triggers.size(); ++i) {
+    const scaling::TriggerSpec& spec = policy.spec.triggers[i];
+    scaling::TriggerReading& reading = observation.triggers.emplace_back();
+    if (!sample.lag) continue;
+    reading.active = *sample.lag > spec.activation_threshold;
+    if (policy.triggers[i].reports_lag)
+      reading.metrics.push_back({spec.metrics.front().name, counted_lag(policy.triggers[i], *sample.lag, partitions)});
+    if (reading.metrics.size() < spec.metrics.size() && sample.oldest_age_ms)
+      reading.metrics.push_back({spec.metrics.back().name, *sample.oldest_age_ms / 1'000});
+  }
+  return observation;
+}
+
+// The autoscaler of one run, and the totals of its decisions.
+class ControlLoop {
+ public:
+  explicit ControlLoop(const Policy& policy) : spec_(policy.spec), state_(scaling::initial_state(spec_, 0)) {
+    outcome.name = policy.name;
+  }
+
+  std::int64_t next_due_ms() const { return std::min(scaling::next_due_ms(state_), next_sample_ms_); }
+  void poll_at(std::int64_t now_ms) { state_.next_poll_ms = now_ms; }
+
+  std::int32_t decide(const scaling::Observation& observation, Sample sample, std::int64_t end_ms) {
+    scaling::Decision decision = scaling::step(spec_, state_, observation, sample.at_ms);
+    state_ = std::move(decision.state);
+    if (decision.desired_replicas != sample.replicas) ++outcome.scale_events;
+    sample.replicas = decision.desired_replicas;
+    outcome.peak_replicas = std::max(outcome.peak_replicas, sample.replicas);
+    if (sample.at_ms >= next_sample_ms_) {
+      outcome.samples.push_back(sample);
+      next_sample_ms_ = std::min(end_ms, next_sample_ms_ + spec_.hpa_sync_period_ms);
+    }
+    return sample.replicas;
+  }
+
+  void count_replica_time(std::int32_t replicas, std::int64_t duration_ms) {
+    outcome.replica_hours += replicas * static_cast<double>(duration_ms) / kHourMs;
+  }
+
+  Outcome outcome;
+
+ private:
+  const scaling::ScaledObjectSpec& spec_;
+  scaling::State state_;
+  std::int64_t next_sample_ms_ = 0;
+};
+
+std::int32_t replicas_for_rate(const scaling::ScaledObjectSpec& spec, const Workload& workload, double rate) {
+  double replicas = std::ceil(rate / workload.capacity);
+  if (workload.partitions > 0 && rate > 0) {
+    const double per_replica = std::max(1.0, std::floor(workload.capacity * workload.partitions / rate));
+    replicas = std::ceil(workload.partitions / per_replica);
+  }
+  return static_cast<std::int32_t>(std::clamp<double>(replicas, spec.min_replica_count, spec.max_replica_count));
+}
+
+class Simulation {
+ public:
+  Simulation(const Policy& policy, const timeseries::Series& load, const Workload& workload)
+      : policy_(policy),
+        partitions_(workload.partitions),
+        end_ms_(load.points.back().at_ms),
+        topic_(load, workload),
+        replicas_(workload,
+                  workload.initial_replicas.value_or(replicas_for_rate(policy.spec, workload, topic_.rate()))),
+        loop_(policy) {
+    for (const LagTrigger& trigger : policy.triggers) estimators_.emplace_back(trigger.delay);
+  }
+
+  Outcome run(const Cutoff& cutoff) {
+    Outcome& outcome = loop_.outcome;
+    outcome.worst_age_ms = 0;
+    while (outcome.worst_age_ms <= cutoff.worst_age_ms && outcome.replica_hours <= cutoff.replica_hours) {
+      if (push_activates(topic_.lag())) loop_.poll_at(now_ms_);
+      if (now_ms_ >= loop_.next_due_ms()) decide();
+      if (now_ms_ == end_ms_) break;
+      advance();
+      outcome.peak_lag = std::max(outcome.peak_lag, topic_.lag());
+      outcome.worst_age_ms = topic_.worst_delay_ms();
+    }
+    outcome.p99_delay_ms = topic_.finish_p99_delay_ms();
+    return std::move(outcome);
+  }
+
+ private:
+  bool push_activates(double lag) const {
+    for (std::size_t i = 0; i < policy_.triggers.size() && replicas_.desired() == 0; ++i) {
+      if (policy_.triggers[i].pushes && lag > policy_.spec.triggers[i].activation_threshold) return true;
+    }
+    return false;
+  }
+
+  void advance() {
+    const bool push_is_near =
+        !push_activates(topic_.lag()) && push_activates(topic_.lag() + topic_.rate() * kStepMs / 1'000);
+    const std::int64_t to_ms = std::min({now_ms_ + (push_is_near ? kPushDelayMs : kStepMs), loop_.next_due_ms(),
+                                         topic_.next_rate_change_ms(), replicas_.next_change_ms(now_ms_)});
+    topic_.advance(to_ms, replicas_.working(now_ms_));
+    loop_.count_replica_time(replicas_.desired(), to_ms - now_ms_);
+    replicas_.advance(to_ms);
+    now_ms_ = to_ms;
+  }
+
+  void decide() {
+    const Sample sample{now_ms_, topic_.rate(), std::round(topic_.lag()), topic_.oldest_age_ms(), replicas_.desired()};
+    const auto offsets = topic_.offsets();
+    const auto with_lag = std::ranges::count_if(offsets, [](const auto& partition) { return partition.lag > 0; });
+    scaling::Observation observation = observe(policy_, sample, {partitions_, static_cast<std::int32_t>(with_lag)});
+    observation.ready_replicas = replicas_.ready();
+    for (std::size_t i = 0; i < policy_.triggers.size(); ++i) {
+      const LagTrigger& trigger = policy_.triggers[i];
+      const double activation_threshold = policy_.spec.triggers[i].activation_threshold;
+      // Real consumers that keep up still show a second's worth of uncommitted messages, which keeps KEDA active.
+      if (topic_.rate() > activation_threshold && replicas_.ready() > 0) observation.triggers[i].active = true;
+      if (!trigger.delay.enabled() || !trigger.reports_lag) continue;
+      const scaling::Flow flow = estimators_[i].update({now_ms_, offsets, replicas_.ready(), partitions_ == 0});
+      scaling::apply_delay_target(trigger.delay, flow, trigger.lag_threshold, activation_threshold,
+                                  observation.triggers[i]);
+    }
+    replicas_.scale(loop_.decide(observation, sample, end_ms_), now_ms_);
+  }
+
+  const Policy& policy_;
+  std::int32_t partitions_;
+  std::int64_t end_ms_;
+  TopicModel topic_;
+  ReplicaModel replicas_;
+  ControlLoop loop_;
+  std::vector<scaling::FlowEstimator> estimators_;
+  std::int64_t now_ms_ = 0;
+};
+
+}  // namespace
+
+Outcome simulate(const Policy& policy, const timeseries::Series& load, Workload workload, const Cutoff& cutoff) {
+  if (policy.shared_queues) {
+    workload.partitions = 0;
+    workload.rebalance_pause_ms = 0;
+  }
+  return Simulation(policy, load, workload).run(cutoff);
+}
+
+Outcome replay(const Policy& policy, const timeseries::Series& readings, const Workload& workload) {
+  const std::int64_t end_ms = readings.points.back().at_ms;
+  const std::int32_t partitions = policy.shared_queues ? 0 : workload.partitions;
+  std::int32_t replicas =
+      workload.initial_replicas.value_or(policy.manifest_replicas.value_or(policy.spec.min_replica_count));
+  ControlLoop loop(policy);
+  for (const timeseries::Point& point : readings.points)
+    loop.outcome.peak_lag = std::max(loop.outcome.peak_lag, point.value.value_or(0));
+  for (std::int64_t now_ms = 0;; now_ms = loop.next_due_ms()) {
+    const auto next = std::ranges::upper_bound(readings.points, now_ms, {}, &timeseries::Point::at_ms);
+    const Sample sample{.at_ms = now_ms, .lag = std::prev(next)->value, .replicas = replicas};
+    if (replicas == 0 && std::ranges::any_of(policy.triggers, &LagTrigger::pushes)) loop.poll_at(now_ms);
+    replicas = loop.decide(observe(policy, sample, {partitions, partitions}), sample, end_ms);
+    if (now_ms == end_ms) return std::move(loop.outcome);
+    loop.count_replica_time(replicas, loop.next_due_ms() - now_ms);
+  }
+}
+
+}  // namespace gantry::simulator

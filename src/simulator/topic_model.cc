@@ -1,0 +1,119 @@
+#include "simulator/topic_model.h"
+
+#include <algorithm>
+#include <cmath>
+#include <limits>
+#include <numeric>
+
+namespace gantry::simulator {
+namespace {
+
+constexpr double kBucketsPerRootMs = 4;  // a bucket is 0.1 s wide at a delay of 40 s
+constexpr double kRoundingMessages = 1e-6;
+
+}  // namespace
+
+TopicModel::TopicModel(const timeseries::Series& load, const Workload& workload)
+    : capacity_(workload.capacity), shared_(workload.partitions == 0) {
+  Segment last;
+  for (const timeseries::Point& point : load.points) {
+    const double produced = last.produced_before + last.rate * static_cast<double>(point.at_ms - last.start_ms) / 1'000;
+    last = {point.at_ms, *point.value, produced};
+    segments_.push_back(last);
+  }
+  const std::int32_t count = std::max(1, workload.partitions);
+  partitions_.assign(count, {.share = (1 - workload.hot_share) / count});
+  partitions_.front().share += workload.hot_share;
+}
+
+std::int64_t TopicModel::next_rate_change_ms() const {
+  return segment_ + 1 < segments_.size() ? segments_[segment_ + 1].start_ms : std::numeric_limits<std::int64_t>::max();
+}
+
+void TopicModel::advance(std::int64_t to_ms, std::int32_t consumers) {
+  step_ms_ = static_cast<double>(to_ms - now_ms_);
+  const double step_s = step_ms_ / 1'000;
+  const Segment& segment = segments_[segment_];
+  now_ms_ = to_ms;
+  produced_ = segment.produced_before + segment.rate * static_cast<double>(to_ms - segment.start_ms) / 1'000;
+  lag_ = oldest_age_ms_ = 0;
+
+  // Each consumer gets a range of partitions, and the first ones get one more if they do not divide evenly.
+  const std::size_t owners = std::clamp<std::size_t>(consumers, 1, partitions_.size());
+  const double budget = capacity_ * step_s * (shared_ ? consumers : std::min(consumers, 1));
+  const std::size_t each = partitions_.size() / owners;
+  const std::size_t extra = partitions_.size() % owners;
+  for (std::size_t owner = 0, first = 0; owner < owners; ++owner) {
+    const std::size_t count = each + (owner < extra ? 1 : 0);
+    consume(std::span(partitions_).subspan(first, count), segment.rate * step_s, budget);
+    first += count;
+  }
+  if (to_ms == next_rate_change_ms()) ++segment_;
+}
+
+// A consumer divides its time among its partitions in proportion to their lag.
+void TopicModel::consume(std::span<Partition> assigned, double arrived, double budget) {
+  double waiting = 0, lag_before = 0;
+  for (const Partition& partition : assigned) {
+    lag_before += partition.lag;
+    waiting += partition.lag + arrived * partition.share;
+  }
+  const double left = waiting <= budget + kRoundingMessages ? 0 : 1 - budget / waiting;
+  if (lag_before == 0 && left == 0) return record_delay(0, waiting);
+  const double busy_share = waiting < budget ? waiting / budget : 1;
+  for (Partition& partition : assigned) {
+    const double messages = partition.lag + arrived * partition.share;
+    partition.lag = messages * left;
+    if (messages > 0) track_delays(partition, messages - partition.lag, busy_share);
+    lag_ += partition.lag;
+    oldest_age_ms_ = std::max(oldest_age_ms_, partition.age_ms);
+  }
+}
+
+// `consumed` messages left the partition during the first `busy_share` of the last step.
+void TopicModel::track_delays(Partition& partition, double consumed, double busy_share) {
+  // Positions count the whole topic's arrivals. Rounding must not place a message before a preceding idle period.
+  const double head = produced_ * (1 + 1e-12) + kRoundingMessages - partition.lag / partition.share;
+  const double moved = consumed / partition.share;
+  double last_delay_ms = 0;
+  while (partition.segment < segment_ && segments_[partition.segment + 1].produced_before <= head) {
+    const Segment& reached = segments_[++partition.segment];
+    if (partition.age_ms <= 0 || head - reached.produced_before >= moved) continue;
+    // The delay can peak within a step, at the message that arrived when the rate changed.
+    const double done_at = busy_share * (1 - (head - reached.produced_before) / moved);
+    last_delay_ms = std::max(last_delay_ms, static_cast<double>(now_ms_ - reached.start_ms) - (1 - done_at) * step_ms_);
+  }
+  const Segment& segment = segments_[partition.segment];
+  const double offset_ms = segment.rate > 0 ? std::max(0.0, head - segment.produced_before) / segment.rate * 1'000 : 0;
+  const double age_ms =
+      partition.lag > 0 ? std::max(0.0, static_cast<double>(now_ms_ - segment.start_ms) - offset_ms) : 0;
+  const double end_delay_ms = partition.lag > 0 ? age_ms : last_delay_ms;
+  for (const double part : {0.25, 0.75})
+    record_delay(partition.age_ms + part * (end_delay_ms - partition.age_ms), consumed / 2);
+  worst_delay_ms_ = std::max(worst_delay_ms_, std::max(age_ms, last_delay_ms));
+  partition.age_ms = age_ms;
+}
+
+void TopicModel::record_delay(double delay_ms, double messages) {
+  const auto bucket = static_cast<std::size_t>(std::sqrt(delay_ms) * kBucketsPerRootMs);
+  if (bucket >= delay_histogram_.size()) delay_histogram_.resize(bucket + 1);
+  delay_histogram_[bucket] += messages;
+}
+
+std::vector<scaling::PartitionOffsets> TopicModel::offsets() const {
+  std::vector<scaling::PartitionOffsets> all;
+  all.reserve(partitions_.size());
+  for (const Partition& partition : partitions_) all.push_back({produced_ * partition.share, partition.lag});
+  return all;
+}
+
+double TopicModel::finish_p99_delay_ms() {
+  for (const Partition& partition : partitions_) record_delay(partition.age_ms, partition.lag);
+  double remaining = 0.99 * std::accumulate(delay_histogram_.begin(), delay_histogram_.end(), 0.0);
+  std::size_t bucket = 0;
+  while (bucket + 1 < delay_histogram_.size() && remaining > delay_histogram_[bucket])
+    remaining -= delay_histogram_[bucket++];
+  return std::pow(static_cast<double>(bucket) / kBucketsPerRootMs, 2);
+}
+
+}  // namespace gantry::simulator

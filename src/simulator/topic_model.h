@@ -1,0 +1,60 @@
+// A topic as a fluid: messages arrive at the load's rate, and each partition is consumed in order.
+#pragma once
+
+#include <span>
+
+#include "scaling/flow_estimator.h"
+#include "simulator/model.h"
+#include "timeseries/series.h"
+
+namespace gantry::simulator {
+
+class TopicModel {
+ public:
+  TopicModel(const timeseries::Series& load, const Workload& workload);
+
+  // Runs until `to_ms`, which must not be after next_rate_change_ms(), with `consumers` replicas working.
+  void advance(std::int64_t to_ms, std::int32_t consumers);
+
+  std::int64_t next_rate_change_ms() const;
+  double rate() const { return segments_[segment_].rate; }
+  double lag() const { return lag_; }
+  double oldest_age_ms() const { return oldest_age_ms_; }
+  double worst_delay_ms() const { return worst_delay_ms_; }
+  std::vector<scaling::PartitionOffsets> offsets() const;
+
+  // Ends the run, and returns the delay that 99 % of the messages stayed within.
+  double finish_p99_delay_ms();
+
+ private:
+  struct Segment {
+    std::int64_t start_ms = 0;
+    double rate = 0;
+    double produced_before = 0;
+  };
+  struct Partition {
+    double share = 0;
+    double lag = 0;
+    double age_ms = 0;
+    std::size_t segment = 0;  // in which its oldest message arrived
+  };
+
+  void consume(std::span<Partition> assigned, double arrived, double budget);
+  void track_delays(Partition& partition, double consumed, double busy_share);
+  void record_delay(double delay_ms, double messages);
+
+  double capacity_;
+  bool shared_;
+  std::vector<Segment> segments_;
+  std::vector<Partition> partitions_;
+  std::vector<double> delay_histogram_;  // messages by the square root of their delay
+  std::size_t segment_ = 0;
+  std::int64_t now_ms_ = 0;
+  double step_ms_ = 0;
+  double worst_delay_ms_ = 0;
+  double produced_ = 0;
+  double lag_ = 0;
+  double oldest_age_ms_ = 0;
+};
+
+}  // namespace gantry::simulator
