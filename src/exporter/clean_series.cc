@@ -33,6 +33,11 @@ void write_pairs(const Snapshot& snapshot, TextWriter& out, std::string_view nam
 void write_lag(const Snapshot& snapshot, TextWriter& out) {
   write_pairs(snapshot, out, "gantry_rocketmq_group_lag_messages", "Messages that the group has not consumed.",
               &lag::LagReading::lag);
+  out.family("gantry_rocketmq_group_lag_estimated", SeriesType::gauge,
+             "1 while the lag or its age is an estimate; absent while they are exact.");
+  for (const PairReading& pair : snapshot.readings.pairs()) {
+    if (pair.lag.lag && !pair.lag.estimates.empty()) out.sample(of_pair(pair), 1);
+  }
 }
 void write_age(const Snapshot& snapshot, TextWriter& out) {
   out.family("gantry_rocketmq_group_lag_seconds", SeriesType::gauge,
@@ -235,7 +240,9 @@ constexpr std::array kBrokerNumbers = {
 void write_brokers(const Snapshot& snapshot, TextWriter& out) {
   out.family("gantry_rocketmq_broker_up", gauge,
              "1: the master of the broker answered; 0: it did not, or there is none.");
-  for (const BrokerFacts& broker : snapshot.brokers()) out.sample(of_broker(broker), broker.failed ? 0 : 1);
+  for (const BrokerFacts& broker : snapshot.brokers()) {
+    out.sample(of_broker(broker), broker.failed || broker.is_slave ? 0 : 1);
+  }
   out.family("gantry_rocketmq_broker_info", gauge, "Always 1; what the broker is.");
   for (const BrokerFacts& broker : snapshot.brokers()) {
     if (!broker.runtime) continue;

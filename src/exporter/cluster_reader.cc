@@ -4,7 +4,9 @@
 #include <set>
 
 #include "exporter/member_names.h"
+#include "exporter/readings.h"
 #include "lag/arithmetic.h"
+#include "lag/topic_brokers.h"
 #include "queueing/topic_names.h"
 #include "rocketmq/gather.h"
 #include "rocketmq/identity.h"
@@ -37,6 +39,7 @@ struct ClusterReader::Cycle {
   std::vector<Job> jobs;
   std::size_t next = 0;
   std::set<std::string> own_topics{};  // brokers' and clusters' own, by their names
+  rocketmq::Deadline details_until{};  // then the remaining pairs are estimated
 
   void failed(const char* request) { ++facts.errors[request]; }
 };
@@ -57,6 +60,10 @@ void take_stats(const wire::ConsumeStats& stats, GroupFacts& group) {
   }
 }
 
+bool is_listed(const ClusterFacts& facts, const std::string& broker) {
+  return std::ranges::find(facts.brokers, broker, &BrokerFacts::name) != facts.brokers.end();
+}
+
 bool lags(const GroupQueue& queue) { return queue.consumer_offset < queue.broker_offset; }
 
 // Whether 208 and 303, asked one after the other, contradict each other.
@@ -72,7 +79,7 @@ bool races(const GroupQueue& queue) {
 }  // namespace
 
 ClusterReader::ClusterReader(std::shared_ptr<rocketmq::Cluster> cluster, Config config)
-    : cluster_(cluster), config_(config), admin_(cluster) {}
+    : cluster_(cluster), config_(config), admin_(cluster), scanner_(cluster->io()) {}
 
 // Once a broker does not answer, it is asked nothing more in this cycle: each request would wait for its timeout.
 asio::awaitable<Result<wire::Command>> ClusterReader::ask(Cycle& cycle, BrokerFacts& broker, const char* name,
@@ -105,12 +112,22 @@ asio::awaitable<void> ClusterReader::read(ClusterFacts& facts) {
     broker.cluster = data.cluster;
     if (const std::string* master = rocketmq::master_of(data)) {
       broker.address = *master;
+    } else if (!data.broker_addrs.empty()) {
+      broker.address = data.broker_addrs.begin()->second;
+      broker.is_slave = true;
     } else {
       broker.failed = Error{Errc::unavailable, "it has no master now"};
     }
     for (const auto& [id, address] : data.broker_addrs) {
       if (address != broker.address) broker.replicas[address];
     }
+  }
+  for (const std::string& name : config_.expected_brokers) {
+    if (facts.brokers.empty() || is_listed(facts, name)) continue;
+    BrokerFacts& broker = facts.brokers.emplace_back();
+    broker.name = name;
+    broker.cluster = facts.brokers.front().cluster;
+    broker.failed = Error{Errc::unavailable, "it is expected, but not registered with the name servers"};
   }
   std::vector<asio::awaitable<bool>> brokers;
   for (BrokerFacts& broker : facts.brokers) {
@@ -174,6 +191,17 @@ asio::awaitable<void> ClusterReader::read(ClusterFacts& facts) {
     if (jobs.empty()) break;
     co_await run(cycle, std::move(jobs));
   }
+
+  jobs.clear();
+  for (BrokerFacts& broker : facts.brokers) {
+    for (auto& [group, group_facts] : broker.groups) {
+      for (auto& [topic, queues] : group_facts.stats) {
+        if (!is_own_topic(topic)) jobs.push_back({&ClusterReader::read_pair_details, &broker, topic, group, nullptr});
+      }
+    }
+  }
+  cycle.details_until = std::chrono::steady_clock::now() + config_.request_timeout;
+  co_await run(cycle, std::move(jobs));
 }
 
 asio::awaitable<void> ClusterReader::run(Cycle& cycle, std::vector<Job> jobs) {
@@ -203,6 +231,9 @@ asio::awaitable<void> ClusterReader::read_broker(Cycle& cycle, BrokerFacts& brok
   requests.push_back(done_when(read_runtime(cycle, broker)));
   requests.push_back(done_when(read_producers(cycle, broker)));
   co_await rocketmq::gather(cluster_->io(), std::move(requests));
+  for (const auto& [pair, filter] : config_.filters) {
+    if (broker.topics.contains(pair.first)) broker.groups[pair.second].subscriptions.push_back(pair.first);
+  }
   if (!broker.committed) co_return;
   for (const auto& [key, queues] : *broker.committed) {
     const std::size_t at = key.rfind('@');
@@ -269,6 +300,7 @@ asio::awaitable<void> ClusterReader::read_committed(Cycle& cycle, BrokerFacts& b
 }
 
 asio::awaitable<void> ClusterReader::read_runtime(Cycle& cycle, BrokerFacts& broker) {
+  if (broker.is_slave) co_return;  // The runtime metrics describe the master.
   auto response = co_await ask(cycle, broker, "runtime", wire::make_request(code::kGetBrokerRuntimeInfo));
   if (response) {
     auto body = wire::decode_body<wire::KVTable>(response->body);
@@ -339,6 +371,9 @@ asio::awaitable<void> ClusterReader::read_group(Cycle& cycle, Job job) {
   if (response) {
     auto body = wire::decode_body<wire::ConsumerConnection>(response->body, kLargeBody);
     if (body) {
+      for (const auto& [topic, subscription] : body->subscription_table) {
+        group.details[topic].profile = lag::profile_of(*body, topic);
+      }
       auto& clients = group.clients.emplace();
       for (wire::Connection& client : body->connection_set) {
         clients.push_back({std::move(client.client_id), std::move(client.client_addr), {}});
@@ -421,6 +456,33 @@ asio::awaitable<void> ClusterReader::read_pair_again(Cycle& cycle, Job job) {
   co_await read_delays(cycle, std::move(job));
 }
 
+asio::awaitable<void> ClusterReader::read_pair_details(Cycle& cycle, Job job) {
+  const BrokerFacts& broker = *job.broker;
+  GroupFacts& group = job.broker->groups[job.group];
+  const auto topic = broker.topics.find(job.topic);
+  if (topic == broker.topics.end() || !topic->second.queues || group.message_model == wire::kBroadcasting) co_return;
+  rocketmq::AdminQueries admin(cluster_, cycle.details_until, &cycle.facts.requests);
+  PairDetails& details = group.details[job.topic];
+  lag::FactsByQueue facts = queue_facts(broker, job.topic, job.group);
+  for (auto& [id, queue] : facts) {
+    if (!lag::lacks_min_offset(queue)) continue;
+    const auto offset = co_await admin.min_offset(broker.address, job.topic, id);
+    if (!offset) break;
+    queue.min_offset = details.min_offsets[id] = *offset;
+  }
+  lag::GroupProfile& profile = details.profile;
+  profile.connected = group.clients && !group.clients->empty();
+  profile = co_await probe_.complete(admin, broker.address, job.topic, job.group, profile, lag::progress_of(facts));
+  if (const auto given = config_.filters.find({job.topic, job.group}); given != config_.filters.end()) {
+    profile.filter = given->second;
+  }
+  const lag::ScanTarget target{broker.address, job.topic, job.group, profile.filter.value_or(lag::MessageFilter{})};
+  if (!lag::needs_scan(facts, target.filter, true)) co_return;
+  std::vector<std::string> unknown;
+  auto queues = lag::readings_of(std::move(facts), {profile.pop, !profile.connected}, config_.policy, unknown);
+  details.scanned = co_await scanner_.scan(admin, target, std::move(queues), true);
+}
+
 asio::awaitable<std::optional<wire::BrokerStatsItem>> ClusterReader::last_minute(Cycle& cycle, BrokerFacts& broker,
                                                                                  const char* stats, std::string key) {
   wire::ViewBrokerStatsDataRequestHeader header;
@@ -470,6 +532,9 @@ asio::awaitable<void> ClusterReader::read_client(Cycle& cycle, Job job) {
   if (!body) {
     cycle.failed("client_details");
     co_return;
+  }
+  for (const auto& queue : lag::queues_in_cluster(*body, cluster_->name_servers())) {
+    if (!is_listed(cycle.facts, queue.broker_name)) cycle.facts.unregistered[queue.broker_name].insert(queue.topic);
   }
   for (const auto& [topic, status] : body->status_table) {
     ClientStatus& taken = job.client->status.emplace_back();

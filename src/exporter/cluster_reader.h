@@ -10,6 +10,8 @@
 
 #include "exporter/config.h"
 #include "exporter/facts.h"
+#include "lag/backlog_scanner.h"
+#include "lag/group_probe.h"
 #include "rocketmq/admin.h"
 #include "rocketmq/cluster.h"
 #include "wire/bodies/stats.h"
@@ -41,6 +43,7 @@ class ClusterReader {
   boost::asio::awaitable<void> read_group_stats(Cycle& cycle, Job job);
   boost::asio::awaitable<void> read_delays(Cycle& cycle, Job job);
   boost::asio::awaitable<void> read_pair_again(Cycle& cycle, Job job);
+  boost::asio::awaitable<void> read_pair_details(Cycle& cycle, Job job);
   boost::asio::awaitable<void> read_topic_sizes(Cycle& cycle, Job job);
   boost::asio::awaitable<void> read_pair_sizes(Cycle& cycle, Job job);
   boost::asio::awaitable<void> read_client(Cycle& cycle, Job job);
@@ -56,6 +59,8 @@ class ClusterReader {
   std::shared_ptr<rocketmq::Cluster> cluster_;
   Config config_;
   rocketmq::AdminQueries admin_;
+  lag::GroupProbe probe_;
+  lag::BacklogScanner scanner_;
 };
 
 }  // namespace gantry::exporter

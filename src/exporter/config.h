@@ -3,6 +3,9 @@
 
 #include <chrono>
 #include <cstddef>
+#include <map>
+#include <string>
+#include <vector>
 
 #include "lag/arithmetic.h"
 
@@ -18,6 +21,9 @@ struct Config {
   std::size_t requests_in_flight_max = 64;
   // Where a group begins that has never committed: as `gantry lag --offset-reset-policy`.
   lag::OffsetResetPolicy policy = lag::OffsetResetPolicy::earliest;
+  // By topic and group. These replace the subscriptions that the brokers know.
+  std::map<std::pair<std::string, std::string>, lag::MessageFilter> filters{};
+  std::vector<std::string> expected_brokers{};
 
   bool clean_names = true;       // gantry_rocketmq_*
   bool well_known_names = true;  // rocketmq_*, those of the Apache exporter

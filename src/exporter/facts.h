@@ -5,12 +5,14 @@
 #include <cstdint>
 #include <map>
 #include <optional>
+#include <set>
 #include <string>
 #include <unordered_map>
 #include <vector>
 
 #include "base/error.h"
 #include "lag/broker_facts.h"
+#include "lag/group_profile.h"
 
 namespace gantry::exporter {
 
@@ -48,6 +50,13 @@ struct PairSizes {
   std::optional<std::int64_t> sent_back;
 };
 
+// What the offsets of a topic and group do not say.
+struct PairDetails {
+  lag::GroupProfile profile;
+  std::map<std::int32_t, std::int64_t> min_offsets;     // of the queues that topic stats omit
+  std::map<std::int32_t, lag::ScannedBacklog> scanned;  // by queue id
+};
+
 struct GroupFacts {
   std::optional<std::vector<ClientFacts>> clients;  // 203; nobody: an empty list
   std::string consume_type;                         // of the clients
@@ -56,12 +65,14 @@ struct GroupFacts {
   bool stats_read = false;                                         // 208 was answered
   std::unordered_map<std::string, std::vector<GroupQueue>> stats;  // by topic
   std::unordered_map<std::string, PairSizes> sizes;                // by topic
+  std::unordered_map<std::string, PairDetails> details;            // by topic
 };
 
 struct BrokerFacts {
   std::string cluster;
   std::string name;
-  std::string address;                                        // of the master; empty: there is none
+  std::string address;                                        // of the master, or else of a slave
+  bool is_slave = false;
   std::optional<Error> failed;                                // nothing of it is known
   std::optional<std::map<std::string, std::string>> runtime;  // 28
   std::map<std::string, std::optional<std::map<std::string, std::string>>> replicas;  // 28 of slaves, by address
@@ -77,6 +88,8 @@ struct ClusterFacts {
   std::vector<BrokerFacts> brokers;              // by name
   std::map<std::string, std::uint64_t> errors;   // requests that failed, by the name of the request
   std::map<std::string, std::uint64_t> dropped;  // what was beyond a limit, by the name of the limit
+  // Topics by broker: consumers hold their queues, and the name servers do not know the broker.
+  std::map<std::string, std::set<std::string>> unregistered;
   std::uint64_t requests = 0;
   std::int64_t started_ms = 0;  // Unix time
 };

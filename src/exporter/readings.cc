@@ -74,11 +74,32 @@ std::pair<std::string_view, std::string_view> split_key(std::string_view key) {
 }
 void split_key(Temporary<std::string> auto&& key) = delete;
 
+}  // namespace
+
 bool is_own_topic(std::string_view topic) {
   return queueing::is_retry_topic(topic) || queueing::is_dead_letter_topic(topic) || queueing::is_system_topic(topic);
 }
 
-}  // namespace
+lag::FactsByQueue queue_facts(const BrokerFacts& broker, const std::string& topic, const std::string& group) {
+  const TopicFacts& stored = broker.topics.at(topic);
+  lag::FactsByQueue all = lag::facts_of(broker.name, stored.read_queues, *stored.queues);
+  if (const GroupFacts* facts = group_of(broker, group)) {
+    if (const auto stats = facts->stats.find(topic); stats != facts->stats.end()) {
+      for (const GroupQueue& queue : stats->second) lag::add_group(all, queue);
+    }
+    if (const auto details = facts->details.find(topic); details != facts->details.end()) {
+      for (const auto& [id, offset] : details->second.min_offsets) all[id].min_offset = offset;
+      lag::add_scanned(all, details->second.scanned);
+    }
+  }
+  if (broker.committed) {
+    const Committed* committed = committed_of(broker, topic, group);
+    for (auto& [id, facts] : all) {
+      if (lag::must_ask_committed(facts)) lag::add_committed(facts, offset_in(committed, id));
+    }
+  }
+  return all;
+}
 
 void Memory::learn(const ClusterFacts& facts, std::int64_t now_ms, const Config& config) {
   std::set<std::string_view> answered;
@@ -90,6 +111,17 @@ void Memory::learn(const ClusterFacts& facts, std::int64_t now_ms, const Config&
     held.seen_ms = now_ms;
     held.topics.clear();
     for (const auto& [topic, topic_facts] : broker.topics) held.topics.push_back(topic);
+  }
+  for (const auto& [broker, topics] : facts.unregistered) {
+    if (brokers_.size() < kBrokersRememberedMax) brokers_.try_emplace(broker, Held{now_ms, {topics.begin(), topics.end()}});
+  }
+  unread_broker_ = false;
+  for (const std::string& expected : config.expected_brokers) {
+    if (const auto held = brokers_.find(expected); held != brokers_.end()) {
+      held->second.seen_ms = now_ms;
+    } else {
+      unread_broker_ = true;
+    }
   }
   const std::int64_t remember_ms = std::chrono::milliseconds(config.remember_broker).count();
   std::erase_if(brokers_, [&](const auto& entry) { return now_ms - entry.second.seen_ms > remember_ms; });
@@ -150,6 +182,7 @@ struct Readings::Share {
   bool pop = false;
   std::vector<lag::QueueReading> queues;
   std::vector<std::string> unknown;
+  std::vector<std::string> estimates;
 };
 
 Readings::Share Readings::read_share(const BrokerFacts& broker, const TopicFacts& topic, const PairReading& pair) {
@@ -168,6 +201,9 @@ Readings::Share Readings::read_share(const BrokerFacts& broker, const TopicFacts
     }
     nobody = group->clients && group->clients->empty();
     share.pop = group->consume_type == wire::kConsumePop;
+    if (const auto found = group->details.find(std::string(pair.topic)); found != group->details.end()) {
+      share.pop = share.pop || found->second.profile.pop;
+    }
   }
   const std::string topic_name(pair.topic), group_name(pair.group);
   const std::string v1 = wire::pop_retry_topic_v1(topic_name, group_name);
@@ -181,15 +217,9 @@ Readings::Share Readings::read_share(const BrokerFacts& broker, const TopicFacts
   if (share.pop) memory_.note_pop(pair.group);
   share.pop = share.pop || memory_.pops(pair.group);
 
-  lag::FactsByQueue all = lag::facts_of(broker.name, topic.read_queues, *topic.queues);
-  if (stats != nullptr) {
-    for (const GroupQueue& queue : *stats) lag::add_group(all, queue);
-  }
-  if (broker.committed) {
-    const Committed* committed = committed_of(broker, pair.topic, pair.group);
-    for (auto& [id, facts] : all) {
-      if (lag::must_ask_committed(facts)) lag::add_committed(facts, offset_in(committed, id));
-    }
+  lag::FactsByQueue all = queue_facts(broker, topic_name, group_name);
+  for (const auto& [id, facts] : all) {
+    if (facts.scanned && !facts.scanned->estimate.empty()) share.estimates = {facts.scanned->estimate};
   }
   share.queues = lag::readings_of(std::move(all), {share.pop, nobody}, config_.policy, share.unknown);
   return share;
@@ -210,10 +240,12 @@ void Readings::read_next_pair() {
         continue;
       }
       pair.lag.pop = pair.lag.pop || share.pop;
+      std::ranges::move(share.estimates, std::back_inserter(pair.lag.estimates));
       BrokerShare& exposed = pair.shares.emplace_back();
       exposed.broker = broker;
       exposed.age_ms = 0;
       if (const GroupFacts* facts = group_of(*broker, group)) {
+        if (facts->message_model == wire::kBroadcasting) pair.lag.broadcasting = true;
         const auto sizes = facts->sizes.find(std::string(topic));
         if (sizes != facts->sizes.end()) exposed.sizes = &sizes->second;
       }
@@ -230,6 +262,15 @@ void Readings::read_next_pair() {
   }
   pair.offsets_known = complete;
   lag::sum_up(pair.lag, complete);
+  for (const BrokerShare& share : pair.shares) {
+    if (share.broker->is_slave) lag::mark_read_from_slave(pair.lag, share.broker->name);
+  }
+  // A slave's offsets are behind, and Prometheus would take the step back for a counter reset.
+  std::erase_if(pair.shares, [](const BrokerShare& share) { return share.broker->is_slave; });
+  if (pair.lag.broadcasting) {
+    lag::mark_broadcasting(pair.lag);
+    pair.shares.clear();
+  }
   pair.lag.queues = {};  // not kept: ten thousand pairs have many
   auto [known, first] = group_complete_.try_emplace(group, complete);
   if (!first) known->second = known->second && complete;
@@ -283,6 +324,9 @@ void Readings::read_group(std::string_view name) {
     if (!facts->clients) {
       clients_known = false;
       continue;
+    }
+    for (const auto& [topic, details] : facts->details) {
+      if (details.profile.unlisted_consumers) clients_known = false;
     }
     if (facts->message_model == wire::kBroadcasting) group.broadcasting = true;
     for (const ClientFacts& client : *facts->clients) {

@@ -46,14 +46,20 @@ struct GroupReading {
   bool broadcasting = false;
 };
 
+// Whether it is a retry, dead-letter or system topic. These form no pairs.
+bool is_own_topic(std::string_view topic);
+
+// Joins all that a broker said of a topic and group. The topic's queues must have been read.
+lag::FactsByQueue queue_facts(const BrokerFacts& broker, const std::string& topic, const std::string& group);
+
 // What has to be known of earlier cycles: which broker held which topics, and which groups were seen to POP.
 class Memory {
  public:
   // After each cycle; `now_ms` by any clock that only goes on.
   void learn(const ClusterFacts& facts, std::int64_t now_ms, const Config& config);
 
-  // Whether a broker that does not answer now held the topic lately.
-  bool held_elsewhere(std::string_view topic) const { return missing_.contains(topic); }
+  // Whether a broker that does not answer now held the topic lately, or might.
+  bool held_elsewhere(std::string_view topic) const { return unread_broker_ || missing_.contains(topic); }
   const std::set<std::string, std::less<>>& missing_topics() const { return missing_; }
   void note_pop(std::string_view group) { pop_groups_.emplace(group); }
   bool pops(std::string_view group) const { return pop_groups_.contains(group); }
@@ -66,6 +72,7 @@ class Memory {
   };
   std::map<std::string, Held> brokers_;
   std::set<std::string, std::less<>> missing_;
+  bool unread_broker_ = false;  // An expected broker was never read, so it might hold any topic.
   std::set<std::string, std::less<>> pop_groups_;
 };
 

@@ -7,6 +7,7 @@ namespace gantry::exporter {
 Snapshot make_snapshot(const Readings& readings, const Config& config, Rates& rates, std::int64_t now_ms) {
   Snapshot snapshot{readings, config, {}, {}};
   for (const BrokerFacts& broker : snapshot.brokers()) {
+    if (broker.is_slave) continue;  // Its counters may be behind those that the master last reported.
     for (const auto& [name, facts] : broker.topics) {
       if (!facts.queues || name.size() > config.label_bytes_max) continue;
       TopicReading topic{&broker, name, &facts, 0, 0, {}};

@@ -94,14 +94,18 @@ QueueReading read_queue(const QueueFacts& facts, OffsetResetPolicy policy, std::
     return reading;
   }
   const std::int64_t lag = std::max<std::int64_t>(0, *facts.broker_offset - *from);
-  reading.lag = lag;
+  reading.lag = facts.scanned ? facts.scanned->lag : lag;
+  reading.excluded = lag - *reading.lag;
 
-  if (lag == 0) {
+  if (reading.lag == 0) {
     reading.oldest_age_ms = 0;
   } else if (!facts.age_asked) {
     // empty, and no unknown
+  } else if (facts.scanned && facts.scanned->oldest_age_ms) {
+    reading.oldest_age_ms = facts.scanned->oldest_age_ms;
   } else if (const auto age = age_of_oldest_left(facts);
-             age && *facts.consumer_offset < *facts.min_offset + (reading.never_committed ? 1 : 0)) {
+             age && (*facts.consumer_offset < *facts.min_offset || facts.consumer_offset == 0)) {
+    // RocketMQ 4 reports a group that never committed as committed at 0.
     reading.oldest_age_ms = age;
   } else if (reading.never_committed) {
     add_reason(unknown, fmt::format("{}: age: {}", facts.broker, kNeverCommitted));
@@ -124,6 +128,10 @@ QueueReading read_queue(const QueueFacts& facts, OffsetResetPolicy policy, std::
         std::clamp(facts.pull_offset.value_or(*from), *from, std::max(*from, *facts.broker_offset));
     reading.in_flight = pulled - *from;
     reading.ready = lag - *reading.in_flight;
+  }
+  if (facts.scanned && reading.ready) {
+    reading.ready = std::min(facts.scanned->ready, *reading.lag);
+    reading.in_flight = std::min(*reading.in_flight, *reading.lag - *reading.ready);
   }
   return reading;
 }
@@ -148,6 +156,31 @@ void sum_up(LagReading& reading, bool complete) {
     oldest = std::max(oldest, *queue.oldest_age_ms);
   }
   reading.oldest_age_ms = oldest;
+}
+
+void mark_read_from_slave(LagReading& reading, const std::string& broker) {
+  if (reading.lag == 0) {
+    sum_up(reading, false);
+    reading.unknown.push_back(broker + ": it has no master now, and a slave cannot confirm that nothing is waiting");
+  } else {
+    reading.estimates.push_back(broker + ": it has no master now, so the offsets are a slave's");
+  }
+}
+
+void mark_broadcasting(LagReading& reading) {
+  LagReading marked;
+  marked.topic = reading.topic;
+  marked.group = reading.group;
+  marked.consumers = reading.consumers;
+  marked.broadcasting = true;
+  marked.unknown.emplace_back(kBroadcasts);
+  for (const QueueReading& queue : reading.queues) {
+    QueueReading& kept = marked.queues.emplace_back();
+    kept.broker = queue.broker;
+    kept.queue_id = queue.queue_id;
+    kept.broker_offset = queue.broker_offset;
+  }
+  reading = std::move(marked);
 }
 
 }  // namespace gantry::lag

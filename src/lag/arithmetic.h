@@ -21,6 +21,14 @@ namespace gantry::lag {
 // Where a group that has never committed in a queue will begin.
 enum class OffsetResetPolicy { earliest, latest };
 
+// What a scan of the messages found in a queue's backlog (backlog_scanner.h).
+struct ScannedBacklog {
+  std::int64_t lag = 0;    // Messages that match the filter.
+  std::int64_t ready = 0;  // Of these: not fetched.
+  std::optional<std::int64_t> oldest_age_ms;
+  std::string estimate;  // Why the figures are approximate. Empty if they are exact.
+};
+
 // What was read of one queue. Empty: not read.
 struct QueueFacts {
   std::string broker;
@@ -40,6 +48,7 @@ struct QueueFacts {
   // What nobody asked for is no unknown.
   bool age_asked = true;
   bool in_flight_asked = true;
+  std::optional<ScannedBacklog> scanned{};
 };
 
 // Whether 208's offset of 0 must be told apart from "never committed" before the facts mean anything, or the offset is
@@ -60,5 +69,12 @@ QueueReading read_queue(const QueueFacts& facts, OffsetResetPolicy policy, std::
 // Fills the sums of `reading` from its queues. `complete` is false when queues are missing because their broker did not
 // answer: then no sum is known.
 void sum_up(LagReading& reading, bool complete);
+
+// Marks a summed reading as an estimate, because `broker` was read through a slave. A lag of 0 becomes unknown: the
+// master may hold messages that were never replicated.
+void mark_read_from_slave(LagReading& reading, const std::string& broker);
+
+// Removes everything that was derived from committed offsets, which a broadcasting group does not have.
+void mark_broadcasting(LagReading& reading);
 
 }  // namespace gantry::lag

@@ -79,6 +79,22 @@ void add_committed(QueueFacts& facts, std::optional<std::int64_t> committed) {
   facts.consumer_offset = std::max(facts.consumer_offset.value_or(0), committed.value_or(0));
 }
 
+void add_scanned(FactsByQueue& facts, const std::map<std::int32_t, ScannedBacklog>& scanned) {
+  for (const auto& [id, backlog] : scanned) {
+    if (const auto found = facts.find(id); found != facts.end()) found->second.scanned = backlog;
+  }
+}
+
+bool lacks_min_offset(const QueueFacts& facts) {
+  return !facts.min_offset && facts.broker_offset > 0 && facts.consumer_offset != facts.broker_offset;
+}
+
+std::uint64_t progress_of(const FactsByQueue& facts) {
+  std::uint64_t sum = 0;
+  for (const auto& [id, queue] : facts) sum += static_cast<std::uint64_t>(queue.consumer_offset.value_or(0));
+  return sum;
+}
+
 void add_before(FactsByQueue& facts, const FactsByQueue& before) {
   for (auto& [id, queue] : facts) {
     if (const auto was = before.find(id); was != before.end())

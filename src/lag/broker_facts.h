@@ -53,6 +53,14 @@ void add_delay(FactsByQueue& facts, std::int32_t queue_id, std::int64_t delay_ms
 // The answer to must_ask_committed(); nullopt: the group never committed here.
 void add_committed(QueueFacts& facts, std::optional<std::int64_t> committed);
 
+void add_scanned(FactsByQueue& facts, const std::map<std::int32_t, ScannedBacklog>& scanned);
+
+// Whether the queue's minimum offset needs a request of its own. Before RocketMQ 5.3, topic stats omit the queues that
+// are only read, as they are while a topic shrinks.
+bool lacks_min_offset(const QueueFacts& facts);
+// A number that changes when the group commits.
+std::uint64_t progress_of(const FactsByQueue& facts);
+
 // For facts that were read again: where the group stood in the attempt before.
 void add_before(FactsByQueue& facts, const FactsByQueue& before);
 

@@ -9,11 +9,21 @@
 #include <string_view>
 #include <vector>
 
+#include "lag/filter.h"
+
 namespace gantry::lag {
 
 // Ends of reasons in LagReading::unknown that are a normal state of a group, and nothing that anybody has to mend.
 inline constexpr std::string_view kNeverCommitted = "the group has never committed an offset";
 inline constexpr std::string_view kPopNotTold = "this broker does not tell them of POP groups";
+inline constexpr std::string_view kBroadcasts =
+    "the group broadcasts: each consumer receives every message and keeps its own offsets, so there is no lag to "
+    "scale on";
+
+// Whether a reason in LagReading::unknown is a normal state of a group, and not a failure.
+inline bool is_normal_state(std::string_view reason) {
+  return reason.ends_with(kNeverCommitted) || reason.ends_with(kPopNotTold) || reason == kBroadcasts;
+}
 
 // In each reason why it is not known how many messages are held back.
 inline constexpr std::string_view kOfDelayed = ": delayed messages: ";
@@ -29,6 +39,7 @@ struct QueueReading {
   std::optional<std::int64_t> oldest_age_ms;    // age of the oldest one not consumed; 0 when there is none
   bool never_committed = false;                 // lag follows the policy (arithmetic.h)
   bool persistent = false;                      // behind, and no commit for a while (commit_history.h)
+  std::int64_t excluded = 0;                    // unconsumed messages that the filter excludes; not part of the lag
 
   bool operator==(const QueueReading&) const = default;
 };
@@ -61,6 +72,9 @@ struct LagReading {
   bool pop = false;                                   // the group consumes by POP
   std::vector<QueueReading> queues;                   // by broker and queue id
   std::vector<std::string> unknown;                   // why something is empty, for people
+  bool broadcasting = false;                          // then there is no lag
+  std::optional<MessageFilter> filter{};              // the filter that was applied
+  std::vector<std::string> estimates{};               // why figures are approximate; empty if they are exact
 
   bool operator==(const LagReading&) const = default;
 };

@@ -22,7 +22,9 @@ struct RocketmqLag::BrokerPart {
   std::optional<std::int64_t> delayed, delayed_retry;
   std::optional<std::set<std::string>> clients;
   std::vector<std::string> unknown;
-  bool pop = false;
+  std::set<std::string> estimates;
+  GroupProfile profile;
+  bool stale_route = false;  // the broker has other queues than the route says
 };
 
 namespace {
@@ -30,10 +32,16 @@ namespace {
 constexpr std::size_t kTopicsRememberedMax = 50'000;
 // A group of POP consumers is one for so long after the last one left: between two of them nothing else tells.
 constexpr std::chrono::hours kPopRememberedFor{1};
+constexpr std::chrono::minutes kBroadcastRememberedFor{10};
 constexpr std::size_t kBrokersRememberedMax = 10'000;
 
 bool any_racing(const FactsByQueue& facts) {
   return std::ranges::any_of(facts, [](const auto& entry) { return is_racing(entry.second); });
+}
+
+bool any_unconsumed(const FactsByQueue& facts) {
+  return std::ranges::any_of(
+      facts, [](const auto& entry) { return entry.second.consumer_offset != entry.second.broker_offset; });
 }
 
 // An awaitable<bool> that puts its result where it belongs, so that requests of different kinds can be gathered.
@@ -46,35 +54,36 @@ asio::awaitable<bool> into(asio::awaitable<Result<T>> request, Result<T>& result
 }  // namespace
 
 RocketmqLag::RocketmqLag(std::shared_ptr<rocketmq::Cluster> cluster, RocketmqLagConfig config)
-    : cluster_(cluster), config_(config), delayed_(cluster, config.delayed) {
+    : cluster_(cluster),
+      config_(config),
+      delayed_(cluster, config.delayed),
+      brokers_(cluster, config.remember_broker),
+      scanner_(cluster->io(), config.scan) {
   config_.timeout = std::max(config_.timeout, cluster_->config().request_timeout);
 }
 
-bool RocketmqLag::popped_lately(const std::string& group) {
-  const auto found = pop_groups_.find(group);
-  if (found == pop_groups_.end()) return false;
-  if (std::chrono::steady_clock::now() - found->second < kPopRememberedFor) return true;
-  pop_groups_.erase(found);
-  return false;
-}
-
-std::map<std::string, std::string> RocketmqLag::brokers_of(const rocketmq::Route& route) {
+void RocketmqLag::remember_mode(const LagQuery& query, GroupProfile& profile) {
   const auto now = std::chrono::steady_clock::now();
-  if (seen_.size() >= kTopicsRememberedMax) seen_.clear();
-  auto& seen = seen_[route.topic];
-  for (const wire::QueueData& queues : route.queues) seen[queues.broker_name] = now;
-  std::erase_if(seen, [&](const auto& entry) { return now - entry.second > config_.remember_broker; });
-  std::map<std::string, std::string> brokers;
-  for (const auto& [name, at] : seen) {
-    const std::string* master = route.master(name);
-    brokers[name] = master == nullptr ? std::string() : *master;
+  const auto key = std::pair(query.topic, query.group);
+  if (profile.broadcasting || profile.pop) {
+    if (recent_modes_.size() >= kTopicsRememberedMax) recent_modes_.clear();
+    recent_modes_[key] = {profile.broadcasting,
+                          profile.broadcasting ? now + kBroadcastRememberedFor : now + kPopRememberedFor};
+    return;
   }
-  return brokers;
+  const auto found = recent_modes_.find(key);
+  if (found == recent_modes_.end()) return;
+  if (now >= found->second.until || (found->second.broadcasting && profile.connected)) {
+    recent_modes_.erase(found);
+    return;
+  }
+  profile.broadcasting = found->second.broadcasting;
+  profile.pop = !profile.broadcasting;
 }
 
-asio::awaitable<Result<FactsByQueue>> RocketmqLag::read_facts(AdminQueries admin, std::string name, std::string address,
-                                                              LagQuery query, std::int32_t read_queues,
-                                                              std::optional<Retries>* told) {
+asio::awaitable<Result<FactsByQueue>> RocketmqLag::read_facts(AdminQueries admin, TopicBroker broker, LagQuery query,
+                                                              std::optional<Retries>* told, bool* stale_route) {
+  const std::string &name = broker.name, &address = broker.address;
   Result<wire::TopicStatsTable> topic_stats;
   Result<wire::ConsumeStats> consume_stats;
   Result<wire::QueryConsumeTimeSpanBody> spans = fail(Errc::cancelled, "not asked for");
@@ -83,6 +92,7 @@ asio::awaitable<Result<FactsByQueue>> RocketmqLag::read_facts(AdminQueries admin
   requests.push_back(into(admin.consume_stats(address, query.group, query.topic), consume_stats));
   if (query.needs.age) requests.push_back(into(admin.time_span(address, query.topic, query.group), spans));
   co_await rocketmq::gather(cluster_->io(), std::move(requests));
+  *stale_route = !topic_stats && topic_stats.error().code == Errc::not_found;
   if (!topic_stats) co_return std::unexpected(topic_stats.error());
   if (!consume_stats) co_return std::unexpected(consume_stats.error());
   told->reset();
@@ -93,9 +103,17 @@ asio::awaitable<Result<FactsByQueue>> RocketmqLag::read_facts(AdminQueries admin
                     {consume_stats->group_retry_messages.value_or(0), consume_stats->group_retry_ready.value_or(0)}};
   }
 
-  FactsByQueue facts = facts_of(name, read_queues, topic_queues(*topic_stats, query.topic));
+  FactsByQueue facts = facts_of(name, broker.read_queues, topic_queues(*topic_stats, query.topic));
   for (const auto& [queue, offsets] : consume_stats->offset_table) {
     if (queue.topic == query.topic) add_group(facts, group_queue(queue.queue_id, offsets));
+  }
+  const auto listed = std::ssize(consume_stats->offset_table);
+  *stale_route = listed > 0 && listed != broker.read_queues;
+  for (auto& [id, queue] : facts) {
+    if (!lacks_min_offset(queue)) continue;
+    const auto offset = co_await admin.min_offset(address, query.topic, id);
+    if (!offset) break;
+    queue.min_offset = *offset;
   }
   if (spans) {
     for (const wire::QueueTimeSpan& span : spans->consume_time_span_set) {
@@ -182,26 +200,47 @@ asio::awaitable<Result<RocketmqLag::Retries>> RocketmqLag::retries_of(AdminQueri
 }
 
 asio::awaitable<Result<std::set<std::string>>> RocketmqLag::connected(AdminQueries admin, std::string address,
-                                                                      std::string group, bool* pop) {
-  auto connection = co_await admin.consumer_connection(address, group);
+                                                                      LagQuery query, GroupProfile* profile) {
+  auto connection = co_await admin.consumer_connection(address, query.group);
   std::set<std::string> clients;
   if (!connection) {
     if (connection.error().code == Errc::not_found) co_return clients;
     co_return std::unexpected(connection.error());
   }
   for (const wire::Connection& client : connection->connection_set) clients.insert(client.client_id);
-  if (connection->consume_type == wire::kConsumePop) *pop = true;
+  *profile = profile_of(*connection, query.topic);
   co_return clients;
 }
 
-asio::awaitable<RocketmqLag::BrokerPart> RocketmqLag::read_broker(AdminQueries admin, std::string name,
-                                                                  std::string address, LagQuery query,
-                                                                  std::int32_t read_queues) {
+asio::awaitable<void> RocketmqLag::read_queues(AdminQueries admin, std::string address, LagQuery query,
+                                               FactsByQueue facts, GroupState group, BrokerPart& part) {
+  part.queues = readings_of(facts, group, query.policy, part.unknown);
+  const ScanTarget target{address, query.topic, query.group, part.profile.filter.value_or(MessageFilter{})};
+  if (part.profile.broadcasting || !needs_scan(facts, target.filter, query.needs.age)) co_return;
+  const auto scanned = co_await scanner_.scan(admin, target, part.queues, query.needs.age);
+  for (const auto& [id, backlog] : scanned) {
+    if (!backlog.estimate.empty()) part.estimates.insert(fmt::format("{}: {}", part.name, backlog.estimate));
+  }
+  add_scanned(facts, scanned);
+  part.unknown.clear();
+  part.queues = readings_of(std::move(facts), group, query.policy, part.unknown);
+}
+
+asio::awaitable<std::vector<RocketmqLag::BrokerPart>> RocketmqLag::read_brokers(AdminQueries admin,
+                                                                                std::vector<TopicBroker> brokers,
+                                                                                LagQuery query) {
+  std::vector<asio::awaitable<BrokerPart>> requests;
+  for (TopicBroker& broker : brokers) requests.push_back(read_broker(admin, std::move(broker), query));
+  co_return co_await rocketmq::gather(cluster_->io(), std::move(requests));
+}
+
+asio::awaitable<RocketmqLag::BrokerPart> RocketmqLag::read_broker(AdminQueries admin, TopicBroker broker,
+                                                                  LagQuery query) {
+  const std::string &name = broker.name, &address = broker.address;
   BrokerPart part;
   part.name = name;
   if (address.empty()) {
-    part.failed =
-        Error{Errc::unavailable, fmt::format("{}: it has no master now, and the offsets of a slave are stale", name)};
+    part.failed = Error{Errc::unavailable, fmt::format("{}: {}", name, broker.why_missing)};
     co_return part;
   }
   // before the lag: what becomes due in between is in both, and never in none
@@ -219,20 +258,20 @@ asio::awaitable<RocketmqLag::BrokerPart> RocketmqLag::read_broker(AdminQueries a
   Result<Retries> retries;
   Result<std::int64_t> dead_letters;
   Result<std::set<std::string>> clients;
-  bool pop = false;
+  GroupProfile& profile = part.profile;
   std::vector<asio::awaitable<bool>> requests;
-  requests.push_back(into(read_facts(admin, name, address, query, read_queues, &told), facts));
+  requests.push_back(into(read_facts(admin, broker, query, &told, &part.stale_route), facts));
   const LagNeeds& needs = query.needs;
   const bool expected = tell_retries_.contains(address);
   if (needs.retry && !expected) requests.push_back(into(retries_of(admin, address, query), retries));
   if (needs.dead_letter)
     requests.push_back(into(stored_in(admin, address, rocketmq::dead_letter_topic(query.group)), dead_letters));
-  if (needs.consumers) requests.push_back(into(connected(admin, address, query.group, &pop), clients));
+  if (needs.consumers) requests.push_back(into(connected(admin, address, query, &profile), clients));
   co_await rocketmq::gather(cluster_->io(), std::move(requests));
   for (int attempt = 1; facts && attempt < config_.attempts && any_racing(*facts); ++attempt) {
     if (admin.out_of_time()) break;
     const FactsByQueue before = std::move(*facts);
-    facts = co_await read_facts(admin, name, address, query, read_queues, &told);
+    facts = co_await read_facts(admin, broker, query, &told, &part.stale_route);
     if (facts) add_before(*facts, before);
   }
   if (!facts) {
@@ -247,15 +286,20 @@ asio::awaitable<RocketmqLag::BrokerPart> RocketmqLag::read_broker(AdminQueries a
     tell_retries_.erase(address);
     if (needs.retry) retries = co_await retries_of(admin, address, query);
   }
-  part.pop = pop || tells_pop(*facts) || (retries && retries->pop);
-  const bool by_pop = part.pop || popped_lately(query.group);
-  if (part.pop) {
-    if (pop_groups_.size() >= kTopicsRememberedMax) pop_groups_.clear();
-    pop_groups_[query.group] = std::chrono::steady_clock::now();
+  // Only the consumers tell whether a backlog is real: they may broadcast, or filter it out.
+  const bool inspect = needs.consumers || any_unconsumed(*facts);
+  if (inspect && !needs.consumers) clients = co_await connected(admin, address, query, &profile);
+  if (inspect) {
+    // Our own broker reports POP with the offsets, so its busy groups need no frequent probes.
+    const std::uint64_t progress = told ? 0 : progress_of(*facts);
+    profile = co_await probe_.complete(admin, address, query.topic, query.group, profile, progress);
   }
-  part.pop = by_pop;
-  const GroupState group{by_pop, needs.consumers && clients && clients->empty(), needs.age, needs.consumers};
-  part.queues = readings_of(std::move(*facts), group, query.policy, part.unknown);
+  profile.pop = profile.pop || tells_pop(*facts) || (retries && retries->pop);
+  remember_mode(query, profile);
+  if (query.filter) profile.filter = query.filter;
+  if (profile.unlisted_consumers && clients) clients = fail(Errc::unavailable, "{}", kPopNotTold);
+  const GroupState group{profile.pop, needs.consumers && clients && clients->empty(), needs.age, needs.consumers};
+  co_await read_queues(admin, address, query, std::move(*facts), group, part);
   auto take = [&](const char* what, const auto& result, auto& to) {
     if (result) {
       to = *result;
@@ -282,26 +326,16 @@ asio::awaitable<Result<LagReading>> RocketmqLag::read(LagQuery query) {
 
   const auto deadline = std::chrono::steady_clock::now() + config_.timeout;
   const AdminQueries admin(cluster_, deadline);
-  auto route = co_await cluster_->route(query.topic, rocketmq::Freshness::cached, deadline);
-  if (!route) {
-    // a topic whose last broker died looks to a name server like one that never was
-    auto seen = seen_.find(query.topic);
-    if (route.error().code != Errc::not_found || seen == seen_.end() || seen->second.empty()) {
-      co_return std::unexpected(route.error());
-    }
-    for (const auto& [name, at] : seen->second) {
-      reading.unknown.push_back(fmt::format("{}: it held the topic and is gone from the name servers", name));
-    }
-    co_return reading;
+  auto brokers = co_await brokers_.find(query, deadline);
+  if (!brokers) co_return std::unexpected(brokers.error());
+  auto parts = co_await read_brokers(admin, *brokers, query);
+  if (std::ranges::any_of(parts, &BrokerPart::stale_route)) {
+    cluster_->forget_route(query.topic);
+    auto current = co_await brokers_.find(query, deadline);
+    if (!current) co_return std::unexpected(current.error());
+    if (*current != *brokers) parts = co_await read_brokers(admin, *current, query);
+    brokers = std::move(current);
   }
-
-  const std::map<std::string, std::string> brokers = brokers_of(*route);
-  std::vector<asio::awaitable<BrokerPart>> requests;
-  for (const auto& [name, address] : brokers) {
-    const wire::QueueData* queues = route->find_queues(name);
-    requests.push_back(read_broker(admin, name, address, query, queues == nullptr ? 0 : queues->read_queue_nums));
-  }
-  auto parts = co_await rocketmq::gather(cluster_->io(), std::move(requests));
 
   bool complete = true;
   std::int64_t retry = 0, retry_ready = 0, dead_letter = 0, delayed = 0, delayed_retry = 0;
@@ -318,7 +352,10 @@ asio::awaitable<Result<LagReading>> RocketmqLag::read(LagQuery query) {
       continue;
     }
     ++answered;
-    reading.pop = reading.pop || part.pop;
+    reading.pop = reading.pop || part.profile.pop;
+    reading.broadcasting = reading.broadcasting || part.profile.broadcasting;
+    if (part.profile.filter && !part.profile.filter->matches_everything()) reading.filter = part.profile.filter;
+    std::ranges::copy(part.estimates, std::back_inserter(reading.estimates));
     std::ranges::move(part.queues, std::back_inserter(reading.queues));
     std::ranges::move(part.unknown, std::back_inserter(reading.unknown));
     if (part.retry) {
@@ -337,9 +374,10 @@ asio::awaitable<Result<LagReading>> RocketmqLag::read(LagQuery query) {
     clients_known = clients_known && part.clients;
     if (part.clients) clients.insert(part.clients->begin(), part.clients->end());
   }
-  if (failed) cluster_->forget_route(query.topic);
-  if (answered == 0 && failed) co_return std::unexpected(*failed);
-  if (brokers.empty()) {
+  if (failed || std::ranges::any_of(*brokers, &TopicBroker::is_slave)) cluster_->forget_route(query.topic);
+  const bool any_routed = std::ranges::any_of(*brokers, [](const auto& broker) { return !broker.address.empty(); });
+  if (answered == 0 && any_routed) co_return std::unexpected(*failed);
+  if (brokers->empty()) {
     complete = false;
     reading.unknown.push_back("no broker holds the topic");
   }
@@ -354,6 +392,12 @@ asio::awaitable<Result<LagReading>> RocketmqLag::read(LagQuery query) {
     reading.delayed_retry = delayed_retry;
   }
   if (clients_known && complete) reading.consumers = static_cast<std::int64_t>(clients.size());
+  for (const TopicBroker& broker : *brokers) {
+    if (broker.is_slave && complete) mark_read_from_slave(reading, broker.name);
+  }
+  if (reading.broadcasting) mark_broadcasting(reading);
+  // Callers show the first reason, so failures come first.
+  std::ranges::stable_partition(reading.unknown, [](const std::string& reason) { return !is_normal_state(reason); });
   co_return reading;
 }
 

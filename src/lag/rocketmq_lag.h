@@ -11,9 +11,12 @@
 #include <set>
 #include <string>
 
+#include "lag/backlog_scanner.h"
 #include "lag/broker_facts.h"
 #include "lag/delayed_reader.h"
+#include "lag/group_probe.h"
 #include "lag/source.h"
+#include "lag/topic_brokers.h"
 #include "rocketmq/admin.h"
 #include "rocketmq/cluster.h"
 
@@ -28,6 +31,7 @@ struct RocketmqLagConfig {
   // At least the time of one request.
   std::chrono::milliseconds timeout{10'000};
   DelayedReaderConfig delayed{};
+  ScanLimits scan{};
 };
 
 class RocketmqLag : public LagSource {
@@ -39,9 +43,14 @@ class RocketmqLag : public LagSource {
  private:
   struct BrokerPart;
 
-  bool popped_lately(const std::string& group);
-  boost::asio::awaitable<BrokerPart> read_broker(rocketmq::AdminQueries admin, std::string name, std::string address,
-                                                 LagQuery query, std::int32_t read_queues);
+  // Adds the mode that the group had lately: while its consumers restart, nothing else tells.
+  void remember_mode(const LagQuery& query, GroupProfile& profile);
+  boost::asio::awaitable<std::vector<BrokerPart>> read_brokers(rocketmq::AdminQueries admin,
+                                                               std::vector<TopicBroker> brokers, LagQuery query);
+  boost::asio::awaitable<BrokerPart> read_broker(rocketmq::AdminQueries admin, TopicBroker broker, LagQuery query);
+  // Fills the queues of `part`, with the group's filter applied.
+  boost::asio::awaitable<void> read_queues(rocketmq::AdminQueries admin, std::string address, LagQuery query,
+                                           FactsByQueue facts, GroupState group, BrokerPart& part);
   // What our own broker tells with 208, and others do not: then the retry topics are asked for one by one.
   struct Retries {
     std::int64_t messages = 0;
@@ -49,9 +58,9 @@ class RocketmqLag : public LagSource {
     bool pop = false;    // one of POP exists
     GroupRetries group;  // of these: in the group's own
   };
-  boost::asio::awaitable<Result<FactsByQueue>> read_facts(rocketmq::AdminQueries admin, std::string name,
-                                                          std::string address, LagQuery query, std::int32_t read_queues,
-                                                          std::optional<Retries>* told);
+  boost::asio::awaitable<Result<FactsByQueue>> read_facts(rocketmq::AdminQueries admin, TopicBroker broker,
+                                                          LagQuery query, std::optional<Retries>* told,
+                                                          bool* stale_route);
   boost::asio::awaitable<void> ask_committed(rocketmq::AdminQueries admin, std::string name, std::string address,
                                              LagQuery query, FactsByQueue& facts);
   // %RETRY%GROUP_TOPIC, where POP keeps the retries of TOPIC for GROUP, is also the retry topic of a group that is called
@@ -65,16 +74,19 @@ class RocketmqLag : public LagSource {
                                                          std::string topic);
   boost::asio::awaitable<Result<Retries>> retries_of(rocketmq::AdminQueries admin, std::string address, LagQuery query);
   boost::asio::awaitable<Result<std::set<std::string>>> connected(rocketmq::AdminQueries admin, std::string address,
-                                                                  std::string group, bool* pop);
-  // The brokers that hold the topic or held it lately; the address is empty when there is no master.
-  std::map<std::string, std::string> brokers_of(const rocketmq::Route& route);
+                                                                  LagQuery query, GroupProfile* profile);
 
   std::shared_ptr<rocketmq::Cluster> cluster_;
   RocketmqLagConfig config_;
   DelayedReader delayed_;
-  // topic -> broker -> last seen in its route
-  std::map<std::string, std::map<std::string, std::chrono::steady_clock::time_point>> seen_;
-  std::map<std::string, std::chrono::steady_clock::time_point> pop_groups_;  // when last seen to consume by POP
+  TopicBrokers brokers_;
+  GroupProbe probe_;
+  BacklogScanner scanner_;
+  struct RecentMode {
+    bool broadcasting = false;  // Otherwise POP.
+    std::chrono::steady_clock::time_point until;
+  };
+  std::map<std::pair<std::string, std::string>, RecentMode> recent_modes_;  // by topic and group
   std::set<std::string> tell_retries_;  // addresses of brokers that told them when last asked
 };
 

@@ -2,6 +2,7 @@
 #pragma once
 
 #include <boost/asio/awaitable.hpp>
+#include <set>
 #include <string>
 
 #include "base/error.h"
@@ -34,6 +35,8 @@ struct LagQuery {
   std::string group;
   OffsetResetPolicy policy = OffsetResetPolicy::earliest;
   LagNeeds needs{};
+  std::optional<MessageFilter> filter{};     // Replaces the subscription that the brokers know.
+  std::set<std::string> expected_brokers{};  // The lag is unknown while one of them is missing.
 };
 
 class LagSource {

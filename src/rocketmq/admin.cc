@@ -36,12 +36,14 @@ Result<Body> body_of(const Result<wire::Command>& response, const std::string& f
 asio::awaitable<Result<wire::Command>> AdminQueries::call(std::string address, wire::Command request) {
   const auto time = cluster_->time_for_a_request(deadline_);
   if (time == std::chrono::milliseconds::zero()) co_return fail(Errc::timeout, "broker {}: no time was left", address);
+  if (requests_ != nullptr) ++*requests_;
   co_return co_await cluster_->call(address, std::move(request), time);
 }
 
 asio::awaitable<Result<wire::Command>> AdminQueries::call_ok(std::string address, wire::Command request) {
   const auto time = cluster_->time_for_a_request(deadline_);
   if (time == std::chrono::milliseconds::zero()) co_return fail(Errc::timeout, "broker {}: no time was left", address);
+  if (requests_ != nullptr) ++*requests_;
   co_return co_await cluster_->call_ok(address, std::move(request), time);
 }
 

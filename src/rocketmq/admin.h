@@ -30,11 +30,23 @@ struct ResetResult {
   bool online = false;               // consumers were connected and were told
 };
 
+struct PeekedMessage {
+  std::int64_t offset = 0;
+  std::int64_t store_time_ms = 0;
+};
+
+struct Peeked {
+  std::vector<PeekedMessage> messages;
+  std::int64_t next_offset = 0;  // The broker has applied the filter up to here.
+};
+
 class AdminQueries {
  public:
   // All that is asked through this object has to end by the deadline; what has no time left fails with timeout.
-  explicit AdminQueries(std::shared_ptr<Cluster> cluster, Deadline deadline = kNoDeadline)
-      : cluster_(std::move(cluster)), deadline_(deadline) {}
+  // Requests to brokers are counted in `requests`, which must outlive them.
+  explicit AdminQueries(std::shared_ptr<Cluster> cluster, Deadline deadline = kNoDeadline,
+                        std::uint64_t* requests = nullptr)
+      : cluster_(std::move(cluster)), deadline_(deadline), requests_(requests) {}
 
   bool out_of_time() const { return cluster_->time_for_a_request(deadline_) == std::chrono::milliseconds::zero(); }
 
@@ -78,12 +90,31 @@ class AdminQueries {
   // time_ms: Unix time, -1 for the newest. 222 where consumers are connected, else the offsets are set one by one.
   boost::asio::awaitable<Result<ResetResult>> reset_offsets(std::string topic, std::string group, std::int64_t time_ms);
 
+  // The broker's MQVersion, from the response to a cheap request about `topic`.
+  boost::asio::awaitable<Result<int>> protocol_version(std::string address, std::string topic);
+  boost::asio::awaitable<Result<std::int64_t>> min_offset(std::string address, std::string topic,
+                                                          std::int32_t queue_id);
+  // QUERY_CONSUME_QUEUE: up to `count` index entries from `offset`.
+  boost::asio::awaitable<Result<wire::QueryConsumeQueueResponseBody>> queue_index(std::string address,
+                                                                                  MessageQueue queue,
+                                                                                  std::int64_t offset,
+                                                                                  std::int32_t count);
+  // Pulls up to `count` matching messages as TOOLS_CONSUMER, without waiting or committing.
+  boost::asio::awaitable<Result<Peeked>> peek(std::string address, MessageQueue queue, std::int64_t offset,
+                                              std::int32_t count, wire::SubscriptionData subscription);
+  // RocketMQ 5 only. not_found if the broker knows no such subscription.
+  boost::asio::awaitable<Result<wire::SubscriptionData>> subscription(std::string address, std::string group,
+                                                                      std::string topic);
+  // RocketMQ 5 only. The pairs of topic and group that are switched to POP.
+  boost::asio::awaitable<Result<std::set<std::pair<std::string, std::string>>>> pop_groups(std::string address);
+
  private:
   boost::asio::awaitable<Result<wire::Command>> call(std::string address, wire::Command request);
   boost::asio::awaitable<Result<wire::Command>> call_ok(std::string address, wire::Command request);
 
   std::shared_ptr<Cluster> cluster_;
   Deadline deadline_;
+  std::uint64_t* requests_;
 };
 
 }  // namespace gantry::rocketmq

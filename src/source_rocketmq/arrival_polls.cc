@@ -1,5 +1,6 @@
 #include "source_rocketmq/arrival_polls.h"
 
+#include "lag/topic_brokers.h"
 #include "net/spawn.h"
 #include "rocketmq/identity.h"
 #include "source_rocketmq/poll_places.h"
@@ -83,7 +84,7 @@ awaitable<void> ArrivalPolls::hold(std::shared_ptr<State> state, std::shared_ptr
 
 awaitable<ArrivalPolls::Outcome> ArrivalPolls::wait(std::string topic, std::string group, milliseconds at_most) {
   auto state = state_;
-  if (state->stopped) co_return Outcome::impossible;
+  if (state->stopped || lag::is_light_queue(topic)) co_return Outcome::impossible;
   auto route = co_await state->routes->route(topic);
   if (!route || state->stopped) co_return Outcome::impossible;
   auto& entry = state->watched[{topic, group}];

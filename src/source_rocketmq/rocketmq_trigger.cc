@@ -20,6 +20,7 @@ constexpr std::string_view kFromEnv = "FromEnv";
 
 // Metadata comes from whoever may write a ScaledObject: one must not keep the scaler from serving the others.
 constexpr std::size_t kTopicsMax = 64;
+constexpr std::size_t kExpectedBrokersMax = 256;
 constexpr std::size_t kNameServersMax = 16;    // they are asked in turn, each until its time is over
 constexpr std::size_t kValueBytesMax = 4'096;  // of one option
 
@@ -116,7 +117,9 @@ std::string read_topics(const std::string& text, Metadata& out) {
     return "topic names (letters, digits, '-', '_', '%' and '|', at most 127 characters), separated by ','";
   }
   if (topics.size() > kTopicsMax) return fmt::format("at most {} topics", kTopicsMax);
-  out.topics = std::move(topics);
+  for (std::string& topic : topics) {
+    if (std::ranges::find(out.topics, topic) == out.topics.end()) out.topics.push_back(std::move(topic));
+  }
   return "";
 }
 
@@ -134,6 +137,26 @@ std::string read_group(const std::string& text, Metadata& out) {
   return "";
 }
 
+Option filter_option(lag::MessageFilter::Type type) {
+  return [=](const std::string& text, Metadata& out) -> std::string {
+    auto filter = lag::parse_filter(type, text);
+    if (!filter) return filter.error().message;
+    out.filter = std::move(*filter);
+    return "";
+  };
+}
+
+std::string read_expected_brokers(const std::string& text, Metadata& out) {
+  const auto names = split(text, ",");
+  const auto is_name = [](const std::string& name) {
+    return !name.empty() && name.find_first_of(":; \n") == std::string::npos;
+  };
+  if (!std::ranges::all_of(names, is_name)) return "broker names such as broker-a, separated by ','";
+  if (names.size() > kExpectedBrokersMax) return fmt::format("at most {} brokers", kExpectedBrokersMax);
+  out.expected_brokers.insert(names.begin(), names.end());
+  return "";
+}
+
 const std::map<std::string, Option, std::less<>>& options() {
   static const std::map<std::string, Option, std::less<>> table = {
       {"scalerAddress", text_option(&Metadata::scaler_address)},
@@ -148,6 +171,9 @@ const std::map<std::string, Option, std::less<>>& options() {
       {"mode", choice_option<ConsumeMode>(
                    &Metadata::mode,
                    {{"auto", ConsumeMode::automatic}, {"classic", ConsumeMode::classic}, {"pop", ConsumeMode::pop}})},
+      {"tagFilter", filter_option(lag::MessageFilter::Type::tag)},
+      {"sqlFilter", filter_option(lag::MessageFilter::Type::sql)},
+      {"expectedBrokers", read_expected_brokers},
       {"includeRetry", bool_option(&Metadata::include_retry)},
       {"includeInFlight", bool_option(&Metadata::include_in_flight)},
       {"includeDelayed", bool_option(&Metadata::include_delayed)},
@@ -220,6 +246,9 @@ class Parser {
     }
     if (!given("topic") && !given("topics")) problem("topic", "expected topic or topics, got neither");
     if (given("topic") && given("topics")) problem("topics", "expected either topic or topics, got both");
+    if (given("tagFilter") && given("sqlFilter")) {
+      problem("sqlFilter", "expected either tagFilter or sqlFilter, got both");
+    }
     if (out_.allow_idle_consumers && out_.limit_to_queues_with_lag) {
       problem("limitToQueuesWithLag", "expected it without allowIdleConsumers, got both");
     }

@@ -10,6 +10,7 @@
 #include <string>
 #include <vector>
 
+#include "lag/filter.h"
 #include "triggers/definition.h"
 
 namespace gantry::source_rocketmq {
@@ -29,6 +30,8 @@ struct RocketmqTriggerMetadata {
   std::int64_t activation_lag_threshold = 0;  // active when the lag is strictly greater
   std::optional<std::int64_t> lag_seconds_threshold;
   ConsumeMode mode = ConsumeMode::automatic;
+  std::optional<lag::MessageFilter> filter;  // from tagFilter or sqlFilter; empty: the group's subscription
+  std::set<std::string> expected_brokers;
   bool include_retry = true;  // messages that wait for a retry need a consumer too
   // Those that a consumer has and has not acknowledged; false: for jobs that are counted beside them ("accurate").
   bool include_in_flight = true;

@@ -33,6 +33,7 @@ struct Messages {
   // Of what is counted beside the lag, or not though it is lag: how much.
   std::int64_t retry = 0, delayed = 0, fresh_queues = 0, without_in_flight = 0, without_fresh = 0,
                without_persistent = 0;
+  bool estimated = false;
 
   void add(std::int64_t more) {
     waiting += more;
@@ -145,6 +146,8 @@ std::expected<Messages, std::string> messages_of(const RocketmqTriggerMetadata& 
   if (!reading.lag) return std::unexpected(why_unknown(reading));
   Messages messages;
   messages.measured = messages.waiting = messages.counted = *reading.lag;
+  messages.estimated = !reading.estimates.empty();
+  if (messages.estimated) messages.explain(fmt::format("an estimate ({})", reading.estimates.front()));
   count_uncommitted(trigger, reading, messages);
   if (!trigger.include_in_flight) {
     // an Apache broker does not tell it of a group that pops, because there it is no lag in the first place
@@ -241,6 +244,7 @@ std::expected<Messages, std::string> total(const RocketmqTriggerMetadata& trigge
     sum.waiting += more->waiting;
     sum.counted += more->counted;
     sum.before_limits += more->before_limits;
+    sum.estimated = sum.estimated || more->estimated;
     sum.retry += more->retry;
     sum.delayed += more->delayed;
     sum.fresh_queues += more->fresh_queues;
@@ -256,7 +260,7 @@ std::expected<Messages, std::string> total(const RocketmqTriggerMetadata& trigge
 std::string in_short(const Messages& messages) {
   if (messages.counted < messages.before_limits) return "capped from " + grouped(messages.before_limits);
   if (messages.counted > messages.before_limits) return "rounded up from " + grouped(messages.before_limits);
-  std::string words;
+  std::string words = messages.estimated ? "estimated" : "";
   const auto say = [&](std::int64_t number, std::string_view before, std::string_view after) {
     if (number > 0) words += fmt::format("{}{}{}{}", words.empty() ? "" : ", ", before, grouped(number), after);
   };
@@ -293,6 +297,8 @@ std::vector<lag::LagQuery> lag_queries(const RocketmqTriggerMetadata& trigger) {
     queries.push_back({queueing::with_namespace(trigger.rocketmq_namespace, topic),
                        queueing::with_namespace(trigger.rocketmq_namespace, trigger.consumer_group), policy});
     queries.back().needs.delayed = trigger.include_delayed;  // it may cost much, so not for everybody
+    queries.back().filter = trigger.filter;
+    queries.back().expected_brokers = trigger.expected_brokers;
   }
   return queries;
 }

@@ -37,7 +37,7 @@ class LagCache::UnderWay {
     Entry& entry = state_->entries[key_];
     entry.reading = reading;
     entry.read_at = SteadyClock::now();
-    const bool unknown = !reading || !reading->unknown.empty();
+    const bool unknown = !reading || !std::ranges::all_of(reading->unknown, lag::is_normal_state);
     if (!unknown || entry.read_at - begun_at_ < state_->slow) return entry.unknown.reset();
     if (!entry.unknown) entry.unknown_since = entry.read_at;
     entry.unknown = reading;
@@ -72,7 +72,7 @@ LagCache::LagCache(boost::asio::io_context& io, std::shared_ptr<lag::LagSource> 
 }
 
 awaitable<Result<lag::LagReading>> LagCache::read(lag::LagQuery query, std::chrono::milliseconds max_age) {
-  const Key key{query.topic, query.group, query.policy};
+  const Key key{query.topic, query.group, query.policy, query.filter, query.expected_brokers};
   const auto state = state_;
   // who takes older or only new readings is none of those whose questions are foreseen, and has the patience
   const bool usual = max_age == state->max_age;
@@ -120,7 +120,9 @@ awaitable<Result<lag::LagReading>> LagCache::fetch(std::shared_ptr<State> state,
   Result<lag::LagReading> reading = fail(Errc::internal, "not read");
   {
     const auto mark = std::move(under_way);
-    lag::LagQuery query{std::get<0>(key), std::get<1>(key), std::get<2>(key), state->entries[key].needs};
+    lag::LagQuery query;
+    std::tie(query.topic, query.group, query.policy, query.filter, query.expected_brokers) = key;
+    query.needs = state->entries[key].needs;
     try {
       reading = co_await state->source->read(std::move(query));
     } catch (const std::exception& error) {

@@ -54,7 +54,8 @@ class LagCache {
   boost::asio::awaitable<Result<lag::LagReading>> read(lag::LagQuery query, std::chrono::milliseconds max_age);
 
  private:
-  using Key = std::tuple<std::string, std::string, lag::OffsetResetPolicy>;
+  using Key = std::tuple<std::string, std::string, lag::OffsetResetPolicy, std::optional<lag::MessageFilter>,
+                         std::set<std::string>>;
   struct Entry {
     std::optional<Result<lag::LagReading>> reading;
     RecentNeeds needed;

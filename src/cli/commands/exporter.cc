@@ -93,6 +93,22 @@ int run_exporter(const ExporterOptions& options) {
   });
 }
 
+void add_group_filters(CLI::App& command, const std::string& name, lag::MessageFilter::Type type,
+                       exporter::Config& config, const std::string& help) {
+  const auto parse = [name, type, &config](const std::vector<std::string>& values) {
+    for (const std::string& text : values) {
+      const std::size_t at = text.find('@'), equals = text.find('=');
+      if (equals == std::string::npos || at == 0 || at >= equals || at + 1 == equals) {
+        throw CLI::ValidationError(name, "expected TOPIC@GROUP=EXPRESSION, got " + text);
+      }
+      auto filter = lag::parse_filter(type, std::string_view(text).substr(equals + 1));
+      if (!filter) throw CLI::ValidationError(name, "expected " + filter.error().message);
+      config.filters[{text.substr(0, at), text.substr(at + 1, equals - at - 1)}] = std::move(*filter);
+    }
+  };
+  command.add_option_function<std::vector<std::string>>(name, parse, help)->type_name("TOPIC@GROUP=EXPRESSION");
+}
+
 }  // namespace
 
 void declare_exporter(CLI::App& command, Invocation& invocation) {
@@ -115,8 +131,18 @@ void declare_exporter(CLI::App& command, Invocation& invocation) {
   command.add_option("--in-flight", options->config.requests_in_flight_max, "maximum requests in flight")
       ->check(CLI::Range(1, 1'024))
       ->capture_default_str();
+  add_group_filters(command, "--tag-filter", lag::MessageFilter::Type::tag, options->config,
+                    "a group's tags, so that its lag is filtered also without consumers (repeatable)");
+  add_group_filters(command, "--sql-filter", lag::MessageFilter::Type::sql, options->config,
+                    "the same for an SQL92 filter (repeatable)");
+  command
+      .add_option("--expected-brokers", options->config.expected_brokers,
+                  "omit lag that a missing one of these brokers might hold")
+      ->delimiter(',')
+      ->type_name("NAME,NAME");
   add_kafka_options(command, options->kafka);
-  options->kafka.selector->excludes("--names", "--no-client-details", "--message-sizes", "--pairs-max", "--in-flight");
+  options->kafka.selector->excludes("--names", "--no-client-details", "--message-sizes", "--pairs-max", "--in-flight",
+                                    "--tag-filter", "--sql-filter", "--expected-brokers");
   command.callback([options, &invocation] { invocation.run = [options] { return run_exporter(*options); }; });
 }
 

@@ -16,6 +16,8 @@ namespace asio = boost::asio;
 namespace json = boost::json;
 
 constexpr std::chrono::seconds kDelayedTimeMax{60};  // to read messages that are held back
+// A single reading cannot continue a scan later, so it may do more than the scaler's.
+constexpr lag::ScanLimits kSingleReadingScan{1'024, std::chrono::seconds(5), 65'536, 1'024};
 
 struct LagOptions {
   ConnectionOptions connection;
@@ -25,6 +27,8 @@ struct LagOptions {
   std::string group;
   std::string policy = "earliest";
   bool delayed = false;
+  std::optional<lag::MessageFilter> filter;
+  std::vector<std::string> expected_brokers;
 };
 
 json::value or_null(std::optional<std::int64_t> value) { return value ? json::value(*value) : json::value(nullptr); }
@@ -60,18 +64,23 @@ json::object to_json(const lag::LagReading& reading, bool delayed) {
 
 void print_reading(const lag::LagReading& reading, Format format, bool delayed) {
   json::object object = to_json(reading, delayed);
+  object["mode"] = reading.broadcasting ? "broadcast" : reading.pop ? "pop" : "classic";
+  object["filter"] = reading.filter ? json::value(reading.filter->expression) : json::value(nullptr);
+  object["estimates"] = json::array(reading.estimates.begin(), reading.estimates.end());
   if (format != Format::table) return print_object(object, format);
   print_list(object["queues"].as_array(), {"broker", "queue_id", "broker_offset", "consumer_offset", "lag"}, format);
   print("\n");
   json::object sums;
-  for (const char* name : {"lag", "in_flight", "ready", "oldest_age_ms", "retry", "dlq", "consumers"}) {
+  for (const char* name : {"lag", "in_flight", "ready", "oldest_age_ms", "retry", "dlq", "consumers", "mode"}) {
     sums[name] = object[name];
   }
+  if (reading.filter) sums["filter"] = object["filter"];
   if (delayed) {
     for (const char* name : {"delayed", "delayed_retry"}) sums[name] = object[name];
   }
   print_object(sums, format);
   for (const std::string& reason : reading.unknown) print("unknown: " + reason + "\n");
+  for (const std::string& reason : reading.estimates) print("estimate: " + reason + "\n");
 }
 
 asio::awaitable<int> run_lag(const LagOptions& options, std::shared_ptr<rocketmq::Cluster> cluster) {
@@ -79,12 +88,15 @@ asio::awaitable<int> run_lag(const LagOptions& options, std::shared_ptr<rocketmq
   config.delayed.read_at_once_max = config.delayed.waiting_max;  // it reads once, so it waits for all of them
   config.delayed.time_max = kDelayedTimeMax;
   if (options.delayed) config.timeout += kDelayedTimeMax;
+  config.scan = kSingleReadingScan;
   lag::RocketmqLag source(cluster, config);
   lag::LagQuery query;
   query.topic = options.topic;
   query.group = options.group;
   query.policy = options.policy == "latest" ? lag::OffsetResetPolicy::latest : lag::OffsetResetPolicy::earliest;
   query.needs.delayed = options.delayed;
+  query.filter = options.filter;
+  query.expected_brokers.insert(options.expected_brokers.begin(), options.expected_brokers.end());
   auto reading = co_await source.read(query);
   if (!reading) co_return report(reading.error());
   print_reading(*reading, options.format, options.delayed);
@@ -147,6 +159,16 @@ CLI::Option* check_only_for_rocketmq(CLI::Option* name, const KafkaOptions& kafk
   return name;
 }
 
+CLI::Option* add_filter(CLI::App& command, const std::string& name, lag::MessageFilter::Type type, LagOptions& options,
+                        const std::string& help) {
+  const auto parse = [name, type, &options](const std::string& text) {
+    auto filter = lag::parse_filter(type, text);
+    if (!filter) throw CLI::ValidationError(name, "expected " + filter.error().message);
+    options.filter = std::move(*filter);
+  };
+  return command.add_option_function<std::string>(name, parse, help)->type_name("EXPRESSION");
+}
+
 }  // namespace
 
 void declare_lag(CLI::App& command, Invocation& invocation) {
@@ -165,7 +187,15 @@ void declare_lag(CLI::App& command, Invocation& invocation) {
       ->capture_default_str();
   command.add_flag("--delayed", options->delayed,
                    "include delayed messages (reads the delay-level queues of Apache brokers)");
-  options->kafka.selector->excludes("--delayed");
+  add_filter(command, "--tag-filter", lag::MessageFilter::Type::tag, *options,
+             "count only these tags, such as 'A || B' (default: the group's subscription)");
+  add_filter(command, "--sql-filter", lag::MessageFilter::Type::sql, *options,
+             "count only messages that match this SQL92 expression")
+      ->excludes("--tag-filter");
+  command.add_option("--expected-brokers", options->expected_brokers, "the lag is unknown while one of these is missing")
+      ->delimiter(',')
+      ->type_name("NAME,NAME");
+  options->kafka.selector->excludes("--delayed", "--tag-filter", "--sql-filter", "--expected-brokers");
   command.callback([options, &invocation] {
     if (!options->kafka.selected() && options->topic.empty()) throw CLI::RequiredError("--topic");
     invocation.run = [options] {

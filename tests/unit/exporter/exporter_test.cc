@@ -176,6 +176,7 @@ TEST_F(ExporterTest, GivenNoNameServerThenOnlyTheExporterSpeaks) {
 }
 
 TEST_F(ExporterTest, GivenARefusedRequestThenItsSeriesAloneAreAbsent) {
+  for (int i = 0; i < 10; ++i) a->refuse(code::kPullMessage, rc::kNoPermission);
   for (int i = 0; i < 10; ++i) a->refuse(code::kQueryConsumeTimeSpan, rc::kSystemError);
   std::string all = text();
   EXPECT_EQ(value(all, pair("lag_messages")), 8);

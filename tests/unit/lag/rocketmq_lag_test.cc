@@ -86,13 +86,76 @@ TEST_F(LagTest, GivenEveryBrokerDeadThenAnError) {
   EXPECT_EQ(reading.error().code, Errc::unavailable);
 }
 
-TEST_F(LagTest, GivenOnlyASlaveLeftThenItsStaleOffsetsAreNotUsed) {
-  auto& data = servers.routes["t"].broker_datas[1];
-  data.broker_addrs = {{1, b->address()}};
-  const LagReading reading = read();
-  EXPECT_EQ(reading.lag, std::nullopt);
-  EXPECT_THAT(reading.unknown, Contains(HasSubstr("slave")));
-  EXPECT_EQ(b->calls[code::kGetConsumeStats], 0);
+TEST_F(LagTest, GivenOnlyASlaveLeftThenItsBacklogIsAnEstimateAndNeverZero) {
+  servers.routes["t"].broker_datas[1].broker_addrs = {{1, b->address()}};
+  EXPECT_EQ(read().lag, 8);
+  EXPECT_THAT(read().estimates, ElementsAre(HasSubstr("slave")));
+  for (Broker* broker : {a, b}) broker->offsets[{"g", "t", 0}] = broker->offsets[{"g", "t", 1}] = 5;
+  EXPECT_EQ(read().lag, std::nullopt);
+  EXPECT_THAT(read().unknown, ElementsAre(HasSubstr("slave")));
+}
+
+TEST_F(LagTest, GivenATopicDeletedFromAHealthyBrokerThenTheNextReadingFollows) {
+  EXPECT_EQ(read().lag, 8);
+  servers.routes["t"].broker_datas.pop_back();
+  servers.routes["t"].queue_datas.pop_back();
+  b->topics.clear();
+  b->queues.clear();
+  EXPECT_EQ(read().lag, 4);
+  b->server.stop();
+  EXPECT_EQ(read().lag, 4);
+}
+
+TEST_F(LagTest, GivenAMissingExpectedBrokerThenTheFirstReadingIsUnknown) {
+  LagQuery query{"t", "g"};
+  query.expected_brokers = {"broker-a", "broker-c"};
+  const auto reading = await(io, source->read(query));
+  ASSERT_TRUE(reading);
+  EXPECT_EQ(reading->lag, std::nullopt);
+  EXPECT_THAT(reading->unknown, ElementsAre(HasSubstr("broker-c: it is expected")));
+  servers.add_broker("broker-c");
+  EXPECT_EQ(await(io, source->read(query))->lag, 8);
+}
+
+TEST_F(LagTest, GivenASlaveThatIsInNoRouteThenTheFirstReadingIsUnknown) {
+  servers.routes["t"].broker_datas.pop_back();
+  servers.routes["t"].queue_datas.pop_back();
+  servers.server.handle(code::kGetBrokerClusterInfo, [this](remoting::Request request) {
+    wire::ClusterInfo info;
+    info.broker_addr_table = {{a->name, Servers::data_of(*a)}, {b->name, Servers::data_of(*b, 1)}};
+    Broker::answer_body(request, wire::encode_body(info));
+  });
+  EXPECT_THAT(read().unknown, ElementsAre(HasSubstr("broker-b: it is registered, but missing")));
+}
+
+TEST_F(LagTest, GivenAFilterThenScansKeepTheirBudgetAndReadEachMessageOnce) {
+  for (Broker* broker : {a, b}) {
+    broker->on(code::kQueryConsumeQueue, [](remoting::Request& request) {
+      wire::QueryConsumeQueueResponseBody one_untagged_message;
+      one_untagged_message.queue_data.resize(1);
+      Broker::answer_body(request, wire::encode_body(one_untagged_message));
+    });
+  }
+  RocketmqLag bounded(cluster, {.scan = {.requests = 2}});
+  LagQuery query{"t", "g"};
+  query.filter = MessageFilter{MessageFilter::Type::tag, "A"};
+  auto reading = await(io, bounded.read(query));
+  EXPECT_EQ(reading->lag, 4);
+  EXPECT_THAT(reading->estimates, SizeIs(2));
+  for (int i = 0; i < 2; ++i) {
+    reading = await(io, bounded.read(query));
+    EXPECT_EQ(reading->lag, 0);
+    EXPECT_THAT(reading->estimates, IsEmpty());
+    EXPECT_EQ(a->calls[code::kQueryConsumeQueue], 4);
+  }
+
+  for (int i = 0; i < 3; ++i) a->store("t", 0, "x");
+  a->refuse(code::kQueryConsumeQueue, rc::kNoPermission);
+  for (int i = 0; i < 2; ++i) {
+    reading = await(io, bounded.read(query));
+    EXPECT_EQ(reading->lag, 3);
+    EXPECT_THAT(reading->estimates, ElementsAre(HasSubstr("could not be applied")));
+  }
 }
 
 TEST_F(LagTest, GivenABrokerThatLeftTheRouteThenItIsRememberedAsUnknown) {
@@ -168,6 +231,7 @@ TEST_F(LagTest, GivenAGroupBeyondTheEndOfAReplacedLogThenItsLagIsUnknownUntilItI
 
 TEST_F(LagTest, GivenNoTimeSpanThenOnlyTheAgeIsUnknown) {
   a->refuse(code::kQueryConsumeTimeSpan, rc::kSystemError);
+  a->refuse(code::kPullMessage, rc::kNoPermission);
   const LagReading reading = read();
   EXPECT_EQ(reading.lag, 8);
   EXPECT_EQ(reading.oldest_age_ms, std::nullopt);
@@ -295,6 +359,8 @@ TEST_F(LagTest, GivenReadQueuesThatTopicStatsDoNotListThenTheyAreUnknownUntilAll
     };
   };
   tells(4);
+  EXPECT_EQ(read().lag, 11);
+  b->refuse(code::kGetMinOffset, rc::kSystemError);
   EXPECT_EQ(read().lag, std::nullopt) << "some of the three may have expired";
   tells(7);
   reading = read();
@@ -379,6 +445,7 @@ TEST_F(LagTest, GivenABrokerThatDoesNotAnswerInTimeThenItsPartIsUnknownWithinThe
 }
 
 TEST_F(LagTest, GivenPartsThatAreRefusedThenTheseAreUnknown) {
+  read();
   a->refuse(code::kGetConsumerConnectionList, rc::kNoPermission);
   const LagReading reading = read();
   EXPECT_EQ(reading.lag, 8);

@@ -32,6 +32,22 @@ TEST(RocketmqTrigger, GivenOnlyWhatIsNeededWhenParsedThenDefaultsApply) {
   EXPECT_EQ(parsed->offset_reset_policy, OffsetResetPolicy::earliest);
 }
 
+TEST(RocketmqTrigger, GivenABadFilterOrBrokerListWhenParsedThenItIsRefused) {
+  const std::vector<std::pair<Map, std::string>> cases = {
+      {{{"tagFilter", "||"}}, "tags separated by"},
+      {{{"sqlFilter", "total >"}}, "position 8"},
+      {{{"tagFilter", "A"}, {"sqlFilter", "total > 1"}}, "got both"},
+      {{{"expectedBrokers", "10.0.0.1:10911"}}, "broker names"},
+      {{{"expectedBrokers", "a,,b"}}, "broker names"},
+  };
+  for (auto [options, message] : cases) {
+    options.merge(valid());
+    const auto parsed = parse_rocketmq_trigger(options);
+    ASSERT_FALSE(parsed) << message;
+    EXPECT_THAT(parsed.error().front().message, HasSubstr(message));
+  }
+}
+
 TEST(RocketmqTrigger, GivenEveryOptionWhenParsedThenItArrives) {
   auto parsed = parse_rocketmq_trigger({{"nameServers", "a:1;; [::1]:2,c.d:65535\n"},
                                         {"topics", "a, b"},

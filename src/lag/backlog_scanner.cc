@@ -1,0 +1,242 @@
+#include "lag/backlog_scanner.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "lag/match_index.h"
+#include "queueing/subscription.h"
+#include "rocketmq/gather.h"
+#include "rocketmq/identity.h"
+
+namespace gantry::lag {
+
+namespace asio = boost::asio;
+using std::chrono::steady_clock;
+
+namespace {
+
+constexpr std::int64_t kScanPageMax = 1'024;      // Messages that one request covers.
+constexpr std::size_t kScansInFlightMax = 1'024;  // Further queues of a broker count unfiltered.
+constexpr std::chrono::minutes kScanKeptFor{10};
+constexpr std::chrono::minutes kScanRetryAfterDenial{1};  // Brokers log every denied request.
+// Beyond either limit, all scans start again.
+constexpr std::size_t kScannedQueuesMax = 100'000;
+constexpr std::size_t kScannedMatchesMax = 4'000'000;
+
+}  // namespace
+
+// What is kept of a queue between readings.
+struct BacklogScanner::QueueState {
+  MatchIndex index;
+  bool index_lacks_tags = false;
+  std::optional<rocketmq::PeekedMessage> oldest;
+  std::string failure;  // Of the last scan request.
+  steady_clock::time_point used_at{}, scan_after{}, read_age_after{};
+};
+
+// One queue during one reading.
+class BacklogScanner::QueueScan {
+ public:
+  QueueScan(rocketmq::AdminQueries& admin, const ScanTarget& target, const QueueReading& reading,
+            std::shared_ptr<QueueState> state)
+      : admin_(admin),
+        target_(target),
+        queue_{reading.broker, reading.queue_id, target.topic},
+        end_(*reading.broker_offset),
+        begin_(end_ - *reading.lag),
+        ready_from_(end_ - reading.ready.value_or(0)),
+        has_age_(reading.oldest_age_ms.has_value()),
+        state_(std::move(state)) {
+    state_->index.set_backlog(begin_, end_);
+    state_->used_at = steady_clock::now();
+    if (state_->used_at >= state_->scan_after) state_->failure.clear();
+  }
+
+  std::int32_t queue_id() const { return queue_.queue_id; }
+
+  bool has_next_page(std::size_t matches_max) const {
+    return state_->failure.empty() && state_->index.scanned_to() < end_ && state_->index.size() < matches_max;
+  }
+
+  asio::awaitable<bool> scan_next_page() {
+    const std::int64_t from = state_->index.scanned_to();
+    Result<Page> page;
+    if (target_.filter.type == MessageFilter::Type::tag && !state_->index_lacks_tags) {
+      page = co_await read_index(from);
+    } else {
+      page = co_await pull_matches(from);
+    }
+    if (page && state_->index.add(from, std::min(page->end, end_), page->matches)) co_return true;
+    state_->failure = page ? "the broker returned no messages" : page.error().message;
+    if (!page) state_->scan_after = retry_time(page.error());
+    co_return false;
+  }
+
+  // The broker reports the age at the committed offset, so a pull is needed only for a later message.
+  bool needs_age() const {
+    const auto offset = oldest_offset();
+    return offset && !(has_age_ && offset == begin_) && !knows_age() && steady_clock::now() >= state_->read_age_after;
+  }
+
+  asio::awaitable<bool> read_age() {
+    const std::int64_t offset = oldest_offset().value_or(begin_);
+    const wire::SubscriptionData everything = queueing::subscribe(target_.topic, "*", 0);
+    const auto peeked = co_await admin_.peek(target_.address, queue_, offset, 1, everything);
+    if (!peeked) state_->read_age_after = retry_time(peeked.error());
+    if (peeked && !peeked->messages.empty()) state_->oldest = {offset, peeked->messages.front().store_time_ms};
+    co_return peeked.has_value();
+  }
+
+  ScannedBacklog result(bool with_age) const {
+    ScannedBacklog backlog;
+    backlog.lag = count_from(begin_);
+    backlog.ready = count_from(ready_from_);
+    if (with_age && knows_age()) {
+      backlog.oldest_age_ms = std::max<std::int64_t>(0, rocketmq::unix_now_ms() - state_->oldest->store_time_ms);
+    }
+    if (target_.filter.matches_everything()) return backlog;
+    if (state_->index.scanned_to() < end_) {
+      backlog.estimate = state_->failure.empty() ? "the filter was applied to a part of the backlog"
+                                                 : "the filter could not be applied: " + state_->failure;
+    } else if (with_age && backlog.lag > 0 && oldest_offset() != begin_ && !knows_age()) {
+      backlog.estimate = "the age includes filtered messages, because the oldest match could not be pulled";
+    }
+    return backlog;
+  }
+
+ private:
+  struct Page {
+    std::int64_t end = 0;
+    std::vector<std::int64_t> matches;
+  };
+
+  static steady_clock::time_point retry_time(const Error& error) {
+    const bool denied = error.code == Errc::permission_denied || error.code == Errc::unauthenticated;
+    return denied ? steady_clock::now() + kScanRetryAfterDenial : steady_clock::time_point{};
+  }
+
+  std::int32_t page_size(std::int64_t from) const {
+    return static_cast<std::int32_t>(std::min(kScanPageMax, end_ - from));
+  }
+
+  asio::awaitable<Result<Page>> read_index(std::int64_t from) {
+    const auto index = co_await admin_.queue_index(target_.address, queue_, from, page_size(from));
+    if (!index) co_return std::unexpected(index.error());
+    if (index->min_queue_index > from) co_return fail(Errc::unavailable, "messages expired during the scan");
+    const auto subscription = queueing::subscribe(target_.topic, target_.filter.expression, 0);
+    Page page;
+    page.end = from;
+    for (const wire::ConsumeQueueData& entry : index->queue_data) {
+      // With enableConsumeQueueExt, the index holds a file address in place of the tag's hash.
+      if (!std::in_range<std::int32_t>(entry.tags_code)) state_->index_lacks_tags = true;
+      if (queueing::matches_code(subscription, entry.tags_code)) page.matches.push_back(page.end);
+      ++page.end;
+    }
+    if (state_->index_lacks_tags) co_return co_await pull_matches(from);
+    co_return page;
+  }
+
+  asio::awaitable<Result<Page>> pull_matches(std::int64_t from) {
+    wire::SubscriptionData subscription;
+    subscription.expression_type = target_.filter.type_name();
+    subscription.sub_string = target_.filter.expression;
+    const auto peeked = co_await admin_.peek(target_.address, queue_, from, page_size(from), subscription);
+    if (!peeked) co_return std::unexpected(peeked.error());
+    Page page;
+    page.end = peeked->next_offset;
+    for (const rocketmq::PeekedMessage& message : peeked->messages) {
+      // A light queue's messages carry the offsets of their parent topic.
+      if (message.offset < from || message.offset >= page.end) {
+        co_return fail(Errc::unimplemented, "the broker returned offsets of another queue");
+      }
+      page.matches.push_back(message.offset);
+    }
+    co_return page;
+  }
+
+  // After a failure, the unscanned messages all count: nothing will correct a low estimate.
+  std::int64_t count_from(std::int64_t from) const {
+    if (state_->failure.empty()) return state_->index.count(from, end_);
+    const std::int64_t scanned_to = std::min(std::max(state_->index.scanned_to(), from), end_);
+    return state_->index.count(from, scanned_to) + end_ - scanned_to;
+  }
+
+  // The first message that matches, or else the first that might.
+  std::optional<std::int64_t> oldest_offset() const {
+    const std::int64_t offset = state_->index.first_match().value_or(state_->index.scanned_to());
+    return offset < end_ ? std::optional(offset) : std::nullopt;
+  }
+
+  bool knows_age() const { return state_->oldest && state_->oldest->offset == oldest_offset(); }
+
+  rocketmq::AdminQueries& admin_;
+  const ScanTarget& target_;
+  rocketmq::MessageQueue queue_;
+  std::int64_t end_, begin_, ready_from_;
+  bool has_age_;
+  std::shared_ptr<QueueState> state_;
+};
+
+bool needs_scan(const FactsByQueue& facts, const MessageFilter& filter, bool with_age) {
+  const auto lacks_age = [](const auto& entry) {
+    return !entry.second.delay_ms && entry.second.consumer_offset < entry.second.broker_offset;
+  };
+  return !filter.matches_everything() || (with_age && std::ranges::any_of(facts, lacks_age));
+}
+
+asio::awaitable<std::map<std::int32_t, ScannedBacklog>> BacklogScanner::scan(rocketmq::AdminQueries admin,
+                                                                             ScanTarget target,
+                                                                             std::vector<QueueReading> queues,
+                                                                             bool with_age) {
+  evict(steady_clock::now());
+  std::vector<QueueScan> scans;
+  for (const QueueReading& queue : queues) {
+    if (queue.lag == 0) queues_.erase({target, queue.queue_id});
+    if (queue.lag.value_or(0) == 0 || (target.filter.matches_everything() && queue.oldest_age_ms)) continue;
+    auto& state = queues_[{target, queue.queue_id}];
+    // A concurrent reading may have seen other offsets, so it keeps its own copy.
+    if (state.use_count() > 1) state = std::make_shared<QueueState>(*state);
+    if (!state) state = std::make_shared<QueueState>();
+    scans.emplace_back(admin, target, queue, state);
+  }
+  if (!target.filter.matches_everything()) {
+    const auto matches_max = target.filter.type == MessageFilter::Type::sql ? limits_.sql_matches : limits_.tag_matches;
+    co_await find_matches(scans, matches_max);
+  }
+  std::vector<asio::awaitable<bool>> ages;
+  for (QueueScan& scan : scans) {
+    if (with_age && scan.needs_age() && ages.size() < kScansInFlightMax) ages.push_back(scan.read_age());
+  }
+  co_await rocketmq::gather(io_, std::move(ages));
+  std::map<std::int32_t, ScannedBacklog> results;
+  for (const QueueScan& scan : scans) results[scan.queue_id()] = scan.result(with_age);
+  co_return results;
+}
+
+// Scans in rounds of one page per queue, so that the queues share the budget.
+asio::awaitable<void> BacklogScanner::find_matches(std::vector<QueueScan>& scans, std::size_t matches_max) {
+  const auto until = steady_clock::now() + limits_.time;
+  std::size_t budget = std::max(limits_.requests, scans.size());
+  do {
+    std::vector<asio::awaitable<bool>> pages;
+    for (QueueScan& scan : scans) {
+      if (pages.size() < std::min(budget, kScansInFlightMax) && scan.has_next_page(matches_max)) {
+        pages.push_back(scan.scan_next_page());
+      }
+    }
+    if (pages.empty()) break;
+    budget -= pages.size();
+    co_await rocketmq::gather(io_, std::move(pages));
+  } while (steady_clock::now() < until);
+}
+
+void BacklogScanner::evict(steady_clock::time_point now) {
+  if (now - evicted_at_ < std::chrono::seconds(1)) return;
+  evicted_at_ = now;
+  std::erase_if(queues_, [&](const auto& entry) { return now - entry.second->used_at > kScanKeptFor; });
+  std::size_t matches = 0;
+  for (const auto& [key, state] : queues_) matches += state->index.size();
+  if (queues_.size() > kScannedQueuesMax || matches > kScannedMatchesMax) queues_.clear();
+}
+
+}  // namespace gantry::lag

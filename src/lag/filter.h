@@ -1,0 +1,27 @@
+// A consumer group's message filter.
+#pragma once
+
+#include <compare>
+#include <string>
+#include <string_view>
+
+#include "base/error.h"
+
+namespace gantry::lag {
+
+struct MessageFilter {
+  enum class Type { tag, sql };
+
+  Type type = Type::tag;
+  std::string expression = "*";
+
+  bool matches_everything() const { return type == Type::tag && expression == "*"; }
+  // The name in RocketMQ's protocol: TAG or SQL92.
+  std::string_view type_name() const;
+  auto operator<=>(const MessageFilter&) const = default;
+};
+
+// Checks an expression that a user wrote. The error's message says what was expected.
+Result<MessageFilter> parse_filter(MessageFilter::Type type, std::string_view expression);
+
+}  // namespace gantry::lag

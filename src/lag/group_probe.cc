@@ -1,0 +1,94 @@
+#include "lag/group_probe.h"
+
+#include "wire/pop_receipt.h"
+
+namespace gantry::lag {
+
+namespace asio = boost::asio;
+using std::chrono::steady_clock;
+
+namespace {
+
+constexpr int kFirstVersionWithPop = 412;  // MQVersion.V5_0_0_SNAPSHOT
+constexpr std::chrono::seconds kModesKeptFor{30};
+constexpr std::chrono::seconds kProbeBusyGroupAfter{2};
+constexpr std::chrono::seconds kProbeIdleGroupAfter{60};
+constexpr std::size_t kProbesCachedMax = 100'000;  // Then the cache is cleared.
+
+bool is_transient(const Error& error) { return error.code == Errc::timeout || error.code == Errc::unavailable; }
+
+}  // namespace
+
+asio::awaitable<GroupProfile> GroupProbe::complete(rocketmq::AdminQueries admin, std::string address, std::string topic,
+                                                   std::string group, GroupProfile profile, std::uint64_t progress) {
+  if (profile.broadcasting) co_return profile;
+  if (brokers_.size() + recent_.size() >= kProbesCachedMax) {
+    brokers_.clear();
+    recent_.clear();
+  }
+  const auto now = steady_clock::now();
+  if (now >= brokers_[address].expires_at) co_await refresh_modes(admin, address, topic);
+  if (!brokers_[address].supports_pop) co_return profile;
+  if (brokers_[address].pop_groups.contains({topic, group})) profile.pop = true;
+  if (profile.pop && profile.filter) co_return profile;
+
+  const auto key = std::tuple(address, topic, group);
+  const auto cached = recent_.find(key);
+  if (cached == recent_.end() || cached->second.connected != profile.connected ||
+      now - cached->second.read_at >
+          (cached->second.progress == progress ? kProbeIdleGroupAfter : kProbeBusyGroupAfter)) {
+    auto read = co_await read_recent(admin, address, topic, group, profile.filter.has_value());
+    if (read) {
+      read->read_at = now;
+      read->progress = progress;
+      read->connected = profile.connected;
+      recent_[key] = std::move(*read);
+    }
+  }
+  const auto recent = recent_.find(key);
+  if (recent == recent_.end()) co_return profile;
+  profile.pop = profile.pop || recent->second.popped;
+  profile.unlisted_consumers = recent->second.popped && !profile.connected;
+  if (!profile.filter) profile.filter = recent->second.filter;
+  co_return profile;
+}
+
+asio::awaitable<void> GroupProbe::refresh_modes(rocketmq::AdminQueries admin, std::string address, std::string topic) {
+  BrokerModes modes;
+  modes.expires_at = steady_clock::now() + kModesKeptFor;
+  // Other readings use the previous response meanwhile, if there is one.
+  if (brokers_[address].expires_at != steady_clock::time_point{}) brokers_[address].expires_at = modes.expires_at;
+  // Older brokers never respond to a request that they do not know, so the version comes first.
+  const auto version = co_await admin.protocol_version(address, topic);
+  if (!version) co_return;
+  modes.supports_pop = *version >= kFirstVersionWithPop;
+  if (modes.supports_pop) {
+    auto groups = co_await admin.pop_groups(address);
+    if (!groups && is_transient(groups.error())) co_return;
+    if (groups) modes.pop_groups = std::move(*groups);
+  }
+  brokers_[address] = std::move(modes);
+}
+
+asio::awaitable<Result<GroupProbe::RecentRequests>> GroupProbe::read_recent(rocketmq::AdminQueries admin,
+                                                                            std::string address, std::string topic,
+                                                                            std::string group, bool subscribed) {
+  RecentRequests recent;
+  if (!subscribed) {
+    const auto subscription = co_await admin.subscription(address, group, topic);
+    if (!subscription && is_transient(subscription.error())) co_return std::unexpected(subscription.error());
+    if (!subscription) co_return recent;
+    recent.filter = filter_of(*subscription);
+  }
+  const std::vector<std::string> retry_topics{wire::pop_retry_topic_v1(topic, group),
+                                              wire::pop_retry_topic_v2(topic, group)};
+  for (const std::string& retry_topic : retry_topics) {
+    const auto subscription = co_await admin.subscription(address, group, retry_topic);
+    if (!subscription && is_transient(subscription.error())) co_return std::unexpected(subscription.error());
+    recent.popped = subscription.has_value();
+    if (recent.popped) break;
+  }
+  co_return recent;
+}
+
+}  // namespace gantry::lag

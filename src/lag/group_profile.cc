@@ -1,0 +1,22 @@
+#include "lag/group_profile.h"
+
+namespace gantry::lag {
+
+GroupProfile profile_of(const wire::ConsumerConnection& consumers, const std::string& topic) {
+  GroupProfile profile;
+  profile.connected = !consumers.connection_set.empty();
+  profile.pop = consumers.consume_type == wire::kConsumePop;
+  profile.broadcasting = consumers.message_model == wire::kBroadcasting;
+  const auto found = consumers.subscription_table.find(topic);
+  if (found != consumers.subscription_table.end()) profile.filter = filter_of(found->second);
+  return profile;
+}
+
+MessageFilter filter_of(const wire::SubscriptionData& subscription) {
+  if (subscription.class_filter_mode) return {};
+  if (subscription.expression_type == wire::kExpressionSql92)
+    return {MessageFilter::Type::sql, subscription.sub_string};
+  return parse_filter(MessageFilter::Type::tag, subscription.sub_string).value_or(MessageFilter{});
+}
+
+}  // namespace gantry::lag

@@ -1,0 +1,187 @@
+#include "lag/topic_brokers.h"
+
+#include <algorithm>
+
+#include "rocketmq/gather.h"
+
+namespace gantry::lag {
+
+namespace asio = boost::asio;
+
+namespace {
+
+constexpr std::size_t kTopicsTrackedMax = 50'000;  // Then all are forgotten.
+constexpr std::size_t kAssignmentsReadMax = 16;    // Consumers of one group.
+constexpr std::chrono::milliseconds kAssignmentTimeout{1'000};
+constexpr std::string_view kStaticTopicBroker = "__syslo__";  // Prefix of the logical broker of static topics.
+
+TopicBroker topic_broker(const std::string& name, const wire::BrokerData* replicas, std::int32_t read_queues) {
+  TopicBroker broker;
+  broker.name = name;
+  broker.read_queues = read_queues;
+  if (replicas == nullptr || replicas->broker_addrs.empty()) {
+    broker.why_missing = "it has no master now";
+  } else {
+    const std::string* master = rocketmq::master_of(*replicas);
+    broker.is_slave = master == nullptr;
+    broker.address = broker.is_slave ? replicas->broker_addrs.begin()->second : *master;
+  }
+  return broker;
+}
+
+// Only the broker's own response proves that it does not have the topic.
+asio::awaitable<bool> lacks_topic(rocketmq::AdminQueries admin, std::string address, std::string topic) {
+  if (address.empty()) co_return false;
+  const auto stats = co_await admin.topic_stats(address, topic);
+  co_return !stats && stats.error().code == Errc::not_found;
+}
+
+asio::awaitable<std::vector<TopicBroker>> possible_holders(asio::io_context& io, rocketmq::AdminQueries admin,
+                                                           std::vector<TopicBroker> brokers, std::string topic) {
+  std::vector<asio::awaitable<bool>> checks;
+  checks.reserve(brokers.size());
+  for (const TopicBroker& broker : brokers) checks.push_back(lacks_topic(admin, broker.address, topic));
+  const auto lacking = co_await rocketmq::gather(io, std::move(checks));
+  std::vector<TopicBroker> holders;
+  for (std::size_t i = 0; i < brokers.size(); ++i) {
+    if (!lacking[i]) holders.push_back(std::move(brokers[i]));
+  }
+  co_return holders;
+}
+
+}  // namespace
+
+asio::awaitable<Result<std::vector<TopicBroker>>> TopicBrokers::find(LagQuery query, rocketmq::Deadline deadline) {
+  const rocketmq::AdminQueries admin(cluster_, deadline);
+  Result<std::vector<TopicBroker>> routed;
+  if (is_light_queue(query.topic)) {
+    routed = co_await find_light_queue(admin, query.topic);
+  } else {
+    const auto route = co_await cluster_->route(query.topic, rocketmq::Freshness::cached, deadline);
+    if (route) {
+      for (const wire::QueueData& data : route->queues) {
+        routed->push_back(topic_broker(data.broker_name, route->find_broker(data.broker_name), data.read_queue_nums));
+      }
+    } else {
+      routed = std::unexpected(route.error());
+    }
+  }
+  if (!routed && routed.error().code != Errc::not_found) co_return routed;
+  std::vector<TopicBroker> brokers = routed.value_or(std::vector<TopicBroker>{});
+
+  std::set<std::string> known;
+  if (!seen_.contains(query.topic) && !brokers.empty() && query.expected_brokers.empty()) {
+    known = co_await unrouted_slaves(admin);
+    auto assigned = co_await assigned_brokers(admin, brokers.front().address, query);
+    known.merge(assigned);
+  }
+  for (const TopicBroker& broker : brokers) known.insert(broker.name);
+
+  const auto now = std::chrono::steady_clock::now();
+  if (seen_.size() >= kTopicsTrackedMax) seen_.clear();
+  LastSeen& seen = seen_[query.topic];
+  for (const std::string& name : known) seen[name] = now;
+  std::erase_if(seen, [&](const auto& entry) { return now - entry.second > remember_for_; });
+
+  // An explicit list replaces the remembered brokers, so that taking a broker off the list retires it at once.
+  std::set<std::string> absent = query.expected_brokers;
+  if (absent.empty()) {
+    for (const auto& [name, at] : seen) absent.insert(name);
+  }
+  for (const TopicBroker& broker : brokers) absent.erase(broker.name);
+  if (!absent.empty()) {
+    auto missing = co_await confirm_missing(admin, query, std::move(absent));
+    std::ranges::move(missing, std::back_inserter(brokers));
+  }
+  if (brokers.empty()) co_return routed;
+  co_return brokers;
+}
+
+asio::awaitable<Result<std::vector<TopicBroker>>> TopicBrokers::find_light_queue(rocketmq::AdminQueries admin,
+                                                                                 std::string topic) {
+  const auto info = co_await admin.cluster_info();
+  if (!info) co_return std::unexpected(info.error());
+  std::vector<TopicBroker> all;
+  all.reserve(info->broker_addr_table.size());
+  for (const auto& [name, replicas] : info->broker_addr_table) all.push_back(topic_broker(name, &replicas, 1));
+  auto holders = co_await possible_holders(cluster_->io(), admin, std::move(all), topic);
+  if (holders.empty()) {
+    co_return fail(Errc::not_found, "no broker serves the light queue {}: are enableLmq and enableMultiDispatch set?",
+                   topic);
+  }
+  co_return holders;
+}
+
+// Slaves register no topics, so a name server that started after their master died has them in no route.
+asio::awaitable<std::set<std::string>> TopicBrokers::unrouted_slaves(rocketmq::AdminQueries admin) {
+  std::set<std::string> names;
+  const auto info = co_await admin.cluster_info();
+  if (!info) co_return names;
+  for (const auto& [name, replicas] : info->broker_addr_table) {
+    if (rocketmq::master_of(replicas) == nullptr) names.insert(name);
+  }
+  co_return names;
+}
+
+// Consumers keep a dead broker's queues until their next route update and rebalance.
+asio::awaitable<std::set<std::string>> TopicBrokers::assigned_brokers(rocketmq::AdminQueries admin, std::string address,
+                                                                      LagQuery query) {
+  std::set<std::string> names;
+  if (address.empty()) co_return names;
+  const auto consumers = co_await admin.consumer_connection(address, query.group);
+  if (!consumers || admin.out_of_time()) co_return names;
+  std::vector<asio::awaitable<Result<wire::ConsumerRunningInfo>>> requests;
+  for (const wire::Connection& consumer : consumers->connection_set) {
+    if (requests.size() == kAssignmentsReadMax) break;
+    requests.push_back(admin.consumer_running_info(address, query.group, consumer.client_id, kAssignmentTimeout));
+  }
+  const auto responses = co_await rocketmq::gather(cluster_->io(), std::move(requests));
+  for (const auto& consumer : responses) {
+    if (!consumer) continue;
+    for (const rocketmq::MessageQueue& queue : queues_in_cluster(*consumer, cluster_->name_servers())) {
+      if (queue.topic == query.topic) names.insert(queue.broker_name);
+    }
+  }
+  co_return names;
+}
+
+asio::awaitable<std::vector<TopicBroker>> TopicBrokers::confirm_missing(rocketmq::AdminQueries admin, LagQuery query,
+                                                                        std::set<std::string> names) {
+  const auto info = co_await admin.cluster_info();
+  std::vector<TopicBroker> absent;
+  for (const std::string& name : names) {
+    const bool registered = info && info->broker_addr_table.contains(name);
+    absent.push_back(topic_broker(name, registered ? &info->broker_addr_table.at(name) : nullptr, 0));
+  }
+  auto missing = co_await possible_holders(cluster_->io(), admin, std::move(absent), query.topic);
+  for (TopicBroker& broker : missing) {
+    if (!broker.address.empty()) {
+      broker.why_missing = "it is registered, but missing from the topic's route";
+    } else if (query.expected_brokers.empty()) {
+      broker.why_missing = "it held the topic and is gone from the name servers";
+    } else {
+      broker.why_missing = "it is expected, but not registered with the name servers";
+    }
+    broker.address.clear();
+    names.erase(broker.name);
+  }
+  for (const std::string& name : names) seen_[query.topic].erase(name);
+  co_return missing;
+}
+
+std::vector<rocketmq::MessageQueue> queues_in_cluster(const wire::ConsumerRunningInfo& consumer,
+                                                      const std::vector<std::string>& name_servers) {
+  const auto used = consumer.properties.find("PROP_NAMESERVER_ADDR");
+  if (used == consumer.properties.end()) return {};
+  const std::string list = ";" + used->second + ";";
+  const auto is_used = [&](const std::string& address) { return list.contains(";" + address + ";"); };
+  if (std::ranges::none_of(name_servers, is_used)) return {};
+  std::vector<rocketmq::MessageQueue> queues;
+  queues.reserve(consumer.mq_table.size() + consumer.mq_pop_table.size());
+  for (const auto& [queue, state] : consumer.mq_table) queues.push_back(queue);
+  for (const auto& [queue, state] : consumer.mq_pop_table) queues.push_back(queue);
+  std::erase_if(queues, [](const auto& queue) { return queue.broker_name.starts_with(kStaticTopicBroker); });
+  return queues;
+}
+
+}  // namespace gantry::lag

@@ -1,0 +1,136 @@
+// The AdminQueries that look into queues and subscriptions without changing them.
+#include "rocketmq/admin.h"
+#include "wire/bodies/assignment.h"
+#include "wire/body_json.h"
+#include "wire/codes.h"
+#include "wire/headers/admin.h"
+#include "wire/headers/group.h"
+#include "wire/headers/offset.h"
+#include "wire/headers/pull.h"
+#include "wire/message.h"
+
+namespace gantry::rocketmq {
+
+namespace {
+
+// Every broker has this group for administrators. A pull in the measured group's name would move its pull offset.
+constexpr const char* kPeekGroup = "TOOLS_CONSUMER";
+
+struct SubscriptionResponse {
+  std::optional<wire::SubscriptionData> subscription;
+
+  static constexpr auto table() {
+    return std::tuple{wire::field_or("subscriptionData", &SubscriptionResponse::subscription)};
+  }
+};
+
+struct RequestModesResponse {
+  std::map<std::string, std::map<std::string, wire::SetMessageRequestModeRequestBody>> by_topic_and_group;
+
+  static constexpr auto table() {
+    return std::tuple{wire::field_or("messageRequestModeMap", &RequestModesResponse::by_topic_and_group)};
+  }
+};
+
+wire::Command min_offset_request(std::string topic, std::int32_t queue_id) {
+  wire::GetMinOffsetRequestHeader header;
+  header.topic = std::move(topic);
+  header.queue_id = queue_id;
+  return wire::make_request(wire::request_code::kGetMinOffset, header);
+}
+
+}  // namespace
+
+boost::asio::awaitable<Result<int>> AdminQueries::protocol_version(std::string address, std::string topic) {
+  const auto response = co_await call(address, min_offset_request(topic, 0));
+  if (!response) co_return std::unexpected(response.error());
+  co_return response->version;
+}
+
+boost::asio::awaitable<Result<std::int64_t>> AdminQueries::min_offset(std::string address, std::string topic,
+                                                                      std::int32_t queue_id) {
+  const auto response = co_await call_ok(address, min_offset_request(topic, queue_id));
+  if (!response) co_return std::unexpected(response.error());
+  const auto header = wire::decode_header<wire::GetMinOffsetResponseHeader>(response->fields);
+  if (!header) co_return std::unexpected(header.error());
+  co_return std::max<std::int64_t>(0, header->offset);
+}
+
+boost::asio::awaitable<Result<wire::QueryConsumeQueueResponseBody>> AdminQueries::queue_index(std::string address,
+                                                                                              MessageQueue queue,
+                                                                                              std::int64_t offset,
+                                                                                              std::int32_t count) {
+  wire::QueryConsumeQueueRequestHeader header;
+  header.topic = queue.topic;
+  header.queue_id = queue.queue_id;
+  header.index = offset;
+  header.count = count;
+  const auto response = co_await call_ok(address, wire::make_request(wire::request_code::kQueryConsumeQueue, header));
+  if (!response) co_return std::unexpected(response.error());
+  co_return wire::decode_body<wire::QueryConsumeQueueResponseBody>(response->body);
+}
+
+boost::asio::awaitable<Result<Peeked>> AdminQueries::peek(std::string address, MessageQueue queue, std::int64_t offset,
+                                                          std::int32_t count, wire::SubscriptionData subscription) {
+  wire::PullMessageRequestHeader header;
+  header.consumer_group = kPeekGroup;
+  header.topic = queue.topic;
+  header.broker_name = queue.broker_name;
+  header.queue_id = queue.queue_id;
+  header.queue_offset = offset;
+  header.max_messages = count;
+  header.sys_flag = wire::pull_flag::kSubscription;
+  header.subscription = subscription.sub_string;
+  header.expression_type = subscription.expression_type;
+  const auto response = co_await call(address, wire::make_request(wire::request_code::kPullMessage, header));
+  if (!response) co_return std::unexpected(response.error());
+  if (response->code != wire::response_code::kSuccess && response->code != wire::response_code::kPullNotFound &&
+      response->code != wire::response_code::kPullRetryImmediately) {
+    co_return std::unexpected(error_of_response(*response, "broker " + address));
+  }
+  // A broker that redirects the pull to another replica advances the offset, but withholds the messages.
+  if (response->code != wire::response_code::kSuccess && response->remark == "FOUND") {
+    co_return fail(Errc::unavailable, "broker {} redirected the pull to another replica", address);
+  }
+  const auto fields = wire::decode_header<wire::PullMessageResponseHeader>(response->fields);
+  if (!fields) co_return std::unexpected(fields.error());
+  Peeked peeked;
+  peeked.next_offset = fields->next_begin_offset;
+  const auto decoded = wire::for_each_message(response->body, [&](const wire::MessageView& message) {
+    peeked.messages.push_back({message.queue_offset, std::max<std::int64_t>(0, message.store_timestamp_ms)});
+  });
+  if (!decoded) co_return std::unexpected(decoded.error());
+  co_return peeked;
+}
+
+boost::asio::awaitable<Result<wire::SubscriptionData>> AdminQueries::subscription(std::string address,
+                                                                                  std::string group,
+                                                                                  std::string topic) {
+  wire::QuerySubscriptionByConsumerRequestHeader header;
+  header.group = group;
+  header.topic = topic;
+  const auto response =
+      co_await call_ok(address, wire::make_request(wire::request_code::kQuerySubscriptionByConsumer, header));
+  if (!response) co_return std::unexpected(response.error());
+  auto body = wire::decode_body<SubscriptionResponse>(response->body);
+  if (!body) co_return std::unexpected(body.error());
+  if (!body->subscription) co_return fail(Errc::not_found, "group {} does not subscribe to {}", group, topic);
+  co_return std::move(*body->subscription);
+}
+
+boost::asio::awaitable<Result<std::set<std::pair<std::string, std::string>>>> AdminQueries::pop_groups(
+    std::string address) {
+  const auto response = co_await call_ok(address, wire::make_request(wire::request_code::kGetAllMessageRequestMode));
+  if (!response) co_return std::unexpected(response.error());
+  const auto body = wire::decode_body<RequestModesResponse>(response->body);
+  if (!body) co_return std::unexpected(body.error());
+  std::set<std::pair<std::string, std::string>> groups;
+  for (const auto& [topic, by_group] : body->by_topic_and_group) {
+    for (const auto& [group, setting] : by_group) {
+      if (setting.mode == "POP") groups.emplace(topic, group);
+    }
+  }
+  co_return groups;
+}
+
+}  // namespace gantry::rocketmq
