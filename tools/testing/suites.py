@@ -16,7 +16,7 @@ class Suite:
 
 
 ALL_CPP = ("-L", "unit|integration|sim")
-PEER_FOLDERS = ("interop", "kafka", "e2e")
+PEER_FOLDERS = ("interop", "lag", "kafka", "e2e")
 # These start clusters of their own. They run apart from the shared Java brokers, which use CPU even when idle.
 FAULT_TESTS = tuple(
     f"tests/interop/test_{name}.py"
@@ -45,6 +45,7 @@ STAGES: list[list[Suite]] = [
         Suite("compat", "pytest", ("tests/compat",)),
     ],
     [Suite("faults", "pytest", FAULT_TESTS)],
+    [Suite("lag", "pytest", ("tests/lag",))],
     [Suite("e2e", "pytest", ("tests/e2e",)), Suite("deploy", "pytest", ("tests/deploy",))],
     [Suite("kafka", "pytest", ("tests/kafka",)), Suite("sources", "pytest", ("tests/sources",))],
     [Suite("xds", "pytest", ("tests/xds",))],
