@@ -11,6 +11,7 @@ PRESETS := release debug asan asan-ubsan tsan
 
 help:  ## this list
 	@sed -nE 's/^([a-z][a-z -]*):.*## (.*)/  make \1\t\2/p' $(MAKEFILE_LIST) | expand -t 20
+	@echo "  make PRESET       the binary of one build preset: $(PRESETS) portable"
 
 run: build  ## build and run the RocketMQ demo: gantry up -f examples/orders.yaml
 	@exec build/$(PRESET)/gantry up -f examples/orders.yaml $(ARGS)
@@ -41,7 +42,7 @@ test:  ## what CI runs: lint, unit and integration tests, and each feature again
 	@tools/test
 
 test-unit:  ## only the unit tests and simulations
-	@tools/setup test
+	@tools/setup unit
 	@tools/test --only unit,asan
 
 e2e: release  ## only the tests with a real Kubernetes and KEDA; builds those (half an hour, once) unless GANTRY_E2E_PREBUILT names an archive
