@@ -1,5 +1,5 @@
-// Local replicas share one network and one file system, so each gets its own ports and volume directories and is told
-// about them in environment variables.
+// Local replicas share one network and one file system, so each gets its own ports and volume directories.
+// Environment variables pass them to the process.
 #pragma once
 
 #include <filesystem>
