@@ -14,7 +14,7 @@ namespace gantry::kafka {
 class LagWorker {
  public:
   // The least time between the starts of two batches. Most of a small reading's cost is round trips, which a batch shares.
-  static constexpr std::chrono::milliseconds kBatchInterval{20};
+  static constexpr std::chrono::milliseconds kBatchInterval{50};
 
   // Called on the worker's thread, with one result for each query.
   using Deliver = std::function<void(std::vector<LagQuery>, std::vector<Result<GroupLag>>)>;
