@@ -78,7 +78,8 @@ std::optional<scaling::FlowSample> flow_sample_of(const TriggerInfo& info,
       const std::size_t index = sample.shared ? 0 : i;
       if (index == sample.partitions.size()) sample.partitions.emplace_back();
       sample.partitions[index].produced += static_cast<double>(*queue.broker_offset);
-      sample.partitions[index].lag += static_cast<double>(*queue.lag);
+      // Rates come from offsets, so a backlog also counts the messages that the group's filter excludes.
+      if (*queue.lag > 0) sample.partitions[index].lag += static_cast<double>(*queue.lag + queue.excluded);
     }
     if (!reading->consumers) continue;
     const int per_replica = info.delay.consumers_per_replica;
