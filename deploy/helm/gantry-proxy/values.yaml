@@ -13,7 +13,7 @@ replicas: 2
 # The cluster behind the proxy: host:port;host:port. Routes call it `default`.
 nameServers: ""
 
-# Several clusters instead, and what goes where (docs/proxy.md). Lists, because their order counts. Running proxies take a change over
+# Several clusters instead, and what goes where (docs/proxy-routing.md). Lists, because their order counts. Running proxies take a change over
 # within a minute or two, without a restart. One with an error is not used: `gantry_proxy_config_valid` is 0 then, and the log says why.
 # A pod that starts with it ends at once.
 clusters: []
@@ -126,4 +126,6 @@ priorityClassName: ""
 # 3 s until every node knows that the pod is going, and some 35 s until its clients have gone to the others: with their next heartbeat, or their places in
 # consumer groups are kept until it. At most 86 s, when one is still busy.
 terminationGracePeriodSeconds: 90
+# Other flags, such as "--keep-store-hosts". The Service and NetworkPolicy do not include a "--broker-ports" range: use
+# brokerPorts, or see docs/proxy-deployment.md.
 extraArgs: [] # "--access-log=-", "--access-log-one-in=100", ...: gantry proxy --help
