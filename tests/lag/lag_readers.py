@@ -11,10 +11,11 @@ from support import gantry
 from support.process import Process
 
 FLAGS = {"tagFilter": "--tag-filter", "sqlFilter": "--sql-filter", "expectedBrokers": "--expected-brokers"}
+SETTLE_TIMEOUT_S = 90
 
 
 def settles(read, expected):
-    deadline = time.monotonic() + 90
+    deadline = time.monotonic() + SETTLE_TIMEOUT_S
     while (actual := read()) != expected and time.monotonic() < deadline:
         time.sleep(0.5)
     assert actual == expected, f"expected {expected}, got {actual}"

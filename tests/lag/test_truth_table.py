@@ -49,6 +49,7 @@ KINDS = {
     "parallel": Kind({"how": "parallel"}, members=2),
 }
 FILTERED = [name for name, kind in KINDS.items() if kind.filter]
+PARTLY_MATCHING = ("tag", "sql")  # Without a match, a consumer has nothing to stall on and commits the end offset.
 STRATEGIES = ("average", "circle", "hash", "config", "room", "nearby")
 BROKERS = ["embedded", "5.3.3", *(pytest.param(name, marks=pytest.mark.long) for name in ("4.9.7", "5.5.0", "dledger"))]
 
@@ -98,7 +99,7 @@ class Table:
         self._consume("sync", "retrying", fail_level=1)
         self._consume("sync", "rejecting", fail_level=-1)
         self.clients.consume("sync", "broadcasting", "broadcast")
-        for topic in FILTERED:
+        for topic in PARTLY_MATCHING:
             self._consume(topic, f"{topic}-stalled", stall_from=0, **KINDS[topic].filter)
         for strategy in STRATEGIES:
             self._consume("ordered", strategy, members=2, strategy=strategy, stall_from=8)
@@ -147,7 +148,7 @@ def test_mqadmin_without_consumers(table):
     settles(lambda: {name: diff for name, diff in table.mqadmin(IDLE).items() if name in expected}, expected)
 
 
-@pytest.mark.parametrize("name", FILTERED)
+@pytest.mark.parametrize("name", PARTLY_MATCHING)
 def test_filter_of_connected_consumers_needs_no_option(table, name):
     table.readers.expect(KINDS[name].lag, name, f"{name}-stalled")
     settles(lambda: table.readers.scaler(name, f"{name}-stalled", mode="classic", tagFilter="*"), SENT)
