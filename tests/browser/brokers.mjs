@@ -31,7 +31,7 @@ export class Broker {
     await new Promise((done, failed) => broker.socket.once('connect', done).once('error', failed));
     const { extFields } = await broker.ask('nextId', { clusterName: cluster, brokerName: name });
     broker.id = Number(extFields.nextBrokerId);
-    broker.address = `10.1.${broker.id}.${(Broker.count += 1) % 250}:10911`;
+    broker.address = `127.9.${broker.id}.${(Broker.count += 1) % 250}:10911`;
     await broker.ask('applyId', { clusterName: cluster, brokerName: name, appliedBrokerId: broker.id, registerCheckCode: `${broker.address};1` });
     broker.beat();
     broker.timer = setInterval(() => broker.beat(), 300);

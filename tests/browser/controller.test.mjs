@@ -91,14 +91,14 @@ describe('the page of a real gantry controller', () => {
     assert.match(await row(page, 'orders-a').innerText(), /Shop[\s\S]*healthy[\s\S]*1[\s\S]*1, 2[\s\S]*2 of 2/);
 
     b1.die();
-    await until('orders-b has master 2', async () => /degraded[\s\S]*2 10\.1\./.test((await row(page, 'orders-b').innerText()).replace(/\s+/g, ' ')));
+    await until('orders-b has master 2', async () => /degraded[\s\S]*2 127\.9\./.test((await row(page, 'orders-b').innerText()).replace(/\s+/g, ' ')));
     assert.match(await page.getByTestId('status').innerText(), /1 of 3 sets is degraded/);
     await row(page, 'orders-b').getByRole('button').click();
     const details = page.getByTestId('details');
     await until('its elections', async () => /instead of 1: the connection of the master closed/.test(await details.innerText()));
     const text = await details.innerText();
-    assert.match(text, /1 10\.1\.\S+ offline not in sync/);
-    assert.match(text, /2 10\.1\.\S+ master alive in sync epoch 1, offset [\d,]+/);
+    assert.match(text, /1 127\.9\.\S+ offline not in sync/);
+    assert.match(text, /2 127\.9\.\S+ master alive in sync epoch 1, offset [\d,]+/);
     assert.match(text, /the first master of the set/);
     assert.match(text, /2: elected \(in sync, epoch 1/);
     assert.match(await page.getByTestId('elections').innerText(), /orders-b\s*master 2 \(epoch 2\) instead of 1/);
@@ -115,7 +115,7 @@ describe('the page of a real gantry controller', () => {
     b2.die();
     await until('orders-b has none', async () => /no master/.test(await row(page, 'orders-b').innerText()));
     assert.equal(await page.getByTestId('status').getAttribute('data-level'), 'error');
-    assert.match((await page.getByTestId('next-steps').innerText()).replace(/\s+/g, ' '), /Start broker 2 \(10\.1\.\S+\): it was in sync/);
+    assert.match((await page.getByTestId('next-steps').innerText()).replace(/\s+/g, ' '), /Start broker 2 \(127\.9\.\S+\): it was in sync/);
     assert.match(await details.innerText(), /In sync: 2 \(epoch \d+\)/);
     await picture(page, 'controller-no-master', { fullPage: true });
     await page.getByLabel('No master').check();

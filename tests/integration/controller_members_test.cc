@@ -118,7 +118,7 @@ class ControllerMembers : public Controllers {
       const int set = next_set++;
       const std::string name = "w-" + std::to_string(set);
       const std::string address = addresses[static_cast<std::size_t>(set) % addresses.size()];
-      wire::ApplyBrokerIdRequestHeader header{"c", name, 1, "10.0.0.9:1;1"};
+      wire::ApplyBrokerIdRequestHeader header{"c", name, 1, "127.9.0.9:1;1"};
       const auto done = co_await by->apply_broker_id(header, address);
       if (done) acknowledged.push_back(name);
     }
@@ -342,8 +342,8 @@ TEST_F(ControllerMembers, GivenABenchThatKeepsItsSetsThenItSaysWhichStayAndHowTh
 
 TEST_F(ControllerMembers,
        GivenAMajorityLostForGoodWhenOneDirectoryIsLeftThenANewGroupHasAllOfItAndTheOldOnesNeverGetIn) {
-  join("orders", "10.1.0.1:10911", addresses[0]);
-  join("orders", "10.1.0.2:10911", addresses[0]);
+  join("orders", "127.9.1.1:1", addresses[0]);
+  join("orders", "127.9.1.2:1", addresses[0]);
   ASSERT_TRUE(elect("orders", 1, addresses[0]));
   ASSERT_TRUE(in_sync("orders", {1, 2}, addresses[0]));
   begin_to_write();
@@ -351,7 +351,7 @@ TEST_F(ControllerMembers,
   end_writing();
   const std::size_t left = *leader(), lost = (left + 1) % 3, old = (left + 2) % 3;
   EXPECT_EQ(operate({"snapshot"}).code, 0);  // so that the state comes of a snapshot and of the log behind it
-  join("invoices", "10.1.0.3:10911", addresses[left]);
+  join("invoices", "127.9.1.3:1", addresses[left]);
   const auto before = ask(client->replica_info("orders", addresses[left]));
   ASSERT_TRUE(before);
 

@@ -16,8 +16,8 @@ using testing::HasSubstr;
 TEST_F(Controllers, GivenAnyNodeWhenAskedThenItAnswersReadsAndWritesAlike) {
   const std::size_t follower = (*leader() + 1) % 3;
   const std::string& door = addresses[follower];
-  const auto& first = join("a", "10.0.0.1:1", door);
-  const auto& second = join("a", "10.0.0.2:1", door);
+  const auto& first = join("a", "127.9.0.1:1", door);
+  const auto& second = join("a", "127.9.0.2:1", door);
   EXPECT_EQ(first.id, 1);
   EXPECT_EQ(second.id, 2);
   auto elected = elect("a", 1, door);
@@ -28,13 +28,13 @@ TEST_F(Controllers, GivenAnyNodeWhenAskedThenItAnswersReadsAndWritesAlike) {
   for (const std::string& address : addresses) {
     auto info = ask(client->replica_info("a", address));
     ASSERT_TRUE(info) << info.error().error.message;
-    EXPECT_EQ(info->master.master_address, "10.0.0.1:1") << address;
+    EXPECT_EQ(info->master.master_address, "127.9.0.1:1") << address;
     EXPECT_THAT(info->in_sync.sync_state_set, ElementsAre(1, 2)) << "the write was answered before the read was asked";
   }
 }
 
 TEST_F(Controllers, GivenWhatIsRefusedThenTheCodeIsTheDocumentedOneAndTheRemarkSaysWhatToDo) {
-  join("a", "10.0.0.1:1", {});
+  join("a", "127.9.0.1:1", {});
   ASSERT_TRUE(elect("a", 1, {}));
   const std::pair<std::int32_t, ControllerResult<rocketmq::AlteredSyncStateSet>> refused[] = {
       {rc::kControllerFencedMasterEpoch, alter("a", 1, 7, {1, 2}, 1, {})},
@@ -79,7 +79,7 @@ TEST_F(Controllers, GivenSetsToBeTakenOverThenEachIsAnsweredAndWhatCannotBeReadI
   };
   const std::string good =
       R"({"cluster":"c","set":"a","next_broker_id":103,"master_id":2,"master_epoch":7,"sync_state_set_epoch":9,)"
-      R"("in_sync":[1,2],"replicas":[{"id":1,"address":"10.0.0.1:1"},{"id":2,"address":"10.0.0.2:1"}]})";
+      R"("in_sync":[1,2],"replicas":[{"id":1,"address":"127.9.0.1:1"},{"id":2,"address":"127.9.0.2:1"}]})";
   for (const char* bad : {"", "{", "[]", "{}", R"({"sets":1})", R"({"sets":[1]})", R"({"sets":[{}]})"}) {
     const auto answer = import(bad, addresses[*leader()]);
     EXPECT_EQ(answer.code, rc::kControllerInvalidRequest) << bad;
@@ -116,7 +116,7 @@ TEST_F(Controllers, GivenNoMajorityWhenSetsAreImportedThenTheyAreToBeAskedAgainA
   auto request = wire::make_request(wire::request_code::kGantryControllerImport);
   request.body =
       R"({"sets":[{"cluster":"c","set":"a","next_broker_id":3,"master_id":2,"master_epoch":7,"sync_state_set_epoch":9,)"
-      R"("in_sync":[2],"replicas":[{"id":2,"address":"10.0.0.2:1"}]}]})";
+      R"("in_sync":[2],"replicas":[{"id":2,"address":"127.9.0.2:1"}]}]})";
   std::optional<Result<wire::Command>> answer;
   client->remoting().call(addresses[leads], request, 5s,
                           [&](Result<wire::Command> result) { answer = std::move(result); });
@@ -129,8 +129,8 @@ TEST_F(Controllers, GivenNoMajorityWhenSetsAreImportedThenTheyAreToBeAskedAgainA
 }
 
 TEST_F(Controllers, GivenAMasterWhoseConnectionClosesThenAnotherInSyncIsMasterWithinHalfASecond) {
-  auto& first = join("a", "10.0.0.1:1", {});
-  auto& second = join("a", "10.0.0.2:1", {});
+  auto& first = join("a", "127.9.0.1:1", {});
+  auto& second = join("a", "127.9.0.2:1", {});
   ASSERT_TRUE(elect("a", 1, {}));
   ASSERT_TRUE(in_sync("a", {1, 2}, {}));
   first.connection->stop();
@@ -150,14 +150,14 @@ TEST_F(Controllers, GivenAMasterWhoseConnectionClosesThenAnotherInSyncIsMasterWi
 }
 
 TEST_F(Controllers, GivenAMasterWhoseConnectionWeCloseThenItStaysMaster) {
-  join("a", "10.0.0.1:1", {});
-  join("a", "10.0.0.2:1", {});
+  join("a", "127.9.0.1:1", {});
+  join("a", "127.9.0.2:1", {});
   ASSERT_TRUE(elect("a", 1, {}));
   ASSERT_TRUE(in_sync("a", {1, 2}, {}));
   wire::BrokerHeartbeatRequestHeader heartbeat;
   heartbeat.cluster_name = "c";
   heartbeat.broker_name = "a";
-  heartbeat.broker_addr = "10.0.0.1:1";
+  heartbeat.broker_addr = "127.9.0.1:1";
   heartbeat.broker_id = 1;
   heartbeat.heartbeat_timeout_ms = 10'000;
   std::string bytes;
@@ -171,7 +171,7 @@ TEST_F(Controllers, GivenAMasterWhoseConnectionWeCloseThenItStaysMaster) {
     std::string answer(1'000, ' ');
     while (!end) socket.read_some(asio::buffer(answer), end);
   }
-  join("b", "10.0.0.3:1", {});  // in the log behind an election, had there been one
+  join("b", "127.9.0.3:1", {});  // in the log behind an election, had there been one
   const auto info = ask(client->replica_info("a"));
   ASSERT_TRUE(info);
   EXPECT_EQ(info->master.master_broker_id, 1);
@@ -179,7 +179,7 @@ TEST_F(Controllers, GivenAMasterWhoseConnectionWeCloseThenItStaysMaster) {
 }
 
 TEST_F(Controllers, GivenALeaderThatIsKilledThenAnswersStayTrueAndTheNodeComesBack) {
-  join("a", "10.0.0.1:1", {});
+  join("a", "127.9.0.1:1", {});
   ASSERT_TRUE(elect("a", 1, {}));
   const std::size_t killed = *leader();
   const std::string survivor = addresses[(killed + 1) % 3];
@@ -187,7 +187,7 @@ TEST_F(Controllers, GivenALeaderThatIsKilledThenAnswersStayTrueAndTheNodeComesBa
   const auto at = std::chrono::steady_clock::now();
   // a write, by a node that may have to learn of the new leader first
   ASSERT_TRUE(eventually_asked([&] {
-    wire::ApplyBrokerIdRequestHeader header{"c", "b", 1, "10.0.0.9:1;1"};
+    wire::ApplyBrokerIdRequestHeader header{"c", "b", 1, "127.9.0.9:1;1"};
     return ask(client->apply_broker_id(header, survivor)).has_value();
   }));
   EXPECT_LT(std::chrono::steady_clock::now() - at, 3s);
@@ -205,7 +205,7 @@ TEST_F(Controllers, GivenALeaderThatIsKilledThenAnswersStayTrueAndTheNodeComesBa
 TEST_F(Controllers, GivenAllNodesAreKilledWhenTheyComeBackThenNothingAnsweredIsLost) {
   for (int set = 0; set < 20; ++set) {
     const std::string name = "set-" + std::to_string(set);
-    join(name, "10.0.0.1:" + std::to_string(set + 1), addresses[static_cast<std::size_t>(set) % 3]);
+    join(name, "127.9.0.1:" + std::to_string(set + 1), addresses[static_cast<std::size_t>(set) % 3]);
     ASSERT_TRUE(elect(name, 1, {}));
   }
   for (std::size_t n = 0; n < 3; ++n) kill_node(n);
@@ -216,7 +216,7 @@ TEST_F(Controllers, GivenAllNodesAreKilledWhenTheyComeBackThenNothingAnsweredIsL
     auto info = ask(client->replica_info(name));
     ASSERT_TRUE(info) << name << ": " << info.error().error.message;
     EXPECT_EQ(info->master.master_epoch, 1) << name;
-    EXPECT_EQ(info->master.master_address, "10.0.0.1:" + std::to_string(set + 1));
+    EXPECT_EQ(info->master.master_address, "127.9.0.1:" + std::to_string(set + 1));
   }
 }
 
@@ -236,7 +236,7 @@ TEST_F(Controllers, GivenSigtermThenALeaderHandsOverFirstAndEndsWithZero) {
 }
 
 TEST_F(Controllers, GivenNoQuorumThenReadsAndWritesAreRefusedAndNothingIsInvented) {
-  join("a", "10.0.0.1:1", {});
+  join("a", "127.9.0.1:1", {});
   const std::size_t stays = *leader();
   for (std::size_t n = 0; n < 3; ++n) {
     if (n != stays) kill_node(n);
@@ -245,7 +245,7 @@ TEST_F(Controllers, GivenNoQuorumThenReadsAndWritesAreRefusedAndNothingIsInvente
   auto read = ask(client->replica_info("a", addresses[stays]));
   ASSERT_FALSE(read);
   EXPECT_EQ(read.error().response_code, rc::kControllerNotLeader);
-  wire::ApplyBrokerIdRequestHeader header{"c", "b", 1, "10.0.0.9:1;1"};
+  wire::ApplyBrokerIdRequestHeader header{"c", "b", 1, "127.9.0.9:1;1"};
   EXPECT_FALSE(ask(client->apply_broker_id(header, addresses[stays])));
 }
 
@@ -260,7 +260,7 @@ struct SpreadControllers : Controllers {
 };
 
 TEST_F(SpreadControllers, GivenManyBrokersThenEachNodeIsGivenSomeAndAllNodesGiveAlike) {
-  for (int set = 0; set < 12; ++set) join("set-" + std::to_string(set), "10.0.0.1:" + std::to_string(set + 1), {});
+  for (int set = 0; set < 12; ++set) join("set-" + std::to_string(set), "127.9.0.1:" + std::to_string(set + 1), {});
   std::set<std::string> used;
   ASSERT_TRUE(eventually_asked([&] {
     used.clear();
@@ -283,7 +283,7 @@ TEST_F(SpreadControllers, GivenManyBrokersThenEachNodeIsGivenSomeAndAllNodesGive
 }
 
 TEST_F(SpreadControllers, GivenANodeDiesThenItsBrokersAreGivenToOthersAndNoOtherOnesMove) {
-  for (int set = 0; set < 12; ++set) join("set-" + std::to_string(set), "10.0.0.1:" + std::to_string(set + 1), {});
+  for (int set = 0; set < 12; ++set) join("set-" + std::to_string(set), "127.9.0.1:" + std::to_string(set + 1), {});
   const std::size_t leads = *leader();
   const std::size_t dies = (leads + 1) % 3;
   std::map<Broker*, std::string> before;
@@ -318,14 +318,14 @@ struct LeaseControllers : Controllers {
 };
 
 TEST_F(LeaseControllers, GivenALeaseThenReadsSeeEveryWriteAndTheyEndWithTheQuorum) {
-  join("a", "10.0.0.1:1", {});
+  join("a", "127.9.0.1:1", {});
   ASSERT_TRUE(elect("a", 1, {}));
   const std::size_t stays = *leader();
   for (std::int32_t epoch = 2; epoch < 20; ++epoch) {
     auto read = ask(client->replica_info("a", addresses[stays]));
     ASSERT_TRUE(read) << read.error().error.message;
     ASSERT_EQ(read->in_sync.sync_state_set_epoch, epoch - 1);
-    join("a", "10.0.0." + std::to_string(epoch) + ":1", {});
+    join("a", "127.9.0." + std::to_string(epoch) + ":1", {});
     std::vector<std::int64_t> ids;
     for (std::int64_t id = 1; id <= epoch; ++id) ids.push_back(id);
     ASSERT_TRUE(eventually_asked([&] {  // its heartbeat has come
@@ -361,8 +361,8 @@ struct SecuredControllers : Controllers {
 
 TEST_F(SecuredControllers, GivenBrokersInPlainThenTheyWorkAsEverAndOnlyOperatorsDesignateMasters) {
   const std::string follower = addresses[(*leader() + 1) % 3];
-  join("a", "10.0.0.1:1", follower);
-  join("a", "10.0.0.2:1", follower);
+  join("a", "127.9.0.1:1", follower);
+  join("a", "127.9.0.2:1", follower);
   ASSERT_TRUE(elect("a", 1, follower)) << "a broker's own wish, handed on over TLS";
   ASSERT_TRUE(in_sync("a", {1, 2}, follower));
 
@@ -394,7 +394,7 @@ TEST_F(SecuredControllers, GivenBrokersInPlainThenTheyWorkAsEverAndOnlyOperators
 }
 
 TEST_F(SecuredControllers, GivenAnOperatorAtAFollowerThenItIsHandedOnAndAForgedMarkOfThatOpensNothing) {
-  join("a", "10.0.0.1:1", {});
+  join("a", "127.9.0.1:1", {});
   ASSERT_TRUE(elect("a", 1, {}));
   const std::size_t leads = *leader();
   rocketmq::ControllerClientConfig config;
@@ -510,7 +510,7 @@ TEST_F(RenewedControllers, GivenAnotherAuthorityInStepsThenTheGroupGoesOnUnderIt
   start(anew);
   kill_node((leads + 2) % 3);
   EXPECT_TRUE(eventually_asked([&] {
-    return ask(client->join({"c", "a", "10.0.0.1:1", "10.0.0.1:1;1"}, addresses[anew])).has_value();
+    return ask(client->join({"c", "a", "127.9.0.1:1", "127.9.0.1:1;1"}, addresses[anew])).has_value();
   })) << log(leads)
       << log(anew);
 }
@@ -595,7 +595,7 @@ TEST_F(RenewedController, GivenANewCertificateThenNewConnectionsShowItAndOneThat
 }
 
 TEST_F(Controllers, GivenANodeWhoseDirectoryWasReplacedThenItDoesNotVoteAndSaysWhyUntilItIsBack) {
-  join("a", "10.0.0.1:1", {});
+  join("a", "127.9.0.1:1", {});
   ASSERT_TRUE(elect("a", 1, {}));
   const std::size_t lost = (*leader() + 1) % 3;
   const std::size_t other = (lost + 1) % 3;
@@ -642,8 +642,8 @@ TEST_F(Controllers, GivenTheCommandsOfAnOperatorThenTheyShowNodesSetsAndReasonsA
     arguments.insert(arguments.end(), {"--endpoints", endpoints, "-o", "json"});
     return Running(directory, arguments).wait();
   };
-  join("a", "10.0.0.1:1", {});
-  join("a", "10.0.0.2:1", {});
+  join("a", "127.9.0.1:1", {});
+  join("a", "127.9.0.2:1", {});
   ASSERT_TRUE(elect("a", 1, {}));
   ASSERT_TRUE(in_sync("a", {1, 2}, {}));
 
@@ -653,7 +653,7 @@ TEST_F(Controllers, GivenTheCommandsOfAnOperatorThenTheyShowNodesSetsAndReasonsA
   EXPECT_EQ(set.at("set"), "a");
   EXPECT_EQ(set.at("cluster"), "c");
   EXPECT_EQ(set.at("master_id"), 1);
-  EXPECT_EQ(set.at("master_address"), "10.0.0.1:1");
+  EXPECT_EQ(set.at("master_address"), "127.9.0.1:1");
   EXPECT_EQ(set.at("in_sync"), (json::array{1, 2}));
   EXPECT_EQ(set.at("replicas").as_array().size(), 2u);
 
