@@ -6,7 +6,8 @@
 #   cold  -Og  command line, configuration, start-up and admin pages
 #
 # The patterns match paths below src/. A cold pattern overrides a hot one.
-set(GANTRY_HOT_SOURCES "(base|wire|pull_via_pop|queueing|replication|routing|net|remoting|store|raft|broker|proxy|controller)/")
+set(GANTRY_HOT_SOURCES
+    "(base|wire|pull_via_pop|queueing|replication|routing|net|remoting|store|raft|broker|proxy|controller)/")
 set(GANTRY_COLD_SOURCES
     "(cli|yaml|route_config|kube|kube_api|autoscaler|workload|up)/"
     "(policy_file|metrics_api|source_cron|source_prometheus)/"
