@@ -4,6 +4,7 @@
 
 #include "base/parse_number.h"
 #include "pull_via_pop/virtual_offset.h"
+#include "queueing/topic_names.h"
 #include "wire/codes.h"
 #include "wire/headers/pop.h"
 
@@ -26,6 +27,12 @@ constexpr std::int64_t kSlowestReportMs = 1'000;
 
 bool is_long_poll(const wire::PullMessageRequestHeader& pull) {
   return (pull.sys_flag & wire::pull_flag::kSuspend) != 0 && pull.suspend_timeout_ms > 0;
+}
+
+// Retry topics always use orderly POP, which writes no checkpoint. Apache's broker cannot parse the topic name in a
+// checkpoint of %RETRY%group, and then stops redelivering for every group that shares the revive queue.
+bool uses_orderly_pop(const ClientProfile& profile, const wire::MessageQueue& queue) {
+  return profile.is_orderly || queueing::is_retry_topic(queue.topic);
 }
 
 std::string pop_error(const wire::MessageQueue& queue, const wire::Command& response) {
@@ -204,7 +211,8 @@ bool Consumer::expire_if_idle(Queues::value_type& entry, std::int64_t now_ms) {
   }
   queue.messages.release_all();
   // A response lost in the disconnect may have locked the queue. Repeating the attempt yields a receipt to release.
-  if (is_closed_ && profile_.is_orderly && queue.pop_failed && queue.popping == 0 && !queue.is_recovering) {
+  const bool may_be_locked = uses_orderly_pop(profile_, entry.first) && queue.pop_failed;
+  if (is_closed_ && may_be_locked && queue.popping == 0 && !queue.is_recovering) {
     queue.is_recovering = true;
     start_pop(entry, 1, now_ms);
   }
@@ -232,8 +240,8 @@ void Consumer::start_pops(std::int64_t now_ms) {
   for (auto* entry : candidates) {
     const Queue& queue = entry->second;
     std::int64_t count = std::min(queue.has_backlog ? kPopMessagesMax : share, room - reserved);
+    if (uses_orderly_pop(profile_, entry->first) && queue.messages.holds_last_message()) continue;
     if (profile_.is_orderly) {
-      if (queue.messages.holds_last_message()) continue;
       count = 1;
     } else if (count <= 0) {
       if (reserved > 0) wake_at(now_ms + kReservationMs);
@@ -266,8 +274,9 @@ bool Consumer::start_pop(Queues::value_type& entry, std::int64_t count, std::int
   header.init_mode = profile_.starts_at_end ? 1 : 0;
   header.exp_type = subscription->type.empty() ? "TAG" : std::move(subscription->type);
   header.exp = subscription->expression.empty() ? "*" : std::move(subscription->expression);
-  header.order = profile_.is_orderly;
-  if (profile_.is_orderly) header.attempt_id = fmt::format("{}-{}", unique_id_, queue.attempt);
+  const bool orderly = uses_orderly_pop(profile_, name);
+  header.order = orderly;
+  if (orderly) header.attempt_id = fmt::format("{}-{}", unique_id_, queue.attempt);
   actions_.pops.push_back({name, wire::make_request(wire::request_code::kPopMessage, header)});
   return true;
 }

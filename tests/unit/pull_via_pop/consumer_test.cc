@@ -83,6 +83,18 @@ TEST_F(ConsumerTest, ReleasesDiscardedMessagesAndDoesNotReuseTheirOffsets) {
   EXPECT_TRUE(commit(kStart + 4).lease_requests.empty());
 }
 
+TEST_F(ConsumerTest, LeavesNoCheckpointForTheRetryTopic) {
+  EXPECT_EQ(pull(kStart).pops.at(0).command.fields.get("order"), "false");
+  wire::PullMessageRequestHeader header;
+  header.topic = "%RETRY%g";
+  header.queue_offset = kStart;
+  header.max_messages = 2;
+  consumer_.on_pull(++pulls_, {"b", 0, header.topic}, header, now_);
+  const wire::Command pop = consumer_.advance(now_).pops.at(0).command;
+  EXPECT_EQ(pop.fields.get("order"), "true");
+  EXPECT_EQ(pop.fields.get("maxMsgNums"), "2");
+}
+
 TEST_F(ConsumerTest, RejectsSeeks) {
   serve(pull(kStart));
   serve(pull(kStart + 2));
