@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <array>
 #include <charconv>
+#include <cmath>
 #include <optional>
 
 #include "base/parse_number.h"
@@ -92,7 +93,7 @@ Result<std::int64_t> parse_duration_ms(std::string_view text) {
   }
   constexpr double century_ms = 100.0 * 365.25 * 24 * 3600e3;
   if (!(total_ms < century_ms)) return bad();
-  return static_cast<std::int64_t>(total_ms + 0.5);
+  return std::llround(total_ms);
 }
 
 std::string shortened(std::string_view text) {

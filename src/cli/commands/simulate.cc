@@ -30,7 +30,7 @@ CLI::Option* add_simulated_number(CLI::App& command, const std::string& name, Nu
     const auto number = timeseries::parse_plain_number(text);
     if (!number || *number < min || *number > max)
       throw CLI::ValidationError(name, fmt::format("expected a number from {} to {}", min, max));
-    value = *number;
+    value = *number;  // NOLINT(bugprone-optional-value-conversion): Number is not always an optional.
   };
   return command.add_option_function<std::string>(name, parse, help)->type_name("NUMBER");
 }
