@@ -18,6 +18,7 @@ namespace {
 constexpr std::int64_t kScanPageMax = 1'024;      // Messages that one request covers.
 constexpr std::size_t kScansInFlightMax = 1'024;  // Further queues of a broker count unfiltered.
 constexpr std::chrono::minutes kScanKeptFor{10};
+constexpr std::chrono::seconds kScanValidatedEvery{10};
 constexpr std::chrono::minutes kScanRetryAfterDenial{1};  // Brokers log every denied request.
 // Beyond either limit, all scans start again.
 constexpr std::size_t kScannedQueuesMax = 100'000;
@@ -31,7 +32,10 @@ struct BacklogScanner::QueueState {
   bool index_lacks_tags = false;
   std::optional<rocketmq::PeekedMessage> oldest;
   std::string failure;  // Of the last scan request.
-  steady_clock::time_point used_at{}, scan_after{}, read_age_after{};
+  // The index entry at marker_offset. It changes only if the queue is replaced.
+  std::optional<wire::ConsumeQueueData> marker;
+  std::int64_t marker_offset = 0;
+  steady_clock::time_point used_at{}, scan_after{}, read_age_after{}, validate_after{};
 };
 
 // One queue during one reading.
@@ -53,6 +57,30 @@ class BacklogScanner::QueueScan {
   }
 
   std::int32_t queue_id() const { return queue_.queue_id; }
+
+  bool needs_validation() const { return steady_clock::now() >= state_->validate_after; }
+
+  // A recreated topic has other messages at the same offsets. Discards the scan if the marker has changed, and then
+  // moves the marker to the newest message, which is the last to expire.
+  asio::awaitable<bool> validate() {
+    state_->validate_after = steady_clock::now() + kScanValidatedEvery;
+    if (state_->marker && state_->marker_offset < end_) {
+      const auto entry = co_await read_entry(state_->marker_offset);
+      if (!entry && state_->marker_offset >= begin_) co_return false;
+      if (entry && entry != state_->marker) {
+        discard_scan();
+      } else if (state_->marker_offset == end_ - 1) {
+        co_return true;
+      }
+    } else if (state_->marker) {
+      discard_scan();
+    }
+    const auto newest = co_await read_entry(end_ - 1);
+    if (!newest) co_return false;
+    state_->marker = newest;
+    state_->marker_offset = end_ - 1;
+    co_return true;
+  }
 
   bool has_next_page(std::size_t matches_max) const {
     return state_->failure.empty() && state_->index.scanned_to() < end_ && state_->index.size() < matches_max;
@@ -113,6 +141,19 @@ class BacklogScanner::QueueScan {
   static steady_clock::time_point retry_time(const Error& error) {
     const bool denied = error.code == Errc::permission_denied || error.code == Errc::unauthenticated;
     return denied ? steady_clock::now() + kScanRetryAfterDenial : steady_clock::time_point{};
+  }
+
+  void discard_scan() {
+    state_->index = {};
+    state_->index.set_backlog(begin_, end_);
+    state_->oldest.reset();
+  }
+
+  asio::awaitable<std::optional<wire::ConsumeQueueData>> read_entry(std::int64_t offset) {
+    const auto index = co_await admin_.queue_index(target_.address, queue_, offset, 1);
+    if (!index) state_->validate_after = std::max(state_->validate_after, retry_time(index.error()));
+    if (!index || index->min_queue_index > offset || index->queue_data.empty()) co_return std::nullopt;
+    co_return index->queue_data.front();
   }
 
   std::int32_t page_size(std::int64_t from) const {
@@ -200,6 +241,11 @@ asio::awaitable<std::map<std::int32_t, ScannedBacklog>> BacklogScanner::scan(roc
     scans.emplace_back(admin, target, queue, state);
   }
   if (!target.filter.matches_everything()) {
+    std::vector<asio::awaitable<bool>> validations;
+    for (QueueScan& scan : scans) {
+      if (scan.needs_validation() && validations.size() < kScansInFlightMax) validations.push_back(scan.validate());
+    }
+    co_await rocketmq::gather(io_, std::move(validations));
     const auto matches_max = target.filter.type == MessageFilter::Type::sql ? limits_.sql_matches : limits_.tag_matches;
     co_await find_matches(scans, matches_max);
   }

@@ -188,6 +188,17 @@ def test_shrinking_topic(table):
     table.readers.expect(0, "shrinking", IDLE)
 
 
+@pytest.mark.long
+def test_recreated_topic_is_scanned_again(table):
+    for tag, lag in (("B", 0), ("A", SENT)):
+        table.broker.update_topic("recreated")
+        table.broker.send("recreated", SENT, TAGS=tag)
+        settles(lambda: table.readers.cli("recreated", IDLE).get("lag"), SENT)
+        settles(lambda: table.readers.scaler("recreated", IDLE, tagFilter="A"), lag)
+        settles(lambda: table.readers.scaler("recreated", IDLE, sqlFilter="TAGS = 'A'"), lag)
+        table.broker.request(lag_brokers.DELETE_TOPIC, topic="recreated")
+
+
 def test_topic_listed_twice_counts_once(table):
     settles(lambda: table.readers.scaler("sync,sync", IDLE), SENT)
 

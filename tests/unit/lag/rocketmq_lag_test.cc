@@ -146,7 +146,7 @@ TEST_F(LagTest, GivenAFilterThenScansKeepTheirBudgetAndReadEachMessageOnce) {
     reading = await(io, bounded.read(query));
     EXPECT_EQ(reading->lag, 0);
     EXPECT_THAT(reading->estimates, IsEmpty());
-    EXPECT_EQ(a->calls[code::kQueryConsumeQueue], 4);
+    EXPECT_EQ(a->calls[code::kQueryConsumeQueue], 6) << "four messages, and a marker for each of two queues";
   }
 
   for (int i = 0; i < 3; ++i) a->store("t", 0, "x");
