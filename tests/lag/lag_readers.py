@@ -11,7 +11,7 @@ from support import gantry
 from support.process import Process
 
 FLAGS = {"tagFilter": "--tag-filter", "sqlFilter": "--sql-filter", "expectedBrokers": "--expected-brokers"}
-SETTLE_TIMEOUT_S = 90
+SETTLE_TIMEOUT_S = 120
 
 
 def settles(read, expected):

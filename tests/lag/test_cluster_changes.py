@@ -23,7 +23,7 @@ def kill(broker):
 
 
 def wait_for_replica(slave, topic, offset):
-    """Slaves copy topics and offsets every 10 s."""
+    """Slaves copy topics and offsets about once a minute."""
     query_offset, fields = 14, {"topic": topic, "consumerGroup": GROUP, "queueId": "1"}
     settles(lambda: wire.call(slave, query_offset, fields, timeout_s=60).fields.get("offset"), str(offset))
 
