@@ -76,7 +76,10 @@ class Table:
         self._directory = directory
 
     def consumers_of(self, topic):
-        return [how for how in KINDS[topic].consumers if how != "pop" or self.has_pop_and_timers]
+        if self.has_pop_and_timers:
+            return KINDS[topic].consumers
+        # The lite pull consumer of client 5 receives nothing from RocketMQ 4.
+        return ["legacy-pull" if how == "pull" else how for how in KINDS[topic].consumers if how != "pop"]
 
     def _send(self):
         for topic, kind in KINDS.items():
@@ -111,7 +114,8 @@ class Table:
 
     def mqadmin(self, group):
         """The Diff column of consumerProgress, summed by topic."""
-        output = java.mqadmin(self._directory, "consumerProgress", "-n", self.broker.namesrv, "-g", group)
+        arguments = ("consumerProgress", "-n", self.broker.namesrv, "-g", group)
+        output = java.mqadmin(self._directory, *arguments, version=None if self.has_pop_and_timers else self.name)
         diffs = collections.Counter()
         for topic, diff in re.findall(rf"^(\S+) +{lag_brokers.NAME}(?: +\d+){{3}} +(\d+)", output, re.MULTILINE):
             diffs[topic] += int(diff)

@@ -22,6 +22,7 @@ import org.apache.rocketmq.client.apis.ClientServiceProvider;
 import org.apache.rocketmq.client.apis.consumer.FilterExpression;
 import org.apache.rocketmq.client.consumer.AllocateMessageQueueStrategy;
 import org.apache.rocketmq.client.consumer.DefaultLitePullConsumer;
+import org.apache.rocketmq.client.consumer.DefaultMQPullConsumer;
 import org.apache.rocketmq.client.consumer.DefaultMQPushConsumer;
 import org.apache.rocketmq.client.consumer.MessageSelector;
 import org.apache.rocketmq.client.consumer.listener.ConsumeConcurrentlyStatus;
@@ -218,6 +219,9 @@ public final class Clients {
             case "pull":
                 pull();
                 break;
+            case "legacy-pull":
+                pullWithLegacyConsumer();
+                break;
             case "grpc":
                 receiveOneByGrpc();
                 break;
@@ -261,6 +265,22 @@ public final class Clients {
         new Thread(() -> {
             while (true) consumer.poll(1000).forEach(this::process);
         }).start();
+    }
+
+    @SuppressWarnings("deprecation")
+    private void pullWithLegacyConsumer() throws Exception {
+        var consumer = configured(new DefaultMQPullConsumer(group), command.getIntValue("member"));
+        consumer.start();
+        for (MessageQueue queue : consumer.fetchSubscribeMessageQueues(topic)) {
+            Executors.newSingleThreadExecutor().submit(() -> {
+                for (long offset = 0; ; Thread.sleep(1000)) {
+                    var pulled = consumer.pull(queue, selector(), offset, 32, SEND_TIMEOUT_MS);
+                    if (pulled.getMsgFoundList() != null) pulled.getMsgFoundList().forEach(this::process);
+                    offset = pulled.getNextBeginOffset();
+                    consumer.updateConsumeOffset(queue, offset);
+                }
+            });
+        }
     }
 
     private void push(String how) throws Exception {
