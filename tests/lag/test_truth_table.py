@@ -142,7 +142,7 @@ def topic(request, table):
 def test_backlog_without_consumers(table, topic):
     kind = KINDS[topic]
     table.readers.expect(kind.lag, topic, IDLE, **kind.filter)
-    assert table.readers.cli(topic, IDLE, **kind.filter)["estimates"] == []
+    settles(lambda: table.readers.cli(topic, IDLE, **kind.filter).get("estimates"), [])
     if kind.delayed:
         settles(lambda: table.readers.scaler(topic, IDLE, includeDelayed="true"), kind.delayed)
 
@@ -163,8 +163,8 @@ def test_age_is_that_of_the_oldest_match(table):
     table.broker.commit("aged", IDLE)
     table.broker.send("aged", 2, TAGS="B")
     settles(lambda: (table.readers.cli("aged", IDLE).get("oldest_age_ms") or 0) > 500, True)
-    assert table.readers.cli("aged", IDLE, tagFilter="A")["oldest_age_ms"] == 0
-    assert table.readers.active("aged", IDLE, tagFilter="A") == 0
+    settles(lambda: table.readers.cli("aged", IDLE, tagFilter="A").get("oldest_age_ms"), 0)
+    settles(lambda: table.readers.active("aged", IDLE, tagFilter="A"), False)
     sent_at = time.time()
     table.broker.send("aged", 1, TAGS="A")
     settles(lambda: table.readers.active("aged", IDLE, tagFilter="A"), True)
@@ -174,7 +174,8 @@ def test_age_is_that_of_the_oldest_match(table):
 def test_large_filtered_backlog_is_a_marked_estimate(table):
     for option in ({"tagFilter": "B"}, {"sqlFilter": "TAGS = 'B'"}):
         settles(lambda option=option: table.readers.scaler("large", IDLE, **option), pytest.approx(5328, rel=0.05))
-    assert "a part of the backlog" in table.readers.cli("large", IDLE, sqlFilter="TAGS = 'B'")["estimates"][0]
+    reason = f"{lag_brokers.NAME}: the filter was applied to a part of the backlog"
+    settles(lambda: table.readers.cli("large", IDLE, sqlFilter="TAGS = 'B'").get("estimates"), [reason])
     settles(lambda: table.readers.cli("large", IDLE, tagFilter="B").get("lag"), 5328)
     settles(lambda: table.readers.scaler("large", IDLE, sqlFilter="n = 998"), 8)
 
@@ -185,9 +186,9 @@ def test_shrinking_topic(table):
     table.broker.commit("shrinking", IDLE, [10] * 4 + [1] * 4)
     table.broker.update_topic("shrinking", read=8, write=4)
     table.readers.expect(36, "shrinking", IDLE)
-    assert table.readers.cli("shrinking", IDLE)["oldest_age_ms"] > 0
-    assert table.readers.scaler("shrinking", IDLE, "lag-seconds", lagSecondsThreshold=5) > 0
-    assert table.readers.exporter("lag_seconds", topic="shrinking") > 0
+    settles(lambda: (table.readers.cli("shrinking", IDLE).get("oldest_age_ms") or 0) > 0, True)
+    settles(lambda: (table.readers.scaler("shrinking", IDLE, "lag-seconds", lagSecondsThreshold=5) or 0) > 0, True)
+    settles(lambda: (table.readers.exporter("lag_seconds", topic="shrinking") or 0) > 0, True)
     table.broker.update_topic("shrinking", 4)
     table.readers.expect(0, "shrinking", IDLE)
 
@@ -239,7 +240,7 @@ def test_broadcasting_group_has_no_lag(table):
     settles(lambda: table.readers.exporter("consumers", group="broadcasting"), 1)
     table.readers.expect(None, "sync", "broadcasting", mode="classic")
     assert "the group broadcasts" in table.readers.scaler_error
-    assert table.readers.cli("sync", "broadcasting")["mode"] == "broadcast"
+    settles(lambda: table.readers.cli("sync", "broadcasting").get("mode"), "broadcast")
     assert table.readers.exporter("lag_seconds", group="broadcasting") is None
     assert table.readers.series("rocketmq_group_get_latency_by_storetime", group="broadcasting") is None
 
@@ -257,8 +258,8 @@ def test_pop_without_heartbeats(table):
         table.readers.expect(7992, "large", "proxied", lagThreshold=10)
         return
     settles(lambda: table.readers.scaler("large", "proxied", lagThreshold=10), pytest.approx(2663, abs=5))
-    reading = table.readers.cli("large", "proxied")
-    assert [reading[key] for key in ("mode", "filter", "consumers", "in_flight")] == ["pop", "A", None, None]
+    expected = {"mode": "pop", "filter": "A", "consumers": None, "in_flight": None}
+    settles(lambda: {k: v for k, v in table.readers.cli("large", "proxied").items() if k in expected}, expected)
     settles(lambda: table.readers.exporter("lag_estimated", group="proxied"), 1)
     assert table.readers.exporter("consumers", group="proxied") is None
     assert table.readers.exporter("in_flight_messages", group="proxied") is None

@@ -89,6 +89,7 @@ public final class Clients {
     private static <T extends ClientConfig> T configured(T client, int member) {
         client.setNamesrvAddr(namesrv);
         client.setInstanceName("member-" + member);
+        client.setMqClientApiTimeout(SEND_TIMEOUT_MS);
         // A client skips a heartbeat while another is being sent, and would repeat it only after 30 s.
         client.setHeartbeatBrokerInterval(3000);
         return client;
