@@ -179,7 +179,7 @@ def test_GivenAMutualTlsChannel_WhenTheCertificateIsWrong_ThenReplicasAreKeptUnt
         scaler.start()
 
         hpa_knows_nothing(workload)
-        assert keda.log_lines("certificate signed by unknown authority")
+        wait_until(lambda: keda.log_lines("certificate signed by unknown authority"), 30, "certificate error in the log")
         scaler.stop()
         scaler.configure(served_by(right))
         scaler.start()
