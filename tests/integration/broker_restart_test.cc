@@ -198,7 +198,7 @@ TEST(BrokerCommand, GivenASignalThenItStopsWithinTwoSecondsAndSaysWhatItIs) {
   kill(broker.pid, SIGTERM);
   EXPECT_EQ(broker.wait_exit(), 0);
   EXPECT_LT(std::chrono::steady_clock::now() - before, 2s);
-  EXPECT_THAT(broker.log(), HasSubstr("one node"));
+  EXPECT_THAT(broker.log(), HasSubstr("single node"));
 }
 
 TEST(BrokerCommand, GivenWhereItCannotRunThenItSaysWhyAndWhatToDo) {

@@ -272,7 +272,7 @@ TEST_F(UpFaults, GivenAFullDiskThenSendsFailClearlyConsumptionGoesOnAndSpaceHeal
     return text(s.at("generator").at("error")).find("free some") != std::string::npos;
   }));
   EXPECT_TRUE(eventually([&] { return up->out().find("cannot send the burst: ") != std::string::npos; }));
-  EXPECT_THAT(up->err(), AllOf(HasSubstr("the burst: cannot be sent now"), HasSubstr("free some")));
+  EXPECT_THAT(up->err(), AllOf(HasSubstr("generator: send failed, retrying"), HasSubstr("free some")));
   // reading, deciding and consuming go on
   std::int64_t consumed = -1;
   ASSERT_TRUE(state_comes([&](const json::object& s) {
