@@ -60,8 +60,7 @@ int run_xds(const ControlPlaneOptions& options) {
 }
 
 void declare_control_plane_tls(CLI::App& command, ControlPlaneOptions& options) {
-  auto* server =
-      add_file(command, "--tls-cert", options.tls.certificate_file, "server certificate (PEM); enables TLS");
+  auto* server = add_file(command, "--tls-cert", options.tls.certificate_file, "server certificate (PEM); enables TLS");
   server->needs(add_file(command, "--tls-key", options.tls.key_file, "PEM key of --tls-cert")->needs(server));
   add_file(command, "--tls-client-ca", options.tls.ca_file, "CA certificate used to verify proxies (enables mTLS)")
       ->needs(server);
