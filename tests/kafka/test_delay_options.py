@@ -15,6 +15,7 @@ def test_sizes_the_backlog_once_rates_are_known(broker, scaler, name):
 def test_declines_a_scale_out_for_one_partition(broker, scaler, name):
     broker.backlog(name, [501, 1, 1, 1], [1] * 4)
     with broker.member(name):
-        assert scaler.trigger(broker.bootstrap, name, lagThreshold="100").value() == 400
+        plain = scaler.trigger(broker.bootstrap, name, lagThreshold="100")
+        eventually(lambda: plain.value() == 400, "the value of four replicas")
         trigger = scaler.trigger(broker.bootstrap, name, lagThreshold="100", rebalanceCostSeconds="5")
         eventually(lambda: trigger.value() == 100, "the value of one replica")
