@@ -1,4 +1,4 @@
-// Applies --pull-via-pop. Each consumer of a listed group is told that it is the only member, so it pulls every queue.
+// Applies --pull-via-pop. Each consumer of a listed group sees itself as the only member, so it pulls every queue.
 // Its pulls and commits go to a ConsumerDriver. Heartbeats and send-backs reach the brokers unchanged, and so do the
 // requests of broadcasting consumers and of tools that are not members.
 #include <spdlog/spdlog.h>
