@@ -11,6 +11,12 @@ std::string_view MessageFilter::type_name() const {
   return type == Type::sql ? wire::kExpressionSql92 : wire::kExpressionTag;
 }
 
+std::optional<MessageFilter> tag_filter(std::string_view expression) {
+  const auto subscription = queueing::subscribe("", expression, 0);
+  if (subscription.sub_string != "*" && subscription.tags_set.empty()) return std::nullopt;
+  return MessageFilter{MessageFilter::Type::tag, subscription.sub_string};
+}
+
 Result<MessageFilter> parse_filter(MessageFilter::Type type, std::string_view expression) {
   if (type == MessageFilter::Type::sql) {
     const auto parsed = sql92::Expression::parse(expression);
@@ -20,11 +26,12 @@ Result<MessageFilter> parse_filter(MessageFilter::Type type, std::string_view ex
   // A YAML block scalar ends with a newline, which would become part of the last tag.
   std::string one_line(expression);
   std::ranges::replace_if(one_line, [](char c) { return c == '\n' || c == '\r'; }, ' ');
-  const auto subscription = queueing::subscribe("", one_line, 0);
-  if (subscription.sub_string != "*" && subscription.tags_set.empty()) {
-    return fail(Errc::invalid_argument, "'*', or tags separated by '||'");
+  // RocketMQ reads "a,b" as one tag. The lag would be 0, and the group would never scale up.
+  if (!one_line.contains("||") && one_line.find_first_of(",|") != std::string::npos) {
+    return fail(Errc::invalid_argument, "tags separated by '||' (for one tag that contains ',' or '|', append '||')");
   }
-  return MessageFilter{type, subscription.sub_string};
+  if (auto filter = tag_filter(one_line)) return *filter;
+  return fail(Errc::invalid_argument, "'*', or tags separated by '||'");
 }
 
 }  // namespace gantry::lag

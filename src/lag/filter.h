@@ -2,6 +2,7 @@
 #pragma once
 
 #include <compare>
+#include <optional>
 #include <string>
 #include <string_view>
 
@@ -20,6 +21,9 @@ struct MessageFilter {
   std::string_view type_name() const;
   auto operator<=>(const MessageFilter&) const = default;
 };
+
+// Reads a tag expression as brokers do. Empty if it is neither '*' nor names a tag.
+std::optional<MessageFilter> tag_filter(std::string_view expression);
 
 // Checks an expression that a user wrote. The error's message says what was expected.
 Result<MessageFilter> parse_filter(MessageFilter::Type type, std::string_view expression);

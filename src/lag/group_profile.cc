@@ -16,7 +16,7 @@ MessageFilter filter_of(const wire::SubscriptionData& subscription) {
   if (subscription.class_filter_mode) return {};
   if (subscription.expression_type == wire::kExpressionSql92)
     return {MessageFilter::Type::sql, subscription.sub_string};
-  return parse_filter(MessageFilter::Type::tag, subscription.sub_string).value_or(MessageFilter{});
+  return tag_filter(subscription.sub_string).value_or(MessageFilter{});
 }
 
 }  // namespace gantry::lag

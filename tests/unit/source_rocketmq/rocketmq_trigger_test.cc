@@ -35,6 +35,8 @@ TEST(RocketmqTrigger, GivenOnlyWhatIsNeededWhenParsedThenDefaultsApply) {
 TEST(RocketmqTrigger, GivenABadFilterOrBrokerListWhenParsedThenItIsRefused) {
   const std::vector<std::pair<Map, std::string>> cases = {
       {{{"tagFilter", "||"}}, "tags separated by"},
+      {{{"tagFilter", "paid,refunded"}}, "tags separated by"},
+      {{{"tagFilter", "paid | refunded"}}, "tags separated by"},
       {{{"sqlFilter", "total >"}}, "position 8"},
       {{{"tagFilter", "A"}, {"sqlFilter", "total > 1"}}, "got both"},
       {{{"expectedBrokers", "10.0.0.1:10911"}}, "broker names"},
