@@ -79,7 +79,7 @@ bool races(const GroupQueue& queue) {
 }  // namespace
 
 ClusterReader::ClusterReader(std::shared_ptr<rocketmq::Cluster> cluster, Config config)
-    : cluster_(cluster), config_(config), admin_(cluster), scanner_(cluster->io()) {}
+    : cluster_(cluster), config_(config), admin_(cluster), details_(cluster->io(), config_) {}
 
 // Once a broker does not answer, it is asked nothing more in this cycle: each request would wait for its timeout.
 asio::awaitable<Result<wire::Command>> ClusterReader::ask(Cycle& cycle, BrokerFacts& broker, const char* name,
@@ -457,30 +457,8 @@ asio::awaitable<void> ClusterReader::read_pair_again(Cycle& cycle, Job job) {
 }
 
 asio::awaitable<void> ClusterReader::read_pair_details(Cycle& cycle, Job job) {
-  const BrokerFacts& broker = *job.broker;
-  GroupFacts& group = job.broker->groups[job.group];
-  const auto topic = broker.topics.find(job.topic);
-  if (topic == broker.topics.end() || !topic->second.queues || group.message_model == wire::kBroadcasting) co_return;
-  rocketmq::AdminQueries admin(cluster_, cycle.details_until, &cycle.facts.requests);
-  PairDetails& details = group.details[job.topic];
-  lag::FactsByQueue facts = queue_facts(broker, job.topic, job.group);
-  for (auto& [id, queue] : facts) {
-    if (!lag::lacks_min_offset(queue)) continue;
-    const auto offset = co_await admin.min_offset(broker.address, job.topic, id);
-    if (!offset) break;
-    queue.min_offset = details.min_offsets[id] = *offset;
-  }
-  lag::GroupProfile& profile = details.profile;
-  profile.connected = group.clients && !group.clients->empty();
-  profile = co_await probe_.complete(admin, broker.address, job.topic, job.group, profile, lag::progress_of(facts));
-  if (const auto given = config_.filters.find({job.topic, job.group}); given != config_.filters.end()) {
-    profile.filter = given->second;
-  }
-  const lag::ScanTarget target{broker.address, job.topic, job.group, profile.filter.value_or(lag::MessageFilter{})};
-  if (!lag::needs_scan(facts, target.filter, true)) co_return;
-  std::vector<std::string> unknown;
-  auto queues = lag::readings_of(std::move(facts), {profile.pop, !profile.connected}, config_.policy, unknown);
-  details.scanned = co_await scanner_.scan(admin, target, std::move(queues), true);
+  const rocketmq::AdminQueries admin(cluster_, cycle.details_until, &cycle.facts.requests);
+  co_await details_.read(admin, *job.broker, job.topic, job.group);
 }
 
 asio::awaitable<std::optional<wire::BrokerStatsItem>> ClusterReader::last_minute(Cycle& cycle, BrokerFacts& broker,

@@ -10,8 +10,7 @@
 
 #include "exporter/config.h"
 #include "exporter/facts.h"
-#include "lag/backlog_scanner.h"
-#include "lag/group_probe.h"
+#include "exporter/pair_details_reader.h"
 #include "rocketmq/admin.h"
 #include "rocketmq/cluster.h"
 #include "wire/bodies/stats.h"
@@ -59,8 +58,7 @@ class ClusterReader {
   std::shared_ptr<rocketmq::Cluster> cluster_;
   Config config_;
   rocketmq::AdminQueries admin_;
-  lag::GroupProbe probe_;
-  lag::BacklogScanner scanner_;
+  PairDetailsReader details_;
 };
 
 }  // namespace gantry::exporter

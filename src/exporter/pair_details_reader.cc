@@ -1,0 +1,35 @@
+#include "exporter/pair_details_reader.h"
+
+#include "exporter/readings.h"
+#include "lag/arithmetic.h"
+#include "wire/bodies/consumer.h"
+
+namespace gantry::exporter {
+
+boost::asio::awaitable<void> PairDetailsReader::read(rocketmq::AdminQueries admin, BrokerFacts& broker,
+                                                     const std::string& topic_name, const std::string& group_name) {
+  GroupFacts& group = broker.groups[group_name];
+  const auto topic = broker.topics.find(topic_name);
+  if (topic == broker.topics.end() || !topic->second.queues || group.message_model == wire::kBroadcasting) co_return;
+  PairDetails& details = group.details[topic_name];
+  lag::FactsByQueue facts = queue_facts(broker, topic_name, group_name);
+  for (auto& [id, queue] : facts) {
+    if (!lag::lacks_min_offset(queue)) continue;
+    const auto offset = co_await admin.min_offset(broker.address, topic_name, id);
+    if (!offset) break;
+    queue.min_offset = details.min_offsets[id] = *offset;
+  }
+  lag::GroupProfile& profile = details.profile;
+  profile.connected = group.clients && !group.clients->empty();
+  profile = co_await probe_.complete(admin, broker.address, topic_name, group_name, profile, lag::progress_of(facts));
+  if (const auto given = config_.filters.find({topic_name, group_name}); given != config_.filters.end()) {
+    profile.filter = given->second;
+  }
+  const lag::ScanTarget target{broker.address, topic_name, group_name, profile.filter.value_or(lag::MessageFilter{})};
+  if (!lag::needs_scan(facts, target.filter, true)) co_return;
+  std::vector<std::string> unknown;
+  auto queues = lag::readings_of(std::move(facts), {profile.pop, !profile.connected}, config_.policy, unknown);
+  details.scanned = co_await scanner_.scan(admin, target, std::move(queues), true);
+}
+
+}  // namespace gantry::exporter
