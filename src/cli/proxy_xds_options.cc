@@ -34,13 +34,7 @@ void ProxyXdsOptions::declare(CLI::App& command) {
   for (CLI::Option* setting : settings) setting->needs(servers);
 }
 
-Result<std::optional<proxy::XdsConfig>> ProxyXdsOptions::settings(const std::string& config_file) const {
-  if (!config_file.empty()) {
-    const auto text = net::read_text_file(config_file);
-    if (!text) return std::nullopt;  // the reader of clusters and routes reports it
-    return proxy::parse_xds_config(*text, config_file);
-  }
-  if (servers_option_->empty()) return std::nullopt;
+proxy::XdsConfig ProxyXdsOptions::from_flags() const {
   proxy::XdsConfig xds = xds_;
   xds.idle_timeout_ms = std::chrono::duration_cast<std::chrono::milliseconds>(idle_timeout_).count();
   if (use_tls_ || !tls_.ca_file.empty() || !tls_.certificate_file.empty() || !tls_.key_file.empty()) xds.tls = tls_;
@@ -48,12 +42,21 @@ Result<std::optional<proxy::XdsConfig>> ProxyXdsOptions::settings(const std::str
 }
 
 Result<void> ProxyXdsOptions::apply(proxy::Config& config) const {
-  auto xds = settings(config.mesh_file);
-  if (!xds) return std::unexpected(xds.error());
-  if (!*xds) return {};
+  if (!config.mesh_file.empty()) {
+    const auto text = net::read_text_file(config.mesh_file);
+    if (!text) return {};  // The reader of clusters and routes reports it.
+    const auto parsed = proxy::parse_xds_file(*text, config.mesh_file);
+    if (!parsed) return std::unexpected(parsed.error());
+    if (const auto& file = *parsed) {
+      config.xds = file->xds;
+      config.pull_via_pop.groups.insert(file->pull_via_pop.begin(), file->pull_via_pop.end());
+    }
+  } else if (!servers_option_->empty()) {
+    config.xds = from_flags();
+  }
+  if (!config.xds) return {};
   // Not an error, because sidecars often inherit NAMESRV_ADDR from their application.
   if (!name_servers_option_->empty()) spdlog::warn("proxy: --namesrv and NAMESRV_ADDR are ignored with xDS");
-  config.xds = std::move(*xds);
   config.mesh_file.clear();
   config.mesh.clusters.clear();
   return proxy::check_xds_config(*config.xds);

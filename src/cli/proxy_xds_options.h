@@ -17,7 +17,7 @@ class ProxyXdsOptions {
   Result<void> apply(proxy::Config& config) const;
 
  private:
-  Result<std::optional<proxy::XdsConfig>> settings(const std::string& config_file) const;
+  proxy::XdsConfig from_flags() const;
 
   const CLI::Option* servers_option_ = nullptr;
   const CLI::Option* name_servers_option_ = nullptr;

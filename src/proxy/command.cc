@@ -110,6 +110,9 @@ int check_proxy(const Config& config) {
     fmt::print("ports {}-{}: one per discovered broker\n", range->first, range->last);
   for (const auto& [group, other] : config.consumer_groups)
     fmt::print("consumer group {}: {} to brokers\n", group, other);
+  auto converted = config.pull_via_pop.groups;
+  converted.insert(mesh.pull_via_pop.begin(), mesh.pull_via_pop.end());
+  for (const std::string& group : converted) fmt::print("consumer group {}: pull via POP\n", group);
   fmt::print("clients: {}\nok\n", net::to_string(config.listen));
   return kDone;
 }

@@ -20,7 +20,6 @@
 #include "proxy/filters/registry.h"
 #include "proxy/router/router.h"
 #include "rocketmq/route.h"
-#include "queueing/topic_names.h"
 #include "route_config/watched_mesh.h"
 
 namespace gantry::proxy {
@@ -55,22 +54,17 @@ class Proxy::Impl {
     return config_.admin ? start_admin() : Result<void>();
   }
 
-  Result<void> use_converted_groups(const std::vector<std::string>& groups) {
-    for (const std::string& group : groups) {
-      if (!queueing::is_valid_group(group))
-        return fail(Errc::invalid_argument, "pullViaPop: expected a consumer group's name, got {:?}", group);
-    }
+  void use_converted_groups(const std::vector<std::string>& groups) {
     if (!converted_in_file_) {
       converted_in_file_ = groups;
       config_.pull_via_pop.groups.insert(groups.begin(), groups.end());
     } else if (groups != *converted_in_file_) {
       spdlog::warn("proxy: the change to pullViaPop takes effect after a restart");
     }
-    return {};
   }
 
   Result<void> use(Mesh mesh) {
-    if (auto used = use_converted_groups(mesh.pull_via_pop); !used) return used;
+    use_converted_groups(mesh.pull_via_pop);
     for (const NameServers& cluster : mesh.clusters) {
       if (auto other = check_name_servers(cluster.addresses, config_.listen); !other) return other;
     }

@@ -6,6 +6,7 @@
 
 #include "base/parse_number.h"
 #include "net/endpoint.h"
+#include "queueing/topic_names.h"
 #include "route_config/envoy_file.h"
 #include "wire/code_names.h"
 #include "yaml/schema.h"
@@ -163,7 +164,7 @@ const Schema<Mesh>& mesh_schema() {
   static const Schema<Mesh> schema =
       Schema<Mesh>()
           .optional("clusters", &Mesh::clusters, yaml::Reader<std::vector<NameServers>>(read_clusters))
-          .optional("pullViaPop", &Mesh::pull_via_pop, yaml::list_of(yaml::word()))
+          .optional("pullViaPop", &Mesh::pull_via_pop, consumer_groups())
           .optional("routes", &Mesh::routes, yaml::list_of(route_schema().reader()));
   return schema;
 }
@@ -195,6 +196,14 @@ void check_routes(Reading& reading, const Node& document, const Mesh& mesh) {
 }
 
 }  // namespace
+
+yaml::Reader<std::vector<std::string>> consumer_groups() {
+  return yaml::list_of(yaml::Reader<std::string>([](Reading& reading, const Node& node, std::string& out) {
+    if (node.kind != Node::Kind::scalar || !queueing::is_valid_group(node.text))
+      return reading.expected(node, "a consumer group's name");
+    out = node.text;
+  }));
+}
 
 Result<Mesh> parse_mesh(std::string_view text, std::string_view file, std::vector<NameServers> clusters) {
   auto documents = yaml::read_documents(text, file);

@@ -227,6 +227,8 @@ def test_proxy_starts_before_its_control_plane(cleanup, plane):
         ("xds: {servers: 'localhost:1', idle_timeout: 5ms}", "at least 1s"),
         ("xds: {servers: 'localhost:1', tls: {cert: tls.crt}}", "the key is not given"),
         ("xds: {servers: 'localhost:1'}\nroutes: []", "proxy.yaml:2: routes"),
+        ("xds: {servers: 'localhost:1'}\npullViaPop: [a b]", "proxy.yaml:2: pullViaPop[0]: expected a consumer group"),
+        ("pullViaPop: [billing, a b]", "proxy.yaml:1: pullViaPop[1]: expected a consumer group"),
     ],
 )
 def test_invalid_configuration_is_explained(tmp_path, text, error):
@@ -234,3 +236,9 @@ def test_invalid_configuration_is_explained(tmp_path, text, error):
     done = gantry.command("proxy", "--config", tmp_path / "proxy.yaml", "--check", check=False)
     assert done.returncode != 0
     assert error in done.stderr
+
+
+def test_file_lists_converted_groups_beside_xds(tmp_path):
+    (tmp_path / "proxy.yaml").write_text("xds: {servers: 'localhost:1'}\npullViaPop: [billing]")
+    done = gantry.command("proxy", "--config", tmp_path / "proxy.yaml", "--pull-via-pop", "audit", "--check")
+    assert "consumer group audit: pull via POP\nconsumer group billing: pull via POP\n" in done.stdout

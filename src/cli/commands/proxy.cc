@@ -101,6 +101,9 @@ Result<proxy::Config> to_config(const ProxyOptions& options) {
   } else if (!options.config.empty()) {
     config.mesh.clusters.clear();  // it has its own: one that is cut short must not mean those of this machine
   }
+  auto conversion = options.pull_via_pop.to_config();
+  if (!conversion) return std::unexpected(conversion.error());
+  config.pull_via_pop = std::move(*conversion);
   if (auto applied = options.xds.apply(config); !applied) return std::unexpected(applied.error());
   config.stat_prefix = options.stat_prefix;
   if (!options.admin.empty()) {
@@ -128,9 +131,6 @@ Result<proxy::Config> to_config(const ProxyOptions& options) {
   config.keep_store_hosts = options.keep_store_hosts;
   if (auto read = read_consumer_groups(options.consumer_groups, config); !read)
     return std::unexpected(in_context("--consumer-group", read.error()));
-  auto conversion = options.pull_via_pop.to_config();
-  if (!conversion) return std::unexpected(conversion.error());
-  config.pull_via_pop = std::move(*conversion);
   config.limits.connections_max = options.connections_max;
   config.limits.proxy_protocol_from = options.proxy_protocol_from;
   config.client_rate_max = options.client_rate_max;

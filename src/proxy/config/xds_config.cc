@@ -1,6 +1,7 @@
 #include "proxy/config/xds_config.h"
 
 #include "net/endpoint.h"
+#include "route_config/mesh_file.h"
 #include "yaml/schema.h"
 
 namespace gantry::proxy {
@@ -32,23 +33,26 @@ const yaml::Schema<XdsConfig>& xds_schema() {
 
 }  // namespace
 
-Result<std::optional<XdsConfig>> parse_xds_config(std::string_view text, std::string_view file) {
+Result<std::optional<XdsFile>> parse_xds_file(std::string_view text, std::string_view file) {
   const auto parsed = yaml::read_documents(text, file);
   if (parsed.documents.empty() || parsed.documents.front().find("xds") == nullptr) return std::nullopt;
   if (!parsed.problems.empty()) return std::unexpected(yaml::to_error(parsed.problems));
 
   yaml::Reading reading(file);
-  XdsConfig config;
+  XdsFile config;
   if (parsed.documents.size() > 1) reading.problem(parsed.documents[1].line, "expected one document, got more");
   for (const yaml::Entry& entry : parsed.documents.front().entries) {
     const yaml::Reading::Scope scope(reading, entry.key);
-    if (entry.key != "xds") {
-      reading.problem(entry.line, "expected nothing beside xds; give clusters and routes to `gantry xds --config`");
-      continue;
+    if (entry.key == "xds") {
+      xds_schema().read(reading, entry.value, config.xds);
+      // YAML reads a bare "tls:" as null, which must not mean plaintext.
+      if (entry.value.find("tls") != nullptr && !config.xds.tls) config.xds.tls.emplace();
+    } else if (entry.key == "pullViaPop") {
+      route_config::consumer_groups()(reading, entry.value, config.pull_via_pop);
+    } else {
+      reading.problem(entry.line,
+                      "expected only xds and pullViaPop; give clusters and routes to `gantry xds --config`");
     }
-    xds_schema().read(reading, entry.value, config);
-    // YAML reads a bare "tls:" as null, which must not mean plaintext.
-    if (entry.value.find("tls") != nullptr && !config.tls) config.tls.emplace();
   }
   if (!reading.problems().empty()) return std::unexpected(yaml::to_error(reading.problems()));
   return config;

@@ -5,6 +5,7 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "base/error.h"
 #include "net/tls.h"
@@ -24,8 +25,14 @@ struct XdsConfig {
   std::optional<net::TlsFiles> tls;
 };
 
+// A configuration file that has an `xds` section.
+struct XdsFile {
+  XdsConfig xds;
+  std::vector<std::string> pull_via_pop;
+};
+
 // Returns nothing unless the text is YAML with an `xds` section. Errors name the file, the line and the field.
-Result<std::optional<XdsConfig>> parse_xds_config(std::string_view text, std::string_view file);
+Result<std::optional<XdsFile>> parse_xds_file(std::string_view text, std::string_view file);
 
 // Checks the addresses, the limits and the TLS files, without connecting.
 Result<void> check_xds_config(const XdsConfig& config);
