@@ -158,6 +158,10 @@ def test_GivenAValueOfTheControllerThatCannotBe_WhenRendered_ThenHelmNamesIt(hel
     ("routes[0].name=all,routes[0].to[0].cluster=green", "green"),
     ("routes[0].to[0].cluster=default", "name"),
     ("brokerPorts.broker-a=none", "brokerPorts"),
+    ("brokerPortRange=8100:8119", "brokerPortRange"),
+    ("brokerPortRange=8119-8100", "expected 4 to 1000 ports"),
+    ("brokerPortRange=8000-8099", "port 8080 is already in use"),
+    ("brokerPortRange=8100-8119,brokerPorts.broker-a=8110", "port 8110 is already in use"),
     ("advertise=rocketmq.example.com", "advertise"),
     ("service.type=NodePort", "type"),
     ("tls.required=true", "tls.secretName"),
@@ -168,6 +172,19 @@ def test_GivenAValueOfTheProxyThatCannotBe_WhenRendered_ThenHelmNamesIt(helm, va
     done = render(helm, "--set", f"nameServers=ns:9876,{value}", check=False, chart=PROXY_CHART)
 
     assert done.returncode != 0 and problem in done.stderr
+
+
+def test_GivenABrokerPortRange_WhenRendered_ThenClientsCanReachEveryPort(helm):
+    values = "nameServers=ns:9876,brokerPortRange=8100-8103,brokerPorts.old=8091"
+    rendered = documents(render(helm, "--set", values, chart=PROXY_CHART))
+
+    specs = {d["kind"]: d.get("spec") for d in rendered if d["metadata"]["name"] == "gantry-proxy"}
+    [container] = specs["Deployment"]["template"]["spec"]["containers"]
+    numbers = {port["name"]: port["containerPort"] for port in container["ports"]}
+    expected = [8080, 8091, 8100, 8101, 8102, 8103]
+    assert "--broker-ports=8100-8103" in container["args"]
+    assert {p["port"]: numbers[p["targetPort"]] for p in specs["Service"]["ports"]} == {p: p for p in expected}
+    assert [numbers[p["port"]] for p in specs["NetworkPolicy"]["ingress"][0]["ports"]] == expected
 
 
 # who may do what: the rights of a profile are these and no others that matter

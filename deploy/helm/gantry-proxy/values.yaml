@@ -42,6 +42,8 @@ port: 8080
 # A port for one broker alone, by its name, where there are several and clients do not say which they mean (Go, Java before 5.0, mqadmin).
 brokerPorts: {}
 #  broker-a: 8081
+# FROM-TO, such as 8100-8119: a port for every broker that the proxy discovers. Allow two ports per broker.
+brokerPortRange: ""
 
 # What clients are told in the brokers' place, host:port. Empty: the Service's name, by which a client whose pod has gone comes to another
 # at once. (The proxy by itself tells its pod's address, which a client would try in vain until it asks for routes again, every 30 s.)
@@ -126,6 +128,5 @@ priorityClassName: ""
 # 3 s until every node knows that the pod is going, and some 35 s until its clients have gone to the others: with their next heartbeat, or their places in
 # consumer groups are kept until it. At most 86 s, when one is still busy.
 terminationGracePeriodSeconds: 90
-# Other flags, such as "--keep-store-hosts". The Service and NetworkPolicy do not include a "--broker-ports" range: use
-# brokerPorts, or see docs/proxy-deployment.md.
+# Other flags, such as "--keep-store-hosts".
 extraArgs: [] # "--access-log=-", "--access-log-one-in=100", ...: gantry proxy --help

@@ -1,6 +1,7 @@
 # For clients outside of the cluster, with a ServiceMonitor, and everything that a pod can be told.
 nameServers: rocketmq-namesrv.rocketmq:9876
 advertise: rocketmq.example.com:8080
+brokerPortRange: 8100-8107
 service:
   type: LoadBalancer
   externalTrafficPolicy: Local

@@ -34,6 +34,9 @@ routes:
 {{- range $broker, $port := .Values.brokerPorts }}
 - --broker-port={{ $broker }}={{ $port }}
 {{- end }}
+{{- with .Values.brokerPortRange }}
+- --broker-ports={{ . }}
+{{- end }}
 - --advertise={{ include "gantry.advertised" . }}
 - --admin-listen=:{{ .Values.admin.port }}
 - --admin-drain-from=127.0.0.1,::1{{ range .Values.admin.drainFrom }},{{ . }}{{ end }}

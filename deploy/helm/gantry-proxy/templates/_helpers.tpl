@@ -25,3 +25,22 @@ app.kubernetes.io/version: {{ .Chart.AppVersion | quote }}
 {{- define "gantry.advertised" -}}
 {{- .Values.advertise | default (printf "%s.%s.svc:%d" (include "gantry.name" .) .Release.Namespace (int .Values.port)) -}}
 {{- end -}}
+
+{{- /* The ports of brokerPorts and brokerPortRange, as a JSON array. A Service cannot take a range. */ -}}
+{{- define "gantry.brokerPorts" -}}
+{{- $ports := list -}}
+{{- range .Values.brokerPorts }}{{ $ports = append $ports (int .) }}{{ end -}}
+{{- with .Values.brokerPortRange -}}
+  {{- $from := splitList "-" . | first | atoi -}}
+  {{- $to := splitList "-" . | last | atoi -}}
+  {{- $range := untilStep $from (int (add1 $to)) 1 -}}
+  {{- if or (lt (len $range) 4) (gt (len $range) 1000) (gt $to 65535) -}}
+    {{- fail (printf "brokerPortRange: expected 4 to 1000 ports, such as 8100-8119, got %s" .) -}}
+  {{- end -}}
+  {{- range concat $ports (list (int $.Values.port) (int $.Values.admin.port)) -}}
+    {{- if has . $range }}{{ fail (printf "brokerPortRange: port %d is already in use; choose another range" .) }}{{ end -}}
+  {{- end -}}
+  {{- $ports = concat $ports $range -}}
+{{- end -}}
+{{- toJson $ports -}}
+{{- end -}}

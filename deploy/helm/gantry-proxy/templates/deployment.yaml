@@ -73,7 +73,7 @@ spec:
           ports:
             - name: remoting
               containerPort: {{ .Values.port }}
-            {{- range .Values.brokerPorts }}
+            {{- range include "gantry.brokerPorts" . | fromJsonArray }}
             - name: broker-{{ . }}
               containerPort: {{ . }}
             {{- end }}

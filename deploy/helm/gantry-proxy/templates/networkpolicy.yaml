@@ -15,7 +15,7 @@ spec:
     # clients
     - ports:
         - {port: remoting, protocol: TCP}
-        {{- range .Values.brokerPorts }}
+        {{- range include "gantry.brokerPorts" . | fromJsonArray }}
         - {port: broker-{{ . }}, protocol: TCP}
         {{- end }}
     # who scrapes and who operates; the kubelet's probes come from the node and are not held back

@@ -21,7 +21,7 @@ spec:
     - name: remoting
       port: {{ .Values.port }}
       targetPort: remoting
-    {{- range .Values.brokerPorts }}
+    {{- range include "gantry.brokerPorts" . | fromJsonArray }}
     - name: broker-{{ . }}
       port: {{ . }}
       targetPort: broker-{{ . }}
