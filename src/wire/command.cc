@@ -20,7 +20,8 @@ bool is_within(std::string_view part, std::string_view whole) {
 std::optional<std::string_view> Fields::find(std::string_view key) const {
   for (std::size_t place = places_.size(); place-- > 0;) {
     const auto [name, value] = at(places_[place]);
-    if (name == key) return value;
+    // All field names of a send are one letter long. Checking the first byte saves a memcmp call for each.
+    if (name.size() == key.size() && (key.empty() || name[0] == key[0]) && name == key) return value;
   }
   return std::nullopt;
 }

@@ -39,7 +39,7 @@ std::uint64_t mask_of(std::uint64_t word, char byte) {
 
 // Advances `at` by whole words of which no byte is in mask(word), and to the first that is.
 template <class Mask>
-bool find_in_words(std::string_view text, std::size_t& at, Mask&& mask) {
+[[gnu::always_inline]] inline bool find_in_words(std::string_view text, std::size_t& at, Mask&& mask) {
   if constexpr (std::endian::native != std::endian::little) return false;
   for (; at + sizeof(std::uint64_t) <= text.size(); at += sizeof(std::uint64_t)) {
     std::uint64_t word;
@@ -53,7 +53,8 @@ bool find_in_words(std::string_view text, std::size_t& at, Mask&& mask) {
 }
 
 // Where the first quote or backslash at or after `at` is; the size of the text if there is none.
-std::size_t find_special(std::string_view text, std::size_t at, char quote) {
+// Always inlined, like plain_run(): header strings are so short that the call costs as much as the search.
+[[gnu::always_inline]] inline std::size_t find_special(std::string_view text, std::size_t at, char quote) {
   auto mask = [quote](std::uint64_t word) { return mask_of(word, quote) | mask_of(word, '\\'); };
   if (find_in_words(text, at, mask)) return at;
   while (at < text.size() && text[at] != quote && text[at] != '\\') ++at;
@@ -66,7 +67,7 @@ std::uint64_t unprintable_mask(std::uint64_t word) {
 }
 
 // How many bytes at the front are written as they are.
-std::size_t plain_run(std::string_view text) {
+[[gnu::always_inline]] inline std::size_t plain_run(std::string_view text) {
   std::size_t run = 0;
   const bool found = find_in_words(
       text, run, [](std::uint64_t word) { return unprintable_mask(word) | mask_of(word, '"') | mask_of(word, '\\'); });

@@ -23,7 +23,7 @@ class JsonScanner {
   explicit JsonScanner(Temporary<std::string> auto&& text) = delete;
 
   // The next byte that is not white space, '\0' at the end; the cursor stops before it.
-  char peek() {
+  [[gnu::always_inline]] char peek() {
     std::size_t at = at_;  // a local one: a char load might alias the member, which would cost a store a byte
     while (at < text_.size() && is_space(text_[at])) ++at;
     at_ = at;
