@@ -9,7 +9,7 @@
 namespace gantry::kafka {
 namespace {
 
-constexpr std::size_t kPartitionsPerRequest = 250;
+constexpr std::size_t kPartitionsPerRequest = 125;
 
 void log_at_debug(const rd_kafka_t* /*client*/, int /*level*/, const char* facility, const char* text) {
   spdlog::debug("librdkafka {}: {}", facility, text);
