@@ -31,7 +31,7 @@ class JsonScanner {
   }
 
   // Consumes `c`, which is not '\0', if it is next.
-  bool take(char c) {
+  [[gnu::always_inline]] bool take(char c) {
     if (peek() != c) return false;
     ++at_;
     return true;

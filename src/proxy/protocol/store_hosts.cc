@@ -33,6 +33,14 @@ class EncodedHost {
   }
   std::string_view bytes() const { return {bytes_.data(), size_}; }
   std::string_view hex() const { return {hex_.data(), 2 * size_}; }
+  void write_to(char* to) const {
+    // A copy of constant size needs no call to memcpy.
+    if (size_ == kHostBytesV4) {
+      std::memcpy(to, bytes_.data(), kHostBytesV4);
+    } else {
+      std::memcpy(to, bytes_.data(), kHostBytesV6);
+    }
+  }
 
  private:
   std::size_t size_;
@@ -47,7 +55,7 @@ struct RecordLayout {
 };
 
 // Reads only the fixed fields, because this runs for every consumed message.
-std::optional<RecordLayout> layout_of(std::string_view rest) {
+[[gnu::always_inline]] inline std::optional<RecordLayout> layout_of(std::string_view rest) {
   if (rest.size() < wire::kRecordBytesMin) return std::nullopt;
   const std::size_t size = wire::load_big<std::uint32_t>(rest.data());
   const auto magic = wire::load_big<std::uint32_t>(rest.data() + 4);
@@ -96,7 +104,7 @@ void replace_store_hosts(std::string& records, const wire::Host& host) {
   while (const auto layout = layout_of(all.substr(at))) {
     if (layout->host_size == encoded.bytes().size()) {
       if (layout->is_retry) replace_origin_id(records.data() + at, layout->size, encoded);
-      std::ranges::copy(encoded.bytes(), records.data() + at + layout->host_at);
+      encoded.write_to(records.data() + at + layout->host_at);
     } else {
       resized.append(all.substr(copied, at - copied));
       append_resized(all.substr(at, layout->size), *layout, encoded, resized);
