@@ -4,8 +4,10 @@
 #include <utility>
 
 #include "proxy/protocol/client_version.h"
+#include "proxy/protocol/named_broker.h"
 #include "wire/bodies/consumer.h"
 #include "wire/codes.h"
+#include "wire/properties.h"
 
 namespace gantry::proxy {
 
@@ -37,29 +39,42 @@ bool ClientDrain::supports_go_away() const {
 // the producer must leave here before it registers through the next proxy.
 void ClientDrain::send_go_away(remoting::Reply reply) {
   if (go_away_sent_at_) return reply.send(rc::kGoAway, kStoppingRemark);
-  if (introduction().is_signed_producer()) {
-    if (delayed_.empty()) delayed_since_ = Clock::now();
-    return delayed_.push_back(std::move(reply));
-  }
-  session_->registration().unregister_producers(
-      [self = shared_from_this(), pending = std::make_shared<remoting::Reply>(std::move(reply))] {
-        // Open pulls would keep the old connection alive, and brokers would count the client twice.
-        self->session_->finish_pulls(kStoppingRemark);
-        self->go_away_sent_at_ = self->last_activity_ = Clock::now();
-        pending->send(rc::kGoAway, kStoppingRemark);
-      });
+  if (delayed_.empty()) delayed_since_ = Clock::now();
+  delayed_.push_back(std::move(reply));
+  if (!introduction().is_signed_producer()) continue_go_away();
+}
+
+bool ClientDrain::holds_back(const wire::Command& request) const {
+  if (!is_go_away_delayed()) return false;
+  if (is_leaving_brokers_) return true;
+  // Other traffic continues while replies are pending, because the responder may share this connection.
+  return routing::routed_as(request.code) == routing::kSends &&
+         wire::find_property(properties_of(request), wire::property::kReplyToClient);
+}
+
+void ClientDrain::continue_go_away() {
+  constexpr std::chrono::seconds kReplyWaitMax{1};
+  if (Clock::now() - delayed_since_ < kReplyWaitMax && session_->registration().waits_for_replies()) return;
+  const bool was_leaving = std::exchange(is_leaving_brokers_, true);
+  if (introduction().is_signed_producer()) return disconnect_signed_producer();
+  if (!was_leaving)
+    session_->registration().unregister_producers([self = shared_from_this()] { self->finish_go_away(); });
 }
 
 // The proxy cannot sign UNREGISTER_CLIENT, so it closes the producer's broker connections as they become idle.
-void ClientDrain::continue_go_away() {
+void ClientDrain::disconnect_signed_producer() {
   constexpr std::chrono::milliseconds kDelayMax{1'500};  // Clients time out after 3 s.
   session_->finish_pulls(kStoppingRemark);
   const std::size_t closed = session_->close_if(
       [&](const std::string&, const auto& connection) { return connection.requests == 0 && !session_->has_pops(); });
   // Waiting one more round after the last close gives the brokers time to notice it.
-  const auto now = Clock::now();
-  if ((closed > 0 || !session_->connections().empty()) && now - delayed_since_ < kDelayMax) return;
-  go_away_sent_at_ = last_activity_ = now;
+  if ((closed == 0 && session_->connections().empty()) || Clock::now() - delayed_since_ >= kDelayMax) finish_go_away();
+}
+
+void ClientDrain::finish_go_away() {
+  // Open pulls would keep the old connection alive, and brokers would count the client twice.
+  session_->finish_pulls(kStoppingRemark);
+  go_away_sent_at_ = last_activity_ = Clock::now();
   for (remoting::Reply& reply : std::exchange(delayed_, {})) reply.send(rc::kGoAway, kStoppingRemark);
 }
 

@@ -30,9 +30,12 @@ class ClientDrain : public std::enable_shared_from_this<ClientDrain> {
   // Step 1, for clients that support it: respond with GO_AWAY.
   bool supports_go_away() const;
   void send_go_away(remoting::Reply reply);
-  // A signed producer's GO_AWAY is delayed. Call continue_go_away() about every 100 ms meanwhile.
+  // GO_AWAY is delayed until pending replies have arrived and the producers have left their brokers. Call
+  // continue_go_away() about every 100 ms meanwhile.
   bool is_go_away_delayed() const { return !delayed_.empty(); }
   void continue_go_away();
+  // Whether the request must wait for a delayed GO_AWAY, after which the client repeats it at the next proxy.
+  bool holds_back(const wire::Command& request) const;
   std::optional<Clock::time_point> go_away_sent_at() const { return go_away_sent_at_; }
 
   // Step 2: close the client's connection.
@@ -48,11 +51,14 @@ class ClientDrain : public std::enable_shared_from_this<ClientDrain> {
 
  private:
   const Introduction& introduction() const { return session_->registration().introduction(); }
+  void disconnect_signed_producer();
+  void finish_go_away();
 
   const std::shared_ptr<UpstreamSession> session_;
   std::vector<remoting::Reply> delayed_;
   Clock::time_point last_activity_, delayed_since_;
   std::optional<Clock::time_point> go_away_sent_at_;
+  bool is_leaving_brokers_ = false;
   bool closed_by_proxy_ = false;
 };
 

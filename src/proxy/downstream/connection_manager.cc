@@ -95,6 +95,8 @@ void ConnectionManager::on_broker_request(remoting::Request&& request) {
     return request.reply.send(wire::response_code::kSystemError, "the client has disconnected");
   }
 
+  if (request.command.code == wire::request_code::kPushReplyMessageToClient)
+    session->registration().on_reply_message(request.command.fields.get("properties"));
   const std::string* address = session->address_of(request.from->id());
   const std::string broker = address == nullptr ? std::string() : pool_.clusters.locate(*address).broker;
   if (connection->second.filters->on_broker_request(request, broker) == FilterStatus::stop) return;

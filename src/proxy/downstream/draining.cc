@@ -48,7 +48,7 @@ bool Draining::admit(ActiveRequest& request) {
   if (lingers()) {
     // UNREGISTER_CLIENT only works on the connections that registered the client.
     const bool unregisters = request.command.code == code::kUnregisterClient;
-    const bool moves_now = request.command.code == code::kHeartBeat || client.is_go_away_delayed();
+    const bool moves_now = request.command.code == code::kHeartBeat || client.holds_back(request.command);
     if (waits_for_heartbeat(client) && (unregisters || !moves_now)) return true;
     // A client that ignores GO_AWAY, such as another proxy, must not postpone the close for ever.
     if (Clock::now() - client.go_away_sent_at().value_or(began_) < kGone) client.record_activity();

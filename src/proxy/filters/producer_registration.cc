@@ -36,7 +36,7 @@ class ProducerRegistrationFilter final : public Filter,
     }
     const auto requester = wire::find_property(properties_of(command), wire::property::kReplyToClient);
     if (!add_producer(request, requester)) {
-      if (requester) request.session->registration().expect_replies();
+      if (requester) request.session->registration().on_request_message(properties_of(command));
       return FilterStatus::next;
     }
 

@@ -69,15 +69,25 @@ void Registration::heartbeat(const std::vector<std::string>& addresses, Meetings
   }
   introduction_.keep(request.command);
 
-  // A broker forgets where to push replies when an older connection of the client closes, which takes two minutes if
-  // that proxy's machine died. Only a new registration restores it.
-  constexpr std::chrono::minutes kOldConnectionLifetime{3};
-  if (!expects_replies_ || Clock::now() - connected_at_ >= kOldConnectionLifetime)
-    return broadcast(std::move(request), timeout);
+  if (!should_register_again()) return broadcast(std::move(request), timeout);
   unregister_producers([session = session_.shared_from_this(), timeout,
                         pending = std::make_shared<remoting::Request>(std::move(request))] {
     session->registration().broadcast(std::move(*pending), timeout);
   });
+}
+
+void Registration::on_request_message(std::string_view properties) {
+  expects_replies_ = true;
+  replies_.on_request(properties, steady_now_ms());
+}
+
+// A broker forgets where to push replies when an older connection of the client closes, which takes two minutes if
+// that proxy's machine died. Only a new registration restores it.
+bool Registration::should_register_again() {
+  constexpr std::chrono::minutes kOldConnectionLifetime{3};
+  if (!expects_replies_ || Clock::now() - connected_at_ >= kOldConnectionLifetime) return false;
+  // Registering again can lose a pending reply, so take that risk only after a timeout.
+  return replies_.take_timeout(steady_now_ms()) || !waits_for_replies();
 }
 
 void Registration::unregister(remoting::Request request, std::chrono::milliseconds timeout) {

@@ -11,6 +11,7 @@
 
 #include "proxy/upstream/broker_pool.h"
 #include "proxy/upstream/introduction.h"
+#include "proxy/upstream/pending_replies.h"
 #include "remoting/server.h"
 
 namespace gantry::proxy {
@@ -24,8 +25,10 @@ class Registration {
   // The last heartbeat, and where the client's groups are registered.
   const Introduction& introduction() const { return introduction_; }
   void add_topic(std::string_view topic) { introduction_.uses(topic); }
-  // Marks the client as a requester in request-reply messaging.
-  void expect_replies() { expects_replies_ = true; }
+  // Track request-reply messaging. Each takes the message's encoded properties.
+  void on_request_message(std::string_view properties);
+  void on_reply_message(std::string_view properties) { replies_.on_reply(properties); }
+  bool waits_for_replies() { return replies_.is_waiting(steady_now_ms()); }
 
   // A client repeats each heartbeat once per broker, and all copies arrive here. Returns true for a copy, which gets
   // the same response as the original.
@@ -56,6 +59,7 @@ class Registration {
     std::vector<remoting::Reply> waiters;
   };
 
+  bool should_register_again();
   void broadcast(remoting::Request request, std::chrono::milliseconds timeout);
   // The heartbeat without the groups that have no topic in this broker's cluster. Empty if nothing remains.
   std::optional<wire::Command> heartbeat_for(const std::string& address, const wire::Command& heartbeat) const;
@@ -66,6 +70,7 @@ class Registration {
   std::shared_ptr<Broadcast> broadcast_;  // The latest one.
   const Clock::time_point connected_at_ = Clock::now();
   bool expects_replies_ = false;
+  PendingReplies replies_;
 };
 
 }  // namespace gantry::proxy

@@ -104,9 +104,9 @@ def signed(fields, body, access_key, secret_key):
     return {**fields, "Signature": signature}
 
 
-def request(code, fields=None, body=b"", flag=0):
+def request(code, fields=None, body=b"", flag=0, language="PYTHON"):
     """The bytes of a request with a JSON header, to send on any connection."""
-    header = json.dumps({"code": code, "flag": flag, "language": "PYTHON", "opaque": 1, "version": 477,
+    header = json.dumps({"code": code, "flag": flag, "language": language, "opaque": 1, "version": 477,
                          "serializeTypeCurrentRPC": "JSON", "extFields": fields or {}}).encode()
     return struct.pack(">ii", 4 + len(header) + len(body), len(header)) + header + body
 
@@ -126,12 +126,15 @@ class Connection:
         self._stream.close()
         self.socket.close()
 
+    def next_frame(self):
+        prefix = self._stream.read(4)
+        if len(prefix) < 4:
+            raise ConnectionError("the server closed the connection")
+        return parse(prefix + self._stream.read(struct.unpack(">i", prefix)[0]))
+
     def receive(self):
         while True:
-            prefix = self._stream.read(4)
-            if len(prefix) < 4:
-                raise ConnectionError("the server closed the connection")
-            frame = parse(prefix + self._stream.read(struct.unpack(">i", prefix)[0]))
+            frame = self.next_frame()
             if frame.is_response:
                 return frame
 

@@ -346,6 +346,21 @@ TEST_F(ProxyTest, GivenAProducerThatWaitsForRepliesThenItsHeartbeatsTellItsNameA
   EXPECT_THAT(b.asked, ElementsAre(code::kUnregisterClient, code::kHeartBeat));
 }
 
+TEST_F(ProxyTest, AHeartbeatUnregistersAWaitingRequesterOnlyAfterATimeout) {
+  wire::HeartbeatData producer{.client_id = "c"};
+  producer.producer_data_set.emplace_back().group_name = "p";
+  call(code::kHeartBeat, {}, wire::encode_body(producer));
+  const auto heartbeat_after_request = [&](const std::string& timeout_ms) {
+    const auto properties = fmt::format("REPLY_TO_CLIENT\001c\2CORRELATION_ID\1{0}\2TTL\1{0}\2", timeout_ms);
+    call(code::kSendMessageV2, {{"b", "only-b"}, {"n", "b"}, {"i", properties}});
+    b.asked.clear();
+    call(code::kHeartBeat, {{"distinct", timeout_ms}}, wire::encode_body(producer));
+    return b.asked;
+  };
+  EXPECT_THAT(heartbeat_after_request("600000"), ElementsAre(code::kHeartBeat));
+  EXPECT_THAT(heartbeat_after_request("0"), ElementsAre(code::kUnregisterClient, code::kHeartBeat));
+}
+
 // Java before 5 takes any refusal for "there is none", and begins the queue anew.
 TEST_F(ProxyTest, GivenABrokerThatIsAwayWhenOldClientsAskForAnOffsetThenTheyAskAgain) {
   auto question = wire::make_request(code::kQueryConsumerOffset);
