@@ -30,7 +30,7 @@ cached_build() (
     require_build_tools
     mkdir -p "$root" || die "cannot create $root: set XDG_CACHE_HOME to a writable directory"
     # Maven's local repository is not safe for concurrent downloads.
-    exec 9>"$root/.maven.lock"
+    exec 9>"$root/maven.lock"
     flock 9
   fi
   if [ ! -d "$output" ]; then

@@ -95,6 +95,7 @@ def test_GivenAProfile_WhenInstalled_ThenTheApiServerTakesItAndPodsOfTheRestrict
     remove(scaler_namespace, text)
 
 
+@pytest.mark.long  # Each is a rendered profile, which the test above installs.
 @pytest.mark.parametrize("manifest", PLAIN, ids=lambda path: path.stem)
 def test_GivenAPlainManifest_WhenApplied_ThenTheApiServerTakesIt(scaler_namespace, manifest):
     text = manifest.read_text()

@@ -185,7 +185,16 @@ def server(request):
 bounded = session.bounded(SCENARIO_SECONDS_MAX)
 
 
+# In these files, the "java" cases involve no Gantry code. They only confirm that the tests expect what Apache does.
+REFERENCE_FILES = {f"test_{name}.py" for name in ("java_client", "mqadmin", "mqadmin_commands", "redelivery", "tls")}
+
+
+@pytest.hookimpl(tryfirst=True)  # before -m selects by marker
 def pytest_collection_modifyitems(config, items):
+    for item in items:
+        parameters = item.callspec.params.values() if hasattr(item, "callspec") else ()
+        if item.path.name in REFERENCE_FILES and "java" in parameters:
+            item.add_marker(pytest.mark.long)
     session.leave_out_long(config, items)
     # all tests against the real servers first: they tell whether the tests are true
     # (the client matrix stays together, because one run of a client covers all servers)

@@ -19,7 +19,9 @@ def class_path():
     cache = home / "gantry" / "peers" / f"lag-clients-{checksum}"
     if not (cache / "Clients.class").exists():
         goal = "org.apache.maven.plugins:maven-dependency-plugin:3.6.1:copy-dependencies"
-        subprocess.run(["mvn", "-q", "-B", "-f", pom, goal, f"-DoutputDirectory={cache}"], check=True, timeout=600)
+        cache.parent.mkdir(parents=True, exist_ok=True)
+        maven = ["flock", cache.parent / "maven.lock", "mvn", "-q", "-B"]  # Other suites download at the same time.
+        subprocess.run([*maven, "-f", pom, goal, f"-DoutputDirectory={cache}"], check=True, timeout=600)
         subprocess.run(["javac", "-proc:none", "-cp", f"{cache}/*", "-d", cache, source], check=True, timeout=300)
     return f"{cache}:{cache}/*"
 

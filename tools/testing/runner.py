@@ -8,7 +8,7 @@ import subprocess
 import time
 
 from .results import Result, SuiteResult, may_retry, merge_retry, parse_junit
-from .suites import Suite
+from .suites import SUITES_AT_ONCE, Suite
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 REPORTS = ROOT / "build" / "test-reports"
@@ -80,7 +80,7 @@ def _retry(suite: Suite, first: SuiteResult) -> SuiteResult:
 
 
 def run_stage(suites: list[Suite]) -> list[SuiteResult]:
-    """Runs the suites at the same time, then their retries one at a time."""
-    with concurrent.futures.ThreadPoolExecutor() as pool:
+    """Runs the suites in parallel, then their retries one at a time."""
+    with concurrent.futures.ThreadPoolExecutor(SUITES_AT_ONCE) as pool:
         results = list(pool.map(lambda suite: _run(suite, []), suites))
     return [_retry(suite, result) for suite, result in zip(suites, results, strict=True)]

@@ -30,8 +30,9 @@ FAULT_TESTS = tuple(
     )
 )
 
-# Stages run one after another, and the suites of a stage at the same time. Put at most one suite with Java peers in a
-# stage: on two cores, more of them overload the brokers, which then reject sends.
+# Stages run one after another. The suites of a stage start in order, so list the longest first. Each uses about half a
+# core and needs ports of its own. On two cores, more suites at once overload the Java brokers, which then reject sends.
+SUITES_AT_ONCE = 2
 STAGES: list[list[Suite]] = [
     [
         Suite("lint", "command", ("tools/lint",), targets=("gantry_messages",)),
@@ -42,14 +43,12 @@ STAGES: list[list[Suite]] = [
     [Suite("integration", "ctest", ("-L", "integration"), targets=("integration_tests",), workers=3)],
     [
         Suite("interop", "pytest", ("tests/interop", "tests/golden", *(f"--ignore={file}" for file in FAULT_TESTS))),
-        Suite("compat", "pytest", ("tests/compat",)),
+        *(
+            Suite(folder, "pytest", (f"tests/{folder}",))
+            for folder in ("e2e", "kafka", "lag", "xds", "chaos", "deploy", "sources", "compat", "docs")
+        ),
     ],
     [Suite("faults", "pytest", FAULT_TESTS)],
-    [Suite("lag", "pytest", ("tests/lag",))],
-    [Suite("e2e", "pytest", ("tests/e2e",)), Suite("deploy", "pytest", ("tests/deploy",))],
-    [Suite("kafka", "pytest", ("tests/kafka",)), Suite("sources", "pytest", ("tests/sources",))],
-    [Suite("xds", "pytest", ("tests/xds",))],
-    [Suite("chaos", "pytest", ("tests/chaos",)), Suite("docs", "pytest", ("tests/docs",))],
     [Suite("web", "ctest", ("-L", "web"), workers=2)],
     [Suite("input", "ctest", ("-L", "input"), targets=("input_tests",), workers=2, long=True)],
     [Suite("tsan", "ctest", ALL_CPP, preset="tsan", targets=("all",), workers=2, long=True)],
