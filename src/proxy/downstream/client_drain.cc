@@ -46,7 +46,7 @@ void ClientDrain::send_go_away(remoting::Reply reply) {
 
 bool ClientDrain::holds_back(const wire::Command& request) const {
   if (!is_go_away_delayed()) return false;
-  if (is_leaving_brokers_) return true;
+  if (is_leaving_brokers_ || !session_->registration().waits_for_replies()) return true;
   // Other traffic continues while replies are pending, because the responder may share this connection.
   return routing::routed_as(request.code) == routing::kSends &&
          wire::find_property(properties_of(request), wire::property::kReplyToClient);
