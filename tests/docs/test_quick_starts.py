@@ -27,6 +27,7 @@ EXPECTED_OUTPUT = {
     "docs/proxy.md": r"broker-a +100",
     "docs/tools.md": r"(?s)(CONSUME_SUCCESS.*?){100}",
     "docs/up.md": r"orders",
+    "docs/xds.md": r"sent 1 of 1",
 }
 
 
