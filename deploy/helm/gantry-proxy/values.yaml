@@ -39,7 +39,7 @@ xds:
 # Clients' name server, and their broker.
 port: 8080
 
-# A port for one broker alone, by its name, where there are several and clients do not say which they mean (Go, Java before 5.0, mqadmin).
+# A dedicated port per broker, for clients whose requests name no broker: Go, Python, mqadmin, Java 5.0.0 and older Java 4.x.
 brokerPorts: {}
 #  broker-a: 8081
 # FROM-TO, such as 8100-8119: a port for every broker that the proxy discovers. Allow two ports per broker.
