@@ -10,7 +10,7 @@ PRESETS := release debug asan asan-ubsan tsan
         run-pop lint dist image deb install setup clean
 
 help:  ## this list
-	@sed -nE 's/^([a-z][a-z -]*):.*## (.*)/  make \1\t\2/p' $(MAKEFILE_LIST) | expand -t 20
+	@sed -nE 's/^([a-z][a-z0-9 -]*):.*## (.*)/  make \1\t\2/p' $(MAKEFILE_LIST) | expand -t 20
 	@echo "  make PRESET       the binary of one build preset: $(PRESETS) portable"
 
 run: build  ## build and run the RocketMQ demo: gantry up -f examples/orders.yaml
