@@ -8,7 +8,8 @@ from doc_pages import PAGES, ROOT, page_name, prose
 
 def anchors(page):
     headings = re.findall(r"^#+ (.*)", prose(page), re.MULTILINE)
-    return {re.sub(r"[^\w -]", "", heading.lower()).replace(" ", "-") for heading in headings}
+    explicit = re.findall(r'<a id="([^"]+)">', prose(page))
+    return {*explicit, *(re.sub(r"[^\w -]", "", heading.lower()).replace(" ", "-") for heading in headings)}
 
 
 def local_links(page):
