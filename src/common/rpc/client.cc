@@ -33,6 +33,12 @@ void Client::send(std::string_view message) {
   if (stream_) stream_->send(message);
 }
 
+void Client::abandon(const Status& status) {
+  if (!stream_) return;
+  std::exchange(stream_, nullptr)->cancel();
+  schedule_reconnect({status.code, fmt::format("{}: {}", net::to_string(server()), status.message)});
+}
+
 void Client::connect() {
   attempt_started_ = std::chrono::steady_clock::now();
   connector_ = net::Connector::start(io_, server(), config_.connect_timeout,

@@ -58,6 +58,8 @@ class Client {
   void set_method(std::string method) { config_.method = std::move(method); }  // applies to the next stream
   // Call from on_close to try the same server again after the shortest delay, for example with another method.
   void retry_same_server() { retry_same_server_ = true; }
+  // Ends the open stream as if it had failed with `status`. Unlike the other calls, it raises on_close.
+  void abandon(const Status& status);
   const net::Endpoint& server() const { return config_.servers[server_index_]; }
 
  private:
