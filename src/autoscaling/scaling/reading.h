@@ -10,6 +10,8 @@
 #include <string_view>
 #include <vector>
 
+#include "scaling/delay_status.h"
+
 namespace gantry::scaling {
 
 // One metric of a trigger: the total over all replicas, or why it is unknown. A number that is not finite is unknown.
@@ -22,6 +24,7 @@ struct MetricReading {
   std::string why_short{};  // the same in a few words beside the number: "capped from 1,000"
   int32_t pods = 0;         // per-pod metrics only: value is the average over this many pods
   std::vector<std::string> sizing{};  // the arithmetic of a delay target, one step per line
+  std::optional<DelayStatus> delay{};  // set by a delay target
 
   bool operator==(const MetricReading&) const = default;
 };

@@ -51,6 +51,9 @@ class Trigger {
   // Waits for the server to announce a message. The default returns Arrival::impossible at once.
   virtual boost::asio::awaitable<Arrival> wait_for_arrival(std::chrono::milliseconds at_most);
 
+  // Gives the following reads the size of the scale target. Only a delay target uses it.
+  virtual void set_workload(const scaling::WorkloadSize&) {}
+
  private:
   TriggerInfo info_;
 };

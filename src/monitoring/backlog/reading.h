@@ -77,6 +77,14 @@ struct LagReading {
   std::vector<std::string> estimates{};               // why figures are approximate; empty if they are exact
   // What an operator should know although the figures are right, such as that consumption is switched off.
   std::vector<std::string> warnings{};
+  // With a filter: the share of recent messages that it accepts, from a sample. Empty if none was taken.
+  std::optional<double> own_share{};
+
+  // Kafka Streams
+  bool internal = false;            // a repartition topic: the application's own output
+  std::int32_t task_group = 0;      // topics with the same number belong to one sub-topology
+  std::int64_t idle_consumers = 0;  // of `consumers`: those without an assignment
+  std::string warming_up{};         // what new members wait for, and the setting that shortens it; empty: nothing
 
   bool operator==(const LagReading&) const = default;
 };
