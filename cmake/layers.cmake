@@ -33,6 +33,7 @@ gantry_layer(controller EDGE base wire prometheus replication yaml net remoting 
 
 gantry_group(mesh common protocol)
 gantry_layer(pull_via_pop PURE base wire queueing)
+gantry_layer(authorization PURE base wire queueing)
 gantry_layer(injection PURE base yaml)
 gantry_layer(capture EDGE base)
 gantry_layer(routing PURE base wire)
@@ -41,7 +42,7 @@ gantry_layer(xds_client PURE base wire routing xds)
 gantry_layer(route_config EDGE base wire queueing yaml routing net)
 gantry_layer(xds_server EDGE base wire prometheus routing xds route_config net remoting http rpc rocketmq)
 gantry_layer(proxy EDGE base settings wire pull_via_pop prometheus queueing routing route_config net remoting http rocketmq yaml
-             rpc xds xds_client messaging_server)
+             rpc xds xds_client messaging_server authorization)
 gantry_parts(proxy protocol config discovery upstream telemetry filters router downstream admin)
 
 gantry_group(monitoring common protocol)
@@ -75,8 +76,10 @@ gantry_group(app common protocol embedded_broker failover mesh monitoring autosc
 gantry_layer(up EDGE base wire net http kube scaling backlog lag rocketmq workload triggers autoscaler broker scrape
              source_rocketmq)
 gantry_layer(init EDGE base wire queueing net rocketmq backlog lag kafka scaling triggers timeseries simulator)
+gantry_layer(doctor EDGE base wire queueing pull_via_pop net http remoting rocketmq controller backlog lag kafka kube
+             scaling triggers source_rocketmq source_kafka policy_file init)
 gantry_layer(bench EDGE base wire net remoting rocketmq)
 gantry_layer(cli EDGE base settings wire pull_via_pop queueing net remoting http kube scaling backlog lag rocketmq workload
              triggers autoscaler broker controller proxy xds_server up scaler bench exporter source_rocketmq
              source_prometheus source_cron kafka source_kafka timeseries simulator policy_file init injection
-             capture)
+             capture doctor)

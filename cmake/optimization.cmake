@@ -9,7 +9,7 @@
 set(GANTRY_HOT_SOURCES
     "(base|wire|pull_via_pop|queueing|replication|routing|net|remoting|store|raft|broker|proxy|controller)/")
 set(GANTRY_COLD_SOURCES
-    "(cli|init|yaml|settings|route_config|kube|kube_api|autoscaler|workload|up)/"
+    "(cli|doctor|init|yaml|settings|route_config|kube|kube_api|autoscaler|workload|up)/"
     "(policy_file|metrics_api|source_cron|source_prometheus|injection|capture)/"
     "broker/handlers/(get_|put_|delete_|set_|clean_|clone_|reset_|query_topic|query_message)"
     "broker/handlers/query_(subscription|consume_)"

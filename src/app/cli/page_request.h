@@ -9,15 +9,11 @@
 #include <utility>
 
 #include "base/exit_code.h"
+#include "http/page_url.h"
 
 namespace gantry::cli {
 
-// "host:port/" as people type it → "http://host:port"
-inline std::string page_url(std::string text) {
-  if (!text.starts_with("http://")) text = "http://" + text;
-  while (text.ends_with('/')) text.pop_back();
-  return text;
-}
+using http::page_url;
 
 // Runs it to its end on an io_context of its own; the exit code.
 inline int run_to_end(boost::asio::awaitable<int> request) {

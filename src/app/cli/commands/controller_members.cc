@@ -9,7 +9,7 @@
 #include "cli/commands/controller_recover.h"
 #include "cli/commands/controller_requests.h"
 #include "cli/connection.h"
-#include "cli/controller_group.h"
+#include "doctor/controller_group.h"
 #include "wire/gantry_codes.h"
 
 namespace gantry::cli {
@@ -52,10 +52,10 @@ asio::awaitable<int> list_members(const MembersOptions& options, ClientPtr clien
     print_list(members, {"id", "name", "address", "role", "alive", "lag"}, options.controllers.format);
   };
   while (true) {
-    const auto answers = co_await ask_group(client->remoting(), client->endpoints(), kStatusWithin);
-    const NodeAnswer* way = way_to_leader(answers);
+    const auto answers = co_await doctor::ask_group(client->remoting(), client->endpoints(), doctor::kStatusWithin);
+    const doctor::NodeAnswer* way = doctor::way_to_leader(answers);
     if (way) {
-      auto members = co_await ask_controller(client, way->address, codes::kGantryControllerMembers, {}, kStatusWithin);
+      auto members = co_await ask_controller(client, way->address, codes::kGantryControllerMembers, {}, doctor::kStatusWithin);
       if (members) {
         for (json::value& member : members->as_array()) member.as_object()["confirmed"] = true;
         show(members->as_array());
@@ -64,14 +64,14 @@ asio::awaitable<int> list_members(const MembersOptions& options, ClientPtr clien
       if (members.error().code != Errc::unavailable && members.error().code != Errc::timeout)
         co_return report(members.error());
     }
-    const bool any = std::ranges::any_of(answers, [](const NodeAnswer& one) { return one.status.has_value(); });
+    const bool any = std::ranges::any_of(answers, [](const doctor::NodeAnswer& one) { return one.status.has_value(); });
     if (any && std::chrono::steady_clock::now() < until) {
       co_await wait_for(kPause);
       continue;
     }
-    if (any) show(members_unconfirmed(answers));
-    print_error(why_no_leader(answers));
-    if (const std::string whose = whose_knowledge(answers); !whose.empty()) print_error(whose);
+    if (any) show(doctor::members_unconfirmed(answers));
+    print_error(doctor::why_no_leader(answers));
+    if (const std::string whose = doctor::whose_knowledge(answers); !whose.empty()) print_error(whose);
     co_return kFailed;
   }
 }

@@ -11,8 +11,8 @@
 #include "cli/commands/controller_requests.h"
 #include "cli/commands/declarations.h"
 #include "cli/connection.h"
-#include "cli/controller_alerts.h"
-#include "cli/controller_group.h"
+#include "doctor/controller_alerts.h"
+#include "doctor/controller_group.h"
 #include "cli/output.h"
 #include "rocketmq/controller_client.h"
 #include "wire/codes.h"
@@ -35,7 +35,7 @@ asio::awaitable<int> show_status(const OperationOptions& options, ClientPtr clie
   json::array nodes;
   json::object result{{"leader", nullptr}, {"term", nullptr}, {"commit_index", nullptr}};
   std::int64_t newest = -1;
-  const auto answers = co_await ask_nodes(client->remoting(), client->endpoints(), kStatusWithin);
+  const auto answers = co_await doctor::ask_nodes(client->remoting(), client->endpoints(), doctor::kStatusWithin);
   for (const auto& [address, answer] : answers) {
     if (!answer) {
       print_error(answer.error().message);
@@ -73,14 +73,14 @@ asio::awaitable<int> show_status(const OperationOptions& options, ClientPtr clie
   if (options.controllers.format == Format::table) {
     print_list(nodes, {"id", "address", "role", "term", "applied_index", "brokers_alive", "unknown_brokers"},
                options.controllers.format);
-    if (!led) print_error(why_no_leader(answers));
-    for (const json::value& alert : controller_alerts(answers)) {
+    if (!led) print_error(doctor::why_no_leader(answers));
+    for (const json::value& alert : doctor::controller_alerts(answers)) {
       print_error(fmt::format("warning: {}; {}", std::string_view(alert.at("message").as_string()),
                               std::string_view(alert.at("advice").as_string())));
     }
   } else {
     result["nodes"] = std::move(nodes);
-    result["alerts"] = controller_alerts(answers);
+    result["alerts"] = doctor::controller_alerts(answers);
     print_object(result, options.controllers.format);
   }
   co_return led ? kDone : kFailed;

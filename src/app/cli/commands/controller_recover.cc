@@ -5,7 +5,7 @@
 
 #include "base/exit_code.h"
 #include "cli/commands/controller_requests.h"
-#include "cli/controller_group.h"
+#include "doctor/controller_group.h"
 #include "controller/directory_lock.h"
 #include "controller/recovery.h"
 #include "net/endpoint.h"
@@ -40,8 +40,8 @@ Result<void> nobody_answers(const raft::Members& members, const ConnectionOption
   if (!client) return std::unexpected(client.error());
   Result<void> result;
   const auto look = [&]() -> asio::awaitable<void> {
-    const auto answers = co_await ask_nodes((*client)->remoting(), (*client)->endpoints(), kStatusWithin);
-    for (const NodeAnswer& one : answers) {
+    const auto answers = co_await doctor::ask_nodes((*client)->remoting(), (*client)->endpoints(), doctor::kStatusWithin);
+    for (const doctor::NodeAnswer& one : answers) {
       if (one.status) {
         result = fail(Errc::already_exists,
                       "a controller still runs at {}: stop all of the old group first, the survivor too", one.address);

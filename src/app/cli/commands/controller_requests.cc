@@ -8,7 +8,7 @@
 #include <cstdlib>
 
 #include "base/exit_code.h"
-#include "cli/controller_group.h"
+#include "doctor/controller_group.h"
 #include "rocketmq/cluster.h"
 #include "wire/codes.h"
 #include "wire/gantry_codes.h"
@@ -73,8 +73,8 @@ asio::awaitable<Result<json::value>> ask_any_controller(ClientPtr client, std::i
     if (answer || !another_may_answer(answer.error())) co_return answer;
     last = answer.error();
   }
-  const auto answers = co_await ask_nodes(client->remoting(), client->endpoints(), kStatusWithin);
-  co_return std::unexpected(why_not_done(answers, std::move(last)));
+  const auto answers = co_await doctor::ask_nodes(client->remoting(), client->endpoints(), doctor::kStatusWithin);
+  co_return std::unexpected(doctor::why_not_done(answers, std::move(last)));
 }
 
 asio::awaitable<Result<json::value>> change_by_any_controller(ClientPtr client, std::int32_t code, std::string body) {
@@ -96,8 +96,8 @@ asio::awaitable<Result<json::value>> change_by_any_controller(ClientPtr client, 
     if (value || value.error().code != Errc::unavailable) co_return value;
     last = value.error();
   }
-  const auto answers = co_await ask_nodes(client->remoting(), client->endpoints(), kStatusWithin);
-  co_return std::unexpected(why_not_done(answers, std::move(last)));
+  const auto answers = co_await doctor::ask_nodes(client->remoting(), client->endpoints(), doctor::kStatusWithin);
+  co_return std::unexpected(doctor::why_not_done(answers, std::move(last)));
 }
 
 asio::awaitable<void> wait_for(std::chrono::milliseconds time) {

@@ -1,32 +1,31 @@
-// gantry doctor: checks a cluster from where it is called, and says what to do about each thing that is wrong.
+// gantry doctor: parses its options, runs the checks of src/app/doctor and prints their findings.
 #include <set>
 #include <vector>
 
-#include "base/parse_number.h"
-#include "cli/access_doctor.h"
 #include "cli/commands/declarations.h"
-#include "cli/connection.h"
-#include "cli/controller_alerts.h"
-#include "cli/controller_group.h"
-#include "cli/failover_advice.h"
-#include "cli/kafka_doctor.h"
-#include "cli/manifest_doctor.h"
+#include "cli/kafka_group.h"
 #include "cli/output.h"
-#include "cli/pull_via_pop_doctor.h"
+#include "cli/page_request.h"
+#include "cli/sources.h"
 #include "cli/values.h"
+#include "doctor/access_doctor.h"
+#include "doctor/cluster_doctor.h"
+#include "doctor/kafka_doctor.h"
+#include "doctor/manifest_doctor.h"
+#include "doctor/pull_via_pop_doctor.h"
 #include "net/endpoint.h"
-#include "rocketmq/admin.h"
-#include "rocketmq/identity.h"
-#include "wire/codes.h"
-#include "wire/gantry_codes.h"
-#include "wire/headers/offset.h"
-#include "wire/headers/send.h"
+#include "net/text_file.h"
 
 namespace gantry::cli {
 namespace {
 
-namespace asio = boost::asio;
-using ClusterPtr = std::shared_ptr<rocketmq::Cluster>;
+struct KafkaDoctorOptions {
+  KafkaOptions cluster;
+  std::string group;
+  std::string topic;
+  std::string topic_pattern;
+  std::chrono::microseconds watch{0};
+};
 
 struct DoctorOptions {
   ConnectionOptions connection;
@@ -39,208 +38,73 @@ struct DoctorOptions {
   Format format = Format::table;
 };
 
-using FindingState = Findings::State;
+void add_kafka_doctor_options(CLI::App& command, KafkaDoctorOptions& options) {
+  add_kafka_options(command, options.cluster);
+  CLI::Option* group =
+      command.add_option("--group,-g", options.group, "consumer group or Streams application.id to check");
+  group->group("Kafka")->needs(options.cluster.selector);
+  command
+      .add_option("--topic,-t", options.topic,
+                  "topics to check, comma-separated (default: all that the group consumes)")
+      ->group("Kafka")
+      ->needs(group);
+  add_topic_pattern_option(command, options.cluster, options.topic_pattern);
+  add_duration(command, "--watch", options.watch,
+               "measure the group's commit interval for up to this long, such as 70s")
+      ->group("Kafka")
+      ->needs(group);
+}
 
-asio::awaitable<bool> check_name_servers(ClusterPtr cluster, Findings& findings) {
-  bool any = false;
-  for (const std::string& address : cluster->name_servers()) {
-    auto answer =
-        co_await cluster->call_name_server(address, wire::make_request(wire::request_code::kGetBrokerClusterInfo));
-    if (answer) {
-      any = true;
-      findings.add(FindingState::ok, "name server " + address, "answers");
-    } else {
-      const std::string& why = answer.error().message;
-      std::string advice = "is it running, and is the port open from here? start one with: gantry broker";
-      if (why.find("TLS") != std::string::npos)
-        advice = "does it speak TLS, and is --tls-ca the authority of its certificate? --tls-insecure takes any";
-      if (answer.error().code == Errc::unimplemented)
-        advice = "this is a broker: name servers listen on 9876 as a rule";
-      findings.add(FindingState::failed, "name server " + address, why, advice);
+// Returns the exit code.
+int print_findings(const Result<doctor::Findings>& findings, Format format) {
+  if (!findings) return report(findings.error());
+  print_list(findings->list(), {"state", "check", "found", "advice"}, format);
+  return findings->failed() ? kFailed : kDone;
+}
+
+Result<doctor::Findings> check_kafka(const DoctorOptions& options) {
+  const auto settings = kafka_settings(options.kafka.cluster, options.connection);
+  if (!settings) return std::unexpected(settings.error());
+  const auto query = kafka_group_query(options.kafka.group, options.kafka.topic, options.kafka.topic_pattern);
+  if (!query && !options.kafka.group.empty()) return std::unexpected(query.error());
+  return doctor::diagnose_kafka(*settings, query ? std::optional(*query) : std::nullopt, options.kafka.watch);
+}
+
+Result<doctor::Findings> check_manifest(const DoctorOptions& options) {
+  const auto text = net::read_text_file(options.manifest_file == "-" ? "/dev/stdin" : options.manifest_file);
+  if (!text) return std::unexpected(text.error());
+  doctor::ManifestDoctorOptions manifest{.file = options.manifest_file,
+                                         .sources = trigger_sources({}),
+                                         .has_access_key = !options.connection.access_key.empty()};
+  if (options.name_servers->count() > 0) manifest.name_servers = options.connection.name_servers;
+  manifest.rocketmq = [&](const source_rocketmq::RocketmqTriggerMetadata& trigger) {
+    ConnectionOptions connection = options.connection;
+    if (!manifest.name_servers) connection.name_servers = triggers::normal_addresses(trigger.name_servers);
+    connection.tls = trigger.tls;
+    if (trigger.credentials.empty()) {
+      connection.access_key = trigger.access_key;
+      connection.secret_key = trigger.secret_key;
     }
+    return cluster_config(connection);
+  };
+  if (options.kafka.cluster.selected()) {
+    auto settings = kafka_settings(options.kafka.cluster, options.connection);
+    if (!settings) return std::unexpected(settings.error());
+    manifest.kafka = std::move(*settings);
   }
-  co_return any;
+  return doctor::diagnose_manifest(*text, manifest);
 }
 
-// Compares their lists of brokers, and if those agree, of topics.
-asio::awaitable<void> check_agreement(ClusterPtr cluster, Findings& findings) {
-  if (cluster->name_servers().size() < 2) co_return;
-  const auto brokers =
-      co_await cluster->query_name_servers(wire::make_request(wire::request_code::kGetBrokerClusterInfo));
-  if (!brokers || brokers->unresponsive.size() + 1 >= cluster->name_servers().size()) co_return;
-  if (!brokers->disagreements.empty()) {
-    findings.add(FindingState::warning, "name servers disagree", rocketmq::summarize(brokers->disagreements),
-                 "clients that use one name server can miss queues. If this lasts over two minutes, check namesrvAddr "
-                 "of the broker, and its network path to that name server");
-    co_return;
+boost::asio::awaitable<int> run_access_doctor(const DoctorOptions& options) {
+  const doctor::Findings findings = co_await doctor::diagnose_access(options.metrics);
+  co_return print_findings(findings, options.format);
+}
+
+boost::asio::awaitable<int> run_doctor(const DoctorOptions& options, std::shared_ptr<rocketmq::Cluster> cluster) {
+  if (options.group_to_convert) {
+    const auto findings = co_await doctor::diagnose_conversion(cluster, *options.group_to_convert);
+    co_return print_findings(findings, options.format);
   }
-  const auto topics =
-      co_await cluster->query_name_servers(wire::make_request(wire::request_code::kGetAllTopicListFromNameserver));
-  if (topics && !topics->disagreements.empty()) {
-    findings.add(FindingState::warning, "name servers disagree", rocketmq::summarize(topics->disagreements),
-                 "a name server missed a topic's creation or deletion: repeat it with all name servers listed");
-  } else {
-    findings.add(FindingState::ok, "name servers agree", "they list the same brokers");
-  }
-}
-
-std::optional<std::int64_t> number(const std::map<std::string, std::string>& info, const char* name) {
-  auto it = info.find(name);
-  if (it == info.end()) return std::nullopt;
-  return parse_number<std::int64_t>(it->second);
-}
-
-// The broker's clock against ours. No request asks for it, but the delay of a group that has never committed is, on
-// Java brokers, the time since offset -1, that is since one millisecond before 1970.
-asio::awaitable<void> check_clock(ClusterPtr cluster, std::string what, std::string address, Findings& findings) {
-  rocketmq::AdminQueries admin(cluster);
-  const std::int64_t before_ms = rocketmq::unix_now_ms();
-  auto spans = co_await admin.time_span(address, "SELF_TEST_TOPIC", "gantry_doctor");
-  const std::int64_t after_ms = rocketmq::unix_now_ms();
-  constexpr std::int64_t kYear2020Ms = 1'577'836'800'000;
-  if (!spans || spans->consume_time_span_set.empty()) co_return;
-  const std::int64_t broker_ms = spans->consume_time_span_set.front().delay_time_ms - 1;
-  if (broker_ms < kYear2020Ms) co_return;  // this broker does not show its clock
-  const std::int64_t skew_ms = broker_ms < before_ms  ? broker_ms - before_ms
-                               : broker_ms > after_ms ? broker_ms - after_ms
-                                                      : 0;
-  constexpr std::int64_t kSkewMaxMs = 1'000;
-  if (std::abs(skew_ms) > kSkewMaxMs) {
-    findings.add(FindingState::warning, what + " clock",
-                 fmt::format("{} ms {} ours", std::abs(skew_ms), skew_ms > 0 ? "ahead of" : "behind"),
-                 "set both clocks by NTP: ages and delays are computed from them");
-  } else {
-    findings.add(FindingState::ok, what + " clock", fmt::format("{} ms off ours", skew_ms));
-  }
-}
-
-void check_version(const std::string& what, const std::map<std::string, std::string>& info, Findings& findings) {
-  auto text = info.find("brokerVersionDesc");
-  const auto version = number(info, "brokerVersion");
-  const std::string shown = text == info.end() ? "unknown" : text->second;
-  constexpr std::int64_t kV5_0_0 = 413;  // org.apache.rocketmq.common.MQVersion.Version.V5_0_0
-  if (version && *version < kV5_0_0) {
-    findings.add(FindingState::warning, what + " version", shown, "POP needs RocketMQ 5: use --mode push or pull");
-  } else {
-    findings.add(FindingState::ok, what + " version", shown);
-  }
-}
-
-// Of a request that costs the broker nothing, on a connection that stands: what clients wait at least.
-asio::awaitable<double> round_trip_ms(ClusterPtr cluster, std::string address) {
-  wire::GetMaxOffsetRequestHeader header;
-  header.topic = "SELF_TEST_TOPIC";
-  const auto asked = std::chrono::steady_clock::now();
-  auto answer = co_await cluster->call(address, wire::make_request(wire::request_code::kGetMaxOffset, header));
-  co_return std::chrono::duration<double, std::milli>(std::chrono::steady_clock::now() - asked).count();
-}
-
-// What a failover would cost. Brokers of other kinds, and who may not ask, have nothing to say.
-asio::awaitable<std::vector<std::string>> check_failover(ClusterPtr cluster, std::string what, std::string address,
-                                                         Findings& findings) {
-  auto answer = co_await cluster->call(address, wire::make_request(wire::request_code::kGetBrokerConfig));
-  if (!answer || answer->code != wire::response_code::kSuccess) co_return std::vector<std::string>{};
-  co_return advise_on_broker(what, controller::parse_properties(answer->body), findings);
-}
-
-asio::awaitable<void> check_controller(ClusterPtr cluster, std::string address, Findings& findings) {
-  const std::string what = "controller " + address;
-  auto answer = co_await cluster->call(address, wire::make_request(wire::request_code::kGetControllerConfig));
-  if (!answer) {
-    findings.add(FindingState::warning, what, answer.error().message,
-                 "brokers have it in controllerAddr: is it running, and reachable from here?");
-  } else if (answer->code == wire::response_code::kSuccess) {
-    advise_on_controller(what, controller::parse_properties(answer->body), findings);
-  } else {
-    findings.add(FindingState::warning, what,
-                 "its settings are unknown: " + rocketmq::error_of_response(*answer, "it").message,
-                 "whether it may elect masters that lose messages is among them; operators are told: --access-key, "
-                 "--secret-key");
-  }
-}
-
-asio::awaitable<void> check_broker(ClusterPtr cluster, std::string what, std::string address, Findings& findings) {
-  rocketmq::AdminQueries admin(cluster);
-  auto info = co_await admin.runtime_info(address);
-  if (!info) {
-    // who is not let in cannot work here; who may not ask this may still send and consume
-    const bool stranger = info.error().code == Errc::unauthenticated;
-    const bool limited = info.error().code == Errc::permission_denied;
-    if (info.error().code == Errc::unimplemented) {
-      findings.add(FindingState::warning, what, info.error().message,
-                   "whether it is well is unknown: what answers at this address does not know the question, or which "
-                   "broker it is for");
-      co_return;
-    }
-    findings.add(limited ? FindingState::warning : FindingState::failed, what, info.error().message,
-                 stranger ? "the broker is reachable, but does not know these keys"
-                 : limited
-                     ? "the broker is reachable, but this user may not ask it"
-                     : "routes send clients to this address: it must be reachable from here (brokerIP1 of the broker)");
-    co_return;
-  }
-  findings.add(FindingState::ok, what, fmt::format("answers in {:.2f} ms", co_await round_trip_ms(cluster, address)));
-  check_version(what, *info, findings);
-  co_await check_clock(cluster, what, address, findings);
-}
-
-// The replica sets, as the first controller of ours says that can: the body of its answer.
-asio::awaitable<Result<std::string>> ask_sets(ClusterPtr cluster, std::vector<std::string> addresses) {
-  Error last{Errc::unavailable, "no controller answers"};
-  for (const std::string& address : addresses) {
-    wire::Command request = wire::make_request(wire::request_code::kGantryControllerSets);
-    auto answer = co_await cluster->call_ok(address, std::move(request));
-    if (answer) co_return std::move(answer->body);
-    last = answer.error();
-  }
-  co_return std::unexpected(last);
-}
-
-// Ours, those of the group that they know, and their replica sets; the Java ones answer for their settings alone. What the sets
-// are is returned: an error where it is unknown.
-asio::awaitable<Result<std::string>> check_controllers(ClusterPtr cluster, std::vector<std::string> addresses,
-                                                       Findings& findings) {
-  const auto answers = co_await ask_group(cluster->remoting(), std::move(addresses), kStatusWithin);
-  advise_on_group(answers, findings);
-  advise_on_failover(answers, findings);
-  advise_on_controller_access(answers, findings);
-  std::vector<std::string> ours;
-  for (const NodeAnswer& one : answers) {
-    const bool answered = one.status || one.status.error().code == Errc::unimplemented;
-    if (answered) co_await check_controller(cluster, one.address, findings);
-    if (one.status) ours.push_back(one.address);
-  }
-  auto sets = co_await ask_sets(cluster, std::move(ours));
-  if (sets) advise_on_sets(*sets, findings);
-  co_return sets;
-}
-
-// The brokers that a controller of ours knows, without a name server.
-asio::awaitable<void> check_brokers_of_sets(ClusterPtr cluster, Result<std::string> sets, Findings& findings) {
-  if (!sets) {
-    findings.add(FindingState::warning, "brokers",
-                 "which there are, and how they are set, is unknown: " + sets.error().message,
-                 "ask with --namesrv, or again when a controller leads");
-    co_return;
-  }
-  const auto brokers = brokers_of_sets(*sets);
-  for (const BrokerOfSet& broker : brokers) {
-    const std::string what = fmt::format("broker {} {} {}", broker.set, broker.id, broker.address);
-    co_await check_failover(cluster, what, broker.address, findings);
-  }
-}
-
-asio::awaitable<int> diagnose_controllers(const DoctorOptions& options, ClusterPtr cluster,
-                                          std::vector<std::string> addresses) {
-  Findings findings;
-  auto sets = co_await check_controllers(cluster, std::move(addresses), findings);
-  co_await check_brokers_of_sets(cluster, std::move(sets), findings);
-  print_list(findings.list(), {"state", "check", "found", "advice"}, options.format);
-  co_return findings.failed() ? kFailed : kDone;
-}
-
-asio::awaitable<int> run_doctor(const DoctorOptions& options, ClusterPtr cluster) {
-  if (options.group_to_convert) co_return co_await diagnose_conversion(cluster, *options.group_to_convert, options.format);
   std::set<std::string> controllers;
   if (!options.controllers.empty()) {
     const auto given = net::parse_endpoints(options.controllers);
@@ -248,46 +112,12 @@ asio::awaitable<int> run_doctor(const DoctorOptions& options, ClusterPtr cluster
     for (const net::Endpoint& endpoint : *given) controllers.insert(net::to_string(endpoint));
     if (options.name_servers->count() == 0) {
       std::vector<std::string> addresses(controllers.begin(), controllers.end());
-      co_return co_await diagnose_controllers(options, cluster, std::move(addresses));
+      const doctor::Findings findings = co_await doctor::diagnose_controllers(cluster, std::move(addresses));
+      co_return print_findings(findings, options.format);
     }
   }
-  Findings findings;
-  rocketmq::AdminQueries admin(cluster);
-  if (co_await check_name_servers(cluster, findings)) {
-    co_await check_agreement(cluster, findings);
-    auto info = co_await admin.cluster_info();
-    if (!info) {
-      findings.add(FindingState::failed, "cluster", info.error().message);
-    } else if (info->broker_addr_table.empty()) {
-      findings.add(FindingState::failed, "brokers", "none is registered",
-                   "start one with: gantry broker, or look at the brokers' logs");
-    } else {
-      for (const auto& [name, broker] : info->broker_addr_table) {
-        if (rocketmq::master_of(broker) == nullptr) {
-          findings.add(FindingState::failed, "broker " + name, "has no master",
-                       "sends to it fail and its lag is unknown until a master is there");
-        }
-        for (const auto& [id, address] : broker.broker_addrs) {
-          const std::string what = fmt::format("broker {} {} {}", name, id == 0 ? "master" : "slave", address);
-          co_await check_broker(cluster, what, address, findings);
-          auto named = co_await check_failover(cluster, what, address, findings);
-          controllers.insert(named.begin(), named.end());
-        }
-      }
-      std::vector<std::string> addresses(controllers.begin(), controllers.end());
-      co_await check_controllers(cluster, std::move(addresses), findings);
-      co_await check_converted_groups(cluster, findings);
-      auto creating = co_await cluster->route(wire::kAutoCreateTopic);
-      if (creating) {
-        findings.add(FindingState::warning, "autoCreateTopicEnable", "on: a send to an unknown topic creates it",
-                     "fine for development; in production set it to false and use: gantry topic create");
-      } else {
-        findings.add(FindingState::ok, "autoCreateTopicEnable", "off");
-      }
-    }
-  }
-  print_list(findings.list(), {"state", "check", "found", "advice"}, options.format);
-  co_return findings.failed() ? kFailed : kDone;
+  const doctor::Findings findings = co_await doctor::diagnose_cluster(cluster, std::move(controllers));
+  co_return print_findings(findings, options.format);
 }
 
 }  // namespace
@@ -302,20 +132,19 @@ void declare_doctor(CLI::App& command, Invocation& invocation) {
       ->type_name("GROUP");
   add_output_option(command, options->format);
   add_kafka_doctor_options(command, options->kafka);
-  add_access_doctor_option(command, options->metrics);
+  command
+      .add_option("--metrics", options->metrics,
+                  "check only who may use the proxy or scaler that serves /metrics here; may be repeated")
+      ->type_name("HOST:PORT")
+      ->excludes("--namesrv", "--controllers", "--bootstrap-server");
   add_file(command, "--file,-f", options->manifest_file,
            "check this ScaledObject, ScaledJob or HPA against its cluster; - is standard input")
       ->excludes("--controllers", "--pull-via-pop", "--metrics", "--group");
   command.callback([options, &invocation] {
     invocation.run = [options] {
-      if (!options->manifest_file.empty()) {
-        return run_manifest_doctor(
-            {options->manifest_file, options->connection, options->name_servers->count() > 0, options->kafka.cluster},
-            options->format);
-      }
-      if (!options->metrics.empty()) return run_access_doctor(options->metrics, options->format);
-      if (options->kafka.cluster.selected())
-        return run_kafka_doctor(options->kafka, options->connection, options->format);
+      if (!options->manifest_file.empty()) return print_findings(check_manifest(*options), options->format);
+      if (!options->metrics.empty()) return run_to_end(run_access_doctor(*options));
+      if (options->kafka.cluster.selected()) return print_findings(check_kafka(*options), options->format);
       return run_with_cluster(options->connection, std::bind_front(run_doctor, std::cref(*options)));
     };
   });

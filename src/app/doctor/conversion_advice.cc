@@ -1,10 +1,10 @@
-#include "cli/conversion_advice.h"
+#include "doctor/conversion_advice.h"
 
 #include <fmt/format.h>
 
 #include "wire/pop_receipt.h"
 
-namespace gantry::cli {
+namespace gantry::doctor {
 namespace {
 
 template <class Map>
@@ -115,4 +115,4 @@ void advise_on_consumer(const wire::ConsumerConnection& group, const wire::Conne
   }
 }
 
-}  // namespace gantry::cli
+}  // namespace gantry::doctor

@@ -1,11 +1,10 @@
-#include "cli/pull_via_pop_doctor.h"
+#include "doctor/pull_via_pop_doctor.h"
 
 #include <algorithm>
 #include <map>
 #include <ranges>
 
-#include "cli/connection.h"
-#include "cli/conversion_advice.h"
+#include "doctor/conversion_advice.h"
 #include "pull_via_pop/virtual_offset.h"
 #include "queueing/topic_names.h"
 #include "rocketmq/admin.h"
@@ -13,7 +12,7 @@
 #include "wire/codes.h"
 #include "wire/pop_receipt.h"
 
-namespace gantry::cli {
+namespace gantry::doctor {
 namespace {
 
 using BrokerByGroup = std::map<std::string, std::string>;  // The address of one broker that the group reads from.
@@ -229,14 +228,12 @@ boost::asio::awaitable<void> check_converted_groups(std::shared_ptr<rocketmq::Cl
   }
 }
 
-boost::asio::awaitable<int> diagnose_conversion(std::shared_ptr<rocketmq::Cluster> cluster, std::string group,
-                                                Format format) {
+boost::asio::awaitable<Result<Findings>> diagnose_conversion(std::shared_ptr<rocketmq::Cluster> cluster,
+                                                             std::string group) {
   if (!queueing::is_valid_group(group))
-    co_return report(Error{Errc::invalid_argument, fmt::format("--pull-via-pop: {:?} is not a group's name", group)});
+    co_return fail(Errc::invalid_argument, "--pull-via-pop: {:?} is not a group's name", group);
   ConversionCheck check(std::move(cluster), std::move(group));
-  const Findings findings = co_await check.run();
-  print_list(findings.list(), {"state", "check", "found", "advice"}, format);
-  co_return findings.failed() ? kFailed : kDone;
+  co_return co_await check.run();
 }
 
-}  // namespace gantry::cli
+}  // namespace gantry::doctor

@@ -4,7 +4,7 @@
 #include <boost/json/array.hpp>
 #include <string>
 
-namespace gantry::cli {
+namespace gantry::doctor {
 
 class Findings {
  public:
@@ -27,4 +27,4 @@ class Findings {
   bool failed_ = false;
 };
 
-}  // namespace gantry::cli
+}  // namespace gantry::doctor

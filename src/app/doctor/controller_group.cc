@@ -1,4 +1,4 @@
-#include "cli/controller_group.h"
+#include "doctor/controller_group.h"
 
 #include <fmt/format.h>
 
@@ -17,7 +17,7 @@
 #include "wire/codes.h"
 #include "wire/gantry_codes.h"
 
-namespace gantry::cli {
+namespace gantry::doctor {
 
 namespace asio = boost::asio;
 namespace json = boost::json;
@@ -388,4 +388,4 @@ void advise_on_group(const std::vector<NodeAnswer>& answers, Findings& findings)
   }
 }
 
-}  // namespace gantry::cli
+}  // namespace gantry::doctor

@@ -1,14 +1,14 @@
-#include "cli/access_doctor.h"
+#include "doctor/access_doctor.h"
 
 #include <fmt/format.h>
 
 #include <array>
 #include <string_view>
 
-#include "cli/page_request.h"
 #include "http/client.h"
+#include "http/page_url.h"
 
-namespace gantry::cli {
+namespace gantry::doctor {
 namespace {
 
 // A gauge without labels that is 1 while the role is open.
@@ -26,6 +26,8 @@ constexpr std::array kOpenGauges = {
               "set grpc.tls.clientCa, or sources.NAME.allowedAddresses for every source (chart: hardened.yaml)"},
 };
 
+}  // namespace
+
 void advise_on_open_gauges(const std::string& address, std::string_view metrics, Findings& findings) {
   for (const OpenGauge& gauge : kOpenGauges) {
     std::string check = fmt::format("{} {} access", gauge.role, address);
@@ -42,10 +44,10 @@ void advise_on_open_gauges(const std::string& address, std::string_view metrics,
                "expected a proxy or a scaler of version 0.3.0 or later");
 }
 
-boost::asio::awaitable<int> diagnose_access(std::vector<std::string> addresses, Format format) {
+boost::asio::awaitable<Findings> diagnose_access(std::vector<std::string> addresses) {
   Findings findings;
   for (const std::string& address : addresses) {
-    std::string url = page_url(address);
+    std::string url = http::page_url(address);
     if (!url.ends_with("/metrics")) url += "/metrics";
     http::GetOptions options;
     options.body_bytes_max = std::size_t{256} << 20;  // A scaler can also serve an exporter's series.
@@ -58,11 +60,8 @@ boost::asio::awaitable<int> diagnose_access(std::vector<std::string> addresses, 
                  response ? fmt::format("/metrics returned HTTP {}", response->status) : response.error().message,
                  "give a proxy's --admin-listen or a scaler's --metrics-listen address");
   }
-  print_list(findings.list(), {"state", "check", "found", "advice"}, format);
-  co_return findings.failed() ? kFailed : kDone;
+  co_return findings;
 }
-
-}  // namespace
 
 void advise_on_controller_access(const std::vector<NodeAnswer>& answers, Findings& findings) {
   for (const NodeAnswer& node : answers) {
@@ -70,22 +69,10 @@ void advise_on_controller_access(const std::vector<NodeAnswer>& answers, Finding
     if (exposure == nullptr || !exposure->is_object()) continue;
     const auto text = [&](std::string_view name) {
       const boost::json::value* value = exposure->get_object().if_contains(name);
-      return value == nullptr ? std::string() : to_cell(*value);
+      return value != nullptr && value->is_string() ? std::string(value->get_string()) : std::string();
     };
     findings.add(Findings::State::warning, "controller " + node.address + " access", text("problem"), text("advice"));
   }
 }
 
-void add_access_doctor_option(CLI::App& command, std::vector<std::string>& addresses) {
-  command
-      .add_option("--metrics", addresses,
-                  "check only who may use the proxy or scaler that serves /metrics here; may be repeated")
-      ->type_name("HOST:PORT")
-      ->excludes("--namesrv", "--controllers", "--bootstrap-server");
-}
-
-int run_access_doctor(const std::vector<std::string>& addresses, Format format) {
-  return run_to_end(diagnose_access(addresses, format));
-}
-
-}  // namespace gantry::cli
+}  // namespace gantry::doctor

@@ -1,12 +1,12 @@
 // What the answers of several controllers come to.
-#include "cli/controller_group.h"
+#include "doctor/controller_group.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
 #include <boost/json/serialize.hpp>
 
-namespace gantry::cli {
+namespace gantry::doctor {
 namespace {
 
 namespace json = boost::json;
@@ -155,4 +155,4 @@ TEST(ControllerGroup, GivenWhatIsAmissThenDoctorSaysWhatToDo) {
 }
 
 }  // namespace
-}  // namespace gantry::cli
+}  // namespace gantry::doctor

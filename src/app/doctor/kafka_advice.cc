@@ -1,4 +1,4 @@
-#include "cli/kafka_advice.h"
+#include "doctor/kafka_advice.h"
 
 #include <algorithm>
 #include <array>
@@ -6,7 +6,7 @@
 
 #include "base/words.h"
 
-namespace gantry::cli {
+namespace gantry::doctor {
 namespace {
 
 using kafka::PartitionLag;
@@ -189,4 +189,4 @@ void advise_on_commit_interval(std::optional<std::chrono::seconds> interval, Fin
   }
 }
 
-}  // namespace gantry::cli
+}  // namespace gantry::doctor

@@ -1,8 +1,8 @@
-#include "cli/conversion_advice.h"
+#include "doctor/conversion_advice.h"
 
 #include <gtest/gtest.h>
 
-namespace gantry::cli {
+namespace gantry::doctor {
 namespace {
 
 TEST(ConversionAdvice, FailsForBrokersThatCannotServeAConvertedGroup) {
@@ -47,4 +47,4 @@ TEST(ConversionAdvice, FailsForUnknownConsumersAndForAssignedQueues) {
 }
 
 }  // namespace
-}  // namespace gantry::cli
+}  // namespace gantry::doctor

@@ -1,4 +1,4 @@
-#include "cli/controller_alerts.h"
+#include "doctor/controller_alerts.h"
 
 #include <fmt/format.h>
 
@@ -10,7 +10,7 @@
 #include <string>
 #include <string_view>
 
-namespace gantry::cli {
+namespace gantry::doctor {
 
 namespace {
 
@@ -82,4 +82,4 @@ void advise_on_failover(const std::vector<NodeAnswer>& answers, Findings& findin
   advise_on_heartbeats(answers, findings);
 }
 
-}  // namespace gantry::cli
+}  // namespace gantry::doctor

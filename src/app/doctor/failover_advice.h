@@ -8,10 +8,10 @@
 #include <string_view>
 #include <vector>
 
-#include "cli/findings.h"
+#include "doctor/findings.h"
 #include "controller/properties.h"
 
-namespace gantry::cli {
+namespace gantry::doctor {
 
 // Of a broker's settings (request 26). Adds nothing for one that is not in controller mode; else what it found, and
 // returns its controllers. `what`: as the broker is called in findings. Rule: MessageStoreConfig and BrokerConfig of 5.3.
@@ -21,4 +21,4 @@ std::vector<std::string> advise_on_broker(std::string_view what, const controlle
 // Of a controller's settings (request 1010).
 void advise_on_controller(std::string_view what, const controller::Properties& settings, Findings& findings);
 
-}  // namespace gantry::cli
+}  // namespace gantry::doctor

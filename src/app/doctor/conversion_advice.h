@@ -1,4 +1,4 @@
-// Decides whether a group can safely be given to `gantry proxy --pull-via-pop`. cli/pull_via_pop_doctor.h collects the
+// Decides whether a group can safely be given to `gantry proxy --pull-via-pop`. doctor/pull_via_pop_doctor.h collects the
 // facts.
 #pragma once
 
@@ -8,11 +8,11 @@
 #include <set>
 #include <string>
 
-#include "cli/findings.h"
 #include "controller/properties.h"
+#include "doctor/findings.h"
 #include "wire/bodies/consumer.h"
 
-namespace gantry::cli {
+namespace gantry::doctor {
 
 struct ConversionBroker {
   std::string name;
@@ -35,4 +35,4 @@ bool advise_on_retry_topics(const ConversionBroker& broker, const std::string& g
 void advise_on_consumer(const wire::ConsumerConnection& group, const wire::Connection& client,
                         const std::optional<wire::ConsumerRunningInfo>& report, Findings& findings);
 
-}  // namespace gantry::cli
+}  // namespace gantry::doctor

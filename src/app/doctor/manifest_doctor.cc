@@ -1,14 +1,12 @@
-#include "cli/manifest_doctor.h"
+#include "doctor/manifest_doctor.h"
 
 #include <algorithm>
 
-#include "cli/manifest_advice.h"
-#include "cli/sources.h"
+#include "doctor/manifest_advice.h"
 #include "init/blocking.h"
 #include "init/live_group.h"
 #include "kube/candidates.h"
 #include "kube/environment.h"
-#include "net/text_file.h"
 #include "policy_file/objects.h"
 #include "source_kafka/source.h"
 #include "source_kafka/trigger_options.h"
@@ -17,7 +15,7 @@
 #include "triggers/manifest_trigger.h"
 #include "triggers/trigger_reader.h"
 
-namespace gantry::cli {
+namespace gantry::doctor {
 namespace {
 
 // A ScaledObject, ScaledJob or HPA.
@@ -58,8 +56,7 @@ std::string gantry_source_of(const kube::Trigger& trigger, bool is_hpa) {
 
 class ManifestDoctor {
  public:
-  ManifestDoctor(const ManifestDoctorOptions& options, std::optional<kafka::ConnectionSettings> kafka)
-      : options_(options), kafka_(std::move(kafka)) {}
+  explicit ManifestDoctor(const ManifestDoctorOptions& options) : options_(options) {}
 
   const Findings& check(const policy_file::Objects& objects) {
     const kube::Manifest& manifest = objects.manifest;
@@ -155,10 +152,10 @@ class ManifestDoctor {
   void substitute_flags(triggers::TriggerDefinition& definition, bool has_environment) const {
     const bool is_kafka = definition.source == "kafka";
     if (has_environment || (!is_kafka && definition.source != triggers::kDefaultSource)) return;
-    if (is_kafka && kafka_ && definition.unresolved.erase("bootstrapServersFromEnv") > 0)
-      definition.metadata["bootstrapServers"] = fmt::format("{}", fmt::join(kafka_->bootstrap_servers, ","));
-    if (!is_kafka && options_.replaces_name_servers && definition.unresolved.erase("nameServersFromEnv") > 0)
-      definition.metadata["nameServers"] = options_.connection.name_servers;
+    if (is_kafka && options_.kafka && definition.unresolved.erase("bootstrapServersFromEnv") > 0)
+      definition.metadata["bootstrapServers"] = fmt::format("{}", fmt::join(options_.kafka->bootstrap_servers, ","));
+    if (!is_kafka && options_.name_servers && definition.unresolved.erase("nameServersFromEnv") > 0)
+      definition.metadata["nameServers"] = *options_.name_servers;
     const auto is_credential = [](const std::string& key) {
       const std::string name = key.substr(0, key.rfind("FromEnv"));
       return name == "accessKey" || name == "secretKey" || triggers::is_authentication_parameter(name);
@@ -182,7 +179,7 @@ class ManifestDoctor {
                                : "add the workload and its ConfigMaps and Secrets to the file; for an address, "
                                  "--namesrv or --bootstrap-server also does");
     }
-    const auto info = sources_.describe(definition);
+    const auto info = options_.sources.describe(definition);
     if (!info) {
       for (const kube::Problem& problem : triggers::locate(info.error(), trigger, index, options_.file))
         findings_.add(State::failed, check, kube::to_string(problem));
@@ -195,7 +192,7 @@ class ManifestDoctor {
     } else if (definition.source == "kafka") {
       done = check_kafka(place, definition, *info);
     } else {
-      read_trigger(place, definition, *sources_.find(definition.source));
+      read_trigger(place, definition, *options_.sources.find(definition.source));
     }
     if (!done) findings_.add(State::failed, place.name + " connection", done.error().message);
   }
@@ -243,17 +240,11 @@ class ManifestDoctor {
   Result<void> check_rocketmq(const TriggerPlace& place, const triggers::TriggerDefinition& definition,
                               const triggers::TriggerInfo& info) {
     const auto options = source_rocketmq::parse_rocketmq_trigger(triggers::without_delay_options(definition).metadata);
-    ConnectionOptions connection = options_.connection;
-    if (!options_.replaces_name_servers) connection.name_servers = triggers::normal_addresses(options->name_servers);
-    connection.tls = options->tls;
-    if (options->credentials.empty()) {
-      connection.access_key = options->access_key;
-      connection.secret_key = options->secret_key;
-    } else if (connection.access_key.empty()) {
+    if (!options->credentials.empty() && !options_.has_access_key) {
       findings_.add(State::warning, place.name + " credentials", "only the scaler has them, so none are used here",
                     "pass the same keys in GANTRY_ACCESS_KEY and GANTRY_SECRET_KEY");
     }
-    auto config = cluster_config(connection);
+    auto config = options_.rocketmq(*options);
     if (!config) return std::unexpected(config.error());
     const auto cluster = rocketmq::Cluster::create(io_, std::move(*config));
     if (!cluster) return std::unexpected(cluster.error());
@@ -272,14 +263,14 @@ class ManifestDoctor {
     const auto options = source_kafka::parse_trigger_options(triggers::without_delay_options(definition));
     kafka::ConnectionSettings settings = options->connection.settings;
     if (!options->connection.credentials.empty()) {
-      if (!kafka_) {
+      if (!options_.kafka) {
         return fail(Errc::invalid_argument,
                     "only the scaler has the credentials; pass the same with --command-config, or with "
                     "--bootstrap-server and --sasl");
       }
-      settings = *kafka_;
-    } else if (kafka_) {
-      settings.bootstrap_servers = kafka_->bootstrap_servers;
+      settings = *options_.kafka;
+    } else if (options_.kafka) {
+      settings.bootstrap_servers = options_.kafka->bootstrap_servers;
     }
     if (const auto topics = read_trigger(place, definition, source_kafka::source_type_on(settings)))
       inspect_group(place, info, *init::kafka_group(settings, info.consumer_group), *topics);
@@ -288,8 +279,6 @@ class ManifestDoctor {
   }
 
   const ManifestDoctorOptions& options_;
-  std::optional<kafka::ConnectionSettings> kafka_;  // from the flags
-  triggers::SourceTable sources_ = trigger_sources({});
   boost::asio::io_context io_{1};
   std::map<std::string, Coverage> coverage_;  // of the current object, by group
   Findings findings_;
@@ -297,27 +286,14 @@ class ManifestDoctor {
 
 }  // namespace
 
-int run_manifest_doctor(const ManifestDoctorOptions& options, Format format) {
-  const auto text = net::read_text_file(options.file == "-" ? "/dev/stdin" : options.file);
-  if (!text) return report(text.error());
-  const auto objects = policy_file::read_objects(*text, options.file);
-  if (!objects) return report(objects.error());
+Result<Findings> diagnose_manifest(const std::string& text, const ManifestDoctorOptions& options) {
+  const auto objects = policy_file::read_objects(text, options.file);
+  if (!objects) return std::unexpected(objects.error());
   if (objects->problems.empty() && objects->manifest.scaled_objects.empty() && objects->manifest.scaled_jobs.empty()) {
-    return report(
-        {Errc::invalid_argument,
-         fmt::format("{}: expected a ScaledObject, ScaledJob or HorizontalPodAutoscaler, got {}", options.file,
-                     objects->other_kinds.empty() ? "no object" : init::list_text(objects->other_kinds))});
+    return fail(Errc::invalid_argument, "{}: expected a ScaledObject, ScaledJob or HorizontalPodAutoscaler, got {}",
+                options.file, objects->other_kinds.empty() ? "no object" : init::list_text(objects->other_kinds));
   }
-  std::optional<kafka::ConnectionSettings> kafka;
-  if (options.kafka.selected()) {
-    auto settings = kafka_settings(options.kafka, options.connection);
-    if (!settings) return report(settings.error());
-    kafka = std::move(*settings);
-  }
-  ManifestDoctor doctor(options, std::move(kafka));
-  const Findings& findings = doctor.check(*objects);
-  print_list(findings.list(), {"state", "check", "found", "advice"}, format);
-  return findings.failed() ? kFailed : kDone;
+  return ManifestDoctor(options).check(*objects);
 }
 
-}  // namespace gantry::cli
+}  // namespace gantry::doctor

@@ -12,10 +12,10 @@
 #include <vector>
 
 #include "base/error.h"
-#include "cli/findings.h"
+#include "doctor/findings.h"
 #include "remoting/client.h"
 
-namespace gantry::cli {
+namespace gantry::doctor {
 
 struct NodeAnswer {
   std::string address;
@@ -56,4 +56,4 @@ void advise_on_group(const std::vector<NodeAnswer>& answers, Findings& findings)
 // And of the answer to 19002: which replica sets have no master, and which have members out of sync.
 void advise_on_sets(std::string_view answer, Findings& findings);
 
-}  // namespace gantry::cli
+}  // namespace gantry::doctor

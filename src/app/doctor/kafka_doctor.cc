@@ -1,14 +1,12 @@
-#include "cli/kafka_doctor.h"
+#include "doctor/kafka_doctor.h"
 
 #include <thread>
 
 #include "base/words.h"
-#include "cli/kafka_advice.h"
-#include "cli/kafka_group.h"
-#include "cli/values.h"
+#include "doctor/kafka_advice.h"
 #include "init/commit_timer.h"
 
-namespace gantry::cli {
+namespace gantry::doctor {
 namespace {
 
 void check_kafka_library(Findings& findings) {
@@ -85,32 +83,11 @@ void check_kafka_group(kafka::LagReader& reader, const kafka::LagQuery& query, c
 
 }  // namespace
 
-void add_kafka_doctor_options(CLI::App& command, KafkaDoctorOptions& options) {
-  add_kafka_options(command, options.cluster);
-  CLI::Option* group =
-      command.add_option("--group,-g", options.group, "consumer group or Streams application.id to check");
-  group->group("Kafka")->needs(options.cluster.selector);
-  command
-      .add_option("--topic,-t", options.topic,
-                  "topics to check, comma-separated (default: all that the group consumes)")
-      ->group("Kafka")
-      ->needs(group);
-  add_topic_pattern_option(command, options.cluster, options.topic_pattern);
-  add_duration(command, "--watch", options.watch,
-               "measure the group's commit interval for up to this long, such as 70s")
-      ->group("Kafka")
-      ->needs(group);
-}
-
-int run_kafka_doctor(const KafkaDoctorOptions& options, const ConnectionOptions& connection, Format format) {
-  const auto settings = kafka_settings(options.cluster, connection);
-  if (!settings) return report(settings.error());
-  const auto query = kafka_group_query(options.group, options.topic, options.topic_pattern);
-  if (!query && !options.group.empty()) return report(query.error());
-
+Findings diagnose_kafka(const kafka::ConnectionSettings& settings, const std::optional<kafka::LagQuery>& query,
+                        std::chrono::microseconds watch) {
   Findings findings;
   check_kafka_library(findings);
-  kafka::LagReader reader(*settings, {});
+  kafka::LagReader reader(settings, {});
   kafka::AdminClient& admin = reader.admin();
   if (const auto metadata = admin.metadata()) {
     const kafka::ClusterMetadata& cluster = **metadata;
@@ -121,15 +98,13 @@ int run_kafka_doctor(const KafkaDoctorOptions& options, const ConnectionOptions&
     if (query) {
       check_kafka_group(reader, *query, cluster, findings);
       check_streams_state(admin, cluster, query->group, findings);
-      if (options.watch.count() > 0)
-        advise_on_commit_interval(measure_commit_interval(admin, query->group, options.watch), findings);
+      if (watch.count() > 0) advise_on_commit_interval(measure_commit_interval(admin, query->group, watch), findings);
     }
   } else {
     findings.add(Findings::State::failed, "cluster", metadata.error().message,
                  "--bootstrap-server, --tls and --sasl must match one of the broker's listeners");
   }
-  print_list(findings.list(), {"state", "check", "found", "advice"}, format);
-  return findings.failed() ? kFailed : kDone;
+  return findings;
 }
 
-}  // namespace gantry::cli
+}  // namespace gantry::doctor

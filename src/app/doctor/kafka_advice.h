@@ -1,11 +1,11 @@
 // What `gantry doctor` concludes from the state of a Kafka cluster and group. Pure.
 #pragma once
 
-#include "cli/findings.h"
+#include "doctor/findings.h"
 #include "kafka/connection_settings.h"
 #include "kafka/group_lag.h"
 
-namespace gantry::cli {
+namespace gantry::doctor {
 
 void advise_on_kafka_replication(const kafka::ClusterMetadata& metadata, Findings& findings);
 void advise_on_kafka_offsets(const kafka::GroupLag& group, Findings& findings);
@@ -21,4 +21,4 @@ void advise_on_streams_state(std::int64_t changelog_records, Findings& findings)
 // `interval`: the time between two commits in one partition; empty if no two were seen.
 void advise_on_commit_interval(std::optional<std::chrono::seconds> interval, Findings& findings);
 
-}  // namespace gantry::cli
+}  // namespace gantry::doctor

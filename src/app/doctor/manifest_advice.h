@@ -1,12 +1,12 @@
 // What `gantry doctor -f` concludes from a trigger, its reading and its consumer group. Pure.
 #pragma once
 
-#include "cli/findings.h"
+#include "doctor/findings.h"
 #include "init/group_facts.h"
 #include "source_rocketmq/rocketmq_trigger.h"
 #include "triggers/source.h"
 
-namespace gantry::cli {
+namespace gantry::doctor {
 
 // A trigger in its ScaledObject, ScaledJob or HPA.
 struct TriggerPlace {
@@ -28,4 +28,4 @@ void advise_on_trigger_group(const TriggerPlace& place, const triggers::TriggerI
 void advise_on_rocketmq_trigger(const TriggerPlace& place, const source_rocketmq::RocketmqTriggerMetadata& options,
                                 const init::GroupFacts& facts, Findings& findings);
 
-}  // namespace gantry::cli
+}  // namespace gantry::doctor

@@ -1,11 +1,11 @@
-#include "cli/manifest_advice.h"
+#include "doctor/manifest_advice.h"
 
 #include <algorithm>
 #include <cmath>
 
 #include "base/words.h"
 
-namespace gantry::cli {
+namespace gantry::doctor {
 namespace {
 
 std::string filter_text(const lag::MessageFilter& filter) {
@@ -144,4 +144,4 @@ void advise_on_rocketmq_trigger(const TriggerPlace& place, const source_rocketmq
   }
 }
 
-}  // namespace gantry::cli
+}  // namespace gantry::doctor

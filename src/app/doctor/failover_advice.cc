@@ -2,9 +2,9 @@
 
 #include "base/parse_number.h"
 #include "base/temporary.h"
-#include "cli/failover_advice.h"
+#include "doctor/failover_advice.h"
 
-namespace gantry::cli {
+namespace gantry::doctor {
 
 namespace {
 
@@ -61,4 +61,4 @@ void advise_on_controller(std::string_view what, const controller::Properties& s
   }
 }
 
-}  // namespace gantry::cli
+}  // namespace gantry::doctor

@@ -1,11 +1,11 @@
-#include "cli/failover_advice.h"
+#include "doctor/failover_advice.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
 #include <boost/json/serialize.hpp>
 
-namespace gantry::cli {
+namespace gantry::doctor {
 namespace {
 
 using testing::ElementsAre;
@@ -53,4 +53,4 @@ TEST(FailoverAdvice, GivenAControllerThenUncleanElectionIsWarnedOf) {
 }
 
 }  // namespace
-}  // namespace gantry::cli
+}  // namespace gantry::doctor

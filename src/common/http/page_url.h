@@ -1,0 +1,15 @@
+// The base URL of another Gantry process, from an address on the command line.
+#pragma once
+
+#include <string>
+
+namespace gantry::http {
+
+// Turns "host:port/" into "http://host:port".
+inline std::string page_url(std::string text) {
+  if (!text.starts_with("http://")) text = "http://" + text;
+  while (text.ends_with('/')) text.pop_back();
+  return text;
+}
+
+}  // namespace gantry::http
