@@ -79,6 +79,7 @@ struct LagReading {
   std::vector<std::string> warnings{};
   // With a filter: the share of recent messages that it accepts, from a sample. Empty if none was taken.
   std::optional<double> own_share{};
+  std::optional<std::int64_t> consumer_hosts{};  // RocketMQ: the distinct addresses in the consumers' client IDs
 
   // Kafka Streams
   bool internal = false;            // a repartition topic: the application's own output
