@@ -42,7 +42,7 @@ test:  ## the quick tests: pure unit tests, and one test of each product against
 	@tools/setup quick
 	@tools/test
 
-test-changed:  ## lint, and the suites of the groups changed since BASE (default: the upstream branch, or HEAD)
+test-changed:  ## lint, and the suites of the folders changed since BASE (default: the upstream branch, or HEAD)
 	@tools/setup test
 	@tools/test --changed "$(or $(BASE),$(shell git merge-base HEAD '@{upstream}' 2>/dev/null || echo HEAD))"
 

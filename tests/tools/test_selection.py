@@ -1,6 +1,7 @@
 import pytest
-from testing.selection import AFFECTED, CHANGED, UNAFFECTED, History, in_ci_order, relevance, stages
-from testing.suites import Suite
+from testing.architecture import FOLDERS
+from testing.selection import AFFECTED, AREAS, CHANGED, UNAFFECTED, History, in_ci_order, relevance, stages
+from testing.suites import FULL, Suite
 
 
 def suite(name, *covers, alone=True):
@@ -23,19 +24,37 @@ def names(lists):
         ("docs/autoscaling/keda.md", UNAFFECTED),
     ],
 )
-def test_relevance_of_a_change_to_autoscaling(path, expected):
-    assert relevance(suite("a", "autoscaling"), [path]) == expected
+def test_relevance_of_a_change_to_the_scalers_suite(path, expected):
+    assert relevance(Suite("a", "pytest", ("tests/autoscaling/peers/e2e",), ("scaler",)), [path]) == expected
+
+
+def test_every_source_folder_has_a_suite_and_suites_name_only_what_exists():
+    # An integration suite covers its whole group, which would hide a folder without tests.
+    named = {area for one in FULL if not one.name.startswith("integration-") for area in one.covers}
+    assert set(FOLDERS) - named == set(), "name these folders in tools/testing/suites.py"
+    assert named - set(FOLDERS) - set(AREAS.values()) == set()
+
+
+@pytest.mark.parametrize(
+    "path, expected",
+    [
+        ("src/mesh/injection/containers.cc", {"deploy", "e2e"}),
+        ("src/app/init/proposal.cc", {"sources", "kafka", "e2e"}),
+    ],
+)
+def test_a_change_selects_the_suites_of_other_groups_that_test_it(path, expected):
+    assert expected <= {one.name for one in FULL if relevance(one, [path]) == CHANGED}
 
 
 def test_ci_runs_changed_groups_first_then_the_longest_unrun():
-    suites = [suite("a", "mesh"), suite("b", "failover"), suite("c", "app"), suite("d", "failover")]
-    changed = ["src/mesh/proxy/proxy.cc"]
+    suites = [suite("a", "routing"), suite("b", "raft"), suite("c", "proxy"), suite("d", "raft")]
+    changed = ["src/mesh/routing/balance.cc"]
     history = {name: History(changed, at_s) for name, at_s in zip("abcd", (9, 5, 9, 1), strict=True)}
     assert names(in_ci_order(suites, history, 0)) == ["a", "c", "db"]
 
 
 def test_without_a_record_the_order_rotates():
-    suites = [suite(name, "mesh") for name in "abc"]
+    suites = [suite(name, "proxy") for name in "abc"]
     history = dict.fromkeys("abc", History([]))
     assert [names(in_ci_order(suites, history, count))[2] for count in (3, 4, 5)] == ["abc", "bca", "cab"]
 

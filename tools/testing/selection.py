@@ -2,7 +2,7 @@
 
 import dataclasses
 
-from .architecture import GROUPS
+from .architecture import FOLDERS, GROUPS, used_by
 from .suites import Suite
 
 CHANGED, AFFECTED, UNAFFECTED = range(3)
@@ -11,7 +11,7 @@ AREAS = {
     **{name: name for name in ("docs", "deploy", "examples", "web", "tools", "fuzz")},
     "architecture": "tools",
     "browser": "web",
-    "compat": "app",
+    "compat": "compat",
     "portable": "deploy",
     "bench": "tools",
     ".ci": "tools",
@@ -24,20 +24,29 @@ class History:
     passed_at_s: float = 0  # Unix time; 0 if it has never passed here.
 
 
-def area_of(path: str) -> str:
-    """The group, or other area, of a file. Unknown files count as `common`, which everything uses."""
+def areas_of(path: str) -> set[str]:
+    """The source folders, or other areas, that a file belongs to. Unknown files count as `base`, which all use."""
     if path.endswith(".md"):
-        return "docs"
-    top, _, rest = path.partition("/")
-    name = rest.partition("/")[0] if top in ("src", "tests") else top
-    return name if name in GROUPS else AREAS.get(name, "common")
+        return {"docs"}
+    top, name, *below = [*path.split("/"), ""]
+    if top not in ("src", "tests"):
+        return {AREAS.get(top, "base")}
+    if name not in GROUPS:
+        return {AREAS.get(name, "base")}
+    # The peer tests of a suite are found by its paths, in relevance().
+    if top == "tests" and below[0] == "peers":
+        return set()
+    named = set(below[:1] if top == "src" else below[1:2]) & set(FOLDERS)
+    return named or {one for one, folder in FOLDERS.items() if folder.group == name}
 
 
 def relevance(suite: Suite, changed_paths: list[str]) -> int:
-    areas = {area_of(path) for path in changed_paths}
-    if areas & set(suite.covers):
+    areas = {area for path in changed_paths for area in areas_of(path)}
+    # Tests in a folder share its conftest.py and helpers.
+    own_tests = tuple(path.rpartition("/")[0] if ".py" in path else path for path in suite.arguments)
+    if areas & set(suite.covers) or (suite.runner == "pytest" and any(p.startswith(own_tests) for p in changed_paths)):
         return CHANGED
-    used = {other for area in suite.covers if area in GROUPS for other in GROUPS[area].uses}
+    used = {other for area in suite.covers if area in FOLDERS for other in used_by(area)}
     return AFFECTED if areas & used else UNAFFECTED
 
 

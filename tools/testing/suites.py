@@ -3,7 +3,7 @@
 import dataclasses
 from typing import Literal
 
-from .architecture import GROUPS, ROOT, cpp_test_kinds
+from .architecture import FOLDERS, GROUPS, ROOT, cpp_tested_folders
 
 
 @dataclasses.dataclass(frozen=True)
@@ -11,7 +11,7 @@ class Suite:
     name: str
     runner: Literal["pytest", "ctest", "command"]
     arguments: tuple[str, ...]
-    covers: tuple[str, ...] = ()  # Groups, or other top-level folders, whose changes it tests.
+    covers: tuple[str, ...] = ()  # The folders of src/GROUP, and the other top-level folders, that it tests.
     timeout_minutes: float = 20  # Without its build.
     preset: str = "release"
     targets: tuple[str, ...] = ("gantry",)  # Ninja targets to build first.
@@ -27,10 +27,7 @@ ALL_CPP = ("-L", "^(unit|input|integration)-")
 PROXY_FAULTS = tuple(f"tests/mesh/peers/proxy/test_proxy_{name}.py" for name in ("faults", "replaced"))
 
 PURE_FOLDERS = tuple(
-    folder
-    for name, group in GROUPS.items()
-    for folder in group.pure_folders
-    if (ROOT / "tests" / name / "unit" / folder).is_dir()
+    name for name, folder in FOLDERS.items() if folder.pure and (ROOT / "tests" / folder.group / "unit" / name).is_dir()
 )
 # One test of each product against its real peer.
 SMOKE_TESTS = (
@@ -76,13 +73,13 @@ def _cpp(name: str, kind: str, preset: str = "release", workers: int = 2) -> lis
             f"{name}-{group}",
             "ctest",
             ("-L", f"^{kind}-{group}/"),
-            (group,),
+            cpp_tested_folders(group, kind),
             preset=preset,
             targets=(f"{kind}-{group}",),
             workers=workers,
         )
         for group in GROUPS
-        if kind in cpp_test_kinds(group)
+        if cpp_tested_folders(group, kind)
     ]
 
 
@@ -90,8 +87,8 @@ LINT_TARGETS = ("gantry_messages", "gantry_rocketmq_v2", "gantry_version")  # Th
 LINT = Suite("lint", "command", ("tools/lint",), timeout_minutes=30, targets=LINT_TARGETS)
 CHECKS = [
     _python("tools", "architecture tools", "tools"),
-    _python("compat", "compat", "app embedded_broker failover"),
-    _python("docs", "docs", "docs app examples"),
+    _python("compat", "compat", "compat cli broker store controller raft"),
+    _python("docs", "docs", "docs cli examples"),
 ]
 
 # `make test`
@@ -108,22 +105,32 @@ QUICK = [
     *(Suite(f"smoke-{name}", "pytest", tests, alone=False) for name, tests in SMOKE_TESTS_APART.items()),
 ]
 
+PROXY = "proxy routing route_config settings authorization"
+CONTROLLER = "controller raft replication"
+SOURCES = "scaling triggers scrape source_cron source_prometheus source_rocketmq"
+SIMULATOR = "simulator timeseries policy_file"
+
 # Suites with real peers. They start in this order, so the longest come first.
 PEERS = [
-    _python("interop", "embedded_broker/peers", "embedded_broker app"),
-    _python("proxy", "mesh/peers/proxy", "mesh", *(f"--ignore={file}" for file in PROXY_FAULTS)),
-    _python("e2e", "autoscaling/peers/e2e", "autoscaling simulation deploy", minutes=30),
-    _python("kafka", "monitoring/peers/kafka", "monitoring autoscaling examples"),
-    _python("lag", "monitoring/peers/lag", "monitoring autoscaling"),
-    _python("pull-via-pop", "mesh/peers/pull_via_pop", "mesh"),
-    _python("grpc", "protocol/peers/grpc", "embedded_broker mesh"),
-    _python("xds", "mesh/peers/xds", "mesh"),
-    _python("exporter", "monitoring/peers/exporter", "monitoring"),
-    _python("chaos", "failover/peers/chaos", "failover"),
-    _python("deploy", "deploy", "deploy tools"),
-    _python("sources", "autoscaling/peers/sources", "autoscaling simulation"),
-    _python("faults-controller", "failover/peers/controller", "failover", alone=True),
-    Suite("faults-proxy", "pytest", PROXY_FAULTS, ("mesh",)),
+    _python("interop", "embedded_broker/peers", "broker store rocketmq remoting queueing sql92 cli bench"),
+    _python("proxy", "mesh/peers/proxy", PROXY, *(f"--ignore={file}" for file in PROXY_FAULTS)),
+    _python(
+        "e2e",
+        "autoscaling/peers/e2e",
+        "scaler metrics_api kube kube_api scaling triggers simulator init injection capture deploy",
+        minutes=30,
+    ),
+    _python("kafka", "monitoring/peers/kafka", "kafka source_kafka exporter init doctor up examples"),
+    _python("lag", "monitoring/peers/lag", "lag backlog source_rocketmq doctor"),
+    _python("pull-via-pop", "mesh/peers/pull_via_pop", "pull_via_pop proxy doctor"),
+    _python("grpc", "protocol/peers/grpc", "messaging messaging_server rpc broker proxy authorization"),
+    _python("xds", "mesh/peers/xds", "xds xds_client xds_server route_config routing proxy"),
+    _python("exporter", "monitoring/peers/exporter", "exporter lag backlog prometheus"),
+    _python("chaos", "failover/peers/chaos", CONTROLLER),
+    _python("deploy", "deploy", "injection yaml settings doctor deploy tools"),
+    _python("sources", "autoscaling/peers/sources", f"{SOURCES} {SIMULATOR} autoscaler workload up init doctor"),
+    _python("faults-controller", "failover/peers/controller", f"{CONTROLLER} doctor", alone=True),
+    Suite("faults-proxy", "pytest", PROXY_FAULTS, ("proxy", "routing")),
 ]
 
 # `make test-full`, after LINT
