@@ -17,7 +17,7 @@ metadata:
     app.kubernetes.io/component: scaler
     app.kubernetes.io/instance: gantry-scaler
     app.kubernetes.io/name: gantry-scaler
-    app.kubernetes.io/version: "0.3.0"
+    app.kubernetes.io/version: "0.4.0-dev"
 spec:
   podSelector:
     matchLabels:
@@ -60,7 +60,7 @@ metadata:
     app.kubernetes.io/component: scaler
     app.kubernetes.io/instance: gantry-scaler
     app.kubernetes.io/name: gantry-scaler
-    app.kubernetes.io/version: "0.3.0"
+    app.kubernetes.io/version: "0.4.0-dev"
 spec:
   maxUnavailable: 1
   selector:
@@ -78,7 +78,7 @@ metadata:
     app.kubernetes.io/component: scaler
     app.kubernetes.io/instance: gantry-scaler
     app.kubernetes.io/name: gantry-scaler
-    app.kubernetes.io/version: "0.3.0"
+    app.kubernetes.io/version: "0.4.0-dev"
 # the pods that need a token say so
 automountServiceAccountToken: false
 ---
@@ -91,7 +91,7 @@ metadata:
     app.kubernetes.io/component: scaler
     app.kubernetes.io/instance: gantry-scaler
     app.kubernetes.io/name: gantry-scaler
-    app.kubernetes.io/version: "0.3.0"
+    app.kubernetes.io/version: "0.4.0-dev"
 data:
   scaler.yaml: |
     metricsApi:
@@ -112,7 +112,7 @@ metadata:
     app.kubernetes.io/component: scaler
     app.kubernetes.io/instance: gantry-scaler
     app.kubernetes.io/name: gantry-scaler
-    app.kubernetes.io/version: "0.3.0"
+    app.kubernetes.io/version: "0.4.0-dev"
 rules:
   - apiGroups: [""]
     resources: [pods]
@@ -127,7 +127,7 @@ metadata:
     app.kubernetes.io/component: scaler
     app.kubernetes.io/instance: gantry-scaler
     app.kubernetes.io/name: gantry-scaler
-    app.kubernetes.io/version: "0.3.0"
+    app.kubernetes.io/version: "0.4.0-dev"
 rules:
   - apiGroups:
       - custom.metrics.k8s.io
@@ -143,7 +143,7 @@ metadata:
     app.kubernetes.io/component: scaler
     app.kubernetes.io/instance: gantry-scaler
     app.kubernetes.io/name: gantry-scaler
-    app.kubernetes.io/version: "0.3.0"
+    app.kubernetes.io/version: "0.4.0-dev"
 roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: ClusterRole
@@ -161,7 +161,7 @@ metadata:
     app.kubernetes.io/component: scaler
     app.kubernetes.io/instance: gantry-scaler
     app.kubernetes.io/name: gantry-scaler
-    app.kubernetes.io/version: "0.3.0"
+    app.kubernetes.io/version: "0.4.0-dev"
 roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: ClusterRole
@@ -181,7 +181,7 @@ metadata:
     app.kubernetes.io/component: scaler
     app.kubernetes.io/instance: gantry-scaler
     app.kubernetes.io/name: gantry-scaler
-    app.kubernetes.io/version: "0.3.0"
+    app.kubernetes.io/version: "0.4.0-dev"
 roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: Role
@@ -200,7 +200,7 @@ metadata:
     app.kubernetes.io/component: scaler
     app.kubernetes.io/instance: gantry-scaler
     app.kubernetes.io/name: gantry-scaler
-    app.kubernetes.io/version: "0.3.0"
+    app.kubernetes.io/version: "0.4.0-dev"
 spec:
   selector:
     app.kubernetes.io/name: gantry-scaler
@@ -227,7 +227,7 @@ metadata:
     app.kubernetes.io/component: scaler
     app.kubernetes.io/instance: gantry-scaler
     app.kubernetes.io/name: gantry-scaler
-    app.kubernetes.io/version: "0.3.0"
+    app.kubernetes.io/version: "0.4.0-dev"
 spec:
   replicas: 2
   selector:
@@ -246,7 +246,7 @@ spec:
         app.kubernetes.io/component: scaler
         app.kubernetes.io/instance: gantry-scaler
         app.kubernetes.io/name: gantry-scaler
-        app.kubernetes.io/version: "0.3.0"
+        app.kubernetes.io/version: "0.4.0-dev"
       annotations:
         # a changed configuration is a new pod
         gantry/config-sha256: 294f912b15a7b8c24f75d45e9e5aae87358ce8ae7ca652ad3b1162a41a3c5ec1
@@ -265,7 +265,7 @@ spec:
           type: RuntimeDefault
       containers:
         - name: scaler
-          image: "gantry:0.3.0"
+          image: "gantry:0.4.0-dev"
           imagePullPolicy: IfNotPresent
           args:
             - scaler
@@ -340,7 +340,7 @@ metadata:
     app.kubernetes.io/component: scaler
     app.kubernetes.io/instance: gantry-scaler
     app.kubernetes.io/name: gantry-scaler
-    app.kubernetes.io/version: "0.3.0"
+    app.kubernetes.io/version: "0.4.0-dev"
 spec:
   group: external.metrics.k8s.io
   version: v1beta1
@@ -360,7 +360,7 @@ metadata:
     app.kubernetes.io/component: scaler
     app.kubernetes.io/instance: gantry-scaler
     app.kubernetes.io/name: gantry-scaler
-    app.kubernetes.io/version: "0.3.0"
+    app.kubernetes.io/version: "0.4.0-dev"
 spec:
   group: custom.metrics.k8s.io
   version: v1beta2

@@ -18,7 +18,7 @@ metadata:
     app.kubernetes.io/component: proxy
     app.kubernetes.io/instance: gantry-proxy
     app.kubernetes.io/name: gantry-proxy
-    app.kubernetes.io/version: "0.3.0"
+    app.kubernetes.io/version: "0.4.0-dev"
 spec:
   podSelector:
     matchLabels:
@@ -57,7 +57,7 @@ metadata:
     app.kubernetes.io/component: proxy
     app.kubernetes.io/instance: gantry-proxy
     app.kubernetes.io/name: gantry-proxy
-    app.kubernetes.io/version: "0.3.0"
+    app.kubernetes.io/version: "0.4.0-dev"
 spec:
   maxUnavailable: 1
   selector:
@@ -75,7 +75,7 @@ metadata:
     app.kubernetes.io/component: proxy
     app.kubernetes.io/instance: gantry-proxy
     app.kubernetes.io/name: gantry-proxy
-    app.kubernetes.io/version: "0.3.0"
+    app.kubernetes.io/version: "0.4.0-dev"
 # a proxy asks nothing of the API server
 automountServiceAccountToken: false
 ---
@@ -88,7 +88,7 @@ metadata:
     app.kubernetes.io/component: proxy
     app.kubernetes.io/instance: gantry-proxy
     app.kubernetes.io/name: gantry-proxy
-    app.kubernetes.io/version: "0.3.0"
+    app.kubernetes.io/version: "0.4.0-dev"
 data:
   mesh.yaml: |
     clusters:
@@ -117,7 +117,7 @@ metadata:
     app.kubernetes.io/component: proxy
     app.kubernetes.io/instance: gantry-proxy
     app.kubernetes.io/name: gantry-proxy
-    app.kubernetes.io/version: "0.3.0"
+    app.kubernetes.io/version: "0.4.0-dev"
 spec:
   type: ClusterIP
   selector:
@@ -145,7 +145,7 @@ metadata:
     app.kubernetes.io/component: proxy
     app.kubernetes.io/instance: gantry-proxy
     app.kubernetes.io/name: gantry-proxy
-    app.kubernetes.io/version: "0.3.0"
+    app.kubernetes.io/version: "0.4.0-dev"
     gantry/service: admin
 spec:
   clusterIP: None
@@ -167,7 +167,7 @@ metadata:
     app.kubernetes.io/component: proxy
     app.kubernetes.io/instance: gantry-proxy
     app.kubernetes.io/name: gantry-proxy
-    app.kubernetes.io/version: "0.3.0"
+    app.kubernetes.io/version: "0.4.0-dev"
 spec:
   replicas: 2
   selector:
@@ -186,7 +186,7 @@ spec:
         app.kubernetes.io/component: proxy
         app.kubernetes.io/instance: gantry-proxy
         app.kubernetes.io/name: gantry-proxy
-        app.kubernetes.io/version: "0.3.0"
+        app.kubernetes.io/version: "0.4.0-dev"
     spec:
       serviceAccountName: gantry-proxy
       automountServiceAccountToken: false
@@ -210,7 +210,7 @@ spec:
           type: RuntimeDefault
       containers:
         - name: proxy
-          image: "gantry:0.3.0"
+          image: "gantry:0.4.0-dev"
           imagePullPolicy: IfNotPresent
           args:
             - proxy

@@ -18,7 +18,7 @@ metadata:
     app.kubernetes.io/component: exporter
     app.kubernetes.io/instance: gantry-scaler
     app.kubernetes.io/name: gantry-scaler
-    app.kubernetes.io/version: "0.3.0"
+    app.kubernetes.io/version: "0.4.0-dev"
 spec:
   podSelector:
     matchLabels:
@@ -52,7 +52,7 @@ metadata:
     app.kubernetes.io/component: scaler
     app.kubernetes.io/instance: gantry-scaler
     app.kubernetes.io/name: gantry-scaler
-    app.kubernetes.io/version: "0.3.0"
+    app.kubernetes.io/version: "0.4.0-dev"
 spec:
   podSelector:
     matchLabels:
@@ -101,7 +101,7 @@ metadata:
     app.kubernetes.io/component: scaler
     app.kubernetes.io/instance: gantry-scaler
     app.kubernetes.io/name: gantry-scaler
-    app.kubernetes.io/version: "0.3.0"
+    app.kubernetes.io/version: "0.4.0-dev"
 spec:
   maxUnavailable: 1
   selector:
@@ -119,7 +119,7 @@ metadata:
     app.kubernetes.io/component: scaler
     app.kubernetes.io/instance: gantry-scaler
     app.kubernetes.io/name: gantry-scaler
-    app.kubernetes.io/version: "0.3.0"
+    app.kubernetes.io/version: "0.4.0-dev"
 # the pods that need a token say so
 automountServiceAccountToken: false
 ---
@@ -132,7 +132,7 @@ metadata:
     app.kubernetes.io/component: scaler
     app.kubernetes.io/instance: gantry-scaler
     app.kubernetes.io/name: gantry-scaler
-    app.kubernetes.io/version: "0.3.0"
+    app.kubernetes.io/version: "0.4.0-dev"
 data:
   scaler.yaml: |
     credentials:
@@ -155,7 +155,7 @@ metadata:
     app.kubernetes.io/component: scaler
     app.kubernetes.io/instance: gantry-scaler
     app.kubernetes.io/name: gantry-scaler
-    app.kubernetes.io/version: "0.3.0"
+    app.kubernetes.io/version: "0.4.0-dev"
 rules:
   - apiGroups: [keda.sh]
     resources: [scaledobjects]
@@ -172,7 +172,7 @@ metadata:
     app.kubernetes.io/component: scaler
     app.kubernetes.io/instance: gantry-scaler
     app.kubernetes.io/name: gantry-scaler
-    app.kubernetes.io/version: "0.3.0"
+    app.kubernetes.io/version: "0.4.0-dev"
 roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: ClusterRole
@@ -191,7 +191,7 @@ metadata:
     app.kubernetes.io/component: exporter
     app.kubernetes.io/instance: gantry-scaler
     app.kubernetes.io/name: gantry-scaler
-    app.kubernetes.io/version: "0.3.0"
+    app.kubernetes.io/version: "0.4.0-dev"
 spec:
   selector:
     app.kubernetes.io/name: gantry-scaler
@@ -211,7 +211,7 @@ metadata:
     app.kubernetes.io/component: scaler
     app.kubernetes.io/instance: gantry-scaler
     app.kubernetes.io/name: gantry-scaler
-    app.kubernetes.io/version: "0.3.0"
+    app.kubernetes.io/version: "0.4.0-dev"
 spec:
   selector:
     app.kubernetes.io/name: gantry-scaler
@@ -238,7 +238,7 @@ metadata:
     app.kubernetes.io/component: scaler
     app.kubernetes.io/instance: gantry-scaler
     app.kubernetes.io/name: gantry-scaler
-    app.kubernetes.io/version: "0.3.0"
+    app.kubernetes.io/version: "0.4.0-dev"
 spec:
   replicas: 2
   selector:
@@ -257,7 +257,7 @@ spec:
         app.kubernetes.io/component: scaler
         app.kubernetes.io/instance: gantry-scaler
         app.kubernetes.io/name: gantry-scaler
-        app.kubernetes.io/version: "0.3.0"
+        app.kubernetes.io/version: "0.4.0-dev"
       annotations:
         # a changed configuration is a new pod
         gantry/config-sha256: dec5b5dfc4e3933152f8283a53e4f5638e2867ab3224be1963124a36af14eb9f
@@ -276,7 +276,7 @@ spec:
           type: RuntimeDefault
       containers:
         - name: scaler
-          image: "gantry:0.3.0"
+          image: "gantry:0.4.0-dev"
           imagePullPolicy: IfNotPresent
           args:
             - scaler
@@ -366,7 +366,7 @@ metadata:
     app.kubernetes.io/component: exporter
     app.kubernetes.io/instance: gantry-scaler
     app.kubernetes.io/name: gantry-scaler
-    app.kubernetes.io/version: "0.3.0"
+    app.kubernetes.io/version: "0.4.0-dev"
 spec:
   replicas: 1
   selector:
@@ -380,7 +380,7 @@ spec:
         app.kubernetes.io/component: exporter
         app.kubernetes.io/instance: gantry-scaler
         app.kubernetes.io/name: gantry-scaler
-        app.kubernetes.io/version: "0.3.0"
+        app.kubernetes.io/version: "0.4.0-dev"
     spec:
       serviceAccountName: gantry-scaler
       automountServiceAccountToken: false
@@ -395,7 +395,7 @@ spec:
           type: RuntimeDefault
       containers:
         - name: exporter
-          image: "gantry:0.3.0"
+          image: "gantry:0.4.0-dev"
           imagePullPolicy: IfNotPresent
           args:
             - exporter

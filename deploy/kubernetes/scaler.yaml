@@ -17,7 +17,7 @@ metadata:
     app.kubernetes.io/component: scaler
     app.kubernetes.io/instance: gantry-scaler
     app.kubernetes.io/name: gantry-scaler
-    app.kubernetes.io/version: "0.3.0"
+    app.kubernetes.io/version: "0.4.0-dev"
 spec:
   podSelector:
     matchLabels:
@@ -62,7 +62,7 @@ metadata:
     app.kubernetes.io/component: scaler
     app.kubernetes.io/instance: gantry-scaler
     app.kubernetes.io/name: gantry-scaler
-    app.kubernetes.io/version: "0.3.0"
+    app.kubernetes.io/version: "0.4.0-dev"
 spec:
   maxUnavailable: 1
   selector:
@@ -80,7 +80,7 @@ metadata:
     app.kubernetes.io/component: scaler
     app.kubernetes.io/instance: gantry-scaler
     app.kubernetes.io/name: gantry-scaler
-    app.kubernetes.io/version: "0.3.0"
+    app.kubernetes.io/version: "0.4.0-dev"
 # the pods that need a token say so
 automountServiceAccountToken: false
 ---
@@ -93,7 +93,7 @@ metadata:
     app.kubernetes.io/component: scaler
     app.kubernetes.io/instance: gantry-scaler
     app.kubernetes.io/name: gantry-scaler
-    app.kubernetes.io/version: "0.3.0"
+    app.kubernetes.io/version: "0.4.0-dev"
 data:
   scaler.yaml: |
     {}
@@ -107,7 +107,7 @@ metadata:
     app.kubernetes.io/component: scaler
     app.kubernetes.io/instance: gantry-scaler
     app.kubernetes.io/name: gantry-scaler
-    app.kubernetes.io/version: "0.3.0"
+    app.kubernetes.io/version: "0.4.0-dev"
 rules:
   - apiGroups: [keda.sh]
     resources: [scaledobjects]
@@ -124,7 +124,7 @@ metadata:
     app.kubernetes.io/component: scaler
     app.kubernetes.io/instance: gantry-scaler
     app.kubernetes.io/name: gantry-scaler
-    app.kubernetes.io/version: "0.3.0"
+    app.kubernetes.io/version: "0.4.0-dev"
 roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: ClusterRole
@@ -143,7 +143,7 @@ metadata:
     app.kubernetes.io/component: scaler
     app.kubernetes.io/instance: gantry-scaler
     app.kubernetes.io/name: gantry-scaler
-    app.kubernetes.io/version: "0.3.0"
+    app.kubernetes.io/version: "0.4.0-dev"
 spec:
   selector:
     app.kubernetes.io/name: gantry-scaler
@@ -170,7 +170,7 @@ metadata:
     app.kubernetes.io/component: scaler
     app.kubernetes.io/instance: gantry-scaler
     app.kubernetes.io/name: gantry-scaler
-    app.kubernetes.io/version: "0.3.0"
+    app.kubernetes.io/version: "0.4.0-dev"
 spec:
   replicas: 2
   selector:
@@ -189,7 +189,7 @@ spec:
         app.kubernetes.io/component: scaler
         app.kubernetes.io/instance: gantry-scaler
         app.kubernetes.io/name: gantry-scaler
-        app.kubernetes.io/version: "0.3.0"
+        app.kubernetes.io/version: "0.4.0-dev"
       annotations:
         # a changed configuration is a new pod
         gantry/config-sha256: 44136fa355b3678a1146ad16f7e8649e94fb4fc21fe77e8310c060f61caaff8a
@@ -208,7 +208,7 @@ spec:
           type: RuntimeDefault
       containers:
         - name: scaler
-          image: "gantry:0.3.0"
+          image: "gantry:0.4.0-dev"
           imagePullPolicy: IfNotPresent
           args:
             - scaler

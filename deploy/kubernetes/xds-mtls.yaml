@@ -17,7 +17,7 @@ metadata:
     app.kubernetes.io/component: xds
     app.kubernetes.io/instance: gantry-xds
     app.kubernetes.io/name: gantry-xds
-    app.kubernetes.io/version: "0.3.0"
+    app.kubernetes.io/version: "0.4.0-dev"
 spec:
   podSelector:
     matchLabels:
@@ -51,7 +51,7 @@ metadata:
     app.kubernetes.io/component: xds
     app.kubernetes.io/instance: gantry-xds
     app.kubernetes.io/name: gantry-xds
-    app.kubernetes.io/version: "0.3.0"
+    app.kubernetes.io/version: "0.4.0-dev"
 spec:
   maxUnavailable: 1
   selector:
@@ -69,7 +69,7 @@ metadata:
     app.kubernetes.io/component: xds
     app.kubernetes.io/instance: gantry-xds
     app.kubernetes.io/name: gantry-xds
-    app.kubernetes.io/version: "0.3.0"
+    app.kubernetes.io/version: "0.4.0-dev"
 automountServiceAccountToken: false
 ---
 apiVersion: v1
@@ -81,7 +81,7 @@ metadata:
     app.kubernetes.io/component: xds
     app.kubernetes.io/instance: gantry-xds
     app.kubernetes.io/name: gantry-xds
-    app.kubernetes.io/version: "0.3.0"
+    app.kubernetes.io/version: "0.4.0-dev"
 data:
   mesh.yaml: |
     clusters:
@@ -107,7 +107,7 @@ metadata:
     app.kubernetes.io/component: xds
     app.kubernetes.io/instance: gantry-xds
     app.kubernetes.io/name: gantry-xds
-    app.kubernetes.io/version: "0.3.0"
+    app.kubernetes.io/version: "0.4.0-dev"
 spec:
   selector:
     app.kubernetes.io/name: gantry-xds
@@ -131,7 +131,7 @@ metadata:
     app.kubernetes.io/component: xds
     app.kubernetes.io/instance: gantry-xds
     app.kubernetes.io/name: gantry-xds
-    app.kubernetes.io/version: "0.3.0"
+    app.kubernetes.io/version: "0.4.0-dev"
 spec:
   replicas: 2
   selector:
@@ -150,7 +150,7 @@ spec:
         app.kubernetes.io/component: xds
         app.kubernetes.io/instance: gantry-xds
         app.kubernetes.io/name: gantry-xds
-        app.kubernetes.io/version: "0.3.0"
+        app.kubernetes.io/version: "0.4.0-dev"
     spec:
       serviceAccountName: gantry-xds
       automountServiceAccountToken: false
@@ -174,7 +174,7 @@ spec:
           type: RuntimeDefault
       containers:
         - name: xds
-          image: "gantry:0.3.0"
+          image: "gantry:0.4.0-dev"
           imagePullPolicy: IfNotPresent
           args:
             - xds
