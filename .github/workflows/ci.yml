@@ -88,3 +88,38 @@ jobs:
         env:
           GH_TOKEN: ${{ github.token }}
         run: tools/publish "$GITHUB_REF_NAME" "$GITHUB_REPOSITORY" build/release-amd64 build/release-arm64
+
+  # The manual of the latest release, on GitHub Pages. It is built apart, so that its packages cannot deploy.
+  build-site:
+    if: github.ref_type == 'tag' && !contains(github.ref_name, '-')
+    runs-on: ubuntu-24.04
+    timeout-minutes: 20
+    permissions:
+      contents: read
+      pages: read
+    steps:
+      - uses: actions/checkout@v4
+        with:
+          persist-credentials: false
+      - uses: actions/configure-pages@v5
+        id: pages
+      - run: make docs
+        env:
+          SITE_URL: ${{ steps.pages.outputs.base_url }}
+      - uses: actions/upload-pages-artifact@v3
+        with:
+          path: build/site
+
+  publish-site:
+    needs: [publish, build-site]
+    runs-on: ubuntu-24.04
+    timeout-minutes: 20
+    permissions:
+      pages: write
+      id-token: write
+    environment:
+      name: github-pages
+      url: ${{ steps.deployment.outputs.page_url }}
+    steps:
+      - uses: actions/deploy-pages@v4
+        id: deployment
