@@ -8,7 +8,7 @@ PREFIX ?= /usr/local
 PRESETS := release debug asan asan-ubsan tsan
 
 .PHONY: help run run-kafka run-mesh test test-changed test-full test-unit e2e check-all build $(PRESETS) portable bench fuzz chaos sim coverage format \
-        run-pop lint dist image deb artifacts install setup clean
+        run-pop lint docs dist image deb artifacts install setup clean
 
 help:  ## this list
 	@sed -nE 's/^([a-z][a-z0-9 -]*):.*## (.*)/  make \1\t\2/p' $(MAKEFILE_LIST) | expand -t 20
@@ -98,6 +98,9 @@ format:  ## format new C++ and Python files in place
 lint:  ## lint and type-check new files
 	@tools/setup test
 	@tools/test --only lint
+
+docs:  ## the manual as a site with search: build/site
+	@tools/docs
 
 dist: portable  ## the release for glibc 2.28 or newer: build/dist/gantry-VERSION-linux-x86_64.tar.gz
 	@tools/conda-env tools/dist
