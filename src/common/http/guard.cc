@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <boost/asio/ip/address.hpp>
 
+#include "net/endpoint.h"
+
 namespace gantry::http {
 
 bool is_loopback_host(std::string_view text) {
@@ -27,7 +29,7 @@ bool is_loopback_host(std::string_view text) {
   if (host == "localhost" || host.ends_with(".localhost")) return true;
   boost::system::error_code error;
   const auto address = boost::asio::ip::make_address(host, error);
-  return !error && address.is_loopback();
+  return !error && net::unmapped({address, 0}).address().is_loopback();
 }
 
 Result<void> check_local(const Request& request) {

@@ -2,9 +2,11 @@
 
 #include <spdlog/spdlog.h>
 
+#include <algorithm>
 #include <boost/asio/ip/v6_only.hpp>
 
 #include "net/endpoint.h"
+#include "net/resolver.h"
 #include "net/socket_options.h"
 
 namespace gantry::net {
@@ -17,21 +19,19 @@ namespace {
 
 constexpr auto kPauseWithoutDescriptors = std::chrono::milliseconds(200);
 
-Result<tcp::endpoint> resolve_here(asio::io_context& io, const std::string& host, std::uint16_t port) {
+Result<tcp::endpoint> resolve_here(const std::string& host, std::uint16_t port) {
+  if (host.empty()) return tcp::endpoint(tcp::v6(), port);
   error_code error;
   const auto address = asio::ip::make_address(host, error);
-  if (!error) return tcp::endpoint(address, port);
-  tcp::resolver resolver(io);
-  const auto found = resolver.resolve(host, std::to_string(port), tcp::resolver::passive, error);
-  if (error || found.empty()) {
+  if (!error) return unmapped({address, port});
+  const auto found = resolve_blocking(host);
+  if (!found) {
     return fail(Errc::invalid_argument,
                 "cannot listen on {}: the host is not known ({}); use an address of this machine",
-                to_string(Endpoint{host, port}), error.message());
+                to_string(Endpoint{host, port}), found.error().message);
   }
-  for (const auto& entry : found) {
-    if (entry.endpoint().address().is_v4()) return entry.endpoint();
-  }
-  return found.begin()->endpoint();
+  const auto v4 = std::ranges::find_if(*found, &asio::ip::address::is_v4);
+  return tcp::endpoint(v4 == found->end() ? found->front() : *v4, port);
 }
 
 Error listen_error(const Endpoint& at, const error_code& error) {
@@ -55,13 +55,18 @@ Error listen_error(const Endpoint& at, const error_code& error) {
 }  // namespace
 
 Result<std::shared_ptr<Acceptor>> Acceptor::listen(asio::io_context& io, const std::string& host, std::uint16_t port) {
-  auto at = resolve_here(io, host, port);
+  auto at = resolve_here(host, port);
   if (!at) return std::unexpected(at.error());
 
   auto self = std::make_shared<Acceptor>(io);
   tcp::acceptor& acceptor = self->acceptor_;
   error_code error;
   acceptor.open(at->protocol(), error);
+  if (error && at->address() == asio::ip::address_v6::any()) {
+    // The kernel has no IPv6, or a sandbox forbids it. All addresses are then the IPv4 ones.
+    *at = tcp::endpoint(tcp::v4(), port);
+    acceptor.open(at->protocol(), error);
+  }
   if (!error) acceptor.set_option(tcp::acceptor::reuse_address(true), error);
   if (!error && at->address().is_v6()) acceptor.set_option(asio::ip::v6_only(false), error);
   if (!error) acceptor.bind(*at, error);

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <boost/asio/post.hpp>
 
+#include "net/resolver.h"
 #include "net/socket_options.h"
 
 namespace gantry::net {
@@ -24,7 +25,7 @@ bool is_own_shortage(const error_code& error) {
 }  // namespace
 
 Connector::Connector(asio::io_context& io, Endpoint to, Connected done)
-    : resolver_(io), socket_(io), timer_(io), to_(std::move(to)), done_(std::move(done)) {}
+    : socket_(io), timer_(io), to_(std::move(to)), done_(std::move(done)) {}
 
 std::shared_ptr<Connector> Connector::start(asio::io_context& io, Endpoint to, std::chrono::milliseconds timeout,
                                             Connected done) {
@@ -39,43 +40,43 @@ std::shared_ptr<Connector> Connector::start(asio::io_context& io, Endpoint to, s
 
 void Connector::cancel() {
   done_ = nullptr;
-  resolver_.cancel();
+  if (lookup_) lookup_->cancel();
   error_code ignored;
   socket_.close(ignored);
   timer_.cancel();
 }
 
 void Connector::resolve() {
-  error_code error;
-  const auto address = asio::ip::make_address(to_.host, error);
-  if (!error) {
-    addresses_.emplace_back(address, to_.port);
+  error_code is_name;
+  const auto literal = asio::ip::make_address(to_.host, is_name);
+  if (!is_name) {
+    addresses_.emplace_back(literal, to_.port);
     return try_next();
   }
-  arm();
-  resolver_.async_resolve(to_.host, std::to_string(to_.port), tcp::resolver::numeric_service,
-                          [self = shared_from_this()](error_code error, const tcp::resolver::results_type& found) {
-                            if (!self->done_) return;
-                            if (error) self->last_error_ = "the name cannot be resolved: " + error.message();
-                            for (const auto& entry : found) {
-                              if (self->addresses_.size() < kAddressesMax) self->addresses_.push_back(entry.endpoint());
-                            }
-                            self->try_next();
-                          });
+  lookup_ = Lookup::start(socket_.get_executor(), to_.host, timeout_);
+  lookup_->async_wait([self = shared_from_this()](error_code) {
+    const auto found = std::exchange(self->lookup_, nullptr)->result();
+    if (!self->done_) return;
+    if (found) {
+      for (const auto& address : *found) {
+        if (self->addresses_.size() < kAddressesMax) self->addresses_.emplace_back(address, self->to_.port);
+      }
+    } else {
+      self->last_error_ = found.error().message;
+      self->own_shortage_ = found.error().code == Errc::resource_exhausted;
+    }
+    self->try_next();
+  });
 }
 
 // Each address gets an equal share of what is left, so that one that swallows packets does not starve the others.
 void Connector::arm() {
   const auto left = deadline_ - std::chrono::steady_clock::now();
   const std::size_t to_try = std::max<std::size_t>(1, addresses_.size() - next_ + 1);
-  timer_.expires_after(addresses_.empty() ? left : left / static_cast<int>(to_try));
+  timer_.expires_after(left / static_cast<int>(to_try));
   timer_.async_wait([self = shared_from_this()](error_code error) {
     if (error || !self->done_) return;
     self->last_error_ = fmt::format("no answer within {} ms", self->timeout_.count());
-    if (self->addresses_.empty()) {
-      self->resolver_.cancel();
-      return self->try_next();
-    }
     error_code ignored;
     self->socket_.close(ignored);  // the attempt ends with operation_aborted and goes on to the next address
   });

@@ -15,6 +15,8 @@
 
 namespace gantry::net {
 
+class Lookup;
+
 class Connector : public std::enable_shared_from_this<Connector> {
  public:
   // The socket is non-blocking, with the options of net/socket_options.h. Errors, with host and reason: unavailable, or
@@ -34,7 +36,7 @@ class Connector : public std::enable_shared_from_this<Connector> {
   void arm();
   void finish(Result<boost::asio::ip::tcp::socket> result);
 
-  boost::asio::ip::tcp::resolver resolver_;
+  std::shared_ptr<Lookup> lookup_;  // while the name is being resolved
   boost::asio::ip::tcp::socket socket_;
   boost::asio::steady_timer timer_;
   std::chrono::steady_clock::time_point deadline_;

@@ -11,7 +11,7 @@ namespace gantry::net {
 namespace {
 
 constexpr std::size_t kHostBytesMax = 253;  // RFC 1035
-constexpr std::string_view kAllAddresses = "0.0.0.0";
+constexpr std::string_view kAllAddresses = "::";  // Includes IPv4, also on a host without IPv6.
 
 bool host_has_only_sane_characters(std::string_view host) {
   return std::ranges::none_of(host, [](unsigned char c) { return c <= ' ' || c == 0x7f || c == '/' || c == '@'; });
@@ -33,14 +33,16 @@ Result<Endpoint> parse(std::string_view whole, Use use) {
     return unreadable(use, whole, "leave out what stands before the host");
   std::string_view host;
   std::string_view port_text;
+  std::string mapped_v4;
   if (text.starts_with('[')) {
     const std::size_t end = text.find("]:");
     if (end == std::string_view::npos) return unreadable(use, whole, "no \"]:port\" after \"[\"");
     host = text.substr(1, end - 1);
     port_text = text.substr(end + 2);
     boost::system::error_code error;
-    boost::asio::ip::make_address_v6(std::string(host), error);
+    const auto address = boost::asio::ip::make_address_v6(std::string(host), error);
     if (error) return unreadable(use, whole, "what stands in brackets is no IPv6 address");
+    if (address.is_v4_mapped()) host = mapped_v4 = unmapped({address, 0}).address().to_string();
   } else {
     const std::size_t colon = text.rfind(':');
     if (colon == std::string_view::npos) return unreadable(use, whole, "the port is missing");

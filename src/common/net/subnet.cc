@@ -27,7 +27,12 @@ Result<std::vector<Subnet>> parse_subnets(std::span<const std::string> texts) {
     const bool bits_ok = slash == std::string::npos || parse_number(std::string_view(text).substr(slash + 1), bits);
     if (error || !bits_ok || bits > bits_max)
       return fail(Errc::invalid_argument, "expected an IP address or a range such as 10.0.0.0/8, got \"{}\"", text);
-    subnets.push_back({address, bits});
+    constexpr unsigned kMappedPrefixBits = 96;
+    if (address.is_v6() && address.to_v6().is_v4_mapped() && bits >= kMappedPrefixBits) {
+      subnets.push_back({unmapped({address, 0}).address(), bits - kMappedPrefixBits});
+    } else {
+      subnets.push_back({address, bits});
+    }
   }
   return subnets;
 }

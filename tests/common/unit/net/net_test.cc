@@ -70,7 +70,7 @@ TEST(Endpoint, GivenTextWhenParsedThenItIsReadOrRefusedWithTheReason) {
 }
 
 TEST(Endpoint, GivenWhereToListenThenTheHostMayBeLeftOutForAllAddresses) {
-  EXPECT_EQ(parse_listen_endpoint(":8088").value(), (Endpoint{"0.0.0.0", 8088}));
+  EXPECT_EQ(parse_listen_endpoint(":8088").value(), (Endpoint{"::", 8088}));
   EXPECT_EQ(parse_listen_endpoint("127.0.0.1:0").value(), (Endpoint{"127.0.0.1", 0}));
   EXPECT_FALSE(parse_endpoint(":8088")) << "nobody can connect to that";
   for (const char* text : {"8088", ":", ":x", ":65536", "http://a:1"}) {
