@@ -8,9 +8,13 @@
 #include <boost/beast/core/tcp_stream.hpp>
 #include <boost/beast/http.hpp>
 
+#include "base/redaction.h"
 #include "http/persistent_client.h"
+#include "http/request_secrets.h"
 #include "http/stream.h"
+#include "http/url.h"
 #include "net/endpoint.h"
+#include "net/resolver.h"
 #include "net/socket_options.h"
 
 namespace gantry::http {
@@ -22,35 +26,7 @@ using boost::system::error_code;
 
 namespace {
 
-struct Url {
-  net::Endpoint at;
-  bool secure = false;
-  std::string host_header;
-  std::string target;
-};
-
-Result<Url> parse_url(std::string_view text) {
-  constexpr std::string_view kPlain = "http://", kSecure = "https://";
-  Url url;
-  url.secure = text.starts_with(kSecure);
-  if (!url.secure && !text.starts_with(kPlain)) {
-    return fail(Errc::invalid_argument, "expected a URL that begins with http:// or https://, got \"{}\"", text);
-  }
-  std::string_view rest = text.substr((url.secure ? kSecure : kPlain).size());
-  const std::size_t slash = std::min(rest.find_first_of("/?"), rest.size());
-  std::string authority(rest.substr(0, slash));
-  url.host_header = authority;
-  url.target = std::string(rest.substr(slash));
-  if (!url.target.starts_with('/')) url.target.insert(0, "/");
-  const std::size_t bracket = authority.find(']');
-  if (authority.find(':', bracket == std::string::npos ? 0 : bracket) == std::string::npos) {
-    authority += url.secure ? ":443" : ":80";
-  }
-  auto at = net::parse_endpoint(authority);
-  if (!at) return std::unexpected(in_context("URL " + std::string(text), at.error()));
-  url.at = std::move(*at);
-  return url;
-}
+constexpr std::size_t kErrorBodyBytesMax = 256 * 1024;  // The rest is dropped, which bounds the cost of redaction.
 
 Error failed(const Url& url, std::string_view what, const error_code& error) {
   const std::string where = net::to_string(url.at);
@@ -71,17 +47,25 @@ std::string in_lower_case(std::string_view name) {
 
 // What can be given up from outside while a coroutine waits for it.
 struct Wire {
-  explicit Wire(const asio::any_io_executor& executor) : resolver(executor) {}
-  asio::ip::tcp::resolver resolver;
+  explicit Wire(const asio::any_io_executor& executor) : executor(executor) {}
+  asio::any_io_executor executor;
+  std::shared_ptr<net::Lookup> lookup;  // while the name is being resolved
   std::unique_ptr<Stream> stream;
   Url url;
+  GetOptions options;  // of the current request
   bool closed = false;
   bool keep_alive = false;  // requested, and after a response also granted
 
   void close() {
     closed = true;
-    resolver.cancel();
+    if (lookup) lookup->cancel();
     if (stream) stream->close();
+  }
+
+  // Gateways quote the request in their errors, and callers quote those in logs and dashboards.
+  std::string without_secrets(std::string error_body) const {
+    const auto secrets = request_secrets(url.target, options);
+    return secrets.empty() ? std::move(error_body) : redact(error_body, secrets);
   }
 };
 
@@ -94,18 +78,14 @@ asio::awaitable<Result<void>> open_wire(std::shared_ptr<Wire> wire, GetOptions& 
     options.tls = std::move(*context);
   }
   error_code error;
-  asio::ip::tcp::resolver::results_type addresses;
-  const auto literal = asio::ip::make_address(url.at.host, error);
-  if (!error) {
-    addresses =
-        asio::ip::tcp::resolver::results_type::create(asio::ip::tcp::endpoint(literal, url.at.port), url.at.host, "");
-  } else {
-    addresses = co_await wire->resolver.async_resolve(url.at.host, std::to_string(url.at.port),
-                                                      asio::redirect_error(asio::use_awaitable, error));
-    if (error) co_return std::unexpected(failed(url, "resolve", error));
-  }
+  wire->lookup = net::Lookup::start(wire->executor, url.at.host, options.timeout);
+  co_await wire->lookup->async_wait(asio::redirect_error(asio::use_awaitable, error));
+  const auto found = std::exchange(wire->lookup, nullptr)->result();
   if (wire->closed) co_return fail(Errc::cancelled, "the request to {} was given up", net::to_string(url.at));
-  wire->stream = std::make_unique<Stream>(asio::ip::tcp::socket(wire->resolver.get_executor()),
+  if (!found) co_return std::unexpected(found.error());
+  std::vector<asio::ip::tcp::endpoint> addresses;
+  for (const auto& address : *found) addresses.emplace_back(address, url.at.port);
+  wire->stream = std::make_unique<Stream>(asio::ip::tcp::socket(wire->executor),
                                           url.secure ? options.tls : nullptr);
   Stream& stream = *wire->stream;
   stream.tcp().expires_at(deadline);
@@ -119,8 +99,9 @@ asio::awaitable<Result<void>> open_wire(std::shared_ptr<Wire> wire, GetOptions& 
 }
 
 // Connects if necessary and sends the request, all before the deadline, which stays set on the stream.
-asio::awaitable<Result<void>> ask(std::shared_ptr<Wire> wire, std::string url_text, GetOptions options,
+asio::awaitable<Result<void>> ask(std::shared_ptr<Wire> wire, std::string url_text,
                                   std::chrono::steady_clock::time_point deadline) {
+  GetOptions& options = wire->options;
   auto parsed = parse_url(url_text);
   if (!parsed) co_return std::unexpected(parsed.error());
   wire->url = std::move(*parsed);
@@ -149,7 +130,8 @@ asio::awaitable<Result<void>> ask(std::shared_ptr<Wire> wire, std::string url_te
 asio::awaitable<Result<GetResult>> round_trip(std::shared_ptr<Wire> wire, std::string url_text, GetOptions options) {
   const std::size_t body_bytes_max = options.body_bytes_max;
   const auto deadline = std::chrono::steady_clock::now() + options.timeout;
-  auto asked = co_await ask(wire, std::move(url_text), std::move(options), deadline);
+  wire->options = std::move(options);
+  auto asked = co_await ask(wire, std::move(url_text), deadline);
   if (!asked) co_return std::unexpected(asked.error());
 
   error_code error;
@@ -166,6 +148,10 @@ asio::awaitable<Result<GetResult>> round_trip(std::shared_ptr<Wire> wire, std::s
   for (const auto& field : response)
     result.headers.emplace(in_lower_case(field.name_string()), std::string(field.value()));
   result.body = std::move(response.body());
+  if (result.status / 100 != 2) {
+    result.body.resize(std::min(result.body.size(), kErrorBodyBytesMax));
+    result.body = wire->without_secrets(std::move(result.body));
+  }
   co_return result;
 }
 
@@ -227,7 +213,8 @@ asio::awaitable<Result<int>> LineStream::open(std::string url, LineOptions optio
   auto parts = parts_ = std::make_shared<Parts>(co_await asio::this_coro::executor);
   parts->options = options;
   const auto deadline = std::chrono::steady_clock::now() + options.request.timeout;
-  auto asked = co_await ask(parts->wire, std::move(url), std::move(options.request), deadline);
+  parts->wire->options = std::move(options.request);
+  auto asked = co_await ask(parts->wire, std::move(url), deadline);
   if (!asked) co_return std::unexpected(asked.error());
   error_code error;
   parts->parser.body_limit(boost::none);
@@ -278,7 +265,8 @@ asio::awaitable<std::string> LineStream::rest() {
     }
     text += **line + "\n";
   }
-  co_return text;
+  text.resize(std::min(text.size(), kErrorBodyBytesMax));
+  co_return parts_->wire->without_secrets(std::move(text));
 }
 
 }  // namespace gantry::http
