@@ -22,6 +22,7 @@ namespace {
 constexpr unsigned kUnsentMax = 512 * 1024;
 // Whoever refuses us closes the connection sooner; before, it is no connection that one would tell of.
 constexpr std::chrono::seconds kProven{1};
+constexpr std::chrono::seconds kNameCheckInterval{5};
 
 void prepare(Link::Tcp::socket& socket, std::chrono::milliseconds unacknowledged_max) {
   const auto ms = static_cast<unsigned>(unacknowledged_max.count());
@@ -73,6 +74,7 @@ void Link::close() {
   state_ = State::closed;
   owner_ = nullptr;
   if (connector_) connector_->cancel();
+  lookup_.reset();
   retry_.cancel();
   error_code ignored;
   socket_.close(ignored);
@@ -131,7 +133,29 @@ void Link::greet() {
   greeted_at_ = std::chrono::steady_clock::now();
   unsent_.insert(0, encode_hello({owner_->config_.self, peer_, owner_->config_.reads, owner_->config_.group}));
   watch();
+  watch_name();
   write_soon();
+}
+
+// The kernel of a hung peer keeps acknowledging our bytes, so only DNS shows that the peer has been replaced.
+void Link::watch_name() {
+  error_code is_name;
+  asio::ip::make_address(endpoint_.host, is_name);
+  if (!is_name) return;
+  retry_.expires_after(kNameCheckInterval);
+  retry_.async_wait(of_this_connection(State::open, [](Link& link, error_code) { link.check_name(); }));
+}
+
+void Link::check_name() {
+  lookup_ = net::Lookup::start(socket_.get_executor(), endpoint_.host, kNameCheckInterval);
+  lookup_->async_wait(of_this_connection(State::open, [](Link& link, error_code) {
+    const auto addresses = link.lookup_->result();
+    error_code error;
+    const auto connected = link.socket_.remote_endpoint(error).address();
+    if (!error && addresses && std::ranges::find(*addresses, connected) == addresses->end())
+      return link.lost(fmt::format("its name has moved from {}", connected.to_string()));
+    link.watch_name();
+  }));
 }
 
 void Link::watch() {

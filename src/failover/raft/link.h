@@ -10,6 +10,7 @@
 #include <string>
 
 #include "net/connector.h"
+#include "net/resolver.h"
 #include "raft/transport.h"
 
 namespace gantry::raft {
@@ -39,6 +40,8 @@ class Link : public std::enable_shared_from_this<Link> {
   void handshake();
   void greet();
   void watch();
+  void watch_name();
+  void check_name();
   void write_soon();
   void write();
   void written();
@@ -60,9 +63,10 @@ class Link : public std::enable_shared_from_this<Link> {
   bool refused_ = false;
   std::chrono::steady_clock::time_point greeted_at_;
   std::shared_ptr<net::Connector> connector_;
+  std::shared_ptr<net::Lookup> lookup_;
   Tcp::socket socket_;
   std::shared_ptr<Tls> tls_;  // shared with the operations on it, which end later than it is dropped
-  boost::asio::steady_timer retry_;
+  boost::asio::steady_timer retry_;  // while the connection is open: until the next check_name()
   std::string unsent_;
   std::string writing_;
   struct Large {
