@@ -5,12 +5,14 @@
 #include "cli/commands/declarations.h"
 #include "cli/examples.h"
 #include "cli/help_text.h"
+#include "cli/log_sink.h"
 
 namespace gantry::cli {
 
+constexpr const char* kServers = "Servers";
+constexpr const char* kTools = "Tools";
+
 std::span<const Command> commands() {
-  static constexpr const char* kServers = "Servers";
-  static constexpr const char* kTools = "Tools";
   static constexpr std::array kCommands = {
       Command{"up", kServers, "run Kubernetes manifests locally, with autoscaling and a dashboard", &declare_up},
       Command{"scaler", kServers, "serve consumer lag to KEDA and the Horizontal Pod Autoscaler", &declare_scaler},
@@ -51,6 +53,7 @@ void declare_all(CLI::App& root, Invocation& invocation) {
   for (const Command& command : commands()) {
     CLI::App& subcommand = *root.add_subcommand(command.name, command.summary);
     command.declare(subcommand, invocation);
+    if (std::string_view(command.group) == kServers) add_log_options(subcommand);
     subcommand.group(command.group);  // Set last, or the command's own subcommands would inherit it.
   }
   add_examples(root);

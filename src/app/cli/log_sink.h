@@ -1,9 +1,14 @@
 // The log of every role.
 #pragma once
 
+#include <CLI/App.hpp>
+
 namespace gantry::cli {
 
 // Sends the process's log to standard error. Each entry stays on one line, whatever clients have put into it.
 void start_log();
+
+// Adds --log-level and --log-format to a role. They take effect while the command line is parsed.
+void add_log_options(CLI::App& command);
 
 }  // namespace gantry::cli

@@ -11,6 +11,7 @@
 #include "base/escape.h"
 #include "base/json_text.h"
 #include "base/letter_case.h"
+#include "net/fatal_error.h"
 
 namespace gantry::cli {
 namespace {
@@ -142,9 +143,7 @@ void print(std::string_view text) {
   std::fflush(stdout);
 }
 
-void print_error(std::string_view text) {
-  std::fprintf(stderr, "gantry: %s\n", escape_text(text).c_str());
-}
+void print_error(std::string_view text) { net::print_fatal_error("gantry", text); }
 
 void print_list(const json::array& list, const std::vector<std::string_view>& columns, Format format) {
   if (format == Format::json) return print(json_text(list) + "\n");

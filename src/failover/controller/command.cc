@@ -10,6 +10,7 @@
 #include "controller/controller.h"
 #include "controller/exposure.h"
 #include "net/early_signals.h"
+#include "net/fatal_error.h"
 #include "net/open_files.h"
 #include "net/run_loop.h"
 #include "net/shutdown.h"
@@ -22,7 +23,7 @@ int run_controller(const Config& config) {
   boost::asio::io_context io(1);
   auto controller = Controller::start(io, config);
   if (!controller) {
-    fmt::print(stderr, "gantry controller: {}\n", controller.error().message);
+    net::print_fatal_error("gantry controller", controller.error().message);
     return exit_code_of(controller.error());
   }
   spdlog::info("controller: {} of {} at {}, data {}", config.self, config.group, net::to_string(config.own()->endpoint),
@@ -50,7 +51,7 @@ int run_controller(const Config& config) {
   io.poll();  // requests that were under way are answered, or given up, while all they refer to is there
   controller->reset();
   if (stopped) {
-    fmt::print(stderr, "gantry controller: {}\n", stopped->message);
+    net::print_fatal_error("gantry controller", stopped->message);
     return exit_code_of(*stopped);
   }
   return shutdown->forced() ? kForced : kDone;
