@@ -15,6 +15,7 @@
 #include "cli/command_table.h"
 #include "cli/log_sink.h"
 #include "cli/output.h"
+#include "http/metrics_response.h"
 
 namespace gantry::cli {
 
@@ -58,6 +59,7 @@ int words_of_ours(int argc, char** argv) {
 
 int main(int words, char** argv, const char* version, const char* commit) {
   start_log();
+  http::set_build_info(version, commit);
   try {
     CLI::App app("Gantry: autoscaling for Kafka and RocketMQ, and a RocketMQ proxy, controller and broker.", "gantry");
     Invocation invocation;

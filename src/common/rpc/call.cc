@@ -12,6 +12,9 @@ void Call::send(std::string_view message) {
   const std::string framed = frame_message(message);
   if (!is_writable() || !connection->unsent_bytes_.take(framed.size())) return connection->give_up(*this);
   unsent_ += framed;
+  if (response_status_ != nullptr) {
+    if (const std::string_view status = response_status_(message); !status.empty()) last_response_status_ = status;
+  }
   connection->submit(*this);
 }
 

@@ -18,6 +18,10 @@ namespace gantry::rpc {
 
 class Connection;
 
+// For protocols that report errors inside their responses: the name of a response's status, with static storage. Empty
+// if the response has none.
+using ResponseStatus = std::string_view (*)(std::string_view response);
+
 struct Peer {
   std::string address;      // "host:port"
   std::string common_name;  // of the verified client certificate; empty without one
@@ -70,6 +74,8 @@ class Call : public std::enable_shared_from_this<Call> {
   std::string unsent_;    // framed messages
   std::size_t sent_ = 0;  // of them
   Status status_;
+  ResponseStatus response_status_ = nullptr;
+  std::string_view last_response_status_;
   bool answered_ = false;  // the response's headers were submitted
   bool finished_ = false;
   bool gone_ = false;

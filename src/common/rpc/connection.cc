@@ -243,13 +243,14 @@ void Connection::begin_call(std::int32_t id, Stream& stream) {
   const std::string path(find_metadata(headers, ":path").value_or(""));
   const std::string_view http_method = find_metadata(headers, ":method").value_or("");
   const std::string_view content_type = find_metadata(headers, "content-type").value_or("");
+  const Method* method = table_->find(path);
+  if (method != nullptr) stream.counts = method->counts;
   if (http_method != "POST") return refuse(id, "405", {Code::unimplemented, "gRPC calls are POST requests"});
   if (!content_type.starts_with("application/grpc"))
     return refuse(id, "415", {Code::unknown, "expected content-type application/grpc"});
   if (!calls_.take(1))
     return refuse(id, "200", {Code::resource_exhausted, "too many calls are open, the most that this server takes"});
   stream.admitted = true;
-  const Method* method = table_->find(path);
   if (method == nullptr)
     return refuse(id, "200", {Code::unimplemented, fmt::format("there is no method {} here", path)});
   const std::size_t message_bytes_max = method->options.message_bytes_max.value_or(limits_.message_bytes_max);
@@ -257,6 +258,7 @@ void Connection::begin_call(std::int32_t id, Stream& stream) {
   await_caller(stream);
   const auto call = stream.call;
   call->peer_ = peer_;
+  call->response_status_ = method->response_status;
   call->long_lived_ = method->streaming && !method->options.finishes_itself;
   if (const auto text = find_metadata(headers, "grpc-timeout")) {
     const auto timeout = parse_timeout(*text);
@@ -274,6 +276,7 @@ void Connection::begin_call(std::int32_t id, Stream& stream) {
 
 // Ends a stream that never became a call.
 void Connection::refuse(std::int32_t id, const char* http_status, Status status) {
+  count_call(streams_.at(id).counts, status_name(status.code));
   Headers headers;
   headers.add(":status", http_status);
   headers.add("content-type", "application/grpc");
@@ -338,6 +341,7 @@ void Connection::give_up(Call& call) {
   if (session_ == nullptr || closed_) return;
   drop_unsent(call);
   call.finished_ = true;
+  call.status_.code = Code::resource_exhausted;
   nghttp2_submit_rst_stream(session_, NGHTTP2_FLAG_NONE, call.stream_, NGHTTP2_ENHANCE_YOUR_CALM);
   flush_soon();
 }
@@ -435,6 +439,9 @@ void Connection::stream_closed(std::int32_t id) {
   streams_.erase(found);
   if (stream.admitted) calls_.give_back(1);
   if (!stream.call) return;
+  const Code code = stream.call->finished_ ? stream.call->status_.code : Code::cancelled;
+  const std::string_view in_response = stream.call->last_response_status_;
+  count_call(stream.counts, code == Code::ok && !in_response.empty() ? in_response : status_name(code));
   unfinished_bytes_.give_back(stream.unfinished_bytes + stream.metadata_bytes);
   drop_unsent(*stream.call);
   stream.call->reader_.clear();  // who serves the call may keep it

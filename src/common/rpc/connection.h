@@ -13,6 +13,7 @@
 #include "net/alarm.h"
 #include "rpc/budget.h"
 #include "rpc/call.h"
+#include "rpc/call_counts.h"
 #include "rpc/server.h"
 
 namespace gantry::rpc {
@@ -29,6 +30,8 @@ struct Method {
   BothWays open;  // sets the callbacks of a new call
   MethodOptions options;
   bool streaming = false;
+  CallCounts* counts = nullptr;
+  ResponseStatus response_status = nullptr;
 };
 
 // What a connection asks of its server.
@@ -68,6 +71,7 @@ class Connection : public std::enable_shared_from_this<Connection> {
 
   struct Stream {
     std::shared_ptr<Call> call;
+    CallCounts* counts = nullptr;  // of its method, if that exists
     Metadata headers;  // until the call begins
     std::size_t header_bytes = 0;
     std::size_t metadata_bytes = 0;                    // taken from the budget of unfinished bytes

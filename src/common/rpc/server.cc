@@ -90,6 +90,10 @@ class Server::Impl final : public CallTable, public std::enable_shared_from_this
   std::size_t calls() const { return budgets_->calls.used(); }
 
   Result<void> start() {
+    for (auto& [path, method] : methods_) {
+      method.counts = &call_counts(path);
+      method.response_status = config_.response_status;
+    }
     auto acceptor = net::Acceptor::listen(io_, config_.host, config_.port);
     if (!acceptor) return std::unexpected(acceptor.error());
     acceptor_ = std::move(*acceptor);

@@ -53,6 +53,8 @@ struct ServerConfig {
   // If positive, a drain first announces itself, and still serves the calls that begin within this time. That is for
   // clients that do not retry a call which crosses the GOAWAY (RFC 9113 6.8).
   std::chrono::milliseconds drain_notice{0};
+  // If set, rpc/call_counts.h counts a call whose gRPC status is OK under the status of its last response.
+  ResponseStatus response_status = nullptr;
 };
 
 struct MethodOptions {

@@ -7,9 +7,9 @@
 
 #include "controller/metrics_text.h"
 #include "controller/page_json.h"
+#include "http/metrics_response.h"
 #include "http/server_thread.h"
 #include "net/io_thread.h"
-#include "prometheus/text_writer.h"
 #include "web_assets.h"
 
 namespace gantry::controller {
@@ -121,9 +121,7 @@ class HttpListener::Impl {
     const auto numbers = co_await std::move(asked);
     if (!numbers) co_return stopped();
     if (!measuring_ && Clock::now() - disk_at_ >= sources_.disk_usage_max_age) measure_disk();
-    http::Response response = http::text(metrics_text(*numbers, *all, disk_bytes_));
-    response.content_type = prometheus::kContentType;
-    co_return response;
+    co_return http::metrics_response(metrics_text(*numbers, *all, disk_bytes_));
   }
 
   awaitable<http::Response> node() {

@@ -4,6 +4,7 @@
 #include <memory>
 
 #include "exporter/exporter.h"
+#include "http/metrics_response.h"
 #include "http/server.h"
 #include "prometheus/text_writer.h"
 
@@ -18,11 +19,7 @@ inline http::Response link_to_metrics(const http::Request&) {
 
 // Before Server::start(). `exporter` must live as long as the server answers. `alias` is a second path, or empty.
 void serve_metrics(http::Server& server, const auto& exporter, const std::string& alias = "") {
-  const auto metrics = [&exporter](const http::Request&) {
-    http::Response response = http::text(exporter.text());
-    response.content_type = prometheus::kContentType;
-    return response;
-  };
+  const auto metrics = [&exporter](const http::Request&) { return http::metrics_response(exporter.text()); };
   server.get("/metrics", metrics);
   server.get("/", link_to_metrics);
   if (!alias.empty()) server.get(alias, metrics);
