@@ -1,14 +1,13 @@
 #include "cli/user_file.h"
 
-#include <fmt/format.h>
 #include <spdlog/spdlog.h>
 
 #include <filesystem>
-#include <ranges>
 
 #include "base/trim.h"
 #include "cli/connection.h"
 #include "net/text_file.h"
+#include "wire/key_file.h"
 
 namespace gantry::cli {
 namespace {
@@ -37,17 +36,10 @@ Result<void> read_user_directory(const std::string& directory, std::vector<wire:
 Result<void> read_user_lines(const std::string& file, std::vector<wire::Credentials>& users) {
   const auto text = net::read_text_file(file, kUserFileBytesMax);
   if (!text) return std::unexpected(text.error());
-  const std::size_t count_before = users.size();
-  std::size_t number = 0;
-  for (const auto part : std::views::split(*text, '\n')) {
-    ++number;
-    const std::string_view line = trimmed(std::string_view(part.begin(), part.end()));
-    if (line.empty() || line.starts_with('#')) continue;
-    auto user = parse_keys(fmt::format("{}:{}", file, number), std::string(line));
-    if (!user) return std::unexpected(user.error());
-    users.push_back(std::move(*user));
-  }
-  if (users.size() == count_before) return fail(Errc::invalid_argument, "{} has no ACCESS_KEY:SECRET_KEY line", file);
+  auto lines = wire::parse_key_file(*text, file + ":");
+  if (!lines) return std::unexpected(lines.error());
+  if (lines->empty()) return fail(Errc::invalid_argument, "{} has no ACCESS_KEY:SECRET_KEY line", file);
+  for (wire::KeyLine& line : *lines) users.push_back(std::move(line.keys));
   return {};
 }
 
