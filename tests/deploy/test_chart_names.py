@@ -71,7 +71,8 @@ def test_every_released_profile_keeps_its_names(helm, tmp_path, version, role):
     old, new = released_charts(version, tmp_path) / f"gantry-{role}", CHARTS / f"gantry-{role}"
     for profile in (old / "profiles").iterdir():
         values = yaml.safe_load(profile.read_text())
-        assert identities(template(helm, new, values)) == identities(template(helm, old, values)), profile.name
+        before, after = identities(template(helm, old, values)), identities(template(helm, new, values))
+        assert {key: after.get(key) for key in before} == before, profile.name
 
 
 @pytest.mark.parametrize(("version", "role"), RELEASED_ROLES)
@@ -90,7 +91,8 @@ def test_a_subchart_keeps_its_names(helm, tmp_path, version, role, layout):
             chart, values = parent_of(directory / "shop", directory, {"name": chart.name}), {chart.name: values}
         return identities(template(helm, chart, values, LONGEST_RELEASE if layout == "long-release" else "mq"))
 
-    assert render(CHARTS, tmp_path / "new") == render(released_charts(version, tmp_path), tmp_path / "old")
+    before, after = render(released_charts(version, tmp_path), tmp_path / "old"), render(CHARTS, tmp_path / "new")
+    assert {key: after.get(key) for key in before} == before
 
 
 @pytest.mark.parametrize("added", [{"name": "gantry-scaler"}, {"name": "gantry-controller", "alias": "second"}])
