@@ -56,6 +56,25 @@ std::uint16_t big_endian_16(std::string_view bytes, std::size_t at) {
                                     static_cast<unsigned char>(bytes[at + 1]));
 }
 
+// Envoy writes "-" for a client without a certificate. Two identities, or a damaged list, count as none.
+std::string workload_in(std::string_view extensions) {
+  constexpr char kWorkloadType = '\xD0';
+  constexpr std::size_t kHeadBytes = 3, kIdBytesMax = 2'048;
+  std::optional<std::string_view> found;
+  while (!extensions.empty()) {
+    if (extensions.size() < kHeadBytes || extensions.size() - kHeadBytes < big_endian_16(extensions, 1)) return {};
+    const std::string_view value = extensions.substr(kHeadBytes, big_endian_16(extensions, 1));
+    if (extensions.front() == kWorkloadType) {
+      if (found) return {};
+      found = value;
+    }
+    extensions.remove_prefix(kHeadBytes + value.size());
+  }
+  const std::string_view id = found.value_or("");
+  const bool is_printable = std::ranges::all_of(id, [](char c) { return c > ' ' && c <= '~'; });
+  return std::string(id.starts_with("spiffe://") && id.size() <= kIdBytesMax && is_printable ? id : "");
+}
+
 // `payload` holds both addresses, then both ports, then any extensions.
 template <class Address>
 Result<ProxyHeader> parse_v2_addresses(std::string_view payload) {
@@ -66,7 +85,8 @@ Result<ProxyHeader> parse_v2_addresses(std::string_view payload) {
     std::ranges::copy(payload.substr(index * size, size), raw.begin());
     return unmapped({Address(raw), big_endian_16(payload, 2 * size + 2 * index)});
   };
-  return ProxyHeader{.addresses = ProxiedAddresses{endpoint(0), endpoint(1)}};
+  return ProxyHeader{.addresses = ProxiedAddresses{endpoint(0), endpoint(1)},
+                     .workload = workload_in(payload.substr(2 * size + 4))};
 }
 
 Result<ProxyHeader> parse_v2(std::string_view bytes) {

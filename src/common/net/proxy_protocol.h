@@ -4,13 +4,14 @@
 #include <boost/asio/ip/tcp.hpp>
 #include <cstddef>
 #include <optional>
+#include <string>
 #include <string_view>
 
 #include "base/error.h"
 
 namespace gantry::net {
 
-// A longer header is an error. Version 2 may carry extensions (TLVs), which are skipped.
+// A longer header is an error. Version 2 may carry extensions (TLVs). All but the identity are skipped.
 inline constexpr std::size_t kProxyHeaderBytesMax = 8 * 1024;
 
 struct ProxiedAddresses {
@@ -24,6 +25,7 @@ struct ProxyHeader {
   std::size_t missing_bytes = 0;
   // Empty for the load balancer's own health checks, and for clients that did not come over TCP.
   std::optional<ProxiedAddresses> addresses{};
+  std::string workload{};  // The client's SPIFFE ID, from Istio's extension 0xD0. Empty if there is none.
 };
 
 // Whether `bytes` is not empty and agrees with the signature of either version as far as it goes.

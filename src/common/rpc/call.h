@@ -28,6 +28,7 @@ struct Peer {
   std::uint64_t connection = 0;  // unique in its server; see Server::on_closed()
   boost::asio::ip::tcp::endpoint remote{}, local{};
   bool is_secure = false;  // it speaks TLS
+  std::string workload{};  // the SPIFFE ID in its PROXY protocol header; empty without one
 };
 
 class Call : public std::enable_shared_from_this<Call> {

@@ -51,6 +51,7 @@ void Preamble::read_proxy_header(Done done) {
     if (header->addresses) {
       peer_.remote = header->addresses->source;
       peer_.local = header->addresses->destination;
+      peer_.workload = header->workload;
     }
     return peek(false, std::move(done));
   }

@@ -79,7 +79,8 @@ void read_named(Reading& reading, const Node& node, std::vector<NamedMatch>& out
 void read_source(Reading& reading, const Node& node, std::vector<NamedMatch>& out) {
   read_named(reading, node, out);
   for (const NamedMatch& match : out) {
-    if (match.name != "address") reading.problem(node.line, fmt::format("expected address, got \"{}\"", match.name));
+    if (match.name != "address" && match.name != "identity")
+      reading.problem(node.line, fmt::format("expected address or identity, got \"{}\"", match.name));
   }
 }
 

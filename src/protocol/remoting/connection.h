@@ -16,11 +16,12 @@
 #include "remoting/opaque_table.h"
 #include "remoting/read_buffer.h"
 #include "remoting/server.h"
+#include "remoting/workload.h"
 #include "remoting/write_queue.h"
 
 namespace gantry::remoting {
 
-class Connection final : public Peer, public std::enable_shared_from_this<Connection> {
+class Connection final : public Peer, public WorkloadPeer, public std::enable_shared_from_this<Connection> {
  public:
   using Clock = Hub::Clock;
   using Tcp = boost::asio::ip::tcp;
@@ -39,6 +40,7 @@ class Connection final : public Peer, public std::enable_shared_from_this<Connec
   bool is_open() const override { return state_ != State::closed; }
   bool is_connected() const override { return state_ == State::open; }
   bool certified() const override { return certified_; }
+  std::string_view workload() const override { return workload_; }
   bool send_oneway(wire::Command request) override;
   void send_request(wire::Command request, std::chrono::milliseconds timeout, ResponseCallback done) override;
   void close() override;
@@ -102,6 +104,7 @@ class Connection final : public Peer, public std::enable_shared_from_this<Connec
   std::string address_;
   Tcp::endpoint endpoint_;
   std::optional<Tcp::endpoint> proxied_destination_;  // from a PROXY protocol header
+  std::string workload_;                              // likewise
   bool proxy_header_allowed_ = false;
   State state_ = State::connecting;
 

@@ -81,6 +81,7 @@ void Connection::read_proxy_header(std::unique_ptr<std::string> bytes, std::shar
       endpoint_ = header->addresses->source;
       address_ = net::to_string(endpoint_);
       proxied_destination_ = header->addresses->destination;
+      workload_ = header->workload;
     }
     frame_begun_.reset();
     return sniff(std::move(other));

@@ -7,6 +7,7 @@
 #include "base/parse_number.h"
 #include "proxy/protocol/request_table.h"
 #include "proxy/protocol/responses.h"
+#include "remoting/workload.h"
 #include "wire/codes.h"
 
 namespace gantry::proxy {
@@ -47,7 +48,10 @@ UpstreamSession::UpstreamSession(std::shared_ptr<remoting::Peer> client, BrokerP
       registration_(*this, pool) {}
 
 const routing::Labels& UpstreamSession::client_labels() {
-  if (client_labels_.empty()) client_labels_.emplace("address", client_->endpoint().address().to_string());
+  if (!client_labels_.empty()) return client_labels_;
+  client_labels_.emplace("address", client_->endpoint().address().to_string());
+  if (const auto identity = remoting::workload_of(*client_); !identity.empty())
+    client_labels_.emplace("identity", identity);
   return client_labels_;
 }
 

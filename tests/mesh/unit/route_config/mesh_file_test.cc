@@ -97,7 +97,7 @@ TEST(MeshFile, GivenWhatCannotBeThenEachProblemSaysWhereAndWhatIsExpected) {
       {"routes:\n- {name: r, to: [{cluster: default}]}\n- {name: r, to: [{cluster: default}]}",
        "a second route is called r"},
       {"routes:\n- name: r\n  match: {source: {colour: red}}\n  to: [{cluster: default}]",
-       "expected address, got \"colour\""},
+       "expected address or identity, got \"colour\""},
       {"route: []", "route"},
       {"routes: [", "mesh.yaml:"},
       {"a: 1\n---\nb: 2", "expected one document"},
