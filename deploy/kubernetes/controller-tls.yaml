@@ -93,7 +93,7 @@ data:
     dataDirectory: /var/lib/gantry/data
     group: gantry-controller
     http: :9880
-    listenHost: 0.0.0.0
+    listenHost: '::'
     peers:
       n0: gantry-controller-0.gantry-controller-peers.gantry-system.svc.cluster.local:9878
       n1: gantry-controller-1.gantry-controller-peers.gantry-system.svc.cluster.local:9878
@@ -190,7 +190,7 @@ spec:
         app.kubernetes.io/version: "0.4.0-dev"
       annotations:
         # a changed configuration is a new pod
-        gantry/config-sha256: 84e5bce32fcd2acf21aff393977f1c18212ab450611e332384889c504afdbc69
+        gantry/config-sha256: f5bde00eb8d081d4c38640e7b4189cd923fe7c56df36f6f76e7391c24ffd9f26
     spec:
       serviceAccountName: gantry-controller
       automountServiceAccountToken: false

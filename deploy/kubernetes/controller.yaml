@@ -93,7 +93,7 @@ data:
     dataDirectory: /var/lib/gantry/data
     group: gantry-controller
     http: :9880
-    listenHost: 0.0.0.0
+    listenHost: '::'
     peers:
       n0: gantry-controller-0.gantry-controller-peers.gantry-system.svc.cluster.local:9878
       n1: gantry-controller-1.gantry-controller-peers.gantry-system.svc.cluster.local:9878
@@ -184,7 +184,7 @@ spec:
         app.kubernetes.io/version: "0.4.0-dev"
       annotations:
         # a changed configuration is a new pod
-        gantry/config-sha256: 210656faef61f1f9804f27d8fc761c8338214f58be1897953dfa0ddccd2e747e
+        gantry/config-sha256: 4cd94331263cb72e5635b574a480b0ed57cd929a52175081ef6655d95121bb45
     spec:
       serviceAccountName: gantry-controller
       automountServiceAccountToken: false

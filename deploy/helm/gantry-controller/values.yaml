@@ -128,4 +128,7 @@ topologySpreadConstraints: [] # default: spread over zones where possible
 priorityClassName: ""
 # On SIGTERM a leader hands its leadership over first, which takes a second at most.
 terminationGracePeriodSeconds: 30
+log:
+  level: info # debug, info, warn or error
+  format: text # or json
 extraArgs: []

@@ -186,5 +186,8 @@ priorityClassName: ""
 # 3 s until every node knows that the pod is going, and some 35 s until its clients have gone to the others: with their next heartbeat, or their places in
 # consumer groups are kept until it. At most 86 s, when one is still busy.
 terminationGracePeriodSeconds: 90
+log:
+  level: info # debug, info, warn or error
+  format: text # or json
 # Other flags, such as "--keep-store-hosts".
 extraArgs: [] # "--access-log=-", "--access-log-one-in=100", ...: gantry proxy --help

@@ -164,4 +164,7 @@ affinity: {}
 topologySpreadConstraints: [] # default: spread over nodes where possible
 priorityClassName: ""
 terminationGracePeriodSeconds: 30
+log:
+  level: info # debug, info, warn or error
+  format: text # or json
 extraArgs: []

@@ -19,6 +19,10 @@ defaults: {}
 #  xds: gantry-xds.gantry-system.svc:18000
 #  memory-limit: 1Gi
 
+log:
+  level: info # debug, info, warn or error
+  format: text # or json
+
 # Other flags for every sidecar, such as "--access-log=-". Pods cannot add flags.
 extraArgs: []
 

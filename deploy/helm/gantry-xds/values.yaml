@@ -122,4 +122,7 @@ affinity: {}
 topologySpreadConstraints: []  # default: spread over nodes where possible
 priorityClassName: ""
 terminationGracePeriodSeconds: 15
+log:
+  level: info # debug, info, warn or error
+  format: text # or json
 extraArgs: []  # see `gantry xds --help`

@@ -15,6 +15,7 @@
 #include "base/json_text.h"
 #include "broker/broker.h"
 #include "net/early_signals.h"
+#include "net/fatal_error.h"
 #include "net/io_thread.h"
 #include "net/shutdown.h"
 #include "source_rocketmq/source.h"
@@ -33,7 +34,7 @@ namespace {
 constexpr std::chrono::milliseconds kStopMargin{800};
 
 int report_error(const Error& error) {
-  std::fprintf(stderr, "gantry up: %s\n", escape_text(error.message).c_str());
+  net::print_fatal_error("gantry up", error.message);
   return exit_code_of(error);
 }
 

@@ -7,6 +7,7 @@
 
 #include "base/exit_code.h"
 #include "net/early_signals.h"
+#include "net/fatal_error.h"
 #include "net/open_files.h"
 #include "net/run_loop.h"
 #include "net/shutdown.h"
@@ -36,7 +37,7 @@ int run_scaler(Config config) {
   const std::string exposure = exposure_warning(config);
   auto scaler = Scaler::start(io, std::move(config));
   if (!scaler) {
-    fmt::print(stderr, "gantry scaler: {}\n", scaler.error().message);
+    net::print_fatal_error("gantry scaler", scaler.error().message);
     return exit_code_of(scaler.error());
   }
   spdlog::info("scaler: KEDA external scaler on {} ({}); scalerAddress: HOST:{} in a ScaledObject's trigger",

@@ -5,9 +5,11 @@
 
 #include "exporter/exporter.h"
 #include "exporter/metrics_route.h"
+#include "http/metrics_response.h"
 #include "http/server.h"
 #include "net/io_thread.h"
 #include "prometheus/text_writer.h"
+#include "rpc/call_counts.h"
 #include "scaler/collectors.h"
 #include "scaler/exposure.h"
 
@@ -81,9 +83,7 @@ class MetricsListener::Impl {
     text += exposure_;
     if (exporter_) text += exporter_->text();
     for (const auto& collector : collectors_) text += collector->text();
-    http::Response response = http::text(std::move(text));
-    response.content_type = prometheus::kContentType;
-    co_return response;
+    co_return http::metrics_response(std::move(text) + rpc::call_series());
   }
 
   boost::asio::io_context& main_;

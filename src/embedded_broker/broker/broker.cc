@@ -26,6 +26,7 @@
 #include "broker/transactions.h"
 #include "net/alarm.h"
 #include "net/endpoint.h"
+#include "net/resolver.h"
 #include "queueing/queue_locks.h"
 #include "store/store.h"
 #include "wire/host.h"
@@ -37,11 +38,9 @@ namespace {
 bool is_wildcard(const std::string& host) { return host.empty() || host == "0.0.0.0" || host == "::"; }
 
 // The address of this machine that others most likely reach: where its own name points to.
-Result<std::string> machine_address(boost::asio::io_context& io) {
+Result<std::string> machine_address() {
   boost::system::error_code error;
-  boost::asio::ip::tcp::resolver resolver(io);
-  for (const auto& entry : resolver.resolve(boost::asio::ip::host_name(error), "", error)) {
-    const auto address = entry.endpoint().address();
+  for (const auto& address : net::resolve_blocking(boost::asio::ip::host_name(error)).value_or(net::Addresses{})) {
     if (!address.is_loopback() && address.is_v4()) return address.to_string();
   }
   return fail(Errc::invalid_argument,
@@ -49,20 +48,17 @@ Result<std::string> machine_address(boost::asio::io_context& io) {
               "say with --advertise by which host they can");
 }
 
-Result<std::string> advertised_host(boost::asio::io_context& io, const Config& config) {
+Result<std::string> advertised_host(const Config& config) {
   if (!config.advertised_host.empty()) return config.advertised_host;
-  return is_wildcard(config.host) ? machine_address(io) : Result<std::string>(config.host);
+  return is_wildcard(config.host) ? machine_address() : Result<std::string>(config.host);
 }
 
 // Message ids hold a numeric address: of a name, what it resolves to.
-wire::Host store_host(boost::asio::io_context& io, const std::string& host, std::uint16_t port) {
+wire::Host store_host(const std::string& host, std::uint16_t port) {
   auto parsed = wire::parse_host(net::to_string(net::Endpoint{host, port}));
   if (parsed) return *parsed;
-  boost::system::error_code error;
-  boost::asio::ip::tcp::resolver resolver(io);
-  for (const auto& entry : resolver.resolve(host, "", error)) {
-    if (auto found = wire::parse_host(net::to_string(net::Endpoint{entry.endpoint().address().to_string(), port})))
-      return *found;
+  for (const auto& address : net::resolve_blocking(host).value_or(net::Addresses{})) {
+    if (auto found = wire::parse_host(net::to_string(net::Endpoint{address.to_string(), port}))) return *found;
   }
   return *wire::parse_host(fmt::format("127.0.0.1:{}", port));
 }
@@ -124,7 +120,7 @@ class Broker::Impl {
     if (config_.data_directory.empty()) config_.data_directory = default_data_directory();
     auto delays = queueing::DelayLevels::parse(config_.delay_levels);
     if (!delays) return std::unexpected(delays.error());
-    auto host = advertised_host(io_, config_);
+    auto host = advertised_host(config_);
     if (!host) return std::unexpected(host.error());
 
     // the ports first: a second broker on this machine should hear of the port, not of the lock
@@ -140,7 +136,7 @@ class Broker::Impl {
     namesrv_address_ = net::to_string(
         net::Endpoint{is_wildcard(config_.namesrv_host) ? *host : config_.namesrv_host, namesrv_server_->port()});
 
-    if (auto opened = open_store(std::move(*delays), store_host(io_, *host, port)); !opened)
+    if (auto opened = open_store(std::move(*delays), store_host(*host, port)); !opened)
       return opened;
     serve();
     auto grpc = start_grpc(*context_, access_);

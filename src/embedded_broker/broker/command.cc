@@ -8,6 +8,7 @@
 #include "base/exit_code.h"
 #include "broker/broker.h"
 #include "net/early_signals.h"
+#include "net/fatal_error.h"
 #include "net/open_files.h"
 #include "net/run_loop.h"
 #include "net/shutdown.h"
@@ -21,7 +22,7 @@ int run_broker(const Config& config) {
   boost::asio::io_context io(1);
   auto broker = Broker::start(io, config);
   if (!broker) {
-    fmt::print(stderr, "gantry broker: {}\n", broker.error().message);
+    net::print_fatal_error("gantry broker", broker.error().message);
     return exit_code_of(broker.error());
   }
   spdlog::info("broker: single node without replication, for development, CI and edge sites");

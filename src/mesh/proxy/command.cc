@@ -11,6 +11,7 @@
 #include "base/exit_code.h"
 #include "net/alarm.h"
 #include "net/early_signals.h"
+#include "net/fatal_error.h"
 #include "net/open_files.h"
 #include "net/run_loop.h"
 #include "net/shutdown.h"
@@ -26,7 +27,7 @@ namespace gantry::proxy {
 
 namespace {
 int refused(const Error& error) {
-  fmt::print(stderr, "gantry proxy: {}\n", error.message);
+  net::print_fatal_error("gantry proxy", error.message);
   return exit_code_of(error);
 }
 

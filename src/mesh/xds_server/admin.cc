@@ -3,7 +3,9 @@
 #include <algorithm>
 #include <boost/json/value.hpp>
 
+#include "http/metrics_response.h"
 #include "prometheus/text_writer.h"
+#include "rpc/call_counts.h"
 
 namespace gantry::xds_server {
 namespace {
@@ -158,7 +160,7 @@ http::Response metrics(const AdminSources& sources) {
   gauge("gantry_xds_config_valid", "0 if the configuration file is invalid.", sources.config_error().empty() ? 1 : 0);
   write_stream_metrics(sources.ads, out);
   write_cluster_metrics(sources.publisher, out);
-  return {200, std::string(prometheus::kContentType), out.take(), {}};
+  return http::metrics_response(out.take() + rpc::call_series());
 }
 
 }  // namespace

@@ -8,6 +8,7 @@
 #include "messaging_server/certificate.h"
 #include "messaging_server/client_table.h"
 #include "messaging_server/handlers.h"
+#include "messaging_server/response_status.h"
 #include "net/alarm.h"
 #include "rpc/server.h"
 
@@ -105,7 +106,8 @@ class FrontEnd::Impl {
                        .stream_window_bytes = kMiB},
             .optional_tls = [this] { return tls(); },
             .proxy_protocol_from = limits.proxy_protocol_from,
-            .drain_notice = std::chrono::seconds(1)};
+            .drain_notice = std::chrono::seconds(1),
+            .response_status = response_status};
   }
 
   std::shared_ptr<net::TlsContext> tls() {

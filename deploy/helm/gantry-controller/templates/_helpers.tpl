@@ -37,7 +37,7 @@ app.kubernetes.io/component: controller
   {{- $_ := set $peers (printf "n%d" $n) (include "gantry-controller.address" (list $ $n)) -}}
 {{- end -}}
 {{- /* below the volume's root, where file systems keep things of their own */ -}}
-{{- $own := dict "group" .Values.group "peers" $peers "listenHost" "0.0.0.0" "http" (printf ":%d" (int .Values.http.port)) "dataDirectory" "/var/lib/gantry/data" -}}
+{{- $own := dict "group" .Values.group "peers" $peers "listenHost" "::" "http" (printf ":%d" (int .Values.http.port)) "dataDirectory" "/var/lib/gantry/data" -}}
 {{- if include "gantry-controller.tlsSecret" . -}}
   {{- $dir := "/etc/gantry/tls" -}}
   {{- $_ := set $own "tls" (dict "certificate" (printf "%s/tls.crt" $dir) "key" (printf "%s/tls.key" $dir) "ca" (printf "%s/ca.crt" $dir) "required" .Values.tls.required) -}}

@@ -96,7 +96,7 @@ spec:
             {{- else if $keyInArguments }}
             - --user=$(OPERATOR_ACCESS_KEY):$(OPERATOR_SECRET_KEY)
             {{- end }}
-            {{- with .Values.extraArgs }}
+            {{- with concat (include "gantry-controller.logArgs" . | fromJsonArray) (.Values.extraArgs | default list) }}
             {{- toYaml . | nindent 12 }}
             {{- end }}
           env:

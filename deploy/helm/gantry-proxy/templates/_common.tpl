@@ -235,3 +235,18 @@ spec:
       rules:
         {{- toYaml $rules | nindent 8 }}
 {{- end -}}
+
+{{- /*
+The flags for the value `log`, as a JSON list. A default adds no flag, so that extraArgs can set it instead.
+*/ -}}
+{{- define "gantry-proxy.logArgs" -}}
+{{- $log := .Values.log | default dict -}}
+{{- $args := list -}}
+{{- range $name, $default := dict "level" "info" "format" "text" -}}
+  {{- $value := get $log $name | default $default -}}
+  {{- if ne $value $default -}}
+    {{- $args = append $args (printf "--log-%s=%s" $name $value) -}}
+  {{- end -}}
+{{- end -}}
+{{- toJson $args -}}
+{{- end -}}

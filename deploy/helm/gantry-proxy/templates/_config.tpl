@@ -101,7 +101,7 @@ routes:
 - --upstream-tls-cert=/etc/gantry/tls/upstream/tls.crt
 - --upstream-tls-key=/etc/gantry/tls/upstream/tls.key
 {{- end }}
-{{- range .Values.extraArgs }}
+{{- range concat (include "gantry-proxy.logArgs" . | fromJsonArray) (.Values.extraArgs | default list) }}
 - {{ . | quote }}
 {{- end }}
 {{- end -}}

@@ -41,7 +41,7 @@
 {{- if .Values.metricsApi.enabled }}
 - --api-listen=:{{ .Values.metricsApi.port }}
 {{- end }}
-{{- range .Values.extraArgs }}
+{{- range concat (include "gantry-scaler.logArgs" . | fromJsonArray) (.Values.extraArgs | default list) }}
 - {{ . | quote }}
 {{- end }}
 {{- end -}}

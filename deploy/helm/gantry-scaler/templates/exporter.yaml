@@ -43,7 +43,7 @@ spec:
             - --tls-ca=/etc/gantry/tls/broker/ca.crt
             {{- end }}
             {{- end }}
-            {{- range .Values.exporter.extraArgs }}
+            {{- range concat (include "gantry-scaler.logArgs" . | fromJsonArray) (.Values.exporter.extraArgs | default list) }}
             - {{ . | quote }}
             {{- end }}
           {{- if or .Values.exporter.credentialsSecretName .Values.extraEnv }}

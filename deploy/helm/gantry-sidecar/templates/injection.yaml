@@ -56,7 +56,7 @@ spec:
           '--xds-tls-key=/etc/gantry/xds-tls/tls.key'
         ] : []) +
         ('upstream-ca' in variables.secrets ? ['--upstream-tls-ca=/etc/gantry/upstream-ca/ca.crt'] : []) +
-        {{ toJson (.Values.extraArgs | default list) }}
+        {{ toJson (concat (include "gantry-sidecar.logArgs" . | fromJsonArray) (.Values.extraArgs | default list) | default list) }}
     - name: resources
       expression: |-
         {'requests': '-request', 'limits': '-limit'}.transformMap(kind, suffix,

@@ -6,6 +6,7 @@
 
 #include "base/parse_number.h"
 #include "http/guard.h"
+#include "http/metrics_response.h"
 #include "http/server_thread.h"
 #include "net/alarm.h"
 #include "net/spawn.h"
@@ -16,6 +17,7 @@
 #include "proxy/admin/stats.h"
 #include "proxy/upstream/endpoints.h"
 #include "rocketmq/identity.h"
+#include "rpc/call_counts.h"
 #include "web_assets.h"
 #include "wire/code_names.h"
 
@@ -42,12 +44,6 @@ constexpr std::string_view kHelp = R"(gantry proxy
 )";
 
 http::Response stopped() { return http::error(503, "this proxy is stopping"); }
-
-http::Response prometheus_response(std::string text) {
-  http::Response response = http::text(std::move(text));
-  response.content_type = prometheus::kContentType;
-  return response;
-}
 
 Result<AdminListener::Question> read_question(const http::Request& request) {
   AdminListener::Question question{.topic = std::string(request.parameter("topic")), .code = routing::kSends};
@@ -100,7 +96,7 @@ class AdminListener::Impl {
     writer.family("gantry_proxy_admin_open", prometheus::SeriesType::gauge,
                   "1 if anyone who reaches the admin port can drain the proxy.");
     writer.sample("", is_open_ ? 1 : 0);
-    return prometheus_response(prometheus_text(view, stat_prefix_) + writer.take());
+    return http::metrics_response(prometheus_text(view, stat_prefix_) + writer.take() + rpc::call_series());
   }
 
   void add_routes(http::Server& server) {

@@ -1,7 +1,6 @@
 #include "proxy/discovery/advertised_addresses.h"
 
 #include <algorithm>
-#include <set>
 
 namespace gantry::proxy {
 
@@ -27,21 +26,17 @@ void AdvertisedAddresses::start(std::uint16_t main_port) {
 
 void AdvertisedAddresses::stop() {
   alarm_.stop();
-  resolver_.cancel();
+  if (lookup_) lookup_->cancel();
 }
 
 void AdvertisedAddresses::resolve() {
   constexpr std::chrono::seconds kInterval{30};
   alarm_.ring_after(kInterval);
-  if (resolved_.use_count() > 1) return;  // The previous lookup is still in flight.
-  resolver_.async_resolve(
-      configured_->host, "0",
-      [resolved = resolved_](const boost::system::error_code&, const asio::ip::tcp::resolver::results_type& results) {
-        // The lowest address is the same on every replica, and IPv4 sorts first.
-        std::set<asio::ip::address> addresses;
-        for (const auto& result : results) addresses.insert(result.endpoint().address());
-        if (!addresses.empty()) *resolved = to_wire_host(*addresses.begin());
-      });
+  lookup_ = net::Lookup::start(io_.get_executor(), configured_->host, kInterval);
+  lookup_->async_wait([lookup = lookup_, resolved = resolved_](const boost::system::error_code&) {
+    // The lowest address is the same on every replica, and IPv4 sorts first.
+    if (const auto addresses = lookup->result()) *resolved = to_wire_host(std::ranges::min(*addresses));
+  });
 }
 
 std::uint16_t AdvertisedAddresses::port_of(std::string_view broker) const {

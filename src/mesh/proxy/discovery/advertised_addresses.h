@@ -11,6 +11,7 @@
 
 #include "net/alarm.h"
 #include "net/endpoint.h"
+#include "net/resolver.h"
 #include "remoting/server.h"
 #include "wire/host.h"
 
@@ -23,7 +24,7 @@ class AdvertisedAddresses {
  public:
   // Without `configured`, each client is given the address that it connected to.
   AdvertisedAddresses(boost::asio::io_context& io, std::optional<net::Endpoint> configured)
-      : configured_(std::move(configured)), resolver_(io), alarm_(io, [this] { resolve(); }) {}
+      : io_(io), configured_(std::move(configured)), alarm_(io, [this] { resolve(); }) {}
 
   void start(std::uint16_t main_port);
   void stop();
@@ -42,12 +43,13 @@ class AdvertisedAddresses {
   std::uint16_t port_of(std::string_view broker) const;
   void resolve();
 
+  boost::asio::io_context& io_;
   const std::optional<net::Endpoint> configured_;
   std::uint16_t main_port_ = 0;
   std::map<std::string, std::uint16_t, std::less<>> broker_ports_;
   // Shared with the lookup in flight, which can outlive this object.
   std::shared_ptr<std::optional<wire::Host>> resolved_ = std::make_shared<std::optional<wire::Host>>();
-  boost::asio::ip::tcp::resolver resolver_;
+  std::shared_ptr<net::Lookup> lookup_;
   net::Alarm alarm_;
 };
 
