@@ -2,6 +2,7 @@
 
 #include <filesystem>
 
+#include "http/url.h"
 #include "kafka/client_properties.h"
 #include "net/endpoint.h"
 
@@ -9,14 +10,9 @@ namespace gantry::source_kafka {
 namespace {
 
 std::optional<std::string> address_of_url(std::string_view url) {
-  const bool secure = url.starts_with("https://");
-  if (!secure && !url.starts_with("http://")) return std::nullopt;
-  url.remove_prefix(url.find("//") + 2);
-  std::string address(url.substr(0, url.find('/')));
-  if (address.find_first_of("@?#") != std::string::npos) return std::nullopt;
-  if (address.ends_with(']') || !address.contains(':')) address += secure ? ":443" : ":80";
-  if (!net::parse_endpoint(address)) return std::nullopt;
-  return address;
+  const auto parsed = http::parse_url(url);
+  if (!parsed || parsed->host_header.contains('#')) return std::nullopt;
+  return net::to_string(parsed->at);
 }
 
 // Each of the readers leaves a setting as it is unless its option is given.

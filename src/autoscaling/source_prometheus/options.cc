@@ -7,6 +7,7 @@
 
 #include "base/letter_case.h"
 #include "http/percent_encoding.h"
+#include "http/url.h"
 #include "kube/scalar.h"
 #include "net/endpoint.h"
 #include "scrape/gauge.h"
@@ -29,16 +30,10 @@ bool is_alphanumeric_or(std::string_view text, std::string_view others) {
 
 // "host:port" of "http[s]://host[:port][/prefix]". A URL with a user, a query or a fragment has none.
 std::optional<std::string> address_of(std::string_view url) {
-  const bool https = url.starts_with("https://");
-  if ((!https && !url.starts_with("http://")) || url.contains('?')) return std::nullopt;
-  url.remove_prefix(url.find("//") + 2);
-  std::string address(url.substr(0, url.find('/')));
-  const std::string_view prefix = url.substr(address.size());
-  if (!is_alphanumeric_or(address, "-._:[]") || (!prefix.empty() && !scrape::is_endpoint_path(prefix)))
-    return std::nullopt;
-  if (address.ends_with(']') || !address.contains(':')) address += https ? ":443" : ":80";
-  if (const auto endpoint = net::parse_endpoint(address); !endpoint || endpoint->port == 0) return std::nullopt;
-  return address;
+  const auto parsed = http::parse_url(url);
+  const bool is_valid = parsed && !url.contains('?') && parsed->at.port != 0 &&
+                        is_alphanumeric_or(parsed->host_header, "-._:[]") && scrape::is_endpoint_path(parsed->target);
+  return is_valid ? std::optional(net::to_string(parsed->at)) : std::nullopt;
 }
 
 void read_url(OptionReader& reader, Options& options) {
