@@ -7,7 +7,7 @@ PRESET ?= $(shell tools/default-preset)
 PREFIX ?= /usr/local
 PRESETS := release debug asan asan-ubsan tsan
 
-.PHONY: help run run-kafka run-mesh test test-changed test-full test-unit e2e check-all build $(PRESETS) portable bench fuzz chaos sim coverage format \
+.PHONY: help run run-kafka run-mesh test test-changed test-full test-unit e2e check-all build $(PRESETS) portable bench soak fuzz chaos sim coverage format \
         run-pop lint docs dist image deb artifacts install setup clean
 
 help:  ## this list
@@ -73,6 +73,10 @@ bench: release  ## measurements beside the Java broker; results: bench/README.md
 	@bench/xds
 	@bench/controller --seconds 2
 	@bench/activation || echo "no Kubernetes and KEDA here to measure activation with: see tests/autoscaling/peers/e2e/README.md"
+
+soak: release  ## MINUTES=60 of the scaler, exporter and proxy while clients come and go; fails if anything grows
+	@tools/setup test
+	@"$$(tools/venv)/python" bench/soak --minutes $(or $(MINUTES),60)
 
 fuzz:  ## SECONDS_EACH=60 of every fuzz target under asan
 	@tools/setup all

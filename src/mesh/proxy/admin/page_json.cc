@@ -35,7 +35,10 @@ class Rates {
   const Traffic::Series* before(std::size_t place) const {
     static const Traffic::Series kNone;
     if (seen_.before == nullptr) return nullptr;
-    return place < seen_.before->traffic.size() ? &seen_.before->traffic[place] : &kNone;
+    const Traffic::Series& now = seen_.now->traffic[place];
+    if (now.topic == Traffic::kRetired) return &now;
+    const auto& then = seen_.before->traffic;
+    return place < then.size() && then[place].created_us == now.created_us ? &then[place] : &kNone;
   }
   const EndpointView* before(const std::string& address) const {
     return seen_.before == nullptr ? nullptr : endpoint_at(*seen_.before, address);
@@ -90,6 +93,7 @@ std::vector<Topic> topics_of(const RecentViews::Span& seen) {
   const Rates rates(seen);
   for (std::size_t place = 0; place < seen.now->traffic.size(); ++place) {
     const Traffic::Series& series = seen.now->traffic[place];
+    if (series.topic == Traffic::kRetired) continue;
     Topic& topic = topics[topic_of(series)];
     topic.name = topic_of(series);
     if (!series.cluster.empty()) topic.clusters.insert(series.cluster);

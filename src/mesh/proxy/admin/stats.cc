@@ -96,6 +96,7 @@ std::string prometheus_text(const ProxyView& view, std::string_view prefix) {
   const auto by_series = [&](const char* name, SeriesType type, const char* help, auto write) {
     out.family(name, type, help);
     for (const Traffic::Series& series : view.traffic) {
+      if (series.topic == Traffic::kRetired) continue;
       const std::string request = code_name(series.code);
       write(series, labels({{"cluster", series.cluster}, {"request", request}, {"topic", series.topic}}));
     }

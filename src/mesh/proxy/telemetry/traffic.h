@@ -22,12 +22,19 @@ class Traffic final : public remoting::ReplyObserver {
     std::uint64_t requests = 0, succeeded = 0, failed = 0;
     std::int32_t last_failure = 0;           // its response code; 0: none has failed
     prometheus::LatencyHistogram<> latency;  // of those that are answered
+    std::int64_t created_us = 0;             // tells it from an earlier series in the same place
+    std::int64_t last_request_us = 0;
 
     std::uint64_t active() const { return requests - succeeded - failed; }
   };
   // Topics are the clients' to invent: beyond this many series, what is new is counted under one name, which no topic can have.
   static constexpr std::size_t kSeriesMax = 10'000;
   static constexpr std::string_view kOthers = "(others)";
+  // Beyond this many series, a new one retires those of topics without a request for kIdleUs. Their counts move to
+  // series of the topic kRetired, which only belong in totals. Free places have that topic too.
+  static constexpr std::size_t kSeriesKept = 1'000;
+  static constexpr std::int64_t kIdleUs = 15 * 60'000'000LL;
+  static constexpr std::string_view kRetired = "(retired)";
 
   static std::int64_t clock_us();  // by which latencies are measured
   // It came when Reply::came_at says, by that clock.
@@ -40,9 +47,12 @@ class Traffic final : public remoting::ReplyObserver {
   struct Hash : std::hash<std::string_view> {
     using is_transparent = void;
   };
-  std::uint32_t place_of(std::int32_t code, std::string_view topic, std::string_view cluster);
+  std::uint32_t place_of(std::int32_t code, std::string_view topic, std::string_view cluster, std::int64_t now_us);
+  void retire_idle_topics(std::int64_t now_us);
 
   std::vector<Series> series_;
+  std::vector<std::uint32_t> free_places_;
+  std::int64_t next_retirement_us_ = 0;
   std::unordered_map<std::string, std::vector<std::uint32_t>, Hash, std::equal_to<>> by_topic_;
 };
 
