@@ -8,7 +8,7 @@ PREFIX ?= /usr/local
 PRESETS := release debug asan asan-ubsan tsan
 
 .PHONY: help run run-kafka run-mesh test test-changed test-full test-unit e2e check-all build $(PRESETS) portable bench soak fuzz chaos sim coverage format \
-        run-pop lint docs dist image deb artifacts install setup clean
+        run-delay run-pop lint docs dist image deb artifacts install setup clean
 
 help:  ## this list
 	@sed -nE 's/^([a-z][a-z0-9 -]*):.*## (.*)/  make \1\t\2/p' $(MAKEFILE_LIST) | expand -t 20
@@ -16,6 +16,9 @@ help:  ## this list
 
 run: build  ## build and run the RocketMQ demo: gantry up -f examples/orders.yaml
 	@exec build/$(PRESET)/gantry up -f examples/orders.yaml $(ARGS)
+
+run-delay: build  ## build and run the demo that holds a delay target while the handler turns slow
+	@GANTRY=$(CURDIR)/build/$(PRESET)/gantry exec examples/delay-target/run $(ARGS)
 
 run-pop: build  ## build and run the demo that scales a pull consumer past its queue count
 	@GANTRY=$(CURDIR)/build/$(PRESET)/gantry exec examples/pull-via-pop/run $(ARGS)

@@ -74,7 +74,7 @@ gantry_layer(policy_file EDGE base yaml scaling simulator kube triggers autoscal
 
 gantry_group(app common protocol embedded_broker failover mesh monitoring autoscaling simulation)
 gantry_layer(up EDGE base wire net http kube scaling backlog lag rocketmq workload triggers autoscaler broker scrape
-             source_rocketmq)
+             source_rocketmq prometheus)
 gantry_layer(init EDGE base wire queueing net rocketmq backlog lag kafka scaling triggers timeseries simulator)
 gantry_layer(doctor EDGE base wire queueing pull_via_pop net http remoting rocketmq controller backlog lag kafka kube
              scaling triggers source_rocketmq source_kafka policy_file init)
