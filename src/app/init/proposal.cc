@@ -74,6 +74,7 @@ class Proposer {
     if (facts_.is_kafka && !starts_at_first)
       return {1, "0 is safe only with auto.offset.reset=earliest; see --offset-reset-policy"};
     if (facts_.is_kafka) return {0, "with auto.offset.reset=earliest, a late start skips nothing"};
+    if (facts_.hides_in_flight) return {1, "the lag can read 0 while the consumers still hold messages"};
     if (!starts_at_first) return {1, "0 is safe only if the consumers report CONSUME_FROM_FIRST_OFFSET"};
     return {0, "the consumers report CONSUME_FROM_FIRST_OFFSET, so a late start skips nothing"};
   }

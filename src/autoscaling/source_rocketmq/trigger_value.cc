@@ -322,7 +322,7 @@ lag::LagNeeds needs_of(const RocketmqTriggerMetadata& trigger) {
   needs.dead_letter = false;
   needs.delayed = trigger.include_delayed;
   // only they say whether a group pops, and in whose hands messages are
-  needs.consumers = trigger.mode == ConsumeMode::automatic || !trigger.include_in_flight;
+  needs.consumers = trigger.mode != ConsumeMode::classic || !trigger.include_in_flight;
   return needs;
 }
 

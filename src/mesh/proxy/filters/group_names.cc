@@ -49,6 +49,7 @@ constexpr Place kOfClients[] = {
     {code::kChangeMessageInvisibletime, "consumerGroup"},
     {code::kNotification, "consumerGroup"},
     {code::kPollingInfo, "consumerGroup"},
+    {code::kGetConsumerRunningInfo, "consumerGroup"},
 };
 
 constexpr Place kOfBrokers[] = {
