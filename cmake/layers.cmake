@@ -75,11 +75,11 @@ gantry_layer(policy_file EDGE base yaml scaling simulator kube triggers autoscal
 gantry_group(app common protocol embedded_broker failover mesh monitoring autoscaling simulation)
 gantry_layer(up EDGE base wire net http kube scaling backlog lag rocketmq workload triggers autoscaler broker scrape
              source_rocketmq prometheus)
-gantry_layer(init EDGE base wire queueing net rocketmq backlog lag kafka scaling triggers timeseries simulator)
+gantry_layer(init EDGE base yaml wire queueing net rocketmq backlog lag kafka scaling triggers timeseries simulator)
 gantry_layer(doctor EDGE base wire queueing pull_via_pop net http remoting rocketmq controller backlog lag kafka kube
              scaling triggers source_rocketmq source_kafka policy_file init)
 gantry_layer(bench EDGE base wire net remoting rocketmq)
 gantry_layer(cli EDGE base settings wire pull_via_pop queueing net remoting http kube scaling backlog lag rocketmq workload
              triggers autoscaler broker controller proxy xds_server up scaler bench exporter source_rocketmq
              source_prometheus source_cron kafka source_kafka timeseries simulator policy_file init injection
-             capture doctor)
+             capture doctor yaml)
