@@ -66,7 +66,7 @@ Consumer::Consumer(std::shared_ptr<Group> group, std::string unique_id, Settings
     : group_(std::move(group)),
       unique_id_(std::move(unique_id)),
       settings_(settings),
-      leases_(group_->name(), settings.invisible_ms),
+      leases_(group_->name(), settings.invisible_ms, &group_->history()),
       patience_ms_(settings.invisible_ms) {
   profile_.is_orderly = settings.is_orderly;
   group_->attach(leases_);
@@ -152,8 +152,10 @@ void Consumer::on_pop_response(const wire::MessageQueue& name, const wire::Comma
   queue.popping = 0;
   queue.pop_failed = !is_empty && response.code != status::kSuccess;
   queue.has_backlog = !is_empty && parse_number<std::int64_t>(response.fields.get("restNum")) > 0;
-  const bool is_unreachable = response.code == status::kSystemError || response.code == status::kServiceNotAvailable;
-  if (is_unreachable && queue.gate) queue.gate->recheck();
+  if (is_unavailable(response)) {
+    group_->history().on_unavailable(name.broker_name, now_ms);
+    if (queue.gate) queue.gate->recheck();
+  }
   if (queue.pop_failed) return fail_pull(queue, response.code, pop_error(name, response), now_ms);
   if (is_empty && response.remark.contains("timeout too much")) {
     // Only a signed POP carries the proxy's time.
@@ -162,6 +164,7 @@ void Consumer::on_pop_response(const wire::MessageQueue& name, const wire::Comma
     return fail_pull(queue, status::kSystemError, pop_error(name, response) + cause, now_ms);
   }
   if (is_empty) {
+    group_->history().end_replay(name, now_ms);
     queue.respond_by_ms = now_ms;
     return;
   }
@@ -182,6 +185,10 @@ void Consumer::accept(Queues::value_type& entry, PoppedBatch batch, bool of_all_
                     receipt.topic, group_->name(), name.topic));
     leases_.acknowledge(leases_.add(std::move(receipt), now_ms));
   }
+  if (source.gate && source.gate->may_lose_on_failover()) {
+    for (Receipt& receipt : batch.receipts) receipt.is_lost_on_failover = true;
+  }
+  skip_replayed(batch, now_ms);
   const auto buffer = [&](Queue& queue, PoppedBatch part) {
     if (!queue.messages.has_buffered()) queue.offered_ms = now_ms;
     queue.messages.add(std::move(part), now_ms);
@@ -198,8 +205,25 @@ void Consumer::accept(Queues::value_type& entry, PoppedBatch batch, bool of_all_
   }
 }
 
+// The history has no orderly messages. Another proxy would repeat the ones that it does not know, and skipping their
+// successors here would leave an older message as the last one processed.
+void Consumer::skip_replayed(PoppedBatch& batch, std::int64_t now_ms) {
+  std::vector<Receipt> replayed = extract_if(batch, [&](const Receipt& receipt) {
+    return !receipt.is_orderly() && group_->history().is_replayed(receipt, now_ms);
+  });
+  group_->on_skipped(replayed.size());
+  for (Receipt& receipt : replayed) leases_.acknowledge(leases_.add(std::move(receipt), now_ms));
+}
+
 void Consumer::on_gate_response(PopGate& gate, const wire::Command& response, std::int64_t now_ms) {
+  if (is_unavailable(response)) group_->history().on_unavailable(gate.target().broker, now_ms);
   const Result<void> result = gate.on_response(response, now_ms);
+  if (result && gate.may_lose_on_failover()) {
+    warn(
+        fmt::format("broker {} has replicas and {} RocksDB POP mode, where a failover can lose the messages in "
+                    "progress; set popConsumerKVServiceEnable=false on the brokers, or do not convert this group",
+                    gate.target().broker, gate.is_rocksdb() ? "is in" : "may be in"));
+  }
   if (result && gate.delays_backlog()) {
     warn(
         fmt::format("broker {} may be in RocksDB POP mode, so topic {} waits up to {} s for the long polls of earlier "
@@ -216,6 +240,7 @@ void Consumer::on_gate_response(PopGate& gate, const wire::Command& response, st
 bool Consumer::on_reset(const wire::MessageQueue& name, std::int64_t offset, std::int64_t now_ms) {
   const auto found = queues_.find(name);
   if (found == queues_.end()) return false;
+  group_->history().end_replay(name, now_ms);
   gate_of(*found, now_ms).reset(name.queue_id, offset, now_ms);
   return true;
 }

@@ -136,6 +136,7 @@ class Consumer {
   void watch_polling(Queue& queue, const wire::ProcessQueueInfo& info, std::int64_t now_ms);
   bool needs_watching(const Queue& queue, std::int64_t now_ms);
   void accept(Queues::value_type& entry, PoppedBatch batch, bool of_all_queues, std::int64_t now_ms);
+  void skip_replayed(PoppedBatch& batch, std::int64_t now_ms);
   PopGate& gate_of(Queues::value_type& entry, std::int64_t now_ms);
   void drive_gates(std::int64_t now_ms);
   std::vector<Queues::value_type*> admit(std::vector<Queues::value_type*> candidates, std::int64_t now_ms);

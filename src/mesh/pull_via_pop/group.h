@@ -12,6 +12,7 @@
 #include <tuple>
 #include <vector>
 
+#include "pull_via_pop/ack_history.h"
 #include "pull_via_pop/group_stats.h"
 #include "pull_via_pop/leases.h"
 #include "pull_via_pop/pop_gate.h"
@@ -36,14 +37,17 @@ class Group {
   void attach(const Leases& leases) { consumers_.insert(&leases); }
   void detach(const Leases& leases);
   void on_popped(std::size_t messages, std::size_t redeliveries);
+  void on_skipped(std::size_t messages) { totals_.skipped += messages; }
   void on_refusal(std::string reason, bool is_first_of_consumer);
   // Returns whether the warning is new.
   bool add_warning(const std::string& text);
 
+  AckHistory& history() { return history_; }
   GroupStats stats(std::int64_t now_ms) const;
 
  private:
   GroupStats totals_;
+  AckHistory history_;
   std::set<const Leases*> consumers_;
   std::map<std::tuple<std::string, std::string, bool>, std::weak_ptr<PopGate>> gates_;
   std::optional<std::int64_t> quiet_at_ms_;

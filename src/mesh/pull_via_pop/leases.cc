@@ -47,6 +47,11 @@ wire::Command release_request(const std::string& group, const Receipt& receipt) 
   return invisible_time_request(group, receipt, receipt.is_orderly() ? 0 : kUnorderedReleaseDelayMs);
 }
 
+bool is_unavailable(const wire::Command& response) {
+  return response.code == wire::response_code::kSystemError ||
+         response.code == wire::response_code::kServiceNotAvailable;
+}
+
 LeaseId Leases::add(Receipt receipt, std::int64_t now_ms) {
   const LeaseId id = ++last_id_;
   Lease& lease = leases_[id];
@@ -60,6 +65,12 @@ LeaseId Leases::add(Receipt receipt, std::int64_t now_ms) {
 std::optional<std::int64_t> Leases::oldest_ms() const {
   if (leases_.empty()) return std::nullopt;
   return std::ranges::min_element(leases_, {}, [](const auto& entry) { return entry.first; })->second.began_ms;
+}
+
+// A renewal or a release records the message again, also on a master that has never seen its receipt.
+std::int64_t Leases::deadline_ms(const Lease& lease) {
+  const bool needs_recording = lease.receipt.is_lost_on_failover && lease.next != Operation::acknowledge;
+  return lease.expires_ms + (needs_recording ? kOutageMsMax : 0);
 }
 
 void Leases::finish(LeaseId id, Operation operation) {
@@ -87,10 +98,12 @@ std::vector<LeaseRequest> Leases::take_due(std::int64_t now_ms) {
     const LeaseId id = due_.extract(due_.begin()).value().second;
     Lease& lease = leases_.at(id);
     // Apache's broker accepts an expired receipt for a new invisible time, and would redeliver the message twice.
-    if (now_ms >= lease.expires_ms && lease.next != Operation::acknowledge) {
+    if (now_ms >= deadline_ms(lease) && lease.next != Operation::acknowledge) {
       leases_.erase(id);
       continue;
     }
+    if (lease.next == Operation::acknowledge && history_ != nullptr && !lease.receipt.is_orderly())
+      history_->add(lease.receipt, now_ms);
     lease.in_flight = lease.next;
     ++in_flight_;
     requests.push_back({id, lease.receipt.handle.broker_name, request_for(lease)});
@@ -118,7 +131,9 @@ void Leases::on_response(LeaseId id, const wire::Command& response, std::int64_t
     return schedule(id, lease, lease.next == Operation::renew ? now_ms + invisible_ms_ / 2 : 0);
   }
   const bool is_invalid = response.code == code::kNoMessage || response.code == code::kMessageIllegal;
-  if (response.code == code::kSuccess || is_invalid || now_ms >= lease.expires_ms) {
+  const bool is_temporary = is_unavailable(response) || response.code == code::kSystemBusy;
+  if (response.code == code::kSuccess || is_invalid ||
+      now_ms >= (is_temporary ? deadline_ms(lease) : lease.expires_ms)) {
     leases_.erase(id);
   } else {
     schedule(id, lease, now_ms + kLeaseRetryMs);

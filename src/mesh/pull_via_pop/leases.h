@@ -12,6 +12,7 @@
 #include <utility>
 #include <vector>
 
+#include "pull_via_pop/ack_history.h"
 #include "pull_via_pop/popped_batch.h"
 
 namespace gantry::pull_via_pop {
@@ -29,11 +30,18 @@ struct LeaseRequest {
 // The CHANGE_MESSAGE_INVISIBLETIME request that hands a message to the group's other consumers.
 wire::Command release_request(const std::string& group, const Receipt& receipt);
 
+// Whether the response shows that the broker may be down or restarting.
+bool is_unavailable(const wire::Command& response);
+
 class Leases {
  public:
   static constexpr std::size_t kRequestsMax = 512;  // In flight. Further requests wait.
+  // How long an expired lease waits for an unavailable broker, if a new master would not redeliver its message.
+  static constexpr std::int64_t kOutageMsMax = 600'000;
 
-  Leases(std::string group, std::int64_t invisible_ms) : group_(std::move(group)), invisible_ms_(invisible_ms) {}
+  // Unordered acknowledgements are added to `history`, if there is one. It outlives the leases.
+  Leases(std::string group, std::int64_t invisible_ms, AckHistory* history = nullptr)
+      : group_(std::move(group)), invisible_ms_(invisible_ms), history_(history) {}
 
   LeaseId add(Receipt receipt, std::int64_t now_ms);
   // Call one of these once per lease. A failed request is retried until the broker redelivers the message anyway.
@@ -63,12 +71,14 @@ class Leases {
     Operation in_flight = Operation::none;
   };
 
+  static std::int64_t deadline_ms(const Lease& lease);
   void finish(LeaseId id, Operation operation);
   void schedule(LeaseId id, Lease& lease, std::int64_t due_ms);
   wire::Command request_for(const Lease& lease) const;
 
   std::string group_;
   std::int64_t invisible_ms_;
+  AckHistory* history_;
   std::unordered_map<LeaseId, Lease> leases_;
   std::set<std::pair<std::int64_t, LeaseId>> due_;  // The leases without a request in flight.
   std::size_t in_flight_ = 0;

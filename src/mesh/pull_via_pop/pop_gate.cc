@@ -142,12 +142,15 @@ Result<void> PopGate::on_response(const wire::Command& response, std::int64_t no
 
 void PopGate::on_config(const wire::Command& response) {
   if (is_denied(response)) return use_mode(Mode::hidden, false);
+  for (const char* setting : {"enableControllerMode=true", "enableDLegerCommitLog=true", "brokerRole=SYNC_MASTER"})
+    has_replicas_ = has_replicas_ || response.body.contains(setting);
   const bool is_apache = response.body.contains("brokerPermission=");
   use_mode(response.body.contains("popConsumerKVServiceEnable=true") ? Mode::rocksdb : Mode::file, !is_apache);
 }
 
 void PopGate::use_mode(Mode mode, bool resets_by_itself) {
   mode_ = mode;
+  may_be_rocksdb_ = mode != Mode::file;
   resets_by_itself_ = resets_by_itself;
   for (Queue& queue : queues_ | std::views::values) {
     if (mode_ == Mode::file && queue.step == Step::watch) queue.step = Step::open;

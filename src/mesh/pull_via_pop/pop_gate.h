@@ -48,11 +48,16 @@ class PopGate {
   void reset(std::int32_t queue_id, std::int64_t offset, std::int64_t now_ms);
   // The broker may have restarted or been replaced, so everything is checked again.
   void recheck();
+  // From the topic's route. A master's settings do not always show that it has slaves.
+  void on_slaves_seen() { has_replicas_ = true; }
 
   const Target& target() const { return target_; }
   bool has_work() const;
   bool is_resetting() const;
   bool is_rocksdb() const { return mode_ == Mode::rocksdb; }
+  // RocksDB mode moves the offset past a message when it is popped, and slaves copy only the offset. An orderly POP
+  // moves it with the acknowledgement.
+  bool may_lose_on_failover() const { return may_be_rocksdb_ && has_replicas_ && !target_.is_orderly; }
   // Whether `count` queues are all that the topic has on the broker, and all may be popped.
   bool is_open_for_all(std::size_t count) const;
   // Whether messages are waiting only because a long poll may be left.
@@ -82,6 +87,7 @@ class PopGate {
   Mode mode_ = Mode::pending;
   bool resets_by_itself_ = false;  // `gantry broker` moves the offsets before it tells the clients.
   bool delays_backlog_ = false;
+  bool may_be_rocksdb_ = false, has_replicas_ = false;  // These outlast recheck(), for the POPs in flight.
   std::map<std::int32_t, Queue> queues_;
   std::size_t queue_count_ = 0;               // 0 if unknown.
   std::optional<std::int32_t> request_code_;  // Of the request in flight.

@@ -1,7 +1,9 @@
 #include "pull_via_pop/popped_batch.h"
 
 #include <algorithm>
+#include <utility>
 
+#include "base/parse_number.h"
 #include "queueing/topic_names.h"
 #include "wire/headers/pop.h"
 #include "wire/message.h"
@@ -15,6 +17,23 @@ std::string_view without_pop_retry_prefix(std::string_view topic, std::string_vi
     if (topic.starts_with(prefix)) return topic.substr(prefix.size());
   }
   return topic;
+}
+
+template <class... Parts>
+std::uint64_t hash_of(const Parts&... parts) {
+  constexpr std::uint64_t kOddMultiplier = 0x9e3779b97f4a7c15;
+  std::uint64_t mixed = 0;
+  ((mixed = (mixed + std::hash<Parts>()(parts)) * kOddMultiplier), ...);
+  return mixed;
+}
+
+void identify(const wire::MessageView& message, std::string_view topic, Receipt& receipt) {
+  receipt.fingerprint = hash_of(message.physical_offset, message.store_timestamp_ms, message.body_crc);
+  if (const auto id = message.property(wire::property::kUniqueKey))
+    receipt.identity = hash_of(*id, topic, message.born_timestamp_ms, message.body_crc);
+  if (receipt.handle.retry != wire::RetryKind::normal)
+    receipt.first_pop_time_ms =
+        parse_number<std::int64_t>(message.property(wire::property::kFirstPopTime).value_or(""));
 }
 
 class BatchReader {
@@ -33,6 +52,7 @@ class BatchReader {
       batch.foreign.push_back(std::move(*receipt));
       return {};
     }
+    if (!receipt->is_orderly()) identify(message, queue_.topic, *receipt);
     if (is_retry) ++batch.redeliveries;
     batch.receipts.push_back(std::move(*receipt));
     if (is_retry) return append_retry(message, batch.records);
@@ -124,6 +144,23 @@ std::map<std::int32_t, PoppedBatch> split_by_queue(PoppedBatch batch) {
     part.receipts.push_back(std::move(*receipt++));
   });
   return parts;
+}
+
+std::vector<Receipt> extract_if(PoppedBatch& batch, const std::function<bool(const Receipt&)>& matches) {
+  std::vector<bool> is_match;
+  is_match.reserve(batch.receipts.size());
+  for (const Receipt& receipt : batch.receipts) is_match.push_back(matches(receipt));
+  std::vector<Receipt> extracted;
+  if (std::ranges::find(is_match, true) == is_match.end()) return extracted;
+  const std::string records = std::exchange(batch.records, {});
+  std::vector<Receipt> receipts = std::exchange(batch.receipts, {});
+  std::size_t index = 0;
+  (void)wire::for_each_message(records, [&](const wire::MessageView& message) {
+    if (!is_match[index]) batch.records.append(message.record);
+    (is_match[index] ? extracted : batch.receipts).push_back(std::move(receipts[index]));
+    ++index;
+  });
+  return extracted;
 }
 
 void renumber(std::string& records, std::int64_t first_offset) {

@@ -2,7 +2,9 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <map>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -17,6 +19,12 @@ namespace gantry::pull_via_pop {
 struct Receipt {
   std::string topic;        // Where the message is stored. For a redelivery, this is a POP retry topic.
   wire::PopReceipt handle;  // Always has a queue offset.
+  // Tells the message from another one at its offset, which a new master stores if it had not received this one.
+  std::uint64_t fingerprint = 0;
+  // The same for a message and its redeliveries. 0 if the producer gave it no ID.
+  std::uint64_t identity = 0;
+  std::optional<std::int64_t> first_pop_time_ms{};  // Of a redelivery, on the broker's clock.
+  bool is_lost_on_failover = false;                 // Only the current master knows that the message is unacknowledged.
 
   bool is_orderly() const { return handle.revive_queue_id == wire::kPopOrderReviveQueue; }
 };
@@ -35,6 +43,9 @@ Result<PoppedBatch> read_popped_batch(const wire::Command& response, std::string
 
 // Splits the batch of a POP on all queues of a topic, by queue id.
 std::map<std::int32_t, PoppedBatch> split_by_queue(PoppedBatch batch);
+
+// Removes the messages that `matches` selects, and returns their receipts. It is called once for each, in order.
+std::vector<Receipt> extract_if(PoppedBatch& batch, const std::function<bool(const Receipt&)>& matches);
 
 // Gives the records of a PoppedBatch consecutive queue offsets.
 void renumber(std::string& records, std::int64_t first_offset);

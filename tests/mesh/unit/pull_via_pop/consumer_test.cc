@@ -74,6 +74,81 @@ class ConsumerTest : public testing::Test {
   PullId pulls_ = 0;
 };
 
+class ConsumerFailoverTest : public ConsumerTest {
+ protected:
+  // Pops two messages and commits `count` of them. The broker then forgets that, and fails the next POP if `fails`.
+  void lose_offsets(std::int64_t count, bool fails) {
+    serve(pull(kStart));
+    settle(commit(kStart + count));
+    broker_ = FakeBroker(1, 10);
+    if (!fails) return;
+    ASSERT_EQ(pull(kStart + 2).pops.size(), 1U);
+    consumer_.on_pop_response(queue_, unavailable(), now_);
+    consumer_.advance(now_);
+  }
+  static wire::Command unavailable() {
+    wire::Command response;
+    response.code = wire::response_code::kServiceNotAvailable;
+    return response;
+  }
+  static std::vector<std::int64_t> delivered(const Actions& actions) {
+    std::vector<std::int64_t> offsets;
+    wire::for_each_message(actions.responses.at(0).records, [&](const wire::MessageView& record) {
+      offsets.push_back(record.physical_offset);
+    }).value();
+    return offsets;
+  }
+};
+
+TEST_F(ConsumerFailoverTest, AcknowledgesReplayedMessagesWithoutDeliveringThem) {
+  lose_offsets(2, true);
+  const Actions skipping = serve(pull(kStart + 2));
+  EXPECT_TRUE(skipping.responses.empty());
+  settle(skipping);
+  EXPECT_TRUE(message(0).acknowledged && message(1).acknowledged);
+  EXPECT_THAT(delivered(serve(skipping)), testing::ElementsAre(2, 3));
+  EXPECT_EQ(stats().skipped, 2U);
+}
+
+TEST_F(ConsumerFailoverTest, DeliversWhatWasNotCommitted) {
+  lose_offsets(1, true);
+  const Actions actions = serve(pull(kStart + 2));
+  EXPECT_THAT(delivered(actions), testing::ElementsAre(1));
+  settle(actions);
+  EXPECT_FALSE(message(1).acknowledged);
+}
+
+TEST_F(ConsumerFailoverTest, DeliversAnOffsetReset) {
+  lose_offsets(2, false);
+  EXPECT_THAT(delivered(serve(pull(kStart + 2))), testing::ElementsAre(0, 1));
+}
+
+TEST_F(ConsumerFailoverTest, SkipsNothingOfAnOrderlyConsumer) {
+  consumer_.profile().is_orderly = consumer_.profile().is_lite = true;
+  serve(pull(kStart));
+  for (std::int64_t offset = 2; offset < 10; offset += 2) pull(kStart + offset);
+  settle(commit(kStart + 10));
+  broker_ = FakeBroker(1, 10);
+  ASSERT_EQ(pull(kStart + 10).pops.size(), 1U);
+  consumer_.on_pop_response(queue_, unavailable(), now_);
+  consumer_.advance(now_);
+  EXPECT_THAT(delivered(serve(pull(kStart + 10))), testing::ElementsAre(0, 1));
+}
+
+TEST_F(ConsumerFailoverTest, OnlyALeaseThatTheNewMasterLacksOutlastsItsExpiry) {
+  for (const bool is_lost : {false, true}) {
+    Leases leases("g", 1'000);
+    Receipt receipt{.topic = "t", .handle = {}, .is_lost_on_failover = is_lost};
+    receipt.handle.queue_offset = 0;
+    leases.add(receipt, 0);
+    std::int64_t now_ms = 0;
+    for (; leases.size() > 0; now_ms += 500) {
+      for (const LeaseRequest& request : leases.take_due(now_ms)) leases.on_response(request.id, unavailable(), now_ms);
+    }
+    EXPECT_EQ(now_ms, 1'500 + (is_lost ? Leases::kOutageMsMax : 0));
+  }
+}
+
 TEST_F(ConsumerTest, ReplaysARepeatedPull) {
   const Actions first = serve(pull(kStart)), second = pull(kStart);
   EXPECT_EQ(second.responses.at(0).records, first.responses.at(0).records);

@@ -117,6 +117,32 @@ TEST_F(PopGateTest, ResetsBothOffsetsOnceThePopsHaveEnded) {
   EXPECT_EQ(offsets_.pull_offset, 7);
 }
 
+TEST(PopGate, KnowsWhereAFailoverCanLoseMessages) {
+  const std::string rocksdb = "popConsumerKVServiceEnable=true\n";
+  const struct {
+    std::string config;
+    bool has_slaves, is_orderly, may_lose;
+  } cases[] = {
+      {rocksdb + "brokerRole=ASYNC_MASTER", false, false, false},
+      {rocksdb + "brokerRole=ASYNC_MASTER", true, false, true},
+      {rocksdb + "brokerRole=SYNC_MASTER", false, false, true},
+      {rocksdb + "enableControllerMode=true", false, false, true},
+      {rocksdb + "enableDLegerCommitLog=true", false, false, true},
+      {rocksdb, true, true, false},
+      {"enableControllerMode=true", true, false, false},
+  };
+  for (const auto& one : cases) {
+    PopGate gate({"g", "t", "b", one.is_orderly}, 0);
+    if (one.has_slaves) gate.on_slaves_seen();
+    gate.admit(0, {}, 0);
+    ASSERT_TRUE(gate.take_request(0));
+    wire::Command config;
+    config.body = one.config;
+    ASSERT_TRUE(gate.on_response(config, 0));
+    EXPECT_EQ(gate.may_lose_on_failover(), one.may_lose) << one.config;
+  }
+}
+
 TEST(Group, RefusesPlainPullsOnlyWhereTheyWouldMovePops) {
   Group group("g");
   auto gate = group.gate({"b", 0, "t"}, false, 0);

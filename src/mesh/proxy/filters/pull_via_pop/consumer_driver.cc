@@ -24,15 +24,22 @@ Result<wire::ConsumerRunningInfo> decode_status_report(const Result<wire::Comman
   return wire::decode_body<wire::ConsumerRunningInfo>(response->body);
 }
 
+bool has_slaves(const Clusters& clusters, const pull_via_pop::PopGate::Target& target) {
+  return clusters.any_broker_of(target.topic, [&](const Cluster&, const wire::BrokerData& broker) {
+    return broker.broker_name == target.broker && broker.broker_addrs.size() > 1;
+  });
+}
+
 }  // namespace
 
 std::int64_t alarm_clock_ms() {
   return std::chrono::floor<std::chrono::milliseconds>(net::Alarm::Clock::now().time_since_epoch()).count();
 }
 
-ConsumerDriver::ConsumerDriver(boost::asio::io_context& io, FilterContext context, Identity identity,
-                               pull_via_pop::Settings settings)
+ConsumerDriver::ConsumerDriver(boost::asio::io_context& io, const Clusters& clusters, FilterContext context,
+                               Identity identity, pull_via_pop::Settings settings)
     : io_(io),
+      clusters_(clusters),
       context_(std::move(context)),
       identity_(std::move(identity)),
       consumer_(identity_.group, random_consumer_id(), settings),
@@ -105,6 +112,7 @@ void ConsumerDriver::advance() {
     });
   }
   for (auto& request : actions.gate_requests) {
+    if (has_slaves(clusters_, request.gate->target())) request.gate->on_slaves_seen();
     call(std::move(request.command), request.gate->target().broker,
          [this, gate = request.gate](wire::Command&& response) {
            consumer_.on_gate_response(*gate, response, alarm_clock_ms());

@@ -8,6 +8,7 @@
 
 #include "net/alarm.h"
 #include "net/log_limit.h"
+#include "proxy/discovery/clusters.h"
 #include "proxy/filters/filter.h"
 #include "pull_via_pop/consumer.h"
 
@@ -23,7 +24,7 @@ class ConsumerDriver : public std::enable_shared_from_this<ConsumerDriver> {
     std::string client_group;  // Differs if --consumer-group renames it.
     pull_via_pop::Signer signer;
   };
-  ConsumerDriver(boost::asio::io_context& io, FilterContext context, Identity identity,
+  ConsumerDriver(boost::asio::io_context& io, const Clusters& clusters, FilterContext context, Identity identity,
                  pull_via_pop::Settings settings);
 
   const pull_via_pop::Signer& signer() const { return identity_.signer; }
@@ -48,6 +49,7 @@ class ConsumerDriver : public std::enable_shared_from_this<ConsumerDriver> {
   void warn(std::string_view problem);
 
   boost::asio::io_context& io_;
+  const Clusters& clusters_;
   const FilterContext context_;
   const Identity identity_;
   std::string client_id_ = "unknown";  // Until the first heartbeat. Java reports its status under any id.

@@ -285,7 +285,8 @@ class PullViaPopFilter final : public Filter, public std::enable_shared_from_thi
       }
       pull_via_pop::Settings settings = config_.settings;
       settings.is_orderly = config_.orderly_groups.contains(member.group);
-      member.driver = std::make_shared<ConsumerDriver>(environment_.io, context_, std::move(identity), settings);
+      member.driver = std::make_shared<ConsumerDriver>(environment_.io, environment_.clusters, context_,
+                                                       std::move(identity), settings);
       if (member.heartbeat) member.driver->on_heartbeat(client_id_, *member.heartbeat);
     }
     if (member.locks_queues) member.driver->profile().is_orderly = true;
