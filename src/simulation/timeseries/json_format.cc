@@ -1,9 +1,10 @@
-// Prometheus range results and reports of `gantry up`.
+// Prometheus range results, CloudWatch metrics and reports of `gantry up`.
 #include <re2/re2.h>
 
 #include <algorithm>
 #include <boost/json/stream_parser.hpp>
 #include <boost/json/value.hpp>
+#include <map>
 
 #include "base/json_text.h"
 #include "timeseries/cells.h"
@@ -138,6 +139,61 @@ Result<std::vector<RawSeries>> read_range_result(const json::array& result, cons
   return all;
 }
 
+// A CloudWatch name such as MessagesInPerSec states its unit in capitalized words.
+Unit cloudwatch_unit(std::string label) {
+  static const RE2 word_start("([a-z])([A-Z])");
+  static const RE2 bytes("(?i)bytes");
+  if (RE2::PartialMatch(label, bytes)) return {Unit::Kind::other, 1, Unit::Origin::name};
+  RE2::GlobalReplace(&label, word_start, R"(\1 \2)");
+  return unit_of_name(label);
+}
+
+Result<RawSeries> read_cloudwatch_series(const json::value& result, const ReadOptions& options) {
+  const json::array* times = member(result, "Timestamps").if_array();
+  const json::array* values = member(result, "Values").if_array();
+  if (times == nullptr || values == nullptr || times->size() != values->size())
+    return fail(Errc::invalid_argument, "expected as many Timestamps as Values in each of MetricDataResults");
+  Column cells;
+  for (const json::value& time : *times)
+    cells.push_back({cells.size() + 1, time.is_string() ? std::string(time.get_string())
+                                                        : fmt::format("{}", number_in(time).value_or(0))});
+  const auto times_s = cells.empty() ? std::vector<double>() : read_times(cells, "", '.', options.date_order);
+  if (!times_s) return std::unexpected(in_context("Timestamps", times_s.error()));
+  std::vector<RawPoint> points;
+  for (std::size_t i = 0; i < values->size(); ++i) {
+    const auto point = json_point(i + 1, (*times_s)[i], (*values)[i]);
+    if (!point) return std::unexpected(point.error());
+    points.push_back(*point);
+  }
+  const json::string* label = member(result, "Label").if_string();
+  const std::string name = label != nullptr ? std::string(*label) : "";
+  return RawSeries{std::move(points), parse_unit(options.unit).value_or(cloudwatch_unit(name)), name, true};
+}
+
+// The output of `aws cloudwatch get-metric-data`. Its pages repeat a query's Id and Label.
+Result<std::vector<RawSeries>> read_cloudwatch(const json::array& results, const ReadOptions& options) {
+  std::map<std::string, RawSeries> by_query;
+  for (const json::value& result : results) {
+    const json::value &id = member(result, "Id"), &label = member(result, "Label"),
+                      &status = member(result, "StatusCode");
+    if (!options.column.empty() && id != options.column.c_str() && label != options.column.c_str()) continue;
+    if (status == "InternalError" || status == "Forbidden")
+      return fail(Errc::invalid_argument, "the query {:.100} failed: {}", json_text(id), json_text(status));
+    auto series = read_cloudwatch_series(result, options);
+    if (!series) return std::unexpected(series.error());
+    const auto [found, is_new] = by_query.try_emplace(json_text(id) + json_text(label), *series);
+    if (!is_new) std::ranges::copy(series->points, std::back_inserter(found->second.points));
+  }
+  if (by_query.empty() || (by_query.size() > 1 && !options.sum)) {
+    return fail(Errc::invalid_argument, "expected one series, got {}; {}choose one by its Id or Label with --column",
+                by_query.size(), by_query.empty() || options.quantity == Quantity::lag ? "" : "pass --sum, or ");
+  }
+  std::vector<RawSeries> all;
+  all.reserve(by_query.size());
+  for (auto& [query, series] : by_query) all.push_back(std::move(series));
+  return all;
+}
+
 // `incoming` counts the messages since the start of the run.
 Result<std::vector<RawPoint>> read_up_report(const json::array& samples, Quantity quantity) {
   std::vector<RawPoint> points;
@@ -177,6 +233,8 @@ Result<std::vector<RawSeries>> read_json_series(std::string_view text, const Rea
     if (!points) return std::unexpected(points.error());
     return std::vector<RawSeries>{{std::move(*points), *parse_unit("per-second")}};
   }
+  if (const json::array* results = member(root, "MetricDataResults").if_array())
+    return read_cloudwatch(*results, options);
   if (member(root, "status") == "error")
     return fail(Errc::invalid_argument, "the query failed: {:.200}", json_text(member(root, "error")));
   // The HTTP response, its `data` member, or the output of promtool.
@@ -184,7 +242,8 @@ Result<std::vector<RawSeries>> read_json_series(std::string_view text, const Rea
     if (result->is_array()) return read_range_result(result->get_array(), options);
   }
   return fail(Errc::invalid_argument,
-              "expected a Prometheus range result (data.result) or a gantry up report (samples)");
+              "expected a Prometheus range result (data.result), CloudWatch's MetricDataResults or a gantry up "
+              "report (samples)");
 }
 
 }  // namespace gantry::timeseries

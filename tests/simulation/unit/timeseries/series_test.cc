@@ -30,6 +30,10 @@ TEST(Series, ReadsOneLoadInManySpellings) {
            "Zeit;Rate\n01.02.2026 23:59;1,5\n02.02.2026 00:00;1 200\n",
            "Time,rate\n46053.5,1.5\n46053.500694,1200\n",
            R"({"data":{"result":[{"metric":{},"values":[[1769860800,"1.5"],[1769860860,"1200"]]}]}})",
+           R"({"MetricDataResults":[{"Id":"m","Label":"MessagesInPerSec","Values":[1200,1.5],
+               "Timestamps":["2026-03-02T10:01:00+00:00","2026-03-02T10:00:00Z"]}]})",
+           R"({"MetricDataResults":[{"Id":"m","Label":"OrdersPerMinute","Timestamps":[1769860860],"Values":[72000]},
+                                    {"Id":"m","Label":"OrdersPerMinute","Timestamps":[1769860800],"Values":[90]}]})",
        }) {
     EXPECT_EQ(read_as_text(file), "0=1.5 60000=1200 ") << file;
   }
@@ -37,6 +41,10 @@ TEST(Series, ReadsOneLoadInManySpellings) {
 
 TEST(Series, NamesTheLineAndCause) {
   const std::vector<std::pair<std::string, std::string>> cases = {
+      {R"({"MetricDataResults":[{"Id":"m","Timestamps":[1],"Values":[]}]})", "as many Timestamps as Values"},
+      {R"({"MetricDataResults":[{"Id":"m","Timestamps":[],"Values":[]}]})", "no values"},
+      {R"({"MetricDataResults":[{"Id":"m","StatusCode":"Forbidden"}]})", R"(the query "m" failed)"},
+      {R"({"MetricDataResults":[]})", "expected one series, got 0"},
       {"t_s;rate\n0;5\n60;1.200\n", R"(line 3: "1.200" is ambiguous)"},
       {"t_s,rate\n0,\"1,200\"\n", R"(line 2: "1,200" is ambiguous)"},
       {"t_s,rate\n0,5\n60,1,200\n", "line 3: expected 2 columns, got 3"},
