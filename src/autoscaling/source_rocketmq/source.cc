@@ -95,6 +95,7 @@ class RocketmqTrigger : public triggers::Trigger {
     std::vector<awaitable<Result<lag::LagReading>>> reads;
     for (lag::LagQuery& query : lag_queries(options_)) {
       if (!with_details_) query.needs = needs_of(options_);
+      query.needs.own_share = with_details_;
       reads.push_back(cluster->lag->read(std::move(query), max_age));
     }
     triggers::TriggerRead result;

@@ -100,6 +100,13 @@ class BacklogScanner::QueueScan {
     co_return false;
   }
 
+  // The share of the scanned messages that match, after scan_next_page().
+  std::optional<double> matching_share() const {
+    const std::int64_t scanned_to = state_->index.scanned_to();
+    if (scanned_to <= begin_) return std::nullopt;
+    return static_cast<double>(state_->index.size()) / static_cast<double>(scanned_to - begin_);
+  }
+
   // The broker reports the age at the committed offset, so a pull is needed only for a later message.
   bool needs_age() const {
     const auto offset = oldest_offset();
@@ -259,6 +266,54 @@ asio::awaitable<std::map<std::int32_t, ScannedBacklog>> BacklogScanner::scan(roc
   co_return results;
 }
 
+asio::awaitable<std::optional<FilterShare>> BacklogScanner::sample(rocketmq::AdminQueries admin, ScanTarget target,
+                                                                   std::vector<QueueReading> queues) {
+  SampleState& before = samples_[target];
+  before.used_at = steady_clock::now();
+  // From here on, the lag of a queue is its new messages.
+  FilterShare share;
+  std::erase_if(queues, [](const QueueReading& queue) { return !queue.broker_offset; });
+  for (QueueReading& queue : queues) {
+    const std::int64_t end = *queue.broker_offset;
+    const std::int64_t last_end = std::exchange(before.ends.try_emplace(queue.queue_id, end).first->second, end);
+    queue.lag = std::max<std::int64_t>(0, end - last_end);
+    share.all += static_cast<double>(*queue.lag);
+  }
+  std::erase_if(queues, [](const QueueReading& queue) { return queue.lag == 0; });
+  if (queues.empty()) co_return share;
+  if (before.used_at < before.sample_after) co_return std::nullopt;
+  std::ranges::rotate(queues, queues.begin() + static_cast<std::ptrdiff_t>(before.turn % queues.size()));
+  queues.resize(std::min(queues.size(), limits_.sampled_queues));
+  before.turn += queues.size();
+
+  std::vector<std::shared_ptr<QueueState>> states;
+  std::vector<QueueScan> scans;
+  for (QueueReading queue : queues) {
+    states.push_back(std::make_shared<QueueState>());
+    states.back()->index_lacks_tags = before.index_lacks_tags;
+    queue.lag = std::min(*queue.lag, limits_.sampled_messages);
+    scans.emplace_back(admin, target, queue, states.back());
+  }
+  std::vector<asio::awaitable<bool>> pages;
+  pages.reserve(scans.size());
+  for (QueueScan& scan : scans) pages.push_back(scan.scan_next_page());
+  co_await rocketmq::gather(io_, std::move(pages));
+
+  SampleState& after = samples_[target];  // It may have been evicted meanwhile.
+  FilterShare sampled;
+  for (std::size_t i = 0; i < scans.size(); ++i) {
+    after.index_lacks_tags = after.index_lacks_tags || states[i]->index_lacks_tags;
+    after.sample_after = std::max(after.sample_after, states[i]->scan_after);
+    const std::optional<double> matching = scans[i].matching_share();
+    if (!matching) continue;
+    sampled.matching += *matching * static_cast<double>(*queues[i].lag);
+    sampled.all += static_cast<double>(*queues[i].lag);
+  }
+  if (sampled.all == 0) co_return std::nullopt;
+  share.matching = share.all * sampled.matching / sampled.all;
+  co_return share;
+}
+
 // Scans in rounds of one page per queue, so that the queues share the budget.
 asio::awaitable<void> BacklogScanner::find_matches(std::vector<QueueScan>& scans, std::size_t matches_max) {
   const auto until = steady_clock::now() + limits_.time;
@@ -280,6 +335,7 @@ void BacklogScanner::evict(steady_clock::time_point now) {
   if (now - evicted_at_ < std::chrono::seconds(1)) return;
   evicted_at_ = now;
   std::erase_if(queues_, [&](const auto& entry) { return now - entry.second->used_at > kScanKeptFor; });
+  std::erase_if(samples_, [&](const auto& entry) { return now - entry.second.used_at > kScanKeptFor; });
   std::size_t matches = 0;
   for (const auto& [key, state] : queues_) matches += state->index.size();
   if (queues_.size() > kScannedQueuesMax || matches > kScannedMatchesMax) queues_.clear();

@@ -23,6 +23,9 @@ struct ScanLimits {
   // A queue's scan pauses while this many matches are waiting. SQL matches cost more: the broker sends their bodies.
   std::size_t tag_matches = 1'024;
   std::size_t sql_matches = 128;
+  // The sample of new messages: so many queues in turn, and their newest messages.
+  std::size_t sampled_queues = 8;
+  std::int64_t sampled_messages = 256;
 };
 
 struct ScanTarget {
@@ -34,6 +37,12 @@ struct ScanTarget {
   auto operator<=>(const ScanTarget&) const = default;
 };
 
+// Of the messages that arrived since the previous sample.
+struct FilterShare {
+  double matching = 0;  // an estimate
+  double all = 0;
+};
+
 class BacklogScanner {
  public:
   explicit BacklogScanner(boost::asio::io_context& io, ScanLimits limits = {}) : io_(io), limits_(limits) {}
@@ -43,9 +52,20 @@ class BacklogScanner {
   boost::asio::awaitable<std::map<std::int32_t, ScannedBacklog>> scan(rocketmq::AdminQueries admin, ScanTarget target,
                                                                       std::vector<QueueReading> queues, bool with_age);
 
+  // Samples the new messages of one broker's `queues`, whether or not they are consumed. Returns nothing if there are
+  // some, and no request succeeded.
+  boost::asio::awaitable<std::optional<FilterShare>> sample(rocketmq::AdminQueries admin, ScanTarget target,
+                                                            std::vector<QueueReading> queues);
+
  private:
   struct QueueState;
   class QueueScan;
+  struct SampleState {
+    std::map<std::int32_t, std::int64_t> ends;  // by queue id, at the previous sample
+    std::size_t turn = 0;
+    bool index_lacks_tags = false;
+    std::chrono::steady_clock::time_point used_at{}, sample_after{};
+  };
 
   boost::asio::awaitable<void> find_matches(std::vector<QueueScan>& scans, std::size_t matches_max);
   void evict(std::chrono::steady_clock::time_point now);
@@ -53,6 +73,7 @@ class BacklogScanner {
   boost::asio::io_context& io_;
   ScanLimits limits_;
   std::map<std::pair<ScanTarget, std::int32_t>, std::shared_ptr<QueueState>> queues_;
+  std::map<ScanTarget, SampleState> samples_;
   std::chrono::steady_clock::time_point evicted_at_{};
 };
 

@@ -27,6 +27,7 @@ struct RocketmqLag::BrokerPart {
   bool stale_route = false;  // the broker has other queues than the route says
   bool lacks_topic = false;  // by the master's own response
   std::vector<std::string> warnings;
+  std::optional<FilterShare> sample;
 };
 
 namespace {
@@ -225,6 +226,8 @@ asio::awaitable<void> RocketmqLag::read_queues(AdminQueries admin, std::string a
   const ScanTarget target{address, query.topic, query.group, part.profile.filter.value_or(MessageFilter{})};
   if (part.profile.broadcasting || !needs_scan(facts, target.filter, query.needs.age)) co_return;
   const auto scanned = co_await scanner_.scan(admin, target, part.queues, query.needs.age);
+  if (query.needs.own_share && !target.filter.matches_everything())
+    part.sample = co_await scanner_.sample(admin, target, part.queues);
   for (const auto& [id, backlog] : scanned) {
     if (!backlog.estimate.empty()) part.estimates.insert(fmt::format("{}: {}", part.name, backlog.estimate));
   }
@@ -360,6 +363,7 @@ asio::awaitable<Result<LagReading>> RocketmqLag::read(LagQuery query) {
   std::set<std::string> clients;
   std::optional<Error> failed;
   std::size_t answered = 0;
+  FilterShare sample;
   for (BrokerPart& part : parts) {
     if (part.failed) {
       complete = retry_known = dead_letter_known = clients_known = delayed_known = false;
@@ -368,6 +372,8 @@ asio::awaitable<Result<LagReading>> RocketmqLag::read(LagQuery query) {
       continue;
     }
     ++answered;
+    sample.matching += part.sample.value_or(FilterShare{}).matching;
+    sample.all += part.sample.value_or(FilterShare{}).all;
     reading.pop = reading.pop || part.profile.pop;
     reading.broadcasting = reading.broadcasting || part.profile.broadcasting;
     if (part.profile.filter && !part.profile.filter->matches_everything()) reading.filter = part.profile.filter;
@@ -409,7 +415,13 @@ asio::awaitable<Result<LagReading>> RocketmqLag::read(LagQuery query) {
     reading.delayed = delayed;
     reading.delayed_retry = delayed_retry;
   }
-  if (clients_known && complete) reading.consumers = static_cast<std::int64_t>(clients.size());
+  if (sample.all > 0) reading.own_share = sample.matching / sample.all;
+  if (clients_known && complete) {
+    reading.consumers = static_cast<std::int64_t>(clients.size());
+    std::set<std::string_view> hosts;
+    for (const std::string_view client : clients) hosts.insert(client.substr(0, client.find('@')));
+    reading.consumer_hosts = static_cast<std::int64_t>(hosts.size());
+  }
   for (const TopicBroker& broker : *brokers) {
     if (broker.is_slave && complete) mark_read_from_slave(reading, broker.name);
     if (broker.is_disputed && complete) mark_disputed_master(reading, broker.name);

@@ -19,14 +19,15 @@ struct LagNeeds {
   bool dead_letter = true;
   bool consumers = true;  // how many, whether they pop, and what is in their hands
   bool delayed = false;   // messages that are held back until their delivery time: may cost reading them once
+  bool own_share = false;  // of a filtered group: costs a sample of the newest messages
 
   bool covers(const LagNeeds& other) const {
     return (age || !other.age) && (retry || !other.retry) && (dead_letter || !other.dead_letter) &&
-           (consumers || !other.consumers) && (delayed || !other.delayed);
+           (consumers || !other.consumers) && (delayed || !other.delayed) && (own_share || !other.own_share);
   }
   LagNeeds with(const LagNeeds& other) const {
     return {age || other.age, retry || other.retry, dead_letter || other.dead_letter, consumers || other.consumers,
-            delayed || other.delayed};
+            delayed || other.delayed, own_share || other.own_share};
   }
 };
 
