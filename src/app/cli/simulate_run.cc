@@ -154,15 +154,19 @@ class SimulateRun {
     return all <= simulator::kSamplesMax ? simulator::kSamplesMax : simulator::kSamplesMax / std::ssize(policies_);
   }
 
+  // All policies scale the same consumers, so one interval applies to all.
   void choose_commit_interval() {
-    options_.workload.commit_interval_ms = options_.commit_interval_ms.value_or(0);
-    double interval_s = 0;
-    for (const auto& one : policies_)
-      interval_s = std::max(interval_s, one.policy.triggers.front().delay.commit_interval_s);
-    if (!options_.commit_interval_ms && !replays() && interval_s > scaling::DelayOptions().commit_interval_s)
-      notes_.push_back(
-          fmt::format("commits are simulated as immediate; for commitIntervalSeconds {0}, pass --commit-interval {0}s",
-                      interval_s));
+    std::int64_t named_ms = 0;
+    double assumed_s = 0;
+    for (const auto& one : policies_) {
+      named_ms = std::max(named_ms, one.policy.commit_interval_ms);
+      assumed_s = std::max(assumed_s, one.policy.triggers.front().delay.commit_interval_s);
+    }
+    options_.workload.commit_interval_ms = replays() ? 0 : options_.commit_interval_ms.value_or(named_ms);
+    if (!options_.commit_interval_ms && !replays() && named_ms == 0 &&
+        assumed_s > scaling::DelayOptions().commit_interval_s)
+      notes_.push_back(fmt::format(
+          "commits are simulated as immediate; for commitIntervalSeconds {0}, pass --commit-interval {0}s", assumed_s));
   }
 
   // A policy without a delay target is measured against that of the first one that has one.

@@ -1,6 +1,6 @@
 #include "init/group_watch.h"
 
-#include "triggers/delay_trigger.h"
+#include "scaling/delay/flow_estimator.h"
 
 namespace gantry::init {
 namespace {
@@ -28,14 +28,13 @@ Result<void> GroupWatch::add(const Readings& readings, std::chrono::milliseconds
   for (const auto& reading : readings) {
     if (reading && reading->broadcasting) return fail(Errc::unavailable, "{}", lag::kBroadcasts);
   }
-  triggers::TriggerInfo info;
-  info.delay.consumers_per_replica = consumers_per_replica_;
-  auto sample = triggers::flow_sample_of(info, readings, at.count());
+  auto sample = sampler_.sample(readings, false, at.count());
   if (!sample) {
     if (!has_failed_) facts_.warnings.push_back("a reading failed during the watch: " + why_incomplete(readings));
     has_failed_ = true;
     return {};
   }
+  sample->partition_name = nullptr;  // It refers to the readings.
   for (const auto& reading : readings) track_topic(*reading, at);
   samples_.push_back(std::move(*sample));
   return {};
@@ -70,11 +69,12 @@ Measurements GroupWatch::measurements() const {
   scaling::FlowEstimator estimator({.target_s = kMeasuringTargetSeconds,
                                     .replica_capacity = std::nullopt,
                                     .rebalance_cost_s = std::nullopt,
+                                    .consumers_per_replica = consumers_per_replica_,
                                     .commit_interval_s = static_cast<double>(commit_interval_s)});
   scaling::Flow flow;
   for (const scaling::FlowSample& sample : samples_) flow = estimator.update(sample);
-  measured.capacity_at_least = flow.capacity;
-  if (flow.capacity_known) measured.capacity = flow.capacity;
+  measured.capacity_at_least = flow.capacity.best;
+  measured.capacity = flow.saturated_capacity;
   return measured;
 }
 

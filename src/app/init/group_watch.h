@@ -3,11 +3,11 @@
 
 #include "init/commit_timer.h"
 #include "init/group_facts.h"
-#include "scaling/flow_estimator.h"
+#include "triggers/flow_sampler.h"
 
 namespace gantry::init {
 
-// Rates are in offsets per second, as in a delay target. An empty figure could not be measured.
+// Rates count the group's own messages per second, as in a delay target. An empty figure could not be measured.
 struct Measurements {
   std::optional<std::int64_t> commit_interval_s;  // at least 1
   std::optional<double> arrival_rate;
@@ -36,6 +36,7 @@ class GroupWatch {
   GroupFacts facts_;
   int consumers_per_replica_;
   CommitTimer commits_;
+  triggers::FlowSampler sampler_;
   std::vector<scaling::FlowSample> samples_;  // the caller limits their number
   bool has_failed_ = false;
 };

@@ -2,8 +2,7 @@
 
 #include <algorithm>
 #include <functional>
-
-#include "scaling/delay_target.h"
+#include <utility>
 
 namespace gantry::triggers {
 namespace {
@@ -26,8 +25,9 @@ class DelayTrigger : public Trigger {
       : Trigger(std::move(info)), lag_(std::move(lag)), histories_(std::move(histories)), key_(std::move(key)) {}
 
   boost::asio::awaitable<Result<TriggerRead>> read(std::chrono::milliseconds max_age) override {
+    const auto workload = std::exchange(workload_, std::nullopt);
     auto result = co_await lag_->read(std::min(max_age, kFlowReadingMaxAge));
-    if (result && !result->value.metrics.empty() && result->value.metrics.front().value) resize(*result);
+    if (result && !result->value.metrics.empty() && result->value.metrics.front().value) resize(*result, workload);
     co_return result;
   }
 
@@ -39,18 +39,21 @@ class DelayTrigger : public Trigger {
     return lag_->wait_for_arrival(at_most);
   }
 
+  void set_workload(const scaling::WorkloadSize& size) override { workload_ = size; }
+
  private:
-  void resize(TriggerRead& result) {
+  void resize(TriggerRead& result, const std::optional<scaling::WorkloadSize>& workload) {
     const auto now_ms = std::chrono::steady_clock::now().time_since_epoch() / std::chrono::milliseconds(1);
-    auto sample = flow_sample_of(info(), result.readings, now_ms);
+    const scaling::DelayOptions& options = info().delay;
+    FlowHistories::History& history = histories_->find_or_add(key_, options, now_ms);
+    auto sample = history.sampler.sample(result.readings, info().shared_queues, now_ms);
     if (!sample) {
       result.value.metrics.front().value = std::unexpected("the delay target needs the offsets of every partition");
       return;
     }
-    const scaling::DelayOptions& options = info().delay;
-    const scaling::Flow flow = histories_->update(key_, options, std::move(*sample));
-    scaling::apply_delay_target(options, flow, info().metrics.front().target, info().activation_threshold,
-                                result.value);
+    // An HPA shows a start from zero only at its next sync.
+    if (workload && (workload->desired > 0 || sample->members.value_or(0) == 0)) sample->workload = workload;
+    history.target.apply(*sample, info().metrics.front().target, info().activation_threshold, result.value);
     if (options.target_s && *options.target_s < 2 * options.commit_interval_s) {
       result.value.metrics.front().sizing.push_back(
           fmt::format("warning: a delay below the commit interval of {} s cannot be seen; the target may be missed",
@@ -61,45 +64,21 @@ class DelayTrigger : public Trigger {
   std::shared_ptr<Trigger> lag_;
   std::shared_ptr<FlowHistories> histories_;
   std::string key_;
+  std::optional<scaling::WorkloadSize> workload_;  // for the next read
 };
 
 }  // namespace
 
-std::optional<scaling::FlowSample> flow_sample_of(const TriggerInfo& info,
-                                                  const std::vector<Result<lag::LagReading>>& readings,
-                                                  std::int64_t now_ms) {
-  scaling::FlowSample sample{.at_ms = now_ms};
-  sample.shared = info.shared_queues || std::ranges::any_of(readings, [](const auto& one) { return one && one->pop; });
-  for (const auto& reading : readings) {
-    if (!reading) return std::nullopt;
-    for (std::size_t i = 0; i < reading->queues.size(); ++i) {
-      const lag::QueueReading& queue = reading->queues[i];
-      if (!queue.lag || !queue.broker_offset) return std::nullopt;
-      const std::size_t index = sample.shared ? 0 : i;
-      if (index == sample.partitions.size()) sample.partitions.emplace_back();
-      sample.partitions[index].produced += static_cast<double>(*queue.broker_offset);
-      // Rates come from offsets, so a backlog also counts the messages that the group's filter excludes.
-      if (*queue.lag > 0) sample.partitions[index].lag += static_cast<double>(*queue.lag + queue.excluded);
-    }
-    if (!reading->consumers) continue;
-    const int per_replica = info.delay.consumers_per_replica;
-    const auto replicas = static_cast<std::int32_t>((*reading->consumers + per_replica - 1) / per_replica);
-    sample.replicas = std::max(sample.replicas.value_or(0), replicas);
-  }
-  if (sample.partitions.empty()) return std::nullopt;
-  return sample;
-}
-
-scaling::Flow FlowHistories::update(const std::string& key, const scaling::DelayOptions& options,
-                                    scaling::FlowSample sample) {
+FlowHistories::History& FlowHistories::find_or_add(const std::string& key, const scaling::DelayOptions& options,
+                                                   std::int64_t now_ms) {
   auto found = histories_.find(key);
   if (found == histories_.end()) {
     if (histories_.size() >= kTriggersMax)
       histories_.erase(std::ranges::min_element(histories_, {}, [](const auto& one) { return one.second.read_at_ms; }));
-    found = histories_.emplace(key, History{scaling::FlowEstimator(options)}).first;
+    found = histories_.emplace(key, History{scaling::DelayTarget(options)}).first;
   }
-  found->second.read_at_ms = sample.at_ms;
-  return found->second.estimator.update(std::move(sample));
+  found->second.read_at_ms = now_ms;
+  return found->second;
 }
 
 std::shared_ptr<Trigger> with_delay_target(std::shared_ptr<Trigger> lag, const TriggerDefinition& definition,

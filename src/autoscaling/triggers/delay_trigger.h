@@ -1,34 +1,31 @@
-// Applies scaling/delay_target.h to the readings of any lag trigger.
+// Applies scaling/delay/delay_target.h to the readings of any lag trigger.
 #pragma once
 
 #include <map>
 #include <memory>
 #include <string>
 
-#include "scaling/flow_estimator.h"
+#include "scaling/delay/delay_target.h"
+#include "triggers/flow_sampler.h"
 #include "triggers/source.h"
 
 namespace gantry::triggers {
-
-// Nothing when an offset is unknown. Partitions with the same index in several topics count as one, because the usual
-// assignment strategies give them to the same consumer.
-std::optional<scaling::FlowSample> flow_sample_of(const TriggerInfo& info,
-                                                  const std::vector<Result<lag::LagReading>>& readings,
-                                                  std::int64_t now_ms);
 
 // The history of each trigger, which has to outlive it: the scaler binds a trigger again for each request.
 class FlowHistories {
  public:
   static constexpr std::size_t kTriggersMax = 20'000;  // then the least recently read history is dropped
 
-  scaling::Flow update(const std::string& key, const scaling::DelayOptions& options, scaling::FlowSample sample);
-
- private:
   struct History {
-    scaling::FlowEstimator estimator;
+    scaling::DelayTarget target;
+    FlowSampler sampler{};
     std::int64_t read_at_ms = 0;
   };
 
+  // Valid until the next call.
+  History& find_or_add(const std::string& key, const scaling::DelayOptions& options, std::int64_t now_ms);
+
+ private:
   std::map<std::string, History> histories_;
 };
 

@@ -91,6 +91,10 @@ class PolicyBuilder {
         .delay = info->delay,
         .lag_at_commit = definition.source == "kafka" && info->delay.commit_interval_s > 0,
     });
+    if (definition.metadata.contains("commitIntervalSeconds")) {
+      result_.policy.commit_interval_ms = std::max<std::int64_t>(result_.policy.commit_interval_ms,
+                                                                 std::llround(info->delay.commit_interval_s * 1'000));
+    }
     const bool by_value = trigger.metric_type == kube::Trigger::MetricType::value;
     for (scaling::MetricSpec& metric : info->metrics) {
       if (by_value) metric.target_type = scaling::TargetType::value;

@@ -5,7 +5,7 @@
 #include <algorithm>
 
 #include "base/words.h"
-#include "scaling/flow_estimator.h"
+#include "scaling/delay/flow.h"
 
 namespace gantry::simulator {
 
@@ -17,11 +17,16 @@ double MissCauses::busiest_share(std::int32_t replicas) const {
 }
 
 MissCauses::Cause MissCauses::cause_of(const Step& step) const {
+  const Incident& given = workload_.incident;
+  if (step.in_incident && (given.slowdown > 1 || given.partition_slowdown > 1 || given.partition_blocked))
+    return incident;
   if (step.rate > workload_.shared_limit) return shared_limit;
   if (workload_.partitions > 0 && step.rate * busiest_share(workload_.partitions) > workload_.capacity)
     return partition;
   if (step.rate * busiest_share(max_replicas_) > workload_.capacity) return maximum;
-  if (step.working < step.ready) return rebalance;
+  if (step.consumers.working < step.ready) return rebalance;
+  if (step.consumers.lingering > 0 && workload_.partitions > 0) return lingering;
+  if (step.consumers.warming > 0) return warm_up;
   return step.ready < step.desired ? startup : policy;
 }
 
@@ -39,6 +44,11 @@ void MissCauses::add(const Step& step, double lag, double late_messages) {
 
 std::string MissCauses::main_cause() const {
   switch (std::ranges::max_element(late_by_cause_) - late_by_cause_.begin()) {
+    case incident:
+      return workload_.incident.partition_blocked ? "a partition is blocked, so more replicas do not help"
+                                                  : "the backlog builds up while messages are slow";
+    case lingering: return "removed replicas keep their partitions; make them leave the group when they stop";
+    case warm_up: return "the backlog builds up while new replicas warm up; raise minReplicaCount";
     case shared_limit:
       return fmt::format("the peak of {:g}/s is above the shared limit of {:g}/s, so more replicas do not help",
                          peak_rate_, workload_.shared_limit);

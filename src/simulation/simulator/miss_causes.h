@@ -15,7 +15,8 @@ class MissCauses {
     double rate = 0;
     std::int32_t desired = 0;
     std::int32_t ready = 0;
-    std::int32_t working = 0;
+    Consumers consumers;
+    bool in_incident = false;
   };
 
   MissCauses(const Workload& workload, std::int32_t max_replicas) : workload_(workload), max_replicas_(max_replicas) {}
@@ -27,7 +28,18 @@ class MissCauses {
   std::string main_cause() const;
 
  private:
-  enum Cause : std::size_t { shared_limit, partition, maximum, startup, rebalance, policy, count };
+  enum Cause : std::size_t {
+    incident,
+    shared_limit,
+    partition,
+    maximum,
+    startup,
+    rebalance,
+    lingering,
+    warm_up,
+    policy,
+    count
+  };
 
   double busiest_share(std::int32_t replicas) const;
   Cause cause_of(const Step& step) const;

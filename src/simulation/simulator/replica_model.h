@@ -1,4 +1,4 @@
-// Replicas that take time to start, and a group that pauses when its members change.
+// Replicas that take time to start, to warm up and to leave, and a group that pauses when its members change.
 #pragma once
 
 #include <algorithm>
@@ -12,51 +12,70 @@ namespace gantry::simulator {
 class ReplicaModel {
  public:
   ReplicaModel(const Workload& workload, std::int32_t replicas)
-      : startup_ms_(workload.startup_ms),
-        pause_ms_(workload.rebalance_pause_ms),
-        desired_(replicas),
-        ready_(replicas) {}
+      : workload_(workload), desired_(replicas), ready_(replicas), warm_(replicas) {}
 
-  // A scale-in removes the replicas that are still starting first, as Kubernetes does.
+  // A scale-in removes the newest replicas first, as Kubernetes does.
   void scale(std::int32_t replicas, std::int64_t now_ms) {
-    for (Start& start : starts_) start.ready_after = std::min(start.ready_after, replicas);
-    if (replicas > desired_) starts_.push_back({now_ms + startup_ms_, replicas});
+    for (Change& start : starts_) start.replicas = std::min(start.replicas, replicas);
+    for (Change& warm_up : warm_ups_) warm_up.replicas = std::min(warm_up.replicas, replicas);
+    if (replicas > desired_) starts_.push_back({now_ms + workload_.startup_ms, replicas});
+    if (replicas < ready_) {
+      departures_.push_back({now_ms + workload_.linger_ms, ready_ - replicas});
+      lingering_ += ready_ - replicas;
+      ready_ = replicas;
+    }
     desired_ = replicas;
-    set_ready(std::min(ready_, replicas), now_ms);
+    warm_ = std::min(warm_, replicas);
     advance(now_ms);
   }
 
   void advance(std::int64_t now_ms) {
-    for (; !starts_.empty() && starts_.front().at_ms <= now_ms; starts_.pop_front())
-      set_ready(starts_.front().ready_after, now_ms);
+    const auto is_due = [&](const std::deque<Change>& changes) { return next_ms(changes) <= now_ms; };
+    for (; is_due(starts_); starts_.pop_front()) {
+      if (starts_.front().replicas == ready_) continue;
+      ready_ = starts_.front().replicas;
+      warm_ups_.push_back({now_ms + workload_.warm_up_ms, ready_});
+      paused_until_ms_ = now_ms + workload_.rebalance_pause_ms;
+    }
+    for (; is_due(warm_ups_); warm_ups_.pop_front()) warm_ = warm_ups_.front().replicas;
+    for (; is_due(departures_); departures_.pop_front()) {
+      lingering_ -= departures_.front().replicas;
+      paused_until_ms_ = now_ms + workload_.rebalance_pause_ms;
+    }
   }
 
   std::int64_t next_change_ms(std::int64_t now_ms) const {
-    constexpr std::int64_t kNever = std::numeric_limits<std::int64_t>::max();
-    return std::min(starts_.empty() ? kNever : starts_.front().at_ms,
-                    paused_until_ms_ > now_ms ? paused_until_ms_ : kNever);
+    return std::min({next_ms(starts_), next_ms(warm_ups_), next_ms(departures_),
+                     paused_until_ms_ > now_ms ? paused_until_ms_ : kNever});
   }
 
   std::int32_t desired() const { return desired_; }
   std::int32_t ready() const { return ready_; }
-  std::int32_t working(std::int64_t now_ms) const { return now_ms < paused_until_ms_ ? 0 : ready_; }
-
- private:
-  struct Start {
-    std::int64_t at_ms;
-    std::int32_t ready_after;
-  };
-
-  void set_ready(std::int32_t ready, std::int64_t now_ms) {
-    if (ready != ready_) paused_until_ms_ = now_ms + pause_ms_;
-    ready_ = ready;
+  std::int32_t members() const { return ready_ + lingering_; }
+  Consumers consumers(std::int64_t now_ms) const {
+    return now_ms < paused_until_ms_ ? Consumers{} : Consumers{ready_, ready_ - warm_, lingering_};
   }
 
-  std::int64_t startup_ms_;
-  std::int64_t pause_ms_;
+ private:
+  static constexpr std::int64_t kNever = std::numeric_limits<std::int64_t>::max();
+
+  struct Change {
+    std::int64_t at_ms;
+    std::int32_t replicas;
+  };
+
+  static std::int64_t next_ms(const std::deque<Change>& changes) {
+    return changes.empty() ? kNever : changes.front().at_ms;
+  }
+
+  Workload workload_;
   std::int32_t desired_;
   std::int32_t ready_;
-  std::deque<Start> starts_;
+  std::int32_t warm_;
+  std::int32_t lingering_ = 0;
+  std::deque<Change> starts_;      // the ready replicas from then on
+  std::deque<Change> warm_ups_;    // the warm replicas from then on
+  std::deque<Change> departures_;  // the members that leave then
   std::int64_t paused_until_ms_ = 0;
 };
 

@@ -5,7 +5,7 @@
 #include <random>
 
 #include "scaling/autoscaler.h"
-#include "scaling/delay_target.h"
+#include "scaling/delay/delay_target.h"
 #include "simulator/miss_causes.h"
 #include "simulator/replica_model.h"
 #include "simulator/topic_model.h"
@@ -163,9 +163,12 @@ class Simulation {
   }
 
   void start_scalers() {
-    estimators_.clear();
+    targets_.clear();
     for (std::int32_t i = 0; i < workload_.scaler_replicas; ++i) {
-      for (const LagTrigger& trigger : policy_.triggers) estimators_.emplace_back(trigger.delay);
+      for (LagTrigger trigger : policy_.triggers) {
+        trigger.delay.consumers_per_replica = 1;  // A modelled replica is one consumer.
+        targets_.emplace_back(trigger.delay);
+      }
     }
     scalers_started_ms_ = now_ms_;
   }
@@ -182,8 +185,9 @@ class Simulation {
         !push_activates(topic_.lag()) && push_activates(topic_.lag() + topic_.rate() * kStepMs / 1'000);
     const std::int64_t to_ms = std::min({now_ms_ + (push_is_near ? kPushDelayMs : kStepMs), loop_.next_due_ms(),
                                          topic_.next_change_ms(), replicas_.next_change_ms(now_ms_)});
-    const MissCauses::Step step{topic_.rate(), replicas_.desired(), replicas_.ready(), replicas_.working(now_ms_)};
-    topic_.advance(to_ms, step.working);
+    const MissCauses::Step step{topic_.rate(), replicas_.desired(), replicas_.ready(), replicas_.consumers(now_ms_),
+                                workload_.incident.is_active(now_ms_)};
+    topic_.advance(to_ms, step.consumers);
     causes_.add(step, topic_.lag(), topic_.late_messages());
     loop_.count_replica_time(replicas_.desired(), to_ms - now_ms_);
     replicas_.advance(to_ms);
@@ -215,10 +219,10 @@ class Simulation {
       // Real consumers that keep up still show a second's worth of uncommitted messages, which keeps KEDA active.
       if (topic_.rate() > activation_threshold && replicas_.ready() > 0) observation.triggers[i].active = true;
       if (!trigger.delay.enabled() || !trigger.reports_lag) continue;
-      const scaling::Flow flow = estimators_[scaler * policy_.triggers.size() + i].update(
-          {now_ms_, offsets, replicas_.ready(), workload_.partitions == 0});
-      scaling::apply_delay_target(trigger.delay, flow, trigger.lag_threshold, activation_threshold,
-                                  observation.triggers[i]);
+      const scaling::WorkloadSize size{replicas_.desired(), replicas_.ready(), policy_.spec.max_replica_count};
+      targets_[scaler * policy_.triggers.size() + i].apply(
+          {now_ms_, offsets, replicas_.members(), workload_.partitions == 0, size}, trigger.lag_threshold,
+          activation_threshold, observation.triggers[i]);
     }
     replicas_.scale(loop_.decide(observation, sample), now_ms_);
   }
@@ -231,8 +235,8 @@ class Simulation {
   ReplicaModel replicas_;
   ControlLoop loop_;
   MissCauses causes_;
-  std::vector<scaling::FlowEstimator> estimators_;  // for each scaler replica, one for each trigger
-  std::minstd_rand random_;                         // with its default seed, so that runs repeat
+  std::vector<scaling::DelayTarget> targets_;  // for each scaler replica, one for each trigger
+  std::minstd_rand random_;                    // with its default seed, so that runs repeat
   std::int64_t scalers_started_ms_ = 0;
   double last_arrivals_ = 0;  // within one target of the end
   std::int64_t now_ms_ = 0;
@@ -244,6 +248,8 @@ Outcome simulate(const Policy& policy, const timeseries::Series& load, Workload 
   if (policy.shared_queues) {
     workload.partitions = 0;
     workload.rebalance_pause_ms = 0;
+    workload.incident.partition_slowdown = 1;
+    workload.incident.partition_blocked = false;
   }
   return Simulation(policy, load, workload, options).run();
 }

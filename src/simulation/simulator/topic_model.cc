@@ -17,6 +17,8 @@ TopicModel::TopicModel(const timeseries::Series& load, const Workload& workload,
     : capacity_(workload.capacity),
       shared_(workload.partitions == 0),
       shared_limit_(workload.shared_limit),
+      warm_up_slowdown_(workload.warm_up_slowdown),
+      incident_(workload.incident),
       commit_interval_ms_(workload.commit_interval_ms),
       target_ms_(target_ms) {
   Segment last;
@@ -35,10 +37,14 @@ std::int64_t TopicModel::next_rate_change_ms() const {
 }
 
 std::int64_t TopicModel::next_change_ms() const {
-  if (commit_interval_ms_ == 0) return next_rate_change_ms();
+  std::int64_t next_ms = next_rate_change_ms();
+  for (const std::int64_t edge_ms : {incident_.start_ms, incident_.start_ms + incident_.length_ms}) {
+    if (edge_ms > now_ms_) next_ms = std::min(next_ms, edge_ms);
+  }
+  if (commit_interval_ms_ == 0) return next_ms;
   // Commits fall between the HPA's syncs, as they would by chance.
   const std::int64_t since_commit_ms = (now_ms_ + commit_interval_ms_ * 2 / 3) % commit_interval_ms_;
-  return std::min(next_rate_change_ms(), now_ms_ + commit_interval_ms_ - since_commit_ms);
+  return std::min(next_ms, now_ms_ + commit_interval_ms_ - since_commit_ms);
 }
 
 // Each consumer gets a range of partitions, and the first ones get one more if they do not divide evenly.
@@ -70,7 +76,10 @@ void TopicModel::commit() {
   lag_at_commit_ = lag_;
 }
 
-void TopicModel::advance(std::int64_t to_ms, std::int32_t consumers) {
+void TopicModel::advance(std::int64_t to_ms, Consumers consumers) {
+  const Incident incident = incident_.is_active(now_ms_) ? incident_ : Incident{};
+  partitions_.front().cost = incident.partition_slowdown;
+  partitions_.front().blocked = incident.partition_blocked;
   step_ms_ = static_cast<double>(to_ms - now_ms_);
   const double step_s = step_ms_ / 1'000;
   const Segment& segment = segments_[segment_];
@@ -78,11 +87,16 @@ void TopicModel::advance(std::int64_t to_ms, std::int32_t consumers) {
   produced_ = segment.produced_before + segment.rate * static_cast<double>(to_ms - segment.start_ms) / 1'000;
   lag_ = oldest_age_ms_ = 0;
 
-  const std::size_t owners = std::clamp<std::size_t>(consumers, 1, partitions_.size());
+  const std::size_t owners = std::clamp<std::size_t>(consumers.working + consumers.lingering, 1, partitions_.size());
   const double arrived = segment.rate * step_s;
-  const double budget = budget_within_limit(
-      owners, arrived, capacity_ * step_s * (shared_ ? consumers : std::min(consumers, 1)), shared_limit_ * step_s);
-  for (std::size_t owner = 0; owner < owners; ++owner) consume(assigned_to(owner, owners), arrived, budget);
+  const std::int32_t warm = consumers.working - consumers.warming;
+  const double speed = shared_ ? warm + consumers.warming / warm_up_slowdown_ : 1;
+  const double budget =
+      budget_within_limit(owners, arrived, capacity_ / incident.slowdown * step_s * speed, shared_limit_ * step_s);
+  for (std::int32_t owner = 0; owner < static_cast<std::int32_t>(owners); ++owner) {
+    const double part = shared_ || owner < warm ? 1 : (owner < consumers.working ? 1 / warm_up_slowdown_ : 0);
+    consume(assigned_to(owner, owners), arrived, budget * part);
+  }
   if (commit_interval_ms_ > 0 && (to_ms + commit_interval_ms_ * 2 / 3) % commit_interval_ms_ == 0) commit();
   if (to_ms == next_rate_change_ms()) ++segment_;
 }
@@ -90,16 +104,17 @@ void TopicModel::advance(std::int64_t to_ms, std::int32_t consumers) {
 // A consumer divides its time among its partitions in proportion to their lag.
 void TopicModel::consume(std::span<Partition> assigned, double arrived, double budget) {
   double waiting = 0, lag_before = 0;
+  const Partition& first = assigned.front();
   for (const Partition& partition : assigned) {
     lag_before += partition.lag;
-    waiting += partition.lag + arrived * partition.share;
+    if (!partition.blocked) waiting += (partition.lag + arrived * partition.share) * partition.cost;
   }
   const double left = waiting <= budget + kRoundingMessages ? 0 : 1 - budget / waiting;
-  if (lag_before == 0 && left == 0) return record_delay(0, waiting);
+  if (lag_before == 0 && left == 0 && !first.blocked && first.cost == 1) return record_delay(0, waiting);
   const double busy_share = waiting < budget ? waiting / budget : 1;
   for (Partition& partition : assigned) {
     const double messages = partition.lag + arrived * partition.share;
-    partition.lag = messages * left;
+    partition.lag = partition.blocked ? messages : messages * left;
     if (messages > 0) track_delays(partition, messages - partition.lag, busy_share);
     lag_ += partition.lag;
     oldest_age_ms_ = std::max(oldest_age_ms_, partition.age_ms);

@@ -3,7 +3,7 @@
 
 #include <span>
 
-#include "scaling/flow_estimator.h"
+#include "scaling/delay/flow.h"
 #include "simulator/model.h"
 #include "timeseries/series.h"
 
@@ -13,10 +13,10 @@ class TopicModel {
  public:
   TopicModel(const timeseries::Series& load, const Workload& workload, double target_ms);
 
-  // Runs until `to_ms`, which must not be after next_change_ms(), with `consumers` replicas working.
-  void advance(std::int64_t to_ms, std::int32_t consumers);
+  // Runs until `to_ms`, which must not be after next_change_ms().
+  void advance(std::int64_t to_ms, Consumers consumers);
 
-  std::int64_t next_change_ms() const;  // of the rate, or the next commit
+  std::int64_t next_change_ms() const;  // of the rate or the incident, or the next commit
   double rate() const { return segments_[segment_].rate; }
   double lag() const { return lag_; }
   double oldest_age_ms() const { return oldest_age_ms_; }
@@ -44,6 +44,8 @@ class TopicModel {
     double age_ms = 0;
     std::size_t segment = 0;  // in which its oldest message arrived
     double committed = 0;
+    double cost = 1;  // of one of its messages, as a multiple of the usual time
+    bool blocked = false;
   };
 
   std::int64_t next_rate_change_ms() const;
@@ -57,6 +59,8 @@ class TopicModel {
   double capacity_;
   bool shared_;
   double shared_limit_;
+  double warm_up_slowdown_;
+  Incident incident_;
   std::int64_t commit_interval_ms_;
   double target_ms_;
   std::vector<Segment> segments_;

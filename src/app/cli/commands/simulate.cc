@@ -51,8 +51,14 @@ void declare_simulation_model(CLI::App& command, SimulateOptions& options) {
       .add_option("--initial-replicas", workload.initial_replicas,
                   "replicas at the start (default: enough for the first rate; with --readings, the manifest's)")
       ->check(CLI::Range(0, 1'000'000));
-  add_simulated_time(command, "--commit-interval", options.commit_interval_ms, 100,
-                     "time between the consumers' offset commits (default: they commit at once)")
+  add_simulated_time(
+      command, "--commit-interval", options.commit_interval_ms, 0,
+      "time between the consumers' offset commits (default: a policy's commitIntervalSeconds, or 0s: at once)")
+      ->check([](const std::string& text) {
+        const auto interval = parse_duration(text);
+        const bool is_short = interval && interval->count() > 0 && *interval < std::chrono::milliseconds(100);
+        return is_short ? "expected 0s, or 100ms to 366d" : "";
+      })
       ->excludes("--readings");
   add_simulated_number(command, "--shared-limit", workload.shared_limit, 0.0001, 1e9,
                        "messages a second that all replicas together can handle, as with a shared database")
@@ -67,12 +73,41 @@ void declare_simulation_model(CLI::App& command, SimulateOptions& options) {
                      "time between HPA decisions (default: 15s)");
 }
 
+void declare_simulation_faults(CLI::App& command, simulator::Workload& workload) {
+  simulator::Incident& incident = workload.incident;
+  CLI::Option* warm_up = add_simulated_time(command, "--warm-up", workload.warm_up_ms, 0,
+                                            "time for which a new replica is slower (default: 0s)");
+  for (CLI::Option* option : {
+           warm_up,
+           add_simulated_number(command, "--warm-up-slowdown", workload.warm_up_slowdown, 1, 1'000,
+                                "a replica that warms up takes this many times as long (default: 4)")
+               ->needs(warm_up),
+           add_simulated_time(command, "--linger", workload.linger_ms, 0,
+                              "time for which a removed replica keeps its partitions (default: 0s)"),
+           add_simulated_number(command, "--slowdown", incident.slowdown, 1, 1'000,
+                                "during the incident, each message takes this many times as long"),
+           add_simulated_number(command, "--slow-partition", incident.partition_slowdown, 1, 1'000,
+                                "during the incident, one partition's messages take this many times as long")
+               ->needs("--partitions"),
+           command
+               .add_flag("--blocked-partition", incident.partition_blocked,
+                         "during the incident, one partition is not consumed")
+               ->needs("--partitions"),
+           add_simulated_time(command, "--incident-start", incident.start_ms, 0, "start of the incident (default: 0s)"),
+           add_simulated_time(command, "--incident-length", incident.length_ms, 1,
+                              "length of the incident (default: until the end)"),
+       }) {
+    option->group("Impaired consumers")->excludes("--readings");
+  }
+}
+
 }  // namespace
 
 void declare_simulate(CLI::App& command, Invocation& invocation) {
   auto options = std::make_shared<SimulateOptions>();
   declare_simulation_input(command, *options);
   declare_simulation_model(command, *options);
+  declare_simulation_faults(command, options->workload);
   add_simulated_time(command, "--target-delay", options->target_delay_ms, 1,
                      "messages that wait longer are late (default: a policy's targetDelaySeconds)")
       ->excludes("--readings");

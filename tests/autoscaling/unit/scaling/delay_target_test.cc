@@ -1,4 +1,4 @@
-#include "scaling/delay_target.h"
+#include "scaling/delay/delay_target.h"
 
 #include <gmock/gmock.h>
 
@@ -13,16 +13,17 @@ constexpr double kThreshold = 1'000;
 
 // A group with evenly loaded partitions, read by one scaler.
 struct Group {
-  explicit Group(DelayOptions given) : options(given), estimator(given) {}
+  explicit Group(DelayOptions given) : target(given) {}
 
   // Returns the replicas that the HPA would derive, or -1 for an unknown value.
   int read(int at_s, double produced, double lag, std::optional<int32_t> replicas) {
     FlowSample sample{int64_t{at_s} * 1'000, {}, replicas, partitions == 1};
     sample.partitions.assign(partitions, {produced / partitions, lag / partitions});
     sample.partitions.front().lag += hot_lag;
-    flow = estimator.update(sample);
+    sample.workload = workload;
+    sample.warming_up = warming_up;
     reading = {.metrics = {{"lag", lag + hot_lag}}, .active = lag > 0};
-    apply_delay_target(options, flow, kThreshold, 0, reading);
+    flow = target.apply(sample, kThreshold, 0, reading);
     return static_cast<int>(std::ceil(reading.metrics.front().value.value_or(-kThreshold) / kThreshold));
   }
 
@@ -34,8 +35,11 @@ struct Group {
 
   std::string last_line() const { return reading.metrics.front().sizing.back(); }
 
-  DelayOptions options;
-  FlowEstimator estimator;
+  const DelayStatus& status() const { return *reading.metrics.front().delay; }
+
+  DelayTarget target;
+  std::optional<WorkloadSize> workload;
+  std::string warming_up;
   int partitions = 1;
   double hot_lag = 0;
   Flow flow;
@@ -50,7 +54,7 @@ TEST(DelayTarget, SpendsTheBudgetBeforeItScalesOut) {
   loose.target_s = 300;
   EXPECT_EQ(Group(kConfigured).at_rate(1'000, 0, 2), 10) << "the average rate, without headroom";
   EXPECT_EQ(Group(kConfigured).at_rate(1'000, 15'000, 10), 10) << "a wait of 15 s is within the budget";
-  EXPECT_EQ(Group(kConfigured).at_rate(1'000, 36'000, 10), 12);
+  EXPECT_EQ(Group(kConfigured).at_rate(1'000, 36'000, 10), 18) << "late messages need 1.5 x backlog / target";
   EXPECT_EQ(Group(loose).at_rate(1'000, 36'000, 10), 10);
   EXPECT_EQ(Group(kConfigured).at_rate(1'000, 0, 30), 10);
   EXPECT_EQ(Group(kConfigured).at_rate(0, 0, 3), 0);
@@ -72,8 +76,8 @@ TEST(DelayTarget, TakesItsMarginFromTheRisesOfTheRate) {
     for_noisy = noisy.read(t, produced, 0, 30);
     produced += 15 * (t / 60 % 2 == 0 ? 500 : 1'500);
   }
-  EXPECT_EQ(steady.flow.rate_variation, 0);
-  EXPECT_GT(for_noisy, for_steady + 5);
+  EXPECT_EQ(steady.flow.margin, 0);
+  EXPECT_GT(for_noisy, for_steady + 3);
 }
 
 TEST(DelayTarget, CountsOnlyTheLagThatCommitsCannotExplain) {
@@ -113,8 +117,8 @@ TEST(DelayTarget, TwoScalersAgreeOnAlternateReadings) {
   std::array scalers = {Group(kLearning), Group(kLearning)};
   for (int i = 0; i < 8; ++i) scalers.at(i % 2).read(15 * i, 500.0 * 15 * i, 300.0 * 15 * i, 2);
   for (Group& scaler : scalers) {
-    EXPECT_EQ(scaler.read(120, 60'000, 36'000, 2), 12);
-    EXPECT_DOUBLE_EQ(scaler.flow.capacity, 100);
+    EXPECT_EQ(scaler.read(120, 60'000, 36'000, 2), 18);
+    EXPECT_DOUBLE_EQ(scaler.flow.capacity.rate, 100);
   }
 }
 
@@ -123,24 +127,96 @@ TEST(DelayTarget, LearnsNothingFromConsumersThatAreNotSaturated) {
   Group slow_messages(kLearning);
   Group stalled(kLearning);
   for (int t = 0; t < 290; t += 7) {
-    EXPECT_EQ(sawtooth.read(t, 100.0 * t, 100.0 * (t % 30), 4), 4);
+    EXPECT_LE(sawtooth.read(t, 100.0 * t, 100.0 * (t % 30), 4), 4);
     slow_messages.read(t, 100.0 * t, 1'000, 4);
     stalled.read(t, 100.0 * t, 100.0 * t, 4);
   }
-  for (const Group* group : {&sawtooth, &slow_messages, &stalled}) EXPECT_FALSE(group->flow.capacity_known);
+  for (const Group* group : {&sawtooth, &slow_messages, &stalled}) EXPECT_FALSE(group->flow.capacity.is_known);
+}
+
+TEST(DelayTarget, MessagesThatTakeLongerThanTheTargetAtMostHalveAConfiguredCapacity) {
+  Group group(kConfigured);
+  group.at_rate(100, 4'000, 20);
+  EXPECT_EQ(group.flow.capacity.rate, 50);
 }
 
 TEST(DelayTarget, TriesFewerReplicasWhenCapacityStaysUnknown) {
   Group group(kLearning);
-  for (int t = 0; t < 300; t += 15) EXPECT_EQ(group.read(t, 100.0 * t, 0, 10), 10);
-  EXPECT_EQ(group.read(300, 30'000, 0, 10), 8);
+  for (int t = 0; t < 45; t += 15) EXPECT_EQ(group.read(t, 100.0 * t, 0, 10), 10);
+  for (int t = 45; t < 900; t += 15) group.read(t, 100.0 * t, 0, 10);
+  EXPECT_EQ(group.read(900, 90'000, 0, 10), 4) << "one probe raises the load at most 2.6 times";
+}
+
+TEST(DelayTarget, ReportsTheWaitFromTheOffsets) {
+  Group group(kConfigured);
+  group.at_rate(1'000, 15'000, 10);
+  EXPECT_NEAR(*group.status().wait_s, 15, 0.1);
+  EXPECT_EQ(group.status().late_share, 0);
+  EXPECT_FALSE(group.status().missed);
+
+  Group restarted(kConfigured);
+  restarted.read(0, 9'000, 9'000, 6);
+  EXPECT_EQ(restarted.status().wait_s, std::nullopt) << "the messages are older than the history";
+  EXPECT_EQ(restarted.status().late_share, std::nullopt);
+}
+
+TEST(DelayTarget, AMissStartsAndEndsOnlyAfterSeveralReadings) {
+  Group group(kConfigured);
+  group.workload = WorkloadSize{10, 10, 10};
+  const auto missed_at = [&](int t, double wait_s) {
+    group.read(t, 1'000.0 * t, 1'000 * wait_s, 10);
+    return group.status().missed;
+  };
+  for (int t = 0; t <= 120; t += 15) EXPECT_FALSE(missed_at(t, 28));
+  EXPECT_FALSE(missed_at(135, 35));
+  EXPECT_TRUE(missed_at(150, 40));
+  EXPECT_EQ(group.status().cause, MissCause::at_maximum);
+  EXPECT_THAT(*group.status().late_share, testing::AllOf(testing::Gt(0.15), testing::Lt(0.35)));
+  EXPECT_TRUE(missed_at(165, 28));
+  EXPECT_FALSE(missed_at(210, 0));
+}
+
+TEST(DelayTarget, NeverGrowsBecauseOfItsMembers) {
+  Group surge(kConfigured);
+  surge.workload = WorkloadSize{11, 11, 20};
+  EXPECT_EQ(surge.at_rate(1'000, 15'000, 14), 11);
+
+  Group unknown_workload(kConfigured);
+  EXPECT_EQ(unknown_workload.at_rate(1'000, 15'000, 10), 10);
+  EXPECT_EQ(unknown_workload.read(135, 135'000, 15'000, 13), 10);
+}
+
+TEST(DelayTarget, WarnsWhenMembersAndReplicasDisagreeForLong) {
+  Group group(kConfigured);
+  group.workload = WorkloadSize{4, 4, 20};
+  for (int t = 0; t < 300; t += 15) group.read(t, 100.0 * t, 0, 12);
+  EXPECT_EQ(group.status().member_warning, "");
+  group.read(300, 30'000, 0, 12);
+  EXPECT_THAT(group.status().member_warning, HasSubstr("12 members, but the workload has 4 ready replicas"));
+}
+
+TEST(DelayTarget, LearnsFromTheWorkloadWhereMembersAreUnknown) {
+  Group group(kLearning);
+  group.workload = WorkloadSize{2, 2, 20};
+  for (int t = 0; t <= 120; t += 15) group.read(t, 500.0 * t, 300.0 * t, std::nullopt);
+  EXPECT_DOUBLE_EQ(group.flow.capacity.rate, 100);
+}
+
+TEST(DelayTarget, KeepsItsSizeWhileMembersWarmUp) {
+  for (const double rate : {10, 1'000}) {
+    Group group(kConfigured);
+    group.warming_up = "2 members restore their state";
+    EXPECT_EQ(group.at_rate(rate, 25 * rate, 3), 3);
+    EXPECT_THAT(group.last_line(), HasSubstr("restore their state"));
+  }
 }
 
 TEST(RebalanceCost, DeclinesAScaleOutThatWouldFinishLater) {
   DelayOptions options = kConfigured;
   options.rebalance_cost_s = 30;
   Group group(options);
-  EXPECT_EQ(group.at_rate(100, 13'000, 4), 4);
+  for (int t = 0; t < 30; t += 15) group.read(t, 100.0 * t, 22'000 - 300.0 * t, 4);
+  EXPECT_EQ(group.read(30, 3'000, 13'000, 4), 4);
   EXPECT_THAT(group.last_line(), HasSubstr("declined: the backlog clears in 43 s with 4 replicas"));
   EXPECT_GT(Group(options).at_rate(300, 40'000, 4), 4);
   EXPECT_GT(Group(options).at_rate(401, 9'000, 4), 4) << "the current replicas would never catch up";

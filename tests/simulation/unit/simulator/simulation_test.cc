@@ -151,6 +151,26 @@ TEST(DelayPolicy, ReturnsToTheUsefulSizeUnderASharedLimit) {
   }
 }
 
+TEST(Simulation, AnIncidentSlowsOrBlocksItsMessages) {
+  const auto peak_lag = [](const Incident& incident) {
+    return simulate(policy_between(2, 2), steady(160, 600), {.partitions = 4, .incident = incident}).peak_lag;
+  };
+  EXPECT_NEAR(peak_lag({.start_ms = 100'000, .length_ms = 100'000, .slowdown = 2}), 100 * (160 - 100), 1);
+  // The first replica's two partitions need 40 x 3 + 40 of its 100 a second, so 3/8 of their messages stay.
+  EXPECT_NEAR(peak_lag({.length_ms = 100'000, .partition_slowdown = 3}), 100 * 80 * 3 / 8, 1);
+  EXPECT_NEAR(peak_lag({.start_ms = 100'000, .partition_blocked = true}), 500 * 40, 1);
+}
+
+TEST(Simulation, ReplicasWarmUpAndLinger) {
+  Workload warming{
+      .startup_ms = 0, .rebalance_pause_ms = 0, .partitions = 2, .initial_replicas = 1, .warm_up_ms = 100'000};
+  EXPECT_NEAR(simulate(policy_between(2, 2), steady(80, 600), warming).peak_lag, 100 * (40 - 25), 1);
+  Workload lingering{.rebalance_pause_ms = 0, .partitions = 2, .initial_replicas = 2, .linger_ms = 45'000};
+  const Outcome outcome = simulate(policy_between(1, 1), steady(80, 600), lingering, {.target_ms = 30'000});
+  EXPECT_NEAR(outcome.peak_lag, 45 * 40, 1);
+  EXPECT_THAT(outcome.miss_cause, testing::HasSubstr("leave the group"));
+}
+
 TEST(Simulation, CommitStepsShowInTheLagButNotInTheDelay) {
   const Outcome outcome = simulate(policy_between(2, 2), steady(100, 300), {.commit_interval_ms = 30'000});
   EXPECT_EQ(outcome.samples.at(3).lag, 500);

@@ -1,4 +1,4 @@
-#include "scaling/bottleneck.h"
+#include "scaling/delay/bottleneck.h"
 
 #include <algorithm>
 #include <cmath>

@@ -1,0 +1,42 @@
+// What a group's past arrivals say about the next ones.
+//
+// A rate must be seen twice: it is the lower of the means of two successive windows. A batch that has ended therefore
+// counts as backlog only.
+#pragma once
+
+#include <array>
+#include <vector>
+
+#include "scaling/delay/offset_history.h"
+
+namespace gantry::scaling {
+
+class ArrivalTrend {
+ public:
+  explicit ArrivalTrend(const TimeScales& scales) : scales_(scales) {}
+
+  // Call after each OffsetHistory::add(). Sets these members of `flow`, whose partitions must have their size:
+  //   arrival_rate  over two short windows; rates_known and arrived refer to them
+  //   average_rate  over two windows of a minute or more
+  //   margin        a rise within one minute that was exceeded in 5 % of the last hour's minutes
+  //   and each partition's arrival_rate, consume_rate and share
+  void update(const OffsetHistory& history, Flow& flow);
+
+ private:
+  void measure_shares(const OffsetHistory& history, Flow& flow);
+  void measure_margin(const OffsetHistory::Point& now, Flow& flow);
+
+  TimeScales scales_;
+  std::vector<double> recent_arrivals_;  // by partition; older ones count less
+  std::array<float, 60> rises_{};        // a ring with one for each minute
+  size_t next_rise_ = 0;
+  double margin_ = 0;
+  struct Minute {
+    double start_s = 0;
+    double produced = 0;
+    double rate = 0;
+  };
+  std::optional<Minute> minute_;
+};
+
+}  // namespace gantry::scaling

@@ -1,0 +1,58 @@
+#include "scaling/delay/delay_target.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+
+#include "base/words.h"
+
+namespace gantry::scaling {
+namespace {
+
+// The lag that the threshold counts: blocked partitions ask for no replicas.
+double unblocked_lag(double lag, const FlowSample& sample, const Flow& flow) {
+  if (std::ranges::none_of(flow.partitions, &PartitionFlow::blocked)) return lag;
+  double unblocked = 0;
+  for (size_t i = 0; i < flow.partitions.size(); ++i)
+    unblocked += flow.partitions[i].blocked ? 0 : sample.partitions[i].lag;
+  return std::min(lag, unblocked);
+}
+
+}  // namespace
+
+Flow DelayTarget::apply(const FlowSample& sample, double lag_threshold, double activation_threshold,
+                        TriggerReading& reading) {
+  Flow flow = estimator_.update(sample);
+  MetricReading& metric = reading.metrics.front();
+  if (options_.target_s) {
+    // Consumers that keep up show no lag, but must not be scaled to zero.
+    const bool has_traffic = flow.rates_known ? flow.arrived > activation_threshold : flow.size.replicas.has_value();
+    if (flow.size.replicas != 0 && has_traffic) reading.active = true;
+    if (!flow.rates_known && !flow.size.replicas) {
+      metric.value = std::unexpected("the arrival rate is not measured yet, and the group's members are unknown");
+      if (reading.active == false) reading.active.reset();
+      return flow;
+    }
+  }
+  const int32_t by_threshold = round_up_replicas(unblocked_lag(*metric.value, sample, flow) / lag_threshold);
+  Sizing sizing = size_group(options_, sample, flow, current_.update(sample, flow), by_threshold);
+  const int32_t requested = sizing.replicas.value_or(by_threshold);
+  metric.sizing = std::move(sizing.lines);
+  if (options_.target_s) {
+    current_.add_request(sample.at_ms, requested);
+    metric.delay = misses_.update(sample, estimator_.history(), flow, sizing, requested);
+    if (const std::string blocked = blocked_names(sample, flow); !blocked.empty())
+      metric.sizing.insert(metric.sizing.begin(), fmt::format("leaving out {}, with lag but no commits", blocked));
+  }
+  // An HPA may scale to zero on the value alone, so an idle group keeps its 0.
+  if (!sizing.replicas || (reading.active == false && by_threshold == 0)) return flow;
+  if (!metric.measured) metric.measured = *metric.value;
+  metric.value = requested * lag_threshold;
+  const char* option = options_.target_s ? "targetDelaySeconds" : "rebalanceCostSeconds";
+  metric.why_short = (sizing.held_by_bottleneck ? "bottleneck: held at " : "sized for ") + plural(requested, "replica");
+  metric.why_counted = fmt::format("{} x {} ({})", plural(requested, "replica"), lag_threshold,
+                                   sizing.held_by_bottleneck ? "detectBottleneck" : option);
+  return flow;
+}
+
+}  // namespace gantry::scaling

@@ -1,0 +1,31 @@
+// Sizes a consumer group by how long its messages wait. All lag sources and the simulator decide here.
+//
+// A reading passes through flow_estimator.h, sizing.h and miss_tracker.h. docs/autoscaling/delay-target-algorithm.md
+// describes the rules.
+#pragma once
+
+#include "scaling/delay/flow_estimator.h"
+#include "scaling/delay/miss_tracker.h"
+#include "scaling/reading.h"
+
+namespace gantry::scaling {
+
+// The state of one trigger in one scaler.
+class DelayTarget {
+ public:
+  explicit DelayTarget(const DelayOptions& options)
+      : options_(options), estimator_(options), misses_(TimeScales(options)) {}
+
+  // Replaces the first metric of `reading`, which must be a known lag, with replicas x `lag_threshold`. A stock HPA
+  // divides by the same threshold, and so arrives at those replicas. The metric also receives the arithmetic and the
+  // status. Times must not decrease.
+  Flow apply(const FlowSample& sample, double lag_threshold, double activation_threshold, TriggerReading& reading);
+
+ private:
+  DelayOptions options_;
+  FlowEstimator estimator_;
+  MissTracker misses_;
+  CurrentSizeTracker current_;
+};
+
+}  // namespace gantry::scaling

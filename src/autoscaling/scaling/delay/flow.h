@@ -1,0 +1,102 @@
+// The input and the output of the flow estimator. Rates are in messages per second.
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "scaling/delay/bottleneck.h"
+#include "scaling/delay_status.h"
+
+namespace gantry::scaling {
+
+// In the group's own messages.
+struct PartitionOffsets {
+  double produced = 0;
+  double lag = 0;
+  // Partitions with the same slot are assigned to one consumer. Slots count from 0 without gaps. Empty: its own index.
+  std::optional<int32_t> slot{};
+  std::optional<double> age_s{};  // of the oldest message by its timestamp; used only where the history is too short
+
+  double consumed() const { return produced - lag; }
+};
+
+// One reading of a consumer group.
+struct FlowSample {
+  int64_t at_ms = 0;
+  std::vector<PartitionOffsets> partitions;  // at least one, in the same order in every sample
+  std::optional<int32_t> members;            // empty: unknown
+  bool shared = false;                       // all members read one queue (POP), so partitions do not limit them
+  std::optional<WorkloadSize> workload{};
+  std::optional<int32_t> hosts{};  // the members' distinct addresses
+  int32_t idle_members = 0;        // of `members`: those without an assignment
+  int32_t extra_tasks = 0;         // that can occupy a member, beside the slots: Kafka Streams' later sub-topologies
+  std::string warming_up{};        // what new members wait for before they take partitions; empty: nothing
+  std::function<std::string(size_t)> partition_name{};  // for messages; the default is "partition N"
+};
+
+struct PartitionFlow {
+  double arrival_rate = 0;
+  double consume_rate = 0;
+  double backlog = 0;   // the lag, less what may be processed but not yet committed
+  double wait_s = 0;    // of the oldest message in the backlog
+  double due_rate = 0;  // consumes each message of the backlog in time; infinite if one will be late anyway
+  double share = 0;     // of the last minutes' arrivals; even, unless chance cannot explain the difference
+  double idle_s = 0;    // how long it has had lag and no commit
+  int32_t slot = 0;
+  bool behind = false;   // it waits longer than commits can explain
+  bool stalled = false;  // it has lag, and has not advanced for longer than chance can explain
+  bool blocked = false;  // stalled while the group works, so more replicas would not help it
+};
+
+struct GroupSize {
+  std::optional<int32_t> replicas;  // that run, or were requested from the workload; empty: unknown
+  int32_t listed = 0;               // replicas, as counted from the members
+  int32_t joined = 0;               // replicas that have joined the group
+  int32_t workers = 0;              // members with an assignment; 0 also if that is unknown
+  int64_t changed_ms = 0;           // when the members last changed
+  std::string warning;              // see DelayStatus::member_warning
+};
+
+// What one replica is believed to handle.
+struct Capacity {
+  enum class Basis {
+    unknown,
+    configured,   // replicaCapacity
+    lower_bound,  // the group has kept up so far
+    measured,     // while partitions were behind
+    recovering,   // rising from a low measurement towards the best known value
+    exploring,    // above the best known value, to see whether fewer replicas suffice
+  };
+
+  Basis basis = Basis::unknown;
+  double rate = 0;
+  double usual = 0;       // the rate before it fell, while a slowdown is short beside the target
+  double best = 0;        // replicaCapacity, or else the highest throughput seen
+  bool is_known = false;  // it was configured or measured once
+};
+
+struct Flow {
+  bool rates_known = false;
+  bool rates_expected = false;  // false if the readings have been too far apart to measure rates
+  bool shared = false;
+  std::vector<PartitionFlow> partitions;
+  int32_t slots = 0;
+  GroupSize size;
+  double arrived = 0;       // messages within the last two rate windows
+  double arrival_rate = 0;  // these three are explained in arrival_trend.h
+  double average_rate = 0;
+  double margin = 0;
+  double backlog = 0;  // these two leave out blocked partitions
+  int32_t partitions_behind = 0;
+  Capacity capacity;
+  std::optional<double> saturated_capacity;  // the last measurement in which most partitions were behind
+  std::optional<Bottleneck> bottleneck;
+};
+
+// The slots of the consumer that has the most. Both arguments are positive.
+inline int32_t most_partitions(int32_t slots, int32_t consumers) { return (slots - 1) / consumers + 1; }
+
+}  // namespace gantry::scaling

@@ -1,0 +1,33 @@
+// Tells a group's replicas from its members. Members stay for a while after their pod has gone, and a pod can hold
+// several.
+#pragma once
+
+#include <optional>
+
+#include "scaling/delay/flow.h"
+
+namespace gantry::scaling {
+
+class MemberTracker {
+ public:
+  explicit MemberTracker(int32_t consumers_per_replica) : consumers_per_replica_(consumers_per_replica) {}
+
+  // Times must not decrease.
+  GroupSize update(const FlowSample& sample);
+
+ private:
+  std::optional<int32_t> members_of(const FlowSample& sample);
+  int32_t members_per_host(const FlowSample& sample);
+  std::string warning_for(const FlowSample& sample, std::optional<int32_t> members);
+
+  int32_t consumers_per_replica_;
+  std::optional<int32_t> members_;
+  int64_t members_seen_ms_ = 0;
+  std::optional<int32_t> members_per_host_;  // 1 once the hosts have differed for long
+  int64_t hosts_agreed_ms_ = 0;
+  std::optional<int64_t> workload_agreed_ms_;
+  std::optional<GroupSize> last_;
+  std::optional<int32_t> counted_;  // the members at last_
+};
+
+}  // namespace gantry::scaling

@@ -1,0 +1,145 @@
+#include "scaling/delay/miss_tracker.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <cmath>
+
+#include "base/words.h"
+
+namespace gantry::scaling {
+namespace {
+
+constexpr double kLateShareSeconds = 150;  // the mean age of the last five minutes
+constexpr int64_t kMissStartsAfterMs = 20'000;
+constexpr int64_t kMissEndsAfterMs = 60'000;
+constexpr int64_t kStartUpMaxMs = 120'000;
+
+std::string name_of(const FlowSample& sample, const Flow& flow, const PartitionFlow& partition) {
+  const auto index = static_cast<size_t>(&partition - flow.partitions.data());
+  return sample.partition_name ? sample.partition_name(index) : fmt::format("partition {}", index);
+}
+
+// The part of a step in which a wait that changed evenly was above `limit`.
+double part_above(double from, double to, double limit) {
+  const auto [low, high] = std::minmax(from, to);
+  if (high <= limit) return 0;
+  return low >= limit ? 1 : (high - limit) / (high - low);
+}
+
+// Timestamps can be wrong, so they count only for messages that are older than the history.
+std::optional<double> longest_wait_s(const FlowSample& sample, const OffsetHistory& history, const Flow& flow) {
+  const OffsetHistory::Point& first = history.points().front();
+  double longest_s = 0;
+  for (size_t i = 0; i < flow.partitions.size(); ++i) {
+    double wait_s = flow.partitions[i].wait_s;
+    if (flow.partitions[i].backlog > 0 && sample.partitions[i].consumed() < first.partitions[i].produced) {
+      const std::optional<double>& age_s = sample.partitions[i].age_s;
+      if (!age_s && !flow.rates_known) return std::nullopt;
+      if (age_s) wait_s = std::max(*age_s, std::min(wait_s, history.now().at_s - first.at_s));
+    }
+    longest_s = std::max(longest_s, wait_s);
+  }
+  return longest_s;
+}
+
+}  // namespace
+
+std::string blocked_names(const FlowSample& sample, const Flow& flow) {
+  const auto count = std::ranges::count_if(flow.partitions, &PartitionFlow::blocked);
+  if (count == 0) return {};
+  const auto longest =
+      std::ranges::max_element(flow.partitions, {}, [](const auto& one) { return one.blocked ? one.idle_s : -1; });
+  return name_of(sample, flow, *longest) + (count > 1 ? fmt::format(" and {} more", count - 1) : "");
+}
+
+void MissTracker::count_late(const OffsetHistory& history, const Flow& flow) {
+  const bool continues = history.points().size() > 1 && waits_s_.size() == flow.partitions.size();
+  const double step_s = continues ? history.now().at_s - (&history.now() - 1)->at_s : 0;
+  const double kept = std::exp(-step_s / kLateShareSeconds);
+  due_ *= kept;
+  late_ *= kept;
+  waits_s_.resize(flow.partitions.size());
+  for (size_t i = 0; i < flow.partitions.size(); ++i) {
+    const double wait_s = flow.partitions[i].wait_s;
+    const double due = history.produced_at(i, scales_.target) - history.produced_at(i, scales_.target + step_s);
+    due_ += due;
+    late_ += due * part_above(waits_s_[i], wait_s, scales_.target);
+    waits_s_[i] = static_cast<float>(wait_s);
+  }
+}
+
+void MissTracker::explain(const FlowSample& sample, const Flow& flow, const Sizing& sizing, int32_t requested,
+                          DelayStatus& status) const {
+  const auto set = [&](MissCause cause, std::string text) {
+    status.cause = cause;
+    status.cause_text = std::move(text);
+  };
+  const PartitionFlow& worst = *std::ranges::max_element(flow.partitions, {}, &PartitionFlow::wait_s);
+  const std::optional<WorkloadSize>& workload = sample.workload;
+  const int32_t joined = flow.size.joined;
+  const bool advances =
+      std::ranges::any_of(flow.partitions, [](const auto& one) { return one.consume_rate > 0 && !one.stalled; });
+  const bool few_behind = 2 * static_cast<size_t>(flow.partitions_behind) < flow.partitions.size();
+  const bool has_all_slots = !flow.shared && flow.size.workers >= flow.slots;
+  const bool is_incomplete = flow.size.replicas && sample.at_ms - complete_ms_ >= kStartUpMaxMs;
+
+  if (worst.blocked) {
+    return set(MissCause::blocked_partition,
+               fmt::format("{} has lag but no commit for {:.0f} s; more replicas would not help",
+                           blocked_names(sample, flow), worst.idle_s));
+  }
+  if (workload && is_incomplete)
+    return set(MissCause::pods_not_starting,
+               fmt::format("only {} of {} joined the group", joined, plural(workload->desired, "replica")));
+  if (!advances && worst.stalled)
+    return set(MissCause::not_consuming, fmt::format("nothing has been committed for {:.0f} s", worst.idle_s));
+  if (!sample.warming_up.empty()) return set(MissCause::warming_up, sample.warming_up);
+  if (sizing.held_by_bottleneck)
+    return set(MissCause::bottleneck, "a bottleneck outside the consumers limits the throughput");
+  if (few_behind && flow.partitions_behind > 0 && worst.consume_rate <= worst.arrival_rate) {
+    return set(MissCause::slow_partition,
+               fmt::format("{} is slow: it receives {:.3g}/s and consumes {:.3g}/s", name_of(sample, flow, worst),
+                           worst.arrival_rate, worst.consume_rate));
+  }
+  if (workload && workload->max && joined >= *workload->max && requested >= joined)
+    return set(MissCause::at_maximum, fmt::format("the workload is at its maximum of {}", plural(joined, "replica")));
+  if (has_all_slots && requested >= joined)
+    return set(MissCause::at_maximum,
+               fmt::format("each of the {} has its own consumer", plural(flow.slots, "partition")));
+  if (is_incomplete) {
+    return set(MissCause::at_maximum,
+               fmt::format("the group needs {} but has {}: it is at its maximum, or pods do not start",
+                           plural(requested, "replica"), joined));
+  }
+  set(MissCause::catching_up, requested > joined
+                                  ? fmt::format("scaling out from {} to {}", joined, plural(requested, "replica"))
+                                  : std::string("the group is consuming a backlog"));
+}
+
+DelayStatus MissTracker::update(const FlowSample& sample, const OffsetHistory& history, const Flow& flow,
+                                const Sizing& sizing, int32_t requested) {
+  if (history.points().size() == 1) confirmed_ms_ = complete_ms_ = sample.at_ms;
+  const int32_t joined = flow.size.joined;
+  if (joined > joined_ || joined >= (sample.workload ? sample.workload->desired : requested))
+    complete_ms_ = sample.at_ms;
+  joined_ = joined;
+  count_late(history, flow);
+
+  DelayStatus status{.target_s = scales_.target, .wait_s = longest_wait_s(sample, history, flow)};
+  status.member_warning = flow.size.warning;
+  if (flow.rates_known) {
+    // Without recent messages, only those that still wait can be late.
+    status.late_share = due_ > 0.5 ? std::clamp(late_ / due_, 0.0, 1.0) : (status.wait_s > scales_.target ? 1 : 0);
+  }
+  if (!status.wait_s || (*status.wait_s > scales_.target) == missed_) confirmed_ms_ = sample.at_ms;
+  if (sample.at_ms - confirmed_ms_ >= (missed_ ? kMissEndsAfterMs : kMissStartsAfterMs)) {
+    missed_ = !missed_;
+    confirmed_ms_ = sample.at_ms;
+  }
+  status.missed = missed_;
+  if (missed_) explain(sample, flow, sizing, requested, status);
+  return status;
+}
+
+}  // namespace gantry::scaling

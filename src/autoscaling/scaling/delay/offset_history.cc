@@ -1,0 +1,94 @@
+#include "scaling/delay/offset_history.h"
+
+#include <algorithm>
+#include <cmath>
+
+namespace gantry::scaling {
+namespace {
+
+constexpr double kReadingGapMaxSeconds = 150;
+constexpr double kGapPerAge = 1.0 / 6;
+constexpr double kSameOffset = 1e-3;
+
+}  // namespace
+
+bool OffsetHistory::continues(const FlowSample& sample, double at_s) const {
+  if (points_.empty() || at_s - now().at_s > kReadingGapMaxSeconds) return false;
+  return std::ranges::equal(now().partitions, sample.partitions,
+                            [](const auto& before, const auto& next) { return next.produced >= before.produced; });
+}
+
+bool OffsetHistory::add(const FlowSample& sample) {
+  Point point{static_cast<double>(sample.at_ms) / 1'000, 0, std::vector<Offsets>(sample.partitions.size())};
+  const bool continued = continues(sample, point.at_s);
+  if (!continued) points_.clear();
+  const double step_s = continued ? point.at_s - now().at_s : 0;
+  for (size_t i = 0; i < sample.partitions.size(); ++i) {
+    Offsets& offsets = point.partitions[i];
+    offsets = {sample.partitions[i].produced, sample.partitions[i].consumed(), static_cast<float>(scales_.commit / 2)};
+    point.produced += offsets.produced;
+    if (!continued) continue;
+    const Offsets& last = now().partitions[i];
+    // A commit is taken to lie halfway between the two readings around it.
+    const bool committed = std::abs(offsets.consumed - last.consumed) > kSameOffset;
+    offsets.commit_age_s = static_cast<float>(committed ? std::min(step_s, scales_.commit) / 2
+                                                        : std::min(last.commit_age_s + step_s, scales_.commit));
+    if (!committed && last.produced - last.consumed > kSameOffset)
+      offsets.idle_s = last.idle_s + static_cast<float>(step_s);
+  }
+  points_.push_back(std::move(point));
+  thin_out();
+  return continued;
+}
+
+void OffsetHistory::thin_out() {
+  const double now_s = now().at_s;
+  const double gap_min_s = std::min(scales_.rate_window(), scales_.throughput_window()) / 3;
+  // The last two points stay, because they show the latest step.
+  for (size_t i = 1; i + 2 < points_.size(); ++i) {
+    const double gap_s = points_[i + 1].at_s - points_[i - 1].at_s;
+    if (gap_s <= std::max(gap_min_s, kGapPerAge * (now_s - points_[i + 1].at_s)))
+      points_.erase(points_.begin() + static_cast<std::ptrdiff_t>(i));
+  }
+  while (points_.size() > 2 && now_s - points_[1].at_s >= scales_.history()) points_.erase(points_.begin());
+}
+
+const OffsetHistory::Point* OffsetHistory::before(const Point& to, double span_s) const {
+  const auto newer = std::ranges::upper_bound(points_, to.at_s - span_s + 1e-6, {}, &Point::at_s);
+  return newer == points_.begin() ? nullptr : &*std::prev(newer);
+}
+
+double OffsetHistory::mean_rate(size_t partition) const {
+  const Point& first = points_.front();
+  const double span_s = now().at_s - first.at_s;
+  return span_s > 0 ? (now().partitions[partition].produced - first.partitions[partition].produced) / span_s : 0;
+}
+
+double OffsetHistory::produced_at(size_t partition, double age_s) const {
+  const double at_s = now().at_s - age_s;
+  const Point* from = before(now(), age_s);
+  if (from == nullptr)
+    return points_.front().partitions[partition].produced - (points_.front().at_s - at_s) * mean_rate(partition);
+  if (from == &now()) return from->partitions[partition].produced;
+  const Point* to = from + 1;
+  return std::lerp(from->partitions[partition].produced, to->partitions[partition].produced,
+                   (at_s - from->at_s) / (to->at_s - from->at_s));
+}
+
+double OffsetHistory::age_at(size_t partition, double offset) const {
+  size_t first = points_.size();  // the first point that has the message
+  while (first > 0 && points_[first - 1].partitions[partition].produced > offset + kSameOffset) --first;
+  if (first == points_.size()) return 0;
+  const Point& to = points_[first];
+  const double later = to.partitions[partition].produced - offset;
+  if (first == 0) {
+    const double rate = mean_rate(partition);
+    return now().at_s - to.at_s + (rate > 0 ? std::max(0.0, later - 1) / rate : 0);
+  }
+  // The n messages between two points divide that time into n + 1 equal parts.
+  const Point& from = points_[first - 1];
+  const double arrived = to.partitions[partition].produced - from.partitions[partition].produced;
+  return now().at_s - to.at_s + (to.at_s - from.at_s) * later / (arrived + 1);
+}
+
+}  // namespace gantry::scaling

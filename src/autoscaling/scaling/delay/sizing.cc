@@ -1,0 +1,299 @@
+#include "scaling/delay/sizing.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <cmath>
+#include <limits>
+
+#include "base/words.h"
+#include "scaling/delay/slot_sums.h"
+#include "scaling/delay/time_scales.h"
+
+namespace gantry::scaling {
+namespace {
+
+constexpr double kScaleInReserve = 1.2;    // so that a scale-in is not undone by the next small rise
+constexpr double kCatchUpFactorMax = 1.5;  // times backlog / target, for messages that cannot all meet their deadlines
+constexpr double kHpaTolerance = 0.1;      // the default of Kubernetes
+constexpr double kHotBacklogShare = 0.9;
+constexpr double kWorthwhileRelief = 0.25;
+
+std::string rate_text(double rate) {
+  return rate < 100 ? fmt::format("{:.3g}/s", rate) : grouped(std::llround(std::min(rate, 1e18))) + "/s";
+}
+
+std::string basis_text(const Capacity& capacity) {
+  switch (capacity.basis) {
+    case Capacity::Basis::configured: return "replicaCapacity";
+    case Capacity::Basis::measured: return "measured";
+    case Capacity::Basis::recovering: return "recovering towards " + rate_text(capacity.best);
+    case Capacity::Basis::exploring: return "a trial; " + rate_text(capacity.best) + " was seen";
+    default: return "at least";
+  }
+}
+
+// A throughput to provide: the group's arrivals at `rate`, and each second this part of its backlog.
+struct Demand {
+  double rate = 0;
+  double backlog_part = 0;
+
+  Demand operator*(double factor) const { return {rate * factor, backlog_part * factor}; }
+};
+
+// One decision. Each rule adds its arithmetic to the result's lines.
+class GroupSizer {
+ public:
+  GroupSizer(const DelayOptions& options, const FlowSample& sample, const Flow& flow, CurrentSize current)
+      : options_(options),
+        scales_(options),
+        sample_(sample),
+        flow_(flow),
+        current_(current.replicas),
+        is_handing_over_(current.is_handing_over),
+        shares_(flow, &PartitionFlow::share),
+        backlogs_(flow, [](const PartitionFlow& one) { return one.blocked ? 0 : one.backlog; }) {}
+
+  Sizing decide(int32_t by_threshold) && {
+    std::optional<int32_t> wanted;
+    if (options_.target_s) wanted = size_for_target(by_threshold);
+    if (const int32_t proposed = wanted.value_or(by_threshold); current_ > 0 && is_held(proposed)) {
+      wanted = current_;
+    } else if (wanted && current_ > 0 && proposed > current_) {
+      wanted = beyond_tolerance(proposed);
+    }
+    result_.replicas = is_bottleneck(wanted.value_or(by_threshold)) ? flow_.bottleneck->replicas_max() : wanted;
+    return std::move(result_);
+  }
+
+ private:
+  template <class... Args>
+  void say(fmt::format_string<Args...> text, Args&&... args) {
+    result_.lines.push_back(fmt::format(text, std::forward<Args>(args)...));
+  }
+
+  double total(Demand demand) const { return demand.rate + flow_.backlog * demand.backlog_part; }
+  double consumer_capacity() const { return flow_.capacity.rate / options_.consumers_per_replica; }
+  int32_t consumers_of(int32_t replicas) const {
+    return static_cast<int32_t>(
+        std::min<int64_t>(int64_t{replicas} * options_.consumers_per_replica, kSizedReplicasMax));
+  }
+
+  // The fewest replicas of which the busiest consumer keeps up. `load_of(n)` is the load of the n busiest slots.
+  template <class Function>
+  int32_t replicas_for_load(Function load_of) const {
+    const double capacity = consumer_capacity() * (1 + 1e-9);
+    int32_t consumers = std::max(1, round_up_replicas(load_of(flow_.slots) / capacity));
+    if (!flow_.shared) {
+      int32_t slots = 0;
+      while (slots < flow_.slots && load_of(slots + 1) <= capacity) ++slots;
+      consumers = slots > 0 ? most_partitions(flow_.slots, slots)
+                            : std::clamp(consumers, flow_.slots, flow_.slots + sample_.extra_tasks);
+    }
+    return most_partitions(consumers, options_.consumers_per_replica);
+  }
+
+  int32_t replicas_for(Demand demand) const {
+    return replicas_for_load([&](int32_t slots) {
+      return demand.rate * shares_.largest(slots) + demand.backlog_part * backlogs_.largest(slots);
+    });
+  }
+
+  // The replicas that consume each waiting message by its deadline, but at most `part_max` of the backlog a second.
+  int32_t replicas_for_deadlines(double part_max) const {
+    if (flow_.backlog <= 0) return 1;
+    const SlotSums rates(flow_, [&](const PartitionFlow& one) {
+      return one.blocked || one.backlog <= 0 ? 0 : std::min(one.due_rate, one.backlog * part_max);
+    });
+    return replicas_for_load([&](int32_t slots) { return rates.largest(slots); });
+  }
+
+  // A long target leaves time to react to a rise, so it needs no margin.
+  double margin() const { return flow_.margin * std::max(0.0, 1 - scales_.target / 3 / kReactionSeconds); }
+
+  // Keeps the wait within the budget until a later scale-out could take effect.
+  Demand within_budget(double pause_s) const {
+    const double horizon_s = kReactionSeconds + scales_.budget();
+    const double arriving = (flow_.arrival_rate + margin()) * kReactionSeconds + flow_.arrival_rate * pause_s;
+    return {arriving / horizon_s, 1 / horizon_s};
+  }
+
+  // To catch up after a scale-in would undo it, and the next scale-in would leave the same backlog.
+  int32_t catch_up_size() const {
+    return is_handing_over_ ? 1 : replicas_for_deadlines(kCatchUpFactorMax / scales_.target);
+  }
+
+  // A change of size costs a pause, and the new size should last.
+  int32_t new_size(double reserve, double average_rate) const {
+    return std::max(
+        {replicas_for(within_budget(scales_.pause) * reserve), catch_up_size(), replicas_for({average_rate, 0})});
+  }
+
+  int32_t size_by_rates() {
+    const Demand demand = within_budget(0);
+    const int32_t for_budget = replicas_for(demand), for_deadlines = catch_up_size();
+    say("(backlog of {:.0f} + {} s x ({} arriving + {} margin)) / ({} s + {:.0f} s of the target) = {} to consume",
+        flow_.backlog, kReactionSeconds, rate_text(flow_.arrival_rate), rate_text(margin()), kReactionSeconds,
+        scales_.budget(), rate_text(total(demand)));
+    say("{} / {} per replica ({}) = {:.1f}: needs {}{}", rate_text(total(demand)), rate_text(flow_.capacity.rate),
+        basis_text(flow_.capacity), total(demand) / flow_.capacity.rate, plural(for_budget, "replica"),
+        flow_.shared ? "" : " for " + plural(flow_.slots, "partition"));
+    if (for_deadlines > for_budget)
+      say("the deadlines of the waiting messages need {}", plural(for_deadlines, "replica"));
+    if (options_.replica_capacity && flow_.capacity.basis == Capacity::Basis::measured)
+      say("the replicas are slower than the replicaCapacity of {}", rate_text(*options_.replica_capacity));
+    if (!flow_.shared && shares_.largest(1) * flow_.slots > 1.5)
+      say("the busiest partition receives {:.0f} % of the messages", shares_.largest(1) * 100);
+    return current_ < std::max(for_budget, for_deadlines) ? scale_out() : scale_in();
+  }
+
+  int32_t scale_out() {
+    // A slowdown that may end within the target needs only the budget.
+    const int32_t size = new_size(1, flow_.average_rate * flow_.capacity.rate / flow_.capacity.usual);
+    say("sizing for {}, to cover a rebalance and the average of {}", plural(size, "replica"),
+        rate_text(flow_.average_rate));
+    return size;
+  }
+
+  // A scale-in must leave a reserve, and the waiting messages must still meet their deadlines.
+  int32_t scale_in() {
+    const int32_t with_reserve = new_size(kScaleInReserve, flow_.average_rate);
+    const int32_t for_deadlines = replicas_for_deadlines(std::numeric_limits<double>::infinity());
+    const int32_t size = std::min(current_, std::max(with_reserve, for_deadlines));
+    if (size < current_) {
+      say("sizing for {}, to cover a rebalance and the average of {}", plural(size, "replica"),
+          rate_text(flow_.average_rate));
+    } else if (with_reserve < current_) {
+      say("keeping {} until the oldest messages are consumed", plural(current_, "replica"));
+    } else {
+      say("keeping {}: fewer would not cover the average of {} and a reserve of 20 %", plural(current_, "replica"),
+          rate_text(flow_.average_rate));
+    }
+    return size;
+  }
+
+  // A backlog within the budget is normal, so the threshold would overreact to it after each restart of the scaler.
+  int32_t size_without_rates() {
+    const Demand lag_in_time{0, 1 / (scales_.target + scales_.commit)};
+    const int32_t size = flow_.capacity.is_known ? std::max(current_, replicas_for(lag_in_time)) : current_;
+    say("the arrival rate is not measured yet: {} {}", size > current_ ? "the backlog alone needs" : "staying at",
+        plural(size, "replica"));
+    return size;
+  }
+
+  std::optional<int32_t> size_for_target(int32_t by_threshold) {
+    if (flow_.rates_known && flow_.capacity.is_known) return size_by_rates();
+    if (!flow_.size.replicas) {
+      say("the group's members are unknown, so capacity cannot be measured: using lagThreshold; set replicaCapacity");
+      return std::nullopt;
+    }
+    if (flow_.rates_known && flow_.arrived == 0 && flow_.backlog == 0) {
+      say("no arrivals and no backlog");
+      return std::nullopt;
+    }
+    if (!flow_.rates_known && flow_.rates_expected && current_ > 0) return size_without_rates();
+    if (!flow_.rates_known || flow_.capacity.rate <= 0 || current_ == 0) {
+      say("{} is not measured yet: using lagThreshold, without going below the current {}",
+          flow_.rates_known ? "capacity" : "the arrival rate", plural(current_, "replica"));
+      return by_threshold > current_ ? std::nullopt : std::optional(current_);
+    }
+    // The capacity is only a lower bound, which would ask for too many replicas.
+    const int32_t size = size_by_rates(), size_max = std::max(current_, by_threshold);
+    if (size > size_max) say("capacity is not measured yet, so lagThreshold limits the size to {}", size_max);
+    return std::min(size, size_max);
+  }
+
+  int32_t beyond_tolerance(int32_t proposed) {
+    const int32_t running = flow_.size.replicas.value_or(current_);
+    const int32_t least = static_cast<int32_t>(running * (1 + kHpaTolerance) + 1e-9) + 1;
+    if (proposed >= least || proposed <= running) return proposed;
+    say("asking for {} instead of {}: the HPA ignores a change of up to 10 %", least, proposed);
+    return least;
+  }
+
+  bool is_held(int32_t proposed) {
+    if (options_.target_s && !sample_.warming_up.empty()) {
+      say("keeping {}: {}", plural(current_, "replica"), sample_.warming_up);
+      return true;
+    }
+    return proposed > current_ && options_.rebalance_cost_s &&
+           (has_hot_partition(proposed) || pause_costs_more(proposed));
+  }
+
+  bool is_bottleneck(int32_t proposed) {
+    if (options_.detect_bottleneck && !flow_.size.replicas)
+      say("the group's members are unknown, so detectBottleneck has no effect");
+    if (!flow_.bottleneck || proposed <= flow_.bottleneck->replicas_max()) return false;
+    const Bottleneck& found = *flow_.bottleneck;
+    say("bottleneck outside the consumers: {} consumed only {}, so more than {} do not help",
+        plural(found.tried.replicas, "replica"), rate_text(found.tried.rate), found.useful_replicas);
+    if (found.probe_in_ms > 0) {
+      say("asking for {} instead of {}; the next probe with more replicas is in {} s", found.replicas_max(), proposed,
+          (found.probe_in_ms + 999) / 1'000);
+    } else {
+      say("probing with {} instead of {}, to see whether the bottleneck is gone", found.replicas_max(), proposed);
+    }
+    result_.held_by_bottleneck = true;
+    return true;
+  }
+
+  bool has_hot_partition(int32_t proposed) {
+    if (flow_.shared || flow_.slots == 1 || flow_.backlog <= 0) return false;
+    const PartitionFlow& hot =
+        *std::ranges::max_element(flow_.partitions, {}, [](const auto& one) { return one.blocked ? 0 : one.backlog; });
+    if (hot.backlog < kHotBacklogShare * flow_.backlog) return false;
+    if (flow_.rates_known && (!hot.behind || flow_.partitions_behind > 1)) return false;
+    // A scale-out does help if it takes other busy partitions away from the hot partition's replica.
+    const int32_t moved =
+        most_partitions(flow_.slots, consumers_of(current_)) - most_partitions(flow_.slots, consumers_of(proposed));
+    const double relief = moved * (flow_.arrival_rate - hot.arrival_rate) / (flow_.slots - 1);
+    if (hot.consume_rate > 0 && relief > kWorthwhileRelief * hot.consume_rate) return false;
+    say("scale-out to {} declined: {:.0f} of {:.0f} waiting messages are in one partition, which only one replica "
+        "reads",
+        proposed, hot.backlog, flow_.backlog);
+    return true;
+  }
+
+  // How long the busiest consumer takes to catch up, after a pause. Infinite if it never does.
+  double draining_time_s(int32_t replicas, double pause_s) const {
+    const double rate = flow_.arrival_rate * shares_.busiest(consumers_of(replicas));
+    const double spare_rate = consumer_capacity() - rate;
+    return spare_rate > 0 ? (backlogs_.busiest(consumers_of(replicas)) + rate * pause_s) / spare_rate
+                          : std::numeric_limits<double>::infinity();
+  }
+
+  bool pause_costs_more(int32_t proposed) {
+    if (!flow_.rates_known || !flow_.capacity.is_known) return false;
+    const double staying_s = draining_time_s(current_, 0);
+    if (std::isinf(staying_s)) return false;
+    const double draining_s = draining_time_s(proposed, scales_.pause);
+    const bool declined = staying_s <= scales_.pause + draining_s;
+    say("scale-out to {} {}: the backlog clears in {:.0f} s with {}, or in a {} s pause + {:.0f} s with {}", proposed,
+        declined ? "declined" : "pays off", staying_s, plural(current_, "replica"), scales_.pause, draining_s,
+        proposed);
+    return declined;
+  }
+
+  const DelayOptions& options_;
+  TimeScales scales_;
+  const FlowSample& sample_;
+  const Flow& flow_;
+  int32_t current_;
+  bool is_handing_over_;
+  SlotSums shares_;
+  SlotSums backlogs_;
+  Sizing result_;
+};
+
+}  // namespace
+
+int32_t round_up_replicas(double replicas) {
+  return static_cast<int32_t>(std::clamp<double>(std::ceil(replicas - 1e-9), 0, kSizedReplicasMax));
+}
+
+Sizing size_group(const DelayOptions& options, const FlowSample& sample, const Flow& flow, CurrentSize current,
+                  int32_t by_threshold) {
+  return GroupSizer(options, sample, flow, current).decide(by_threshold);
+}
+
+}  // namespace gantry::scaling

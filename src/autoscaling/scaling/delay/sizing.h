@@ -1,0 +1,28 @@
+// Turns a group's flow into a replica count, and declines scale-outs that would not help.
+#pragma once
+
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "scaling/delay/current_size.h"
+#include "scaling/delay_options.h"
+
+namespace gantry::scaling {
+
+inline constexpr int32_t kSizedReplicasMax = 1'000'000;
+
+struct Sizing {
+  std::optional<int32_t> replicas;  // empty: the lag threshold's value stands
+  bool held_by_bottleneck = false;
+  std::vector<std::string> lines;  // the arithmetic, one step per line
+};
+
+// Rounds up, to at most kSizedReplicasMax.
+int32_t round_up_replicas(double replicas);
+
+// `by_threshold` is what the lag threshold asks for.
+Sizing size_group(const DelayOptions& options, const FlowSample& sample, const Flow& flow, CurrentSize current,
+                  int32_t by_threshold);
+
+}  // namespace gantry::scaling

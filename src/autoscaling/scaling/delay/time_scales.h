@@ -1,0 +1,40 @@
+// The durations that a delay target derives from its options, in seconds.
+#pragma once
+
+#include <algorithm>
+
+#include "scaling/delay_options.h"
+
+namespace gantry::scaling {
+
+inline constexpr double kReactionSeconds = 60;  // a typical time from a rise of the rate until new replicas work
+
+struct TimeScales {
+  static constexpr double kAssumedTargetSeconds = 30;  // when only rebalanceCostSeconds or detectBottleneck is given
+
+  explicit TimeScales(const DelayOptions& options)
+      : target(options.target_s.value_or(kAssumedTargetSeconds)),
+        commit(options.commit_interval_s),
+        pause(options.rebalance_cost_s.value_or(0)) {}
+
+  // A wait that is normal. The rest of the target is for rises that the margin does not cover.
+  double budget() const { return target * 2 / 3; }
+  // A message should be consumed at this age, so that a rebalance does not make it late.
+  double deadline() const { return std::max(0.9 * target - pause, target / 2); }
+  // A running consumer has committed by then.
+  double commit_gap() const { return 1.25 * commit + 1; }
+  // A partition is behind if the message at its committed offset is older.
+  double behind() const { return std::max(commit_gap(), std::min(target / 4, 30.0)); }
+
+  double rate_window() const { return std::clamp(target / 5, 2.5, 120.0); }
+  double average_window() const { return std::max(60.0, target / 2); }
+  // Offsets move in steps, so a throughput needs several commits.
+  double throughput_window() const { return std::max(std::clamp(target / 2, 10.0, 30.0), 2 * commit); }
+  double history() const { return std::max({2 * average_window(), 6 * throughput_window(), target}) + 60; }
+
+  double target;
+  double commit;
+  double pause;
+};
+
+}  // namespace gantry::scaling

@@ -1,0 +1,174 @@
+#include "triggers/flow_sampler.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <map>
+#include <ranges>
+#include <utility>
+
+namespace gantry::triggers {
+namespace {
+
+using Readings = FlowSampler::Readings;
+
+bool is_complete(const Result<lag::LagReading>& reading) {
+  return reading && std::ranges::all_of(reading->queues, [](const auto& one) { return one.lag && one.broker_offset; });
+}
+
+// A trigger that names only repartition topics takes them as its input.
+auto topics_of(const Readings& readings, bool derived) {
+  const bool has_input = std::ranges::any_of(readings, [](const auto& one) { return !one->internal; });
+  return readings | std::views::filter([=](const auto& one) { return (has_input && one->internal) == derived; });
+}
+
+// Excluded messages after the last own one are no backlog.
+std::int64_t committed_of(const lag::QueueReading& queue) {
+  return *queue.broker_offset - (*queue.lag > 0 ? *queue.lag + queue.excluded : 0);
+}
+
+// Without a sample, the backlog shows the share, and without a backlog every message counts.
+double own_share_of(const lag::LagReading& reading) {
+  if (!reading.filter || reading.own_share) return reading.own_share.value_or(1);
+  std::int64_t own = 0, all = 0;
+  for (const lag::QueueReading& queue : reading.queues) {
+    own += *queue.lag;
+    all += *queue.lag + queue.excluded;
+  }
+  return all > 0 ? static_cast<double>(own) / static_cast<double>(all) : 1;
+}
+
+// The partitions of each sub-topology. Those that also read an input topic are left out if `derived` is set.
+std::map<std::int32_t, std::int32_t> tasks_by_group(const Readings& readings, bool derived) {
+  std::map<std::int32_t, std::int32_t> tasks;
+  for (const auto& reading : topics_of(readings, derived))
+    tasks[reading->task_group] =
+        std::max(tasks[reading->task_group], static_cast<std::int32_t>(reading->queues.size()));
+  if (derived) {
+    for (const auto& reading : topics_of(readings, false)) tasks.erase(reading->task_group);
+  }
+  return tasks;
+}
+
+void add_members(const Readings& readings, scaling::FlowSample& sample) {
+  for (const auto& reading : readings) {
+    if (sample.warming_up.empty()) sample.warming_up = reading->warming_up;
+    if (!reading->consumers || *reading->consumers <= sample.members.value_or(-1)) continue;
+    sample.members = static_cast<std::int32_t>(*reading->consumers);
+    sample.idle_members = static_cast<std::int32_t>(reading->idle_consumers);
+    sample.hosts = reading->consumer_hosts;
+  }
+  for (const auto& [group, tasks] : tasks_by_group(readings, true)) sample.extra_tasks += tasks;
+}
+
+std::string partition_name(const Readings& readings, bool shared, std::size_t index) {
+  for (const auto& reading : topics_of(readings, false)) {
+    if (shared) break;
+    if (index >= reading->queues.size()) {
+      index -= reading->queues.size();
+      continue;
+    }
+    const lag::QueueReading& queue = reading->queues[index];
+    return fmt::format("partition {} of {}{}", queue.queue_id, reading->topic,
+                       queue.broker.empty() ? "" : " on " + queue.broker);
+  }
+  return "the topic";
+}
+
+}  // namespace
+
+std::vector<FlowSampler::Derived> FlowSampler::read_derived(const Readings& readings, std::size_t queues) {
+  std::vector<Derived> derived;
+  std::int64_t end = 0;
+  for (const auto& reading : topics_of(readings, true)) {
+    derived.resize(queues);
+    for (std::size_t i = 0; i < reading->queues.size(); ++i) {
+      derived[i % queues].lag += *reading->queues[i].lag;
+      derived[i % queues].committed += committed_of(reading->queues[i]);
+      end += *reading->queues[i].broker_offset;
+    }
+  }
+  if (derived_end_) {
+    outputs_ += static_cast<double>(std::max<std::int64_t>(0, end - *derived_end_));
+    inputs_per_output_ = inputs_ > 0 && outputs_ > 0 ? inputs_ / outputs_ : 1;
+  }
+  derived_end_ = end;
+  return derived;
+}
+
+// Arrivals are estimated, but the lag is counted. A queue's position therefore moves only when its offset does, which
+// keeps a blocked queue recognizable.
+void FlowSampler::advance(Queue& queue, const lag::QueueReading& reading, double own_share, Derived derived) const {
+  const auto added = static_cast<double>(*reading.broker_offset - queue.end);
+  const auto input_lag = static_cast<double>(*reading.lag);
+  const double derived_lag = static_cast<double>(derived.lag) * inputs_per_output_;
+  const double lag = std::max(input_lag, derived_lag);
+  const std::int64_t moved =
+      derived_lag > input_lag ? derived.committed - queue.derived_committed : committed_of(reading) - queue.committed;
+  const bool is_exact = own_share == 1 && reading.excluded == 0 && derived.lag == 0;
+  queue.produced += added < 0 ? added : added * own_share;
+  if (is_exact || added < 0 || moved < 0 || lag == 0) {
+    queue.consumed = queue.produced - lag;
+  } else {
+    if (moved > 0) queue.consumed = std::max(queue.consumed, queue.produced - lag);
+    // A backlog that was there before counting began reaches further back.
+    if (queue.produced - queue.consumed < derived_lag) queue.consumed = queue.produced - derived_lag;
+    if (input_lag >= derived_lag) queue.produced = std::max(queue.produced, queue.consumed + lag);
+  }
+  queue.end = *reading.broker_offset;
+  queue.committed = committed_of(reading);
+  queue.derived_committed = derived.committed;
+}
+
+std::optional<scaling::FlowSample> FlowSampler::sample(const Readings& readings, bool shared_queues,
+                                                       std::int64_t now_ms) {
+  if (!std::ranges::all_of(readings, is_complete)) return std::nullopt;
+  std::size_t count = 0;
+  for (const auto& reading : topics_of(readings, false)) count += reading->queues.size();
+  if (count == 0) return std::nullopt;
+
+  scaling::FlowSample sample{.at_ms = now_ms};
+  sample.shared = shared_queues || std::ranges::any_of(readings, [](const auto& one) { return one->pop; });
+  sample.partition_name = [&readings, shared = sample.shared](std::size_t i) {
+    return partition_name(readings, shared, i);
+  };
+  add_members(readings, sample);
+
+  std::map<std::int32_t, std::int32_t> first_slots = tasks_by_group(readings, false);
+  std::int32_t slots = 0;
+  for (auto& [group, first] : first_slots) slots += std::exchange(first, slots);
+
+  // Counting starts again at 0, so that the history does too.
+  const bool is_new = queues_.size() != count;
+  if (is_new) queues_.assign(count, {});
+  std::size_t index = 0;
+  for (const auto& reading : topics_of(readings, false)) {
+    for (const lag::QueueReading& queue : reading->queues) {
+      Queue& last = queues_[index++];
+      if (is_new) last = {*queue.broker_offset, committed_of(queue), 0, 0, -static_cast<double>(*queue.lag)};
+      inputs_ += static_cast<double>(std::max<std::int64_t>(0, committed_of(queue) - last.committed));
+    }
+  }
+
+  const std::vector<Derived> derived = read_derived(readings, count);
+  sample.partitions.resize(sample.shared ? 1 : count);
+  index = 0;
+  for (const auto& reading : topics_of(readings, false)) {
+    const double own_share = own_share_of(*reading);
+    std::int32_t slot = first_slots[reading->task_group];
+    for (const lag::QueueReading& queue : reading->queues) {
+      Queue& own = queues_[index];
+      advance(own, queue, own_share, derived.empty() ? Derived{} : derived[index]);
+      scaling::PartitionOffsets& offsets = sample.partitions[sample.shared ? 0 : index];
+      offsets.produced += own.produced;
+      offsets.lag += own.produced - own.consumed;
+      if (!sample.shared) offsets.slot = slot++;
+      if (queue.oldest_age_ms)
+        offsets.age_s = std::max(offsets.age_s.value_or(0), static_cast<double>(*queue.oldest_age_ms) / 1'000);
+      ++index;
+    }
+  }
+  return sample;
+}
+
+}  // namespace gantry::triggers

@@ -1,0 +1,48 @@
+// Turns the lag readings of a trigger into the offsets that a delay target needs: those of the group's own messages.
+//
+// A filter leaves out the messages of other groups. A repartition topic of Kafka Streams adds no arrivals, but its
+// backlog counts as the input records that it came from. Pure.
+#pragma once
+
+#include <optional>
+#include <vector>
+
+#include "backlog/reading.h"
+#include "base/error.h"
+#include "scaling/delay/flow.h"
+
+namespace gantry::triggers {
+
+class FlowSampler {
+ public:
+  using Readings = std::vector<Result<lag::LagReading>>;
+
+  // Returns nothing when an offset is unknown. Partitions with the same index in several topics share a slot, because
+  // the usual assignment strategies give them to one consumer. FlowSample::partition_name refers to `readings`.
+  std::optional<scaling::FlowSample> sample(const Readings& readings, bool shared_queues, std::int64_t now_ms);
+
+ private:
+  // One input queue, with the part of the repartition topics that has its index.
+  struct Queue {
+    std::int64_t end = 0;
+    std::int64_t committed = 0;
+    std::int64_t derived_committed = 0;
+    double produced = 0;  // these two count the group's own messages
+    double consumed = 0;
+  };
+  struct Derived {
+    std::int64_t lag = 0;
+    std::int64_t committed = 0;
+  };
+
+  std::vector<Derived> read_derived(const Readings& readings, std::size_t queues);
+  void advance(Queue& queue, const lag::QueueReading& reading, double own_share, Derived derived) const;
+
+  std::vector<Queue> queues_;
+  std::optional<std::int64_t> derived_end_;  // the sum over the repartition topics
+  double inputs_ = 0;                        // consumed input records, and the records that they produced
+  double outputs_ = 0;
+  double inputs_per_output_ = 0;
+};
+
+}  // namespace gantry::triggers

@@ -1,0 +1,98 @@
+#include "triggers/flow_sampler.h"
+
+#include <gmock/gmock.h>
+
+namespace gantry::triggers {
+namespace {
+
+struct QueueOffsets {
+  std::int64_t end = 0;
+  std::int64_t lag = 0;
+  std::int64_t excluded = 0;
+};
+
+lag::LagReading topic(const std::vector<QueueOffsets>& queues) {
+  lag::LagReading reading{.topic = "orders"};
+  for (const QueueOffsets& one : queues) {
+    reading.queues.push_back({.broker = "a",
+                              .queue_id = static_cast<std::int32_t>(reading.queues.size()),
+                              .broker_offset = one.end,
+                              .lag = one.lag,
+                              .excluded = one.excluded});
+  }
+  return reading;
+}
+
+lag::LagReading filtered(QueueOffsets queue, std::optional<double> own_share) {
+  lag::LagReading reading = topic({queue});
+  reading.filter = lag::MessageFilter{};
+  reading.own_share = own_share;
+  return reading;
+}
+
+lag::LagReading repartition(const std::vector<QueueOffsets>& queues) {
+  lag::LagReading reading = topic(queues);
+  reading.internal = true;
+  reading.task_group = 1;
+  return reading;
+}
+
+scaling::PartitionOffsets first_of(FlowSampler& sampler, const FlowSampler::Readings& readings) {
+  return sampler.sample(readings, false, 0)->partitions.front();
+}
+
+TEST(FlowSampler, CountsOnlyTheMessagesThatTheFilterAccepts) {
+  FlowSampler sampler;
+  EXPECT_EQ(first_of(sampler, {filtered({5'000}, std::nullopt)}).produced, 0);
+  const auto offsets = first_of(sampler, {filtered({6'000, 3, 27}, 0.1)});
+  EXPECT_DOUBLE_EQ(offsets.produced, 100);
+  EXPECT_DOUBLE_EQ(offsets.lag, 3);
+  const auto only_others = first_of(sampler, {filtered({9'000, 0, 40}, 0)});
+  EXPECT_DOUBLE_EQ(only_others.produced, 100);
+  EXPECT_EQ(only_others.lag, 0);
+}
+
+TEST(FlowSampler, AFilteredQueueAdvancesOnlyWithItsOffset) {
+  FlowSampler sampler;
+  const double consumed = first_of(sampler, {filtered({1'000, 10, 90}, 0.1)}).consumed();
+  EXPECT_EQ(first_of(sampler, {filtered({2'000, 80, 1'020}, 0.1)}).consumed(), consumed);
+  EXPECT_GT(first_of(sampler, {filtered({2'000, 50, 700}, 0.1)}).consumed(), consumed);
+}
+
+TEST(FlowSampler, TakesTheShareFromTheBacklogWhenTheSampleFails) {
+  FlowSampler sampler;
+  first_of(sampler, {filtered({0}, std::nullopt)});
+  EXPECT_DOUBLE_EQ(first_of(sampler, {filtered({1'000, 20, 80}, std::nullopt)}).produced, 200);
+}
+
+TEST(FlowSampler, ARepartitionTopicAddsBacklogButNoArrivals) {
+  FlowSampler sampler;
+  first_of(sampler, {topic({{0}}), repartition({{0}})});
+  const FlowSampler::Readings readings = {topic({{100, 0}}), repartition({{900, 180}})};
+  const auto sample = sampler.sample(readings, false, 0);
+  ASSERT_EQ(sample->partitions.size(), 1);
+  EXPECT_DOUBLE_EQ(sample->partitions.front().produced, 100);
+  EXPECT_NEAR(sample->partitions.front().lag, 20, 1e-9);
+  EXPECT_EQ(sample->extra_tasks, 1);
+}
+
+TEST(FlowSampler, TopicsShareSlotsOnlyWithinASubTopology) {
+  FlowSampler::Readings readings = {topic({{1}, {1}}), topic({{1}, {1}}), topic({{1}})};
+  readings.back()->task_group = 1;
+  const auto sample = FlowSampler().sample(readings, false, 0);
+  std::vector<std::int32_t> slots;
+  slots.reserve(sample->partitions.size());
+  for (const scaling::PartitionOffsets& partition : sample->partitions) slots.push_back(*partition.slot);
+  EXPECT_THAT(slots, testing::ElementsAre(0, 1, 0, 1, 2));
+  EXPECT_EQ(sample->partition_name(3), "partition 1 of orders on a");
+  EXPECT_EQ(FlowSampler().sample(readings, true, 0)->partitions.size(), 1) << "POP";
+}
+
+TEST(FlowSampler, AnUnknownOffsetGivesNoSample) {
+  FlowSampler::Readings readings = {topic({{1}, {1}})};
+  readings.front()->queues.back().lag.reset();
+  EXPECT_FALSE(FlowSampler().sample(readings, false, 0));
+}
+
+}  // namespace
+}  // namespace gantry::triggers
