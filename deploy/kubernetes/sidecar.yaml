@@ -63,6 +63,7 @@ spec:
           'name-servers': {'form': 'addresses', 'default': '', 'required': 'false'},
           'port': {'form': 'port', 'default': '19876', 'required': 'true'},
           'pull-via-pop': {'form': 'groups', 'default': '', 'required': 'false'},
+          'pull-via-pop-orderly': {'form': 'groups', 'default': '', 'required': 'false'},
           'run-as-user': {'form': 'user', 'default': '19876', 'required': 'false'},
           'upstream-ca-secret': {'form': 'secret', 'default': '', 'required': 'false'},
           'wait-for-routes': {'form': 'boolean', 'default': 'true', 'required': 'true'},
@@ -111,6 +112,8 @@ spec:
           !(('--listen=' + e.?value.orValue('')) in variables.earlierArgs))).map(c, string(c.name))
     - name: renames
       expression: variables.settings['consumer-groups'].split(',').filter(r, r != '').map(r, r.split('='))
+    - name: orderlyGroups
+      expression: variables.settings['pull-via-pop-orderly'].split(',').filter(group, group != '')
     - name: portSettings
       expression: |-
         (['port', 'admin-port', 'grpc-port'] + (variables.captures ? ['capture-port', 'capture-grpc-port'] : []))
@@ -134,6 +137,8 @@ spec:
           size(variables.renames) > 0 && size(variables.bypassing) > 0 ?
             'container ' + variables.bypassing[0] + ' has its own NAMESRV_ADDR, so its consumers would stay in their ' +
             'original groups; remove the variable or set gantry-sidecar/capture' : '',
+          variables.orderlyGroups.exists(group, !(group in variables.settings['pull-via-pop'].split(','))) ?
+            'annotation gantry-sidecar/pull-via-pop-orderly: each group must also be in gantry-sidecar/pull-via-pop' : '',
           variables.captures && variables.settings['capture-grpc-port'] != '' && variables.settings['grpc-port'] == '' ?
             'annotation gantry-sidecar/capture-grpc-port needs gantry-sidecar/grpc-port' : '',
           variables.captures && (variables.settings['run-as-user'] == '' || variables.applications.exists(c,
@@ -178,6 +183,7 @@ spec:
         (variables.settings['broker-ports'] == '' ? [] : ['--broker-ports=' + variables.settings['broker-ports']]) +
         variables.renames.map(r, '--consumer-group=' + r.join('=')) +
         variables.settings['pull-via-pop'].split(',').filter(group, group != '').map(group, '--pull-via-pop=' + group) +
+        variables.orderlyGroups.map(group, '--pull-via-pop-orderly=' + group) +
         (variables.settings['pull-via-pop'] != '' && 'credentials' in variables.secrets ?
           ['--pull-via-pop-credentials=/etc/gantry/credentials/credentials'] : []) +
         (variables.settings['grpc-port'] == '' ? [] :
@@ -371,6 +377,7 @@ spec:
           'name-servers': {'form': 'addresses', 'default': '', 'required': 'false'},
           'port': {'form': 'port', 'default': '19876', 'required': 'true'},
           'pull-via-pop': {'form': 'groups', 'default': '', 'required': 'false'},
+          'pull-via-pop-orderly': {'form': 'groups', 'default': '', 'required': 'false'},
           'run-as-user': {'form': 'user', 'default': '19876', 'required': 'false'},
           'upstream-ca-secret': {'form': 'secret', 'default': '', 'required': 'false'},
           'wait-for-routes': {'form': 'boolean', 'default': 'true', 'required': 'true'},
@@ -419,6 +426,8 @@ spec:
           !(('--listen=' + e.?value.orValue('')) in variables.earlierArgs))).map(c, string(c.name))
     - name: renames
       expression: variables.settings['consumer-groups'].split(',').filter(r, r != '').map(r, r.split('='))
+    - name: orderlyGroups
+      expression: variables.settings['pull-via-pop-orderly'].split(',').filter(group, group != '')
     - name: portSettings
       expression: |-
         (['port', 'admin-port', 'grpc-port'] + (variables.captures ? ['capture-port', 'capture-grpc-port'] : []))
@@ -442,6 +451,8 @@ spec:
           size(variables.renames) > 0 && size(variables.bypassing) > 0 ?
             'container ' + variables.bypassing[0] + ' has its own NAMESRV_ADDR, so its consumers would stay in their ' +
             'original groups; remove the variable or set gantry-sidecar/capture' : '',
+          variables.orderlyGroups.exists(group, !(group in variables.settings['pull-via-pop'].split(','))) ?
+            'annotation gantry-sidecar/pull-via-pop-orderly: each group must also be in gantry-sidecar/pull-via-pop' : '',
           variables.captures && variables.settings['capture-grpc-port'] != '' && variables.settings['grpc-port'] == '' ?
             'annotation gantry-sidecar/capture-grpc-port needs gantry-sidecar/grpc-port' : '',
           variables.captures && (variables.settings['run-as-user'] == '' || variables.applications.exists(c,
@@ -542,6 +553,7 @@ spec:
           'name-servers': {'form': 'addresses', 'default': '', 'required': 'false'},
           'port': {'form': 'port', 'default': '19876', 'required': 'true'},
           'pull-via-pop': {'form': 'groups', 'default': '', 'required': 'false'},
+          'pull-via-pop-orderly': {'form': 'groups', 'default': '', 'required': 'false'},
           'run-as-user': {'form': 'user', 'default': '19876', 'required': 'false'},
           'upstream-ca-secret': {'form': 'secret', 'default': '', 'required': 'false'},
           'wait-for-routes': {'form': 'boolean', 'default': 'true', 'required': 'true'},

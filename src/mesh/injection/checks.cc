@@ -44,6 +44,14 @@ Result<void> check_renames(const Settings& s, const std::vector<std::string>& by
               bypassing.front());
 }
 
+Result<void> check_orderly_groups(const Settings& s) {
+  const std::vector<std::string> converted = s.list("pull-via-pop");
+  const auto is_converted = [&](const std::string& group) { return std::ranges::count(converted, group) > 0; };
+  if (std::ranges::all_of(s.list("pull-via-pop-orderly"), is_converted)) return {};
+  return fail(Errc::invalid_argument,
+              "annotation gantry-sidecar/pull-via-pop-orderly: each group must also be in gantry-sidecar/pull-via-pop");
+}
+
 Result<void> check_capture(const yaml::Node& spec, const Settings& s) {
   if (!s.is_on("capture")) return {};
   if (s.has("capture-grpc-port") && !s.has("grpc-port"))
@@ -125,6 +133,7 @@ Result<void> check_conflicts(const yaml::Node& spec, const Settings& settings,
                 "set exactly one of the annotations gantry-sidecar/xds and gantry-sidecar/name-servers");
   }
   if (auto checked = check_renames(settings, bypassing); !checked) return checked;
+  if (auto checked = check_orderly_groups(settings); !checked) return checked;
   if (auto checked = check_capture(spec, settings); !checked) return checked;
   if (auto checked = check_ports(spec, settings); !checked) return checked;
   return check_resources(settings);

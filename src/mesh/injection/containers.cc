@@ -36,6 +36,7 @@ Texts proxy_args(const Settings& s, const Options& options) {
   if (s.has("broker-ports")) args.push_back("--broker-ports=" + s["broker-ports"]);
   for (const std::string& rename : s.list("consumer-groups")) args.push_back("--consumer-group=" + rename);
   for (const std::string& group : s.list("pull-via-pop")) args.push_back("--pull-via-pop=" + group);
+  for (const std::string& group : s.list("pull-via-pop-orderly")) args.push_back("--pull-via-pop-orderly=" + group);
   if (s.has("pull-via-pop") && s.has("credentials-secret"))
     args.emplace_back("--pull-via-pop-credentials=/etc/gantry/credentials/credentials");
   if (s.has("grpc-port")) {

@@ -62,6 +62,7 @@ Table make_table() {
       {"name-servers", {addresses}},
       {"port", {port, "19876", true}},
       {"pull-via-pop", {groups}},
+      {"pull-via-pop-orderly", {groups}},
       {"run-as-user", {user, "19876"}},
       {"upstream-ca-secret", {secret}},
       {"wait-for-routes", {boolean, "true", true}},

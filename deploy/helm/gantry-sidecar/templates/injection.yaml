@@ -44,6 +44,7 @@ spec:
         (variables.settings['broker-ports'] == '' ? [] : ['--broker-ports=' + variables.settings['broker-ports']]) +
         variables.renames.map(r, '--consumer-group=' + r.join('=')) +
         variables.settings['pull-via-pop'].split(',').filter(group, group != '').map(group, '--pull-via-pop=' + group) +
+        variables.orderlyGroups.map(group, '--pull-via-pop-orderly=' + group) +
         (variables.settings['pull-via-pop'] != '' && 'credentials' in variables.secrets ?
           ['--pull-via-pop-credentials=/etc/gantry/credentials/credentials'] : []) +
         (variables.settings['grpc-port'] == '' ? [] :

@@ -38,6 +38,7 @@ EVERYTHING = {
     "name-servers": "",
     "port": "1024",
     "pull-via-pop": "a-canary,--check",
+    "pull-via-pop-orderly": "a-canary",
     "run-as-user": "1000680000",
     "upstream-ca-secret": "mq.ca",
     "wait-for-routes": "false",
@@ -101,6 +102,8 @@ REJECTED = [
     (pod({"xds": "a:1", "name-servers": "b:1"}), "exactly one of"),
     *((pod({"consumer-groups": text}), "one new name of its own") for text in ("a=a", "a=b,a=c", "a=c,b=c")),
     (pod({"consumer-groups": "a=b"}, containers=[container(env=[OWN_ADDRESS])]), "stay in their original groups"),
+    (pod({"pull-via-pop-orderly": "a"}), "must also be in gantry-sidecar/pull-via-pop"),
+    (pod({"pull-via-pop": "a,bc", "pull-via-pop-orderly": "a,b"}), "must also be in gantry-sidecar/pull-via-pop"),
     (pod({"capture": "true", "capture-grpc-port": "8081"}), "needs gantry-sidecar/grpc-port"),
     (pod({"capture": "true", "run-as-user": ""}), "a user ID that only the sidecar has"),
     (pod({"capture": "true"}, securityContext={"runAsUser": 19876}), "a user ID that only the sidecar has"),
@@ -223,6 +226,14 @@ def test_a_group_named_like_a_flag_stays_a_value(release, binary):
 
     assert "--pull-via-pop=--tls-required" in arguments
     # As a flag it would be rejected, for lack of a certificate.
+    done = subprocess.run([binary, *arguments, "--check"], capture_output=True, text=True, check=False)
+    assert done.returncode == 0, done.stderr
+
+
+def test_an_orderly_group_reaches_the_proxy(release, binary):
+    arguments = sidecar_of(release.admit(pod({"pull-via-pop": "a, b", "pull-via-pop-orderly": "b"})))["args"]
+
+    assert [one for one in arguments if "orderly" in one] == ["--pull-via-pop-orderly=b"]
     done = subprocess.run([binary, *arguments, "--check"], capture_output=True, text=True, check=False)
     assert done.returncode == 0, done.stderr
 
