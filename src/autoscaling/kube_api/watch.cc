@@ -6,6 +6,7 @@
 #include <boost/asio/redirect_error.hpp>
 #include <boost/asio/use_awaitable.hpp>
 #include <boost/json/monotonic_resource.hpp>
+#include <utility>
 
 #include "net/spawn.h"
 
@@ -15,12 +16,17 @@ namespace asio = boost::asio;
 namespace json = boost::json;
 using Clock = std::chrono::steady_clock;
 
+// A shorter watch without events has failed, as in Kubernetes' own client.
+constexpr std::chrono::milliseconds kWatchTimeMin{1'000};
+
 class Watch::Loop : public std::enable_shared_from_this<Loop> {
  public:
   Loop(std::shared_ptr<Client> client, WatchConfig config, WatchOwner owner)
       : client_(std::move(client)), config_(std::move(config)), owner_(std::move(owner)), timer_(client_->io()) {}
 
-  void start() { net::spawn(client_->io(), "the watch of " + config_.path, run(shared_from_this())); }
+  void start() {
+    if (!std::exchange(started_, true)) net::spawn(client_->io(), "the watch of " + config_.path, run(shared_from_this()));
+  }
 
   void stop() {
     stopped_ = true;
@@ -41,16 +47,20 @@ class Watch::Loop : public std::enable_shared_from_this<Loop> {
       if (self->stopped_) break;
       if (done) {  // the server has ended the watch in order, as it does every few minutes
         pause = self->config_.retry_min;
+        self->logged_.clear();
         continue;
       }
       const Errc code = done.error().code;
       // too old, or an event that cannot be read and would come again: only a new list gets over it
       if (code == Errc::cancelled || code == Errc::corrupt || code == Errc::resource_exhausted) self->version_.clear();
-      if (self->was_open_) pause = self->config_.retry_min;
-      if (self->error_ != done.error().message) {
+      if (self->worked_) {
+        pause = self->config_.retry_min;
+        self->logged_.clear();
+      }
+      if (self->logged_ != done.error().message) {
         spdlog::warn("watching {}: {}; trying again", self->config_.path, done.error().message);
       }
-      self->error_ = done.error().message;
+      self->error_ = self->logged_ = done.error().message;
       self->timer_.expires_after(pause);
       boost::system::error_code ignored;
       co_await self->timer_.async_wait(asio::redirect_error(asio::use_awaitable, ignored));
@@ -60,7 +70,7 @@ class Watch::Loop : public std::enable_shared_from_this<Loop> {
 
   // One list, if it is needed, and one watch to its end.
   asio::awaitable<Result<void>> round() {
-    was_open_ = false;
+    worked_ = false;
     if (version_.empty()) {
       auto listed = co_await list();
       if (!listed) co_return listed;
@@ -69,12 +79,15 @@ class Watch::Loop : public std::enable_shared_from_this<Loop> {
     ListOptions options = config_.list;
     auto opened = co_await client_->watch(stream_, config_.path, std::move(options), version_);
     if (!opened) co_return opened;
-    was_open_ = true;
-    fresh_at_ = Clock::now();
+    const Clock::time_point opened_at = Clock::now();
+    const std::string first_version = version_;
+    fresh_at_ = opened_at;
     error_.clear();
     auto ended = co_await events();
     if (ended || ended.error().code != Errc::timeout) fresh_at_ = Clock::now();
     stream_.close();
+    worked_ = version_ != first_version || Clock::now() - opened_at >= kWatchTimeMin;
+    if (ended && !worked_) co_return fail(Errc::cancelled, "the API server ended the watch at once, without an event");
     co_return ended;
   }
 
@@ -144,7 +157,9 @@ class Watch::Loop : public std::enable_shared_from_this<Loop> {
   std::string version_;  // empty: to be listed
   std::string error_ = "not listed yet";
   std::optional<Clock::time_point> fresh_at_;
-  bool was_open_ = false;
+  std::string logged_;   // the last error in the log
+  bool worked_ = false;  // The last watch delivered an event, or stayed open.
+  bool started_ = false;
   bool stopped_ = false;
 };
 

@@ -135,6 +135,24 @@ TEST_F(KubeApi, GivenAWatchThatIsTooOldOrBrokenWhenItEndsThenItIsListedAnewOrGon
   EXPECT_EQ(lists, 3);
 }
 
+TEST_F(KubeApi, WatchesThatEndAtOnceBackOff) {
+  for (const std::string& body : {std::string(), event("BOOKMARK", R"({"metadata":{"resourceVersion":"10"}})"),
+                                  event("ERROR", R"({"code":500,"message":"no leader"})")}) {
+    int opened = 0;
+    server.on_request = [&](const FakeApiServer::ConnectionPtr& connection) {
+      const bool is_watch = connection->target.contains("watch=1");
+      opened += is_watch ? 1 : 0;
+      connection->answer(200, is_watch ? body : list_of("", 10));
+    };
+    Watch watch(client, {.path = "/api/v1/pods", .retry_min = 20ms}, {.begin_list = [] {}, .end_list = [] {}});
+    const auto start = std::chrono::steady_clock::now();
+    watch.start();
+    ASSERT_TRUE(test::run_until(io, [&] { return opened >= 5; }));
+    EXPECT_GE(std::chrono::steady_clock::now() - start, 20ms + 40ms + 80ms + 160ms) << body;
+    server.on_request = nullptr;
+  }
+}
+
 TEST_F(KubeApi, AWatchOnAHangingServerTimesOutAndDoesNotCountAsFresh) {
   serve_list();
   WatchConfig config{.path = "/api/v1/pods", .retry_min = 1h};
