@@ -88,6 +88,14 @@ spec:
         - {port: 9876, protocol: TCP}
         - {port: 10909, protocol: TCP}
         - {port: 10911, protocol: TCP}
+    - to: # the other replicas
+        - podSelector:
+            matchLabels:
+              app.kubernetes.io/name: gantry-scaler
+              app.kubernetes.io/instance: gantry-scaler
+              app.kubernetes.io/component: scaler
+      ports:
+        - {port: 8090, protocol: TCP}
     - ports: # the API server
         - {port: 443, protocol: TCP}
         - {port: 6443, protocol: TCP}
@@ -229,6 +237,28 @@ spec:
       port: 8090
       targetPort: http
 ---
+# KEDA polls one replica. The one that receives `gantry explain` finds the others by this name.
+apiVersion: v1
+kind: Service
+metadata:
+  name: gantry-scaler-peers
+  namespace: gantry-system
+  labels:
+    app.kubernetes.io/component: scaler
+    app.kubernetes.io/instance: gantry-scaler
+    app.kubernetes.io/name: gantry-scaler
+    app.kubernetes.io/version: "0.4.0-dev"
+spec:
+  clusterIP: None
+  selector:
+    app.kubernetes.io/name: gantry-scaler
+    app.kubernetes.io/instance: gantry-scaler
+    app.kubernetes.io/component: scaler
+  ports:
+    - name: http
+      port: 8090
+      targetPort: http
+---
 apiVersion: apps/v1
 kind: Deployment
 metadata:
@@ -284,6 +314,9 @@ spec:
             - --grpc-listen=:6000
             - --metrics-listen=:9090
             - --http=:8090
+          env:
+            - name: GANTRY_SCALER_PEERS
+              value: gantry-scaler-peers.gantry-system.svc:8090
           ports:
             - name: grpc
               containerPort: 6000

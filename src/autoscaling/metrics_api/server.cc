@@ -185,8 +185,8 @@ class Server::Impl : public std::enable_shared_from_this<Impl> {
   }
 
   // By value: what the caller holds may be gone when the reading comes.
-  asio::awaitable<Result<double>> read(Query query) {
-    auto reading = co_await readers_.read_trigger(query.trigger);
+  asio::awaitable<Result<double>> read(Query query, MetricName metric) {
+    auto reading = co_await readers_.read_trigger(query.trigger, std::move(metric));
     if (!reading) co_return fail(Errc::unavailable, "{}", reading.error().message);
     co_return value_of(*reading, query.unit);
   }
@@ -195,8 +195,9 @@ class Server::Impl : public std::enable_shared_from_this<Impl> {
     auto queries = catalog_.find(request.namespace_, request.metric, selector);
     if (!queries) co_return status(queries.error());
     std::vector<ExternalValue> values;
+    const MetricName metric{request.namespace_, request.metric, selector};
     for (Query& query : *queries) {
-      auto value = co_await read(query);
+      auto value = co_await read(query, metric);
       if (!value) co_return status(in_context("metric " + request.metric, value.error()));
       values.push_back({request.metric, std::move(query.labels), *value});
     }
@@ -221,7 +222,8 @@ class Server::Impl : public std::enable_shared_from_this<Impl> {
     }
     Query query = std::move(queries->front());
     if (of_pods) co_return co_await answer_pods(std::move(request), std::move(query), std::move(selector));
-    auto value = co_await read(std::move(query));
+    const MetricName metric{request.namespace_, request.metric, metric_selector};
+    auto value = co_await read(std::move(query), metric);
     if (!value) co_return status(in_context(fmt::format("metric {} of {}", request.metric, object), value.error()));
     const ObjectKind kind = kind_of(request.resource);
     const bool of_namespace = request.resource == "namespaces";

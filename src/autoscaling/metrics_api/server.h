@@ -18,10 +18,16 @@
 
 namespace gantry::metrics_api {
 
+// How a request names its metric, which is all that tells which HPA has sent it.
+struct MetricName {
+  std::string namespace_name, name, selector;
+};
+
 // Where the numbers come from.
 struct Readers {
   // The trigger's metrics: messages first, then, if lagSecondsThreshold is set, seconds. An error: nothing could be read.
-  std::function<boost::asio::awaitable<Result<scaling::TriggerReading>>(triggers::TriggerDefinition)> read_trigger;
+  std::function<boost::asio::awaitable<Result<scaling::TriggerReading>>(triggers::TriggerDefinition, MetricName)>
+      read_trigger;
   // Whose lag it is (lag/held.h), for metrics of pods. Empty: those are not served.
   std::function<boost::asio::awaitable<Result<lag::HeldLag>>(triggers::TriggerDefinition)> read_held{};
 };

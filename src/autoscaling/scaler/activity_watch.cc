@@ -25,6 +25,7 @@ struct ActivityWatch::Trigger {
   std::shared_ptr<triggers::Trigger> bound;
   LookBudget::Cluster cluster;
   std::string what;  // that is read for it
+  std::function<void(triggers::Trigger&)> before_read;
   std::map<Id, Changed> subscribers;
   ActivitySteps steps;
   rocketmq::Wakeup wakeup;
@@ -56,7 +57,8 @@ ActivityWatch::ActivityWatch(boost::asio::io_context& io, std::shared_ptr<trigge
 ActivityWatch::~ActivityWatch() { stop(); }
 
 Result<ActivityWatch::Id> ActivityWatch::subscribe(const std::string& key, std::shared_ptr<triggers::Trigger> bound,
-                                                   Changed changed) {
+                                                   Changed changed,
+                                                   std::function<void(triggers::Trigger&)> before_read) {
   if (state_->stopped) return fail(Errc::cancelled, "the scaler is stopping");
   auto& trigger = state_->triggers[key];
   if (!trigger) {
@@ -67,6 +69,7 @@ Result<ActivityWatch::Id> ActivityWatch::subscribe(const std::string& key, std::
     }
     trigger = std::make_shared<Trigger>(state_->io, key, bound,
                                         ActivitySteps(state_->config, state_->reader->reading_max_age(*bound)));
+    trigger->before_read = std::move(before_read);
     net::spawn(state_->io, "the watch of a trigger", watch(state_, trigger));
   }
   const Id id = ++state_->last_id;
@@ -132,6 +135,7 @@ awaitable<void> ActivityWatch::watch(std::shared_ptr<State> state, std::shared_p
     const std::uint64_t turn = steps.turn();
     const Step step = steps.step();
     if (step == Step::read) {
+      if (trigger->before_read) trigger->before_read(*trigger->bound);
       const auto read = co_await trigger->bound->read(steps.max_age());
       if (trigger->ended || turn != steps.turn()) continue;
       if (steps.was_read(read ? read->value.active : std::nullopt)) tell(*trigger);

@@ -30,7 +30,8 @@ class ActivityWatch {
   ActivityWatch& operator=(const ActivityWatch&) = delete;
 
   // `key` stands for the trigger: equal keys are equal triggers.
-  Result<Id> subscribe(const std::string& key, std::shared_ptr<triggers::Trigger> bound, Changed changed);
+  Result<Id> subscribe(const std::string& key, std::shared_ptr<triggers::Trigger> bound, Changed changed,
+                       std::function<void(triggers::Trigger&)> before_read = {});
   void unsubscribe(Id id);  // unknown ids are ignored
 
   // Somebody else read the trigger, and its subscribers were told there that it is inactive: KEDA by its poll. Whatever comes

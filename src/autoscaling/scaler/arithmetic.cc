@@ -19,9 +19,11 @@ std::string arithmetic_of(const scaling::MetricSpec& spec, const scaling::Metric
   if (!replicas) return spec.name + " is unknown";
   constexpr double kThousandths = 1'000;  // the HPA's precision
   const std::string why = reading->why_short.empty() ? "" : fmt::format(" ({})", reading->why_short);
-  return fmt::format("{} {}{} / {} per replica = {}", spec.name,
-                     std::round(*reading->value * kThousandths) / kThousandths, why, spec.target,
-                     plural(*replicas, "replica"));
+  // A delay target's value is no lag, only the number that makes the HPA arrive at its size.
+  const bool sized = !reading->sizing.empty() && reading->measured && *reading->measured != *reading->value;
+  const std::string name = sized ? fmt::format("{} {}, reported as", spec.name, *reading->measured) : spec.name;
+  return fmt::format("{} {}{} / {} per replica = {}", name, std::round(*reading->value * kThousandths) / kThousandths,
+                     why, spec.target, plural(*replicas, "replica"));
 }
 
 std::vector<const TriggerRecord*> polled_triggers(const ScaledObjects& objects, const std::string& namespace_name,

@@ -2,8 +2,12 @@
 
 #include <boost/json/array.hpp>
 #include <boost/json/value.hpp>
+#include <limits>
+#include <map>
 
+#include "kube_api/client.h"
 #include "scaler/arithmetic.h"
+#include "triggers/delay_report.h"
 
 namespace gantry::scaler {
 namespace {
@@ -21,6 +25,10 @@ void explain_trigger(json::array& lines, const TriggerRecord& record, std::int64
   add_line(lines, "trigger", fmt::format("{}, polled {} s ago", record.id, (now_ms - record.asked_at_ms) / kSecondMs));
   add_line(lines, record.invalid ? "invalid" : "unknown", record.last_error);
   add_line(lines, "notice", record.notice);
+  if (const auto delay = record.delay()) {
+    add_line(lines, "delay", triggers::delay_summary(*delay));
+    add_line(lines, "members", delay->member_warning);
+  }
   for (const scaling::MetricSpec& spec : record.metrics) {
     const scaling::MetricReading* reading = record.find(spec.name);
     if (reading == nullptr || !reading->value) continue;
@@ -47,6 +55,7 @@ json::object explain_object(const std::vector<const TriggerRecord*>& triggers, c
   add_line(lines, "hpa", replicas.limit);
   add_line(lines, "problem", replicas.problem);
   if (!replicas.unknown.empty()) add_line(lines, "replicas", "unknown: " + replicas.unknown);
+  const std::int64_t polled_at_ms = std::ranges::max(triggers, {}, &TriggerRecord::asked_at_ms)->asked_at_ms;
   return {{"name", first.name},
           {"namespace", first.namespace_},
           {"target", replicas.target.empty() ? json::value() : json::value(replicas.target)},
@@ -54,18 +63,57 @@ json::object explain_object(const std::vector<const TriggerRecord*>& triggers, c
           {"max", count_or_null(replicas.max)},
           {"current", count_or_null(replicas.current)},
           {"desired", count_or_null(replicas.desired)},
+          {"polled_ago_ms", now_ms - polled_at_ms},
           {"explanation", std::move(lines)}};
+}
+
+std::int64_t integer_or(const json::object& object, std::string_view key, std::int64_t fallback) {
+  const json::value* value = object.if_contains(key);
+  return value != nullptr && value->is_int64() ? value->get_int64() : fallback;
+}
+
+// Replicas of the scaler can overlap, so `left_out` is a lower bound.
+struct MergedExplanations {
+  void add(json::object object) {
+    const auto age_ms = [](const json::object& one) {
+      return integer_or(one, "polled_ago_ms", std::numeric_limits<std::int64_t>::max());
+    };
+    json::object& kept =
+        by_name[{std::string(kube_api::text_of(object, "namespace")), std::string(kube_api::text_of(object, "name"))}];
+    if (kept.empty() || age_ms(object) < age_ms(kept)) kept = std::move(object);
+  }
+
+  void add_response(const json::object& response) {
+    left_out = std::max(left_out, integer_or(response, "left_out", 0));
+    const json::value* objects = response.if_contains("scaled_objects");
+    if (objects == nullptr || !objects->is_array()) return;
+    for (const json::value& object : objects->get_array()) {
+      if (object.is_object()) add(object.get_object());
+    }
+  }
+
+  std::map<std::pair<std::string, std::string>, json::object> by_name;
+  std::int64_t left_out = 0;
+};
+
+Error not_polled(std::string_view wanted, bool has_peers, const std::string& peer_error) {
+  if (has_peers && peer_error.empty())
+    return {Errc::not_found,
+            fmt::format("KEDA has not polled any scaler replica for {} recently. Check the name", wanted)};
+  return {Errc::not_found,
+          fmt::format("KEDA has not polled this scaler for {} recently. Check the name, or try the scaler's other "
+                      "replicas: {}",
+                      wanted, has_peers ? peer_error : "KEDA usually uses only one")};
 }
 
 }  // namespace
 
 Result<json::object> explanations_json(const ScaledObjects& objects, const Replicas& replicas, std::string_view wanted,
-                                       std::int64_t now_ms) {
+                                       std::int64_t now_ms, const std::vector<Result<json::object>>& peers) {
   const std::size_t slash = wanted.find('/');
   const bool qualified = slash != std::string_view::npos;
   const std::string_view name = qualified ? wanted.substr(slash + 1) : wanted;
-  json::array explained;
-  std::size_t left_out = 0;
+  MergedExplanations merged;
   const TriggerRecord* previous = nullptr;
   for (const auto& [key, record] : objects.records()) {
     if (!wanted.empty() && record.name != name) continue;
@@ -73,20 +121,31 @@ Result<json::object> explanations_json(const ScaledObjects& objects, const Repli
     if (state_of(record, now_ms) == TriggerState::not_asked) continue;
     if (previous != nullptr && previous->namespace_ == record.namespace_ && previous->name == record.name) continue;
     previous = &record;
-    if (explained.size() == kExplainedObjectsMax) {
-      ++left_out;
+    if (merged.by_name.size() == kExplainedObjectsMax) {
+      ++merged.left_out;
     } else {
-      explained.push_back(
-          explain_object(polled_triggers(objects, record.namespace_, record.name, now_ms), replicas, now_ms));
+      merged.add(explain_object(polled_triggers(objects, record.namespace_, record.name, now_ms), replicas, now_ms));
     }
   }
-  if (explained.empty() && !wanted.empty()) {
-    return fail(Errc::not_found,
-                "KEDA has not polled this scaler for {} recently. Check the name, or try the scaler's other replicas: "
-                "KEDA usually uses only one",
-                wanted);
+  std::string peer_error;
+  for (const Result<json::object>& peer : peers) {
+    if (peer) {
+      merged.add_response(*peer);
+    } else {
+      peer_error = peer.error().message;
+    }
   }
-  return json::object{{"scaled_objects", std::move(explained)}, {"left_out", left_out}};
+  if (merged.by_name.empty() && !wanted.empty()) return std::unexpected(not_polled(wanted, !peers.empty(), peer_error));
+  json::array explained;
+  for (auto& [key, object] : merged.by_name) {
+    if (explained.size() == kExplainedObjectsMax) {
+      ++merged.left_out;
+    } else {
+      explained.push_back(std::move(object));
+    }
+  }
+  return json::object{
+      {"scaled_objects", std::move(explained)}, {"left_out", merged.left_out}, {"peer_error", peer_error}};
 }
 
 }  // namespace gantry::scaler

@@ -151,9 +151,12 @@ void ExternalScaler::stream_is_active(const std::shared_ptr<rpc::Call>& call, co
   auto trigger = parse_trigger(*questions_, ref);
   if (!trigger) return call->finish(rpc::to_status(trigger.error()));
   const std::weak_ptr<rpc::Call> weak = call;
-  const auto id = watch_->subscribe(key_of(ref), *trigger, [weak](bool active) {
+  const auto changed = [weak](bool active) {
     if (auto open = weak.lock()) open->send(encode(active));
-  });
+  };
+  const auto before_read = [questions = questions_, object = ScaledObjectRef{ref.name, ref.namespace_, {}}](
+                               triggers::Trigger& bound) { pass_workload(*questions, object, bound); };
+  const auto id = watch_->subscribe(key_of(ref), *trigger, changed, before_read);
   if (!id) return call->finish(rpc::to_status(id.error()));
   questions_->objects->pushes(ref, (*trigger)->info(), true);
   call->on_gone = [questions = questions_, watch = watch_, id = *id, ref, trigger = std::move(*trigger)] {

@@ -5,10 +5,10 @@
 #include <memory>
 
 #include "metrics_api/server.h"
-#include "triggers/trigger_reader.h"
+#include "scaler/handlers/handlers.h"
 
 namespace gantry::scaler {
 
-metrics_api::Readers metrics_readers(std::shared_ptr<triggers::TriggerReader> reader);
+metrics_api::Readers metrics_readers(std::shared_ptr<Questions> questions);
 
 }  // namespace gantry::scaler

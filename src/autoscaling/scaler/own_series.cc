@@ -2,6 +2,7 @@
 
 #include "prometheus/text_writer.h"
 #include "triggers/definition.h"
+#include "triggers/delay_report.h"
 
 namespace gantry::scaler {
 
@@ -28,7 +29,7 @@ std::string trigger_labels(const TriggerRecord& record) {
 
 }  // namespace
 
-std::string own_series(const ScaledObjects& objects, const OwnCounts& counts) {
+std::string own_series(const ScaledObjects& objects, const OwnCounts& counts, std::int64_t now_ms) {
   prometheus::TextWriter writer(kTextBytesMax);
   const auto single = [&](const char* name, const char* help, std::size_t value) {
     writer.family(name, SeriesType::gauge, help);
@@ -39,7 +40,7 @@ std::string own_series(const ScaledObjects& objects, const OwnCounts& counts) {
   single("gantry_scaler_clusters", "Clusters connected.", counts.clusters);
   single("gantry_scaler_grpc_calls_open", "gRPC calls open, streams included.", counts.calls);
 
-  const auto each = [&](const char* name, SeriesType type, const char* help, const auto& value) {
+  const auto each = [&](std::string_view name, SeriesType type, std::string_view help, const auto& value) {
     writer.family(name, type, help);
     for (const auto& [key, record] : objects.records()) {
       const std::optional<double> number = value(record);
@@ -84,6 +85,12 @@ std::string own_series(const ScaledObjects& objects, const OwnCounts& counts) {
   each("gantry_scaler_trigger_errors_total", SeriesType::counter,
        "Of these questions, those to which not everything was known: KEDA got an error.",
        [](const TriggerRecord& record) { return std::optional(static_cast<double>(record.failed)); });
+  for (const triggers::DelayGauge& gauge : triggers::kDelayGauges) {
+    each(fmt::format("gantry_scaler_{}", gauge.name), SeriesType::gauge, gauge.help, [&](const TriggerRecord& record) {
+      const auto delay = record.delay();
+      return delay && state_of(record, now_ms) != TriggerState::not_asked ? gauge.value(*delay) : std::nullopt;
+    });
+  }
   return writer.take();
 }
 

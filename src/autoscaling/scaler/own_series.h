@@ -14,7 +14,8 @@ struct OwnCounts {
   std::size_t calls = 0;     // gRPC calls that are open, streams included
 };
 
-// A value that was not known at the last question has no series.
-std::string own_series(const ScaledObjects& objects, const OwnCounts& counts);
+// A value that was not known at the last question has no series. Neither has the delay target of a trigger that is no
+// longer polled at `now_ms`: KEDA may have moved to another replica, and an old miss must not raise an alert.
+std::string own_series(const ScaledObjects& objects, const OwnCounts& counts, std::int64_t now_ms = 0);
 
 }  // namespace gantry::scaler

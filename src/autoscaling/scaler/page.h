@@ -5,13 +5,14 @@
 #include <memory>
 
 #include "http/server.h"
+#include "net/endpoint.h"
 #include "scaler/replicas.h"
 #include "scaler/scaled_objects.h"
 
 namespace gantry::scaler {
 
 // Registers the routes; before the server starts. `replicas` is asked at each request.
-void serve_page(http::Server& server, std::shared_ptr<const ScaledObjects> objects,
-                std::function<const Replicas&()> replicas);
+void serve_page(boost::asio::io_context& io, http::Server& server, std::shared_ptr<const ScaledObjects> objects,
+                std::function<const Replicas&()> replicas, std::optional<net::Endpoint> peers);
 
 }  // namespace gantry::scaler

@@ -68,8 +68,6 @@ std::vector<std::string> without_effect(const Config& config) {
   }
   if (config.settings.metrics_api && !config.api)
     sentences.push_back("the section metricsApi has no effect without --api-listen");
-  if (!config.kubeconfig.empty() && !config.http && !config.api && !config.settings.events.enabled)
-    sentences.push_back("--kubeconfig has no effect without --http, --api-listen or events.enabled");
   return sentences;
 }
 

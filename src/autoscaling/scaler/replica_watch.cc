@@ -44,6 +44,18 @@ void ReplicaWatch::stop() {
   hpas_.stop();
 }
 
+std::optional<scaling::WorkloadSize> ReplicaWatch::workload_of(const std::string& namespace_, const std::string& name) {
+  start();
+  return now().unknown().empty() ? replicas_->workload_of(namespace_, name) : std::nullopt;
+}
+
+std::optional<scaling::WorkloadSize> ReplicaWatch::workload_by_metric(const std::string& namespace_,
+                                                                      std::string_view metric,
+                                                                      std::string_view selector) {
+  hpas_.start();
+  return why_unknown(hpas_).empty() ? replicas_->workload_by_metric(namespace_, metric, selector) : std::nullopt;
+}
+
 const Replicas& ReplicaWatch::now() {
   std::string unknown = why_unknown(scaled_objects_);
   if (unknown.empty()) unknown = why_unknown(hpas_);

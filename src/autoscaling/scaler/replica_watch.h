@@ -17,8 +17,14 @@ class ReplicaWatch {
 
   explicit ReplicaWatch(std::shared_ptr<kube_api::Client> client);
 
-  void start();
+  void start();  // idempotent
   void stop();
+
+  // As in Replicas, but empty while a list is stale. The first call starts the watches that it needs, so a scaler
+  // without delay targets, dashboard and Events does not contact the API server.
+  std::optional<scaling::WorkloadSize> workload_of(const std::string& namespace_, const std::string& name);
+  std::optional<scaling::WorkloadSize> workload_by_metric(const std::string& namespace_, std::string_view metric,
+                                                          std::string_view selector);
 
   // Unknown as a whole, with the reason, while one of the two lists is.
   const Replicas& now();

@@ -1,5 +1,9 @@
 #include "scaler/replicas.h"
 
+#include <fmt/ranges.h>
+
+#include <algorithm>
+
 namespace gantry::scaler {
 namespace {
 
@@ -50,6 +54,35 @@ Condition condition_of(const json::object* status, std::string_view type) {
 std::string complaint(std::string_view who, const Condition& condition) {
   return fmt::format("{}: {}", who, condition.message.empty() ? condition.reason : condition.message)
       .substr(0, kProblemCharsMax);
+}
+
+// Empty for a metric of KEDA, of pods or resources, or with matchExpressions.
+std::string metric_identity(const json::object& entry) {
+  const json::object* source = object_in(entry, entry.contains("external") ? "external" : "object");
+  const json::object* metric = source == nullptr ? nullptr : object_in(*source, "metric");
+  if (metric == nullptr) return {};
+  const json::object* selector = object_in(*metric, "selector");
+  if (selector != nullptr && selector->contains("matchExpressions")) return {};
+  std::map<std::string_view, std::string> requirements;
+  if (const json::object* labels = selector == nullptr ? nullptr : object_in(*selector, "matchLabels")) {
+    if (labels->contains("scaledobject.keda.sh/name")) return {};
+    for (const auto& [key, value] : *labels) requirements[key] = text_in(*labels, key);
+  }
+  std::vector<std::string> pairs;
+  pairs.reserve(requirements.size());
+  for (const auto& [key, value] : requirements) pairs.push_back(fmt::format("{}={}", key, value));
+  return fmt::format("{}?{}", text_in(*metric, "name"), fmt::join(pairs, ","));
+}
+
+std::vector<std::string> metric_identities(const json::object* spec) {
+  std::vector<std::string> identities;
+  const json::value* metrics = spec == nullptr ? nullptr : spec->if_contains("metrics");
+  if (metrics == nullptr || !metrics->is_array()) return identities;
+  for (const json::value& entry : metrics->get_array()) {
+    std::string identity = entry.is_object() ? metric_identity(entry.get_object()) : std::string();
+    if (!identity.empty()) identities.push_back(std::move(identity));
+  }
+  return identities;
 }
 
 }  // namespace
@@ -104,6 +137,8 @@ void Replicas::put_hpa(const json::object& object) {
   Hpa& to = *put;
   const json::object& metadata = *object_in(object, "metadata");
   to.uid = text_in(metadata, "uid");
+  to.max = count_in(object_in(object, "spec"), "maxReplicas");
+  to.metrics = metric_identities(object_in(object, "spec"));
   const json::object* status = object_in(object, "status");
   const Condition able = condition_of(status, "AbleToScale");
   const Condition active = condition_of(status, "ScalingActive");
@@ -144,6 +179,33 @@ void Replicas::report_resize(const json::object& metadata, const Hpa& before, co
 const ObjectIdentity* Replicas::identity(const std::string& namespace_, const std::string& name) const {
   const auto found = scaled_objects_.kept.find(Name(namespace_, name));
   return found == scaled_objects_.kept.end() ? nullptr : &found->second.identity;
+}
+
+std::optional<scaling::WorkloadSize> Replicas::Hpa::workload() const {
+  if (!size) return std::nullopt;
+  return scaling::WorkloadSize{.desired = *size, .ready = std::nullopt, .max = max};
+}
+
+std::optional<scaling::WorkloadSize> Replicas::workload_of(const std::string& namespace_,
+                                                           const std::string& name) const {
+  const auto object = scaled_objects_.kept.find(Name(namespace_, name));
+  if (object == scaled_objects_.kept.end()) return std::nullopt;
+  const auto hpa = hpas_.kept.find(Name(namespace_, object->second.hpa));
+  return hpa == hpas_.kept.end() ? std::nullopt : hpa->second.workload();
+}
+
+std::optional<scaling::WorkloadSize> Replicas::workload_by_metric(const std::string& namespace_,
+                                                                  std::string_view metric,
+                                                                  std::string_view selector) const {
+  const std::string identity = fmt::format("{}?{}", metric, selector);
+  const Hpa* found = nullptr;
+  for (auto it = hpas_.kept.lower_bound(Name(namespace_, "")); it != hpas_.kept.end(); ++it) {
+    if (it->first.first != namespace_) break;
+    if (std::ranges::count(it->second.metrics, identity) == 0) continue;
+    if (found != nullptr) return std::nullopt;  // A request does not say which of them has sent it.
+    found = &it->second;
+  }
+  return found == nullptr ? std::nullopt : found->workload();
 }
 
 void Replicas::erase_scaled_object(const json::object& object) { scaled_objects_.erase(object); }

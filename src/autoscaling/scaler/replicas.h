@@ -9,8 +9,10 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "base/error.h"
+#include "scaling/delay_status.h"
 
 namespace gantry::scaler {
 
@@ -65,6 +67,12 @@ class Replicas {
   // As last seen, even while the watch is stale. Null if there is none.
   const ObjectIdentity* identity(const std::string& namespace_, const std::string& name) const;
 
+  // The size after the HPA's last decision, for a ScaledObject. Both functions ignore unknown().
+  std::optional<scaling::WorkloadSize> workload_of(const std::string& namespace_, const std::string& name) const;
+  // The same for the only HPA that has this metric. `selector` is as the HPA sends it: "a=1,b=2", sorted by key.
+  std::optional<scaling::WorkloadSize> workload_by_metric(const std::string& namespace_, std::string_view metric,
+                                                          std::string_view selector) const;
+
   // `observer` runs in put_hpa().
   void on_resize(std::function<void(const Resize&)> observer) { on_resize_ = std::move(observer); }
 
@@ -81,7 +89,11 @@ class Replicas {
     std::uint64_t generation = 0;
     std::optional<std::int32_t> current, desired;
     std::optional<std::int32_t> size;  // of the workload, after the HPA's last decision
+    std::optional<std::int32_t> max;
     std::string uid, problem, limit;
+    std::vector<std::string> metrics;  // "NAME?SELECTOR", unless KEDA serves them
+
+    std::optional<scaling::WorkloadSize> workload() const;
   };
   template <class Kept>
   struct List {

@@ -4,6 +4,7 @@
 
 #include "kube/scalar.h"
 #include "triggers/definition.h"
+#include "triggers/delay_report.h"
 
 namespace gantry::scaler {
 namespace {
@@ -67,6 +68,7 @@ void describe(TriggerRecord& record, const triggers::TriggerInfo& trigger) {
   record.source = trigger.source;
   record.subject = short_subject(trigger.subject);
   record.metrics = trigger.metrics;
+  record.target_delay_s = trigger.delay.target_s;
 }
 
 // A group that never consumed looks the same whether it is new or its name is wrong: an error it is not, but somebody
@@ -107,6 +109,11 @@ std::optional<double> TriggerRecord::measured_of(std::string_view metric) const 
   const scaling::MetricReading* found = find(metric);
   if (found == nullptr || !found->value) return std::nullopt;
   return found->measured ? found->measured : std::optional(*found->value);
+}
+
+std::optional<scaling::DelayStatus> TriggerRecord::delay() const {
+  if (!target_delay_s) return std::nullopt;
+  return triggers::delay_status_of(*target_delay_s, reading ? &*reading : nullptr);
 }
 
 TriggerState state_of(const TriggerRecord& record, std::int64_t now_ms) {
@@ -193,15 +200,19 @@ ScaledObjects::Change ScaledObjects::record(const ScaledObjectRef& ref, const tr
   const std::optional<float> lag = record->value_of(record->main_metric());
   const std::optional<float> measured = record->measured_of(record->main_metric());
   const std::optional<float> seconds = record->value_of(triggers::kLagSecondsMetric);
+  const auto delay = record->delay();
+  const std::optional<float> wait_s = delay ? delay->wait_s : std::nullopt;
   if (record->history.empty() || now_ms - record->history.back().at_ms >= kHistoryStepMs) {
     if (record->history.size() >= kHistoryMax) record->history.pop_front();
-    record->history.push_back({now_ms, lag, measured, seconds});
+    record->history.push_back({now_ms, lag, measured, seconds, wait_s});
   } else {
     keep_largest(record->history.back().lag, lag);
     keep_largest(record->history.back().measured, measured);
     keep_largest(record->history.back().lag_seconds, seconds);
+    keep_largest(record->history.back().wait_s, wait_s);
   }
   if (on_health_ && (failed || !record->last_error.empty())) on_health_(ref, *record);
+  if (on_delay_ && delay) on_delay_(ref, *record);
   if (failed == !record->last_error.empty()) return Change::none;
   return failed ? Change::well : Change::fails;
 }

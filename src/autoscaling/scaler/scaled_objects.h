@@ -31,6 +31,7 @@ struct Sample {
   std::optional<float> lag;          // messages as told to KEDA, the largest since the sample before
   std::optional<float> measured;     // the lag as it was measured
   std::optional<float> lag_seconds;  // empty also without lagSecondsThreshold
+  std::optional<float> wait_s{};     // empty also without targetDelaySeconds
 };
 
 struct TriggerRecord {
@@ -45,6 +46,7 @@ struct TriggerRecord {
   std::string subject;    // TriggerInfo::subject, shortened; when set, it replaces group and topics in the id
   std::string addresses;  // as in its id: an object may read the same topic and group in two clusters
   std::vector<scaling::MetricSpec> metrics;        // empty: its metadata was never understood
+  std::optional<double> target_delay_s;            // targetDelaySeconds
   std::optional<scaling::TriggerReading> reading;  // the last one, with its unknowns
   std::string last_error;             // of the last question: why not everything could be answered; empty: it could
   std::int64_t last_error_at_ms = 0;  // of the newest error, also when it is over; 0: never
@@ -67,6 +69,7 @@ struct TriggerRecord {
   }
   std::optional<double> value_of(std::string_view metric) const;     // as told to KEDA; empty: unknown
   std::optional<double> measured_of(std::string_view metric) const;  // empty: unknown
+  std::optional<scaling::DelayStatus> delay() const;                 // empty without targetDelaySeconds
 };
 
 // What the page tells first, and sorts by.
@@ -103,6 +106,8 @@ class ScaledObjects {
   // `observer` runs at the end of record(), if this request or the one before it failed.
   using HealthObserver = std::function<void(const ScaledObjectRef&, const TriggerRecord&)>;
   void on_health(HealthObserver observer) { on_health_ = std::move(observer); }
+  // `observer` runs at the end of record(), for a trigger with a delay target.
+  void on_delay(HealthObserver observer) { on_delay_ = std::move(observer); }
 
   const std::map<Key, TriggerRecord>& records() const { return records_; }
   void forget_old(std::int64_t now_ms);
@@ -114,6 +119,7 @@ class ScaledObjects {
 
   std::map<Key, TriggerRecord> records_;
   HealthObserver on_health_;
+  HealthObserver on_delay_;
 };
 
 }  // namespace gantry::scaler

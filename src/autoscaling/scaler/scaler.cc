@@ -7,6 +7,7 @@
 #include "scaler/metrics_readers.h"
 #include "scaler/own_series.h"
 #include "scaler/page.h"
+#include "scaler/peer_explanations.h"
 #include "scaler/preflight.h"
 
 namespace gantry::scaler {
@@ -24,6 +25,7 @@ Result<std::unique_ptr<Scaler>> Scaler::start(boost::asio::io_context& io, Confi
 Scaler::~Scaler() {
   if (events_) events_->stop();
   if (watch_) watch_->stop();
+  if (replicas_) replicas_->stop();
   if (questions_ && questions_->reader) questions_->reader->stop();
 }
 
@@ -44,18 +46,16 @@ Result<void> Scaler::begin() {
   auto external = ExternalScaler::start(io_, grpc, questions_, watch_);
   if (!external) return std::unexpected(in_context("--grpc-listen", external.error()));
   grpc_ = std::move(*external);
-  if (config_.api || config_.http || settings.events.enabled) {
-    if (auto access = kube_api::find_access(config_.kubeconfig)) {
-      api_server_ = std::make_shared<kube_api::Client>(io_, std::move(*access));
-    } else if (!config_.kubeconfig.empty()) {
-      return std::unexpected(in_context("--kubeconfig", access.error()));
-    } else {
-      no_api_server_ = access.error().message;
-    }
-  }
-  if (api_server_ && (config_.http || settings.events.enabled)) {
-    replicas_ = std::make_unique<ReplicaWatch>(api_server_);
-    replicas_->start();
+  if (auto access = kube_api::find_access(config_.kubeconfig)) {
+    api_server_ = std::make_shared<kube_api::Client>(io_, std::move(*access));
+    questions_->replicas = replicas_ = std::make_shared<ReplicaWatch>(api_server_);
+    if (config_.http || settings.events.enabled) replicas_->start();
+  } else if (config_.kubeconfig.empty()) {
+    no_api_server_ = access.error().message;
+  } else if (config_.api || config_.http || settings.events.enabled) {
+    return std::unexpected(in_context("--kubeconfig", access.error()));
+  } else {
+    spdlog::warn("scaler: --kubeconfig is not used: {}", access.error().message);
   }
   if (settings.events.enabled) begin_events();
   if (config_.api) {
@@ -80,7 +80,7 @@ Result<void> Scaler::begin_api() {
       return fail(Errc::invalid_argument, "expected metricsApi.requestHeader.clientCa, or {}", no_api_server_);
     spdlog::warn("metrics API: no metrics of pods are served: {}", no_api_server_);
   }
-  auto started = metrics_api::Server::start(io_, std::move(api), metrics_readers(questions_->reader), api_server_);
+  auto started = metrics_api::Server::start(io_, std::move(api), metrics_readers(questions_), api_server_);
   if (!started) return std::unexpected(started.error());
   api_ = std::move(*started);
   return {};
@@ -106,7 +106,8 @@ Result<void> Scaler::begin_metrics() {
     }
   }
   auto listener = MetricsListener::start(io_, config_, std::move(exported), [this] {
-    return own_series(*questions_->objects, {questions_->reader->clusters(), watch_->triggers(), grpc_->calls()}) +
+    const OwnCounts counts{questions_->reader->clusters(), watch_->triggers(), grpc_->calls()};
+    return own_series(*questions_->objects, counts, rocketmq::unix_now_ms()) +
            (events_ ? events_->series() : std::string());
   });
   if (!listener) return std::unexpected(listener.error());
@@ -128,8 +129,8 @@ void Scaler::begin_events() {
 Result<void> Scaler::begin_page() {
   page_ =
       std::make_unique<http::Server>(io_, http::ServerConfig{.host = config_.http->host, .port = config_.http->port});
-  serve_page(*page_, questions_->objects,
-             [this]() -> const Replicas& { return replicas_ ? replicas_->now() : no_replicas_; });
+  const auto replicas = [this]() -> const Replicas& { return replicas_ ? replicas_->now() : no_replicas_; };
+  serve_page(io_, *page_, questions_->objects, replicas, peers_from_environment());
   return page_->start();
 }
 

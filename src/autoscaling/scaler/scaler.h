@@ -53,7 +53,7 @@ class Scaler {
   std::unique_ptr<metrics_api::Server> api_;
   std::unique_ptr<MetricsListener> metrics_;
   Replicas no_replicas_;                    // all unknown: there is no API server
-  std::unique_ptr<ReplicaWatch> replicas_;  // empty: the same
+  std::shared_ptr<ReplicaWatch> replicas_;  // empty: the same
   std::shared_ptr<EventWriter> events_;     // empty: off
   std::unique_ptr<http::Server> page_;
   boost::asio::steady_timer tidy_;

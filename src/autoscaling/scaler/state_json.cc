@@ -4,6 +4,7 @@
 #include <boost/json/value.hpp>
 
 #include "scaler/arithmetic.h"
+#include "triggers/delay_report.h"
 
 namespace gantry::scaler {
 namespace {
@@ -70,6 +71,7 @@ json::object trigger_of(const TriggerRecord& record, const Replicas& replicas, s
   json::array topics;
   for (const std::string& topic : record.topics) topics.push_back(json::value(topic));
   Metrics metrics = metrics_of(record);
+  const auto delay = record.delay();
   return {
       {"namespace", record.namespace_},
       {"name", record.name},
@@ -82,6 +84,7 @@ json::object trigger_of(const TriggerRecord& record, const Replicas& replicas, s
       {"active", record.reading ? or_null(record.reading->active) : json::value(nullptr)},
       {"metrics", std::move(metrics.json)},
       {"desired", or_null(metrics.desired)},
+      {"delay", delay ? json::value(triggers::delay_json(*delay)) : json::value(nullptr)},
       {"replicas", replicas_of(replicas.find(record.namespace_, record.name))},
       {"error", record.last_error},
       {"notice", record.notice},
@@ -99,7 +102,8 @@ json::array history_of(const TriggerRecord& record) {
     history.push_back(json::object{{"at_ms", sample.at_ms},
                                    {"lag", or_null(sample.lag)},
                                    {"measured", or_null(sample.measured)},
-                                   {"lag_seconds", or_null(sample.lag_seconds)}});
+                                   {"lag_seconds", or_null(sample.lag_seconds)},
+                                   {"wait_s", or_null(sample.wait_s)}});
   }
   return history;
 }

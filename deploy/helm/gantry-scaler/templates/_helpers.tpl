@@ -68,3 +68,8 @@ affinity:
 {{- define "gantry-scaler.asksApiServer" -}}
 {{- if or .Values.page.enabled (.Values.events).enabled .Values.metricsApi.enabled -}}true{{- end -}}
 {{- end -}}
+
+{{- /* whether the pods query each other for `gantry explain` */ -}}
+{{- define "gantry-scaler.hasPeers" -}}
+{{- if and .Values.page.enabled (gt (int .Values.replicas) 1) -}}true{{- end -}}
+{{- end -}}

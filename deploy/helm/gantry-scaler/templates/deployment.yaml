@@ -39,9 +39,15 @@ spec:
           imagePullPolicy: {{ .Values.image.pullPolicy }}
           args:
             {{- include "gantry-scaler.args" . | nindent 12 }}
-          {{- with .Values.extraEnv }}
+          {{- if or .Values.extraEnv (include "gantry-scaler.hasPeers" .) }}
           env:
+            {{- if include "gantry-scaler.hasPeers" . }}
+            - name: GANTRY_SCALER_PEERS
+              value: {{ include "gantry-scaler.name" . }}-peers.{{ .Release.Namespace }}.svc:{{ .Values.page.port }}
+            {{- end }}
+            {{- with .Values.extraEnv }}
             {{- toYaml . | nindent 12 }}
+            {{- end }}
           {{- end }}
           {{- with .Values.extraEnvFrom }}
           envFrom:

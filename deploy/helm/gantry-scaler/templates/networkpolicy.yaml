@@ -44,6 +44,14 @@ spec:
         - {port: {{ . }}, protocol: TCP}
         {{- end }}
     {{- end }}
+    {{- if include "gantry-scaler.hasPeers" . }}
+    - to: # the other replicas
+        - podSelector:
+            matchLabels:
+              {{- include "gantry-scaler.selector" . | nindent 14 }}
+      ports:
+        - {port: {{ .Values.page.port }}, protocol: TCP}
+    {{- end }}
     {{- if include "gantry-scaler.asksApiServer" . }}
     - ports: # the API server
         {{- range .Values.networkPolicy.apiServerPorts }}

@@ -28,3 +28,22 @@ spec:
       port: 443
       targetPort: metrics-api
     {{- end }}
+{{- if include "gantry-scaler.hasPeers" . }}
+---
+# KEDA polls one replica. The one that receives `gantry explain` finds the others by this name.
+apiVersion: v1
+kind: Service
+metadata:
+  name: {{ include "gantry-scaler.name" . }}-peers
+  namespace: {{ .Release.Namespace }}
+  labels:
+    {{- include "gantry-scaler.labels" . | nindent 4 }}
+spec:
+  clusterIP: None
+  selector:
+    {{- include "gantry-scaler.selector" . | nindent 4 }}
+  ports:
+    - name: http
+      port: {{ .Values.page.port }}
+      targetPort: http
+{{- end }}

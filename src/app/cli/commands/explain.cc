@@ -62,6 +62,8 @@ asio::awaitable<Result<Explained>> ask_scaler(const ExplainOptions& options) {
   Explained explained{std::move(*objects), true};
   if (const json::value& left_out = body["left_out"]; left_out.is_int64() && left_out.get_int64() > 0)
     print_error(fmt::format("{} more are not shown: name one as NAMESPACE/NAME", left_out.get_int64()));
+  if (const json::string* error = body["peer_error"].if_string(); error != nullptr && !error->empty())
+    print_error("another replica of the scaler may know more: " + to_cell(body["peer_error"]));
   co_return explained;
 }
 

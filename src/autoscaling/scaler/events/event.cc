@@ -32,6 +32,10 @@ std::string_view to_string(EventReason reason) {
     case EventReason::invalid_trigger: return "InvalidTrigger";
     case EventReason::reading_unknown: return "ReadingUnknown";
     case EventReason::trigger_recovered: return "TriggerRecovered";
+    case EventReason::delay_target_missed: return "DelayTargetMissed";
+    case EventReason::delay_target_met: return "DelayTargetMet";
+    case EventReason::members_mismatch: return "MembersMismatch";
+    case EventReason::members_match: return "MembersMatch";
     case EventReason::scaled: break;
   }
   return "Scaled";
@@ -49,7 +53,9 @@ std::string event_json(const ObjectEvent& event, std::string_view host) {
   using boost::json::object;
   constexpr std::int64_t kSecondMs = 1'000;
   const std::string time = fmt::format("{:%FT%TZ}", fmt::gmtime(static_cast<std::time_t>(event.at_ms / kSecondMs)));
-  const bool warning = event.reason == EventReason::invalid_trigger || event.reason == EventReason::reading_unknown;
+  const bool warning = event.reason == EventReason::invalid_trigger || event.reason == EventReason::reading_unknown ||
+                       event.reason == EventReason::delay_target_missed ||
+                       event.reason == EventReason::members_mismatch;
   return json_text(object{
       {"apiVersion", "v1"},
       {"kind", "Event"},

@@ -7,7 +7,16 @@
 
 namespace gantry::scaler {
 
-enum class EventReason : std::uint8_t { invalid_trigger, reading_unknown, trigger_recovered, scaled };
+enum class EventReason : std::uint8_t {
+  invalid_trigger,
+  reading_unknown,
+  trigger_recovered,
+  delay_target_missed,
+  delay_target_met,
+  members_mismatch,
+  members_match,
+  scaled,  // the last
+};
 
 struct ObjectEvent {
   static constexpr std::size_t kMessageBytesMax = 1'024;  // Kubernetes' limit; a longer message is cut.

@@ -27,6 +27,10 @@ void EventWriter::start(const std::shared_ptr<ScaledObjects>& objects, ReplicaWa
     self->health_.observe(
         record, [&](const std::string& error) { return redact(error, secrets_of(ref.metadata, self->credentials_)); });
   });
+  objects->on_delay([self = shared_from_this()](const ScaledObjectRef& ref, const TriggerRecord& record) {
+    self->delays_.observe(
+        record, [&](const std::string& text) { return redact(text, secrets_of(ref.metadata, self->credentials_)); });
+  });
   replicas.on_resize([self = shared_from_this(), objects](const Resize& resize) {
     const std::int64_t now_ms = rocketmq::unix_now_ms();
     if (auto found = resize_event(resize, *objects, now_ms))
@@ -45,6 +49,8 @@ boost::asio::awaitable<void> EventWriter::run(std::shared_ptr<EventWriter> self)
   while (self->replicas_ != nullptr) {
     const std::int64_t now_ms = rocketmq::unix_now_ms();
     for (ObjectEvent& event : self->health_.take_due(self->replicas_->now(), now_ms))
+      self->queue_.push(std::move(event), now_ms);
+    for (ObjectEvent& event : self->delays_.take_due(self->replicas_->now(), now_ms))
       self->queue_.push(std::move(event), now_ms);
     bool responsive = true;
     if (auto event = self->queue_.pop(now_ms)) responsive = co_await self->write(std::move(*event));

@@ -11,6 +11,7 @@
 
 #include "kube_api/client.h"
 #include "net/log_limit.h"
+#include "scaler/events/delay_events.h"
 #include "scaler/events/event_queue.h"
 #include "scaler/events/trigger_health.h"
 #include "scaler/replica_watch.h"
@@ -41,6 +42,7 @@ class EventWriter : public std::enable_shared_from_this<EventWriter> {
   boost::asio::steady_timer timer_;
   ReplicaWatch* replicas_ = nullptr;  // null: not running
   TriggerHealth health_;
+  DelayEvents delays_;
   EventQueue queue_;
   net::LogLimit log_limit_{std::chrono::minutes(1)};
   std::uint64_t written_ = 0;

@@ -5,30 +5,42 @@
 namespace gantry::scaler {
 
 void TriggerHealth::observe(const TriggerRecord& record, const Redact& redact) {
-  const bool failed = !record.last_error.empty();
+  if (record.last_error.empty()) {
+    observe(record, healthy_, {}, [] { return std::string("the trigger is read without errors"); });
+  } else {
+    observe(record, record.invalid ? EventReason::invalid_trigger : EventReason::reading_unknown, record.last_error,
+            [&] { return redact(record.last_error); });
+  }
+}
+
+void TriggerHealth::observe(const TriggerRecord& record, EventReason reason, std::string_view cause,
+                            const std::function<std::string()>& describe) {
+  const bool healthy = reason == healthy_;
+  if (healthy && triggers_.empty()) return;
   ScaledObjects::Key key{record.namespace_, record.name, record.id};
   auto found = triggers_.find(key);
   if (found == triggers_.end()) {
-    if (!failed || triggers_.size() >= ScaledObjects::kTriggersMax) return;
+    if (healthy || triggers_.size() >= ScaledObjects::kTriggersMax) return;
     found = triggers_.emplace(std::move(key), Tracked()).first;
+    found->second.observed.reason = found->second.reported.reason = healthy_;
   }
   Tracked& trigger = found->second;
-  Status status{EventReason::trigger_recovered, std::hash<std::string>()(record.last_error), record.asked_at_ms};
-  if (failed) status.reason = record.invalid ? EventReason::invalid_trigger : EventReason::reading_unknown;
-  if (status.error_hash != trigger.observed.error_hash) {
-    trigger.message =
-        fmt::format("{}: {}", record.label, failed ? redact(record.last_error) : "the trigger is read without errors");
-  }
+  const Status status{reason, std::hash<std::string_view>()(cause), record.asked_at_ms};
+  const bool changed = reason != trigger.observed.reason || status.error_hash != trigger.observed.error_hash;
+  if (healthy && !changed) return;
+  // Redaction can read files, so the text of a lasting problem is renewed only when it is about to be repeated.
+  if (changed || status.at_ms - trigger.reported.at_ms >= kRepeatAfterMs)
+    trigger.message = fmt::format("{}: {}", record.label, describe());
   trigger.observed = status;
   trigger.pending = true;
 }
 
 std::optional<ObjectEvent> TriggerHealth::decide(const ScaledObjects::Key& key, Tracked& trigger,
-                                                 const ObjectIdentity& object, std::int64_t now_ms) {
+                                                 const ObjectIdentity& object, std::int64_t now_ms) const {
   const Status& observed = trigger.observed;
-  const bool recovered = observed.reason == EventReason::trigger_recovered;
+  const bool recovered = observed.reason == healthy_;
   const bool edited = object != trigger.object;
-  if (object.uid != trigger.object.uid) trigger.reported = {};
+  if (object.uid != trigger.object.uid) trigger.reported = {.reason = healthy_};
   if (observed.reason == trigger.reported.reason) {
     // An edit does not repeat the same error: KEDA can still send the old options just after they were fixed.
     const std::int64_t new_cause_ms = edited ? 0 : kNewCauseAfterMs;
@@ -67,9 +79,9 @@ std::vector<ObjectEvent> TriggerHealth::take_due(const Replicas& replicas, std::
       events.push_back(std::move(*event));
     }
   }
-  std::erase_if(triggers_, [now_ms](const auto& entry) {
+  std::erase_if(triggers_, [this, now_ms](const auto& entry) {
     const Tracked& trigger = entry.second;
-    const bool settled = !trigger.pending && trigger.observed.reason == EventReason::trigger_recovered;
+    const bool settled = !trigger.pending && trigger.observed.reason == healthy_;
     return now_ms - std::max(trigger.observed.at_ms, trigger.reported.at_ms) > (settled ? kWindowMs : kForgetAfterMs);
   });
   return events;

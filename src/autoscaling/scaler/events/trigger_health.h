@@ -1,4 +1,5 @@
-// Decides when a trigger's errors and its recovery become Events. It tracks only triggers that have failed. Pure.
+// Decides when one kind of a trigger's problems, and its recovery, become Events. It tracks only triggers that have had
+// the problem. Pure.
 #pragma once
 
 #include <array>
@@ -7,6 +8,8 @@
 #include <map>
 #include <optional>
 #include <string>
+#include <string_view>
+#include <utility>
 #include <vector>
 
 #include "scaler/events/event.h"
@@ -27,9 +30,16 @@ class TriggerHealth {
 
   using Redact = std::function<std::string(const std::string&)>;
 
-  // Takes the record after a request that failed, or that succeeded after a failure. `redact` runs only for a new
-  // error. Beyond ScaledObjects::kTriggersMax, further triggers are ignored.
+  // `healthy` is the reason of the Event that ends the problem.
+  explicit TriggerHealth(EventReason healthy = EventReason::trigger_recovered) : healthy_(healthy) {}
+
+  // Takes the record after a request that failed, or that succeeded after a failure. Beyond
+  // ScaledObjects::kTriggersMax, further triggers are ignored.
   void observe(const TriggerRecord& record, const Redact& redact);
+
+  // The same for any problem. `describe` runs if there is something to report, and another `cause` is another problem.
+  void observe(const TriggerRecord& record, EventReason reason, std::string_view cause,
+               const std::function<std::string()>& describe);
 
   std::vector<ObjectEvent> take_due(const Replicas& replicas, std::int64_t now_ms);
 
@@ -44,13 +54,14 @@ class TriggerHealth {
     std::string message;
     bool pending = false;  // `observed` has not been compared with `reported` yet
     Status reported;
-    ObjectIdentity object;                  // that `reported` and `windows` refer to
-    std::array<std::int64_t, 3> windows{};  // of the last Event, by reason
+    ObjectIdentity object;  // that `reported` and `windows` refer to
+    std::array<std::int64_t, std::to_underlying(EventReason::scaled)> windows{};  // of the last Event, by reason
   };
 
-  static std::optional<ObjectEvent> decide(const ScaledObjects::Key& key, Tracked& trigger,
-                                           const ObjectIdentity& object, std::int64_t now_ms);
+  std::optional<ObjectEvent> decide(const ScaledObjects::Key& key, Tracked& trigger, const ObjectIdentity& object,
+                                    std::int64_t now_ms) const;
 
+  EventReason healthy_;
   std::map<ScaledObjects::Key, Tracked> triggers_;
 };
 

@@ -17,6 +17,7 @@ boost::asio::awaitable<Result<double>> get_metrics(Questions& questions, ScaledO
     co_return fail(Errc::invalid_argument, "metricName: expected one of {}, {} (with lagSecondsThreshold), got \"{}\"",
                    triggers::kLagMetric, triggers::kLagSecondsMetric, metric_name);
   }
+  pass_workload(questions, ref, **trigger);
   const auto read = co_await (*trigger)->read(questions.reader->reading_max_age(**trigger));
   Result<double> value = fail(Errc::internal, "{} is not among what was read", metric_name);
   if (!read) {

@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "net/log_limit.h"
+#include "scaler/replica_watch.h"
 #include "scaler/scaled_objects.h"
 #include "scaling/spec.h"
 #include "triggers/trigger_reader.h"
@@ -17,7 +18,11 @@ struct Questions {
   std::shared_ptr<triggers::TriggerReader> reader;
   std::shared_ptr<ScaledObjects> objects;
   net::LogLimit log_limit{std::chrono::milliseconds(100)};
+  std::shared_ptr<ReplicaWatch> replicas{};  // null without access to the Kubernetes API
 };
+
+// Tells a delay target the size of its workload, if Kubernetes knows it. Call it before each read.
+void pass_workload(Questions& questions, const ScaledObjectRef& ref, triggers::Trigger& trigger);
 
 // Records what became of a question, for the page; the log hears when a trigger begins to fail, and when it is well again.
 // As ScaledObjects::record.

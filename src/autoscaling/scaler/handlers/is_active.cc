@@ -5,6 +5,7 @@ namespace gantry::scaler {
 boost::asio::awaitable<Result<bool>> is_active(Questions& questions, ScaledObjectRef ref) {
   auto trigger = parse_trigger(questions, ref);
   if (!trigger) co_return std::unexpected(trigger.error());
+  pass_workload(questions, ref, **trigger);
   const auto read = co_await (*trigger)->read(questions.reader->reading_max_age(**trigger));
   Result<bool> active;
   if (!read) {

@@ -23,4 +23,9 @@ Result<std::shared_ptr<triggers::Trigger>> parse_trigger(Questions& questions, c
   return fail(Errc::invalid_argument, "trigger metadata of {}/{}: {}", ref.namespace_, ref.name, problems);
 }
 
+void pass_workload(Questions& questions, const ScaledObjectRef& ref, triggers::Trigger& trigger) {
+  if (!questions.replicas || !trigger.info().delay.enabled()) return;
+  if (const auto size = questions.replicas->workload_of(ref.namespace_, ref.name)) trigger.set_workload(*size);
+}
+
 }  // namespace gantry::scaler

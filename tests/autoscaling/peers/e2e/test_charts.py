@@ -288,7 +288,7 @@ def test_an_upgrade_keeps_names_and_selectors(new_releases, tmp_path, version, r
 
     output(releases.run("upgrade", CHARTS / f"gantry-{role}", None, reuse))
 
-    assert releases.identities() == before
+    assert releases.identities().items() >= before.items()
     (pod,) = pods(releases.objects("deployments,statefulsets"))
     assert pod["containers"][0]["image"] == f"gantry:{(ROOT / 'VERSION').read_text().strip()}"
     assert pod["securityContext"]["runAsUser"] == 65532
@@ -357,7 +357,10 @@ def test_alerts_select_the_job_of_the_service_monitor(helm, role, tmp_path):
     ((monitor,), (rule,)) = of_kind(objects, "ServiceMonitor"), of_kind(objects, "PrometheusRule")
     selector = monitor["spec"]["selector"]["matchLabels"].items()
     (job,) = [
-        one["metadata"]["name"] for one in of_kind(objects, "Service") if selector <= one["metadata"]["labels"].items()
+        one["metadata"]["name"]
+        for one in of_kind(objects, "Service")
+        if selector <= one["metadata"]["labels"].items()
+        and monitor["spec"]["endpoints"][0]["port"] in [port["name"] for port in one["spec"]["ports"]]
     ]
     alerts = rule["spec"]["groups"][0]["rules"]
     assert all(f'job="{job}"' in one["expr"] and one["labels"]["gantry_release"] == "ops/mq" for one in alerts)

@@ -44,11 +44,13 @@ def start_scalers(plane, keda, helm, binary, names, namespace, tmp_path):
                 plane.api.get(f"/api/v1/namespaces/{namespace}/configmaps/{namespace}")["data"][config.name]
             )
             kubeconfig = kubeconfig_of(plane, namespace, namespace, tmp_path)
+            pod = plane.api.get(f"/apis/apps/v1/namespaces/{namespace}/deployments/{namespace}")["spec"]["template"]
+            env = {one["name"]: one["value"] for one in pod["spec"]["containers"][0].get("env", [])}
             for host in hosts:
                 command = [binary, "scaler", "--config", config, "--kubeconfig", kubeconfig]
                 command += ["--grpc-listen", f"{host}:{PORT}", "--http", f"{host}:{PAGE_PORT}"]
                 command += ["--metrics-listen", f"{host}:{PAGE_PORT + 1}"]
-                daemon = Daemon("scaler", command, tmp_path / f"{host}.log", names=names)
+                daemon = Daemon("scaler", command, tmp_path / f"{host}.log", env=env, names=names)
                 stack.callback(daemon.kill)
                 wait_until(lambda log=daemon.log: "scaler: page" in log.read_text(), 30, "scaler", watch=[daemon])
 
@@ -129,6 +131,19 @@ def test_two_replicas_write_each_size_once_and_no_secret(plane, brokers, names, 
     wait_for_description(plane, namespace, "Scaled", "to 0 replicas")
     assert sum("to 5 replicas" in message for message in events(plane, namespace, "Scaled")) == 1
     assert not [line for line in description.splitlines() if "gantry-scaler" in line and topic in line]
+
+
+def test_explain_works_at_each_replica_of_the_default_release(plane, brokers, names, namespace, start_scalers):
+    hosts = names.endpoints(f"{namespace}-peers", namespace, 2)
+    start_scalers(hosts)
+    cluster = brokers("gantry")
+    metadata = {"nameServers": cluster.namesrv, "topic": cluster.topic(), "consumerGroup": "g", "lagThreshold": "10"}
+    Deployment(plane, namespace)
+    ScaledObject(plane, namespace, "consumer", f"{hosts[0]}:{PORT}", metadata).wait_until_ready()
+
+    for host in hosts:
+        command = ["explain", f"{namespace}/consumer", "--http", f"{host}:{PAGE_PORT}"]
+        wait_until(lambda command=command: "lag 0 / 10" in gantry.command(*command, check=False).stdout, 30, host)
 
 
 def test_an_installer_without_the_permission_for_events_can_use_the_default_values(plane, helm, namespace, tmp_path):

@@ -169,3 +169,17 @@ def test_explain_works_without_events(start_scaler, pages, gantry, tmp_path):
     assert "has not polled this scaler for other/orders" in missing.stderr
     assert "gantry_scaler_events_total" not in scaler.series()
     assert not pages.events
+
+
+def test_explain_works_at_a_replica_that_keda_does_not_poll(
+    start_scaler, spawn_gantry, pages, gantry, eventually, tmp_path, monkeypatch
+):
+    polled = start_scaler()
+    polled.value(pages.trigger())
+    peer = re.search(r"scaler: page http://(\S+)/", (tmp_path / "scaler.log").read_text())[1]
+    monkeypatch.setenv("GANTRY_SCALER_PEERS", peer)
+    log = spawn_gantry("scaler", "--grpc-listen=127.0.0.1:0", "--http=127.0.0.1:0")
+    (other,) = eventually(lambda: re.findall(r"scaler: page (\S+)", log.read_text())[1:])
+
+    assert "value 45 / 10 per replica = 5 replicas" in gantry("explain", "shop/orders", "--http", other).stdout
+    assert "has not polled any scaler replica" in gantry("explain", "shop/bills", "--http", other).stderr

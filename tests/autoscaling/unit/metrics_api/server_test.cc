@@ -45,8 +45,8 @@ class MetricsServer : public testing::Test {
     config.clusters = {{.name = "shop", .metadata = {{"nameServers", "ns:9876"}}, .namespaces = {}}};
     config.sources.put(source_rocketmq::source_type());
     Readers readers;
-    readers.read_trigger =
-        [this](triggers::TriggerDefinition trigger) -> asio::awaitable<Result<scaling::TriggerReading>> {
+    readers.read_trigger = [this](triggers::TriggerDefinition trigger,
+                                  MetricName) -> asio::awaitable<Result<scaling::TriggerReading>> {
       asked.push_back(trigger.metadata.at("topic") + "/" + trigger.metadata.at("consumerGroup"));
       if (failed) co_return std::unexpected(*failed);
       scaling::TriggerReading reading;

@@ -3,12 +3,16 @@
 #include <gtest/gtest.h>
 
 #include <boost/json/parse.hpp>
+#include <boost/json/serialize.hpp>
 #include <set>
 
+#include "scaler/events/delay_events.h"
 #include "scaler/events/event_queue.h"
 #include "scaler/events/redaction.h"
 #include "scaler/events/resize_event.h"
 #include "scaler/events/trigger_health.h"
+#include "scaler/explanation_json.h"
+#include "scaler/own_series.h"
 
 namespace gantry::scaler {
 namespace {
@@ -118,6 +122,98 @@ TEST(TriggerHealthEvents, AnErrorWaitsBrieflyForItsObject) {
     source.put_object("uid-1", 1);
     EXPECT_EQ(source.due(wait_ms + 1).size(), wait_ms == 1'000 ? 1U : 0U);
   }
+}
+
+struct DelaySource : EventSource {
+  DelaySource() {
+    info.delay.target_s = 60;
+    objects.on_delay([this](const ScaledObjectRef&, const TriggerRecord& record) {
+      delays.observe(record, [](const std::string& text) { return text; });
+    });
+  }
+
+  std::vector<ObjectEvent> report(std::int64_t after_ms, std::optional<scaling::DelayStatus> status) {
+    triggers::TriggerRead read;
+    read.value.metrics.push_back({"lag", 40.0, 3.0, {}, "sized for 4 replicas", 0, {"a step"}, std::move(status)});
+    const Result<triggers::TriggerRead> result = read;
+    objects.record(ref, &info, &result, {}, kEventsStart + after_ms);
+    return delays.take_due(replicas, kEventsStart + after_ms);
+  }
+
+  DelayEvents delays;
+};
+
+scaling::DelayStatus status_with_wait(double wait_s) {
+  scaling::DelayStatus status;
+  status.target_s = 60;
+  status.wait_s = wait_s;
+  status.missed = wait_s > status.target_s;
+  status.cause = status.missed ? scaling::MissCause::blocked_partition : scaling::MissCause::none;
+  status.cause_text = status.missed ? "queue 5 is blocked" : "";
+  return status;
+}
+
+TEST(DelayTargetEvents, AMissIsReportedWhenItStartsWhileItLastsAndWhenItEnds) {
+  DelaySource source;
+  EXPECT_TRUE(source.report(0, status_with_wait(5)).empty());
+  const ObjectEvent start = source.report(15'000, status_with_wait(70)).at(0);
+  EXPECT_EQ(start.message, "Topic mails: the target of 60 s is missed: queue 5 is blocked (longest wait 70 s)");
+  EXPECT_THAT(event_json(start, "pod"), testing::HasSubstr(R"("type":"Warning","reason":"DelayTargetMissed")"));
+  EXPECT_TRUE(source.report(600'000, status_with_wait(655)).empty());
+  EXPECT_TRUE(source.report(700'000, std::nullopt).empty());  // An unknown wait does not end it.
+  EXPECT_THAT(source.report(1'815'000, status_with_wait(1'870)).at(0).message, testing::HasSubstr("1870 s"));
+  EXPECT_THAT(source.report(1'830'000, status_with_wait(2)), one_event(EventReason::delay_target_met));
+  EXPECT_TRUE(source.report(1'845'000, status_with_wait(3)).empty());
+}
+
+TEST(DelayTargetEvents, TheWarningAboutMembersIsIndependentOfAMiss) {
+  DelaySource source;
+  scaling::DelayStatus status = status_with_wait(5);
+  status.member_warning = "12 members in 4 replicas";
+  EXPECT_THAT(source.report(0, status), one_event(EventReason::members_mismatch));
+  status.member_warning = "15 members in 5 replicas";
+  EXPECT_TRUE(source.report(600'000, status).empty());
+  EXPECT_THAT(source.report(615'000, status_with_wait(5)), one_event(EventReason::members_match));
+}
+
+TEST(ResizeEvents, ADelayTargetStatesTheRealLag) {
+  DelaySource source;
+  source.report(0, status_with_wait(5));
+  const auto found = resize_event({"shop", "orders", "uid-1", 1, 4, "", "7"}, source.objects, kEventsStart);
+  EXPECT_THAT(found.value_or(ResizeEvent()).event.message,
+              testing::HasSubstr("lag 3, reported as 40 (sized for 4 replicas) / 10 per replica = 4 replicas"));
+}
+
+TEST(DelayTargetSeries, UnknownOrOldValuesHaveNoSample) {
+  DelaySource source;
+  const auto series = [&](std::int64_t after_ms) { return own_series(source.objects, {}, kEventsStart + after_ms); };
+  source.report(0, status_with_wait(70));
+  EXPECT_THAT(series(0), testing::ContainsRegex("trigger_wait_seconds\\{[^}]*\\} 70\n"));
+  EXPECT_THAT(series(0), testing::ContainsRegex("trigger_target_missed\\{[^}]*\\} 1\n"));
+  EXPECT_FALSE(series(0).contains("late_ratio"));
+  EXPECT_FALSE(series(ScaledObjects::kQuietAfterMs + 1).contains("target_missed"));
+  source.poll(1'000, std::unexpected("down"));
+  EXPECT_THAT(series(1'000), testing::ContainsRegex("trigger_target_delay_seconds\\{[^}]*\\} 60\n"));
+  for (const char* name : {"wait_seconds", "target_missed", "members_mismatch"})
+    EXPECT_FALSE(series(1'000).contains(name)) << name;
+}
+
+TEST(PeerExplanations, TheMostRecentPollCountsAndFailuresAreNamed) {
+  DelaySource polled_last;
+  EventSource polled_first;
+  polled_first.poll(0, 45.0);
+  polled_last.report(10'000, status_with_wait(70));
+  const auto explain = [](const EventSource& source, const std::vector<Result<boost::json::object>>& peers) {
+    const auto found = explanations_json(source.objects, source.replicas, "orders", kEventsStart + 11'000, peers);
+    return found ? boost::json::serialize(*found) : found.error().message;
+  };
+  const auto response = [&](const EventSource& source) { return boost::json::parse(explain(source, {})).as_object(); };
+  for (const std::string& text :
+       {explain(polled_first, {response(polled_last)}), explain(polled_last, {response(polled_first)}),
+        explain(EventSource(), {response(polled_first), response(polled_last)})}) {
+    EXPECT_TRUE(text.contains("queue 5 is blocked") && !text.contains("lag 45")) << text;
+  }
+  EXPECT_THAT(explain(EventSource(), {fail(Errc::timeout, "10.0.0.2 timed out")}), testing::HasSubstr("10.0.0.2"));
 }
 
 TEST(ResizeEvents, OnlyAChangeOfTheWorkloadsSizeCounts) {

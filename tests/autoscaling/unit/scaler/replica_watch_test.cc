@@ -74,6 +74,31 @@ TEST_F(ReplicaWatched, GivenListsAndEventsThenTheNewestCountIsKnown) {
   ASSERT_TRUE(test::run_until(io, [&] { return replicas("orders").find("no ScaledObject") != std::string::npos; }));
 }
 
+TEST_F(ReplicaWatched, TheFirstRequestForAWorkloadStartsTheWatches) {
+  EXPECT_FALSE(watch->workload_of("shop", "orders"));
+  ASSERT_TRUE(test::run_until(io, [&] { return watch->workload_of("shop", "orders").has_value(); }));
+  EXPECT_EQ(watch->workload_of("shop", "orders"), (scaling::WorkloadSize{3, {}, {}}));
+  EXPECT_FALSE(watch->workload_of("bank", "orders"));
+}
+
+TEST_F(ReplicaWatched, APlainHpaIsFoundByItsMetricWithoutKeda) {
+  const auto plain_hpa = [](const char* name, const char* topic) {
+    return fmt::format(R"({{"metadata": {{"namespace": "shop", "name": "{}"}},
+      "spec": {{"maxReplicas": 12, "metrics": [{{"type": "Resource"}}, {{"type": "External", "external": {{"metric":
+        {{"name": "lag", "selector": {{"matchLabels": {{"topic": "{}", "consumerGroup": "g"}}}}}}}}}}]}},
+      "status": {{"currentReplicas": 2, "desiredReplicas": 4,
+                  "conditions": [{{"type": "ScalingActive", "status": "True"}}]}}}})",
+                       name, topic);
+  };
+  hpas = plain_hpa("orders", "a") + "," + plain_hpa("blue", "b") + "," + plain_hpa("green", "b");
+  const auto find = [&](const char* selector) { return watch->workload_by_metric("shop", "lag", selector); };
+  ASSERT_TRUE(test::run_until(io, [&] { return find("consumerGroup=g,topic=a").has_value(); }));
+  EXPECT_EQ(find("consumerGroup=g,topic=a"), (scaling::WorkloadSize{4, {}, 12}));
+  EXPECT_FALSE(find("consumerGroup=g,topic=b"));  // Two HPAs have it.
+  EXPECT_FALSE(find("consumerGroup=g"));
+  EXPECT_THAT(server.targets, testing::Each(HasSubstr("horizontalpodautoscalers")));
+}
+
 TEST_F(ReplicaWatched, GivenAnotherListThenWhatIsNotOnItIsGone) {
   watch->start();
   ASSERT_TRUE(test::run_until(io, [&] { return object_stream && hpa_stream; }));

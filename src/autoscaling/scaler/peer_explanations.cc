@@ -1,0 +1,58 @@
+#include "scaler/peer_explanations.h"
+
+#include <spdlog/spdlog.h>
+
+#include <boost/asio/redirect_error.hpp>
+#include <boost/asio/use_awaitable.hpp>
+#include <cstdlib>
+
+#include "http/client.h"
+#include "http/percent_encoding.h"
+#include "kube_api/client.h"
+#include "net/resolver.h"
+#include "rocketmq/gather.h"
+
+namespace gantry::scaler {
+namespace {
+
+constexpr std::chrono::milliseconds kPeerTimeout{2'000};  // for DNS, then for a response; explain waits 5 s
+
+boost::asio::awaitable<Result<boost::json::object>> query_peer(std::string address, std::string name) {
+  std::string url = fmt::format("http://{}/api/explanations?local=true&name={}", address, http::percent_encode(name));
+  http::GetOptions options;
+  options.timeout = kPeerTimeout;
+  const auto response = co_await http::get(std::move(url), std::move(options));
+  if (!response) co_return std::unexpected(response.error());
+  auto body = kube_api::parse_object(response->body);
+  if (body && (body->contains("scaled_objects") || body->contains("not_found"))) co_return body;
+  co_return fail(Errc::corrupt, "{} responded with status {} and no explanations", address, response->status);
+}
+
+}  // namespace
+
+std::optional<net::Endpoint> peers_from_environment() {
+  const char* text = std::getenv("GANTRY_SCALER_PEERS");
+  if (text == nullptr || *text == '\0') return std::nullopt;
+  const auto peers = net::parse_endpoint(text);
+  if (peers) return *peers;
+  spdlog::warn("scaler: GANTRY_SCALER_PEERS is ignored: {}", peers.error().message);
+  return std::nullopt;
+}
+
+boost::asio::awaitable<std::vector<Result<boost::json::object>>> query_peers(boost::asio::io_context& io,
+                                                                             net::Endpoint peers, std::string name) {
+  const auto lookup = net::Lookup::start(io.get_executor(), peers.host, kPeerTimeout);
+  boost::system::error_code ignored;
+  co_await lookup->async_wait(boost::asio::redirect_error(boost::asio::use_awaitable, ignored));
+  const Result<net::Addresses> addresses = lookup->result();
+  std::vector<boost::asio::awaitable<Result<boost::json::object>>> requests;
+  for (const auto& address : addresses.value_or(net::Addresses())) {
+    if (requests.size() == kPeersMax) break;
+    requests.push_back(query_peer(net::to_string(net::Endpoint{address.to_string(), peers.port}), name));
+  }
+  auto responses = co_await rocketmq::gather(io, std::move(requests));
+  if (!addresses) responses.emplace_back(std::unexpected(addresses.error()));
+  co_return responses;
+}
+
+}  // namespace gantry::scaler

@@ -1,0 +1,27 @@
+// Explanations from all replicas of the scaler. KEDA polls one replica, and a Service may lead `gantry explain` to
+// another, so the replica that gets the request queries the others.
+#pragma once
+
+#include <boost/asio/awaitable.hpp>
+#include <boost/asio/io_context.hpp>
+#include <boost/json/object.hpp>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "base/error.h"
+#include "net/endpoint.h"
+
+namespace gantry::scaler {
+
+inline constexpr std::size_t kPeersMax = 16;  // Further addresses are not queried.
+
+// GANTRY_SCALER_PEERS: a host name that resolves to every replica, and their dashboard's port. It is no configuration
+// key, because a chart may run an older image, which would reject one.
+std::optional<net::Endpoint> peers_from_environment();
+
+// Each response of `GET /api/explanations` from the addresses of `peers`, or why there is none. They do not forward it.
+boost::asio::awaitable<std::vector<Result<boost::json::object>>> query_peers(boost::asio::io_context& io,
+                                                                             net::Endpoint peers, std::string name);
+
+}  // namespace gantry::scaler
