@@ -3,7 +3,8 @@
 // also null.
 
 const sample = { t_s: 'n', lag: 'n?', in_flight: 'n?', oldest_age_ms: 'n?', replicas: 'n', incoming: 'n?', sent: 'n?', consumed: 'n?',
-  records_lag: 'n?', rebalance: 'b', instances: [{ name: 's', cpu_cores: 'n?', memory_bytes: 'n?', records_lag: 'n?' }] };
+  records_lag: 'n?', rebalance: 'b', instances: [{ name: 's', cpu_cores: 'n?', memory_bytes: 'n?', records_lag: 'n?' }], waits_s: ['n?'] };
+const delay = { target_s: 'n', wait_s: 'n?', late_ratio: 'n?', missed: 'b?', cause: 's', summary: 's', warning: 's' };
 
 export const history = { samples: [sample] };
 
@@ -42,6 +43,7 @@ export const state = {
     explanation: [{ key: 's', text: 's' }],
     decided_at_ms: 'n?',
   }],
+  delay_targets: [{ ...delay, namespace: 's', name: 's', trigger: 's', group: 's' }],
   workers: [{ name: 's', deployment: 's', state: 's', pid: 'n?', restarts: 'n', started_at_ms: 'n?', exit: 's', error: 's', output: ['s'] }],
   sample,
 };
@@ -50,6 +52,7 @@ const trigger = {
   namespace: 's', name: 's', id: 's', source: 's', subject: 's', topics: ['s'], consumer_group: 's', state: 's', active: 'b?',
   metrics: [{ name: 's', value: 'n?', measured: 'n?', why_counted: 's', why_short: 's', target: 'n', desired: 'n?', unknown: 's' }],
   desired: 'n?',
+  delay: { $null: true, ...delay },
   replicas: { current: 'n?', hpa_desired: 'n?', min: 'n?', max: 'n?', hpa: 's', paused: 'b', fallback: 'b', problem: 's', unknown: 's' },
   error: 's', notice: 's', newest_error: 's', newest_error_at_ms: 'n?', asked_at_ms: 'n?', asked: 'n', pushes: 'b',
 };
@@ -65,7 +68,7 @@ export const list = {
   triggers: [trigger],
 };
 
-export const scaledObject = { now_ms: 'n', triggers: [{ ...trigger, history: [{ at_ms: 'n', lag: 'n?', measured: 'n?', lag_seconds: 'n?' }] }] };
+export const scaledObject = { now_ms: 'n', triggers: [{ ...trigger, history: [{ at_ms: 'n', lag: 'n?', measured: 'n?', lag_seconds: 'n?', wait_s: 'n?' }] }] };
 
 export const controller = {
   now_ms: 'n', name: 's', address: 's', group: 's', ready: 'b', why: 's', role: 's?', term: 'n?', leader: 's?', leader_address: 's?',

@@ -44,9 +44,36 @@ export interface State {
   topics: Topic[];
   scaled_objects: ScaledObject[];
   scaled_jobs: ScaledJob[];
+  /** One for each trigger with targetDelaySeconds. */
+  delay_targets: DelayTarget[];
   workers: Worker[];
   /** The newest sample; the page appends it to what /api/history gave. */
   sample: Sample;
+}
+
+/** Whether a trigger's messages are handled within targetDelaySeconds. */
+export interface Delay {
+  target_s: number;
+  /** The longest wait in any queue. */
+  wait_s: Maybe;
+  /** The estimated share of recent messages that were late, from 0 to 1. */
+  late_ratio: Maybe;
+  missed: boolean | null;
+  /** A stable word for what holds the group back, such as "at_maximum"; "none" if nothing does. */
+  cause: string;
+  /** The above in a sentence. */
+  summary: string;
+  /** Empty, unless the group's members and the workload's replicas have disagreed for long. */
+  warning: string;
+}
+
+export interface DelayTarget extends Delay {
+  /** Of its ScaledObject or HPA. */
+  namespace: string;
+  name: string;
+  /** The name of the trigger or metric in that object. */
+  trigger: string;
+  group: string;
 }
 
 export interface Generator {
@@ -243,6 +270,8 @@ export interface Sample {
   rebalance: boolean;
   /** Running replicas of Deployments and StatefulSets, at most 32. */
   instances: Instance[];
+  /** The wait of each of State.delay_targets, in that order. */
+  waits_s: Maybe[];
 }
 
 export interface Instance {

@@ -1,5 +1,6 @@
 // The one-glance verdict: is it healthy, what is unknown, what needs a person. Pure.
 import type { State, Worker } from './api';
+import { delayProblems } from './delay';
 import { count, isKnown, plural } from './format';
 
 /** From calm to urgent. */
@@ -44,6 +45,9 @@ export function problemsOf(state: State): Problem[] {
       }
     }
   }
+  for (const delay of state.delay_targets) {
+    for (const text of delayProblems(delay)) problems.push({ level: 'error', text: `${delay.name}: ${text}`, section: 'scaling' });
+  }
   for (const job of state.scaled_jobs) {
     if (job.last_failure) problems.push({ level: 'error', text: `${count(job.failed)} of ${plural(job.failed + job.succeeded, 'finished job')} failed; ${job.last_failure}`, section: 'scaling' });
   }
@@ -73,6 +77,9 @@ export function verdictOf(state: State): Verdict {
   if (problems.some((p) => p.level === 'error')) return { level: 'error', title: 'Needs attention', problems };
   if (problems.length === 0 && !state.lag_watched) return { level: 'idle', title: 'Healthy', problems };
   if (problems.length > 0 || !isKnown(state.totals.lag)) return { level: 'unknown', title: 'Partly unknown', problems };
+  if (state.totals.lag > 0 && state.delay_targets.length > 0 && state.delay_targets.every((delay) => delay.missed === false)) {
+    return { level: 'busy', title: 'Within the delay target', problems };
+  }
   if (state.totals.lag > 0) return { level: 'busy', title: 'Working off a backlog', problems };
   return { level: 'idle', title: 'Healthy, nothing waiting', problems };
 }

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { Group, ScaledJob, ScaledObject, State, Worker } from '../src/api';
+import type { DelayTarget, Group, ScaledJob, ScaledObject, State, Worker } from '../src/api';
 import { problemsOf, tabTitle, verdictOf, whyUnknown } from '../src/health';
 import { commandsFor } from '../src/next';
 
@@ -20,10 +20,10 @@ const worker: Worker = { name: 'w-1', deployment: 'orders', state: 'running', pi
 function stateWith(change: Partial<State>, lag: number | null = 0): State {
   return {
     version: '0', command: 'gantry', now_ms: 0, mode: 'embedded', name_servers: ['127.0.0.1:9876'], uptime_s: 1, phase: '',
-    generator: null, bootstrap_servers: '', lag_watched: true, load_error: '',
+    generator: null, bootstrap_servers: '', lag_watched: true, load_error: '', delay_targets: [],
     totals: { incoming: 0, sent: 0, consumed: 0, lag, in_flight: 0, ready: 0, oldest_age_ms: 0, replicas: 0, incoming_rate: 0, consume_rate: 0 },
     groups: [group], topics: [], scaled_objects: [object], scaled_jobs: [job], workers: [], ...change,
-    sample: { t_s: 0, lag, in_flight: 0, oldest_age_ms: 0, replicas: 0, incoming: 0, sent: 0, consumed: 0, records_lag: null, rebalance: false, instances: [] },
+    sample: { t_s: 0, lag, in_flight: 0, oldest_age_ms: 0, replicas: 0, incoming: 0, sent: 0, consumed: 0, records_lag: null, rebalance: false, instances: [], waits_s: [] },
   };
 }
 
@@ -102,4 +102,12 @@ test('GivenSeveralNameServers_WhenACommandIsOffered_ThenTheShellDoesNotSplitIt',
 test('GivenAGantryThatIsNotInThePath_WhenACommandIsOffered_ThenItHasItsPath', () => {
   const send = commandsFor(stateWith({ command: '/opt/my tools/gantry' }))[0]!.command;
   assert.equal(send, "'/opt/my tools/gantry' send --namesrv 127.0.0.1:9876 --topic orders --count 1000");
+});
+
+test('a delay target decides whether a backlog needs attention', () => {
+  const met = { namespace: 'default', name: 'orders', trigger: 'lag', group: 'workers', target_s: 20, wait_s: 5, late_ratio: 0, missed: false, cause: 'none', summary: 'met', warning: '' };
+  const verdict = (change: Partial<DelayTarget>) => verdictOf(stateWith({ delay_targets: [{ ...met, ...change }] }, 5));
+  assert.equal(verdict({}).title, 'Within the delay target');
+  assert.equal(verdict({ missed: null }).title, 'Working off a backlog');
+  assert.deepEqual(verdict({ missed: true, summary: 'missed', warning: '6 members' }).problems.map((p) => p.text), ['orders: missed', 'orders: 6 members']);
 });

@@ -25,6 +25,11 @@ void GroupMonitor::watch(std::shared_ptr<triggers::Trigger> trigger) {
   if (!trigger->info().consumer_group.empty()) triggers_.push_back(std::move(trigger));
 }
 
+const scaling::TriggerReading* GroupMonitor::value_of(const triggers::Trigger& trigger) const {
+  const auto found = values_.find(&trigger);
+  return found == values_.end() ? nullptr : &found->second;
+}
+
 bool GroupMonitor::is_rocketmq(std::size_t index) const { return info(index).source == kRocketmq.source; }
 
 std::string GroupMonitor::group_key(std::size_t index) const {
@@ -43,7 +48,11 @@ awaitable<Sample> GroupMonitor::read() {
   readings_.clear();
   infos_.clear();
   std::set<std::string> seen;
-  for (std::size_t i = 0; i < reads.size(); ++i) keep(triggers_[i]->info(), std::move(reads[i]), seen);
+  values_.clear();
+  for (std::size_t i = 0; i < reads.size(); ++i) {
+    if (reads[i]) values_[triggers_[i].get()] = reads[i]->value;
+    keep(triggers_[i]->info(), std::move(reads[i]), seen);
+  }
 
   sample.lag = sample.in_flight = sample.oldest_age_ms = sample.retry = 0;
   const lag::LagReading unknown;

@@ -44,6 +44,7 @@ class GroupMonitor {
   const triggers::TriggerInfo& info(std::size_t index) const { return *infos_[index]; }
   double standstill_s(std::size_t index) const;  // since the group's offsets last moved
   const std::vector<TopicView>& topics() const { return topics_; }
+  const scaling::TriggerReading* value_of(const triggers::Trigger& trigger) const;  // null if the read failed
 
  private:
   using Clock = std::chrono::steady_clock;
@@ -81,6 +82,7 @@ class GroupMonitor {
   std::vector<lag::LagQuery> watched_;
   std::vector<Result<lag::LagReading>> readings_;
   std::vector<const triggers::TriggerInfo*> infos_;
+  std::map<const triggers::Trigger*, scaling::TriggerReading> values_;
   std::vector<TopicView> topics_;
   std::map<std::string, Progress> progress_;  // by cluster, topic and group
   std::map<std::string, Arrivals> arrivals_;  // by cluster and topic

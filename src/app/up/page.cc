@@ -1,6 +1,7 @@
 #include "up/page.h"
 
 #include "base/json_text.h"
+#include "prometheus/text_writer.h"
 #include "web_assets.h"
 
 namespace gantry::up {
@@ -15,6 +16,11 @@ Page::Page(boost::asio::io_context& io, const std::string& host, std::uint16_t p
   server_.assets(assets);
   server_.get("/api/state", [this](const http::Request&) { return http::json(state_json(show_, program_)); });
   server_.get("/api/history", [this](const http::Request&) { return http::json(history_json(show_)); });
+  server_.get("/metrics", [this](const http::Request&) {
+    http::Response response = http::text(metrics_text(show_.delay_targets()));
+    response.content_type = prometheus::kContentType;
+    return response;
+  });
   server_.events("/api/events",
                  [this](const http::Request&, std::shared_ptr<http::EventStream> stream) -> Result<void> {
                    stream->push("state", json_text(state_json(show_, program_)));

@@ -6,6 +6,7 @@
 #include <set>
 
 #include "base/words.h"
+#include "triggers/delay_report.h"
 #include "up/show.h"
 
 namespace gantry::up {
@@ -57,6 +58,14 @@ void add_jobs(const Show& show, std::vector<Problem>& problems) {
   }
 }
 
+void add_delay_targets(const Show& show, std::vector<Problem>& problems) {
+  for (const DelayTarget& target : show.delay_targets()) {
+    const std::string about = fmt::format("{}/{}", target.object->metadata.name, target.input->spec.name);
+    if (target.status.missed) problems.push_back({"delay target " + about, triggers::delay_summary(target.status)});
+    if (!target.status.member_warning.empty()) problems.push_back({"members of " + about, target.status.member_warning});
+  }
+}
+
 }  // namespace
 
 std::vector<Problem> problems_of(const Show& show) {
@@ -64,6 +73,7 @@ std::vector<Problem> problems_of(const Show& show) {
   add_readings(show, problems);
   add_workers(show, problems);
   add_jobs(show, problems);
+  add_delay_targets(show, problems);
   for (std::size_t i = 0; i < show.watched().size(); ++i) {
     if (std::string missing = show.missing_consumers(i); !missing.empty())
       problems.push_back({"group " + show.watched()[i].group, std::move(missing)});

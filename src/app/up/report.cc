@@ -61,6 +61,8 @@ boost::json::object to_json(const Sample& sample) {
                          {"memory_bytes", nullable(instance.memory_bytes)},
                          {"records_lag", nullable(instance.records_lag)}});
   }
+  boost::json::array waits_s;
+  for (const std::optional<double>& wait_s : sample.waits_s) waits_s.push_back(nullable(wait_s));
   return {{"t_s", sample.t_s},
           {"lag", nullable(sample.lag)},
           {"in_flight", nullable(sample.in_flight)},
@@ -71,7 +73,8 @@ boost::json::object to_json(const Sample& sample) {
           {"consumed", nullable(sample.consumed)},
           {"records_lag", nullable(sample.records_lag)},
           {"rebalance", sample.rebalance},
-          {"instances", std::move(instances)}};
+          {"instances", std::move(instances)},
+          {"waits_s", std::move(waits_s)}};
 }
 
 void History::add(const Sample& sample) {

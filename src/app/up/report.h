@@ -35,6 +35,7 @@ struct Sample {
   std::optional<double> records_lag{};  // summed over the replicas that report it, as Prometheus would
   bool rebalance = false;               // a consumer group has rebalanced since the previous sample
   std::vector<InstanceSample> instances{};
+  std::vector<std::optional<double>> waits_s{};  // of each delay target
 };
 
 boost::json::object to_json(const Sample& sample);

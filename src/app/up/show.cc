@@ -9,6 +9,7 @@
 #include "net/spawn.h"
 #include "rocketmq/admin.h"
 #include "rocketmq/gather.h"
+#include "triggers/delay_report.h"
 #include "up/problems.h"
 
 namespace gantry::up {
@@ -140,8 +141,31 @@ Result<void> Show::bind_triggers() {
   return {};
 }
 
+void Show::pass_workloads() {
+  for (std::size_t i = 0; i < targets_.size(); ++i) {
+    for (const Input& input : plan_.inputs[i].scaled_on) {
+      if (!input.info.delay.enabled()) continue;
+      bound_.at(&input)->set_workload(workload_size(*targets_[i], plan_.specs[i].max_replica_count));
+    }
+  }
+}
+
+std::vector<DelayTarget> Show::delay_targets() const {
+  std::vector<DelayTarget> targets;
+  for (std::size_t i = 0; i < plan_.inputs.size(); ++i) {
+    for (const Input& input : plan_.inputs[i].scaled_on) {
+      if (!input.info.delay.target_s) continue;
+      const scaling::TriggerReading* value = group_monitor_.value_of(*bound_.at(&input));
+      targets.push_back(
+          {&plan_.manifest->scaled_objects[i], &input, triggers::delay_status_of(*input.info.delay.target_s, value)});
+    }
+  }
+  return targets;
+}
+
 awaitable<scaling::TriggerReading> Show::read_input(const Input* input, const workload::Deployment* target) {
   if (input->kind != Input::Kind::source) co_return replica_monitor_.read(*target, *input);
+  if (input->info.delay.enabled()) pass_workloads();
   auto read = co_await bound_.at(input)->read(kReadingMaxAge);
   if (read) co_return std::move(read->value);
   scaling::TriggerReading failed;
@@ -247,7 +271,9 @@ awaitable<void> Show::wait_for_pending_replicas() {
 
 awaitable<void> Show::sample() {
   const bool sent_all = generator_ && generator_->complete();  // before the reading: what it finds is after the burst
+  pass_workloads();
   Sample sample = co_await group_monitor_.read();
+  for (const DelayTarget& target : delay_targets()) sample.waits_s.push_back(target.status.wait_s);
   co_await wait_for_pending_replicas();
   if (stopped_) co_return;  // replicas that are being stopped must not count as scaled in
   replica_monitor_.add_to(sample);

@@ -18,6 +18,7 @@
 #include "rocketmq/cluster.h"
 #include "rocketmq/wakeup.h"
 #include "triggers/trigger_reader.h"
+#include "up/delay_targets.h"
 #include "up/delivery_tally.h"
 #include "up/generator.h"
 #include "up/group_monitor.h"
@@ -53,6 +54,7 @@ class Show {
   const std::vector<Result<lag::LagReading>>& groups() const { return group_monitor_.readings(); }
   const std::vector<lag::LagQuery>& watched() const { return group_monitor_.watched(); }
   const std::vector<TopicView>& topics() const { return group_monitor_.topics(); }
+  std::vector<DelayTarget> delay_targets() const;  // as of the last sample
   std::string load_error() const;  // of the first load command that failed; else empty
   const std::vector<std::shared_ptr<autoscaler::ScaledObjectRunner>>& runners() const { return runners_; }
   const std::vector<std::unique_ptr<workload::Deployment>>& deployments() const { return deployments_; }
@@ -81,6 +83,7 @@ class Show {
   void make_runners();
   Result<void> make_scaled_jobs();
   Result<void> bind_triggers();
+  void pass_workloads();
   void start_load();
   bool load_complete() const;  // true also without any load
   void count_consumers();

@@ -5,6 +5,7 @@
 #include <cmath>
 
 #include "net/address_list.h"
+#include "triggers/delay_report.h"
 #include "up/nullable.h"
 
 namespace gantry::up {
@@ -123,7 +124,24 @@ json::array lines_of(const scaling::Explanation& explanation) {
   return lines;
 }
 
-json::object scaled_object_of(const autoscaler::ScaledObjectRunner& runner, const ObjectInputs& inputs) {
+// The status of the object's delay targets, then its last decision.
+json::array explanation_of(const autoscaler::ScaledObjectRunner& runner, const ObjectInputs& inputs,
+                           const std::vector<DelayTarget>& targets) {
+  json::array lines;
+  for (const Input& input : inputs.scaled_on) {
+    const auto target = std::ranges::find(targets, &input, &DelayTarget::input);
+    if (target == targets.end()) continue;
+    const std::string prefix = inputs.scaled_on.size() > 1 ? input.spec.name + ": " : "";
+    lines.push_back({{"key", "delay"}, {"text", prefix + triggers::delay_summary(target->status)}});
+    if (!target->status.member_warning.empty())
+      lines.push_back({{"key", "members"}, {"text", prefix + target->status.member_warning}});
+  }
+  for (json::value& line : lines_of(runner.explain())) lines.push_back(std::move(line));
+  return lines;
+}
+
+json::object scaled_object_of(const autoscaler::ScaledObjectRunner& runner, const ObjectInputs& inputs,
+                              const std::vector<DelayTarget>& targets) {
   const kube::ScaledObject& object = runner.object();
   const scaling::ScaledObjectSpec& spec = runner.autoscaler().spec();
   const auto replicas = runner.replicas();
@@ -140,7 +158,7 @@ json::object scaled_object_of(const autoscaler::ScaledObjectRunner& runner, cons
           {"active", nullable(runner.active())},
           {"triggers", triggers_of(inputs, runner.autoscaler().metrics())},
           {"last_error", runner.last_error()},
-          {"explanation", lines_of(runner.explain())},
+          {"explanation", explanation_of(runner, inputs, targets)},
           {"decided_at_ms", nullable(runner.decided_at_ms())}};
 }
 
@@ -250,8 +268,9 @@ json::object state_json(const Show& show, const Program& program) {
                       {"messages", nullable(topic.messages)},
                       {"rate", rounded(topic.rate)}});
   }
+  const std::vector<DelayTarget> delay_targets = show.delay_targets();
   for (const auto& runner : show.runners())
-    objects.push_back(scaled_object_of(*runner, show.plan().inputs[objects.size()]));
+    objects.push_back(scaled_object_of(*runner, show.plan().inputs[objects.size()], delay_targets));
   for (const auto& deployment : show.deployments()) {
     for (const workload::ReplicaStatus& replica : deployment->replicas())
       workers.push_back(worker_of(*deployment, replica));
@@ -280,6 +299,7 @@ json::object state_json(const Show& show, const Program& program) {
           {"topics", std::move(topics)},
           {"scaled_objects", std::move(objects)},
           {"scaled_jobs", std::move(jobs)},
+          {"delay_targets", to_json(delay_targets)},
           {"workers", std::move(workers)},
           {"sample", to_json(show.last_sample())}};
 }

@@ -6,7 +6,7 @@
 //
 // Rules as in ../api.ts: unknown is null with its reason beside it, never 0; units are last in the name; instants are
 // Unix time in milliseconds by the server's clock.
-import type { Maybe } from '../api';
+import type { Delay, Maybe } from '../api';
 
 export type TriggerState = 'error' | 'active' | 'idle' | 'not_asked';
 
@@ -60,6 +60,8 @@ export interface Trigger {
   /** What the largest metric makes, before the HPA's tolerance, behaviour and bounds; null when one is unknown. */
   desired: Maybe;
   replicas: Replicas;
+  /** null without targetDelaySeconds. */
+  delay: Delay | null;
   /** Of the last question; empty when it was answered. */
   error: string;
   /** What may be a mistake and may be as it should: a group that never committed and has no consumer; empty: nothing. */
@@ -118,4 +120,6 @@ export interface Sample {
   measured: Maybe;
   /** null also without lagSecondsThreshold. */
   lag_seconds: Maybe;
+  /** Delay.wait_s, the largest since the sample before; null also without targetDelaySeconds. */
+  wait_s: Maybe;
 }

@@ -1,4 +1,5 @@
 // The triggers in words: the verdict over all of them, what a reading makes, what a state means. Pure.
+import { delayProblems } from '../delay';
 import { count, duration, isKnown, plural } from '../format';
 import type { Level } from '../health';
 import type { List, Metric, Problem, Replicas, Sample, Trigger, TriggerState } from './api';
@@ -113,7 +114,8 @@ export function tellsOther(history: Sample[]): boolean {
 /** The sentence under a row that something is wrong with; null: nothing is. */
 export function complaint(trigger: Trigger): string | null {
   if (trigger.state === 'error') return trigger.error;
-  return trigger.replicas.problem || null;
+  const delay = trigger.delay && trigger.state !== 'not_asked' ? delayProblems(trigger.delay) : [];
+  return [trigger.replicas.problem, ...delay].filter((text) => text !== '').join('; ') || null;
 }
 
 /** Position on the time axis of a history: seconds before now (negative) -> "5 min ago". */

@@ -8,6 +8,7 @@ import { rebalanceTimes } from '../instances';
 import { Chart } from './chart';
 import { InstanceCharts } from './instance_charts';
 import { Section } from './section';
+import { WaitChart } from './wait_chart';
 
 const SPANS = [
   [60, '1 min'],
@@ -65,6 +66,9 @@ export function Charts({ state, samples }: { state: State; samples: Sample[] }) 
     <Section id="trends" title="Trends" aside={spans}>
       <p class="axis-note">Time since the start, minutes:seconds. A shaded band means unknown, not zero.{data.marks.length > 0 && ` Dotted vertical lines mark rebalances (${count(data.marks.length)}).`}</p>
       <div class="charts">
+        {state.delay_targets.map((delay, i) => (
+          <WaitChart key={i} {...(state.delay_targets.length > 1 ? { name: `${delay.name}, ${delay.group}` } : {})} t_s={data.t_s} marks={data.marks} waits_s={data.shown.map((s) => s.waits_s[i] ?? null)} target_s={delay.target_s} />
+        ))}
         {kafka && <Chart title="Consumer lag" unit="messages" help="Messages produced and not yet committed by the group." t_s={data.t_s} marks={data.marks} lines={data.lag} show={count} axis={shortCount} atLeast={10} />}
         {state.lag_watched && !kafka && <Chart title="Backlog" unit="messages" help="Messages stored and not yet consumed; dashed: those in flight, fetched by a consumer and not yet acknowledged." t_s={data.t_s} marks={data.marks} lines={data.backlog} show={count} axis={shortCount} atLeast={10} />}
         <Chart title="Replicas" unit="worker processes" help="Worker processes running." t_s={data.t_s} marks={data.marks} lines={data.replicas} show={count} axis={shortCount} atLeast={4} wholeNumbers />

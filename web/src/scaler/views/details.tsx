@@ -2,6 +2,7 @@
 import { useMemo } from 'preact/hooks';
 import { ago, count, isKnown, plural, shortCount } from '../../format';
 import { Chart } from '../../views/chart';
+import { WaitChart } from '../../views/wait_chart';
 import type { Sample, Trigger } from '../api';
 import type { View } from '../feed';
 import { keyOf } from '../query';
@@ -13,6 +14,7 @@ export function Details({ trigger: t, view, now_ms }: { trigger: Trigger; view: 
   return (
     <div class="details" data-testid="details">
       <ul class="reckoning">
+        {t.delay && <li>{t.delay.summary}</li>}
         {t.metrics.flatMap((m) => m.sizing ?? []).map((line) => <li key={line}>{line}</li>)}
         {t.metrics.map((m) => (
           <li key={m.name}>
@@ -31,7 +33,7 @@ export function Details({ trigger: t, view, now_ms }: { trigger: Trigger; view: 
         <Fact name="Last error" value={isKnown(t.newest_error_at_ms) ? ago(t.newest_error_at_ms, now_ms) : 'none'} help={t.newest_error || 'No request has failed'} />
       </dl>
       {t.newest_error && t.newest_error !== t.error && <p class="note-line">Last error (resolved): {t.newest_error}</p>}
-      {known ? <Past history={known.history} now_ms={view.object!.now_ms} isLag={!t.subject} ages={metricNamed(t, 'lag-seconds') !== undefined} /> : <p class="note-line">{view.object_error || 'Loading history …'}</p>}
+      {known ? <Past history={known.history} now_ms={view.object!.now_ms} isLag={!t.subject} target_s={t.delay?.target_s ?? null} ages={metricNamed(t, 'lag-seconds') !== undefined} /> : <p class="note-line">{view.object_error || 'Loading history …'}</p>}
     </div>
   );
 }
@@ -40,9 +42,10 @@ function Fact({ name, value, help }: { name: string; value: string; help?: strin
   return <div title={help}><dt>{name}</dt><dd>{value}</dd></div>;
 }
 
-function Past({ history, now_ms, isLag, ages }: { history: Sample[]; now_ms: number; isLag: boolean; ages: boolean }) {
+function Past({ history, now_ms, isLag, target_s, ages }: { history: Sample[]; now_ms: number; isLag: boolean; target_s: number | null; ages: boolean }) {
   const data = useMemo(() => ({
     t_s: history.map((s) => (s.at_ms - now_ms) / 1000),
+    waits_s: history.map((s) => s.wait_s),
     lag: [
       { name: 'lag measured', help: 'Messages not yet consumed, the most between two samples', colour: '--c-backlog', values: history.map((s) => s.measured), fill: true },
       ...(tellsOther(history) ? [{ name: 'reported to KEDA', help: 'With retries, and at most queues x lagThreshold for classic consumers', colour: '--c-replicas', values: history.map((s) => s.lag), dashed: true }] : []),
@@ -52,7 +55,8 @@ function Past({ history, now_ms, isLag, ages }: { history: Sample[]; now_ms: num
   }), [history, now_ms]);
   return (
     <>
-      <div class={ages ? 'charts' : 'charts charts-one'}>
+      <div class={ages || target_s !== null ? 'charts' : 'charts charts-one'}>
+        {target_s !== null && <WaitChart t_s={data.t_s} waits_s={data.waits_s} target_s={target_s} time={before} />}
         {isLag && <Chart title="Lag" unit="messages" help="Messages not yet consumed at each poll; dashed: the value reported to KEDA, if different" t_s={data.t_s} lines={data.lag} show={count} axis={shortCount} time={before} atLeast={10} />}
         {!isLag && <Chart title="Value" unit="as reported" help="The value reported to KEDA at each poll" t_s={data.t_s} lines={data.value} show={decimal} axis={decimal} time={before} atLeast={1} />}
         {ages && <Chart title="Oldest message" unit="age" help="Age of the oldest message not yet consumed" t_s={data.t_s} lines={data.age} show={seconds} axis={seconds} time={before} atLeast={1} />}

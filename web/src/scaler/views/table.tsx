@@ -79,6 +79,7 @@ function Row({ trigger: t, now_ms, open, onOpen }: { trigger: Trigger; now_ms: n
       <td data-label="State">
         <span class="badges">
           <span class={`badge ${state.tone}`} title={state.help}>{state.name}</span>
+          {t.delay?.missed && t.state !== 'not_asked' && <span class="badge tone-error" title="Messages wait longer than targetDelaySeconds">late</span>}
           {t.pushes && <span class="badge" title="KEDA holds a stream open: the first message starts the workload at once (external-push)">push</span>}
           {replicas.paused && <span class="badge tone-warn" title="By annotation: KEDA does not scale it">paused</span>}
           {replicas.fallback && <span class="badge tone-warn" title="KEDA uses the fallback's replicas in place of a reading">fallback</span>}

@@ -1,0 +1,25 @@
+// The wait of a delay target's messages, against the target.
+import { useMemo } from 'preact/hooks';
+import type { Maybe } from '../api';
+import { duration } from '../format';
+import { Chart } from './chart';
+
+interface Props {
+  /** Tells several delay targets apart. */
+  name?: string;
+  t_s: number[];
+  waits_s: Maybe[];
+  target_s: number;
+  marks?: number[];
+  time?: (s: number) => string;
+}
+
+const seconds = (v: number) => (v === 0 ? '0 s' : duration(v * 1000));
+
+export function WaitChart({ name, waits_s, target_s, ...rest }: Props) {
+  const lines = useMemo(() => [
+    { name: 'wait', help: 'How long the oldest uncommitted message has waited', colour: '--c-age', values: waits_s, fill: true },
+    { name: 'target', help: 'targetDelaySeconds', colour: '--error', values: waits_s.map(() => target_s), dashed: true },
+  ], [waits_s, target_s]);
+  return <Chart title="Wait" unit={name ?? 'against the delay target'} help="The longest wait in any queue, and the delay target." lines={lines} show={seconds} axis={seconds} atLeast={target_s} {...rest} />;
+}
