@@ -3,6 +3,8 @@
 #include <boost/asio/steady_timer.hpp>
 #include <boost/json/serialize.hpp>
 #include <chrono>
+#include <fstream>
+#include <iomanip>
 
 #include "cli/commands/declarations.h"
 #include "cli/connection.h"
@@ -34,6 +36,7 @@ struct ConsumeOptions {
   std::string from = "earliest";
   std::uint64_t count = 0;  // 0: until a signal
   std::chrono::microseconds cost{0};
+  std::string cost_file;
   std::chrono::microseconds invisible{60'000'000};
   bool one = false;
   std::vector<std::string> exec;  // the command of --one
@@ -44,6 +47,13 @@ struct ConsumeOptions {
 
 rocketmq::ConsumeFrom from_of(const ConsumeOptions& options) {
   return options.from == "latest" ? rocketmq::ConsumeFrom::latest : rocketmq::ConsumeFrom::earliest;
+}
+
+Result<std::chrono::microseconds> read_cost(const std::string& file) {
+  constexpr int kBytesMax = 64;
+  std::string text;
+  if (std::ifstream(file) >> std::setw(kBytesMax) >> text) return parse_duration(text);
+  return fail(Errc::invalid_argument, "expected a file with a duration such as 20ms in {}", file);
 }
 
 // The three modes behind one face.
@@ -65,7 +75,8 @@ AnyConsumer any(std::shared_ptr<C> consumer) {
 }
 
 struct ConsumeState {
-  explicit ConsumeState(asio::io_context& io) : finished(io), tick(io) {}
+  explicit ConsumeState(asio::io_context& io) : finished(io), tick(io), cost_tick(io) {}
+  std::chrono::microseconds cost{0};
   std::uint64_t processed = 0;
   std::uint64_t acknowledged = 0;
   std::uint64_t unacknowledged = 0;  // handled, and no acknowledgement is known
@@ -75,12 +86,14 @@ struct ConsumeState {
   AnyConsumer consumer;
   rocketmq::Wakeup finished;
   rocketmq::Wakeup tick;
+  rocketmq::Wakeup cost_tick;
 
   void stop() {
     stopping = true;
     if (consumer.hold) consumer.hold();
     finished.notify();
     tick.notify();
+    cost_tick.notify();
   }
 };
 
@@ -140,6 +153,19 @@ asio::awaitable<void> show_progress(std::shared_ptr<ConsumeState> state, bool wi
   }
 }
 
+// A file that is being rewritten, or is wrong, leaves the cost as it was.
+asio::awaitable<void> follow_cost(std::shared_ptr<ConsumeState> state, std::string file) {
+  std::string shown;
+  while (!state->stopping) {
+    const auto cost = read_cost(file);
+    state->cost = cost.value_or(state->cost);
+    const std::string error = cost ? "" : "--cost-file: " + cost.error().message;
+    if (!error.empty() && error != shown) print_error(error);
+    shown = error;
+    co_await state->cost_tick.wait(std::chrono::seconds(1));
+  }
+}
+
 // What was asked for was done, or why not and what to do. Returns the exit code.
 int conclude(const ConsumeOptions& options, const ConsumeState& state) {
   const std::string error = state.consumer.last_error();
@@ -183,7 +209,7 @@ void check_one(const CLI::App& command, const ConsumeOptions& options) {
     return;
   }
   if (options.exec.empty()) refuse("--one", "needs --exec CMD [ARG...], last of all");
-  for (const char* option : {"--count", "--cost"}) {
+  for (const char* option : {"--count", "--cost", "--cost-file"}) {
     if (command.count(option) > 0) refuse(option, "does not go with --one");
   }
   if (command.count("--mode") > 0 && options.mode != "pop") refuse("--mode", "--one takes its message by pop");
@@ -193,11 +219,12 @@ void check_one(const CLI::App& command, const ConsumeOptions& options) {
 
 asio::awaitable<int> run_consume(const ConsumeOptions& options, std::shared_ptr<rocketmq::Cluster> cluster) {
   auto state = std::make_shared<ConsumeState>(cluster->io());
+  state->cost = options.cost;
   // the state owns the consumer, which keeps these: they must not own the state
   const std::weak_ptr<ConsumeState> weak = state;
   auto handler = [weak, &options, cluster](const ReceivedMessage&) -> asio::awaitable<Outcome> {
-    if (options.cost.count() > 0) {
-      asio::steady_timer work(cluster->io(), options.cost);
+    if (const auto state = weak.lock(); state && state->cost.count() > 0) {
+      asio::steady_timer work(cluster->io(), state->cost);
       co_await work.async_wait(asio::as_tuple(asio::use_awaitable));
     }
     const auto state = weak.lock();
@@ -235,6 +262,7 @@ asio::awaitable<int> run_consume(const ConsumeOptions& options, std::shared_ptr<
   }
   net::spawn(cluster->io(), "the progress line",
              [state, with_rate = !options.format] { return show_progress(state, with_rate); });
+  if (!options.cost_file.empty()) net::spawn(cluster->io(), "--cost-file", follow_cost(state, options.cost_file));
   while (!state->stopping) co_await state->finished.wait(std::chrono::hours(1));
   co_await state->consumer.stop();
   shutdown.finish();
@@ -274,7 +302,9 @@ void declare_consume(CLI::App& command, Invocation& invocation) {
   command.add_option("--from", options->from, "start position of a new group")
       ->check(CLI::IsMember({"earliest", "latest"}))
       ->capture_default_str();
-  add_duration(command, "--cost", options->cost, "simulated processing time per message");
+  auto* cost = add_duration(command, "--cost", options->cost, "simulated processing time per message");
+  add_file(command, "--cost-file", options->cost_file, "file that holds --cost, read again every second")
+      ->excludes(cost);
   add_duration(command, "--invisible", options->invisible,
                "POP invisible time before redelivery; --one renews it (default: 60s)");
   command.add_flag("--one", options->one, "POP one message, run --exec on it and return its exit code");
@@ -295,6 +325,11 @@ void declare_consume(CLI::App& command, Invocation& invocation) {
                "with --one: redelivery delay after the command fails (default: 10s)");
   command.callback([options, &command, &invocation] {
     check_one(command, *options);
+    if (!options->cost_file.empty()) {
+      const auto cost = read_cost(options->cost_file);
+      if (!cost) throw CLI::ValidationError("--cost-file", cost.error().message);
+      options->cost = *cost;
+    }
     invocation.run = [options] {
       return run_with_cluster(options->connection, [options](std::shared_ptr<rocketmq::Cluster> cluster) {
         return options->one ? run_one(*options, std::move(cluster)) : run_consume(*options, std::move(cluster));

@@ -1,0 +1,51 @@
+# Workers that are sized so that no message waits over 20 s. Start them with `make run-delay`.
+apiVersion: apps/v1
+kind: Deployment
+metadata:
+  name: orders-worker
+spec:
+  replicas: 1
+  selector:
+    matchLabels:
+      app: orders-worker
+  template:
+    metadata:
+      labels:
+        app: orders-worker
+    spec:
+      containers:
+        - name: worker
+          image: gantry
+          command: ["gantry", "consume", "--topic", "orders", "--group", "orders-workers", "--cost-file", "$(COST_FILE)"]
+---
+apiVersion: keda.sh/v1alpha1
+kind: ScaledObject
+metadata:
+  name: orders
+  annotations:
+    gantry/embedded-broker: "true"
+    gantry/load-command: '["$(EXAMPLE)/load", "send", "$(COST_FILE)"]'
+    # The HPA's period and window are 15 s and 5 minutes by default. These fit a demo of three minutes.
+    gantry/hpa-sync-period: 2s
+spec:
+  scaleTargetRef:
+    name: orders-worker
+  pollingInterval: 2
+  minReplicaCount: 1
+  maxReplicaCount: 8
+  advanced:
+    horizontalPodAutoscalerConfig:
+      behavior:
+        scaleDown:
+          stabilizationWindowSeconds: 10
+  triggers:
+    - type: external
+      metadata:
+        scalerAddress: gantry-scaler.gantry-system:6000
+        nameServers: rocketmq-namesrv.rocketmq:9876
+        topic: orders
+        consumerGroup: orders-workers
+        targetDelaySeconds: "20"
+        replicaCapacity: "38" # when the handler is healthy; the slowdown has to be found
+        lagThreshold: "400"
+        offsetResetPolicy: earliest
