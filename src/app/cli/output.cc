@@ -1,6 +1,5 @@
 #include "cli/output.h"
 
-#include <cstdlib>
 #include <fmt/format.h>
 
 #include <algorithm>
@@ -10,8 +9,9 @@
 
 #include "base/escape.h"
 #include "base/json_text.h"
-#include "base/letter_case.h"
+#include "base/utf8.h"
 #include "net/fatal_error.h"
+#include "yaml/writer.h"
 
 namespace gantry::cli {
 namespace {
@@ -23,67 +23,20 @@ bool is_number(std::string_view text) {
   return std::all_of(text.begin(), text.end(), [](unsigned char c) { return std::isdigit(c) || c == '.' || c == '-'; });
 }
 
-// Such as True, 1e3, 0x1F or 1_000, in YAML 1.1 or 1.2.
-bool has_other_yaml_type(std::string_view text) {
-  constexpr std::string_view kWords[] = {"true", "false", "null", "~", "yes", "no", "on", "off", "y", "n", ".inf", ".nan"};
-  std::string word = lowered(std::string(text));
-  if (is_number(text) || std::ranges::find(kWords, word) != std::end(kWords)) return true;
-  std::erase(word, '_');
-  char* end = nullptr;
-  (void)std::strtod(word.c_str(), &end);
-  return !word.empty() && *end == '\0';
-}
-
-// A plain scalar that YAML would not take as a string, or that would end it.
-bool needs_quotes(std::string_view text) {
-  if (text.empty() || has_other_yaml_type(text)) return true;
-  if (text.front() == ' ' || text.back() == ' ' ||
-      std::string_view("-?:,[]{}#&*!|>'\"%@`").find(text.front()) != std::string_view::npos) {
-    return true;
-  }
-  return text.find(": ") != std::string_view::npos || text.find(" #") != std::string_view::npos || text.back() == ':' ||
-         escape_line(text) != text;
-}
-
-std::string yaml_scalar(const json::value& value) {
-  if (value.is_string()) {
-    const std::string_view text = value.as_string();
-    return needs_quotes(text) ? json_text(value) : std::string(text);  // JSON strings are YAML strings
-  }
-  return json_text(value);
-}
-
-bool is_block(const json::value& value) {
-  return (value.is_object() && !value.as_object().empty()) || (value.is_array() && !value.as_array().empty());
-}
-
-void write_yaml(const json::value& value, std::size_t indent, bool after_dash, std::string& out) {
-  bool first = after_dash;  // the first member stands on the line of its dash
-  auto begin_line = [&] {
-    if (!first) out.append(indent, ' ');
-    first = false;
-  };
-  if (value.is_object() && is_block(value)) {
-    for (const auto& [name, member] : value.as_object()) {
-      begin_line();
-      out += yaml_scalar(json::value(name)) + ":";
-      if (is_block(member)) {
-        out += "\n";
-        write_yaml(member, indent + 2, false, out);
-      } else {
-        out += " " + yaml_scalar(member) + "\n";
-      }
-    }
-  } else if (value.is_array() && is_block(value)) {
-    for (const json::value& item : value.as_array()) {
-      begin_line();
-      out += "- ";
-      write_yaml(item, indent + 2, true, out);
-    }
+yaml::Node to_node(const json::value& value) {
+  yaml::Node node;
+  if (const json::object* object = value.if_object()) {
+    node.kind = yaml::Node::Kind::mapping;
+    for (const auto& [name, member] : *object) node.entries.push_back({as_utf8(name), 0, to_node(member)});
+  } else if (const json::array* array = value.if_array()) {
+    node.kind = yaml::Node::Kind::sequence;
+    for (const json::value& item : *array) node.items.push_back(to_node(item));
   } else {
-    begin_line();
-    out += yaml_scalar(value) + "\n";
+    node.kind = yaml::Node::Kind::scalar;
+    node.type = value.is_string() ? yaml::Node::Type::text : yaml::Node::Type::real;  // Only text gets quotes.
+    node.text = value.is_string() ? as_utf8(value.get_string()) : json_text(value);
   }
+  return node;
 }
 
 }  // namespace
@@ -127,7 +80,7 @@ std::string to_table(const std::vector<std::vector<std::string>>& cells) {
 
 std::string to_yaml(const json::value& value) {
   std::string out;
-  write_yaml(value, 0, false, out);
+  yaml::write_block(to_node(value), "", out);
   return out;
 }
 
