@@ -4,6 +4,7 @@
 
 #include <algorithm>
 
+#include "base/sweep.h"
 #include "net/endpoint.h"
 #include "rocketmq/wakeup.h"
 #include "wire/bodies/route.h"
@@ -219,6 +220,8 @@ asio::awaitable<Result<Route>> Cluster::route(std::string topic, Freshness fresh
   route->disagreement = summarize(merged->disagreements);
   route->disputed_masters = std::move(merged->disputed_masters);
   constexpr std::size_t kRoutesMax = 65'536;
+  static constexpr std::chrono::minutes kUnusedFor{15};
+  sweep_before_insert(routes_, topic, [&](const CachedRoute& old) { return now - old.at > kUnusedFor; });
   if (routes_.size() >= kRoutesMax) routes_.clear();
   routes_[topic] = {*route, now, now, false};
   co_return route;
