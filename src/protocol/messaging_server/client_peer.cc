@@ -33,7 +33,7 @@ void ClientPeer::call(wire::Command request, Done done) {
                                    done = std::move(done)](wire::Command&& response) mutable {
     self->memory_.give_back(charged);
     if (self->context_->is_stopped) return;
-    if (response.code == wire::response_code::kNoPermission && self->identity_.has_unverified_key)
+    if (response.code == wire::response_code::kNoPermission && self->identity_.has_unverified_key && !self->signer)
       response.remark += "; the proxy passes credentials on only with --grpc-credentials FILE";
     // The backend may be in the middle of something that the next request would disturb.
     boost::asio::post(self->context_->io, [self, done = std::move(done), response = std::move(response)]() mutable {
@@ -80,6 +80,7 @@ void ClientPeer::close() {
 }
 
 void ClientPeer::sign(wire::Command& request) const {
+  if (signer) return signer(request);
   const Config& config = context_->config;
   const bool reads_settings = request.code == wire::request_code::kGetTopicConfig ||
                               request.code == wire::request_code::kGetSubscriptiongroupConfig;

@@ -7,6 +7,7 @@
 #include <string>
 
 #include "messaging_server/context.h"
+#include "remoting/workload.h"
 #include "rpc/call.h"
 #include "wire/signature.h"
 
@@ -20,7 +21,9 @@ struct Identity {
   bool has_unverified_key = false;        // It signs, but the front end has no users.
 };
 
-class ClientPeer final : public remoting::GatewayPeer, public std::enable_shared_from_this<ClientPeer> {
+class ClientPeer final : public remoting::GatewayPeer,
+                         public remoting::WorkloadPeer,
+                         public std::enable_shared_from_this<ClientPeer> {
  public:
   using Done = std::move_only_function<void(wire::Command&& response)>;
 
@@ -34,11 +37,13 @@ class ClientPeer final : public remoting::GatewayPeer, public std::enable_shared
   void call(wire::Command request, Done done);
   void oneway(wire::Command request);
   std::function<void(const wire::Command&)> on_transaction_check;
+  std::function<void(wire::Command&)> signer;  // If set, it replaces the signature of the identity's user.
 
   std::uint64_t id() const override { return id_; }
   const std::string& address() const override { return transport_.address; }
   const boost::asio::ip::tcp::endpoint& endpoint() const override { return transport_.remote; }
   boost::asio::ip::tcp::endpoint local_endpoint() const override { return transport_.local; }
+  std::string_view workload() const override { return transport_.workload; }
   bool is_open() const override { return is_open_; }
   bool is_connected() const override { return is_open_; }
   bool send_oneway(wire::Command request) override;
