@@ -26,6 +26,9 @@ void write_converted_group_metrics(prometheus::TextWriter& out, std::span<const 
   write("gantry_proxy_pop_messages_total", kCounter, "Messages popped for converted consumers.", &GroupStats::popped);
   write("gantry_proxy_pop_redeliveries_total", kCounter, "Popped messages that had been popped or sent back before.",
         &GroupStats::redeliveries);
+  write("gantry_proxy_pop_skipped_total", kCounter,
+        "Acknowledged messages that a broker failover replayed, and that were not delivered again.",
+        &GroupStats::skipped);
   write("gantry_proxy_pop_renewals_total", kCounter, "Extensions of a held message's invisible time.",
         &GroupStats::renewals);
   write("gantry_proxy_pop_releases_total", kCounter, "Held messages given back to the group.", &GroupStats::releases);
