@@ -53,6 +53,11 @@ grpc:
   port: 0 # such as 8081; 0: off
   secretName: "" # with ACL: a Secret whose key `credentials` has ACCESS_KEY:SECRET_KEY lines
 
+# Checks all clients against the ACL 2.0 users and policies that the brokers store.
+acl:
+  enabled: false
+  secretName: "" # for brokers that authenticate: a Secret whose key `credentials` has a super user's ACCESS_KEY:SECRET_KEY
+
 # A dedicated port per broker, for clients whose requests name no broker: Go, Python, mqadmin, Java 5.0.0 and older Java 4.x.
 brokerPorts: {}
 #  broker-a: 8081

@@ -49,6 +49,7 @@ std::string destinations_of(const routing::Route& route) {
 int run_proxy(Config config) {
   if (const auto token = check_admin_token(config); !token) return refused(token.error());
   config.open_files_max = net::raise_open_files_max();
+  config.acl.warns_if_unchecked = true;
   net::defer_stop_signals();
   boost::asio::io_context io(1);
   const std::string name_servers = config.xds ? "control plane " + config.xds->servers
@@ -121,6 +122,7 @@ int check_proxy(const Config& config) {
   auto converted = config.pull_via_pop.groups;
   converted.insert(mesh.pull_via_pop.begin(), mesh.pull_via_pop.end());
   for (const std::string& group : converted) fmt::print("consumer group {}: pull via POP\n", group);
+  if (config.checks_access()) fmt::print("access control: {} clients\n", config.acl.is_required ? "all" : "gRPC");
   fmt::print("clients: {}\nok\n", net::to_string(config.listen));
   return kDone;
 }

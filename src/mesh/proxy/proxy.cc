@@ -18,6 +18,7 @@
 #include "proxy/downstream/gathering.h"
 #include "proxy/downstream/grpc_listener.h"
 #include "proxy/downstream/listeners.h"
+#include "proxy/filters/access/access_control.h"
 #include "proxy/filters/registry.h"
 #include "proxy/router/router.h"
 #include "rocketmq/route.h"
@@ -46,11 +47,11 @@ class Proxy::Impl {
     } else if (auto used = config_.xds ? use_xds() : use(config_.mesh); !used) {
       return used;
     }
-    auto filters = make_filters({io_, config_, clusters_, addresses_, converted_groups_});
+    auto filters = make_filters({io_, config_, clusters_, addresses_, converted_groups_, access_.get()});
     if (!filters) return std::unexpected(filters.error());
     filters_.factories = std::move(*filters);
     if (auto listening = listeners_.start(); !listening) return listening;
-    if (auto listening = grpc_.start(io_, config_, connections_); !listening) return listening;
+    if (auto listening = grpc_.start(io_, config_, connections_, access_.get()); !listening) return listening;
     dispatcher_.start();
     clusters_.refresh([this] { warn_of_settings(config_, clusters_); });
     return config_.admin ? start_admin() : Result<void>();
@@ -107,6 +108,7 @@ class Proxy::Impl {
     tls_alarm_.stop();
     dispatcher_.stop();
     grpc_.stop();
+    if (access_) access_->refresher().stop();
     listeners_.stop();
     connections_.stop();
     pool_.transport.stop();
@@ -123,6 +125,15 @@ class Proxy::Impl {
     // What was read of a client is taken: it is held up by not being read, as by its broker, and not by refusals.
     client.unsent_bytes_max = 2 * (config.limits.in_flight_bytes_max + config.limits.frame.frame_bytes_max);
     return client;
+  }
+
+  void on_brokers_changed() {
+    assign_broker_ports();
+    if (access_) access_->refresher().on_brokers_changed();
+    if (has_asked_for_acl_ || !config_.acl.warns_if_unchecked || config_.acl.is_required) return;
+    if (clusters_.any_pending() || clusters_.masters().empty()) return;
+    has_asked_for_acl_ = true;
+    warn_of_unchecked_users(config_, clusters_, pool_.shared, [this] { has_unchecked_users_ = true; });
   }
 
   void assign_broker_ports() {
@@ -153,6 +164,7 @@ class Proxy::Impl {
       pool_.transport.use_tls(upstream_tls_->current());
       pool_.shared.use_tls(upstream_tls_->current());
       clusters_.use_tls(upstream_tls_->current());
+      if (access_) access_->refresher().use_tls(upstream_tls_->current());
     }
   }
 
@@ -222,6 +234,8 @@ class Proxy::Impl {
                                 .hangs = endpoint.storing.hangs(steady_now_ms())});
     }
     view.converted_groups = converted_groups_->stats(steady_now_ms());
+    view.has_unchecked_users = has_unchecked_users_;
+    if (access_) view.access = access_->view();
     if (xds_) view.xds = std::make_shared<const XdsView>(xds_->view());
     return view;
   }
@@ -232,8 +246,10 @@ class Proxy::Impl {
 
   // The stages, last one first, because each refers to those after it in the pipeline.
   AdvertisedAddresses addresses_{io_, config_.advertised};
-  Clusters clusters_{[this] { assign_broker_ports(); }};
+  Clusters clusters_{[this] { on_brokers_changed(); }};
   RequestRecorder recorder_{clusters_};
+  const std::unique_ptr<AccessControl> access_ =
+      config_.checks_access() ? std::make_unique<AccessControl>(io_, config_, clusters_, recorder_) : nullptr;
   BrokerPool pool_{.clusters = clusters_,
                    .endpoints = Endpoints(config_.endpoint_limits),
                    .transport = {io_, broker_client(config_)},
@@ -251,6 +267,7 @@ class Proxy::Impl {
   GrpcListener grpc_;
 
   Gathering gathering_;
+  bool has_asked_for_acl_ = false, has_unchecked_users_ = false;
   std::optional<std::vector<std::string>> converted_in_file_;  // As of start-up.
   std::shared_ptr<XdsDiscovery> xds_;  // null with name servers
   std::optional<route_config::WatchedMesh> watched_;

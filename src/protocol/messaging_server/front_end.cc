@@ -7,6 +7,7 @@
 
 #include "messaging_server/certificate.h"
 #include "messaging_server/client_table.h"
+#include "messaging_server/guarded_calls.h"
 #include "messaging_server/handlers.h"
 #include "messaging_server/response_status.h"
 #include "net/alarm.h"
@@ -36,7 +37,9 @@ class FrontEnd::Impl {
         clients_(context_, limits.connections_max),
         server_(io, server_config(limits)),
         expiry_(io, [this] { expire(); }),
-        drained_(io, [this] { finish_drain(); }) {}
+        drained_(io, [this] { finish_drain(); }) {
+    if (context_->backend.guard) guarded_.emplace(*context_->backend.guard);
+  }
 
   Result<void> load_certificate() {
     if (!context_->config.tls) return {};
@@ -62,7 +65,10 @@ class FrontEnd::Impl {
     add_unsupported("SyncLiteSubscription", "lite topics are not supported");
     for (const char* name : {"PullMessage", "UpdateOffset", "GetOffset", "QueryOffset"})
       add_unsupported(name, "pull consumers are not supported over gRPC: use a push or simple consumer");
-    server_.on_closed([this](std::uint64_t connection) { clients_.on_connection_closed(connection); });
+    server_.on_closed([this](std::uint64_t connection) {
+      clients_.on_connection_closed(connection);
+      if (guarded_) guarded_->on_connection_closed(connection);
+    });
     return server_.start();
   }
 
@@ -126,29 +132,63 @@ class FrontEnd::Impl {
   Outcome<void> handle(Handler<Request> handler, const CallPtr& call, const std::string& bytes) {
     if (context_->config.tls_required && !call->peer().is_secure)
       return reject(v2::FORBIDDEN, "this port requires TLS: turn it on in the client");
-    const auto client = clients_.client_of(*call);
-    if (!client) return std::unexpected(client.error());
-    expiry_.ring_at((*client)->last_call + kExpiryInterval);
     Request request;
     if (!request.ParseFromString(bytes))
       return reject(v2::BAD_REQUEST, "the request is not a valid {}", request.GetTypeName());
+    const auto client = guarded_ ? admit(*call, resources_of(request), bytes.size()) : clients_.client_of(*call);
+    if (!client) return std::unexpected(client.error());
+    expiry_.ring_at((*client)->last_call + kExpiryInterval);
     return handler(*client, call, request);
+  }
+
+  Outcome<ClientPtr> admit(const rpc::Call& call, const CallResources& named, std::size_t bytes) {
+    const GuardedCall facts{call.peer(), user_of(call), named.code, named.topic(), bytes};
+    if (auto known = guarded_->authenticate(call, facts); !known) return std::unexpected(known.error());
+    auto client = clients_.client_of(call);
+    if (!client) return client;
+    if (auto allowed = guarded_->authorize(**client, facts, named); !allowed) return std::unexpected(allowed.error());
+    return client;
+  }
+
+  // Calls `serve(call, bytes)` once the guard can decide. Beyond kWaitingBytesMax it has to decide at once.
+  template <class Request, class Serve>
+  void when_decidable(const CallPtr& call, const std::string& bytes, const Serve& serve) {
+    constexpr std::size_t kWaitingBytesMax = 64 * kMiB;
+    Guard* guard = context_->backend.guard.get();
+    if (guard == nullptr || !guard->must_wait(user_of(*call)) || waiting_bytes_ + bytes.size() > kWaitingBytesMax)
+      return serve(call, bytes);
+    Request request;
+    if (!request.ParseFromString(bytes)) return serve(call, bytes);
+    waiting_bytes_ += bytes.size();
+    call->pause_reading();
+    guard->wait(user_of(*call), resources_of(request).topic(), [this, context = context_, call, bytes, serve] {
+      if (context->is_stopped) return;
+      waiting_bytes_ -= bytes.size();
+      if (!call->is_open()) return;
+      call->resume_reading();  // It takes effect in a later turn, unless the handler pauses again.
+      serve(call, bytes);
+    });
   }
 
   template <class Request>
   void add(std::string_view name, Handler<Request> handler, std::size_t bytes_max = kRequestBytesMax) {
-    server_.server_stream(method_path(name),
-                          [this, handler](const CallPtr& call, const std::string& bytes) {
-                            if (const auto taken = handle(handler, call, bytes); !taken) respond(*call, taken.error());
-                            call->drop_metadata();
-                          },
-                          {.message_bytes_max = bytes_max, .keep_metadata = true, .finishes_itself = true});
+    const auto serve = [this, handler](const CallPtr& call, const std::string& bytes) {
+      if (const auto taken = handle(handler, call, bytes); !taken) respond(*call, taken.error());
+      call->drop_metadata();
+    };
+    server_.server_stream(
+        method_path(name),
+        [this, serve](const CallPtr& call, const std::string& bytes) { when_decidable<Request>(call, bytes, serve); },
+        {.message_bytes_max = bytes_max, .keep_metadata = true, .finishes_itself = true});
   }
 
   void add_telemetry() {
-    const auto open = [this](const CallPtr& call) {
-      call->on_message = [this, call](const std::string& bytes) {
-        if (const auto taken = handle(on_telemetry, call, bytes); !taken) fail_telemetry(*call, taken.error());
+    const auto serve = [this](const CallPtr& call, const std::string& bytes) {
+      if (const auto taken = handle(on_telemetry, call, bytes); !taken) fail_telemetry(*call, taken.error());
+    };
+    const auto open = [this, serve](const CallPtr& call) {
+      call->on_message = [this, serve, call](const std::string& bytes) {
+        when_decidable<v2::TelemetryCommand>(call, bytes, serve);
       };
       call->on_ended = [call] { call->finish({}); };
     };
@@ -173,6 +213,8 @@ class FrontEnd::Impl {
 
   const std::shared_ptr<Context> context_;
   ClientTable clients_;
+  std::optional<GuardedCalls> guarded_;
+  std::size_t waiting_bytes_ = 0;
   std::shared_ptr<net::WatchedTls> watched_tls_;
   std::shared_ptr<net::TlsContext> generated_tls_;
   rpc::Server server_;
@@ -184,8 +226,6 @@ class FrontEnd::Impl {
 Result<std::unique_ptr<FrontEnd>> FrontEnd::start(boost::asio::io_context& io, Config config,
                                                   const remoting::ServerLimits& limits, Backend backend) {
   if (!config.listen) return nullptr;
-  if (!config.metadata_user.empty() && !config.users.contains(config.metadata_user))
-    return fail(Errc::invalid_argument, "--grpc-metadata-user: {} is not in --grpc-credentials", config.metadata_user);
   const bool is_default = config.is_default_listen;
   auto impl = std::make_unique<Impl>(io, std::move(config), limits, std::move(backend));
   if (auto loaded = impl->load_certificate(); !loaded) return std::unexpected(loaded.error());

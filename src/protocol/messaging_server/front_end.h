@@ -13,11 +13,14 @@
 
 namespace gantry::messaging_server {
 
+class Guard;
+
 // Neither function is called after FrontEnd::stop(), or from within a Reply or a call to the peer.
 struct Backend {
   // `request.from` is a GatewayPeer. One-way requests can still follow its close.
   std::function<void(remoting::Request&& request)> dispatch;
   std::function<void(std::uint64_t peer_id)> closed;
+  std::shared_ptr<Guard> guard{};  // Null: Config::users decides who may call.
 };
 
 class FrontEnd {

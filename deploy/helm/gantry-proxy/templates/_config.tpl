@@ -37,6 +37,13 @@ routes:
 {{- if (.Values.grpc).secretName }}
 - --grpc-credentials=/etc/gantry/grpc/credentials
 {{- end }}
+{{- if (.Values.acl).enabled }}
+- --acl
+{{- end }}
+{{- if (.Values.acl).secretName }}
+{{- if not (or .Values.acl.enabled (.Values.grpc).secretName) }}{{ fail "acl.secretName checks nobody without acl.enabled" }}{{ end }}
+- --acl-credentials=/etc/gantry/acl/credentials
+{{- end }}
 {{- range $broker, $port := .Values.brokerPorts }}
 - --broker-port={{ $broker }}={{ $port }}
 {{- end }}

@@ -115,6 +115,11 @@ spec:
             - name: config
               mountPath: /etc/gantry/proxy
               readOnly: true
+            {{- if (.Values.acl).secretName }}
+            - name: acl
+              mountPath: /etc/gantry/acl
+              readOnly: true
+            {{- end }}
             {{- if (.Values.grpc).secretName }}
             - name: grpc
               mountPath: /etc/gantry/grpc
@@ -162,6 +167,12 @@ spec:
         - name: config
           configMap:
             name: {{ include "gantry-proxy.name" . }}
+        {{- with (.Values.acl).secretName }}
+        - name: acl
+          secret:
+            secretName: {{ . }}
+            defaultMode: 0440
+        {{- end }}
         {{- with (.Values.grpc).secretName }}
         - name: grpc
           secret:

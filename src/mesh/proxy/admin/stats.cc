@@ -77,6 +77,18 @@ std::string code_name(std::int32_t request) {
   return name.empty() ? "other" : std::string(name);
 }
 
+void write_access_metrics(prometheus::TextWriter& out, const AccessView& access) {
+  out.family("gantry_proxy_acl_denied_total", SeriesType::counter, "Requests that access control has denied.");
+  out.sample(labels({{"reason", "unauthenticated"}}), access.denials.unauthenticated);
+  out.sample(labels({{"reason", "forbidden"}}), access.denials.forbidden);
+  out.sample(labels({{"reason", "unavailable"}}), access.denials.unavailable);
+  out.family("gantry_proxy_acl_users", SeriesType::gauge, "Users that the proxy knows.");
+  out.sample({}, access.users);
+  if (!access.age_s) return;
+  out.family("gantry_proxy_acl_age_seconds", SeriesType::gauge, "Time since users and policies were last read.");
+  out.sample({}, *access.age_s);
+}
+
 }  // namespace
 
 std::string stats_text(const ProxyView& view, std::string_view prefix) {
@@ -159,6 +171,10 @@ std::string prometheus_text(const ProxyView& view, std::string_view prefix) {
              "0: the file of clusters and routes has an error, and what it said before is in use.");
   out.sample({}, view.config_error.empty() ? 1 : 0);
   write_converted_group_metrics(out, view.converted_groups);
+  out.family("gantry_proxy_acl_unchecked", SeriesType::gauge,
+             "1: at start-up, brokers stored users that neither they nor this proxy check for every client.");
+  out.sample({}, view.has_unchecked_users ? 1 : 0);
+  if (view.access) write_access_metrics(out, *view.access);
   if (view.xds) write_xds_metrics(out, *view.xds);
   return out.take();
 }

@@ -87,6 +87,17 @@ Result<void> check_ports(const Config& config) {
   return {};
 }
 
+Result<void> check_acl(const Config& config) {
+  if (!config.grpc.metadata_user.empty() && !config.grpc.users.contains(config.grpc.metadata_user))
+    return fail(Errc::invalid_argument, "--grpc-metadata-user: {} is not in --grpc-credentials",
+                config.grpc.metadata_user);
+  if (config.acl.credentials && !config.checks_access())
+    return fail(Errc::invalid_argument, "--acl-credentials checks nobody without --acl or --grpc-credentials");
+  if (config.acl.max_age < 2 * config.acl.refresh)
+    return fail(Errc::invalid_argument, "--acl-max-age must be at least twice --acl-refresh");
+  return {};
+}
+
 }  // namespace
 
 Result<void> complete(Config& config) {
@@ -96,6 +107,7 @@ Result<void> complete(Config& config) {
     config.upstream_tls->advice =
         "--upstream-tls-ca FILE names the authority to trust; --upstream-tls-insecure accepts any certificate, for a "
         "test";
+  if (auto valid = check_acl(config); !valid) return valid;
   if (auto chosen = choose_discovery(config); !chosen) return chosen;
   return check_ports(config);
 }

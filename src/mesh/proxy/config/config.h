@@ -59,6 +59,7 @@ struct Config {
   std::optional<net::Endpoint> admin;         // where operators are answered; none: nowhere
   std::string stat_prefix = "gantry";         // as of Envoy's filter, in the names of its numbers
   AdminAccess admin_access;
+  AclConfig acl;
   EndpointLimits endpoint_limits;
   std::uint32_t client_rate_max = 0;  // requests a second of one connection, what ends something aside; 0: any
   std::optional<AccessLogConfig> access_log;
@@ -72,6 +73,14 @@ struct Config {
   std::chrono::milliseconds away_after{10'000};
   // On SIGTERM, where there are other proxies: see proxy/downstream/draining.h. Zero: there are none.
   std::chrono::milliseconds keep_places{0};
+
+  bool checks_access() const { return acl.is_required || (grpc.listen && !grpc.users.empty()); }
+  // The key with which the proxy asks brokers on its own behalf.
+  std::optional<wire::Credentials> own_user() const {
+    const auto named = grpc.users.find(grpc.metadata_user);
+    if (acl.credentials || named == grpc.users.end()) return acl.credentials;
+    return wire::Credentials{named->first, named->second, {}};
+  }
 };
 
 }  // namespace gantry::proxy

@@ -1,12 +1,15 @@
 // The parts of the proxy's configuration that one component each reads.
 #pragma once
 
+#include <chrono>
 #include <cstddef>
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <vector>
 
 #include "net/subnet.h"
+#include "wire/signature.h"
 
 namespace gantry::proxy {
 
@@ -21,6 +24,15 @@ struct AdminAccess {
   std::string token_file;  // read for each request, so that the token can be rotated
 
   bool is_open() const { return drain_from.empty() && token_file.empty(); }
+};
+
+// How the users and policies that the brokers store are applied.
+struct AclConfig {
+  bool is_required = false;  // To every client. Otherwise only to gRPC clients, and only with --grpc-credentials.
+  std::optional<wire::Credentials> credentials;
+  std::chrono::milliseconds refresh{10'000};
+  std::chrono::milliseconds max_age{300'000};  // Of the last reading. After that, requests are denied.
+  bool warns_if_unchecked = false;             // Asks the brokers at start-up whether anybody checks their users.
 };
 
 // Limits on the requests in flight to one broker.

@@ -146,6 +146,33 @@ settings::Table access_settings(Config& c) {
   };
 }
 
+settings::Table acl_settings(Config& config) {
+  auto& c = config.acl;
+  const auto read_own_key = [](const std::string& file) -> Result<wire::Credentials> {
+    const auto users = read_pop_users(file);
+    if (!users) return std::unexpected(users.error());
+    if (users->secrets().size() != 1)
+      return fail(Errc::invalid_argument, "{}: expected one ACCESS_KEY:SECRET_KEY line, got {}", file,
+                  users->secrets().size());
+    return wire::Credentials{users->secrets().begin()->first, users->secrets().begin()->second, {}};
+  };
+  const auto parse_interval = [](std::int64_t ms) -> Result<std::chrono::milliseconds> {
+    if (ms < 1'000 || ms > 86'400'000) return fail(Errc::invalid_argument, "expected 1s to 24h");
+    return std::chrono::milliseconds(ms);
+  };
+  return {
+      {"--acl", "check all clients against the ACL 2.0 users and policies that the brokers store",
+       Switch{turn_on(c.is_required)}},
+      {"--acl-credentials",
+       "file with the proxy's own ACCESS_KEY:SECRET_KEY, a super user, for brokers that authenticate",
+       File{store_parsed(c.credentials, read_own_key)}},
+      {"--acl-refresh", "interval at which users and policies are read",
+       Duration{store_parsed(c.refresh, parse_interval), "10s"}},
+      {"--acl-max-age", "deny requests if users and policies could not be read for this long",
+       Duration{store_parsed(c.max_age, parse_interval), "5m"}},
+  };
+}
+
 settings::Table pull_via_pop_settings(Config& config) {
   auto& c = config.pull_via_pop;
   return {
@@ -172,10 +199,10 @@ settings::Table grpc_settings(Config& config) {
   settings::Table table{
       {"--grpc-listen", "address for RocketMQ 5's gRPC clients, plaintext and TLS (default: off)",
        Text{unless_empty(store_parsed(c.listen, net::parse_listen_endpoint))}},
-      {"--grpc-credentials", "file of ACCESS_KEY:SECRET_KEY lines: the ACL users that may call over gRPC",
+      {"--grpc-credentials",
+       "file of ACCESS_KEY:SECRET_KEY lines; makes gRPC clients sign, and applies stored policies",
        File{store_parsed(c.users, read_secrets)}},
-      {"--grpc-metadata-user", "the one of them that reads topic and group settings (default: each caller)",
-       Text{store(c.metadata_user)}},
+      {"--grpc-metadata-user", "the one of them that reads settings, users and policies", Text{store(c.metadata_user)}},
       {"--grpc-invisible", "time until a push consumer's message is redelivered (default: its group's, 15m)",
        Duration{store_parsed(c.invisible_ms, parse_invisible_ms)}},
       {"--grpc-keep-messages", "do not release the messages of a push consumer that disconnects",
@@ -262,8 +289,8 @@ settings::Table xds_settings(Config& c) {
 
 settings::Table settings_of(Config& config) {
   settings::Table table;
-  for (const auto section :
-       {routing_settings, access_settings, pull_via_pop_settings, grpc_settings, tls_settings, xds_settings})
+  for (const auto section : {routing_settings, access_settings, acl_settings, pull_via_pop_settings, grpc_settings,
+                             tls_settings, xds_settings})
     std::ranges::move(section(config), std::back_inserter(table));
   table.push_back({"--stat-prefix", "prefix of the Envoy-compatible statistics",
                    Text{store(config.stat_prefix), config.stat_prefix}});

@@ -11,10 +11,13 @@
 
 namespace gantry::proxy {
 
+class AccessControl;
+
 class GrpcListener {
  public:
-  // Does nothing without --grpc-listen. An error names the setting.
-  Result<void> start(boost::asio::io_context& io, const Config& config, ConnectionManager& connections);
+  // Does nothing without --grpc-listen. An error names the setting. `access` is null if nobody is checked.
+  Result<void> start(boost::asio::io_context& io, const Config& config, ConnectionManager& connections,
+                     AccessControl* access);
   // Starts to drain the gRPC clients. Call the result when the others have drained: `done` runs after both. Null if
   // `done` is.
   std::function<void()> drain(std::function<void()> done);

@@ -31,6 +31,10 @@ class FilterContext {
 
   // The client's connection, for its address and for sending it requests.
   const std::shared_ptr<remoting::Peer>& client() const;
+  bool is_gateway() const;  // Whether it is a gRPC client.
+  bool is_open() const;     // False once the filters were released.
+  // Runs `step` on every request that leaves the chain, even after the client has disconnected.
+  void set_last_step(std::function<void(ActiveRequest&)> step) const;
   // Takes a request out of the pipeline and counts it in the metrics. Respond through its `reply`, or resume() it.
   ActiveRequest take(ActiveRequest& request) const;
   // Passes a taken request to the next filter.
@@ -61,7 +65,8 @@ class Filter {
   virtual void on_close() {}
 };
 
-// Creates a filter for a new connection. State shared between connections lives in the factory's captures.
+// Creates a filter for a new connection, or returns null if it needs none. State shared between connections lives in the
+// factory's captures.
 using FilterFactory = std::function<std::shared_ptr<Filter>(FilterContext context)>;
 
 // Calls `rewrite(wire::Command&)` on the response, whatever its code. This can happen after Filter::on_close().

@@ -9,8 +9,10 @@ namespace gantry::proxy {
 
 std::shared_ptr<FilterChain> FilterChain::create(const FilterStage& stage, std::shared_ptr<UpstreamSession> session) {
   std::shared_ptr<FilterChain> chain(new FilterChain(stage, std::move(session)));
-  for (const FilterFactory& factory : stage.factories)
-    chain->filters_.push_back(factory(FilterContext(chain, chain->filters_.size())));
+  for (const FilterFactory& factory : stage.factories) {
+    if (auto filter = factory(FilterContext(chain, chain->filters_.size())))
+      chain->filters_.push_back(std::move(filter));
+  }
   return chain;
 }
 
@@ -18,6 +20,7 @@ void FilterChain::run_from(std::size_t position, ActiveRequest&& request) {
   for (; position < filters_.size(); ++position) {
     if (filters_[position]->on_request(request) == FilterStatus::stop) return;
   }
+  if (last_step_) last_step_(request);
   stage_.route(std::move(request));
 }
 
@@ -34,6 +37,14 @@ void FilterChain::close() {
 }
 
 const std::shared_ptr<remoting::Peer>& FilterContext::client() const { return chain_->session_->client(); }
+
+bool FilterContext::is_gateway() const { return chain_->session_->is_gateway(); }
+
+bool FilterContext::is_open() const { return !chain_->filters_.empty(); }
+
+void FilterContext::set_last_step(std::function<void(ActiveRequest&)> step) const {
+  chain_->last_step_ = std::move(step);
+}
 
 ActiveRequest FilterContext::take(ActiveRequest& request) const {
   chain_->stage_.recorder.record(request, request.broker_name());

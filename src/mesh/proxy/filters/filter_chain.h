@@ -38,6 +38,7 @@ class FilterChain {
   const FilterStage& stage_;
   const std::shared_ptr<UpstreamSession> session_;
   std::vector<std::shared_ptr<Filter>> filters_;
+  std::function<void(ActiveRequest&)> last_step_;
 };
 
 }  // namespace gantry::proxy

@@ -10,9 +10,11 @@ Result<std::vector<FilterFactory>> make_filters(const FilterEnvironment& environ
   }
   std::vector<FilterFactory> filters;
   filters.push_back(offset_query_filter());
+  if (config.acl.is_required) filters.push_back(authentication_filter(environment));
   if (!config.keep_store_hosts) filters.push_back(send_back_filter(environment.clusters));
   // The filters below see the group names that the brokers use.
   if (!config.consumer_groups.empty()) filters.push_back(group_rename_filter(config));
+  if (config.checks_access()) filters.push_back(authorization_filter(environment));
   if (!config.pull_via_pop.groups.empty()) {
     filters.push_back(orderly_takeover_filter(config));
     filters.push_back(pull_via_pop_filter(environment));

@@ -13,6 +13,8 @@
 
 namespace gantry::proxy {
 
+class AccessControl;
+
 // What filters may use. The referenced objects outlive them.
 struct FilterEnvironment {
   boost::asio::io_context& io;
@@ -20,12 +22,15 @@ struct FilterEnvironment {
   Clusters& clusters;
   const AdvertisedAddresses& addresses;
   std::shared_ptr<pull_via_pop::Groups> converted_groups = std::make_shared<pull_via_pop::Groups>();
+  AccessControl* access = nullptr;  // Null unless Config::checks_access().
 };
 
 // The filters that the configuration enables, from the client's side to the brokers'. An error stops the start-up.
 Result<std::vector<FilterFactory>> make_filters(const FilterEnvironment& environment);
 
 // Each is defined in the file of its name.
+FilterFactory authentication_filter(const FilterEnvironment& environment);
+FilterFactory authorization_filter(const FilterEnvironment& environment);
 FilterFactory group_rename_filter(const Config& config);
 FilterFactory member_list_filter();
 FilterFactory offset_query_filter();

@@ -56,7 +56,7 @@ Result<std::unique_ptr<AccessLog>> AccessLog::open(const AccessLogConfig& config
   }
 }
 
-void AccessLog::begin(remoting::Request& request, const Whither& whither) {
+void AccessLog::begin(remoting::Request& request, const Whither& whither, std::string_view user) {
   if (++left_out_ < one_in_) return;
   left_out_ = 0;
   if (free_.empty()) {
@@ -73,6 +73,7 @@ void AccessLog::begin(remoting::Request& request, const Whither& whither) {
                      .topic = std::string(whither.topic.substr(0, kTopicBytesMax)),
                      .cluster = std::string(whither.cluster),
                      .broker = std::string(whither.broker.substr(0, kTopicBytesMax)),
+                     .user = std::string(user),
                      .body_bytes = request.command.body.size()};
   request.reply.observe(*this, place, observed.since_us);
 }
@@ -89,15 +90,31 @@ void AccessLog::answered(std::uint32_t place, std::int64_t since_us, std::int32_
   const Entry entry = std::exchange(entries_[place], {});
   free_.push_back(place);
   if (entry.next != nullptr) entry.next->answered(entry.next_kind, since_us, code);
-  const std::string line = json_text(json::object{{"client", entry.client},
-                                                  {"request", code_text(entry.code)},
-                                                  {"topic", text_or_null(entry.topic)},
-                                                  {"cluster", text_or_null(entry.cluster)},
-                                                  {"broker", text_or_null(entry.broker)},
-                                                  {"bodyBytes", entry.body_bytes},
-                                                  {"response", code},
-                                                  {"tookUs", Traffic::clock_us() - since_us}});
-  log_->info("{}", std::string_view(line).substr(1));
+  write(entry, code, Traffic::clock_us() - since_us, {});
+}
+
+void AccessLog::denied(const Denial& denial, const Error& error) {
+  write({.code = denial.code,
+         .client = std::string(denial.client),
+         .topic = std::string(denial.topic.substr(0, kTopicBytesMax)),
+         .user = std::string(denial.user.substr(0, kTopicBytesMax)),
+         .body_bytes = denial.body_bytes},
+        remoting::to_response_code(error.code), 0, error.message);
+}
+
+void AccessLog::write(const Entry& entry, std::int32_t response, std::int64_t took_us, std::string_view denial) {
+  json::object line{{"client", entry.client},
+                    {"request", code_text(entry.code)},
+                    {"topic", text_or_null(entry.topic)},
+                    {"cluster", text_or_null(entry.cluster)},
+                    {"broker", text_or_null(entry.broker)},
+                    {"bodyBytes", entry.body_bytes},
+                    {"response", response},
+                    {"tookUs", took_us}};
+  if (!entry.user.empty()) line["user"] = entry.user;
+  if (!denial.empty()) line["denied"] = denial;
+  const std::string text = json_text(std::move(line));
+  log_->info("{}", std::string_view(text).substr(1));
 }
 
 }  // namespace gantry::proxy

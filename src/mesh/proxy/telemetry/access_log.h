@@ -21,6 +21,14 @@ class thread_pool;
 
 namespace gantry::proxy {
 
+// A request that access control has rejected.
+struct Denial {
+  std::string_view client;
+  std::int32_t code = 0;
+  std::string_view topic, user;  // Empty if there is none. The user may be unverified.
+  std::size_t body_bytes = 0;
+};
+
 class AccessLog final : public remoting::ReplyObserver {
  public:
   // Errors: unavailable, naming the file.
@@ -31,7 +39,8 @@ class AccessLog final : public remoting::ReplyObserver {
     std::string_view topic, cluster, broker;  // empty: of none, or not known yet
   };
   // To be told of each request, when nobody else will observe its reply any more; who did is still told.
-  void begin(remoting::Request& request, const Whither& whither);
+  void begin(remoting::Request& request, const Whither& whither, std::string_view user = {});
+  void denied(const Denial& denial, const Error& error);  // Never left out by `one_in`.
   // Of a request that is under way: it goes there instead.
   void goes_to(const remoting::Reply& reply, std::string_view cluster, std::string_view broker);
   void answered(std::uint32_t entry, std::int64_t since_us, std::int32_t code) override;
@@ -41,11 +50,13 @@ class AccessLog final : public remoting::ReplyObserver {
     remoting::ReplyObserver* next = nullptr;
     std::uint32_t next_kind = 0;
     std::int32_t code = 0;
-    std::string client, topic, cluster, broker;
+    std::string client, topic, cluster, broker, user;
     std::size_t body_bytes = 0;
   };
   AccessLog(std::shared_ptr<spdlog::details::thread_pool> thread, std::shared_ptr<spdlog::logger> log,
             std::uint32_t one_in);
+
+  void write(const Entry& entry, std::int32_t response, std::int64_t took_us, std::string_view denial);
 
   std::shared_ptr<spdlog::details::thread_pool> thread_;  // outlives what is in its queue
   std::shared_ptr<spdlog::logger> log_;

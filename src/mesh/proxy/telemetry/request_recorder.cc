@@ -24,7 +24,18 @@ void RequestRecorder::record(ActiveRequest& request, std::string_view broker) {
   const bool is_lookup = request.kind().answered_by == AnsweredBy::name_server;
   request.reply.came_at(request.received_us);
   traffic_.begin(request, is_lookup ? std::string_view() : topic, cluster);
-  if (access_log_) access_log_->begin(request, {topic, cluster, broker});
+  if (access_log_) access_log_->begin(request, {topic, cluster, broker}, user_of_ ? user_of_(request.from->id()) : "");
+}
+
+// Not by topic, because anybody could use up the series.
+void RequestRecorder::count_denied(ActiveRequest& request) {
+  if (std::exchange(request.is_recorded, true)) return;
+  request.reply.came_at(request.received_us);
+  traffic_.begin(request, {}, {});
+}
+
+void RequestRecorder::log_denial(const Denial& denial, const Error& error) {
+  if (access_log_) access_log_->denied(denial, error);
 }
 
 }  // namespace gantry::proxy

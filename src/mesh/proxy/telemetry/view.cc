@@ -17,6 +17,10 @@ Readiness readiness_of(const ProxyView& view) {
   if (view.draining) return {false, "draining"};
   // what name servers have said once goes on to serve clients while they are silent, and those that come anew must reach it
   const auto is_known = [](const ClusterView& cluster) { return cluster.answered || !cluster.brokers.empty(); };
+  // A control plane may name no broker before the first request.
+  if (view.access && view.access->is_required && !view.access->problem.empty() &&
+      std::ranges::any_of(view.clusters, [](const ClusterView& cluster) { return !cluster.brokers.empty(); }))
+    return {false, view.access->problem};
   if (view.xds) {
     const std::string stale = xds_stale_reason(*view.xds);
     if (std::ranges::none_of(view.clusters, is_known)) return {false, stale.empty() ? "waiting for brokers" : stale};

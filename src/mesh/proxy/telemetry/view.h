@@ -44,6 +44,16 @@ struct ListenerView {
   std::uint64_t accepted = 0, refused = 0;
 };
 
+struct AccessView {
+  struct Denials {
+    std::uint64_t unauthenticated = 0, forbidden = 0, unavailable = 0;
+  } denials;
+  bool is_required = false;  // Of every client.
+  std::string problem;       // Why all checked requests are denied. Empty if they are not.
+  std::size_t users = 0;
+  std::optional<double> age_s;  // Of the users and policies. Empty if none were read.
+};
+
 struct XdsView;
 
 struct ProxyView {
@@ -59,6 +69,8 @@ struct ProxyView {
   bool draining = false;
   std::shared_ptr<const XdsView> xds{};  // null with name servers
   std::vector<pull_via_pop::GroupStats> converted_groups{};
+  std::optional<AccessView> access{};  // Empty if nobody is checked.
+  bool has_unchecked_users = false;    // Brokers store users, and neither they nor this proxy check every client.
 };
 
 // Null: nobody has had to do with it.

@@ -1,0 +1,106 @@
+#include "proxy/downstream/grpc_guard.h"
+
+#include <utility>
+
+#include "queueing/topic_names.h"
+#include "wire/codes.h"
+
+namespace gantry::proxy {
+namespace {
+
+using messaging_server::GuardedCall;
+using messaging_server::Use;
+
+class GrpcGuard final : public messaging_server::Guard {
+ public:
+  GrpcGuard(AccessControl& access, const Config& config) : access_(access), config_(config), own_(config.own_user()) {}
+
+  bool must_wait(std::string_view user) const override { return access_.refresher().must_wait(user); }
+
+  void wait(std::string_view user, std::string_view topic, std::move_only_function<void()> resume) override {
+    access_.refresher().wait(user, topic, std::move(resume));
+  }
+
+  Result<void> authenticate(const GuardedCall& call, const IsSignedWith& is_signed_with) override {
+    const auto account = access_.account_of(call.user);
+    if (!account) return deny(call, account.error());
+    if (!is_signed_with((*account)->credentials.secret_key)) return deny(call, AccessControl::wrong_key(call.user));
+    const auto usable = AccessControl::check_usable(**account);
+    return usable ? usable : deny(call, usable.error());
+  }
+
+  Result<void> authorize(const GuardedCall& call, std::span<const Use> uses, std::uint64_t peer_id,
+                         Signer& signer) override {
+    if (const auto* bound = signer.target<ClientSigner>(); bound == nullptr || bound->peer_id != peer_id) {
+      const auto account = access_.account_of(call.user);
+      if (!account) return deny(call, account.error());
+      ClientSigner created{this, peer_id, access_.caller(peer_id)};
+      created.caller->use(*account);
+      signer = std::move(created);
+    }
+    const CallerPtr& caller = signer.target<ClientSigner>()->caller;
+    caller->set_address(host_of(call.peer.remote.address()));
+    if (auto current = access_.renew(*caller); !current) return deny(call, current.error());
+    for (const Use& use : uses) {
+      const authorization::Need need = need_of(use);
+      if (use.kind == Use::Kind::publish && caller->is_known_to_publish(need.name)) continue;
+      if (auto allowed = caller->authorize({&need, 1}); !allowed) return deny(call, allowed.error());
+    }
+    return {};
+  }
+
+ private:
+  struct ClientSigner {
+    const GrpcGuard* guard;
+    std::uint64_t peer_id;
+    CallerPtr caller;
+
+    void operator()(wire::Command& request) const { wire::sign(request, guard->key_for(*caller->account(), request)); }
+  };
+
+  Result<void> deny(const GuardedCall& call, const Error& error) {
+    access_.record({call.peer.address, call.code, call.topic, call.user, call.bytes}, error);
+    return std::unexpected(error);
+  }
+
+  // Policies apply to the names that --consumer-group gives a group and its topics.
+  authorization::Need need_of(const Use& use) const {
+    using namespace authorization;
+    if (use.kind == Use::Kind::join) return {Resource::group, renamed(use.name), kSub};
+    Need need{Resource::topic, use.name, kPub | kSub};
+    if (use.kind != Use::Kind::route) need.actions = use.kind == Use::Kind::publish ? kPub : kSub;
+    for (const std::string_view prefix : {queueing::kRetryPrefix, queueing::kDeadLetterPrefix}) {
+      if (use.name.starts_with(prefix)) need.name = std::string(prefix) + renamed(use.name.substr(prefix.size()));
+    }
+    return need;
+  }
+
+  std::string renamed(const std::string& group) const {
+    const auto found = config_.consumer_groups.find(group);
+    return found == config_.consumer_groups.end() ? group : found->second;
+  }
+
+  // The proxy makes these queries for itself. Their responses do not reach the client.
+  const wire::Credentials& key_for(const authorization::Account& account, const wire::Command& request) const {
+    namespace code = wire::request_code;
+    const authorization::Directory& directory = *access_.refresher().last();
+    if (request.code == code::kGetTopicConfig || request.code == code::kGetSubscriptiongroupConfig ||
+        request.code == code::kViewMessageById || request.code == code::kGetConsumerRunningInfo) {
+      if (own_) return *own_;
+      if (directory.super_user() && account.is_known_everywhere) return *directory.super_user();
+    }
+    return directory.signer_of(account, request);
+  }
+
+  AccessControl& access_;
+  const Config& config_;
+  const std::optional<wire::Credentials> own_;
+};
+
+}  // namespace
+
+std::shared_ptr<messaging_server::Guard> make_grpc_guard(AccessControl& access, const Config& config) {
+  return std::make_shared<GrpcGuard>(access, config);
+}
+
+}  // namespace gantry::proxy

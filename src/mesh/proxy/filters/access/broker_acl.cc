@@ -1,0 +1,87 @@
+#include "proxy/filters/access/broker_acl.h"
+
+#include <utility>
+
+#include "wire/acl.h"
+#include "wire/codes.h"
+
+namespace gantry::proxy {
+namespace {
+
+class AclQuery {
+ public:
+  AclQuery(remoting::Client& client, const std::string& address, const AclReader& reader)
+      : client_(client), address_(address), reader_(reader) {}
+
+  struct Outcome {
+    std::optional<wire::Command> list;  // Empty if the broker has no such store.
+    std::string refusal;                // Why the broker rejected this reader. Empty if it did not.
+  };
+
+  // A broker reports a missing store like any other failure, so its configuration has to confirm that.
+  boost::asio::awaitable<Result<Outcome>> list(std::int32_t code, bool wire::AclSettings::* has_store) {
+    namespace rc = wire::response_code;
+    auto listed = co_await call(code);
+    if (!listed) co_return std::unexpected(listed.error());
+    Outcome outcome;
+    if (listed->code == rc::kSuccess) outcome.list = std::move(*listed);
+    if (outcome.list || listed->code == rc::kRequestCodeNotSupported) co_return outcome;
+    outcome.refusal = fmt::format("{:.200} (code {})", listed->remark, listed->code);
+    if (listed->code != rc::kSystemError) co_return outcome;
+    const auto config = co_await call(wire::request_code::kGetBrokerConfig);
+    if (!config) co_return std::unexpected(config.error());
+    if (config->code != rc::kSuccess) co_return outcome;  // ACL 1.0 rejects requests with SYSTEM_ERROR.
+    if (wire::acl_settings_of(config->body).*has_store) co_return fail(Errc::unavailable, "{}", outcome.refusal);
+    outcome.refusal.clear();
+    co_return outcome;
+  }
+
+ private:
+  boost::asio::awaitable<Result<wire::Command>> call(std::int32_t code) {
+    constexpr std::chrono::seconds kTimeout{5};
+    wire::Command request = wire::make_request(code);
+    if (reader_) wire::sign(request, *reader_);
+    return client_.call(address_, std::move(request), kTimeout);
+  }
+
+  remoting::Client& client_;
+  const std::string& address_;
+  const AclReader& reader_;
+};
+
+// The user has proven who it is, and the broker applies policies itself. These are Apache's words and Gantry's.
+bool lacks_permission(std::string_view refusal) {
+  return refusal.contains("has no permission") || refusal.contains("may not administer");
+}
+
+}  // namespace
+
+boost::asio::awaitable<Result<BrokerAcl>> read_broker_acl(remoting::Client& client, std::string address,
+                                                          std::vector<AclReader> readers) {
+  std::string refusal;
+  BrokerAcl acl;
+  for (const AclReader& reader : readers) {
+    AclQuery query(client, address, reader);
+    auto users = co_await query.list(wire::request_code::kAuthListUser, &wire::AclSettings::stores_users);
+    if (!users) co_return std::unexpected(users.error());
+    if (!users->refusal.empty()) {
+      if (!acl.hides_users && lacks_permission(users->refusal)) acl = BrokerAcl{reader, std::nullopt, true};
+      refusal = std::move(users->refusal);
+      continue;
+    }
+    acl = BrokerAcl{.reader = reader};
+    if (!users->list) co_return acl;
+    auto policies = co_await query.list(wire::request_code::kAuthListAcl, &wire::AclSettings::stores_policies);
+    if (!policies) co_return std::unexpected(policies.error());
+    if (!policies->refusal.empty()) co_return fail(Errc::permission_denied, "{}", policies->refusal);
+    acl.text.emplace();
+    acl.text->users = std::move(users->list->body);
+    acl.text->broker_version = users->list->version;
+    if (policies->list) acl.text->policies = std::move(policies->list->body);
+    co_return acl;
+  }
+  if (acl.hides_users) co_return acl;
+  co_return fail(Errc::permission_denied, "{}; give --acl-credentials the key of a super user", refusal);
+}
+
+}  // namespace gantry::proxy

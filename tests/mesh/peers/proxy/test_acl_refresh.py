@@ -1,0 +1,191 @@
+"""How the proxy follows the users and policies of brokers that change, disagree or stop responding."""
+
+import json
+import urllib.error
+
+import pytest
+from support import acl, gantry, grpc_calls, wire
+from support.acl import NO_PERMISSION, entry
+
+UNAVAILABLE = 14
+QUICK = "--acl-refresh", "1s"
+
+
+@pytest.fixture
+def broker():
+    with acl.FakeBroker() as fake:
+        yield fake
+
+
+@pytest.fixture
+def second(broker):
+    with acl.FakeBroker("broker-b") as fake:
+        broker.peers.append(fake)
+        yield fake
+
+
+def checking(broker, *options):
+    return acl.Proxy("--namesrv", broker.address, "--acl", *options)
+
+
+class Sender:
+    """Sends over both protocols, on connections that stay open."""
+
+    def __init__(self, proxy, user):
+        self.user, self.grpc = user, grpc_calls.Client(proxy.endpoint, user=user)
+        self.connection = wire.Connection(proxy.address, 30)
+
+    def codes(self, topic="orders"):
+        fields = wire.signed(acl.send_fields(topic), b"x", *self.user)
+        return self.connection.call(310, fields, b"x").code, self.grpc.try_send(topic, b"x").status.code
+
+    def wait_for(self, codes):
+        wire.wait_until(lambda: self.codes() == codes, 30, f"responses {codes}")
+
+
+SENT, FORBIDDEN, UNKNOWN = (0, 20000), (NO_PERMISSION, 40300), (NO_PERMISSION, 40100)
+
+
+@pytest.mark.parametrize(
+    ("change", "expected"),
+    [
+        (lambda broker: broker.add("alice", entry("Topic:orders", decision="Deny")), FORBIDDEN),
+        (lambda broker: broker.policies.clear(), FORBIDDEN),
+        (lambda broker: broker.add("alice", userStatus="disable"), UNKNOWN),
+        (lambda broker: broker.add("alice", password="another"), UNKNOWN),
+        (lambda broker: broker.users.pop("alice"), UNKNOWN),
+    ],
+    ids=["denied", "last policy deleted", "disabled", "new password", "deleted"],
+)
+def test_a_change_reaches_open_connections(broker, change, expected):
+    alice = broker.add("alice", entry("Topic:orders"))
+    with checking(broker, *QUICK) as proxy:
+        sender = Sender(proxy, alice)
+        assert sender.codes() == SENT
+        change(broker)
+        sender.wait_for(expected)
+        stored = broker.sends
+        assert (sender.codes(), broker.sends) == (expected, stored)
+
+
+def test_a_new_user_works_at_once_and_unknown_ones_cause_few_readings(broker):
+    with checking(broker, "--acl-refresh", "1h", "--acl-max-age", "2h") as proxy:
+        assert proxy.send(acl.ADMIN, "orders").code == 0
+        assert Sender(proxy, broker.add("alice", entry("Topic:orders"))).codes() == SENT
+        stranger = Sender(proxy, ("stranger", "guess"))
+        assert {stranger.codes() for _ in range(50)} == {UNKNOWN}
+        assert sum(request.code == acl.LIST_USER for request in broker.requests) == 3
+
+
+def test_every_request_needs_its_own_signature(broker):
+    alice = broker.add("alice", entry("Topic:orders"))
+    with checking(broker) as proxy, wire.Connection(proxy.address) as connection:
+        signed = wire.signed(acl.send_fields("orders"), b"x", *alice)
+        requests = (signed, b"x"), (signed, b"y"), (signed | {"e": "1"}, b"x"), (acl.send_fields("orders"), b"x")
+        assert [connection.call(310, *request).code for request in requests] == [0] + [NO_PERMISSION] * 3
+        assert broker.sends == 1
+
+
+def test_the_last_policies_apply_for_a_bounded_time(broker):
+    alice = broker.add("alice", entry("Topic:orders"))
+    with checking(broker, *QUICK, "--acl-max-age", "8s") as proxy:
+        sender = Sender(proxy, alice)
+        assert sender.codes() == SENT
+        broker.ignores_lists = True
+        assert (sender.codes(), sender.codes("payroll")) == (SENT, FORBIDDEN)
+        sender.wait_for((UNAVAILABLE, 50001))
+        assert "--acl-max-age" in proxy.send(acl.ADMIN, "orders").remark
+        with pytest.raises(urllib.error.HTTPError, match="503"):
+            proxy.get("/ready")
+        broker.ignores_lists = False
+        sender.wait_for(SENT)
+
+
+def test_nothing_passes_before_the_first_reading(broker, tmp_path):
+    broker.ignores_lists = True
+    keys = acl.key_file(tmp_path / "keys", acl.ADMIN)
+    with acl.Proxy("--namesrv", broker.address, "--grpc-credentials", keys) as proxy:
+        status = grpc_calls.Client(proxy.endpoint, user=acl.ADMIN).try_send("orders", b"x").status
+        assert (status.code, "has not yet read" in status.message, broker.sends) == (50001, True, 0)
+
+
+def test_brokers_that_disagree_must_all_allow(broker, second):
+    alice = broker.add("alice", entry("Topic:orders"), entry("Topic:payroll"))
+    second.add("alice", entry("Topic:orders"))
+    deleted = second.add("bob", entry("Topic:orders"))
+    with checking(broker, *QUICK) as proxy:
+        proxy.wait_for_log("have different users or policies")
+        assert [Sender(proxy, alice).codes(topic) for topic in ("orders", "payroll")] == [SENT, FORBIDDEN]
+        assert "does not exist on broker broker-a" in proxy.send(deleted, "orders").remark
+
+
+@pytest.mark.parametrize("is_silent", [False, True], ids=["new and empty", "silent"])
+def test_one_broker_locks_nobody_out(broker, second, is_silent):
+    second.ignores_lists = is_silent
+    alice = broker.add("alice", entry("Topic:orders"))
+    with checking(broker) as proxy:
+        sender = Sender(proxy, alice)
+        sender.wait_for(SENT)
+        assert sender.codes("payroll") == FORBIDDEN
+
+
+def test_an_empty_broker_does_not_keep_old_policies_alive(broker, second):
+    alice = broker.add("alice", entry("Topic:orders"))
+    with checking(broker, *QUICK, "--acl-max-age", "4s") as proxy:
+        sender = Sender(proxy, alice)
+        sender.wait_for(SENT)
+        broker.ignores_lists = True
+        sender.wait_for((UNAVAILABLE, 50001))
+
+
+def test_a_policy_applies_to_the_renamed_group(broker):
+    def allow(name, group):
+        return broker.add(name, entry("Topic:orders"), entry(f"Group:{group}"))
+
+    old, canary = allow("old", "billing"), allow("canary", "billing-canary")
+    with checking(broker, "--consumer-group", "billing=billing-canary") as proxy:
+        fields = {"topic": "orders", "consumerGroup": "billing", "queueId": "0", "bname": "broker-a"}
+        assert [proxy.call(user, 14, fields).code for user in (old, canary)] == [NO_PERMISSION, 0]
+        assert [it.fields["consumerGroup"] for it in broker.requests if it.code == 14] == ["billing-canary"]
+        heartbeat = {"group": {"name": "billing"}, "client_type": "SIMPLE_CONSUMER"}
+        clients = [grpc_calls.Client(proxy.endpoint, user=user) for user in (old, canary)]
+        assert [client.call("Heartbeat", **heartbeat).status.code for client in clients] == [40300, 20000]
+
+
+def test_brokers_get_only_the_names_that_were_checked(broker):
+    alice = broker.add("alice", entry("Topic:orders"), entry("Group:billing"))
+    body = {"clientId": "c", "consumerGroup": "billing", "consumer_group": "payroll", "mqSet": []}
+    with checking(broker) as proxy:
+        assert proxy.call(alice, 41, {"bname": "broker-a"}, json.dumps(body).encode()).code == 0
+    (lock,) = (request for request in broker.requests if request.code == 41)
+    assert (b"billing" in lock.body, b"payroll" in lock.body) == (True, False)
+
+
+def test_denials_are_logged_and_counted(broker, tmp_path):
+    alice, log = broker.add("alice", entry("Topic:orders")), tmp_path / "log"
+    with checking(broker, "--access-log", log) as proxy:
+        assert Sender(proxy, alice).codes("payroll") == FORBIDDEN
+        assert Sender(proxy, (alice[0], "mistyped")).codes() == UNKNOWN
+        assert proxy.send(alice, "orders").code == 0
+        assert "no access rule for request code 1008" in proxy.call(acl.ADMIN, 1008, {"bname": "broker-a"}).remark
+        metrics = proxy.get("/metrics")
+    assert 'gantry_proxy_acl_denied_total{reason="forbidden"} 3\n' in metrics
+    assert 'gantry_proxy_acl_denied_total{reason="unauthenticated"} 2\n' in metrics
+    lines = [json.loads(line) for line in log.read_text().splitlines()]
+    seen = [(line["user"], line["topic"], line["response"], "denied" in line) for line in lines[:5]]
+    denied = [("alice", topic, NO_PERMISSION, True) for topic in ("payroll", "payroll", "orders", "orders")]
+    assert seen == [*denied, ("alice", "orders", 0, False)]
+    assert alice[1] not in log.read_text() + proxy.log()
+
+
+def test_the_log_and_doctor_say_when_nobody_checks(broker):
+    def findings(*options):
+        listed = json.loads(gantry.command("doctor", *options, "-o", "json", check=False).stdout)
+        return [finding["state"] for finding in listed if finding["check"].endswith("access control")]
+
+    with acl.Proxy("--namesrv", broker.address) as proxy:
+        proxy.wait_for_log("neither it nor this proxy checks clients")
+        assert findings("--metrics", proxy.admin) == findings("--namesrv", broker.address) == ["warning"]
+    with checking(broker) as proxy:
+        proxy.wait_for_log("applies the brokers' access control")
+        assert (findings("--metrics", proxy.admin), "neither" in proxy.log()) == ([], False)

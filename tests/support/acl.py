@@ -1,0 +1,190 @@
+"""ACL 2.0 in tests: users and policies, a proxy that checks them, and a fake broker that stores them."""
+
+import contextlib
+import json
+import socket
+import socketserver
+import struct
+import threading
+import urllib.request
+
+from . import gantry, grpc_servers, wire
+from .process import Process
+
+ADMIN = ("rocketmq", "12345678")
+CREATE_USER, UPDATE_USER, DELETE_USER, LIST_USER, CREATE_ACL, DELETE_ACL, LIST_ACL = (
+    3001, 3002, 3003, 3005, 3006, 3008, 3010,
+)  # fmt: skip
+NO_PERMISSION = 16
+_PACKAGE = "org.apache.rocketmq.auth"
+# Settings of an Apache broker that stores users and policies.
+STORE = (
+    f"authenticationMetadataProvider={_PACKAGE}.authentication.provider.LocalAuthenticationMetadataProvider",
+    f"authorizationMetadataProvider={_PACKAGE}.authorization.provider.LocalAuthorizationMetadataProvider",
+    'initAuthenticationUser={"username":"rocketmq","password":"12345678"}',
+    'innerClientAuthenticationCredentials={"accessKey":"rocketmq","secretKey":"12345678"}',
+)
+
+
+def key(name):
+    return ADMIN if name == ADMIN[0] else (name, f"secret-of-{name}")
+
+
+def entry(resource, actions="Pub,Sub", decision="Allow", sources=None):
+    return {"resource": resource, "actions": actions.split(","), "decision": decision, "sourceIps": sources}
+
+
+def user_info(name, **changes):
+    return {"username": name, "password": key(name)[1], "userType": "Normal", "userStatus": "enable", **changes}
+
+
+def acl_info(name, entries, defaults=()):
+    policies = [{"policyType": kind, "entries": list(it)} for kind, it in (("Custom", entries), ("Default", defaults))]
+    return {"subject": f"User:{name}", "policies": [policy for policy in policies if policy["entries"]]}
+
+
+def create_user(server, name, *entries, defaults=(), **changes):
+    """On the brokers of a grpc_servers.Server. Returns the user's key."""
+    server.admin(CREATE_USER, {"username": name}, json.dumps(user_info(name, **changes)).encode())
+    if entries or defaults:
+        server.admin(CREATE_ACL, {"subject": f"User:{name}"}, json.dumps(acl_info(name, entries, defaults)).encode())
+    return key(name)
+
+
+def key_file(path, *keys):
+    path.write_text("".join(f"{name}:{secret}\n" for name, secret in keys))
+    return path
+
+
+def send_fields(topic, group="producers", properties=""):
+    fields = {"a": group, "b": topic, "c": "TBW102", "d": "4", "e": "0", "f": "0", "g": "0", "h": "0"}
+    return fields | {"i": properties, "j": "0", "k": "false", "m": "false", "n": "broker-a"}
+
+
+class Proxy:
+    """`gantry proxy` with a remoting port, a gRPC port and an admin port. It accepts connections on return."""
+
+    def __init__(self, *options, prefix=(), binary=None):
+        self.address, self.endpoint, self.admin = (grpc_servers.free_address() for _ in range(3))
+        ports = "--listen", self.address, "--grpc-listen", self.endpoint, "--admin-listen", self.admin
+        self.process = Process([*prefix, binary or gantry.path(), "proxy", *ports, *options])
+        try:
+            self.wait_for_log("proxy: listens on")
+        except AssertionError:
+            self.process.kill()
+            raise
+
+    def __enter__(self):
+        return self
+
+    def __exit__(self, *_):
+        self.process.stop(60)
+
+    def log(self):
+        return "\n".join(self.process.err + self.process.out)
+
+    def wait_for_log(self, text):
+        self.process.wait_for(lambda _: text in self.log(), 120, f"{text!r} in the log")
+
+    def get(self, path):
+        with urllib.request.build_opener(urllib.request.ProxyHandler({})).open(f"http://{self.admin}{path}") as page:
+            return page.read().decode()
+
+    def call(self, user, code, fields=None, body=b""):
+        return wire.call(self.address, code, fields, body, 30, user)
+
+    def send(self, user, topic):
+        return self.call(user, 310, send_fields(topic), b"x")
+
+
+@contextlib.contextmanager
+def relay(target, source="127.0.0.1", header=b""):
+    """Yields an address whose connections reach `target` from the loopback address `source`, after `header`."""
+
+    def copy(reader, writer):
+        with contextlib.suppress(OSError):
+            while data := reader.recv(65536):
+                writer.sendall(data)
+            writer.shutdown(socket.SHUT_WR)
+
+    class Handler(socketserver.BaseRequestHandler):
+        def handle(self):
+            host, port = target.split(":")
+            with socket.create_connection((host, int(port)), source_address=(source, 0)) as upstream:
+                upstream.sendall(header)
+                threading.Thread(target=copy, args=(self.request, upstream), daemon=True).start()
+                copy(upstream, self.request)
+
+    with _serving(Handler) as address:
+        yield address
+
+
+@contextlib.contextmanager
+def _serving(handler):
+    with socketserver.ThreadingTCPServer(("127.0.0.1", 0), handler) as server:
+        server.daemon_threads, server.block_on_close = True, False
+        threading.Thread(target=server.serve_forever, args=(0.05,), daemon=True).start()
+        try:
+            yield f"127.0.0.1:{server.server_address[1]}"
+        finally:
+            server.shutdown()
+
+
+class FakeBroker(contextlib.ExitStack):
+    """Lists its users and policies, and reports success for everything else. It is also the name server of `peers`."""
+
+    def __init__(self, name="broker-a"):
+        super().__init__()
+        self.name, self.peers = name, [self]
+        self.users, self.policies = {ADMIN[0]: user_info(ADMIN[0], userType="Super")}, {}
+        self.ignores_lists = False
+        self.requests = []  # All but the sends, which are only counted.
+        self.sends = 0
+        broker = self
+
+        class Handler(socketserver.BaseRequestHandler):
+            def handle(self):
+                self.request.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
+                data = b""
+                with contextlib.suppress(OSError):
+                    while received := self.request.recv(1 << 20):
+                        data, responses = data + received, []
+                        while len(data) >= 4 and len(data) >= (end := 4 + struct.unpack_from(">i", data)[0]):
+                            responses.append(broker._respond(wire.parse(data[:end])))
+                            data = data[end:]
+                        self.request.sendall(b"".join(responses))
+
+        self.address = self.enter_context(_serving(Handler))
+
+    def add(self, name, *entries, **changes):
+        self.users[name] = user_info(name, **changes)
+        if entries:
+            self.policies[name] = acl_info(name, entries)
+        return key(name)
+
+    def _respond(self, request):
+        fields, body = {}, None
+        if request.code == 310:
+            self.sends += 1
+            fields = {"msgId": "7F00000100002A9F0000000000000000", "queueId": "0", "queueOffset": "0"}
+        else:
+            self.requests.append(request)
+            body = self._body(request.code)
+        if request.is_oneway or (self.ignores_lists and request.code in (LIST_USER, LIST_ACL)):
+            return b""
+        header = {"code": 0, "flag": 1, "language": "JAVA", "opaque": request.opaque, "version": 513}
+        header = json.dumps(header | {"extFields": fields}, separators=(",", ":")).encode()
+        body = b"" if body is None else body if isinstance(body, bytes) else json.dumps(body).encode()
+        return struct.pack(">ii", 4 + len(header) + len(body), len(header)) + header + body
+
+    def _body(self, code):
+        brokers = [{"cluster": "Main", "brokerName": it.name, "brokerAddrs": {"0": it.address}} for it in self.peers]
+        queues = {"readQueueNums": 1, "writeQueueNums": 1, "perm": 6, "topicSysFlag": 0}
+        if code == 106:
+            table = {broker["brokerName"]: broker for broker in brokers}
+            return {"brokerAddrTable": table, "clusterAddrTable": {"Main": list(table)}}
+        if code == 105:
+            return {"brokerDatas": brokers, "queueDatas": [{"brokerName": it.name, **queues} for it in self.peers]}
+        if code == 26:
+            return "\n".join(STORE).encode()
+        return {LIST_USER: list(self.users.values()), LIST_ACL: list(self.policies.values())}.get(code) or None
