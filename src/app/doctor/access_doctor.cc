@@ -29,6 +29,10 @@ constexpr std::array kOpenGauges = {
 }  // namespace
 
 void advise_on_open_gauges(const std::string& address, std::string_view metrics, Findings& findings) {
+  if (metrics.contains("\ngantry_proxy_acl_unchecked 1\n"))
+    findings.add(Findings::State::warning, fmt::format("proxy {} access control", address),
+                 "the brokers store users, but neither they nor this proxy check all clients",
+                 "start the proxy with --acl (chart: acl.enabled)");
   for (const OpenGauge& gauge : kOpenGauges) {
     std::string check = fmt::format("{} {} access", gauge.role, address);
     if (metrics.contains(fmt::format("\n{} 1\n", gauge.name))) {
