@@ -64,8 +64,9 @@ def send_fields(topic, group="producers", properties=""):
 class Proxy:
     """`gantry proxy` with a remoting port, a gRPC port and an admin port. It accepts connections on return."""
 
-    def __init__(self, *options, prefix=(), binary=None):
-        self.address, self.endpoint, self.admin = (grpc_servers.free_address() for _ in range(3))
+    def __init__(self, *options, prefix=(), binary=None, address=None):
+        self.address = address or grpc_servers.free_address()
+        self.endpoint, self.admin = grpc_servers.free_address(), grpc_servers.free_address()
         ports = "--listen", self.address, "--grpc-listen", self.endpoint, "--admin-listen", self.admin
         self.process = Process([*prefix, binary or gantry.path(), "proxy", *ports, *options])
         try:
@@ -95,6 +96,13 @@ class Proxy:
 
     def send(self, user, topic):
         return self.call(user, 310, send_fields(topic), b"x")
+
+
+def proxy_header(*identities, source="192.0.2.7"):
+    """A PROXY protocol header of version 2, with SPIFFE IDs in Istio's extension."""
+    payload = socket.inet_aton(source) + socket.inet_aton("127.0.0.1") + struct.pack(">HH", 5000, 8080)
+    payload += b"".join(struct.pack(">BH", 0xD0, len(it)) + it.encode() for it in identities)
+    return b"\r\n\r\n\0\r\nQUIT\n\x21\x11" + struct.pack(">H", len(payload)) + payload
 
 
 @contextlib.contextmanager

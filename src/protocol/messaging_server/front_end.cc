@@ -142,7 +142,7 @@ class FrontEnd::Impl {
   }
 
   Outcome<ClientPtr> admit(const rpc::Call& call, const CallResources& named, std::size_t bytes) {
-    const GuardedCall facts{call.peer(), user_of(call), named.code, named.topic(), bytes};
+    const GuardedCall facts{call.peer(), guarded_->user_of(call), named.code, named.topic(), bytes};
     if (auto known = guarded_->authenticate(call, facts); !known) return std::unexpected(known.error());
     auto client = clients_.client_of(call);
     if (!client) return client;
@@ -155,19 +155,21 @@ class FrontEnd::Impl {
   void when_decidable(const CallPtr& call, const std::string& bytes, const Serve& serve) {
     constexpr std::size_t kWaitingBytesMax = 64 * kMiB;
     Guard* guard = context_->backend.guard.get();
-    if (guard == nullptr || !guard->must_wait(user_of(*call)) || waiting_bytes_ + bytes.size() > kWaitingBytesMax)
+    if (guard == nullptr || !guard->must_wait(guarded_->user_of(*call)) ||
+        waiting_bytes_ + bytes.size() > kWaitingBytesMax)
       return serve(call, bytes);
     Request request;
     if (!request.ParseFromString(bytes)) return serve(call, bytes);
     waiting_bytes_ += bytes.size();
     call->pause_reading();
-    guard->wait(user_of(*call), resources_of(request).topic(), [this, context = context_, call, bytes, serve] {
-      if (context->is_stopped) return;
-      waiting_bytes_ -= bytes.size();
-      if (!call->is_open()) return;
-      call->resume_reading();  // It takes effect in a later turn, unless the handler pauses again.
-      serve(call, bytes);
-    });
+    guard->wait(guarded_->user_of(*call), resources_of(request).topic(),
+                [this, context = context_, call, bytes, serve] {
+                  if (context->is_stopped) return;
+                  waiting_bytes_ -= bytes.size();
+                  if (!call->is_open()) return;
+                  call->resume_reading();  // It takes effect in a later turn, unless the handler pauses again.
+                  serve(call, bytes);
+                });
   }
 
   template <class Request>

@@ -22,7 +22,7 @@ struct Use {
 
 struct GuardedCall {
   const rpc::Peer& peer;
-  std::string_view user;   // Its access key, unverified.
+  std::string_view user;   // From user_of().
   std::int32_t code = 0;   // Of the remoting request that corresponds to it.
   std::string_view topic;  // Empty if it names none.
   std::size_t bytes = 0;
@@ -34,6 +34,8 @@ class Guard {
   using Signer = std::function<void(wire::Command&)>;
   virtual ~Guard() = default;
 
+  // Who the caller claims to be. Empty if it does not say.
+  virtual std::string_view user_of(const rpc::Peer& peer, std::string_view access_key) const = 0;
   // If the guard cannot decide yet, wait() calls `resume` when it can. That never happens from within wait().
   virtual bool must_wait(std::string_view user) const = 0;
   virtual void wait(std::string_view user, std::string_view topic, std::move_only_function<void()> resume) = 0;

@@ -95,8 +95,9 @@ CallResources resources_of(const v2::ForwardMessageToDeadLetterQueueRequest& req
   return of_consumer(wire::request_code::kConsumerSendMsgBack, request.group(), request.topic());
 }
 
-std::string_view user_of(const rpc::Call& call) {
-  return messaging::access_key_of(rpc::find_metadata(call.metadata(), "authorization").value_or(""));
+std::string_view GuardedCalls::user_of(const rpc::Call& call) const {
+  const std::string_view authorization = rpc::find_metadata(call.metadata(), "authorization").value_or("");
+  return guard_.user_of(call.peer(), messaging::access_key_of(authorization));
 }
 
 bool GuardedCalls::is_signed_with(const rpc::Call& call, const std::string& secret) {

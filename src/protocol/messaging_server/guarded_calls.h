@@ -33,12 +33,11 @@ CallResources resources_of(const v2::AckMessageRequest& request);
 CallResources resources_of(const v2::ChangeInvisibleDurationRequest& request);
 CallResources resources_of(const v2::ForwardMessageToDeadLetterQueueRequest& request);
 
-std::string_view user_of(const rpc::Call& call);  // Unverified.
-
 class GuardedCalls {
  public:
   explicit GuardedCalls(Guard& guard) : guard_(guard) {}
 
+  std::string_view user_of(const rpc::Call& call) const;  // Unverified.
   Outcome<void> authenticate(const rpc::Call& call, const GuardedCall& facts);
   Outcome<void> authorize(Client& client, const GuardedCall& facts, const CallResources& named);
   void on_connection_closed(std::uint64_t connection) { verified_.erase(connection); }

@@ -64,8 +64,9 @@ Result<AdminListener::Question> read_question(const http::Request& request) {
   for (const auto& [name, value] : request.query) {
     if (name.starts_with(kHeader)) question.headers.add(std::string_view(name).substr(kHeader.size()), value);
     if (!name.starts_with(kSource)) continue;
-    if (name.substr(kSource.size()) != "address")
-      return fail(Errc::invalid_argument, "source: expected address, got \"{}\"", name.substr(kSource.size()));
+    if (name.substr(kSource.size()) != "address" && name.substr(kSource.size()) != "identity")
+      return fail(Errc::invalid_argument, "source: expected address or identity, got \"{}\"",
+                  name.substr(kSource.size()));
     question.source.emplace(name.substr(kSource.size()), value);
   }
   return question;

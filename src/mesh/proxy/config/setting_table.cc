@@ -156,6 +156,13 @@ settings::Table acl_settings(Config& config) {
                   users->secrets().size());
     return wire::Credentials{users->secrets().begin()->first, users->secrets().begin()->second, {}};
   };
+  const auto read_identities = [](const std::string& file) -> Result<authorization::Identities> {
+    const auto text = net::read_text_file(file);
+    if (!text) return std::unexpected(text.error());
+    auto identities = authorization::Identities::parse(*text);
+    if (!identities) return std::unexpected(in_context(file, identities.error()));
+    return identities;
+  };
   const auto parse_interval = [](std::int64_t ms) -> Result<std::chrono::milliseconds> {
     if (ms < 1'000 || ms > 86'400'000) return fail(Errc::invalid_argument, "expected 1s to 24h");
     return std::chrono::milliseconds(ms);
@@ -166,6 +173,10 @@ settings::Table acl_settings(Config& config) {
       {"--acl-credentials",
        "file with the proxy's own ACCESS_KEY:SECRET_KEY, a super user, for brokers that authenticate",
        File{store_parsed(c.credentials, read_own_key)}},
+      {.flag = "--acl-identities",
+       .help = "file of SPIFFE_ID USER lines; the identity in the PROXY header replaces a client's key",
+       .value = File{store_parsed(c.identities, read_identities)},
+       .needs = "--acl"},
       {"--acl-refresh", "interval at which users and policies are read",
        Duration{store_parsed(c.refresh, parse_interval), "10s"}},
       {"--acl-max-age", "deny requests if users and policies could not be read for this long",

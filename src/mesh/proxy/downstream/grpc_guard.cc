@@ -15,6 +15,10 @@ class GrpcGuard final : public messaging_server::Guard {
  public:
   GrpcGuard(AccessControl& access, const Config& config) : access_(access), config_(config), own_(config.own_user()) {}
 
+  std::string_view user_of(const rpc::Peer& peer, std::string_view access_key) const override {
+    return config_.acl.identities ? config_.acl.identities->user_of(peer.workload) : access_key;
+  }
+
   bool must_wait(std::string_view user) const override { return access_.refresher().must_wait(user); }
 
   void wait(std::string_view user, std::string_view topic, std::move_only_function<void()> resume) override {
@@ -22,9 +26,12 @@ class GrpcGuard final : public messaging_server::Guard {
   }
 
   Result<void> authenticate(const GuardedCall& call, const IsSignedWith& is_signed_with) override {
+    const bool has_key = !config_.acl.identities;
+    if (!has_key && call.user.empty()) return deny(call, authorization::Identities::without_user(call.peer.workload));
     const auto account = access_.account_of(call.user);
     if (!account) return deny(call, account.error());
-    if (!is_signed_with((*account)->credentials.secret_key)) return deny(call, AccessControl::wrong_key(call.user));
+    if (has_key && !is_signed_with((*account)->credentials.secret_key))
+      return deny(call, AccessControl::wrong_key(call.user));
     const auto usable = AccessControl::check_usable(**account);
     return usable ? usable : deny(call, usable.error());
   }
@@ -59,7 +66,7 @@ class GrpcGuard final : public messaging_server::Guard {
   };
 
   Result<void> deny(const GuardedCall& call, const Error& error) {
-    access_.record({call.peer.address, call.code, call.topic, call.user, call.bytes}, error);
+    access_.record({call.peer.address, call.peer.workload, call.code, call.topic, call.user, call.bytes}, error);
     return std::unexpected(error);
   }
 

@@ -11,6 +11,7 @@
 #include "proxy/telemetry/text_or_null.h"
 #include "proxy/telemetry/traffic.h"
 #include "proxy/protocol/request_table.h"
+#include "remoting/workload.h"
 #include "wire/code_names.h"
 
 namespace gantry::proxy {
@@ -74,6 +75,7 @@ void AccessLog::begin(remoting::Request& request, const Whither& whither, std::s
                      .cluster = std::string(whither.cluster),
                      .broker = std::string(whither.broker.substr(0, kTopicBytesMax)),
                      .user = std::string(user),
+                     .identity = std::string(remoting::workload_of(*request.from)),
                      .body_bytes = request.command.body.size()};
   request.reply.observe(*this, place, observed.since_us);
 }
@@ -98,6 +100,7 @@ void AccessLog::denied(const Denial& denial, const Error& error) {
          .client = std::string(denial.client),
          .topic = std::string(denial.topic.substr(0, kTopicBytesMax)),
          .user = std::string(denial.user.substr(0, kTopicBytesMax)),
+         .identity = std::string(denial.identity),
          .body_bytes = denial.body_bytes},
         remoting::to_response_code(error.code), 0, error.message);
 }
@@ -112,6 +115,7 @@ void AccessLog::write(const Entry& entry, std::int32_t response, std::int64_t to
                     {"response", response},
                     {"tookUs", took_us}};
   if (!entry.user.empty()) line["user"] = entry.user;
+  if (!entry.identity.empty()) line["identity"] = entry.identity;
   if (!denial.empty()) line["denied"] = denial;
   const std::string text = json_text(std::move(line));
   log_->info("{}", std::string_view(text).substr(1));

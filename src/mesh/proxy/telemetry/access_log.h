@@ -23,7 +23,7 @@ namespace gantry::proxy {
 
 // A request that access control has rejected.
 struct Denial {
-  std::string_view client;
+  std::string_view client, identity;  // Its address, and its SPIFFE ID if it has one.
   std::int32_t code = 0;
   std::string_view topic, user;  // Empty if there is none. The user may be unverified.
   std::size_t body_bytes = 0;
@@ -50,7 +50,7 @@ class AccessLog final : public remoting::ReplyObserver {
     remoting::ReplyObserver* next = nullptr;
     std::uint32_t next_kind = 0;
     std::int32_t code = 0;
-    std::string client, topic, cluster, broker, user;
+    std::string client, topic, cluster, broker, user, identity;
     std::size_t body_bytes = 0;
   };
   AccessLog(std::shared_ptr<spdlog::details::thread_pool> thread, std::shared_ptr<spdlog::logger> log,

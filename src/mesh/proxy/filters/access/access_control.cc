@@ -89,7 +89,9 @@ void AccessControl::record(const Denial& denial, const Error& error) {
 }
 
 void AccessControl::deny(ActiveRequest& request, std::string_view user, const Error& error) {
-  record({request.from->address(), request.command.code, request.topic(), user, request.command.body.size()}, error);
+  record({request.from->address(), remoting::workload_of(*request.from), request.command.code, request.topic(), user,
+          request.command.body.size()},
+         error);
   recorder_.count_denied(request);
   request.reply.fail(error);
 }

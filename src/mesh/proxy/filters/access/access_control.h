@@ -10,6 +10,7 @@
 #include "proxy/filters/access/directory_refresher.h"
 #include "proxy/telemetry/request_recorder.h"
 #include "proxy/telemetry/view.h"
+#include "remoting/workload.h"
 
 namespace gantry::proxy {
 

@@ -38,7 +38,7 @@ class AuthorizationFilter final : public Filter, public std::enable_shared_from_
     if (check.code != code::kCheckTransactionState) return FilterStatus::next;
     const auto allowed = authorize_record(check.body, wire::CheckCrc::no, authorization::kPub);
     if (allowed) return FilterStatus::next;
-    access_.record({context_.client()->address(), check.code, {}, caller_->user(), check.body.size()}, allowed.error());
+    record_denial(check.code, {}, allowed.error());
     request.reply.fail(allowed.error());
     return FilterStatus::stop;
   }
@@ -65,6 +65,11 @@ class AuthorizationFilter final : public Filter, public std::enable_shared_from_
   FilterStatus deny(ActiveRequest& request, const Error& error) {
     access_.deny(request, caller_->user(), error);
     return FilterStatus::stop;
+  }
+
+  void record_denial(std::int32_t request_code, std::string_view topic, const Error& error) {
+    const remoting::Peer& client = *context_.client();
+    access_.record({client.address(), remoting::workload_of(client), request_code, topic, caller_->user()}, error);
   }
 
   bool is_unrestricted() const { return caller_->account() != nullptr && caller_->account()->policies.empty(); }
@@ -127,7 +132,7 @@ class AuthorizationFilter final : public Filter, public std::enable_shared_from_
       });
       response.body = std::move(visible);
       if (!response.body.empty()) return;
-      self->access_.record({self->context_.client()->address(), request_code, topic, self->caller_->user()}, error);
+      self->record_denial(request_code, topic, error);
       response.code = request_code == code::kQueryMessage ? rc::kQueryNotFound : rc::kNoPermission;
       response.remark = request_code == code::kQueryMessage ? "no message has this key" : error.message;
     });
