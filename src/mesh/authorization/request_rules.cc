@@ -32,6 +32,7 @@ struct HeaderRule {
   std::int32_t code;
   Actions actions;
   std::array<NameField, 3> fields;
+  bool maps_retry_topics = true;  // To their groups.
 };
 
 constexpr HeaderRule kHeaderRules[] = {
@@ -47,12 +48,12 @@ constexpr HeaderRule kHeaderRules[] = {
     {kGetConsumerListByGroup, kSub | kGet, {kConsumerGroup}},
     {kConsumerSendMsgBack, kSub, {kGroup}},
     {kUnregisterClient, kSub, {NameField{"consumerGroup", Resource::group, true}}},
-    {kEndTransaction, kPub, {kTopicIfAny}},
-    {kRecallMessage, kPub, {kTopic}},
+    {kEndTransaction, kPub, {kTopicIfAny}, false},
+    {kRecallMessage, kPub, {kTopic}, false},
     {kSendReplyMessage, kPub, {kTopic}},
     {kSendReplyMessageV2, kPub, {NameField{"b"}}},
 
-    {kQueryMessage, kSub | kGet, {kTopic}},
+    {kQueryMessage, kSub | kGet, {kTopic}, false},
     {kViewMessageById, kGet, {kTopicIfAny}},
     {kGetMaxOffset, kGet, {kTopic}},
     {kGetMinOffset, kGet, {kTopic}},
@@ -130,6 +131,7 @@ Needs needs_of_header(const HeaderRule& rule, const wire::Command& request) {
   Needs needs;
   const auto add = [&](const NameField& field, std::string_view name) {
     if (field.resource == Resource::group) return add_group(needs, name, rule.actions);
+    if (!rule.maps_retry_topics) return needs.push_back({Resource::topic, std::string(name), rule.actions});
     needs.push_back(need_of_topic(name, rule.actions, popping_group));
   };
   for (const NameField& field : rule.fields) {
