@@ -6,6 +6,7 @@
 #include "proxy/filters/access/access_control.h"
 #include "proxy/filters/registry.h"
 #include "proxy/upstream/upstream_session.h"
+#include "rocketmq/identity.h"
 
 namespace gantry::proxy {
 namespace {
@@ -110,7 +111,12 @@ void sign_for_brokers(const authorization::Directory& directory, const authoriza
                       ActiveRequest& request) {
   const wire::Credentials& signer = directory.signer_of(account, request.command);
   const bool is_signed = (has_key || request.is_internal) && request.command.fields.find(wire::kSignatureField);
-  if (!is_signed || &signer != &account.credentials) wire::sign(request.command, signer);
+  if (is_signed && &signer == &account.credentials) return;
+  // Pull via POP leaves the time to the broker, but one that authorizes reads the field before it has filled it in.
+  wire::Fields& fields = request.command.fields;
+  if (request.is_internal && fields.get("bornTime") == "0")
+    fields.set("bornTime", std::to_string(rocketmq::unix_now_ms()));
+  wire::sign(request.command, signer);
 }
 
 }  // namespace
