@@ -1,17 +1,15 @@
 #include "init/yaml_files.h"
 
-#include <boost/json/value.hpp>
-
 #include "base/escape.h"
-#include "base/json_text.h"
+#include "base/utf8.h"
 #include "net/address_list.h"
 #include "net/endpoint.h"
+#include "yaml/writer.h"
 
 namespace gantry::init {
 namespace {
 
-// A JSON string is a YAML string, once the characters that only YAML takes for line breaks are escaped.
-std::string yaml_string(std::string_view text) { return escape_line(json_text(boost::json::value(text))); }
+std::string yaml_string(std::string_view text) { return yaml::double_quoted(as_utf8(text)); }
 
 class YamlLines {
  public:

@@ -1,82 +1,22 @@
 #include "injection/yaml_writer.h"
 
-#include <fmt/format.h>
-
 #include <algorithm>
 
 #include "base/trim.h"
-#include "base/utf8.h"
 #include "injection/tree.h"
-#include "yaml/scalar.h"
+#include "yaml/writer.h"
 
 namespace gantry::injection {
 namespace {
 
 using yaml::Entry, yaml::Node;
 
-bool is_safe_without_quotes(std::string_view text) {
-  const auto is_letter = [](char c) { return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || c == '/'; };
-  const auto is_safe = [&](char c) { return is_letter(c) || std::string_view("0123456789_.:=-").contains(c); };
-  const std::string_view name = text.starts_with("--") ? text.substr(2) : text;
-  return !name.empty() && is_letter(name.front()) && !text.ends_with(':') && std::ranges::all_of(text, is_safe) &&
-         yaml::resolve_plain_scalar(text) == Node::Type::text && text != "null" && text != "Null" && text != "NULL";
-}
-
-std::string string_scalar(std::string_view text) {
-  if (is_safe_without_quotes(text)) return std::string(text);
-  std::string out = "\"";
-  while (!text.empty()) {
-    auto [c, bytes] = next_code_point(text);
-    // yaml-cpp turns the escapes \N and \_ into single bytes instead of UTF-8.
-    if (bytes == 1) c = static_cast<unsigned char>(text.front());
-    const bool is_special = c == 0x2028 || c == 0x2029 || c == 0xfeff || c == 0xfffe || c == 0xffff;
-    if (c == '\n') {
-      out += "\\n";
-    } else if (c < 0x20 || (c >= 0x7f && c <= 0xa0) || is_special) {
-      out += fmt::format("\\u{:04x}", static_cast<std::uint32_t>(c));
-    } else {
-      if (c == '"' || c == '\\') out += '\\';
-      out += text.substr(0, bytes);
-    }
-    text.remove_prefix(bytes);
-  }
-  return out + '"';
-}
-
 bool has_children(const Node& node) { return !node.items.empty() || !node.entries.empty(); }
-
-std::string leaf_text(const Node& node) {
-  if (node.kind == Node::Kind::scalar) return node.type == Node::Type::text ? string_scalar(node.text) : node.text;
-  if (node.kind == Node::Kind::null) return "null";
-  return node.kind == Node::Kind::sequence ? "[]" : "{}";
-}
 
 std::string spaces(std::size_t count) {
   std::string text;
   text.resize(count, ' ');
   return text;
-}
-
-void write_block(const Node& node, std::string lead, std::string& out);
-
-// `lead` is what stands before it in its first line: spaces, and the dashes of enclosing lists.
-void write_entry(const Entry& entry, const std::string& lead, std::string& out) {
-  out += lead + string_scalar(entry.key) + ":";
-  if (!has_children(entry.value)) return write_block(entry.value, " ", out);
-  out += '\n';
-  write_block(entry.value, spaces(lead.size() + 2), out);
-}
-
-void write_block(const Node& node, std::string lead, std::string& out) {
-  if (!has_children(node)) out += lead + leaf_text(node) + '\n';
-  for (const Node& item : node.items) {
-    write_block(item, lead + "- ", out);
-    lead = spaces(lead.size());
-  }
-  for (const Entry& entry : node.entries) {
-    write_entry(entry, lead, out);
-    lead = spaces(lead.size());
-  }
 }
 
 // Copies the source line by line, and descends only into what has changed. Lines count from 1, and `end` is the first
