@@ -24,7 +24,8 @@ std::unexpected<Error> query_failure(int status, const json::value& document) {
   if (status == 401 || status == 403) {
     return fail(Errc::unauthenticated, "HTTP status {}: check authModes and the credentials", status);
   }
-  if (string_at(document, "/errorType").empty()) {
+  // The HTTP client removes secrets only from responses that are not 2xx, so no other is quoted.
+  if (status / 100 == 2 || string_at(document, "/errorType").empty()) {
     return fail(Errc::unavailable, "HTTP status {} without a query result: check serverAddress", status);
   }
   std::string reason = string_at(document, "/error").substr(0, kQuotedErrorBytesMax);

@@ -6,6 +6,7 @@
 #include <algorithm>
 #include <array>
 
+#include "base/redaction.h"
 #include "kafka/kerberos.h"
 #include "kafka/memory_file.h"
 #include "kafka/tls_material.h"
@@ -16,7 +17,9 @@ namespace {
 constexpr std::size_t kPartitionsPerRequest = 125;
 
 void log_at_debug(const rd_kafka_t* /*client*/, int /*level*/, const char* facility, const char* text) {
-  spdlog::debug("librdkafka {}: {}", facility, text);
+  // A broker's reason can quote the credentials. Handle::on_error reports it without them.
+  const std::string_view line(text);
+  spdlog::debug("librdkafka {}: {}", facility, line.substr(0, line.find("authentication error")));
 }
 
 // Drops "(after 3ms in state CONNECT)", which would make every repetition of an error look like a new one.
@@ -139,7 +142,9 @@ void Handle::on_error(rd_kafka_t* /*client*/, int code, const char* reason, void
   } else if (code == RD_KAFKA_RESP_ERR__SSL) {
     handle.rejection_ = "TLS failed: " + without_timing(reason);
   } else if (code == RD_KAFKA_RESP_ERR__AUTHENTICATION) {
-    handle.rejection_ = "authentication failed: " + without_timing(reason);
+    const std::map<std::string, std::string> secrets = {{"password", handle.context_.settings.password},
+                                                        {"token", handle.token_}};
+    handle.rejection_ = "authentication failed: " + redact(without_timing(reason), secrets);
     const Sasl sasl = handle.context_.settings.sasl;
     if ((sasl == Sasl::scram_sha256 || sasl == Sasl::scram_sha512) && !library_supports_kafka4_scram()) {
       *handle.rejection_ += fmt::format(
