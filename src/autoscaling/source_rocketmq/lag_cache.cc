@@ -4,6 +4,7 @@
 #include <boost/asio/redirect_error.hpp>
 #include <boost/asio/use_awaitable.hpp>
 
+#include "base/sweep.h"
 #include "net/spawn.h"
 
 namespace gantry::triggers {
@@ -76,6 +77,10 @@ awaitable<Result<lag::LagReading>> LagCache::read(lag::LagQuery query, std::chro
   const auto state = state_;
   // who takes older or only new readings is none of those whose questions are foreseen, and has the patience
   const bool usual = max_age == state->max_age;
+  sweep_before_insert(state->entries, key, [](const Entry& old) {
+    constexpr std::chrono::minutes kUnusedFor{15};
+    return !old.under_way && SteadyClock::now() - old.read_at > kUnusedFor;
+  });
   if (usual) state->entries[key].asks.asked(SteadyClock::now());
   state->entries[key].needed.asked(query.needs, SteadyClock::now());
   const std::uint64_t number_min = max_age > max_age.zero() ? 0 : state->readings_begun + 1;

@@ -2,10 +2,19 @@
 
 #include <algorithm>
 
+#include "base/sweep.h"
+
 namespace gantry::lag {
 
 void CommitHistory::mark(LagReading& reading, Time now) {
-  Group& group = groups_[{reading.topic, reading.group}];
+  static constexpr std::chrono::hours kUnusedFor{1};
+  const std::pair name{reading.topic, reading.group};
+  sweep_before_insert(groups_, name, [&](const Group& old) {
+    const bool is_unused = now - old.seen > kUnusedFor;
+    if (is_unused) queues_ -= old.stands.size();
+    return is_unused;
+  });
+  Group& group = groups_[name];
   group.seen = now;
   queues_ -= group.stands.size();
   auto before = std::exchange(group.stands, {});

@@ -1,5 +1,6 @@
 #include "lag/group_probe.h"
 
+#include "base/sweep.h"
 #include "wire/pop_receipt.h"
 
 namespace gantry::lag {
@@ -13,6 +14,7 @@ constexpr int kFirstVersionWithPop = 412;  // MQVersion.V5_0_0_SNAPSHOT
 constexpr std::chrono::seconds kModesKeptFor{30};
 constexpr std::chrono::seconds kProbeBusyGroupAfter{2};
 constexpr std::chrono::seconds kProbeIdleGroupAfter{60};
+constexpr std::chrono::minutes kProbeKeptFor{15};
 constexpr std::size_t kProbesCachedMax = 100'000;  // Then the cache is cleared.
 
 bool is_transient(const Error& error) { return error.code == Errc::timeout || error.code == Errc::unavailable; }
@@ -42,6 +44,7 @@ asio::awaitable<GroupProfile> GroupProbe::complete(rocketmq::AdminQueries admin,
       read->read_at = now;
       read->progress = progress;
       read->connected = profile.connected;
+      sweep_before_insert(recent_, key, [&](const RecentRequests& old) { return now - old.read_at > kProbeKeptFor; });
       recent_[key] = std::move(*read);
     }
   }

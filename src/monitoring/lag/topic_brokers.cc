@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "base/sweep.h"
 #include "rocketmq/gather.h"
 
 namespace gantry::lag {
@@ -82,6 +83,9 @@ asio::awaitable<Result<std::vector<TopicBroker>>> TopicBrokers::find(LagQuery qu
   for (const TopicBroker& broker : brokers) known.insert(broker.name);
 
   const auto now = std::chrono::steady_clock::now();
+  sweep_before_insert(seen_, query.topic, [&](const LastSeen& old) {
+    return std::ranges::all_of(old, [&](const auto& entry) { return now - entry.second > remember_for_; });
+  });
   if (seen_.size() >= kTopicsTrackedMax) seen_.clear();
   LastSeen& seen = seen_[query.topic];
   for (const std::string& name : known) seen[name] = now;
