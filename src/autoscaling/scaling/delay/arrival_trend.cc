@@ -56,7 +56,7 @@ void ArrivalTrend::measure_shares(const OffsetHistory& history, Flow& flow) {
 }
 
 void ArrivalTrend::measure_margin(const Point& now, Flow& flow) {
-  if (minute_ && now.at_s - minute_->start_s >= kReactionSeconds) {
+  if (minute_ && now.at_s - minute_->start_s >= kReactionSeconds * (1 - OffsetHistory::kJitter)) {
     const double rate = (now.produced - minute_->produced) / (now.at_s - minute_->start_s);
     rises_.at(next_rise_++ % rises_.size()) = static_cast<float>(std::max(0.0, rate - minute_->rate));
     auto sorted = rises_;

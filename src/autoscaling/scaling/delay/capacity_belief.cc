@@ -7,6 +7,7 @@ namespace gantry::scaling {
 namespace {
 
 constexpr double kDoublingSeconds = 180;
+constexpr double kRecoveredDoublingSeconds = 45;
 constexpr double kDoublingMaxSeconds = 4 * 3'600;
 constexpr double kBackOffFactor = 4;
 constexpr double kExploringAgainSeconds = 900;   // the doubling time after the first measurement
@@ -30,9 +31,9 @@ CapacityBelief::CapacityBelief(std::optional<double> configured, const TimeScale
 void CapacityBelief::rise(double step_s, const ThroughputEvidence& evidence) {
   const double load = evidence.load;
   calm_s_ += step_s;
-  // The group handles more than was measured, so the earlier failures no longer count.
+  // The group handles more than was measured, so the slowdown is over.
   if (fell_to_ > 0 && evidence.at_least > kImprovedFactor * fell_to_) {
-    recovery_doubling_s_ = kDoublingSeconds;
+    recovery_doubling_s_ = kRecoveredDoublingSeconds;
     fell_to_ = 0;
   }
   if (capacity_.rate < capacity_.best) {
@@ -57,9 +58,9 @@ void CapacityBelief::fall_to(double now_s, double rate) {
   } else if (is_probe && capacity_.rate > capacity_.best) {
     exploring_doubling_s_ = backed_off(exploring_doubling_s_);
   }
-  if (rate < kNewIncidentShare * fell_to_) {
+  if (fell_to_ == 0 || rate < kNewIncidentShare * fell_to_) {
     recovery_doubling_s_ = kDoublingSeconds;
-  } else if (is_probe && fell_to_ > 0) {
+  } else if (is_probe) {
     recovery_doubling_s_ = backed_off(recovery_doubling_s_);
   }
   calm_s_ = 0;

@@ -19,7 +19,7 @@ bool OffsetHistory::continues(const FlowSample& sample, double at_s) const {
 }
 
 bool OffsetHistory::add(const FlowSample& sample) {
-  Point point{static_cast<double>(sample.at_ms) / 1'000, 0, std::vector<Offsets>(sample.partitions.size())};
+  Point point{static_cast<double>(sample.at_ms) / 1'000, 0, 0, std::vector<Offsets>(sample.partitions.size())};
   const bool continued = continues(sample, point.at_s);
   if (!continued) points_.clear();
   const double step_s = continued ? point.at_s - now().at_s : 0;
@@ -27,6 +27,7 @@ bool OffsetHistory::add(const FlowSample& sample) {
     Offsets& offsets = point.partitions[i];
     offsets = {sample.partitions[i].produced, sample.partitions[i].consumed(), static_cast<float>(scales_.commit / 2)};
     point.produced += offsets.produced;
+    point.consumed += offsets.consumed;
     if (!continued) continue;
     const Offsets& last = now().partitions[i];
     // A commit is taken to lie halfway between the two readings around it.
@@ -53,8 +54,8 @@ void OffsetHistory::thin_out() {
   while (points_.size() > 2 && now_s - points_[1].at_s >= scales_.history()) points_.erase(points_.begin());
 }
 
-const OffsetHistory::Point* OffsetHistory::before(const Point& to, double span_s) const {
-  const auto newer = std::ranges::upper_bound(points_, to.at_s - span_s + 1e-6, {}, &Point::at_s);
+const OffsetHistory::Point* OffsetHistory::newest_until(double at_s) const {
+  const auto newer = std::ranges::upper_bound(points_, at_s, {}, &Point::at_s);
   return newer == points_.begin() ? nullptr : &*std::prev(newer);
 }
 
@@ -66,7 +67,7 @@ double OffsetHistory::mean_rate(size_t partition) const {
 
 double OffsetHistory::produced_at(size_t partition, double age_s) const {
   const double at_s = now().at_s - age_s;
-  const Point* from = before(now(), age_s);
+  const Point* from = newest_until(at_s);
   if (from == nullptr)
     return points_.front().partitions[partition].produced - (points_.front().at_s - at_s) * mean_rate(partition);
   if (from == &now()) return from->partitions[partition].produced;

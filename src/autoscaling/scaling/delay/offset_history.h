@@ -11,6 +11,8 @@ namespace gantry::scaling {
 
 class OffsetHistory {
  public:
+  static constexpr double kJitter = 0.03;  // Periodic readings come slightly early as often as late.
+
   struct Offsets {
     double produced = 0;
     double consumed = 0;
@@ -19,7 +21,8 @@ class OffsetHistory {
   };
   struct Point {
     double at_s = 0;
-    double produced = 0;  // in all partitions
+    double produced = 0;  // these two in all partitions
+    double consumed = 0;
     std::vector<Offsets> partitions;
   };
 
@@ -31,8 +34,8 @@ class OffsetHistory {
 
   const std::vector<Point>& points() const { return points_; }  // oldest first; never empty after add()
   const Point& now() const { return points_.back(); }
-  // The newest point that is at least `span_s` older than `to`, or null.
-  const Point* before(const Point& to, double span_s) const;
+  // The newest point that is about `span_s` older than `to`, or more. Null if there is none.
+  const Point* before(const Point& to, double span_s) const { return newest_until(to.at_s - span_s * (1 - kJitter)); }
 
   // The end offset `age_s` ago. Before the history began, the partition's mean rate is assumed.
   double produced_at(size_t partition, double age_s) const;
@@ -40,6 +43,7 @@ class OffsetHistory {
   double age_at(size_t partition, double offset) const;
 
  private:
+  const Point* newest_until(double at_s) const;
   bool continues(const FlowSample& sample, double at_s) const;
   double mean_rate(size_t partition) const;
   void thin_out();

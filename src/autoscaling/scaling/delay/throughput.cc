@@ -17,6 +17,7 @@ constexpr double kSaturatedShare = 0.9;     // of the partitions
 constexpr double kChanceOfMost = 2;
 constexpr double kChanceOfFew = 3;
 constexpr double kMessagesOfFewMin = 20;
+constexpr double kSkipFactor = 10;
 
 // What happened in some partitions during a window.
 struct Progress {
@@ -72,15 +73,37 @@ class ThroughputMeter {
       if (!partition.stalled) worst_wait_s_ = std::max(worst_wait_s_, partition.wait_s);
     }
     // A short window reacts quickly, and a long one sees a small difference.
-    for (const double windows : {1, 2, 6, 18}) {
+    for (const double windows : {0.5, 1.0, 2.0, 6.0, 18.0}) {
       const Point* from = history_.before(now_, windows * scales_.throughput_window());
-      if (from == nullptr || from->at_s < changed_s_) break;
-      measure_window(*from, windows == 1);
+      if (from == nullptr || from->at_s < changed_s_ || skips_backlog(*from)) break;
+      // While the group is behind, an older window may show a speed that it has lost.
+      if (windows <= 1 || evidence_.is_calm) evidence_.at_least = std::max(evidence_.at_least, shown_since(*from));
+      if (windows >= 1) measure_window(*from, windows == 1);
     }
     return evidence_;
   }
 
  private:
+  // An offset reset ends a backlog at once, which must not pass for speed.
+  bool skips_backlog(const Point& from) const {
+    for (const Point* point = &from; point != &now_ && flow_.capacity.best > 0; ++point) {
+      const Point& next = *(point + 1);
+      const double consumed = next.consumed - point->consumed;
+      const double usual = flow_.capacity.best * flow_.size.joined * (next.at_s - point->at_s + scales_.commit);
+      if (consumed > kSkipFactor * std::max(usual, next.produced - next.consumed)) return true;
+    }
+    return false;
+  }
+
+  double mean_share() const { return static_cast<double>(consumers_per_replica_) / consumers_; }
+
+  // The first commit may include earlier work. While the group keeps up, each replica consumes its share of the
+  // messages. Otherwise only the mean is certain.
+  double shown_since(const Point& from) const {
+    const double rate = (now_.consumed - from.consumed) / (now_.at_s - from.at_s + scales_.commit + kReadingAgeSeconds);
+    return rate * (evidence_.is_calm ? busiest_share_ : mean_share());
+  }
+
   void measure_window(const Point& from, bool is_shortest) {
     Progress all, worst;
     bool any_stalled = false;
@@ -93,19 +116,12 @@ class ThroughputMeter {
         worst.add(from, now_, i, partition);
     }
     const double span_s = now_.at_s - from.at_s;
-    // While the group keeps up, each replica consumes its share. Otherwise only the mean is certain.
-    const double mean_share = static_cast<double>(consumers_per_replica_) / consumers_;
-    // The first commit may include earlier work.
-    const double at_least = all.consumed / (span_s + scales_.commit + kReadingAgeSeconds) *
-                            (evidence_.is_calm ? busiest_share_ : mean_share);
-    // While the group is behind, an older window may show a speed that it has lost.
-    if (is_shortest || evidence_.is_calm) evidence_.at_least = std::max(evidence_.at_least, at_least);
     if (is_shortest) {
       evidence_.load = all.rate * busiest_share_;
       evidence_.falls_behind = 2 * flow_.partitions_behind >= all.partitions && all.produced > all.consumed;
     }
     if (from.at_s < settled_s_) return;
-    const double mean = all.rate * mean_share;
+    const double mean = all.rate * mean_share();
     if (is_saturated(flow_) && nearly_all_busy(from)) {
       evidence_.saturated = all.rate;
       add_measurement(all, span_s, mean);

@@ -1,5 +1,6 @@
 #include "closed_loop.h"
 
+#include <fmt/format.h>
 #include <gmock/gmock.h>
 
 namespace gantry::scaling::loop {
@@ -75,6 +76,19 @@ const std::vector<Case> kCases = {
                     const Pod& pod) { return t >= 1'800 && t < 2'700 && pod.id % 2 == 1 && t - pod.joined_s > 20; }},
      1.15,
      0.04},
+    // A threshold is cheaper in these.
+    {"short_slowdown", {.handling = slow_between(1'200, 1'290, 0.5)}, 1.5},
+    {"oversized_start", {.duration = 2 * kHour, .initial = 24, .rate = constant(15)}, 1.7},
+    {"faster_than_configured",
+     {.duration = 2 * kHour, .initial = 8, .rate = constant(70), .handling = slow_between(1'800, 2 * kHour, 0.025)},
+     1.45},
+    {"blocked_queue_is_cleared",
+     {.duration = 2 * kHour, .blocked = [](int t, int queue) { return queue == 5 && t >= 1'800 && t < 5'400; }},
+     1.4},
+    {"rare_slow_messages",
+     {.duration = 5'400,
+      .handling = [](double, const Pod&, Random& random) { return random.uniform() < 0.005 ? 10 : 0.05; }},
+     2},
 };
 
 class ClosedLoop : public testing::TestWithParam<size_t> {};
@@ -83,9 +97,8 @@ TEST_P(ClosedLoop, MeetsTheTargetAtAboutTheCostOfAThreshold) {
   Case one = kCases[GetParam()];
   constexpr unsigned kSeeds = 2;
   double threshold_hours = 0;
-  for (unsigned seed = 1; seed <= kSeeds; ++seed)
-    threshold_hours += Loop(one.scenario, Policy::threshold, seed).run().replica_hours;
-  for (const Policy policy : {Policy::configured, Policy::learned}) {
+  for (const auto& [policy, name] :
+       {std::pair{Policy::threshold, "threshold"}, {Policy::configured, "configured"}, {Policy::learned, "learned"}}) {
     double hours = 0, late_share = 0;
     for (unsigned seed = 1; seed <= kSeeds; ++seed) {
       one.scenario.knows_workload = seed % 2 == 0;
@@ -93,7 +106,10 @@ TEST_P(ClosedLoop, MeetsTheTargetAtAboutTheCostOfAThreshold) {
       hours += result.replica_hours;
       late_share += result.late_share / kSeeds;
     }
-    SCOPED_TRACE(policy == Policy::learned ? "learned" : "configured");
+    if (policy == Policy::threshold) threshold_hours = hours;
+    fmt::print("{}, {}: cost {:.2f}, late {:.1f} %\n", one.name, name, hours / threshold_hours, 100 * late_share);
+    if (policy == Policy::threshold) continue;
+    SCOPED_TRACE(name);
     EXPECT_LE(hours / threshold_hours, one.cost_max);
     EXPECT_LE(late_share, one.late_max);
   }

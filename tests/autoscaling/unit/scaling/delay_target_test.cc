@@ -140,6 +140,13 @@ TEST(DelayTarget, MessagesThatTakeLongerThanTheTargetAtMostHalveAConfiguredCapac
   EXPECT_EQ(group.flow.capacity.rate, 50);
 }
 
+TEST(DelayTarget, AnOffsetResetIsNoThroughput) {
+  Group group(kLearning);
+  for (int t = 0; t <= 120; t += 15) group.read(t, 5'000.0 * t, 4'800.0 * t, 2);
+  for (int t = 135; t <= 240; t += 15) group.read(t, 600'000 + 100.0 * (t - 120), 0, 2);
+  EXPECT_DOUBLE_EQ(group.flow.capacity.best, 100);
+}
+
 TEST(DelayTarget, TriesFewerReplicasWhenCapacityStaysUnknown) {
   Group group(kLearning);
   for (int t = 0; t < 45; t += 15) EXPECT_EQ(group.read(t, 100.0 * t, 0, 10), 10);
