@@ -4,6 +4,8 @@
 
 #include <condition_variable>
 
+#include "base/words.h"
+
 namespace gantry::exporter {
 namespace {
 
@@ -14,6 +16,11 @@ struct KafkaCycle {
   KafkaSnapshot snapshot;
   kafka::GroupNames listed;
 };
+
+void count_unread(KafkaSnapshot& snapshot, std::size_t groups, std::string_view cause) {
+  if (snapshot.groups_unread == 0 && groups > 0) snapshot.unread_cause = cause;
+  snapshot.groups_unread += groups;
+}
 
 Result<KafkaCycle> read_kafka_cycle(kafka::LagReader& reader, kafka::ResetPolicy policy,
                                     const SeriesSelection& selection) {
@@ -27,12 +34,13 @@ Result<KafkaCycle> read_kafka_cycle(kafka::LagReader& reader, kafka::ResetPolicy
   for (const std::string& name : listed->names) {
     if (queries.size() < kKafkaGroupsMax && kafka::check_group_name(name)) queries.push_back({name, {}, policy});
   }
-  snapshot.groups_unread = listed->names.size() - queries.size();
+  count_unread(snapshot, listed->names.size() - queries.size(),
+               fmt::format("there are more than {} groups, or a name is invalid; filter the groups", kKafkaGroupsMax));
   for (auto& group : reader.read(queries)) {
     if (group) {
       snapshot.groups.push_back(std::move(*group));
     } else if (group.error().code != Errc::not_found) {  // a group may consume nothing, as Kafka Connect's does
-      ++snapshot.groups_unread;
+      count_unread(snapshot, 1, group.error().message);
     }
   }
   const auto metadata = reader.admin().metadata();
@@ -55,9 +63,15 @@ std::string problem_of(const Result<KafkaSnapshot>& snapshot) {
   for (const auto& [id, responded] : responding_brokers(*snapshot)) {
     if (!responded) unresponsive.push_back(snapshot->metadata.broker_name(id));
   }
-  if (unresponsive.empty()) return "";
-  return fmt::format("no response from {}; the offsets and groups there have no samples",
-                     fmt::join(unresponsive, ", "));
+  std::vector<std::string> problems;
+  if (!unresponsive.empty())
+    problems.push_back(fmt::format("no response from {}; the offsets and groups there have no samples",
+                                   fmt::join(unresponsive, ", ")));
+  if (snapshot->groups_unread > 0)
+    problems.push_back(fmt::format("cannot read {}: {}",
+                                   plural(static_cast<std::int64_t>(snapshot->groups_unread), "group"),
+                                   snapshot->unread_cause));
+  return fmt::to_string(fmt::join(problems, "; "));
 }
 
 std::string kafka_status_text(bool up, std::size_t dropped) {
@@ -112,7 +126,7 @@ Result<KafkaSnapshot> KafkaExporter::read_cycle(const std::stop_token& stop) {
   } else {
     const std::set<std::string>& names = listed.names;
     const auto missing = std::ranges::count_if(last_groups_, [&](const auto& name) { return !names.contains(name); });
-    snapshot.groups_unread += std::max<std::size_t>(1, missing);
+    count_unread(snapshot, std::max<std::size_t>(1, missing), "a broker did not list and describe its groups in time");
   }
   add_statuses(snapshot);
   return std::move(snapshot);

@@ -15,6 +15,7 @@ struct KafkaSnapshot {
   std::vector<kafka::GroupLag> groups;
   std::size_t groups_unread = 0;                         // failed, not listed by their broker, or beyond the limit
   std::map<std::string, kafka::GroupStatus> statuses{};  // of the groups whose status is known
+  std::string unread_cause{};                            // of the first group that is counted in `groups_unread`
 };
 
 // For each broker that leads a partition: whether it responded to the requests for log offsets.
