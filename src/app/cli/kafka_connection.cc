@@ -24,6 +24,7 @@ void apply_plain_options(const KafkaOptions& options, kafka::ConnectionSettings&
                                         {&given.password, &settings.password},
                                         {&given.token_file, &settings.token_file},
                                         {&given.token_endpoint, &settings.token_endpoint},
+                                        {&given.server_name, &settings.server_name},
                                         {&given.aws.region, &settings.aws.region},
                                         {&given.aws.role_arn, &settings.aws.role_arn},
                                         {&given.kerberos.realm, &settings.kerberos.realm},
@@ -62,8 +63,8 @@ Result<void> read_option_files(const KafkaOptions& options, const ConnectionOpti
     const bool is_pem =
         content == &settings.ca_pem || content == &settings.certificate_pem || content == &settings.key_pem;
     if (is_pem && !content->contains("-----BEGIN "))
-      return fail(Errc::invalid_argument, "{}: expected PEM; name a PKCS12 store in the file of --command-config",
-                  path);
+      return fail(Errc::invalid_argument,
+                  "{}: expected PEM; name a PKCS12 or JKS store in the file of --command-config", path);
   }
   return {};
 }

@@ -4,6 +4,7 @@
 #include <spdlog/spdlog.h>
 
 #include <cstdlib>
+#include <filesystem>
 
 #include "base/letter_case.h"
 
@@ -47,6 +48,7 @@ constexpr ExporterFlag kExporterFlags[] = {
     {"tls.ca-file", kTakesValue, "as --tls-ca"},
     {"tls.cert-file", kTakesValue, "as --tls-cert"},
     {"tls.key-file", kTakesValue, "as --tls-key"},
+    {"tls.server-name", kTakesValue, "name to verify in the brokers' certificates, in place of their own"},
     {"tls.insecure-skip-tls-verify", kOnOff, "as --tls-insecure"},
     {"server.tls.enabled", kOnOff, "serve HTTPS"},
     {"server.tls.cert-file", kTakesValue, "certificate for HTTPS (PEM)"},
@@ -54,7 +56,6 @@ constexpr ExporterFlag kExporterFlags[] = {
     {"server.tls.mutual-auth-enabled", kOnOff, "require a client certificate"},
     {"server.tls.ca-file", kTakesValue, "CA certificate used to verify clients"},
     {"use.consumelag.zookeeper", kOnOff, "not supported"},
-    {"tls.server-name", kTakesValue, nullptr},
     {"concurrent.enable", kOnOff, nullptr},
     {"kafka.allow-auto-topic-creation", kOnOff, nullptr},
     {"kafka.version", kTakesValue, nullptr},
@@ -118,10 +119,22 @@ Result<void> apply_sasl_flags(const GivenFlags& given, KafkaOptions& kafka) {
   return {};
 }
 
-void apply_tls_flags(const GivenFlags& given, ConnectionOptions& connection) {
+bool is_missing_file(const std::string& path) {
+  std::error_code error;
+  return !std::filesystem::exists(path, error) && !error;
+}
+
+void apply_tls_flags(const GivenFlags& given, KafkaOptions& kafka, ConnectionOptions& connection) {
+  kafka.settings.server_name = given.value("tls.server-name");
   connection.tls = true;
   connection.insecure |= given.is("tls.insecure-skip-tls-verify", true);
   connection.ca_file = given.value("tls.ca-file", connection.ca_file);
+  // The prometheus-community chart names both files even if its Secret has only a CA certificate.
+  if (is_missing_file(given.value("tls.cert-file")) && is_missing_file(given.value("tls.key-file"))) {
+    if (const std::string file = given.value("tls.cert-file"); !file.empty())
+      spdlog::info("exporter: {} and its key do not exist, so no client certificate is used", file);
+    return;
+  }
   connection.certificate_file = given.value("tls.cert-file", connection.certificate_file);
   connection.key_file = given.value("tls.key-file", connection.key_file);
 }
@@ -198,7 +211,7 @@ Result<KafkaExporterSetup> apply_kafka_exporter_flags(const KafkaExporterFlags& 
   if (given.is("sasl.enabled", true)) {
     if (auto applied = apply_sasl_flags(given, setup.kafka); !applied) return std::unexpected(applied.error());
   }
-  if (given.is("tls.enabled", true)) apply_tls_flags(given, setup.connection);
+  if (given.is("tls.enabled", true)) apply_tls_flags(given, setup.kafka, setup.connection);
 
   auto selection = series_selection(given);
   if (!selection) return std::unexpected(selection.error());

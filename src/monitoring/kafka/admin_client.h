@@ -58,6 +58,7 @@ class AdminClient {
   Result<std::set<std::string>> list_consumer_groups();  // classic and KIP-848; fails unless all brokers respond
   Result<Properties> topic_config(const std::string& topic);
 
+  void maintain_login() { connection_.maintain_login(); }
   Clock::time_point connected_at() const { return connection_.connected_at(); }
 
   // From any thread. Grows with every request that ends, successfully or not.

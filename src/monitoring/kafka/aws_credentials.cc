@@ -3,14 +3,17 @@
 #include <absl/time/time.h>
 
 #include <algorithm>
-#include <boost/asio/ip/address.hpp>
 #include <boost/json/parse.hpp>
 #include <cstdlib>
+#include <random>
+#include <thread>
 
+#include "base/letter_case.h"
+#include "base/parse_number.h"
 #include "base/trim.h"
+#include "kafka/aws_endpoints.h"
 #include "kafka/aws_signature.h"
 #include "kafka/blocking_http.h"
-#include "net/endpoint.h"
 #include "net/text_file.h"
 
 namespace gantry::kafka {
@@ -20,6 +23,9 @@ using std::chrono::sys_seconds;
 
 constexpr std::size_t kAwsBytesMax = 65'536;  // of a token file or a response
 constexpr const char* kStsVersion = "2011-06-15";
+constexpr int kAwsAttempts = 3;  // the default of AWS_MAX_ATTEMPTS
+constexpr int kAwsAttemptsMax = 10;
+constexpr std::chrono::milliseconds kAwsFirstBackoff{500};
 
 struct AwsCredentials {
   AwsKeys keys;
@@ -61,9 +67,34 @@ Result<AwsCredentials> temporary_credentials(AwsKeys keys, const std::string& ex
   return AwsCredentials{std::move(keys), sys_seconds(std::chrono::seconds(absl::ToUnixSeconds(time)))};
 }
 
+// Retries with exponential backoff and full jitter, as the SDKs' standard mode does.
+Result<http::GetResult> aws_request(const std::string& url, const http::GetOptions& options,
+                                    Clock::time_point deadline) {
+  const int attempts =
+      std::min(parse_number<int>(aws_variable({"AWS_MAX_ATTEMPTS"})).value_or(kAwsAttempts), kAwsAttemptsMax);
+  std::minstd_rand random(std::random_device{}());
+  auto backoff = kAwsFirstBackoff;
+  for (int attempt = 1;; ++attempt, backoff *= 2) {
+    auto response = blocking_request(url, options, deadline);
+    const bool transient = response ? is_transient_aws_error(response->status, xml_element(response->body, "Code"))
+                                    : response.error().code == Errc::unavailable;
+    const auto retry_at = Clock::now() + backoff * std::uniform_int_distribution(0, 100)(random) / 100;
+    if (!transient || attempt >= attempts || retry_at >= deadline) return response;
+    std::this_thread::sleep_until(retry_at);
+  }
+}
+
+// ECS gives only a path. Empty outside a container with a role.
+std::string container_credentials_url() {
+  const std::string path = aws_variable({"AWS_CONTAINER_CREDENTIALS_RELATIVE_URI"});
+  if (path.empty()) return aws_variable({"AWS_CONTAINER_CREDENTIALS_FULL_URI"});
+  const std::string agent = aws_variable({"AWS_CONTAINER_SERVICE_ENDPOINT"});
+  return (agent.empty() ? "http://169.254.170.2" : agent) + path;
+}
+
 class CredentialChain {
  public:
-  CredentialChain(std::string region, Clock::time_point deadline) : region_(std::move(region)), deadline_(deadline) {}
+  CredentialChain(StsEndpoint sts, Clock::time_point deadline) : sts_(std::move(sts)), deadline_(deadline) {}
 
   Result<AwsCredentials> resolve(const AwsSettings& aws) const {
     auto base = aws.keys.access_key_id.empty() ? own_identity() : AwsCredentials{aws.keys};
@@ -91,7 +122,7 @@ class CredentialChain {
       return fail(Errc::unauthenticated, "AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY must be set together");
     if (!keys.access_key_id.empty()) return AwsCredentials{keys};
     if (uses_web_identity()) return from_step("STS AssumeRoleWithWebIdentity", web_identity());
-    if (const std::string url = aws_variable({"AWS_CONTAINER_CREDENTIALS_FULL_URI"}); !url.empty())
+    if (const std::string url = container_credentials_url(); !url.empty())
       return from_step("container credentials endpoint", container_identity(url));
     return fail(Errc::unauthenticated,
                 "no AWS credentials: set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, or give the pod a role with IRSA "
@@ -117,8 +148,9 @@ class CredentialChain {
 
   Result<AwsCredentials> container_identity(const std::string& url) const {
     if (!is_container_credentials_url(url))
-      return fail(Errc::unauthenticated,
-                  "AWS_CONTAINER_CREDENTIALS_FULL_URI must be HTTPS, loopback, or the agent of EKS or ECS");
+      return fail(
+          Errc::unauthenticated,
+          "AWS_CONTAINER_CREDENTIALS_FULL_URI or _RELATIVE_URI must be HTTPS, loopback, or the agent of EKS or ECS");
     const std::string file = aws_variable({"AWS_CONTAINER_AUTHORIZATION_TOKEN_FILE"});
     const auto token = file.empty() ? aws_variable({"AWS_CONTAINER_AUTHORIZATION_TOKEN"}) : read_identity_token(file);
     if (!token) return std::unexpected(token.error());
@@ -127,7 +159,7 @@ class CredentialChain {
     http::GetOptions options;
     options.body_bytes_max = kAwsBytesMax;
     if (!token->empty()) options.headers["Authorization"] = *token;
-    const auto response = blocking_request(url, std::move(options), deadline_);
+    const auto response = aws_request(url, options, deadline_);
     if (!response) return std::unexpected(response.error());
     if (response->status != 200) return fail(Errc::unauthenticated, "HTTP status {}", response->status);
     boost::system::error_code ignored;  // invalid JSON parses as null
@@ -144,7 +176,7 @@ class CredentialChain {
     if (!origin) return std::unexpected(origin.error());
     AwsRequest request{origin->substr(origin->find("//") + 2),
                        "sts",
-                       region_,
+                       sts_.signing_region,
                        {{"Action", "AssumeRole"},
                         {"Version", kStsVersion},
                         {"RoleArn", aws.role_arn},
@@ -159,11 +191,10 @@ class CredentialChain {
     return name.empty() ? "gantry" : name;
   }
 
-  // Only the environment can move the endpoint, never a trigger.
+  // Only the environment can move the endpoint out of AWS, never a trigger.
   Result<std::string> sts_origin() const {
     std::string url = aws_variable({"AWS_ENDPOINT_URL_STS", "AWS_ENDPOINT_URL"});
-    if (url.empty())
-      return fmt::format("https://sts.{}.amazonaws.com{}", region_, region_.starts_with("cn-") ? ".cn" : "");
+    if (url.empty()) return "https://" + sts_.host;
     if (url.ends_with('/')) url.pop_back();
     const bool has_scheme = url.starts_with("https://") || url.starts_with("http://");
     if (!has_scheme || url.find_first_of("/?#@", url.find("//") + 2) != std::string::npos)
@@ -171,9 +202,9 @@ class CredentialChain {
     return url;
   }
 
-  Result<AwsCredentials> call_sts(std::string url, http::GetOptions options) const {
+  Result<AwsCredentials> call_sts(const std::string& url, http::GetOptions options) const {
     options.body_bytes_max = kAwsBytesMax;
-    const auto response = blocking_request(std::move(url), std::move(options), deadline_);
+    const auto response = aws_request(url, options, deadline_);
     if (!response) return std::unexpected(response.error());
     const auto element = [&](std::string_view name) { return xml_element(response->body, name); };
     // The error's message is left out, because it can repeat the request with its session token.
@@ -183,33 +214,11 @@ class CredentialChain {
                                  element("Expiration"));
   }
 
-  std::string region_;
+  StsEndpoint sts_;
   Clock::time_point deadline_;
 };
 
 }  // namespace
-
-std::string region_of_broker(std::string_view address) {
-  address = address.substr(0, address.rfind(".amazonaws.com"));
-  const std::string_view label = address.substr(address.rfind('.') + 1);
-  return is_aws_region(label) ? std::string(label) : std::string();
-}
-
-bool is_container_credentials_url(std::string_view url) {
-  if (url.starts_with("https://")) return true;
-  if (!url.starts_with("http://")) return false;
-  url.remove_prefix(url.find("//") + 2);
-  std::string authority(url.substr(0, url.find_first_of("/?")));
-  if (authority.ends_with(']') || !authority.contains(':')) authority += ":80";
-  const auto endpoint = net::parse_endpoint(authority);
-  if (!endpoint) return false;
-  for (const std::string_view host : {"localhost", "169.254.170.2", "169.254.170.23", "fd00:ec2::23"}) {
-    if (endpoint->host == host) return true;
-  }
-  boost::system::error_code error;
-  const auto address = boost::asio::ip::make_address(endpoint->host, error);
-  return !error && address.is_loopback();
-}
 
 Result<IssuedToken> issue_msk_token(const ConnectionSettings& settings, Clock::time_point deadline) {
   std::string region = settings.aws.region;
@@ -218,7 +227,10 @@ Result<IssuedToken> issue_msk_token(const ConnectionSettings& settings, Clock::t
   if (region.empty()) region = aws_variable({"AWS_REGION", "AWS_DEFAULT_REGION"});
   if (!is_aws_region(region))
     return fail(Errc::unauthenticated, "no valid AWS region: set awsRegion, --aws-region or AWS_REGION");
-  const auto credentials = CredentialChain(region, deadline).resolve(settings.aws);
+  const EndpointVariant variant{.fips = lowered(aws_variable({"AWS_USE_FIPS_ENDPOINT"})) == "true",
+                                .dual_stack = lowered(aws_variable({"AWS_USE_DUALSTACK_ENDPOINT"})) == "true"};
+  const std::string& sts_region = settings.aws.sts_region.empty() ? region : settings.aws.sts_region;
+  const auto credentials = CredentialChain(sts_endpoint(sts_region, variant), deadline).resolve(settings.aws);
   if (!credentials) return std::unexpected(credentials.error());
   const sys_seconds now = wall_time();
   if (credentials->expires_at <= now)

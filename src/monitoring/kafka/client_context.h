@@ -20,6 +20,7 @@ struct ClientContext {
   ConnectionSettings settings;
   Timeouts timeouts{};
   TokenProvider tokens{};
+  std::string logged_login_error{};
   std::atomic<bool> cancelled{false};  // no further request is sent
 };
 

@@ -1,5 +1,6 @@
 #include "kafka/client_properties.h"
 
+#include <absl/strings/str_split.h>
 #include <fmt/ranges.h>
 #include <spdlog/spdlog.h>
 
@@ -48,9 +49,30 @@ constexpr std::string_view kHarmlessSettings[] = {"sasl.enabled.mechanisms",
                                                   "ssl.protocol",
                                                   "ssl.secure.random.implementation",
                                                   "ssl.trustmanager.algorithm"};
-constexpr std::string_view kHarmlessJaasOptions[] = {
-    "awsDebugCreds", "awsMaxBackOffTimeMs", "awsMaxRetries", "awsStsRegion", "client",  "debug",
-    "doNotPrompt",   "refreshKrb5Config",   "renewTGT",      "renewTicket",  "storeKey"};
+// The claims among these only name the principal in the Java client's own log.
+constexpr std::string_view kHarmlessJaasOptions[] = {"awsAddDefaultProviders",
+                                                     "awsDebugCreds",
+                                                     "awsMaxBackOffTimeMs",
+                                                     "awsMaxRetries",
+                                                     "client",
+                                                     "debug",
+                                                     "doNotPrompt",
+                                                     "oauth.access.token.is.jwt",
+                                                     "oauth.connect.timeout.seconds",
+                                                     "oauth.enable.metrics",
+                                                     "oauth.fallback.username.claim",
+                                                     "oauth.fallback.username.prefix",
+                                                     "oauth.http.retries",
+                                                     "oauth.http.retry.pause.millis",
+                                                     "oauth.include.accept.header",
+                                                     "oauth.max.token.expiry.seconds",
+                                                     "oauth.read.timeout.seconds",
+                                                     "oauth.username.claim",
+                                                     "oauth.username.prefix",
+                                                     "refreshKrb5Config",
+                                                     "renewTGT",
+                                                     "renewTicket",
+                                                     "storeKey"};
 // Callback handlers whose work Gantry does itself.
 constexpr std::string_view kOAuthHandlers[] = {"OAuthBearerLoginCallbackHandler",
                                                "JaasClientOauthLoginCallbackHandler"};
@@ -168,30 +190,39 @@ class ClientPropertiesReader {
   KeyStore read_key_store(const std::string& prefix) {
     const std::string type = lowered(take(prefix + ".type"));
     if (!type.empty() && type != "pem" && type != "pkcs12" && type != "jks" && type != "jceks")
-      problem(prefix + ".type", "expected PEM or PKCS12");
+      problem(prefix + ".type", "expected PEM, PKCS12 or JKS");
     const std::string path = take(prefix + ".location");
     return {path, content_of(prefix + ".location", path), take(prefix + ".password")};
   }
 
-  // From Java's setting with the text, or else librdkafka's with a path.
-  std::string read_pem(std::string_view text_setting, std::string_view path_setting) {
-    return first_given({restore_pem_lines(take(text_setting)), content_of(path_setting, take(path_setting))});
+  // From a setting with the text, which Java and librdkafka each have, or else librdkafka's with a path.
+  std::string read_pem(std::string_view java_setting, const std::string& librdkafka_prefix) {
+    const std::string location = librdkafka_prefix + ".location";
+    const std::string text = first_given({take(java_setting), take(librdkafka_prefix + ".pem")});
+    const std::string path = take(location);
+    if (location == "ssl.ca.location") {
+      std::error_code ignored;
+      if (std::filesystem::is_directory(path, ignored)) settings_.ca_directory = path;
+      if (path == "probe" || !settings_.ca_directory.empty()) return restore_pem_lines(text);
+    }
+    return first_given({restore_pem_lines(text), content_of(location, path)});
   }
 
   void read_tls() {
     settings_.truststore = read_key_store("ssl.truststore");
     settings_.keystore = read_key_store("ssl.keystore");
-    settings_.ca_pem = read_pem("ssl.truststore.certificates", "ssl.ca.location");
-    settings_.certificate_pem = read_pem("ssl.keystore.certificate.chain", "ssl.certificate.location");
-    settings_.key_pem = read_pem("ssl.keystore.key", "ssl.key.location");
+    settings_.ca_pem = read_pem("ssl.truststore.certificates", "ssl.ca");
+    settings_.certificate_pem = read_pem("ssl.keystore.certificate.chain", "ssl.certificate");
+    settings_.key_pem = read_pem("ssl.keystore.key", "ssl.key");
     settings_.key_password = take("ssl.key.password");
     constexpr std::string_view kHostCheck = "ssl.endpoint.identification.algorithm";
     const std::string check = lowered(take(kHostCheck));
     if (!check.empty() && check != "https" && check != "none") problem(kHostCheck, "expected https, or an empty value");
     settings_.verify_host_name = check == "https" || !all_.contains(kHostCheck);
-    if (const std::string versions = take("ssl.enabled.protocols"); !versions.empty() && !versions.contains("TLSv1.2"))
-      problem("ssl.enabled.protocols",
-              "cannot be enforced: Gantry offers TLS 1.2 and 1.3; restrict the listener instead");
+    const std::string versions = take("ssl.enabled.protocols");
+    settings_.tls13_only = !versions.empty() && !versions.contains("TLSv1.2");
+    if (settings_.tls13_only && !versions.contains("TLSv1.3"))
+      problem("ssl.enabled.protocols", "expected TLSv1.2 or TLSv1.3; older versions are not supported");
   }
 
   void read_sasl() {
@@ -258,6 +289,7 @@ class ClientPropertiesReader {
     const std::string scope =
         first_given({take("sasl.oauthbearer.scope"), take_option("scope"), take_option("oauth.scope")});
     if (!scope.empty()) settings_.scopes = {scope};
+    settings_.audience = take_option("oauth.audience");
     settings_.token_file = take_option("oauth.access.token.location");
     const std::string url =
         first_given({take("sasl.oauthbearer.token.endpoint.url"), take_option("oauth.token.endpoint.uri")});
@@ -272,12 +304,25 @@ class ClientPropertiesReader {
       take_option(prefix + ".type");
       settings_.token_endpoint_ca = {path, content_of("sasl.jaas.config", path), take_option(prefix + ".password")};
     }
-    constexpr std::string_view kExtension = "extension_";
-    std::erase_if(jaas_.options, [&](const auto& option) {
-      if (!option.first.starts_with(kExtension)) return false;
-      settings_.oauth_extensions[option.first.substr(kExtension.size())] = option.second;
-      return true;
-    });
+    read_oauth_extensions();
+  }
+
+  void read_oauth_extensions() {
+    const std::string list = take("sasl.oauthbearer.extensions");
+    for (const std::string& pair : std::vector<std::string>(absl::StrSplit(list, ',', absl::SkipWhitespace()))) {
+      const std::size_t equals = pair.find('=');
+      if (equals == std::string_view::npos)
+        return problem("sasl.oauthbearer.extensions", "expected name=value,name=value");
+      const std::string_view text = pair;
+      settings_.oauth_extensions[std::string(trimmed(text.substr(0, equals)))] = trimmed(text.substr(equals + 1));
+    }
+    for (const std::string_view prefix : {"extension_", "oauth.sasl.extension."}) {
+      std::erase_if(jaas_.options, [&](const auto& option) {
+        if (!option.first.starts_with(prefix)) return false;
+        settings_.oauth_extensions[option.first.substr(prefix.size())] = option.second;
+        return true;
+      });
+    }
   }
 
   void read_msk() {
@@ -285,6 +330,7 @@ class ClientPropertiesReader {
     aws.role_arn = take_option("awsRoleArn");
     aws.external_id = take_option("awsRoleExternalId");
     aws.session_name = take_option("awsRoleSessionName");
+    aws.sts_region = take_option("awsStsRegion");
     aws.keys = {take_option("awsRoleAccessKeyId"), take_option("awsRoleSecretAccessKey"),
                 take_option("awsRoleSessionToken")};
   }

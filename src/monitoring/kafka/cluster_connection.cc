@@ -39,7 +39,8 @@ Result<void> ClusterConnection::connect() {
   if (context_.cancelled) return fail(Errc::cancelled, "shutting down");
   if (link_.handle) {
     link_.handle->poll_errors();
-    if (!replace_handle_ && !link_.handle->all_brokers_down()) return link_.handle->refresh_token();
+    const bool reusable = !replace_handle_ && !link_.handle->all_brokers_down();
+    if (reusable && link_.handle->refresh_token()) return {};
     closer_.close(std::move(link_.handle));
   }
   if (Clock::now() < connect_again_at_) return std::unexpected(connect_error_);
@@ -53,6 +54,10 @@ Result<void> ClusterConnection::connect() {
   use(std::move(*link));
   if (first) verify_with_another_broker();
   return {};
+}
+
+void ClusterConnection::maintain_login() {
+  if (link_.handle && !link_.handle->can_log_in()) closer_.close(std::move(link_.handle));
 }
 
 Result<ClusterConnection::Link> ClusterConnection::open_cluster() {

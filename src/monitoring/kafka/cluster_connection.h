@@ -22,6 +22,7 @@ class ClusterConnection {
 
   Result<void> connect();                            // does nothing while the handle is usable
   void replace_handle() { replace_handle_ = true; }  // at the next connect()
+  void maintain_login();                             // see LagReader::maintain_logins
 
   // Connects. The result is cached for a millisecond per partition in the cluster, at least 1 s and at most 30 s.
   Result<std::shared_ptr<const ClusterMetadata>> fresh_metadata();

@@ -6,6 +6,7 @@
 #include <array>
 
 #include "base/letter_case.h"
+#include "kafka/aws_endpoints.h"
 #include "net/endpoint.h"
 
 namespace gantry::kafka {
@@ -40,6 +41,8 @@ Result<void> check_aws_settings(const ConnectionSettings& settings) {
   if (!settings.tls) return fail(Errc::invalid_argument, "MSK IAM authentication needs TLS");
   if (!aws.region.empty() && !is_aws_region(aws.region))
     return fail(Errc::invalid_argument, "expected an AWS region such as eu-west-1");
+  if (!aws.sts_region.empty() && aws.sts_region != kGlobalStsRegion && !is_aws_region(aws.sts_region))
+    return fail(Errc::invalid_argument, "awsStsRegion: expected an AWS region such as eu-west-1");
   if (aws.keys.access_key_id.empty() != aws.keys.secret_access_key.empty())
     return fail(Errc::invalid_argument, "an AWS access key id and its secret access key must be given together");
   return {};
@@ -123,7 +126,10 @@ Properties connection_properties(const ConnectionSettings& settings) {
   if (settings.tls) {
     properties["enable.ssl.certificate.verification"] = settings.verify_server ? "true" : "false";
     properties["ssl.endpoint.identification.algorithm"] =
-        settings.verify_server && settings.verify_host_name ? "https" : "none";
+        settings.verify_server && settings.verify_host_name && settings.server_name.empty() ? "https" : "none";
+    // librdkafka has no setting for the TLS version. This list applies up to TLS 1.2, and OpenSSL does not offer its
+    // one cipher without a pre-shared key, which leaves only the ciphers of TLS 1.3.
+    if (settings.tls13_only) properties["ssl.cipher.suites"] = "PSK-AES256-GCM-SHA384";
   }
   if (settings.sasl != Sasl::none)
     properties["sasl.mechanism"] = std::ranges::find(kSaslNames, settings.sasl, &SaslName::sasl)->mechanism;

@@ -15,7 +15,7 @@ namespace gantry::kafka {
 // aws_msk_iam is OAUTHBEARER with a token that is signed with AWS credentials.
 enum class Sasl { none, plain, scram_sha256, scram_sha512, oauthbearer, aws_msk_iam, gssapi };
 
-// The content of a truststore or keystore, as PEM or PKCS12.
+// The content of a truststore or keystore, as PEM, PKCS12 or JKS.
 struct KeyStore {
   std::string name;  // for errors
   std::string bytes;
@@ -38,6 +38,7 @@ struct AwsSettings {
   std::string role_arn;
   std::string external_id;
   std::string session_name;
+  std::string sts_region;  // empty: `region`
 
   auto operator<=>(const AwsSettings&) const = default;
 };
@@ -57,6 +58,9 @@ struct ConnectionSettings {
   bool tls = false;
   bool verify_server = true;
   bool verify_host_name = true;
+  std::string server_name;  // that every broker's certificate must list; empty: the broker's own name
+  bool tls13_only = false;
+  std::string ca_directory;     // in OpenSSL's hashed layout; used without `ca_pem` and a truststore
   std::string ca_pem;           // empty, and no truststore: the system's CA certificates
   bool with_system_ca = false;  // trust those in addition to `ca_pem`, as KEDA does
   std::string certificate_pem;
@@ -72,6 +76,7 @@ struct ConnectionSettings {
   std::string token_endpoint;
   KeyStore token_endpoint_ca;  // empty: the system's CA certificates
   std::vector<std::string> scopes;
+  std::string audience;
   std::map<std::string, std::string> oauth_extensions;
   AwsSettings aws;
   KerberosSettings kerberos;

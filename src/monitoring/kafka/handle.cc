@@ -1,10 +1,12 @@
 #include "kafka/handle.h"
 
 #include <fmt/ranges.h>
+#include <openssl/x509_vfy.h>
 #include <spdlog/spdlog.h>
 
 #include <algorithm>
 #include <array>
+#include <cstdlib>
 
 #include "base/redaction.h"
 #include "kafka/kerberos.h"
@@ -25,18 +27,24 @@ void log_at_debug(const rd_kafka_t* /*client*/, int /*level*/, const char* facil
 // Drops "(after 3ms in state CONNECT)", which would make every repetition of an error look like a new one.
 std::string without_timing(std::string_view reason) { return std::string(reason.substr(0, reason.rfind(" (after "))); }
 
+void add_ca_properties(const ConnectionSettings& settings, std::string pem, Properties& properties) {
+  std::string location = pem.empty() ? settings.ca_directory : "";
+  if (settings.with_system_ca || (pem.empty() && location.empty())) {
+    const SystemCa system = system_ca();
+    pem += system.pem;
+    // librdkafka knows where more systems keep their certificates than a bundled OpenSSL does.
+    location = pem.empty() && std::getenv("SSL_CERT_DIR") == nullptr ? "probe" : system.location;
+  }
+  if (!pem.empty()) properties["ssl.ca.pem"] = std::move(pem);
+  if (!location.empty()) properties["ssl.ca.location"] = std::move(location);
+}
+
 // The result must live until the client has been created.
 Result<std::optional<MemoryFile>> add_tls_properties(const ConnectionSettings& settings, Properties& properties) {
   if (!settings.tls) return std::nullopt;
   const auto material = tls_material(settings);
   if (!material) return std::unexpected(material.error());
-  if (material->ca_pem.empty()) {
-    properties["ssl.ca.location"] = "probe";  // a bundled OpenSSL does not know where this system keeps them
-  } else {
-    properties["ssl.ca.pem"] = material->ca_pem;
-    const std::string system_ca = settings.with_system_ca ? system_ca_location() : "";
-    if (!system_ca.empty()) properties["ssl.ca.location"] = system_ca;
-  }
+  add_ca_properties(settings, material->ca_pem, properties);
   if (material->key_pem.empty()) return std::nullopt;
   properties["ssl.key.pem"] = material->key_pem;
   // Before 2.8, librdkafka sends intermediate certificates only if it reads them from a file.
@@ -98,6 +106,8 @@ Result<std::unique_ptr<Handle>> Handle::open(ClientContext& context, Properties 
   }
   rd_kafka_conf_set_opaque(config.get(), handle.get());
   rd_kafka_conf_set_error_cb(config.get(), on_error);
+  if (context.settings.verify_server && !handle->server_name_.empty())
+    rd_kafka_conf_set_ssl_cert_verify_cb(config.get(), on_certificate);
   rd_kafka_conf_set_log_cb(config.get(), log_at_debug);
   handle->client_.reset(rd_kafka_new(RD_KAFKA_CONSUMER, config.get(), reason.data(), reason.size()));
   if (!handle->client_) return fail(Errc::invalid_argument, "cannot create a Kafka client: {}", reason.data());
@@ -124,6 +134,24 @@ Result<void> Handle::refresh_token() {
     return fail(Errc::unauthenticated, "the OAuth token or an extension contains characters that SASL does not allow");
   token_ = *token;
   return {};
+}
+
+bool Handle::can_log_in() {
+  poll_errors();
+  const Result<void> outcome = rejection_ ? fail(Errc::unauthenticated, "{}", *rejection_) : refresh_token();
+  if (!outcome && std::exchange(context_.logged_login_error, outcome.error().message) != outcome.error().message)
+    spdlog::warn("closing a Kafka connection: {}", outcome.error().message);
+  return outcome.has_value();
+}
+
+// Called on librdkafka's threads for each certificate of the chain, with OpenSSL's verdict in `x509_error`.
+int Handle::on_certificate(rd_kafka_t* /*client*/, const char* /*broker*/, std::int32_t /*broker_id*/, int* x509_error,
+                           int depth, const char* der, std::size_t size, char* /*reason*/, std::size_t /*reason_size*/,
+                           void* self) {
+  if (*x509_error == X509_V_OK && depth == 0 &&
+      !certificate_names({der, size}, static_cast<Handle*>(self)->server_name_))
+    *x509_error = X509_V_ERR_HOSTNAME_MISMATCH;
+  return *x509_error == X509_V_OK ? 1 : 0;
 }
 
 void Handle::poll_errors() { rd_kafka_poll(client(), 0); }

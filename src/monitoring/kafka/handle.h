@@ -44,6 +44,9 @@ class Handle {
   rd_kafka_queue_t* queue() const { return queue_.get(); }  // for admin results or fetched records
 
   Result<void> refresh_token();
+  // Refreshes the token. False if there is none or a login has failed: librdkafka would repeat the login without end,
+  // so the handle must be closed.
+  bool can_log_in();
   void poll_errors();                                       // updates the three below
   bool rejected() const { return rejection_.has_value(); }  // a TLS handshake or SASL login failed
   bool all_brokers_down() const { return all_brokers_down_; }
@@ -51,10 +54,13 @@ class Handle {
   void forget_errors();
 
  private:
-  explicit Handle(ClientContext& context) : context_(context) {}
+  explicit Handle(ClientContext& context) : context_(context), server_name_(context.settings.server_name) {}
   static void on_error(rd_kafka_t* client, int code, const char* reason, void* self);
+  static int on_certificate(rd_kafka_t* client, const char* broker, std::int32_t broker_id, int* x509_error, int depth,
+                            const char* der, std::size_t size, char* reason, std::size_t reason_size, void* self);
 
   ClientContext& context_;
+  std::string server_name_;  // a copy, because a handle that is closing may outlive the context
   std::optional<std::string> rejection_;
   std::string network_error_;
   bool all_brokers_down_ = false;

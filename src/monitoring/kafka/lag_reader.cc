@@ -71,7 +71,14 @@ void fill_log_edge(AdminClient& admin, const std::vector<PendingPartition>& part
 
 }  // namespace
 
+void LagReader::maintain_logins() {
+  if (!uses_sasl() || context_.cancelled) return;
+  admin_.maintain_login();
+  prober_.maintain_logins();
+}
+
 std::vector<LagAttempt> LagReader::read_once(const std::vector<LagQuery>& queries) {
+  maintain_logins();
   const auto metadata = admin_.metadata();
   // Connecting has had its full timeout, so another attempt would only delay the error.
   if (!metadata) return {queries.size(), LagAttempt{std::unexpected(metadata.error()), {}}};

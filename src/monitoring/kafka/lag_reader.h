@@ -35,6 +35,7 @@ struct LagAttempt {
 class LagReader {
  public:
   static constexpr std::chrono::seconds kGroupsMaxAge{20};
+  static constexpr std::chrono::milliseconds kLoginCheckInterval = TokenProvider::kExpiryMargin / 2;
 
   LagReader(ConnectionSettings settings, Timeouts timeouts, Wait wait = Wait::until_timeout,
             std::shared_ptr<KnownBrokers> known = std::make_shared<KnownBrokers>())
@@ -44,6 +45,11 @@ class LagReader {
   std::vector<LagAttempt> read_once(const std::vector<LagQuery>& queries);
   std::vector<LagAttempt> read_with_retries(const std::vector<LagQuery>& queries);
   std::vector<Result<GroupLag>> read(const std::vector<LagQuery>& queries);  // with retries
+
+  // librdkafka logs in again by itself, also while a handle is idle. This gives every handle the current token, and
+  // closes those that cannot log in. With SASL, call it every kLoginCheckInterval between readings.
+  void maintain_logins();
+  bool uses_sasl() const { return context_.settings.sasl != Sasl::none; }
 
   AdminClient& admin() { return admin_; }
 

@@ -37,6 +37,10 @@ class RecordProber::Fetcher {
     closer_.close(std::move(handle_));
   }
 
+  void maintain_login() {
+    if (handle_ && !handle_->can_log_in()) close();
+  }
+
   NextRecords fetch(std::set<Position> positions, Clock::time_point deadline) {
     NextRecords found;
     while (!positions.empty() && Clock::now() < deadline && !context_.cancelled) {
@@ -162,6 +166,11 @@ void RecordProber::use_brokers(const std::string& addresses) {
   brokers_ = addresses;
   committed_->close();
   uncommitted_->close();
+}
+
+void RecordProber::maintain_logins() {
+  committed_->maintain_login();
+  uncommitted_->maintain_login();
 }
 
 NextRecords RecordProber::probe(const std::map<Position, std::int64_t>& log_ends,

@@ -22,6 +22,8 @@ class RecordProber {
   // Connects through these brokers ("host:port,host:port") from now on. A change drops the connections.
   void use_brokers(const std::string& addresses);
 
+  void maintain_logins();  // see LagReader::maintain_logins
+
  private:
   class Fetcher;
 

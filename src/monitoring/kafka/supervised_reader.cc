@@ -22,33 +22,48 @@ struct SupervisedReader::Shared {
   std::function<void(LagReader&)> job;  // set until it has returned
   bool closed = false;
   bool left_behind = false;
+  bool ended = false;
 };
 
 void SupervisedReader::serve(const std::shared_ptr<Shared>& shared) {
+  const auto has_work = [&] { return shared->job || shared->closed; };
+  std::unique_lock lock(shared->mutex);
   while (true) {
-    {
-      std::unique_lock lock(shared->mutex);
-      shared->changed.wait(lock, [&] { return shared->job || shared->closed; });
-      if (shared->left_behind) --stuck_readers();
-      if (shared->closed) return;
+    if (shared->reader->uses_sasl()) {
+      shared->changed.wait_for(lock, LagReader::kLoginCheckInterval, has_work);
+    } else {
+      shared->changed.wait(lock, has_work);
     }
-    shared->job(*shared->reader);
-    {
-      const std::lock_guard lock(shared->mutex);
-      shared->job = nullptr;
+    if (shared->closed) break;
+    const bool has_job = shared->job != nullptr;
+    lock.unlock();
+    if (has_job) {
+      shared->job(*shared->reader);
+    } else {
+      shared->reader->maintain_logins();
     }
+    lock.lock();
+    if (has_job) shared->job = nullptr;
     shared->changed.notify_all();
   }
+  if (shared->left_behind) --stuck_readers();
+  shared->ended = true;
+  shared->changed.notify_all();
 }
 
 SupervisedReader::~SupervisedReader() {
   if (!shared_) return;
-  {
-    const std::lock_guard lock(shared_->mutex);
-    shared_->closed = true;
-  }
+  std::unique_lock lock(shared_->mutex);
+  shared_->closed = true;
   shared_->changed.notify_all();
-  thread_.join();
+  // The thread may be waiting for a token endpoint.
+  const bool ended = shared_->changed.wait_for(lock, kStopGrace, [&] { return shared_->ended; });
+  lock.unlock();
+  if (ended) {
+    thread_.join();
+  } else {
+    thread_.detach();
+  }
 }
 
 Result<void> SupervisedReader::run_job(std::function<void(LagReader&)> job, const std::stop_token& stop) {

@@ -1,5 +1,6 @@
 // Runs jobs on a LagReader and replaces the reader when it makes no progress. Several librdkafka calls have no timeout,
-// and a blocked thread cannot be interrupted, so the reader has a thread that can be left behind.
+// and a blocked thread cannot be interrupted, so the reader has a thread that can be left behind. Between jobs, that
+// thread maintains the reader's logins.
 #pragma once
 
 #include <functional>

@@ -3,12 +3,15 @@
 #include <openssl/err.h>
 #include <openssl/pem.h>
 #include <openssl/pkcs12.h>
+#include <openssl/x509v3.h>
 #include <unistd.h>
 
 #include <algorithm>
 #include <cstdlib>
 
 #include "kafka/handle.h"
+#include "kafka/jks_store.h"
+#include "net/text_file.h"
 
 namespace gantry::kafka {
 namespace {
@@ -60,12 +63,15 @@ Result<StoreContent> read_pem_store(const KeyStore& store, std::string key_passw
 
 Result<StoreContent> read_pkcs12_store(const KeyStore& store) {
   const Owned<PKCS12, PKCS12_free> parsed(d2i_PKCS12_bio(bio_of(store.bytes).get(), nullptr));
-  if (!parsed) return fail(Errc::invalid_argument, "{}: expected PEM or PKCS12", store.name);
+  if (!parsed) return fail(Errc::invalid_argument, "{}: expected PEM, PKCS12 or JKS", store.name);
+  // Java takes any password for a store without a MAC, such as its own cacerts. OpenSSL insists on checking one.
+  if (PKCS12_mac_present(parsed.get()) == 0)
+    PKCS12_set_mac(parsed.get(), store.password.c_str(), -1, nullptr, 0, 1, nullptr);
   EVP_PKEY* key = nullptr;
   X509* own = nullptr;
   STACK_OF(X509)* others = nullptr;
   if (PKCS12_parse(parsed.get(), store.password.c_str(), &key, &own, &others) != 1) {
-    if (PKCS12_mac_present(parsed.get()) == 0 || PKCS12_verify_mac(parsed.get(), store.password.c_str(), -1) != 1)
+    if (PKCS12_verify_mac(parsed.get(), store.password.c_str(), -1) != 1)
       return fail(Errc::invalid_argument, "{}: the store's password is {}", store.name,
                   store.password.empty() ? "missing" : "wrong");
     return fail(Errc::invalid_argument,
@@ -80,17 +86,49 @@ Result<StoreContent> read_pkcs12_store(const KeyStore& store) {
   return content;
 }
 
+Certificate certificate_of(std::string_view der) {
+  const auto* bytes = reinterpret_cast<const unsigned char*>(der.data());
+  return Certificate(d2i_X509(nullptr, &bytes, std::ssize(der)));
+}
+
+enum class StoreUse { trust, identity };
+
+Result<StoreContent> read_jks_store(const KeyStore& store, const std::string& key_password, StoreUse use) {
+  const auto failure = [&](const Error& error) {
+    const std::string advice = error.code == Errc::unimplemented ? "; convert it with: " + keytool_command(store) : "";
+    return fail(Errc::invalid_argument, "{}: {}{}", store.name, error.message, advice);
+  };
+  auto parsed = parse_jks_store(store.bytes, store.password);
+  if (!parsed) return failure(parsed.error());
+  StoreContent content;
+  std::vector<std::string> certificates = std::move(parsed->trusted);
+  if (use == StoreUse::trust) {
+    for (const JksKey& key : parsed->keys) {
+      if (!key.chain.empty()) certificates.push_back(key.chain.front());  // Java trusts these too
+    }
+  } else if (!parsed->keys.empty()) {
+    const auto key = decrypt_jks_key(parsed->keys.front(), key_password.empty() ? store.password : key_password);
+    if (!key) return failure(key.error());
+    content.key.reset(d2i_PrivateKey_bio(bio_of(*key).get(), nullptr));
+    if (!content.key) return fail(Errc::invalid_argument, "{}: the private key is damaged", store.name);
+    certificates = parsed->keys.front().chain;
+  }
+  for (const std::string& der : certificates) {
+    if (!content.certificates.emplace_back(certificate_of(der)))
+      return fail(Errc::invalid_argument, "{}: certificate {} is damaged", store.name, content.certificates.size());
+  }
+  return content;
+}
+
 // The format is taken from the content, because Java also reads a PKCS12 store that is declared as JKS.
-Result<StoreContent> read_store(const KeyStore& store, const std::string& key_password) {
+Result<StoreContent> read_store(const KeyStore& store, const std::string& key_password, StoreUse use) {
   const OpensslErrorsCleared cleared;
-  if (store.bytes.starts_with("\xFE\xED\xFE\xED") || store.bytes.starts_with("\xCE\xCE\xCE\xCE"))
-    return fail(Errc::invalid_argument, "{}: JKS stores are not supported; convert it with: {}", store.name,
-                keytool_command(store));
+  if (is_jks_store(store.bytes)) return read_jks_store(store, key_password, use);
   return store.bytes.contains("-----BEGIN ") ? read_pem_store(store, key_password) : read_pkcs12_store(store);
 }
 
 Result<void> add_client_identity(const KeyStore& store, const std::string& key_password, TlsMaterial& material) {
-  auto content = read_store(store, key_password);
+  auto content = read_store(store, key_password, StoreUse::identity);
   if (!content) return std::unexpected(content.error());
   if (!content->key && store.bytes.contains("ENCRYPTED")) {
     return fail(Errc::invalid_argument, "{}: the private key is encrypted, and its password is {}", store.name,
@@ -118,7 +156,7 @@ Result<void> add_client_identity(const KeyStore& store, const std::string& key_p
 }  // namespace
 
 Result<std::string> trusted_certificates(const KeyStore& truststore) {
-  const auto content = read_store(truststore, "");
+  const auto content = read_store(truststore, "", StoreUse::trust);
   if (!content) return std::unexpected(content.error());
   if (content->certificates.empty()) return fail(Errc::invalid_argument, "{}: has no certificate", truststore.name);
   return to_pem(content->certificates);
@@ -143,13 +181,22 @@ Result<TlsMaterial> tls_material(const ConnectionSettings& settings) {
   return material;
 }
 
-std::string system_ca_location() {
-  for (const char* path :
-       std::initializer_list<const char*>{std::getenv("SSL_CERT_FILE"), std::getenv("SSL_CERT_DIR"),
-                                          X509_get_default_cert_file(), X509_get_default_cert_dir()}) {
-    if (path != nullptr && access(path, R_OK) == 0) return path;
+SystemCa system_ca() {
+  SystemCa system;
+  if (const char* file = std::getenv("SSL_CERT_FILE")) system.pem = net::read_text_file(file).value_or("");
+  if (!system.pem.contains("-----BEGIN CERTIFICATE")) system.pem.clear();
+  const char* default_file = system.pem.empty() ? X509_get_default_cert_file() : nullptr;
+  for (const char* path : std::initializer_list<const char*>{std::getenv("SSL_CERT_DIR"), default_file,
+                                                             X509_get_default_cert_dir(), "/etc/ssl/certs"}) {
+    if (system.location.empty() && path != nullptr && access(path, R_OK) == 0) system.location = path;
   }
-  return {};
+  return system;
+}
+
+bool certificate_names(std::string_view der, const std::string& name) {
+  const Certificate certificate = certificate_of(der);
+  return certificate && (X509_check_ip_asc(certificate.get(), name.c_str(), 0) == 1 ||
+                         X509_check_host(certificate.get(), name.data(), name.size(), 0, nullptr) == 1);
 }
 
 }  // namespace gantry::kafka

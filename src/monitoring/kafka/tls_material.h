@@ -1,7 +1,8 @@
-// Turns PEM texts and PKCS12 stores into the PEM that librdkafka takes. A PKCS12 store takes milliseconds to decrypt.
+// Turns PEM texts and key stores into the PEM that librdkafka takes. A PKCS12 store takes milliseconds to decrypt.
 #pragma once
 
 #include <string>
+#include <string_view>
 
 #include "kafka/connection_settings.h"
 
@@ -14,11 +15,18 @@ struct TlsMaterial {
   std::string key_pem;  // not encrypted
 };
 
-// Both fail with invalid_argument. The error for a JKS store has the command that converts it.
+// Both fail with invalid_argument. The error for a store that is not supported has the command that converts it.
 Result<TlsMaterial> tls_material(const ConnectionSettings& settings);
 Result<std::string> trusted_certificates(const KeyStore& truststore);
 
-// The file or directory with the system's CA certificates; empty when there is none.
-std::string system_ca_location();
+// The CA certificates that OpenSSL trusts by default, which librdkafka does not find by itself.
+struct SystemCa {
+  std::string pem;       // the content of SSL_CERT_FILE, or empty
+  std::string location;  // SSL_CERT_DIR, or else the system's file or directory; empty when there is none
+};
+SystemCa system_ca();
+
+// Whether a DER certificate is valid for the host name or IP address.
+bool certificate_names(std::string_view der, const std::string& name);
 
 }  // namespace gantry::kafka

@@ -43,6 +43,7 @@ http::GetOptions token_request(const ConnectionSettings& settings, bool secret_i
   std::string body = "grant_type=client_credentials";
   if (!settings.scopes.empty())
     body += "&scope=" + http::percent_encode(fmt::format("{}", fmt::join(settings.scopes, " ")));
+  if (!settings.audience.empty()) body += "&audience=" + http::percent_encode(settings.audience);
   if (secret_in_body) {
     body += fmt::format("&client_id={}&client_secret={}", http::percent_encode(settings.username),
                         http::percent_encode(settings.password));
@@ -58,12 +59,28 @@ Result<std::string> read_token_file(const std::string& path) {
   if (!text) return fail(Errc::unauthenticated, "OAuth token file: {}", text.error().message);
   text->erase(text->find_last_not_of(" \t\r\n") + 1);
   if (text->empty()) return fail(Errc::unauthenticated, "OAuth token file {} is empty", path);
+  if (const auto left = jwt_lifetime(*text, std::chrono::system_clock::now());
+      left && *left < TokenProvider::kExpiryMargin)
+    return fail(Errc::unauthenticated, "the OAuth token in {} has expired; check the process that renews it", path);
   return text;
 }
 
 }  // namespace
 
-Result<IssuedToken> parse_token_response(std::string_view body) {
+std::optional<std::chrono::seconds> jwt_lifetime(std::string_view token, std::chrono::system_clock::time_point now) {
+  if (std::ranges::count(token, '.') != 2) return std::nullopt;
+  token.remove_prefix(token.find('.') + 1);
+  std::string json;
+  if (!absl::WebSafeBase64Unescape(std::string(token.substr(0, token.find('.'))), &json)) return std::nullopt;
+  boost::system::error_code ignored;  // invalid JSON parses as null
+  const boost::json::value claims = boost::json::parse(json, ignored);
+  const auto* expiry = claims.is_object() ? claims.get_object().if_contains("exp") : nullptr;
+  if (expiry == nullptr || !expiry->is_number()) return std::nullopt;
+  const double seconds = expiry->to_number<double>() - std::chrono::duration<double>(now.time_since_epoch()).count();
+  return std::chrono::seconds(static_cast<std::int64_t>(std::clamp<double>(seconds, -1e9, kLifetimeSecondsMax)));
+}
+
+Result<IssuedToken> parse_token_response(std::string_view body, std::chrono::system_clock::time_point now) {
   boost::system::error_code ignored;  // invalid JSON parses as null
   const boost::json::value parsed = boost::json::parse(body, ignored);
   const auto* token = parsed.is_object() ? parsed.get_object().if_contains("access_token") : nullptr;
@@ -74,8 +91,13 @@ Result<IssuedToken> parse_token_response(std::string_view body) {
   if (expires_in != nullptr && expires_in->is_int64()) seconds = expires_in->get_int64();
   if (expires_in != nullptr && expires_in->is_string())  // as Microsoft Entra ID's v1 endpoint sends it
     seconds = parse_number<std::int64_t>(std::string_view(expires_in->get_string())).value_or(seconds);
-  return IssuedToken{std::string(token->get_string()),
+  IssuedToken issued{std::string(token->get_string()),
                      std::chrono::seconds(std::clamp<std::int64_t>(seconds, 2, kLifetimeSecondsMax))};
+  // The broker goes by the claim, and an endpoint may omit expires_in or repeat it for a cached token.
+  issued.lifetime = std::min(issued.lifetime, jwt_lifetime(issued.value, now).value_or(issued.lifetime));
+  if (issued.lifetime < TokenProvider::kExpiryMargin)
+    return fail(Errc::unauthenticated, "the new token has already expired; check this machine's clock");
+  return issued;
 }
 
 Result<IssuedToken> TokenProvider::request_token(const ConnectionSettings& settings,
@@ -91,7 +113,7 @@ Result<IssuedToken> TokenProvider::request_token(const ConnectionSettings& setti
     if (!response) return std::unexpected(response.error());
     if (response->status == 200) {
       secret_in_body_ = secret_in_body;
-      return parse_token_response(response->body);
+      return parse_token_response(response->body, std::chrono::system_clock::now());
     }
     if (status == 0) status = response->status;
   }
@@ -102,14 +124,17 @@ Result<std::string> TokenProvider::current(const ConnectionSettings& settings, s
   const bool for_msk = settings.sasl == Sasl::aws_msk_iam;
   if (!for_msk && !settings.token_file.empty()) return read_token_file(settings.token_file);
   const auto now = Clock::now();
-  if (now < renew_at_) return token_;
+  const bool usable = token_ && now < expires_at_;
+  if (now < renew_at_ && (usable || !token_)) return token_;
+  // A slow endpoint must not keep connections open beyond the end of their token.
+  if (usable) timeout = std::min(timeout, std::chrono::ceil<std::chrono::milliseconds>(expires_at_ - now));
   if (const auto issued = for_msk ? issue_msk_token(settings, now + timeout) : request_token(settings, timeout)) {
     token_ = issued->value;
     renew_at_ = now + std::chrono::milliseconds(issued->lifetime) / 2;
-    expires_at_ = now + issued->lifetime;
+    expires_at_ = now + issued->lifetime - kExpiryMargin;
   } else {
     renew_at_ = Clock::now() + kTokenRetryDelay;
-    if (now >= expires_at_)
+    if (Clock::now() >= expires_at_)
       token_ =
           fail(Errc::unauthenticated, "{}: {}", for_msk ? "MSK IAM" : "OAuth token endpoint", issued.error().message);
   }

@@ -42,6 +42,8 @@ class Aws(http.server.ThreadingHTTPServer):
         self.keys = {STATIC_KEY_ID: {"secret": STATIC_SECRET, "token": None, "identity": "static", "ends": 2**32}}
         self.pod_token = "first-pod-token"
         self.lifetime_s = 3600
+        self.sts_region = "eu-west-1"
+        self.failures = []  # (status, error code) of the next responses
         self.logins = []  # (identity, access key id) of each accepted login to the broker
 
     def issue(self, identity):
@@ -71,14 +73,18 @@ class Aws(http.server.ThreadingHTTPServer):
         encoded = urllib.parse.urlencode(sorted(fields.items()), quote_via=urllib.parse.quote)
         request = f"GET\n/\n{encoded}\nhost:{host}\n\nhost\n{hashlib.sha256().hexdigest()}"
         signed = f"AWS4-HMAC-SHA256\n{fields['X-Amz-Date']}\n{scope}\n{hashlib.sha256(request.encode()).hexdigest()}"
+        region = self.sts_region if service == "sts" else "eu-west-1"
         signature = f"AWS4{key['secret']}".encode()
-        for part in (fields["X-Amz-Date"][:8], "eu-west-1", service, "aws4_request", signed):
+        for part in (fields["X-Amz-Date"][:8], region, service, "aws4_request", signed):
             signature = hmac.digest(signature, part.encode(), "sha256")
         return key_id if signature.hex() == query["X-Amz-Signature"] else None
 
 
 class AwsRequest(http.server.BaseHTTPRequestHandler):
     def respond(self, status, body):
+        if self.server.failures:
+            status, code = self.server.failures.pop(0)
+            body = f"<Error><Code>{code}</Code></Error>"
         self.send_response(status)
         self.end_headers()
         self.wfile.write(body.encode())

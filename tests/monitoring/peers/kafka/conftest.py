@@ -1,7 +1,7 @@
 """Gantry against a real Kafka broker.
 
 KAFKA_VERSION selects the broker's version. GANTRY_RDKAFKA=newest runs Gantry on the librdkafka of the confluent-kafka
-package instead of the one it was linked with.
+package instead of the one it was linked with. It may also be the absolute path of a directory with the library.
 """
 
 import uuid

@@ -24,7 +24,9 @@ class Gantry:
     def __init__(self, directory, newest_library=False):
         self.directory = directory
         self.env = dict(os.environ)
-        if newest_library or os.environ.get("GANTRY_RDKAFKA") == "newest":
+        if os.environ.get("GANTRY_RDKAFKA", "").startswith("/"):
+            self.env["LD_LIBRARY_PATH"] = os.environ["GANTRY_RDKAFKA"]
+        elif newest_library or os.environ.get("GANTRY_RDKAFKA") == "newest":
             [library] = Path(confluent_kafka.__file__).parents[1].glob("confluent_kafka.libs/librdkafka*")
             (directory / "librdkafka.so.1").symlink_to(library)
             self.env["LD_LIBRARY_PATH"] = str(directory)

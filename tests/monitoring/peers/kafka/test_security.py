@@ -27,6 +27,7 @@ from support import ports as reserved
 PASSWORD = "correct-horse"
 PROTOCOLS = {
     "TLS": "SSL",
+    "OLDTLS": "SSL",
     "MTLS": "SSL",
     "SASL": "SASL_PLAINTEXT",
     "SASLTLS": "SASL_SSL",
@@ -69,7 +70,8 @@ def gantry(tmp_path_factory, aws_server):
     """Sees none of this machine's AWS credentials, and no STS but the mock."""
     gantry = Gantry(tmp_path_factory.mktemp("gantry"))
     gantry.env = {name: value for name, value in gantry.env.items() if not name.startswith(("AWS_", "KRB5"))}
-    gantry.env |= {"AWS_ENDPOINT_URL_STS": aws_server.url, "KRB5_CONFIG": os.devnull}
+    gantry.env |= dict.fromkeys(("AWS_ENDPOINT_URL_STS", "AWS_CONTAINER_SERVICE_ENDPOINT"), aws_server.url)
+    gantry.env["KRB5_CONFIG"] = os.devnull
     return gantry
 
 
@@ -87,7 +89,7 @@ def broker(tmp_path_factory, ca, realm, aws_server):
     ports = [broker.port, broker.controller_port]
     ports += [reserved.free(1) for _ in PROTOCOLS]
     broker.at = {listener: f"127.0.0.1:{port}" for listener, port in zip(protocols, ports, strict=False)}
-    certificate, key = ca.issue("broker", "/CN=broker", "IP:127.0.0.1")
+    certificate, key = ca.issue("broker", "/CN=broker", "IP:127.0.0.1,DNS:kafka.invalid")
     keystore = broker.directory / "keystore.pem"
     keystore.write_bytes(subprocess.check_output(["openssl", "pkey", "-in", key]) + certificate.read_bytes())
     listeners = ",".join(f"{listener}://{address}" for listener, address in broker.at.items())
@@ -102,6 +104,7 @@ def broker(tmp_path_factory, ca, realm, aws_server):
         "ssl.keystore.location": keystore,
         "ssl.truststore.type": "PEM",
         "ssl.truststore.location": ca.certificate,
+        "listener.name.oldtls.ssl.enabled.protocols": "TLSv1.2",
         "listener.name.mtls.ssl.client.auth": "required",
         "sasl.enabled.mechanisms": ",".join(LOGIN_MODULES).upper(),
         "listener.name.sasl.oauthbearer.connections.max.reauth.ms": 3_600_000,  # sessions end with their token
@@ -209,7 +212,7 @@ def test_a_rotated_token_file_in_named_credentials(broker, gantry, tmp_path):
     named = {"parameters": {"sasl": "oauthbearer", "oauthTokenFile": str(file)}, "addresses": [broker.at["SASL"]]}
     with gantry.scaler(credentials={"clusters": {"shop": named}}) as scaler:
         trigger = scaler.trigger(broker.at["SASL"], "orders", credentials="shop")
-        assert "authentication failed" in trigger.value()
+        assert "has expired" in trigger.value()
         file.write_text(token(600) + "\n")
         eventually(lambda: trigger.value() == 6)
     assert_complete(gantry.lag(broker.at["SASL"], "orders", "--sasl", "OAUTHBEARER", "--oauth-token-file", file))
@@ -226,7 +229,7 @@ class TokenEndpoint(http.server.BaseHTTPRequestHandler):
         valid = (client, form) == (f"reader:{PASSWORD}", {"grant_type": "client_credentials", "scope": "a b"})
         lifetime_s = self.server.lifetime_s
         body = json.dumps({"access_token": token(lifetime_s), "expires_in": lifetime_s}).encode()
-        self.send_response(200 if valid else 401)
+        self.send_response(200 if valid and lifetime_s else 401)
         self.send_header("Content-Length", str(len(body)))
         self.end_headers()
         self.wfile.write(body)
@@ -248,6 +251,38 @@ def test_tokens_from_an_endpoint_are_renewed(broker, scaler, lifetime_s, reading
             assert scaler.trigger(broker.at["SASL"], "orders", passwordFromEnv=PASSWORD, **login).value() == 6
             time.sleep(0.2)
         assert "HTTP status 401" in scaler.trigger(broker.at["SASL"], "orders", passwordFromEnv="x", **login).value()
+
+
+@pytest.mark.parametrize("newest_library", [True, pytest.param(False, marks=pytest.mark.long)])
+def test_no_login_with_an_expired_token(broker, tmp_path, name, newest_library):
+    """librdkafka 2.2 and later log in again by themselves when a session ends, also on an idle handle."""
+    broker.backlog(name, [10], [4])
+    allow(broker, "describe", "group", name)
+    allow(broker, "read", "topic", name)
+
+    def failed_logins():
+        return (broker.directory / "broker.log").read_text().count("Failed authentication")
+
+    with (
+        serving(http.server.HTTPServer(("127.0.0.1", 0), TokenEndpoint)) as server,
+        Gantry(tmp_path, newest_library).scaler() as scaler,
+    ):
+        server.lifetime_s = lifetime_s = 6
+        login = {"sasl": "oauthbearer", "username": "reader", "passwordFromEnv": PASSWORD, "scopes": "a,b"}
+        url = f"http://127.0.0.1:{server.server_port}/token"
+        trigger = scaler.trigger(broker.at["SASL"], name, oauthTokenEndpointUri=url, lagSecondsThreshold="9", **login)
+        before = failed_logins()
+        eventually(lambda: trigger.value() == 6)
+        broker.commit(name, name, [10])
+        time.sleep(lifetime_s + 2)  # every handle is idle
+        assert trigger.value() == 0
+        server.lifetime_s = 0  # the endpoint refuses
+        time.sleep(lifetime_s + 2)
+        assert "OAuth token endpoint: HTTP status 401" in trigger.value()
+        assert "closing a Kafka connection: OAuth token endpoint" in next(tmp_path.glob("*.log")).read_text()
+        server.lifetime_s = 600
+        eventually(lambda: trigger.value() == 0)
+        assert failed_logins() == before
 
 
 def test_each_missing_permission_is_named(broker, gantry, name):
@@ -308,6 +343,25 @@ def test_the_triggers_ca_adds_to_the_systems_but_the_flag_replaces_it(broker, ga
     with gantry.scaler() as scaler:
         assert scaler.trigger(broker.at["TLS"], "orders", tls="enable", ca=other.read_text()).value() == 6
     assert "verify failed" in gantry.lag_error(broker.at["TLS"], "orders", "--tls-ca", other)
+
+
+def test_the_systems_ca_can_be_named_in_the_environment_or_as_a_directory(broker, gantry, ca, tmp_path):
+    address = broker.at["TLS"]
+    assert "verify failed" in gantry.lag_error(address, "orders", "--tls")
+    assert_complete(gantry.lag(address, "orders", "--tls", SSL_CERT_FILE=ca.certificate))
+    shutil.copy(ca.certificate, tmp_path / "ca.pem")
+    openssl("rehash", tmp_path)
+    assert_complete(gantry.lag(address, "orders", "--tls", SSL_CERT_DIR=tmp_path))
+    file = write(tmp_path / "file", f"security.protocol=SSL\nssl.ca.location={tmp_path}")
+    assert_complete(gantry.lag(address, "orders", "--command-config", file))
+
+
+def test_tls_13_can_be_required(broker, gantry, ca, tmp_path):
+    text = f"security.protocol=SSL\nssl.ca.location={ca.certificate}\nssl.enabled.protocols=TLSv1.3"
+    file = write(tmp_path / "file", text)
+    assert_complete(gantry.lag(broker.at["TLS"], "orders", "--command-config", file))
+    assert "handshake" in gantry.lag_error(broker.at["OLDTLS"], "orders", "--command-config", file)
+    assert_complete(gantry.lag(broker.at["OLDTLS"], "orders", "--command-config", write(file, text + ",TLSv1.2")))
 
 
 def openssl(*arguments):
@@ -412,14 +466,49 @@ def test_command_config_can_turn_off_only_the_host_name_check(broker, gantry, st
     assert "verify failed" in gantry.lag_error(address, "orders", "--command-config", file, "--tls-ca", other)
 
 
-def test_the_error_for_jks_has_a_command_that_converts_it(broker, gantry, stores):
-    file = write(stores / "jks", PLAIN_CLIENT.replace("ca.p12", str(stores / "ca.jks")))
-    done = gantry.run("lag", "--bootstrap-server", broker.at["SASLTLS"], "--command-config", file, "-g", "orders")
-    assert done.returncode == 2
-    command = done.stderr.partition("convert it with: ")[2]
+def convert_user_store(stores, file, kind):
+    source = ["-srckeystore", stores / "user.p12", "-srcstorepass", PASSWORD, "-srcalias", "1"]
+    target = ["-destkeystore", stores / file, "-deststoretype", kind, "-deststorepass", PASSWORD]
+    key_password = ["-destkeypass", "battery-staple" if kind == "JKS" else PASSWORD]
+    subprocess.run(["keytool", "-importkeystore", *source, *target, *key_password], check=True)
+    return PKCS12_CLIENT.replace("user.p12", str(stores / file))
+
+
+def store_error(gantry, broker, file):
+    done = gantry.run("lag", "--bootstrap-server", broker.at["MTLS"], "--command-config", file, "-g", "orders")
+    assert done.returncode == 2, done.stderr
+    return done.stderr
+
+
+def test_jks_stores(broker, gantry, stores):
+    text = convert_user_store(stores, "user.jks", "JKS").replace("ca.p12", "ca.jks")
+    assert "user.jks: the private key's password is wrong" in store_error(gantry, broker, write(stores / "jks", text))
+    text += "ssl.key.password=battery-staple\n"
+    for password in (PASSWORD, ""):  # MSK's guide gives the truststore none
+        file = write(stores / "jks", text + f"ssl.truststore.password={password}")
+        assert_complete(gantry.lag(broker.at["MTLS"], "orders", "--command-config", file))
+    write(file, text + "ssl.truststore.password=wrong")
+    assert "ca.jks: the store's password is wrong" in store_error(gantry, broker, file)
+    whole = (stores / "user.jks").read_bytes()
+    write(file, text + "ssl.keystore.location=cut.jks")
+    for size in (4, 13, 60, len(whole) - 30, len(whole) - 1):
+        (stores / "cut.jks").write_bytes(whole[:size])
+        assert "truncated" in store_error(gantry, broker, file)
+
+
+def test_a_pkcs12_store_without_a_mac_takes_any_password(broker, gantry, stores):
+    plain = ["-nokeys", "-nomac", "-certpbe", "NONE", "-passout", "pass:"]
+    openssl("pkcs12", "-export", "-in", stores / "ca.pem", *plain, "-out", stores / "cacerts")
+    file = write(stores / "nomac", PKCS12_CLIENT.replace("ca.p12", "cacerts"))
+    assert_complete(gantry.lag(broker.at["MTLS"], "orders", "--command-config", file))
+
+
+def test_the_error_for_a_jceks_key_has_a_command_that_converts_it(broker, gantry, stores):
+    text = convert_user_store(stores, "user.jceks", "JCEKS")
+    command = store_error(gantry, broker, write(stores / "jceks", text)).partition("convert it with: ")[2]
     subprocess.run(command, shell=True, input=f"{PASSWORD}\n" * 3, text=True, check=True, start_new_session=True)
-    write(file, PLAIN_CLIENT.replace("ca.p12", "ca.jks.p12"))
-    assert_complete(gantry.lag(broker.at["SASLTLS"], "orders", "--command-config", file))
+    file = write(stores / "jceks", text.replace("user.jceks", "user.jceks.p12"))
+    assert_complete(gantry.lag(broker.at["MTLS"], "orders", "--command-config", file))
 
 
 def test_client_properties_as_named_credentials(broker, gantry, stores, tmp_path):
@@ -472,6 +561,10 @@ def aws_identity(kind, aws, directory):
     return {
         "static": {"AWS_ACCESS_KEY_ID": STATIC_KEY_ID, "AWS_SECRET_ACCESS_KEY": STATIC_SECRET},
         "irsa": {"AWS_WEB_IDENTITY_TOKEN_FILE": file, "AWS_ROLE_ARN": "irsa"},
+        "ecs": {
+            "AWS_CONTAINER_CREDENTIALS_RELATIVE_URI": "/v1/credentials",
+            "AWS_CONTAINER_AUTHORIZATION_TOKEN_FILE": file,
+        },
         "pod": {
             "AWS_CONTAINER_CREDENTIALS_FULL_URI": f"{aws.url}/v1/credentials",
             "AWS_CONTAINER_AUTHORIZATION_TOKEN_FILE": file,
@@ -487,6 +580,34 @@ def test_msk_with_each_identity_and_with_a_role(broker, gantry, ca, aws, tmp_pat
     assert_complete(gantry.lag(*login))
     assert_complete(gantry.lag(*login, "--aws-role-arn", role))
     assert {name for name, _ in aws.logins} == {identity, f"{identity} as {role}"}
+
+
+def test_msk_retries_as_the_sdks_do(broker, gantry, ca, aws, tmp_path):
+    login = [broker.at["MSK"], "orders", "--sasl", "AWS_MSK_IAM", "--tls-ca", ca.certificate]
+    irsa, ecs = (
+        with_environment(gantry, AWS_REGION="eu-west-1", **aws_identity(kind, aws, tmp_path))
+        for kind in ("irsa", "ecs")
+    )
+    aws.failures = [(400, "Throttling"), (400, "IDPCommunicationError")]
+    assert_complete(irsa.lag(*login))
+    aws.failures = [(503, "")]
+    assert_complete(ecs.lag(*login))
+    for failure, attempts in (((503, "Unavailable"), 3), ((403, "AccessDenied"), 1)):
+        aws.failures = [failure] * 5
+        assert failure[1] in irsa.lag_error(*login)
+        assert len(aws.failures) == 5 - attempts
+
+
+def test_msk_with_sts_in_another_region(broker, gantry, ca, aws, tmp_path):
+    aws.sts_region = "us-west-2"
+    options = 'awsRoleArn="lag" awsStsRegion="us-west-2" awsAddDefaultProviders="false"'
+    text = f"""security.protocol=SASL_SSL
+        sasl.mechanism=AWS_MSK_IAM
+        sasl.jaas.config=software.amazon.msk.auth.iam.IAMLoginModule required {options};
+        ssl.ca.location={ca.certificate}"""
+    gantry = with_environment(gantry, AWS_REGION="eu-west-1", **aws_identity("static", aws, tmp_path))
+    assert_complete(gantry.lag(broker.at["MSK"], "orders", "--command-config", write(tmp_path / "file", text)))
+    assert {name for name, _ in aws.logins} == {"static as lag"}
 
 
 def test_msk_errors_name_the_step_and_no_secret(broker, gantry, ca, aws):
@@ -635,6 +756,34 @@ def test_the_exporter_serves_https_to_clients_with_a_certificate(broker, gantry,
             metrics()
         context.load_cert_chain(certificate, key)
         eventually(lambda: b"gantry_kafka_up 1" in metrics())
+
+
+@pytest.mark.parametrize(
+    ("server_name", "trusted", "up"), [("kafka.invalid", True, 1), ("other", True, 0), ("kafka.invalid", False, 0)]
+)
+def test_the_exporter_with_only_a_ca_and_a_server_name(broker, gantry, ca, tmp_path, server_name, trusted, up):
+    port = reserved.free(1)
+    ca_file = (ca if trusted else Authority(tmp_path, "other")).certificate
+    flags = f"""--kafka.server={broker.at["TLS"].replace("127.0.0.1", "localhost")} --listen=127.0.0.1:{port}
+        --tls.enabled --tls.ca-file={ca_file} --tls.cert-file={tmp_path}/tls.crt --tls.key-file={tmp_path}/tls.key
+        --tls.server-name={server_name}"""
+    with gantry.server(port, "exporter", *flags.split()):
+        eventually(lambda: ("gantry_kafka_last_cycle_duration_seconds",) in scrape(port))
+        assert scrape(port)["gantry_kafka_up",] == up
+    assert ("verify failed" in (gantry.directory / f"{port}.log").read_text()) == (not up)
+
+
+def test_the_exporter_logs_why_it_cannot_read_a_group(broker, gantry, name):
+    broker.backlog(name, [3], [1])
+    # Describe on the cluster lists every group, also those that the user may not describe.
+    allow(broker, "describe", "broker", "kafka-cluster")
+    port = reserved.free(1)
+    flags = f"""--bootstrap-server={broker.at["SASL"]} --listen=127.0.0.1:{port} --group.filter={name} --sasl=PLAIN
+        --username=reader --interval=200ms"""
+    with with_environment(gantry, GANTRY_KAFKA_PASSWORD=PASSWORD).server(port, "exporter", *flags.split()):
+        eventually(lambda: scrape(port).get(("gantry_kafka_groups_unread",)) == 1)
+    log = (gantry.directory / f"{port}.log").read_text()
+    assert f"cannot read 1 group: offsets of group {name}: not authorized for the group" in log
 
 
 @pytest.mark.parametrize(

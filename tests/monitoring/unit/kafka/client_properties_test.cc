@@ -63,6 +63,19 @@ TEST(ClientProperties, ReadsOAuth) {
   EXPECT_EQ(settings.oauth_extensions.at("logicalCluster"), "lkc-1");
 }
 
+TEST(ClientProperties, ReadsTheOAuthSettingsOfVendors) {
+  const auto confluent = parse_file(with_login("OAUTHBEARER", "") + "sasl.oauthbearer.method=oidc\n" +
+                                    "sasl.oauthbearer.extensions=logicalCluster=lkc-1, identityPoolId=pool-2");
+  EXPECT_THAT(
+      confluent.value().settings.oauth_extensions,
+      testing::ElementsAre(testing::Pair("identityPoolId", "pool-2"), testing::Pair("logicalCluster", "lkc-1")));
+  const auto strimzi =
+      parse_file(with_login("OAUTHBEARER", R"(a.OAuthBearerLoginModule required oauth.audience="kafka" )"
+                                           R"(oauth.username.claim="name" oauth.sasl.extension.pool="p";)"));
+  EXPECT_EQ(strimzi.value().settings.audience, "kafka");
+  EXPECT_EQ(strimzi.value().settings.oauth_extensions.at("pool"), "p");
+}
+
 TEST(ClientProperties, ReadsBothFormsOfMskIam) {
   for (const std::string& text : {with_login("AWS_MSK_IAM", R"(a.IAMLoginModule required awsRoleArn="r";)") +
                                       "sasl.client.callback.handler.class=a.IAMClientCallbackHandler",
@@ -90,7 +103,8 @@ TEST(ClientProperties, ErrorsNameTheLineAndNoSecret) {
       {"SECURITY_PROTOCOL=SSL", "did you mean security.protocol?"},
       {"ssl.truststore.location=a", "has no effect without security.protocol"},
       {"security.protocol=SSL\nssl.cipher.suites=a", ":2: ssl.cipher.suites: this security setting is unknown"},
-      {"security.protocol=SSL\nssl.enabled.protocols=TLSv1.3", "cannot be enforced"},
+      {"security.protocol=SSL\nssl.enabled.protocols=TLSv1.1", "ssl.enabled.protocols: expected TLSv1.2"},
+      {with_login("OAUTHBEARER", "") + "sasl.oauthbearer.extensions=hunter2", "expected name=value"},
       {"security.protocol=SSL\nssl.truststore.location=missing", "ssl.truststore.location: missing: cannot be opened"},
       {"security.protocol=SSL\nconfig.providers=env\nssl.key.password=${env:hunter2}", "config.providers"},
       {"security.protocol=SASL_SSL", "GSSAPI, which is the default"},

@@ -2,6 +2,7 @@
 #include <gmock/gmock.h>
 
 #include "kafka/aws_credentials.h"
+#include "kafka/aws_endpoints.h"
 #include "kafka/aws_signature.h"
 #include "kafka/kerberos.h"
 
@@ -50,6 +51,7 @@ TEST(AwsRegion, CannotNameAnotherHost) {
 TEST(AwsRegion, IsReadFromTheNameOfABroker) {
   EXPECT_EQ(region_of_broker("b-1.shop.x1.c2.kafka.eu-west-1.amazonaws.com:9098"), "eu-west-1");
   EXPECT_EQ(region_of_broker("boot-x.c1.kafka-serverless.cn-north-1.amazonaws.com.cn:9098"), "cn-north-1");
+  EXPECT_EQ(region_of_broker("b-1.shop.kafka.eusc-de-east-1.amazonaws.eu:9098"), "eusc-de-east-1");
   EXPECT_EQ(region_of_broker("kafka-1:9098"), "");
 }
 
@@ -61,7 +63,37 @@ TEST(ContainerCredentialsUrl, IsPlainHttpOnlyOnThisMachine) {
 }
 
 TEST(TokenResponse, MayGiveItsLifetimeAsText) {
-  EXPECT_EQ(parse_token_response(R"({"access_token": "t", "expires_in": "60"})").value().lifetime.count(), 60);
+  EXPECT_EQ(parse_token_response(R"({"access_token": "t", "expires_in": "60"})", kSignedAt).value().lifetime.count(),
+            60);
+}
+
+TEST(TokenResponse, EndsWithTheClaimOfAJwt) {
+  const auto response = [](int seconds_left) {
+    const std::string claims = fmt::format(R"({{"exp": {}}})", kSignedAt.time_since_epoch().count() + seconds_left);
+    const std::string token = "e30." + absl::WebSafeBase64Escape(claims) + ".";
+    return parse_token_response(fmt::format(R"({{"access_token": "{}", "expires_in": 60}})", token), kSignedAt);
+  };
+  EXPECT_EQ(response(20).value().lifetime.count(), 20);
+  EXPECT_EQ(response(600).value().lifetime.count(), 60);
+  EXPECT_THAT(response(-5).error().message, testing::HasSubstr("already expired"));
+  EXPECT_EQ(jwt_lifetime("an.opaque.token", kSignedAt), std::nullopt);
+}
+
+// The hosts are those of botocore's endpoint rules.
+TEST(StsEndpoint, IsInThePartitionOfItsRegion) {
+  const std::vector<std::tuple<const char*, EndpointVariant, const char*>> cases{
+      {"eu-west-1", {}, "sts.eu-west-1.amazonaws.com"},
+      {"cn-north-1", {}, "sts.cn-north-1.amazonaws.com.cn"},
+      {"eusc-de-east-1", {}, "sts.eusc-de-east-1.amazonaws.eu"},
+      {"us-iso-east-1", {}, "sts.us-iso-east-1.c2s.ic.gov"},
+      {"us-isob-east-1", {}, "sts.us-isob-east-1.sc2s.sgov.gov"},
+      {"us-east-2", {.fips = true}, "sts-fips.us-east-2.amazonaws.com"},
+      {"us-gov-west-1", {.fips = true}, "sts.us-gov-west-1.amazonaws.com"},
+      {"eu-west-1", {.dual_stack = true}, "sts.eu-west-1.api.aws"},
+      {"aws-global", {}, "sts.amazonaws.com"},
+  };
+  for (const auto& [region, variant, host] : cases) EXPECT_EQ(sts_endpoint(region, variant).host, host);
+  EXPECT_EQ(sts_endpoint("aws-global", {}).signing_region, "us-east-1");
 }
 
 std::string keytab_entry(const std::string& realm, const std::vector<std::string>& components) {

@@ -100,10 +100,11 @@ TEST(KafkaProbeCache, SparesBusyPartitions) {
 }
 
 TEST(KafkaToken, ResponsesAreValidated) {
-  EXPECT_EQ(parse_token_response(R"({"access_token": "t", "expires_in": 60})").value().lifetime, 60s);
-  EXPECT_EQ(parse_token_response(R"({"access_token": "t", "expires_in": 9223372036854775807})").value().lifetime, 24h);
+  EXPECT_EQ(parse_token_response(R"({"access_token": "t", "expires_in": 60})", {}).value().lifetime, 60s);
+  EXPECT_EQ(parse_token_response(R"({"access_token": "t", "expires_in": 9223372036854775807})", {}).value().lifetime,
+            24h);
   for (const char* body : {"", "<html>", "[]", "{}", R"({"access_token": 1})", R"({"access_token": ""})"})
-    EXPECT_FALSE(parse_token_response(body)) << body;
+    EXPECT_FALSE(parse_token_response(body, {})) << body;
 }
 
 }  // namespace
