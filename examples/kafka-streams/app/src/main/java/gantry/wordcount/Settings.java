@@ -2,6 +2,7 @@ package gantry.wordcount;
 
 import java.util.Locale;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Properties;
 
 /** The settings of all commands, read from environment variables. */
@@ -16,6 +17,10 @@ record Settings(Map<String, String> environment) {
     return environment.getOrDefault("OUTPUT_TOPIC", "word-counts");
   }
 
+  Optional<String> sideTopic() {
+    return Optional.ofNullable(environment.get("SIDE_TOPIC"));
+  }
+
   long recordCostMs() {
     String value = environment.getOrDefault("RECORD_COST_MS", "10");
     if (!value.matches("\\d{1,5}")) {
@@ -25,11 +30,15 @@ record Settings(Map<String, String> environment) {
   }
 
   boolean stateful() {
-    return enabled("STATEFUL");
+    return enabled("STATEFUL", "true");
+  }
+
+  boolean splitValues() {
+    return enabled("SPLIT_VALUES", "false");
   }
 
   boolean leaveGroupOnClose() {
-    return enabled("LEAVE_GROUP_ON_CLOSE");
+    return enabled("LEAVE_GROUP_ON_CLOSE", "true");
   }
 
   /** Returns the properties that every Kafka client needs. */
@@ -51,8 +60,8 @@ record Settings(Map<String, String> environment) {
     return properties;
   }
 
-  private boolean enabled(String name) {
-    String value = environment.getOrDefault(name, "true");
+  private boolean enabled(String name, String otherwise) {
+    String value = environment.getOrDefault(name, otherwise);
     if (!value.matches("true|false")) {
       throw new IllegalArgumentException(name + " must be true or false, not '" + value + "'");
     }

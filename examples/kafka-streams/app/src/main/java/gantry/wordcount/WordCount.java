@@ -1,6 +1,7 @@
 package gantry.wordcount;
 
 import java.time.Duration;
+import java.util.List;
 import java.util.concurrent.CountDownLatch;
 import org.apache.kafka.common.serialization.Serdes;
 import org.apache.kafka.streams.CloseOptions;
@@ -47,10 +48,17 @@ final class WordCount {
     KStream<String, String> words = builder
         .stream(settings.inputTopic(), Consumed.with(Serdes.String(), Serdes.String()))
         .processValues(() -> new SimulatedWork(costMs));
+    if (settings.splitValues()) {
+      // A new key makes Streams send the words through a repartition topic to a second sub-topology.
+      words = words.flatMapValues(line -> List.of(line.split(" "))).selectKey((key, word) -> word);
+    }
     KStream<String, Long> counts = settings.stateful()
         ? words.groupByKey(Grouped.with(Serdes.String(), Serdes.String())).count(Materialized.as("counts")).toStream()
         : words.mapValues(value -> 1L);
     counts.to(settings.outputTopic(), Produced.with(Serdes.String(), Serdes.Long()));
+    settings.sideTopic().ifPresent(topic -> builder
+        .stream(topic, Consumed.with(Serdes.String(), Serdes.String()))
+        .processValues(() -> new SimulatedWork(costMs)));
     return builder.build();
   }
 
