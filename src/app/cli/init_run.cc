@@ -147,7 +147,7 @@ class InitRun {
       auto load = read_prometheus_load(prometheus, candidate.query, {.unit = "per-second", .sum = true});
       // A load without one of the topics would understate the cost.
       const bool is_incomplete =
-          load ? load->matched_series < facts.topics.size() : load.error().code == Errc::not_found;
+          load ? load->matched_series < facts.input_topics().size() : load.error().code == Errc::not_found;
       if (!is_incomplete) return keep_load(candidate.query, std::move(load));
       metrics.push_back(candidate.metric);
     }

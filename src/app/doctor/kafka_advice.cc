@@ -109,9 +109,14 @@ void advise_on_kafka_members(const kafka::GroupLag& group, Findings& findings) {
   if (group.description->rebalancing) {
     findings.add(Findings::State::warning, "members", "the group is rebalancing",
                  "if this follows every scale-in, make consumers leave the group when they close");
+  } else if (const std::string awaited = kafka::what_group_awaits(group); !awaited.empty()) {
+    findings.add(Findings::State::warning, "warm-up",
+                 fmt::format("{} of {} members without a task", idle, members.size()), awaited);
   } else if (idle > 0) {
     findings.add(Findings::State::warning, "members", fmt::format("{} of {} without a partition", idle, members.size()),
-                 "keep replicas x threads at or below the partition count");
+                 kafka::stream_threads_of(members)
+                     ? "keep replicas x threads at or below the tasks of all sub-topologies"
+                     : "keep replicas x threads at or below the partition count");
   } else {
     findings.add(Findings::State::ok, "members", plural(std::ssize(members), "member"));
   }

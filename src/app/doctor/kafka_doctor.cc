@@ -37,9 +37,8 @@ void check_kafka_brokers(kafka::AdminClient& admin, const kafka::ClusterMetadata
 void check_streams_state(kafka::AdminClient& admin, const kafka::ClusterMetadata& metadata, const std::string& group,
                          Findings& findings) {
   std::vector<kafka::TopicPartition> changelogs;
-  for (const auto& [topic, partitions] : metadata.topics) {
-    if (!topic.starts_with(group + "-") || !topic.ends_with("-changelog")) continue;
-    for (std::int32_t id = 0; id < std::ssize(partitions); ++id) changelogs.push_back({topic, id});
+  for (const std::string& topic : kafka::changelog_topics(group, metadata)) {
+    for (std::int32_t id = 0; id < std::ssize(metadata.topics.at(topic)); ++id) changelogs.push_back({topic, id});
   }
   if (changelogs.empty()) return;
   const kafka::Offsets starts = admin.log_offsets(changelogs, kafka::LogEdge::start);
@@ -68,8 +67,9 @@ std::optional<std::chrono::seconds> measure_commit_interval(kafka::AdminClient& 
   return std::nullopt;
 }
 
-void check_kafka_group(kafka::LagReader& reader, const kafka::LagQuery& query, const kafka::ClusterMetadata& metadata,
+void check_kafka_group(kafka::LagReader& reader, kafka::LagQuery query, const kafka::ClusterMetadata& metadata,
                        Findings& findings) {
+  query.with_tasks = true;
   const auto group = reader.read({query}).front();
   if (!group) return findings.add(Findings::State::failed, "group " + query.group, group.error().message);
   advise_on_kafka_offsets(*group, findings);

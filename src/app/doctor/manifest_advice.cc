@@ -112,8 +112,8 @@ void advise_on_trigger_group(const TriggerPlace& place, const triggers::TriggerI
                  "that lag never falls; unless the group is new, check consumerGroup and the topics");
   }
   if (facts.pop_topics() > 0 || info.shared_queues) return;
-  // Kafka can spread the partitions of several topics over all members, but a delay target counts the largest topic.
-  const std::int32_t queues = facts.is_kafka && !info.delay.target_s ? facts.all_queues() : facts.most_queues();
+  // Kafka can spread the partitions of several topics over all members, but a delay target counts the tasks.
+  const std::int32_t queues = facts.is_kafka && !info.delay.target_s ? facts.all_queues() : facts.tasks();
   const int per_replica = std::max(info.delay.consumers_per_replica, facts.stream_threads.value_or(1));
   const std::int32_t useful = (queues + per_replica - 1) / per_replica;
   const std::string found =

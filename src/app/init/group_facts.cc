@@ -21,6 +21,24 @@ std::int32_t GroupFacts::all_queues() const {
   return all;
 }
 
+std::int32_t GroupFacts::tasks() const {
+  std::map<std::int32_t, std::int32_t> by_group;
+  for (const auto& [name, topic] : topics)
+    by_group[topic.task_group] = std::max(by_group[topic.task_group], topic.queues);
+  std::int32_t all = 0;
+  for (const auto& [number, count] : by_group) all += count;
+  return all;
+}
+
+Topics GroupFacts::input_topics() const {
+  const bool has_input = std::ranges::any_of(topics, [](const auto& entry) { return !entry.second.internal; });
+  Topics inputs;
+  for (const auto& [name, topic] : topics) {
+    if (!topic.internal || !has_input) inputs.insert(name);
+  }
+  return inputs;
+}
+
 std::size_t GroupFacts::pop_topics() const {
   return std::ranges::count_if(topics, [](const auto& entry) { return entry.second.pop; });
 }

@@ -18,9 +18,12 @@ using Readings = std::vector<Result<lag::LagReading>>;  // one for each topic
 
 struct TopicFacts {
   std::int32_t queues = 0;  // or partitions
-  // The rest is for RocketMQ.
+  // For RocketMQ.
   bool pop = false;
   std::optional<lag::MessageFilter> filter{};  // empty: unknown, or the brokers report different ones
+  // For Kafka Streams, as in lag::LagReading.
+  bool internal = false;
+  std::int32_t task_group = 0;
 };
 
 struct GroupFacts {
@@ -41,10 +44,15 @@ struct GroupFacts {
 
   std::optional<std::int32_t> stream_threads;  // Kafka Streams: of one instance
   bool is_streams = false;
+  bool knows_tasks = false;  // the members' assignments name each topic's sub-topology
   bool members_share_a_host = false;
+  // Kafka: partitions, as topic and id, that have records but no commit, although their member commits in others.
+  std::set<std::pair<std::string, std::int32_t>> passed_over;
 
   std::int32_t most_queues() const;  // of one topic
   std::int32_t all_queues() const;
+  std::int32_t tasks() const;   // over all sub-topologies; most_queues() unless the group is a Streams application
+  Topics input_topics() const;  // without repartition topics, unless there are no others
   std::size_t pop_topics() const;
   // The filter of all topics. Empty if one is unknown, or if they differ.
   std::optional<lag::MessageFilter> common_filter() const;

@@ -8,11 +8,8 @@ namespace {
 // The largest target with the estimator's shortest rate window, so that a short watch can measure a capacity.
 constexpr double kMeasuringTargetSeconds = 12.5;
 
-double produced_in(const scaling::FlowSample& sample) {
-  double produced = 0;
-  for (const scaling::PartitionOffsets& partition : sample.partitions) produced += partition.produced;
-  return produced;
-}
+// The default auto.commit.interval.ms: a consumer that reads from the start has committed by then.
+constexpr std::int64_t kFirstCommitWithinMs = 5'000;
 
 std::string why_incomplete(const Readings& readings) {
   for (const auto& reading : readings) {
@@ -36,6 +33,8 @@ Result<void> GroupWatch::add(const Readings& readings, std::chrono::milliseconds
   }
   sample->partition_name = nullptr;  // It refers to the readings.
   for (const auto& reading : readings) track_topic(*reading, at);
+  if (samples_.empty()) first_ = readings;
+  last_ = readings;
   samples_.push_back(std::move(*sample));
   return {};
 }
@@ -55,15 +54,37 @@ void GroupWatch::track_topic(const lag::LagReading& reading, std::chrono::millis
   facts_.warnings.push_back(fmt::format("the filter for {} changed during the watch", reading.topic));
 }
 
+void GroupWatch::compare_first_and_last(Measurements& measured) const {
+  const std::int64_t elapsed_ms = samples_.back().at_ms - samples_.front().at_ms;
+  if (elapsed_ms <= 0 || first_.size() != last_.size()) return;
+  const Topics inputs = facts_.input_topics();
+  double arrived = 0;
+  bool kept_up = true;
+  bool passed_over = false;
+  for (std::size_t topic = 0; topic < first_.size(); ++topic) {
+    const lag::LagReading &before = *first_[topic], &after = *last_[topic];
+    if (before.queues.size() != after.queues.size()) return;
+    for (std::size_t i = 0; i < before.queues.size(); ++i) {
+      const lag::QueueReading& queue = after.queues[i];
+      const std::int64_t added = *queue.broker_offset - *before.queues[i].broker_offset;
+      if (inputs.contains(after.topic)) arrived += static_cast<double>(added);
+      if (queue.never_committed && added == 0 && facts_.passed_over.contains({after.topic, queue.queue_id})) {
+        passed_over = true;
+      } else {
+        kept_up &= *queue.lag <= added;
+      }
+    }
+  }
+  if (arrived >= 0) measured.arrival_rate = arrived * 1'000 / static_cast<double>(elapsed_ms);
+  measured.skips_old_records = passed_over && kept_up && elapsed_ms >= kFirstCommitWithinMs;
+}
+
 Measurements GroupWatch::measurements() const {
   Measurements measured;
   if (const auto interval = commits_.interval())
     measured.commit_interval_s = std::max<std::int64_t>(1, interval->count());
   if (samples_.size() < 2) return measured;
-  const scaling::FlowSample &first = samples_.front(), &last = samples_.back();
-  const double arrived = produced_in(last) - produced_in(first);
-  if (first.partitions.size() == last.partitions.size() && arrived >= 0 && last.at_ms > first.at_ms)
-    measured.arrival_rate = arrived * 1'000 / static_cast<double>(last.at_ms - first.at_ms);
+  compare_first_and_last(measured);
 
   const auto commit_interval_s = measured.commit_interval_s.value_or(default_commit_interval_s(facts_));
   scaling::FlowEstimator estimator({.target_s = kMeasuringTargetSeconds,

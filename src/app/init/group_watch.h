@@ -13,6 +13,8 @@ struct Measurements {
   std::optional<double> arrival_rate;
   std::optional<double> capacity;  // of one replica, while the group was saturated
   double capacity_at_least = 0;    // what one replica was seen to handle
+  // The members kept up without reading GroupFacts::passed_over, as with auto.offset.reset=latest.
+  bool skips_old_records = false;
 };
 
 // What the scaler assumes when no commit interval is configured.
@@ -31,6 +33,7 @@ class GroupWatch {
   Measurements measurements() const;
 
  private:
+  void compare_first_and_last(Measurements& measured) const;
   void track_topic(const lag::LagReading& reading, std::chrono::milliseconds at);
 
   GroupFacts facts_;
@@ -38,6 +41,8 @@ class GroupWatch {
   CommitTimer commits_;
   triggers::FlowSampler sampler_;
   std::vector<scaling::FlowSample> samples_;  // the caller limits their number
+  Readings first_;                            // of the complete ones
+  Readings last_;
   bool has_failed_ = false;
 };
 

@@ -1,31 +1,17 @@
 #include <algorithm>
 
 #include "init/live_group.h"
+#include "kafka/group_status.h"
 #include "kafka/lag_reader.h"
 
 namespace gantry::init {
 namespace {
 
-// Kafka Streams names its members INSTANCE-StreamThread-N-consumer. With a configured client.id, all instances have the
-// same name, so the distinct ids are counted.
-std::optional<std::int32_t> stream_threads_of(const std::vector<kafka::GroupMember>& members) {
-  std::map<std::string, std::set<std::string>> instances;
-  for (const kafka::GroupMember& member : members) {
-    const std::size_t end = member.client_id.rfind("-StreamThread-");
-    if (end == std::string::npos) return std::nullopt;
-    instances[member.client_id.substr(0, end)].insert(member.client_id);
-  }
-  if (instances.empty()) return std::nullopt;
-  // Too high a number would ask for too few replicas.
-  const auto fewest = std::ranges::min_element(instances, {}, [](const auto& entry) { return entry.second.size(); });
-  return static_cast<std::int32_t>(fewest->second.size());
-}
-
 void add_kafka_members(const kafka::GroupLag& group, GroupFacts& facts) {
   for (const auto topic : group.by_topic()) facts.consumed.insert(topic.front().partition.topic);
   if (!group.description) return;
   const std::vector<kafka::GroupMember>& members = group.description->members;
-  facts.stream_threads = stream_threads_of(members);
+  facts.stream_threads = kafka::stream_threads_of(members);
   std::set<std::string> hosts;
   Topics assigned;
   for (const kafka::GroupMember& member : members) {
@@ -45,7 +31,8 @@ void add_kafka_members(const kafka::GroupLag& group, GroupFacts& facts) {
 class KafkaGroup : public LiveGroup {
  public:
   KafkaGroup(kafka::ConnectionSettings settings, std::string group)
-      : reader_(std::move(settings), {}), query_{.group = std::move(group), .with_age = false, .repeated = true} {}
+      : reader_(std::move(settings), {}),
+        query_{.group = std::move(group), .with_age = false, .repeated = true, .with_tasks = true} {}
 
   Result<GroupFacts> inspect(Topics topics) override {
     GroupFacts facts;
@@ -58,14 +45,21 @@ class KafkaGroup : public LiveGroup {
     query_.topics = topics.empty() ? facts.consumed : std::move(topics);
     group = std::move(reader_.read({query_}).front());
     if (!group) return std::unexpected(group.error());
-    for (const auto partitions : group->by_topic()) {
-      const lag::LagReading reading = kafka::to_reading(*group, partitions);
+    for (const lag::LagReading& reading : kafka::to_topic_readings(*group)) {
       if (!reading.lag) return fail(Errc::unavailable, "{}", reading.unknown.front());
-      facts.topics[reading.topic].queues = static_cast<std::int32_t>(partitions.size());
+      facts.topics[reading.topic] = {.queues = static_cast<std::int32_t>(reading.queues.size()),
+                                     .internal = reading.internal,
+                                     .task_group = reading.task_group};
       facts.consumers = reading.consumers;
     }
     facts.has_commits = group->has_commits();
-    facts.is_streams = facts.stream_threads || std::ranges::any_of(facts.consumed, [&](const std::string& topic) {
+    for (const kafka::TopicPartition& partition : kafka::passed_over_partitions(*group))
+      facts.passed_over.emplace(partition.topic, partition.id);
+    if (std::string awaited = kafka::what_group_awaits(*group); !awaited.empty())
+      facts.warnings.push_back(std::move(awaited));
+    facts.knows_tasks = !group->streams.subtopology_of.empty();
+    facts.is_streams = facts.stream_threads || uses_streams_protocol(*group) ||
+                       std::ranges::any_of(facts.consumed, [&](const std::string& topic) {
                          return kafka::is_repartition_topic(topic, facts.group);
                        });
     const auto metadata = reader_.admin().metadata();
@@ -77,12 +71,18 @@ class KafkaGroup : public LiveGroup {
   Readings read() override {
     const auto group = std::move(reader_.read({query_}).front());
     if (!group) return {std::unexpected(group.error())};
-    Readings readings;
-    for (const auto topic : group->by_topic()) readings.emplace_back(kafka::to_reading(*group, topic));
-    return readings;
+    const std::vector<lag::LagReading> topics = kafka::to_topic_readings(*group);
+    return {topics.begin(), topics.end()};
   }
 
  private:
+  // librdkafka neither describes a KIP-1071 group nor lists it among the consumer groups.
+  bool uses_streams_protocol(const kafka::GroupLag& group) {
+    if (group.description || group.description.error().code != Errc::not_found || !group.has_commits()) return false;
+    const auto consumer_groups = reader_.admin().list_consumer_groups();
+    return consumer_groups && !consumer_groups->contains(group.group);
+  }
+
   kafka::LagReader reader_;
   kafka::LagQuery query_;
 };

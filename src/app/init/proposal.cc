@@ -81,11 +81,17 @@ class Proposer {
 
   Reasoned<std::int32_t> choose_maximum() {
     const std::int32_t today = out_.replicas_today.value_or(0);
-    const std::int32_t useful = replicas_of(facts_.most_queues(), per_replica_);
+    const std::int32_t useful = replicas_of(facts_.tasks(), per_replica_);
     const bool pops = facts_.pop_topics() > 0;
-    std::string queues = plural(facts_.most_queues(), queue_noun());
-    if (facts_.topics.size() > 1) queues += " in the largest topic";
-    if (per_replica_ > 1) queues += fmt::format(" and {} consumers per replica", per_replica_);
+    std::string queues = plural(facts_.tasks(), facts_.is_streams ? "task" : queue_noun());
+    if (facts_.topics.size() > 1) queues += facts_.is_streams ? " in all sub-topologies" : " in the largest topic";
+    if (per_replica_ > 1)
+      queues += fmt::format(" and {} {} per replica", per_replica_, facts_.is_streams ? "threads" : "consumers");
+    if (facts_.is_streams && !facts_.knows_tasks && facts_.input_topics().size() > 1) {
+      warn(
+          "the input topics are taken to share their tasks, as in a join; if they are in separate sub-topologies, "
+          "more replicas can work: set --max-replicas and remove targetDelaySeconds");
+    }
     if (request_.max_replicas) {
       if (!pops && request_.max_replicas > useful) warn(fmt::format("with {}, only {} can work", queues, useful));
       return {*request_.max_replicas, "from --max-replicas"};
@@ -122,6 +128,8 @@ class Proposer {
     }
     const char* reason = facts_.is_kafka ? "assigned to the group's members" : "the group's subscription";
     if (!facts_.has_subscription) reason = "ASSUMED: the group has offsets here, but no consumer reports its topics";
+    if (facts_.has_subscription && facts_.input_topics() != topics)
+      reason = "the input is the demand; a backlog in a repartition topic is only delay";
     if (request_.names_topics) reason = "from --topic";
     add(facts_.is_kafka || topics.size() == 1 ? "topic" : "topics", fmt::format("{}", fmt::join(topics, ",")), reason);
     if (!facts_.has_commits) warn("the group has no committed offsets; unless it commits some, its lag never falls");
@@ -132,6 +140,17 @@ class Proposer {
   void add_reset_policy() {
     if (!request_.offset_reset_policy.empty())
       return add("offsetResetPolicy", request_.offset_reset_policy, "from --offset-reset-policy");
+    const std::string partitions = plural(std::ssize(facts_.passed_over), "partition");
+    if (measured_.skips_old_records) {
+      return add("offsetResetPolicy", "latest",
+                 fmt::format("measured: the members keep up, and leave the old records of {} unread", partitions));
+    }
+    if (!facts_.passed_over.empty()) {
+      warn(
+          fmt::format("the members commit, but not in {} with records; if they use auto.offset.reset=latest, set "
+                      "--offset-reset-policy latest, or that lag never falls",
+                      partitions));
+    }
     add("offsetResetPolicy", "earliest",
         facts_.is_streams ? "ASSUMED: the default of Kafka Streams; brokers do not know auto.offset.reset"
                           : "ASSUMED: it hides no backlog; brokers do not know auto.offset.reset");
@@ -187,6 +206,10 @@ class Proposer {
     const std::string value = std::to_string(per_replica_);
     if (request_.consumers_per_replica) return add("consumersPerReplica", value, "from --consumers-per-replica");
     if (facts_.stream_threads) return add("consumersPerReplica", value, "the stream threads of one instance");
+    if (facts_.is_streams) {
+      warn("the stream threads cannot be counted; with num.stream.threads above 1, set --consumers-per-replica");
+      return add("consumersPerReplica", value, "ASSUMED: the default of num.stream.threads");
+    }
     add("consumersPerReplica", value, "ASSUMED: one group member in each pod");
     if (facts_.members_share_a_host)
       warn(

@@ -16,7 +16,7 @@ constexpr double kTargetPercentile = 99;
 // Of the characters in a topic's name, only these two are special in a regular expression.
 std::string topics_expression(const GroupFacts& facts) {
   std::string expression;
-  for (const auto& [name, topic] : facts.topics) {
+  for (const std::string& name : facts.input_topics()) {
     if (!expression.empty()) expression += '|';
     for (const char c : name) expression += c == '.' || c == '|' ? fmt::format("[{}]", c) : std::string(1, c);
   }

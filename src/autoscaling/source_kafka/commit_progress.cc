@@ -1,6 +1,7 @@
 #include "source_kafka/commit_progress.h"
 
 #include <algorithm>
+#include <map>
 
 namespace gantry::source_kafka {
 namespace {
@@ -59,6 +60,27 @@ bool has_consumers(const TrackedLag& reading) {
   return has_members(reading.group) || reading.advances >= (reading.group.description ? 2 : 1);
 }
 
+// During a rebalance, the brokers report no assignments.
+void track_owners(const TrackedLag* previous, TrackedLag& now) {
+  if (!now.group.has_state || !now.group.description) return;
+  std::map<kafka::TopicPartition, std::string> owners;
+  for (const kafka::GroupMember& member : now.group.description->members) {
+    for (const kafka::TopicPartition& partition : member.assignment)
+      owners[partition] = member.client_id + "@" + member.host;
+  }
+  for (std::size_t i = 0; i < now.progress.size(); ++i) {
+    const kafka::PartitionLag& partition = now.group.partitions[i];
+    CommitProgress& progress = now.progress[i];
+    progress.owner = owners[partition.partition];
+    const auto index = find_known(previous, partition.partition);
+    if (!index) continue;
+    const CommitProgress& before = previous->progress[*index];
+    if (now.group.description->rebalancing) progress.owner = before.owner;
+    progress.moved = progress.owner != before.owner ||
+                     (before.moved && partition.committed == previous->group.partitions[*index].committed);
+  }
+}
+
 }  // namespace
 
 bool CommitProgress::is_between_commits(std::chrono::milliseconds interval) const {
@@ -90,6 +112,7 @@ TrackedLag track_commits(const TrackedLag* previous, bool interrupted, kafka::Gr
       progress.age_at_commit_ms = partition.age_ms;
     }
   }
+  track_owners(previous, tracked);
   return tracked;
 }
 

@@ -24,6 +24,10 @@ struct CommitProgress {
   int streak = 0;  // consecutive readings that each found a new commit
   Duration streak_length{};
 
+  // Only for a Streams application with state.
+  std::string owner{};  // the member's client id and host; empty: none or unknown
+  bool moved = false;   // to that member, which has not committed here since
+
   // Whether the low point describes consumers that commit every `interval` better than the current lag does.
   bool is_between_commits(std::chrono::milliseconds interval) const;
 };

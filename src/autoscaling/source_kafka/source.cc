@@ -2,6 +2,7 @@
 
 #include "source_kafka/cluster_readings.h"
 #include "source_kafka/collector.h"
+#include "source_kafka/restoring.h"
 #include "source_kafka/trigger_value.h"
 
 namespace gantry::source_kafka {
@@ -88,7 +89,11 @@ class KafkaTrigger : public triggers::Trigger {
     }
     const kafka::GroupLag& group = (*reading)->group;
     read.value = trigger_value(options_, **reading, source_->settings().persistent_after);
-    for (const auto topic : group.by_topic()) read.readings.emplace_back(kafka::to_reading(group, topic));
+    const std::int64_t restoring = restoring_partitions(**reading, options_.commit_interval);
+    for (lag::LagReading& topic : kafka::to_topic_readings(group, restoring)) {
+      read.notice = topic.warming_up;
+      read.readings.emplace_back(std::move(topic));
+    }
     if (!group.has_commits())
       read.notice = fmt::format("group {} has not committed an offset yet, so offsetResetPolicy applies", group.group);
     return read;

@@ -28,7 +28,7 @@ kafka::LagQuery read_query(triggers::OptionReader& reader) {
     if (!query.topics.empty()) reader.problem("topicPattern", "cannot be combined with topic");
     query.topic_pattern = *pattern;
   }
-  query.repeated = true;
+  query.repeated = query.with_tasks = true;
   const bool earliest = reader.choice("offsetResetPolicy", {"latest", "earliest"}) == "earliest";
   query.policy = earliest ? kafka::ResetPolicy::earliest : kafka::ResetPolicy::latest;
   return query;

@@ -1,16 +1,21 @@
 #include "source_kafka/trigger_value.h"
 
 #include <algorithm>
+#include <cmath>
 
 #include "base/words.h"
+#include "kafka/group_status.h"
 
 namespace gantry::source_kafka {
 namespace {
+
+constexpr double kDefaultHpaTolerance = 0.1;
 
 // Sums are doubles, like the metric, so that no offset or threshold can overflow them.
 struct LagTotals {
   std::int64_t partitions = 0;
   std::int64_t partitions_with_lag = 0;
+  std::int64_t members = 0;  // 0 also if they are unknown
   double measured = 0;
   double without_offset = 0;  // left out by scaleToZeroOnInvalidOffset
   double keep_alive = 0;      // added so that a consumer runs until it has committed a valid offset
@@ -46,6 +51,9 @@ void keep_first_reason(std::string& reason, const kafka::PartitionLag& one) {
 LagTotals sum_partitions(const TriggerOptions& options, const TrackedLag& reading,
                          std::chrono::milliseconds persistent_after) {
   LagTotals totals;
+  if (reading.group.description) totals.members = std::ssize(reading.group.description->members);
+  const auto passed_over =
+      options.exclude_persistent_lag ? kafka::passed_over_partitions(reading.group) : std::set<kafka::TopicPartition>();
   for (std::size_t i = 0; i < reading.progress.size(); ++i) {
     const kafka::PartitionLag& one = reading.group.partitions[i];
     if (!options.covers(one.partition.id)) continue;
@@ -58,7 +66,8 @@ LagTotals sum_partitions(const TriggerOptions& options, const TrackedLag& readin
     } else if (needs_a_consumer(one) && !options.scale_to_zero_on_invalid_offset) {
       ++totals.keep_alive;
       ++totals.partitions_with_lag;
-    } else if (options.exclude_persistent_lag && one.committed && reading.progress[i].stalled_for >= persistent_after) {
+    } else if (options.exclude_persistent_lag && (one.committed || passed_over.contains(one.partition)) &&
+               reading.progress[i].stalled_for >= persistent_after) {
       totals.persistent += lag;
     } else if (lag > 0) {
       const kafka::PartitionLag settled = settle(one, reading.progress[i], options.commit_interval);
@@ -100,6 +109,16 @@ void cap_at_partitions(scaling::MetricReading& metric, const TriggerOptions& opt
                      with_lag ? " with lag" : "", threshold));
 }
 
+// An HPA ignores a value within its tolerance, so the cap would keep a group just short of one consumer per partition.
+void pass_hpa_tolerance(scaling::MetricReading& metric, double uncapped, const TriggerOptions& options,
+                        const LagTotals& totals) {
+  const double current = static_cast<double>(totals.members) * static_cast<double>(options.lag_threshold);
+  const double least = std::floor(current * (1 + kDefaultHpaTolerance) + 1e-6) + 1;
+  if (*metric.value <= current || *metric.value >= least || uncapped < least) return;
+  adjust(metric, least, "raised from",
+         fmt::format("the HPA ignores a change of up to 10 % from {}", plural(totals.members, "member")));
+}
+
 void count_messages(scaling::MetricReading& metric, const TriggerOptions& options, const LagTotals& totals) {
   metric.value = totals.measured;
   adjust(metric, *metric.value - totals.without_offset, "reduced from",
@@ -112,6 +131,7 @@ void count_messages(scaling::MetricReading& metric, const TriggerOptions& option
   // At least 1, because an HPA may scale to zero on the value alone.
   adjust(metric, std::max(1.0, *metric.value - totals.since_commit), "at the last commit; now",
          "commitIntervalSeconds: newer records may already be processed");
+  const double uncapped = *metric.value;
   if (options.ensure_even_distribution) {
     const auto threshold = static_cast<double>(options.lag_threshold);
     const std::int64_t consumers = even_consumer_count(*metric.value, totals.partitions, threshold);
@@ -120,6 +140,7 @@ void count_messages(scaling::MetricReading& metric, const TriggerOptions& option
                        plural(totals.partitions, "partition")));
   }
   cap_at_partitions(metric, options, totals);
+  pass_hpa_tolerance(metric, uncapped, options, totals);
 }
 
 }  // namespace

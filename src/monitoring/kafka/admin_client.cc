@@ -214,6 +214,28 @@ std::vector<Result<GroupDescription>> AdminClient::describe_groups(const std::ve
   return results;
 }
 
+// Only the older of librdkafka's two calls returns these bytes. It takes one group or all, and asks every broker.
+std::map<std::string, std::vector<std::string>> AdminClient::member_assignments(const std::set<std::string>& groups) {
+  if (groups.empty() || !connection_.connect()) return {};
+  constexpr int kUsualResponsesPerListing = 4;
+  const auto timeout = std::min(kUsualResponsesPerListing * request_timeout(), context_.timeouts.request);
+  const rd_kafka_group_list* raw = nullptr;
+  rd_kafka_list_groups(handle().client(), groups.size() == 1 ? groups.begin()->c_str() : nullptr, &raw,
+                       static_cast<int>(timeout.count()));
+  const Owned<const rd_kafka_group_list, rd_kafka_group_list_destroy> list(raw);
+  ++progress_;
+  if (!list) return {};
+  std::map<std::string, std::vector<std::string>> assignments;
+  for (const auto& group : items(list->groups, list->group_cnt)) {
+    if (!groups.contains(group.group) || group.state != std::string_view("Stable")) continue;
+    for (const auto& member : items(group.members, group.member_cnt)) {
+      const auto bytes = items(static_cast<const char*>(member.member_assignment), member.member_assignment_size);
+      assignments[group.group].emplace_back(bytes.begin(), bytes.end());
+    }
+  }
+  return assignments;
+}
+
 Result<GroupNames> AdminClient::list_groups() {
   if (auto connected = connection_.connect(); !connected) return std::unexpected(connected.error());
   // The newer rd_kafka_ListConsumerGroups leaves out KIP-1071 groups.

@@ -54,6 +54,9 @@ class AdminClient {
   // One result for each group. not_found: there is no such group, or librdkafka cannot describe its protocol.
   std::vector<Result<GroupDescription>> describe_groups(const std::vector<std::string>& groups);
 
+  // The undecoded assignment of each member, for those of the classic groups that are stable and respond in time.
+  std::map<std::string, std::vector<std::string>> member_assignments(const std::set<std::string>& groups);
+
   Result<GroupNames> list_groups();                      // of every protocol
   Result<std::set<std::string>> list_consumer_groups();  // classic and KIP-848; fails unless all brokers respond
   Result<Properties> topic_config(const std::string& topic);

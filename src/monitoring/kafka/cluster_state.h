@@ -65,6 +65,8 @@ struct GroupMember {
   std::string host;        // the address that the coordinator sees
   bool is_static = false;  // it has a group.instance.id
   std::vector<TopicPartition> assignment;
+
+  bool operator==(const GroupMember&) const = default;
 };
 
 struct GroupDescription {

@@ -1,5 +1,7 @@
 #include "kafka/group_lag.h"
 
+#include <absl/time/time.h>
+
 #include <algorithm>
 #include <limits>
 
@@ -96,13 +98,31 @@ void apply_probe(PartitionLag& partition, const Result<NextRecord>& record, std:
   }
 }
 
-bool is_repartition_topic(std::string_view topic, std::string_view application_id) {
-  if (!topic.starts_with(application_id)) return false;
-  const std::string_view rest = topic.substr(application_id.size());
-  if (!rest.starts_with('-')) return false;
-  return rest.ends_with("-repartition") || rest.ends_with("-subscription-registration-topic") ||
-         rest.ends_with("-subscription-response-topic") ||
-         (rest.starts_with("-KTABLE-FK-JOIN-SUBSCRIPTION-") && rest.ends_with("-topic"));
+std::int32_t task_group_of(const GroupLag& group, const std::string& topic) {
+  const auto& known = group.streams.subtopology_of;
+  if (const auto found = known.find(topic); found != known.end()) return found->second;
+  if (!is_repartition_topic(topic, group.group)) return 0;
+  std::int32_t number = 0;
+  for (const auto& [name, subtopology] : known) number = std::max(number, subtopology);
+  for (const auto other : group.by_topic()) {
+    const std::string& name = other.front().partition.topic;
+    if (name <= topic && is_repartition_topic(name, group.group)) ++number;
+  }
+  return number;
+}
+
+std::string what_group_awaits(const GroupLag& group, std::int64_t restoring) {
+  if (const auto at_ms = group.streams.probing_rebalance_at_ms) {
+    return fmt::format(
+        "new members are warming up their state, and get up to max.warmup.replicas tasks at the probing rebalance at "
+        "{} UTC; lower probing.rebalance.interval.ms or raise acceptable.recovery.lag to shorten this",
+        absl::FormatTime("%H:%M:%S", absl::FromUnixMillis(*at_ms), absl::UTCTimeZone()));
+  }
+  if (restoring == 0) return {};
+  return fmt::format(
+      "the tasks of {} have not committed while others keep up, so they seem to be restoring their state; set "
+      "num.standby.replicas=1 or keep the state in a StatefulSet to shorten this",
+      plural(restoring, "partition"));
 }
 
 lag::LagReading to_reading(const GroupLag& group, std::span<const PartitionLag> partitions) {
@@ -127,6 +147,22 @@ lag::LagReading to_reading(const GroupLag& group, std::span<const PartitionLag> 
   }
   reading.unknown = unknown_reasons(partitions);
   return reading;
+}
+
+std::vector<lag::LagReading> to_topic_readings(const GroupLag& group, std::int64_t restoring) {
+  std::int64_t idle = 0;
+  if (group.description && !group.description->rebalancing)
+    idle = std::ranges::count_if(group.description->members, [](const auto& one) { return one.assignment.empty(); });
+  const std::string warming_up = what_group_awaits(group, restoring);
+  std::vector<lag::LagReading> readings;
+  for (const auto partitions : group.by_topic()) {
+    lag::LagReading& reading = readings.emplace_back(to_reading(group, partitions));
+    reading.internal = is_repartition_topic(reading.topic, group.group);
+    reading.task_group = task_group_of(group, reading.topic);
+    reading.idle_consumers = idle;
+    reading.warming_up = warming_up;
+  }
+  return readings;
 }
 
 Result<lag::HeldLag> lag_per_member(const GroupLag& group) {

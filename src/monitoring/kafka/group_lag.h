@@ -10,6 +10,7 @@
 #include "backlog/held.h"
 #include "backlog/reading.h"
 #include "kafka/cluster_state.h"
+#include "kafka/streams_layout.h"
 
 namespace gantry::kafka {
 
@@ -40,6 +41,10 @@ struct GroupLag {
   std::vector<PartitionLag> partitions;  // sorted by topic and id
   Result<GroupDescription> description;
 
+  // For Kafka Streams, with LagQuery::with_tasks.
+  bool has_state = false;
+  StreamsLayout streams{};
+
   bool has_commits() const;
   std::vector<std::span<const PartitionLag>> by_topic() const;
 };
@@ -50,11 +55,19 @@ void compute_lag(PartitionLag& partition);
 // Refines a positive lag with the result of a probe at position().
 void apply_probe(PartitionLag& partition, const Result<NextRecord>& record, std::int64_t now_unix_ms);
 
-// Whether Kafka Streams would give this name to a repartition or foreign-key join topic of the application.
-bool is_repartition_topic(std::string_view topic, std::string_view application_id);
+// Topics with the same number share their tasks by partition id. Without a Streams layout, the input topics are taken
+// to share theirs, and each repartition topic to start a sub-topology.
+std::int32_t task_group_of(const GroupLag& group, const std::string& topic);
+
+// Why a Streams application cannot use its members yet, and the setting that shortens the wait; or empty. `restoring`
+// counts the partitions whose tasks are restoring their state, which only successive readings show.
+std::string what_group_awaits(const GroupLag& group, std::int64_t restoring = 0);
 
 // Sums up `partitions` of `group`. A queue is a partition, and its broker is the leader's id.
 lag::LagReading to_reading(const GroupLag& group, std::span<const PartitionLag> partitions);
+
+// One reading for each topic, with what a delay target needs to know about tasks and members.
+std::vector<lag::LagReading> to_topic_readings(const GroupLag& group, std::int64_t restoring = 0);
 
 // The lag of each member. Fails when the members or their assignments are unknown.
 Result<lag::HeldLag> lag_per_member(const GroupLag& group);

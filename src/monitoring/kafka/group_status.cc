@@ -11,6 +11,24 @@ std::string_view to_string(GroupStatus status) {
   return kNames.at(std::to_underlying(status));
 }
 
+std::set<TopicPartition> passed_over_partitions(const GroupLag& group) {
+  const auto has_no_commit = [](const PartitionLag& one) { return one.never_committed && one.lag > 0; };
+  if (!group.description || std::ranges::none_of(group.partitions, has_no_commit)) return {};
+  std::set<TopicPartition> passed_over;
+  for (const GroupMember& member : group.description->members) {
+    bool commits = false;
+    std::vector<TopicPartition> without;
+    for (const TopicPartition& partition : member.assignment) {
+      const auto one = std::ranges::lower_bound(group.partitions, partition, {}, &PartitionLag::partition);
+      if (one == group.partitions.end() || one->partition != partition) continue;
+      commits |= one->committed.has_value();
+      if (has_no_commit(*one)) without.push_back(partition);
+    }
+    if (commits) passed_over.insert(without.begin(), without.end());
+  }
+  return passed_over;
+}
+
 StatusTracker::History StatusTracker::continued(const History& before, History now, Clock::duration window) {
   now.verdict = before.verdict;
   if (before.drained) return now;
@@ -28,6 +46,7 @@ StatusTracker::History StatusTracker::continued(const History& before, History n
 
 std::optional<GroupStatus> StatusTracker::update(const GroupLag& group, Clock::duration window, Clock::time_point now) {
   const bool empty = group.description && group.description->members.empty();
+  const std::set<TopicPartition> passed_over = passed_over_partitions(group);
   std::map<TopicPartition, History> next;
   GroupStatus worst = GroupStatus::ok;
   bool undecided = false;
@@ -43,7 +62,9 @@ std::optional<GroupStatus> StatusTracker::update(const GroupLag& group, Clock::d
     } else if (known != partitions_.end() && known->second.awaited_end <= *one.log_end) {  // not recreated
       history = continued(known->second, history, window);
     }
-    if (now - history.committed_at >= window) {
+    if (passed_over.contains(one.partition) && history.awaited_end == *one.log_end) {
+      history.waiting_since = history.committed_at = now;  // the wait begins with its first new record
+    } else if (now - history.committed_at >= window) {
       worst = std::max(worst, empty ? GroupStatus::stopped : GroupStatus::stalled);
     } else if (history.verdict) {
       worst = std::max(worst, *history.verdict);

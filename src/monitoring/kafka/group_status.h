@@ -3,6 +3,7 @@
 
 #include <map>
 #include <optional>
+#include <set>
 #include <string_view>
 
 #include "kafka/group_lag.h"
@@ -19,7 +20,12 @@ enum class GroupStatus {
 
 std::string_view to_string(GroupStatus status);
 
-// Follows one group.
+// The partitions without a commit whose member has committed in another. Such a member may have started at their end, as
+// auto.offset.reset=latest does, and then commits nothing until a record arrives.
+std::set<TopicPartition> passed_over_partitions(const GroupLag& group);
+
+// Follows one group. A passed-over partition that gets no records does not count, because its member would have
+// committed there by now if it were reading from the start; if that member is behind, its other partitions show it.
 class StatusTracker {
  public:
   // Empty while a lag is unknown, or a backlog has not been watched for long enough, unless another partition is not ok.

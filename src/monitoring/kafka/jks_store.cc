@@ -9,6 +9,7 @@
 #include <cstdint>
 
 #include "kafka/handle.h"
+#include "kafka/java_fields.h"
 
 namespace gantry::kafka {
 namespace {
@@ -36,31 +37,10 @@ std::string java_password_bytes(std::string_view password) {
   return bytes;
 }
 
-// Reads the big-endian fields of java.io.DataOutput. Past the end, every field is empty and `truncated` is set.
-struct JksFields {
-  std::string_view rest;
-  bool truncated = false;
-
-  std::string_view bytes(std::size_t count) {
-    truncated |= count > rest.size();
-    const std::string_view taken = truncated ? std::string_view() : rest.substr(0, count);
-    rest.remove_prefix(taken.size());
-    return taken;
-  }
-
-  std::uint32_t number(std::size_t size) {
-    std::uint32_t value = 0;
-    for (const unsigned char byte : bytes(size)) value = value << 8 | byte;
-    return value;
-  }
-
-  std::string with_length(std::size_t length_size) { return std::string(bytes(number(length_size))); }
-
-  std::string certificate(std::uint32_t version) {
-    if (version > 1) with_length(2);  // its type, which is always "X.509"
-    return with_length(4);
-  }
-};
+std::string take_jks_certificate(JavaFields& fields, std::uint32_t version) {
+  if (version > 1) fields.with_length(2);  // its type, which is always "X.509"
+  return fields.with_length(4);
+}
 
 }  // namespace
 
@@ -69,7 +49,7 @@ bool is_jks_store(std::string_view bytes) {
 }
 
 Result<JksStore> parse_jks_store(std::string_view bytes, std::string_view password) {
-  JksFields fields{bytes};
+  JavaFields fields{bytes};
   fields.bytes(4);
   const std::uint32_t version = fields.number(4);
   JksStore store;
@@ -78,11 +58,11 @@ Result<JksStore> parse_jks_store(std::string_view bytes, std::string_view passwo
     fields.with_length(2);  // the alias
     fields.bytes(8);        // the creation time
     if (kind == kJksCertificateEntry) {
-      store.trusted.push_back(fields.certificate(version));
+      store.trusted.push_back(take_jks_certificate(fields, version));
     } else if (kind == kJksKeyEntry) {
       JksKey& key = store.keys.emplace_back(JksKey{fields.with_length(4), {}});
       for (std::uint32_t count = fields.number(4); count > 0 && !fields.truncated; --count)
-        key.chain.push_back(fields.certificate(version));
+        key.chain.push_back(take_jks_certificate(fields, version));
     } else if (!fields.truncated) {
       return fail(Errc::unimplemented, "has an entry that is neither a certificate nor a private key");
     }

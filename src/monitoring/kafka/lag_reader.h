@@ -9,6 +9,7 @@
 
 #include "kafka/admin_client.h"
 #include "kafka/group_lag.h"
+#include "kafka/layout_cache.h"
 #include "kafka/probe_cache.h"
 #include "kafka/record_prober.h"
 #include "kafka/share_groups.h"
@@ -23,6 +24,7 @@ struct LagQuery {
   bool fresh_members = true;    // otherwise the description may be LagReader::kGroupsMaxAge old
   std::string topic_pattern{};  // instead of `topics`; see topic_pattern.h
   bool repeated = false;        // it will be read again, so its first reading may leave most probes for later
+  bool with_tasks = false;      // of a Kafka Streams application
 
   auto operator<=>(const LagQuery&) const = default;
 };
@@ -70,6 +72,7 @@ class LagReader {
   AdminClient admin_;
   RecordProber prober_{context_};
   ProbeCache probes_;
+  LayoutCache layouts_{admin_};
   ShareGroupCheck share_groups_{admin_, wait_};
   std::map<std::string, Result<GroupDescription>> descriptions_;
   Clock::time_point groups_expire_at_{};  // applies to the two above

@@ -1,5 +1,6 @@
 #include <gmock/gmock.h>
 
+#include "source_kafka/restoring.h"
 #include "source_kafka/trigger_value.h"
 
 namespace gantry::source_kafka {
@@ -110,6 +111,47 @@ TEST(KafkaTrigger, AppliesTheOptionsOfKeda) {
     EXPECT_EQ(run.value(0, 0, c.lags), c.value) << "case " << &c - cases.data();
     EXPECT_EQ(run.active(), c.active) << "case " << &c - cases.data();
   }
+}
+
+TEST(KafkaTrigger, PassesTheToleranceOfTheHpaToReachOneConsumerPerPartition) {
+  const auto value = [](std::size_t members, std::int64_t lag_per_partition) {
+    TriggerRun run(Parameters{{"lagThreshold", "1000"}});
+    run.members = members;
+    return run.value(0, 0, std::vector<std::int64_t>(24, lag_per_partition));
+  };
+  EXPECT_EQ(value(22, 3'000), 24'201);
+  EXPECT_EQ(value(21, 3'000), 24'000);
+  EXPECT_EQ(value(24, 3'000), 24'000);
+  EXPECT_EQ(value(22, 1'005), 24'000);  // the whole lag is within the tolerance
+}
+
+// Two partitions get 10 records a second. The second goes to `new_owner` after 30 s, and has no more commits.
+std::int64_t restoring_after(int seconds, bool has_state, bool describable, const char* new_owner, int commits_per_s) {
+  TrackedLag last;
+  for (int second = 0; second <= seconds; ++second) {
+    kafka::GroupLag group{.group = "g", .partitions = {}, .description = {}, .has_state = has_state};
+    group.partitions = {{.partition = {"t", 0}, .committed = second / 3 * 3 * commits_per_s, .log_end = second * 10},
+                        {.partition = {"t", 1}, .committed = std::min(second, 30) * 10, .log_end = second * 10}};
+    std::ranges::for_each(group.partitions, kafka::compute_lag);
+    group.description->members = {{"a", "", false, {{"t", 0}}},
+                                  {second <= 30 ? "old" : new_owner, "", false, {{"t", 1}}}};
+    if (!describable) group.description = fail(Errc::not_found, "KIP-1071");
+    last = track_commits(&last, false, std::move(group), kafka::Clock::time_point(std::chrono::seconds(second)));
+  }
+  return restoring_partitions(last, std::chrono::seconds(3));
+}
+
+TEST(KafkaTrigger, TakesAMovedTaskWithoutCommitsForARestore) {
+  EXPECT_EQ(restoring_after(40, true, true, "b", 10), 1);
+  EXPECT_EQ(restoring_after(40, true, true, "b", 5), 1) << "another member is behind";
+  EXPECT_EQ(restoring_after(40, true, true, "a", 10), 1) << "a scale-in";
+  EXPECT_EQ(restoring_after(40, true, false, "b", 10), 1) << "KIP-1071";
+  EXPECT_EQ(restoring_after(33, true, true, "b", 10), 0) << "no commit is overdue";
+  EXPECT_EQ(restoring_after(40, true, true, "a", 5), 0) << "its member is overloaded";
+  EXPECT_EQ(restoring_after(40, true, true, "old", 10), 0) << "it did not move";
+  EXPECT_EQ(restoring_after(40, false, true, "b", 10), 0) << "there is no state";
+  EXPECT_EQ(restoring_after(40, true, false, "b", 0), 0) << "nothing runs";
+  EXPECT_EQ(restoring_after(1'900, true, true, "b", 10), 0) << "it takes too long";
 }
 
 TEST(KafkaTrigger, HidesTheSawtoothAtEveryPollingIntervalAndPhase) {

@@ -4,6 +4,7 @@ import concurrent.futures
 import contextlib
 
 import yaml
+from gantry_process import UNCACHED, scrape
 from kafka_broker import Broker, eventually
 from local_kafka import background, free_ports
 from support import ports
@@ -52,6 +53,29 @@ def test_scales_to_zero_only_with_a_stated_reset_policy(gantry, broker, name):
     for arguments in ([], ["--topic", name]):
         done = init(gantry, broker, "misspelled", *arguments)
         assert (done.returncode, done.stdout) == (1, "") and "no committed offsets" in done.stderr
+
+
+def test_a_latest_consumer_that_never_commits_in_some_partitions(gantry, broker, name):
+    broker.backlog(name, [500] * 4)
+    [port] = free_ports(1)
+    exporting = ["--bootstrap-server", broker.bootstrap, f"--listen=127.0.0.1:{port}", "--interval=500ms"]
+    with (
+        broker.member(name, {"auto.offset.reset": "latest"}) as consumer,
+        gantry.server(port, "exporter", *exporting, "--status-window=2s", f"--group.filter={name}"),
+        gantry.scaler(UNCACHED | {"persistentLagAfter": "1s"}) as scaler,
+    ):
+        eventually(lambda: broker.produce(name, [1]) or consumer.consume(100, 1), "new record")
+        consumer.consume(100, 1)
+        consumer.commit(asynchronous=False)
+        assert "but not in 3 partitions with records" in init(gantry, broker, name).stdout
+        done = init(gantry, broker, name, watch="6s")
+        assert (trigger_of(done)["offsetResetPolicy"], spec_of(done)["minReplicaCount"]) == ("latest", 1)
+        assert scaler.trigger(broker.bootstrap, name, **trigger_of(done)).value() <= int(
+            trigger_of(done)["lagThreshold"]
+        )
+        assert ("gantry_kafka_consumergroup_status", name, "ok") in scrape(port)
+        trigger = scaler.trigger(broker.bootstrap, name, offsetResetPolicy="earliest", excludePersistentLag="true")
+        eventually(lambda: trigger.value() == 0, "exclusion of the old records")
 
 
 def test_counts_stream_threads(gantry, broker, name):

@@ -37,6 +37,22 @@ TEST(KafkaGroupStatus, FollowsFromHowLongRecordsWait) {
   }
 }
 
+TEST(KafkaGroupStatus, IgnoresOldRecordsThatAMemberPassedOver) {
+  StatusTracker tracker;
+  Clock::time_point now{};
+  const auto status = [&](std::int64_t end) {
+    GroupLag group{"g",
+                   {{.partition = {"t", 0}, .committed = 7, .log_end = 7},
+                    {.partition = {"t", 1}, .never_committed = true, .log_end = end}},
+                   GroupDescription{false, {{"a", "", false, {{"t", 0}, {"t", 1}}}}}};
+    std::ranges::for_each(group.partitions, compute_lag);
+    return tracker.update(group, std::chrono::seconds(60), now += std::chrono::seconds(40));
+  };
+  for (int reading = 0; reading < 4; ++reading) EXPECT_EQ(status(5'000), GroupStatus::ok);
+  EXPECT_EQ(status(5'001), std::nullopt);
+  EXPECT_EQ(status(5'001), GroupStatus::stalled);
+}
+
 TEST(KafkaTopicPattern, MatchesWholeNamesUpToALimit) {
   ClusterMetadata metadata;
   metadata.topics = {{"__consumer_offsets", {}}, {"orders", {}}, {"orders-eu", {}}};

@@ -1,0 +1,36 @@
+#include "kafka/layout_cache.h"
+
+namespace gantry::kafka {
+
+void LayoutCache::fill(std::span<GroupLag* const> groups, const ClusterMetadata& metadata) {
+  const auto now = Clock::now();
+  std::erase_if(entries_, [&](const auto& entry) { return now - entry.second.used_at > kForgetAfter; });
+  std::set<std::string> outdated;
+  for (GroupLag* group : groups) {
+    const bool is_classic_streams = group->description && stream_threads_of(group->description->members);
+    if (group->description && !is_classic_streams) continue;
+    group->has_state = !changelog_topics(group->group, metadata).empty();
+    if (!is_classic_streams) continue;
+    Entry& entry = entries_[group->group];
+    entry.used_at = now;
+    if (group->description->rebalancing || (entry.members == group->description->members && now < entry.expires_at))
+      continue;
+    entry.members = group->description->members;
+    entry.expires_at = now + kRetryAfter;
+    outdated.insert(group->group);
+  }
+  for (const auto& [group, assignments] : admin_.member_assignments(outdated)) {
+    Entry& entry = entries_.at(group);
+    entry.layout = parse_streams_layout(assignments).value_or(StreamsLayout());
+    entry.expires_at = now + kMaxAge;
+  }
+  for (GroupLag* group : groups) {
+    const auto entry = entries_.find(group->group);
+    if (entry == entries_.end()) continue;
+    if (!group->description || group->description->members.empty())
+      entry->second.layout.probing_rebalance_at_ms.reset();
+    group->streams = entry->second.layout;
+  }
+}
+
+}  // namespace gantry::kafka
