@@ -60,7 +60,7 @@ class InitRun {
     if (auto read = read_load(*facts); !read) return read;
     warn_of_local_addresses(*facts);
     const int per_replica = init::consumers_per_replica(request_, *facts);
-    init::GroupWatch watch(std::move(*facts), per_replica);
+    init::GroupWatch watch(std::move(*facts), per_replica, request_.replicas);
     if (auto watched = watch_group(watch); !watched) return watched;
     return print_files(watch.facts(), watch.measurements());
   }

@@ -11,6 +11,12 @@ constexpr double kMeasuringTargetSeconds = 12.5;
 // The default auto.commit.interval.ms: a consumer that reads from the start has committed by then.
 constexpr std::int64_t kFirstCommitWithinMs = 5'000;
 
+double produced_in(const scaling::FlowSample& sample) {
+  double produced = 0;
+  for (const scaling::PartitionOffsets& partition : sample.partitions) produced += partition.produced;
+  return produced;
+}
+
 std::string why_incomplete(const Readings& readings) {
   for (const auto& reading : readings) {
     if (!reading) return reading.error().message;
@@ -32,6 +38,7 @@ Result<void> GroupWatch::add(const Readings& readings, std::chrono::milliseconds
     return {};
   }
   sample->partition_name = nullptr;  // It refers to the readings.
+  if (!facts_.consumers && replicas_) sample->members = *replicas_ * consumers_per_replica_;
   for (const auto& reading : readings) track_topic(*reading, at);
   if (samples_.empty()) first_ = readings;
   last_ = readings;
@@ -54,20 +61,17 @@ void GroupWatch::track_topic(const lag::LagReading& reading, std::chrono::millis
   facts_.warnings.push_back(fmt::format("the filter for {} changed during the watch", reading.topic));
 }
 
-void GroupWatch::compare_first_and_last(Measurements& measured) const {
-  const std::int64_t elapsed_ms = samples_.back().at_ms - samples_.front().at_ms;
-  if (elapsed_ms <= 0 || first_.size() != last_.size()) return;
-  const Topics inputs = facts_.input_topics();
-  double arrived = 0;
+bool GroupWatch::skips_old_records() const {
+  if (samples_.back().at_ms - samples_.front().at_ms < kFirstCommitWithinMs || first_.size() != last_.size())
+    return false;
   bool kept_up = true;
   bool passed_over = false;
   for (std::size_t topic = 0; topic < first_.size(); ++topic) {
     const lag::LagReading &before = *first_[topic], &after = *last_[topic];
-    if (before.queues.size() != after.queues.size()) return;
+    if (before.queues.size() != after.queues.size()) return false;
     for (std::size_t i = 0; i < before.queues.size(); ++i) {
       const lag::QueueReading& queue = after.queues[i];
       const std::int64_t added = *queue.broker_offset - *before.queues[i].broker_offset;
-      if (inputs.contains(after.topic)) arrived += static_cast<double>(added);
       if (queue.never_committed && added == 0 && facts_.passed_over.contains({after.topic, queue.queue_id})) {
         passed_over = true;
       } else {
@@ -75,8 +79,7 @@ void GroupWatch::compare_first_and_last(Measurements& measured) const {
       }
     }
   }
-  if (arrived >= 0) measured.arrival_rate = arrived * 1'000 / static_cast<double>(elapsed_ms);
-  measured.skips_old_records = passed_over && kept_up && elapsed_ms >= kFirstCommitWithinMs;
+  return passed_over && kept_up;
 }
 
 Measurements GroupWatch::measurements() const {
@@ -84,7 +87,11 @@ Measurements GroupWatch::measurements() const {
   if (const auto interval = commits_.interval())
     measured.commit_interval_s = std::max<std::int64_t>(1, interval->count());
   if (samples_.size() < 2) return measured;
-  compare_first_and_last(measured);
+  const scaling::FlowSample &first = samples_.front(), &last = samples_.back();
+  const double arrived = produced_in(last) - produced_in(first);
+  if (first.partitions.size() == last.partitions.size() && arrived >= 0 && last.at_ms > first.at_ms)
+    measured.arrival_rate = arrived * 1'000 / static_cast<double>(last.at_ms - first.at_ms);
+  measured.skips_old_records = skips_old_records();
 
   const auto commit_interval_s = measured.commit_interval_s.value_or(default_commit_interval_s(facts_));
   scaling::FlowEstimator estimator({.target_s = kMeasuringTargetSeconds,

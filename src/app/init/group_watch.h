@@ -22,8 +22,9 @@ inline std::int64_t default_commit_interval_s(const GroupFacts& facts) { return 
 
 class GroupWatch {
  public:
-  GroupWatch(GroupFacts facts, int consumers_per_replica)
-      : facts_(std::move(facts)), consumers_per_replica_(consumers_per_replica) {}
+  // `replicas` stands in for members that the brokers cannot count.
+  GroupWatch(GroupFacts facts, int consumers_per_replica, std::optional<std::int32_t> replicas = {})
+      : facts_(std::move(facts)), consumers_per_replica_(consumers_per_replica), replicas_(replicas) {}
 
   // An incomplete reading is left out, with a warning. Fails if the group turns out to broadcast.
   Result<void> add(const Readings& readings, std::chrono::milliseconds at);
@@ -33,11 +34,12 @@ class GroupWatch {
   Measurements measurements() const;
 
  private:
-  void compare_first_and_last(Measurements& measured) const;
+  bool skips_old_records() const;
   void track_topic(const lag::LagReading& reading, std::chrono::milliseconds at);
 
   GroupFacts facts_;
   int consumers_per_replica_;
+  std::optional<std::int32_t> replicas_;
   CommitTimer commits_;
   triggers::FlowSampler sampler_;
   std::vector<scaling::FlowSample> samples_;  // the caller limits their number

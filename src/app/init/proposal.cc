@@ -236,13 +236,13 @@ class Proposer {
     if (out_.capacity) {
       add("replicaCapacity", rate_value(*out_.capacity),
           request_.capacity ? "from --capacity" : "messages a second, measured while the group was behind");
-    } else if (facts_.consumers) {
+    } else if (facts_.consumers || request_.replicas) {
       add("replicaCapacity", std::nullopt,
           "no lasting backlog to measure it by; the scaler measures it at the next one");
     } else {
       add("replicaCapacity", std::nullopt,
           "it cannot be measured, because the brokers do not list the group's members");
-      warn("without a capacity, this group scales by lagThreshold instead of the delay target; set --capacity");
+      warn("the group's members cannot be counted; set --replicas to measure the capacity, or set --capacity");
     }
     const double rate = out_.capacity.value_or(measured_.capacity_at_least);
     out_.lag_threshold = std::max<std::int64_t>(kLagThresholdMin, std::llround(rate * target_s / 2));

@@ -13,9 +13,10 @@ struct ModelGroup {
   double consume_rate = 0;
   std::int64_t backlog = 0;
   std::optional<std::int64_t> consumers = 2;
+  std::optional<std::int32_t> replicas{};
 
   Measurements watch(std::int64_t seconds, std::int64_t first_commit_ms = 1'200) const {
-    GroupWatch watch({}, 1);
+    GroupWatch watch({}, 1, replicas);
     for (std::int64_t now_ms = 0; now_ms <= seconds * 1'000; now_ms += 500) {
       const std::int64_t commit_ms = (now_ms + 5'000 - first_commit_ms) / 5'000 * 5'000 + first_commit_ms - 5'000;
       const auto end = [&](std::int64_t ms) { return 100'000 + backlog + std::llround(arrival_rate * ms / 1'000); };
@@ -51,6 +52,10 @@ TEST(GroupWatch, AGroupThatKeepsUpGivesOnlyALowerBound) {
 TEST(GroupWatch, AStalledOrUncountedGroupHasNoCapacity) {
   EXPECT_FALSE((ModelGroup{30, 0, 20'000}.watch(30).capacity));
   EXPECT_FALSE((ModelGroup{30, 50, 20'000, std::nullopt}.watch(30).capacity));
+}
+
+TEST(GroupWatch, GivenReplicasStandInForUnknownMembers) {
+  EXPECT_NEAR((ModelGroup{30, 50, 20'000, std::nullopt, 2}.watch(30).capacity.value_or(0)), 100, 5);
 }
 
 TEST(GroupWatch, AShortWatchMeasuresNoCommitIntervalOrCapacity) {
