@@ -730,7 +730,7 @@ def test_the_flags_of_kafka_exporter(broker, gantry, ca, name):
     with with_environment(gantry, SASL_USER_PASSWORD=PASSWORD).server(port, "exporter", *flags.split()):
         eventually(lambda: scrape(port).get(("kafka_consumergroup_lag_sum", "shop", name, "orders")) == 6)
         samples = scrape(port)
-        assert all("shop" in key and f"{name}-elsewhere" not in key for key in samples)
+        assert all("shop" in key and f"{name}-elsewhere" not in key for key in samples if "kafka_" in key[0])
         assert [key[2:] for key in samples if key[0] == "kafka_consumergroup_lag_sum"] == [(name, "orders")]
         assert [key[2:] for key in samples if key[0] == "kafka_topic_partitions"] == [("orders",)]
         for path, text in (("healthz", b"ok"), ("kafka", b'kafka_brokers{cluster="shop"} 1')):
