@@ -46,6 +46,10 @@ constexpr HeaderRule kHeaderRules[] = {
     {kUpdateConsumerOffset, kSub | kUpdate, {kTopic, kConsumerGroup}},
     {kQueryConsumerOffset, kSub | kGet, {kTopic, kConsumerGroup}},
     {kGetConsumerListByGroup, kSub | kGet, {kConsumerGroup}},
+    // Consumers need these three to find their start. Apache's brokers require Get, and its proxy checks nothing.
+    {kGetMaxOffset, kSub | kGet, {kTopic}},
+    {kGetMinOffset, kSub | kGet, {kTopic}},
+    {kSearchOffsetByTimestamp, kSub | kGet, {kTopic}},
     {kConsumerSendMsgBack, kSub, {kGroup}},
     {kUnregisterClient, kSub, {NameField{"consumerGroup", Resource::group, true}}},
     {kEndTransaction, kPub, {kTopicIfAny}, false},
@@ -55,9 +59,6 @@ constexpr HeaderRule kHeaderRules[] = {
 
     {kQueryMessage, kSub | kGet, {kTopic}, false},
     {kViewMessageById, kGet, {kTopicIfAny}},
-    {kGetMaxOffset, kGet, {kTopic}},
-    {kGetMinOffset, kGet, {kTopic}},
-    {kSearchOffsetByTimestamp, kGet, {kTopic}},
     {kGetEarliestMsgStoretime, kGet, {kTopic}},
     {kGetTopicConfig, kGet, {kTopic}},
     {kGetTopicStatsInfo, kGet, {kTopic}},

@@ -1,4 +1,4 @@
-// The permissions that each remoting request needs. They include all that Apache's proxy and broker require.
+// The permissions that each remoting request needs. They include all that Apache's proxy requires.
 // Rule: org.apache.rocketmq.auth.authorization.builder.DefaultAuthorizationContextBuilder.
 #pragma once
 
