@@ -26,7 +26,7 @@ endfunction()
 
 # `make test-full` runs each unit test once. Folders that read what others send run under the address sanitizer (kind
 # "input"), and the rest with the release build (kind "unit").
-set(GANTRY_INPUT_FOLDERS backlog base controller http kafka kube kube_api metrics_api net proxy queueing raft remoting
+set(GANTRY_INPUT_FOLDERS authorization backlog base controller http kafka kube kube_api metrics_api net proxy queueing raft remoting
                          messaging replication rocketmq routing rpc scaler scrape source_cron source_kafka source_prometheus
                          source_rocketmq pull_via_pop sql92 route_config timeseries triggers wire xds xds_client xds_server)
 set(GANTRY_UNIT_SECONDS_MAX 60)

@@ -5,6 +5,7 @@
 
 #include "base/parse_number.h"
 #include "doctor/access_doctor.h"
+#include "doctor/acl_doctor.h"
 #include "doctor/controller_alerts.h"
 #include "doctor/controller_group.h"
 #include "doctor/failover_advice.h"
@@ -242,6 +243,7 @@ asio::awaitable<Findings> diagnose_cluster(ClusterPtr cluster, std::set<std::str
         for (const auto& [id, address] : broker.broker_addrs) {
           const std::string what = fmt::format("broker {} {} {}", name, id == 0 ? "master" : "slave", address);
           co_await check_broker(cluster, what, address, findings);
+          co_await check_acl(cluster, what, address, findings);
           auto named = co_await check_failover(cluster, what, address, findings);
           controllers.insert(named.begin(), named.end());
         }
