@@ -27,6 +27,7 @@ void dispatch_grpc_request(BrokerContext& broker, const AccessControl& access, r
 
 Result<std::unique_ptr<messaging_server::FrontEnd>> start_grpc(BrokerContext& broker, const AccessControl& access) {
   messaging_server::Config config = broker.config.grpc;
+  config.is_proxy = false;
   config.body_bytes_max = broker.config.message_bytes_max;
   for (const User& user : broker.config.users) config.users.emplace(user.access_key, user.secret_key);
   return messaging_server::FrontEnd::start(

@@ -8,17 +8,16 @@ namespace gantry::messaging_server {
 namespace {
 
 using messaging::Lease;
+using Claim = Leases::Claim;
 
-// From here on the client is responsible for the message, so it is no longer released.
 template <class Request>
-Outcome<Lease> take_lease(Client& client, const Request& request, const std::string& handle) {
+Outcome<Lease> stated_lease(const Client& client, const Request& request, const std::string& handle) {
   auto group = client.group_name(request.group());
   if (!group) return std::unexpected(group.error());
   auto topic = client.topic_name(request.topic());
   if (!topic) return std::unexpected(topic.error());
   auto receipt = messaging::decode_receipt(handle);
   if (!receipt) return std::unexpected(receipt.error());
-  client.leases.remove(handle);
   return Lease{std::move(*group), std::move(*topic), std::move(*receipt)};
 }
 
@@ -28,6 +27,47 @@ Outcome<void> check_not_expired(const messaging::Receipt& receipt) {
   if (late_ms <= 0) return {};
   return reject(v2::INVALID_RECEIPT_HANDLE,
                 "the receipt handle expired {} ms ago, so the message can be delivered again", late_ms);
+}
+
+// Clients repeat a request after any other failure.
+bool is_final(const Outcome<void>& outcome) { return outcome || outcome.error().code == v2::INVALID_RECEIPT_HANDLE; }
+
+void end_claim(Leases& leases, const Claim& claim, const Outcome<void>& outcome) {
+  if (is_final(outcome)) return leases.on_settled(claim);
+  leases.on_failed(claim);
+}
+
+void respond_with_receipt(rpc::Call& call, const std::string& handle, const Outcome<void>& outcome) {
+  v2::ChangeInvisibleDurationResponse result;
+  result.set_receipt_handle(handle);  // The Java client adopts it before it looks at the status.
+  messaging::set_ok(*result.mutable_status());
+  if (!outcome) messaging::set_failure(*result.mutable_status(), outcome.error());
+  respond(call, result);
+}
+
+void delay(const ClientPtr& client, const CallPtr& call, Claim claim, const std::string& handle,
+           std::int64_t delay_ms) {
+  const Outcome<void> in_time = check_not_expired(claim.lease.receipt);
+  const bool is_sent = in_time || (claim.may_be_renewed && messaging::is_ordered(claim.lease.receipt));
+  wire::Command request = messaging::change_invisible_request(claim.lease, delay_ms);
+  auto finish = [client, call, claim = std::move(claim), handle, delay_ms, in_time](const wire::Command* response) {
+    Outcome<messaging::Receipt> changed = response != nullptr
+                                              ? messaging::changed_receipt(claim.lease.receipt, *response)
+                                              : std::unexpected(in_time.error());
+    if (changed) {
+      client->leases->on_delayed(claim, *changed);
+      return respond_with_receipt(*call, messaging::encode_receipt(*changed), {});
+    }
+    const Outcome<void> failure = std::unexpected(std::move(changed.error()));
+    if (is_final(failure)) {
+      client->leases->on_settled(claim, delay_ms);
+    } else {
+      client->leases->on_failed(claim);
+    }
+    respond_with_receipt(*call, handle, is_final(failure) && claim.may_be_renewed ? Outcome<void>() : failure);
+  };
+  if (!is_sent) return finish(nullptr);
+  client->peer->call(std::move(request), [finish = std::move(finish)](wire::Command&& response) { finish(&response); });
 }
 
 struct AckBatch {
@@ -67,7 +107,7 @@ Outcome<void> ack_message(const ClientPtr& client, const CallPtr& call, v2::AckM
   const auto batch = std::make_shared<AckBatch>(AckBatch{.call = call, .remaining = request.entries_size()});
   for (int index = 0; index < request.entries_size(); ++index) {
     v2::AckMessageEntry& entry = *request.mutable_entries(index);
-    const auto lease = take_lease(*client, request, entry.receipt_handle());
+    auto lease = stated_lease(*client, request, entry.receipt_handle());
     v2::AckMessageResultEntry& result = *batch->response.add_entries();
     result.set_message_id(std::move(*entry.mutable_message_id()));
     result.set_receipt_handle(std::move(*entry.mutable_receipt_handle()));
@@ -75,11 +115,17 @@ Outcome<void> ack_message(const ClientPtr& client, const CallPtr& call, v2::AckM
       batch->complete(index, std::unexpected(lease.error()));
       continue;
     }
-    // An expired receipt is still passed on, because the broker's clock decides.
-    client->peer->call(messaging::ack_request(*lease),
-                       [batch, index, in_time = check_not_expired(lease->receipt)](wire::Command&& response) {
-                         batch->complete(index, in_time ? messaging::lease_outcome(response) : in_time);
-                       });
+    client->leases->claim(client, std::move(*lease), [client, batch, index](Claim claim) {
+      // An expired receipt is still passed on, because the broker's clock decides.
+      auto in_time = claim.may_be_renewed ? Outcome<void>() : check_not_expired(claim.lease.receipt);
+      wire::Command ack = messaging::ack_request(claim.lease);
+      client->peer->call(std::move(ack), [client, batch, index, claim = std::move(claim),
+                                          in_time = std::move(in_time)](wire::Command&& response) {
+        const Outcome<void> outcome = messaging::lease_outcome(response);
+        end_claim(*client->leases, claim, outcome);
+        batch->complete(index, in_time || !is_final(outcome) ? outcome : in_time);
+      });
+    });
   }
   return {};
 }
@@ -88,19 +134,12 @@ Outcome<void> change_invisible_duration(const ClientPtr& client, const CallPtr& 
                                         v2::ChangeInvisibleDurationRequest& request) {
   const auto invisible_ms = invisible_ms_of(request.invisible_duration(), 0);
   if (!invisible_ms) return std::unexpected(invisible_ms.error());
-  const auto lease = take_lease(*client, request, request.receipt_handle());
+  auto lease = stated_lease(*client, request, request.receipt_handle());
   if (!lease) return std::unexpected(lease.error());
-  if (auto in_time = check_not_expired(lease->receipt); !in_time) return in_time;
-  client->peer->call(messaging::change_invisible_request(*lease, *invisible_ms),
-                     [call, receipt = lease->receipt, handle = request.receipt_handle()](wire::Command&& response) {
-                       const auto changed = messaging::changed_receipt(receipt, response);
-                       v2::ChangeInvisibleDurationResponse result;
-                       // The Java client adopts the handle before it looks at the status.
-                       result.set_receipt_handle(changed ? messaging::encode_receipt(*changed) : handle);
-                       messaging::set_ok(*result.mutable_status());
-                       if (!changed) messaging::set_failure(*result.mutable_status(), changed.error());
-                       respond(*call, result);
-                     });
+  client->leases->claim(client, std::move(*lease),
+                        [client, call, handle = request.receipt_handle(), ms = *invisible_ms](Claim claim) {
+                          delay(client, call, std::move(claim), handle, ms);
+                        });
   return {};
 }
 
@@ -108,11 +147,13 @@ Outcome<void> change_invisible_duration(const ClientPtr& client, const CallPtr& 
 // is stored, even if the receipt has expired.
 Outcome<void> forward_to_dead_letters(const ClientPtr& client, const CallPtr& call,
                                       v2::ForwardMessageToDeadLetterQueueRequest& request) {
-  auto lease = take_lease(*client, request, request.receipt_handle());
+  auto lease = stated_lease(*client, request, request.receipt_handle());
   if (!lease) return std::unexpected(lease.error());
-  move_to_dead_letters(client->peer, std::move(*lease), [call](const Outcome<void>& moved) {
-    const bool is_copied = moved || moved.error().code == v2::INVALID_RECEIPT_HANDLE;
-    respond_with_status(*call, is_copied ? Outcome<void>() : moved);
+  client->leases->claim(client, std::move(*lease), [client, call](const Claim& claim) {
+    move_to_dead_letters(client->peer, claim.lease, [client, call, claim](const Outcome<void>& moved) {
+      end_claim(*client->leases, claim, moved);
+      respond_with_status(*call, is_final(moved) ? Outcome<void>() : moved);
+    });
   });
   return {};
 }

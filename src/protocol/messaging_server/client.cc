@@ -16,12 +16,12 @@ std::string name_at_brokers(const ClientPeer& peer, const v2::Resource& resource
 }  // namespace
 
 // Clients that each send one message must not all choose the first queue.
-Client::Client(const std::shared_ptr<ClientPeer>& its_peer)
+Client::Client(const std::shared_ptr<ClientPeer>& its_peer, std::shared_ptr<Leases> its_leases)
     : peer(its_peer),
       metadata(std::make_shared<Metadata>(its_peer)),
       watches(std::make_shared<Watches>(its_peer)),
-      registration(its_peer),
-      leases(its_peer),
+      leases(std::move(its_leases)),
+      registration(its_peer, leases->member_id()),
       turn(its_peer->id()) {}
 
 Outcome<std::string> Client::topic_name(const v2::Resource& topic) const {
@@ -54,10 +54,9 @@ void Client::end_receives() {
   for (const auto& [call, end] : std::exchange(receives, {})) end();
 }
 
-void Client::close(bool releases_messages) {
+void Client::close() {
   end_receives();
-  if (releases_messages) leases.release_all();
-  peer->close();
+  peer->close_when_idle();
 }
 
 void respond(rpc::Call& call, const google::protobuf::MessageLite& response) {

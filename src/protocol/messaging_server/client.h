@@ -1,4 +1,4 @@
-// The state of one gRPC client on one connection. All of it can be rebuilt from the client's next calls.
+// The state of one gRPC client at one source address. All but its leases can be rebuilt from the client's next calls.
 #pragma once
 
 #include <functional>
@@ -20,7 +20,7 @@ namespace gantry::messaging_server {
 using CallPtr = std::shared_ptr<rpc::Call>;
 
 struct Client {
-  explicit Client(const std::shared_ptr<ClientPeer>& its_peer);
+  Client(const std::shared_ptr<ClientPeer>& its_peer, std::shared_ptr<Leases> its_leases);
 
   // The names that the brokers use. They fail with ILLEGAL_TOPIC and ILLEGAL_CONSUMER_GROUP.
   Outcome<std::string> topic_name(const v2::Resource& topic) const;
@@ -28,15 +28,18 @@ struct Client {
   Outcome<queueing::Subscription> subscription(const v2::Resource& topic, const v2::FilterExpression& filter) const;
 
   void end_receives();  // With an empty result.
-  void close(bool releases_messages);
+  void close();
 
   const std::shared_ptr<ClientPeer> peer;
   const std::shared_ptr<Metadata> metadata;
   const std::shared_ptr<Watches> watches;
+  const std::shared_ptr<Leases> leases;
   Registration registration;
-  Leases leases;
+  std::function<void()> on_termination;
 
   std::weak_ptr<rpc::Call> telemetry;
+  std::uint64_t telemetry_connection = 0;
+  std::multiset<std::uint64_t> polls;                          // For each POP in flight, the connection of its receive.
   std::map<const rpc::Call*, std::function<void()>> receives;  // The open ones, and how to end each.
   std::optional<std::int64_t> wait_ms;                         // From its settings.
   std::uint64_t turn = 0;                                      // For the choice of a queue or a broker.

@@ -16,6 +16,12 @@ std::uint64_t next_peer_id() {
   return ++last;
 }
 
+bool is_long_poll(const wire::Command& request) {
+  namespace code = wire::request_code;
+  return request.code == code::kNotification ||
+         (request.code == code::kPopMessage && request.fields.get("pollTime") != "0");
+}
+
 }  // namespace
 
 ClientPeer::ClientPeer(std::shared_ptr<Context> context, rpc::Peer transport, Identity identity)
@@ -29,16 +35,20 @@ void ClientPeer::call(wire::Command request, Done done) {
   constexpr std::size_t kRequestOverheadBytes = 2'048;
   const std::size_t bytes = kRequestOverheadBytes + request.body.size() + request.fields.get("i").size();
   const bool is_admitted = memory_.take(bytes);
-  remoting::Reply::Send respond = [self = shared_from_this(), charged = is_admitted ? bytes : 0,
+  const bool is_counted = !is_long_poll(request);
+  if (is_counted) ++in_flight_;
+  remoting::Reply::Send respond = [self = shared_from_this(), charged = is_admitted ? bytes : 0, is_counted,
                                    done = std::move(done)](wire::Command&& response) mutable {
     self->memory_.give_back(charged);
     if (self->context_->is_stopped) return;
     if (response.code == wire::response_code::kNoPermission && self->identity_.has_unverified_key && !self->signer)
       response.remark += "; the proxy passes credentials on only with --grpc-credentials FILE";
     // The backend may be in the middle of something that the next request would disturb.
-    boost::asio::post(self->context_->io, [self, done = std::move(done), response = std::move(response)]() mutable {
-      if (!self->context_->is_stopped) done(std::move(response));
-    });
+    boost::asio::post(self->context_->io,
+                      [self, is_counted, done = std::move(done), response = std::move(response)]() mutable {
+                        if (!self->context_->is_stopped) done(std::move(response));
+                        if (is_counted && --self->in_flight_ == 0 && self->closes_when_idle_) self->close();
+                      });
   };
   if (is_admitted) return dispatch(std::move(request), std::move(respond));
   respond(wire::make_response(request, wire::response_code::kSystemBusy, "too many requests are in flight"));
@@ -47,6 +57,17 @@ void ClientPeer::call(wire::Command request, Done done) {
 void ClientPeer::oneway(wire::Command request) {
   request.flag |= wire::Command::kOnewayFlag;
   dispatch(std::move(request), [](wire::Command&&) {});
+}
+
+void ClientPeer::close_when_idle() {
+  closes_when_idle_ = true;
+  if (in_flight_ == 0) close();
+}
+
+std::shared_ptr<ClientPeer> ClientPeer::successor() const {
+  auto peer = std::make_shared<ClientPeer>(context_, transport_, identity_);
+  peer->signer = signer;
+  return peer;
 }
 
 void ClientPeer::dispatch(wire::Command request, remoting::Reply::Send send) {
@@ -59,8 +80,7 @@ void ClientPeer::dispatch(wire::Command request, remoting::Reply::Send send) {
 }
 
 bool ClientPeer::send_oneway(wire::Command request) {
-  if (is_open_ && request.code == wire::request_code::kCheckTransactionState && on_transaction_check)
-    on_transaction_check(request);
+  if (is_open_ && on_oneway) on_oneway(request);
   return is_open_;
 }
 
@@ -68,6 +88,8 @@ void ClientPeer::send_request(wire::Command request, std::chrono::milliseconds /
                               remoting::ResponseCallback done) {
   auto response = wire::make_response(request, wire::response_code::kRequestCodeNotSupported,
                                       "this is a gRPC client, and Gantry does not pass this request on to it");
+  if (request.code == wire::request_code::kGetConsumerRunningInfo && on_running_info)
+    response = on_running_info(request);
   boost::asio::post(context_->io,
                     [done = std::move(done), response = std::move(response)]() mutable { done(std::move(response)); });
 }
@@ -83,7 +105,8 @@ void ClientPeer::sign(wire::Command& request) const {
   if (signer) return signer(request);
   const Config& config = context_->config;
   const bool reads_settings = request.code == wire::request_code::kGetTopicConfig ||
-                              request.code == wire::request_code::kGetSubscriptiongroupConfig;
+                              request.code == wire::request_code::kGetSubscriptiongroupConfig ||
+                              request.code == wire::request_code::kGetConsumerRunningInfo;
   if (const auto user = reads_settings ? config.users.find(config.metadata_user) : config.users.end();
       user != config.users.end())
     return wire::sign(request, {user->first, user->second, {}});

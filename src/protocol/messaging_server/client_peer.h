@@ -36,7 +36,13 @@ class ClientPeer final : public remoting::GatewayPeer,
   // `done` runs in a later turn of the event loop, unless the front end has stopped by then.
   void call(wire::Command request, Done done);
   void oneway(wire::Command request);
-  std::function<void(const wire::Command&)> on_transaction_check;
+  // Closes it once only long polls are in flight. Closing is the only way to cancel those.
+  void close_when_idle();
+  // Another peer for the same client, without the handlers of brokers' requests.
+  std::shared_ptr<ClientPeer> successor() const;
+
+  std::function<void(const wire::Command&)> on_oneway;
+  std::function<wire::Command(const wire::Command&)> on_running_info;
   std::function<void(wire::Command&)> signer;  // If set, it replaces the signature of the identity's user.
 
   std::uint64_t id() const override { return id_; }
@@ -64,7 +70,8 @@ class ClientPeer final : public remoting::GatewayPeer,
   const rpc::Peer transport_;
   const Identity identity_;
   rpc::Share memory_;
-  bool is_open_ = true;
+  std::size_t in_flight_ = 0;  // Without long polls.
+  bool is_open_ = true, closes_when_idle_ = false;
 };
 
 }  // namespace gantry::messaging_server

@@ -8,12 +8,18 @@
 #include <optional>
 #include <string>
 
+#include "base/error.h"
 #include "net/endpoint.h"
 #include "net/tls.h"
 
 namespace gantry::messaging_server {
 
 inline constexpr std::uint16_t kDefaultPort = 8081;
+
+inline Result<std::int64_t> parse_time_limit_ms(std::int64_t ms) {
+  if (ms < 3'000 || ms > std::int64_t{168} * 3'600'000) return fail(Errc::invalid_argument, "expected 3s to 168h");
+  return ms;
+}
 
 struct Config {
   std::optional<net::Endpoint> listen;  // Empty: gRPC is not served.
@@ -24,9 +30,17 @@ struct Config {
   std::map<std::string, std::string, std::less<>> users;
   std::string metadata_user;  // Reads the settings of topics and groups. Empty: each caller does.
   bool maps_namespaces = false;
-  bool keeps_messages = false;    // Does not release a disconnected push consumer's messages.
-  std::int64_t invisible_ms = 0;  // Of a push consumer's messages. Zero: its group's consumeTimeoutMinute.
+  bool is_proxy = true;  // Other replicas may serve the same clients.
+  // A push consumer's messages are invisible for `lease_ms` at a time, and renewed for up to `hold_ms_max`.
+  std::int64_t lease_ms = 60'000;
+  std::int64_t hold_ms_max = std::int64_t{3} * 3'600'000;
+  std::int64_t client_timeout_ms = 50'000;  // A client without a call for this long is gone. Rust's call every 30 s.
+  // Each of these two replaces renewal by a fixed invisible time.
+  bool keeps_messages = false;    // Does not release the messages of a push consumer that is gone.
+  std::int64_t invisible_ms = 0;  // Zero: the group's consumeTimeoutMinute.
   std::size_t body_bytes_max = std::size_t{4} << 20;
+
+  bool renews() const { return !keeps_messages && invisible_ms == 0; }
 };
 
 }  // namespace gantry::messaging_server

@@ -5,6 +5,9 @@
 #include <chrono>
 #include <cstddef>
 #include <cstdint>
+#include <map>
+#include <random>
+#include <string>
 
 #include "messaging/status.h"
 #include "messaging_server/front_end.h"
@@ -28,9 +31,17 @@ struct Context {
   Backend backend;
   rpc::Budget memory;  // Requests in flight, and received messages that wait for their client. Beyond it: 42900.
   net::LogLimit log_limit;
+  const std::uint32_t instance = std::random_device()();  // Tells this process from other replicas.
+  std::uint64_t members = 0;                              // Member IDs issued.
+  std::size_t leases = 0;                                 // Leases and logged settlements of all clients.
+  std::map<std::string, int> polls_by_proxy;              // In flight.
   bool is_draining = false;
   bool is_stopped = false;
 };
+
+inline std::int64_t steady_ms(Clock::time_point time = Clock::now()) {
+  return std::chrono::duration_cast<std::chrono::milliseconds>(time.time_since_epoch()).count();
+}
 
 inline std::int64_t unix_ms() {
   using std::chrono::duration_cast, std::chrono::milliseconds, std::chrono::system_clock;

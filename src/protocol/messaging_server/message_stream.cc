@@ -38,6 +38,7 @@ class MessageStream : public std::enable_shared_from_this<MessageStream> {
       return respond(*call_, Failure{v2::TOO_MANY_REQUESTS, "too many received messages wait to be read"});
     }
     charged_bytes_ = response_.body.size();
+    batch_ = client_->leases->begin_batch(*request_, broker);
     v2::ReceiveMessageResponse first;
     messaging::set_ok(*first.mutable_status());
     call_->send(first.SerializeAsString());
@@ -109,7 +110,7 @@ class MessageStream : public std::enable_shared_from_this<MessageStream> {
     system.set_receipt_handle(messaging::encode_receipt(popped.receipt));
     system.set_delivery_attempt(popped.attempt);
     messaging::set_ms(*system.mutable_invisible_duration(), popped.receipt.pop.invisible_time_ms);
-    if (request_->is_push) client_->leases.add(system.receipt_handle(), lease_of(popped));
+    client_->leases->add(batch_, popped.receipt, popped.record.store_timestamp_ms);
     call_->send(response.SerializeAsString());
   }
 
@@ -129,10 +130,7 @@ class MessageStream : public std::enable_shared_from_this<MessageStream> {
 
   // Clients discard everything that a failed call has brought.
   void release() {
-    for (const Popped& message : messages_) {
-      client_->leases.remove(messaging::encode_receipt(message.receipt));
-      client_->leases.release(lease_of(message));
-    }
+    for (const Popped& message : messages_) client_->leases->release(*client_->peer, lease_of(message));
   }
 
   const ClientPtr client_;
@@ -141,6 +139,7 @@ class MessageStream : public std::enable_shared_from_this<MessageStream> {
   const wire::Command response_;
   boost::asio::steady_timer timer_;
   std::vector<Popped> messages_;  // Views of response_.
+  std::shared_ptr<messaging::Batch> batch_;
   std::size_t next_ = 0;
   std::size_t charged_bytes_ = 0;
   bool is_complete_ = false;

@@ -57,7 +57,8 @@ class Receive : public std::enable_shared_from_this<Receive> {
 
   void use(std::shared_ptr<const wire::SubscriptionGroupConfig> settings) {
     std::int64_t& invisible_ms = request_->invisible_ms;
-    if (invisible_ms == 0) invisible_ms = client_->peer->context().config.invisible_ms;
+    const Config& config = client_->peer->context().config;
+    if (invisible_ms == 0) invisible_ms = config.renews() ? config.lease_ms : config.invisible_ms;
     if (invisible_ms == 0) invisible_ms = std::int64_t{60'000} * std::clamp(settings->consume_timeout_minute, 1, 720);
     request_->settings = std::move(settings);
     // Go's push consumer goes on with a batch while it retries a FIFO message.
@@ -175,8 +176,10 @@ class Receive : public std::enable_shared_from_this<Receive> {
     if (!request_->attempt_id.empty()) header.attempt_id = request_->attempt_id;
     is_busy_ = true;
     if (!waits) tried_.insert(broker);
+    const auto poll = client_->polls.insert(call_->peer().connection);
     client_->peer->call(wire::make_request(wire::request_code::kPopMessage, header),
-                        [self = shared_from_this(), broker, waits](wire::Command&& response) {
+                        [self = shared_from_this(), broker, waits, poll](wire::Command&& response) {
+                          self->client_->polls.erase(poll);
                           self->is_busy_ = false;
                           self->on_popped(broker, waits, std::move(response));
                         });
@@ -255,6 +258,7 @@ Outcome<void> receive_message(const ClientPtr& client, const CallPtr& call, v2::
   if (!valid) return std::unexpected(valid.error());
   if (client->peer->context().is_draining) return reject(v2::MESSAGE_NOT_FOUND, "this server is stopping");
   client->registration.add_subscription(valid->group, valid->subscription);
+  client->leases->on_receive(client, *valid);
   std::optional<std::int64_t> left_ms;
   if (const auto deadline = call->deadline())
     left_ms = std::chrono::floor<milliseconds>(*deadline - Clock::now()).count();

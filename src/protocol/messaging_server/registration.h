@@ -17,11 +17,16 @@ class Registration {
   using Subscriptions = std::map<std::string, queueing::Subscription, std::less<>>;  // By topic.
   static constexpr std::size_t kTopicsMax = 1'000;  // Further topics work, but are not registered.
 
-  explicit Registration(std::shared_ptr<ClientPeer> peer) : peer_(std::move(peer)) {}
+  // A consumer is registered as `member_id`.
+  Registration(std::shared_ptr<ClientPeer> peer, std::string member_id)
+      : peer_(std::move(peer)), member_id_(std::move(member_id)) {}
 
   // Each of these sends a heartbeat if something has changed.
   void set_subscriptions(const std::string& group, Subscriptions subscriptions);
   void add_subscription(const std::string& group, const queueing::Subscription& subscription);
+  // For a topic whose filter is not known. Brokers keep the filter that they have.
+  void add_topic(const std::string& group, const std::string& topic);
+  void resume(const Registration& former);  // As a consumer.
   void add_producer(const std::string& topic);
   // Checks need a Telemetry stream. Brokers give a transaction up after 15 of them, so a producer without a stream is
   // not registered.
@@ -32,8 +37,10 @@ class Registration {
 
  private:
   const std::shared_ptr<ClientPeer> peer_;
+  const std::string member_id_;
   std::string group_;
   Subscriptions subscriptions_;
+  std::set<std::string, std::less<>> other_topics_;  // Of add_topic().
   std::int64_t version_ms_ = 0;
   std::set<std::string, std::less<>> produced_;
   bool is_reachable_ = false;

@@ -70,6 +70,7 @@ Outcome<void> on_consumer_settings(const ClientPtr& client, const CallPtr& call,
     if (subscriptions.size() < Registration::kTopicsMax) subscriptions[subscription->topic] = *subscription;
   }
   const std::string topic = subscriptions.empty() ? std::string() : subscriptions.begin()->first;
+  for (const auto& [name, subscription] : subscriptions) client->leases->join(client, *group, name);
   client->registration.set_subscriptions(*group, std::move(subscriptions));
   const bool is_simple = settings.client_type() == v2::SIMPLE_CONSUMER;
   if (is_simple && stated.has_long_polling_timeout()) client->wait_ms = messaging::to_ms(stated.long_polling_timeout());
@@ -129,7 +130,8 @@ Outcome<void> heartbeat(const ClientPtr& client, const CallPtr& call, v2::Heartb
 
 Outcome<void> terminate_client(const ClientPtr& client, const CallPtr& call,
                                v2::NotifyClientTerminationRequest& /*request*/) {
-  client->close(!client->peer->context().config.keeps_messages);
+  client->leases->leave();
+  client->on_termination();
   respond_with_status(*call, {});
   return {};
 }
@@ -137,6 +139,7 @@ Outcome<void> terminate_client(const ClientPtr& client, const CallPtr& call,
 Outcome<void> on_telemetry(const ClientPtr& client, const CallPtr& call, v2::TelemetryCommand& command) {
   if (!command.has_settings()) return {};
   client->telemetry = call;
+  client->telemetry_connection = call->peer().connection;
   call->on_gone = [weak = std::weak_ptr(client), stream = call.get()] {
     const ClientPtr owner = weak.lock();
     if (owner && owner->telemetry.lock().get() == stream) owner->registration.set_reachable(false);

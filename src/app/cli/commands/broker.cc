@@ -28,12 +28,20 @@ struct BrokerOptions {
   std::string tls_key;
   std::string tls_ca;
   std::chrono::microseconds retention{};
+  std::chrono::microseconds grpc_lease{}, grpc_hold_max{}, grpc_client_timeout{};
   broker::Config config;  // its limits are filled as they stand; the rest in to_config
 };
 
 Result<broker::Config> to_config(const BrokerOptions& options) {
   broker::Config config = options.config;
   config.retention_ms = options.retention.count() / 1000;
+  for (const auto& [name, time, ms] : {std::tuple("--grpc-lease", options.grpc_lease, &config.grpc.lease_ms),
+      std::tuple("--grpc-hold-max", options.grpc_hold_max, &config.grpc.hold_ms_max),
+      std::tuple("--grpc-client-timeout", options.grpc_client_timeout, &config.grpc.client_timeout_ms)}) {
+    const auto valid = messaging_server::parse_time_limit_ms(time.count() / 1000);
+    if (!valid) return std::unexpected(in_context(name, valid.error()));
+    *ms = *valid;
+  }
   auto namesrv = net::parse_listen_endpoint(options.namesrv_listen);
   if (!namesrv) return std::unexpected(in_context("--namesrv-listen", namesrv.error()));
   auto listen = net::parse_listen_endpoint(options.listen);
@@ -102,6 +110,18 @@ void add_limits(CLI::App& command, BrokerOptions& options) {
   count("--held-requests-max", options.config.held_requests_max, "maximum waiting long polls (pull and POP)");
 }
 
+void add_grpc_times(CLI::App& command, BrokerOptions& options) {
+  const messaging_server::Config& defaults = options.config.grpc;
+  options.grpc_lease = std::chrono::milliseconds(defaults.lease_ms);
+  options.grpc_hold_max = std::chrono::milliseconds(defaults.hold_ms_max);
+  options.grpc_client_timeout = std::chrono::milliseconds(defaults.client_timeout_ms);
+  add_duration(command, "--grpc-lease", options.grpc_lease,
+               "how long a push consumer's message stays invisible after each renewal (default: 1m)");
+  add_duration(command, "--grpc-hold-max", options.grpc_hold_max, "how long a push consumer's message is renewed (default: 3h)");
+  add_duration(command, "--grpc-client-timeout", options.grpc_client_timeout,
+               "silence after which a gRPC client is gone and its messages are released (default: 50s)");
+}
+
 }  // namespace
 
 void declare_broker(CLI::App& command, Invocation& invocation) {
@@ -113,6 +133,7 @@ void declare_broker(CLI::App& command, Invocation& invocation) {
                      "address for RocketMQ 5's gRPC clients, or off (default: port 8081 of --listen, if it is free)");
   command.add_flag("--grpc-namespaces", options->config.grpc.maps_namespaces,
                    "map a gRPC client's namespace to NAMESPACE%name");
+  add_grpc_times(command, *options);
   command.add_option("--advertise", options->advertise, "HOST[:PORT] advertised to clients (default: the listen address)");
   command.add_option("--data", options->data, "data directory (default: the user's state directory)");
   command.add_option("--flush", options->flush, "acknowledge after the write (async) or after fsync (sync)")

@@ -33,24 +33,6 @@ def test_receipts_and_transactions_work_at_another_replica_10278_9431(cluster, c
     assert sorted(message.body for message in survivor.collect(topic, group, 2)) == [b"behind", b"half"]
 
 
-@pytest.mark.parametrize("fifo", [False, True])
-def test_a_disconnected_push_consumers_messages_are_released(server, client, connect, fifo):
-    topic, group = server.topic(queues=1), server.group(consumeMessageOrderly=fifo)
-    for body in b"done", b"held":
-        client.send(topic, body, message_group="g")
-    victim = connect(server)
-    got = []
-    while len(got) < 2:
-        got += [m for name in server.brokers for m in victim.receive(topic, group, push_from=(name, 0))]
-    assert got[0].system_properties.invisible_duration.seconds >= 899
-    assert victim.ack(group, got[0]).code == OK
-    waiting = [victim.start_receive(topic, group, push_from=(name, 0), wait_s=20) for name in server.brokers]
-    victim.close()
-    assert all(call.done() for call in waiting)
-    again = client.collect(topic, group, 1) + client.receive(topic, group)
-    assert [(message.body, message.system_properties.delivery_attempt) for message in again] == [(b"held", 2)]
-
-
 class Traffic:
     """FIFO producers and consumers that retry like stock clients, and record what was acknowledged."""
 

@@ -83,6 +83,7 @@ def test_consumers_are_registered_until_they_stop_9567(server, client, connect):
     def is_listed():
         return any(b"clientId" in wire.call(at, 203, {"consumerGroup": "seen"}).body for at in server.brokers.values())
 
+    assert first.call("Heartbeat").status.code == OK
     assert is_listed()
     first.close()
     wire.wait_until(lambda: not is_listed(), 30, "end of the last consumer")
