@@ -145,6 +145,11 @@ class RocketmqGroup : public LiveGroup {
     for (const lag::QueueReading& queue : reading.queues) facts.brokers.insert(queue.broker);
     facts.has_commits |= subscriptions.committed.contains(reading.topic);
     if (reading.consumers) facts.consumers = std::max(facts.consumers.value_or(0), *reading.consumers);
+    if (reading.pop && !reading.in_flight && !std::exchange(facts.hides_in_flight, true)) {
+      facts.warnings.emplace_back(
+          "the lag leaves out the messages that the POP consumers hold, so they can be stopped while busy; "
+          "it includes them if the consumers connect through a current gantry proxy");
+    }
     std::ranges::copy(reading.warnings, std::back_inserter(facts.warnings));
   }
 

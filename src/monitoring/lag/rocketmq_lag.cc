@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "queueing/member_id.h"
 #include "rocketmq/gather.h"
 #include "wire/bodies/heartbeat.h"
 #include "wire/pop_receipt.h"
@@ -14,7 +15,7 @@ using rocketmq::MessageQueue;
 
 // What one broker contributes.
 struct RocketmqLag::BrokerPart {
-  std::string name;
+  std::string name, address;
   std::optional<Error> failed;  // nothing of it is known
   std::vector<QueueReading> queues;
   std::optional<Retries> retry;
@@ -26,6 +27,7 @@ struct RocketmqLag::BrokerPart {
   GroupProfile profile;
   bool stale_route = false;  // the broker has other queues than the route says
   bool lacks_topic = false;  // by the master's own response
+  bool lacks_held = false;   // its figures leave out the messages that POP consumers hold
   std::vector<std::string> warnings;
   std::optional<FilterShare> sample;
 };
@@ -61,7 +63,8 @@ RocketmqLag::RocketmqLag(std::shared_ptr<rocketmq::Cluster> cluster, RocketmqLag
       config_(config),
       delayed_(cluster, config.delayed),
       brokers_(cluster, config.remember_broker),
-      scanner_(cluster->io(), config.scan) {
+      scanner_(cluster->io(), config.scan),
+      held_(cluster) {
   config_.timeout = std::max(config_.timeout, cluster_->config().request_timeout);
 }
 
@@ -249,6 +252,7 @@ asio::awaitable<RocketmqLag::BrokerPart> RocketmqLag::read_broker(AdminQueries a
   const std::string &name = broker.name, &address = broker.address;
   BrokerPart part;
   part.name = name;
+  part.address = address;
   if (address.empty()) {
     part.failed = Error{Errc::unavailable, fmt::format("{}: {}", name, broker.why_missing)};
     co_return part;
@@ -311,6 +315,7 @@ asio::awaitable<RocketmqLag::BrokerPart> RocketmqLag::read_broker(AdminQueries a
   }
   profile.pop = profile.pop || tells_pop(*facts) || (retries && retries->pop);
   remember_mode(query, profile);
+  part.lacks_held = profile.pop && !told && !tells_pop(*facts) && needs.consumers;
   if (query.filter) profile.filter = query.filter;
   if (profile.unlisted_consumers && clients) clients = fail(Errc::unavailable, "{}", kPopNotTold);
   const GroupState group{profile.pop, needs.consumers && clients && clients->empty(), needs.age, needs.consumers};
@@ -334,6 +339,32 @@ asio::awaitable<RocketmqLag::BrokerPart> RocketmqLag::read_broker(AdminQueries a
   co_return part;
 }
 
+asio::awaitable<void> RocketmqLag::add_held_messages(LagQuery query, std::vector<BrokerPart>& parts, rocketmq::Deadline deadline) {
+  HeldReader::Members members;
+  bool is_listed = true;
+  for (const BrokerPart& part : parts) {
+    if (!part.lacks_held) continue;
+    is_listed = is_listed && part.clients;
+    if (!part.clients) continue;
+    for (const std::string& member : *part.clients) members.emplace(member, part.address);
+  }
+  if (members.empty()) co_return;
+  const Held held = co_await held_.read(query.topic, query.group, std::move(members), deadline);
+  const bool is_complete = is_listed && held.uncounted == 0;
+  std::int64_t guessed = guess_missing(held);
+  for (BrokerPart& part : parts) {
+    if (!part.lacks_held || part.queues.empty()) continue;
+    if (guessed > 0)
+      part.estimates.insert(fmt::format("the messages in flight at {} of the consumers are extrapolated", held.missing));
+    const std::int64_t retried = add_held(held, std::exchange(guessed, 0), is_complete, part.queues);
+    if (part.retry) {
+      part.retry->ready = part.retry->messages;
+      part.retry->messages += retried;
+    }
+    if (is_complete) std::erase_if(part.unknown, [](const std::string& reason) { return reason.ends_with(kPopNotTold); });
+  }
+}
+
 asio::awaitable<Result<LagReading>> RocketmqLag::read(LagQuery query) {
   LagReading reading;
   reading.topic = query.topic;
@@ -355,6 +386,7 @@ asio::awaitable<Result<LagReading>> RocketmqLag::read(LagQuery query) {
     if (!std::ranges::all_of(parts, &BrokerPart::lacks_topic))
       std::erase_if(parts, [](const BrokerPart& part) { return part.lacks_topic; });
   }
+  if (std::ranges::any_of(parts, &BrokerPart::lacks_held)) co_await add_held_messages(query, parts, deadline);
 
   bool complete = true;
   std::int64_t retry = 0, retry_ready = 0, dead_letter = 0, delayed = 0, delayed_retry = 0;
@@ -395,7 +427,8 @@ asio::awaitable<Result<LagReading>> RocketmqLag::read(LagQuery query) {
     retry_known = retry_known && part.retry;
     dead_letter_known = dead_letter_known && part.dead_letter;
     clients_known = clients_known && part.clients;
-    if (part.clients) clients.insert(part.clients->begin(), part.clients->end());
+    if (!part.clients) continue;
+    for (const std::string& member : *part.clients) clients.emplace(queueing::client_of_member(member));
   }
   const auto is_in_doubt = [](const TopicBroker& broker) { return broker.is_slave || broker.is_disputed; };
   if (failed || std::ranges::any_of(*brokers, is_in_doubt)) cluster_->forget_route(query.topic);

@@ -16,6 +16,7 @@
 #include "lag/delayed_reader.h"
 #include "lag/disabled_groups.h"
 #include "lag/group_probe.h"
+#include "lag/held_reader.h"
 #include "lag/source.h"
 #include "lag/topic_brokers.h"
 #include "rocketmq/admin.h"
@@ -49,6 +50,8 @@ class RocketmqLag : public LagSource {
   boost::asio::awaitable<std::vector<BrokerPart>> read_brokers(rocketmq::AdminQueries admin,
                                                                std::vector<TopicBroker> brokers, LagQuery query);
   boost::asio::awaitable<BrokerPart> read_broker(rocketmq::AdminQueries admin, TopicBroker broker, LagQuery query);
+  // Adds the messages that POP consumers hold, where the broker's figures lack them.
+  boost::asio::awaitable<void> add_held_messages(LagQuery query, std::vector<BrokerPart>& parts, rocketmq::Deadline deadline);
   // Fills the queues of `part`, with the group's filter applied.
   boost::asio::awaitable<void> read_queues(rocketmq::AdminQueries admin, std::string address, LagQuery query,
                                            FactsByQueue facts, GroupState group, BrokerPart& part);
@@ -84,6 +87,7 @@ class RocketmqLag : public LagSource {
   GroupProbe probe_;
   DisabledGroups disabled_;
   BacklogScanner scanner_;
+  HeldReader held_;
   struct RecentMode {
     bool broadcasting = false;  // Otherwise POP.
     std::chrono::steady_clock::time_point until;
