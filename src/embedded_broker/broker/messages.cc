@@ -18,10 +18,13 @@ constexpr std::size_t kDeliverMax = 256;  // timers delivered in one turn, so th
 constexpr std::int64_t kDelayMsMax = INT32_MAX * std::int64_t{1000};  // of one delay; more would overflow
 constexpr std::size_t kKeysMax = 32;                                  // of one message, that it can be found by
 
+// Marks a timer message that has been delivered, so that a copy of it does not wait again.
+constexpr std::string_view kTimerOutProperty = "TIMER_OUT_MS";
+
 // What the broker needs of a message's properties, found in one pass.
 struct Known {
   std::string_view tags, keys, unique_key, delay_level, deliver_ms, delay_sec, delay_ms, transaction;
-  bool has_light_queues = false;
+  bool has_light_queues = false, has_waited = false;
 };
 
 Known known_properties(std::string_view encoded) {
@@ -46,6 +49,8 @@ Known known_properties(std::string_view encoded) {
       known.transaction = value;
     } else if (name == kLightQueuesProperty) {
       known.has_light_queues = true;
+    } else if (name == kTimerOutProperty) {
+      known.has_waited = true;
     }
     return true;
   });
@@ -81,29 +86,27 @@ Result<Messages::Stored> Messages::put(Topic& topic, std::int32_t queue_id, wire
   if (known.has_light_queues) {
     if (auto admitted = admit_light_queues(topic, message); !admitted) return std::unexpected(admitted.error());
   }
-  if (known.transaction == "true") return put_now(topic, queue_id, message);
+  const bool is_committed = (message.sys_flag & wire::sys_flag::kTransactionMask) == wire::sys_flag::kTransactionCommit;
+  if (known.transaction == "true" && !is_committed && message.reconsume_times == 0) return put_now(topic, queue_id, message);
+  if (!known.delay_level.empty()) {
+    const auto level = parse_number<std::int32_t>(known.delay_level);
+    if (!level) {
+      return fail(Errc::invalid_argument, "delayed message: its level \"{}\" is not a number",
+                  known.delay_level.substr(0, 32));
+    }
+    if (*level > 0) return put_at_level(topic, queue_id, message, std::min(*level, 64));
+  }
+  if (known.has_waited) return put_now(topic, queue_id, message);
   std::optional<std::int64_t> due_ms;
-  if (!known.deliver_ms.empty()) {
-    due_ms = parse_number<std::int64_t>(known.deliver_ms);
-    if (due_ms) due_ms = std::max<std::int64_t>(*due_ms, 0);
-  } else if (!known.delay_sec.empty()) {
+  if (!known.delay_sec.empty()) {
     if (auto seconds = parse_number<std::int64_t>(known.delay_sec))
       due_ms = store_.now_ms() + std::clamp<std::int64_t>(*seconds, 0, kDelayMsMax / 1000) * 1000;
   } else if (!known.delay_ms.empty()) {
     if (auto delay = parse_number<std::int64_t>(known.delay_ms))
       due_ms = store_.now_ms() + std::clamp<std::int64_t>(*delay, 0, kDelayMsMax);
-  } else if (!known.delay_level.empty()) {
-    const auto asked = parse_number<std::int32_t>(known.delay_level);
-    if (!asked) {
-      return fail(Errc::invalid_argument, "delayed message: its level \"{}\" is not a number",
-                  known.delay_level.substr(0, 32));
-    }
-    const int level = std::clamp(*asked, 0, 64);
-    if (level > 0) {
-      return put_later(topic, queue_id, message, store_.now_ms() + delay_levels_.delay_ms(level), kScheduleTopic,
-                       std::min(level, delay_levels_.max_level()) - 1);
-    }
-    return put_now(topic, queue_id, message);
+  } else if (!known.deliver_ms.empty()) {
+    due_ms = parse_number<std::int64_t>(known.deliver_ms);
+    if (due_ms) due_ms = std::max<std::int64_t>(*due_ms, 0);
   } else {
     return put_now(topic, queue_id, message);
   }
@@ -116,6 +119,16 @@ Result<Messages::Stored> Messages::put(Topic& topic, std::int32_t queue_id, wire
   auto stored = put_later(topic, queue_id, message, *due_ms, kTimerTopic, 0);
   if (stored) stored->timer_due_ms = *due_ms;
   return stored;
+}
+
+// A level replaces any timer.
+Result<Messages::Stored> Messages::put_at_level(Topic& topic, std::int32_t queue_id, wire::MessageView message, int level) {
+  std::string properties(message.properties);
+  for (const auto name : {wire::property::kTimerDeliverMs, wire::property::kTimerDelaySec, wire::property::kTimerDelayMs})
+    wire::erase_property(properties, name);
+  message.properties = properties;
+  return put_later(topic, queue_id, message, store_.now_ms() + delay_levels_.delay_ms(level), kScheduleTopic,
+                   std::min(level, delay_levels_.max_level()) - 1);
 }
 
 Result<Messages::Stored> Messages::put_now(Topic& topic, std::int32_t queue_id, wire::MessageView message) {
@@ -317,10 +330,8 @@ bool Messages::deliver(const store::Store::Timer& timer, std::vector<std::string
       parse_number<std::int64_t>(message->property(wire::property::kRealQueueId).value_or("0")).value_or(0);
   const auto queue_id = static_cast<std::int32_t>(std::clamp<std::int64_t>(wanted, 0, topic->queue_count() - 1));
   std::string properties(message->properties);
-  for (const auto name : {wire::property::kDelayTimeLevel, wire::property::kTimerDeliverMs,
-                          wire::property::kTimerDelaySec, wire::property::kTimerDelayMs}) {
-    wire::erase_property(properties, name);
-  }
+  // It fails only without room for the property. A copy of the message would then wait again.
+  if (message->topic == kTimerTopic) (void)wire::set_property(properties, kTimerOutProperty, std::to_string(timer.due_ms));
   wire::MessageView due = *message;
   due.properties = properties;
   if (auto stored = put_now(*topic, queue_id, due); !stored) {

@@ -466,6 +466,8 @@ Result<void> Pops::revive(const Key& key, std::int64_t offset, std::int64_t pop_
   if (!view->property(wire::property::kFirstPopTime)) {
     (void)wire::set_property(properties, wire::property::kFirstPopTime, std::to_string(pop_time_ms));
   }
+  if (dead && !view->property(wire::property::kRetryTopic))
+    (void)wire::set_property(properties, wire::property::kRetryTopic, queueing::pop_origin_topic(key.topic, key.group));
   wire::MessageView again = *view;
   again.properties = properties;
   again.reconsume_times = view->reconsume_times + 1;

@@ -52,6 +52,7 @@ Result<Messages::Stored> Transactions::put_half(Topic& topic, std::int32_t queue
   std::string properties(message.properties);
   auto set = wire::set_property(properties, wire::property::kRealTopic, topic.config.topic_name);
   if (set) set = wire::set_property(properties, wire::property::kRealQueueId, std::to_string(queue_id));
+  if (const auto id = message.property(wire::property::kUniqueKey); id && set) set = wire::set_property(properties, "__transactionId__", *id);
   if (!set) return std::unexpected(set.error());
   wire::MessageView half = message;
   half.properties = properties;
@@ -92,13 +93,7 @@ Result<void> Transactions::end(std::int64_t queue_offset, std::uint64_t physical
     const auto text = half->property(wire::property::kRealQueueId).value_or("0");
     std::int32_t queue_id = 0;
     std::from_chars(text.data(), text.data() + text.size(), queue_id);
-    std::string properties(half->properties);
-    for (const auto property :
-         {wire::property::kRealTopic, wire::property::kRealQueueId, wire::property::kTransactionPrepared}) {
-      wire::erase_property(properties, property);
-    }
     wire::MessageView message = *half;
-    message.properties = properties;
     message.sys_flag = (message.sys_flag & ~wire::sys_flag::kTransactionMask) | wire::sys_flag::kTransactionCommit;
     message.prepared_transaction_offset = static_cast<std::int64_t>(physical_offset);
     auto stored = messages_.put(*topic, std::clamp(queue_id, 0, topic->queue_count() - 1), message);

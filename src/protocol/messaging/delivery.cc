@@ -62,6 +62,8 @@ void convert_property(std::string_view name, std::string_view value, v2::Message
     system.set_trace_context(proto_string(value));
   } else if (name == property::kTimerDeliverMs) {
     if (const auto ms = parse_number<std::int64_t>(value)) set_ms(*system.mutable_delivery_timestamp(), *ms);
+  } else if (name == property::kDelayTimeLevel || name == property::kTimerDelaySec) {
+    if (name == property::kTimerDelaySec || value != "0") system.set_message_type(v2::DELAY);
   } else if (!is_system_property(name)) {
     v2::Property& user = *message.add_user_properties();
     user.set_key(proto_string(name));
@@ -73,7 +75,7 @@ v2::MessageType type_of_record(const wire::MessageView& record, const v2::System
   if ((record.sys_flag & wire::sys_flag::kTransactionMask) != 0 ||
       record.property(wire::property::kTransactionPrepared))
     return v2::TRANSACTION;
-  if (system.has_delivery_timestamp()) return v2::DELAY;
+  if (system.has_delivery_timestamp() || system.message_type() == v2::DELAY) return v2::DELAY;
   return system.has_message_group() ? v2::FIFO : v2::NORMAL;
 }
 
@@ -177,6 +179,10 @@ Outcome<void> convert_record(const wire::MessageView& record, v2::Message& messa
   if (system.born_host().empty()) system.set_born_host(wire::to_string(record.born_host));
   system.set_store_host(wire::to_string(record.store_host));
   system.set_message_type(type_of_record(record, system));
+  if (system.message_type() == v2::DELAY && record.property(wire::property::kTimerDelaySec)) {
+    const auto due_ms = parse_number<std::int64_t>(record.property("TIMER_OUT_MS").value_or(""));
+    set_ms(*system.mutable_delivery_timestamp(), due_ms.value_or(record.store_timestamp_ms));
+  }
   system.set_body_encoding(v2::IDENTITY);
   system.mutable_body_digest()->set_type(v2::MD5);
   system.mutable_body_digest()->set_checksum(md5_hex(message.body()));
@@ -187,7 +193,9 @@ Outcome<void> convert_record(const wire::MessageView& record, v2::Message& messa
   const auto origin_topic = record.property(wire::property::kRetryTopic);
   if (origin_topic && queueing::is_dead_letter_topic(record.topic)) {
     v2::DeadLetterQueue& origin = *system.mutable_dead_letter_queue();
-    origin.set_topic(proto_string(*origin_topic));
+    // Apache's brokers name the POP retry topic.
+    const std::string_view group = record.topic.substr(queueing::kDeadLetterPrefix.size());
+    origin.set_topic(proto_string(queueing::pop_origin_topic(*origin_topic, group)));
     origin.set_message_id(system.message_id());
   }
   return {};

@@ -70,8 +70,9 @@ void handle_send_back(BrokerContext& broker, remoting::Request request) {
     put_property(property::kOriginMessageId,
                  broker.messages.message_id(static_cast<std::uint64_t>(original->physical_offset)));
   }
-  wire::erase_property(properties, property::kDelayTimeLevel);
-  if (!dead) {
+  if (dead) {
+    put_property(property::kDelayTimeLevel, "0");
+  } else {
     put_property(property::kDelayTimeLevel, std::to_string(broker.messages.delay_levels().retry_level(
                                                 header->delay_level, original->reconsume_times)));
   }

@@ -136,7 +136,9 @@ void send_one(BrokerContext& broker, remoting::Request request, wire::SendMessag
   }
   const wire::MessageView message = message_of(request, header);
   const auto transaction = message.property(wire::property::kTransactionPrepared);
-  auto stored = transaction == "true" ? broker.transactions.put_half(*target->topic, target->queue_id, message)
+  // Old clients keep the property when they send a failed message to its retry topic themselves.
+  const bool is_half = transaction == "true" && !(message.reconsume_times > 0 && queueing::is_retry_topic(header.topic));
+  auto stored = is_half ? broker.transactions.put_half(*target->topic, target->queue_id, message)
                                       : broker.messages.put(*target->topic, target->queue_id, message);
   if (!stored) return refuse_append(request.reply, stored.error());
   broker.counters.count_in(1, request.command.body.size());

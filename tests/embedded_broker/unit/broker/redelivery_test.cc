@@ -36,7 +36,7 @@ TEST(Delay, GivenADelayLevelThenTheMessageComesWhenItIsOver) {
   const auto message = f.received(f.pull("g", "t", 0, 0)).at(0);
   EXPECT_EQ(message.body, "later");
   EXPECT_EQ(message.topic, "t");
-  EXPECT_EQ(wire::find_property(message.properties, "DELAY"), std::nullopt);
+  EXPECT_TRUE(wire::find_property(message.properties, "DELAY")) << "as from Apache's broker";
 }
 
 // As Apache's broker, which answers a NumberFormatException: delivered at once was not what anybody asked for.
