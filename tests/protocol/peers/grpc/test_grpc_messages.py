@@ -75,7 +75,8 @@ def test_consumers_are_registered_until_they_stop_9567(server, client, connect):
     first = connect(server)
     second = connect(server, shares=first)
     for consumer in first, second:
-        consumer.receive(topic, "seen", wait_s=0)
+        for message in consumer.receive(topic, "seen", wait_s=0):
+            consumer.ack("seen", message)  # A consumer that holds a message outlives its connection.
     wire.wait_until(lambda: consumers() == (2, "pop"), 30, "two consumers")
     assert second.call("NotifyClientTermination").status.code == OK
     wire.wait_until(lambda: consumers() == (1, "pop"), 30, "one consumer")
