@@ -22,6 +22,7 @@ void advise_on_pop_mode(const ConversionBroker& broker, Findings& findings) {
     return findings.add(failed, check, "timerWheelEnable is false, so POP is rejected", "set timerWheelEnable=true");
   if (value_or_empty(broker.settings, "popConsumerKVServiceEnable") != "true")
     return findings.add(ok, check, "default");
+  if (advise_on_failover_loss(broker, findings)) return;
   if (broker.release == "V5_3_2" || broker.release == "V5_3_3") {
     return findings.add(failed, check,
                         fmt::format("RocksDB on {}, where an orderly POP after a pull repeats one batch for ever; "
@@ -34,6 +35,19 @@ void advise_on_pop_mode(const ConversionBroker& broker, Findings& findings) {
 }
 
 }  // namespace
+
+bool advise_on_failover_loss(const ConversionBroker& broker, Findings& findings) {
+  const auto is_on = [&](const char* name) { return value_or_empty(broker.settings, name) == "true"; };
+  // The settings also show replicas that are down at the moment.
+  const bool has_replicas = broker.has_slaves || is_on("enableControllerMode") || is_on("enableDLegerCommitLog") ||
+                            value_or_empty(broker.settings, "brokerRole") == "SYNC_MASTER";
+  if (!has_replicas || !is_on("popConsumerKVServiceEnable")) return false;
+  findings.add(Findings::State::failed, fmt::format("broker {} POP mode", broker.name),
+               "RocksDB with replicas: a failover can lose the messages in progress, because slaves do not copy the "
+               "record of unacknowledged messages",
+               "set popConsumerKVServiceEnable=false, or leave the group unconverted");
+  return true;
+}
 
 void advise_on_pop_modes(const ConversionBroker& broker, Findings& findings) {
   using enum Findings::State;

@@ -24,6 +24,9 @@ struct ConversionBroker {
 // The topics that each group of a broker is known to read. Retry topics are left out.
 using TopicsByGroup = std::map<std::string, std::set<std::string>>;
 
+// Fails for RocksDB POP mode on a broker with replicas, and otherwise adds nothing. Returns whether it failed.
+bool advise_on_failover_loss(const ConversionBroker& broker, Findings& findings);
+
 // The broker's POP and reset modes.
 void advise_on_pop_modes(const ConversionBroker& broker, Findings& findings);
 

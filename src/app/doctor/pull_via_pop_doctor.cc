@@ -88,6 +88,8 @@ boost::asio::awaitable<bool> check_member_offsets(rocketmq::AdminQueries& admin,
   co_return true;
 }
 
+bool is_outage(const Error& error) { return error.code == Errc::timeout || error.code == Errc::unavailable; }
+
 // Checks one group on one master after another.
 class ConversionCheck {
  public:
@@ -100,16 +102,24 @@ class ConversionCheck {
       findings_.add(Findings::State::failed, "cluster", info.error().message);
       co_return std::move(findings_);
     }
+    bool is_complete = true;
     for (const auto& entry : info->broker_addr_table) {
       const auto checked = co_await check_broker(entry.second);
       if (checked) continue;
+      is_complete = false;
       findings_.add(Findings::State::failed, "broker " + entry.first, "cannot be checked: " + checked.error().message,
-                    "use the real name server, and an administrator's --access-key and --secret-key");
+                    is_outage(checked.error())
+                        ? "check that its master is running and can be reached from here"
+                        : "use the real name server, and an administrator's --access-key and --secret-key");
     }
-    if (!is_known_) {
+    if (!is_known_ && !is_complete) {
+      findings_.add(Findings::State::failed, "group " + group_,
+                    "not checked: it may be on a broker that could not be checked",
+                    "run this check again when every broker responds");
+    } else if (!is_known_) {
       findings_.add(Findings::State::failed, "group " + group_, "no broker has offsets or consumers of this group",
                     "check the name, which includes any namespace; start a new group's consumers once");
-    } else if (seen_clients_.empty()) {
+    } else if (seen_clients_.empty() && is_complete) {
       findings_.add(Findings::State::warning, "consumers", "none is connected, so their kind is unknown",
                     "run this check again while they are running");
     }
@@ -204,18 +214,22 @@ class ConversionCheck {
 
 boost::asio::awaitable<void> check_converted_groups(std::shared_ptr<rocketmq::Cluster> cluster, Findings& findings) {
   rocketmq::AdminQueries admin(cluster, std::chrono::steady_clock::now() + std::chrono::seconds(20));
-  const auto masters = co_await admin.masters();
-  if (!masters) co_return;
+  const auto info = co_await admin.cluster_info();
+  if (!info) co_return;
   BrokerByGroup groups;
   std::vector<std::pair<ConversionBroker, TopicsByGroup>> brokers;
-  for (const auto& master : *masters) {
-    const auto stored = co_await stored_offsets(*cluster, master.second);
+  for (const auto& entry : info->broker_addr_table) {
+    const std::string* master = rocketmq::master_of(entry.second);
+    if (master == nullptr) continue;
+    const auto stored = co_await stored_offsets(*cluster, *master);
     if (!stored) continue;
-    check_stored_offsets(master.second, *stored, groups, findings);
-    auto settings = co_await broker_settings(*cluster, master.second);
-    if (settings)
-      brokers.emplace_back(ConversionBroker{master.first, std::move(*settings), {}}, topics_by_group(*stored));
+    check_stored_offsets(*master, *stored, groups, findings);
+    auto settings = co_await broker_settings(*cluster, *master);
+    if (!settings) continue;
+    const bool has_slaves = entry.second.broker_addrs.size() > 1;
+    brokers.emplace_back(ConversionBroker{entry.first, std::move(*settings), {}, has_slaves}, topics_by_group(*stored));
   }
+  std::set<std::string> checked_brokers;
   for (const auto& group : groups) {
     if (admin.out_of_time()) {
       findings.add(Findings::State::warning, "consumer groups",
@@ -224,7 +238,11 @@ boost::asio::awaitable<void> check_converted_groups(std::shared_ptr<rocketmq::Cl
     }
     const bool is_converted = co_await check_member_offsets(admin, group.second, group.first, findings);
     if (!is_converted) continue;
-    for (const auto& [broker, topics] : brokers) advise_on_retry_topics(broker, group.first, topics, findings);
+    for (const auto& [broker, topics] : brokers) {
+      advise_on_retry_topics(broker, group.first, topics, findings);
+      if (topics.contains(group.first) && checked_brokers.insert(broker.name).second)
+        advise_on_failover_loss(broker, findings);
+    }
   }
 }
 

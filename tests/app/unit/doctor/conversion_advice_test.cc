@@ -11,6 +11,9 @@ TEST(ConversionAdvice, FailsForBrokersThatCannotServeAConvertedGroup) {
       {{"b", {}, "V5_3_3"}, false},
       {{"b", rocksdb, "V5_5_0"}, false},
       {{"b", rocksdb, "V5_3_3"}, true},
+      {{"b", rocksdb, "V5_5_0", true}, true},
+      {{"b", {{"popConsumerKVServiceEnable", "true"}, {"enableControllerMode", "true"}}, "V5_5_0"}, true},
+      {{"b", {{"enableControllerMode", "true"}}, "V5_5_0", true}, false},
       {{"b", {}, "V4_9_8"}, true},
       {{"b", {{"timerWheelEnable", "false"}}, "V5_3_3"}, true},
   };
