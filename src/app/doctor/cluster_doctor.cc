@@ -9,6 +9,7 @@
 #include "doctor/controller_alerts.h"
 #include "doctor/controller_group.h"
 #include "doctor/failover_advice.h"
+#include "doctor/held_messages_doctor.h"
 #include "doctor/pull_via_pop_doctor.h"
 #include "rocketmq/admin.h"
 #include "rocketmq/identity.h"
@@ -251,6 +252,7 @@ asio::awaitable<Findings> diagnose_cluster(ClusterPtr cluster, std::set<std::str
       std::vector<std::string> addresses(controllers.begin(), controllers.end());
       co_await check_controllers(cluster, std::move(addresses), findings);
       co_await check_converted_groups(cluster, findings);
+      co_await check_held_messages(cluster, findings);
       auto creating = co_await cluster->route(wire::kAutoCreateTopic);
       if (creating) {
         findings.add(FindingState::warning, "autoCreateTopicEnable", "on: a send to an unknown topic creates it",

@@ -87,6 +87,7 @@ class Consumer {
 
   Actions advance(std::int64_t now_ms);
   // Whether it is closed and has nothing left to send or to wait for.
+  queueing::HeldMessages held(std::int64_t now_ms) const { return leases_.held(now_ms); }
   bool is_done() const { return is_closed_ && queues_.empty() && leases_.size() == 0; }
 
  private:

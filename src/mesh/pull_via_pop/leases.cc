@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "queueing/topic_names.h"
 #include "wire/codes.h"
 #include "wire/headers/pop.h"
 
@@ -60,6 +61,17 @@ LeaseId Leases::add(Receipt receipt, std::int64_t now_ms) {
   lease.expires_ms = now_ms + invisible_ms_;
   schedule(id, lease, now_ms + invisible_ms_ / 2);
   return id;
+}
+
+queueing::HeldMessages Leases::held(std::int64_t now_ms) const {
+  queueing::HeldMessages held;
+  for (const auto& [id, lease] : leases_) {
+    if (lease.next == Operation::acknowledge) continue;
+    const wire::PopReceipt& handle = lease.receipt.handle;
+    const std::string topic(queueing::pop_origin_topic(lease.receipt.topic, group_));
+    held[{handle.broker_name, handle.queue_id, topic}].add(handle, now_ms - lease.began_ms);
+  }
+  return held;
 }
 
 std::optional<std::int64_t> Leases::oldest_ms() const {

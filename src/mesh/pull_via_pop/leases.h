@@ -14,6 +14,7 @@
 
 #include "pull_via_pop/ack_history.h"
 #include "pull_via_pop/popped_batch.h"
+#include "queueing/held_messages.h"
 
 namespace gantry::pull_via_pop {
 
@@ -55,7 +56,8 @@ class Leases {
 
   bool contains(LeaseId id) const { return leases_.contains(id); }
   std::size_t size() const { return leases_.size(); }
-  std::optional<std::int64_t> oldest_ms() const;  // When the oldest lease began.
+  std::optional<std::int64_t> oldest_ms() const;           // When the oldest lease began.
+  queueing::HeldMessages held(std::int64_t now_ms) const;  // Their age is the time since they were popped.
   // The requests that the brokers have confirmed.
   std::uint64_t renewals() const { return renewals_; }
   std::uint64_t releases() const { return releases_; }

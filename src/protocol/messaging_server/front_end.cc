@@ -81,11 +81,13 @@ class FrontEnd::Impl {
     if (is_drained_) return finish_drain();
     if (std::exchange(context_->is_draining, true)) return;
     const bool has_clients = server_.connections() > 0;
-    server_.drain(kDrainTimeMax, [this, has_clients, context = context_] {
+    server_.drain(kDrainTimeMax, [this, has_clients, context = context_, deadline = Clock::now() + kDrainTimeMax] {
       if (context->is_stopped) return;
-      clients_.clear();
-      // The last long polls may have brought messages, whose release must still reach the brokers.
-      drained_.ring_after(std::chrono::milliseconds(has_clients ? 200 : 0));
+      clients_.hand_over(deadline, [this, has_clients] {
+        clients_.clear();
+        // The last long polls may have brought messages, whose release must still reach the brokers.
+        drained_.ring_after(std::chrono::milliseconds(has_clients ? 200 : 0));
+      });
     });
     clients_.end_receives();  // After the GOAWAY, so that the next receive goes elsewhere.
   }

@@ -31,6 +31,7 @@ class ConsumerDriver : public std::enable_shared_from_this<ConsumerDriver> {
   pull_via_pop::ClientProfile& profile() { return consumer_.profile(); }
   std::int64_t committed_offset(const wire::MessageQueue& queue) const;
   std::optional<std::int64_t> seek_limit(const wire::MessageQueue& queue) const { return consumer_.seek_limit(queue); }
+  queueing::HeldMessages held() const { return consumer_.held(alarm_clock_ms()); }
 
   void on_heartbeat(const std::string& client_id, const wire::ConsumerData& data);
   void on_pull(const wire::MessageQueue& queue, wire::PullMessageRequestHeader header, remoting::Reply reply);

@@ -61,6 +61,7 @@ class PullViaPopFilter final : public Filter, public std::enable_shared_from_thi
 
   // The client must keep its virtual offsets, so the proxy applies an offset reset for it.
   FilterStatus on_broker_request(remoting::Request& request, std::string_view /*broker*/) override {
+    if (request.command.code == code::kGetConsumerRunningInfo) return on_running_info(request);
     if (request.command.code != code::kResetConsumerClientOffset) return FilterStatus::next;
     const Member* member = find_member(request.command.fields.get("group"));
     if (member == nullptr || !member->driver) return FilterStatus::next;
@@ -95,6 +96,17 @@ class PullViaPopFilter final : public Filter, public std::enable_shared_from_thi
     Member& member = entry->second;
     if (is_new) member.group = group;
     return member.heartbeat && member.heartbeat->message_model == wire::kBroadcasting ? nullptr : &member;
+  }
+
+  // The lag reader asks for the messages that a consumer holds, which the brokers count as consumed.
+  FilterStatus on_running_info(remoting::Request& request) {
+    const wire::Fields& fields = request.command.fields;
+    const Member* member = fields.find(queueing::kHeldField) ? find_member(fields.get("consumerGroup")) : nullptr;
+    if (member == nullptr) return FilterStatus::next;
+    wire::ConsumerRunningInfo info;
+    info.properties[queueing::kHeldField] = member->driver ? queueing::encode_held(member->driver->held()) : "";
+    respond_with_body(request.reply, wire::encode_body(info));
+    return FilterStatus::stop;
   }
 
   void on_heartbeat(const wire::Command& request) {
