@@ -8,6 +8,7 @@
 #include "cli/values.h"
 #include "cli/verb.h"
 #include "lag/disabled_groups.h"
+#include "queueing/member_id.h"
 #include "rocketmq/admin.h"
 #include "rocketmq/identity.h"
 
@@ -69,7 +70,8 @@ asio::awaitable<int> list_groups(const GroupOptions& options, ClusterPtr cluster
       auto connection = co_await admin.consumer_connection(address, group);
       if (!connection && connection.error().code == Errc::not_found) continue;  // nobody is connected
       if (!connection) co_return report(connection.error());
-      for (const auto& client : connection->connection_set) groups[group].clients.insert(client.client_id);
+      for (const auto& client : connection->connection_set)
+        groups[group].clients.emplace(queueing::client_of_member(client.client_id));
     }
   }
   json::array list;
