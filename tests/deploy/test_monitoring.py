@@ -36,6 +36,13 @@ CASES = {
         },
         {"name": "a"},
     ),
+    "GantryScalerDelayTargetMissed": (
+        {
+            'gantry_scaler_trigger_target_missed{name="a"}': OFF,
+            'gantry_scaler_trigger_target_missed{name="a",instance="b"}': ("0x60", "0x60"),
+        },
+        {"name": "a"},
+    ),
     "GantryProxyClusterUnreachable": ({'gantry_proxy_cluster_reachable{cluster="a"}': ON}, {"cluster": "a"}),
     "GantryProxyBrokerUnresponsive": (
         {
@@ -113,9 +120,9 @@ def test_each_alert_fires_for_its_fault_and_not_otherwise(role, tmp_path):
         assert done.returncode == 0, done.stdout + done.stderr
 
 
-def read_trigger(scaler, namesrv):
+def read_trigger(scaler, namesrv, **changes):
     options = {"nameServers": namesrv, "topic": "orders", "consumerGroup": "workers", "lagThreshold": "2"}
-    options |= {"lagSecondsThreshold": "30", "offsetResetPolicy": "earliest"}
+    options |= {"lagSecondsThreshold": "30", "offsetResetPolicy": "earliest"} | changes
     entries = " ".join(f'scalerMetadata {{key: "{key}" value: "{value}"}}' for key, value in options.items())
     protoc = ["protoc", "--encode=externalscaler.ScaledObjectRef", "externalscaler.proto"]
     text = f'name: "orders" namespace: "shop" {entries}'.encode()
@@ -168,6 +175,10 @@ def query(binary, tmp_path_factory):
         read_trigger(scaler, broker.namesrv)
 
         def evaluate(expression):
+            # A delay target without lag. Its late share needs several readings.
+            timely = {"consumerGroup": "timely", "offsetResetPolicy": "latest", "targetDelaySeconds": "10"}
+            if "gantry_scaler" in expression:
+                read_trigger(scaler, broker.namesrv, **timely)
             url = f"http://{prometheus}/api/v1/query?{urllib.parse.urlencode({'query': expression})}"
             with urllib.request.urlopen(url, timeout=30) as response:
                 return json.load(response)["data"]["result"]

@@ -31,3 +31,11 @@ groups:
           summary: The backlog of {{ or $labels.exported_namespace $labels.namespace }}/{{ $labels.name }} keeps growing
           description: >-
             Lag is above ten times lagThreshold and has grown for 30 minutes. Check the consumers and maxReplicaCount.
+      - alert: GantryScalerDelayTargetMissed
+        expr: max by (namespace, exported_namespace, name) (gantry_scaler_trigger_target_missed{job="gantry"}) == 1
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ or $labels.exported_namespace $labels.namespace }}/{{ $labels.name }} misses its delay target"
+          description: >-
+            Messages wait longer than targetDelaySeconds. `gantry explain` and the ScaledObject's Events name the cause.

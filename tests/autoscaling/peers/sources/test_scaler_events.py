@@ -39,7 +39,7 @@ class ApiServer(http.server.ThreadingHTTPServer):
                 self.respond(200, "")
                 self.rfile.read()
             else:
-                self.respond(200, list_of(ORDERS) if "scaledobjects" in self.path else list_of())
+                self.respond(200, list_of(ORDERS) if "scaledobjects" in self.path else list_of(*self.server.hpas))
 
         def query(self):
             if authorization := self.headers["Authorization"]:
@@ -67,7 +67,7 @@ class ApiServer(http.server.ThreadingHTTPServer):
         super().__init__(("127.0.0.1", 0), self.Handler)
         self.address = f"127.0.0.1:{self.server_port}"
         self.lists, self.status, self.events = True, 201, []
-        self.closes, self.clients = False, set()
+        self.closes, self.clients, self.hpas = False, set(), []
 
     def trigger(self, **options):
         url = f"http://{self.address}"
