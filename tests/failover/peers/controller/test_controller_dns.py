@@ -48,8 +48,10 @@ def test_two_nodes_restart_and_commit_while_dns_is_silent_for_the_third(dns, sta
     dns.silent = ["ctl0"]
     nodes = [start(n, f"127.0.0.{n + 2}") for n in (1, 2)]
     commit_a_write(nodes, "broker-a")
+    # A follower that never stood for election has nothing to send to the third node.
+    expected = "cannot resolve ctl0: no response from DNS"
+    wire.wait_until(lambda: any(expected in node.tail() for node in nodes), 30, "the error")
     for node in nodes:
-        node.wait_for_log("cannot resolve ctl0: no response from DNS")
         assert "cannot resolve ctl1" not in node.tail()
         assert "cannot resolve ctl2" not in node.tail()
 
