@@ -22,6 +22,7 @@ std::string leaving(const Situation& now) {
 std::string without_burst(const Situation& now) {
   if (now.lag > 0) return waiting(now);
   if (now.retry > 0) return kTriedAgain;
+  if (now.has_delay_target && now.replicas > 0) return fmt::format("no backlog, {} running", plural(now.replicas, "replica"));
   if (now.replicas > now.replicas_at_rest) return "no backlog, " + leaving(now);
   return "idle, waiting for messages";
 }

@@ -32,6 +32,7 @@ struct Situation {
   std::int32_t replicas_at_rest = 0;
   std::optional<BurstSituation> burst;
   bool lag_watched = true;  // false: no trigger reads a consumer group
+  bool has_delay_target = false;  // It keeps replicas for the arrivals, also without a backlog.
 };
 
 std::string phase_text(const Situation& situation);

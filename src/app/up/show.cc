@@ -374,6 +374,7 @@ std::string Show::phase() const {
   for (const lag::LagQuery& query : watched()) names.insert(query.group);
   now.groups = names.size();
   now.lag_watched = !group_monitor_.empty();
+  now.has_delay_target = !last_.waits_s.empty();
   now.replicas = last_.replicas;
   now.replicas_at_rest = plan_.replicas_at_rest;
   now.burst = burst_situation();

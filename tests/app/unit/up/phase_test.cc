@@ -19,6 +19,12 @@ Situation with_burst(std::int64_t lag, std::int32_t replicas, std::int64_t sent,
   return now;
 }
 
+TEST(Phase, ADelayTargetWithoutABacklogIsNotScalingIn) {
+  Situation now = situation(0, 4, 1);
+  now.has_delay_target = true;
+  EXPECT_EQ(phase_text(now), "no backlog, 4 replicas running");
+}
+
 TEST(Phase, GivenASituationThenTheSentenceIsTrueOfWhatItCounts) {
   Situation two_groups = situation(1'301, 1);
   two_groups.groups = 2;
