@@ -66,7 +66,7 @@ def both(body):
     return [(False, body, 2), (True, body, 2)]
 
 
-@pytest.fixture(params=["broker", "apache_proxied"])
+@pytest.fixture(params=["broker", pytest.param("apache_proxied", marks=pytest.mark.long)])
 def short(request, tmp_path):
     if request.param == "broker":
         started = grpc_servers.embedded(tmp_path, *SHORT)
@@ -127,7 +127,9 @@ def test_another_replica_settles_renewed_messages(cluster, connect):
         assert consumer.redelivered(6 + EXPIRY_S, is_alive=False) == []
 
 
-def test_a_draining_proxy_hands_its_leases_over(cluster, connect):
+@pytest.mark.parametrize("behind", ["embedded", pytest.param("apache_proxied", marks=pytest.mark.long)])
+def test_a_draining_proxy_hands_its_leases_over(request, behind, connect):
+    cluster = request.getfixturevalue(behind)
     with grpc_servers.proxied(cluster, *SHORT) as first, grpc_servers.proxied(cluster, *SHORT) as second:
         consumer = Consumer(first, connect, [b"done", b"held"])
         assert consumer.redelivered(LEASE_S - 1) == []
