@@ -141,6 +141,14 @@ describe('the page of a real gantry up', () => {
     await picture(page, 'live-dying', { fullPage: true });
   });
 
+  check('a delay target is charted against its wait', async () => {
+    const url = await up(quick.replace('lagThreshold: "300"', 'lagThreshold: "300"\n        targetDelaySeconds: "45"'));
+    const { page, errors } = await opened(url);
+    await page.getByRole('group', { name: /^Wait.*wait now \d.*target now 45/ }).waitFor();
+    assert.deepEqual(differences(await (await fetch(new URL('api/state', url))).json(), state), []);
+    assert.deepEqual(errors, []);
+  });
+
   check('GivenAnHpaWithoutABroker_WhenItScalesOut_ThenEachReplicaIsChartedAndTheRebalanceIsMarked', async () => {
     const manifest = fileURLToPath(new URL('../../examples/hpa-statefulset.yaml', import.meta.url));
     const { found: [url], stop } = await startGantry(binary, ['up', '-f', manifest, '--http', '127.0.0.1:0', '--volumes', dir], [/page +(http:\S+)/]);

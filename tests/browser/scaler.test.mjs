@@ -214,6 +214,20 @@ describe('the page of a real gantry scaler', () => {
     assert.deepEqual(errors, []);
   });
 
+  check('a delay target is charted against its wait', async () => {
+    const { url, keda } = await scaler();
+    await keda.poll(trigger('timely', { targetDelaySeconds: '600', offsetResetPolicy: 'earliest' }));
+    const { page, errors } = await opened(url);
+    await row(page, 'shop/timely').getByRole('button').click();
+    await page.getByRole('group', { name: /^Wait.*wait now \d.*target now 10 min/ }).waitFor();
+    assert.match(await page.getByTestId('details').innerText(), /the target of 600 s is met/);
+    const timely = await get(url, 'api/scaled-objects/shop/timely');
+    delete timely.triggers[0].metrics[0].sizing; // The contract's check has no optional fields.
+    assert.deepEqual(differences(timely, scaledObject), []);
+    assert.deepEqual(errors, []);
+    await picture(page, 'scaler-delay');
+  });
+
   check('GivenAScalerThatDies_WhenOpen_ThenThePageIsStaleAndSaysSo', async () => {
     const { url, keda, stop } = await scaler();
     await keda.poll(trigger('last'));

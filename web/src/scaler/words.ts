@@ -102,6 +102,7 @@ export function bounds(replicas: Replicas, before = ''): string {
 /** "capped from 1,000": why the number that KEDA is told is not the measured one; null: it is. */
 export function whyOther(metric: Metric): string | null {
   if (!isKnown(metric.value)) return null;
+  if (metric.why_short && metric.sizing && isKnown(metric.measured)) return `${metric.why_short} (${amount(metric, metric.measured)} measured)`;
   if (metric.why_short) return metric.why_short;
   return isKnown(metric.measured) && metric.measured !== metric.value ? `${amount(metric, metric.measured)} measured` : null;
 }
