@@ -84,13 +84,23 @@ class ThroughputMeter {
   }
 
  private:
-  // An offset reset ends a backlog at once, which must not pass for speed.
+  // A hung message pins its partition's offset while later ones are consumed, and then the offset jumps.
+  bool releases_offset(const Point& point, const Point& next) const {
+    for (size_t i = 0; i < point.partitions.size(); ++i) {
+      const OffsetHistory::Offsets& before = point.partitions[i];
+      if (before.idle_s > scales_.target && next.partitions[i].consumed >= before.produced) return true;
+    }
+    return false;
+  }
+
+  // Such a jump, or an offset reset, ends a backlog at once. It must not pass for speed.
   bool skips_backlog(const Point& from) const {
     for (const Point* point = &from; point != &now_ && flow_.capacity.best > 0; ++point) {
       const Point& next = *(point + 1);
       const double consumed = next.consumed - point->consumed;
       const double usual = flow_.capacity.best * flow_.size.joined * (next.at_s - point->at_s + scales_.commit);
-      if (consumed > kSkipFactor * std::max(usual, next.produced - next.consumed)) return true;
+      if (consumed > kSkipFactor * std::max(usual, next.produced - next.consumed) || releases_offset(*point, next))
+        return true;
     }
     return false;
   }

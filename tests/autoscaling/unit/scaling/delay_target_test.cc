@@ -147,6 +147,16 @@ TEST(DelayTarget, AnOffsetResetIsNoThroughput) {
   EXPECT_DOUBLE_EQ(group.flow.capacity.best, 100);
 }
 
+TEST(DelayTarget, AReleasedOffsetIsNoThroughput) {
+  Group group(kLearning);
+  group.partitions = 4;
+  for (int t = 0; t <= 900; t += 15) {
+    group.hot_lag = t < 600 ? 25.0 * t : 0;
+    group.read(t, 100.0 * t, 0, 1);
+  }
+  EXPECT_THAT(group.flow.capacity.best, testing::AllOf(testing::Gt(90), testing::Le(100)));
+}
+
 TEST(DelayTarget, TriesFewerReplicasWhenCapacityStaysUnknown) {
   Group group(kLearning);
   for (int t = 0; t < 45; t += 15) EXPECT_EQ(group.read(t, 100.0 * t, 0, 10), 10);
