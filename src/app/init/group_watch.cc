@@ -31,7 +31,10 @@ Result<void> GroupWatch::add(const Readings& readings, std::chrono::milliseconds
   for (const auto& reading : readings) {
     if (reading && reading->broadcasting) return fail(Errc::unavailable, "{}", lag::kBroadcasts);
   }
-  auto sample = sampler_.sample(readings, false, at.count());
+  // A short watch cannot tell how many repartition records an input becomes, so it measures only the input topics.
+  Readings inputs = readings;
+  std::erase_if(inputs, [](const auto& reading) { return reading && reading->internal && reading->lag; });
+  auto sample = sampler_.sample(inputs.empty() ? readings : inputs, false, at.count());
   if (!sample) {
     if (!has_failed_) facts_.warnings.push_back("a reading failed during the watch: " + why_incomplete(readings));
     has_failed_ = true;

@@ -14,6 +14,7 @@ struct ModelGroup {
   std::int64_t backlog = 0;
   std::optional<std::int64_t> consumers = 2;
   std::optional<std::int32_t> replicas{};
+  std::int64_t outputs_per_input = 0;  // in a repartition topic, which the group keeps up with
 
   Measurements watch(std::int64_t seconds, std::int64_t first_commit_ms = 1'200) const {
     GroupWatch watch({}, 1, replicas);
@@ -27,7 +28,19 @@ struct ModelGroup {
       lag::LagReading reading;
       reading.consumers = consumers;
       for (queue.queue_id = 0; queue.queue_id < 4; ++queue.queue_id) reading.queues.push_back(queue);
-      EXPECT_TRUE(watch.add({reading}, milliseconds(now_ms)));
+      Readings readings{reading};
+      if (outputs_per_input > 0) {
+        reading.topic = "g-repartition";
+        reading.internal = true;
+        reading.task_group = 1;
+        for (lag::QueueReading& output : reading.queues) {
+          output.broker_offset = outputs_per_input * (100'000 + std::llround(consume_rate * now_ms / 1'000));
+          output.consumer_offset = outputs_per_input * *queue.consumer_offset;
+          reading.lag = output.lag = *output.broker_offset - *output.consumer_offset;
+        }
+        readings.emplace_back(reading);
+      }
+      EXPECT_TRUE(watch.add(readings, milliseconds(now_ms)));
     }
     return watch.measurements();
   }
@@ -56,6 +69,14 @@ TEST(GroupWatch, AStalledOrUncountedGroupHasNoCapacity) {
 
 TEST(GroupWatch, GivenReplicasStandInForUnknownMembers) {
   EXPECT_NEAR((ModelGroup{30, 50, 20'000, std::nullopt, 2}.watch(30).capacity.value_or(0)), 100, 5);
+}
+
+TEST(GroupWatch, ARepartitionTopicChangesNoRate) {
+  const Measurements plain = ModelGroup{60, 50, 0}.watch(60);
+  const Measurements measured = ModelGroup{60, 50, 0, 2, std::nullopt, 9}.watch(60);
+  EXPECT_NEAR(measured.arrival_rate.value_or(0), 240, 1);
+  EXPECT_EQ(measured.capacity, plain.capacity);
+  EXPECT_EQ(measured.capacity_at_least, plain.capacity_at_least);
 }
 
 TEST(GroupWatch, AShortWatchMeasuresNoCommitIntervalOrCapacity) {
