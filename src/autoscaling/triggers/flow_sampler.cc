@@ -77,22 +77,42 @@ std::string partition_name(const Readings& readings, bool shared, std::size_t in
 
 }  // namespace
 
+// Inputs show only at a commit, so the ratio is measured from one commit to another. Until then the derived backlog
+// counts only if nothing else can show the work, because a guess could be wrong by any factor.
+void FlowSampler::measure_inputs_per_output(const Readings& readings) {
+  Totals now;
+  for (const auto& reading : topics_of(readings, false)) {
+    for (const lag::QueueReading& queue : reading->queues) {
+      now.input_end += *queue.broker_offset;
+      now.input_committed += committed_of(queue);
+    }
+  }
+  for (const auto& reading : topics_of(readings, true)) {
+    for (const lag::QueueReading& queue : reading->queues) now.derived_end += *queue.broker_offset;
+  }
+  const bool has_committed = std::exchange(input_committed_, now.input_committed) != now.input_committed;
+  if (!first_) {
+    first_ = now;
+  } else if (!first_commit_) {
+    const bool is_idle = now.input_end == first_->input_end && now.input_end == first_->input_committed;
+    inputs_per_output_ = is_idle && now.derived_end == first_->derived_end ? 1 : 0;
+    if (has_committed) first_commit_ = now;
+  } else if (has_committed && now.derived_end > first_commit_->derived_end) {
+    const auto inputs = std::max<std::int64_t>(0, now.input_committed - first_commit_->input_committed);
+    inputs_per_output_ =
+        static_cast<double>(inputs) / static_cast<double>(now.derived_end - first_commit_->derived_end);
+  }
+}
+
 std::vector<FlowSampler::Derived> FlowSampler::read_derived(const Readings& readings, std::size_t queues) {
   std::vector<Derived> derived;
-  std::int64_t end = 0;
   for (const auto& reading : topics_of(readings, true)) {
     derived.resize(queues);
     for (std::size_t i = 0; i < reading->queues.size(); ++i) {
       derived[i % queues].lag += *reading->queues[i].lag;
       derived[i % queues].committed += committed_of(reading->queues[i]);
-      end += *reading->queues[i].broker_offset;
     }
   }
-  if (derived_end_) {
-    outputs_ += static_cast<double>(std::max<std::int64_t>(0, end - *derived_end_));
-    inputs_per_output_ = inputs_ > 0 && outputs_ > 0 ? inputs_ / outputs_ : 1;
-  }
-  derived_end_ = end;
   return derived;
 }
 
@@ -140,16 +160,19 @@ std::optional<scaling::FlowSample> FlowSampler::sample(const Readings& readings,
 
   // Counting starts again at 0, so that the history does too.
   const bool is_new = queues_.size() != count;
-  if (is_new) queues_.assign(count, {});
+  if (is_new) {
+    *this = FlowSampler();
+    queues_.resize(count);
+  }
   std::size_t index = 0;
   for (const auto& reading : topics_of(readings, false)) {
     for (const lag::QueueReading& queue : reading->queues) {
       Queue& last = queues_[index++];
       if (is_new) last = {*queue.broker_offset, committed_of(queue), 0, 0, -static_cast<double>(*queue.lag)};
-      inputs_ += static_cast<double>(std::max<std::int64_t>(0, committed_of(queue) - last.committed));
     }
   }
 
+  measure_inputs_per_output(readings);
   const std::vector<Derived> derived = read_derived(readings, count);
   sample.partitions.resize(sample.shared ? 1 : count);
   index = 0;

@@ -35,13 +35,21 @@ class FlowSampler {
     std::int64_t committed = 0;
   };
 
-  std::vector<Derived> read_derived(const Readings& readings, std::size_t queues);
+  // Sums of offsets.
+  struct Totals {
+    std::int64_t input_end = 0;
+    std::int64_t input_committed = 0;
+    std::int64_t derived_end = 0;
+  };
+
+  void measure_inputs_per_output(const Readings& readings);
+  static std::vector<Derived> read_derived(const Readings& readings, std::size_t queues);
   void advance(Queue& queue, const lag::QueueReading& reading, double own_share, Derived derived) const;
 
   std::vector<Queue> queues_;
-  std::optional<std::int64_t> derived_end_;  // the sum over the repartition topics
-  double inputs_ = 0;                        // consumed input records, and the records that they produced
-  double outputs_ = 0;
+  std::optional<Totals> first_;         // at the first reading
+  std::optional<Totals> first_commit_;  // at the first reading that showed a commit
+  std::int64_t input_committed_ = 0;
   double inputs_per_output_ = 0;
 };
 

@@ -68,6 +68,8 @@ TEST(FlowSampler, TakesTheShareFromTheBacklogWhenTheSampleFails) {
 TEST(FlowSampler, ARepartitionTopicAddsBacklogButNoArrivals) {
   FlowSampler sampler;
   first_of(sampler, {topic({{0}}), repartition({{0}})});
+  EXPECT_EQ(first_of(sampler, {topic({{30, 30}}), repartition({{270, 270}})}).lag, 30) << "the ratio is not known yet";
+  first_of(sampler, {topic({{50, 0}}), repartition({{450, 0}})});
   const FlowSampler::Readings readings = {topic({{100, 0}}), repartition({{900, 180}})};
   const auto sample = sampler.sample(readings, false, 0);
   ASSERT_EQ(sample->partitions.size(), 1);
