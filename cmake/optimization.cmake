@@ -7,7 +7,8 @@
 #
 # The patterns match paths below src/GROUP/. A cold pattern overrides a hot one.
 set(GANTRY_HOT_SOURCES
-    "(base|wire|authorization|pull_via_pop|queueing|replication|routing|net|remoting|store|raft|broker|proxy|controller)/")
+    "(base|wire|authorization|pull_via_pop|queueing|replication|routing)/"
+    "(net|remoting|store|raft|broker|proxy|controller)/")
 set(GANTRY_COLD_SOURCES
     "(cli|doctor|init|yaml|settings|route_config|kube|kube_api|autoscaler|workload|up)/"
     "(policy_file|metrics_api|source_cron|source_prometheus|injection|capture)/"
@@ -33,9 +34,11 @@ endif()
 # Sets `out` to hot, warm or cold for a path below src/GROUP/.
 function(gantry_tier_of path out)
   set(${out} warm PARENT_SCOPE)
-  if(path MATCHES "^${GANTRY_HOT_SOURCES}")
-    set(${out} hot PARENT_SCOPE)
-  endif()
+  foreach(pattern ${GANTRY_HOT_SOURCES})
+    if(path MATCHES "^${pattern}")
+      set(${out} hot PARENT_SCOPE)
+    endif()
+  endforeach()
   foreach(pattern ${GANTRY_COLD_SOURCES})
     if(path MATCHES "^${pattern}")
       set(${out} cold PARENT_SCOPE)

@@ -94,7 +94,7 @@ Result<std::string> decrypt_jks_key(const JksKey& key, std::string_view password
   std::string block = data.substr(0, kSha1Bytes);
   std::string plain = data.substr(kSha1Bytes, data.size() - 2 * kSha1Bytes);
   for (std::size_t i = 0; i < plain.size(); ++i) {
-    if (i % kSha1Bytes == 0) block = sha1_of(secret + block);
+    if (i % kSha1Bytes == 0) block = sha1_of(block.insert(0, secret));
     plain[i] = static_cast<char>(plain[i] ^ block[i % kSha1Bytes]);
   }
   if (!data.ends_with(sha1_of(secret + plain)))
