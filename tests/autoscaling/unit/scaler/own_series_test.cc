@@ -90,8 +90,10 @@ TEST(OwnSeries, GivenAllSeriesThenTheDocumentationNamesThemAndNoOther) {
   trigger.metrics = {{.name = "lag", .target = 50}};
   Result<triggers::TriggerRead> read = triggers::TriggerRead{};
   read->value.metrics.push_back({"lag", 120.0, {}, {}});
+  read->value.metrics.front().delay = scaling::DelayStatus{.target_s = 60, .wait_s = 5, .late_share = 0};
   read->value.metrics.push_back({"lag-seconds", 1.0, {}, {}});
   read->value.active = true;
+  trigger.delay.target_s = 60;
   objects.record({"orders", "shop", {}}, &trigger, &read, "", 1'000);
   const auto names_in = [](const std::string& text) {
     static const std::regex name("gantry_scaler_[a-z_]+");
