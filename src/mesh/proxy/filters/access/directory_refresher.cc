@@ -228,8 +228,8 @@ void DirectoryRefresher::report() const {
 }
 
 std::string DirectoryRefresher::problem() const {
-  const std::string what = is_expired_ ? "the users and policies are older than --acl-max-age"
-                                       : "the proxy has not yet read the brokers' users and policies";
+  const char* what = is_expired_ ? "the users and policies are older than --acl-max-age"
+                                 : "the proxy has not yet read the brokers' users and policies";
   for (const auto& [name, broker] : brokers_) {
     if (!broker.error.empty()) return fmt::format("{}: broker {}: {}", what, name, broker.error);
   }
