@@ -144,7 +144,7 @@ def test_a_token_that_the_server_repeats_is_removed(start_scaler, pages, eventua
     named = {"metrics": {"parameters": {"bearerToken": TOKEN}, "addresses": [pages.address]}}
     scaler = start_scaler(events={"enabled": True}, credentials={"clusters": named})
 
-    assert TOKEN in scaler.value(pages.trigger(authModes="bearer", **option))
+    assert scaler.value(pages.trigger(authModes="bearer", **option)).endswith("Bearer <authorization>")
 
     (event,) = eventually(lambda: pages.events)
     assert "rejected Bearer <" in event["message"]
