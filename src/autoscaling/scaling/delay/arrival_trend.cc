@@ -11,7 +11,8 @@ using Point = OffsetHistory::Point;
 
 constexpr double kShareSeconds = 300;
 constexpr double kSteepRise = 2;
-constexpr size_t kRisesAboveMargin = 3;
+constexpr double kFirstRiseMax = 3;
+constexpr size_t kRisesAboveMargin = 2;
 
 double rate_between(const Point& from, const Point& to) {
   return (to.produced - from.produced) / (to.at_s - from.at_s);
@@ -25,7 +26,8 @@ double rate_seen_twice(const OffsetHistory& history, double window_s, bool is_ur
   const Point* start = history.before(*middle, window_s);
   const double earlier = rate_between(start != nullptr ? *start : first, *middle), later = rate_between(*middle, now);
   // A steep rise cannot wait for a second window. If it was a batch, this adds little to its backlog.
-  return later > kSteepRise * earlier && is_urgent ? kSteepRise * earlier : std::min(earlier, later);
+  return later > kSteepRise * earlier && is_urgent ? std::min(later, kFirstRiseMax * earlier)
+                                                   : std::min(earlier, later);
 }
 
 }  // namespace

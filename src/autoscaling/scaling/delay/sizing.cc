@@ -109,7 +109,7 @@ class GroupSizer {
   }
 
   // A long target leaves time to react to a rise, so it needs no margin.
-  double margin() const { return flow_.margin * std::max(0.0, 1 - scales_.target / 3 / kReactionSeconds); }
+  double margin() const { return flow_.margin * std::clamp((3 - scales_.target / kReactionSeconds) / 2, 0.0, 1.0); }
 
   // Keeps the wait within the budget until a later scale-out could take effect.
   Demand within_budget(double pause_s) const {
