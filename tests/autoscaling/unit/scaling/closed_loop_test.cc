@@ -95,7 +95,7 @@ class ClosedLoop : public testing::TestWithParam<size_t> {};
 
 TEST_P(ClosedLoop, MeetsTheTargetAtAboutTheCostOfAThreshold) {
   Case one = kCases[GetParam()];
-  constexpr unsigned kSeeds = 2;
+  constexpr unsigned kSeeds = 5;
   double threshold_hours = 0;
   for (const auto& [policy, name] :
        {std::pair{Policy::threshold, "threshold"}, {Policy::configured, "configured"}, {Policy::learned, "learned"}}) {
