@@ -9,7 +9,7 @@ def test_sizes_the_backlog_once_rates_are_known(broker, scaler, name):
     trigger = scaler.trigger(broker.bootstrap, name, **options)
 
     assert trigger.value() == 600
-    eventually(lambda: trigger.value() == 3 * 1000, "600 records / 10 s / 20 a second")
+    eventually(lambda: trigger.value() == 6 * 1000, "1.5 x 100 late records / 10 s for each partition")
 
 
 def test_declines_a_scale_out_for_one_partition(broker, scaler, name):
