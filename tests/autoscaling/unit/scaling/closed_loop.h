@@ -134,7 +134,11 @@ class Loop {
     for (int left = scenario_.batch ? scenario_.batch(t) : 0; left > 0; --left) send(t);
     const double rate = scenario_.rate(t);
     if (rate <= 0) return;
-    for (double at = t + arrivals_.exponential(1 / rate); at < t + 1; at += arrivals_.exponential(1 / rate)) send(at);
+    double at = t + arrivals_.exponential(1 / rate);
+    while (at < t + 1) {
+      send(at);
+      at += arrivals_.exponential(1 / rate);
+    }
   }
 
   void create_pod(int t, int startup) {
@@ -246,7 +250,8 @@ class Loop {
       pod.free_s = std::max(pod.free_s, arrived_s);
       record(queue, arrived_s, pod.free_s);
       pod.free_s += scenario_.handling ? scenario_.handling(pod.free_s, pod, random_) : 1 / scenario_.capacity;
-      if (pod.uncommitted > 0 && --pod.uncommitted == 0) commit(pod, false);
+      if (pod.uncommitted == 1) commit(pod, false);
+      pod.uncommitted = std::max(0, pod.uncommitted - 1);
     }
     if (scenario_.commit_after == 0 && (t + pod.phase) % scenario_.commit == 0) commit(pod, pod.free_s > t + 1);
   }

@@ -157,7 +157,7 @@ TEST(Simulation, AnIncidentSlowsOrBlocksItsMessages) {
   };
   EXPECT_NEAR(peak_lag({.start_ms = 100'000, .length_ms = 100'000, .slowdown = 2}), 100 * (160 - 100), 1);
   // The first replica's two partitions need 40 x 3 + 40 of its 100 a second, so 3/8 of their messages stay.
-  EXPECT_NEAR(peak_lag({.length_ms = 100'000, .partition_slowdown = 3}), 100 * 80 * 3 / 8, 1);
+  EXPECT_NEAR(peak_lag({.length_ms = 100'000, .partition_slowdown = 3}), 100 * 80 * 3.0 / 8, 1);
   EXPECT_NEAR(peak_lag({.start_ms = 100'000, .partition_blocked = true}), 500 * 40, 1);
 }
 
