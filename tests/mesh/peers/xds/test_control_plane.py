@@ -233,7 +233,8 @@ def test_the_admin_endpoints_show_each_proxys_ack_state(start, namesrv, plane, p
     wait_until(lambda: states() == {("nacked", "too few queues")})
     assert "NACK: too few queues" in plane.get("/")[1]
     assert plane.metric('gantry_xds_nacks_total{type="route"}') == 1
-    manual = (gantry.ROOT / "docs/mesh/xds-control-plane.md").read_text()
+    pages = ("mesh/xds-control-plane.md", "monitoring/logs-and-metrics.md")
+    manual = "".join((gantry.ROOT / "docs" / page).read_text() for page in pages)
     for family in text_string_to_metric_families(plane.get("/metrics")[1]):
         assert family.name in manual
 
