@@ -117,6 +117,7 @@ spec:
     - name: xds
       port: 18000
       targetPort: xds
+      # As gRPC, a service mesh would answer the clients' keepalive pings in place of a dead replica.
       appProtocol: tls
     - name: admin
       port: 18001

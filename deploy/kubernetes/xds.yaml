@@ -106,7 +106,8 @@ spec:
     - name: xds
       port: 18000
       targetPort: xds
-      appProtocol: grpc
+      # As gRPC, a service mesh would answer the clients' keepalive pings in place of a dead replica.
+      appProtocol: tcp
     - name: admin
       port: 18001
       targetPort: admin

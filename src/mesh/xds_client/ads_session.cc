@@ -109,6 +109,17 @@ void AdsSession::resubscribe_awaited() {
   }
 }
 
+void AdsSession::probe() {
+  const std::string name(xds::kAllBrokersCluster);
+  const bool is_delta = protocol_ == Protocol::delta;
+  // In state of the world, a response with one cluster must repeat all of them.
+  const bool uses_endpoints = !is_delta && resources(xds::Type::endpoints).contains(name);
+  auto& [subscribed, stream] = state_of(uses_endpoints ? xds::Type::endpoints : xds::Type::cluster);
+  if (!subscribed.contains(name)) return;
+  stream.to_subscribe.insert(name);
+  if (!is_delta && stream.started) stream.to_unsubscribe.insert(name);
+}
+
 void AdsSession::stream_opened(Protocol protocol) {
   protocol_ = protocol;
   for (auto& [resources, stream] : types_) {
@@ -123,6 +134,7 @@ Result<Update> AdsSession::receive(std::string_view bytes) {
   const auto type = xds::type_of(response.message.type_url());
   if (!type || !state_of(*type).stream.started) return fail(Errc::corrupt, "the response's type was not requested");
   server_reports_missing_ = response.message.control_plane().identifier() == xds::kControlPlaneIdentifier;
+  claims_versions_ = true;
 
   auto& [resources, stream] = state_of(*type);
   // In state of the world, only cluster responses are complete lists.
@@ -143,6 +155,11 @@ Update AdsSession::apply(xds::Type type, const Response& response) {
     const auto entry = resources.find(received.name());
     if (entry == resources.end()) continue;
     Resource& resource = entry->second;
+    if (is_probed(entry->first) && resource.has_value() && resource.error.empty() &&
+        resource.version == received.version()) {
+      update.is_unchanged = response.message.resources_size() == 1 && response.message.removed_resources().empty();
+      continue;
+    }
     if (!received.has_resource()) {
       if (resource.has_value()) continue;  // a TTL heartbeat
       resource = {.removed = true};
@@ -205,7 +222,8 @@ std::string AdsSession::encode_request(xds::Type type, const Names& subscribe, c
     auto& entry = *request.add_initial_resource_versions();
     entry.set_key(name);
     // After a NACK the resource must be sent again even if it was rolled back, to clear the error.
-    if (resource.error.empty()) entry.set_value(resource.version);
+    const bool needs_response = !claims_versions_ || (type == xds::Type::cluster && is_probed(name));
+    if (resource.error.empty() && !needs_response) entry.set_value(resource.version);
   }
   return finish_request(request, type, node_, nack);
 }

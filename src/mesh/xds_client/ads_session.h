@@ -43,6 +43,7 @@ struct Update {
   xds::Type type = xds::Type::route;
   std::vector<std::string> names;  // the subscribed resources that it delivered or removed, valid or not
   std::string nack;                // the reason sent to the server; empty for an ACK
+  bool is_unchanged = false;       // it only answers a probe
 };
 
 class AdsSession {
@@ -59,6 +60,11 @@ class AdsSession {
   // Renews the subscriptions that have had no response. A state-of-the-world server ignores requests with an old nonce,
   // so it can miss that a resource was dropped and requested again.
   void resubscribe_awaited();
+  // Requests the broker list again, which `gantry xds` always answers. An HTTP/2 proxy in between can answer pings for
+  // a server that is dead, but not this. The first requests of a stream to `gantry xds` are a probe too.
+  void probe();
+  // Until the next response, new streams claim no versions. Any server then responds, which shows what kind it is.
+  void request_everything() { claims_versions_ = false; }
   const Resources& resources(xds::Type type) const { return types_[static_cast<std::size_t>(type)].resources; }
 
   void stream_opened(Protocol protocol);
@@ -91,6 +97,7 @@ class AdsSession {
   struct Response;
 
   TypeState& state_of(xds::Type type) { return types_[static_cast<std::size_t>(type)]; }
+  bool is_probed(std::string_view name) const { return server_reports_missing_ && name == xds::kAllBrokersCluster; }
   Update apply(xds::Type type, const Response& response);
   std::string encode_request(xds::Type type, const Names& subscribe, const Names& unsubscribe);
 
@@ -98,6 +105,7 @@ class AdsSession {
   std::array<TypeState, xds::kTypes.size()> types_;
   std::optional<Protocol> protocol_;
   bool server_reports_missing_ = false;
+  bool claims_versions_ = true;
 };
 
 }  // namespace gantry::xds_client

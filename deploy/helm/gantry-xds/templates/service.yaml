@@ -12,7 +12,8 @@ spec:
     - name: xds
       port: {{ .Values.port }}
       targetPort: xds
-      appProtocol: {{ if include "gantry-xds.tlsSecret" . }}tls{{ else }}grpc{{ end }}
+      # As gRPC, a service mesh would answer the clients' keepalive pings in place of a dead replica.
+      appProtocol: {{ if include "gantry-xds.tlsSecret" . }}tls{{ else }}tcp{{ end }}
     - name: admin
       port: {{ .Values.admin.port }}
       targetPort: admin

@@ -2,6 +2,7 @@
 #pragma once
 
 #include <boost/asio/io_context.hpp>
+#include <chrono>
 #include <cstdint>
 #include <functional>
 #include <optional>
@@ -39,6 +40,8 @@ class XdsConnection {
   void on_message(std::string_view message);
   void on_close(const rpc::Status& status);
   void confirm_quiet_stream();
+  void watch_stream();
+  void watch_for(std::chrono::seconds silence);
   void mark_connected();
   void flush();
 
@@ -46,8 +49,11 @@ class XdsConnection {
   xds_client::AdsSession& session_;
   const Events events_;
   rpc::Client client_;
-  net::Alarm flush_alarm_, confirm_alarm_;
-  net::Alarm::Clock::time_point confirm_at_;
+  net::Alarm flush_alarm_, confirm_alarm_, watch_alarm_;
+  net::Alarm::Clock::time_point confirm_at_, watch_at_;
+  std::chrono::seconds first_response_timeout_{10};
+  bool has_ever_responded_ = false, stream_has_responded_ = false;
+  bool is_probing_ = false, is_trying_next_server_ = false;
   XdsConnectionStatus status_;
   net::LogLimit rejection_log_, failure_log_{std::chrono::seconds(30)};
 };

@@ -61,6 +61,32 @@ class AdsSessionTest : public testing::Test {
   }
 };
 
+TEST_F(AdsSessionTest, ProbesGantrysControlPlaneWithTheBrokerList) {
+  const std::string list(xds::kAllBrokersCluster);
+  auto response = delta_response(Type::cluster, "1", {eds_cluster("c"), eds_cluster(list)});
+  response.mutable_control_plane()->set_identifier(std::string(xds::kControlPlaneIdentifier));
+  open(Protocol::delta, Type::cluster, {"c", list});
+  ASSERT_FALSE(session.receive(response.SerializeAsString()).value().is_unchanged);
+  session.take_requests();
+
+  session.probe();
+  EXPECT_THAT(requests(), ElementsAre("cluster +rocketmq-brokers"));
+  response.mutable_resources()->DeleteSubrange(0, 1);
+  EXPECT_TRUE(session.receive(response.SerializeAsString()).value().is_unchanged);
+
+  session.stream_opened(Protocol::delta);
+  EXPECT_THAT(requests(), ElementsAre("cluster +c +rocketmq-brokers c@1 rocketmq-brokers@"));
+  session.request_everything();
+  session.stream_opened(Protocol::delta);
+  EXPECT_THAT(requests(), ElementsAre("cluster +c +rocketmq-brokers c@ rocketmq-brokers@"));
+}
+
+TEST_F(AdsSessionTest, AProbeInStateOfTheWorldRenewsOneSubscription) {
+  open(Protocol::state_of_the_world, Type::endpoints, {"c", std::string(xds::kAllBrokersCluster)});
+  session.probe();
+  EXPECT_THAT(requests(), ElementsAre("endpoints [c]@", "endpoints [c rocketmq-brokers]@"));
+}
+
 TEST_F(AdsSessionTest, NeverSendsAWildcardSubscription) {
   for (const Protocol protocol : {Protocol::delta, Protocol::state_of_the_world}) {
     session.stream_opened(protocol);
