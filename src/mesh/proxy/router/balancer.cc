@@ -110,7 +110,7 @@ bool Balancer::is_away(const ActiveRequest& request, const std::string& broker) 
   if (address == nullptr) return true;
   const Endpoint& endpoint = context_.pool.endpoints.at(*address);
   if (endpoint.health.is_ejected()) return endpoint.refuses_connections;
-  return !request.session->is_connected_to(*address) && request.session->has_client();
+  return (endpoint.is_suspect || !request.session->is_connected_to(*address)) && request.session->has_client();
 }
 
 void Balancer::reads_in_order(const wire::Command& lock) {

@@ -42,7 +42,8 @@ Dispatcher::Dispatcher(boost::asio::io_context& io, BrokerPool& pool, std::chron
       health_checks_(
           io, pool.endpoints, pool.transport, [this](const std::string& address) { on_ejected(address); },
           [this](const std::string& address) { held_.answers(address); },
-          [this](const std::string& address) { on_sends_stalled(address); }) {}
+          [this](const std::string& address) { on_sends_stalled(address); },
+          [this](const std::string& address) { return oldest_connection(address); }) {}
 
 void Dispatcher::forward(const std::string& address, ActiveRequest&& request) {
   UpstreamSession& session = *request.session;
@@ -72,11 +73,13 @@ void Dispatcher::send(const std::string& address, const std::shared_ptr<Upstream
                if (has_recovered) return send(address, session, std::move(message), std::move(on_result));
                on_result(std::unexpected(Error{Errc::unavailable, no_answers(address)}));
              });
+  if (admission == Admission::verify) health_checks_.verify(address);
 }
 
 // Rejecting a message only helps if the producer can retry on another broker. Otherwise the message waits.
 Dispatcher::Admission Dispatcher::admit(const std::string& address, const wire::Command& message) {
   Endpoint& endpoint = pool_.endpoints.at(address);
+  if (endpoint.is_suspect && !endpoint.health.is_ejected()) return Admission::verify;
   const std::int64_t now_ms = steady_now_ms();
   const bool sends_stall = endpoint.storing.refuses(now_ms);
   const bool hangs = endpoint.health.refuses(now_ms) && !endpoint.refuses_connections;
@@ -141,6 +144,16 @@ std::vector<std::shared_ptr<UpstreamSession>> Dispatcher::sessions_at(const std:
       sessions.push_back(std::move(session));
   }
   return sessions;
+}
+
+std::shared_ptr<remoting::Peer> Dispatcher::oldest_connection(const std::string& address) const {
+  std::shared_ptr<remoting::Peer> oldest;
+  for (const auto& session : sessions_at(address)) {
+    if (session->is_paused() || !session->is_connected_to(address)) continue;
+    const auto& peer = session->connections().find(address)->second->peer;
+    if (!oldest || peer->id() < oldest->id()) oldest = peer;
+  }
+  return oldest;
 }
 
 // Fails the requests now. After 3 s a client would close its connection, which also serves the healthy brokers.

@@ -30,7 +30,7 @@ class Dispatcher {
             remoting::ResponseCallback on_result);
 
  private:
-  enum class Admission { send, hold, reject };
+  enum class Admission { send, verify, hold, reject };
   Admission admit(const std::string& address, const wire::Command& message);
   bool has_healthy_alternative(std::string_view topic, std::string_view address) const;
   void forward_without_client(const std::string& address, ActiveRequest&& request);
@@ -38,6 +38,7 @@ class Dispatcher {
   void hide_foreign_retries(ActiveRequest&& request, std::chrono::milliseconds wait);
 
   std::vector<std::shared_ptr<UpstreamSession>> sessions_at(const std::string& address) const;
+  std::shared_ptr<remoting::Peer> oldest_connection(const std::string& address) const;
   void on_ejected(const std::string& address);
   void on_sends_stalled(const std::string& address);
 

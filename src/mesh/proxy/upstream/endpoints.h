@@ -50,6 +50,8 @@ class Endpoint {
   std::size_t connections = 0, active = 0, active_bytes = 0, waiting = 0;
   routing::EndpointHealth health;
   bool refuses_connections = false;  // when it was probed last: it has stopped, and does not only hang
+  // It has closed a connection. A proxy in between would still accept new ones, so sends first wait for a probe.
+  bool is_suspect = false;
   routing::StoringHealth storing;
 
  private:

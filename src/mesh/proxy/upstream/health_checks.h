@@ -4,6 +4,8 @@
 #include <boost/asio/io_context.hpp>
 #include <chrono>
 #include <functional>
+#include <memory>
+#include <set>
 #include <string>
 
 #include "net/alarm.h"
@@ -17,20 +19,30 @@ class HealthChecks {
  public:
   // on_gone: a broker has stopped to answer; what waits for it should hear that now. on_back: it answers again. on_hanging: it answers, but stores nothing: so should who sends.
   using Told = std::function<void(const std::string& address)>;
+  // Returns the oldest connection that a client has to the address, or null.
+  using FindConnection = std::function<std::shared_ptr<remoting::Peer>(const std::string& address)>;
   HealthChecks(boost::asio::io_context& io, Endpoints& endpoints, remoting::Client& client, Told on_gone, Told on_back,
-               Told on_hanging);
+               Told on_hanging, FindConnection find_connection);
+
+  // Probes a suspect broker now, and ejects it if its connections are accepted and then closed. Whatever the result,
+  // it is then no longer suspect, and `on_back` is called.
+  void verify(const std::string& address);
 
   void start() { alarm_.ring_after(kEvery); }
   void stop() { alarm_.stop(); }
 
  private:
   static constexpr std::chrono::milliseconds kEvery{250};
+  enum class Verdict { responds, refuses, closes, silent, unknown };
   void look();
+  void send_probe(const std::string& address, std::function<void(Verdict)> done);
   void probed(const std::string& address, bool answered);
 
   Endpoints& endpoints_;
   remoting::Client& client_;
   Told on_gone_, on_back_, on_hanging_;
+  FindConnection find_connection_;
+  std::set<std::string> verifying_;
   net::LogLimit hanging_log_;
   net::Alarm alarm_;
 };

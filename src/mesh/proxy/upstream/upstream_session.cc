@@ -88,7 +88,11 @@ const std::string* UpstreamSession::address_of(std::uint64_t connection_id) cons
 }
 
 void UpstreamSession::on_connection_closed(std::uint64_t connection_id) {
-  close_if([&](const std::string&, const Connection& connection) { return connection.peer->id() == connection_id; });
+  close_if([&](const std::string&, const Connection& connection) {
+    if (connection.peer->id() != connection_id) return false;
+    connection.endpoint->is_suspect = true;
+    return true;
+  });
 }
 
 std::size_t UpstreamSession::close_if(const std::function<bool(const std::string&, const Connection&)>& predicate) {

@@ -5,6 +5,7 @@
 #include <boost/asio/ip/tcp.hpp>
 
 #include "net/endpoint.h"
+#include "remoting/server.h"
 #include "unit/drive.h"
 
 namespace gantry::proxy {
@@ -34,12 +35,14 @@ class HealthChecksTest : public testing::Test {
   Endpoints endpoints{{}};
   remoting::Client client{io, {}};
   bool gone = false;
+  std::shared_ptr<remoting::Peer> older;
   HealthChecks checks{io,
                       endpoints,
                       client,
                       [this](const std::string&) { gone = true; },
                       [](const std::string&) {},
-                      [](const std::string&) {}};
+                      [](const std::string&) {},
+                      [this](const std::string&) { return older; }};
 };
 
 TEST_F(HealthChecksTest, GivenNobodyThereThenTheBrokerIsGone) {
@@ -49,20 +52,41 @@ TEST_F(HealthChecksTest, GivenNobodyThereThenTheBrokerIsGone) {
   EXPECT_TRUE(is_ejected_after_probe(address));
 }
 
-// As one that has as many connections as it takes: those that it has go on.
-TEST_F(HealthChecksTest, GivenABrokerThatClosesNewConnectionsThenItIsThere) {
-  tcp::acceptor acceptor(io, {asio::ip::address_v4::loopback(), 0});
-  std::size_t closed = 0;
-  std::function<void()> accept = [&] {
-    acceptor.async_accept([&](boost::system::error_code error, tcp::socket) {
+class ClosingBrokerTest : public HealthChecksTest {
+ protected:
+  ClosingBrokerTest() { accept(); }
+  void accept() {
+    acceptor.async_accept([this](boost::system::error_code error, tcp::socket) {
       if (error) return;
       ++closed;
       accept();
     });
-  };
-  accept();
-  EXPECT_FALSE(is_ejected_after_probe(net::to_string(acceptor.local_endpoint())));
+  }
+
+  tcp::acceptor acceptor{io, {asio::ip::address_v4::loopback(), 0}};
+  const std::string address = net::to_string(acceptor.local_endpoint());
+  std::size_t closed = 0;
+};
+
+// As one that has as many connections as it takes: those that it has go on.
+TEST_F(ClosingBrokerTest, GivenAnOlderConnectionThatRespondsThenItIsThere) {
+  remoting::Server server(io, {});
+  ASSERT_TRUE(server.start());
+  older = client.open(fmt::format("127.0.0.1:{}", server.port())).value();
+  ASSERT_TRUE(test::run_until(io, [&] { return older->is_connected(); }));
+  EXPECT_FALSE(is_ejected_after_probe(address));
   EXPECT_GT(closed, 0u);
+}
+
+// As behind a proxy that accepts every connection.
+TEST_F(ClosingBrokerTest, GivenNoOtherConnectionThenOneVerificationEjectsIt) {
+  Endpoint& endpoint = endpoints.at(address);
+  endpoint.is_suspect = true;
+  checks.verify(address);
+  checks.verify(address);
+  EXPECT_TRUE(test::run_until(io, [&] { return !endpoint.is_suspect; }));
+  EXPECT_TRUE(gone && endpoint.refuses_connections);
+  EXPECT_EQ(closed, 1u);
 }
 
 }  // namespace
