@@ -5,6 +5,7 @@ tests/autoscaling/peers/e2e/test_sidecar_policy.py compares what is injected wit
 import contextlib
 import difflib
 import json
+import os
 import socket
 import subprocess
 
@@ -101,6 +102,25 @@ def test_it_only_adds_lines_to_block_style():
 
 
 @pytest.mark.parametrize(
+    "expected",
+    [
+        "istio-init istio-proxy gantry-sidecar",
+        "istio-validation istio-proxy gantry-sidecar migrate",
+        "istio-proxy istio-init gantry-sidecar migrate",
+        "gantry-sidecar migrate istio-init",  # Istio's proxy is an ordinary container, and starts last.
+    ],
+)
+def test_the_sidecar_follows_istios_native_sidecar(expected):
+    others = "".join(f"      - name: {name}  # Kept.\n" for name in expected.split() if name != "gantry-sidecar")
+
+    output = output_of(f"{WORKLOAD}      initContainers:\n{others}")
+
+    containers = yaml.safe_load(output)["spec"]["template"]["spec"]["initContainers"]
+    assert [one["name"] for one in containers] == expected.split()
+    assert output.count("# Kept.") == len(containers) - 1 and output_of(output) == output
+
+
+@pytest.mark.parametrize(
     "rewrite",
     [
         pytest.param(lambda text: text, id="block"),
@@ -183,10 +203,10 @@ def machine():
         yield machine
 
 
-def capture(machine, redirect, exempt_user, prefix=()):
+def capture(machine, redirect, exempt_user, prefix=(), flags=()):
     command = [gantry.path(), "sidecar", "capture", f"--redirect={redirect}", f"--exempt-user={exempt_user}"]
     inside = ["nsenter", f"--net={machine.path}", *prefix]
-    return subprocess.run([*inside, *command], capture_output=True, text=True, timeout=60, check=False)
+    return subprocess.run([*inside, *command, *flags], capture_output=True, text=True, timeout=60, check=False)
 
 
 def test_capture_redirects_one_port_and_replaces_its_earlier_rules(machine):
@@ -205,6 +225,30 @@ def test_capture_redirects_one_port_and_replaces_its_earlier_rules(machine):
         assert (reaches_sidecar(first), reaches_sidecar(second)) == (False, True)
         assert capture(machine, f"{second}:{sidecar}", 0).returncode == 0
         assert not reaches_sidecar(second)
+
+
+def test_capture_exempts_a_service_mesh(machine):
+    port, sidecar = ports.free(1), ports.free(1)
+
+    def is_captured(user=0, mark=0):
+        with machine:
+            os.seteuid(user)
+            try:
+                client = socket.socket()
+            finally:
+                os.seteuid(0)
+        with client:
+            client.setsockopt(socket.SOL_SOCKET, socket.SO_MARK, mark)
+            return client.connect_ex(("127.0.0.2", port)) == 0
+
+    with machine:
+        listener = socket.create_server(("127.0.0.1", sidecar))
+    with listener:
+        assert capture(machine, f"{port}:{sidecar}", 19876).returncode == 0
+        assert is_captured(user=1000) and is_captured(mark=1)
+        assert not is_captured(user=1337) and not is_captured(mark=0x539)
+        assert capture(machine, f"{port}:{sidecar}", 19876, flags=["--mesh-user=1000"]).returncode == 0
+        assert is_captured(user=1337) and not is_captured(user=1000) and not is_captured(user=19876)
 
 
 def test_capture_does_not_let_ipv6_bypass_the_sidecar(machine):

@@ -81,7 +81,7 @@ std::string command(nf_tables_msg_types type, unsigned flags, const std::string&
   return message((NFNL_SUBSYS_NFTABLES << 8U) | type, flags | NLM_F_ACK, {NFPROTO_INET, NFNETLINK_V0, 0}, attributes);
 }
 
-std::vector<std::string> commands_for(std::span<const Redirect> redirects, std::uint32_t exempt_user) {
+std::vector<std::string> commands_for(std::span<const Redirect> redirects, const Exemptions& exempt) {
   const std::string table = name(NFTA_TABLE_NAME, kTable);
   const std::string hook =
       number(NFTA_HOOK_HOOKNUM, NF_INET_LOCAL_OUT) + number(NFTA_HOOK_PRIORITY, static_cast<std::uint32_t>(kPriority));
@@ -95,10 +95,11 @@ std::vector<std::string> commands_for(std::span<const Redirect> redirects, std::
                   nested(NFTA_CHAIN_HOOK, hook)),
   };
   for (const Redirect& redirect : redirects) {
-    const std::string rule = load_meta(NFT_META_SKUID) + compare(NFT_CMP_NEQ, bytes_of(exempt_user)) +
-                             load_meta(NFT_META_L4PROTO) + compare(NFT_CMP_EQ, bytes_of(std::uint8_t{IPPROTO_TCP})) +
-                             load_destination_port() + compare(NFT_CMP_EQ, bytes_of(htons(redirect.from_port))) +
-                             redirect_to(redirect.to_port);
+    const std::string rule = load_meta(NFT_META_SKUID) + compare(NFT_CMP_NEQ, bytes_of(exempt.sidecar_user)) +
+                             compare(NFT_CMP_NEQ, bytes_of(exempt.mesh_user)) + load_meta(NFT_META_MARK) +
+                             compare(NFT_CMP_NEQ, bytes_of(exempt.mesh_mark)) + load_meta(NFT_META_L4PROTO) +
+                             compare(NFT_CMP_EQ, bytes_of(std::uint8_t{IPPROTO_TCP})) + load_destination_port() +
+                             compare(NFT_CMP_EQ, bytes_of(htons(redirect.from_port))) + redirect_to(redirect.to_port);
     commands.push_back(
         command(NFT_MSG_NEWRULE, NLM_F_CREATE | NLM_F_APPEND,
                 name(NFTA_RULE_TABLE, kTable) + name(NFTA_RULE_CHAIN, kChain) + nested(NFTA_RULE_EXPRESSIONS, rule)));
@@ -129,8 +130,8 @@ int run_transaction(int socket, const std::vector<std::string>& commands) {
 
 }  // namespace
 
-Result<void> install_redirects(std::span<const Redirect> redirects, std::uint32_t exempt_user) {
-  const std::vector<std::string> commands = commands_for(redirects, exempt_user);
+Result<void> install_redirects(std::span<const Redirect> redirects, const Exemptions& exempt) {
+  const std::vector<std::string> commands = commands_for(redirects, exempt);
   const int socket = ::socket(AF_NETLINK, SOCK_RAW | SOCK_CLOEXEC, NETLINK_NETFILTER);
   const int error = socket < 0 ? errno : run_transaction(socket, commands);
   if (socket >= 0) ::close(socket);

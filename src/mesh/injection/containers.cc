@@ -120,11 +120,12 @@ json::object sidecar_container(const Settings& s, const Options& options) {
   return container;
 }
 
-json::object capture_container(const Settings& s, const Options& options) {
+json::object capture_container(const Settings& s, const Options& options, const std::string& mesh_user) {
   Texts args{"sidecar", "capture", "--exempt-user=" + s["run-as-user"],
              fmt::format("--redirect={}:{}", s["capture-port"], s["port"])};
   if (s.has("capture-grpc-port"))
     args.push_back(fmt::format("--redirect={}:{}", s["capture-grpc-port"], s["grpc-port"]));
+  if (!mesh_user.empty()) args.push_back("--mesh-user=" + mesh_user);
   json::object container = container_of(kCaptureName, options, args);
   container["resources"] = resources_of(s);
   // Kubernetes gives added capabilities only to root.
@@ -137,9 +138,9 @@ json::object capture_container(const Settings& s, const Options& options) {
 
 }  // namespace
 
-json::array init_containers(const Settings& settings, const Options& options) {
+json::array init_containers(const Settings& settings, const Options& options, const std::string& mesh_user) {
   json::array containers;
-  if (settings.is_on("capture")) containers.emplace_back(capture_container(settings, options));
+  if (settings.is_on("capture")) containers.emplace_back(capture_container(settings, options, mesh_user));
   containers.emplace_back(sidecar_container(settings, options));
   return containers;
 }

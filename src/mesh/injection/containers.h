@@ -13,7 +13,7 @@ inline constexpr std::string_view kCaptureName = "gantry-capture";
 inline constexpr std::string_view kVolumePrefix = "gantry-sidecar-";
 
 // The capture container, if any, and the sidecar.
-boost::json::array init_containers(const Settings& settings, const Options& options);
+boost::json::array init_containers(const Settings& settings, const Options& options, const std::string& mesh_user);
 boost::json::array secret_volumes(const Settings& settings);
 
 }  // namespace gantry::injection

@@ -5,6 +5,7 @@
 
 #include "injection/checks.h"
 #include "injection/containers.h"
+#include "injection/istio.h"
 #include "injection/tree.h"
 
 namespace gantry::injection {
@@ -102,11 +103,11 @@ void set_variable(Node& container, const std::string& address, const std::option
   if (std::ranges::any_of(items_at(container, {"envFrom"}), can_supply)) findings.overridden.push_back(name);
 }
 
-void prepend(Node& spec, std::string_view key, const boost::json::array& items) {
+void insert_at(Node& spec, std::string_view key, std::size_t index, const boost::json::array& items) {
   if (items.empty()) return;
   const Node added = to_node(items);
   std::vector<Node>& list = list_in(spec, key);
-  list.insert(list.begin(), added.items.begin(), added.items.end());
+  list.insert(list.begin() + static_cast<std::ptrdiff_t>(index), added.items.begin(), added.items.end());
 }
 
 }  // namespace
@@ -136,9 +137,10 @@ Result<std::vector<std::string>> inject_pod(Node& pod, const Options& options) {
   if (const auto checked = check_conflicts(spec, *settings, findings.bypassing); !checked)
     return std::unexpected(checked.error());
 
-  // In front, so that the other init containers and sidecars start after the proxy and stop before it.
-  prepend(spec, "initContainers", init_containers(*settings, options));
-  prepend(spec, "volumes", secret_volumes(*settings));
+  // As early as possible, so that the other init containers and sidecars start after the proxy and stop before it.
+  insert_at(spec, "initContainers", containers_before_sidecar(spec),
+            init_containers(*settings, options, mesh_user(spec, *settings)));
+  insert_at(spec, "volumes", 0, secret_volumes(*settings));
 
   for (const std::string& name : findings.bypassing)
     warnings.push_back(fmt::format("container {} has its own NAMESRV_ADDR, and may bypass the sidecar", name));

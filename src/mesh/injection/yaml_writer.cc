@@ -103,9 +103,10 @@ class Editor {
     const std::size_t column = indent(before.items.front().line);
     const std::string lead = spaces(column) + "- ";
     copy_until(key_line + 1);
-    for (const Node& item : after.items) {
-      if (item.line == 0) write_block(item, lead, out_);
-    }
+    const auto write_new_items = [&](auto item) {
+      for (; item != after.items.end() && item->line == 0; ++item) write_block(*item, lead, out_);
+    };
+    write_new_items(after.items.begin());
     for (std::size_t i = 0; i < before.items.size(); ++i) {
       const Node& old = before.items[i];
       const int old_end = content_end(old.line, i + 1 < before.items.size() ? before.items[i + 1].line : end, column);
@@ -113,7 +114,9 @@ class Editor {
       copy_until(old.line);
       if (kept == after.items.end()) {
         next_ = old_end;
-      } else if (same_content(old, *kept)) {
+        continue;
+      }
+      if (same_content(old, *kept)) {
         copy_until(old_end);
       } else if (is_block_mapping(old, old.line, old_end) && kept->entries.size() >= old.entries.size() &&
                  kept->entries.front().line != 0) {
@@ -122,6 +125,7 @@ class Editor {
         write_block(*kept, lead, out_);
         next_ = old_end;
       }
+      write_new_items(std::next(kept));
     }
   }
 

@@ -14,7 +14,7 @@ namespace gantry::injection {
 std::string write_yaml(const yaml::Node& document);
 
 // `text` with the changes from `before`, which was read from it, to `after`. Lines that need no change are copied, with
-// their comments. `after` may have new entries at the end of a mapping, and new items at the front of a list.
+// their comments. `after` may have new entries at the end of a mapping, and new items anywhere in a list.
 //
 // Nothing is returned for a document in flow style. Anchors can make the result wrong, so the caller must read it back.
 std::optional<std::string> edit_yaml(std::string_view text, const yaml::Node& before, const yaml::Node& after);

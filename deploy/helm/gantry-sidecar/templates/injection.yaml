@@ -95,6 +95,21 @@ spec:
           'volumeMounts': dyn(variables.secrets.map(name,
             {'name': dyn('gantry-sidecar-' + name), 'mountPath': dyn('/etc/gantry/' + name), 'readOnly': dyn(true)}))
         }
+    # These three mirror src/mesh/injection/istio.cc.
+    - name: otherInitNames
+      expression: variables.initContainers.map(c, string(c.name)).filter(name, !(name in variables.injectedNames))
+    - name: position
+      expression: |-
+        !('istio-proxy' in variables.otherInitNames) ? '0' : string(variables.otherInitNames.transformList(i, name,
+          name in ['istio-init', 'istio-validation', 'istio-proxy'], i + 1).reverse()[0])
+    - name: meshUsers
+      expression: |-
+        variables.applications.exists(c, c.name == 'istio-proxy') ?
+          variables.applications.filter(c, c.name == 'istio-proxy')
+            .map(c, string(c.?securityContext.?runAsUser.orValue(0))).filter(user, !(user in ['0', '1337'])) :
+        variables.applications.exists(c,
+          string(c.?securityContext.?runAsUser.orValue(variables.pod.spec.?securityContext.?runAsUser.orValue(0))) == '1337') ?
+          [string(variables.settings['run-as-user'])] : []
     - name: capture
       expression: |-
         {
@@ -106,7 +121,8 @@ spec:
             '--exempt-user=' + variables.settings['run-as-user'],
             '--redirect=' + variables.settings['capture-port'] + ':' + variables.settings.port
           ] + (variables.settings['capture-grpc-port'] == '' ? [] :
-            ['--redirect=' + variables.settings['capture-grpc-port'] + ':' + variables.settings['grpc-port']])),
+            ['--redirect=' + variables.settings['capture-grpc-port'] + ':' + variables.settings['grpc-port']]) +
+            variables.meshUsers.map(user, '--mesh-user=' + user)),
           'resources': dyn(variables.resources),
           'securityContext': dyn({
             'runAsNonRoot': dyn(false),
@@ -124,7 +140,7 @@ spec:
   mutations:
     - patchType: JSONPatch
       jsonPatch:
-        # In this order: NAMESRV_ADDR; the removal of an earlier injection; the new containers and volumes, in front.
+        # In this order: NAMESRV_ADDR; the removal of an earlier injection; the new containers and volumes.
         expression: |-
           variables.problem != '' ? [] :
           {{- range $list := list "initContainers" "containers" }}
@@ -142,8 +158,8 @@ spec:
           variables.volumes.transformList(i, v, v.name.startsWith('gantry-sidecar-'),
             JSONPatch{op: 'remove', path: '/spec/volumes/' + string(i)}).reverse() +
           (size(variables.initContainers) > 0 ? [] : [JSONPatch{op: 'add', path: '/spec/initContainers', value: []}]) +
-          [JSONPatch{op: 'add', path: '/spec/initContainers/0', value: variables.sidecar}] +
-          (variables.captures ? [JSONPatch{op: 'add', path: '/spec/initContainers/0', value: variables.capture}] : []) +
+          [JSONPatch{op: 'add', path: '/spec/initContainers/' + variables.position, value: variables.sidecar}] +
+          (variables.captures ? [JSONPatch{op: 'add', path: '/spec/initContainers/' + variables.position, value: variables.capture}] : []) +
           (size(variables.volumes) > 0 ? [] : [JSONPatch{op: 'add', path: '/spec/volumes', value: []}]) +
           variables.secrets.transformList(i, name, JSONPatch{op: 'add', path: '/spec/volumes/' + string(i), value: {
             'name': dyn('gantry-sidecar-' + name),

@@ -15,7 +15,7 @@ struct SidecarOptions {
   std::string admin = "127.0.0.1:19901";
   bool needs_routes = false;
   std::vector<std::string> redirects;
-  std::uint32_t exempt_user = 0;
+  capture::Exemptions exempt;
 };
 
 // The kubelet shows a failed probe's output in the pod's events.
@@ -40,7 +40,7 @@ int run_sidecar_capture(const SidecarOptions& options) {
           {Errc::invalid_argument, fmt::format("--redirect: expected two ports, such as 9876:19876, got {:?}", text)});
     }
   }
-  if (const auto installed = capture::install_redirects(redirects, options.exempt_user); !installed)
+  if (const auto installed = capture::install_redirects(redirects, options.exempt); !installed)
     return report(installed.error());
   for (const capture::Redirect& redirect : redirects)
     print(fmt::format("connections to port {} now go to local port {}\n", redirect.from_port, redirect.to_port));
@@ -69,8 +69,13 @@ void declare_sidecar(CLI::App& command, Invocation& invocation) {
       ->type_name("FROM:TO")
       ->required();
   capture
-      .add_option("--exempt-user", options->exempt_user, "the proxy's user ID, whose connections are not redirected")
+      .add_option("--exempt-user", options->exempt.sidecar_user,
+                  "the proxy's user ID, whose connections are not redirected")
       ->required();
+  capture
+      .add_option("--mesh-user", options->exempt.mesh_user,
+                  "the user ID of a service mesh's sidecar, which is also exempt")
+      ->capture_default_str();
   capture.callback([options, &invocation] { invocation.run = [options] { return run_sidecar_capture(*options); }; });
 }
 

@@ -51,7 +51,20 @@ def with_ports(*ports, annotations=None, **fields):
     return pod(annotations, containers=[container(ports=[{"containerPort": port, **fields} for port in ports])])
 
 
+def beside_istio(user):
+    proxy = container("istio-proxy", restartPolicy="Always", securityContext={"runAsUser": user})
+    return pod({"capture": "true"}, initContainers=[container("istio-init"), proxy, container("migrate")])
+
+
 ACCEPTED = {
+    "Istio": beside_istio(1337),
+    "Istio with another user": beside_istio(1000689999),
+    "Istio's older mode": pod(
+        {"capture": "true"},
+        initContainers=[container("istio-init")],
+        containers=[container(), container("istio-proxy", securityContext={"runAsUser": 1337})],
+    ),
+    "Istio's user without Istio": pod({"capture": "true"}, securityContext={"runAsUser": 1337}),
     "label only": pod(),
     "every annotation": pod(EVERYTHING, volumes=[{"name": "data", "emptyDir": {}}]),
     "name servers": pod({"name-servers": "ns1:9876;ns2:9876", "xds-tls-secret": "unused"}),
@@ -192,6 +205,22 @@ def test_the_sidecar_comes_first_and_only_missing_addresses_are_set(release):
     assert [one.get("env") for one in spec["initContainers"]] == [None, [SIDECAR_ADDRESS], [SIDECAR_ADDRESS]]
     before = [one["env"] for one in ACCEPTED["own addresses"]["spec"]["containers"]]
     assert [one["env"] for one in own] == [before[0], before[1], [SIDECAR_ADDRESS, *before[2]], [SIDECAR_ADDRESS]]
+
+
+@pytest.mark.parametrize(
+    ("case", "position", "mesh_user"),
+    [
+        ("Istio", 2, None),
+        ("Istio with another user", 2, 1000689999),
+        ("Istio's older mode", 0, None),
+        ("Istio's user without Istio", 0, 19876),
+    ],
+)
+def test_capture_follows_istio_and_exempts_only_its_proxy(release, case, position, mesh_user):
+    capture, sidecar = release.admit(ACCEPTED[case])["spec"]["initContainers"][position : position + 2]
+
+    assert (capture["name"], sidecar["name"]) == ("gantry-capture", "gantry-sidecar")
+    assert capture["args"][4:] == ([f"--mesh-user={mesh_user}"] if mesh_user else [])
 
 
 def test_built_in_admission_plugins_treat_both_results_alike(release):
