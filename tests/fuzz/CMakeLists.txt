@@ -42,6 +42,7 @@ endif()
 # The code under test, as patterns below src/GROUP/. Each folder is compiled as one unit, as in the main build.
 set(patterns base/* kube/* replication/* routing/* sql92/* timeseries/* wire/* xds/* xds_client/* yaml/*
     http/stream
+    injection/*
     backlog/filter
     kafka/jaas_config kafka/kerberos kafka/memory_file
     messaging/*
