@@ -17,7 +17,7 @@ FUZZ_TARGET(input) {
     metadata[std::string(line.substr(0, equals))] = line.substr(std::min(equals + 1, line.size()));
   }
   metadata["secretKeyFromEnv"] = "hunter2-the-secret";
-  const auto trigger = gantry::source_rocketmq::parse_rocketmq_trigger(metadata);
+  const auto trigger = gantry::source_rocketmq::parse_rocketmq_trigger({.metadata = metadata});
   if (!trigger) {
     FUZZ_CHECK(!trigger.error().empty());
     for (const auto& problem : trigger.error()) {

@@ -1,22 +1,18 @@
 #include "source_rocketmq/rocketmq_trigger.h"
 
 #include <algorithm>
-#include <functional>
-#include <limits>
+#include <array>
 
 #include "base/trim.h"
 #include "kube/scalar.h"
 #include "net/address_list.h"
-#include "kube/schema.h"
+#include "triggers/option_reader.h"
 
 namespace gantry::source_rocketmq {
 namespace {
 
 using Metadata = RocketmqTriggerMetadata;
-// Takes an option's text. Returns what was expected when it is not that, else an empty string.
-using Option = std::function<std::string(const std::string&, Metadata&)>;
-
-constexpr std::string_view kFromEnv = "FromEnv";
+using triggers::OptionReader;
 
 // Metadata comes from whoever may write a ScaledObject: one must not keep the scaler from serving the others.
 constexpr std::size_t kTopicsMax = 64;
@@ -56,231 +52,164 @@ bool is_address(std::string_view text) {
   });
 }
 
-template <class M>
-Option integer_option(M Metadata::* member, std::int64_t min) {
-  return [=](const std::string& text, Metadata& out) -> std::string {
-    auto value = kube::parse_integer(text);
-    if (!value || *value < min) return min > 0 ? "a positive integer" : "an integer of at least 0";
-    out.*member = *value;
-    return "";
-  };
-}
-
-Option bool_option(bool Metadata::* member) {
-  return [=](const std::string& text, Metadata& out) -> std::string {
-    if (text != "true" && text != "false") return "true or false";
-    out.*member = text == "true";
-    return "";
-  };
-}
-
-Option text_option(std::string Metadata::* member) {
-  return [=](const std::string& text, Metadata& out) -> std::string {
-    if (text.empty()) return "a value that is not empty";
-    out.*member = text;
-    return "";
-  };
-}
-
-template <class M>
-Option choice_option(M Metadata::* member, std::vector<std::pair<std::string, M>> choices) {
-  return [=](const std::string& text, Metadata& out) -> std::string {
-    std::vector<std::string> names;
-    for (const auto& [name, value] : choices) {
-      names.push_back(name);
-      if (name != text) continue;
-      out.*member = value;
-      return "";
-    }
-    return fmt::format("one of {}", fmt::join(names, ", "));
-  };
-}
-
-std::string read_name_servers(const std::string& text, Metadata& out) {
-  auto addresses = net::split_address_list(text);
-  if (addresses.empty() || !std::ranges::all_of(addresses, is_address)) return "addresses host:port, separated by ';'";
-  if (addresses.size() > kNameServersMax) return fmt::format("at most {} addresses", kNameServersMax);
-  out.name_servers = std::move(addresses);
-  return "";
-}
-
-std::string read_topics(const std::string& text, Metadata& out) {
-  auto topics = split(text, ",");
-  if (!std::ranges::all_of(topics, [](const auto& t) { return is_rocketmq_name(t, 127); })) {
-    return "topic names (letters, digits, '-', '_', '%' and '|', at most 127 characters), separated by ','";
-  }
-  if (topics.size() > kTopicsMax) return fmt::format("at most {} topics", kTopicsMax);
-  for (std::string& topic : topics) {
-    if (std::ranges::find(out.topics, topic) == out.topics.end()) out.topics.push_back(std::move(topic));
-  }
-  return "";
-}
-
-std::string read_topic(const std::string& text, Metadata& out) {
-  if (!is_rocketmq_name(text, 127))
-    return "a topic name (letters, digits, '-', '_', '%' and '|', at most 127 characters)";
-  out.topics = {text};
-  return "";
-}
-
-std::string read_group(const std::string& text, Metadata& out) {
-  if (!is_rocketmq_name(text, 255))
-    return "a consumer group name (letters, digits, '-', '_', '%' and '|', at most 255 characters)";
-  out.consumer_group = text;
-  return "";
-}
-
-Option filter_option(lag::MessageFilter::Type type) {
-  return [=](const std::string& text, Metadata& out) -> std::string {
-    auto filter = lag::parse_filter(type, text);
-    if (!filter) return filter.error().message;
-    out.filter = std::move(*filter);
-    return "";
-  };
-}
-
-std::string read_expected_brokers(const std::string& text, Metadata& out) {
-  const auto names = split(text, ",");
-  const auto is_name = [](const std::string& name) {
-    return !name.empty() && name.find_first_of(":; \n") == std::string::npos;
-  };
-  if (!std::ranges::all_of(names, is_name)) return "broker names such as broker-a, separated by ','";
-  if (names.size() > kExpectedBrokersMax) return fmt::format("at most {} brokers", kExpectedBrokersMax);
-  out.expected_brokers.insert(names.begin(), names.end());
-  return "";
-}
-
-const std::map<std::string, Option, std::less<>>& options() {
-  static const std::map<std::string, Option, std::less<>> table = {
-      {"scalerAddress", text_option(&Metadata::scaler_address)},
-      {"nameServers", read_name_servers},
-      {"topic", read_topic},
-      {"topics", read_topics},
-      {"consumerGroup", read_group},
-      {"namespace", text_option(&Metadata::rocketmq_namespace)},
-      {"lagThreshold", integer_option(&Metadata::lag_threshold, 1)},
-      {"activationLagThreshold", integer_option(&Metadata::activation_lag_threshold, 0)},
-      {"lagSecondsThreshold", integer_option(&Metadata::lag_seconds_threshold, 1)},
-      {"mode", choice_option<ConsumeMode>(
-                   &Metadata::mode,
-                   {{"auto", ConsumeMode::automatic}, {"classic", ConsumeMode::classic}, {"pop", ConsumeMode::pop}})},
-      {"tagFilter", filter_option(lag::MessageFilter::Type::tag)},
-      {"sqlFilter", filter_option(lag::MessageFilter::Type::sql)},
-      {"expectedBrokers", read_expected_brokers},
-      {"includeRetry", bool_option(&Metadata::include_retry)},
-      {"includeInFlight", bool_option(&Metadata::include_in_flight)},
-      {"includeDelayed", bool_option(&Metadata::include_delayed)},
-      {"offsetResetPolicy",
-       choice_option<OffsetResetPolicy>(&Metadata::offset_reset_policy, {{"earliest", OffsetResetPolicy::earliest},
-                                                                         {"latest", OffsetResetPolicy::latest}})},
-      {"allowIdleConsumers", bool_option(&Metadata::allow_idle_consumers)},
-      {"limitToQueuesWithLag", bool_option(&Metadata::limit_to_queues_with_lag)},
-      {"excludePersistentLag", bool_option(&Metadata::exclude_persistent_lag)},
-      {"scaleToZeroOnInvalidOffset", bool_option(&Metadata::scale_to_zero_on_invalid_offset)},
-      {"ensureEvenDistributionOfQueues", bool_option(&Metadata::ensure_even_distribution_of_queues)},
-      {"tls", choice_option<bool>(&Metadata::tls, {{"enable", true}, {"disable", false}})},
-      {"authMode", choice_option<bool>(&Metadata::acl, {{"acl", true}, {"none", false}})},
-      {"credentials", text_option(&Metadata::credentials)},
-      {"accessKey", text_option(&Metadata::access_key)},
-      {"secretKey", text_option(&Metadata::secret_key)},
-      // the certificates of the channel between KEDA and an external scaler: KEDA's, not ours
-      {"tlsCertFile", [](const std::string&, Metadata&) { return std::string(); }},
-      {"unsafeSsl", [](const std::string&, Metadata&) { return std::string(); }},
-      {"enableTLS", [](const std::string&, Metadata&) { return std::string(); }},
-  };
-  return table;
-}
-
-bool is_credential(std::string_view option) { return option == "accessKey" || option == "secretKey"; }
+// Unlike the other options, these would change what is read if a blank value counted as none.
+constexpr std::array kNotBlank = {"namespace", "sqlFilter", "expectedBrokers", "credentials", "tls"};
 
 class Parser {
  public:
-  explicit Parser(const triggers::Parameters& metadata) : metadata_(metadata) {}
+  explicit Parser(const triggers::TriggerDefinition& definition)
+      : definition_(definition), reader_(definition, kValueBytesMax) {}
 
-  triggers::Parsed<Metadata> run(const std::set<std::string>& unresolved) {
-    // `gantry up` takes the cluster and its keys from its own flags, so their variables need not exist.
-    for (const char* name : {"nameServers", "accessKey", "secretKey"}) {
-      if (unresolved.contains(fmt::format("{}{}", name, kFromEnv))) given_.emplace_back(name);
-    }
-    for (const auto& [key, text] : metadata_) read(key, text);
+  triggers::Parsed<Metadata> run() {
+    read_names();
+    read_filter("tagFilter", lag::MessageFilter::Type::tag);
+    read_filter("sqlFilter", lag::MessageFilter::Type::sql);
+    read_sizing();
+    read_access();
     check();
-    if (!problems_.empty()) return std::unexpected(std::move(problems_));
+    if (auto problems = reader_.finish(); !problems.empty()) return std::unexpected(std::move(problems));
     return std::move(out_);
   }
 
  private:
-  void problem(std::string key, std::string message) { problems_.push_back({std::move(key), std::move(message)}); }
-
-  void read(const std::string& key, const std::string& text) {
-    const bool from_env = key.ends_with(kFromEnv);
-    const std::string name = from_env ? key.substr(0, key.size() - kFromEnv.size()) : key;
-    auto option = options().find(name);
-    if (option == options().end()) return problem(key, unknown(key));
-    if (is_credential(name) && !from_env) {
-      return problem(key, fmt::format("expected {}FromEnv or credentials, got the credential itself", name));
-    }
-    if (from_env && metadata_.contains(name)) {
-      return problem(key, fmt::format("expected either {} or {}FromEnv, got both", name, name));
-    }
-    given_.push_back(name);
-    if (text.size() > kValueBytesMax)
-      return problem(key, fmt::format("expected at most {} bytes, got {}", kValueBytesMax, text.size()));
-    const std::string expected = option->second(text, out_);
-    if (expected.empty()) return;
-    problem(key,
-            fmt::format("expected {}, got {}", expected, is_credential(name) ? "another value" : kube::quoted(text)));
+  bool is_written(const std::string& name) const {
+    return definition_.metadata.contains(name) || definition_.metadata.contains(name + "FromEnv");
+  }
+  // `gantry up` takes the cluster and its keys from its own flags, so their variables need not exist.
+  bool is_given(const std::string& name) const {
+    return is_written(name) || definition_.unresolved.contains(name + "FromEnv");
   }
 
-  bool given(std::string_view name) const { return std::ranges::find(given_, name) != given_.end(); }
+  // Reports a list with an invalid item, or with too many.
+  std::vector<std::string> checked(const char* name, std::vector<std::string> items, const auto& is_valid,
+                                   std::string_view form, std::size_t count_max, std::string_view noun) {
+    if (items.empty() || !std::ranges::all_of(items, is_valid)) {
+      reader_.expected(name, form);
+    } else if (items.size() > count_max) {
+      reader_.expected(name, fmt::format("at most {} {}", count_max, noun));
+    }
+    return items;
+  }
+
+  void read_names() {
+    if (!definition_.unresolved.contains("nameServersFromEnv")) reader_.require("nameServers");
+    if (const auto text = reader_.text("nameServers")) {
+      out_.name_servers = checked("nameServers", net::split_address_list(*text), is_address,
+                                  "addresses host:port, separated by ';'", kNameServersMax, "addresses");
+    }
+    reader_.require("consumerGroup");
+    out_.consumer_group = reader_.text("consumerGroup").value_or("");
+    if (!out_.consumer_group.empty() && !is_rocketmq_name(out_.consumer_group, 255)) {
+      reader_.expected("consumerGroup",
+                       "a consumer group name (letters, digits, '-', '_', '%' and '|', at most 255 characters)");
+    }
+    const auto is_topic = [](const std::string& name) { return is_rocketmq_name(name, 127); };
+    const auto topic = reader_.text("topic"), topics = reader_.text("topics");
+    if (!topic && !topics) reader_.problem("topic", "expected topic or topics, got neither");
+    if (topic && topics) reader_.problem("topics", "expected either topic or topics, got both");
+    if (topic) {
+      out_.topics = checked("topic", {*topic}, is_topic,
+                            "a topic name (letters, digits, '-', '_', '%' and '|', at most 127 characters)", 1, "");
+    }
+    if (topics) {
+      constexpr std::string_view kForm =
+          "topic names (letters, digits, '-', '_', '%' and '|', at most 127 characters), separated by ','";
+      for (std::string& name : checked("topics", split(*topics, ","), is_topic, kForm, kTopicsMax, "topics")) {
+        if (std::ranges::count(out_.topics, name) == 0) out_.topics.push_back(std::move(name));
+      }
+    }
+    out_.rocketmq_namespace = reader_.text("namespace").value_or("");
+    if (const auto text = reader_.text("expectedBrokers")) {
+      const auto is_broker = [](const std::string& name) {
+        return !name.empty() && name.find_first_of(":; \n") == std::string::npos;
+      };
+      const auto names = checked("expectedBrokers", split(*text, ","), is_broker,
+                                 "broker names such as broker-a, separated by ','", kExpectedBrokersMax, "brokers");
+      out_.expected_brokers.insert(names.begin(), names.end());
+    }
+  }
+
+  void read_filter(const char* name, lag::MessageFilter::Type type) {
+    auto text = reader_.text(name);
+    if (!text && type == lag::MessageFilter::Type::tag && is_written(name)) text = "*";  // As in RocketMQ's clients.
+    if (!text) return;
+    auto filter = lag::parse_filter(type, *text);
+    if (!filter) return reader_.expected(name, filter.error().message);
+    out_.filter = std::move(*filter);
+  }
+
+  void read_sizing() {
+    out_.lag_threshold = reader_.integer("lagThreshold", 1).value_or(out_.lag_threshold);
+    out_.activation_lag_threshold = reader_.integer("activationLagThreshold", 0).value_or(0);
+    out_.lag_seconds_threshold = reader_.integer("lagSecondsThreshold", 1);
+    const auto mode = reader_.choice("mode", {"auto", "classic", "pop"});
+    if (mode && mode != "auto") out_.mode = mode == "pop" ? ConsumeMode::pop : ConsumeMode::classic;
+    if (reader_.choice("offsetResetPolicy", {"earliest", "latest"}) == "latest")
+      out_.offset_reset_policy = OffsetResetPolicy::latest;
+    const auto read_flag = [&](const char* name, bool& flag) { flag = reader_.boolean(name).value_or(flag); };
+    read_flag("includeRetry", out_.include_retry);
+    read_flag("includeInFlight", out_.include_in_flight);
+    read_flag("includeDelayed", out_.include_delayed);
+    read_flag("allowIdleConsumers", out_.allow_idle_consumers);
+    read_flag("limitToQueuesWithLag", out_.limit_to_queues_with_lag);
+    read_flag("excludePersistentLag", out_.exclude_persistent_lag);
+    read_flag("scaleToZeroOnInvalidOffset", out_.scale_to_zero_on_invalid_offset);
+    read_flag("ensureEvenDistributionOfQueues", out_.ensure_even_distribution_of_queues);
+  }
+
+  void read_access() {
+    out_.tls = reader_.choice("tls", {"enable", "disable"}) == "enable";
+    out_.acl = reader_.choice("authMode", {"acl", "none"}) == "acl";
+    out_.credentials = reader_.text("credentials").value_or("");
+    for (const auto& [name, key] : {std::pair("accessKey", &out_.access_key), std::pair("secretKey", &out_.secret_key)}) {
+      *key = reader_.binary_secret(name).value_or("");
+      if (key->empty() && definition_.metadata.contains(fmt::format("{}FromEnv", name)))
+        reader_.expected(name, "a value that is not empty");
+    }
+  }
 
   void check() {
-    for (std::string_view name : {"nameServers", "consumerGroup"}) {
-      if (!given(name)) problem(std::string(name), "expected a value, got nothing");
+    for (const std::string name : kNotBlank) {
+      if (is_written(name) && reader_.is_blank(name)) reader_.expected(name, "a value that is not empty");
     }
-    if (!given("topic") && !given("topics")) problem("topic", "expected topic or topics, got neither");
-    if (given("topic") && given("topics")) problem("topics", "expected either topic or topics, got both");
-    if (given("tagFilter") && given("sqlFilter")) {
-      problem("sqlFilter", "expected either tagFilter or sqlFilter, got both");
+    for (const auto& [key, value] : definition_.metadata) {
+      if (definition_.metadata.contains(key + "FromEnv"))
+        reader_.problem(key + "FromEnv", fmt::format("expected either {0} or {0}FromEnv, got both", key));
     }
-    if (out_.allow_idle_consumers && out_.limit_to_queues_with_lag) {
-      problem("limitToQueuesWithLag", "expected it without allowIdleConsumers, got both");
-    }
+    if (is_written("tagFilter") && is_written("sqlFilter"))
+      reader_.problem("sqlFilter", "expected either tagFilter or sqlFilter, got both");
+    if (out_.allow_idle_consumers && out_.limit_to_queues_with_lag)
+      reader_.problem("limitToQueuesWithLag", "expected it without allowIdleConsumers, got both");
     if (out_.ensure_even_distribution_of_queues && out_.topics.size() > 1) {
-      problem("ensureEvenDistributionOfQueues", fmt::format("expected it with one topic, got {}", out_.topics.size()));
+      reader_.problem("ensureEvenDistributionOfQueues",
+                      fmt::format("expected it with one topic, got {}", out_.topics.size()));
     }
     if (out_.mode == ConsumeMode::pop && (out_.ensure_even_distribution_of_queues || out_.limit_to_queues_with_lag)) {
-      problem(out_.ensure_even_distribution_of_queues ? "ensureEvenDistributionOfQueues" : "limitToQueuesWithLag",
-              "expected mode classic or auto with it, because consumers that pop share every queue, got pop");
+      reader_.problem(out_.ensure_even_distribution_of_queues ? "ensureEvenDistributionOfQueues" : "limitToQueuesWithLag",
+                      "expected mode classic or auto with it, because consumers that pop share every queue, got pop");
     }
-    if (given("credentials") && (given("accessKey") || given("secretKey"))) {
-      problem("credentials", "expected either credentials, or accessKeyFromEnv and secretKeyFromEnv, got both");
+    const bool has_access_key = is_given("accessKey"), has_secret_key = is_given("secretKey");
+    if (is_written("credentials") && (has_access_key || has_secret_key))
+      reader_.problem("credentials", "expected either credentials, or accessKeyFromEnv and secretKeyFromEnv, got both");
+    if (has_access_key != has_secret_key) {
+      reader_.problem(has_access_key ? "secretKeyFromEnv" : "accessKeyFromEnv",
+                      "expected a value beside the other one, got nothing; KEDA leaves out what it cannot resolve");
     }
-    if (given("accessKey") != given("secretKey")) {
-      problem(given("accessKey") ? "secretKeyFromEnv" : "accessKeyFromEnv",
-              "expected a value beside the other one, got nothing; KEDA leaves out what it cannot resolve");
-    }
-    if (out_.acl && out_.credentials.empty() && !(given("accessKey") && given("secretKey"))) {
-      problem("authMode", "expected credentials, or accessKeyFromEnv and secretKeyFromEnv, with acl, got neither");
-    }
+    if (out_.acl && out_.credentials.empty() && !(has_access_key && has_secret_key))
+      reader_.problem("authMode", "expected credentials, or accessKeyFromEnv and secretKeyFromEnv, with acl, got neither");
   }
 
-  static std::string unknown(const std::string& key) {
-    std::vector<std::string_view> known;
-    for (const auto& [name, option] : options()) known.push_back(name);
-    return kube::unknown_field_message(key, known);
-  }
-
-  const std::map<std::string, std::string>& metadata_;
+  const triggers::TriggerDefinition& definition_;
+  OptionReader reader_;
   Metadata out_;
-  std::vector<std::string> given_;
-  std::vector<triggers::OptionProblem> problems_;
 };
 
 }  // namespace
 
-triggers::Parsed<RocketmqTriggerMetadata> parse_rocketmq_trigger(const triggers::Parameters& metadata,
-                                                                 const std::set<std::string>& unresolved) {
-  return Parser(metadata).run(unresolved);
+triggers::Parsed<RocketmqTriggerMetadata> parse_rocketmq_trigger(const triggers::TriggerDefinition& definition) {
+  // A TriggerAuthentication of an external trigger is for KEDA's connection to the scaler.
+  if (definition.authentication.empty()) return Parser(definition).run();
+  return parse_rocketmq_trigger({.metadata = definition.metadata, .unresolved = definition.unresolved});
 }
 
 }  // namespace gantry::source_rocketmq

@@ -21,7 +21,6 @@ enum class ConsumeMode { automatic, classic, pop };
 enum class OffsetResetPolicy { earliest, latest };
 
 struct RocketmqTriggerMetadata {
-  std::string scaler_address;
   std::vector<std::string> name_servers;  // "host:port", in the order given
   std::vector<std::string> topics;        // at least one, from topic or topics
   std::string consumer_group;
@@ -50,9 +49,7 @@ struct RocketmqTriggerMetadata {
   std::string access_key, secret_key;  // from …FromEnv only: they do not belong into a manifest
 };
 
-// Reports all problems, not only the first. The text of secretKey never appears in one. The arguments are those of a
-// triggers::TriggerDefinition.
-triggers::Parsed<RocketmqTriggerMetadata> parse_rocketmq_trigger(const triggers::Parameters& metadata,
-                                                                 const std::set<std::string>& unresolved = {});
+// Reports all problems, not only the first. The text of secretKey never appears in one.
+triggers::Parsed<RocketmqTriggerMetadata> parse_rocketmq_trigger(const triggers::TriggerDefinition& definition);
 
 }  // namespace gantry::source_rocketmq

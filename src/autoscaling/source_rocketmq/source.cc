@@ -20,7 +20,7 @@ using triggers::TriggerDefinition;
 constexpr const char* kSourceName = "rocketmq";
 
 Parsed<RocketmqTriggerMetadata> options_of(const TriggerDefinition& definition) {
-  auto options = parse_rocketmq_trigger(definition.metadata, definition.unresolved);
+  auto options = parse_rocketmq_trigger(definition);
   if (!options) return options;
   options->object_namespace = definition.object_namespace;
   if (definition.target_in_hpa && !definition.metadata.contains("lagThreshold") && !options->limit_to_queues_with_lag) {

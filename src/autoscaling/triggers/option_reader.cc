@@ -34,8 +34,8 @@ std::optional<std::string> OptionReader::untrimmed(const std::string& name) {
   known_.insert(name);
   const std::string* value = find(name);
   if (value == nullptr) return std::nullopt;
-  if (value->size() <= kValueBytesMax) return *value;
-  problem(name, fmt::format("expected at most {} bytes, got {}", kValueBytesMax, value->size()));
+  if (value->size() <= value_bytes_max_) return *value;
+  problem(name, fmt::format("expected at most {} bytes, got {}", value_bytes_max_, value->size()));
   return std::nullopt;
 }
 

@@ -17,7 +17,10 @@ class OptionReader {
  public:
   static constexpr std::size_t kValueBytesMax = 65'536;  // large enough for a certificate chain
 
-  explicit OptionReader(const TriggerDefinition& definition) : definition_(definition) {}
+  explicit OptionReader(const TriggerDefinition& definition, std::size_t value_bytes_max = kValueBytesMax)
+      : definition_(definition), value_bytes_max_(value_bytes_max) {}
+
+  bool is_blank(const std::string& name) const { return find(name) == nullptr; }  // or absent
 
   std::optional<std::string> text(const std::string& name);
   // Rejects a value written in the metadata itself. Spaces may belong to a password, so it is trimmed only when it
@@ -45,6 +48,7 @@ class OptionReader {
   std::optional<std::string> untrimmed(const std::string& name);
 
   const TriggerDefinition& definition_;
+  std::size_t value_bytes_max_;
   std::set<std::string> known_;
   std::vector<OptionProblem> problems_;
 };

@@ -14,12 +14,16 @@ using testing::Not;
 
 using Map = std::map<std::string, std::string>;
 
+auto parse(Map metadata, std::set<std::string> unresolved = {}) {
+  return parse_rocketmq_trigger({.metadata = std::move(metadata), .unresolved = std::move(unresolved)});
+}
+
 Map valid() {
   return {{"scalerAddress", "gantry-scaler:6000"}, {"nameServers", "ns:9876"}, {"topic", "t"}, {"consumerGroup", "g"}};
 }
 
 TEST(RocketmqTrigger, GivenOnlyWhatIsNeededWhenParsedThenDefaultsApply) {
-  auto parsed = parse_rocketmq_trigger(valid());
+  auto parsed = parse(valid());
   ASSERT_TRUE(parsed);
   EXPECT_THAT(parsed->name_servers, ElementsAre("ns:9876"));
   EXPECT_THAT(parsed->topics, ElementsAre("t"));
@@ -44,14 +48,14 @@ TEST(RocketmqTrigger, GivenABadFilterOrBrokerListWhenParsedThenItIsRefused) {
   };
   for (auto [options, message] : cases) {
     options.merge(valid());
-    const auto parsed = parse_rocketmq_trigger(options);
+    const auto parsed = parse(options);
     ASSERT_FALSE(parsed) << message;
     EXPECT_THAT(parsed.error().front().message, HasSubstr(message));
   }
 }
 
 TEST(RocketmqTrigger, GivenEveryOptionWhenParsedThenItArrives) {
-  auto parsed = parse_rocketmq_trigger({{"nameServers", "a:1;; [::1]:2,c.d:65535\n"},
+  auto parsed = parse({{"nameServers", "a:1;; [::1]:2,c.d:65535\n"},
                                         {"topics", "a, b"},
                                         {"consumerGroup", "g%|_-1"},
                                         {"lagThreshold", "5"},
@@ -89,6 +93,16 @@ TEST(RocketmqTrigger, GivenEveryOptionWhenParsedThenItArrives) {
   EXPECT_EQ(parsed->secret_key, "sk");
 }
 
+TEST(RocketmqTrigger, AcceptsTheSpellingsOfAKafkaTrigger) {
+  Map options{{"allowIdleConsumers", "True"}, {"lagThreshold", ""}, {"activationLagThreshold", " 10"}};
+  options.merge(valid());
+  const auto parsed = parse(options);
+  ASSERT_TRUE(parsed) << parsed.error()[0].message;
+  EXPECT_TRUE(parsed->allow_idle_consumers);
+  EXPECT_EQ(parsed->lag_threshold, 10);
+  EXPECT_EQ(parsed->activation_lag_threshold, 10);
+}
+
 struct Case {
   std::string key, value;  // "" as value with drop: the key is removed
   std::string problem_key, problem;
@@ -100,14 +114,13 @@ TEST(RocketmqTrigger, GivenABadOptionWhenParsedThenTheProblemNamesItAndWhatIsAll
       {"lagThreshold", "5x", "lagThreshold", "expected a positive integer, got \"5x\""},
       {"lagThreshold", "0", "lagThreshold", "expected a positive integer, got \"0\""},
       {"lagThreshold", "-1", "lagThreshold", "expected a positive integer, got \"-1\""},
-      {"lagThreshold", "", "lagThreshold", "expected a positive integer, got \"\""},
       {"lagThreshold", "1.5", "lagThreshold", "expected a positive integer, got \"1.5\""},
       {"lagThreshold", "99999999999999999999", "lagThreshold",
        "expected a positive integer, got \"99999999999999999999\""},
       {"activationLagThreshold", "-1", "activationLagThreshold", "expected an integer of at least 0, got \"-1\""},
       {"lagSecondsThreshold", "1s", "lagSecondsThreshold", "expected a positive integer, got \"1s\""},
       {"nameServers", "ns", "nameServers", addresses + "\"ns\""},
-      {"nameServers", "", "nameServers", addresses + "\"\""},
+      {"nameServers", "", "nameServers", "expected a value, got nothing"},
       {"nameServers", ":1", "nameServers", addresses + "\":1\""},
       {"nameServers", "a:0", "nameServers", addresses + "\"a:0\""},
       {"nameServers", "a:65536", "nameServers", addresses + "\"a:65536\""},
@@ -118,8 +131,7 @@ TEST(RocketmqTrigger, GivenABadOptionWhenParsedThenTheProblemNamesItAndWhatIsAll
       {"topics", "a,,b", "topics",
        "expected topic names (letters, digits, '-', '_', '%' and '|', at most 127 characters), separated by ',', got "
        "\"a,,b\""},
-      {"consumerGroup", "", "consumerGroup",
-       "expected a consumer group name (letters, digits, '-', '_', '%' and '|', at most 255 characters), got \"\""},
+      {"consumerGroup", "", "consumerGroup", "expected a value, got nothing"},
       {"mode", "push", "mode", "expected one of auto, classic, pop, got \"push\""},
       {"includeRetry", "yes", "includeRetry", "expected true or false, got \"yes\""},
       {"includeInFlight", "no", "includeInFlight", "expected true or false, got \"no\""},
@@ -128,9 +140,9 @@ TEST(RocketmqTrigger, GivenABadOptionWhenParsedThenTheProblemNamesItAndWhatIsAll
       {"authMode", "sasl", "authMode", "expected one of acl, none, got \"sasl\""},
       {"authMode", "acl", "authMode",
        "expected credentials, or accessKeyFromEnv and secretKeyFromEnv, with acl, got neither"},
-      {"namespace", "", "namespace", "expected a value that is not empty, got \"\""},
+      {"namespace", "", "namespace", "expected a value that is not empty, got nothing"},
       {"secretKey", "hunter2", "secretKey", "expected secretKeyFromEnv or credentials, got the credential itself"},
-      {"secretKeyFromEnv", "", "secretKeyFromEnv", "expected a value that is not empty, got another value"},
+      {"secretKeyFromEnv", "", "secretKeyFromEnv", "expected a value that is not empty, got nothing"},
       {"topicFromEnv", "T", "topicFromEnv", "expected either topic or topicFromEnv, got both"},
       {"unheardOf", "1", "unheardOf", "expected a known field, got \"unheardOf\""},
       {"consumergroup", "g", "consumergroup",
@@ -139,7 +151,7 @@ TEST(RocketmqTrigger, GivenABadOptionWhenParsedThenTheProblemNamesItAndWhatIsAll
   for (const Case& c : cases) {
     Map map = valid();
     map[c.key] = c.value;
-    auto parsed = parse_rocketmq_trigger(map);
+    auto parsed = parse(map);
     ASSERT_FALSE(parsed) << c.key << "=" << c.value;
     bool found = false;
     for (const auto& p : parsed.error()) {
@@ -151,7 +163,7 @@ TEST(RocketmqTrigger, GivenABadOptionWhenParsedThenTheProblemNamesItAndWhatIsAll
 }
 
 TEST(RocketmqTrigger, GivenNothingWhenParsedThenEverythingNeededIsNamed) {
-  auto parsed = parse_rocketmq_trigger({{"allowIdleConsumers", "true"}, {"limitToQueuesWithLag", "true"}});
+  auto parsed = parse({{"allowIdleConsumers", "true"}, {"limitToQueuesWithLag", "true"}});
   ASSERT_FALSE(parsed);
   std::vector<std::string> keys;
   for (const auto& p : parsed.error()) keys.push_back(p.key);
@@ -165,11 +177,11 @@ TEST(RocketmqTrigger, GivenOptionsFromTheEnvironmentWhenResolvedThenTheyCountAsG
   written.metadata = map;
   const Map resolved = triggers::definition_of(written, {{"NS", "ns:1"}, {"G", "g"}}, {}).metadata;
   EXPECT_EQ(resolved, (Map{{"nameServersFromEnv", "ns:1"}, {"topic", "t"}, {"consumerGroupFromEnv", "g"}}));
-  auto parsed = parse_rocketmq_trigger(resolved);
+  auto parsed = parse(resolved);
   ASSERT_TRUE(parsed);
   EXPECT_EQ(parsed->consumer_group, "g");
-  EXPECT_FALSE(parse_rocketmq_trigger({{"nameServersFromEnv", ""}, {"topic", "t"}, {"consumerGroup", "g"}}));
-  EXPECT_TRUE(parse_rocketmq_trigger({{"topic", "t"}, {"consumerGroup", "g"}}, {"nameServersFromEnv"}));
+  EXPECT_FALSE(parse({{"nameServersFromEnv", ""}, {"topic", "t"}, {"consumerGroup", "g"}}));
+  EXPECT_TRUE(parse({{"topic", "t"}, {"consumerGroup", "g"}}, {"nameServersFromEnv"}));
 }
 
 TEST(RocketmqTrigger, GivenAScalerAddressThenOursIsKnownByItsFirstLabel) {
