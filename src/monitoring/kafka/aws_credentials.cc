@@ -11,6 +11,7 @@
 #include "base/letter_case.h"
 #include "base/parse_number.h"
 #include "base/trim.h"
+#include "http/url.h"
 #include "kafka/aws_endpoints.h"
 #include "kafka/aws_signature.h"
 #include "kafka/blocking_http.h"
@@ -196,8 +197,7 @@ class CredentialChain {
     std::string url = aws_variable({"AWS_ENDPOINT_URL_STS", "AWS_ENDPOINT_URL"});
     if (url.empty()) return "https://" + sts_.host;
     if (url.ends_with('/')) url.pop_back();
-    const bool has_scheme = url.starts_with("https://") || url.starts_with("http://");
-    if (!has_scheme || url.find_first_of("/?#@", url.find("//") + 2) != std::string::npos)
+    if (const auto parsed = http::parse_url(url); !parsed || parsed->target != "/")
       return fail(Errc::unauthenticated, "AWS_ENDPOINT_URL_STS or AWS_ENDPOINT_URL: expected a URL without a path");
     return url;
   }

@@ -4,7 +4,7 @@
 #include <boost/asio/ip/address.hpp>
 
 #include "kafka/connection_settings.h"
-#include "net/endpoint.h"
+#include "http/url.h"
 
 namespace gantry::kafka {
 namespace {
@@ -58,18 +58,13 @@ std::string region_of_broker(std::string_view address) {
 }
 
 bool is_container_credentials_url(std::string_view url) {
-  if (url.starts_with("https://")) return true;
-  if (!url.starts_with("http://")) return false;
-  url.remove_prefix(url.find("//") + 2);
-  std::string authority(url.substr(0, url.find_first_of("/?")));
-  if (authority.ends_with(']') || !authority.contains(':')) authority += ":80";
-  const auto endpoint = net::parse_endpoint(authority);
-  if (!endpoint) return false;
+  const auto parsed = http::parse_url(url);
+  if (!parsed || parsed->secure) return parsed.has_value();
   for (const std::string_view host : {"localhost", "169.254.170.2", "169.254.170.23", "fd00:ec2::23"}) {
-    if (endpoint->host == host) return true;
+    if (parsed->at.host == host) return true;
   }
   boost::system::error_code error;
-  const auto address = boost::asio::ip::make_address(endpoint->host, error);
+  const auto address = boost::asio::ip::make_address(parsed->at.host, error);
   return !error && address.is_loopback();
 }
 
