@@ -52,9 +52,7 @@ class ObjectCollector {
     if (kind != "ScaledJob") return;
     read(own, node, kube::scaled_job_schema(), manifest.scaled_jobs);
     for (yaml::Problem& problem : own.problems()) {
-      const bool is_of_pod =
-          problem.path.starts_with("spec.jobTargetRef.") || problem.message.contains("gantry/local-command");
-      if (!is_of_pod) objects_.job_problems.push_back(std::move(problem));
+      if (!problem.path.starts_with("spec.jobTargetRef.")) objects_.job_problems.push_back(std::move(problem));
     }
   }
 
