@@ -29,7 +29,7 @@ gantry_layer(broker EDGE base wire queueing sql92 net remoting store messaging_s
 gantry_group(failover common protocol)
 gantry_layer(replication PURE base)
 gantry_layer(raft EDGE base net)
-gantry_layer(controller EDGE base wire prometheus replication yaml net remoting http raft)
+gantry_layer(controller EDGE base settings wire prometheus replication yaml net remoting http raft)
 
 gantry_group(mesh common protocol)
 gantry_layer(pull_via_pop PURE base wire queueing)
@@ -65,7 +65,7 @@ gantry_layer(source_kafka EDGE base net http scaling kube backlog kafka triggers
 gantry_layer(autoscaler EDGE base net scaling kube triggers workload)
 gantry_layer(metrics_api EDGE base net http scaling kube kube_api backlog triggers scrape)
 gantry_layer(scaler EDGE base wire net http rpc kube kube_api metrics_api scaling backlog rocketmq triggers prometheus
-             exporter)
+             exporter autoscaler)
 
 gantry_group(simulation common autoscaling)
 gantry_layer(timeseries PURE base)
@@ -75,7 +75,8 @@ gantry_layer(policy_file EDGE base yaml scaling simulator kube triggers autoscal
 gantry_group(app common protocol embedded_broker failover mesh monitoring autoscaling simulation)
 gantry_layer(up EDGE base wire net http kube scaling backlog lag rocketmq workload triggers autoscaler broker scrape
              source_rocketmq prometheus)
-gantry_layer(init EDGE base yaml wire queueing net rocketmq backlog lag kafka scaling triggers timeseries simulator)
+gantry_layer(init EDGE base yaml wire queueing net rocketmq backlog lag kafka kube kube_api scaling triggers
+             timeseries simulator)
 gantry_layer(doctor EDGE base wire queueing pull_via_pop net http remoting rocketmq controller backlog lag kafka kube
              scaling triggers source_rocketmq source_kafka policy_file init)
 gantry_layer(bench EDGE base wire net remoting rocketmq)

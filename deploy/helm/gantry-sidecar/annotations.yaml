@@ -1,5 +1,5 @@
-# The annotations gantry-sidecar/NAME, with the form and the default of each. src/mesh/injection/settings.cc has the
-# same table for `gantry inject`, and a test compares the two.
+# The annotations gantry-sidecar/NAME, with the form and the default of each. The chart's policies read this file,
+# and the build embeds it for `gantry inject`.
 #
 # No form admits a dollar sign, because the kubelet would expand $(VARIABLE) in an argument.
 parts:

@@ -32,6 +32,16 @@ Result<Values> annotations_of(const Node& pod) {
   return values;
 }
 
+// A pod with pod-level resources has divided them among its containers, and the sidecar must fit within them.
+Values defaults_for(const Node& pod, Values defaults) {
+  for (const std::string name : {"cpu", "memory"}) {
+    const auto has = [&](const char* kind) { return node_at(pod, {"spec", "resources", kind}).find(name) != nullptr; };
+    if (has("limits")) defaults[name + "-limit"] = "";
+    if (has("limits") || has("requests")) defaults[name + "-request"] = "0";
+  }
+  return defaults;
+}
+
 // Of the lists that injection changes.
 Result<void> check_list(const Node& parent, std::string_view key) {
   const Node& list = node_at(parent, {key});
@@ -123,7 +133,7 @@ Result<std::vector<std::string>> inject_pod(Node& pod, const Options& options) {
 
   const auto annotations = annotations_of(pod);
   if (!annotations) return std::unexpected(annotations.error());
-  const auto settings = Settings::resolve(*annotations, options.defaults);
+  const auto settings = Settings::resolve(*annotations, defaults_for(pod, options.defaults));
   if (!settings) return std::unexpected(settings.error());
   if (const auto checked = check_lists(pod); !checked) return std::unexpected(checked.error());
 

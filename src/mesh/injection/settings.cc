@@ -1,74 +1,39 @@
 #include "injection/settings.h"
 
+#include <absl/strings/str_replace.h>
 #include <re2/re2.h>
 
 #include <algorithm>
 #include <ranges>
+
+#include "injection/tree.h"
 
 namespace gantry::injection {
 namespace {
 
 constexpr std::size_t kValueBytesMax = 4096;
 
-struct Form {
-  std::string pattern;
-  std::string_view expected;
-};
-
 struct Setting {
-  Form form;
-  std::string_view default_value{};
+  std::string pattern;
+  std::string expected;
+  std::string default_value;
   bool required = false;  // Otherwise it may be empty.
 };
 
 using Table = std::map<std::string, Setting, std::less<>>;
 
 Table make_table() {
-  const std::string high_port =
-      "(102[4-9]|10[3-9][0-9]|1[1-9][0-9]{2}|[2-9][0-9]{3}|[1-5][0-9]{4}|6[0-4][0-9]{3}|65[0-4][0-9]{2}|655[0-2][0-9]|"
-      "6553[0-5])";
-  const std::string address =
-      R"(([A-Za-z0-9_][A-Za-z0-9_.-]{0,252}|\[[0-9A-Fa-f:.]{2,45}\]):([1-9][0-9]{0,3}|)" + high_port + ")";
-  const std::string group = "[A-Za-z0-9%|_+-]{1,255}";
-
-  const Form addresses{fmt::format("{0}( *[;,] *{0})*", address), "host:port;host:port"};
-  const Form boolean{"true|false", "true or false"};
-  const Form cpu{R"([0-9]{1,3}(\.[0-9]{1,3})?|[0-9]{1,6}m)", "a CPU quantity, such as 100m or 0.5"};
-  const Form duration{"([3-9]|[1-9][0-9]{1,2})s|([1-9]|[1-5][0-9]|60)m|1h",
-                      "a duration from 3s to 1h, such as 90s or 5m"};
-  const Form groups{fmt::format("{0}( *, *{0})*", group), "consumer groups, separated by commas"};
-  const Form memory{R"([1-9][0-9]{0,5}(\.[0-9]{1,3})?[MG]i?)", "a memory quantity, such as 64Mi or 1Gi"};
-  const Form port{high_port, "a port from 1024 to 65535"};
-  const Form range{high_port + "-" + high_port, "FROM-TO, such as 19700-19799"};
-  const Form renames{fmt::format("{0}={0}( *, *{0}={0})*", group),
-                     "GROUP=OTHER, such as billing=billing-canary, separated by commas"};
-  const Form secret{"[a-z0-9]([a-z0-9.-]{0,251}[a-z0-9])?", "the name of a Secret"};
-  const Form user{"1[0-9]{9}|[1-9][0-9]{0,8}", "a user ID from 1 to 1999999999"};
-  return {
-      {"admin-port", {port, "19901", true}},
-      {"broker-ports", {range}},
-      {"capture", {boolean, "false", true}},
-      {"capture-grpc-port", {port}},
-      {"capture-port", {port, "9876", true}},
-      {"consumer-groups", {renames}},
-      {"cpu-limit", {cpu}},
-      {"cpu-request", {cpu, "50m"}},
-      {"credentials-secret", {secret}},
-      {"expose-admin", {boolean, "false", true}},
-      {"grpc-invisible", {duration}},
-      {"grpc-port", {port}},
-      {"memory-limit", {memory, "512Mi"}},
-      {"memory-request", {memory, "32Mi"}},
-      {"name-servers", {addresses}},
-      {"port", {port, "19876", true}},
-      {"pull-via-pop", {groups}},
-      {"pull-via-pop-orderly", {groups}},
-      {"run-as-user", {user, "19876"}},
-      {"upstream-ca-secret", {secret}},
-      {"wait-for-routes", {boolean, "true", true}},
-      {"xds", {addresses}},
-      {"xds-tls-secret", {secret}},
-  };
+  const yaml::Documents read = yaml::read_documents(annotations_yaml(), "annotations.yaml");
+  const yaml::Node& file = read.documents.at(0);
+  Table settings;
+  for (const auto& [name, line, row] : node_at(file, {"settings"}).entries) {
+    const yaml::Node& form = node_at(file, {"forms", text_at(row, {"form"})});
+    Setting& setting = settings[name] = {std::string(text_at(form, {"pattern"})), std::string(text_at(form, {"expected"})),
+                                         std::string(text_at(row, {"default"})), row.find("required") != nullptr};
+    for (const yaml::Entry& part : node_at(file, {"parts"}).entries)
+      absl::StrReplaceAll({{part.key, part.value.text}}, &setting.pattern);
+  }
+  return settings;
 }
 
 const Table& table() {
@@ -82,8 +47,8 @@ Result<void> check_values(const Values& values) {
     if (found == table().end()) return fail(Errc::invalid_argument, "{} is unknown; see docs/mesh/sidecar.md", name);
     const Setting& setting = found->second;
     if (value.empty() && !setting.required) continue;
-    if (value.size() > kValueBytesMax || !RE2::FullMatch(value, setting.form.pattern))
-      return fail(Errc::invalid_argument, "{}: expected {}", name, setting.form.expected);
+    if (value.size() > kValueBytesMax || !RE2::FullMatch(value, setting.pattern))
+      return fail(Errc::invalid_argument, "{}: expected {}", name, setting.expected);
   }
   return {};
 }

@@ -1,5 +1,5 @@
-// A sidecar's settings, from a pod's annotations and the operator's defaults. The chart gantry-sidecar has the same
-// table in annotations.yaml.
+// A sidecar's settings, from a pod's annotations and the operator's defaults. They are declared in
+// deploy/helm/gantry-sidecar/annotations.yaml.
 #pragma once
 
 #include <map>
@@ -24,6 +24,9 @@ struct Options {
   Values defaults;
   std::vector<std::string> extra_args;
 };
+
+// The text of annotations.yaml. Defined by cmake/embedded_files.cmake.
+std::string_view annotations_yaml();
 
 // Errors: invalid_argument, with the setting's name first.
 Result<void> check_defaults(const Values& defaults);
