@@ -5,12 +5,21 @@
 namespace gantry::cli {
 namespace {
 
+std::string size_text(std::uint64_t bytes) {
+  if (bytes == 0 || bytes % 1024 != 0) return fmt::format("{}", bytes);
+  return bytes % (std::uint64_t{1} << 20) == 0 ? fmt::format("{}mb", bytes >> 20) : fmt::format("{}kb", bytes >> 10);
+}
+
 struct OptionMaker {
   CLI::App& command;
   std::string flag, help;
 
   CLI::Option* operator()(const settings::Switch& value) const {
-    return command.add_flag_callback(flag, value.set, help);
+    const auto store = [value](std::int64_t count) {
+      if (count > 0) return value.set();
+      if (value.clear) value.clear();
+    };
+    return command.add_flag_function(flag, store, help)->multi_option_policy(CLI::MultiOptionPolicy::TakeLast);
   }
   CLI::Option* operator()(const settings::Text& value) const {
     CLI::Option* option = add<std::string>(value.set)->default_str(value.default_text);
@@ -21,10 +30,17 @@ struct OptionMaker {
     return add<std::string>(value.set)->check(check_file_name);
   }
   CLI::Option* operator()(const settings::Integer& value) const {
-    return command.add_option_function<std::int32_t>(flag, value.set, help)
+    return command.add_option_function<std::int64_t>(flag, value.set, help)
         ->check(CLI::Range(value.min, value.max))
         ->default_str(value.default_value ? std::to_string(*value.default_value) : "");
   }
+  CLI::Option* operator()(const settings::Size& value) const {
+    return command.add_option_function<std::uint64_t>(flag, value.set, help)
+        ->transform(CLI::AsSizeValue(/*kb_is_1000=*/false).description(""))
+        ->type_name("SIZE")
+        ->default_str(size_text(value.default_bytes));
+  }
+  CLI::Option* operator()(const settings::Nested&) const { throw std::logic_error(flag + " cannot be a flag"); }
   CLI::Option* operator()(const settings::Duration& value) const {
     const auto set = [set = value.set](const std::string& text) -> Result<void> {
       const auto duration = parse_duration(text);
@@ -47,17 +63,32 @@ struct OptionMaker {
   }
 };
 
+// Of a flag such as "-n,--namesrv".
+std::string long_name(const settings::Setting& setting) { return std::string(setting.flag.substr(setting.flag.find("--"))); }
+
 }  // namespace
 
 void add_settings(CLI::App& command, const settings::Table& table) {
   for (const settings::Setting& setting : table) {
-    std::visit(OptionMaker{command, std::string(setting.flag), std::string(setting.help)}, setting.value)
-        ->envname(std::string(setting.variable));
+    if (setting.flag.empty()) continue;
+    std::string help(setting.help);
+    if (!setting.key.empty()) help += fmt::format(" (file key {})", setting.key);
+    CLI::Option* option = std::visit(OptionMaker{command, std::string(setting.flag), help}, setting.value);
+    option->envname(std::string(setting.variable));
+    if (!setting.group.empty()) option->group(std::string(setting.group));
   }
   for (const settings::Setting& setting : table) {
-    CLI::Option* option = command.get_option(std::string(setting.flag));
+    if (setting.flag.empty()) continue;
+    CLI::Option* option = command.get_option(long_name(setting));
     if (!setting.needs.empty()) option->needs(std::string(setting.needs));
     if (!setting.excludes.empty()) option->excludes(std::string(setting.excludes));
+  }
+}
+
+void apply_flags_again(CLI::App& command, const settings::Table& table) {
+  for (const settings::Setting& setting : table) {
+    if (setting.flag.empty()) continue;
+    if (CLI::Option* option = command.get_option(long_name(setting)); option->count() > 0) option->run_callback();
   }
 }
 

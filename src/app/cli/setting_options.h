@@ -10,4 +10,7 @@ namespace gantry::cli {
 // The options keep copies of the rows' functions. An invalid value is a usage error.
 void add_settings(CLI::App& command, const settings::Table& table);
 
+// Lets the flags that were given override a file that was read after parsing.
+void apply_flags_again(CLI::App& command, const settings::Table& table);
+
 }  // namespace gantry::cli

@@ -5,6 +5,7 @@
 #include <optional>
 
 #include "base/parse_number.h"
+#include "net/text_file.h"
 #include "queueing/topic_names.h"
 
 namespace gantry::cli {
@@ -99,6 +100,21 @@ std::string check_file_name(const std::string& text) {
 
 CLI::Option* add_file(CLI::App& command, const std::string& name, std::string& value, const std::string& description) {
   return command.add_option(name, value, description)->check(check_file_name);
+}
+
+// A container's user may not be allowed to open /dev/stdin.
+Result<std::string> read_file_or_input(const std::string& name) {
+  constexpr std::size_t kInputBytesMax = std::size_t{16} << 20;
+  if (name != "-") return net::read_text_file(name, kInputBytesMax);
+  std::string text;
+  std::array<char, 4'096> chunk{};
+  while (const std::size_t count = std::fread(chunk.data(), 1, chunk.size(), stdin)) {
+    text.append(chunk.data(), count);
+    if (text.size() > kInputBytesMax)
+      return fail(Errc::invalid_argument, "standard input: has more than {} bytes", kInputBytesMax);
+  }
+  if (std::ferror(stdin) != 0) return fail(Errc::invalid_argument, "standard input: cannot be read");
+  return text;
 }
 
 CLI::Option* add_duration(CLI::App& command, const std::string& name, std::chrono::microseconds& value,

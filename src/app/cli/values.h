@@ -26,6 +26,9 @@ CLI::Option* add_count(CLI::App& command, const std::string& name, std::uint64_t
 CLI::Option* add_file(CLI::App& command, const std::string& name, std::string& value, const std::string& description);
 std::string check_file_name(const std::string& text);  // The error, or nothing.
 
+// The text of a file, or of standard input for "-". Errors: invalid_argument.
+Result<std::string> read_file_or_input(const std::string& name);
+
 // An option whose text is read by parse_duration; a bad one is wrong usage.
 CLI::Option* add_duration(CLI::App& command, const std::string& name, std::chrono::microseconds& value,
                           const std::string& description);

@@ -5,8 +5,12 @@
 
 #include "base/error.h"
 #include "controller/config.h"
+#include "settings/setting.h"
 
 namespace gantry::controller {
+
+// The flags and the keys of the file.
+settings::Table settings_of(Config& config);
 
 // What the file does not say is the default of Config; `self` and the data directory may be left to the command line.
 // Fails with invalid_argument, a line for each problem: "controller.yaml:3: peers.n1: expected host:port, got ...".

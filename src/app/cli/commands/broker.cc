@@ -1,62 +1,28 @@
 // gantry broker: the options of the embedded name server and broker.
-#include <spdlog/spdlog.h>
-
 #include "broker/command.h"
 #include "cli/commands/declarations.h"
 #include "cli/connection.h"
-#include "cli/subnet_option.h"
+#include "cli/setting_options.h"
 #include "cli/user_file.h"
-#include "cli/values.h"
 #include "net/endpoint.h"
+#include "net/subnet.h"
 
 namespace gantry::cli {
 namespace {
 
+// The settings that become part of `config` only together with others.
 struct BrokerOptions {
-  std::string namesrv_listen = "127.0.0.1:9876";
-  std::string listen = "127.0.0.1:10911";
-  std::string grpc_listen;
-  std::string data;
-  std::string flush = "async";
+  broker::Config config;
   std::string advertise;
-  std::string cluster = "DefaultCluster";
-  std::string name = "broker-a";
-  bool no_auto_create = false;
+  std::string grpc_listen;
   std::vector<std::string> users;
   std::vector<std::string> user_files;
-  std::string tls_certificate;
-  std::string tls_key;
-  std::string tls_ca;
-  std::chrono::microseconds retention{};
-  std::chrono::microseconds grpc_lease{}, grpc_hold_max{}, grpc_client_timeout{};
-  broker::Config config;  // its limits are filled as they stand; the rest in to_config
 };
 
 Result<broker::Config> to_config(const BrokerOptions& options) {
   broker::Config config = options.config;
-  config.retention_ms = options.retention.count() / 1000;
-  for (const auto& [name, time, ms] : {std::tuple("--grpc-lease", options.grpc_lease, &config.grpc.lease_ms),
-      std::tuple("--grpc-hold-max", options.grpc_hold_max, &config.grpc.hold_ms_max),
-      std::tuple("--grpc-client-timeout", options.grpc_client_timeout, &config.grpc.client_timeout_ms)}) {
-    const auto valid = messaging_server::parse_time_limit_ms(time.count() / 1000);
-    if (!valid) return std::unexpected(in_context(name, valid.error()));
-    *ms = *valid;
-  }
-  auto namesrv = net::parse_listen_endpoint(options.namesrv_listen);
-  if (!namesrv) return std::unexpected(in_context("--namesrv-listen", namesrv.error()));
-  auto listen = net::parse_listen_endpoint(options.listen);
-  if (!listen) return std::unexpected(in_context("--listen", listen.error()));
-  config.namesrv_host = namesrv->host;
-  config.namesrv_port = namesrv->port;
-  config.host = listen->host;
-  config.port = listen->port;
   if (auto set = broker::set_advertised_address(config, options.advertise); !set) return std::unexpected(set.error());
   if (auto set = broker::set_grpc_address(config, options.grpc_listen); !set) return std::unexpected(set.error());
-  config.data_directory = options.data;
-  config.flush = options.flush == "sync" ? store::Flush::sync : store::Flush::async;
-  config.cluster_name = options.cluster;
-  config.broker_name = options.name;
-  config.auto_create_topics = config.auto_create_groups = !options.no_auto_create;
   auto users = read_users(options.users, options.user_files);
   if (!users) return std::unexpected(users.error());
   for (wire::Credentials& keys : *users) {
@@ -66,93 +32,103 @@ Result<broker::Config> to_config(const BrokerOptions& options) {
     user.admin = config.users.empty();  // the first is the administrator
     config.users.push_back(std::move(user));
   }
-  if (!options.tls_certificate.empty()) {
-    net::TlsFiles files;
-    files.certificate_file = options.tls_certificate;
-    files.key_file = options.tls_key;
-    files.ca_file = options.tls_ca;
-    auto tls = net::TlsContext::server(files);
+  if (config.grpc.tls) {
+    auto tls = net::TlsContext::server(*config.grpc.tls);
     if (!tls) return std::unexpected(tls.error());
     config.tls = std::move(*tls);
-    config.grpc.tls = files;
   }
   return config;
 }
 
-std::string size_text(std::uint64_t bytes) {
-  if (bytes == 0 || bytes % 1024 != 0) return fmt::format("{}", bytes);
-  return bytes % (1024 * 1024) == 0 ? fmt::format("{}mb", bytes >> 20) : fmt::format("{}kb", bytes >> 10);
+settings::Text listen_address(std::string& host, std::uint16_t& port) {
+  const auto set = [&host, &port](const std::string& text) -> Result<void> {
+    const auto at = net::parse_listen_endpoint(text);
+    if (!at) return std::unexpected(at.error());
+    host = at->host;
+    port = at->port;
+    return {};
+  };
+  return {set, net::to_string(net::Endpoint{host, port})};
 }
 
-void add_limits(CLI::App& command, BrokerOptions& options) {
-  const auto size = [&command](const std::string& name, auto& value, const std::string& description) {
-    command.add_option(name, value, fmt::format("{} (default: {})", description, size_text(value)))
-        ->transform(CLI::AsSizeValue(/*kb_is_1000=*/false).description(""))
-        ->type_name("SIZE")
-        ->group("Limits");
+settings::Table broker_settings(BrokerOptions& options) {
+  using namespace settings;
+  broker::Config& c = options.config;
+  const auto parse_flush = [](const std::string& text) -> Result<store::Flush> {
+    return text == "sync" ? store::Flush::sync : store::Flush::async;
   };
-  const auto count = [&command](const std::string& name, auto& value, const std::string& description) {
-    command.add_option(name, value, fmt::format("{} (default: {})", description, value))
-        ->check(CLI::Range(std::size_t{1}, std::size_t{10'000'000}).description(""))
-        ->type_name("COUNT")
-        ->group("Limits");
+  const auto parse_subnets = [](const std::vector<std::string>& texts) -> Result<std::vector<net::Subnet>> {
+    auto subnets = net::parse_subnets(texts);
+    if (subnets && subnets->empty()) return fail(Errc::invalid_argument, "expected at least one address");
+    return subnets;
   };
-  options.retention = std::chrono::milliseconds(options.config.retention_ms);
-  add_duration(command, "--retention", options.retention, "delete messages older than this; 0s: never (default: 72h)")
-      ->group("Limits");
-  size("--retention-bytes", options.config.retention_bytes, "delete the oldest messages above this size; 0: no limit");
-  size("--message-bytes-max", options.config.message_bytes_max, "maximum message body size");
-  remoting::ServerLimits& limits = options.config.limits;
-  size("--frame-bytes-max", limits.frame.frame_bytes_max, "maximum request size");
-  size("--header-bytes-max", limits.frame.header_bytes_max, "maximum request header size");
-  count("--connections-max", limits.connections_max, "maximum client connections");
-  count("--in-flight-max", limits.in_flight_max, "maximum requests in flight per connection");
-  count("--held-requests-max", options.config.held_requests_max, "maximum waiting long polls (pull and POP)");
+  const auto grpc_time = [](std::int64_t& ms, const char* shown) {
+    return Duration{store_parsed(ms, messaging_server::parse_time_limit_ms), shown};
+  };
+  const auto tls_file = [&c](std::string net::TlsFiles::* member) { return File{store_in(c.grpc.tls, member)}; };
+  return {
+      {"--namesrv-listen", "address of the name server (port 0: any)", listen_address(c.namesrv_host, c.namesrv_port)},
+      {"--listen", "address of the broker (port 0: any)", listen_address(c.host, c.port)},
+      {"--grpc-listen", "address for RocketMQ 5's gRPC clients, or off (default: port 8081 of --listen, if it is free)",
+       text_of(options.grpc_listen)},
+      {"--grpc-namespaces", "map a gRPC client's namespace to NAMESPACE%name", toggle(c.grpc.maps_namespaces)},
+      {"--grpc-lease", "how long a push consumer's message stays invisible after each renewal",
+       grpc_time(c.grpc.lease_ms, "1m")},
+      {"--grpc-hold-max", "how long a push consumer's message is renewed", grpc_time(c.grpc.hold_ms_max, "3h")},
+      {"--grpc-client-timeout", "silence after which a gRPC client is gone and its messages are released",
+       grpc_time(c.grpc.client_timeout_ms, "50s")},
+      {"--advertise", "HOST[:PORT] advertised to clients (default: the listen address)", text_of(options.advertise)},
+      {"--data", "data directory (default: the user's state directory)", text_of(c.data_directory)},
+      {"--flush", "acknowledge after the write (async) or after fsync (sync)",
+       Text{store_parsed(c.flush, parse_flush), "async", {"async", "sync"}}},
+      {"--cluster", "cluster name", text_of(c.cluster_name)},
+      {"--name", "broker name", text_of(c.broker_name)},
+      {"--no-auto-create", "do not create topics and groups automatically",
+       Switch{[&c] { c.auto_create_topics = c.auto_create_groups = false; }}},
+      {"--user", "ACCESS_KEY:SECRET_KEY of an ACL user; repeatable; the first is the administrator",
+       List{store_list(options.users)}},
+      user_file_setting(options.user_files),
+      {.flag = "--tls-cert",
+       .help = "server certificate (PEM); plaintext is still accepted",
+       .value = tls_file(&net::TlsFiles::certificate_file),
+       .needs = "--tls-key"},
+      {.flag = "--tls-key",
+       .help = "PEM key of the certificate",
+       .value = tls_file(&net::TlsFiles::key_file),
+       .needs = "--tls-cert"},
+      {.flag = "--tls-ca",
+       .help = "CA certificate used to verify TLS clients (mTLS)",
+       .value = tls_file(&net::TlsFiles::ca_file),
+       .needs = "--tls-cert"},
+      {"--proxy-protocol-from", "load balancers that may send a PROXY protocol header (v1 or v2)",
+       List{store_parsed(c.limits.proxy_protocol_from, parse_subnets), "CIDR", true}},
+  };
 }
 
-void add_grpc_times(CLI::App& command, BrokerOptions& options) {
-  const messaging_server::Config& defaults = options.config.grpc;
-  options.grpc_lease = std::chrono::milliseconds(defaults.lease_ms);
-  options.grpc_hold_max = std::chrono::milliseconds(defaults.hold_ms_max);
-  options.grpc_client_timeout = std::chrono::milliseconds(defaults.client_timeout_ms);
-  add_duration(command, "--grpc-lease", options.grpc_lease,
-               "how long a push consumer's message stays invisible after each renewal (default: 1m)");
-  add_duration(command, "--grpc-hold-max", options.grpc_hold_max, "how long a push consumer's message is renewed (default: 3h)");
-  add_duration(command, "--grpc-client-timeout", options.grpc_client_timeout,
-               "silence after which a gRPC client is gone and its messages are released (default: 50s)");
+settings::Table broker_limits(broker::Config& c) {
+  using namespace settings;
+  constexpr std::int64_t kCountMax = 10'000'000;
+  Table table{
+      {"--retention", "delete messages older than this; 0s: never",
+       Duration{store_parsed(c.retention_ms, [](std::int64_t ms) -> Result<std::int64_t> { return ms; }), "72h"}},
+      {"--retention-bytes", "delete the oldest messages above this size; 0: no limit", size_of(c.retention_bytes)},
+      {"--message-bytes-max", "maximum message body size", size_of(c.message_bytes_max)},
+      {"--frame-bytes-max", "maximum request size", size_of(c.limits.frame.frame_bytes_max)},
+      {"--header-bytes-max", "maximum request header size", size_of(c.limits.frame.header_bytes_max)},
+      {"--connections-max", "maximum client connections", count_of(c.limits.connections_max, 1, kCountMax)},
+      {"--in-flight-max", "maximum requests in flight per connection", count_of(c.limits.in_flight_max, 1, kCountMax)},
+      {"--held-requests-max", "maximum waiting long polls (pull and POP)", count_of(c.held_requests_max, 1, kCountMax)},
+  };
+  for (Setting& setting : table) setting.group = "Limits";
+  return table;
 }
 
 }  // namespace
 
 void declare_broker(CLI::App& command, Invocation& invocation) {
   auto options = std::make_shared<BrokerOptions>();
-  command.add_option("--namesrv-listen", options->namesrv_listen, "address of the name server (port 0: any)")
-      ->capture_default_str();
-  command.add_option("--listen", options->listen, "address of the broker (port 0: any)")->capture_default_str();
-  command.add_option("--grpc-listen", options->grpc_listen,
-                     "address for RocketMQ 5's gRPC clients, or off (default: port 8081 of --listen, if it is free)");
-  command.add_flag("--grpc-namespaces", options->config.grpc.maps_namespaces,
-                   "map a gRPC client's namespace to NAMESPACE%name");
-  add_grpc_times(command, *options);
-  command.add_option("--advertise", options->advertise, "HOST[:PORT] advertised to clients (default: the listen address)");
-  command.add_option("--data", options->data, "data directory (default: the user's state directory)");
-  command.add_option("--flush", options->flush, "acknowledge after the write (async) or after fsync (sync)")
-      ->check(CLI::IsMember({"async", "sync"}))
-      ->capture_default_str();
-  command.add_option("--cluster", options->cluster, "cluster name")->capture_default_str();
-  command.add_option("--name", options->name, "broker name")->capture_default_str();
-  command.add_flag("--no-auto-create", options->no_auto_create, "do not create topics and groups automatically");
-  command.add_option("--user", options->users,
-                     "ACCESS_KEY:SECRET_KEY of an ACL user; repeatable; the first is the administrator");
-  add_user_file_option(command, options->user_files);
-  auto* certificate = add_file(command, "--tls-cert", options->tls_certificate,
-                               "server certificate (PEM); plaintext is still accepted");
-  certificate->needs(
-      add_file(command, "--tls-key", options->tls_key, "PEM key of the certificate")->needs(certificate));
-  add_file(command, "--tls-ca", options->tls_ca, "CA certificate used to verify TLS clients (mTLS)")
-      ->needs(certificate);
-  add_proxy_protocol(command, options->config.limits.proxy_protocol_from);
-  add_limits(command, *options);
+  add_settings(command, broker_settings(*options));
+  add_settings(command, broker_limits(options->config));
   command.callback([options, &invocation] {
     invocation.run = [options] {
       auto config = to_config(*options);

@@ -2,12 +2,12 @@
 #include <spdlog/spdlog.h>
 
 #include <cstdlib>
-#include <deque>
 
 #include "cli/commands/controller_import.h"
 #include "cli/commands/controller_operations.h"
 #include "cli/commands/declarations.h"
 #include "cli/connection.h"
+#include "cli/setting_options.h"
 #include "cli/user_file.h"
 #include "controller/command.h"
 #include "controller/config_file.h"
@@ -19,28 +19,14 @@
 namespace gantry::cli {
 namespace {
 
-// A flag that says a setting of the configuration: as given, also `=false`, or not at all.
-struct Switch {
-  bool controller::Config::* setting;
-  bool value = false;
-  CLI::Option* option = nullptr;
-  bool given = false;
-};
-
 struct ControllerOptions {
+  controller::Config config;
   std::string config_file;
   bool check = false;
   std::string properties;
-  std::string group = "gantry-controller";
-  std::string self = "n0";
   std::string peers = "n0-127.0.0.1:9878";
-  std::string listen_host;
-  std::string data;
-  std::string http;
-  std::deque<Switch> switches;
   std::vector<std::string> users;
   std::vector<std::string> user_files;
-  net::TlsFiles tls;
 };
 
 std::string default_data(const std::string& self) {
@@ -48,19 +34,6 @@ std::string default_data(const std::string& self) {
     return fmt::format("{}/gantry/controller-{}", state, self);
   const char* home = std::getenv("HOME");
   return fmt::format("{}/.local/state/gantry/controller-{}", home != nullptr ? home : "/tmp", self);
-}
-
-// Who this is, is often known to the machine alone: one file serves all of them.
-Result<controller::Config> from_file(const ControllerOptions& options, bool self_given) {
-  auto text = net::read_text_file(options.config_file);
-  if (!text) return std::unexpected(text.error());
-  auto config = controller::parse_config(*text, options.config_file);
-  if (!config) return config;
-  if (self_given) config->self = options.self;
-  if (config->self.empty())
-    return fail(Errc::invalid_argument, "{}: expected self, or the option --self", options.config_file);
-  if (config->data_directory.empty()) config->data_directory = default_data(config->self);
-  return config;
 }
 
 struct FromProperties {
@@ -87,44 +60,48 @@ Result<FromProperties> from_properties(const std::string& file) {
   return read;
 }
 
-Result<controller::Config> from_options(const ControllerOptions& options) {
-  controller::Config config;
-  config.group = options.group;
-  config.self = options.self;
+Result<void> read_peers_option(ControllerOptions& options) {
+  controller::Config& config = options.config;
   auto peers = controller::parse_peers(options.peers);
   if (!peers) return std::unexpected(in_context("--peers", peers.error()));
   config.peers = std::move(*peers);
   if (config.peers.empty())
     return fail(Errc::invalid_argument, "--peers: expected all controllers, as n0-host:port;n1-host:port");
-  if (!config.own()) {
-    std::string names;
-    for (const auto& peer : config.peers) names += fmt::format("{}{}", names.empty() ? "" : ", ", peer.name);
-    return fail(Errc::invalid_argument, "--self: expected one of the names in --peers ({}), got \"{}\"", names,
-                options.self);
-  }
-  config.data_directory = default_data(options.self);
-  return config;
+  if (config.own()) return {};
+  std::string names;
+  for (const auto& peer : config.peers) names += fmt::format("{}{}", names.empty() ? "" : ", ", peer.name);
+  return fail(Errc::invalid_argument, "--self: expected one of the names in --peers ({}), got \"{}\"", names,
+              config.self);
 }
 
-// What was given counts more than what the file says; only operators are added to those of the file.
-Result<void> apply_options(const ControllerOptions& options, controller::Config& config) {
-  if (!options.data.empty()) config.data_directory = options.data;
-  if (!options.listen_host.empty()) config.listen_host = options.listen_host;
-  if (!options.http.empty()) {
-    auto http = net::parse_listen_endpoint(options.http);
-    if (!http) return std::unexpected(in_context("--http", http.error()));
-    config.http = *http;
+// Flags override a file; only operators are added to those of the file. Returns FromProperties::misspelt.
+Result<std::size_t> complete_config(CLI::App& command, ControllerOptions& options) {
+  controller::Config& config = options.config;
+  std::size_t misspelt = 0;
+  if (!options.properties.empty()) {
+    auto read = from_properties(options.properties);
+    if (!read) return std::unexpected(read.error());
+    misspelt = read->misspelt;
+    config = std::move(read->config);
+  } else if (!options.config_file.empty()) {
+    const auto text = net::read_text_file(options.config_file);
+    auto read = text ? controller::parse_config(*text, options.config_file) : std::unexpected(text.error());
+    if (!read) return std::unexpected(read.error());
+    config = std::move(*read);
+  } else {
+    if (command.count("--self") == 0) config.self = "n0";
+    if (auto read = read_peers_option(options); !read) return std::unexpected(read.error());
   }
-  for (const Switch& one : options.switches) {
-    if (one.given) config.*one.setting = one.value;
-  }
-  for (const auto file : {&net::TlsFiles::certificate_file, &net::TlsFiles::key_file, &net::TlsFiles::ca_file}) {
-    if (!(options.tls.*file).empty()) config.tls.*file = options.tls.*file;
+  apply_flags_again(command, controller::settings_of(config));
+  if (options.properties.empty()) {
+    if (config.self.empty())
+      return fail(Errc::invalid_argument, "{}: expected self, or the option --self", options.config_file);
+    if (config.data_directory.empty()) config.data_directory = default_data(config.self);
   }
   const auto users = read_users(options.users, options.user_files);
   if (!users) return std::unexpected(users.error());
   config.operators.insert(config.operators.end(), users->begin(), users->end());
-  return {};
+  return misspelt;
 }
 
 int check(const controller::Config& config, std::size_t misspelt) {
@@ -147,73 +124,30 @@ int check(const controller::Config& config, std::size_t misspelt) {
 
 void declare_controller(CLI::App& command, Invocation& invocation) {
   auto options = std::make_shared<ControllerOptions>();
-  auto* properties = command.add_option("--properties", options->properties,
-                                        "the Java controller's properties file (to migrate its state, see `import`)");
-  auto* file =
-      command.add_option("--config", options->config_file,
-                         "YAML configuration file; command-line options override it (--FLAG=false turns a flag off)");
-  file->excludes(properties);
-  command.add_option("--self", options->self, "name of this node in the peer list")
-      ->capture_default_str()
-      ->excludes(properties);
-  auto* self = command.get_option("--self");
-  command.add_option("--peers", options->peers, "all controllers: n0-host:port;n1-host:port;n2-host:port")
-      ->capture_default_str()
-      ->excludes(properties)
-      ->excludes(file);
-  command.add_option("--group", options->group, "Raft group name; nodes of other groups are rejected")
-      ->capture_default_str()
-      ->excludes(properties)
-      ->excludes(file);
-  command.add_option(
-      "--listen-host", options->listen_host,
-      "address to listen on (default: this node's peer address if it is a local IP, else all interfaces)");
-  command.add_option("--data", options->data, "data directory (default: the user's state directory)");
-  command.add_option("--http", options->http,
-                     "address for the dashboard, /metrics, /healthz and /readyz (default: disabled)");
-  const auto add_switch = [&](const char* name, bool controller::Config::* setting, const char* help) {
-    Switch& one = options->switches.emplace_back(setting);
-    one.option = command.add_flag(name, one.value, help);
-  };
-  add_switch("--join", &controller::Config::join,
-             "wait to be added to an existing group with `members add` instead of forming one");
-  add_switch("--unclean-election", &controller::Config::unclean_election,
-             "elect an out-of-sync replica when no in-sync replica is alive (can lose messages)");
-  add_switch("--lease-reads", &controller::Config::lease_reads,
-             "serve reads under a 240 ms leader lease (safe only if clock rates differ by less than 10%)");
-  add_switch("--spread-brokers", &controller::Config::spread_brokers,
-             "distribute broker requests across all controllers instead of only the leader");
-  command.add_option("--user", options->users,
-                     fmt::format("ACCESS_KEY:SECRET_KEY of an operator; only operators may then {}; may be repeated",
-                                 controller::kOperatorsMay));
-  add_user_file_option(command, options->user_files);
-  add_file(command, "--tls-cert", options->tls.certificate_file,
-           "PEM certificate; enables TLS between controllers and optional TLS for clients");
-  add_file(command, "--tls-key", options->tls.key_file, "PEM private key for --tls-cert");
-  add_file(command, "--tls-ca", options->tls.ca_file,
-           "CA certificate used to verify peers; clients with a certificate from this CA are operators");
-  add_switch("--tls-required", &controller::Config::tls_required, "reject plaintext client connections");
-  command.add_flag("--check", options->check, "validate the configuration, print what a start would do, and exit");
+  const std::string user_help = fmt::format(
+      "ACCESS_KEY:SECRET_KEY of an operator; only operators may then {}; may be repeated", controller::kOperatorsMay);
+  using settings::text_of;
+  add_settings(
+      command,
+      {{"--properties", "the Java controller's properties file (to migrate its state, see `import`)",
+        text_of(options->properties)},
+       {"--config", "YAML configuration file; command-line options override it (--FLAG=false turns a flag off)",
+        text_of(options->config_file)},
+       {"--peers", "all controllers: n0-host:port;n1-host:port;n2-host:port", text_of(options->peers), "", "", "--config"},
+       {"--user", user_help, settings::List{settings::store_list(options->users)}},
+       user_file_setting(options->user_files),
+       {"--check", "validate the configuration, print what a start would do, and exit", settings::toggle(options->check)}});
+  add_settings(command, controller::settings_of(options->config));
+  command.get_option("--properties")->excludes("--config", "--self", "--peers", "--group");
   declare_controller_operations(command, invocation);
   declare_controller_import(command, invocation);
   command.require_subcommand(0, 1);
-  command.callback([options, self, &command, &invocation] {
+  command.callback([options, &command, &invocation] {
     if (!command.get_subcommands().empty()) return;  // a verb, not a controller to be run
-    for (Switch& one : options->switches) one.given = one.option->count() > 0;
-    invocation.run = [options, self_given = self->count() > 0] {
-      std::size_t misspelt = 0;
-      Result<controller::Config> config = controller::Config{};
-      if (!options->properties.empty()) {
-        auto read = from_properties(options->properties);
-        if (!read) return report(read.error());
-        misspelt = read->misspelt;
-        config = std::move(read->config);
-      } else {
-        config = options->config_file.empty() ? from_options(*options) : from_file(*options, self_given);
-      }
-      if (!config) return report(config.error());
-      if (auto applied = apply_options(*options, *config); !applied) return report(applied.error());
-      return options->check ? check(*config, misspelt) : controller::run_controller(*config);
+    invocation.run = [options, &command] {
+      const auto misspelt = complete_config(command, *options);
+      if (!misspelt) return report(misspelt.error());
+      return options->check ? check(options->config, *misspelt) : controller::run_controller(options->config);
     };
   });
 }

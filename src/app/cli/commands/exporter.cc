@@ -8,7 +8,7 @@
 #include "cli/connection.h"
 #include "cli/kafka_connection.h"
 #include "cli/kafka_exporter_flags.h"
-#include "cli/values.h"
+#include "cli/setting_options.h"
 #include "exporter/kafka_exporter.h"
 #include "exporter/metrics_route.h"
 #include "net/early_signals.h"
@@ -24,26 +24,10 @@ struct ExporterOptions {
   KafkaOptions kafka;
   KafkaExporterFlags kafka_flags;
   std::string listen = "127.0.0.1:5557";
-  std::chrono::microseconds interval = std::chrono::seconds(15);
-  std::string names = "all";
-  std::string policy = "earliest";
-  bool no_client_details = false;
-  bool message_sizes = false;
-  std::chrono::microseconds status_window = std::chrono::minutes(2);
+  std::chrono::milliseconds status_window = std::chrono::minutes(2);
   bool partition_details = false;
-  exporter::Config config;  // its limits are filled as they stand; the rest in to_exporter_config
+  exporter::Config config;
 };
-
-exporter::Config to_exporter_config(const ExporterOptions& options) {
-  exporter::Config config = options.config;
-  config.interval = std::chrono::duration_cast<std::chrono::milliseconds>(options.interval);
-  config.clean_names = options.names != "well-known";
-  config.well_known_names = options.names != "gantry";
-  config.policy = options.policy == "latest" ? lag::OffsetResetPolicy::latest : lag::OffsetResetPolicy::earliest;
-  config.client_details = !options.no_client_details;
-  config.message_sizes = options.message_sizes;
-  return config;
-}
 
 // Serves the text of `source` until a signal, then calls `stop`.
 int serve_exporter(boost::asio::io_context& io, const ExporterOptions& options, const auto& source,
@@ -60,7 +44,7 @@ int serve_exporter(boost::asio::io_context& io, const ExporterOptions& options, 
   server.get("/healthz", [](const http::Request&) { return http::text("ok"); });
   if (auto started = server.start(); !started) return report(started.error());
   spdlog::info("exporter: {}metrics, a cycle every {} s", server.url(),
-               std::chrono::duration<double>(options.interval).count());
+               std::chrono::duration<double>(options.config.interval).count());
   net::Shutdown shutdown(io, [&](int signal) {
     spdlog::info("exporter: signal {}, stopping", signal);
     server.stop();
@@ -78,13 +62,13 @@ int run_kafka_exporter(const ExporterOptions& options) {
   config.connection = [&setup] { return kafka_settings(setup->kafka, setup->connection); };
   config.selection = setup->selection;
   if (const auto settings = config.connection(); !settings) return report(settings.error());
-  config.interval = std::chrono::duration_cast<std::chrono::milliseconds>(options.interval);
+  config.interval = options.config.interval;
   if (!config.has_valid_interval()) return report({Errc::invalid_argument, "--interval: expected 100ms to 24h"});
-  config.status_window = std::chrono::duration_cast<std::chrono::milliseconds>(options.status_window);
+  config.status_window = options.status_window;
   if (config.status_window < std::chrono::seconds(1))
     return report({Errc::invalid_argument, "--status-window: expected at least 1s"});
   config.partition_details = options.partition_details;
-  if (options.policy == "latest") config.policy = kafka::ResetPolicy::latest;
+  if (options.config.policy == lag::OffsetResetPolicy::latest) config.policy = kafka::ResetPolicy::latest;
   boost::asio::io_context io(1);
   exporter::KafkaExporter exporter(std::move(config));
   exporter.start();
@@ -98,7 +82,7 @@ int run_exporter(const ExporterOptions& options) {
   boost::asio::io_context io(1);
   auto cluster = rocketmq::Cluster::create(io, std::move(*connection));
   if (!cluster) return report(cluster.error());
-  auto exporter = exporter::Exporter::start(io, *cluster, to_exporter_config(options));
+  auto exporter = exporter::Exporter::start(io, *cluster, options.config);
   if (!exporter) return report(exporter.error());
   return serve_exporter(io, options, **exporter, [&] {
     (*exporter)->stop();
@@ -106,20 +90,74 @@ int run_exporter(const ExporterOptions& options) {
   });
 }
 
-void add_group_filters(CLI::App& command, const std::string& name, lag::MessageFilter::Type type,
-                       exporter::Config& config, const std::string& help) {
-  const auto parse = [name, type, &config](const std::vector<std::string>& values) {
+settings::List group_filters(lag::MessageFilter::Type type, exporter::Config& config) {
+  const auto set = [type, &config](const std::vector<std::string>& values) -> Result<void> {
     for (const std::string& text : values) {
       const std::size_t at = text.find('@'), equals = text.find('=');
-      if (equals == std::string::npos || at == 0 || at >= equals || at + 1 == equals) {
-        throw CLI::ValidationError(name, "expected TOPIC@GROUP=EXPRESSION, got " + text);
-      }
+      if (equals == std::string::npos || at == 0 || at >= equals || at + 1 == equals)
+        return fail(Errc::invalid_argument, "expected TOPIC@GROUP=EXPRESSION, got {}", text);
       auto filter = lag::parse_filter(type, std::string_view(text).substr(equals + 1));
-      if (!filter) throw CLI::ValidationError(name, "expected " + filter.error().message);
+      if (!filter) return fail(Errc::invalid_argument, "expected {}", filter.error().message);
       config.filters[{text.substr(0, at), text.substr(at + 1, equals - at - 1)}] = std::move(*filter);
     }
+    return {};
   };
-  command.add_option_function<std::vector<std::string>>(name, parse, help)->type_name("TOPIC@GROUP=EXPRESSION");
+  return {set, "TOPIC@GROUP=EXPRESSION"};
+}
+
+Result<std::chrono::milliseconds> to_milliseconds(std::int64_t ms) { return std::chrono::milliseconds(ms); }
+
+settings::Table exporter_settings(ExporterOptions& options) {
+  using namespace settings;
+  exporter::Config& c = options.config;
+  const auto parse_policy = [](const std::string& text) -> Result<lag::OffsetResetPolicy> {
+    return text == "latest" ? lag::OffsetResetPolicy::latest : lag::OffsetResetPolicy::earliest;
+  };
+  return {
+      {"--listen", "address of /metrics", text_of(options.listen)},
+      {"--interval", "collection interval", Duration{store_parsed(c.interval, to_milliseconds), "15s"}},
+      {"--offset-reset-policy", "start position of a group with no committed offset",
+       Text{store_parsed(c.policy, parse_policy), "earliest", {"earliest", "latest"}}},
+      {.flag = "--status-window",
+       .help = "how long a record may wait before its group is not ok",
+       .value = Duration{store_parsed(options.status_window, to_milliseconds), "2m"},
+       .needs = "--bootstrap-server",
+       .group = "Kafka"},
+      {.flag = "--partition-details",
+       .help = "add each partition's lag in seconds and owner",
+       .value = toggle(options.partition_details),
+       .needs = "--bootstrap-server",
+       .group = "Kafka"},
+  };
+}
+
+settings::Table rocketmq_exporter_settings(exporter::Config& c) {
+  using namespace settings;
+  const auto set_names = [&c](const std::string& names) -> Result<void> {
+    c.clean_names = names != "well-known";
+    c.well_known_names = names != "gantry";
+    return {};
+  };
+  const auto to_names = [](const std::vector<std::string>& names) -> Result<decltype(c.expected_brokers)> {
+    return decltype(c.expected_brokers)(names.begin(), names.end());
+  };
+  Table table{
+      {"--names", "metric names: gantry, well-known (the Apache exporter's) or all",
+       Text{set_names, "all", {"all", "gantry", "well-known"}}},
+      {"--no-client-details", "do not collect per-consumer metrics", Switch{[&c] { c.client_details = false; }}},
+      {"--message-sizes", "collect byte rates and send-back counts (two more requests per topic and group)",
+       toggle(c.message_sizes)},
+      {"--pairs-max", "maximum topic and group pairs to export",
+       count_of(c.pairs_max, 1, std::numeric_limits<std::int64_t>::max())},
+      {"--in-flight", "maximum requests in flight", count_of(c.requests_in_flight_max, 1, 1'024)},
+      {"--tag-filter", "a group's tags, so that its lag is filtered also without consumers (repeatable)",
+       group_filters(lag::MessageFilter::Type::tag, c)},
+      {"--sql-filter", "the same for an SQL92 filter (repeatable)", group_filters(lag::MessageFilter::Type::sql, c)},
+      {"--expected-brokers", "omit lag that a missing one of these brokers might hold",
+       List{store_parsed(c.expected_brokers, to_names), "NAME,NAME", true}},
+  };
+  for (Setting& setting : table) setting.excludes = "--bootstrap-server";
+  return table;
 }
 
 }  // namespace
@@ -127,43 +165,10 @@ void add_group_filters(CLI::App& command, const std::string& name, lag::MessageF
 void declare_exporter(CLI::App& command, Invocation& invocation) {
   auto options = std::make_shared<ExporterOptions>();
   add_connection_options(command, options->connection);
-  command.add_option("--listen", options->listen, "address of /metrics")->type_name("HOST:PORT")->capture_default_str();
-  add_duration(command, "--interval", options->interval, "collection interval (default: 15s)");
-  command.add_option("--names", options->names, "metric names: gantry, well-known (the Apache exporter's) or all")
-      ->check(CLI::IsMember({"all", "gantry", "well-known"}))
-      ->capture_default_str();
-  command.add_option("--offset-reset-policy", options->policy, "start position of a group with no committed offset")
-      ->check(CLI::IsMember({"earliest", "latest"}))
-      ->capture_default_str();
-  command.add_flag("--no-client-details", options->no_client_details, "do not collect per-consumer metrics");
-  command.add_flag("--message-sizes", options->message_sizes,
-                   "collect byte rates and send-back counts (two more requests per topic and group)");
-  command.add_option("--pairs-max", options->config.pairs_max, "maximum topic and group pairs to export")
-      ->check(CLI::PositiveNumber)
-      ->capture_default_str();
-  command.add_option("--in-flight", options->config.requests_in_flight_max, "maximum requests in flight")
-      ->check(CLI::Range(1, 1'024))
-      ->capture_default_str();
-  add_group_filters(command, "--tag-filter", lag::MessageFilter::Type::tag, options->config,
-                    "a group's tags, so that its lag is filtered also without consumers (repeatable)");
-  add_group_filters(command, "--sql-filter", lag::MessageFilter::Type::sql, options->config,
-                    "the same for an SQL92 filter (repeatable)");
-  command
-      .add_option("--expected-brokers", options->config.expected_brokers,
-                  "omit lag that a missing one of these brokers might hold")
-      ->delimiter(',')
-      ->type_name("NAME,NAME");
   add_kafka_options(command, options->kafka);
+  add_settings(command, exporter_settings(*options));
+  add_settings(command, rocketmq_exporter_settings(options->config));
   add_kafka_exporter_flags(command, options->kafka, options->kafka_flags);
-  options->kafka.selector->excludes("--names", "--no-client-details", "--message-sizes", "--pairs-max", "--in-flight",
-                                    "--tag-filter", "--sql-filter", "--expected-brokers");
-  add_duration(command, "--status-window", options->status_window,
-               "how long a record may wait before its group is not ok (default: 2m)")
-      ->group("Kafka")
-      ->needs(options->kafka.selector);
-  command.add_flag("--partition-details", options->partition_details, "add each partition's lag in seconds and owner")
-      ->group("Kafka")
-      ->needs(options->kafka.selector);
   command.callback([options, &invocation] { invocation.run = [options] { return run_exporter(*options); }; });
 }
 

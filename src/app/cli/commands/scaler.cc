@@ -1,12 +1,9 @@
 // gantry scaler: the options of the scaler that a cluster runs beside KEDA or the HPA.
-#include <array>
-#include <fstream>
-#include <iostream>
-
 #include "cli/commands/declarations.h"
 #include "cli/connection.h"
+#include "cli/setting_options.h"
 #include "cli/sources.h"
-#include "net/endpoint.h"
+#include "net/text_file.h"
 #include "scaler/command.h"
 #include "scaler/preflight.h"
 
@@ -14,80 +11,51 @@ namespace gantry::cli {
 namespace {
 
 struct ScalerOptions {
+  scaler::Config config;
   std::string config_file;
-  std::string grpc_listen = ":6000";
-  std::string metrics_listen;
-  std::string api_listen;
-  std::string kubeconfig;
-  std::string http;
   bool check = false;
 };
 
-constexpr std::size_t kConfigBytesMax = 1 << 20;
-
-Result<std::string> read_config(const std::string& name) {
-  std::ifstream file(name, std::ios::binary);
-  if (!file)
-    return fail(Errc::invalid_argument, "--config: {} cannot be opened: {}", name,
-                std::generic_category().message(errno));
-  std::string text(kConfigBytesMax + 1, '\0');
-  file.read(text.data(), static_cast<std::streamsize>(text.size()));
-  text.resize(static_cast<std::size_t>(file.gcount()));
-  if (file.bad() || text.size() > kConfigBytesMax)
-    return fail(Errc::invalid_argument, "--config: {} cannot be read, or is larger than 1 MiB", name);
-  return text;
-}
-
-Result<std::optional<net::Endpoint>> listener(const char* option, const std::string& text) {
-  if (text.empty()) return std::nullopt;
-  auto endpoint = net::parse_listen_endpoint(text);
-  if (!endpoint) return std::unexpected(in_context(option, endpoint.error()));
-  return *endpoint;
-}
-
 Result<scaler::Config> to_config(const ScalerOptions& options) {
-  scaler::Config config;
+  constexpr std::size_t kConfigBytesMax = 1 << 20;
+  scaler::Config config = options.config;
   if (!options.config_file.empty()) {
-    auto text = read_config(options.config_file);
-    if (!text) return std::unexpected(text.error());
-    auto settings = scaler::parse_settings(*text, options.config_file, trigger_sources());
-    if (!settings) return std::unexpected(settings.error());
-    config.settings = std::move(*settings);
+    const auto text = net::read_text_file(options.config_file, kConfigBytesMax);
+    if (!text) return std::unexpected(in_context("--config", text.error()));
+    auto parsed = scaler::parse_settings(*text, options.config_file, trigger_sources());
+    if (!parsed) return std::unexpected(parsed.error());
+    config.settings = std::move(*parsed);
   }
   config.sources = trigger_sources(config.settings.rocketmq.tls.value_or(net::TlsFiles{}));
-  auto grpc = listener("--grpc-listen", options.grpc_listen);
-  if (!grpc) return std::unexpected(grpc.error());
-  if (*grpc) config.grpc = **grpc;
-  auto metrics = listener("--metrics-listen", options.metrics_listen);
-  if (!metrics) return std::unexpected(metrics.error());
-  config.metrics = *metrics;
-  auto api = listener("--api-listen", options.api_listen);
-  if (!api) return std::unexpected(api.error());
-  config.api = *api;
   if (config.api && !config.settings.metrics_api) {
     return fail(Errc::invalid_argument,
                 "--api-listen: expected the section metricsApi in the file of --config, got none");
   }
-  config.kubeconfig = options.kubeconfig;
-  auto http = listener("--http", options.http);
-  if (!http) return std::unexpected(http.error());
-  config.http = *http;
   return config;
+}
+
+settings::Table scaler_settings(ScalerOptions& options) {
+  using namespace settings;
+  scaler::Config& c = options.config;
+  const auto listener = [](auto& address) { return unless_empty(store_parsed(address, net::parse_listen_endpoint)); };
+  return {
+      {"--config", "YAML file: TLS, credentials, time limits; see docs/autoscaling/scaler.md",
+       text_of(options.config_file)},
+      {"--grpc-listen", "address of the KEDA external scaler (port 0: any)", Text{listener(c.grpc), ":6000"}},
+      {"--metrics-listen", "address of /metrics for Prometheus (default: none)", Text{listener(c.metrics)}},
+      {"--api-listen", "address of the metrics API for the HPA (default: none); see docs/autoscaling/metrics-api.md",
+       Text{listener(c.api)}},
+      {"--kubeconfig", "kubeconfig file (default: the pod's service account)", text_of(c.kubeconfig)},
+      {"--http", "address of the dashboard (default: none)", Text{listener(c.http)}},
+      {"--check", "validate the configuration and the files it names, then exit", toggle(options.check)},
+  };
 }
 
 }  // namespace
 
 void declare_scaler(CLI::App& command, Invocation& invocation) {
   auto options = std::make_shared<ScalerOptions>();
-  command.add_option("--config", options->config_file, "YAML file: TLS, credentials, time limits; see docs/autoscaling/scaler.md");
-  command.add_option("--grpc-listen", options->grpc_listen, "address of the KEDA external scaler (port 0: any)")
-      ->capture_default_str();
-  command.add_option("--metrics-listen", options->metrics_listen, "address of /metrics for Prometheus (default: none)");
-  command.add_option("--api-listen", options->api_listen,
-                     "address of the metrics API for the HPA (default: none); see docs/autoscaling/metrics-api.md");
-  command.add_option("--kubeconfig", options->kubeconfig, "kubeconfig file (default: the pod's service account)");
-  command.add_option("--http", options->http, "address of the dashboard (default: none)");
-  command.add_flag("--check", options->check, "validate the configuration and the files it names, then exit");
+  add_settings(command, scaler_settings(*options));
   command.callback([options, &invocation] {
     invocation.run = [options] {
       auto config = to_config(*options);

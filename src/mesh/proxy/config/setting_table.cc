@@ -12,24 +12,9 @@ namespace gantry::proxy {
 namespace {
 
 using settings::Duration, settings::File, settings::Integer, settings::List, settings::Switch, settings::Text;
+using settings::present, settings::store_in, settings::unless_empty;
 using settings::store, settings::store_number, settings::store_parsed, settings::turn_on;
 using Texts = std::vector<std::string>;
-
-// An optional part of the configuration exists once one of its settings is given.
-template <class T>
-T& present(std::optional<T>& part) {
-  return part ? *part : part.emplace();
-}
-template <class T>
-auto store_in(std::optional<T>& part, std::string T::* member) {
-  return [&part, member](const std::string& text) { return store(present(part).*member)(text); };
-}
-
-// An empty value, as from a variable that is not set, leaves the default.
-template <class Set>
-auto unless_empty(Set set) {
-  return [set](const std::string& text) { return text.empty() ? Result<void>() : set(text); };
-}
 
 List subnets(std::vector<net::Subnet>& target) {
   const auto parse = [](const Texts& texts) -> Result<std::vector<net::Subnet>> {
