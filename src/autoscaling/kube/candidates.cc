@@ -9,6 +9,8 @@
 namespace gantry::kube {
 
 bool is_target_of(const Deployment& workload, const ScaledObject& object) {
+  // Other API groups have kinds of the same names, such as OpenKruise's StatefulSet.
+  if (object.scale_target_ref.api_version.contains('.')) return false;
   return workload.kind() == object.scale_target_ref.kind && workload.metadata.name == object.scale_target_ref.name &&
          workload.metadata.namespace_ == object.metadata.namespace_;
 }

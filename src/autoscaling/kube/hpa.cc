@@ -39,8 +39,9 @@ HpaSchema hpa_spec_fields() {
   // Any apiVersion is accepted: HPAs of the v2beta1 era refer to extensions/v1beta1 or apps/v1beta1.
   static const Schema<ScaleTargetRef> target = Schema<ScaleTargetRef>()
                                                    .required("name", &ScaleTargetRef::name, dns_subdomain())
-                                                   .required("kind", &ScaleTargetRef::kind, target_kind())
-                                                   .optional("apiVersion", &ScaleTargetRef::api_version, text());
+                                                   .required("kind", &ScaleTargetRef::kind, word())
+                                                   .optional("apiVersion", &ScaleTargetRef::api_version, text())
+                                                   .rule(check_target_kind);
   return HpaSchema()
       .required("scaleTargetRef", &ScaledObject::scale_target_ref, target.reader())
       .optional("minReplicas", &ScaledObject::min_replica_count, integer(1))

@@ -206,7 +206,7 @@ void check_references(const Manifest& manifest, std::vector<Problem>& problems) 
   for (const ScaledObject& object : manifest.scaled_objects) {
     const Deployment* target = manifest.deployment(object.metadata.namespace_, object.scale_target_ref.name);
     const std::string path = "spec.scaleTargetRef.name";
-    if (target == nullptr || target->kind() != object.scale_target_ref.kind) {
+    if (target == nullptr || !is_target_of(*target, object)) {
       problems.push_back(
           {object.file, object.line, path,
            fmt::format("expected a {} of namespace {} in these files, got {}, which is none (other kinds are not run "

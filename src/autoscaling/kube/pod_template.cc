@@ -1,6 +1,7 @@
 #include "kube/pod_template.h"
 
 #include <algorithm>
+#include <forward_list>
 #include <set>
 
 #include "kube/scalar.h"
@@ -229,6 +230,8 @@ void settle_main_container(Reading& reading, const Node& object, const ObjectMet
   const Node* node = &object;
   for (std::string_view key : path_of_template) node = node->find(key);
   const Node* list = node->find("spec")->find("containers");
+  std::forward_list<Reading::Scope> scopes;  // They end from the innermost one.
+  for (const std::string_view key : path_of_template) scopes.emplace_front(reading, key);
   reading.problem(list->items[static_cast<std::size_t>(&container - pod.containers.data())].line,
                   fmt::format("expected a command in container {}, or the annotation gantry/local-command on the {}, "
                               "because an image's entry point cannot be run here",

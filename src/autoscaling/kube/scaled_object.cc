@@ -79,9 +79,10 @@ const Schema<ScaleTargetRef>& target_schema() {
   static const Schema<ScaleTargetRef> schema =
       Schema<ScaleTargetRef>()
           .required("name", &ScaleTargetRef::name, dns_subdomain())
-          .optional("apiVersion", &ScaleTargetRef::api_version, one_of({"apps/v1"}))
-          .optional("kind", &ScaleTargetRef::kind, target_kind())
-          .optional("envSourceContainerName", &ScaleTargetRef::env_source_container_name, dns_label());
+          .optional("apiVersion", &ScaleTargetRef::api_version, word())
+          .optional("kind", &ScaleTargetRef::kind, word())
+          .optional("envSourceContainerName", &ScaleTargetRef::env_source_container_name, dns_label())
+          .rule(check_target_kind);
   return schema;
 }
 

@@ -155,7 +155,8 @@ TEST(ScaledJob, GivenAMalformedOneWhenParsedThenTheProblemNamesLinePathExpectedA
        "f.yaml:12: spec.jobTargetRef.template.spec.restartPolicy: expected Never or OnFailure, got \"Always\""},
       {"restartPolicy: Never", "terminationGracePeriodSeconds: -1", "terminationGracePeriodSeconds: expected"},
       {"            command: [gantry, consume, --one]\n", "",
-       "f.yaml:14: expected a command in container \"main\", or the annotation gantry/local-command on the ScaledJob"},
+       "f.yaml:14: spec.jobTargetRef.template: expected a command in container \"main\", or the annotation "
+       "gantry/local-command on the ScaledJob"},
       {"pollingInterval: 5", "pollingInterval: 0", "f.yaml:17: spec.pollingInterval: expected a positive integer"},
       {"pollingInterval: 5", "cooldownPeriod: 5", "f.yaml:17: spec.cooldownPeriod: expected a known field"},
       {"pollingInterval: 5", "fallback: {replicas: 1}", "f.yaml:17: spec.fallback: expected a known field"},
