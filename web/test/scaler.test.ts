@@ -9,7 +9,7 @@ const list = (counts: Partial<List['counts']>): List => ({
   now_ms: 0, counts: { error: 0, active: 0, idle: 0, not_asked: 0, ...counts }, problems: [], problems_left_out: 0, replicas_unknown: '', matched: 0, offset: 0, triggers: [],
 });
 const metric = (change: Partial<Metric>): Metric => ({ name: 'lag', value: 1234, measured: null, why_counted: '', why_short: '', target: 300, desired: 5, unknown: '', ...change });
-const replicas: Trigger['replicas'] = { current: 2, hpa_desired: 3, min: 0, max: 20, hpa: 'keda-hpa-orders', paused: false, fallback: false, problem: '', unknown: '' };
+const replicas: Trigger['replicas'] = { current: 2, hpa_desired: 3, min: 0, max: 20, hpa: 'keda-hpa-orders', paused: false, fallback: false, observed: '', problem: '', unknown: '' };
 const trigger: Trigger = {
   namespace: 'shop', name: 'orders', id: 'workers/orders', source: 'rocketmq', subject: '', topics: ['orders'], consumer_group: 'workers', state: 'active', active: true, delay: null, metrics: [metric({})],
   desired: 5, replicas, error: '', notice: '', newest_error: '', newest_error_at_ms: null, asked_at_ms: 1, asked: 1, pushes: false,

@@ -224,7 +224,16 @@ const Schema<Settings::Events>& events_schema() {
   return schema;
 }
 
+void read_observed(kube::Reading& reading, const kube::Node& node, kube::ScaledObject& out) {
+  const kube::Node* kind = node.find("kind");
+  if (kind == nullptr || kind->text != "ScaledObject") return reading.problem(node.line, "expected a ScaledObject");
+  out.file = reading.file();
+  out.line = node.line;
+  kube::scaled_object_schema().read(reading, node, out);
+}
+
 struct Document {
+  std::vector<kube::ScaledObject> observed;
   Settings::Events events;
   std::map<std::string, SourcePart> sources;
   std::optional<ExporterPart> exporter;
@@ -238,6 +247,7 @@ Schema<Document> document_schema(const triggers::SourceTable& sources) {
   return Schema<Document>()
       .optional("grpc", &Document::grpc, grpc_schema().reader())
       .optional("events", &Document::events, events_schema().reader())
+      .optional("observe", &Document::observed, kube::list_of<kube::ScaledObject>(read_observed))
       .optional("exporter", &Document::exporter, exporter_schema().reader())
       .optional("rocketmq", &Document::rocketmq, rocketmq_schema().reader())
       .optional("credentials", &Document::credentials, credentials_schema().reader())
@@ -258,6 +268,7 @@ Result<Settings> parse_settings(std::string_view text, std::string_view file, co
   if (!problems.empty()) return std::unexpected(kube::to_error(problems));
   Settings settings;
   settings.events = document.events;
+  settings.observed = std::move(document.observed);
   settings.grpc_tls = std::move(document.grpc.tls);
   settings.rocketmq = std::move(document.rocketmq);
   const SourcePart rocketmq{settings.rocketmq.reading_max_age_ms, settings.rocketmq.request_timeout_ms,

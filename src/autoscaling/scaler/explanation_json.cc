@@ -52,6 +52,7 @@ json::object explain_object(const std::vector<const TriggerRecord*>& triggers, c
   for (const TriggerRecord* record : triggers) explain_trigger(lines, *record, now_ms);
   if (replicas.paused) add_line(lines, "paused", "KEDA has paused scaling");
   if (replicas.fallback) add_line(lines, "fallback", "KEDA uses the fallback");
+  add_line(lines, "observed", replicas.observed);
   add_line(lines, "hpa", replicas.limit);
   add_line(lines, "problem", replicas.problem);
   if (!replicas.unknown.empty()) add_line(lines, "replicas", "unknown: " + replicas.unknown);

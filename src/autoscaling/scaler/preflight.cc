@@ -4,6 +4,7 @@
 
 #include "net/watched_tls.h"
 #include "scaler/collectors.h"
+#include "scaler/observe/observer.h"
 
 namespace gantry::scaler {
 namespace {
@@ -55,6 +56,12 @@ Result<void> check_config(const Config& config) {
   boost::asio::io_context never_run;
   if (const auto collectors = create_collectors(never_run, config); !collectors)
     return std::unexpected(collectors.error());
+  std::set<std::pair<std::string, std::string>> names;
+  for (const kube::ScaledObject& object : config.settings.observed) {
+    if (const auto observed = to_observed(object, config.sources); !observed) return std::unexpected(observed.error());
+    if (!names.emplace(object.metadata.namespace_, object.metadata.name).second)
+      return fail(Errc::invalid_argument, "{}:{}: {} is observed twice", object.file, object.line, object.metadata.name);
+  }
   return check_files(config.settings);
 }
 

@@ -29,6 +29,9 @@ class ReplicaWatch {
   // Unknown as a whole, with the reason, while one of the two lists is.
   const Replicas& now();
 
+  void put_observed(const std::string& namespace_, const std::string& name, ObjectReplicas replicas) {
+    replicas_->put_observed(namespace_, name, std::move(replicas));
+  }
   void on_resize(std::function<void(const Resize&)> observer) { replicas_->on_resize(std::move(observer)); }
 
  private:

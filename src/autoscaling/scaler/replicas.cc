@@ -212,6 +212,8 @@ void Replicas::erase_scaled_object(const json::object& object) { scaled_objects_
 void Replicas::erase_hpa(const json::object& object) { hpas_.erase(object); }
 
 ObjectReplicas Replicas::find(const std::string& namespace_, const std::string& name) const {
+  const auto observed = observed_.find(Name(namespace_, name));
+  if (observed != observed_.end() && identity(namespace_, name) == nullptr) return observed->second;
   ObjectReplicas found;
   if (!unknown_.empty()) {
     found.unknown = unknown_;

@@ -26,6 +26,7 @@ struct ObjectReplicas {
   bool paused = false;
   bool fallback = false;
   std::string unknown;  // why current and desired are; empty: they are known
+  std::string observed{};  // set if the object is only observed; `desired` is then what it would choose
 };
 
 // Tells a ScaledObject from an earlier one of its name, and from itself before an edit.
@@ -62,6 +63,11 @@ class Replicas {
   void end_scaled_objects() { scaled_objects_.erase_older(); }
   void begin_hpas() { ++hpas_.generation; }
   void end_hpas() { hpas_.erase_older(); }
+
+  // Stands in for a ScaledObject of this name while the API server has none.
+  void put_observed(const std::string& namespace_, const std::string& name, ObjectReplicas replicas) {
+    observed_[{namespace_, name}] = std::move(replicas);
+  }
 
   ObjectReplicas find(const std::string& namespace_, const std::string& name) const;
   // As last seen, even while the watch is stale. Null if there is none.
@@ -114,6 +120,7 @@ class Replicas {
   std::string unknown_ = "no access to the Kubernetes API";
   List<ScaledObject> scaled_objects_;
   List<Hpa> hpas_;
+  std::map<Name, ObjectReplicas> observed_;
 };
 
 }  // namespace gantry::scaler

@@ -23,6 +23,7 @@ Result<std::unique_ptr<Scaler>> Scaler::start(boost::asio::io_context& io, Confi
 }
 
 Scaler::~Scaler() {
+  for (const auto& observer : observers_) observer->stop();
   if (events_) events_->stop();
   if (watch_) watch_->stop();
   if (replicas_) replicas_->stop();
@@ -67,6 +68,7 @@ Result<void> Scaler::begin() {
   if (config_.http) {
     if (auto begun = begin_page(); !begun) return std::unexpected(in_context("--http", begun.error()));
   }
+  begin_observers();
   tidy();
   return {};
 }
@@ -107,7 +109,7 @@ Result<void> Scaler::begin_metrics() {
   }
   auto listener = MetricsListener::start(io_, config_, std::move(exported), [this] {
     const OwnCounts counts{questions_->reader->clusters(), watch_->triggers(), grpc_->calls()};
-    return own_series(*questions_->objects, counts, rocketmq::unix_now_ms()) +
+    return own_series(*questions_->objects, counts, rocketmq::unix_now_ms()) + observed_series(observers_) +
            (events_ ? events_->series() : std::string());
   });
   if (!listener) return std::unexpected(listener.error());
@@ -124,6 +126,18 @@ void Scaler::begin_events() {
   events_ = std::make_shared<EventWriter>(api_server_,
                                           triggers::Credentials(settings.credentials, settings.credentials_directory));
   events_->start(questions_->objects, *replicas_);
+}
+
+void Scaler::begin_observers() {
+  const auto publish = [this](const kube::ObjectMeta& object, ObjectReplicas replicas) {
+    if (replicas_) return replicas_->put_observed(object.namespace_, object.name, std::move(replicas));
+    no_replicas_.put_observed(object.namespace_, object.name, std::move(replicas));
+  };
+  for (const kube::ScaledObject& object : config_.settings.observed) {
+    observers_.push_back(
+        std::make_shared<Observer>(*to_observed(object, config_.sources), questions_, api_server_, publish));
+    observers_.back()->start(io_);
+  }
 }
 
 Result<void> Scaler::begin_page() {
@@ -149,6 +163,7 @@ void Scaler::tidy() {
 
 void Scaler::stop(std::chrono::milliseconds bound, std::function<void()> done) {
   tidy_.cancel();
+  for (const auto& observer : observers_) observer->stop();
   grpc_->drain(bound, [this, done = std::move(done)] {
     watch_->stop();
     if (page_) page_->stop();

@@ -16,6 +16,7 @@
 #include "scaler/external_scaler.h"
 #include "scaler/handlers/handlers.h"
 #include "scaler/metrics_listener.h"
+#include "scaler/observe/observer.h"
 #include "scaler/replica_watch.h"
 
 namespace gantry::scaler {
@@ -41,6 +42,7 @@ class Scaler {
   Result<void> begin_metrics();
   Result<void> begin_page();
   void begin_events();
+  void begin_observers();
   void tidy();
 
   boost::asio::io_context& io_;
@@ -55,6 +57,7 @@ class Scaler {
   Replicas no_replicas_;                    // all unknown: there is no API server
   std::shared_ptr<ReplicaWatch> replicas_;  // empty: the same
   std::shared_ptr<EventWriter> events_;     // empty: off
+  std::vector<std::shared_ptr<Observer>> observers_;
   std::unique_ptr<http::Server> page_;
   boost::asio::steady_timer tidy_;
 };

@@ -64,6 +64,7 @@ json::object replicas_of(const ObjectReplicas& replicas) {
           {"paused", replicas.paused},
           {"fallback", replicas.fallback},
           {"problem", replicas.problem},
+          {"observed", replicas.observed},
           {"unknown", replicas.unknown}};
 }
 

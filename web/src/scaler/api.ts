@@ -109,6 +109,8 @@ export interface Replicas {
   fallback: boolean;
   /** What KEDA or the HPA complain about; empty: nothing. */
   problem: string;
+  /** Set if the object is only observed: both sizes, their sums and the waits. `hpa_desired` is then Gantry's choice. */
+  observed: string;
   unknown: string;
 }
 

@@ -89,6 +89,7 @@ export function reckoning(metric: Metric): string {
 /** What the HPA says, and within which bounds; null when there is nothing to add to "unknown". */
 export function hpaText(replicas: Replicas): string | null {
   if (!isKnown(replicas.current)) return null;
+  if (replicas.observed) return `No HPA: the workload keeps its ${plural(replicas.current, 'replica')}`;
   const wants = isKnown(replicas.hpa_desired) ? ` and wants ${count(replicas.hpa_desired)}` : '';
   return `${replicas.hpa} has ${plural(replicas.current, 'replica')}${wants}${bounds(replicas, ', within ')}`;
 }

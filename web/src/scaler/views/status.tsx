@@ -21,7 +21,7 @@ export function Status({ list, live, onOpen }: { list: List; live: boolean; onOp
             {list.problems_left_out > 0 && <li>and {count(list.problems_left_out)} more reasons</li>}
           </ul>
         )}
-        {list.replicas_unknown && list.triggers.length > 0 && (
+        {list.replicas_unknown && list.triggers.some((t) => !t.replicas.observed) && (
           <p class="phase" data-testid="replicas-unknown">Current replicas are unknown: {list.replicas_unknown}</p>
         )}
       </div>

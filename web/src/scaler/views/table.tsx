@@ -52,6 +52,7 @@ export function Table({ list, view, onChange, onOpen }: Props) {
               const wrong = complaint(trigger);
               const rows = [<Row key={key} trigger={trigger} now_ms={list.now_ms} open={open} onOpen={() => onOpen(open ? '' : key)} />];
               if (wrong !== null) rows.push(<tr key={`${key} wrong`} class="wrong-row"><td colSpan={COLUMNS.length}>{wrong}</td></tr>);
+              if (trigger.replicas.observed) rows.push(<tr key={`${key} observed`} class="wrong-row notice-row" data-testid="observed"><td colSpan={COLUMNS.length}>{trigger.replicas.observed}</td></tr>);
               if (trigger.notice) rows.push(<tr key={`${key} notice`} class="wrong-row notice-row" data-testid="notice"><td colSpan={COLUMNS.length}>{trigger.notice}</td></tr>);
               if (open) rows.push(<tr key={`${key} details`} class="details-row"><td colSpan={COLUMNS.length}><Details trigger={trigger} view={view} now_ms={list.now_ms} /></td></tr>);
               return rows;
@@ -81,6 +82,7 @@ function Row({ trigger: t, now_ms, open, onOpen }: { trigger: Trigger; now_ms: n
           <span class={`badge ${state.tone}`} title={state.help}>{state.name}</span>
           {t.delay?.missed && t.state !== 'not_asked' && <span class="badge tone-error" title="Messages wait longer than targetDelaySeconds">late</span>}
           {t.pushes && <span class="badge" title="KEDA holds a stream open: the first message starts the workload at once (external-push)">push</span>}
+          {replicas.observed && <span class="badge" title="Gantry reports the size that it would choose, and changes nothing">observed</span>}
           {replicas.paused && <span class="badge tone-warn" title="By annotation: KEDA does not scale it">paused</span>}
           {replicas.fallback && <span class="badge tone-warn" title="KEDA uses the fallback's replicas in place of a reading">fallback</span>}
         </span>
@@ -93,7 +95,8 @@ function Row({ trigger: t, now_ms, open, onOpen }: { trigger: Trigger; now_ms: n
       </td>
       <td class="n" data-label="Desired">
         <span class="line"><Value value={t.desired} show={count} reason={lost} /></span>
-        {isKnown(replicas.hpa_desired) && <span class="line muted small" title={`desiredReplicas of ${replicas.hpa}`}>HPA {count(replicas.hpa_desired)}</span>}
+        {replicas.observed && isKnown(replicas.hpa_desired) && <span class="line muted small" title="After the HPA's bounds and stabilization windows">would be {count(replicas.hpa_desired)}</span>}
+        {!replicas.observed && isKnown(replicas.hpa_desired) && <span class="line muted small" title={`desiredReplicas of ${replicas.hpa}`}>HPA {count(replicas.hpa_desired)}</span>}
       </td>
       <td class="n" data-label="Current">
         <span class="line"><Value value={replicas.current} show={count} reason={replicas.unknown} /></span>
