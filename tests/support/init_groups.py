@@ -29,7 +29,7 @@ class Group(contextlib.ExitStack):
         wire.wait_until(lambda: wire.call(self.server.namesrv, 105, {"topic": name}).code == 0, 30, "route")
         return name
 
-    def join(self, subscriptions, kind="TAG", **settings):
+    def join(self, subscriptions, kind="TAG", client_id=None, **settings):
         """`subscriptions` maps topics to filters. Returns the connection; closing it ends the membership."""
         version = time.time_ns() // 1000
         consumer = {
@@ -43,7 +43,7 @@ class Group(contextlib.ExitStack):
             ],
             **settings,
         }
-        body = {"clientID": f"10.0.0.1@{version}", "producerDataSet": [], "consumerDataSet": [consumer]}
+        body = {"clientID": client_id or f"10.0.0.1@{version}", "producerDataSet": [], "consumerDataSet": [consumer]}
         connection = self.enter_context(wire.Connection(self.server.broker))
         assert connection.call(HEARTBEAT, body=json.dumps(body).encode()).code == 0
         return connection

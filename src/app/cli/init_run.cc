@@ -6,135 +6,161 @@
 
 #include "base/escape.h"
 #include "base/words.h"
+#include "cli/init_cluster.h"
 #include "cli/output.h"
 #include "cli/sources.h"
-#include "init/live_group.h"
+#include "cli/values.h"
+#include "init/cluster_hpas.h"
 #include "init/saving.h"
+#include "init/values_merge.h"
 #include "init/yaml_files.h"
-#include "net/address_list.h"
-#include "net/endpoint.h"
 #include "net/text_file.h"
 #include "policy_file/policies.h"
-#include "queueing/topic_names.h"
 #include "simulator/report.h"
 
 namespace gantry::cli {
 namespace {
 
-bool names_this_machine(const std::string& address) {
-  const auto endpoint = net::parse_endpoint(address);
-  if (!endpoint) return false;
-  boost::system::error_code is_a_name;
-  const auto ip = boost::asio::ip::make_address(endpoint->host, is_a_name);
-  return is_a_name ? endpoint->host == "localhost" : ip.is_loopback();
-}
-
-// Only a file that this command wrote is replaced: values.yaml is a common name.
-Result<void> check_values_file(const std::string& path) {
-  std::error_code missing;
-  if (path.empty() || !std::filesystem::is_regular_file(path, missing)) return {};
-  const auto text = net::read_text_file(path);
-  if (text && (text->empty() || text->starts_with(init::kGeneratedMark))) return {};
-  return fail(Errc::invalid_argument, "--values: {} exists and is not from gantry init; choose another name", path);
-}
+constexpr std::size_t kGroupsMax = 32;
 
 class InitRun {
  public:
-  explicit InitRun(const InitOptions& options) : options_(options), request_(options.request) {
+  InitRun(const InitOptions& options, std::optional<InstalledScaler> scaler)
+      : options_(options), request_(options.request), scaler_(std::move(scaler)) {
     request_.names_topics = !options.topics.empty();
   }
-  ~InitRun() {
-    if (cluster_) init::close(*cluster_);
-  }
+  ~InitRun() { cluster_.close(); }
   InitRun(const InitRun&) = delete;
   InitRun& operator=(const InitRun&) = delete;
 
   Result<void> run() {
-    if (auto valid = check_values_file(options_.values_file); !valid) return valid;
-    if (auto connected = options_.kafka.selected() ? connect_to_kafka() : connect_to_rocketmq(); !connected)
-      return connected;
-    auto facts = group_->inspect({options_.topics.begin(), options_.topics.end()});
-    if (!facts) return std::unexpected(in_context("group " + options_.group, facts.error()));
+    if (auto read = options_.hpa_file.empty() ? find_hpa() : read_hpa(); !read) return read;
+    auto access = cluster_.connect(object_namespace());
+    if (!access) return std::unexpected(access.error());
+    request_.access = std::move(*access);
+    if (auto inspected = inspect_named_groups(); !inspected) return inspected;
+    add_found_groups();
     // A first proposal shows the user's mistakes before the watch.
-    if (auto first = checked_proposal(*facts, {}); !first) return std::unexpected(first.error());
-    if (auto read = read_load(*facts); !read) return read;
-    warn_of_local_addresses(*facts);
-    const int per_replica = init::consumers_per_replica(request_, *facts);
-    init::GroupWatch watch(std::move(*facts), per_replica, request_.replicas);
-    if (auto watched = watch_group(watch); !watched) return watched;
-    return print_files(watch.facts(), watch.measurements());
+    const auto first = checked_proposal();
+    if (!first) return std::unexpected(first.error());
+    if (const auto values = values_text(*first); !values) return std::unexpected(values.error());
+    if (auto read = read_load(workload_.groups.front().facts); !read) return read;
+    cluster_.warn_of_unreachable(workload_.groups.front().facts.broker_addresses);
+    if (scaler_ && !request_.hpa && request_.authentication.empty()) warn(scaler_->need_of_certificates());
+    if (auto watched = watch_groups(); !watched) return watched;
+    return print_files();
   }
 
  private:
-  Result<void> set_addresses(const std::string& used, char separator) {
-    auto addresses =
-        net::rejoin_address_list(options_.in_cluster_address.empty() ? used : options_.in_cluster_address, separator);
-    if (!addresses) return std::unexpected(in_context("--in-cluster-address", addresses.error()));
-    request_.access.addresses = std::move(*addresses);
-    if (options_.connection.insecure) warnings_.emplace_back("the scaler verifies certificates, unlike --tls-insecure");
+  std::string object_namespace() const { return request_.namespace_.empty() ? "default" : request_.namespace_; }
+
+  void warn(std::string text) {
+    if (!text.empty() && std::ranges::count(warnings_, text) == 0) warnings_.push_back(std::move(text));
+  }
+
+  Result<void> read_hpa() {
+    const auto text = read_file_or_input(options_.hpa_file);
+    auto hpa = text ? init::read_existing_hpa(*text, options_.hpa_file) : std::unexpected(text.error());
+    if (!hpa) return std::unexpected(in_context("--from-hpa", hpa.error()));
+    const kube::ScaleTargetRef& target = hpa->target;
+    if (request_.namespace_.empty()) request_.namespace_ = hpa->namespace_name;
+    if (request_.name.empty()) {
+      request_.name = target.name;
+      request_.kind = target.kind;
+      if (target.api_version.contains('.')) request_.api_version = target.api_version;
+    }
+    if (request_.name != target.name || request_.kind != target.kind ||
+        (!hpa->namespace_name.empty() && request_.namespace_ != hpa->namespace_name)) {
+      return fail(Errc::invalid_argument, "--from-hpa: the HPA {} scales another workload: {} {}{}", hpa->name,
+                  target.kind, target.name, hpa->namespace_name.empty() ? "" : " in " + hpa->namespace_name);
+    }
+    workload_.hpa = std::move(*hpa);
     return {};
   }
 
-  void set_credentials(bool needed, const char* default_name) {
-    request_.access.credentials = options_.credentials.empty() && needed ? default_name : options_.credentials;
-  }
-
-  Result<void> connect_to_rocketmq() {
-    const ConnectionOptions& connection = options_.connection;
-    if (!queueing::is_valid_group(options_.group) || !std::ranges::all_of(options_.topics, queueing::is_valid_topic))
-      return fail(Errc::invalid_argument, "--group and --topic: expected letters, digits, '-', '_', '%' and '|'");
-    auto config = cluster_config(connection);
-    if (!config) return std::unexpected(config.error());
-    set_credentials(config->credentials.has_value(), "rocketmq");
-    auto cluster = rocketmq::Cluster::create(io_, std::move(*config));
-    if (!cluster) return std::unexpected(cluster.error());
-    cluster_ = *cluster;
-    group_ = init::rocketmq_group(cluster_, options_.group);
-    request_.access.tls = connection.tls;
-    request_.access.private_ca = connection.tls && !connection.ca_file.empty();
-    if (connection.tls && !connection.certificate_file.empty())
-      warnings_.emplace_back("give the scaler its client certificate in the chart value config.rocketmq.tls");
-    return set_addresses(connection.name_servers, ';');
-  }
-
-  Result<void> connect_to_kafka() {
-    for (const std::string& topic : options_.topics.empty() ? std::vector<std::string>(1) : options_.topics) {
-      if (const auto valid = kafka_query(options_.group, topic); !valid) return std::unexpected(valid.error());
+  // Two autoscalers of one workload would undo each other's decisions.
+  Result<void> find_hpa() {
+    if (!scaler_) return {};
+    auto hpas = init::find_cluster_hpas(request_);
+    if (!hpas) {
+      warn("if the workload has an HPA, pass it to --from-hpa; it could not be looked up: " + hpas.error().message);
+    } else if (request_.namespace_.empty()) {
+      for (const init::ExistingHpa& hpa : *hpas) {
+        warn(fmt::format("the HPA {} scales a workload of this name; to take it over, pass --namespace {}", hpa.name,
+                         hpa.namespace_name));
+      }
+    } else if (hpas->size() > 1) {
+      return fail(Errc::invalid_argument, "the HPAs {} and {} both scale {}; delete one of them", (*hpas)[0].name,
+                  (*hpas)[1].name, request_.name);
+    } else if (!hpas->empty()) {
+      workload_.hpa = std::move(hpas->front());
     }
-    const auto settings = kafka_settings(options_.kafka, options_.connection);
-    if (!settings) return std::unexpected(settings.error());
-    group_ = init::kafka_group(*settings, options_.group);
-    request_.access.tls = settings->tls;
-    const bool has_tls_material = !settings->ca_pem.empty() || !settings->truststore.bytes.empty() ||
-                                  !settings->certificate_pem.empty() || !settings->keystore.bytes.empty();
-    set_credentials(settings->sasl != kafka::Sasl::none || has_tls_material, "kafka");
-    if (settings->uses_token())
-      warnings_.emplace_back("add the port of the token service to the chart value networkPolicy.sourcePorts");
-    if (settings->sasl == kafka::Sasl::gssapi) warnings_.emplace_back("the container image cannot use Kerberos");
-    return set_addresses(fmt::format("{}", fmt::join(settings->bootstrap_servers, ",")), ',');
+    return {};
   }
 
-  void warn_of_local_addresses(const init::GroupFacts& facts) {
-    if (std::ranges::any_of(net::split_address_list(request_.access.addresses), names_this_machine))
-      warnings_.push_back(fmt::format("a pod cannot reach {}; set --in-cluster-address", request_.access.addresses));
-    const auto local = std::ranges::find_if(facts.broker_addresses, names_this_machine);
-    if (local != facts.broker_addresses.end())
-      warnings_.push_back(fmt::format("a broker advertises {}, which a pod cannot reach", *local));
+  Result<void> inspect_named_groups() {
+    for (const std::string& name : options_.groups) {
+      init::LiveGroup& group = *groups_.emplace_back(cluster_.open(name));
+      auto facts = group.inspect({options_.topics.begin(), options_.topics.end()});
+      if (!facts)
+        return std::unexpected(cluster_.with_remedy(in_context("group " + name, facts.error()), group.broker_addresses()));
+      workload_.groups.push_back({std::move(*facts)});
+    }
+    return {};
+  }
+
+  void add_found_groups() {
+    for (const std::string& group : options_.excluded_groups) workload_.left_out[group] = "from --exclude-group";
+    const auto processes = groups_.front()->read_all_processes();
+    if (!processes) {
+      workload_.unchecked = processes.error().message;
+      return;
+    }
+    for (const init::Sibling& sibling : find_siblings(*processes, {options_.groups.begin(), options_.groups.end()})) {
+      if (workload_.left_out.contains(sibling.group)) continue;
+      if (!sibling.doubt.empty()) {
+        workload_.left_out[sibling.group] = sibling.doubt + "; if this workload runs it, add it with -g";
+      } else if (const auto added = add_found_group(sibling.group); !added) {
+        workload_.left_out[sibling.group] = added.error().message;
+      }
+    }
+  }
+
+  Result<void> add_found_group(const std::string& name) {
+    if (groups_.size() >= kGroupsMax) return fail(Errc::resource_exhausted, "only {} groups are added", kGroupsMax);
+    auto facts = left_out_.emplace_back(cluster_.open(name))->inspect({});
+    const auto proposal =
+        facts ? propose(init::request_for_found_groups(request_), *facts, {}) : std::unexpected(facts.error());
+    if (auto valid = proposal ? check_triggers(*proposal) : std::unexpected(proposal.error()); !valid) return valid;
+    groups_.push_back(std::move(left_out_.back()));
+    workload_.groups.push_back({.facts = std::move(*facts), .is_named = false});
+    return {};
   }
 
   // Validates the options as the scaler will.
-  Result<init::Proposal> checked_proposal(const init::GroupFacts& facts, const init::Measurements& measured) const {
-    auto proposal = init::propose(request_, facts, measured);
-    if (!proposal) return proposal;
-    triggers::Parameters metadata;
-    for (const init::TriggerOption& option : proposal->options) {
-      if (option.value) metadata[option.name] = *option.value;
+  Result<void> check_triggers(const init::Proposal& proposal) {
+    for (const init::TriggerOptions& options : proposal.triggers) {
+      triggers::Parameters metadata;
+      for (const init::TriggerOption& option : options) {
+        if (option.value) metadata[option.name] = *option.value;
+      }
+      triggers::TriggerDefinition definition = triggers::external_definition(std::move(metadata));
+      definition.object_namespace = request_.namespace_;
+      const auto info = sources_.describe(definition);
+      if (!info)
+        return fail(Errc::invalid_argument, "no trigger can describe this group: {}", triggers::to_string(info.error()));
+      if (scaler_ && !request_.hpa) warn(scaler_->refusal_of(*info));
     }
-    triggers::TriggerDefinition definition = triggers::external_definition(std::move(metadata));
-    definition.object_namespace = request_.namespace_;
-    const auto info = sources_.describe(definition);
-    if (info) return proposal;
-    return fail(Errc::invalid_argument, "no trigger can describe this group: {}", triggers::to_string(info.error()));
+    return {};
+  }
+
+  Result<init::WorkloadProposal> checked_proposal() {
+    auto proposal = init::propose_workload(request_, workload_);
+    if (!proposal) return proposal;
+    for (const init::Proposal& group : proposal->groups) {
+      if (const auto valid = check_triggers(group); !valid) return std::unexpected(valid.error());
+    }
+    return proposal;
   }
 
   Result<void> read_load(const init::GroupFacts& facts) {
@@ -164,26 +190,43 @@ class InitRun {
     return {};
   }
 
-  Result<void> watch_group(init::GroupWatch& watch) {
+  Result<void> watch_groups() {
     using Clock = std::chrono::steady_clock;
     constexpr std::chrono::milliseconds kReadingInterval{500};
     if (options_.watch.count() == 0) return {};
-    print_error(fmt::format("watching group {} for {}", options_.group, watch_text()));
-    const auto start = Clock::now(), end = start + options_.watch;
-    for (auto at = start;; at = Clock::now()) {
-      const auto added = watch.add(group_->read(), std::chrono::round<std::chrono::milliseconds>(at - start));
-      if (!added) return std::unexpected(in_context("group " + options_.group, added.error()));
-      if (Clock::now() >= end) return {};
-      std::this_thread::sleep_until(std::min<Clock::time_point>(at + kReadingInterval, end));
+    std::vector<init::GroupWatch> watches;
+    std::set<std::string> names;
+    for (const init::WatchedGroup& group : workload_.groups) {
+      const init::Request request = group.is_named ? request_ : init::request_for_found_groups(request_);
+      watches.emplace_back(group.facts, init::consumers_per_replica(request, group.facts), request.replicas);
+      names.insert(group.facts.group);
     }
+    print_error(escape_line(
+        fmt::format("watching group{} {} for {}", names.size() > 1 ? "s" : "", init::list_text(names), watch_text())));
+    const auto start = Clock::now(), end = start + options_.watch;
+    for (auto round = start;; round = Clock::now()) {
+      for (std::size_t i = 0; i < watches.size(); ++i) {
+        const auto at = std::chrono::round<std::chrono::milliseconds>(Clock::now() - start);
+        if (const auto added = watches[i].add(groups_[i]->read(), at); !added)
+          return std::unexpected(in_context("group " + watches[i].facts().group, added.error()));
+      }
+      if (Clock::now() >= end) break;
+      std::this_thread::sleep_until(std::min<Clock::time_point>(round + kReadingInterval, end));
+    }
+    for (std::size_t i = 0; i < watches.size(); ++i)
+      workload_.groups[i] = {watches[i].facts(), watches[i].measurements(), workload_.groups[i].is_named};
+    return {};
   }
 
   std::string watch_text() const {
     return simulator::duration_text(std::chrono::duration<double>(options_.watch).count());
   }
 
-  std::string watch_summary(const init::GroupFacts& facts, const init::Measurements& measured) const {
-    std::string text = fmt::format("Watched for {}: {}", watch_text(),
+  std::string watch_summary(const init::WatchedGroup& group) const {
+    const auto& [facts, measured, is_named] = group;
+    std::string name = workload_.groups.size() > 1 ? " " + facts.group : "";
+    if (!is_named) name += ", which the same processes run,";
+    std::string text = fmt::format("Watched{} for {}: {}", name, watch_text(),
                                    facts.consumers ? plural(*facts.consumers, "consumer") : "consumers unknown");
     text += measured.arrival_rate ? fmt::format(", {:.1f} messages a second", *measured.arrival_rate)
                                   : ", arrival rate unknown";
@@ -192,34 +235,62 @@ class InitRun {
     return text;
   }
 
-  Result<void> print_files(const init::GroupFacts& facts, const init::Measurements& measured) {
-    const auto proposal = checked_proposal(facts, measured);
-    if (!proposal) return std::unexpected(proposal.error());
-    // The policy is read from the text, so the simulation is of exactly what is printed.
+  // The simulator models one group. Its policy is read from the text, so it is exactly what is printed.
+  Result<void> add_saving(init::WorkloadProposal proposal, std::vector<std::string>& notes) const {
+    const init::WatchedGroup& group = workload_.groups.front();
+    if (proposal.groups.size() > 1) notes.push_back("The simulation covers only group " + group.facts.group);
+    proposal.groups.resize(1);
+    proposal.groups.front().triggers.resize(1);
     const auto policies =
-        policy_file::read_policies(init::manifest_yaml(request_, facts, *proposal, {}), "the manifest", sources_, {});
+        policy_file::read_policies(init::manifest_yaml(request_, workload_, proposal, {}), "the manifest", sources_, {});
     if (!policies) return std::unexpected(policies.error());
-    std::vector<std::string> notes{watch_summary(facts, measured)};
-    if (load_) {
-      std::ranges::copy(load_notes_, std::back_inserter(notes));
-      std::ranges::move(init::describe_saving(policies->policies.front().policy, *load_, facts, measured, *proposal),
-                        std::back_inserter(notes));
+    std::ranges::copy(load_notes_, std::back_inserter(notes));
+    std::ranges::move(init::describe_saving(policies->policies.front().policy, *load_, group.facts, group.measured,
+                                            proposal.groups.front()),
+                      std::back_inserter(notes));
+    return {};
+  }
+
+  Result<std::string> values_text(const init::WorkloadProposal& proposal) {
+    const std::string& path = options_.values_file;
+    std::error_code missing;
+    const auto existing = std::filesystem::is_regular_file(path, missing) ? net::read_text_file(path) : std::string();
+    if (!existing) return std::unexpected(in_context("--values", existing.error()));
+    const std::string& credentials = request_.access.credentials;
+    if (options_.credentials.empty() && !credentials.empty() && existing->contains("gantry-" + credentials)) {
+      warn(fmt::format("{} has the credentials {} already; if this cluster needs other keys, pass --credentials NAME",
+                       path, credentials));
     }
+    auto merged = init::merge_values(*existing, init::chart_values_yaml(request_, workload_, proposal), path);
+    if (!merged) return std::unexpected(in_context("--values", merged.error()));
+    return merged;
+  }
+
+  Result<void> write_values(const init::WorkloadProposal& proposal) {
+    const auto text = values_text(proposal);
+    if (!text) return std::unexpected(text.error());
+    std::ofstream file(options_.values_file);
+    file << *text;
+    file.close();
+    if (file) return {};
+    return fail(Errc::unavailable, "cannot write {}: {}", options_.values_file, std::generic_category().message(errno));
+  }
+
+  Result<void> print_files() {
+    const auto proposal = checked_proposal();
+    if (!proposal) return std::unexpected(proposal.error());
+    std::vector<std::string> notes;
+    notes.reserve(workload_.groups.size());
+    for (const init::WatchedGroup& group : workload_.groups) notes.push_back(watch_summary(group));
+    if (auto added = load_ ? add_saving(*proposal, notes) : Result<void>(); !added) return added;
+    if (auto written = options_.values_file.empty() ? Result<void>() : write_values(*proposal); !written) return written;
     std::ranges::copy(proposal->warnings, std::back_inserter(warnings_));
     for (const std::string& warning : warnings_) notes.push_back("WARNING: " + warning);
-    if (!options_.values_file.empty()) {
-      std::ofstream file(options_.values_file);
-      file << init::chart_values_yaml(request_, facts, *proposal);
-      file.close();
-      if (!file)
-        return fail(Errc::unavailable, "cannot write {}: {}", options_.values_file,
-                    std::generic_category().message(errno));
-    }
     // On a terminal the manifest's comments show them.
     if (isatty(STDOUT_FILENO) == 0) {
       for (const std::string& note : notes) print_error(escape_line(note));
     }
-    print(init::manifest_yaml(request_, facts, *proposal, notes));
+    print(init::manifest_yaml(request_, workload_, *proposal, notes));
     if (std::ferror(stdout) != 0) return fail(Errc::unavailable, "cannot write the manifest to standard output");
     return {};
   }
@@ -227,16 +298,22 @@ class InitRun {
   const InitOptions& options_;
   init::Request request_;
   triggers::SourceTable sources_ = trigger_sources({});
-  boost::asio::io_context io_{1};
-  std::shared_ptr<rocketmq::Cluster> cluster_;  // null for Kafka
-  std::unique_ptr<init::LiveGroup> group_;
+  std::optional<InstalledScaler> scaler_;
+  std::vector<std::string> warnings_;
+  InitCluster cluster_{options_, scaler_, warnings_};
+  init::Workload workload_;
+  std::vector<std::unique_ptr<init::LiveGroup>> groups_;    // as in workload_
+  std::vector<std::unique_ptr<init::LiveGroup>> left_out_;  // their requests can still be in flight
   std::optional<timeseries::Series> load_;
   std::vector<std::string> load_notes_;
-  std::vector<std::string> warnings_;
 };
 
 }  // namespace
 
-Result<void> run_init(const InitOptions& options) { return InitRun(options).run(); }
+Result<void> run_init(const InitOptions& options) {
+  auto scaler = InstalledScaler::find();
+  if (!scaler) return std::unexpected(scaler.error());
+  return InitRun(options, std::move(*scaler)).run();
+}
 
 }  // namespace gantry::cli

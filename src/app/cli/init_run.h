@@ -1,4 +1,4 @@
-// What `gantry init` does with its options: inspects and watches the group, and prints its manifest.
+// What `gantry init` does with its options: inspects and watches the groups, and prints their manifest.
 #pragma once
 
 #include "cli/kafka_connection.h"
@@ -10,11 +10,14 @@ namespace gantry::cli {
 struct InitOptions {
   ConnectionOptions connection;
   KafkaOptions kafka;
-  std::string group;
+  std::vector<std::string> groups;
+  std::vector<std::string> excluded_groups;
+  std::string hpa_file;
   std::vector<std::string> topics;
   std::chrono::microseconds watch = std::chrono::seconds(30);
   std::string in_cluster_address;
   std::string credentials;
+  std::string cluster_authentication;
   std::string values_file;
   PrometheusOptions prometheus;
   init::Request request;  // without `access`

@@ -1,17 +1,16 @@
 // Reads ACL keys from files, so that they need not be on a command line, where every user of the machine can see them.
 #pragma once
 
-#include <CLI/App.hpp>
 #include <string>
 #include <vector>
 
 #include "base/error.h"
+#include "settings/setting.h"
 #include "wire/signature.h"
 
 namespace gantry::cli {
 
-// Declares --user-file.
-void add_user_file_option(CLI::App& command, std::vector<std::string>& paths);
+settings::Setting user_file_setting(std::vector<std::string>& paths);
 
 // The keys of --user, then those of --user-file. Each path is a file of ACCESS_KEY:SECRET_KEY lines, or a directory
 // with the files accessKey and secretKey, such as a mounted Kubernetes Secret.

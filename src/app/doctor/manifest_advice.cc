@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <cmath>
+#include <limits>
 
 #include "base/words.h"
 
@@ -59,7 +60,9 @@ void advise_on_read_failure(const std::string& check, const Error& error, Findin
   if (error.code == Errc::unauthenticated || error.code == Errc::permission_denied) {
     advice = "the trigger needs `credentials` that may read its topics and group; pass the same to this command";
   } else if (error.code == Errc::unavailable || error.code == Errc::timeout) {
-    advice = "check the address and `tls`; if only pods can reach it, pass --namesrv or --bootstrap-server";
+    advice =
+        "check the address and `tls`; if only pods can reach it, pass --namesrv or --bootstrap-server, or run kubectl "
+        "-n gantry-system exec -i deploy/gantry-scaler -- gantry doctor -f - < FILE";
   } else if (error.code == Errc::not_found) {
     advice = "check the names in the trigger";
   }
@@ -99,8 +102,7 @@ bool advise_on_trigger_value(const TriggerPlace& place, const triggers::TriggerI
   return true;
 }
 
-void advise_on_trigger_group(const TriggerPlace& place, const triggers::TriggerInfo& info,
-                             const init::GroupFacts& facts, Findings& findings) {
+void advise_on_trigger_group(const TriggerPlace& place, const init::GroupFacts& facts, Findings& findings) {
   using enum Findings::State;
   init::Topics foreign;
   for (const auto& [topic, unused] : facts.topics) {
@@ -111,18 +113,50 @@ void advise_on_trigger_group(const TriggerPlace& place, const triggers::TriggerI
                  fmt::format("{} does not consume {}", facts.group, init::list_text(foreign)),
                  "that lag never falls; unless the group is new, check consumerGroup and the topics");
   }
-  if (facts.pop_topics() > 0 || info.shared_queues) return;
+}
+
+TriggerWidth width_of(const TriggerPlace& place, const triggers::TriggerInfo& info, const init::GroupFacts& facts) {
+  if (facts.pop_topics() > 0 || info.shared_queues) return {place, std::numeric_limits<std::int32_t>::max()};
   // Kafka can spread the partitions of several topics over all members, but a delay target counts the tasks.
   const std::int32_t queues = facts.is_kafka && !info.delay.target_s ? facts.all_queues() : facts.tasks();
   const int per_replica = std::max(info.delay.consumers_per_replica, facts.stream_threads.value_or(1));
-  const std::int32_t useful = (queues + per_replica - 1) / per_replica;
-  const std::string found =
-      fmt::format("{}, and {} can keep {} busy", place.max_replicas,
-                  plural(queues, facts.is_kafka ? "partition" : "queue"), plural(useful, "replica"));
+  return {place, (queues + per_replica - 1) / per_replica, queues, facts.is_kafka};
+}
+
+void advise_on_maximum(const TriggerWidth& widest, Findings& findings) {
+  using enum Findings::State;
+  const auto& [place, useful, queues, is_kafka] = widest;
+  if (queues == 0) return;
+  const std::string found = fmt::format("{}, and {} can keep {} busy", place.max_replicas,
+                                        plural(queues, is_kafka ? "partition" : "queue"), plural(useful, "replica"));
   if (place.max_replicas <= useful) return findings.add(ok, place.name + " maximum", found);
-  findings.add(
-      warning, place.name + " maximum", found,
-      fmt::format("lower it to {}, or {}", useful, facts.is_kafka ? "add partitions" : "add queues or use POP"));
+  findings.add(warning, place.name + " maximum", found,
+               fmt::format("lower it to {}, or {}", useful, is_kafka ? "add partitions" : "add queues or use POP"));
+}
+
+void advise_on_other_groups(const TriggerPlace& object, const std::set<std::string>& counted,
+                            const Result<init::GroupProcesses>& processes, Findings& findings) {
+  using enum Findings::State;
+  const std::string check = object.name + " groups";
+  const bool stops = object.min_replicas == 0;
+  if (!processes || std::ranges::none_of(counted, [&](const auto& group) { return processes->contains(group); })) {
+    if (!stops) return;
+    return findings.add(warning, check,
+                        "the workload's other groups are unknown: " +
+                            (processes ? std::string("no consumer is connected") : processes.error().message),
+                        "a group without a trigger starts no replica; check again while the workload runs");
+  }
+  std::set<std::string> certain, doubtful;
+  for (const init::Sibling& sibling : init::find_siblings(*processes, counted))
+    (sibling.doubt.empty() ? certain : doubtful).insert(sibling.group);
+  const char* advice = stops ? "at zero replicas, their messages wait forever; add a trigger for each with gantry "
+                               "init, or set the minimum to 1"
+                             : "their backlog adds no replica; add a trigger for each with gantry init";
+  if (!certain.empty())
+    findings.add(stops ? failed : warning, check, "the same processes also run " + init::list_text(certain), advice);
+  if (!doubtful.empty())
+    findings.add(warning, check, "the workload may also run " + init::list_text(doubtful), advice);
+  if (certain.empty() && doubtful.empty()) findings.add(ok, check, "its processes run no other group");
 }
 
 void advise_on_rocketmq_trigger(const TriggerPlace& place, const source_rocketmq::RocketmqTriggerMetadata& options,

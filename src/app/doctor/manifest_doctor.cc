@@ -42,8 +42,7 @@ std::optional<kube::StringMap> pod_environment(const kube::Manifest& manifest, c
 
 // Clusters accept these fields, but Gantry's reader does not model them.
 bool is_beyond_the_reader(const kube::Problem& problem) {
-  return problem.path.starts_with("spec.advanced.scalingModifiers") || problem.path == "spec.scaleTargetRef.kind" ||
-         problem.path == "spec.scaleTargetRef.apiVersion";
+  return problem.path.starts_with("spec.advanced.scalingModifiers");
 }
 
 // The source of a trigger of Gantry's scaler, whose Service may have any name. Empty for other triggers.
@@ -122,6 +121,8 @@ class ManifestDoctor {
 
   void check_triggers(const Autoscaler& autoscaler) {
     coverage_.clear();
+    processes_.clear();
+    widest_.reset();
     for (std::size_t i = 0; i < autoscaler.triggers.size(); ++i) {
       const kube::Trigger& trigger = autoscaler.triggers[i];
       const TriggerPlace place{
@@ -139,6 +140,8 @@ class ManifestDoctor {
                       fmt::format("not checked: Gantry's scaler does not serve this {} trigger", trigger.type));
       }
     }
+    if (widest_) advise_on_maximum(*widest_, findings_);
+    check_other_groups(autoscaler);
     for (auto& [group, coverage] : coverage_) {
       for (const std::string& topic : coverage.counted) coverage.consumed.erase(topic);
       if (coverage.consumed.empty()) continue;
@@ -146,6 +149,41 @@ class ManifestDoctor {
                     fmt::format("{} also consumes {}", group, init::list_text(coverage.consumed)),
                     "a backlog there starts no replica; add the topics to the trigger");
     }
+  }
+
+  void check_other_groups(const Autoscaler& autoscaler) {
+    std::set<std::string> counted;
+    for (const auto& [group, coverage] : coverage_) counted.insert(group);
+    // KEDA's own triggers count too.
+    for (const kube::Trigger& trigger : autoscaler.triggers) {
+      if (const auto group = trigger.metadata.find("consumerGroup"); group != trigger.metadata.end())
+        counted.insert(group->second);
+    }
+    const TriggerPlace place{autoscaler.metadata.name, autoscaler.min_replicas};
+    for (const auto& [cluster, processes] : processes_) advise_on_other_groups(place, counted, processes, findings_);
+  }
+
+  void check_scaler_limits(const Autoscaler& autoscaler, const kube::Trigger& trigger, const TriggerPlace& place,
+                           const triggers::TriggerInfo& info) {
+    const ScalerChecks& scaler = *options_.scaler;
+    if (autoscaler.is_hpa) return;
+    if (const std::string refusal = scaler.refusal_of(info); !refusal.empty())
+      findings_.add(State::failed, place.name + " address", refusal);
+    if (trigger.authentication_ref || scaler.need_of_certificates.empty()) return;
+    findings_.add(scaler.requires_client_certificate ? State::failed : State::warning, place.name + " certificate",
+                  scaler.need_of_certificates);
+  }
+
+  void check_ports(const TriggerPlace& place, const triggers::TriggerInfo& info, init::LiveGroup& group) {
+    if (!options_.scaler) return;
+    std::set<std::string> addresses(info.addresses.begin(), info.addresses.end());
+    const bool is_kafka = info.source == "kafka";
+    // After a failed reading, only another request shows the brokers.
+    if (group.broker_addresses().empty() && options_.scaler->closed_ports(addresses, is_kafka).empty())
+      std::ignore = group.inspect({});
+    addresses.merge(group.broker_addresses());
+    if (const std::string closed = options_.scaler->closed_ports(addresses, is_kafka); !closed.empty())
+      findings_.add(State::warning, place.name + " ports", closed);
   }
 
   // Lets the flags stand in for the addresses and credentials that come from the scale target's environment.
@@ -186,6 +224,7 @@ class ManifestDoctor {
       return;
     }
     findings_.add(State::ok, check, "valid");
+    if (options_.scaler) check_scaler_limits(autoscaler, trigger, place, *info);
     Result<void> done;
     if (definition.source == triggers::kDefaultSource) {
       done = check_rocketmq(place, definition, *info);
@@ -222,7 +261,11 @@ class ManifestDoctor {
       advise_on_read_failure(place.name + " group", facts.error(), findings_);
       return std::nullopt;
     }
-    advise_on_trigger_group(place, info, *facts, findings_);
+    advise_on_trigger_group(place, *facts, findings_);
+    if (auto width = width_of(place, info, *facts); !widest_ || width.useful_replicas > widest_->useful_replicas)
+      widest_ = std::move(width);
+    if (const std::string cluster = triggers::normal_addresses(info.addresses); !processes_.contains(cluster))
+      processes_[cluster] = group.read_all_processes();
     Coverage& coverage = coverage_[facts->group];
     if (facts->has_subscription) coverage.consumed.insert(facts->consumed.begin(), facts->consumed.end());
     coverage.counted.insert(topics.begin(), topics.end());
@@ -239,8 +282,9 @@ class ManifestDoctor {
   // The trigger decides whether TLS and keys are used, so that what it lacks fails here as it would in the scaler.
   Result<void> check_rocketmq(const TriggerPlace& place, const triggers::TriggerDefinition& definition,
                               const triggers::TriggerInfo& info) {
-    const auto options = source_rocketmq::parse_rocketmq_trigger(triggers::without_delay_options(definition).metadata);
-    if (!options->credentials.empty() && !options_.has_access_key) {
+    auto options = source_rocketmq::parse_rocketmq_trigger(triggers::without_delay_options(definition));
+    options->object_namespace = definition.object_namespace;
+    if (!options->credentials.empty() && !options_.has_access_key && !options_.scaler) {
       findings_.add(State::warning, place.name + " credentials", "only the scaler has them, so none are used here",
                     "pass the same keys in GANTRY_ACCESS_KEY and GANTRY_SECRET_KEY");
     }
@@ -253,6 +297,7 @@ class ManifestDoctor {
       if (const auto facts = inspect_group(place, info, *group, *topics))
         advise_on_rocketmq_trigger(place, *options, *facts, findings_);
     }
+    check_ports(place, info, *group);
     warn_of_skipping(place, options->scale_to_zero_on_invalid_offset);
     init::close(**cluster);
     return {};
@@ -262,7 +307,11 @@ class ManifestDoctor {
                            const triggers::TriggerInfo& info) {
     const auto options = source_kafka::parse_trigger_options(triggers::without_delay_options(definition));
     kafka::ConnectionSettings settings = options->connection.settings;
-    if (!options->connection.credentials.empty()) {
+    if (options_.scaler && !options_.kafka) {
+      auto resolved = options_.scaler->kafka(definition);
+      if (!resolved) return std::unexpected(resolved.error());
+      settings = std::move(*resolved);
+    } else if (!options->connection.credentials.empty()) {
       if (!options_.kafka) {
         return fail(Errc::invalid_argument,
                     "only the scaler has the credentials; pass the same with --command-config, or with "
@@ -272,15 +321,20 @@ class ManifestDoctor {
     } else if (options_.kafka) {
       settings.bootstrap_servers = options_.kafka->bootstrap_servers;
     }
+    const auto group = init::kafka_group(settings, info.consumer_group);
     if (const auto topics = read_trigger(place, definition, source_kafka::source_type_on(settings)))
-      inspect_group(place, info, *init::kafka_group(settings, info.consumer_group), *topics);
+      inspect_group(place, info, *group, *topics);
+    check_ports(place, info, *group);
     warn_of_skipping(place, options->scale_to_zero_on_invalid_offset);
     return {};
   }
 
   const ManifestDoctorOptions& options_;
   boost::asio::io_context io_{1};
-  std::map<std::string, Coverage> coverage_;  // of the current object, by group
+  // These three are of the current object.
+  std::map<std::string, Coverage> coverage_;                       // by group
+  std::map<std::string, Result<init::GroupProcesses>> processes_;  // by cluster
+  std::optional<TriggerWidth> widest_;
   Findings findings_;
 };
 

@@ -13,6 +13,15 @@
 
 namespace gantry::doctor {
 
+// The scaler in whose pod the check runs. Its functions that return text describe a problem, or return nothing.
+struct ScalerChecks {
+  std::function<Result<kafka::ConnectionSettings>(const triggers::TriggerDefinition&)> kafka;
+  std::function<std::string(const triggers::TriggerInfo&)> refusal_of;
+  std::function<std::string(const std::set<std::string>& addresses, bool is_kafka)> closed_ports;
+  std::string need_of_certificates;
+  bool requires_client_certificate = false;
+};
+
 struct ManifestDoctorOptions {
   std::string file;  // the name in messages
   triggers::SourceTable sources;
@@ -21,6 +30,7 @@ struct ManifestDoctorOptions {
   // The connection for a RocketMQ trigger, with the caller's certificates and keys.
   std::function<Result<rocketmq::ClusterConfig>(const source_rocketmq::RocketmqTriggerMetadata&)> rocketmq;
   std::optional<kafka::ConnectionSettings> kafka;  // replaces the triggers' servers and named credentials
+  std::optional<ScalerChecks> scaler;
 };
 
 // Checks the objects in the YAML `text`. Blocks. Errors: invalid_argument, if it has no autoscaler.

@@ -43,12 +43,20 @@ std::size_t GroupFacts::pop_topics() const {
   return std::ranges::count_if(topics, [](const auto& entry) { return entry.second.pop; });
 }
 
-std::optional<lag::MessageFilter> GroupFacts::common_filter() const {
-  const auto& first = topics.begin()->second.filter;
-  for (const auto& [name, topic] : topics) {
-    if (!topic.filter || !covers(*first, *topic.filter) || !covers(*topic.filter, *first)) return std::nullopt;
+std::vector<GroupFacts> GroupFacts::split_by_filter() const {
+  std::vector<GroupFacts> parts;
+  for (const auto& entry : topics) {
+    const auto has_same_filter = [&filter = entry.second.filter](const GroupFacts& part) {
+      const auto& other = part.topics.begin()->second.filter;
+      return filter && other ? covers(*filter, *other) && covers(*other, *filter) : !filter && !other;
+    };
+    if (const auto part = std::ranges::find_if(parts, has_same_filter); part != parts.end()) {
+      part->topics.insert(entry);
+    } else {
+      parts.emplace_back(*this).topics = {entry};
+    }
   }
-  return first;
+  return parts;
 }
 
 bool covers(const lag::MessageFilter& filter, const lag::MessageFilter& subscription) {

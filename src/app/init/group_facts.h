@@ -54,8 +54,8 @@ struct GroupFacts {
   std::int32_t tasks() const;   // over all sub-topologies; most_queues() unless the group is a Streams application
   Topics input_topics() const;  // without repartition topics, unless there are no others
   std::size_t pop_topics() const;
-  // The filter of all topics. Empty if one is unknown, or if they differ.
-  std::optional<lag::MessageFilter> common_filter() const;
+  // Copies of these facts, each with the topics that have one filter, or an unknown one.
+  std::vector<GroupFacts> split_by_filter() const;
 };
 
 // Whether `filter` certainly matches every message that `subscription` matches.

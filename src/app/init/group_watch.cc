@@ -29,7 +29,7 @@ std::string why_incomplete(const Readings& readings) {
 
 Result<void> GroupWatch::add(const Readings& readings, std::chrono::milliseconds at) {
   for (const auto& reading : readings) {
-    if (reading && reading->broadcasting) return fail(Errc::unavailable, "{}", lag::kBroadcasts);
+    if (reading && reading->broadcasting) return fail(Errc::unimplemented, "{}", lag::kBroadcasts);
   }
   // A short watch cannot tell how many repartition records an input becomes, so it measures only the input topics.
   Readings inputs = readings;

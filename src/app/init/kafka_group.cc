@@ -38,6 +38,9 @@ class KafkaGroup : public LiveGroup {
     GroupFacts facts;
     facts.is_kafka = true;
     facts.group = query_.group;
+    const auto metadata = reader_.admin().metadata();
+    if (!metadata) return std::unexpected(metadata.error());
+    for (const auto& [id, address] : (*metadata)->brokers) broker_addresses_.insert(address);
     query_.topics.clear();
     auto group = std::move(reader_.read({query_}).front());
     if (!group && (topics.empty() || group.error().code != Errc::not_found)) return std::unexpected(group.error());
@@ -62,9 +65,7 @@ class KafkaGroup : public LiveGroup {
                        std::ranges::any_of(facts.consumed, [&](const std::string& topic) {
                          return kafka::is_repartition_topic(topic, facts.group);
                        });
-    const auto metadata = reader_.admin().metadata();
-    if (!metadata) return std::unexpected(metadata.error());
-    for (const auto& [id, address] : (*metadata)->brokers) facts.broker_addresses.insert(address);
+    facts.broker_addresses = broker_addresses_;
     return facts;
   }
 
@@ -74,6 +75,23 @@ class KafkaGroup : public LiveGroup {
     const std::vector<lag::LagReading> topics = kafka::to_topic_readings(*group);
     return {topics.begin(), topics.end()};
   }
+
+  // A coordinator knows a member's address, but not its process.
+  Result<GroupProcesses> read_all_processes() override {
+    const auto listed = reader_.admin().list_consumer_groups();
+    if (!listed) return std::unexpected(listed.error());
+    const std::vector<std::string> groups(listed->begin(), listed->end());
+    const auto descriptions = reader_.admin().describe_groups(groups);
+    GroupProcesses all;
+    for (std::size_t i = 0; i < groups.size(); ++i) {
+      if (!descriptions[i] && descriptions[i].error().code == Errc::not_found) continue;
+      if (!descriptions[i]) return std::unexpected(in_context("group " + groups[i], descriptions[i].error()));
+      for (const kafka::GroupMember& member : descriptions[i]->members) all[groups[i]].insert({member.host, ""});
+    }
+    return all;
+  }
+
+  std::set<std::string> broker_addresses() override { return broker_addresses_; }
 
  private:
   // librdkafka neither describes a KIP-1071 group nor lists it among the consumer groups.
@@ -85,6 +103,7 @@ class KafkaGroup : public LiveGroup {
 
   kafka::LagReader reader_;
   kafka::LagQuery query_;
+  std::set<std::string> broker_addresses_;
 };
 
 }  // namespace

@@ -4,6 +4,7 @@
 #include <memory>
 
 #include "init/group_facts.h"
+#include "init/siblings.h"
 #include "kafka/connection_settings.h"
 #include "rocketmq/cluster.h"
 
@@ -19,6 +20,12 @@ class LiveGroup {
 
   // The offsets and consumers of the topics that were last inspected.
   virtual Readings read() = 0;
+
+  // The processes of every group in the cluster. Fails if some groups cannot be read.
+  virtual Result<GroupProcesses> read_all_processes() = 0;
+
+  // "host:port" of the brokers that the cluster has named so far, also in a call that failed.
+  virtual std::set<std::string> broker_addresses() = 0;
 };
 
 // Runs the cluster's io_context during its calls.

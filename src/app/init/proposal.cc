@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <cmath>
+#include <limits>
 
 #include "base/words.h"
 
@@ -34,27 +35,34 @@ class Proposer {
     if (!request_.replicas && facts_.consumers > 0) out_.replicas_today = replicas_of(*facts_.consumers, per_replica_);
     out_.min_replicas = choose_minimum();
     out_.max_replicas = choose_maximum();
-    out_.trigger_type = {"external", ""};
-    if (!facts_.is_kafka && out_.min_replicas.value == 0)
-      out_.trigger_type = {"external-push", "starts the first replica as soon as a message arrives"};
+    warn_of_topics();
+    for (const GroupFacts& part : facts_.split_by_filter()) add_trigger(part);
+    // The triggers of a group share their causes for a warning.
+    std::set<std::string> seen;
+    std::erase_if(out_.warnings, [&](const std::string& warning) { return !seen.insert(warning).second; });
+    return std::move(out_);
+  }
+
+ private:
+  // Each trigger gets the capacity of the whole group, which is the most that one of its filters can have.
+  void add_trigger(const GroupFacts& part) {
+    out_.triggers.emplace_back();
     add_cluster();
-    add_topics();
+    add_topics(part);
     if (facts_.is_kafka) {
       add_reset_policy();
     } else {
-      add_mode();
-      add_filter();
+      add_mode(part);
+      add_filter(part);
       add_expected_brokers();
     }
     add_commit_interval();
     add_consumers_per_replica();
     add_sizing();
-    return std::move(out_);
   }
 
- private:
   void add(std::string name, std::optional<std::string> value, std::string reason = "") {
-    out_.options.push_back({std::move(name), std::move(value), std::move(reason)});
+    out_.triggers.back().push_back({std::move(name), std::move(value), std::move(reason)});
   }
   void warn(std::string text) { out_.warnings.push_back(std::move(text)); }
   const char* queue_noun() const { return facts_.is_kafka ? "partition" : "queue"; }
@@ -73,6 +81,7 @@ class Proposer {
     if (facts_.is_streams) return {1, "a stopped Streams application runs no punctuators and serves no queries"};
     if (facts_.is_kafka && !starts_at_first)
       return {1, "0 is safe only with auto.offset.reset=earliest; see --offset-reset-policy"};
+    if (!uncounted_topics().empty()) return {1, "a backlog in a topic that is not counted would start no replica"};
     if (facts_.is_kafka) return {0, "with auto.offset.reset=earliest, a late start skips nothing"};
     if (facts_.hides_in_flight) return {1, "the lag can read 0 while the consumers still hold messages"};
     if (!starts_at_first) return {1, "0 is safe only if the consumers report CONSUME_FROM_FIRST_OFFSET"};
@@ -83,6 +92,7 @@ class Proposer {
     const std::int32_t today = out_.replicas_today.value_or(0);
     const std::int32_t useful = replicas_of(facts_.tasks(), per_replica_);
     const bool pops = facts_.pop_topics() > 0;
+    out_.useful_replicas = pops ? std::numeric_limits<std::int32_t>::max() : useful;
     std::string queues = plural(facts_.tasks(), facts_.is_streams ? "task" : queue_noun());
     if (facts_.topics.size() > 1) queues += facts_.is_streams ? " in all sub-topologies" : " in the largest topic";
     if (per_replica_ > 1)
@@ -93,7 +103,8 @@ class Proposer {
           "more replicas can work: set --max-replicas and remove targetDelaySeconds");
     }
     if (request_.max_replicas) {
-      if (!pops && request_.max_replicas > useful) warn(fmt::format("with {}, only {} can work", queues, useful));
+      if (request_.max_replicas > out_.useful_replicas)
+        out_.maximum_warning = fmt::format("with {}, only {} can work", queues, useful);
       return {*request_.max_replicas, "from --max-replicas"};
     }
     Reasoned<std::int32_t> maximum{useful, fmt::format("{}: more replicas would be idle", queues)};
@@ -104,7 +115,8 @@ class Proposer {
       maximum = {std::max(kDerivedReplicasMax, today),
                  fmt::format("ASSUMED: with {}, up to {} could work; set --max-replicas", queues, grouped(useful))};
     } else if (today > useful) {
-      warn(fmt::format("the group has {} today, which is above the maximum of {}", plural(today, "replica"), useful));
+      out_.maximum_warning =
+          fmt::format("the group has {} today, which is above the maximum of {}", plural(today, "replica"), useful);
     }
     if (maximum.value < out_.min_replicas.value) return {out_.min_replicas.value, "from --min-replicas"};
     return maximum;
@@ -120,20 +132,27 @@ class Proposer {
     add("consumerGroup", facts_.group);
   }
 
-  void add_topics() {
-    Topics topics, uncounted = facts_.consumed;
-    for (const auto& [name, topic] : facts_.topics) {
-      topics.insert(name);
-      uncounted.erase(name);
-    }
+  Topics uncounted_topics() const {
+    Topics uncounted = facts_.consumed;
+    for (const auto& [name, topic] : facts_.topics) uncounted.erase(name);
+    return uncounted;
+  }
+
+  void warn_of_topics() {
+    if (!facts_.has_commits) warn("the group has no committed offsets; unless it commits some, its lag never falls");
+    if (const Topics uncounted = uncounted_topics(); !uncounted.empty())
+      warn(fmt::format("the group also consumes {}, which is not counted", list_text(uncounted)));
+  }
+
+  void add_topics(const GroupFacts& part) {
+    Topics topics;
+    for (const auto& [name, topic] : part.topics) topics.insert(name);
     const char* reason = facts_.is_kafka ? "assigned to the group's members" : "the group's subscription";
     if (!facts_.has_subscription) reason = "ASSUMED: the group has offsets here, but no consumer reports its topics";
-    if (facts_.has_subscription && facts_.input_topics() != topics)
+    if (facts_.has_subscription && part.input_topics() != topics)
       reason = "the input is the demand; a backlog in a repartition topic is only delay";
     if (request_.names_topics) reason = "from --topic";
     add(facts_.is_kafka || topics.size() == 1 ? "topic" : "topics", fmt::format("{}", fmt::join(topics, ",")), reason);
-    if (!facts_.has_commits) warn("the group has no committed offsets; unless it commits some, its lag never falls");
-    if (!uncounted.empty()) warn(fmt::format("the group also consumes {}, which is not counted", list_text(uncounted)));
   }
 
   // With a consumer that keeps running, `earliest` can only overstate the lag, whereas `latest` would hide a backlog.
@@ -156,25 +175,22 @@ class Proposer {
                           : "ASSUMED: it hides no backlog; brokers do not know auto.offset.reset");
   }
 
-  void add_mode() {
-    if (facts_.pop_topics() == facts_.topics.size()) return add("mode", "pop", "the group consumes by POP");
-    if (facts_.pop_topics() > 0) return add("mode", "auto", "the group consumes only some topics by POP");
+  void add_mode(const GroupFacts& part) {
+    if (part.pop_topics() == part.topics.size()) return add("mode", "pop", "the group consumes by POP");
+    if (part.pop_topics() > 0) return add("mode", "auto", "the group consumes only some topics by POP");
     if (facts_.has_subscription) return add("mode", "classic", "each queue has one pull or push consumer");
     add("mode", "auto", "ASSUMED: no consumer reports its mode, so the scaler detects it");
   }
 
   // Without the option the scaler applies the live subscription, and counts everything while there is none.
-  void add_filter() {
-    const auto filter = facts_.common_filter();
+  void add_filter(const GroupFacts& part) {
+    const auto& filter = part.topics.begin()->second.filter;
     if (filter && filter->matches_everything()) return add("tagFilter", std::nullopt, "the group takes all messages");
     if (const auto value = filter ? filter_option_value(*filter) : std::nullopt) {
       return add(filter->type == lag::MessageFilter::Type::sql ? "sqlFilter" : "tagFilter", value,
                  "the group's subscription; change both together (gantry doctor -f compares them)");
     }
-    const bool known =
-        std::ranges::all_of(facts_.topics, [](const auto& one) { return one.second.filter.has_value(); });
-    const char* cause = known ? "the topics have different filters" : "the group's filter could not be read";
-    if (filter) cause = "an option cannot express the group's filter";
+    const char* cause = filter ? "an option cannot express the group's filter" : "the group's filter could not be read";
     add("tagFilter", std::nullopt, fmt::format("{}, so all messages count while no consumer runs", cause));
   }
 

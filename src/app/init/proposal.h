@@ -17,11 +17,14 @@ struct ClusterAccess {
 
 // The user's choices. What is empty is derived or assumed.
 struct Request {
+  std::string api_version = "apps/v1";
   std::string kind = "Deployment";
   std::string name;
   std::string namespace_;  // empty: that of kubectl's context
   bool hpa = false;
   std::string scaler_address = "gantry-scaler.gantry-system:6000";
+  std::string authentication;  // holds KEDA's certificates for the scaler; empty: none are needed
+  bool is_cluster_authentication = false;
   ClusterAccess access;
   bool names_topics = false;
   std::optional<std::int64_t> target_delay_ms;
@@ -45,15 +48,19 @@ struct TriggerOption {
   std::string reason;
 };
 
+using TriggerOptions = std::vector<TriggerOption>;  // without scalerAddress
+
+// For one consumer group.
 struct Proposal {
   Reasoned<std::int32_t> min_replicas;
   Reasoned<std::int32_t> max_replicas;
-  Reasoned<std::string> trigger_type;
+  std::int32_t useful_replicas = 0;  // more would be idle in this group
+  std::string maximum_warning;       // applies only if no other group can use more replicas
   std::int64_t lag_threshold = 0;
   std::int64_t commit_interval_s = 0;
   std::optional<double> capacity;
   std::optional<std::int32_t> replicas_today;
-  std::vector<TriggerOption> options;  // without scalerAddress
+  std::vector<TriggerOptions> triggers;  // one for each filter
   std::vector<std::string> warnings;
 };
 

@@ -28,6 +28,47 @@ boost::asio::awaitable<Result<BrokerView>> read_broker_view(rocketmq::AdminQueri
   co_return view;
 }
 
+boost::asio::awaitable<Result<GroupProcesses>> read_processes(rocketmq::AdminQueries admin, std::string address,
+                                                              std::vector<std::string> groups) {
+  GroupProcesses found;
+  for (const std::string& group : groups) {
+    const auto consumers = co_await admin.consumer_connection(address, group);
+    if (!consumers && consumers.error().code == Errc::not_found) continue;
+    if (!consumers) co_return std::unexpected(in_context("group " + group, consumers.error()));
+    for (const wire::Connection& connection : consumers->connection_set)
+      found[group].insert(process_of_client(connection.client_id));
+  }
+  co_return found;
+}
+
+void merge_processes(Result<GroupProcesses>& all, Result<GroupProcesses> part) {
+  if (!all) return;
+  if (!part) {
+    all = std::unexpected(part.error());
+    return;
+  }
+  for (auto& [group, processes] : *part) (*all)[group].merge(processes);
+}
+
+// Brokers have no request for the members of all groups, so each group is queried.
+boost::asio::awaitable<Result<GroupProcesses>> read_broker_processes(std::shared_ptr<rocketmq::Cluster> cluster,
+                                                                     std::string address) {
+  constexpr std::size_t kInFlightMax = 16;
+  rocketmq::AdminQueries admin(cluster);
+  const auto groups = co_await admin.groups(address);
+  if (!groups) co_return std::unexpected(groups.error());
+  std::vector<std::vector<std::string>> shares(kInFlightMax);
+  std::size_t count = 0;
+  for (const auto& [group, config] : groups->subscription_group_table) shares[count++ % kInFlightMax].push_back(group);
+  std::vector<boost::asio::awaitable<Result<GroupProcesses>>> reads;
+  reads.reserve(shares.size());
+  for (auto& share : shares) reads.push_back(read_processes(admin, address, std::move(share)));
+  auto parts = co_await rocketmq::gather(cluster->io(), std::move(reads));
+  Result<GroupProcesses> all;
+  for (auto& part : parts) merge_processes(all, std::move(part));
+  co_return all;
+}
+
 // The views of all brokers, merged.
 struct Subscriptions {
   std::map<std::string, std::set<lag::MessageFilter>> filters;  // by topic
@@ -61,9 +102,10 @@ class RocketmqGroup : public LiveGroup {
   Result<GroupFacts> inspect(Topics topics) override {
     GroupFacts facts;
     facts.group = group_;
-    const auto subscriptions = read_subscriptions(facts);
+    const auto subscriptions = read_subscriptions();
+    facts.broker_addresses = broker_addresses_;
     if (!subscriptions) return std::unexpected(subscriptions.error());
-    if (subscriptions->broadcasts) return fail(Errc::unavailable, "{}", lag::kBroadcasts);
+    if (subscriptions->broadcasts) return fail(Errc::unimplemented, "{}", lag::kBroadcasts);
     list_consumed_topics(*subscriptions, facts);
     if (subscriptions->failure) {
       if (topics.empty() && !facts.has_subscription) return std::unexpected(*subscriptions->failure);
@@ -96,15 +138,29 @@ class RocketmqGroup : public LiveGroup {
     return run_blocking(cluster_->io(), rocketmq::gather(cluster_->io(), std::move(reads)));
   }
 
+  Result<GroupProcesses> read_all_processes() override {
+    rocketmq::AdminQueries admin(cluster_);
+    const auto masters = run_blocking(cluster_->io(), admin.masters());
+    if (!masters) return std::unexpected(masters.error());
+    std::vector<boost::asio::awaitable<Result<GroupProcesses>>> reads;
+    for (const auto& [name, address] : *masters) reads.push_back(read_broker_processes(cluster_, address));
+    Result<GroupProcesses> all;
+    for (auto& part : run_blocking(cluster_->io(), rocketmq::gather(cluster_->io(), std::move(reads))))
+      merge_processes(all, std::move(part));
+    return all;
+  }
+
+  std::set<std::string> broker_addresses() override { return broker_addresses_; }
+
  private:
-  Result<Subscriptions> read_subscriptions(GroupFacts& facts) {
+  Result<Subscriptions> read_subscriptions() {
     rocketmq::AdminQueries admin(cluster_);
     const auto info = run_blocking(cluster_->io(), admin.cluster_info());
     if (!info) return std::unexpected(info.error());
     Subscriptions subscriptions;
     std::vector<boost::asio::awaitable<Result<BrokerView>>> reads;
     for (const auto& [name, broker] : info->broker_addr_table) {
-      for (const auto& [id, address] : broker.broker_addrs) facts.broker_addresses.insert(address);
+      for (const auto& [id, address] : broker.broker_addrs) broker_addresses_.insert(address);
       if (const std::string* master = rocketmq::master_of(broker)) {
         reads.push_back(read_broker_view(admin, name, *master, group_));
       } else {
@@ -157,6 +213,7 @@ class RocketmqGroup : public LiveGroup {
   std::string group_;
   lag::RocketmqLag lag_;
   Topics topics_;
+  std::set<std::string> broker_addresses_;
 };
 
 }  // namespace

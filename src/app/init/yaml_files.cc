@@ -1,5 +1,7 @@
 #include "init/yaml_files.h"
 
+#include <algorithm>
+
 #include "base/escape.h"
 #include "base/utf8.h"
 #include "net/address_list.h"
@@ -34,68 +36,147 @@ class YamlLines {
       }
     }
   }
+  void entry(std::size_t indent, const yaml::Entry& entry) {
+    yaml::write_entry(entry, std::string(indent, ' '), text_);
+  }
+  void item(std::size_t indent, const yaml::Node& node) {
+    yaml::write_block(node, std::string(indent, ' ') + "- ", text_);
+  }
   const std::string& text() const { return text_; }
 
  private:
   std::string text_;
 };
 
-std::string lag_metric_name(const Request& request) {
-  return fmt::format("{}{}{}-lag", request.namespace_, request.namespace_.empty() ? "" : ".", request.name);
+// A trigger as a named metric of the metrics API.
+struct LagMetric {
+  std::string name;
+  const TriggerOptions& options;
+  std::int64_t lag_threshold;
+};
+
+std::vector<LagMetric> lag_metrics(const Request& request, const WorkloadProposal& proposal) {
+  const std::string name =
+      fmt::format("{}{}{}-lag", request.namespace_, request.namespace_.empty() ? "" : ".", request.name);
+  std::vector<LagMetric> metrics;
+  for (const Proposal& group : proposal.groups) {
+    for (const TriggerOptions& options : group.triggers) {
+      metrics.push_back(
+          {metrics.empty() ? name : fmt::format("{}-{}", name, metrics.size() + 1), options, group.lag_threshold});
+    }
+  }
+  return metrics;
 }
 
-void write_object_head(YamlLines& out, std::string_view api_version, std::string_view kind, const Request& request) {
+void write_object_head(YamlLines& out, std::string_view api_version, std::string_view kind, const std::string& name,
+                       const Request& request) {
   out.add(0, fmt::format("apiVersion: {}\nkind: {}\nmetadata:", api_version, kind));
-  out.string(2, "name", request.name);
+  out.string(2, "name", name);
   if (!request.namespace_.empty()) out.string(2, "namespace", request.namespace_);
 }
 
 void write_scale_target(YamlLines& out, const Request& request) {
   out.add(0, "spec:");
   out.add(2, "scaleTargetRef:");
-  out.add(4, "apiVersion: apps/v1");
-  out.add(4, "kind: " + request.kind);
+  out.string(4, "apiVersion", request.api_version);
+  out.string(4, "kind", request.kind);
   out.string(4, "name", request.name);
 }
 
-void write_scaled_object(YamlLines& out, const Request& request, const Proposal& proposal) {
+bool is_percentage(const kube::HpaMetric& metric) { return metric.target_type == kube::HpaMetric::Target::utilization; }
+
+void write_resource_trigger(YamlLines& out, const kube::HpaMetric& metric) {
+  out.add(4, "- type: " + yaml_string(metric.name), "from the HPA");
+  out.add(6, is_percentage(metric) ? "metricType: Utilization" : "metricType: AverageValue");
+  out.add(6, "metadata:");
+  out.string(8, "value", target_text(metric));
+  if (!metric.container.empty()) out.string(8, "containerName", metric.container);
+}
+
+void write_lag_trigger(YamlLines& out, const Request& request, const Reasoned<std::string>& type,
+                       const TriggerOptions& options) {
+  out.add(4, "- type: " + type.value, type.reason);
+  if (!request.authentication.empty()) {
+    out.add(6, "authenticationRef:", "KEDA's certificates for the scaler");
+    if (request.is_cluster_authentication) out.add(8, "kind: ClusterTriggerAuthentication");
+    out.string(8, "name", request.authentication);
+  }
+  out.add(6, "metadata:");
+  out.string(8, "scalerAddress", request.scaler_address, "the chart's Service; see --scaler-address");
+  out.options(8, options);
+}
+
+void write_scaled_object(YamlLines& out, const Request& request, const std::optional<ExistingHpa>& hpa,
+                         const WorkloadProposal& proposal) {
   constexpr std::size_t kHpaNameMax = 63;
-  write_object_head(out, "keda.sh/v1alpha1", "ScaledObject", request);
+  write_object_head(out, "keda.sh/v1alpha1", "ScaledObject", request.name, request);
+  if (hpa) {
+    out.add(2, "annotations:");
+    out.string(4, "scaledobject.keda.sh/transfer-hpa-ownership", "true", "deleting this object also deletes the HPA");
+  }
   write_scale_target(out, request);
   out.number(2, "minReplicaCount", proposal.min_replicas);
   out.number(2, "maxReplicaCount", proposal.max_replicas);
-  if (("keda-hpa-" + request.name).size() > kHpaNameMax) {
+  if (hpa || ("keda-hpa-" + request.name).size() > kHpaNameMax) {
     out.add(2, "advanced:");
     out.add(4, "horizontalPodAutoscalerConfig:");
-    out.string(6, "name", request.name, "KEDA's default name would be too long");
+    out.string(6, "name", hpa ? hpa->name : request.name,
+               hpa ? "KEDA takes over this HPA" : "KEDA's default name would be too long");
+    if (hpa && hpa->behavior) out.entry(6, {"behavior", 0, *hpa->behavior});
   }
   out.add(2, "triggers:");
-  out.add(4, "- type: " + proposal.trigger_type.value, proposal.trigger_type.reason);
-  out.add(6, "metadata:");
-  out.string(8, "scalerAddress", request.scaler_address, "the chart's Service; see --scaler-address");
-  out.options(8, proposal.options);
+  for (const LagMetric& metric : lag_metrics(request, proposal))
+    write_lag_trigger(out, request, proposal.trigger_type, metric.options);
+  if (!hpa) return;
+  for (const kube::HpaMetric& metric : hpa->resource_metrics) write_resource_trigger(out, metric);
 }
 
-void write_hpa(YamlLines& out, const Request& request, const GroupFacts& facts, const Proposal& proposal) {
-  write_object_head(out, "autoscaling/v2", "HorizontalPodAutoscaler", request);
+void write_existing_metrics(YamlLines& out, const ExistingHpa& hpa, const std::vector<LagMetric>& own) {
+  for (const kube::HpaMetric& metric : hpa.resource_metrics) {
+    out.add(4, "- type: " + metric.type, "from the HPA");
+    out.add(6, metric.container.empty() ? "resource:" : "containerResource:");
+    out.string(8, "name", metric.name);
+    if (!metric.container.empty()) out.string(8, "container", metric.container);
+    out.add(8, is_percentage(metric)
+                   ? fmt::format("target: {{type: Utilization, averageUtilization: {}}}", target_text(metric))
+                   : fmt::format(R"(target: {{type: AverageValue, averageValue: "{}"}})", target_text(metric)));
+  }
+  for (const yaml::Node& metric : hpa.other_metrics) {
+    // An HPA from an earlier run has the lag metrics already.
+    const yaml::Node* external = metric.find("external");
+    const yaml::Node* name = external == nullptr ? nullptr : external->find("metric")->find("name");
+    if (name == nullptr || std::ranges::count(own, name->text, &LagMetric::name) == 0) out.item(4, metric);
+  }
+}
+
+void write_hpa(YamlLines& out, const Request& request, const Workload& workload, const WorkloadProposal& proposal) {
+  const std::optional<ExistingHpa>& hpa = workload.hpa;
+  const std::vector<LagMetric> metrics = lag_metrics(request, proposal);
+  write_object_head(out, "autoscaling/v2", "HorizontalPodAutoscaler", hpa ? hpa->name : request.name, request);
   out.add(2, "annotations:");
   out.comment(4, "A copy of the metric in the chart values, for gantry doctor, simulate and up. A cluster ignores it.");
   out.add(4, "gantry/metrics: |");
-  out.string(6, "- name", lag_metric_name(request));
-  out.add(8, facts.is_kafka ? "type: kafka" : "type: rocketmq");
-  out.add(8, "metadata:");
-  out.options(10, proposal.options);
+  for (const LagMetric& metric : metrics) {
+    out.string(6, "- name", metric.name);
+    out.add(8, workload.groups.front().facts.is_kafka ? "type: kafka" : "type: rocketmq");
+    out.add(8, "metadata:");
+    out.options(10, metric.options);
+  }
   write_scale_target(out, request);
   out.number(2, "minReplicas", proposal.min_replicas);
   out.number(2, "maxReplicas", proposal.max_replicas);
+  if (hpa && hpa->behavior) out.entry(2, {"behavior", 0, *hpa->behavior});
   out.add(2, "metrics:");
-  out.add(4, "- type: External");
-  out.add(6, "external:");
-  out.add(8, "metric:");
-  out.string(10, "name", lag_metric_name(request), "defined in the chart values");
-  out.add(8, "target:");
-  out.add(10, "type: AverageValue");
-  out.string(10, "averageValue", std::to_string(proposal.lag_threshold), "must equal the metric's lagThreshold");
+  for (const LagMetric& metric : metrics) {
+    out.add(4, "- type: External");
+    out.add(6, "external:");
+    out.add(8, "metric:");
+    out.string(10, "name", metric.name, "defined in the chart values");
+    out.add(8, "target:");
+    out.add(10, "type: AverageValue");
+    out.string(10, "averageValue", std::to_string(metric.lag_threshold), "must equal the metric's lagThreshold");
+  }
+  if (hpa) write_existing_metrics(out, *hpa, metrics);
 }
 
 void write_ports(YamlLines& out, const Request& request, const GroupFacts& facts) {
@@ -132,7 +213,7 @@ void write_credentials(YamlLines& out, const ClusterAccess& access, bool is_kafk
   out.string(4, "secretName", "gantry-" + access.credentials);
 }
 
-void write_metrics_api(YamlLines& out, const Request& request, const Proposal& proposal) {
+void write_metrics_api(YamlLines& out, const Request& request, const WorkloadProposal& proposal) {
   out.comment(0, "Not for a cluster with KEDA: only one server can provide external metrics.");
   out.comment(0, "Add --set certManager.enabled=true, or create this Secret and set metricsApi.tls.caBundle.");
   out.add(0, "metricsApi:");
@@ -143,31 +224,34 @@ void write_metrics_api(YamlLines& out, const Request& request, const Proposal& p
   out.add(0, "config:");
   out.add(2, "metricsApi:");
   out.add(4, "metrics:");
-  out.string(6, "- name", lag_metric_name(request));
-  if (!request.namespace_.empty()) out.add(8, fmt::format("namespaces: [{}]", yaml_string(request.namespace_)));
-  out.add(8, "metadata:");
-  out.options(10, proposal.options);
+  for (const LagMetric& metric : lag_metrics(request, proposal)) {
+    out.string(6, "- name", metric.name);
+    if (!request.namespace_.empty()) out.add(8, fmt::format("namespaces: [{}]", yaml_string(request.namespace_)));
+    out.add(8, "metadata:");
+    out.options(10, metric.options);
+  }
 }
 
 }  // namespace
 
-std::string manifest_yaml(const Request& request, const GroupFacts& facts, const Proposal& proposal,
+std::string manifest_yaml(const Request& request, const Workload& workload, const WorkloadProposal& proposal,
                           const std::vector<std::string>& notes) {
   YamlLines out;
   out.add(0, fmt::format("{}. Check the values that are marked ASSUMED.", kGeneratedMark));
   for (const std::string& note : notes) out.comment(0, note);
   if (request.hpa) {
-    write_hpa(out, request, facts, proposal);
+    write_hpa(out, request, workload, proposal);
   } else {
-    write_scaled_object(out, request, proposal);
+    write_scaled_object(out, request, workload.hpa, proposal);
   }
   return out.text();
 }
 
-std::string chart_values_yaml(const Request& request, const GroupFacts& facts, const Proposal& proposal) {
+std::string chart_values_yaml(const Request& request, const Workload& workload, const WorkloadProposal& proposal) {
+  const GroupFacts& facts = workload.groups.front().facts;
   YamlLines out;
   out.add(0, fmt::format("{}: values for the chart gantry-scaler.", kGeneratedMark));
-  out.comment(0, "Helm replaces lists. If the scaler already serves other groups, merge them with its values.");
+  out.comment(0, "Pass this file to --values for each further workload, because Helm does not merge lists.");
   write_ports(out, request, facts);
   write_credentials(out, request.access, facts.is_kafka);
   if (request.hpa) {

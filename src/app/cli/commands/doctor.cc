@@ -3,6 +3,7 @@
 #include <vector>
 
 #include "cli/commands/declarations.h"
+#include "cli/installed_scaler.h"
 #include "cli/kafka_group.h"
 #include "cli/output.h"
 #include "cli/page_request.h"
@@ -14,7 +15,6 @@
 #include "doctor/manifest_doctor.h"
 #include "doctor/pull_via_pop_doctor.h"
 #include "net/endpoint.h"
-#include "net/text_file.h"
 
 namespace gantry::cli {
 namespace {
@@ -71,13 +71,16 @@ Result<doctor::Findings> check_kafka(const DoctorOptions& options) {
 }
 
 Result<doctor::Findings> check_manifest(const DoctorOptions& options) {
-  const auto text = net::read_text_file(options.manifest_file == "-" ? "/dev/stdin" : options.manifest_file);
+  const auto text = read_file_or_input(options.manifest_file);
   if (!text) return std::unexpected(text.error());
+  const auto found = InstalledScaler::find();
+  if (!found) return std::unexpected(found.error());
+  const std::optional<InstalledScaler>& scaler = *found;
   doctor::ManifestDoctorOptions manifest{.file = options.manifest_file,
                                          .sources = trigger_sources({}),
                                          .has_access_key = !options.connection.access_key.empty()};
   if (options.name_servers->count() > 0) manifest.name_servers = options.connection.name_servers;
-  manifest.rocketmq = [&](const source_rocketmq::RocketmqTriggerMetadata& trigger) {
+  manifest.rocketmq = [&](const source_rocketmq::RocketmqTriggerMetadata& trigger) -> Result<rocketmq::ClusterConfig> {
     ConnectionOptions connection = options.connection;
     if (!manifest.name_servers) connection.name_servers = triggers::normal_addresses(trigger.name_servers);
     connection.tls = trigger.tls;
@@ -85,8 +88,18 @@ Result<doctor::Findings> check_manifest(const DoctorOptions& options) {
       connection.access_key = trigger.access_key;
       connection.secret_key = trigger.secret_key;
     }
+    if (scaler) {
+      const std::string credentials = manifest.has_access_key ? "" : trigger.credentials;
+      const auto completed = scaler->complete(connection, credentials, trigger.object_namespace.value_or(""));
+      if (!completed) return std::unexpected(completed.error());
+    }
     return cluster_config(connection);
   };
+  if (scaler) {
+    manifest.scaler = {std::bind_front(&InstalledScaler::kafka_connection, &*scaler),
+                       std::bind_front(&InstalledScaler::refusal_of, &*scaler), &InstalledScaler::closed_ports,
+                       scaler->need_of_certificates(), scaler->requires_client_certificate()};
+  }
   if (options.kafka.cluster.selected()) {
     auto settings = kafka_settings(options.kafka.cluster, options.connection);
     if (!settings) return std::unexpected(settings.error());

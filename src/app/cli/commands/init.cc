@@ -1,4 +1,6 @@
-// gantry init: writes a ScaledObject or an HPA for a running consumer group.
+// gantry init: writes a ScaledObject or an HPA for the running consumer groups of a workload.
+#include <re2/re2.h>
+
 #include "cli/commands/declarations.h"
 #include "cli/init_run.h"
 #include "cli/simulation_values.h"
@@ -23,27 +25,65 @@ std::function<std::string(const std::string&)> is_kubernetes_name(kube::Reader<s
   };
 }
 
+constexpr std::size_t kLabelSizeMax = 63;
+
+// Reads API_VERSION/KIND/NAME. Returns the error, or nothing.
+std::string read_scale_target(const std::string& text, init::Request& request) {
+  if (!RE2::FullMatch(text, "((?:[a-z0-9.-]+/)?v[a-z0-9]+)/([A-Z][A-Za-z0-9]*)/([^/]+)", &request.api_version,
+                      &request.kind, &request.name))
+    return "expected API_VERSION/KIND/NAME, such as argoproj.io/v1alpha1/Rollout/shop";
+  return is_kubernetes_name(kube::dns_subdomain(), kLabelSizeMax)(request.name);
+}
+
 void declare_init_target(CLI::App& command, InitOptions& options) {
-  constexpr std::size_t kLabelSizeMax = 63, kCredentialsSizeMax = 51;  // The chart prefixes "credentials-".
   init::Request& request = options.request;
   const auto is_workload = is_kubernetes_name(kube::dns_subdomain(), kLabelSizeMax);
-  command.add_option("--group,-g", options.group, "consumer group, or Streams application.id")->required();
+  command
+      .add_option("--group,-g", options.groups,
+                  "consumer group, or Streams application.id; may be repeated. Other groups of its processes are added")
+      ->allow_extra_args(false)
+      ->required();
+  command.add_option("--exclude-group", options.excluded_groups, "do not add this group; may be repeated")
+      ->allow_extra_args(false);
   command.add_option("--deployment", request.name, "the Deployment to scale")->type_name("NAME")->check(is_workload);
   command.add_option("--statefulset", request.name, "the StatefulSet to scale")
       ->type_name("NAME")
       ->check(is_workload)
       ->excludes("--deployment")
       ->each([&request](const std::string&) { request.kind = "StatefulSet"; });
+  command.add_option("--scale-target", "another kind to scale, such as argoproj.io/v1alpha1/Rollout/shop")
+      ->type_name("API_VERSION/KIND/NAME")
+      ->check([&request](const std::string& text) { return read_scale_target(text, request); })
+      ->excludes("--deployment", "--statefulset");
+  add_file(command, "--from-hpa", options.hpa_file,
+           "take over this HPA, with its target, bounds, behavior and CPU and memory metrics; - is standard input");
   command.add_option("--namespace", request.namespace_, "the workload's namespace (default: that of kubectl apply)")
       ->type_name("NAME")
       ->check(is_kubernetes_name(kube::dns_label(), kLabelSizeMax));
   command.add_option("--topic,-t", options.topics, "topics to count, comma-separated (default: all of the group's)")
       ->delimiter(',');
-  add_file(command, "--values", options.values_file, "write values for the chart gantry-scaler to this file");
+}
+
+void declare_init_scaler(CLI::App& command, InitOptions& options) {
+  constexpr std::size_t kCredentialsSizeMax = 51;  // The chart prefixes "credentials-".
+  constexpr std::size_t kNameSizeMax = 253;
+  init::Request& request = options.request;
+  add_file(command, "--values", options.values_file, "add values for the chart gantry-scaler to this file");
   command.add_flag("--hpa", request.hpa, "print a plain HPA instead of a ScaledObject")->needs("--values");
   command.add_option("--scaler-address", request.scaler_address, "the scaler's Service, host:port")
       ->capture_default_str()
+      ->envname("GANTRY_SCALER_ADDRESS")
       ->check([](const std::string& text) { return net::parse_endpoint(text) ? "" : "expected host:port"; });
+  const auto is_object = is_kubernetes_name(kube::dns_subdomain(), kNameSizeMax);
+  command
+      .add_option("--cluster-trigger-authentication", options.cluster_authentication,
+                  "the ClusterTriggerAuthentication with KEDA's certificates for the scaler")
+      ->type_name("NAME")
+      ->envname("GANTRY_SCALER_AUTHENTICATION")
+      ->check(is_object);
+  command.add_option("--trigger-authentication", request.authentication, "the same in the workload's namespace")
+      ->type_name("NAME")
+      ->check(is_object);
   command.add_option("--in-cluster-address", options.in_cluster_address,
                      "name servers or bootstrap servers as pods reach them (default: as given here)");
   command
@@ -71,11 +111,29 @@ void declare_init_sizing(CLI::App& command, InitOptions& options) {
                "group members in one pod (default: the stream threads, or 1)");
 }
 
+void check_init_options(InitOptions& options) {
+  init::Request& request = options.request;
+  if (request.name.empty() && options.hpa_file.empty())
+    throw CLI::RequiredError("--deployment or --statefulset, or --scale-target or --from-hpa,");
+  if (options.watch > std::chrono::minutes(10)) throw CLI::ValidationError("--watch", "expected at most 10m");
+  if (options.groups.size() > 1 && !options.topics.empty())
+    throw CLI::ValidationError("--topic", "expected one --group with it");
+  std::set<std::string> seen;
+  for (const auto* groups : {&options.groups, &options.excluded_groups}) {
+    for (const std::string& group : *groups) {
+      if (!seen.insert(group).second) throw CLI::ValidationError("--group", group + " is named twice");
+    }
+  }
+  request.is_cluster_authentication = request.authentication.empty();
+  if (request.is_cluster_authentication) request.authentication = options.cluster_authentication;
+}
+
 }  // namespace
 
 void declare_init(CLI::App& command, Invocation& invocation) {
   auto options = std::make_shared<InitOptions>();
   declare_init_target(command, *options);
+  declare_init_scaler(command, *options);
   declare_init_sizing(command, *options);
   add_connection_options(command, options->connection);
   add_kafka_options(command, options->kafka);
@@ -86,8 +144,7 @@ void declare_init(CLI::App& command, Invocation& invocation) {
   add_prometheus_options(command, options->prometheus, "simulate the manifest on the load that this server recorded",
                          "the arrivals in messages a second (default: from a known exporter's series)");
   command.callback([options, &invocation] {
-    if (options->request.name.empty()) throw CLI::RequiredError("--deployment or --statefulset");
-    if (options->watch > std::chrono::minutes(10)) throw CLI::ValidationError("--watch", "expected at most 10m");
+    check_init_options(*options);
     invocation.run = [options] {
       const auto done = run_init(*options);
       return done ? kDone : report(done.error());

@@ -88,15 +88,21 @@ def test_names_that_look_like_other_types_stay_strings(group):
     assert (trigger_of(group.init())["consumerGroup"], trigger_of(group.init())["topic"]) == ("1e3", "0x10")
 
 
-def test_topics_with_different_filters_get_none(group):
-    first, second, abandoned = group.topic(2, "a-topic"), group.topic(8, "b-topic"), group.topic()
+def test_each_filter_gets_a_trigger(group, tmp_path):
+    first, second, third = group.topic(2, "a-topic"), group.topic(8, "b-topic"), group.topic(2, "c-topic")
+    abandoned = group.topic()
     group.commit(abandoned)
-    group.join({first: "x", second: "y"})
+    group.join({first: "x", second: "y||z", third: "x"}, consumeFromWhere="CONSUME_FROM_FIRST_OFFSET")
     done = group.init()
-    assert trigger_of(done)["topics"] == "a-topic,b-topic" and "tagFilter" not in trigger_of(done)
-    assert spec_of(done)["maxReplicaCount"] == 8
+    triggers = [one["metadata"] for one in spec_of(done)["triggers"]]
+    counted = [(one.get("topic") or one["topics"], one["tagFilter"]) for one in triggers]
+    assert counted == [("a-topic,c-topic", "x"), ("b-topic", "y||z")]
+    assert (spec_of(done)["minReplicaCount"], spec_of(done)["maxReplicaCount"]) == (0, 8)
     assert f"offsets in {abandoned}, but no subscription" in done.stdout
-    assert "also consumes b-topic" in group.init("--topic", first).stdout
+    code, findings = doctor(tmp_path / "object.yaml", done.stdout)
+    assert code == 0 and all(line.startswith("ok ") for line in findings.splitlines()), findings
+    partial = group.init("--topic", first)
+    assert "also consumes b-topic" in partial.stdout and spec_of(partial)["minReplicaCount"] == 1
 
 
 def test_a_filter_that_changes_during_the_watch_is_left_out(group):

@@ -1,0 +1,47 @@
+#include "init/cluster_hpas.h"
+
+#include <boost/json/serialize.hpp>
+
+#include "init/blocking.h"
+#include "kube_api/client.h"
+
+namespace gantry::init {
+namespace {
+
+bool scales(const boost::json::object& hpa, const Request& request) {
+  const boost::json::object* metadata = kube_api::object_of(hpa, "metadata");
+  const boost::json::object* spec = kube_api::object_of(hpa, "spec");
+  const boost::json::object* target = spec == nullptr ? nullptr : kube_api::object_of(*spec, "scaleTargetRef");
+  return metadata != nullptr && target != nullptr && kube_api::text_of(*target, "name") == request.name &&
+         kube_api::text_of(*target, "kind") == request.kind &&
+         kube_api::text_of(*metadata, "name") != "keda-hpa-" + request.name;
+}
+
+}  // namespace
+
+Result<std::vector<ExistingHpa>> find_cluster_hpas(const Request& request) {
+  auto access = kube_api::in_cluster();
+  if (!access) return std::unexpected(access.error());
+  boost::asio::io_context io(1);
+  kube_api::Client client(io, std::move(*access));
+  const std::string scope = request.namespace_.empty() ? "" : "/namespaces/" + request.namespace_;
+  std::vector<std::string> found;
+  const auto keep = [&](boost::json::object& item) {
+    if (!scales(item, request)) return;
+    item["apiVersion"] = "autoscaling/v2";  // The items of a list have neither.
+    item["kind"] = "HorizontalPodAutoscaler";
+    found.push_back(boost::json::serialize(item));
+  };
+  const std::string path = fmt::format("/apis/autoscaling/v2{}/horizontalpodautoscalers", scope);
+  const auto listed = run_blocking(io, client.list(path, {}, [&] { found.clear(); }, keep));
+  if (!listed) return std::unexpected(listed.error());
+  std::vector<ExistingHpa> hpas;
+  for (const std::string& text : found) {
+    auto hpa = read_existing_hpa(text, "the workload's HPA");
+    if (!hpa) return std::unexpected(hpa.error());
+    hpas.push_back(std::move(*hpa));
+  }
+  return hpas;
+}
+
+}  // namespace gantry::init

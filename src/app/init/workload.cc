@@ -1,0 +1,90 @@
+#include "init/workload.h"
+
+#include <algorithm>
+
+namespace gantry::init {
+namespace {
+
+constexpr std::size_t kLeftOutWarningsMax = 5;
+
+Result<void> check_hpa(const Request& request, const ExistingHpa& hpa) {
+  if (request.hpa || hpa.other_metrics.empty()) return {};
+  return fail(Errc::invalid_argument,
+              "the HPA {} has a metric of type {}, which a ScaledObject cannot keep; pass a copy without it to "
+              "--from-hpa and add a KEDA trigger for it, or pass --hpa",
+              hpa.name, hpa.other_metrics.front().find("type")->text);
+}
+
+// Returns why the workload must keep a replica. Empty: the triggers cover all its groups.
+std::string warn_of_left_out(const Workload& workload, std::vector<std::string>& warnings) {
+  std::set<std::string> names;
+  for (const auto& [group, reason] : workload.left_out) {
+    if (names.size() < kLeftOutWarningsMax)
+      warnings.push_back(fmt::format("group {} is left out, so its backlog adds no replica: {}", group, reason));
+    names.insert(group);
+  }
+  if (names.size() > kLeftOutWarningsMax)
+    warnings.push_back(fmt::format("{} more groups are left out", names.size() - kLeftOutWarningsMax));
+  if (!names.empty()) return fmt::format("no trigger counts {}", list_text(names));
+  if (workload.unchecked.empty()) return {};
+  warnings.push_back(fmt::format("the workload may run other groups; name each with -g: {}", workload.unchecked));
+  return "ASSUMED: the workload may run groups that no trigger counts";
+}
+
+void choose_bounds(const Request& request, const Workload& workload, WorkloadProposal& out) {
+  const auto with_group = [&](auto proposal, Reasoned<std::int32_t> bound) {
+    if (out.groups.size() > 1 && !bound.reason.starts_with("from "))
+      bound.reason += fmt::format(" (group {})", workload.groups[proposal - out.groups.begin()].facts.group);
+    return bound;
+  };
+  const auto strictest =
+      std::ranges::max_element(out.groups, {}, [](const Proposal& one) { return one.min_replicas.value; });
+  const auto largest =
+      std::ranges::max_element(out.groups, {}, [](const Proposal& one) { return one.max_replicas.value; });
+  const auto widest = std::ranges::max_element(out.groups, {}, &Proposal::useful_replicas);
+  out.min_replicas = with_group(strictest, strictest->min_replicas);
+  out.max_replicas = with_group(largest, largest->max_replicas);
+  const std::string uncovered = warn_of_left_out(workload, out.warnings);
+  if (!request.min_replicas && out.min_replicas.value == 0 && !uncovered.empty()) out.min_replicas = {1, uncovered};
+  if (!workload.hpa && !widest->maximum_warning.empty()) out.warnings.push_back(widest->maximum_warning);
+  if (!workload.hpa) return;
+
+  const std::string reason = "from the HPA " + workload.hpa->name;
+  if (!request.min_replicas) out.min_replicas = {workload.hpa->min_replicas, reason};
+  if (!request.max_replicas) out.max_replicas = {workload.hpa->max_replicas, reason};
+}
+
+}  // namespace
+
+Request request_for_found_groups(Request request) {
+  request.names_topics = false;
+  request.capacity.reset();
+  request.consumers_per_replica.reset();
+  return request;
+}
+
+Result<WorkloadProposal> propose_workload(const Request& request, const Workload& workload) {
+  if (const auto valid = workload.hpa ? check_hpa(request, *workload.hpa) : Result<void>(); !valid)
+    return std::unexpected(valid.error());
+  WorkloadProposal out;
+  for (const WatchedGroup& group : workload.groups) {
+    auto proposal = propose(group.is_named ? request : request_for_found_groups(request), group.facts, group.measured);
+    const bool is_alone = workload.groups.size() == 1;
+    if (!proposal)
+      return std::unexpected(is_alone ? proposal.error() : in_context("group " + group.facts.group, proposal.error()));
+    for (const std::string& warning : proposal->warnings)
+      out.warnings.push_back(is_alone ? warning : fmt::format("group {}: {}", group.facts.group, warning));
+    out.groups.push_back(std::move(*proposal));
+  }
+  choose_bounds(request, workload, out);
+  if (out.min_replicas.value > out.max_replicas.value) {
+    return fail(Errc::invalid_argument, "the minimum of {} ({}) is above the maximum of {} ({}); set both",
+                out.min_replicas.value, out.min_replicas.reason, out.max_replicas.value, out.max_replicas.reason);
+  }
+  out.trigger_type = {"external", ""};
+  if (!workload.groups.front().facts.is_kafka && out.min_replicas.value == 0)
+    out.trigger_type = {"external-push", "starts the first replica as soon as a message arrives"};
+  return out;
+}
+
+}  // namespace gantry::init

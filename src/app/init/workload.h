@@ -1,0 +1,35 @@
+// Combines the proposals for a workload's consumer groups into one autoscaler. Pure.
+#pragma once
+
+#include "init/existing_hpa.h"
+#include "init/proposal.h"
+
+namespace gantry::init {
+
+struct WatchedGroup {
+  GroupFacts facts;
+  Measurements measured{};
+  bool is_named = true;  // by the user; otherwise it was found in the same processes
+};
+
+struct Workload {
+  std::vector<WatchedGroup> groups;             // at least one; the named ones first
+  std::map<std::string, std::string> left_out;  // groups that it runs, or may run, with the reason why they are
+  std::string unchecked;                        // why its other groups are unknown; empty: they are known
+  std::optional<ExistingHpa> hpa;
+};
+
+struct WorkloadProposal {
+  Reasoned<std::int32_t> min_replicas;
+  Reasoned<std::int32_t> max_replicas;
+  Reasoned<std::string> trigger_type;
+  std::vector<Proposal> groups;  // as in Workload::groups
+  std::vector<std::string> warnings;
+};
+
+// `request` without the flags that describe only the named groups.
+Request request_for_found_groups(Request request);
+
+Result<WorkloadProposal> propose_workload(const Request& request, const Workload& workload);
+
+}  // namespace gantry::init
