@@ -83,7 +83,17 @@ subcharts share, so the claims are kept there.
 {{- /* `helm upgrade --reuse-values` drops defaults that the older chart lacked. The pods must not become root then. */ -}}
 {{- define "CHART.podSecurity" -}}
 {{- $restricted := dict "runAsNonRoot" true "runAsUser" 65532 "runAsGroup" 65532 "fsGroup" 65532 "fsGroupChangePolicy" "OnRootMismatch" "seccompProfile" (dict "type" "RuntimeDefault") -}}
-{{- toYaml (.Values.podSecurityContext | default $restricted) -}}
+{{- $context := .Values.podSecurityContext | default $restricted -}}
+{{- toYaml (.Values.openshift | default false | ternary (omit $context "runAsUser" "runAsGroup" "fsGroup") $context) -}}
+{{- end -}}
+
+{{- /* A policy applies after the Service's translation, and OpenShift's DNS pods listen on 5353. */ -}}
+{{- define "CHART.egressToDns" -}}
+- ports: # DNS
+    {{- range list 53 5353 }}
+    - {port: {{ . }}, protocol: UDP}
+    - {port: {{ . }}, protocol: TCP}
+    {{- end }}
 {{- end -}}
 
 {{- define "CHART.containerSecurity" -}}
@@ -157,7 +167,10 @@ spec:
 {{- end }}
 {{- end -}}
 
-{{- /* Takes a dict of root, secret, usages and, for a server, hosts. The Certificate is named after its Secret. */ -}}
+{{- /*
+Takes a dict of root, secret, usages, optionally namespace and, for a server, hosts. The Certificate is named after its
+Secret.
+*/ -}}
 {{- define "CHART.certificate" }}
 {{- $settings := .root.Values.certManager }}
 ---
@@ -165,7 +178,7 @@ apiVersion: cert-manager.io/v1
 kind: Certificate
 metadata:
   name: {{ .secret }}
-  namespace: {{ .root.Release.Namespace }}
+  namespace: {{ .namespace | default .root.Release.Namespace }}
   labels:
     {{- include "CHART.labels" .root | nindent 4 }}
 spec:

@@ -36,6 +36,8 @@ spec:
     - ports: # DNS
         - {port: 53, protocol: UDP}
         - {port: 53, protocol: TCP}
+        - {port: 5353, protocol: UDP}
+        - {port: 5353, protocol: TCP}
     - to: # the other controllers
         - podSelector:
             matchLabels:

@@ -43,6 +43,8 @@ spec:
     - ports: # DNS
         - {port: 53, protocol: UDP}
         - {port: 53, protocol: TCP}
+        - {port: 5353, protocol: UDP}
+        - {port: 5353, protocol: TCP}
     - ports: # name servers and brokers
         - {port: 9876, protocol: TCP}
         - {port: 10909, protocol: TCP}
@@ -273,6 +275,15 @@ spec:
             - --grpc-listen=:6000
             - --metrics-listen=:9090
             - --api-listen=:6443
+          env:
+            - name: GANTRY_SCALER_CONFIG
+              value: /etc/gantry/scaler.yaml
+            - name: GANTRY_SCALER_ADDRESS
+              value: gantry-scaler.gantry-system:6000
+            - name: GANTRY_SCALER_ROCKETMQ_PORTS
+              value: "9876,10909,10911"
+            - name: GANTRY_SCALER_SOURCE_PORTS
+              value: ""
           ports:
             - name: grpc
               containerPort: 6000

@@ -38,6 +38,8 @@ spec:
     - ports: # DNS
         - {port: 53, protocol: UDP}
         - {port: 53, protocol: TCP}
+        - {port: 5353, protocol: UDP}
+        - {port: 5353, protocol: TCP}
     - ports: # name servers and brokers
         - {port: 9876, protocol: TCP}
         - {port: 10911, protocol: TCP}

@@ -45,6 +45,8 @@ spec:
     - ports: # DNS
         - {port: 53, protocol: UDP}
         - {port: 53, protocol: TCP}
+        - {port: 5353, protocol: UDP}
+        - {port: 5353, protocol: TCP}
     - ports: # name servers and brokers
         - {port: 9876, protocol: TCP}
         - {port: 10909, protocol: TCP}
@@ -247,6 +249,14 @@ spec:
             - --metrics-listen=:9090
             - --http=:8090
           env:
+            - name: GANTRY_SCALER_CONFIG
+              value: /etc/gantry/scaler.yaml
+            - name: GANTRY_SCALER_ADDRESS
+              value: gantry-scaler.gantry-system:6000
+            - name: GANTRY_SCALER_ROCKETMQ_PORTS
+              value: "9876,10909,10911"
+            - name: GANTRY_SCALER_SOURCE_PORTS
+              value: ""
             - name: GANTRY_SCALER_PEERS
               value: gantry-scaler-peers.gantry-system.svc:8090
           ports:

@@ -82,6 +82,12 @@ spec:
             size(value) <= 4096 && value.matches(variables.forms[variables.table[name].form].pattern)) ? '' :
           'annotation gantry-sidecar/' + name + ': expected ' + variables.forms[variables.table[name].form].expected
         ).filter(problem, problem != '')
+    # A pod with pod-level resources has divided them among its containers, and the sidecar must fit within them.
+    - name: podLevelDefaults
+      expression: |-
+        {'cpu-request': '0', 'cpu-limit': '', 'memory-request': '0', 'memory-limit': ''}.transformMap(name, value,
+          variables.pod.spec.?resources.?limits[?name.split('-')[0]].hasValue() ||
+          value == '0' && variables.pod.spec.?resources.?requests[?name.split('-')[0]].hasValue(), value)
     # An annotation that names the control plane replaces default name servers, and the other way round.
     - name: settings
       expression: |-
@@ -89,7 +95,7 @@ spec:
           variables.annotations[?('gantry-sidecar/' + name)].orValue(
             name == 'xds' && variables.annotations[?'gantry-sidecar/name-servers'].orValue('') != '' ||
             name == 'name-servers' && variables.annotations[?'gantry-sidecar/xds'].orValue('') != '' ? '' :
-            setting['default'])
+            name in variables.podLevelDefaults ? variables.podLevelDefaults[name] : setting['default'])
         ).replace(' ', ''))
     - name: address
       expression: "'127.0.0.1:' + variables.settings.port"
@@ -412,6 +418,12 @@ spec:
             size(value) <= 4096 && value.matches(variables.forms[variables.table[name].form].pattern)) ? '' :
           'annotation gantry-sidecar/' + name + ': expected ' + variables.forms[variables.table[name].form].expected
         ).filter(problem, problem != '')
+    # A pod with pod-level resources has divided them among its containers, and the sidecar must fit within them.
+    - name: podLevelDefaults
+      expression: |-
+        {'cpu-request': '0', 'cpu-limit': '', 'memory-request': '0', 'memory-limit': ''}.transformMap(name, value,
+          variables.pod.spec.?resources.?limits[?name.split('-')[0]].hasValue() ||
+          value == '0' && variables.pod.spec.?resources.?requests[?name.split('-')[0]].hasValue(), value)
     # An annotation that names the control plane replaces default name servers, and the other way round.
     - name: settings
       expression: |-
@@ -419,7 +431,7 @@ spec:
           variables.annotations[?('gantry-sidecar/' + name)].orValue(
             name == 'xds' && variables.annotations[?'gantry-sidecar/name-servers'].orValue('') != '' ||
             name == 'name-servers' && variables.annotations[?'gantry-sidecar/xds'].orValue('') != '' ? '' :
-            setting['default'])
+            name in variables.podLevelDefaults ? variables.podLevelDefaults[name] : setting['default'])
         ).replace(' ', ''))
     - name: address
       expression: "'127.0.0.1:' + variables.settings.port"
@@ -588,6 +600,12 @@ spec:
             size(value) <= 4096 && value.matches(variables.forms[variables.table[name].form].pattern)) ? '' :
           'annotation gantry-sidecar/' + name + ': expected ' + variables.forms[variables.table[name].form].expected
         ).filter(problem, problem != '')
+    # A pod with pod-level resources has divided them among its containers, and the sidecar must fit within them.
+    - name: podLevelDefaults
+      expression: |-
+        {'cpu-request': '0', 'cpu-limit': '', 'memory-request': '0', 'memory-limit': ''}.transformMap(name, value,
+          variables.pod.spec.?resources.?limits[?name.split('-')[0]].hasValue() ||
+          value == '0' && variables.pod.spec.?resources.?requests[?name.split('-')[0]].hasValue(), value)
     # An annotation that names the control plane replaces default name servers, and the other way round.
     - name: settings
       expression: |-
@@ -595,7 +613,7 @@ spec:
           variables.annotations[?('gantry-sidecar/' + name)].orValue(
             name == 'xds' && variables.annotations[?'gantry-sidecar/name-servers'].orValue('') != '' ||
             name == 'name-servers' && variables.annotations[?'gantry-sidecar/xds'].orValue('') != '' ? '' :
-            setting['default'])
+            name in variables.podLevelDefaults ? variables.podLevelDefaults[name] : setting['default'])
         ).replace(' ', ''))
     - name: address
       expression: "'127.0.0.1:' + variables.settings.port"

@@ -24,6 +24,17 @@ grpc:
     secretName: "" # of type kubernetes.io/tls (tls.crt, tls.key); empty: plain text
     requireClientCertificate: false # then the Secret also has ca.crt, and KEDA shows a certificate of that authority
 
+# A ClusterTriggerAuthentication with KEDA's certificates for this scaler, which `gantry init` in the scaler refers to.
+# It turns TLS on, and reads the Secret NAME-client-tls in networkPolicy.kedaNamespace. KEDA must be installed first.
+kedaAuthentication:
+  enabled: false
+  # Without certManager, Helm creates that Secret and the scaler's, valid for ten years. false: you create both.
+  generateCertificates: true
+
+# ScaledObjects to observe without KEDA: the scaler reports the size that it would choose, and changes nothing.
+# For example, --set-file observe.shop=scaledobject.yaml. See docs/autoscaling/observe.md.
+observe: {}
+
 # The scaler's own series for Prometheus.
 metrics:
   enabled: true
@@ -92,7 +103,7 @@ certManager:
 clusterDomain: cluster.local # for the names in certificates
 
 rbac:
-  create: true # the roles and bindings that `page`, `events` and `metricsApi` need
+  create: true # the roles and bindings that `page`, `events`, `observe` and `metricsApi` need
 
 serviceAccount:
   create: true # false: use the existing account `name`
@@ -136,7 +147,7 @@ prometheusRule:
   selector: "" # label matchers for this release's series, such as job="gantry"; default: those of the ServiceMonitor
   disabled: [] # names of alerts to leave out
 
-# On OpenShift, set runAsUser, runAsGroup and fsGroup to null.
+openshift: false # true leaves runAsUser, runAsGroup and fsGroup to the platform
 podSecurityContext:
   runAsNonRoot: true
   runAsUser: 65532

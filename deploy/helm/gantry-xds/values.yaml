@@ -95,7 +95,7 @@ prometheusRule:
   selector: ""  # label matchers for this release's series, such as job="gantry"; default: those of the ServiceMonitor
   disabled: []  # names of alerts to leave out
 
-# On OpenShift, set runAsUser, runAsGroup and fsGroup to null.
+openshift: false # true leaves runAsUser, runAsGroup and fsGroup to the platform
 podSecurityContext:
   runAsNonRoot: true
   runAsUser: 65532

@@ -35,9 +35,7 @@ spec:
         {{- end }}
       {{- end }}
   egress:
-    - ports: # DNS
-        - {port: 53, protocol: UDP}
-        - {port: 53, protocol: TCP}
+    {{- include "gantry-controller.egressToDns" . | nindent 4 }}
     - to: # the other controllers
         - podSelector:
             matchLabels:

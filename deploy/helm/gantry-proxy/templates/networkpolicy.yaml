@@ -36,9 +36,7 @@ spec:
       ports:
         - {port: admin, protocol: TCP}
   egress:
-    - ports: # DNS
-        - {port: 53, protocol: UDP}
-        - {port: 53, protocol: TCP}
+    {{- include "gantry-proxy.egressToDns" . | nindent 4 }}
     {{- with (.Values.xds).servers }}
     - ports: # control plane
         {{- range splitList ";" . }}

@@ -1,5 +1,6 @@
 # For production: only KEDA may call the scaler, and triggers may name only the listed servers. Put in your addresses.
-# Create the Secret gantry-scaler-tls (tls.crt, tls.key, ca.crt), or add --set certManager.enabled=true.
+# Add --set kedaAuthentication.enabled=true, which creates the certificates for the scaler and for KEDA. Or create the
+# Secret gantry-scaler-tls (tls.crt, tls.key, ca.crt), or add --set certManager.enabled=true.
 grpc:
   tls:
     secretName: gantry-scaler-tls

@@ -11,6 +11,9 @@
 {{- if (.Values.events).enabled -}}
   {{- $_ := set $own "events" (dict "enabled" true) -}}
 {{- end -}}
+{{- with include "gantry-scaler.observed" . | fromJsonArray -}}
+  {{- $_ := set $own "observe" . -}}
+{{- end -}}
 {{- if .Values.credentials -}}
   {{- $_ := set $own "credentials" (dict "directory" "/etc/gantry/credentials") -}}
 {{- end -}}

@@ -2,7 +2,46 @@
 {{- define "gantry-scaler.nameLengthMax" -}}54{{- end -}}
 
 {{- define "gantry-scaler.tlsSecret" -}}
-{{- include "gantry-scaler.tlsSecretOr" (list . .Values.grpc.tls.secretName "tls") -}}
+{{- $default := (.Values.kedaAuthentication).enabled | default false | ternary (printf "%s-tls" (include "gantry-scaler.name" .)) "" -}}
+{{- include "gantry-scaler.tlsSecretOr" (list . (.Values.grpc.tls.secretName | default $default) "tls") -}}
+{{- end -}}
+
+{{- /* The objects of the value `observe`, as a JSON list. */ -}}
+{{- define "gantry-scaler.observed" -}}
+{{- $objects := list -}}
+{{- range $name, $given := .Values.observe -}}
+  {{- if $given -}}
+    {{- $object := $given -}}
+    {{- if kindIs "string" $given }}{{ $object = fromYaml $given }}{{ end -}}
+    {{- if ne (toString $object.kind) "ScaledObject" -}}
+      {{- fail (printf "observe.%s: expected one ScaledObject, such as the output of gantry init" $name) -}}
+    {{- end -}}
+    {{- $objects = append $objects $object -}}
+  {{- end -}}
+{{- end -}}
+{{- toJson $objects -}}
+{{- end -}}
+
+{{- /* What `gantry init` and `gantry doctor` learn about the scaler in whose pod they run. */ -}}
+{{- define "gantry-scaler.commandEnv" -}}
+- name: GANTRY_SCALER_CONFIG
+  value: /etc/gantry/scaler.yaml
+- name: GANTRY_SCALER_ADDRESS
+  value: {{ include "gantry-scaler.name" . }}.{{ .Release.Namespace }}:{{ .Values.grpc.port }}
+{{- if (.Values.kedaAuthentication).enabled }}
+- name: GANTRY_SCALER_AUTHENTICATION
+  value: {{ include "gantry-scaler.authenticationName" . }}
+{{- end }}
+{{- if .Values.networkPolicy.enabled }}
+- name: GANTRY_SCALER_ROCKETMQ_PORTS
+  value: {{ join "," .Values.networkPolicy.rocketmqPorts | quote }}
+- name: GANTRY_SCALER_SOURCE_PORTS
+  value: {{ join "," .Values.networkPolicy.sourcePorts | quote }}
+{{- end }}
+{{- end -}}
+
+{{- define "gantry-scaler.authenticationName" -}}
+{{ include "gantry-scaler.name" . }}.{{ .Release.Namespace }}
 {{- end -}}
 
 {{- define "gantry-scaler.selector" -}}
@@ -66,7 +105,7 @@ affinity:
 
 {{- /* whether the pods talk to the API server at all */ -}}
 {{- define "gantry-scaler.asksApiServer" -}}
-{{- if or .Values.page.enabled (.Values.events).enabled .Values.metricsApi.enabled -}}true{{- end -}}
+{{- if or .Values.page.enabled (.Values.events).enabled .Values.metricsApi.enabled .Values.observe -}}true{{- end -}}
 {{- end -}}
 
 {{- /* whether the pods query each other for `gantry explain` */ -}}

@@ -11,9 +11,7 @@ from:
 {{- end -}}
 
 {{- define "gantry-scaler.egressToRocketmq" -}}
-- ports: # DNS
-    - {port: 53, protocol: UDP}
-    - {port: 53, protocol: TCP}
+{{ include "gantry-scaler.egressToDns" . }}
 - ports: # name servers and brokers
     {{- range .Values.networkPolicy.rocketmqPorts }}
     - {port: {{ . }}, protocol: TCP}

@@ -39,8 +39,8 @@ spec:
           imagePullPolicy: {{ .Values.image.pullPolicy }}
           args:
             {{- include "gantry-scaler.args" . | nindent 12 }}
-          {{- if or .Values.extraEnv (include "gantry-scaler.hasPeers" .) }}
           env:
+            {{- include "gantry-scaler.commandEnv" . | nindent 12 }}
             {{- if include "gantry-scaler.hasPeers" . }}
             - name: GANTRY_SCALER_PEERS
               value: {{ include "gantry-scaler.name" . }}-peers.{{ .Release.Namespace }}.svc:{{ .Values.page.port }}
@@ -48,7 +48,6 @@ spec:
             {{- with .Values.extraEnv }}
             {{- toYaml . | nindent 12 }}
             {{- end }}
-          {{- end }}
           {{- with .Values.extraEnvFrom }}
           envFrom:
             {{- toYaml . | nindent 12 }}

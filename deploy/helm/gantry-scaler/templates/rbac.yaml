@@ -68,6 +68,35 @@ subjects:
     name: {{ include "gantry-scaler.serviceAccount" . }}
     namespace: {{ .Release.Namespace }}
 {{- end }}
+{{- if .Values.observe }}
+---
+# The real size of an observed workload. The scaler cannot change it.
+apiVersion: rbac.authorization.k8s.io/v1
+kind: ClusterRole
+metadata:
+  name: {{ include "gantry-scaler.roleName" (list . "observe") }}
+  labels:
+    {{- include "gantry-scaler.labels" . | nindent 4 }}
+rules:
+  - apiGroups: ["*"]
+    resources: ["*/scale"]
+    verbs: [get]
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: ClusterRoleBinding
+metadata:
+  name: {{ include "gantry-scaler.roleName" (list . "observe") }}
+  labels:
+    {{- include "gantry-scaler.labels" . | nindent 4 }}
+roleRef:
+  apiGroup: rbac.authorization.k8s.io
+  kind: ClusterRole
+  name: {{ include "gantry-scaler.roleName" (list . "observe") }}
+subjects:
+  - kind: ServiceAccount
+    name: {{ include "gantry-scaler.serviceAccount" . }}
+    namespace: {{ .Release.Namespace }}
+{{- end }}
 {{- if .Values.metricsApi.enabled }}
 ---
 # Who a caller is: the aggregator's certificate, by the authority that this ConfigMap names.

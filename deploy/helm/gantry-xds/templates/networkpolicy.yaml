@@ -30,9 +30,7 @@ spec:
       ports:
         - {port: admin, protocol: TCP}
   egress:
-    - ports: # DNS
-        - {port: 53, protocol: UDP}
-        - {port: 53, protocol: TCP}
+    {{- include "gantry-xds.egressToDns" . | nindent 4 }}
     - ports: # name servers and brokers
         {{- range .Values.networkPolicy.rocketmqPorts }}
         - {port: {{ . }}, protocol: TCP}
