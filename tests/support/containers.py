@@ -13,11 +13,13 @@ from .process import Process
 CAPABILITIES = {"NET_ADMIN": 12}
 IMAGE_USER = 65532
 
-# Arguments: the root directory, the user, the capabilities to keep, and the command.
+# Arguments: the root directory, the user, the capabilities to keep, the writable directories, and the command.
 ENTER = """import ctypes, os, sys
-root, user, kept, *command = sys.argv[1:]
+root, user, kept, writable, *command = sys.argv[1:]
 libc = ctypes.CDLL(None)
 assert libc.mount(root.encode(), root.encode(), None, 0x1000, None) == 0  # MS_BIND
+for volume in filter(None, writable.encode().split(b":")):
+    assert libc.mount(volume, volume, None, 0x1000, None) == 0
 assert libc.mount(None, root.encode(), None, 0x1021, None) == 0  # MS_BIND | MS_REMOUNT | MS_RDONLY
 os.chroot(root), os.chdir("/")
 for capability in set(range(64)) - {int(number) for number in kept.split()}:
@@ -88,5 +90,6 @@ class Pod:
             context = self._spec.get("securityContext", {}) | container.get("securityContext", {})
             kept = " ".join(str(CAPABILITIES[name]) for name in context.get("capabilities", {}).get("add", []))
             command += ["unshare", "--mount"]
-            command += [sys.executable, "-S", "-c", ENTER, self._root, str(context.get("runAsUser", IMAGE_USER)), kept]
+            user = str(context.get("runAsUser", IMAGE_USER))
+            command += [sys.executable, "-S", "-c", ENTER, self._root, user, kept, ""]
         return [*command, *words]

@@ -12,7 +12,7 @@ import threading
 from . import gantry
 
 SEARCH_DOMAIN = "svc.test"
-TYPE_A, NO_SUCH_NAME = 1, 3
+TYPE_A, TYPE_AAAA, NO_SUCH_NAME = 1, 28, 3
 
 
 @functools.cache
@@ -24,19 +24,24 @@ def lacking():
     return "no mount namespaces" if subprocess.run(probe, capture_output=True, check=False).returncode else None
 
 
+def _family_of(address):
+    return socket.AF_INET6 if ":" in address else socket.AF_INET
+
+
 class Dns:
-    """Serves NAME.svc.test from `addresses`, and drops all queries whose first label starts with one of `silent`.
+    """Serves `addresses`, and drops all queries whose first label starts with one of `silent`. A name without dots is
+    served as NAME.svc.test.
 
     `executable` runs Gantry with this server as its only one. Its /etc/hosts has `in-hosts-file` for 127.0.0.1.
     """
 
-    def __init__(self, directory, host=None):
+    def __init__(self, directory, host=None, port=53):
         self.addresses = {}
         self.silent = ()
         self.queries = collections.Counter()  # for IPv4 addresses, by first label
         host = host or f"127.53.{os.getpid() >> 8 & 255}.{os.getpid() & 255}"
-        self._socket = socket.socket(socket.AF_INET, socket.SOCK_DGRAM)
-        self._socket.bind((host, 53))
+        self._socket = socket.socket(_family_of(host), socket.SOCK_DGRAM)
+        self._socket.bind((host, port))
         self._socket.settimeout(0.1)
         self._closed = threading.Event()
         self._thread = threading.Thread(target=self._serve, daemon=True)
@@ -79,9 +84,11 @@ class Dns:
         self.queries[labels[0]] += kind == TYPE_A
         if labels[0].startswith(tuple(self.silent)):
             return None
-        address = self.addresses.get(labels[0]) if ".".join(labels[1:]) == SEARCH_DOMAIN else None
+        name = ".".join(labels)
+        address = self.addresses.get(name.removesuffix(f".{SEARCH_DOMAIN}")) if len(labels) > 1 else None
         record = b""
-        if address and kind == TYPE_A:
-            record = struct.pack(">HHHIH", 0xC00C, TYPE_A, 1, 0, 4) + socket.inet_aton(address)
+        if address and kind == (TYPE_AAAA if ":" in address else TYPE_A):
+            packed = socket.inet_pton(_family_of(address), address)
+            record = struct.pack(">HHHIH", 0xC00C, kind, 1, 0, len(packed)) + packed
         header = struct.pack(">5H", 0x8180 | (0 if address else NO_SUCH_NAME), 1, int(bool(record)), 0, 0)
         return query[:2] + header + query[12 : at + 5] + record

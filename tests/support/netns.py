@@ -7,6 +7,7 @@ import subprocess
 
 CLONE_NEWNET = 0x40000000
 HUB = "198.18.78.1"
+HUB_IPV6 = "fd78::1"
 _libc = ctypes.CDLL(None, use_errno=True)
 
 
@@ -70,19 +71,21 @@ class Machine:
 class Network:
     """The hub, with an address of its own, and `count` machines beside it."""
 
-    def __init__(self, count):
-        self.hub = Machine(HUB)
-        self.machines = [Machine(f"198.18.78.{11 + n}") for n in range(count)]
+    def __init__(self, count, ipv6=False):
+        """With `ipv6`, nobody has an IPv4 address but on loopback."""
+        self.hub = Machine(HUB_IPV6 if ipv6 else HUB)
+        self.machines = [Machine(f"{'fd78::' if ipv6 else '198.18.78.'}{11 + n}") for n in range(count)]
+        prefix, options = (64, ["nodad"]) if ipv6 else (24, [])
         self.hub.ip("link", "set", "lo", "up")
         self.hub.ip("link", "add", "bridge", "type", "bridge")
-        self.hub.ip("addr", "add", f"{HUB}/24", "dev", "bridge")
+        self.hub.ip("addr", "add", f"{self.hub.address}/{prefix}", "dev", "bridge", *options)
         self.hub.ip("link", "set", "bridge", "up")
         for n, machine in enumerate(self.machines):
             self.hub.ip("link", "add", f"port{n}", "type", "veth", "peer", "name", "cable")
             self.hub.ip("link", "set", "cable", "netns", machine.path)
             self.hub.ip("link", "set", f"port{n}", "master", "bridge", "up")
             machine.ip("link", "set", "lo", "up")
-            machine.ip("addr", "add", f"{machine.address}/24", "dev", "cable")
+            machine.ip("addr", "add", f"{machine.address}/{prefix}", "dev", "cable", *options)
             machine.ip("link", "set", "cable", "up")
 
     def cut(self, machine):

@@ -1,6 +1,7 @@
 """End to end: a real Kubernetes control plane and a real KEDA, with RocketMQ brokers and our scaler. See README.md."""
 import contextlib
 import itertools
+import subprocess
 
 import pytest
 
@@ -102,6 +103,14 @@ def scaler(binary, names, tmp_path_factory):
     scaler = Scaler(binary, tmp_path_factory.mktemp("scaler"), names).start()
     yield scaler
     scaler.kill()
+
+
+@pytest.fixture(scope="session")
+def image_root(binary, tmp_path_factory):
+    directory = tmp_path_factory.mktemp("image")
+    options = "--binary", binary, "--output", directory / "gantry.tar", "--root", directory / "root"
+    subprocess.run([gantry.ROOT / "tools/image", *options], check=True)
+    return directory / "root"
 
 
 @pytest.fixture

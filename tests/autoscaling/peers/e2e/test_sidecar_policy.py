@@ -14,6 +14,7 @@ from harness.sidecar import CHART, LABEL, PREFIX, Release, container, pod
 TABLE = yaml.safe_load((CHART / "annotations.yaml").read_text())
 OWN_ADDRESS = {"name": "NAMESRV_ADDR", "value": "other:9876"}
 SIDECAR_ADDRESS = {"name": "NAMESRV_ADDR", "value": "127.0.0.1:19876"}
+WHOLE_POD = {"cpu": "1", "memory": "256Mi"}
 RESTRICTED = {
     "runAsNonRoot": True,
     "allowPrivilegeEscalation": False,
@@ -92,6 +93,10 @@ ACCEPTED = {
             for i in range(1, 21)
         ],
     ),
+    "pod-level resources": pod(
+        resources={"requests": WHOLE_POD, "limits": WHOLE_POD}, containers=[container(resources={"requests": WHOLE_POD})]
+    ),
+    "a pod-level request": pod(resources={"requests": {"cpu": "1"}}, containers=[container(resources={"requests": {"cpu": "1"}})]),
     "turned off": pod({"port": "anything"}, label="false"),
 }
 

@@ -119,14 +119,6 @@ def release(plane, helm, mesh):
     release.uninstall()
 
 
-@pytest.fixture(scope="module")
-def image_root(binary, tmp_path_factory):
-    directory = tmp_path_factory.mktemp("image")
-    options = "--binary", binary, "--output", directory / "gantry.tar", "--root", directory / "root"
-    subprocess.run([gantry.ROOT / "tools/image", *options], check=True)
-    return directory / "root"
-
-
 @pytest.fixture
 def run(release, mesh, machine, image_root):
     with contextlib.ExitStack() as cleanup:
