@@ -5,6 +5,7 @@ import math
 import os
 import pathlib
 import re
+import shutil
 import subprocess
 import time
 
@@ -14,7 +15,6 @@ from .suites import SUITES_AT_ONCE, Suite
 
 REPORTS = ROOT / "build" / "test-reports"
 ENVIRONMENT = {
-    "GANTRY": f"{ROOT}/build/release/gantry",
     "ASAN_OPTIONS": "detect_leaks=1:abort_on_error=1",
     "LSAN_OPTIONS": f"suppressions={ROOT}/tests/lsan.supp:print_suppressions=0",
     "UBSAN_OPTIONS": "halt_on_error=1:print_stacktrace=1",
@@ -63,12 +63,21 @@ def _run(suite: Suite, retry: list[str], deadline: float) -> SuiteResult:
     report.unlink(missing_ok=True)
     print(f"=== {log.stem}: running, log in {log.relative_to(ROOT)}\n", end="", flush=True)
     environment = {**os.environ, **ENVIRONMENT, "GANTRY_LONG": "1" if suite.long else ""}
+    environment["GANTRY"] = f"{ROOT}/build/{suite.preset if suite.runner == 'pytest' else 'release'}/gantry"
+    # A test need not notice that a server has ended with a finding.
+    findings = REPORTS / f"{log.stem}-findings"
+    shutil.rmtree(findings, ignore_errors=True)
+    if suite.runner == "pytest" and suite.preset != "release":
+        findings.mkdir()
+        for name in ("ASAN_OPTIONS", "UBSAN_OPTIONS"):
+            environment[name] += f":log_path={findings}/process"
     with log.open("w") as output:
         command = _limited(_command(suite, report, retry), min(deadline - time.time(), suite.timeout_minutes * 60))
         code = subprocess.call(
             command, cwd=ROOT, env=environment, stdin=subprocess.DEVNULL, stdout=output, stderr=output
         )
     results = parse_junit(report.read_text(errors="replace")) if report.exists() else []
+    results += [Result(file.name, "failed", file.read_text(errors="replace")) for file in sorted(findings.glob("*"))]
     if code in TIMED_OUT and time.time() >= deadline - 1:
         # ctest writes no report when it is interrupted.
         failed = re.findall(r"Test +#\d+: (\S+) \.*\*\*\*(?!Skipped)", log.read_text(errors="replace"))

@@ -133,6 +133,15 @@ PEERS = [
     Suite("faults-proxy", "pytest", PROXY_FAULTS, ("proxy", "routing")),
 ]
 
+# Code that only Python tests reach, on the binary with the address sanitizer.
+SANITIZED = [
+    dataclasses.replace(suite, preset="asan", alone=True)
+    for suite in (
+        _python("asan-grpc", "protocol/peers/grpc", "messaging messaging_server", minutes=30),
+        _python("asan-inject", "deploy/test_inject.py", "injection"),
+    )
+]
+
 # `make test-full`, after LINT
 FULL = [
     *CHECKS,
@@ -140,6 +149,7 @@ FULL = [
     *_cpp("unit", "unit"),
     *_cpp("integration", "integration", workers=3),
     *_cpp("asan", "input", preset="asan"),
+    *SANITIZED,
     Suite("web", "ctest", ("-L", "web"), ("web",), targets=("gantry", "web_test_packages")),
 ]
 FUZZ_BUILD = Suite("fuzz-build", "command", ("tests/fuzz/run", "0"), ("fuzz",), timeout_minutes=30, targets=())
