@@ -42,7 +42,7 @@ final class WordCount {
     throw new StreamsException("Kafka Streams stopped after the error logged above");
   }
 
-  private static Topology topology(Settings settings) {
+  static Topology topology(Settings settings) {
     long costMs = settings.recordCostMs();
     StreamsBuilder builder = new StreamsBuilder();
     KStream<String, String> words = builder
@@ -62,7 +62,7 @@ final class WordCount {
     return builder.build();
   }
 
-  private static void close(KafkaStreams streams, boolean leaveGroup) {
+  static void close(KafkaStreams streams, boolean leaveGroup) {
     if (leaveGroup) {
       streams.close(
           CloseOptions.groupMembershipOperation(GroupMembershipOperation.LEAVE_GROUP).withTimeout(CLOSE_TIMEOUT));
