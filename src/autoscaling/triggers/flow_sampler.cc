@@ -70,7 +70,7 @@ std::string partition_name(const Readings& readings, bool shared, std::size_t in
     }
     const lag::QueueReading& queue = reading->queues[index];
     return fmt::format("partition {} of {}{}", queue.queue_id, reading->topic,
-                       queue.broker.empty() ? "" : " on " + queue.broker);
+                       queue.broker.empty() ? "" : " on broker " + queue.broker);
   }
   return "the topic";
 }

@@ -86,7 +86,7 @@ TEST(FlowSampler, TopicsShareSlotsOnlyWithinASubTopology) {
   slots.reserve(sample->partitions.size());
   for (const scaling::PartitionOffsets& partition : sample->partitions) slots.push_back(*partition.slot);
   EXPECT_THAT(slots, testing::ElementsAre(0, 1, 0, 1, 2));
-  EXPECT_EQ(sample->partition_name(3), "partition 1 of orders on a");
+  EXPECT_EQ(sample->partition_name(3), "partition 1 of orders on broker a");
   EXPECT_EQ(FlowSampler().sample(readings, true, 0)->partitions.size(), 1) << "POP";
 }
 
