@@ -90,6 +90,10 @@ bool CommitProgress::is_between_commits(std::chrono::milliseconds interval) cons
   return stalled_for < overdue_after && uncertainty < overdue_after && !commits_faster;
 }
 
+std::int64_t CommitProgress::uncommitted(std::int64_t lag, std::chrono::milliseconds interval) const {
+  return is_between_commits(interval) ? std::max<std::int64_t>(0, lag - lag_at_commit) : 0;
+}
+
 TrackedLag track_commits(const TrackedLag* previous, bool interrupted, kafka::GroupLag group,
                          kafka::Clock::time_point now) {
   TrackedLag tracked{std::move(group), {}, now};

@@ -30,6 +30,8 @@ struct CommitProgress {
 
   // Whether the low point describes consumers that commit every `interval` better than the current lag does.
   bool is_between_commits(std::chrono::milliseconds interval) const;
+  // The part of the partition's `lag` that the sawtooth explains.
+  std::int64_t uncommitted(std::int64_t lag, std::chrono::milliseconds interval) const;
 };
 
 struct TrackedLag {

@@ -90,7 +90,10 @@ class KafkaTrigger : public triggers::Trigger {
     const kafka::GroupLag& group = (*reading)->group;
     read.value = trigger_value(options_, **reading, source_->settings().persistent_after);
     const std::int64_t restoring = restoring_partitions(**reading, options_.commit_interval);
+    auto progress = (*reading)->progress.begin();
     for (lag::LagReading& topic : kafka::to_topic_readings(group, restoring)) {
+      for (lag::QueueReading& queue : topic.queues)
+        queue.uncommitted = (progress++)->uncommitted(queue.lag.value_or(0), options_.commit_interval);
       read.notice = topic.warming_up;
       read.readings.emplace_back(std::move(topic));
     }

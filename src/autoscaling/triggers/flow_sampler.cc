@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <cmath>
 #include <map>
 #include <ranges>
 #include <utility>
@@ -109,7 +110,7 @@ std::vector<FlowSampler::Derived> FlowSampler::read_derived(const Readings& read
   for (const auto& reading : topics_of(readings, true)) {
     derived.resize(queues);
     for (std::size_t i = 0; i < reading->queues.size(); ++i) {
-      derived[i % queues].lag += *reading->queues[i].lag;
+      derived[i % queues].lag += *reading->queues[i].lag - reading->queues[i].uncommitted;
       derived[i % queues].committed += committed_of(reading->queues[i]);
     }
   }
@@ -121,11 +122,15 @@ std::vector<FlowSampler::Derived> FlowSampler::read_derived(const Readings& read
 void FlowSampler::advance(Queue& queue, const lag::QueueReading& reading, double own_share, Derived derived) const {
   const auto added = static_cast<double>(*reading.broker_offset - queue.end);
   const auto input_lag = static_cast<double>(*reading.lag);
-  const double derived_lag = static_cast<double>(derived.lag) * inputs_per_output_;
+  const double derived_lag = std::round(static_cast<double>(derived.lag) * inputs_per_output_);
   const double lag = std::max(input_lag, derived_lag);
-  const std::int64_t moved =
-      derived_lag > input_lag ? derived.committed - queue.derived_committed : committed_of(reading) - queue.committed;
-  const bool is_exact = own_share == 1 && reading.excluded == 0 && derived.lag == 0;
+  // The stages commit at different times, and a commit can make the other stage's backlog the larger one.
+  const bool derived_is_larger = derived_lag > input_lag;
+  const bool derived_was_larger = std::exchange(queue.derived_was_larger, derived_is_larger);
+  std::int64_t moved = 0;
+  if (derived_is_larger || derived_was_larger) moved += derived.committed - queue.derived_committed;
+  if (!derived_is_larger || !derived_was_larger) moved += committed_of(reading) - queue.committed;
+  const bool is_exact = own_share == 1 && reading.excluded == 0 && derived_lag == 0;
   queue.produced += added < 0 ? added : added * own_share;
   if (is_exact || added < 0 || moved < 0 || lag == 0) {
     queue.consumed = queue.produced - lag;

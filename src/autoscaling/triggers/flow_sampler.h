@@ -29,9 +29,10 @@ class FlowSampler {
     std::int64_t derived_committed = 0;
     double produced = 0;  // these two count the group's own messages
     double consumed = 0;
+    bool derived_was_larger = false;  // of the two backlogs, at the last reading
   };
   struct Derived {
-    std::int64_t lag = 0;
+    std::int64_t lag = 0;  // without what only waits for the next commit
     std::int64_t committed = 0;
   };
 

@@ -40,6 +40,7 @@ struct QueueReading {
   bool never_committed = false;                 // lag follows the policy (arithmetic.h)
   bool persistent = false;                      // behind, and no commit for a while (commit_history.h)
   std::int64_t excluded = 0;                    // unconsumed messages that the filter excludes; not part of the lag
+  std::int64_t uncommitted = 0;                 // of the lag: probably processed since the last periodic commit
 
   bool operator==(const QueueReading&) const = default;
 };

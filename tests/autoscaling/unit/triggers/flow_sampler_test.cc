@@ -78,6 +78,24 @@ TEST(FlowSampler, ARepartitionTopicAddsBacklogButNoArrivals) {
   EXPECT_EQ(sample->extra_tasks, 1);
 }
 
+// One input a second gives nine repartition records. Both stages commit every 30 s, but 15 s apart.
+FlowSampler::Readings two_stages_at(std::int64_t second, std::int64_t left_at_commit) {
+  FlowSampler::Readings readings = {topic({{second, second % 30}}),
+                                    repartition({{9 * second, (9 * ((second + 15) % 30)) + left_at_commit}})};
+  readings.back()->queues.front().uncommitted = 9 * ((second + 15) % 30);
+  return readings;
+}
+
+TEST(FlowSampler, StagesThatCommitAtDifferentTimesStillAdvance) {
+  for (const std::int64_t left_at_commit : {0, 4, 45}) {
+    FlowSampler sampler;
+    double largest = 0;
+    for (std::int64_t second = 100; second < 700; second += 2)
+      largest = std::max(largest, first_of(sampler, two_stages_at(second, left_at_commit)).lag);
+    EXPECT_LE(largest, 35) << left_at_commit;
+  }
+}
+
 TEST(FlowSampler, TopicsShareSlotsOnlyWithinASubTopology) {
   FlowSampler::Readings readings = {topic({{1}, {1}}), topic({{1}, {1}}), topic({{1}})};
   readings.back()->task_group = 1;
