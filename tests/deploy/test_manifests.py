@@ -117,7 +117,7 @@ def test_GivenAManifest_WhenItsContainersRunFromTheImage_ThenEveryPortListensAnd
         arguments = container["args"]
         for port, free in moved.items():
             arguments = [re.sub(rf"=:{port}$", f"=127.0.0.1:{free}", argument) for argument in arguments]
-        environment = {variable["name"]: "value" for variable in container.get("env", [])}
+        environment = {variable["name"]: variable.get("value", "value") for variable in container.get("env", [])}
         process = Process(in_image(root, "/usr/bin/gantry", *arguments), env=environment)
         try:
             for free in moved.values():

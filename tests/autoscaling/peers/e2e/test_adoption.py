@@ -38,7 +38,10 @@ class Cluster:
         site.forward(site.hub, (netns.HUB, 443), None, ("127.0.0.1", plane.port))
         site.forward(None, (names.service(*service), 6000), site.hub, (self._machine.address, 6000))
         with site.hub:
-            site.callback(java.cluster(directory / "rocketmq", 9876, BROKER_PORT, *self._addresses()).kill)
+            bound = f"bindAddress={netns.HUB}"
+            site.callback(java.namesrv(directory / "namesrv", 9876, bound).kill)
+            broker = java.broker(directory / "broker", BROKER_PORT, f"{netns.HUB}:9876", bound, f"brokerIP1={netns.HUB}")
+            site.callback(broker.kill)
             wire.wait_for_broker(f"{netns.HUB}:9876")
         for topic, queues in (("payments", 2), ("refunds", 4)):
             self.run("topic", "create", topic, "--queues", queues)
@@ -47,10 +50,6 @@ class Cluster:
         site.callback(Kubelet(plane, self.namespace, directory, env=java_environment()).stop)
         plane.api.apply(self._deployment(), self.namespace)
         self.deployment = Deployment(plane, self.namespace, "shop", exists=True)
-
-    @staticmethod
-    def _addresses():
-        return f"bindAddress={netns.HUB}", f"brokerIP1={netns.HUB}"
 
     def _deployment(self):
         subprocess.run([java.SCRIPT, "compile", SHOP], check=True)
@@ -113,7 +112,9 @@ class Cluster:
 
     def wait_for_listeners(self):
         def has_both():
-            return self.scaler.exec(*INIT, "--deployment=shop", "--watch=0s").stdout.count("mode: \"classic\"") == 2
+            done = self.scaler.exec(*INIT, "--deployment=shop")
+            print(done.stderr)
+            return done.stdout.count("consumerGroup:") == 2
 
         wait_until(has_both, 180, "both listeners", every_s=2)
 

@@ -12,7 +12,7 @@ from test_chart_pods import NAME_SERVERS, render
 # Values that turn on the parts whose settings are checked.
 BASE = {
     "scaler": ["exporter.enabled=true", f"exporter.nameServers={NAME_SERVERS}"],
-    "proxy": [f"nameServers={NAME_SERVERS}", "grpc.enabled=true", "pullViaPop.groups={g}", "accessLog.enabled=true"],
+    "proxy": [f"nameServers={NAME_SERVERS}", "grpc.port=8081", "pullViaPop.groups={g}"],
     "xds": [f"nameServers={NAME_SERVERS}"],
     "controller": [],
 }
