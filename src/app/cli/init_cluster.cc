@@ -109,8 +109,9 @@ Error InitCluster::with_remedy(Error error, const std::set<std::string>& brokers
   } else if (scaler_ && is_denied && options_.credentials.empty()) {
     remedy = "pass --credentials with a name from the chart value `credentials`";
   } else if (is_unreachable) {
-    remedy = fmt::format("if only pods can reach the cluster, install the scaler and run this command there: {} init ...",
-                         exec_in_scaler(options_.request.scaler_address));
+    remedy =
+        fmt::format("if only pods can reach the cluster, install the scaler and run this command there: {} init ...",
+                    exec_in_scaler(options_.request.scaler_address));
   }
   if (!remedy.empty()) error.message += "; " + remedy;
   return error;

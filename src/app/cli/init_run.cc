@@ -103,7 +103,8 @@ class InitRun {
       init::LiveGroup& group = *groups_.emplace_back(cluster_.open(name));
       auto facts = group.inspect({options_.topics.begin(), options_.topics.end()});
       if (!facts)
-        return std::unexpected(cluster_.with_remedy(in_context("group " + name, facts.error()), group.broker_addresses()));
+        return std::unexpected(
+            cluster_.with_remedy(in_context("group " + name, facts.error()), group.broker_addresses()));
       workload_.groups.push_back({std::move(*facts)});
     }
     return {};
@@ -148,7 +149,8 @@ class InitRun {
       definition.object_namespace = request_.namespace_;
       const auto info = sources_.describe(definition);
       if (!info)
-        return fail(Errc::invalid_argument, "no trigger can describe this group: {}", triggers::to_string(info.error()));
+        return fail(Errc::invalid_argument, "no trigger can describe this group: {}",
+                    triggers::to_string(info.error()));
       if (scaler_ && !request_.hpa) warn(scaler_->refusal_of(*info));
     }
     return {};
@@ -241,8 +243,8 @@ class InitRun {
     if (proposal.groups.size() > 1) notes.push_back("The simulation covers only group " + group.facts.group);
     proposal.groups.resize(1);
     proposal.groups.front().triggers.resize(1);
-    const auto policies =
-        policy_file::read_policies(init::manifest_yaml(request_, workload_, proposal, {}), "the manifest", sources_, {});
+    const auto policies = policy_file::read_policies(init::manifest_yaml(request_, workload_, proposal, {}),
+                                                     "the manifest", sources_, {});
     if (!policies) return std::unexpected(policies.error());
     std::ranges::copy(load_notes_, std::back_inserter(notes));
     std::ranges::move(init::describe_saving(policies->policies.front().policy, *load_, group.facts, group.measured,
@@ -283,7 +285,8 @@ class InitRun {
     notes.reserve(workload_.groups.size());
     for (const init::WatchedGroup& group : workload_.groups) notes.push_back(watch_summary(group));
     if (auto added = load_ ? add_saving(*proposal, notes) : Result<void>(); !added) return added;
-    if (auto written = options_.values_file.empty() ? Result<void>() : write_values(*proposal); !written) return written;
+    if (auto written = options_.values_file.empty() ? Result<void>() : write_values(*proposal); !written)
+      return written;
     std::ranges::copy(proposal->warnings, std::back_inserter(warnings_));
     for (const std::string& warning : warnings_) notes.push_back("WARNING: " + warning);
     // On a terminal the manifest's comments show them.

@@ -64,7 +64,9 @@ struct OptionMaker {
 };
 
 // Of a flag such as "-n,--namesrv".
-std::string long_name(const settings::Setting& setting) { return std::string(setting.flag.substr(setting.flag.find("--"))); }
+std::string long_name(const settings::Setting& setting) {
+  return std::string(setting.flag.substr(setting.flag.find("--")));
+}
 
 }  // namespace
 

@@ -46,9 +46,10 @@ Result<void> read_user_lines(const std::string& file, std::vector<wire::Credenti
 }  // namespace
 
 settings::Setting user_file_setting(std::vector<std::string>& paths) {
-  return {"--user-file",
-          "like --user, but from a file with one key per line, or from a directory with the files accessKey and secretKey",
-          settings::List{settings::store_list(paths), "PATH"}};
+  return {
+      "--user-file",
+      "like --user, but from a file with one key per line, or from a directory with the files accessKey and secretKey",
+      settings::List{settings::store_list(paths), "PATH"}};
 }
 
 Result<std::vector<wire::Credentials>> read_users(const std::vector<std::string>& arguments,

@@ -154,8 +154,7 @@ void advise_on_other_groups(const TriggerPlace& object, const std::set<std::stri
                              : "their backlog adds no replica; add a trigger for each with gantry init";
   if (!certain.empty())
     findings.add(stops ? failed : warning, check, "the same processes also run " + init::list_text(certain), advice);
-  if (!doubtful.empty())
-    findings.add(warning, check, "the workload may also run " + init::list_text(doubtful), advice);
+  if (!doubtful.empty()) findings.add(warning, check, "the workload may also run " + init::list_text(doubtful), advice);
   if (certain.empty() && doubtful.empty()) findings.add(ok, check, "its processes run no other group");
 }
 

@@ -71,7 +71,8 @@ Result<std::string> merge_values(std::string_view existing, const std::string& a
   if (!fresh.problems.empty()) return std::unexpected(yaml::to_error(fresh.problems));
   merge_node(merged, fresh.documents.front());
   const std::string comments = comment_lines(std::string(existing) + '\n' + added);
-  const bool adds_nothing = block_text(merged) == block_text(fresh.documents.front()) && comments == comment_lines(added);
+  const bool adds_nothing =
+      block_text(merged) == block_text(fresh.documents.front()) && comments == comment_lines(added);
   return adds_nothing ? added : comments + block_text(merged);
 }
 

@@ -6,7 +6,8 @@ namespace gantry::kube_api {
 
 // Only the API server knows a kind's plural.
 boost::asio::awaitable<Result<std::string>> ScaleReader::discover_path() {
-  const std::string group = fmt::format("/{}/{}", target_.api_version.contains('/') ? "apis" : "api", target_.api_version);
+  const std::string group =
+      fmt::format("/{}/{}", target_.api_version.contains('/') ? "apis" : "api", target_.api_version);
   const auto listed = co_await client_->get(group);
   if (!listed) co_return std::unexpected(in_context(target_.api_version, listed.error()));
   const boost::json::value* resources = listed->if_contains("resources");

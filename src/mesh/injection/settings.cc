@@ -28,8 +28,9 @@ Table make_table() {
   Table settings;
   for (const auto& [name, line, row] : node_at(file, {"settings"}).entries) {
     const yaml::Node& form = node_at(file, {"forms", text_at(row, {"form"})});
-    Setting& setting = settings[name] = {std::string(text_at(form, {"pattern"})), std::string(text_at(form, {"expected"})),
-                                         std::string(text_at(row, {"default"})), row.find("required") != nullptr};
+    Setting& setting =
+        settings[name] = {std::string(text_at(form, {"pattern"})), std::string(text_at(form, {"expected"})),
+                          std::string(text_at(row, {"default"})), row.find("required") != nullptr};
     for (const yaml::Entry& part : node_at(file, {"parts"}).entries)
       absl::StrReplaceAll({{part.key, part.value.text}}, &setting.pattern);
   }

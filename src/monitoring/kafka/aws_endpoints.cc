@@ -3,8 +3,8 @@
 #include <algorithm>
 #include <boost/asio/ip/address.hpp>
 
-#include "kafka/connection_settings.h"
 #include "http/url.h"
+#include "kafka/connection_settings.h"
 
 namespace gantry::kafka {
 namespace {

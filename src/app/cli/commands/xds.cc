@@ -67,8 +67,9 @@ settings::Table control_plane_settings(ControlPlaneOptions& options) {
       needing(
           {"--upstream-tls-cert", "client certificate (PEM)", File{store_in(c.upstream_tls, &Files::certificate_file)}},
           "--upstream-tls-key"),
-      needing({"--upstream-tls-key", "PEM key of --upstream-tls-cert", File{store_in(c.upstream_tls, &Files::key_file)}},
-              "--upstream-tls-cert"),
+      needing(
+          {"--upstream-tls-key", "PEM key of --upstream-tls-cert", File{store_in(c.upstream_tls, &Files::key_file)}},
+          "--upstream-tls-cert"),
       {"--upstream-tls-insecure", "skip upstream certificate verification (for testing)",
        Switch{[&c] { present(c.upstream_tls).verify_peer = false; }}},
   };

@@ -13,7 +13,7 @@ class SizeComparison {
 
   struct Sample {
     double at_s = 0;
-    std::optional<std::int32_t> real;    // empty: unknown, like the next two
+    std::optional<std::int32_t> real;  // empty: unknown, like the next two
     std::optional<std::int32_t> chosen;
     std::optional<double> wait_s;
     bool missed = false;  // a delay target is, at the real size

@@ -133,7 +133,8 @@ std::string observed_series(const std::vector<std::shared_ptr<Observer>>& observ
   const auto sample = [&](const Observer& observer, const char* size, std::optional<double> value) {
     const kube::ObjectMeta& object = observer.metadata();
     if (!value) return;
-    writer.sample(prometheus::labels({{"namespace", object.namespace_}, {"name", object.name}, {"size", size}}), *value);
+    writer.sample(prometheus::labels({{"namespace", object.namespace_}, {"name", object.name}, {"size", size}}),
+                  *value);
   };
   writer.family("gantry_scaler_observed_replicas", prometheus::SeriesType::gauge,
                 "Replicas of an observed workload: the real count, and the one that Gantry would choose.");

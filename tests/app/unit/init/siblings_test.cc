@@ -20,9 +20,8 @@ TEST(ProcessOfClient, ReadsTheFormsOfRocketmqsClients) {
 
 TEST(FindSiblings, TellsCertainGroupsFromDoubtfulOnes) {
   const GroupProcesses all{
-      {"own", {{"a", "1"}, {"b", "1"}}},  {"same", {{"a", "1"}}},
-      {"shared", {{"a", "1"}, {"c", "1"}}}, {"unknown-process", {{"a", ""}}},
-      {"other-process", {{"a", "2"}}},    {"partly-elsewhere", {{"a", ""}, {"c", ""}}},
+      {"own", {{"a", "1"}, {"b", "1"}}}, {"same", {{"a", "1"}}},          {"shared", {{"a", "1"}, {"c", "1"}}},
+      {"unknown-process", {{"a", ""}}},  {"other-process", {{"a", "2"}}}, {"partly-elsewhere", {{"a", ""}, {"c", ""}}},
   };
   std::map<std::string, bool> is_certain;
   for (const Sibling& sibling : find_siblings(all, {"own"})) is_certain[sibling.group] = sibling.doubt.empty();

@@ -40,7 +40,9 @@ class Cluster:
         with site.hub:
             bound = f"bindAddress={netns.HUB}"
             site.callback(java.namesrv(directory / "namesrv", 9876, bound).kill)
-            broker = java.broker(directory / "broker", BROKER_PORT, f"{netns.HUB}:9876", bound, f"brokerIP1={netns.HUB}")
+            broker = java.broker(
+                directory / "broker", BROKER_PORT, f"{netns.HUB}:9876", bound, f"brokerIP1={netns.HUB}"
+            )
             site.callback(broker.kill)
             wire.wait_for_broker(f"{netns.HUB}:9876")
         for topic, queues in (("payments", 2), ("refunds", 4)):

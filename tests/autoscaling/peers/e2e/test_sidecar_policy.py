@@ -94,9 +94,12 @@ ACCEPTED = {
         ],
     ),
     "pod-level resources": pod(
-        resources={"requests": WHOLE_POD, "limits": WHOLE_POD}, containers=[container(resources={"requests": WHOLE_POD})]
+        resources={"requests": WHOLE_POD, "limits": WHOLE_POD},
+        containers=[container(resources={"requests": WHOLE_POD})],
     ),
-    "a pod-level request": pod(resources={"requests": {"cpu": "1"}}, containers=[container(resources={"requests": {"cpu": "1"}})]),
+    "a pod-level request": pod(
+        resources={"requests": {"cpu": "1"}}, containers=[container(resources={"requests": {"cpu": "1"}})]
+    ),
     "turned off": pod({"port": "anything"}, label="false"),
 }
 

@@ -55,6 +55,18 @@ def test_scales_to_zero_only_with_a_stated_reset_policy(gantry, broker, name):
         assert (done.returncode, done.stdout) == (1, "") and "no committed offsets" in done.stderr
 
 
+def test_another_group_on_the_same_hosts_keeps_one_replica(gantry, broker, name):
+    other, earliest = f"{name}.other", ("--offset-reset-policy", "earliest")
+    broker.backlog(name, [5, 5], [1, 1])
+    broker.backlog(other, [5, 5, 5], [1, 1, 1])
+    with broker.member(name), broker.member(other):
+        alone = init(gantry, broker, name, *earliest)
+        both = init(gantry, broker, name, "-g", other, *earliest)
+    assert other in alone.stdout and spec_of(alone)["minReplicaCount"] == 1
+    assert [one["metadata"]["consumerGroup"] for one in spec_of(both)["triggers"]] == [name, other]
+    assert (spec_of(both)["minReplicaCount"], spec_of(both)["maxReplicaCount"]) == (0, 3)
+
+
 def test_a_latest_consumer_that_never_commits_in_some_partitions(gantry, broker, name):
     broker.backlog(name, [500] * 4)
     [port] = free_ports(1)

@@ -183,6 +183,15 @@ class ChartPod:
             subprocess.run(["nft", "-f", "-"], input=script, text=True, check=True, env={"PATH": path})
 
     def _command(self, words):
-        enter = [sys.executable, "-S", "-c", containers.ENTER, self._root, self._user, "", ":".join(map(str, self._writable))]
+        enter = [
+            sys.executable,
+            "-S",
+            "-c",
+            containers.ENTER,
+            self._root,
+            self._user,
+            "",
+            ":".join(map(str, self._writable)),
+        ]
         command = ["nsenter", f"--net={self.machine.path}", "unshare", "--mount", *enter, "/usr/bin/gantry", *words]
         return [str(word) for word in command]
