@@ -3,6 +3,7 @@ function(gantry_embed library function header path)
   set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS ${PROJECT_SOURCE_DIR}/${path})
   file(READ ${PROJECT_SOURCE_DIR}/${path} text)
   set(source ${PROJECT_BINARY_DIR}/generated/${library}.cc)
+  # cmake-lint: disable=E1126
   file(CONFIGURE OUTPUT ${source} @ONLY CONTENT
        "#include \"@header@\"\n\nstd::string_view @function@() { return R\"embedded(@text@)embedded\"; }\n")
   add_library(${library} STATIC ${source})

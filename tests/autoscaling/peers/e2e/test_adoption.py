@@ -1,6 +1,6 @@
 """A team adopts a Spring service with two listeners, with only kubectl and Helm, and with the hardened profile.
 
-The Apache broker advertises an address that only pods can reach. The scaler runs as the installed release describes it."""
+The Apache broker advertises an address that only pods can reach. The scaler runs as its Helm release describes it."""
 
 import base64
 import contextlib

@@ -173,9 +173,10 @@ class ChartPod:
         allowed = [f"{one['protocol'].lower()} dport {self.port(one['port'])}" for r in egress for one in r["ports"]]
         hub, family = self._site.hub.address, "ip6" if ":" in self._site.hub.address else "ip"
         rules = ["ct state established", "oif lo", "meta l4proto ipv6-icmp", *allowed]
+        name_server = endpoint(hub, self._site.dns_port)
         script = f"""flush ruleset
             table {family} pod {{
-              chain service {{ type nat hook output priority -100; udp dport 53 dnat to {endpoint(hub, self._site.dns_port)}; }}
+              chain service {{ type nat hook output priority -100; udp dport 53 dnat to {name_server}; }}
               chain egress {{ type filter hook output priority 0; policy drop; {" accept; ".join(rules)} accept; }}
             }}"""
         with self.machine:
