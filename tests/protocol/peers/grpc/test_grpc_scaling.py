@@ -37,7 +37,7 @@ def test_a_busy_group_is_not_scaled_to_zero(apache_proxied, tmp_path):
     def has_stopped():
         with urllib.request.urlopen(f"http://{page}/api/state", timeout=30) as response:
             size = json.load(response)["scaled_objects"][0]["desired"]
-        sizes.extend({size} - {sizes[-1]})
+        sizes.extend({size} - {sizes[-1], None})
         return len(sizes) > 2
 
     try:
