@@ -76,6 +76,9 @@ podDisruptionBudget:
   enabled: true # only with more than one
   maxUnavailable: 1
 
+# `sidecar` or `ambient`, if the pods are in an Istio mesh: opens what that mode needs. See docs/mesh/istio.md.
+istio: ""
+
 networkPolicy:
   enabled: true
   # Who may reach `port` besides the controllers: brokers and operators, as NetworkPolicy peers. Empty: anyone.

@@ -52,11 +52,17 @@ port: 8080
 grpc:
   port: 0 # such as 8081; 0: off
   secretName: "" # with ACL: a Secret whose key `credentials` has ACCESS_KEY:SECRET_KEY lines
+  lease: "" # how long a push consumer's message stays invisible after each renewal; default: 1m
+  holdMax: "" # how long it is renewed; default: 3h
+  clientTimeout: "" # silence after which a client's messages are released; default: 50s
 
 # Checks all clients against the ACL 2.0 users and policies that the brokers store.
 acl:
   enabled: false
   secretName: "" # for brokers that authenticate: a Secret whose key `credentials` has a super user's ACCESS_KEY:SECRET_KEY
+  # With `istio: sidecar`: the ACL user of each workload, in place of keys. All other clients are denied.
+  identities: {}
+  #  spiffe://cluster.local/ns/shop/sa/billing: billing
 
 # A dedicated port per broker, for clients whose requests name no broker: Go, Python, mqadmin, Java 5.0.0 and older Java 4.x.
 brokerPorts: {}
@@ -137,6 +143,21 @@ resources:
 podDisruptionBudget:
   enabled: true # only with more than one copy
   maxUnavailable: 1
+
+# `sidecar` or `ambient`, if the pods are in an Istio mesh: opens what that mode needs. See docs/mesh/istio.md.
+istio: ""
+
+# With `istio: sidecar`: Istio sends the RocketMQ traffic of labelled pods to this proxy.
+istioGateway:
+  clientLabels: {} # such as {rocketmq: gateway}
+  services: [] # the Services that those pods connect to, as NAME.NAMESPACE
+  addresses: [] # IP addresses or CIDR ranges of name servers outside the cluster
+  remotingPorts: [9876] # their ports
+  grpcPorts: [8081] # only with grpc.port
+  canary:
+    service: "" # of another release in this namespace, with the same ports
+    clientLabels: {}
+  identities: false # Report clients' identities and addresses to routes and the access log. acl.identities implies it.
 
 networkPolicy:
   enabled: true

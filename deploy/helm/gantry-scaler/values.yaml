@@ -121,6 +121,9 @@ podDisruptionBudget:
   enabled: true # only with more than one copy
   maxUnavailable: 1
 
+# `sidecar` or `ambient`, if the pods are in an Istio mesh: opens what that mode needs. See docs/mesh/istio.md.
+istio: ""
+
 networkPolicy:
   enabled: true
   # Who may call the scaler: pods of KEDA's operator.

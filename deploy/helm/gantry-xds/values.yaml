@@ -73,6 +73,9 @@ podDisruptionBudget:
   enabled: true  # applies with more than one replica
   maxUnavailable: 1
 
+# `sidecar` or `ambient`, if the pods are in an Istio mesh: opens what that mode needs. See docs/mesh/istio.md.
+istio: ""
+
 networkPolicy:
   enabled: true
   # Which proxies may connect, as NetworkPolicy peers. Empty: anyone.

@@ -263,3 +263,78 @@ The flags for the value `log`, as a JSON list. A default adds no flag, so that e
 {{- end -}}
 {{- toJson $args -}}
 {{- end -}}
+
+{{- /*
+What the value `istio` adds to a NetworkPolicy. Takes a dict:
+  root, name, labels, selector
+  clients     the NetworkPolicy peers that may use the main port; empty for anyone
+  restricted  a list of {port, namespaces}: ports that only those namespaces may use
+Ambient mode's tunnel reaches every port of a pod, so an AuthorizationPolicy repeats the restrictions for it.
+*/ -}}
+{{- define "gantry-controller.istioPolicies" }}
+{{- $isAmbient := eq (.root.Values.istio | default "") "ambient" }}
+{{- if and .root.Values.istio .root.Values.networkPolicy.enabled }}
+---
+apiVersion: networking.k8s.io/v1
+kind: NetworkPolicy
+metadata:
+  name: {{ .name }}-istio
+  namespace: {{ .root.Release.Namespace }}
+  labels:
+    {{- .labels | nindent 4 }}
+spec:
+  podSelector:
+    matchLabels:
+      {{- .selector | nindent 6 }}
+  {{- if $isAmbient }}
+  policyTypes: [Ingress, Egress]
+  ingress:
+    - ports:
+        - {port: 15008, protocol: TCP}
+      {{- if .clients }}
+      from:
+        {{- toYaml .clients | nindent 8 }}
+        - podSelector: {}
+        {{- range .root.Values.networkPolicy.metricsNamespaces }}
+        - namespaceSelector:
+            matchLabels:
+              kubernetes.io/metadata.name: {{ . }}
+        {{- end }}
+      {{- end }}
+    - from: # Istio gives the kubelet's probes these source addresses.
+        - ipBlock: {cidr: 169.254.7.127/32}
+        - ipBlock: {cidr: "fd16:9254:7127:1337:ffff:ffff:ffff:ffff/128"}
+  egress:
+    - ports:
+        - {port: 15008, protocol: TCP}
+  {{- else }}
+  policyTypes: [Egress]
+  egress:
+    - ports: # istiod
+        - {port: 15012, protocol: TCP}
+  {{- end }}
+{{- if and $isAmbient .restricted }}
+---
+apiVersion: security.istio.io/v1
+kind: AuthorizationPolicy
+metadata:
+  name: {{ .name }}
+  namespace: {{ .root.Release.Namespace }}
+  labels:
+    {{- .labels | nindent 4 }}
+spec:
+  selector:
+    matchLabels:
+      {{- .selector | nindent 6 }}
+  action: DENY
+  rules:
+    {{- range .restricted }}
+    # Callers without an identity use no tunnel, so the NetworkPolicy applies to them.
+    - from:
+        - source: {principals: ["*"], notNamespaces: {{ toJson .namespaces }}}
+      to:
+        - operation: {ports: [{{ int .port | quote }}]}
+    {{- end }}
+{{- end }}
+{{- end }}
+{{- end -}}

@@ -37,8 +37,17 @@ routes:
 {{- if (.Values.grpc).secretName }}
 - --grpc-credentials=/etc/gantry/grpc/credentials
 {{- end }}
+{{- range $value, $flag := dict "lease" "lease" "holdMax" "hold-max" "clientTimeout" "client-timeout" }}
+{{- with get ($.Values.grpc | default dict) $value }}
+{{- if not $.Values.grpc.port }}{{ fail (printf "grpc.%s needs grpc.port" $value) }}{{ end }}
+- --grpc-{{ $flag }}={{ . }}
+{{- end }}
+{{- end }}
 {{- if (.Values.acl).enabled }}
 - --acl
+{{- end }}
+{{- if (.Values.acl).identities }}
+- --acl-identities=/etc/gantry/proxy/identities
 {{- end }}
 {{- if (.Values.acl).secretName }}
 {{- if not (or .Values.acl.enabled (.Values.grpc).secretName) }}{{ fail "acl.secretName checks nobody without acl.enabled" }}{{ end }}
@@ -60,6 +69,9 @@ routes:
 {{- end }}
 {{- with .Values.proxyProtocolFrom }}
 - --proxy-protocol-from={{ join "," . }}
+{{- end }}
+{{- if include "gantry-proxy.readsIdentities" . }}
+- --proxy-protocol-from=127.0.0.6,::6
 {{- end }}
 - --connections-max={{ int .Values.connectionsMax }}
 {{- with .Values.pullViaPop }}

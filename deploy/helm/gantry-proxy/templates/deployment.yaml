@@ -19,7 +19,15 @@ spec:
     metadata:
       labels:
         {{- include "gantry-proxy.podLabels" . | nindent 8 }}
-      {{- with .Values.podAnnotations }}
+        {{- if include "gantry-proxy.readsIdentities" . }}
+        gantry/istio-identities: "true"
+        {{- end }}
+      {{- $annotations := deepCopy (.Values.podAnnotations | default dict) }}
+      {{- with include "gantry-proxy.identities" . }}
+        {{- /* The proxy reads them only at start-up. */}}
+        {{- $_ := set $annotations "checksum/identities" (sha256sum .) }}
+      {{- end }}
+      {{- with $annotations }}
       annotations:
         {{- toYaml . | nindent 8 }}
       {{- end }}

@@ -21,6 +21,9 @@ spec:
     - name: remoting
       port: {{ .Values.port }}
       targetPort: remoting
+      {{- if $.Values.istio }}
+      appProtocol: tcp
+      {{- end }}
     {{- with (.Values.grpc).port }}
     - name: grpc
       port: {{ . }}
@@ -31,6 +34,9 @@ spec:
     - name: broker-{{ . }}
       port: {{ . }}
       targetPort: broker-{{ . }}
+      {{- if $.Values.istio }}
+      appProtocol: tcp
+      {{- end }}
     {{- end }}
 ---
 # For who scrapes and who operates. Without an address of its own: each pod has its own numbers.
