@@ -7,7 +7,7 @@ PRESET ?= $(shell tools/default-preset)
 PREFIX ?= /usr/local
 PRESETS := release debug asan asan-ubsan tsan
 
-.PHONY: help run run-kafka run-mesh test test-changed test-full test-unit e2e check-all build $(PRESETS) portable bench soak fuzz chaos sim coverage format \
+.PHONY: help run run-kafka run-mesh test test-changed test-full test-unit e2e istio check-all build $(PRESETS) portable bench soak fuzz chaos sim coverage format \
         run-delay run-pop lint docs dist image deb artifacts install setup clean
 
 help:  ## this list
@@ -61,6 +61,12 @@ e2e: release  ## only the tests with a real Kubernetes and KEDA; builds those (h
 	@tools/setup test
 	@tests/autoscaling/peers/e2e/cluster/setup >/dev/null
 	@GANTRY_E2E_BUILD=1 tools/test --only e2e,long-e2e
+
+istio: release  ## the proxy as the gateway of a real Istio mesh; needs root and nft, and builds Kubernetes and Istio once
+	@tools/setup test
+	@tests/autoscaling/peers/e2e/cluster/setup >/dev/null
+	@tests/autoscaling/peers/e2e/cluster/setup istio >/dev/null
+	@GANTRY_E2E_BUILD=1 tools/test --only istio
 
 check-all:  ## also the long matrices, all sanitizers, the portable release, coverage and fuzzing
 	@tools/setup all

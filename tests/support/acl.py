@@ -106,8 +106,10 @@ def proxy_header(*identities, source="192.0.2.7"):
 
 
 @contextlib.contextmanager
-def relay(target, source="127.0.0.1", header=b""):
-    """Yields an address whose connections reach `target` from the loopback address `source`, after `header`."""
+def relay(target, source="127.0.0.1", header=b"", network=None):
+    """Yields an address whose connections reach `target` from the local address `source`, after `header`.
+
+    They are opened in `network`, a netns.Machine."""
 
     def copy(reader, writer):
         with contextlib.suppress(OSError):
@@ -118,7 +120,9 @@ def relay(target, source="127.0.0.1", header=b""):
     class Handler(socketserver.BaseRequestHandler):
         def handle(self):
             host, port = target.split(":")
-            with socket.create_connection((host, int(port)), source_address=(source, 0)) as upstream:
+            with network or contextlib.nullcontext():
+                upstream = socket.create_connection((host, int(port)), source_address=(source, 0))
+            with upstream:
                 upstream.sendall(header)
                 threading.Thread(target=copy, args=(self.request, upstream), daemon=True).start()
                 copy(upstream, self.request)

@@ -30,12 +30,14 @@ def duration(seconds):
 class Client:
     """One client ID on a connection of its own, or on that of `shares`."""
 
-    def __init__(self, address, *, user=None, namespace="", shares=None, tls=None, window_bytes=None):
+    def __init__(self, address, *, user=None, namespace="", shares=None, tls=None, window_bytes=None, authority=None):
         self.address, self.namespace = address, namespace
         pool()  # Threads that filled the cache at the same time would get incompatible classes.
         options = [("grpc.use_local_subchannel_pool", 1), ("grpc.max_receive_message_length", -1)]
         options += [("grpc.initial_reconnect_backoff_ms", 100), ("grpc.max_reconnect_backoff_ms", 500)]
         options += [("grpc.enable_http_proxy", 0), ("grpc.enable_retries", 0)]
+        if authority:
+            options += [("grpc.default_authority", authority)]
         if window_bytes:
             options += [("grpc.http2.bdp_probe", 0), ("grpc.http2.lookahead_bytes", window_bytes)]
         if shares:

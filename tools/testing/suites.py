@@ -162,6 +162,7 @@ LONG = [
         "tsan": Suite("", "ctest", ALL_CPP, preset="tsan", targets=("all",)),
         "ubsan": Suite("", "ctest", ALL_CPP, preset="asan-ubsan", targets=("all",)),
         **{f"long-{suite.name}": suite for suite in PEERS if suite.name not in ("chaos", "deploy")},
+        "istio": _python("", "mesh/peers/istio", "proxy deploy"),
         "portable": _python("", "portable", ""),
         "coverage": Suite("", "command", ("tools/coverage",), targets=()),
         "fuzz": Suite("", "command", ("tests/fuzz/run", "60"), targets=()),

@@ -25,6 +25,12 @@ def helm():
     return (directory / "helm" if directory else None), reason
 
 
+def istio():
+    """As locate(), with Istio's programs and files in that directory too."""
+    directory, reason = locate()
+    return (directory, reason) if reason else _setup("istio")
+
+
 def _setup(*arguments):
     done = subprocess.run([SETUP, *arguments], stdout=subprocess.PIPE, stderr=subprocess.PIPE, text=True)
     if done.returncode == LACKING:

@@ -25,10 +25,12 @@ _RUNS_PODS = {"scheduler.alpha.kubernetes.io/node-selector": "e2e/pods=local",
 class ControlPlane:
     """Up when the constructor returns (about 5 s on an idle machine); `stop` ends all of it."""
 
-    def __init__(self, binaries, directory, first_port, *, hpa_sync_s=1, feature_gates="", hpa_downscale="0s"):
+    def __init__(self, binaries, directory, first_port, *, hpa_sync_s=1, feature_gates="", hpa_downscale="0s",
+                 service_range="10.96.0.0/16"):
         """`hpa_downscale`: the HPA's default stabilization window for scaling down, five minutes in production."""
         self.directory = directory
         self._binaries = binaries
+        self._service_range = service_range
         self._logs = directory / "log"
         self._logs.mkdir(parents=True)
         self._daemons = []
@@ -82,7 +84,7 @@ class ControlPlane:
         private, public = self._service_account_keys
         self.api_server = self.run(
                  "kube-apiserver", "--etcd-servers", etcd_url, "--bind-address", IP, "--advertise-address", IP,
-                 "--secure-port", self.port, "--service-cluster-ip-range", "10.96.0.0/16",
+                 "--secure-port", self.port, "--service-cluster-ip-range", self._service_range,
                  # it would write an Endpoints with a loopback address, which is refused
                  "--endpoint-reconciler-type", "none",
                  "--tls-cert-file", self._server[0], "--tls-private-key-file", self._server[1],
