@@ -5,6 +5,7 @@
 #include <optional>
 #include <utility>
 
+#include "proxy/protocol/clock.h"
 #include "proxy/protocol/request_table.h"
 #include "rocketmq/gather.h"
 #include "rocketmq/wakeup.h"
@@ -32,12 +33,6 @@ std::string cache_key(const wire::Command& request) {
     case code::kGetSystemTopicListFromNs: return cache_key(request.code, {});
     default: return {};
   }
-}
-
-template <class Cache>
-auto& cache_entry(Cache& cache, const std::string& key, std::size_t entries_max) {
-  if (cache.size() >= entries_max && !cache.contains(key)) cache.erase(cache.begin());
-  return cache[key];
 }
 
 bool body_names(std::string_view body, std::string_view broker) { return body.contains(fmt::format("\"{}\"", broker)); }
@@ -89,8 +84,8 @@ BrokerPresence NameServerDiscovery::presence(std::string_view broker) const {
 }
 
 bool NameServerDiscovery::has_cached_route(std::string_view topic, std::string_view broker) const {
-  const auto cached = responses_.find(cache_key(code::kGetRouteinfoByTopic, topic));
-  return cached != responses_.end() && body_names(cached->second, broker);
+  const std::string* cached = responses_.find(cache_key(code::kGetRouteinfoByTopic, topic));
+  return cached != nullptr && body_names(*cached, broker);
 }
 
 asio::awaitable<Result<wire::Command>> NameServerDiscovery::query(wire::Command request) {
@@ -103,22 +98,22 @@ asio::awaitable<Result<wire::Command>> NameServerDiscovery::query_until(wire::Co
                    source());
   const std::string key = cache_key(request);
   if (directory_.is_silent()) {
-    if (const auto cached = responses_.find(key); cached != responses_.end()) co_return cached_response(cached->second);
+    if (const std::string* cached = responses_.use(key, steady_now_ms())) co_return cached_response(*cached);
     if (directory_.is_away()) co_return fail(Errc::unavailable, "name server {} gives no answers", source());
   }
 
   auto response = co_await name_servers_->ask_name_server(std::move(request), deadline);
   const bool exists = response && response->code == rc::kSuccess;
   const bool is_absent = response && response->code == rc::kTopicNotExist;
-  if (const auto cached = responses_.find(key); cached != responses_.end()) {
-    if (exists && cached->second == response->body) co_return response;
-    std::string previous = cached->second;
+  if (const std::string* cached = responses_.use(key, steady_now_ms())) {
+    if (exists && *cached == response->body) co_return response;
+    std::string previous = *cached;
     if (!exists && !is_absent) co_return cached_response(std::move(previous));
     const bool is_incomplete = co_await names_retained_broker(previous);
     if (is_incomplete) co_return cached_response(std::move(previous));
   }
   if (is_absent) responses_.erase(key);
-  if (exists && !key.empty()) cache_entry(responses_, key, kCacheEntriesMax) = response->body;
+  if (exists && !key.empty()) responses_.insert(key, steady_now_ms()) = response->body;
   co_return response;
 }
 
@@ -139,10 +134,10 @@ asio::awaitable<Result<rocketmq::Route>> NameServerDiscovery::route(std::string 
   constexpr std::chrono::seconds kRouteMaxAge{30};  // As in the Java client.
   const bool is_first = !lookups_.contains(topic);
   if (is_first) {
-    const auto cached = routes_.find(topic);
-    if (cached != routes_.end() && cached->second.directory_version == directory_.version() &&
-        std::chrono::steady_clock::now() - cached->second.fetched_at < kRouteMaxAge)
-      co_return cached->second.route;
+    const CachedRoute* cached = routes_.find(topic);
+    if (cached != nullptr && cached->directory_version == directory_.version() &&
+        std::chrono::steady_clock::now() - cached->fetched_at < kRouteMaxAge)
+      co_return cached->route;
     lookups_.emplace(topic, std::make_shared<Lookup>(name_servers_->io()));
   }
   const auto lookup = lookups_.at(topic);
@@ -171,19 +166,19 @@ asio::awaitable<Result<rocketmq::Route>> NameServerDiscovery::fetch_route(std::s
   }
   if (response->code != rc::kSuccess) co_return std::unexpected(rocketmq::error_of_name_server(*response, source()));
   auto decoded = rocketmq::decode_route(topic, response->body);
-  if (decoded) cache_entry(routes_, topic, kCacheEntriesMax) = {*decoded, now, directory_.version()};
+  if (decoded) routes_.insert(topic, steady_now_ms()) = {*decoded, now, directory_.version()};
   co_return decoded;
 }
 
 // Name servers also drop a topic while its only broker restarts.
 Result<rocketmq::Route> NameServerDiscovery::route_of_unlisted_topic(const std::string& topic) {
   constexpr std::chrono::minutes kRestartTimeMax{2};
-  if (const auto cached = routes_.find(topic); cached != routes_.end()) {
+  if (const CachedRoute* cached = routes_.find(topic)) {
     const auto is_unlisted = [&](const auto& broker) { return presence(broker.broker_name) != BrokerPresence::listed; };
-    if (std::chrono::steady_clock::now() - cached->second.fetched_at < kRestartTimeMax &&
-        std::ranges::any_of(cached->second.route.brokers, is_unlisted))
-      return cached->second.route;
-    routes_.erase(cached);
+    if (std::chrono::steady_clock::now() - cached->fetched_at < kRestartTimeMax &&
+        std::ranges::any_of(cached->route.brokers, is_unlisted))
+      return cached->route;
+    routes_.erase(topic);
   }
   if (std::ranges::all_of(brokers(), [&](const auto& broker) { return directory_.is_unnamed(broker.first); }))
     return fail(Errc::unavailable, "topic {}: no broker is registered with name server {}: is one running?", topic,

@@ -9,12 +9,12 @@
 #include <map>
 #include <memory>
 #include <string>
-#include <unordered_map>
 #include <vector>
 
 #include "proxy/config/config.h"
 #include "proxy/discovery/broker_directory.h"
 #include "proxy/discovery/clusters.h"
+#include "routing/topic_map.h"
 
 namespace gantry::proxy {
 
@@ -41,7 +41,6 @@ class NameServerDiscovery final : public Discovery {
   bool detect_loop(const wire::Command& request) override { return directory_.comes_back(request); }
 
  private:
-  // A full cache evicts an arbitrary entry.
   static constexpr std::size_t kCacheEntriesMax = 65'536;
 
   struct CachedRoute {
@@ -60,9 +59,9 @@ class NameServerDiscovery final : public Discovery {
   std::shared_ptr<rocketmq::Cluster> name_servers_;
   std::function<void()> on_update_;
   BrokerDirectory directory_;
-  std::unordered_map<std::string, std::string> responses_;  // The last good bodies, by request code and subject.
-  std::unordered_map<std::string, CachedRoute> routes_;     // Decoded for route(), by topic.
-  std::map<std::string, std::shared_ptr<Lookup>> lookups_;  // In flight, by topic.
+  routing::TopicMap<std::string> responses_{kCacheEntriesMax};  // The last good bodies, by request code and subject.
+  routing::TopicMap<CachedRoute> routes_{kCacheEntriesMax};     // Decoded for route(), by topic.
+  std::map<std::string, std::shared_ptr<Lookup>> lookups_;      // In flight, by topic.
 };
 
 // The clusters of a configuration. Unchanged ones are reused from `current`. An error names the cluster.

@@ -7,6 +7,7 @@
 
 #include "base/parse_number.h"
 #include "net/spawn.h"
+#include "proxy/protocol/clock.h"
 #include "proxy/protocol/named_broker.h"
 #include "proxy/protocol/request_table.h"
 #include "proxy/protocol/responses.h"
@@ -179,13 +180,9 @@ void Balancer::find_queues(const SendingPtr& sending) {
 Balancer::QueuesPtr Balancer::queues_of(const RoutePtr& route, const std::string& topic) {
   // not by its name: one that was changed may count beside what it was
   const std::string key = fmt::format("{} {}", fmt::ptr(route.get()), topic);
-  if (const auto known = queues_.find(key); known != queues_.end()) return known->second;
-  if (queues_.size() >= kTopicsMax) {  // any: what is in use is there again with its next message
-    std::size_t bucket = random_() % queues_.bucket_count();
-    while (queues_.begin(bucket) == queues_.end(bucket)) bucket = (bucket + 1) % queues_.bucket_count();
-    queues_.erase(std::string(queues_.begin(bucket)->first));
-  }
-  return queues_.emplace(key, std::make_shared<Queues>(Queues{.route = route})).first->second;
+  QueuesPtr& queues = queues_.insert(key, steady_now_ms());
+  if (!queues) queues = std::make_shared<Queues>(Queues{.route = route});
+  return queues;
 }
 
 asio::awaitable<void> Balancer::ask(std::string topic, std::string model, RoutePtr route, QueuesPtr queues) {

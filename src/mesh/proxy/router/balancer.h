@@ -11,12 +11,12 @@
 #include <random>
 #include <set>
 #include <string>
-#include <unordered_map>
 #include <vector>
 
 #include "proxy/router/name_service.h"
 #include "proxy/router/router_context.h"
 #include "remoting/server.h"
+#include "routing/topic_map.h"
 
 namespace gantry::proxy {
 
@@ -71,7 +71,7 @@ class Balancer {
 
   const RouterContext context_;
   NameService& names_;
-  std::unordered_map<std::string, QueuesPtr> queues_;         // by route and topic
+  routing::TopicMap<QueuesPtr> queues_{kTopicsMax};         // by route and topic
   std::set<std::string, std::less<>> ordered_;                // topics that are read in order
   std::shared_ptr<const routing::RouteTable> queues_are_of_;  // with others they are asked for anew
   std::mt19937_64 random_{std::random_device{}()};
