@@ -53,7 +53,7 @@ const trigger = {
   metrics: [{ name: 's', value: 'n?', measured: 'n?', why_counted: 's', why_short: 's', target: 'n', desired: 'n?', unknown: 's' }],
   desired: 'n?',
   delay: { $null: true, ...delay },
-  replicas: { current: 'n?', hpa_desired: 'n?', min: 'n?', max: 'n?', hpa: 's', paused: 'b', fallback: 'b', observed: 'b', problem: 's', unknown: 's' },
+  replicas: { current: 'n?', hpa_desired: 'n?', min: 'n?', max: 'n?', hpa: 's', paused: 'b', fallback: 'b', observed: 's', problem: 's', unknown: 's' },
   error: 's', notice: 's', newest_error: 's', newest_error_at_ms: 'n?', asked_at_ms: 'n?', asked: 'n', pushes: 'b',
 };
 

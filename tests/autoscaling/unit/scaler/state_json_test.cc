@@ -171,7 +171,7 @@ TEST_F(StateJson, GivenAnHpaThenItsCountsAreTold) {
   ask({{"lag", 1'500.0, {}, {}}, {"lag-seconds", 1.0, {}, {}}});
   EXPECT_EQ(
       json_text(listed().at("replicas")),
-      R"({"current":3,"hpa_desired":5,"min":1,"max":20,"hpa":"keda-hpa-orders","paused":false,"fallback":true,"problem":"","unknown":""})");
+      R"({"current":3,"hpa_desired":5,"min":1,"max":20,"hpa":"keda-hpa-orders","paused":false,"fallback":true,"problem":"","observed":"","unknown":""})");
 }
 
 TEST(Replicas, GivenWhatIsMissingThenCountsAreUnknownAndTheReasonNamesIt) {

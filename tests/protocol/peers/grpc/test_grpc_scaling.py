@@ -44,6 +44,6 @@ def test_a_busy_group_is_not_scaled_to_zero(apache_proxied, tmp_path):
         wire.wait_until(has_stopped, 400, "a start and a stop")
     finally:
         up.stop(60)
-    lines = [line for log in logs.iterdir() for line in log.read_text().splitlines()]
-    ended = [line for line in lines if line.startswith("ended ")]
+    lines = [line for log in logs.glob("*.log") for line in log.read_text().splitlines()]
+    ended = [line.partition(" ")[2] for line in lines if " ended " in line]
     assert (sizes, len(ended), len(set(ended))) == ([0, 1, 0], MESSAGES, MESSAGES)
