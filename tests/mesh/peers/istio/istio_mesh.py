@@ -4,6 +4,7 @@ import contextlib
 import http.client
 import json
 import shutil
+import socket
 import subprocess
 
 import yaml
@@ -151,6 +152,7 @@ class Mesh(contextlib.ExitStack):
 
     def _write_hosts(self):
         self._addresses = {"localhost": "127.0.0.1", "istiod.istio-system.svc": netns.HUB}
+        self._addresses[socket.gethostname()] = "127.0.0.1"  # Java clients look it up.
         for service in self.api.get("/api/v1/services")["items"]:
             if (address := service["spec"].get("clusterIP", "None")) != "None":
                 self._addresses["{name}.{namespace}.svc".format(**service["metadata"])] = address

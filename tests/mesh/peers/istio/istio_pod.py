@@ -24,7 +24,8 @@ class Pod:
         self.name, self.namespace = manifest["metadata"]["name"], manifest["metadata"]["namespace"]
         self.address = machine.address
         self.prefix = ["nsenter", f"--net={machine.path}", "unshare", "--mount", "sh", "-c"]
-        self.prefix += ['mount --bind "$0" /etc/hosts && exec "$@"', mesh.hosts]
+        self.prefix += ['mount --bind "$0" /etc/hosts && mount --bind /dev/null /etc/resolv.conf && exec "$@"']
+        self.prefix += [mesh.hosts]
         self._root = mesh.directory / self.name
         spec = manifest["spec"]
         self._containers = {one["name"]: one for one in spec.get("initContainers", []) + spec["containers"]}
