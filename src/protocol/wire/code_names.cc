@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "wire/codes.h"
+#include "wire/lite.h"
 
 namespace gantry::wire {
 
@@ -144,6 +145,10 @@ constexpr std::pair<std::int32_t, std::string_view> kNames[] = {
     {code::kNotification, "NOTIFICATION"},
     {code::kPollingInfo, "POLLING_INFO"},
     {code::kPopRollback, "POP_ROLLBACK"},
+    {code::kPopLiteMessage, "POP_LITE_MESSAGE"},
+    {code::kLiteSubscriptionCtl, "LITE_SUBSCRIPTION_CTL"},
+    {code::kNotifyUnsubscribeLite, "NOTIFY_UNSUBSCRIBE_LITE"},
+    {code::kGetLiteGroupInfo, "GET_LITE_GROUP_INFO"},
     {code::kBatchAckMessage, "BATCH_ACK_MESSAGE"},
 };
 static_assert(std::ranges::is_sorted(kNames, {}, &std::pair<std::int32_t, std::string_view>::first));
