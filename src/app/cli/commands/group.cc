@@ -1,16 +1,19 @@
-// gantry group list | describe | reset | delete.
+// gantry group list | create | describe | reset | delete.
 #include <boost/json/array.hpp>
 #include <cstdio>
 
 #include "cli/commands/declarations.h"
 #include "cli/connection.h"
+#include "cli/group_settings.h"
 #include "cli/output.h"
 #include "cli/values.h"
 #include "cli/verb.h"
 #include "lag/disabled_groups.h"
+#include "queueing/lite_topics.h"
 #include "queueing/member_id.h"
 #include "rocketmq/admin.h"
 #include "rocketmq/identity.h"
+#include "wire/codes.h"
 
 namespace gantry::cli {
 namespace {
@@ -27,6 +30,7 @@ struct GroupOptions {
   std::string topic;
   std::string to;
   bool keep_offsets = false;
+  GroupSettings settings;
 };
 
 // Groups that brokers keep for themselves. Rule: org.apache.rocketmq.common.MixAll and TopicValidator.
@@ -41,13 +45,6 @@ Error no_such_group(const std::string& group) {
   return Error{Errc::not_found, fmt::format("group {} does not exist: groups are made by the first consumer; see them "
                                             "with: gantry group list",
                                             group)};
-}
-
-// Whether a broker has the group among its settings.
-asio::awaitable<Result<bool>> is_known(AdminQueries& admin, std::string address, const std::string& group) {
-  auto known = co_await admin.groups(std::move(address));
-  if (!known) co_return std::unexpected(known.error());
-  co_return known->subscription_group_table.contains(group);
 }
 
 asio::awaitable<int> list_groups(const GroupOptions& options, ClusterPtr cluster) {
@@ -85,6 +82,50 @@ asio::awaitable<int> list_groups(const GroupOptions& options, ClusterPtr cluster
   co_return kDone;
 }
 
+// Empty if the broker does not have the group.
+asio::awaitable<Result<std::optional<wire::SubscriptionGroupConfig>>> stored_group(AdminQueries& admin, std::string address, const std::string& group) {
+  auto known = co_await admin.groups(std::move(address));
+  if (!known) co_return std::unexpected(known.error());
+  const auto found = known->subscription_group_table.find(group);
+  if (found == known->subscription_group_table.end()) co_return std::nullopt;
+  co_return std::move(found->second);
+}
+
+// Every broker is read before any is changed. One that lacks the group gets the settings of another.
+asio::awaitable<int> create_group(const GroupOptions& options, ClusterPtr cluster) {
+  AdminQueries admin(cluster);
+  auto masters = co_await admin.masters();
+  if (!masters) co_return report(masters.error());
+  if (masters->empty()) co_return report(Error{Errc::unavailable, "no broker has a master"});
+  std::map<std::string, wire::SubscriptionGroupConfig> existing;
+  for (const auto& [name, address] : *masters) {
+    auto stored = co_await stored_group(admin, address, options.group);
+    if (!stored) co_return report(stored.error());
+    if (*stored) existing[name] = std::move(**stored);
+  }
+  wire::SubscriptionGroupConfig model;
+  model.group_name = options.group;
+  if (!existing.empty()) model = existing.begin()->second;
+  json::object result{{"group", options.group}, {"created", existing.empty()}};
+  for (const auto& [name, address] : *masters) {
+    const bool has_group = existing.contains(name);
+    auto config = changed_group(has_group ? existing[name] : model, options.settings);
+    if (!config) co_return report(config.error());
+    if (!has_group) copy_attributes(model, *config);
+    wire::Command request = wire::make_request(wire::request_code::kUpdateAndCreateSubscriptiongroup);
+    request.body = wire::encode_body(*config);
+    auto written = co_await cluster->call_ok(address, std::move(request));
+    if (!written) co_return report(in_context("creating group " + options.group, written.error()));
+    auto stored = co_await stored_group(admin, address, options.group);
+    if (!stored) co_return report(stored.error());
+    if (!*stored || !is_applied(*config, **stored))
+      co_return report(Error{Errc::unavailable, fmt::format("broker {} has ignored some settings: they need RocketMQ 5, and lite groups 5.5", name)});
+    for (auto& [key, value] : group_settings_json(**stored)) result[key] = value;
+  }
+  print_object(result, options.format);
+  co_return kDone;
+}
+
 asio::awaitable<void> warn_of_write_only(ClusterPtr cluster, std::string topic, json::array& warnings) {
   const auto route = co_await cluster->route(topic);
   if (!route) co_return;
@@ -103,17 +144,19 @@ asio::awaitable<int> describe_group(const GroupOptions& options, ClusterPtr clus
   json::object subscriptions;
   std::string type, model;
   json::array warnings;
+  json::value settings;
   for (const auto& [name, address] : *masters) {
     auto known = co_await admin.groups(address);
     if (!known) co_return report(known.error());
     const auto config = known->subscription_group_table.find(options.group);
     if (config != known->subscription_group_table.end()) {
       exists = true;
+      settings = group_settings_json(config->second);
       if (!config->second.consume_enable) warnings.emplace_back(lag::disabled_group_warning(name, options.group));
     }
     auto of_group = co_await admin.topics_of_group(address, options.group);
     if (!of_group) co_return report(of_group.error());
-    topics.insert(of_group->begin(), of_group->end());
+    for (const std::string& topic : *of_group) topics.emplace(queueing::parent_of_lite_queue(topic));
     auto connection = co_await admin.consumer_connection(address, options.group);
     if (!connection && connection.error().code == Errc::not_found) continue;  // nobody is connected
     if (!connection) co_return report(connection.error());
@@ -143,6 +186,7 @@ asio::awaitable<int> describe_group(const GroupOptions& options, ClusterPtr clus
                               {"message_model", model.empty() ? json::value(nullptr) : json::value(model)},
                               {"topics", topic_list},
                               {"subscriptions", subscriptions},
+                              {"settings", settings},
                               {"clients", client_list},
                               {"warnings", warnings}},
                  options.format);
@@ -152,7 +196,8 @@ asio::awaitable<int> describe_group(const GroupOptions& options, ClusterPtr clus
                             {"consume type", type.empty() ? json::value(nullptr) : json::value(type)},
                             {"message model", model.empty() ? json::value(nullptr) : json::value(model)},
                             {"topics", topic_list},
-                            {"subscriptions", subscriptions}},
+                            {"subscriptions", subscriptions},
+                            {"settings", settings}},
                options.format);
   print("\n");
   print_list(client_list, {"client_id", "address", "language", "version"}, options.format);
@@ -174,10 +219,22 @@ asio::awaitable<Result<std::map<rocketmq::MessageQueue, std::int64_t>>> committe
   co_return offsets;
 }
 
+// False too if the groups cannot be listed, which takes more permissions than a reset.
+asio::awaitable<bool> is_lite_group(AdminQueries& admin, const GroupOptions& options) {
+  const auto masters = co_await admin.masters();
+  if (!masters || masters->empty()) co_return false;
+  const auto group = co_await stored_group(admin, masters->begin()->second, options.group);
+  co_return group && *group && queueing::attribute_of((*group)->attributes, queueing::attribute::kLiteParent) == options.topic;
+}
+
 asio::awaitable<int> reset_group(const GroupOptions& options, ClusterPtr cluster) {
   auto time = parse_time(options.to, rocketmq::unix_now_ms());
   if (!time) co_return report(in_context("--to", time.error()));
   AdminQueries admin(cluster);
+  if (const bool is_lite = co_await is_lite_group(admin, options); is_lite) {
+    co_return report(Error{Errc::invalid_argument,
+                           fmt::format("{} is a lite group: its consumers choose an offset when they subscribe", options.group)});
+  }
   auto before = co_await committed_offsets(admin, options);
   if (!before) co_return report(before.error());
   auto result = co_await admin.reset_offsets(options.topic, options.group, *time);
@@ -200,9 +257,9 @@ asio::awaitable<int> delete_group(const GroupOptions& options, ClusterPtr cluste
   if (!masters) co_return report(masters.error());
   bool exists = false;
   for (const auto& [name, address] : *masters) {
-    auto known = co_await is_known(admin, address, options.group);
+    auto known = co_await stored_group(admin, address, options.group);
     if (!known) co_return report(known.error());
-    exists = exists || *known;
+    exists = exists || known->has_value();
   }
   if (!exists) co_return report(no_such_group(options.group));
   auto deleted = co_await admin.delete_group(options.group, !options.keep_offsets);
@@ -217,6 +274,9 @@ void declare_group(CLI::App& command, Invocation& invocation) {
   command.require_subcommand(1);
   auto options = std::make_shared<GroupOptions>();
   declare_verb(command, "list", "list consumer groups", options, invocation, &list_groups);
+  CLI::App& create = declare_verb(command, "create", "create a group, or change the given settings of one", options, invocation, &create_group);
+  add_group(create, "group,--group,-g", options->group, "consumer group")->required();
+  add_group_settings(create, options->settings);
   CLI::App& describe = declare_verb(command, "describe", "show clients and subscriptions of a group", options,
                                     invocation, &describe_group);
   add_group(describe, "group,--group,-g", options->group, "consumer group")->required();

@@ -1,4 +1,4 @@
-// gantry topic list | create | delete | describe.
+// gantry topic list | create | update | delete | describe.
 #include "wire/bodies/topic.h"
 
 #include <boost/json/array.hpp>
@@ -9,7 +9,9 @@
 #include "cli/output.h"
 #include "cli/values.h"
 #include "cli/verb.h"
+#include "queueing/lite_topics.h"
 #include "rocketmq/admin.h"
+#include "wire/codes.h"
 
 namespace gantry::cli {
 namespace {
@@ -28,6 +30,7 @@ struct TopicOptions {
   bool order = false;
   bool shrink = false;
   std::string type;
+  std::chrono::microseconds lite_expiration{-1};  // Negative: not given.
   std::vector<std::string> brokers;
 };
 
@@ -36,6 +39,44 @@ std::string perm_text(std::int32_t perm) {
   text += (perm & wire::perm::kRead) != 0 ? 'R' : '-';
   text += (perm & wire::perm::kWrite) != 0 ? 'W' : '-';
   return text;
+}
+
+// Only those that were given. Brokers keep the others.
+std::map<std::string, std::string> changed_attributes(const TopicOptions& options) {
+  std::map<std::string, std::string> attributes;
+  if (!options.type.empty()) attributes[queueing::attribute::kMessageType] = options.type;
+  if (options.lite_expiration.count() >= 0) {
+    const auto minutes = std::chrono::ceil<std::chrono::minutes>(options.lite_expiration).count();
+    attributes[queueing::attribute::kLiteExpirationMinutes] = std::to_string(minutes == 0 ? -1 : minutes);
+  }
+  return attributes;
+}
+
+json::value type_of(const wire::TopicConfig& config) {
+  const std::string type(queueing::attribute_of(config.attributes, queueing::attribute::kMessageType));
+  return type.empty() ? json::value(nullptr) : json::value(type);
+}
+
+void add_attribute_options(CLI::App& command, TopicOptions& options) {
+  const std::vector<std::string> types(queueing::kMessageTypes.begin(), queueing::kMessageTypes.end());
+  command.add_option("--type", options.type, "the type of message that gRPC clients may send")->check(CLI::IsMember(types));
+  add_duration(command, "--lite-expiration", options.lite_expiration,
+               "delete a lite topic this long after its last message, in whole minutes; 0s: never");
+  command.add_option("--broker,-b", options.brokers, "only on this broker; may be repeated");
+}
+
+// Apache's brokers accept lite messages even if they cannot deliver them.
+asio::awaitable<void> warn_without_light_queues(const TopicOptions& options, ClusterPtr cluster) {
+  if (options.type != "LITE") co_return;
+  AdminQueries admin(cluster);
+  const auto masters = co_await admin.masters();
+  if (!masters) co_return;
+  for (const auto& [name, address] : *masters) {
+    if (!options.brokers.empty() && std::ranges::count(options.brokers, name) == 0) continue;
+    const auto config = co_await cluster->call_ok(address, wire::make_request(wire::request_code::kGetBrokerConfig));
+    if (config && (config->body.contains("enableLmq=false") || config->body.contains("enableMultiDispatch=false")))
+      fmt::print(stderr, "warning: broker {} delivers no lite messages until it has enableLmq=true and enableMultiDispatch=true\n", name);
+  }
 }
 
 asio::awaitable<int> list_topics(const TopicOptions& options, ClusterPtr cluster) {
@@ -85,15 +126,46 @@ asio::awaitable<int> create_topic(const TopicOptions& options, ClusterPtr cluste
   config.topic_name = options.topic;
   config.read_queue_nums = config.write_queue_nums = options.queues;
   config.order = options.order;
-  if (!options.type.empty()) config.attributes["message.type"] = options.type;
+  config.attributes = changed_attributes(options);
   std::set<std::string> brokers(options.brokers.begin(), options.brokers.end());
   auto created = co_await admin.create_topic(config, std::move(brokers));
   if (!created) co_return report(in_context("creating topic " + options.topic, created.error()));
+  co_await warn_without_light_queues(options, cluster);
   print_object(json::object{{"topic", options.topic},
                             {"queues", options.queues},
                             {"created", before->empty()},
                             {"queues_before", before->empty() ? json::value(nullptr) : json::value(most)}},
                options.format);
+  co_return kDone;
+}
+
+asio::awaitable<int> update_topic(const TopicOptions& options, ClusterPtr cluster) {
+  const auto attributes = changed_attributes(options);
+  if (attributes.empty()) co_return report(Error{Errc::invalid_argument, "expected --type or --lite-expiration"});
+  AdminQueries admin(cluster);
+  auto route = co_await cluster->route(options.topic, rocketmq::Freshness::now);
+  if (!route) co_return report(route.error());
+  std::set<std::string> brokers(options.brokers.begin(), options.brokers.end());
+  if (brokers.empty()) {
+    for (const wire::QueueData& data : route->queues) brokers.insert(data.broker_name);
+  }
+  std::map<std::string, wire::TopicConfig> configs;
+  for (const std::string& broker : brokers) {
+    const std::string* master = route->master(broker);
+    if (master == nullptr)
+      co_return report(Error{Errc::unavailable, fmt::format("broker {} has no master with topic {}", broker, options.topic)});
+    auto config = co_await admin.topic_config(*master, options.topic);
+    if (!config) co_return report(in_context("reading topic " + options.topic, config.error()));
+    config->attributes = attributes;
+    configs[broker] = std::move(*config);
+  }
+  for (const auto& [broker, config] : configs) {
+    std::set<std::string> only{broker};
+    auto updated = co_await admin.create_topic(config, std::move(only));
+    if (!updated) co_return report(in_context("updating topic " + options.topic, updated.error()));
+  }
+  co_await warn_without_light_queues(options, cluster);
+  print_object(json::object{{"topic", options.topic}, {"updated", true}}, options.format);
   co_return kDone;
 }
 
@@ -119,8 +191,11 @@ asio::awaitable<int> describe_topic(const TopicOptions& options, ClusterPtr clus
                                    {"address", master == nullptr ? json::value(nullptr) : json::value(*master)},
                                    {"read_queues", data.read_queue_nums},
                                    {"write_queues", data.write_queue_nums},
-                                   {"perm", perm_text(data.perm)}});
+                                   {"perm", perm_text(data.perm)},
+                                   {"type", nullptr}});
     if (master == nullptr) continue;
+    const auto config = co_await admin.topic_config(*master, options.topic);  // RocketMQ 4 has no such request.
+    if (config) brokers.back().as_object()["type"] = type_of(*config);
     auto stats = co_await admin.topic_stats(*master, options.topic);
     if (!stats) co_return report(stats.error());
     for (const auto& [queue, offsets] : stats->offset_table) {
@@ -145,7 +220,7 @@ asio::awaitable<int> describe_topic(const TopicOptions& options, ClusterPtr clus
         options.format);
     co_return kDone;
   }
-  print_list(brokers, {"broker", "address", "read_queues", "write_queues", "perm"}, options.format);
+  print_list(brokers, {"broker", "address", "read_queues", "write_queues", "perm", "type"}, options.format);
   print("\n");
   print_list(queues, {"broker", "queue_id", "min_offset", "max_offset"}, options.format);
   std::string line = "\ngroups:";
@@ -168,9 +243,10 @@ void declare_topic(CLI::App& command, Invocation& invocation) {
       ->capture_default_str();
   create.add_flag("--shrink", options->shrink, "allow removing queues, and their messages, from an existing topic");
   create.add_flag("--order", options->order, "mark the topic as ordered");
-  create.add_option("--type", options->type, "message type: NORMAL, FIFO, DELAY or TRANSACTION")
-      ->check(CLI::IsMember({"NORMAL", "FIFO", "DELAY", "TRANSACTION"}));
-  create.add_option("--broker,-b", options->brokers, "only on this broker; may be repeated");
+  add_attribute_options(create, *options);
+  CLI::App& update = declare_verb(command, "update", "change a topic's type, and keep its queues", options, invocation, &update_topic);
+  add_topic(update, "topic,--topic,-t", options->topic, "name")->required();
+  add_attribute_options(update, *options);
   CLI::App& remove =
       declare_verb(command, "delete", "delete a topic and its messages", options, invocation, &delete_topic);
   add_topic(remove, "topic,--topic,-t", options->topic, "name")->required();
