@@ -1,6 +1,7 @@
 #include "store/message_log.h"
 
 #include <algorithm>
+#include <unordered_set>
 #include <utility>
 
 #include "store/index_row.h"
@@ -45,19 +46,28 @@ Queue& MessageLog::open(std::string_view topic, std::int32_t queue_id) {
 }
 
 void MessageLog::drop(std::string_view topic) {
-  state_.queues.for_each_of(topic, [this](Queue& queue) {
-    commit_->erase_setting(queue_setting(queue));
-    if (!commit_->broken()) state_.index.remove_rows(commit_->rows(), queue);
-  });
+  const std::string name(topic);
+  drop(std::span(&name, 1));
+}
+
+void MessageLog::drop(std::span<const std::string> topics) {
+  std::unordered_set<const Queue*> dropped;
+  for (const std::string& topic : topics) {
+    state_.queues.for_each_of(topic, [&](Queue& queue) {
+      commit_->erase_setting(queue_setting(queue));
+      if (!commit_->broken()) state_.index.remove_rows(commit_->rows(), queue);
+      dropped.insert(&queue);
+    });
+  }
   // one pass for all of its queues: the cache may hold a million messages
-  const auto forget = [topic](Queue*& queue) {
-    if (queue != nullptr && queue->topic() == topic) queue = nullptr;
+  const auto forget = [&dropped](Queue*& queue) {
+    if (dropped.contains(queue)) queue = nullptr;
   };
   for (auto& item : tail_items_) forget(item.queue);
   for (auto& pending : pending_) {
     for (auto& touched : pending.queues) forget(touched.queue);
   }
-  state_.queues.erase(topic);
+  for (const std::string& topic : topics) state_.queues.erase(topic);
 }
 
 bool MessageLog::file_is_full(std::size_t entry_bytes, std::int64_t store_time_ms) const {

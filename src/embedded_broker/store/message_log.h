@@ -44,6 +44,8 @@ class MessageLog {
   Queue& open(std::string_view topic, std::int32_t queue_id);  // created when it is not there; id >= 0
   void drop(std::string_view topic);                           // all queues of the topic, with their index
 
+  void drop(std::span<const std::string> topics);
+
   // What is known of a message beside its record.
   struct Facts {
     std::int64_t tags_code = 0;

@@ -2,8 +2,9 @@
 #pragma once
 
 #include <cstdint>
-#include <deque>
 #include <string>
+
+#include "store/fifo.h"
 
 namespace gantry::store {
 
@@ -27,7 +28,7 @@ struct QueueState {
   std::int64_t next_offset = 0;     // max_offset and what is being written
   std::uint64_t min_physical = 0;   // a lower bound of the physical offset of min_offset
   std::int64_t recent_first = 0;    // queue offset of recent.front()
-  std::deque<Recent> recent;        // exactly the messages whose records are in the tail cache
+  Fifo<Recent> recent;              // exactly the messages whose records are in the tail cache
   std::string unwritten;            // index entries of the batch that gathers, up to next_offset
   std::uint64_t touched_batch = 0;  // the last batch with a message for this queue
   std::size_t touched_at = 0;
