@@ -2,6 +2,7 @@
 #include "fuzz.h"
 #include "messaging/authentication.h"
 #include "messaging/delivery.h"
+#include "messaging/lite.h"
 #include "messaging/publication.h"
 
 namespace messaging = gantry::messaging;
@@ -25,6 +26,9 @@ void check_pop_response(std::string_view input) {
   wire::Command response;
   for (const char* name : {"popTime", "invisibleTime", "reviveQid", "restNum"}) response.fields.add(name, "1");
   response.body = input;
+  response.fields.add("orderCountInfo", input.substr(input.size() - std::min<std::size_t>(input.size(), 32)));
+  (void)messaging::decode_lite_popped(response, "b", "t");
+  response.fields.set("orderCountInfo", "");
   for (const messaging::Popped& popped :
        messaging::decode_popped(response, "b").value_or(std::vector<messaging::Popped>())) {
     messaging::v2::Message message;

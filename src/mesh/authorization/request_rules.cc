@@ -11,6 +11,7 @@
 #include "wire/bodies/batch_ack.h"
 #include "wire/bodies/heartbeat.h"
 #include "wire/bodies/queue_lock.h"
+#include "wire/lite.h"
 
 namespace gantry::authorization {
 namespace {
@@ -71,6 +72,9 @@ constexpr HeaderRule kHeaderRules[] = {
     {kGetConsumeStats, kGet, {kConsumerGroup, kTopicIfAny, NameField{"topicList", Resource::topic, true, ';'}}},
     {kGetConsumerConnectionList, kGet, {kConsumerGroup}},
     {kGetConsumerRunningInfo, kGet, {kConsumerGroup}},
+    {kGetParentTopicInfo, kGet, {kTopic}},
+    {kGetLiteTopicInfo, kGet, {NameField{"parentTopic"}}},
+    {kGetLiteGroupInfo, kGet, {kGroup}},
     {kPollingInfo, kGet, {kTopic, kConsumerGroup}},
     {kQueryConsumeQueue, kGet, {kTopic, NameField{"consumerGroup", Resource::group, true}}},
 
@@ -92,20 +96,14 @@ constexpr std::int32_t kListsGroups[] = {kGetAllSubscriptiongroupConfig, kGetAll
 constexpr std::int32_t kForEveryUser[] = {kGetBrokerClusterInfo, kGetSystemTopicListFromNs,
                                           kGetSystemTopicListFromBroker};
 // These show passwords, reach messages of any topic, or have no permission of their own in Apache's brokers.
-constexpr std::int32_t kForSuperUsers[] = {kGetBrokerConfig,
-                                           kUpdateBrokerConfig,
-                                           kUpdateAndCreateSubscriptiongroup,
-                                           kUpdateAndCreateSubscriptiongroupList,
-                                           kUpdateAndCreateTopicList,
-                                           kConsumeMessageDirectly,
-                                           kResumeCheckHalfMessage,
-                                           kQueryCorrectionOffset,
-                                           kCleanExpiredConsumequeue,
-                                           kCleanUnusedTopic,
-                                           kDeleteExpiredCommitlog,
-                                           kGetAllDelayOffset,
-                                           kGetBrokerEpochCache,
-                                           kPopRollback};
+constexpr std::int32_t kForSuperUsers[] = {
+    kGetBrokerConfig, kUpdateBrokerConfig, kUpdateAndCreateSubscriptiongroup, kUpdateAndCreateSubscriptiongroupList,
+    kUpdateAndCreateTopicList, kConsumeMessageDirectly, kResumeCheckHalfMessage, kQueryCorrectionOffset,
+    kCleanExpiredConsumequeue, kCleanUnusedTopic, kDeleteExpiredCommitlog, kGetAllDelayOffset, kGetBrokerEpochCache,
+    kPopRollback,
+    // Brokers look a lite subscription up by its client ID, whatever topic
+    // the request names. Only proxies and mqadmin send these.
+    kPopLiteMessage, kLiteSubscriptionCtl, kGetLiteClientInfo, kGetBrokerLiteInfo, kTriggerLiteDispatch};
 
 template <std::size_t N>
 bool is_one_of(std::int32_t code, const std::int32_t (&codes)[N]) {

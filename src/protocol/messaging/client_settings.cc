@@ -4,6 +4,9 @@
 #include <array>
 #include <limits>
 
+#include "messaging/lite.h"
+#include "queueing/lite_topics.h"
+
 namespace gantry::messaging {
 namespace {
 
@@ -49,7 +52,9 @@ v2::Settings consumer_settings(v2::Settings settings, const wire::SubscriptionGr
   v2::Subscription& subscription = *settings.mutable_subscription();
   subscription.set_fifo(group.consume_message_orderly);
   subscription.set_receive_batch_size(kReceiveBatchMax);
-  if (settings.client_type() == v2::PUSH_CONSUMER || !subscription.has_long_polling_timeout())
+  subscription.set_lite_subscription_quota(lite_quota_of(group));
+  subscription.set_max_lite_topic_size(queueing::kLiteTopicBytesMax);
+  if (!is_simple_consumer(settings.client_type()) || !subscription.has_long_polling_timeout())
     set_ms(*subscription.mutable_long_polling_timeout(), kReceiveWaitMsMax);
   v2::RetryPolicy& policy = *settings.mutable_backoff_policy();
   policy.Clear();

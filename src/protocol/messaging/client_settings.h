@@ -11,6 +11,13 @@ namespace gantry::messaging {
 inline constexpr std::int32_t kReceiveBatchMax = 32;  // The brokers' limit for one POP.
 inline constexpr std::int64_t kReceiveWaitMsMax = 20'000;
 
+constexpr bool is_simple_consumer(v2::ClientType type) {
+  return type == v2::SIMPLE_CONSUMER || type == v2::LITE_SIMPLE_CONSUMER;
+}
+constexpr bool is_lite_consumer(v2::ClientType type) {
+  return type == v2::LITE_PUSH_CONSUMER || type == v2::LITE_SIMPLE_CONSUMER;
+}
+
 // Deliveries of a message before it becomes a dead letter.
 std::int32_t attempts_of(const wire::SubscriptionGroupConfig& group);
 

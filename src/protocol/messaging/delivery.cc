@@ -10,11 +10,13 @@
 #include "base/parse_number.h"
 #include "base/utf8.h"
 #include "messaging/system_properties.h"
+#include "queueing/lite_topics.h"
 #include "queueing/topic_names.h"
 #include "wire/codes.h"
 #include "wire/compression.h"
 #include "wire/headers/pop.h"
 #include "wire/headers/send.h"
+#include "wire/lite.h"
 #include "wire/message_id.h"
 
 namespace gantry::messaging {
@@ -64,7 +66,12 @@ void convert_property(std::string_view name, std::string_view value, v2::Message
     if (const auto ms = parse_number<std::int64_t>(value)) set_ms(*system.mutable_delivery_timestamp(), *ms);
   } else if (name == property::kDelayTimeLevel || name == property::kTimerDelaySec) {
     if (name == property::kTimerDelaySec || value != "0") system.set_message_type(v2::DELAY);
-  } else if (!is_system_property(name)) {
+  } else if (name == property::kLiteTopic) {
+    system.set_lite_topic(proto_string(value));
+  } else if (name == property::kPriority) {
+    if (const auto priority = parse_number<std::int32_t>(value).value_or(-1); priority >= 0)
+      system.set_priority(priority);
+  } else if (!is_system_property(name) && !(name == property::kLightQueues && queueing::is_lite_queue(value))) {
     v2::Property& user = *message.add_user_properties();
     user.set_key(proto_string(name));
     user.set_value(proto_string(value));
@@ -76,7 +83,9 @@ v2::MessageType type_of_record(const wire::MessageView& record, const v2::System
       record.property(wire::property::kTransactionPrepared))
     return v2::TRANSACTION;
   if (system.has_delivery_timestamp() || system.message_type() == v2::DELAY) return v2::DELAY;
-  return system.has_message_group() ? v2::FIFO : v2::NORMAL;
+  if (system.has_message_group()) return v2::FIFO;
+  if (system.has_priority()) return v2::PRIORITY;
+  return system.has_lite_topic() ? v2::LITE : v2::NORMAL;
 }
 
 Result<std::string> plain_body(const wire::MessageView& record) {
@@ -149,6 +158,11 @@ Header header_of(const Lease& lease) {
   return header;
 }
 
+wire::Command with_lite_topic(wire::Command request, const Receipt& receipt) {
+  if (!receipt.lite_topic.empty()) request.fields.add(wire::kLiteTopicField, receipt.lite_topic);
+  return request;
+}
+
 }  // namespace
 
 Outcome<std::vector<Popped>> decode_popped(const wire::Command& response, const std::string& broker) {
@@ -202,13 +216,15 @@ Outcome<void> convert_record(const wire::MessageView& record, v2::Message& messa
 }
 
 wire::Command ack_request(const Lease& lease) {
-  return wire::make_request(wire::request_code::kAckMessage, header_of<wire::AckMessageRequestHeader>(lease));
+  return with_lite_topic(
+      wire::make_request(wire::request_code::kAckMessage, header_of<wire::AckMessageRequestHeader>(lease)),
+      lease.receipt);
 }
 
 wire::Command change_invisible_request(const Lease& lease, std::int64_t invisible_ms) {
   auto header = header_of<wire::ChangeInvisibleTimeRequestHeader>(lease);
   header.invisible_time_ms = invisible_ms;
-  return wire::make_request(wire::request_code::kChangeMessageInvisibletime, header);
+  return with_lite_topic(wire::make_request(wire::request_code::kChangeMessageInvisibletime, header), lease.receipt);
 }
 
 wire::Command dead_letter_request(const Lease& lease) {

@@ -5,6 +5,7 @@
 #include <algorithm>
 
 #include "base/parse_number.h"
+#include "queueing/lite_topics.h"
 
 namespace gantry::messaging {
 namespace {
@@ -31,15 +32,23 @@ std::string encode_receipt(const Receipt& receipt) {
   std::string text = wire::encode_receipt(receipt.pop);
   text += ' ';
   text += std::to_string(receipt.commit_log_offset);
+  if (!receipt.lite_topic.empty()) text.append(1, ' ').append(receipt.lite_topic);
   return text;
 }
 
 Outcome<Receipt> decode_receipt(std::string_view text) {
   constexpr std::ptrdiff_t kSeparators = 8;
-  if (text.size() <= kHandleBytesMax && std::ranges::count(text, ' ') == kSeparators) {
+  std::ptrdiff_t separators = text.size() <= kHandleBytesMax ? std::ranges::count(text, ' ') : 0;
+  std::string_view lite_topic;
+  if (separators == kSeparators + 1 && queueing::is_valid_lite_topic(text.substr(text.rfind(' ') + 1))) {
+    lite_topic = text.substr(text.rfind(' ') + 1);
+    text.remove_suffix(lite_topic.size() + 1);
+    --separators;
+  }
+  if (separators == kSeparators) {
     auto pop = wire::decode_receipt(text);
     const auto offset = parse_number<std::int64_t>(text.substr(text.rfind(' ') + 1));
-    if (pop && offset && is_plausible(*pop)) return Receipt{std::move(*pop), *offset};
+    if (pop && offset && is_plausible(*pop)) return Receipt{std::move(*pop), *offset, std::string(lite_topic)};
   }
   return reject(v2::INVALID_RECEIPT_HANDLE, "the receipt handle {:?} is malformed", text.substr(0, 128));
 }

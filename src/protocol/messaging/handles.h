@@ -11,10 +11,12 @@
 
 namespace gantry::messaging {
 
-// The format of Apache's proxy: the broker's receipt, then the commit log offset.
+// The format of Apache's proxy: the broker's receipt, then the commit log offset. A lite message adds its lite topic,
+// which that proxy ignores.
 struct Receipt {
   wire::PopReceipt pop;  // Always has its queue offset.
   std::int64_t commit_log_offset = 0;
+  std::string lite_topic{};
 
   std::int64_t expires_ms() const { return pop.pop_time_ms + pop.invisible_time_ms; }
   bool operator==(const Receipt&) const = default;

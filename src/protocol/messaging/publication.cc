@@ -1,14 +1,17 @@
 #include "messaging/publication.h"
 
 #include <algorithm>
+#include <array>
 
 #include "messaging/handles.h"
+#include "messaging/lite.h"
 #include "messaging/system_properties.h"
 #include "queueing/topic_names.h"
 #include "wire/batch.h"
 #include "wire/codes.h"
 #include "wire/compression.h"
 #include "wire/headers/send.h"
+#include "wire/lite.h"
 #include "wire/message_id.h"
 
 namespace gantry::messaging {
@@ -37,14 +40,20 @@ void append_property(std::string& encoded, std::string_view name, std::string_vi
 
 Outcome<v2::MessageType> type_to_send(const v2::SystemProperties& system) {
   const v2::MessageType stated = system.message_type();
-  if (stated == v2::LITE || stated == v2::PRIORITY || !system.lite_topic().empty() || system.priority() != 0)
-    return reject(v2::NOT_IMPLEMENTED, "lite topics and message priorities are not supported");
+  const bool is_lite = stated == v2::LITE || !system.lite_topic().empty();
+  const bool has_priority = stated == v2::PRIORITY || system.priority() != 0;
   const bool is_fifo = !system.message_group().empty();
   const bool is_delayed = system.has_delivery_timestamp();
   const bool is_half = stated == v2::TRANSACTION;
-  if ((is_fifo && is_delayed) || (is_half && (is_fifo || is_delayed)))
+  if (std::ranges::count(std::array{is_fifo, is_delayed, is_half, is_lite, has_priority}, true) > 1)
     return reject(v2::MESSAGE_PROPERTY_CONFLICT_WITH_TYPE,
-                  "a message can be only one of FIFO, delayed and transactional");
+                  "a message can be only one of FIFO, delayed, transactional, lite and priority");
+  if (is_lite) {
+    if (auto valid = check_lite_topic(system.lite_topic()); !valid) return std::unexpected(valid.error());
+    return v2::LITE;
+  }
+  if (system.priority() < 0) return reject(v2::BAD_REQUEST, "a priority cannot be negative");
+  if (has_priority) return v2::PRIORITY;
   if (is_fifo) return v2::FIFO;
   if (is_delayed) return v2::DELAY;
   if (stated == v2::FIFO) return reject(v2::ILLEGAL_MESSAGE_GROUP, "a FIFO message needs a message group");
@@ -104,6 +113,9 @@ Outcome<std::string> encoded_properties(const v2::Message& message, const Public
   append_property(encoded, kTraceContextProperty, system.trace_context());
   if (publication.type == v2::DELAY)
     append_property(encoded, property::kTimerDeliverMs, std::to_string(to_ms(system.delivery_timestamp())));
+  append_property(encoded, property::kLiteTopic, system.lite_topic());
+  if (publication.type == v2::PRIORITY)
+    append_property(encoded, property::kPriority, std::to_string(system.priority()));
   if (publication.type == v2::TRANSACTION) {
     append_property(encoded, property::kTransactionPrepared, "true");
     append_property(encoded, property::kProducerGroup, publication.topic);
@@ -133,8 +145,8 @@ Outcome<std::string> take_body(v2::Message& message, std::size_t bytes_max) {
 Outcome<void> add_to_batch(Publication& batch, v2::Message& message, std::size_t bytes_max) {
   const auto type = type_to_send(message.system_properties());
   if (!type) return std::unexpected(type.error());
-  if (*type == v2::DELAY || *type == v2::TRANSACTION)
-    return reject(v2::NOT_IMPLEMENTED, "delayed and transactional messages cannot be batched: send one per call");
+  if (*type != v2::NORMAL && *type != v2::FIFO)
+    return reject(v2::NOT_IMPLEMENTED, "{} messages cannot be batched: send one per call", v2::MessageType_Name(*type));
   if (message.system_properties().message_group() != batch.message_group)
     return reject(v2::MESSAGE_PROPERTY_CONFLICT_WITH_TYPE, "the messages of a batch must have the same message group");
   const auto properties = encoded_properties(message, batch);
@@ -153,6 +165,7 @@ Outcome<void> add_only_message(Publication& publication, v2::Message& message, s
   auto body = take_body(message, bytes_max);
   if (!body) return std::unexpected(body.error());
   publication.properties = std::move(*properties);
+  publication.has_empty_body = body->empty();
   publication.body = std::move(*body);
   return {};
 }
@@ -171,6 +184,7 @@ Outcome<Publication> publication_of(v2::SendMessageRequest& request, std::string
   Publication publication{.topic = std::move(topic),
                           .type = *type,
                           .message_group = system.message_group(),
+                          .lite_topic = system.lite_topic(),
                           .born_ms = system.has_born_timestamp() ? to_ms(system.born_timestamp()) : now_ms};
   // The proxy's balancer looks for the message group in the header, also of a batch.
   if (request.messages_size() > 1 && !has_separator(publication.message_group))
@@ -211,6 +225,9 @@ Outcome<v2::SendMessageResponse> send_response(const Publication& publication, c
   if (response.code != wire::response_code::kSuccess) {
     Failure failure = failure_of(response);
     if (failure.code == v2::BAD_REQUEST && publication.type == v2::DELAY) failure.code = v2::ILLEGAL_DELIVERY_TIME;
+    // Apache's brokers fail with an exception.
+    if (publication.has_empty_body && response.remark.contains("NullPointerException"))
+      return reject(v2::MESSAGE_BODY_EMPTY, "message body cannot be empty");
     return std::unexpected(std::move(failure));
   }
   const auto header = wire::decode_header<wire::SendMessageResponseHeader>(response.fields);

@@ -16,6 +16,8 @@ struct Publication {
   std::string topic;  // As the brokers name it. It is also the producer group.
   v2::MessageType type = v2::NORMAL;
   std::string message_group;
+  std::string lite_topic;
+  bool has_empty_body = false;
   std::vector<std::string> message_ids;
   std::int64_t born_ms = 0;
   std::string properties;  // Encoded.

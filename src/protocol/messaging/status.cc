@@ -4,6 +4,7 @@
 
 #include "base/utf8.h"
 #include "wire/codes.h"
+#include "wire/lite.h"
 
 namespace gantry::messaging {
 namespace {
@@ -25,6 +26,8 @@ v2::Code status_code_of(const wire::Command& response) {
     case rc::kTopicNotExist: return v2::TOPIC_NOT_FOUND;
     case rc::kSubscriptionParseFailed: return v2::ILLEGAL_FILTER_EXPRESSION;
     case rc::kSubscriptionGroupNotExist: return v2::CONSUMER_GROUP_NOT_FOUND;
+    case rc::kLmqQuotaExceeded: return v2::LITE_TOPIC_QUOTA_EXCEEDED;
+    case rc::kLiteSubscriptionQuotaExceeded: return v2::LITE_SUBSCRIPTION_QUOTA_EXCEEDED;
     default: return v2::INTERNAL_SERVER_ERROR;
   }
 }
@@ -43,7 +46,9 @@ void set_ok(v2::Status& status) {
 void set_failure(v2::Status& status, const Failure& failure) {
   constexpr std::size_t kMessageBytesMax = 2'048;
   status.set_code(failure.code);
-  status.set_message(as_utf8(std::string_view(failure.message).substr(0, kMessageBytesMax)));
+  // Clients show the code only as a number, and applications search the text for its name.
+  status.set_message(v2::Code_Name(failure.code) + ": " +
+                     as_utf8(std::string_view(failure.message).substr(0, kMessageBytesMax)));
 }
 
 std::int64_t to_ms(const v2::Time& time) {

@@ -2,8 +2,10 @@
 
 #include <algorithm>
 #include <ranges>
+#include <utility>
 
 #include "base/parse_number.h"
+#include "queueing/lite_topics.h"
 #include "wire/properties.h"
 
 namespace gantry::messaging {
@@ -89,11 +91,17 @@ bool was_deleted(const TopicRoute& former, const wire::TopicRouteData& model) {
   return std::ranges::includes(present, former.brokers, {}, &BrokerQueues::name, &BrokerQueues::name);
 }
 
-v2::MessageType declared_type_of(const wire::TopicConfig& config) {
-  const auto found = config.attributes.find("message.type");
+v2::MessageType declared_type_of(const wire::TopicConfig& config, bool is_strict) {
+  const auto found = config.attributes.find(queueing::attribute::kMessageType);
+  if (found == config.attributes.end()) return is_strict ? v2::NORMAL : v2::MESSAGE_TYPE_UNSPECIFIED;
   v2::MessageType type = v2::MESSAGE_TYPE_UNSPECIFIED;
-  const bool is_known = found != config.attributes.end() && v2::MessageType_Parse(found->second, &type);
-  return is_known ? type : v2::MESSAGE_TYPE_UNSPECIFIED;
+  return v2::MessageType_Parse(found->second, &type) ? type : v2::MESSAGE_TYPE_UNSPECIFIED;
+}
+
+bool accepts(const TopicRoute& route, v2::MessageType type) {
+  if (route.type != v2::MESSAGE_TYPE_UNSPECIFIED) return route.type == type;
+  if (type == v2::PRIORITY) return route.is_embedded && !route.exists;
+  return type != v2::LITE || route.is_embedded;
 }
 
 std::optional<QueueChoice> queue_by_turn(const TopicRoute& route, std::uint64_t turn, std::string_view avoided) {
@@ -122,7 +130,24 @@ std::optional<QueueChoice> queue_of_message_group(const TopicRoute& route, std::
   return std::nullopt;
 }
 
-v2::QueryRouteResponse route_response(const v2::QueryRouteRequest& request, const TopicRoute& route) {
+v2::MessageType newest_type_known_to(std::string_view language, std::string_view version) {
+  for (const std::string_view keeps_numbers : {"PYTHON", "GOLANG", "HTTP", "NODE_JS", "RUST"}) {
+    if (language == keeps_numbers) return v2::PRIORITY;
+  }
+  if (language != "JAVA") return v2::TRANSACTION;
+  const auto take_number = [&version] {
+    const std::string_view digits = version.substr(0, version.find('.'));
+    version.remove_prefix(std::min(digits.size() + 1, version.size()));
+    return parse_number<std::int32_t>(digits).value_or(0);
+  };
+  const std::int32_t first = take_number();
+  const std::pair release(first, take_number());
+  if (release >= std::pair(5, 2)) return v2::PRIORITY;
+  return release == std::pair(5, 1) ? v2::LITE : v2::TRANSACTION;
+}
+
+v2::QueryRouteResponse route_response(const v2::QueryRouteRequest& request, const TopicRoute& route,
+                                      v2::MessageType newest_known) {
   v2::QueryRouteResponse response;
   set_ok(*response.mutable_status());
   for (const BrokerQueues& broker : route.brokers) {
@@ -130,8 +155,8 @@ v2::QueryRouteResponse route_response(const v2::QueryRouteRequest& request, cons
     for (std::int32_t id = 0; id < std::max({broker.readable, broker.writable, 1}); ++id) {
       v2::MessageQueue& queue = *response.add_message_queues();
       describe_queue(queue, request, broker, id);
-      for (const v2::MessageType type : {v2::NORMAL, v2::FIFO, v2::DELAY, v2::TRANSACTION}) {
-        if (route.type == v2::MESSAGE_TYPE_UNSPECIFIED || route.type == type) queue.add_accept_message_types(type);
+      for (const v2::MessageType type : {v2::NORMAL, v2::FIFO, v2::DELAY, v2::TRANSACTION, v2::LITE, v2::PRIORITY}) {
+        if (accepts(route, type) && (type <= newest_known || type == route.type)) queue.add_accept_message_types(type);
       }
     }
   }

@@ -2,6 +2,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "messaging/lite.h"
 #include "messaging_server/handlers.h"
 
 namespace gantry::messaging_server {
@@ -11,13 +12,20 @@ using messaging::Lease;
 using Claim = Leases::Claim;
 
 template <class Request>
-Outcome<Lease> stated_lease(const Client& client, const Request& request, const std::string& handle) {
+Outcome<Lease> stated_lease(const Client& client, const Request& request, const std::string& handle,
+                            const std::string& lite_topic) {
   auto group = client.group_name(request.group());
   if (!group) return std::unexpected(group.error());
   auto topic = client.topic_name(request.topic());
   if (!topic) return std::unexpected(topic.error());
   auto receipt = messaging::decode_receipt(handle);
   if (!receipt) return std::unexpected(receipt.error());
+  // Handles of Apache's proxy lack the lite topic.
+  if (receipt->lite_topic.empty() && !lite_topic.empty() && client.is_lite != false &&
+      messaging::is_ordered(*receipt)) {
+    if (auto valid = messaging::check_lite_topic(lite_topic); !valid) return std::unexpected(valid.error());
+    receipt->lite_topic = lite_topic;
+  }
   return Lease{std::move(*group), std::move(*topic), std::move(*receipt)};
 }
 
@@ -26,7 +34,7 @@ Outcome<void> check_not_expired(const messaging::Receipt& receipt) {
   const std::int64_t late_ms = unix_ms() - receipt.expires_ms();
   if (late_ms <= 0) return {};
   return reject(v2::INVALID_RECEIPT_HANDLE,
-                "the receipt handle expired {} ms ago, so the message can be delivered again", late_ms);
+                "receipt handle is expired, for {} ms, so the message can be delivered again", late_ms);
 }
 
 // Clients repeat a request after any other failure.
@@ -45,11 +53,12 @@ void respond_with_receipt(rpc::Call& call, const std::string& handle, const Outc
   respond(call, result);
 }
 
-void delay(const ClientPtr& client, const CallPtr& call, Claim claim, const std::string& handle,
-           std::int64_t delay_ms) {
+void delay(const ClientPtr& client, const CallPtr& call, Claim claim, const std::string& handle, std::int64_t delay_ms,
+           bool suspends) {
   const Outcome<void> in_time = check_not_expired(claim.lease.receipt);
   const bool is_sent = in_time || (claim.may_be_renewed && messaging::is_ordered(claim.lease.receipt));
   wire::Command request = messaging::change_invisible_request(claim.lease, delay_ms);
+  if (suspends) request.fields.add("suspend", "true");  // The next delivery is not a further attempt.
   auto finish = [client, call, claim = std::move(claim), handle, delay_ms, in_time](const wire::Command* response) {
     Outcome<messaging::Receipt> changed = response != nullptr
                                               ? messaging::changed_receipt(claim.lease.receipt, *response)
@@ -97,7 +106,8 @@ Outcome<std::int64_t> invisible_ms_of(const v2::Time& duration, std::int64_t ms_
   constexpr std::int64_t kMsMax = std::int64_t{12} * 3'600'000;
   const std::int64_t ms = messaging::to_ms(duration);
   if (ms >= ms_min && ms <= kMsMax) return ms;
-  return reject(v2::ILLEGAL_INVISIBLE_TIME, "invisible duration: expected {} ms to 12 hours, got {} ms", ms_min, ms);
+  return reject(v2::ILLEGAL_INVISIBLE_TIME, "the invisibleTime is too {}: expected {} ms to 12 hours, got {} ms",
+                ms < ms_min ? "small" : "large", ms_min, ms);
 }
 
 Outcome<void> ack_message(const ClientPtr& client, const CallPtr& call, v2::AckMessageRequest& request) {
@@ -107,7 +117,7 @@ Outcome<void> ack_message(const ClientPtr& client, const CallPtr& call, v2::AckM
   const auto batch = std::make_shared<AckBatch>(AckBatch{.call = call, .remaining = request.entries_size()});
   for (int index = 0; index < request.entries_size(); ++index) {
     v2::AckMessageEntry& entry = *request.mutable_entries(index);
-    auto lease = stated_lease(*client, request, entry.receipt_handle());
+    auto lease = stated_lease(*client, request, entry.receipt_handle(), entry.lite_topic());
     v2::AckMessageResultEntry& result = *batch->response.add_entries();
     result.set_message_id(std::move(*entry.mutable_message_id()));
     result.set_receipt_handle(std::move(*entry.mutable_receipt_handle()));
@@ -134,12 +144,13 @@ Outcome<void> change_invisible_duration(const ClientPtr& client, const CallPtr& 
                                         v2::ChangeInvisibleDurationRequest& request) {
   const auto invisible_ms = invisible_ms_of(request.invisible_duration(), 0);
   if (!invisible_ms) return std::unexpected(invisible_ms.error());
-  auto lease = stated_lease(*client, request, request.receipt_handle());
+  auto lease = stated_lease(*client, request, request.receipt_handle(), request.lite_topic());
   if (!lease) return std::unexpected(lease.error());
-  client->leases->claim(client, std::move(*lease),
-                        [client, call, handle = request.receipt_handle(), ms = *invisible_ms](Claim claim) {
-                          delay(client, call, std::move(claim), handle, ms);
-                        });
+  client->leases->claim(
+      client, std::move(*lease),
+      [client, call, handle = request.receipt_handle(), ms = *invisible_ms, suspends = request.suspend()](Claim claim) {
+        delay(client, call, std::move(claim), handle, ms, suspends);
+      });
   return {};
 }
 
@@ -147,7 +158,7 @@ Outcome<void> change_invisible_duration(const ClientPtr& client, const CallPtr& 
 // is stored, even if the receipt has expired.
 Outcome<void> forward_to_dead_letters(const ClientPtr& client, const CallPtr& call,
                                       v2::ForwardMessageToDeadLetterQueueRequest& request) {
-  auto lease = stated_lease(*client, request, request.receipt_handle());
+  auto lease = stated_lease(*client, request, request.receipt_handle(), request.lite_topic());
   if (!lease) return std::unexpected(lease.error());
   client->leases->claim(client, std::move(*lease), [client, call](const Claim& claim) {
     move_to_dead_letters(client->peer, claim.lease, [client, call, claim](const Outcome<void>& moved) {

@@ -2,6 +2,8 @@
 
 #include <utility>
 
+#include "messaging/lite.h"
+#include "messaging/strict_limits.h"
 #include "queueing/topic_names.h"
 
 namespace gantry::messaging_server {
@@ -26,12 +28,18 @@ Client::Client(const std::shared_ptr<ClientPeer>& its_peer, std::shared_ptr<Leas
 
 Outcome<std::string> Client::topic_name(const v2::Resource& topic) const {
   std::string name = name_at_brokers(*peer, topic);
+  if (peer->context().config.is_strict) {
+    if (auto valid = messaging::check_topic_strictly(name); !valid) return std::unexpected(valid.error());
+  }
   if (queueing::is_valid_topic(name)) return name;
   return reject(v2::ILLEGAL_TOPIC, "topic {:?}: expected 1 to 127 letters, digits, %, |, - or _", name.substr(0, 140));
 }
 
 Outcome<std::string> Client::group_name(const v2::Resource& group) const {
   std::string name = name_at_brokers(*peer, group);
+  if (peer->context().config.is_strict) {
+    if (auto valid = messaging::check_group_strictly(name); !valid) return std::unexpected(valid.error());
+  }
   if (queueing::is_valid_group(name)) return name;
   return reject(v2::ILLEGAL_CONSUMER_GROUP, "group {:?}: expected 1 to 255 letters, digits, %, |, - or _",
                 name.substr(0, 270));
@@ -48,6 +56,10 @@ Outcome<queueing::Subscription> Client::subscription(const v2::Resource& topic,
   return queueing::Subscription{.expression_type = std::string(wire::kExpressionSql92),
                                 .sub_string = filter.expression(),
                                 .topic = std::move(*name)};
+}
+
+bool Client::reads_lite_topics(const wire::SubscriptionGroupConfig& group) const {
+  return is_lite.value_or(!messaging::lite_parent_of(group).empty());
 }
 
 void Client::end_receives() {

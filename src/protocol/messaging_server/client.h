@@ -26,6 +26,8 @@ struct Client {
   Outcome<std::string> topic_name(const v2::Resource& topic) const;
   Outcome<std::string> group_name(const v2::Resource& group) const;
   Outcome<queueing::Subscription> subscription(const v2::Resource& topic, const v2::FilterExpression& filter) const;
+  // Its group decides until it has told this replica its type.
+  bool reads_lite_topics(const wire::SubscriptionGroupConfig& group) const;
 
   void end_receives();  // With an empty result.
   void close();
@@ -42,6 +44,8 @@ struct Client {
   std::multiset<std::uint64_t> polls;                          // For each POP in flight, the connection of its receive.
   std::map<const rpc::Call*, std::function<void()>> receives;  // The open ones, and how to end each.
   std::optional<std::int64_t> wait_ms;                         // From its settings.
+  std::optional<bool> is_lite;                                 // Empty until one of its calls has told its type.
+  std::string lite_group, lite_parent;                         // Of its last lite subscription.
   std::uint64_t turn = 0;                                      // For the choice of a queue or a broker.
   std::string failed_broker;                                   // Sends avoid it for a while.
   Clock::time_point failed_until;

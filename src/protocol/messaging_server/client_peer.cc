@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "wire/codes.h"
+#include "wire/lite.h"
 
 namespace gantry::messaging_server {
 namespace {
@@ -18,8 +19,8 @@ std::uint64_t next_peer_id() {
 
 bool is_long_poll(const wire::Command& request) {
   namespace code = wire::request_code;
-  return request.code == code::kNotification ||
-         (request.code == code::kPopMessage && request.fields.get("pollTime") != "0");
+  const bool is_pop = request.code == code::kPopMessage || request.code == code::kPopLiteMessage;
+  return request.code == code::kNotification || (is_pop && request.fields.get("pollTime") != "0");
 }
 
 }  // namespace

@@ -7,6 +7,7 @@
 #include "messaging_server/handlers.h"
 #include "wire/codes.h"
 #include "wire/language.h"
+#include "wire/lite.h"
 
 namespace gantry::messaging_server {
 namespace {
@@ -102,6 +103,7 @@ ClientPtr ClientTable::wire_up(const Key& key, const std::shared_ptr<ClientPeer>
     if (!target) return;
     if (request.code == wire::request_code::kCheckTransactionState) check_transaction(*target, request);
     if (request.code == wire::request_code::kNotifyConsumerIdsChanged) target->leases->on_members_changed();
+    if (request.code == wire::request_code::kNotifyUnsubscribeLite) notify_unsubscribed(*target, request);
   };
   peer->on_running_info = [held = client->leases](const wire::Command& request) { return held->running_info(request); };
   client->on_termination = [this, key] {
@@ -120,6 +122,9 @@ ClientTable::Entries::iterator ClientTable::retire(Entries::iterator entry, bool
   client->telemetry = former->telemetry;
   client->telemetry_connection = former->telemetry_connection;
   client->wait_ms = former->wait_ms;
+  client->is_lite = former->is_lite;
+  client->lite_group = former->lite_group;
+  client->lite_parent = former->lite_parent;
   client->last_call = former->last_call;
   client->leases->replace(*former, client);
   entry->second.client = client;

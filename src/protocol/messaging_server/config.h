@@ -30,7 +30,8 @@ struct Config {
   std::map<std::string, std::string, std::less<>> users;
   std::string metadata_user;  // Reads the settings of topics and groups. Empty: each caller does.
   bool maps_namespaces = false;
-  bool is_proxy = true;  // Other replicas may serve the same clients.
+  bool is_strict = false;  // Rejects what Apache's proxy rejects: see messaging/strict_limits.h.
+  bool is_proxy = true;    // Other replicas may serve the same clients.
   // A push consumer's messages are invisible for `lease_ms` at a time, and renewed for up to `hold_ms_max`.
   std::int64_t lease_ms = 60'000;
   std::int64_t hold_ms_max = std::int64_t{3} * 3'600'000;
@@ -41,6 +42,8 @@ struct Config {
   std::size_t body_bytes_max = std::size_t{4} << 20;
 
   bool renews() const { return !keeps_messages && invisible_ms == 0; }
+  // Whether lite topics work without a type on the topic and a parent topic on the group, as in Gantry's broker.
+  bool infers_lite() const { return !is_proxy && !is_strict; }
 };
 
 }  // namespace gantry::messaging_server

@@ -61,8 +61,8 @@ class FrontEnd::Impl {
     add("AckMessage", ack_message);
     add("ChangeInvisibleDuration", change_invisible_duration);
     add("ForwardMessageToDeadLetterQueue", forward_to_dead_letters);
+    add("SyncLiteSubscription", sync_lite_subscription, 4 * kMiB);
     add_telemetry();
-    add_unsupported("SyncLiteSubscription", "lite topics are not supported");
     for (const char* name : {"PullMessage", "UpdateOffset", "GetOffset", "QueryOffset"})
       add_unsupported(name, "pull consumers are not supported over gRPC: use a push or simple consumer");
     server_.on_closed([this](std::uint64_t connection) {
@@ -230,6 +230,10 @@ class FrontEnd::Impl {
 Result<std::unique_ptr<FrontEnd>> FrontEnd::start(boost::asio::io_context& io, Config config,
                                                   const remoting::ServerLimits& limits, Backend backend) {
   if (!config.listen) return nullptr;
+  // A request to a broker has at most 16 MiB, its header included.
+  if (config.is_proxy && (config.body_bytes_max == 0 || config.body_bytes_max > 15 * kMiB))
+    return fail(Errc::invalid_argument, "--grpc-message-bytes-max: expected 1 byte to 15mb, got {} bytes",
+                config.body_bytes_max);
   const bool is_default = config.is_default_listen;
   auto impl = std::make_unique<Impl>(io, std::move(config), limits, std::move(backend));
   if (auto loaded = impl->load_certificate(); !loaded) return std::unexpected(loaded.error());

@@ -4,6 +4,7 @@
 
 #include "messaging/authentication.h"
 #include "wire/codes.h"
+#include "wire/lite.h"
 
 namespace gantry::messaging_server {
 namespace {
@@ -80,6 +81,11 @@ CallResources resources_of(const v2::RecallMessageRequest& request) {
 
 CallResources resources_of(const v2::ReceiveMessageRequest& request) {
   return of_consumer(wire::request_code::kPopMessage, request.group(), request.message_queue().topic());
+}
+
+// Apache's proxy checks nothing if the request has no lite topics.
+CallResources resources_of(const v2::SyncLiteSubscriptionRequest& request) {
+  return of_consumer(wire::request_code::kLiteSubscriptionCtl, request.group(), request.topic());
 }
 
 CallResources resources_of(const v2::AckMessageRequest& request) {

@@ -29,6 +29,7 @@ CallResources resources_of(const v2::SendMessageRequest& request);
 CallResources resources_of(const v2::EndTransactionRequest& request);
 CallResources resources_of(const v2::RecallMessageRequest& request);
 CallResources resources_of(const v2::ReceiveMessageRequest& request);
+CallResources resources_of(const v2::SyncLiteSubscriptionRequest& request);
 CallResources resources_of(const v2::AckMessageRequest& request);
 CallResources resources_of(const v2::ChangeInvisibleDurationRequest& request);
 CallResources resources_of(const v2::ForwardMessageToDeadLetterQueueRequest& request);

@@ -23,6 +23,16 @@ void check_transaction(const Client& client, const wire::Command& check);
 // receive.cc
 Outcome<void> receive_message(const ClientPtr& client, const CallPtr& call, v2::ReceiveMessageRequest& request);
 
+// lite_subscriptions.cc
+Outcome<void> sync_lite_subscription(const ClientPtr& client, const CallPtr& call,
+                                     v2::SyncLiteSubscriptionRequest& request);
+void drop_lite_subscriptions(Client& client);
+// Tells the client that another consumer of its exclusive group has taken a lite topic over.
+void notify_unsubscribed(const Client& client, const wire::Command& notice);
+// Fails if the group is not configured for lite topics of `topic`, and has to be.
+Outcome<void> check_lite_group(const Client& client, const wire::SubscriptionGroupConfig& settings,
+                               const std::string& group, const std::string& topic);
+
 // acknowledge.cc
 Outcome<void> ack_message(const ClientPtr& client, const CallPtr& call, v2::AckMessageRequest& request);
 Outcome<void> change_invisible_duration(const ClientPtr& client, const CallPtr& call,

@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "base/parse_number.h"
+#include "messaging/lite.h"
 #include "messaging_server/message_stream.h"
 #include "queueing/member_id.h"
 #include "wire/bodies/consumer.h"
@@ -26,6 +27,18 @@ std::string new_member_id(Context& context, const std::string& client_id) {
   constexpr std::size_t kSuffixBytesMax = 40;
   return fmt::format("{}{}{:08x}-{}", client_id.substr(0, wire::HeartbeatLimits{}.name_bytes_max - kSuffixBytesMax),
                      queueing::kMemberMark, context.instance, ++context.members);
+}
+
+void copy_and_acknowledge(const std::shared_ptr<ClientPeer>& peer, wire::Command copy, const messaging::Lease& lease,
+                          std::move_only_function<void(Outcome<void>)> done) {
+  peer->call(std::move(copy),
+             [peer, ack = messaging::ack_request(lease), done = std::move(done)](wire::Command&& copied) mutable {
+               if (copied.code != wire::response_code::kSuccess)
+                 return done(std::unexpected(messaging::failure_of(copied)));
+               peer->call(std::move(ack), [done = std::move(done)](wire::Command&& acknowledged) mutable {
+                 done(messaging::lease_outcome(acknowledged));
+               });
+             });
 }
 
 }  // namespace
@@ -299,14 +312,14 @@ void Leases::wake_at(std::int64_t ms) {
 
 void move_to_dead_letters(const std::shared_ptr<ClientPeer>& peer, messaging::Lease lease,
                           std::move_only_function<void(Outcome<void>)> done) {
-  wire::Command request = messaging::dead_letter_request(lease);
-  peer->call(
-      std::move(request), [peer, lease = std::move(lease), done = std::move(done)](wire::Command&& copied) mutable {
-        if (copied.code != wire::response_code::kSuccess) return done(std::unexpected(messaging::failure_of(copied)));
-        peer->call(messaging::ack_request(lease), [done = std::move(done)](wire::Command&& acknowledged) mutable {
-          done(messaging::lease_outcome(acknowledged));
-        });
-      });
+  if (!peer->context().config.is_proxy || !messaging::needs_own_dead_letter(lease.receipt))
+    return copy_and_acknowledge(peer, messaging::dead_letter_request(lease), lease, std::move(done));
+  wire::Command view = messaging::view_request(lease);
+  peer->call(std::move(view), [peer, lease = std::move(lease), done = std::move(done)](wire::Command&& viewed) mutable {
+    auto copy = messaging::own_dead_letter_request(lease, viewed);
+    if (!copy) return done(std::unexpected(copy.error()));
+    copy_and_acknowledge(peer, std::move(*copy), lease, std::move(done));
+  });
 }
 
 }  // namespace gantry::messaging_server

@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "messaging/client_settings.h"
+#include "messaging/lite.h"
 
 namespace gantry::messaging_server {
 namespace {
@@ -27,7 +28,8 @@ class MessageStream : public std::enable_shared_from_this<MessageStream> {
   MessageStream& operator=(const MessageStream&) = delete;
 
   void start(const std::string& broker) {
-    auto popped = messaging::decode_popped(response_, broker);
+    auto popped = request_->is_lite ? messaging::decode_lite_popped(response_, broker, request_->subscription.topic)
+                                    : messaging::decode_popped(response_, broker);
     if (!popped) return respond(*call_, popped.error());
     for (Popped& message : *popped) {
       if (is_deliverable(message)) messages_.push_back(std::move(message));
@@ -66,7 +68,7 @@ class MessageStream : public std::enable_shared_from_this<MessageStream> {
       dead_letter(message);
       return false;
     }
-    if (!request_->settings->consume_message_orderly) warn_if_fifo(message);
+    if (!request_->settings->consume_message_orderly && !request_->is_lite) warn_if_fifo(message);
     return true;
   }
 
@@ -75,7 +77,7 @@ class MessageStream : public std::enable_shared_from_this<MessageStream> {
     client_->has_warned_of_order = true;
     spdlog::warn(
         "gRPC: group {0} receives the FIFO messages of topic {1} out of order, because it is not a FIFO group; run "
-        "mqadmin updateSubGroup -c CLUSTER -g {0} -o true",
+        "gantry group create {0} --ordered",
         request_->group, request_->subscription.topic);
   }
 

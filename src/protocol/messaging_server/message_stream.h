@@ -20,6 +20,7 @@ struct ReceiveRequest {
   std::int64_t invisible_ms = 0;  // Zero until the group's settings are known, for a push consumer.
   std::string attempt_id;
   bool is_push = false;
+  bool is_lite = false;
   std::shared_ptr<const wire::SubscriptionGroupConfig> settings;
 };
 

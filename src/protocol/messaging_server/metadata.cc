@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "queueing/topic_names.h"
 #include "wire/codes.h"
 #include "wire/headers/send.h"
 
@@ -32,6 +33,12 @@ Outcome<Body> body_of(const wire::Command& response) {
 // Apache's brokers say it with SYSTEM_ERROR.
 bool says_unknown_group(const wire::Command& response) {
   return response.code == wire::response_code::kSubscriptionGroupNotExist || response.remark.starts_with("No group");
+}
+
+// It begins with the words of Apache's name server, which applications match.
+std::unexpected<Failure> unknown_topic(std::string_view topic, std::string_view reason) {
+  return reject(v2::TOPIC_NOT_FOUND, "No topic route info in name server for the topic: {}. It does not exist, and {}",
+                topic, reason);
 }
 
 }  // namespace
@@ -92,10 +99,11 @@ void Metadata::load_route(const std::string& topic) {
 }
 
 void Metadata::load_new_route(const std::string& topic) {
+  if (peer_->context().config.is_strict)
+    return store<TopicRoute>(routes_, topic, unknown_topic(topic, "--grpc-strict creates none"), kShortLifetime);
   peer_->call(request_about(wire::request_code::kGetRouteinfoByTopic, "topic", wire::kAutoCreateTopic),
               [self = shared_from_this(), topic](wire::Command&& response) {
-                Outcome<TopicRoute> route = reject(
-                    v2::TOPIC_NOT_FOUND, "topic {} does not exist, and no broker creates topics automatically", topic);
+                Outcome<TopicRoute> route = unknown_topic(topic, "no broker creates topics automatically");
                 if (const auto model = body_of<wire::TopicRouteData>(response)) {
                   const auto former = self->routes_[topic].value;
                   if (former && former->exists && !messaging::was_deleted(*former, *model)) {
@@ -103,6 +111,7 @@ void Metadata::load_new_route(const std::string& topic) {
                     route = reject(v2::INTERNAL_SERVER_ERROR, "a broker of topic {} is unavailable", topic);
                   } else if (auto found = messaging::route_of_new_topic(topic, *model)) {
                     route = std::move(*found);
+                    route->is_embedded = self->peer_->context().config.infers_lite();
                   }
                 } else if (model.error().code != v2::TOPIC_NOT_FOUND) {
                   route = std::unexpected(model.error());
@@ -111,13 +120,18 @@ void Metadata::load_new_route(const std::string& topic) {
               });
 }
 
-// A topic whose type cannot be read takes all types, as it does from remoting clients.
+// A topic whose type cannot be read is taken to have none, as for remoting clients.
 void Metadata::load_topic_type(const std::string& topic, TopicRoute route) {
   const auto shared = std::make_shared<TopicRoute>(std::move(route));
   wire::Command request = request_about(wire::request_code::kGetTopicConfig, "topic", topic);
   request.fields.add("lo", "true");
   ask_brokers(*shared, request, [self = shared_from_this(), topic, shared](wire::Command&& response) {
-    if (const auto config = body_of<wire::TopicConfig>(response)) shared->type = messaging::declared_type_of(*config);
+    const Config& settings = self->peer_->context().config;
+    const bool needs_type =
+        settings.is_strict && !queueing::is_retry_topic(topic) && !queueing::is_dead_letter_topic(topic);
+    if (const auto config = body_of<wire::TopicConfig>(response))
+      shared->type = messaging::declared_type_of(*config, needs_type);
+    shared->is_embedded = settings.infers_lite();
     store<TopicRoute>(self->routes_, topic, std::move(*shared), kLifetime);
   });
 }

@@ -2,6 +2,7 @@
 #include <utility>
 
 #include "messaging/publication.h"
+#include "messaging/strict_limits.h"
 #include "messaging_server/handlers.h"
 #include "wire/codes.h"
 #include "wire/headers/admin.h"
@@ -14,12 +15,15 @@ using messaging::Publication;
 
 Outcome<messaging::QueueChoice> choose_queue(Client& client, const Publication& publication,
                                              const messaging::TopicRoute& route) {
-  if (route.type != v2::MESSAGE_TYPE_UNSPECIFIED && route.type != publication.type)
-    return reject(v2::MESSAGE_PROPERTY_CONFLICT_WITH_TYPE, "topic {} takes only {} messages, and this one is {}",
+  if (!messaging::accepts(route, publication.type))
+    return reject(v2::MESSAGE_PROPERTY_CONFLICT_WITH_TYPE,
+                  "TopicMessageType validate failed: topic {0} has the type {1}, and this message is {2}; see gantry "
+                  "topic update {0} --type {2}",
                   publication.topic, v2::MessageType_Name(route.type), v2::MessageType_Name(publication.type));
   if (!client.failed_broker.empty() && Clock::now() >= client.failed_until) client.failed_broker.clear();
-  auto queue = publication.type == v2::FIFO ? messaging::queue_of_message_group(route, publication.message_group)
-                                            : messaging::queue_by_turn(route, client.turn++, client.failed_broker);
+  const std::string& key = publication.type == v2::LITE ? publication.lite_topic : publication.message_group;
+  auto queue = key.empty() ? messaging::queue_by_turn(route, client.turn++, client.failed_broker)
+                           : messaging::queue_of_message_group(route, key);
   if (!queue) return reject(v2::FORBIDDEN, "topic {} has no writable queue", publication.topic);
   return std::move(*queue);
 }
@@ -27,7 +31,7 @@ Outcome<messaging::QueueChoice> choose_queue(Client& client, const Publication& 
 // The client retries by itself, but cannot choose another broker.
 void note_failed_send(Client& client, const std::string& topic, const std::string& broker, v2::Code code) {
   constexpr std::chrono::seconds kAvoidFor{5};
-  if (code < v2::FORBIDDEN) return;  // The message is at fault.
+  if (code < v2::FORBIDDEN || code == v2::MESSAGE_BODY_EMPTY) return;  // The message is at fault.
   client.failed_broker = broker;
   client.failed_until = Clock::now() + kAvoidFor;
   if (code != v2::TOO_MANY_REQUESTS) client.metadata->expire_route(topic);
@@ -56,6 +60,11 @@ Outcome<void> send_message(const ClientPtr& client, const CallPtr& call, v2::Sen
   if (request.messages().empty()) return reject(v2::BAD_REQUEST, "the request has no message");
   const auto topic = client->topic_name(request.messages(0).topic());
   if (!topic) return std::unexpected(topic.error());
+  if (client->peer->context().config.is_strict) {
+    for (const v2::Message& message : request.messages()) {
+      if (auto valid = messaging::check_strictly(message, unix_ms()); !valid) return valid;
+    }
+  }
   auto publication =
       messaging::publication_of(request, *topic, client->peer->context().config.body_bytes_max, unix_ms());
   if (!publication) return std::unexpected(publication.error());

@@ -5,12 +5,14 @@
 #include <utility>
 
 #include "messaging/client_settings.h"
+#include "messaging/strict_limits.h"
 #include "messaging_server/handlers.h"
 #include "messaging_server/message_stream.h"
 #include "net/alarm.h"
 #include "wire/codes.h"
 #include "wire/headers/pop.h"
 #include "wire/language.h"
+#include "wire/lite.h"
 
 namespace gantry::messaging_server {
 namespace {
@@ -60,6 +62,7 @@ class Receive : public std::enable_shared_from_this<Receive> {
     const Config& config = client_->peer->context().config;
     if (invisible_ms == 0) invisible_ms = config.renews() ? config.lease_ms : config.invisible_ms;
     if (invisible_ms == 0) invisible_ms = std::int64_t{60'000} * std::clamp(settings->consume_timeout_minute, 1, 720);
+    request_->is_lite = client_->reads_lite_topics(*settings);
     request_->settings = std::move(settings);
     // Go's push consumer goes on with a batch while it retries a FIFO message.
     if (is_fifo() && request_->is_push && client_->peer->identity().language == wire::language_of("GO"))
@@ -96,12 +99,24 @@ class Receive : public std::enable_shared_from_this<Receive> {
     if (is_assigned || (brokers.size() == 1 && client_->registration.subscriptions().size() <= 1))
       return pop(is_assigned ? request_->broker : brokers.front(), true);
     std::ranges::rotate(brokers, brokers.begin() + static_cast<std::ptrdiff_t>(client_->turn++ % brokers.size()));
+    if (failure_ && std::ranges::all_of(brokers, [this](const std::string& name) { return failed_.contains(name); }))
+      return respond(*call_, *failure_);
+    if (request_->is_lite) return poll_in_rounds(brokers);
     poll_several(brokers);
   }
 
+  // Lite topics have no NOTIFICATION request to wait with.
+  void poll_in_rounds(const std::vector<std::string>& brokers) {
+    constexpr milliseconds kPause{200};
+    const auto untried =
+        std::ranges::find_if(brokers, [this](const std::string& name) { return !tried_.contains(name); });
+    if (untried != brokers.end()) return pop(*untried, false);
+    if (Clock::now() >= wait_until_) return respond_without_messages(*call_);
+    tried_ = failed_;
+    alarm_.ring_at(std::min(wait_until_, Clock::now() + kPause));
+  }
+
   void poll_several(const std::vector<std::string>& brokers) {
-    if (failure_ && std::ranges::all_of(brokers, [this](const std::string& name) { return failed_.contains(name); }))
-      return respond(*call_, *failure_);
     Watches& watches = *client_->watches;
     const auto now = Clock::now();
     const std::string* chosen = choose(brokers, now);
@@ -157,7 +172,7 @@ class Receive : public std::enable_shared_from_this<Receive> {
     return false;
   }
 
-  void pop(const std::string& broker, bool waits) {
+  wire::Command pop_request(const std::string& broker, bool waits) const {
     // Apache's brokers skip a POP that seems older than its wait, which a difference of clocks could make of any.
     constexpr std::int64_t kClockAllowanceMs = 60'000;
     const auto wait_ms = waits ? std::chrono::ceil<milliseconds>(wait_until_ - Clock::now()).count() : 0;
@@ -174,10 +189,24 @@ class Receive : public std::enable_shared_from_this<Receive> {
                                          .order = is_fifo(),
                                          .broker_name = broker};
     if (!request_->attempt_id.empty()) header.attempt_id = request_->attempt_id;
+    if (!request_->is_lite) return wire::make_request(wire::request_code::kPopMessage, header);
+    return wire::make_request(wire::request_code::kPopLiteMessage,
+                              wire::PopLiteMessageRequestHeader{.client_id = client_->peer->identity().client_id,
+                                                                .consumer_group = header.consumer_group,
+                                                                .topic = header.topic,
+                                                                .max_messages = header.max_messages,
+                                                                .invisible_time_ms = header.invisible_time_ms,
+                                                                .poll_time_ms = header.poll_time_ms,
+                                                                .born_time_ms = header.born_time_ms,
+                                                                .attempt_id = header.attempt_id,
+                                                                .broker_name = broker});
+  }
+
+  void pop(const std::string& broker, bool waits) {
     is_busy_ = true;
     if (!waits) tried_.insert(broker);
     const auto poll = client_->polls.insert(call_->peer().connection);
-    client_->peer->call(wire::make_request(wire::request_code::kPopMessage, header),
+    client_->peer->call(pop_request(broker, waits),
                         [self = shared_from_this(), broker, waits, poll](wire::Command&& response) {
                           self->client_->polls.erase(poll);
                           self->is_busy_ = false;
@@ -238,7 +267,8 @@ Outcome<ReceiveRequest> validated(const Client& client, const v2::ReceiveMessage
       kNameBytesMax)
     return reject(v2::BAD_REQUEST, "an attempt ID, a broker name and a namespace have at most {} bytes", kNameBytesMax);
   const bool is_push = request.auto_renew() || !request.has_invisible_duration();
-  const auto invisible_ms = is_push ? Outcome<std::int64_t>(0) : invisible_ms_of(request.invisible_duration(), 1);
+  const std::int64_t ms_min = client.peer->context().config.is_strict ? messaging::kStrictInvisibleMsMin : 1;
+  const auto invisible_ms = is_push ? Outcome<std::int64_t>(0) : invisible_ms_of(request.invisible_duration(), ms_min);
   if (!invisible_ms) return std::unexpected(invisible_ms.error());
   return ReceiveRequest{.topic = queue.topic(),
                         .group = std::move(*group),
@@ -257,11 +287,14 @@ Outcome<void> receive_message(const ClientPtr& client, const CallPtr& call, v2::
   auto valid = validated(*client, request);
   if (!valid) return std::unexpected(valid.error());
   if (client->peer->context().is_draining) return reject(v2::MESSAGE_NOT_FOUND, "this server is stopping");
-  client->registration.add_subscription(valid->group, valid->subscription);
-  client->leases->on_receive(client, *valid);
   std::optional<std::int64_t> left_ms;
   if (const auto deadline = call->deadline())
     left_ms = std::chrono::floor<milliseconds>(*deadline - Clock::now()).count();
+  if (client->peer->context().config.is_strict) {
+    if (auto enough = messaging::check_deadline_strictly(left_ms); !enough) return enough;
+  }
+  client->registration.add_subscription(valid->group, valid->subscription);
+  client->leases->on_receive(client, *valid);
   std::optional<std::int64_t> requested_ms = client->wait_ms;
   if (request.has_long_polling_timeout()) requested_ms = messaging::to_ms(request.long_polling_timeout());
   const milliseconds wait(messaging::receive_wait_ms(requested_ms, left_ms));

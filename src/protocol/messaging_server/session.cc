@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "messaging/client_settings.h"
+#include "messaging/lite.h"
 #include "messaging_server/handlers.h"
 
 namespace gantry::messaging_server {
@@ -59,6 +60,13 @@ Outcome<void> on_producer_settings(Client& client, rpc::Call& call, v2::Settings
   return {};
 }
 
+Outcome<void> check_kind_of_group(const Client& client, const wire::SubscriptionGroupConfig& settings,
+                                  const std::string& group, const std::string& topic) {
+  if (client.is_lite == true) return check_lite_group(client, settings, group, topic);
+  if (!client.peer->context().config.is_strict || messaging::lite_parent_of(settings).empty()) return {};
+  return reject(v2::ILLEGAL_CONSUMER_GROUP, "{} is a lite group: use a lite consumer", group);
+}
+
 Outcome<void> on_consumer_settings(const ClientPtr& client, const CallPtr& call, v2::Settings& settings) {
   const v2::Subscription& stated = settings.subscription();
   const auto group = client->group_name(stated.group());
@@ -72,19 +80,24 @@ Outcome<void> on_consumer_settings(const ClientPtr& client, const CallPtr& call,
   const std::string topic = subscriptions.empty() ? std::string() : subscriptions.begin()->first;
   for (const auto& [name, subscription] : subscriptions) client->leases->join(client, *group, name);
   client->registration.set_subscriptions(*group, std::move(subscriptions));
-  const bool is_simple = settings.client_type() == v2::SIMPLE_CONSUMER;
+  const bool is_simple = messaging::is_simple_consumer(settings.client_type());
+  client->is_lite = messaging::is_lite_consumer(settings.client_type());
   if (is_simple && stated.has_long_polling_timeout()) client->wait_ms = messaging::to_ms(stated.long_polling_timeout());
-  if (is_simple || topic.empty()) {  // A simple consumer uses none of its group's settings itself.
+  // An ordinary simple consumer uses none of its group's settings itself.
+  if (topic.empty() || (settings.client_type() == v2::SIMPLE_CONSUMER && !client->peer->context().config.is_strict)) {
     send_settings(*client, *call, messaging::consumer_settings(std::move(settings), {}));
     return {};
   }
   call->pause_reading();
-  client->metadata->group(*group, topic,
-                          [client, call, settings = std::move(settings)](const Metadata::Group& config) mutable {
-                            if (!config) return fail_telemetry(*call, config.error());
-                            send_settings(*client, *call, messaging::consumer_settings(std::move(settings), **config));
-                            call->resume_reading();
-                          });
+  client->metadata->group(
+      *group, topic,
+      [client, call, name = *group, topic, settings = std::move(settings)](const Metadata::Group& config) mutable {
+        if (!config) return fail_telemetry(*call, config.error());
+        if (const auto valid = check_kind_of_group(*client, **config, name, topic); !valid)
+          return fail_telemetry(*call, valid.error());
+        send_settings(*client, *call, messaging::consumer_settings(std::move(settings), **config));
+        call->resume_reading();
+      });
   return {};
 }
 
@@ -94,10 +107,13 @@ Outcome<void> query_route(const ClientPtr& client, const CallPtr& call, v2::Quer
   const auto topic = client->topic_name(request.topic());
   if (!topic) return std::unexpected(topic.error());
   if (auto valid = check_endpoints(request.endpoints()); !valid) return valid;
+  const v2::MessageType newest_known =
+      messaging::newest_type_known_to(rpc::find_metadata(call->metadata(), "x-mq-language").value_or(""),
+                                      rpc::find_metadata(call->metadata(), "x-mq-client-version").value_or(""));
   client->metadata->route(*topic, Freshness::current,
-                          [call, request = std::move(request)](const Metadata::Route& route) {
+                          [call, newest_known, request = std::move(request)](const Metadata::Route& route) {
                             if (!route) return respond(*call, route.error());
-                            respond(*call, messaging::route_response(request, **route));
+                            respond(*call, messaging::route_response(request, **route, newest_known));
                           });
   return {};
 }
@@ -112,7 +128,7 @@ Outcome<void> query_assignment(const ClientPtr& client, const CallPtr& call, v2:
       *group, *topic,
       [client, call, topic = *topic, request = std::move(request)](const Metadata::Group& config) mutable {
         if (!config) return respond(*call, config.error());
-        const bool fifo = (*config)->consume_message_orderly;
+        const bool fifo = (*config)->consume_message_orderly && !client->reads_lite_topics(**config);
         client->metadata->route(topic, Freshness::cached,
                                 [call, fifo, request = std::move(request)](const Metadata::Route& route) {
                                   if (!route) return respond(*call, route.error());
@@ -122,7 +138,9 @@ Outcome<void> query_assignment(const ClientPtr& client, const CallPtr& call, v2:
   return {};
 }
 
-Outcome<void> heartbeat(const ClientPtr& client, const CallPtr& call, v2::HeartbeatRequest& /*request*/) {
+Outcome<void> heartbeat(const ClientPtr& client, const CallPtr& call, v2::HeartbeatRequest& request) {
+  if (request.client_type() != v2::CLIENT_TYPE_UNSPECIFIED)
+    client->is_lite = messaging::is_lite_consumer(request.client_type());
   client->registration.send_heartbeat();
   respond_with_status(*call, {});
   return {};
@@ -130,6 +148,7 @@ Outcome<void> heartbeat(const ClientPtr& client, const CallPtr& call, v2::Heartb
 
 Outcome<void> terminate_client(const ClientPtr& client, const CallPtr& call,
                                v2::NotifyClientTerminationRequest& /*request*/) {
+  drop_lite_subscriptions(*client);
   client->leases->leave();
   client->on_termination();
   respond_with_status(*call, {});
@@ -148,10 +167,11 @@ Outcome<void> on_telemetry(const ClientPtr& client, const CallPtr& call, v2::Tel
   switch (settings.client_type()) {
     case v2::PRODUCER: return on_producer_settings(*client, *call, settings);
     case v2::PUSH_CONSUMER:
+    case v2::LITE_PUSH_CONSUMER:
+    case v2::LITE_SIMPLE_CONSUMER:
     case v2::SIMPLE_CONSUMER: return on_consumer_settings(client, call, settings);
     case v2::CLIENT_TYPE_UNSPECIFIED: return reject(v2::UNRECOGNIZED_CLIENT_TYPE, "the settings name no client type");
-    default:
-      return reject(v2::NOT_IMPLEMENTED, "pull and lite consumers are not supported: use a push or simple consumer");
+    default: return reject(v2::NOT_IMPLEMENTED, "pull consumers are not supported: use a push or simple consumer");
   }
 }
 

@@ -43,6 +43,7 @@ constexpr Place kOfClients[] = {
     {code::kQueryAssignment, {}, true},
     {code::kPopMessage, "consumerGroup"},
     {kPopLiteMessage, "consumerGroup"},
+    {code::kLiteSubscriptionCtl, {}, true},
     {code::kPeekMessage, "consumerGroup"},
     {code::kAckMessage, "consumerGroup"},
     {code::kBatchAckMessage, {}, true},
@@ -59,7 +60,7 @@ constexpr Place kOfBrokers[] = {
 };
 
 // What bodies call a group, and a topic. "c" and "t": BatchAck.
-constexpr std::string_view kGroupKeys[] = {"groupName", "consumerGroup", "c"};
+constexpr std::string_view kGroupKeys[] = {"groupName", "consumerGroup", "group", "c"};
 constexpr std::string_view kTopicKeys[] = {"topic", "t"};
 
 bool is_one_of(std::string_view name, std::span<const std::string_view> names) {

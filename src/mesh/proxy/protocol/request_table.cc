@@ -31,6 +31,7 @@ constexpr RequestKind kKinds[] = {
     {kPullMessage, named_broker, "topic", "bname", true, "suspendTimeoutMillis"},
     {kLitePullMessage, named_broker, "topic", "bname", true, "suspendTimeoutMillis"},
     {kPopMessage, named_broker, "topic", "bname", false, "pollTime"},
+    {kPopLiteMessage, named_broker, "topic", "bname", false, "pollTime"},
     {kNotification, named_broker, "topic", "bname", false, "pollTime"},
     {kQueryConsumerOffset, named_broker, "topic", "bname", true},
     {kUpdateConsumerOffset, named_broker, "topic", "bname", true},
@@ -83,6 +84,7 @@ bool is_always_taken(std::int32_t request) {
     case kQueryConsumerOffset:
     case kGetMaxOffset:
     case kGetConsumerListByGroup:
+    case kLiteSubscriptionCtl:
     case kLockBatchMq:
     case kUnlockBatchMq: return true;
     default: return false;

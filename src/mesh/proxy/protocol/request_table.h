@@ -6,11 +6,13 @@
 #include <cstdint>
 #include <string_view>
 
+#include "wire/lite.h"
+
 namespace gantry::proxy {
 
 inline constexpr std::size_t kTopicBytesMax = 255;  // RocketMQ has no longer names: a longer one is not kept
 
-inline constexpr std::int32_t kPopLiteMessage = 200070;  // POP on a LITE topic, since RocketMQ 5.5.
+using wire::request_code::kPopLiteMessage;
 
 enum class AnsweredBy {
   name_server,

@@ -41,10 +41,12 @@ bool must_stay(const wire::Command& message) {
   return !flags || (*flags & wire::sys_flag::kTransactionMask) != 0;
 }
 
-// The gRPC front end has chosen the queue of its message group. Its consumers take no queue locks to say so.
+// The gRPC front end has chosen the queue of its message group or lite topic. Its consumers take no queue locks to say so.
 bool is_grpc_fifo(const ActiveRequest& request) {
   if (!request.session->is_gateway()) return false;
-  return wire::find_property(properties_of(request.command), wire::property::kShardingKey).has_value();
+  const std::string_view properties = properties_of(request.command);
+  return wire::find_property(properties, wire::property::kShardingKey) ||
+         wire::find_property(properties, wire::property::kLiteTopic);
 }
 
 // Then it is sent as it is: the signature covers the choice of a queue.

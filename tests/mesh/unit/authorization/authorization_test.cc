@@ -3,6 +3,7 @@
 
 #include "authorization/caller.h"
 #include "authorization/request_rules.h"
+#include "wire/lite.h"
 
 namespace gantry::authorization {
 namespace {
@@ -186,6 +187,13 @@ TEST(RequestRules, EveryEntryOfABatchIsChecked) {
   EXPECT_THAT(needs_of(batch)->body.value(), testing::Not(HasSubstr("unchecked")));
   batch.body = "{";
   EXPECT_EQ(needs_of(batch).error().code, Errc::permission_denied);
+}
+
+TEST(RequestRules, OnlySuperUsersReachLiteSubscriptionsWithoutGrpc) {
+  Caller caller = caller_of(Directory(std::vector{broker({user("alice")}, {entry("Topic:t"), entry("Group:g")})}, {}));
+  for (const std::int32_t request_code : {code::kPopLiteMessage, code::kLiteSubscriptionCtl})
+    EXPECT_FALSE(caller.authorize(needs_of(request(request_code, {{"topic", "t"}, {"consumerGroup", "g"}}))->needs));
+  EXPECT_THAT(needs_text(request(code::kGetLiteGroupInfo, {{"group", "g"}})), ElementsAre("Get on Group:g"));
 }
 
 TEST(RequestRules, ARequestWithoutNamesGetsAlmostNothing) {
