@@ -15,6 +15,7 @@
 #include "broker/groups.h"
 #include "broker/grpc_backend.h"
 #include "broker/handlers/handlers.h"
+#include "broker/lite_topics.h"
 #include "broker/messages.h"
 #include "broker/offsets.h"
 #include "broker/pops.h"
@@ -27,7 +28,9 @@
 #include "net/alarm.h"
 #include "net/endpoint.h"
 #include "net/resolver.h"
+#include "queueing/lite_topics.h"
 #include "queueing/queue_locks.h"
+#include "queueing/topic_names.h"
 #include "store/store.h"
 #include "wire/host.h"
 
@@ -103,6 +106,16 @@ Result<void> set_grpc_address(Config& config, const std::string& text) {
   return {};
 }
 
+Result<InitialTopic> parse_initial_topic(const std::string& text) {
+  const std::size_t colon = text.find(':');
+  InitialTopic topic{text.substr(0, colon), colon == std::string::npos ? "" : text.substr(colon + 1)};
+  if (!queueing::is_valid_topic(topic.name))
+    return fail(Errc::invalid_argument, "topic {:?}: expected 1 to 127 letters, digits, %, |, - or _", topic.name);
+  if (colon != std::string::npos && std::ranges::count(queueing::kMessageTypes, topic.type) == 0)
+    return fail(Errc::invalid_argument, "type {:?}: expected one of {}", topic.type, fmt::join(queueing::kMessageTypes, ", "));
+  return topic;
+}
+
 std::string default_data_directory() {
   if (const char* state = std::getenv("XDG_STATE_HOME"); state != nullptr && *state == '/')
     return std::string(state) + "/gantry/broker";
@@ -138,6 +151,7 @@ class Broker::Impl {
 
     if (auto opened = open_store(std::move(*delays), store_host(*host, port)); !opened)
       return opened;
+    if (auto created = create_initial_topics(); !created) return created;
     serve();
     auto grpc = start_grpc(*context_, access_);
     if (!grpc) return std::unexpected(grpc.error());
@@ -156,6 +170,7 @@ class Broker::Impl {
     if (messages_) messages_->stop();
     if (transactions_) transactions_->stop();
     if (pops_) pops_->stop();
+    if (lite_) lite_->stop();
     if (store_) store_->stop();  // first: who waits for the disk is answered, and the servers write that
     if (arrivals_) arrivals_->stop();
     if (grpc_) grpc_->stop();
@@ -182,7 +197,10 @@ class Broker::Impl {
     options.retention_bytes = config_.retention_bytes;
     options.file_system = config_.file_system;
     auto store = store::Store::open(io_, std::move(options),
-                                    [this](store::Queue& queue) { arrivals_->arrived(queue.topic(), queue.id()); });
+                                    [this](store::Queue& queue) {
+      if (queueing::is_lite_queue(queue.topic())) return lite_->on_arrival(queue);
+      arrivals_->arrived(queue.topic(), queue.id());
+    });
     if (!store) return std::unexpected(store.error());
     store_ = std::move(*store);
     topics_ = std::make_unique<Topics>(*store_, config_);
@@ -195,10 +213,13 @@ class Broker::Impl {
     pops_->on_available = [this](std::string_view topic, std::int32_t queue_id) {
       arrivals_->arrived(topic, queue_id);
     };
+    lite_ = std::make_unique<LiteTopics>(io_, *store_, *topics_, *offsets_, *arrivals_);
+    lite_->load();
     request_modes_ = std::make_unique<RequestModes>(*store_);
     topics_->on_removed = [this](std::string_view topic) {
       offsets_->remove_topic(topic);
       pops_->remove([topic](const Pops::Key& key) { return key.topic == topic; });
+      lite_->remove_parent(topic);
       arrivals_->expire(topic);
     };
     clients_.notify_allowed = [this](std::string_view group) {
@@ -216,10 +237,23 @@ class Broker::Impl {
     counters_.started_ms = store_->now_ms();
     context_.emplace(BrokerContext{
         io_, config_, *store_, *topics_, *groups_, *offsets_, clients_, *arrivals_, *messages_, *transactions_, *pops_,
-        *request_modes_, locks_, counters_, kv_configs_, address_, namesrv_address_, std::random_device{}(),
+        *lite_, *request_modes_, locks_, counters_, kv_configs_, address_, namesrv_address_, std::random_device{}(),
         [this](std::string_view group, std::string_view topic, std::int32_t queue_id, std::int64_t offset) {
           pops_->reset({std::string(group), std::string(topic), queue_id}, offset);
         }});
+    return {};
+  }
+
+  Result<void> create_initial_topics() {
+    for (const InitialTopic& initial : config_.initial_topics) {
+      const Topic* existing = topics_->find(initial.name);
+      wire::TopicConfig topic;
+      topic.topic_name = initial.name;
+      topic.read_queue_nums = topic.write_queue_nums = config_.default_queues;
+      if (existing != nullptr) topic = existing->config;
+      if (!initial.type.empty()) topic.attributes[queueing::attribute::kMessageType] = initial.type;
+      if (auto put = topics_->put(std::move(topic)); !put) return std::unexpected(in_context("--topic", put.error()));
+    }
     return {};
   }
 
@@ -262,6 +296,7 @@ class Broker::Impl {
     clients_.drop_silent(now_ms);
     locks_.forget_expired(now_ms);
     topics_->housekeep(now_ms);
+    lite_->housekeep(now_ms);
  counters_.received.sample(now_ms);
  counters_.delivered.sample(now_ms);
     // the second quiet interval after traffic: by then what was flushed in the first is free to be given back
@@ -285,6 +320,7 @@ class Broker::Impl {
   std::unique_ptr<Messages> messages_;
   std::unique_ptr<Transactions> transactions_;
   std::unique_ptr<Pops> pops_;
+  std::unique_ptr<LiteTopics> lite_;
   std::unique_ptr<RequestModes> request_modes_;
   queueing::QueueLocks locks_;
   Counters counters_;

@@ -7,6 +7,7 @@
 
 #include "base/exit_code.h"
 #include "broker/broker.h"
+#include "broker/fixture.h"
 #include "net/early_signals.h"
 #include "net/fatal_error.h"
 #include "net/open_files.h"
@@ -20,7 +21,10 @@ int run_broker(const Config& config) {
   net::raise_open_files_max();
   net::defer_stop_signals();
   boost::asio::io_context io(1);
-  auto broker = Broker::start(io, config);
+  Fixture fixture(io);
+  Config prepared = config;
+  const Result<void> ready = config.is_fixture ? fixture.prepare(prepared) : Result<void>();
+  auto broker = ready ? Broker::start(io, std::move(prepared)) : std::unexpected(ready.error());
   if (!broker) {
     net::print_fatal_error("gantry broker", broker.error().message);
     return exit_code_of(broker.error());
@@ -37,9 +41,11 @@ int run_broker(const Config& config) {
   net::Shutdown shutdown(io, [&](int signal) {
     spdlog::info("broker: signal {}, stopping", signal);
     unused.stop();
+    fixture.stop();
     (*broker)->stop();
     shutdown.finish();
   });
+  if (config.is_fixture) fixture.announce(**broker);
   net::run_loop(io, "broker");
   broker->reset();
   return shutdown.forced() ? kForced : kDone;

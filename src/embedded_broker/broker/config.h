@@ -24,6 +24,11 @@ struct User {
   std::vector<std::string> groups{"*"};  // consumer groups that it may use; as topics
 };
 
+struct InitialTopic {
+  std::string name;
+  std::string type;  // Its message.type, or empty.
+};
+
 struct Config {
   std::string namesrv_host = "127.0.0.1";
   std::uint16_t namesrv_port = 9876;  // 0: any free one
@@ -47,6 +52,8 @@ struct Config {
   std::size_t message_bytes_max = 4 * 1024 * 1024;  // body
   std::size_t topics_max = 10'000;
   std::size_t light_queues_max = 20'000;  // A send that would create more is rejected.
+  std::size_t lite_topics_max = 200'000;  // Likewise.
+  std::size_t lite_subscriptions_max = 500'000;  // Of all consumers. Further ones are rejected.
   std::size_t groups_max = 10'000;
   std::int32_t queues_per_topic_max = 1'024;
   std::size_t held_requests_max = 100'000;  // long polls waiting for messages
@@ -56,6 +63,9 @@ struct Config {
   std::uint64_t retention_bytes = 0;               // 0: no limit
   std::int64_t transaction_timeout_ms = 6'000;     // a half message this old is asked about
   std::int32_t transaction_checks_max = 15;        // then it is given up
+
+  std::vector<InitialTopic> initial_topics;  // Created at the start. One that exists gets the type.
+  bool is_fixture = false;                   // See broker/fixture.h.
 
   remoting::ServerLimits limits;
   std::shared_ptr<net::TlsContext> tls;
@@ -69,6 +79,9 @@ Result<void> set_advertised_address(Config& config, const std::string& text);
 
 // Reads the value of --grpc-listen: HOST:PORT, "off", or empty for port 8081 of Config::host.
 Result<void> set_grpc_address(Config& config, const std::string& text);
+
+// Reads a value of --topic: NAME or NAME:TYPE.
+Result<InitialTopic> parse_initial_topic(const std::string& text);
 
 // ${XDG_STATE_HOME:-~/.local/state}/gantry/broker
 std::string default_data_directory();

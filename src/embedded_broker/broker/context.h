@@ -28,6 +28,7 @@ using KvConfigs = std::map<std::string, std::map<std::string, std::string>, std:
 class Arrivals;
 class Clients;
 class Groups;
+class LiteTopics;
 class Messages;
 class Offsets;
 class Pops;
@@ -49,6 +50,7 @@ struct BrokerContext {
   Messages& messages;
   Transactions& transactions;
   Pops& pops;
+  LiteTopics& lite;
   RequestModes& request_modes;
   queueing::QueueLocks& locks;
   Counters& counters;

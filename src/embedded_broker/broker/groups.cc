@@ -9,6 +9,23 @@
 
 namespace gantry::broker {
 
+namespace {
+
+// Tools send changes: "+key" sets an attribute, and "-key" removes it. Earlier versions stored them as they came.
+std::map<std::string, std::string> with_attribute_changes(std::map<std::string, std::string> attributes,
+                                                          const std::map<std::string, std::string>& changes) {
+  for (const auto& [key, value] : changes) {
+    if (key.starts_with('-')) {
+      attributes.erase(key.substr(1));
+    } else {
+      attributes[key.substr(key.starts_with('+') ? 1 : 0)] = value;
+    }
+  }
+  return attributes;
+}
+
+}  // namespace
+
 Result<void> Groups::load() {
   version_.timestamp_ms = store_.now_ms();
   return read_settings(store_, setting_keys::kGroupPrefix,
@@ -18,6 +35,7 @@ Result<void> Groups::load() {
                          std::string group_name = group->group_name;
                          if (setting_keys::group_key(group_name) != name)
                            return fail(Errc::corrupt, "not the group of its name");
+                         group->attributes = with_attribute_changes({}, group->attributes);
                          groups_.insert_or_assign(std::move(group_name), std::move(*group));
                          return {};
                        });
@@ -47,6 +65,8 @@ Result<void> Groups::put(wire::SubscriptionGroupConfig group) {
   if (!groups_.contains(group.group_name) && groups_.size() >= config_.groups_max) {
     return fail(Errc::resource_exhausted, "there are {} consumer groups already, the maximum", config_.groups_max);
   }
+  const wire::SubscriptionGroupConfig* former = find(group.group_name);
+  group.attributes = with_attribute_changes(former != nullptr ? former->attributes : decltype(group.attributes)(), group.attributes);
   store_.put(setting_keys::group_key(group.group_name), wire::encode_body(group));
   std::string name = group.group_name;
   groups_.insert_or_assign(std::move(name), std::move(group));

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <ranges>
 
+#include "queueing/lite_topics.h"
 #include "queueing/topic_names.h"
 #include "wire/properties.h"
 
@@ -13,7 +14,7 @@ std::vector<std::string_view> light_queues_of(std::string_view properties) {
   std::vector<std::string_view> names;
   for (const auto part : std::views::split(list, ',')) {
     const std::string_view name(part.begin(), part.end());
-    if (name.starts_with(kLightQueuePrefix)) names.push_back(name);
+    if (name.starts_with(kLightQueuePrefix) && !queueing::is_lite_queue(name)) names.push_back(name);
   }
   std::ranges::sort(names);
   names.erase(std::unique(names.begin(), names.end()), names.end());

@@ -6,14 +6,16 @@
 #include <vector>
 
 #include "base/temporary.h"
+#include "wire/lite.h"
 
 namespace gantry::broker {
 
 inline constexpr std::string_view kLightQueuePrefix = "%LMQ%";
-inline constexpr std::string_view kLightQueuesProperty = "INNER_MULTI_DISPATCH";
-inline constexpr std::string_view kLightQueueOffsetsProperty = "INNER_MULTI_QUEUE_OFFSET";
+inline constexpr std::string_view kLightQueuesProperty = wire::property::kLightQueues;
+inline constexpr std::string_view kLightQueueOffsetsProperty = wire::property::kLightQueueOffsets;
 
-// The distinct light queues named in a message's encoded properties. Names without the prefix are skipped.
+// The distinct light queues named in a message's encoded properties. Names without the prefix are skipped, and so
+// are the queues of lite topics, which only the property __LITE_TOPIC reaches.
 std::vector<std::string_view> light_queues_of(std::string_view properties);
 void light_queues_of(Temporary<std::string> auto&& properties) = delete;
 

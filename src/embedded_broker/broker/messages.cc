@@ -6,6 +6,7 @@
 
 #include "base/parse_number.h"
 #include "broker/light_queues.h"
+#include "queueing/lite_topics.h"
 #include "queueing/topic_names.h"
 #include "wire/message_id.h"
 #include "wire/properties.h"
@@ -23,7 +24,7 @@ constexpr std::string_view kTimerOutProperty = "TIMER_OUT_MS";
 
 // What the broker needs of a message's properties, found in one pass.
 struct Known {
-  std::string_view tags, keys, unique_key, delay_level, deliver_ms, delay_sec, delay_ms, transaction;
+  std::string_view tags, keys, unique_key, delay_level, deliver_ms, delay_sec, delay_ms, transaction, lite_topic;
   bool has_light_queues = false, has_waited = false;
 };
 
@@ -49,6 +50,8 @@ Known known_properties(std::string_view encoded) {
       known.transaction = value;
     } else if (name == kLightQueuesProperty) {
       known.has_light_queues = true;
+    } else if (name == property::kLiteTopic) {
+      known.lite_topic = value;
     } else if (name == kTimerOutProperty) {
       known.has_waited = true;
     }
@@ -63,7 +66,7 @@ constexpr std::size_t kCopyOverheadBytes = 1024;  // An upper bound for a copy's
 std::size_t fan_out_bytes(const wire::MessageView& message) {
   const std::size_t list_bytes = message.property(kLightQueuesProperty).value_or("").size();
   const std::size_t copy_bytes = message.body.size() + message.properties.size() - list_bytes + kCopyOverheadBytes;
-  return list_bytes + copy_bytes * (light_queues_of(message.properties).size() + 1);
+  return list_bytes + copy_bytes * (light_queues_of(message.properties).size() + (message.property(wire::property::kLiteTopic) ? 2 : 1));
 }
 
 }  // namespace
@@ -83,7 +86,7 @@ std::string Messages::message_id(std::uint64_t physical_offset) const {
 
 Result<Messages::Stored> Messages::put(Topic& topic, std::int32_t queue_id, wire::MessageView message) {
   const Known known = known_properties(message.properties);
-  if (known.has_light_queues) {
+  if (known.has_light_queues || !known.lite_topic.empty()) {
     if (auto admitted = admit_light_queues(topic, message); !admitted) return std::unexpected(admitted.error());
   }
   const bool is_committed = (message.sys_flag & wire::sys_flag::kTransactionMask) == wire::sys_flag::kTransactionCommit;
@@ -134,7 +137,7 @@ Result<Messages::Stored> Messages::put_at_level(Topic& topic, std::int32_t queue
 Result<Messages::Stored> Messages::put_now(Topic& topic, std::int32_t queue_id, wire::MessageView message) {
   if (auto admitted = store_.admit_append(); !admitted) return std::unexpected(admitted.error());
   const Known known = known_properties(message.properties);
-  const bool fans_out = known.has_light_queues && feeds_light_queues(topic.config.topic_name);
+  const bool fans_out = (known.has_light_queues || !known.lite_topic.empty()) && feeds_light_queues(topic.config.topic_name);
   if (fans_out) {
     if (auto admitted = store_.admit_bytes(fan_out_bytes(message)); !admitted) return std::unexpected(admitted.error());
   }
@@ -171,7 +174,12 @@ Result<Messages::Stored> Messages::put_now(Topic& topic, std::int32_t queue_id, 
 
 Result<void> Messages::admit_light_queues(const Topic& topic, const wire::MessageView& message) {
   const auto names = light_queues_of(message.properties);
-  if (names.empty() || !feeds_light_queues(topic.config.topic_name)) return {};
+  const std::string_view lite_topic = message.property(wire::property::kLiteTopic).value_or("");
+  if ((names.empty() && lite_topic.empty()) || !feeds_light_queues(topic.config.topic_name)) return {};
+  if (!lite_topic.empty() && !queueing::is_valid_lite_topic(lite_topic)) {
+    return fail(Errc::invalid_argument, "lite topic \"{}\": expected at most {} letters, digits, - or _",
+                lite_topic.substr(0, 80), queueing::kLiteTopicBytesMax);
+  }
   if (fan_out_bytes(message) > kFanOutBytesMax) {
     return fail(Errc::invalid_argument, "copies for {} light queues exceed {} MiB: name fewer queues per message",
                 names.size(), kFanOutBytesMax >> 20);
@@ -183,19 +191,27 @@ Result<void> Messages::admit_light_queues(const Topic& topic, const wire::Messag
   return topics_.create_light_queues(names);
 }
 
-// Each copy names only its own queue and offset. Clients look up the offset by the position of the name in the list.
 Result<void> Messages::copy_to_light_queues(wire::MessageView message) {
-  std::string properties(message.properties);
   for (const std::string_view name : light_queues_of(message.properties)) {
     if (!queueing::is_valid_topic(name)) continue;  // Possible in a timer that an older version stored.
     Topic light = topics_.open_light_queue(name);
-    const std::string offset = std::to_string(topics_.queue(light, 0).next_offset());
-    auto set = wire::set_property(properties, kLightQueuesProperty, name);
-    if (set) set = wire::set_property(properties, kLightQueueOffsetsProperty, offset);
-    if (!set) return set;
-    message.properties = properties;
-    if (auto stored = put_now(light, 0, message); !stored) return std::unexpected(stored.error());
+    if (auto copied = copy_to_light_queue(light, message); !copied) return copied;
   }
+  const std::string_view lite_topic = message.property(wire::property::kLiteTopic).value_or("");
+  if (!queueing::is_valid_lite_topic(lite_topic)) return {};
+  Topic lite = Topics::open_lite_queue(message.topic, lite_topic);
+  return copy_to_light_queue(lite, message);
+}
+
+// Each copy names only its own queue and offset. Clients look up the offset by the position of the name in the list.
+Result<void> Messages::copy_to_light_queue(Topic& light, wire::MessageView message) {
+  std::string properties(message.properties);
+  const std::string offset = std::to_string(topics_.queue(light, 0).next_offset());
+  auto set = wire::set_property(properties, kLightQueuesProperty, light.config.topic_name);
+  if (set) set = wire::set_property(properties, kLightQueueOffsetsProperty, offset);
+  if (!set) return set;
+  message.properties = properties;
+  if (auto stored = put_now(light, 0, message); !stored) return std::unexpected(stored.error());
   return {};
 }
 

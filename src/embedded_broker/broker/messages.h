@@ -67,6 +67,7 @@ class Messages {
 
  private:
   Result<void> copy_to_light_queues(wire::MessageView message);
+  Result<void> copy_to_light_queue(Topic& light, wire::MessageView message);
   Result<Stored> put_at_level(Topic& topic, std::int32_t queue_id, wire::MessageView message, int level);
   Result<Stored> put_later(Topic& topic, std::int32_t queue_id, const wire::MessageView& message, std::int64_t due_ms,
                            std::string_view waiting_topic, std::int32_t waiting_queue);

@@ -90,6 +90,17 @@ Result<NamedResources> names_of_batch_ack(const wire::Command& request) {
   return named;
 }
 
+Result<NamedResources> names_of_lite_subscription(const wire::Command& request) {
+  auto body = wire::decode_body<wire::LiteSubscriptionCtlRequestBody>(request.body);
+  if (!body) return std::unexpected(body.error());
+  NamedResources named;
+  for (wire::LiteSubscriptionChange& change : body->changes) {
+    named.groups.push_back(std::move(change.group));
+    named.topics.push_back(std::move(change.topic));
+  }
+  return named;
+}
+
 Result<NamedResources> names_of_query_assignment(const wire::Command& request) {
   auto body = wire::decode_body<wire::QueryAssignmentRequestBody>(request.body);
   if (!body) return std::unexpected(body.error());

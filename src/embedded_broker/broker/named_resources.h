@@ -27,6 +27,7 @@ Result<NamedResources> names_of_heartbeat(const wire::Command& request);
 Result<NamedResources> names_of_lock(const wire::Command& request);
 Result<NamedResources> names_of_unlock(const wire::Command& request);
 Result<NamedResources> names_of_batch_ack(const wire::Command& request);
+Result<NamedResources> names_of_lite_subscription(const wire::Command& request);
 Result<NamedResources> names_of_query_assignment(const wire::Command& request);
 
 }  // namespace gantry::broker

@@ -1,6 +1,7 @@
 #include "broker/table.h"
 
 #include "broker/handlers/handlers.h"
+#include "wire/lite.h"
 
 namespace gantry::broker {
 
@@ -46,6 +47,10 @@ constexpr Route kBroker[] = {
     {kQueryAssignment, handle_query_assignment, Access::named, names_of_query_assignment},
     {kGetAllMessageRequestMode, handle_get_all_request_modes, Access::any},
     {kSetMessageRequestMode, handle_set_message_request_mode, Access::admin},
+
+    {kPopLiteMessage, handle_pop_lite_message, Access::named},
+    {kLiteSubscriptionCtl, handle_lite_subscription_ctl, Access::named, names_of_lite_subscription},
+    {kGetLiteGroupInfo, handle_get_lite_group_info, Access::named},
 
     {kQueryConsumerOffset, handle_query_consumer_offset, Access::named},
     {kUpdateConsumerOffset, handle_update_consumer_offset, Access::named},

@@ -8,6 +8,7 @@
 #include "broker/setting_keys.h"
 #include "broker/stored_settings.h"
 #include "queueing/delay_levels.h"
+#include "queueing/lite_topics.h"
 #include "queueing/topic_names.h"
 #include "wire/body.h"
 
@@ -54,7 +55,8 @@ Result<void> Topics::load() {
   (void)add(config_of("RMQ_SYS_TRACE_TOPIC", 1), false);
   (void)add(config_of(config_.cluster_name + "_REPLY_TOPIC", 1), false);
   store_.log().for_each_queue([this](const store::Queue& queue) {
-    if (queue.topic().starts_with(kLightQueuePrefix)) light_queues_.insert(queue.topic());
+    if (queue.topic().starts_with(kLightQueuePrefix) && !queueing::is_lite_queue(queue.topic()))
+      light_queues_.insert(queue.topic());
   });
   return read_settings(store_, setting_keys::kTopicPrefix,
                        [this](std::string_view name, std::string_view value) -> Result<void> {
@@ -104,6 +106,10 @@ Topic Topics::open_light_queue(std::string_view name) {
   queue(topic, 0);
   light_queues_.insert(topic.config.topic_name);
   return topic;
+}
+
+Topic Topics::open_lite_queue(std::string_view parent, std::string_view lite_topic) {
+  return light_queue_topic(queueing::lite_queue(parent, lite_topic));
 }
 
 void Topics::housekeep(std::int64_t now_ms) {

@@ -68,6 +68,9 @@ class Topics {
   // A light queue to append to. It is created if needed, even above the limit, because its message was accepted.
   Topic open_light_queue(std::string_view name);
 
+  // The queue of a lite topic, to append to. LiteTopics keeps track of these.
+  static Topic open_lite_queue(std::string_view parent, std::string_view lite_topic);
+
   // Samples the traffic counters and empties the cache of light queues.
   void housekeep(std::int64_t now_ms);
 

@@ -22,7 +22,9 @@ struct BrokerOptions {
 Result<broker::Config> to_config(const BrokerOptions& options) {
   broker::Config config = options.config;
   if (auto set = broker::set_advertised_address(config, options.advertise); !set) return std::unexpected(set.error());
-  if (auto set = broker::set_grpc_address(config, options.grpc_listen); !set) return std::unexpected(set.error());
+  const std::string grpc_listen =
+      config.is_fixture && options.grpc_listen.empty() ? net::to_string(net::Endpoint{config.host, 0}) : options.grpc_listen;
+  if (auto set = broker::set_grpc_address(config, grpc_listen); !set) return std::unexpected(set.error());
   auto users = read_users(options.users, options.user_files);
   if (!users) return std::unexpected(users.error());
   for (wire::Credentials& keys : *users) {
@@ -66,12 +68,30 @@ settings::Table broker_settings(BrokerOptions& options) {
     return Duration{store_parsed(ms, messaging_server::parse_time_limit_ms), shown};
   };
   const auto tls_file = [&c](std::string net::TlsFiles::* member) { return File{store_in(c.grpc.tls, member)}; };
+  const auto parse_topics = [](const std::vector<std::string>& texts) -> Result<std::vector<broker::InitialTopic>> {
+    std::vector<broker::InitialTopic> topics;
+    for (const std::string& text : texts) {
+      auto topic = broker::parse_initial_topic(text);
+      if (!topic) return std::unexpected(topic.error());
+      topics.push_back(std::move(*topic));
+    }
+    return topics;
+  };
+  const auto become_fixture = [&c] {
+    c.is_fixture = true;
+    c.port = c.namesrv_port = 0;
+  };
   return {
+      // Settings are applied in this order, so the addresses below override its ports.
+      {"--fixture", "for tests: use free ports and temporary data, print the addresses, and stop when stdin closes",
+       Switch{become_fixture}},
+      {"--topic", "create this topic at the start; repeatable", List{store_parsed(c.initial_topics, parse_topics), "NAME[:TYPE]"}},
       {"--namesrv-listen", "address of the name server (port 0: any)", listen_address(c.namesrv_host, c.namesrv_port)},
       {"--listen", "address of the broker (port 0: any)", listen_address(c.host, c.port)},
       {"--grpc-listen", "address for RocketMQ 5's gRPC clients, or off (default: port 8081 of --listen, if it is free)",
        text_of(options.grpc_listen)},
       {"--grpc-namespaces", "map a gRPC client's namespace to NAMESPACE%name", toggle(c.grpc.maps_namespaces)},
+      {"--grpc-strict", "apply the limits of Apache's proxy, and reject unknown topics", toggle(c.grpc.is_strict)},
       {"--grpc-lease", "how long a push consumer's message stays invisible after each renewal",
        grpc_time(c.grpc.lease_ms, "1m")},
       {"--grpc-hold-max", "how long a push consumer's message is renewed", grpc_time(c.grpc.hold_ms_max, "3h")},

@@ -2,7 +2,9 @@
 // Rule: org.apache.rocketmq.broker.processor.AckMessageProcessor.
 #include "broker/handlers/handlers.h"
 #include "broker/handlers/pop_support.h"
+#include "broker/lite_topics.h"
 #include "broker/pops.h"
+#include "queueing/lite_topics.h"
 #include "wire/headers/pop.h"
 
 namespace gantry::broker {
@@ -12,6 +14,11 @@ void handle_ack_message(BrokerContext& broker, remoting::Request request) {
   if (!header) return request.reply.fail(header.error());
   auto receipt = wire::decode_receipt(header->extra_info);
   if (!receipt) return request.reply.send(wire::response_code::kMessageIllegal, receipt.error().message);
+  if (const auto lite_topic = request.command.fields.get(wire::kLiteTopicField); !lite_topic.empty()) {
+    const LiteTopics::Key lite{queueing::lite_queue(header->topic, lite_topic), header->consumer_group};
+    if (broker.lite.ack(lite, header->offset, receipt->pop_time_ms)) return broker.reply_when_durable(std::move(request.reply));
+    return request.reply.send(wire::response_code::kMessageIllegal, fmt::format("offset {} is not in flight", header->offset));
+  }
   auto key =
       key_of_receipt(broker, request.reply, header->consumer_group, header->topic, header->queue_id, header->offset);
   if (!key) return;

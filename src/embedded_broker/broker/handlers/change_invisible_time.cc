@@ -2,7 +2,9 @@
 // new receipt from the answer. Rule: org.apache.rocketmq.broker.processor.ChangeInvisibleTimeProcessor.
 #include "broker/handlers/handlers.h"
 #include "broker/handlers/pop_support.h"
+#include "broker/lite_topics.h"
 #include "broker/pops.h"
+#include "queueing/lite_topics.h"
 #include "wire/headers/pop.h"
 
 namespace gantry::broker {
@@ -18,6 +20,15 @@ void handle_change_invisible_time(BrokerContext& broker, remoting::Request reque
   }
   auto receipt = wire::decode_receipt(header->extra_info);
   if (!receipt) return request.reply.send(code::kMessageIllegal, receipt.error().message);
+  if (const auto lite_topic = request.command.fields.get(wire::kLiteTopicField); !lite_topic.empty()) {
+    const std::int64_t visible_at_ms = broker.now_ms() + header->invisible_time_ms;
+    broker.lite.renew({queueing::lite_queue(header->topic, lite_topic), header->consumer_group}, header->offset,
+                      receipt->pop_time_ms, visible_at_ms, request.command.fields.get("suspend") == "true");
+    const wire::ChangeInvisibleTimeResponseHeader renewed{.pop_time_ms = receipt->pop_time_ms,
+                                                          .invisible_time_ms = visible_at_ms - receipt->pop_time_ms,
+                                                          .revive_queue_id = receipt->revive_queue_id};
+    return request.reply.send(response_with(request.reply, renewed));
+  }
   auto key =
       key_of_receipt(broker, request.reply, header->consumer_group, header->topic, header->queue_id, header->offset);
   if (!key) return;

@@ -1,6 +1,7 @@
 // DELETE_SUBSCRIPTIONGROUP (207). Rule: AdminBrokerProcessor.deleteSubscriptionGroup.
 #include "broker/groups.h"
 #include "broker/handlers/handlers.h"
+#include "broker/lite_topics.h"
 #include "broker/offsets.h"
 #include "broker/pops.h"
 #include "wire/headers/group.h"
@@ -11,6 +12,7 @@ void handle_delete_group(BrokerContext& broker, remoting::Request request) {
   auto header = wire::decode_header<wire::DeleteSubscriptionGroupRequestHeader>(request.command.fields);
   if (!header) return request.reply.fail(header.error());
   broker.groups.remove(header->group_name);
+  broker.lite.remove_group(header->group_name);
   if (header->clean_offset) {
     broker.offsets.remove_group(header->group_name);
     broker.pops.remove([&](const Pops::Key& key) { return key.group == header->group_name; });

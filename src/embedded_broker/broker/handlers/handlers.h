@@ -38,6 +38,11 @@ void handle_query_assignment(BrokerContext& broker, remoting::Request request);
 void handle_get_all_request_modes(BrokerContext& broker, remoting::Request request);
 void handle_set_message_request_mode(BrokerContext& broker, remoting::Request request);
 
+// lite topics
+void handle_lite_subscription_ctl(BrokerContext& broker, remoting::Request request);
+void handle_pop_lite_message(BrokerContext& broker, remoting::Request request);
+void handle_get_lite_group_info(BrokerContext& broker, remoting::Request request);
+
 // offsets
 void handle_query_consumer_offset(BrokerContext& broker, remoting::Request request);
 void handle_update_consumer_offset(BrokerContext& broker, remoting::Request request);

@@ -1,6 +1,7 @@
 // POP_MESSAGE (200050), with long polling. Rule: org.apache.rocketmq.broker.processor.PopMessageProcessor.
 #include <algorithm>
 
+#include "base/parse_number.h"
 #include "broker/arrivals.h"
 #include "broker/config.h"
 #include "broker/groups.h"
@@ -9,6 +10,7 @@
 #include "broker/handlers/support.h"
 #include "broker/pops.h"
 #include "broker/topics.h"
+#include "queueing/lite_topics.h"
 #include "queueing/topic_names.h"
 #include "wire/headers/pop.h"
 
@@ -25,7 +27,15 @@ struct Pop {
   std::shared_ptr<remoting::Peer> from;
   std::int32_t queue_id = -1;
   Pops::Wanted wanted;
+  bool by_priority = false;
 };
+
+// A priority is a queue's ID. A group can leave a share of its POPs to chance, so that low priorities do not starve.
+bool pops_by_priority(BrokerContext& broker, const Topic& topic, const wire::SubscriptionGroupConfig& group) {
+  if (queueing::attribute_of(topic.config.attributes, queueing::attribute::kMessageType) != "PRIORITY") return false;
+  const auto percent = queueing::attribute_of(group.attributes, queueing::attribute::kPriorityPercent);
+  return broker.random(100) < parse_number<std::uint32_t>(percent).value_or(100);
+}
 
 void take_from(BrokerContext& broker, Topic& topic, std::int32_t queue_id, const Pops::Wanted& wanted,
                Pops::Found& found) {
@@ -41,7 +51,7 @@ Pops::Found take(BrokerContext& broker, const Pop& pop, Topic& topic) {
   Pops::Found found;
   Topic* retry =
       pop.wanted.order ? nullptr : broker.topics.find(queueing::pop_retry_topic(pop.wanted.topic, pop.wanted.group));
-  const bool retry_first = retry != nullptr && broker.random(100) < kRetryFirstPercent;
+  const bool retry_first = retry != nullptr && !pop.by_priority && broker.random(100) < kRetryFirstPercent;
   // retried messages are not filtered again: they were this group's
   Pops::Wanted retry_wanted;
   if (retry != nullptr) {
@@ -49,7 +59,11 @@ Pops::Found take(BrokerContext& broker, const Pop& pop, Topic& topic) {
     retry_wanted.filter = MessageFilter{};
   }
   if (retry_first) take_from(broker, *retry, -1, retry_wanted, found);
-  take_from(broker, topic, pop.queue_id, pop.wanted, found);
+  if (pop.by_priority && pop.queue_id < 0) {
+    for (std::int32_t id = topic.config.read_queue_nums - 1; id >= 0; --id) broker.pops.take(topic, id, pop.wanted, found);
+  } else {
+    take_from(broker, topic, pop.queue_id, pop.wanted, found);
+  }
   if (retry != nullptr && !retry_first) take_from(broker, *retry, -1, retry_wanted, found);
   return found;
 }
@@ -100,30 +114,15 @@ void serve(BrokerContext& broker, std::shared_ptr<Pop> pop, Arrivals::Clock::tim
 void handle_pop_message(BrokerContext& broker, remoting::Request request) {
   auto header = wire::decode_header<wire::PopMessageRequestHeader>(request.command.fields);
   if (!header) return request.reply.fail(header.error());
-  if (header->max_messages < 1 || header->max_messages > static_cast<std::int32_t>(Pops::kMessagesMax)) {
-    return request.reply.send(code::kInvalidParameter, fmt::format("maxMsgNums: expected 1 to {}, got {}",
-                                                                   Pops::kMessagesMax, header->max_messages));
-  }
-  if (header->invisible_time_ms < 1 || header->invisible_time_ms > kInvisibleMsMax) {
-    return request.reply.send(code::kInvalidParameter, fmt::format("invisibleTime: expected 1 to {} ms, got {}",
-                                                                   kInvisibleMsMax, header->invisible_time_ms));
-  }
-  Topic* topic = broker.topics.find(header->topic);
-  if (topic == nullptr)
-    return request.reply.send(code::kTopicNotExist, fmt::format("topic[{}] not exist", header->topic));
-  if (!topic->readable())
-    return request.reply.send(code::kNoPermission, fmt::format("the topic[{}] may not be read", header->topic));
+  Topic* topic = topic_to_pop(broker, request.reply, header->topic, header->max_messages, header->invisible_time_ms);
+  if (topic == nullptr) return;
   if (header->queue_id >= topic->config.read_queue_nums) {
     return request.reply.send(code::kInvalidParameter,
                               fmt::format("queueId[{}] is illegal, topic[{}] has {} queues to read", header->queue_id,
                                           header->topic, topic->config.read_queue_nums));
   }
-  auto group = broker.groups.get(header->consumer_group);
-  if (!group) return request.reply.send(code::kSubscriptionGroupNotExist, group.error().message);
-  if (!(*group)->consume_enable) {
-    return request.reply.send(code::kNoPermission,
-                              fmt::format("consumer group {} may not consume", header->consumer_group));
-  }
+  const auto* group = group_to_pop(broker, request.reply, header->consumer_group);
+  if (group == nullptr) return;
   const bool has_filter = header->exp && !header->exp->empty();
  auto filter = has_filter ? parse_filter(header->exp_type.value_or(""), *header->exp) : MessageFilter{};
   if (!filter) return request.reply.send(code::kSubscriptionParseFailed, filter.error().message);
@@ -138,6 +137,7 @@ void handle_pop_message(BrokerContext& broker, remoting::Request request) {
   pop->wanted.invisible_ms = header->invisible_time_ms;
   pop->wanted.from_max = header->init_mode == 1;
   pop->wanted.order = header->order.value_or(false);
+  pop->by_priority = !pop->wanted.order && pops_by_priority(broker, *topic, *group);
   pop->wanted.attempt_id = header->attempt_id.value_or("");
   pop->wanted.filter = std::move(*filter);
   pop->wanted.broker_name = broker.config.broker_name;

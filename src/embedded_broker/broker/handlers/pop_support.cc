@@ -6,6 +6,35 @@ namespace gantry::broker {
 
 namespace code = wire::response_code;
 
+Topic* topic_to_pop(BrokerContext& broker, remoting::Reply& reply, const std::string& name, std::int32_t max_messages,
+                    std::int64_t invisible_ms) {
+  Topic* topic = broker.topics.find(name);
+  if (max_messages < 1 || max_messages > static_cast<std::int32_t>(Pops::kMessagesMax)) {
+    reply.send(code::kInvalidParameter, fmt::format("maxMsgNums: expected 1 to {}, got {}", Pops::kMessagesMax, max_messages));
+  } else if (invisible_ms < 1 || invisible_ms > kInvisibleMsMax) {
+    reply.send(code::kInvalidParameter, fmt::format("invisibleTime: expected 1 to {} ms, got {}", kInvisibleMsMax, invisible_ms));
+  } else if (topic == nullptr) {
+    reply.send(code::kTopicNotExist, fmt::format("topic[{}] not exist", name));
+  } else if (!topic->readable()) {
+    reply.send(code::kNoPermission, fmt::format("the topic[{}] may not be read", name));
+  } else {
+    return topic;
+  }
+  return nullptr;
+}
+
+const wire::SubscriptionGroupConfig* group_to_pop(BrokerContext& broker, remoting::Reply& reply, const std::string& name) {
+  const auto group = broker.groups.get(name);
+  if (!group) {
+    reply.send(code::kSubscriptionGroupNotExist, group.error().message);
+  } else if (!(*group)->consume_enable) {
+    reply.send(code::kNoPermission, fmt::format("consumer group {} may not consume", name));
+  } else {
+    return *group;
+  }
+  return nullptr;
+}
+
 std::optional<Pops::Key> key_of_receipt(BrokerContext& broker, remoting::Reply& reply, const std::string& group,
                                         const std::string& topic, std::int32_t queue_id, std::int64_t offset) {
   Topic* found = broker.topics.find(topic);

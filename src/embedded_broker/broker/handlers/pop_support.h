@@ -14,6 +14,11 @@ inline constexpr std::int64_t kInvisibleMsMax = 72LL * 3600 * 1000;  // longer t
 
 inline constexpr std::int64_t kPollMsMax = 120'000;  // how long a pop or a notification may wait
 
+// Each checks its part of a POP request. Null: the request was answered.
+Topic* topic_to_pop(BrokerContext& broker, remoting::Reply& reply, const std::string& name, std::int32_t max_messages,
+                    std::int64_t invisible_ms);
+const wire::SubscriptionGroupConfig* group_to_pop(BrokerContext& broker, remoting::Reply& reply, const std::string& name);
+
 // Which queue of which group a receipt is about, checked against what there is. nullopt: the request was answered.
 // `topic` as the request names it, which for retried messages is the retry topic already.
 std::optional<Pops::Key> key_of_receipt(BrokerContext& broker, remoting::Reply& reply, const std::string& group,

@@ -9,6 +9,7 @@
 #include "broker/messages.h"
 #include "broker/topics.h"
 #include "queueing/delay_levels.h"
+#include "queueing/lite_topics.h"
 #include "queueing/topic_names.h"
 #include "store/store.h"
 #include "wire/headers/send.h"
@@ -42,6 +43,7 @@ void handle_send_back(BrokerContext& broker, remoting::Request request) {
     return request.reply.send(code::kSystemError, fmt::format("look message by offset failed, {}", header->offset));
   auto original = wire::decode_record(*record);
   if (!original) return request.reply.fail(original.error());
+  original->topic = queueing::parent_of_lite_queue(original->topic);
   if (!broker.config.users.empty() && !may_come_back(*original, *header)) {
     return request.reply.send(code::kNoPermission, fmt::format("the message at {} is not of topic {}", header->offset,
                                                                header->origin_topic.value_or("")));

@@ -2,14 +2,18 @@
 // Rule: org.apache.rocketmq.broker.processor.SendMessageProcessor, AbstractSendMessageProcessor.
 #include <algorithm>
 
+#include "base/parse_number.h"
 #include "broker/config.h"
 #include "broker/groups.h"
 #include "broker/handlers/handlers.h"
 #include "broker/handlers/push_reply.h"
 #include "broker/handlers/support.h"
+#include "broker/light_queues.h"
+#include "broker/lite_topics.h"
 #include "broker/messages.h"
 #include "broker/topics.h"
 #include "broker/transactions.h"
+#include "queueing/lite_topics.h"
 #include "queueing/topic_names.h"
 #include "wire/batch.h"
 #include "wire/headers/send.h"
@@ -35,6 +39,35 @@ bool is_reply(const wire::Command& request) {
   return request.code == wire::request_code::kSendReplyMessage || request.code == wire::request_code::kSendReplyMessageV2;
 }
 
+// Searching the text first keeps it cheap for a message without the property.
+std::optional<std::string_view> rare_property(std::string_view properties, std::string_view name) {
+  return properties.contains(name) ? wire::find_property(properties, name) : std::nullopt;
+}
+
+// A priority counts only for a message of no other type. Rule: TopicMessageType.parseFromMessageProperty.
+std::optional<std::int32_t> priority_of(const wire::SendMessageRequestHeader& header) {
+  namespace property = wire::property;
+  const auto text = header.properties ? rare_property(*header.properties, property::kPriority) : std::nullopt;
+  const std::int32_t priority = text ? parse_number<std::int32_t>(*text).value_or(-1) : -1;
+  if (priority < 0) return std::nullopt;
+  for (const auto other : {property::kTransactionPrepared, property::kDelayTimeLevel, property::kTimerDeliverMs,
+                           property::kTimerDelaySec, property::kTimerDelayMs, property::kShardingKey}) {
+    if (wire::find_property(*header.properties, other)) return std::nullopt;
+  }
+  return priority;
+}
+
+// False if the message would create one lite topic too many. The request is then answered.
+bool admit_lite_topic(BrokerContext& broker, remoting::Reply& reply, const Topic& parent, std::string_view properties) {
+  if (broker.lite.size() < broker.config.lite_topics_max || !feeds_light_queues(parent.config.topic_name)) return true;
+  const auto name = rare_property(properties, wire::property::kLiteTopic);
+  if (!name || broker.lite.contains(queueing::lite_queue(parent.config.topic_name, *name))) return true;
+  reply.send(code::kLmqQuotaExceeded,
+             fmt::format("the broker holds at most {} lite topics: run gantry topic update {} --lite-expiration TIME",
+                         broker.config.lite_topics_max, parent.config.topic_name));
+  return false;
+}
+
 // The topic to write to, made when it may be; else the request is answered.
 Topic* topic_to_send(BrokerContext& broker, remoting::Reply& reply, const wire::SendMessageRequestHeader& header) {
   Topic* topic = broker.topics.find(header.topic);
@@ -48,6 +81,11 @@ Topic* topic_to_send(BrokerContext& broker, remoting::Reply& reply, const wire::
                     ? broker.topics.ensure(header.topic, 1)
                     : broker.topics.create_by_send(header.topic, header.default_topic, header.default_topic_queue_nums,
                                                    header.unit_mode.value_or(false) ? 1 : 0);
+    if (made && priority_of(header) && !queueing::is_retry_topic(header.topic)) {
+      wire::TopicConfig typed = (*made)->config;
+      typed.attributes[queueing::attribute::kMessageType] = "PRIORITY";
+      made = broker.topics.put(std::move(typed));
+    }
     if (!made) {
       if (made.error().code == Errc::not_found) {
         reply.send(code::kTopicNotExist, fmt::format("topic[{}] not exist, apply first please!", header.topic));
@@ -119,6 +157,8 @@ wire::MessageView message_of(const remoting::Request& request, const wire::SendM
 void send_one(BrokerContext& broker, remoting::Request request, wire::SendMessageRequestHeader header) {
   auto target = target_of(broker, request.reply, header);
   if (!target) return;
+  if (const auto priority = priority_of(header))
+    target->queue_id = std::min(*priority, target->topic->config.write_queue_nums - 1);
   if (queueing::is_retry_topic(header.topic)) {
     if (auto dead = dead_letter_target(broker, request.reply, header)) {
       target = dead;
@@ -135,6 +175,7 @@ void send_one(BrokerContext& broker, remoting::Request request, wire::SendMessag
     if (!set) return refuse_append(request.reply, set.error());
   }
   const wire::MessageView message = message_of(request, header);
+  if (!admit_lite_topic(broker, request.reply, *target->topic, message.properties)) return;
   const auto transaction = message.property(wire::property::kTransactionPrepared);
   // Old clients keep the property when they send a failed message to its retry topic themselves.
   const bool is_half = transaction == "true" && !(message.reconsume_times > 0 && queueing::is_retry_topic(header.topic));
@@ -178,6 +219,7 @@ void send_batch(BrokerContext& broker, remoting::Request request, const wire::Se
     message.flag = entry.flag;
     message.body = entry.body;
     message.properties = properties;
+    if (!admit_lite_topic(broker, request.reply, *target->topic, properties)) return;
     auto stored = broker.messages.put(*target->topic, target->queue_id, message);
     if (!stored) return refuse_append(request.reply, stored.error());
     if (!ids.empty()) ids += ',';
