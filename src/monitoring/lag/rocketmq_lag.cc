@@ -64,7 +64,8 @@ RocketmqLag::RocketmqLag(std::shared_ptr<rocketmq::Cluster> cluster, RocketmqLag
       delayed_(cluster, config.delayed),
       brokers_(cluster, config.remember_broker),
       scanner_(cluster->io(), config.scan),
-      held_(cluster) {
+      held_(cluster),
+      lite_(cluster) {
   config_.timeout = std::max(config_.timeout, cluster_->config().request_timeout);
 }
 
@@ -313,13 +314,21 @@ asio::awaitable<RocketmqLag::BrokerPart> RocketmqLag::read_broker(AdminQueries a
     if (disabled_.is_due(address)) co_await disabled_.refresh(admin, address);
     if (disabled_.contains(address, query.group)) part.warnings.push_back(disabled_group_warning(name, query.group));
   }
-  profile.pop = profile.pop || tells_pop(*facts) || (retries && retries->pop);
+  std::optional<LiteLag> lite;
+  if (may_be_lite(*facts)) lite = co_await lite_.read(admin, broker, query, told.has_value());
+  profile.pop = profile.pop || lite || tells_pop(*facts) || (retries && retries->pop);
   remember_mode(query, profile);
-  part.lacks_held = profile.pop && !told && !tells_pop(*facts) && needs.consumers;
+  part.lacks_held = profile.pop && !lite && !told && !tells_pop(*facts) && needs.consumers;
   if (query.filter) profile.filter = query.filter;
   if (profile.unlisted_consumers && clients) clients = fail(Errc::unavailable, "{}", kPopNotTold);
   const GroupState group{profile.pop, needs.consumers && clients && clients->empty(), needs.age, needs.consumers};
-  co_await read_queues(admin, address, query, std::move(*facts), group, part);
+  if (lite) {
+    part.queues = {std::move(lite->queue)};
+    part.unknown = std::move(lite->unknown);
+    if (!lite->estimate.empty()) part.estimates.insert(std::move(lite->estimate));
+  } else {
+    co_await read_queues(admin, address, query, std::move(*facts), group, part);
+  }
   auto take = [&](const char* what, const auto& result, auto& to) {
     if (result) {
       to = *result;

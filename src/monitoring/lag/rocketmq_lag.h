@@ -17,6 +17,7 @@
 #include "lag/disabled_groups.h"
 #include "lag/group_probe.h"
 #include "lag/held_reader.h"
+#include "lag/lite_groups.h"
 #include "lag/source.h"
 #include "lag/topic_brokers.h"
 #include "rocketmq/admin.h"
@@ -88,6 +89,7 @@ class RocketmqLag : public LagSource {
   DisabledGroups disabled_;
   BacklogScanner scanner_;
   HeldReader held_;
+  LiteGroups lite_;
   struct RecentMode {
     bool broadcasting = false;  // Otherwise POP.
     std::chrono::steady_clock::time_point until;
