@@ -104,8 +104,9 @@ class Client:
 
     def receive(self, topic, group, **options):
         first, *rest = self.start_receive(topic, group, **options)
-        assert first.status.code == (OK if rest else NO_MESSAGE), first.status
-        return [response.message for response in rest if response.HasField("message")]
+        messages = [response.message for response in rest if response.HasField("message")]
+        assert first.status.code == (OK if messages else NO_MESSAGE), first.status
+        return messages
 
     def collect(self, topic, group, count, acknowledge=True, timeout_s=60, **options):
         got, deadline = [], time.monotonic() + timeout_s

@@ -58,19 +58,44 @@ open(sys.argv[1], "wb").write(files.SerializeToString())"""
     return (_cached("descriptors", fill) / "set").read_bytes()
 
 
-def java_command(version, source, home, options=LIGHT_JVM):
+def java_jars(version):
+    """The directory of the Java client's jars."""
+
     def fetch(to):
         goal = "org.apache.maven.plugins:maven-dependency-plugin:3.6.1:copy-dependencies"
         shutil.copy(SOURCES / "pom.xml", to)
         arguments = "-q", "-B", "-f", to / "pom.xml", f"-Dclient.version={version}", f"-DoutputDirectory={to}", goal
         _run("flock", CACHE / "maven.lock", "mvn", *arguments, env={**os.environ, "MAVEN_OPTS": " ".join(LIGHT_JVM)})
 
+    return _cached(f"java-{version}", fetch, SOURCES / "pom.xml")
+
+
+def java_command(version, source, home, options=LIGHT_JVM):
     def build(to):
         _run("javac", *(f"-J{option}" for option in LIGHT_JVM), "-proc:none", "-cp", jars, "-d", to, source)
 
-    jars = f"{_cached(f'java-{version}', fetch, SOURCES / 'pom.xml')}/*"
+    jars = f"{java_jars(version)}/*"
     classes = _cached(f"java-{version}-classes", build, source)
     return ["java", *options, f"-Duser.home={home}", "-cp", f"{classes}:{jars}", source.stem]
+
+
+def junit_console(version="1.11.4"):
+    """The jar that has JUnit 5 and its launcher."""
+
+    def fetch(to):
+        goal = "org.apache.maven.plugins:maven-dependency-plugin:3.6.1:copy"
+        artifact = f"-Dartifact=org.junit.platform:junit-platform-console-standalone:{version}"
+        _run("flock", CACHE / "maven.lock", "mvn", "-q", "-B", artifact, f"-DoutputDirectory={to}", goal, cwd=to)
+
+    return next(_cached(f"junit-{version}", fetch).glob("*.jar"))
+
+
+def pytest_environment(home):
+    """The same as python_environment, with pytest."""
+    environment = python_environment(home)
+    install = sys.executable, "-m", "pip", "install", "--quiet", "pytest==8.3.4", "--target"
+    environment["PYTHONPATH"] += f":{_cached('pytest-8.3.4', lambda to: _run(*install, to))}"
+    return environment
 
 
 def start_tour(client, endpoint, prefix, home):

@@ -6,8 +6,10 @@ import json
 import uuid
 
 from . import gantry, java, ports, wire
+from .process import Process
 
 CREATE_TOPIC, CREATE_GROUP, TOPIC_ROUTE = 17, 200, 105
+LITE_SETTINGS = "enableLmq=true", "enableMultiDispatch=true"  # Of Apache's brokers.
 
 
 def free_address():
@@ -72,7 +74,7 @@ def proxied(behind, *options):
 
 
 @contextlib.contextmanager
-def two_apache_brokers(directory, *settings):
+def two_apache_brokers(directory, *settings, version=None):
     """They have no gRPC endpoint. `process` is the JVM of broker-b."""
     namesrv_port, port_a, port_b = ports.free(1), ports.free(4) + 2, ports.free(4) + 2
     namesrv, env = f"127.0.0.1:{namesrv_port}", {"PEER_JVM": "-XX:MaxDirectMemorySize=1g"}
@@ -85,8 +87,22 @@ def two_apache_brokers(directory, *settings):
         *settings,
     )
     with contextlib.ExitStack() as stack:
-        stack.callback(java.cluster(directory / "a", namesrv_port, port_a, *settings, env=env).kill)
-        second = java.broker(directory / "b", port_b, namesrv, "brokerName=broker-b", *settings, env=env)
+        stack.callback(java.cluster(directory / "a", namesrv_port, port_a, *settings, env=env, version=version).kill)
+        second = java.broker(
+            directory / "b", port_b, namesrv, "brokerName=broker-b", *settings, env=env, version=version
+        )
         stack.callback(second.kill)
         wire.wait_until(lambda: b"broker-b" in wire.call(namesrv, 106).body, 60, "broker-b")
         yield Server(None, namesrv, {"broker-a": f"127.0.0.1:{port_a}", "broker-b": f"127.0.0.1:{port_b}"}, second)
+
+
+@contextlib.contextmanager
+def apache_proxy(directory, behind, version=None):
+    port = ports.free(2)
+    environment = {"ROCKETMQ_VERSION": version} if version else {}
+    proxy = Process([java.SCRIPT, "proxy", directory, port, behind.namesrv], env=environment)
+    try:
+        proxy.wait_for(lambda it: "startup successfully" in it.tail(), 300, "Apache's proxy")
+        yield dataclasses.replace(behind, endpoint=f"127.0.0.1:{port + 1}", process=proxy)
+    finally:
+        proxy.kill()

@@ -6,7 +6,7 @@
 namespace gantry::broker {
 namespace {
 
-struct LiteLimits : BrokerFixture {
+struct LiteLimits : ::testing::Test, BrokerFixture {
   static Config small_limits() {
     Config limited;
     limited.lite_topics_max = 2;

@@ -27,6 +27,24 @@ def apache_proxied(peer, tmp_path_factory):
         yield server
 
 
+@pytest.fixture(scope="session")
+def apache55_proxied(peer, tmp_path_factory):
+    directory = tmp_path_factory.mktemp("apache55")
+    settings = *grpc_servers.LITE_SETTINGS, "enableMixedMessageType=true"
+    with (
+        grpc_servers.two_apache_brokers(directory, *settings, version="5.5.0") as brokers,
+        grpc_servers.proxied(brokers) as server,
+    ):
+        yield server
+
+
+@pytest.fixture(scope="session")
+def apache55(apache55_proxied, tmp_path_factory):
+    """With Apache's proxy."""
+    with grpc_servers.apache_proxy(tmp_path_factory.mktemp("proxy55"), apache55_proxied, "5.5.0") as server:
+        yield server
+
+
 @pytest.fixture(params=["embedded", "apache_proxied"])
 def server(request):
     return request.getfixturevalue(request.param)

@@ -41,10 +41,10 @@ def test_a_waiting_consumer_gets_the_message_that_creates_the_topic_6540(server,
 
 def test_only_a_declared_type_is_enforced_9595(server, client):
     untyped, typed = server.topic(), server.topic(message_type="NORMAL")
-    assert len(client.route(untyped).message_queues[0].accept_message_types) == 4
+    assert client.route(untyped).message_queues[0].accept_message_types[:4] == [1, 2, 3, 4]
     client.send(untyped, b"x", message_group="g")
     refused = client.try_send(typed, b"x", message_group="g").status
-    assert (refused.code, "only NORMAL" in refused.message) == (40014, True)
+    assert (refused.code, "has the type NORMAL" in refused.message) == (40014, True)
 
 
 def test_a_zero_wait_needs_no_settings_7986_8714(server, client):
@@ -202,7 +202,7 @@ def test_an_ordinary_group_on_a_fifo_topic_is_warned_of_8154(embedded_proxied, c
     client, topic = connect(embedded_proxied), embedded_proxied.topic(message_type="FIFO")
     client.send(topic, b"x", message_group="g")
     client.collect(topic, "unordered", 1)
-    wire.wait_until(lambda: "-g unordered -o true" in embedded_proxied.process.tail(), 30, "warning")
+    wire.wait_until(lambda: "gantry group create unordered --ordered" in embedded_proxied.process.tail(), 30, "warning")
 
 
 BAD_MESSAGES = {
@@ -217,7 +217,10 @@ BAD_MESSAGES = {
     "system topic": (40002, {"topic": "RMQ_SYS_TRANS_HALF_TOPIC"}),
     "two types": (40014, {"message_group": "g", "delivery_timestamp": {"seconds": 1}}),
     "far future": (40012, {"delivery_timestamp": {"seconds": 2**35}}),
-    "priority": (50100, {"message_type": "PRIORITY"}),
+    "negative priority": (40000, {"priority": -1}),
+    "lite topic": (40020, {"lite_topic": "a$b"}),
+    "lite and FIFO": (40014, {"lite_topic": "a", "message_group": "g"}),
+    "lite topic as a property": (40007, {"properties": {"__LITE_TOPIC": "a"}}),
     "not zlib": (40016, {"body_encoding": "GZIP"}),
     "zlib bomb": (41301, {"body": zlib.compress(bytes(64 * MIB)), "body_encoding": "GZIP"}),
 }
@@ -253,13 +256,11 @@ def test_invalid_utf8_is_refused_without_a_log_line_for_each_call(embedded_proxi
 
 def test_unsupported_calls_say_so(embedded, connect):
     client = connect(embedded)
-    statuses = [
-        client.call(name).status for name in ("SyncLiteSubscription", "GetOffset", "QueryOffset", "UpdateOffset")
-    ]
+    statuses = [client.call(name).status for name in ("GetOffset", "QueryOffset", "UpdateOffset")]
     statuses += [
         next(client.call("PullMessage")).status,
-        next(client.telemetry(client_type="LITE_PUSH_CONSUMER")).status,
+        next(client.telemetry(client_type="PULL_CONSUMER")).status,
     ]
-    assert [(status.code, "not supported" in status.message) for status in statuses] == [(50100, True)] * 6
+    assert [(status.code, "not supported" in status.message) for status in statuses] == [(50100, True)] * 5
     client.metadata = []
     assert client.route("t").status.code == 40017

@@ -180,6 +180,16 @@ def test_routes_balance_normal_messages_but_not_fifo_ones(cluster, tmp_path, con
         assert [client.send(topic, b"x", message_group="g").offset for _ in range(16)] == list(range(16))
 
 
+def test_routes_do_not_balance_lite_messages(embedded, tmp_path, connect):
+    topic, routes = embedded.topic(message_type="LITE", queues=4), tmp_path / "routes.yaml"
+    routes.write_text(
+        f"routes:\n- name: all\n  match: {{topic: {topic}}}\n  to: [{{cluster: default}}]\n  balance: random\n"
+    )
+    with grpc_servers.proxied(embedded, "--config", routes) as server:
+        client = connect(server)
+        assert [client.send(topic, b"x", lite_topic="a").offset for _ in range(16)] == list(range(16))
+
+
 def test_our_proto_is_a_subset_of_upstreams(tmp_path):
     directory = gantry.ROOT / "proto" / "messaging"
     subprocess.run(["protoc", f"-I{directory}", f"-o{tmp_path / 'set'}", "rocketmq_v2.proto"], check=True)

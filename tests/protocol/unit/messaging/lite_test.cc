@@ -16,7 +16,8 @@ wire::Command lite_response(const std::vector<std::pair<std::string, int>>& queu
   for (const auto& [queue, offset] : queues_and_offsets) {
     const std::string properties =
         fmt::format("INNER_MULTI_DISPATCH\x01{}\x02INNER_MULTI_QUEUE_OFFSET\x01{}\x02", queue, offset);
-    EXPECT_TRUE(wire::encode_record({.body = "x", .topic = "t", .properties = properties}, response.body));
+    EXPECT_TRUE(
+        wire::encode_record(wire::MessageView{.body = "x", .topic = "t", .properties = properties}, response.body));
   }
   return response;
 }
