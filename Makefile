@@ -79,6 +79,7 @@ bench: release  ## measurements beside the Java broker; results: bench/README.md
 	@bench/scaler
 	@bench/proxy
 	@bench/pull_via_pop
+	@bench/lite_topics
 	@bench/xds
 	@bench/controller --seconds 2
 	@bench/activation || echo "no Kubernetes and KEDA here to measure activation with: see tests/autoscaling/peers/e2e/README.md"
