@@ -11,6 +11,7 @@
 #include "wire/bodies/queue_lock.h"
 #include "wire/headers/admin.h"
 #include "wire/signature.h"
+#include "wire/lite.h"
 
 namespace gantry::broker {
 namespace {
@@ -206,7 +207,7 @@ TEST(AccessControlTest, GivenARequestWithNamesInItsBodyThenItsRouteReadsThemTher
     if (route.names != names_in_fields && route.names != names_of_send) in_body.insert(route.code);
   }
   EXPECT_EQ(in_body, (std::set<std::int32_t>{request::kHeartBeat, request::kLockBatchMq, request::kUnlockBatchMq,
-                                             request::kBatchAckMessage, request::kQueryAssignment}));
+                                             request::kBatchAckMessage, request::kQueryAssignment, request::kLiteSubscriptionCtl}));
 }
 
 TEST(AccessControlTest, GivenACodeThatHasNoRouteThenItIsForAdministrators) {
