@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "queueing/topic_names.h"
+#include "wire/lite.h"
 
 namespace gantry::messaging {
 namespace {
@@ -24,6 +25,9 @@ Outcome<void> check_labels(const v2::Message& message) {
   for (const v2::Property& property : message.user_properties()) {
     if (has_c1_control(property.key()) || has_c1_control(property.value()))
       return reject(v2::ILLEGAL_MESSAGE_PROPERTY_KEY, "a property cannot contain control characters");
+    // Apache reserves these since 5.5.
+    if (property.key() == wire::property::kLiteTopic || property.key() == wire::property::kPriority)
+      return reject(v2::ILLEGAL_MESSAGE_PROPERTY_KEY, "property {} is reserved by RocketMQ", property.key());
     bytes += property.key().size() + property.value().size();
   }
   if (is_unusable_label(system.tag()))

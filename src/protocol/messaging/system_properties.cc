@@ -59,10 +59,8 @@ bool is_system_property(std::string_view name) {
       "TTL",
       "UNIQ_KEY",
       "WAIT",
-      "_SYS_MSG_PRIORITY_",
       "__BORNHOST",
       "__CRC32#",
-      "__LITE_TOPIC",
       "__SHARDINGKEY",
       "__transactionId__",
   });

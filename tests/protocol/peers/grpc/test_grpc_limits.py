@@ -31,6 +31,7 @@ CASES = {
     "blank tag": ("NORMAL", 40004, sends(tag=" ")),
     "blank key": ("NORMAL", 40005, sends(keys=[" "])),
     "control character": ("NORMAL", 40007, sends(properties={"p": "\u0085"})),
+    "reserved since 5.5": ("NORMAL", 40007, sends(properties={"_SYS_MSG_PRIORITY_": "1"})),
     "other letters": ("NORMAL", OK, sends(properties={"p": "\u00a3\u8ba2"})),
     "long message group": ("FIFO", 40006, sends(message_group="g" * 64)),
     "longest message group": ("FIFO", OK, sends(message_group="g" * 63)),

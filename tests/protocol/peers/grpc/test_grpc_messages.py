@@ -220,7 +220,6 @@ BAD_MESSAGES = {
     "negative priority": (40000, {"priority": -1}),
     "lite topic": (40020, {"lite_topic": "a$b"}),
     "lite and FIFO": (40014, {"lite_topic": "a", "message_group": "g"}),
-    "lite topic as a property": (40007, {"properties": {"__LITE_TOPIC": "a"}}),
     "not zlib": (40016, {"body_encoding": "GZIP"}),
     "zlib bomb": (41301, {"body": zlib.compress(bytes(64 * MIB)), "body_encoding": "GZIP"}),
 }
