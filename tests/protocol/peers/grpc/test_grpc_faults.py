@@ -170,6 +170,7 @@ def test_memory_is_bounded_with_a_client_that_does_not_read(tmp_path, connect):
             client.route(topic)
         for call in calls:
             call.initial_metadata()  # Waits for the start of its response.
-        status = pathlib.Path(f"/proc/{server.process.pid}/status").read_text()
-        assert int(re.search(r"VmHWM:\s+(\d+)", status)[1]) < 250 * 1024
+        process = pathlib.Path(f"/proc/{server.process.pid}")
+        if "libasan" not in (process / "maps").read_text():  # The sanitizer holds freed memory back.
+            assert int(re.search(r"VmHWM:\s+(\d+)", (process / "status").read_text())[1]) < 250 * 1024
         connect(server).send(topic, b"others are served")
