@@ -249,7 +249,7 @@ class Proposer {
   void add_sizing() {
     const double target_s = add_target();
     if (facts_.is_streams)
-      add("rebalanceCostSeconds", "15", "ASSUMED: busy Streams instances hand their tasks over slowly");
+      add("rebalanceCostSeconds", "30", "ASSUMED: busy Streams instances hand their tasks over slowly");
     out_.capacity = request_.capacity ? request_.capacity : measured_.capacity;
     if (out_.capacity) {
       add("replicaCapacity", rate_value(*out_.capacity),

@@ -118,6 +118,11 @@ class GroupSizer {
     return {arriving / horizon_s, 1 / horizon_s};
   }
 
+  // Consumes within the target what will have piled up by the end of a rebalance.
+  Demand clearing_after_pause() const {
+    return {flow_.arrival_rate * (1 + (scales_.pause / scales_.target)), 1 / scales_.target};
+  }
+
   // To catch up after a scale-in would undo it, and the next scale-in would leave the same backlog.
   int32_t catch_up_size() const {
     return is_handing_over_ ? 1 : replicas_for_deadlines(kCatchUpFactorMax / scales_.target);
@@ -149,7 +154,8 @@ class GroupSizer {
 
   int32_t scale_out() {
     // A slowdown that may end within the target needs only the budget.
-    const int32_t size = new_size(1, flow_.average_rate * flow_.capacity.rate / flow_.capacity.usual);
+    int32_t size = new_size(1, flow_.average_rate * flow_.capacity.rate / flow_.capacity.usual);
+    if (scales_.rebalances_slowly()) size = std::max(size, replicas_for(clearing_after_pause()));
     say("sizing for {}, to cover a rebalance and the average of {}", plural(size, "replica"),
         rate_text(flow_.average_rate));
     return size;

@@ -17,7 +17,7 @@ struct TimeScales {
         commit(options.commit_interval_s),
         pause(options.rebalance_cost_s.value_or(0)) {}
 
-  // Then a scale-out must start early to take effect in time.
+  // Then a scale-out must come early and be large enough, because a second one would come too late.
   bool rebalances_slowly() const { return pause >= std::max(15.0, target / 8); }
   // A wait that is normal. The rest of the target is for rises that the margin does not cover.
   double budget() const { return target * (rebalances_slowly() ? 1 : 2) / 3; }

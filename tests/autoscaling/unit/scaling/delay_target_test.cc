@@ -239,13 +239,13 @@ TEST(RebalanceCost, DeclinesAScaleOutThatWouldFinishLater) {
   EXPECT_GT(Group(options).at_rate(401, 9'000, 4), 4) << "the current replicas would never catch up";
 }
 
-TEST(RebalanceCost, ASlowRebalanceGetsAnEarlierScaleOut) {
+TEST(RebalanceCost, ASlowRebalanceGetsOneEarlyAndLargeScaleOut) {
   DelayOptions options = kConfigured;
   options.target_s = 60;
   EXPECT_EQ(Group(options).at_rate(1'000, 24'000, 10), 10);
   options.rebalance_cost_s = 30;
   EXPECT_EQ(Group(options).at_rate(1'000, 18'000, 10), 10);
-  EXPECT_EQ(Group(options).at_rate(1'000, 24'000, 10), 15) << "(24,000 + 90 s x 1,000/s) / 80 s";
+  EXPECT_EQ(Group(options).at_rate(1'000, 24'000, 10), 19) << "1,000/s + (24,000 + 30 s x 1,000/s) / 60 s";
 }
 
 TEST(RebalanceCost, DeclinesForAHotPartitionUnlessItsReplicaCanBeRelieved) {
