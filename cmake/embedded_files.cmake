@@ -1,7 +1,8 @@
 # Files that the binary contains. gantry_embed creates LIBRARY, which defines `std::string_view FUNCTION()`.
 function(gantry_embed library function header path)
-  set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS ${PROJECT_SOURCE_DIR}/${path})
-  file(READ ${PROJECT_SOURCE_DIR}/${path} text)
+  set(file ${CMAKE_CURRENT_FUNCTION_LIST_DIR}/../${path})
+  set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS ${file})
+  file(READ ${file} text)
   set(source ${PROJECT_BINARY_DIR}/generated/${library}.cc)
   # cmake-lint: disable=E1126
   file(CONFIGURE OUTPUT ${source} @ONLY CONTENT

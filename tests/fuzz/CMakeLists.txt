@@ -55,7 +55,7 @@ set(patterns base/* kube/* replication/* routing/* sql92/* timeseries/* wire/* x
     raft/log_format raft/log_replay
     route_config/envoy_* route_config/mesh_file
     rpc/call rpc/connection rpc/framing rpc/metadata rpc/status
-    source_rocketmq/rocketmq_trigger)
+    source_rocketmq/rocketmq_trigger triggers/option_reader)
 protobuf_generate_cpp(messages headers ${GANTRY_ROOT}/proto/xds_resources.proto ${GANTRY_ROOT}/proto/xds_discovery.proto)
 protobuf_generate_cpp(v2_messages v2_headers ${GANTRY_ROOT}/proto/messaging/rocketmq_v2.proto)
 add_library(gantry_fuzzed STATIC ${messages} ${headers} ${v2_messages} ${v2_headers})
@@ -74,6 +74,10 @@ endforeach()
 file(GLOB groups ${GANTRY_ROOT}/src/*)
 target_include_directories(gantry_fuzzed PUBLIC ${groups})
 target_include_directories(gantry_fuzzed SYSTEM PUBLIC ${CMAKE_CURRENT_BINARY_DIR})
+add_library(gantry_flags INTERFACE)
+target_include_directories(gantry_flags INTERFACE ${groups})
+include(${GANTRY_ROOT}/cmake/embedded_files.cmake)
+target_link_libraries(gantry_fuzzed PUBLIC gantry_annotations)
 target_compile_options(gantry_fuzzed PRIVATE -fsanitize=fuzzer-no-link)
 target_link_libraries(gantry_fuzzed PUBLIC fmt::fmt OpenSSL::SSL ZLIB::ZLIB PkgConfig::LZ4 PkgConfig::ZSTD PkgConfig::ISAL
                       Boost::json yaml-cpp PkgConfig::RE2 absl::time absl::strings protobuf::libprotobuf PkgConfig::NGHTTP2 spdlog::spdlog)
