@@ -30,9 +30,9 @@ struct OptionMaker {
     return add<std::string>(value.set)->check(check_file_name);
   }
   CLI::Option* operator()(const settings::Integer& value) const {
-    const bool has_max = value.max < std::numeric_limits<std::int64_t>::max();
+    const bool is_any_positive = value.min == 1 && value.max == std::numeric_limits<std::int64_t>::max();
     return command.add_option_function<std::int64_t>(flag, value.set, help)
-        ->check(CLI::Range(value.min, value.max, has_max ? "" : fmt::format("at least {}", value.min)))
+        ->check(CLI::Range(value.min, value.max, is_any_positive ? "POSITIVE" : ""))
         ->default_str(value.default_value ? std::to_string(*value.default_value) : "");
   }
   CLI::Option* operator()(const settings::Size& value) const {

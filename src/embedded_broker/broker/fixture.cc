@@ -42,7 +42,7 @@ void Fixture::announce(const Broker& broker) {
   struct stat input{};
   if (::fstat(STDIN_FILENO, &input) != 0 || !(S_ISFIFO(input.st_mode) || S_ISSOCK(input.st_mode))) return;
   boost::system::error_code error;
-  input_.assign(STDIN_FILENO, error);
+  input_.assign(STDIN_FILENO, error);  // NOLINT(bugprone-unused-return-value): it sets `error`.
   if (!error) read_input();
 }
 
@@ -56,7 +56,7 @@ void Fixture::read_input() {
 
 void Fixture::stop() {
   boost::system::error_code ignored;
-  input_.close(ignored);
+  input_.close(ignored);  // NOLINT(bugprone-unused-return-value): there is nothing to do about a failed close.
 }
 
 }  // namespace gantry::broker

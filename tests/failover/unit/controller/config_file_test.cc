@@ -83,7 +83,7 @@ TEST(ControllerFile, GivenAMistakeThenTheErrorNamesFileLineAndFieldAndShowsNoSec
            {"peers:\n  n0: nowhere", "c.yaml:2: peers.n0: expected host:port, got"},
            {peers + "uncleanelection: true", "c.yaml:2: uncleanelection: expected a known field"},
            {peers + "uncleanElection: maybe", "c.yaml:2: uncleanElection: expected true or false"},
-           {peers + "http: nowhere", "c.yaml:2: http: expected host:port"},
+           {peers + "http: nowhere", "c.yaml:2: http: expected an address such as"},
            {peers + "heartbeatTimeout: 5ms", "c.yaml:2: heartbeatTimeout: expected a duration of at least 1s"},
            {peers + "connectionsMax: 0", "c.yaml:2: connectionsMax: expected"},
            {peers + "operators: [{accessKey: a, secretKey: [hunter2]}]", "c.yaml:2: operators[0].secretKey: expected"},
