@@ -55,9 +55,9 @@ def test_a_groups_settings_reach_its_consumers_and_survive_other_changes(server,
     ],
 )
 def test_a_bad_setting_creates_nothing(embedded, options, text):
-    done = gantry.command("group", "create", "bad", *options.split(), "--namesrv", embedded.namesrv, check=False)
+    done = gantry.command("group", "create", "unmade", *options.split(), "--namesrv", embedded.namesrv, check=False)
     assert (done.returncode, text in done.stderr) == (2, True), done.stderr
-    assert wire.call(embedded.brokers["broker-a"], 352, {"group": "bad"}).code == 26
+    assert wire.call(embedded.brokers["broker-a"], 352, {"group": "unmade"}).code == 26
 
 
 def test_a_broker_without_lite_topics_says_so(apache_proxied):
