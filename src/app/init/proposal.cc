@@ -248,8 +248,10 @@ class Proposer {
 
   void add_sizing() {
     const double target_s = add_target();
-    if (facts_.is_streams)
-      add("rebalanceCostSeconds", "30", "ASSUMED: busy Streams instances hand their tasks over slowly");
+    if (facts_.is_streams) {
+      add("rebalanceCostSeconds", std::to_string(std::llround(std::min(30.0, target_s / 2))),
+          "ASSUMED: busy Streams instances hand their tasks over slowly");
+    }
     out_.capacity = request_.capacity ? request_.capacity : measured_.capacity;
     if (out_.capacity) {
       add("replicaCapacity", rate_value(*out_.capacity),
