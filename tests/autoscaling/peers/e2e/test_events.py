@@ -45,7 +45,7 @@ def start_scalers(plane, keda, helm, binary, names, namespace, tmp_path):
             )
             kubeconfig = kubeconfig_of(plane, namespace, namespace, tmp_path)
             pod = plane.api.get(f"/apis/apps/v1/namespaces/{namespace}/deployments/{namespace}")["spec"]["template"]
-            env = {one["name"]: one["value"] for one in pod["spec"]["containers"][0].get("env", [])}
+            env = {one["name"]: one.get("value", "") for one in pod["spec"]["containers"][0].get("env", [])}
             for host in hosts:
                 command = [binary, "scaler", "--config", config, "--kubeconfig", kubeconfig]
                 command += ["--grpc-listen", f"{host}:{PORT}", "--http", f"{host}:{PAGE_PORT}"]
