@@ -7,8 +7,8 @@
 #
 # The patterns match paths below src/GROUP/. A cold pattern overrides a hot one.
 set(GANTRY_HOT_SOURCES
-    "(base|wire|authorization|pull_via_pop|queueing|replication|routing)/"
-    "(net|remoting|store|raft|broker|proxy|controller)/")
+    "(base|wire|authorization|messaging|pull_via_pop|queueing|replication|routing)/"
+    "(net|remoting|rpc|messaging_server|store|raft|broker|proxy|controller)/")
 set(GANTRY_COLD_SOURCES
     "(cli|doctor|init|yaml|settings|route_config|kube|kube_api|autoscaler|workload|up)/"
     "(policy_file|metrics_api|source_cron|source_prometheus|injection|capture)/"
