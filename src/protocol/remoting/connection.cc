@@ -18,7 +18,6 @@ using boost::system::error_code;
 
 namespace {
 
-constexpr int kReadsPerTurn = 4;  // then the other connections have their turn
 // What has gathered is written at the end of a turn, but no later than when it is this much: the peer then works on the
 // first while we make the rest. Otherwise the two of them take turns, and one core is idle.
 constexpr std::size_t kFramesPerWrite = 16;
@@ -29,8 +28,8 @@ constexpr std::size_t kBackpressure = 8;
 // From these parts of it on, a client's connection takes no more: one-way requests, which nobody holds back, end first.
 constexpr std::size_t kOnewayPart = 4, kRequestPart = 2;
 
-// While a hub has at most this many connections, each waits for data with a read buffer. Waiting without one saves
-// memory, but Asio then calls epoll_ctl for every read, which also reports a writable socket again.
+// While a hub has at most this many connections, each waits for data with a large read buffer, and otherwise with a
+// small one. To wait without any, Asio would call epoll_ctl for every read, which also reports a writable socket again.
 std::size_t buffered_waits_max(const ServerLimits& limits) {
   constexpr std::size_t kConnections = 64, kPartOfMemory = 64;
   return std::min(kConnections, limits.memory_bytes_max / kPartOfMemory / BufferPool::kBytes);
@@ -81,19 +80,11 @@ Connection::Tcp::endpoint Connection::local_endpoint() const {
 // ---- reading
 
 void Connection::read() {
-  if (!tls_) received_.trim();
-  const bool with_buffer = tls_ || hub_->connections() <= buffered_waits_max(hub_->limits());
-  const auto room = with_buffer ? received_.prepare(whole_) : std::span<char>();
+  const bool sparing = !tls_ && hub_->connections() > buffered_waits_max(hub_->limits());
+  if (!tls_ && !sparing) received_.trim();
+  const auto room = sparing ? received_.prepare_small(whole_) : received_.prepare(whole_);
   recharge();
   if (state_ == State::closed) return;
-  if (!with_buffer) {
-    socket_.async_wait(Tcp::socket::wait_read, [self = shared_from_this()](error_code error) {
-      if (self->state_ == State::closed) return;
-      if (error) return self->lose(error);
-      self->on_readable();
-    });
-    return;
-  }
   auto done = [self = shared_from_this()](error_code error, std::size_t bytes) {
     if (self->state_ == State::closed) return;
     if (error) return self->lose(error);
@@ -102,20 +93,6 @@ void Connection::read() {
   };
   if (tls_) return tls_->async_read_some(asio::buffer(room.data(), room.size()), std::move(done));
   socket_.async_read_some(asio::buffer(room.data(), room.size()), std::move(done));
-}
-
-void Connection::on_readable() {
-  for (int i = 0; i < kReadsPerTurn; ++i) {
-    auto room = received_.prepare(whole_);
-    error_code error;
-    const std::size_t bytes = socket_.read_some(asio::buffer(room.data(), room.size()), error);
-    if (error == asio::error::would_block) break;
-    if (error) return lose(error);
-    on_read(bytes);
-    if (state_ == State::closed || paused_) return;
-    if (bytes < room.size()) break;  // that was all
-  }
-  read();
 }
 
 void Connection::on_read(std::size_t bytes) {

@@ -72,7 +72,6 @@ class Connection final : public Peer, public WorkloadPeer, public std::enable_sh
 
   // Reading. One of these is under way at any time, or the connection is paused.
   void read();
-  void on_readable();
   void on_read(std::size_t bytes);
   bool cut();  // false: paused or closed
   void receive(wire::Command&& command, std::size_t frame_bytes);

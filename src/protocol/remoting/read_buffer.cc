@@ -1,12 +1,14 @@
 #include "remoting/read_buffer.h"
 
 #include <algorithm>
+#include <bit>
 #include <cstring>
 
 namespace gantry::remoting {
 
 namespace {
 constexpr std::size_t kSmallBytes = 4 * 1024;  // what a connection with part of a small frame keeps
+constexpr std::size_t kSmallestBytes = 512;
 }  // namespace
 
 std::unique_ptr<char[]> BufferPool::take() {
@@ -38,6 +40,22 @@ std::span<char> ReadBuffer::prepare(std::size_t whole) {
     const std::size_t needed = std::max(whole, held + 1);
     const std::size_t grown = std::max(std::min(doubled, needed), held + 1);
     move_to(std::make_unique_for_overwrite<char[]>(grown), grown);
+  }
+  return {memory_.get() + end_, capacity_ - end_};
+}
+
+std::span<char> ReadBuffer::prepare_small(std::size_t whole) {
+  const std::size_t held = end_ - begin_;
+  if (held > 0) trim();
+  if (held > 0 && (filled_ || end_ == capacity_ || capacity_ > kSmallBytes)) return prepare(whole);
+  if (held == 0) {
+    const std::size_t wanted = std::clamp(std::bit_ceil(last_read_ + 1), kSmallestBytes, kSmallBytes);
+    if (wanted != capacity_) {
+      release();
+      memory_ = std::make_unique_for_overwrite<char[]>(wanted);
+      capacity_ = wanted;
+    }
+    begin_ = end_ = 0;
   }
   return {memory_.get() + end_, capacity_ - end_};
 }

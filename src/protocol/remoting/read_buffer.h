@@ -1,5 +1,5 @@
-// The bytes of one connection that are received but not yet cut into frames. It has no memory while nothing waits, so
-// that idle connections are cheap: a fresh one takes its memory from a small pool that all connections share.
+// The bytes of one connection that are received but not yet cut into frames. Its large memory comes from a small pool
+// that all connections share, and an idle connection can wait with little.
 #pragma once
 
 #include <cstddef>
@@ -32,7 +32,14 @@ class ReadBuffer {
   // Room to read into. `whole`: size of the frame at the front if known, else 0. Memory grows by doubling with what
   // has really come, never at once to what a length word only claims.
   std::span<char> prepare(std::size_t whole);
-  void commit(std::size_t bytes) { end_ += bytes; }
+  // The same for a read that may wait long: the room is about as large as the last read, unless that
+  // one filled its room and more is therefore waiting.
+  std::span<char> prepare_small(std::size_t whole);
+  void commit(std::size_t bytes) {
+    end_ += bytes;
+    last_read_ = end_ - begin_;
+    filled_ = end_ == capacity_;
+  }
   void consume(std::size_t bytes) { begin_ += bytes; }
 
   // Before waiting for more: gives back memory that is not needed to hold what is there.
@@ -47,6 +54,8 @@ class ReadBuffer {
   std::size_t capacity_ = 0;
   std::size_t begin_ = 0;
   std::size_t end_ = 0;
+  std::size_t last_read_ = 0;  // With the part of a frame that was held before it.
+  bool filled_ = false;
 };
 
 }  // namespace gantry::remoting

@@ -86,6 +86,29 @@ TEST(ReadBuffer, GivenLittleHeldWhenTrimmedThenItIsKeptInLittleMemory) {
   EXPECT_EQ(buffer.view(), "tail" + std::string(60'000, 'b'));
 }
 
+TEST(ReadBuffer, GivenALongWaitThenItsRoomFollowsTheLastReadUpToALimit) {
+  BufferPool pool;
+  ReadBuffer buffer(pool);
+  EXPECT_EQ(buffer.prepare_small(0).size(), 512U);
+  for (const auto& [read, room] : {std::pair{300U, 512U}, {512U, 1'024U}, {1'300U, 2'048U}, {60'000U, 4'096U}}) {
+    receive(buffer, std::string(read, 'a'));
+    buffer.consume(read);
+    EXPECT_EQ(buffer.prepare_small(0).size(), room);
+  }
+}
+
+TEST(ReadBuffer, GivenPartOfAFrameInASmallRoomThenItGrowsOnlyIfTheRoomWasFilled) {
+  BufferPool pool;
+  ReadBuffer buffer(pool);
+  for (const auto& [read, capacity] : {std::pair{std::size_t{100}, std::size_t{512}}, {412, BufferPool::kBytes}}) {
+    std::fill_n(buffer.prepare_small(2'000).data(), read, 'a');
+    buffer.commit(read);
+    EXPECT_FALSE(buffer.prepare_small(2'000).empty());
+    EXPECT_EQ(buffer.capacity(), capacity);
+  }
+  EXPECT_EQ(buffer.view(), std::string(512, 'a'));
+}
+
 TEST(ReadBuffer, GivenAClaimOfALargeFrameWhenLittleHasComeThenMemoryFollowsWhatCame) {
   BufferPool pool;
   ReadBuffer buffer(pool);
