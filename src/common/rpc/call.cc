@@ -9,9 +9,9 @@ void Call::send(std::string_view message) {
   auto connection = connection_.lock();
   if (!connection) return;
   unsent_.erase(0, std::exchange(sent_, 0));
-  const std::string framed = frame_message(message);
-  if (!is_writable() || !connection->unsent_bytes_.take(framed.size())) return connection->give_up(*this);
-  unsent_ += framed;
+  if (!is_writable() || !connection->unsent_bytes_.take(kPrefixBytes + message.size()))
+    return connection->give_up(*this);
+  append_message(message, unsent_);
   if (response_status_ != nullptr) {
     if (const std::string_view status = response_status_(message); !status.empty()) last_response_status_ = status;
   }

@@ -12,6 +12,7 @@
 #include <vector>
 
 #include "net/spawn.h"
+#include "rpc/response_headers.h"
 
 namespace gantry::rpc {
 
@@ -25,6 +26,7 @@ constexpr std::size_t kWriteBytes = 64 * 1024;   // gathered for one write; more
 constexpr std::size_t kQueuedFramesMax = 1'000;  // while more wait for a write, the caller is not read
 constexpr std::chrono::seconds kLookForOverdue{1};
 constexpr std::size_t kHeaderOverheadBytes = 32;  // per field, as in RFC 9113 6.5.2
+constexpr std::size_t kUsualHeaders = 18;
 constexpr std::uint32_t kConnectionWindow = 4 << 20;
 
 // gRPC demands h2 by ALPN, and Go's client refuses servers that do not choose it.
@@ -43,28 +45,6 @@ std::shared_ptr<net::TlsContext> with_h2(std::shared_ptr<net::TlsContext> tls) {
   return tls;
 }
 
-class Headers {
- public:
-  void add(std::string name, std::string value) { entries_.push_back({std::move(name), std::move(value)}); }
-  void add(const Status& status) {
-    add("grpc-status", std::to_string(static_cast<int>(status.code)));
-    if (!status.message.empty()) add("grpc-message", encode_message(status.message));
-  }
-  // Valid as long as this object is; nghttp2 copies what it is given.
-  std::vector<nghttp2_nv> list() {
-    std::vector<nghttp2_nv> list;
-    list.reserve(entries_.size());
-    for (auto& [name, value] : entries_) {
-      list.push_back({reinterpret_cast<std::uint8_t*>(name.data()), reinterpret_cast<std::uint8_t*>(value.data()),
-                      name.size(), value.size(), NGHTTP2_NV_FLAG_NONE});
-    }
-    return list;
-  }
-
- private:
-  std::vector<std::pair<std::string, std::string>> entries_;
-};
-
 }  // namespace
 
 // What nghttp2 calls, from inside of take() and flush(). Nothing is destroyed there but what belongs to one stream.
@@ -73,7 +53,7 @@ struct Connection::Callbacks {
 
   static int begin_headers(nghttp2_session*, const nghttp2_frame* frame, void* user) {
     if (frame->hd.type == NGHTTP2_HEADERS && frame->headers.cat == NGHTTP2_HCAT_REQUEST)
-      self(user).streams_[frame->hd.stream_id];
+      self(user).streams_[frame->hd.stream_id].headers.reserve(kUsualHeaders);
     return 0;
   }
 
@@ -277,7 +257,7 @@ void Connection::begin_call(std::int32_t id, Stream& stream) {
 // Ends a stream that never became a call.
 void Connection::refuse(std::int32_t id, const char* http_status, Status status) {
   count_call(streams_.at(id).counts, status_name(status.code));
-  Headers headers;
+  ResponseHeaders headers;
   headers.add(":status", http_status);
   headers.add("content-type", "application/grpc");
   headers.add(status);
@@ -377,7 +357,7 @@ void Connection::look_for_overdue() {
 
 void Connection::submit_headers(Call& call) {
   call.answered_ = true;
-  Headers headers;
+  ResponseHeaders headers;
   headers.add(":status", "200");
   headers.add("content-type", "application/grpc");
   headers.add("grpc-accept-encoding", "identity");
@@ -422,7 +402,7 @@ ssize_t Connection::read_call(std::int32_t id, std::uint8_t* to, std::size_t siz
   }
   if (call.unsent_.empty() && call.finished_) {
     *flags |= NGHTTP2_DATA_FLAG_EOF | NGHTTP2_DATA_FLAG_NO_END_STREAM;
-    Headers trailers;
+    ResponseHeaders trailers;
     trailers.add(call.status_);
     const auto list = trailers.list();
     nghttp2_submit_trailer(session_, id, list.data(), list.size());

@@ -5,12 +5,16 @@
 
 namespace gantry::rpc {
 
+void append_message(std::string_view message, std::string& out) {
+  out.reserve(out.size() + kPrefixBytes + message.size());
+  out += '\0';
+  for (int shift = 24; shift >= 0; shift -= 8) out += static_cast<char>((message.size() >> shift) & 0xff);
+  out += message;
+}
+
 std::string frame_message(std::string_view message) {
   std::string framed;
-  framed.reserve(kPrefixBytes + message.size());
-  framed += '\0';
-  for (int shift = 24; shift >= 0; shift -= 8) framed += static_cast<char>((message.size() >> shift) & 0xff);
-  framed += message;
+  append_message(message, framed);
   return framed;
 }
 

@@ -13,6 +13,7 @@ namespace gantry::rpc {
 inline constexpr std::size_t kPrefixBytes = 5;
 
 std::string frame_message(std::string_view message);
+void append_message(std::string_view message, std::string& out);  // The same, at the end of `out`.
 
 // Cuts what comes in pieces of any size into messages.
 class MessageReader {

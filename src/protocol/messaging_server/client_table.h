@@ -24,7 +24,6 @@ class ClientTable {
 
   Outcome<ClientPtr> client_of(const rpc::Call& call);
   void on_connection_closed(std::uint64_t connection);
-  void expire();  // Closes the clients that are gone.
   void end_receives();
   // For a drain: waits until other replicas have taken over the leases, or until `deadline`.
   void hand_over(Clock::time_point deadline, std::function<void()> done);
@@ -43,6 +42,7 @@ class ClientTable {
   ClientPtr wire_up(const Key& key, const std::shared_ptr<ClientPeer>& peer, std::shared_ptr<Leases> leases);
   // Closes the client, which cancels its long polls. A successor takes its place if `is_needed`.
   Entries::iterator retire(Entries::iterator entry, bool is_needed);
+  void expire();  // Closes the clients that are gone.
   bool make_room();
 
   const std::shared_ptr<Context> context_;

@@ -19,7 +19,6 @@ namespace {
 constexpr std::size_t kKiB = 1'024;
 constexpr std::size_t kMiB = kKiB * kKiB;
 constexpr std::size_t kRequestBytesMax = 256 * kKiB;  // Without the body of a send.
-constexpr std::chrono::seconds kExpiryInterval{10};
 
 // Each of the three kinds of memory gets a quarter of the server's limit.
 rpc::BudgetLimits memory_limits(const remoting::ServerLimits& limits) {
@@ -36,7 +35,6 @@ class FrontEnd::Impl {
       : context_(std::make_shared<Context>(io, std::move(config), std::move(backend), memory_limits(limits))),
         clients_(context_, limits.connections_max),
         server_(io, server_config(limits)),
-        expiry_(io, [this] { expire(); }),
         drained_(io, [this] { finish_drain(); }) {
     if (context_->backend.guard) guarded_.emplace(*context_->backend.guard);
   }
@@ -94,7 +92,6 @@ class FrontEnd::Impl {
 
   void stop() {
     context_->is_stopped = true;
-    expiry_.stop();
     drained_.stop();
     server_.stop();
     clients_.clear();
@@ -139,7 +136,6 @@ class FrontEnd::Impl {
       return reject(v2::BAD_REQUEST, "the request is not a valid {}", request.GetTypeName());
     const auto client = guarded_ ? admit(*call, resources_of(request), bytes.size()) : clients_.client_of(*call);
     if (!client) return std::unexpected(client.error());
-    expiry_.ring_at((*client)->last_call + kExpiryInterval);
     return handler(*client, call, request);
   }
 
@@ -205,11 +201,6 @@ class FrontEnd::Impl {
     });
   }
 
-  void expire() {
-    clients_.expire();
-    if (server_.connections() > 0) expiry_.ring_after(kExpiryInterval);
-  }
-
   void finish_drain() {
     is_drained_ = true;
     for (const auto& done : std::exchange(drain_waiters_, {})) done();
@@ -222,7 +213,7 @@ class FrontEnd::Impl {
   std::shared_ptr<net::WatchedTls> watched_tls_;
   std::shared_ptr<net::TlsContext> generated_tls_;
   rpc::Server server_;
-  net::Alarm expiry_, drained_;
+  net::Alarm drained_;
   std::vector<std::function<void()>> drain_waiters_;
   bool is_drained_ = false;
 };

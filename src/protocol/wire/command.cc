@@ -39,6 +39,10 @@ std::uint32_t Fields::append(std::string_view text) {
 void Fields::add(std::string_view key, std::string_view value) {
   if (holds(key) || holds(value)) return add(std::string(key), std::string(value));
   read_bytes_ = 0;
+  if (places_.capacity() == 0) {  // Room for a usual header saves ten reallocations.
+    places_.reserve(16);
+    text_.reserve(256);
+  }
   places_.push_back(
       {append(key), static_cast<std::uint32_t>(key.size()), append(value), static_cast<std::uint32_t>(value.size())});
 }
