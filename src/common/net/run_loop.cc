@@ -28,13 +28,17 @@ void run_despite_faults(std::string_view who, Run&& run) {
 }  // namespace
 
 void run_loop(boost::asio::io_context& io, std::string_view who, IdleLoop idle) {
-  run_despite_faults(who, [&] {
-    if (idle == IdleLoop::sleeps) {
-      io.run();
-    } else {
-      run_turns(io, [] { return std::chrono::steady_clock::now(); });
-    }
-  });
+  if (idle == IdleLoop::looks) return run_loop(io, who, std::chrono::microseconds::zero);
+  run_despite_faults(who, [&] { io.run(); });
+}
+
+void run_loop(boost::asio::io_context& io, std::string_view who, const Pause& pause) {
+  const auto paused = [&pause] {
+    const auto time = pause();
+    std::this_thread::sleep_for(time);
+    return time.count() > 0;
+  };
+  run_despite_faults(who, [&] { run_turns(io, [] { return std::chrono::steady_clock::now(); }, paused); });
 }
 
 void run_gathering_loop(boost::asio::io_context& io, std::string_view who, const Pause& pause) {

@@ -45,12 +45,16 @@ void run_loop(boost::asio::io_context& io, std::string_view who, IdleLoop idle =
 // How long the thread waits after a turn in which it had work, before it looks for more. Zero: it sleeps until there is some.
 using Pause = std::function<std::chrono::microseconds()>;
 
+// As run_loop with IdleLoop::looks while `pause` is zero. Otherwise it pauses after each turn instead of looking.
+void run_loop(boost::asio::io_context& io, std::string_view who, const Pause& pause);
+
 // As run_loop, where requests come faster than it pays to be woken for each: what comes during a pause is done together.
 void run_gathering_loop(boost::asio::io_context& io, std::string_view who, const Pause& pause);
 
 // The same two for anything that has the io_context's stopped(), poll() and run_one(), by a clock of the caller's.
-template <class Context, class Now>
-LoopCounts run_turns(Context& io, Now&& now) {
+// `paused` is called after each turn, and returns whether it has slept.
+template <class Context, class Now, class Paused>
+LoopCounts run_turns(Context& io, Now&& now, Paused&& paused) {
   LoopCounts counts;
   WaitHistory waits;
   bool looked = false;
@@ -69,6 +73,7 @@ LoopCounts run_turns(Context& io, Now&& now) {
       waits.slept(now() - idle_since);  // with the handler, which is brief or followed by more
       io.poll();  // what the handler has posted is of this turn: a wait for it would pass for a short one
     }
+    if (paused()) waits = {};
     looked = false;
     idle_since = now();
   }

@@ -46,7 +46,7 @@ int run_controller(const Config& config) {
       shutdown->finish();
     });
   });
-  net::run_loop(io, "controller");
+  net::run_loop(io, "controller", [&] { return (*controller)->pause(); });
   io.restart();
   io.poll();  // requests that were under way are answered, or given up, while all they refer to is there
   controller->reset();

@@ -12,6 +12,7 @@
 #include "controller/directory.h"
 #include "controller/disk_usage.h"
 #include "controller/doors.h"
+#include "controller/durability_check.h"
 #include "controller/failover_monitor.h"
 #include "controller/forwarder.h"
 #include "controller/guard.h"
@@ -40,6 +41,9 @@ namespace {
 
 constexpr std::chrono::milliseconds kTick{20};
 constexpr int kLooksMax = 16;  // at the sockets, before what has gathered goes out
+// With this many brokers, waking up for each heartbeat costs more CPU than handling it.
+constexpr std::size_t kBatchingConnectionsMin = 1'000;
+constexpr std::chrono::microseconds kBatchingPause{2'000};
 constexpr std::size_t kSnapshotPlaces = 8;
 constexpr std::chrono::milliseconds kRetireMax{1'000};
 constexpr std::chrono::milliseconds kHeartbeatReportTimeout{3'000};
@@ -158,6 +162,10 @@ class Controller::Impl final : public ReplicatedLog {
   std::string http_url() const { return http_ ? http_->url() : std::string(); }
 
   std::uint16_t port() const { return server_->port(); }
+
+  std::chrono::microseconds pause() const {
+    return server_->stats().connections >= kBatchingConnectionsMin ? kBatchingPause : std::chrono::microseconds::zero();
+  }
 
   void retire(std::function<void()> done) {
     if (!participation_.raft() || !replica_.leads()) return done();
@@ -370,9 +378,10 @@ class Controller::Impl final : public ReplicatedLog {
   void tick() {
     ticking_.ring_after(kTick);  // whatever happens below
     if (certificates_.look()) use_certificates();
-    replica_.tick();
+    replica_.tick(relay_ ? relay_->complete_until() : replica_.now());
     if (relay_) relay_->tick();
     monitor_.tick();
+    durability_.tick();
     member_changes_.tick();
     member_watch_.tick(http_ && participation_.raft() != nullptr);
   }
@@ -413,6 +422,7 @@ class Controller::Impl final : public ReplicatedLog {
   ControllerContext context_;
   std::optional<remoting::Server> server_;
   std::unique_ptr<HttpListener> http_;
+  DurabilityCheck durability_{broker_client_, replica_};
   net::Alarm ticking_;
   asio::steady_timer retiring_;
   std::function<void()> retired_;
@@ -434,6 +444,7 @@ Result<std::unique_ptr<Controller>> Controller::start(asio::io_context& io, Conf
 }
 
 std::uint16_t Controller::port() const { return impl_->port(); }
+std::chrono::microseconds Controller::pause() const { return impl_->pause(); }
 std::string Controller::http_url() const { return impl_->http_url(); }
 void Controller::retire(std::function<void()> done) { impl_->retire(std::move(done)); }
 void Controller::stop() { impl_->stop(); }

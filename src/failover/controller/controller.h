@@ -3,6 +3,7 @@
 #pragma once
 
 #include <boost/asio/io_context.hpp>
+#include <chrono>
 #include <cstdint>
 #include <functional>
 #include <memory>
@@ -23,6 +24,7 @@ class Controller {
   Controller& operator=(const Controller&) = delete;
 
   std::uint16_t port() const;
+  std::chrono::microseconds pause() const;  // See net::Pause.
   std::string http_url() const;  // empty: there is no HTTP port
   // The log failed or cannot be read: the controller answers nothing any more, and the process should end with this.
   std::function<void(const Error&)> on_stopped;

@@ -29,10 +29,16 @@ class HeartbeatRelay {
   // Starts the polls that are due, with at most one in flight per peer.
   void tick();
 
+  // The heartbeats that peers received before this time have been merged. A peer that is known to be down, or that
+  // serves no reports, does not count.
+  MonotonicMs complete_until() const;
+
  private:
   struct Poll {
     HeartbeatQuery query;
     std::uint64_t first_page_revision = 0;
+    MonotonicMs first_page_sent = 0;
+    MonotonicMs complete_until = 0;
     MonotonicMs due = 0;
     bool in_flight = false;
   };

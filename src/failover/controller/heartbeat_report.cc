@@ -20,7 +20,7 @@ void reported_fields(auto& codec, auto& heartbeat) {
 std::string encode_heartbeat_query(const HeartbeatQuery& query) {
   std::string bytes;
   replication::FieldWriter write(bytes, kReportFormat);
-  write(query.after_revision, query.offset);
+  write(query.after_revision, query.offset, query.sparse);
   return bytes;
 }
 
@@ -28,6 +28,7 @@ Result<HeartbeatQuery> decode_heartbeat_query(std::string_view bytes) {
   HeartbeatQuery query;
   replication::FieldReader read(bytes, kReportFormat);
   read(query.after_revision, query.offset);
+  if (!read.at_end()) read(query.sparse);
   if (!read.ok()) return fail(Errc::invalid_argument, "malformed heartbeat query");
   return query;
 }

@@ -31,6 +31,9 @@ struct ReportedHeartbeat {
 struct HeartbeatQuery {
   std::uint64_t after_revision = 0;  // Selects brokers that changed after this revision. 0 selects all.
   std::uint32_t offset = 0;          // `next_offset` of the previous page.
+  // Selects only new and closed connections, and four heartbeats in each timeout. That is enough for a controller that
+  // receives the same heartbeats itself. Releases before 0.4.0 neither send nor read it.
+  bool sparse = false;
 };
 
 struct HeartbeatReport {

@@ -76,7 +76,8 @@ Liveness::Seen Liveness::on_heartbeat(const Heartbeat& heartbeat, MonotonicMs no
   if (seen == Seen::elsewhere) remember_misplaced(heartbeat, now);
   if (seen == Seen::elsewhere || seen == Seen::refused) return seen;
   Broker& broker = brokers_[index];
-  if (broker.connection != heartbeat.connection || broker.direct != Direct::open) {
+  const bool is_new = broker.connection != heartbeat.connection || broker.direct != Direct::open;
+  if (is_new) {
     take_off(index);
     connections_[heartbeat.connection].push_back(index);
     broker.connection = heartbeat.connection;
@@ -91,6 +92,10 @@ Liveness::Seen Liveness::on_heartbeat(const Heartbeat& heartbeat, MonotonicMs no
   broker.direct_seen = now;
   broker.revision = ++revision_;
   mark_alive(index, heartbeat, now);
+  if (is_new || now - broker.sparse_seen >= broker.timeout_ms / kSparsePerTimeout) {
+    broker.sparse_revision = revision_;
+    broker.sparse_seen = now;
+  }
   return seen;
 }
 
@@ -100,6 +105,7 @@ void Liveness::mark_alive(std::uint32_t index, const Heartbeat& heartbeat, Monot
   broker.priority = heartbeat.priority;
   broker.timeout_ms = std::clamp(heartbeat.timeout_ms, kTimeoutMinMs, kTimeoutMaxMs);
   broker.last_seen = seen;
+  broker.silent_since = std::max(broker.silent_since, seen);
   broker.closed = false;
   broker.heard = true;
   broker.told = false;
@@ -134,7 +140,7 @@ void Liveness::on_closed(std::uint64_t connection, std::vector<LostBroker>& all)
     // A connection that stopped carrying heartbeats says nothing about a broker that now sends them elsewhere.
     const bool obsolete = !broker.relays.empty() && !receives_directly(broker, broker.last_seen);
     broker.direct = Direct::closed;
-    broker.revision = ++revision_;
+    broker.revision = broker.sparse_revision = ++revision_;
     if (!obsolete) mark_closed(broker, all);
   }
 }
@@ -208,8 +214,19 @@ void Liveness::stood_still(MonotonicMs ms, MonotonicMs now) {
   }
 }
 
+void Liveness::confirm_silence(MonotonicMs from, MonotonicMs until) {
+  for (std::uint32_t index = 0; index < brokers_.size(); ++index) {
+    Broker& broker = brokers_[index];
+    if (!broker.set || broker.told || std::max(from, broker.silent_since) + broker.timeout_ms >= until) continue;
+    broker.last_seen = std::min(broker.last_seen, broker.silent_since);
+    broker.presumed_until = std::min(broker.presumed_until, until);
+    schedule(index, until);
+  }
+}
+
 void Liveness::presume(std::uint32_t index, MonotonicMs until) {
   Broker& broker = brokers_[index];
+  broker.silent_since = std::max(broker.silent_since, until - broker.timeout_ms);
   broker.presumed_until = until;
   broker.told = false;
   if (broker.due < 0 || broker.due > until) schedule(index, until);

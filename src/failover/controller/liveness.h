@@ -84,6 +84,8 @@ class Liveness {
   HeartbeatReport report(const HeartbeatQuery& query, MonotonicMs now) const;
   // `controller` received the heartbeat at `seen` or later, by this node's clock. An outdated one returns Seen::again.
   Seen on_relayed(std::uint64_t controller, const Heartbeat& heartbeat, MonotonicMs seen, MonotonicMs now);
+  // Whether a broker has lately been alive only through relayed heartbeats, so that sparse reports are not enough.
+  bool depends_on_relays(MonotonicMs now) const { return now < depends_on_relays_until_; }
   // The broker closed its connection to `controller`. It is lost if no other controller receives its heartbeats.
   void on_relayed_close(std::uint64_t controller, const Heartbeat& heartbeat, MonotonicMs now,
                         std::vector<LostBroker>& lost);
@@ -97,6 +99,9 @@ class Liveness {
   void lead(MonotonicMs now);
   // This node has done nothing for `ms`, and what brokers sent meanwhile is not read yet: that time is not theirs.
   void stood_still(MonotonicMs ms, MonotonicMs now);
+  // Every heartbeat that was sent between `from` and `until` has been read. Brokers that were silent for a whole timeout
+  // in that time lose what stood_still() granted them, and are lost with the next expire().
+  void confirm_silence(MonotonicMs from, MonotonicMs until);
   void expect(std::string_view cluster_name, std::string_view broker_name, std::int64_t broker_id,
               std::int64_t default_timeout_ms, MonotonicMs now);
   // One of them that was heard before but not lately has spoken otherwise: it has a full timeout of its own to be heard.
@@ -143,6 +148,7 @@ class Liveness {
   static constexpr std::size_t kSlots = 1'024;
   static constexpr std::size_t kMisplacedMax = 256;  // The oldest is dropped; brokers repeat their heartbeats.
   static constexpr MonotonicMs kBacklogMs = 500;     // Allowed for reading what arrived during a stall.
+  static constexpr std::int64_t kSparsePerTimeout = 4;
 
   enum class Direct : std::uint8_t { none, open, closed };  // The broker's heartbeat connection to this node.
   struct Relay {
@@ -176,8 +182,11 @@ class Liveness {
     Direct direct = Direct::none;
     MonotonicMs direct_seen = 0;
     std::uint64_t revision = 0;  // Of the last direct heartbeat or close.
+    std::uint64_t sparse_revision = 0;  // The same for HeartbeatQuery::sparse.
+    MonotonicMs sparse_seen = 0;
     std::vector<Relay> relays;   // The other controllers that receive its heartbeats.
     MonotonicMs relays_ignored_until = 0;
+    MonotonicMs silent_since = 0;  // The start of its current timeout. stood_still() does not move it.
   };
   struct Place {
     std::uint32_t broker = kNone;
@@ -228,6 +237,7 @@ class Liveness {
   std::deque<Misplaced> misplaced_;
   // Heartbeats read before this time may have waited through a stall. Their age is unknown, so they are not reported.
   MonotonicMs backlog_until_ = 0;
+  MonotonicMs depends_on_relays_until_ = 0;
   mutable std::string key_;  // of the look-up under way: its memory is used again
 };
 

@@ -42,7 +42,8 @@ HeartbeatReport Liveness::report(const HeartbeatQuery& query, MonotonicMs now) c
   }
   for (std::uint32_t index = query.offset; index < brokers_.size(); ++index) {
     const Broker& broker = brokers_[index];
-    if (!broker.set || broker.direct == Direct::none || broker.revision <= after) continue;
+    const std::uint64_t revision = query.sparse ? broker.sparse_revision : broker.revision;
+    if (revision <= after || !broker.set || broker.direct == Direct::none) continue;
     if (page.heartbeats.size() == HeartbeatReport::kPageSize) {
       page.next_offset = index;
       break;
@@ -64,6 +65,8 @@ Liveness::Seen Liveness::on_relayed(std::uint64_t controller, const Heartbeat& h
   Broker& broker = brokers_[index];
   const bool direct = receives_directly(broker, now);
   if (direct && broker.address != heartbeat.address) return Seen::again;
+  if (!direct || seen - broker.direct_seen >= broker.timeout_ms / kSparsePerTimeout)
+    depends_on_relays_until_ = std::max(depends_on_relays_until_, now + std::min(heartbeat.timeout_ms, kTimeoutMaxMs));
   std::erase_if(broker.relays, [&](const Relay& relay) {
     return relay.controller == controller || now - relay.seen > broker.timeout_ms;
   });

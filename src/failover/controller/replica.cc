@@ -99,7 +99,9 @@ void Replica::flush() {
 }
 
 void Replica::notice_standstill() {
-  const MonotonicMs passed = ticked_ ? now() - *ticked_ : 0;
+  const MonotonicMs at = now();
+  if (at - std::exchange(active_at_, at) > kStoodStillMs) active_since_ = at;
+  const MonotonicMs passed = ticked_ ? at - *ticked_ : 0;
   if (passed <= kStoodStillMs) return;
   spdlog::warn("controller: nothing was done here for {} ms: is the machine overloaded, or was it suspended?", passed);
   liveness_.stood_still(passed, now());
@@ -107,10 +109,14 @@ void Replica::notice_standstill() {
   settled_at_ = now() + kSettledAfterMs;
 }
 
-void Replica::tick() {
+void Replica::tick(MonotonicMs relayed_until) {
   if (failed_) return;
   notice_standstill();
   ticked_ = now();
+  // Under lasting overload every tick is late, and no timeout would ever end. The timer queues with the sockets, so
+  // whatever arrived before the previous tick has been read.
+  const MonotonicMs previous = std::exchange(previous_tick_, now());
+  if (now() < settled_at_) liveness_.confirm_silence(active_since_, std::min(previous, relayed_until));
   std::vector<LostBroker> silent;
   liveness_.expire(now(), silent);
   lost(silent);

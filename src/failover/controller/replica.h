@@ -5,6 +5,7 @@
 
 #include <cstdint>
 #include <functional>
+#include <limits>
 #include <set>
 #include <string>
 #include <string_view>
@@ -55,7 +56,8 @@ class Replica final : public LogListener {
   void write(replication::Command command, Writes::Done done);  // of one that has its facts: for simulations and tests
   void read(Reads::Ready ready);                                // on every node
   void flush();                                                 // what has gathered goes to the log
-  void tick();                                                  // every 20 ms
+  // To be called every 20 ms. `relayed_until`: see HeartbeatRelay::complete_until().
+  void tick(MonotonicMs relayed_until = std::numeric_limits<MonotonicMs>::max());
   // Hands the state of now to the log, which writes it: after which entry it is, and its bytes.
   struct SnapshotTaken {
     raft::Index index = 0;
@@ -154,6 +156,9 @@ class Replica final : public LogListener {
   std::uint32_t state_version_ = 1;
   MonotonicMs leading_since_ = 0;
   std::optional<MonotonicMs> ticked_;  // last
+  MonotonicMs previous_tick_ = 0;      // Unlike ticked_, it is not reset by a standstill.
+  MonotonicMs active_at_ = 0;          // The last event of any kind.
+  MonotonicMs active_since_ = 0;       // The end of the last long gap between events.
   // After a standstill: who closed a connection in it has had the time to open another one.
   MonotonicMs settled_at_ = 0;
   bool leading_ = false;  // and all entries of former terms are applied: now it may judge

@@ -123,7 +123,7 @@ struct Events {
 };
 
 LoopCounts run_events(Events events) {
-  return run_turns(events, [&] { return events.now; });
+  return run_turns(events, [&] { return events.now; }, [] { return false; });
 }
 
 TEST(RunLoop, GivenEventsThatComeSeldomThenItSleepsAndNeverLooksInVain) {
@@ -180,6 +180,19 @@ TEST(RunLoop, GivenPausesThenWhatComesMeanwhileIsDoneTogetherAndNoAnswerWaits) {
         stream.now += pause;
       });
   EXPECT_NEAR(pauses, 1'000 * 20 / 100, 5);
+}
+
+TEST(RunLoop, GivenALoopThatLooksWhenItPausesThenEventsAreBatchedAndItNeverLooksInVain) {
+  Stream stream{.gap = 20us, .left = 1'000};
+  int pauses = 0;
+  const auto paused = [&] {
+    EXPECT_EQ(stream.answers, 0);
+    ++pauses;
+    stream.now += 1ms;
+    return true;
+  };
+  EXPECT_EQ(run_turns(stream, [&] { return stream.now; }, paused).looked_in_vain, 0U);
+  EXPECT_NEAR(pauses, 20, 2);
 }
 
 TEST(RunLoop, GivenAPauseInVainThenItSleepsUntilThereIsWork) {

@@ -1,5 +1,7 @@
 """Controllers under real brokers in controller mode: ours, and the real ones, which prove that these fixtures show what they should.
 Ours with three nodes and one DLedger node always; the other groups only with --long."""
+import contextlib
+
 import pytest
 
 from support import replicas, wire
@@ -75,3 +77,16 @@ def test_given_the_real_jraft_controller_when_the_master_hangs_then_it_is_not_re
             replicas.wait_for_state(controllers.list, lambda s: s["master"] not in (None, before["master"]), 40, "new master")
     finally:
         hung.resume()
+
+
+@pytest.mark.seconds(180)
+@pytest.mark.long
+@pytest.mark.parametrize("is_default", [True, False])
+def test_given_apaches_default_settings_then_the_leader_warns_of_lost_messages(peer, tmp_path, is_default):
+    settings = ["allAckInSyncStateSet=false", "minInSyncReplicas=1"] if is_default else []
+    with replicas.two_in_sync(tmp_path, "gantry", 1, *settings) as (controllers, _, _):
+        def warned():
+            return 'a failover of "broker-a" can lose acknowledged messages' in "".join(controllers.nodes[0].lines)
+
+        with contextlib.nullcontext() if is_default else pytest.raises(AssertionError):
+            wire.wait_until(warned, 15, "the warning")

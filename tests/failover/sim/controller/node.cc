@@ -97,7 +97,7 @@ void Node::pass() {
   work_off(service_);
   if (!failed_ && world_.now_ms >= service_.busy_until && local_now() >= service_.next_tick) {
     service_.next_tick = local_now() + kServiceTickMs;
-    replica_->tick();
+    replica_->tick(relay_ ? relay_->complete_until() : replica_->now());
     if (relay_) relay_->tick();
   }
   if (writing_ && world_.now_ms >= writing_until_) {

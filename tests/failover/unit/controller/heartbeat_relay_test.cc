@@ -51,7 +51,7 @@ class HeartbeatRelayTest : public testing::Test {
         }
       }
       relay.tick();
-      leader.tick();
+      leader.tick(relay.complete_until());
       log.commit(leader);
     }
   }
@@ -63,14 +63,16 @@ class HeartbeatRelayTest : public testing::Test {
   std::map<std::int64_t, std::set<raft::NodeId>> reaches;  // The controllers that each broker sends heartbeats to.
   std::map<raft::NodeId, Liveness> followers;
   std::set<raft::NodeId> without_reports;
+  std::size_t relayed = 0;
   LogOfOne log;
   Replica leader{{.imported_timeout_ms = 5'000}, log, {[this] { return now; }, [] { return std::int64_t{1}; }, [] {}}};
-  HeartbeatRelay relay{leader, kLeader,
-                       [this](const raft::Member& peer, const std::string& query, const HeartbeatRelay::Done& done) {
-                         if (without_reports.contains(peer.id)) return done(fail(Errc::unavailable, "not supported"));
-                         done(encode_heartbeat_report(
-                             followers[peer.id].report(*decode_heartbeat_query(query), now + kFollowerClockOffset)));
-                       }};
+  HeartbeatRelay relay{
+      leader, kLeader, [this](const raft::Member& peer, const std::string& query, const HeartbeatRelay::Done& done) {
+        if (without_reports.contains(peer.id)) return done(fail(Errc::unavailable, "not supported"));
+        const auto report = followers[peer.id].report(*decode_heartbeat_query(query), now + kFollowerClockOffset);
+        relayed += report.heartbeats.size();
+        done(encode_heartbeat_report(report));
+      }};
 };
 
 TEST_F(HeartbeatRelayTest, MasterStaysUntilItsLastConnectionCloses) {
@@ -122,6 +124,29 @@ TEST_F(HeartbeatRelayTest, ClosingAConnectionThatNoLongerCarriesHeartbeatsChange
   disconnect(1, kLeader);
   pass(1'000);
   EXPECT_EQ(set().master_epoch, 1);
+}
+
+TEST_F(HeartbeatRelayTest, ReportsAreSparseOnlyWhileTheLeaderReceivesEveryBrokersHeartbeats) {
+  const auto relayed_in_30_s = [this] {
+    settle();
+    relayed = 0;
+    pass(30'000);
+    return relayed;
+  };
+  reaches = {{1, {kLeader, 2, 3}}, {2, {kLeader, 2, 3}}};
+  EXPECT_EQ(relayed_in_30_s(), 40U);
+  reaches[1] = {2, 3};
+  EXPECT_EQ(relayed_in_30_s(), 120U);
+  reaches[1] = {kLeader, 2, 3};
+  EXPECT_EQ(relayed_in_30_s(), 40U);
+  EXPECT_EQ(set().master_epoch, 1);
+}
+
+TEST_F(HeartbeatRelayTest, QueryOfAnOlderReleaseGetsEveryHeartbeat) {
+  std::string query = encode_heartbeat_query({.after_revision = 7, .sparse = true});
+  EXPECT_TRUE(decode_heartbeat_query(query)->sparse);
+  query.pop_back();
+  EXPECT_FALSE(decode_heartbeat_query(query)->sparse);
 }
 
 TEST_F(HeartbeatRelayTest, PeerIsUsedOnceItIsUpgraded) {

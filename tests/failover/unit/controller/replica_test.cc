@@ -271,6 +271,47 @@ TEST_F(ReplicaTest, GivenALeaderThatStandsStillAgainAndAgainThenAMasterThatIsSil
   EXPECT_NE(replica.state().find("set")->master_id, 1);
 }
 
+// One pass over all sockets takes `round_ms`, and each broker is read once in it.
+class OverloadedReplicaTest : public ReplicaTest, public testing::WithParamInterface<MonotonicMs> {
+ protected:
+  void round(const std::vector<std::int64_t>& alive, MonotonicMs relayed_until) {
+    for (const std::int64_t id : alive) heartbeat(id, 10 + static_cast<std::uint64_t>(id));
+    for (const MonotonicMs until = now + GetParam(); now < until; now += 100)
+      replica.heartbeat({.cluster_name = "c", .broker_name = "other", .address = "b:1", .connection = 99});
+    replica.tick(relayed_until);
+    turn();
+  }
+  std::optional<std::int64_t> master() const { return replica.state().find("set")->master_id; }
+};
+
+INSTANTIATE_TEST_SUITE_P(RoundMs, OverloadedReplicaTest, testing::Values(1'500, 4'000, 25'000));
+
+TEST_P(OverloadedReplicaTest, GivenAHealthyMasterThenItIsNeverReplaced) {
+  three_in_sync();
+  pass(100);
+  for (int i = 0; i < 40; ++i) round({1, 2, 3}, now);
+  EXPECT_THAT(changes, testing::ElementsAre(ElectionReason::broker_asked));
+}
+
+TEST_P(OverloadedReplicaTest, GivenADeadMasterThenItIsReplacedWithinItsTimeoutAndTwoRounds) {
+  three_in_sync();
+  pass(100);
+  round({1, 2, 3}, now);
+  replica.connection_closed(11, true);
+  for (const MonotonicMs until = now + 10'000 + 2 * GetParam(); now < until;) round({2, 3}, now);
+  EXPECT_EQ(master(), 2);
+}
+
+TEST_P(OverloadedReplicaTest, GivenAMasterThatAnotherControllerMayHearThenItStaysUntilThatReportIsRead) {
+  three_in_sync();
+  pass(100);
+  const MonotonicMs last_report = now;
+  for (int i = 0; i < 40; ++i) round({2, 3}, last_report);
+  EXPECT_EQ(master(), 1);
+  round({2, 3}, now);
+  EXPECT_EQ(master(), 2);
+}
+
 // Two processes with one id, as after copying a store.
 TEST_F(ReplicaTest, GivenHeartbeatsOfAMembersIdFromAnotherAddressThenTheySayNothingOfTheMember) {
   three_in_sync();

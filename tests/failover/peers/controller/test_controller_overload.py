@@ -1,0 +1,24 @@
+"""Three controllers under the heartbeats of 30,000 brokers, with all of the CPU and with a tenth of it."""
+
+import json
+import os
+import resource
+import subprocess
+import sys
+from pathlib import Path
+
+import pytest
+from support import gantry
+
+BENCH = Path(__file__).resolve().parents[4] / "bench/controller"
+
+
+@pytest.mark.long
+@pytest.mark.seconds(400)
+@pytest.mark.skipif(resource.getrlimit(resource.RLIMIT_NOFILE)[1] < 12_000, reason="needs 12,000 open files")
+@pytest.mark.parametrize("share", ["1", "0.1"])
+def test_exactly_the_dead_masters_are_replaced(share):
+    command = [sys.executable, BENCH, "--kinds", "gantry", "--parts", "overload", "--overload-share", share]
+    environment = os.environ | {"GANTRY": str(gantry.path())}
+    row = json.loads(subprocess.run(command, env=environment, stdout=subprocess.PIPE, check=True, timeout=380).stdout)
+    assert (row["left"], row["healthy_replaced"]) == (0, 0), row
