@@ -62,7 +62,9 @@ class Proxy::Impl {
       converted_in_file_ = groups;
       config_.pull_via_pop.groups.insert(groups.begin(), groups.end());
     } else if (groups != *converted_in_file_) {
-      spdlog::warn("proxy: the change to pullViaPop takes effect after a restart");
+      spdlog::warn(
+          "proxy: the change to pullViaPop takes effect after a restart; before you remove a group, check with "
+          "gantry doctor --pull-via-pop GROUP that no retries wait");
     }
   }
 

@@ -1,5 +1,7 @@
 #include "proxy/discovery/clusters.h"
 
+#include <spdlog/spdlog.h>
+
 #include <algorithm>
 #include <iterator>
 
@@ -172,8 +174,23 @@ void Clusters::wait_for_broker(std::string broker, bool reads, Discovery::Done d
   });
 }
 
+void Clusters::warn_of_hidden_brokers() {
+  const auto logged = std::exchange(hidden_, {});
+  if (all_.size() == 1) return;
+  for (const ClusterPtr& cluster : all_) {
+    for (const auto& [name, broker] : cluster->discovery->brokers()) {
+      const Cluster* first = owner(name);
+      if (first == nullptr || first == cluster.get()) continue;
+      if (logged.contains(*hidden_.emplace(cluster->name, name).first)) continue;
+      spdlog::warn("proxy: broker {:?} of cluster {} is hidden, because cluster {} uses its name; rename one of them",
+                   name, cluster->name, first->name);
+    }
+  }
+}
+
 void Clusters::updated(Cluster& cluster) {
   update_labels(cluster);
+  warn_of_hidden_brokers();
   on_update_();
   std::vector<Discovery::Done> ready;
   waiters_.remove_if([&](const auto& waiter) {

@@ -83,12 +83,14 @@ class Clusters {
   const wire::BrokerData* find(std::string_view broker) const;
   const Cluster* owner_of_retained(const Cluster& former, std::string_view broker) const;
   void updated(Cluster& cluster);
+  void warn_of_hidden_brokers();
 
   const std::function<void()> on_update_;
   std::shared_ptr<net::TlsContext> tls_;
   std::vector<ClusterPtr> all_;
   OnDemandTopics* on_demand_ = nullptr;
   std::list<std::shared_ptr<Waiter>> waiters_;
+  std::set<std::pair<std::string, std::string>> hidden_;  // The clusters and brokers that were logged.
 };
 
 }  // namespace gantry::proxy
