@@ -55,6 +55,9 @@ class Broker:
     def stop(self):
         return self._process.stop()
 
+    def tail(self):
+        return self._process.tail()
+
 
 class Proxy:
     """`gantry proxy` before the name server `namesrv`, up when the constructor returns."""

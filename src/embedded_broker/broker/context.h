@@ -65,6 +65,7 @@ struct BrokerContext {
 
   net::LogLimit unreadable_log{std::chrono::seconds(10)};
   net::LogLimit unknown_strategy_log{std::chrono::seconds(10)};
+  net::LogLimit python_batch_log{std::chrono::minutes(10)};
 
   // A queue could not be read for a request; told in the log, but not for each.
   void unreadable(std::string_view topic, std::int32_t queue_id, const Error& error);

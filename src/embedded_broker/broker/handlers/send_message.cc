@@ -1,5 +1,7 @@
 // SEND_MESSAGE (10), SEND_MESSAGE_V2 (310), SEND_BATCH_MESSAGE (320), SEND_REPLY_MESSAGE (324) and its V2 (325).
 // Rule: org.apache.rocketmq.broker.processor.SendMessageProcessor, AbstractSendMessageProcessor.
+#include <spdlog/spdlog.h>
+
 #include <algorithm>
 
 #include "base/parse_number.h"
@@ -33,6 +35,11 @@ struct Target {
 
 bool is_batch(const remoting::Request& request, const wire::SendMessageRequestHeader& header) {
   return request.command.code == wire::request_code::kSendBatchMessage || header.batch.value_or(false);
+}
+
+// The Python client 0.4.4 marks a batch with "1", which Java reads as false.
+bool is_python_batch(const wire::Command& request) {
+  return request.code == wire::request_code::kSendMessage && request.fields.get("batch") == "1";
 }
 
 bool is_reply(const wire::Command& request) {
@@ -249,6 +256,13 @@ void handle_send_message(BrokerContext& broker, remoting::Request request) {
     return request.reply.send(code::kMessageIllegal,
                               fmt::format("the message's properties have {} bytes, the maximum is {}",
                                           header->properties->size(), wire::kPropertiesBytesMax));
+  }
+  if (is_python_batch(request.command)) {
+    header->batch = true;
+    if (broker.python_batch_log.admit()) {
+      spdlog::warn("broker: a batch for topic {:?} has batch=1, which Apache's brokers store as one unreadable message; "
+                   "send its messages one by one", header->topic);
+    }
   }
   if (is_batch(request, *header)) return send_batch(broker, std::move(request), *header);
   send_one(broker, std::move(request), std::move(*header));
