@@ -167,7 +167,7 @@ describe('the page of a real gantry scaler', () => {
     const { page, errors } = await opened(url);
     assert.equal((await row(page, 'shop/capped').locator('td[data-label=Lag]').innerText()).trim(), '20, capped from 35');
     assert.equal((await row(page, 'shop/plain').locator('td[data-label=Lag]').innerText()).trim(), '0');
-    assert.deepEqual(await page.getByTestId('notice').allInnerTexts(), ['group capped-workers has never committed an offset here, and no consumer of it is connected: a new group, or is the name wrong? (gantry group list)']);
+    assert.deepEqual(await page.getByTestId('notice').allInnerTexts(), ['group capped-workers has never committed an offset here, and no consumer of it is connected: a new or broadcasting group, or is the name wrong? (gantry group list)']);
     assert.equal(await page.getByTestId('status').getAttribute('data-level'), 'busy', 'a notice is no error');
     await row(page, 'shop/capped').getByRole('button').click();
     const details = page.getByTestId('details');

@@ -48,7 +48,7 @@ boost::asio::awaitable<void> check_held_messages(std::shared_ptr<rocketmq::Clust
     lag::LagQuery query{.topic = entry.second, .group = entry.first};
     query.needs = {.age = false, .retry = false, .dead_letter = false};
     const auto reading = co_await source.read(std::move(query));
-    if (!reading || !reading->lag || !reading->pop || reading->in_flight || reading->consumers == 0) continue;
+    if (!reading || !reading->omits_held_messages()) continue;
     findings.add(Findings::State::warning, "group " + entry.first + " in flight",
                  "its lag leaves out the messages that its POP consumers hold, so a scaler can stop busy consumers",
                  "connect them through a current gantry proxy, or set minReplicaCount to at least 1");

@@ -169,6 +169,10 @@ void advise_on_rocketmq_trigger(const TriggerPlace& place, const source_rocketmq
     findings.add(warning, place.name + " mode", "pop, but the brokers see classic consumers",
                  "replicas beyond the queue count would be idle");
   }
+  if (place.min_replicas == 0 && facts.has_subscription && !facts.starts_at_first_offset) {
+    findings.add(warning, place.name + " minimum", "0, so a late start can skip the first messages of a new queue",
+                 "set CONSUME_FROM_FIRST_OFFSET in the consumers, or set the minimum to 1");
+  }
   std::set<std::string> unlisted;
   std::ranges::set_difference(facts.brokers, options.expected_brokers, std::inserter(unlisted, unlisted.end()));
   if (!unlisted.empty()) {

@@ -71,25 +71,6 @@ void describe(TriggerRecord& record, const triggers::TriggerInfo& trigger) {
   record.target_delay_s = trigger.delay.target_s;
 }
 
-// A group that never consumed looks the same whether it is new or its name is wrong: an error it is not, but somebody
-// who wonders has to be told.
-std::string notice_of(const TriggerRecord& record, const triggers::TriggerRead& read) {
-  if (!read.notice.empty()) return read.notice;
-  bool never = false;
-  for (const auto& reading : read.readings) {
-    if (!reading || reading->consumers.value_or(0) > 0) return {};
-    for (const lag::QueueReading& queue : reading->queues) {
-      if (!queue.never_committed && queue.broker_offset != 0) return {};
-      never |= queue.never_committed;
-    }
-  }
-  if (!never) return {};
-  return fmt::format(
-      "group {} has never committed an offset here, and no consumer of it is connected: a new group, or is the name "
-      "wrong?{}",
-      record.consumer_group, record.source == triggers::kDefaultSource ? " (gantry group list)" : "");
-}
-
 void keep_largest(std::optional<float>& kept, std::optional<float> value) {
   if (value) kept = std::max(*value, kept.value_or(0));
 }
@@ -161,6 +142,25 @@ void ScaledObjects::forget_replaced(const TriggerRecord& by) {
   }
 }
 
+// A group that never consumed looks the same whether it is new or its name is wrong: an error it is not, but somebody
+// who wonders has to be told.
+std::string notice_of(const triggers::TriggerInfo& trigger, const triggers::TriggerRead& read) {
+  if (!read.notice.empty()) return read.notice;
+  bool never = false;
+  for (const auto& reading : read.readings) {
+    if (!reading || reading->consumers.value_or(0) > 0) return {};
+    for (const lag::QueueReading& queue : reading->queues) {
+      if (!queue.never_committed && queue.broker_offset != 0) return {};
+      never |= queue.never_committed;
+    }
+  }
+  if (!never) return {};
+  return fmt::format(
+      "group {} has never committed an offset here, and no consumer of it is connected: a new or broadcasting "
+      "group, or is the name wrong?{}",
+      trigger.consumer_group, trigger.source == triggers::kDefaultSource ? " (gantry group list)" : "");
+}
+
 ScaledObjects::Change ScaledObjects::record(const ScaledObjectRef& ref, const triggers::TriggerInfo* trigger,
                                             const Result<triggers::TriggerRead>* read, std::string error,
                                             std::int64_t now_ms) {
@@ -183,10 +183,10 @@ ScaledObjects::Change ScaledObjects::record(const ScaledObjectRef& ref, const tr
     if (std::string topics = raw_topics(ref); !topics.empty()) record->topics = {std::move(topics)};
   }
   record->reading.reset();
-  record->notice.clear();
+  const bool had_notice = !std::exchange(record->notice, {}).empty();
   if (read != nullptr && *read) {
     record->reading = (*read)->value;
-    record->notice = notice_of(*record, **read);
+    if (trigger != nullptr) record->notice = notice_of(*trigger, **read);
   }
   error = reason_of(read, std::move(error));
   if (error.size() > kErrorCharsMax) error = error.substr(0, kErrorCharsMax) + " ...";
@@ -213,7 +213,8 @@ ScaledObjects::Change ScaledObjects::record(const ScaledObjectRef& ref, const tr
   }
   if (on_health_ && (failed || !record->last_error.empty())) on_health_(ref, *record);
   if (on_delay_ && delay) on_delay_(ref, *record);
-  if (failed == !record->last_error.empty()) return Change::none;
+  if (failed == !record->last_error.empty())
+    return had_notice || record->notice.empty() ? Change::none : Change::notice;
   return failed ? Change::well : Change::fails;
 }
 

@@ -79,6 +79,9 @@ enum class TriggerState { error, active, idle, not_asked };
 // forgotten it, or somebody has deleted it.
 TriggerState state_of(const TriggerRecord& record, std::int64_t now_ms);
 
+// What may be a mistake in a successful reading, or an empty string.
+std::string notice_of(const triggers::TriggerInfo& trigger, const triggers::TriggerRead& read);
+
 class ScaledObjects {
  public:
   static constexpr std::size_t kTriggersMax = 10'000;  // further ones are served, and not recorded
@@ -93,7 +96,8 @@ class ScaledObjects {
   // One per trigger: an object may have several of ours, told apart by topics, group and cluster.
   using Key = std::tuple<std::string, std::string, std::string>;  // namespace, name, id
 
-  enum class Change { none, fails, well };  // since the question before: whether it is answered
+  // Since the previous request. `notice`: it had none, and has one now.
+  enum class Change { none, fails, well, notice };
 
   // Records a question about a trigger, and what became of it. `read` may be null: the trigger could not be parsed, the
   // error says why. Forgets the triggers of the same object that this one has replaced: nothing in a question names the

@@ -106,7 +106,7 @@ class RocketmqTrigger : public triggers::Trigger {
     }
     result.value = trigger_value(options_, result.readings);
     for (const auto& reading : result.readings) {
-      if (result.notice.empty() && reading && !reading->warnings.empty()) result.notice = reading->warnings.front();
+      if (result.notice.empty() && reading) result.notice = trigger_notice(options_, *reading);
     }
     co_return result;
   }

@@ -326,6 +326,13 @@ lag::LagNeeds needs_of(const RocketmqTriggerMetadata& trigger) {
   return needs;
 }
 
+std::string trigger_notice(const RocketmqTriggerMetadata& trigger, const lag::LagReading& reading) {
+  if (!reading.warnings.empty()) return reading.warnings.front();
+  if (!trigger.include_in_flight || !reading.omits_held_messages() || !reading.estimates.empty()) return {};
+  return "the lag omits the messages that the POP consumers hold: connect them through a current gantry proxy, or set "
+         "minReplicaCount to at least 1; a ScaledJob needs the strategy accurate and includeInFlight: \"false\"";
+}
+
 scaling::TriggerReading trigger_value(const RocketmqTriggerMetadata& trigger,
                                       const std::vector<Result<lag::LagReading>>& readings) {
   scaling::TriggerReading result;

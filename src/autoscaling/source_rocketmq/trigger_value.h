@@ -31,4 +31,7 @@ lag::LagNeeds needs_of(const RocketmqTriggerMetadata& trigger);
 scaling::TriggerReading trigger_value(const RocketmqTriggerMetadata& trigger,
                                       const std::vector<Result<lag::LagReading>>& readings);
 
+// A reason why the reading may give a wrong size, or an empty string.
+std::string trigger_notice(const RocketmqTriggerMetadata& trigger, const lag::LagReading& reading);
+
 }  // namespace gantry::source_rocketmq

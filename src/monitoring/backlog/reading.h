@@ -89,6 +89,9 @@ struct LagReading {
   std::string warming_up{};         // what new members wait for, and the setting that shortens it; empty: nothing
 
   bool operator==(const LagReading&) const = default;
+
+  // Whether POP consumers may hold messages that nobody counts.
+  bool omits_held_messages() const { return lag && pop && !in_flight && consumers != 0; }
 };
 
 }  // namespace gantry::lag

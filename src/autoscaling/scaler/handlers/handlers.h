@@ -18,6 +18,7 @@ struct Questions {
   std::shared_ptr<triggers::TriggerReader> reader;
   std::shared_ptr<ScaledObjects> objects;
   net::LogLimit log_limit{std::chrono::milliseconds(100)};
+  net::LogLimit notice_log_limit{std::chrono::milliseconds(100)};  // Its own, so that notices hide no failure.
   std::shared_ptr<ReplicaWatch> replicas{};  // null without access to the Kubernetes API
 };
 

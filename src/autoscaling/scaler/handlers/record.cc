@@ -1,5 +1,6 @@
 #include <spdlog/spdlog.h>
 
+#include "base/escape.h"
 #include "rocketmq/identity.h"
 #include "scaler/handlers/handlers.h"
 
@@ -9,7 +10,8 @@ void record(Questions& questions, const ScaledObjectRef& ref, const triggers::Tr
             const Result<triggers::TriggerRead>* read, const std::string& error) {
   const auto change = questions.objects->record(ref, trigger, read, error, rocketmq::unix_now_ms());
   if (change == ScaledObjects::Change::none) return;
-  const auto left_out = questions.log_limit.admit();
+  const bool is_notice = change == ScaledObjects::Change::notice;
+  const auto left_out = (is_notice ? questions.notice_log_limit : questions.log_limit).admit();
   if (!left_out) return;
   std::string about = fmt::format("scaler: {}/{}", ref.namespace_, ref.name);
   if (trigger != nullptr && trigger->topics.empty()) {
@@ -20,6 +22,8 @@ void record(Questions& questions, const ScaledObjectRef& ref, const triggers::Tr
   const std::string others = *left_out == 0 ? "" : fmt::format(" (and {} lines about others)", *left_out);
   if (change == ScaledObjects::Change::fails) {
     spdlog::warn("{}: {}{}", about, error, others);
+  } else if (is_notice) {
+    spdlog::warn("{}: {}{}", about, escape_line(notice_of(*trigger, **read)), others);
   } else {
     spdlog::info("{}: well again{}", about, others);
   }

@@ -157,6 +157,18 @@ TEST_F(StateJson, GivenAGroupThatNeverCommittedAndHasNoConsumerThenANoticeAsksFo
   EXPECT_EQ(listed().at("notice"), "") << "nothing is known of the group";
 }
 
+TEST_F(StateJson, GivenANoticeThenItIsReportedOnceEachTimeItAppears) {
+  using enum ScaledObjects::Change;
+  for (const auto& [notice_text, change] :
+       {std::pair{"", none}, {"waits 1 s", notice}, {"waits 2 s", none}, {"", none}, {"waits 1 s", notice}}) {
+    triggers::TriggerRead read;
+    read.value.metrics.push_back({"lag", 5.0, {}, {}});
+    read.notice = notice_text;
+    const Result<triggers::TriggerRead> result = read;
+    EXPECT_EQ(objects.record(ref, &trigger, &result, {}, kJsonNow), change) << notice_text;
+  }
+}
+
 constexpr const char* kScaledObject = R"({"metadata": {"namespace": "shop", "name": "orders"},
   "spec": {"minReplicaCount": 1, "maxReplicaCount": 20},
   "status": {"hpaName": "keda-hpa-orders", "conditions": [{"type": "Ready", "status": "True"},

@@ -31,6 +31,8 @@ def test_reads_a_stock_consumer(java_server, tmp_path, mode, expected, maximum):
         code, findings = doctor(tmp_path / "object.yaml", done.stdout)
         assert code == 0 and "warning" not in findings, findings
         assert doctor(tmp_path / "object.yaml", done.stdout.replace("paid || ", ""))[0] == 1
+        at_zero = done.stdout.replace("minReplicaCount: 1", "minReplicaCount: 0")
+        assert "can skip the first messages" in doctor(tmp_path / "object.yaml", at_zero)[1]
 
 
 def test_refuses_a_broadcasting_group_and_creates_no_unknown_one(java_server):

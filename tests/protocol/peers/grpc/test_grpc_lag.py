@@ -79,7 +79,7 @@ def test_two_proxies_add_up_and_an_unresponsive_one_is_not_zero(apache_proxied, 
     assert (reading["lag"], len(reading["estimates"])) == (8, 1)
 
 
-def test_init_and_doctor_warn_only_where_nobody_counts(apache_proxied, connect):
+def test_init_and_doctor_warn_only_where_nobody_counts(apache_proxied, connect, tmp_path):
     server, client = apache_proxied, connect(apache_proxied)
     topic, counted, uncounted = server.topic(), server.group(), server.group()
     for _ in range(4):
@@ -95,3 +95,8 @@ def test_init_and_doctor_warn_only_where_nobody_counts(apache_proxied, connect):
         assert ("leaves out the messages" in done.stdout + done.stderr) == (group == uncounted)
     assert "minReplicaCount: 1" in done.stdout
     assert "can read 0" in done.stdout
+    for group in counted, uncounted:
+        manifest = tmp_path / f"{group}.yaml"
+        manifest.write_text(done.stdout.replace(uncounted, group))
+        findings = gantry.command("doctor", "-f", manifest, timeout_s=120).stdout
+        assert ("the lag omits the messages" in findings) == (group == uncounted), findings
