@@ -614,7 +614,7 @@ TEST_F(ScalerTest, GivenAConfigurationThatIsWrongThenItIsRefusedWithFileAndLine)
               HasSubstr("bad.yaml:2: grpc.tsl: expected a known field, got \"tsl\" (did you mean \"tls\"?)"));
   const Ended tls = run({"scaler", "--check", "--config", "/nonexistent.yaml"});
   EXPECT_EQ(tls.code, 2);
-  EXPECT_THAT(tls.err, HasSubstr("/nonexistent.yaml cannot be opened"));
+  EXPECT_THAT(tls.err, HasSubstr("/nonexistent.yaml: cannot be opened"));
 }
 
 TEST_F(ScalerTest, GivenAPortThatIsTakenThenTheErrorSaysSo) {
