@@ -116,7 +116,8 @@ lint:  ## lint and type-check new files
 docs:  ## the manual as a site with search: build/site
 	@tools/docs
 
-dist: portable  ## the release for glibc 2.28 or newer: build/dist/gantry-VERSION-linux-x86_64.tar.gz
+dist:  ## the tuned release for glibc 2.28 or newer: build/dist/gantry-VERSION-linux-x86_64.tar.gz
+	@tools/tuning/build
 	@tools/conda-env tools/dist
 
 image: dist  ## a container image of that release, without Docker: build/image/gantry.tar, gantry:VERSION

@@ -8,7 +8,8 @@
 # The patterns match paths below src/GROUP/. A cold pattern overrides a hot one.
 set(GANTRY_HOT_SOURCES
     "(base|wire|authorization|messaging|pull_via_pop|queueing|replication|routing)/"
-    "(net|remoting|rpc|messaging_server|store|raft|broker|proxy|controller)/")
+    "(net|remoting|rpc|messaging_server|store|raft|broker|proxy|controller)/"
+    "http/stream")
 set(GANTRY_COLD_SOURCES
     "(cli|doctor|init|yaml|settings|route_config|kube|kube_api|autoscaler|workload|up)/"
     "(policy_file|metrics_api|source_cron|source_prometheus|injection|capture)/"
@@ -18,7 +19,7 @@ set(GANTRY_COLD_SOURCES
     "proxy/(admin/xds_view|startup_checks|discovery/xds_connection|discovery/xds_responses)"
     "controller/(certificates|command|config_file|directory|disk_usage|formation|founding|http_listener|identity)"
     "controller/(java_|live_settings|member_|metrics_text|page_json|participation|peer_list|preflight|properties)"
-    "controller/(alerts|listen_address|recovery|set_json|twins)"
+    "controller/(alerts|durability_check|listen_address|recovery|set_json|twins)"
     "controller/handlers/(bootstrap|change_members|get_config|import_sets|list_|node_|take_snapshot|update_config)")
 set(GANTRY_OPTIONS_hot)
 set(GANTRY_OPTIONS_warm -O1)
@@ -30,6 +31,23 @@ if(GANTRY_HAS_SMALL_UNROLL)
   list(APPEND GANTRY_OPTIONS_warm -munroll-only-small-loops -mvzeroupper)
   list(APPEND GANTRY_OPTIONS_cold -munroll-only-small-loops -mvzeroupper)
 endif()
+
+# The two passes of tools/tuning/build. Only the hot tier takes part, which halves the time of the second one.
+set(GANTRY_PROFILE "" CACHE STRING "generate or use; empty for no profile-guided and link-time optimization")
+set(GANTRY_PROFILE_generate -fprofile-generate)
+# Code that the training does not reach keeps its usual optimization. Threads share counters without a lock.
+set(GANTRY_PROFILE_use -fprofile-use -fprofile-partial-training -fprofile-correction -flto=auto)
+target_link_options(gantry_flags INTERFACE ${GANTRY_PROFILE_${GANTRY_PROFILE}})
+
+# Makes a target take part in these passes.
+function(gantry_use_profile target)
+  if(GANTRY_PROFILE)
+    target_compile_options(${target} PRIVATE -O2 ${GANTRY_PROFILE_${GANTRY_PROFILE}})
+    # ccache would rewrite the headers' paths in only the first pass, and the profile would not match the second.
+    set_target_properties(${target} PROPERTIES CXX_COMPILER_LAUNCHER "")
+  endif()
+endfunction()
+gantry_use_profile(gantry_asio)
 
 # Sets `out` to hot, warm or cold for a path below src/GROUP/.
 function(gantry_tier_of path out)

@@ -48,6 +48,7 @@ add_library(gantry_rocketmq_v2 STATIC ${rocketmq_v2})
 target_include_directories(gantry_rocketmq_v2 SYSTEM PUBLIC ${proto_out})
 target_link_libraries(gantry_rocketmq_v2 PUBLIC gantry_flags PRIVATE protobuf::libprotobuf)
 target_compile_options(gantry_rocketmq_v2 PRIVATE -w $<$<CONFIG:Release>:-O1>)
+gantry_use_profile(gantry_rocketmq_v2)
 
 function(gantry_proto_clients)
   find_package(gRPC CONFIG REQUIRED)
