@@ -2,11 +2,12 @@
 a test stops, kills, hangs and starts again by its number or by its id as a replica."""
 import contextlib
 import json
+import os
 import pathlib
 import signal
 import time
 
-from . import gantry, java, ports, wire
+from . import gantry, java, ports, rust_peer, wire
 from .process import Process
 
 CLUSTER, SET = "DefaultCluster", "broker-a"
@@ -59,19 +60,24 @@ class Server:
     def resume(self):
         self._process.signal(signal.SIGCONT)
 
+    @property
+    def lines(self):
+        return self._process.out + self._process.err
+
     def tail(self):
         return self._process.tail()
 
 
 class Controllers:
-    """Controllers that are one group. `host`: of ours only. kind: "dledger" or "jraft", Java's; "gantry", ours, with the same properties file."""
+    """Controllers that are one group. `host`: of ours only. kind: "dledger" or "jraft", Java's; "gantry", ours, with the same properties file;
+    "baseline", the same with the binary GANTRY_BASELINE; "rust", rocketmq-rust's binary ROCKETMQ_RUST_CONTROLLER."""
 
     def __init__(self, directory, kind, size, *settings, env=None, port=None, ready=True, host="127.0.0.1"):
         port = port or ports.free(2 * size)  # jraft has its raft beside
         self.kind = kind
         self.list = [f"{host}:{port + n}" for n in range(size)]
         self.addresses = ";".join(self.list)  # as broker.conf and our commands take them
-        node = self._gantry if kind == "gantry" else self._java
+        node = {"gantry": self._gantry, "baseline": self._gantry, "rust": self._rust}.get(kind, self._java)
         self.nodes = [node(pathlib.Path(directory) / f"controller-{n}", n, *settings, env=env) for n in range(size)]
         if ready:
             try:
@@ -90,7 +96,12 @@ class Controllers:
         properties = directory / "controller.properties"
         properties.write_text("\n".join([f"controllerDLegerPeers={peers}", f"controllerDLegerSelfId=n{n}",
                                          f"controllerStorePath={directory}", *settings]))
-        return Server("controller", "--properties", properties, env=env, ready="controller: n", executable=gantry.path())
+        binary = os.environ["GANTRY_BASELINE"] if self.kind == "baseline" else gantry.path()
+        return Server("controller", "--properties", properties, env=env, ready="controller: n", executable=binary)
+
+    def _rust(self, directory, n, *settings, env):
+        return Server(*rust_peer.controller_arguments(directory, n, self.list), env=rust_peer.controller_environment(directory),
+                      ready=rust_peer.CONTROLLER_READY, executable=rust_peer.CONTROLLER)
 
     def up(self):
         for node in self.nodes:
@@ -176,7 +187,7 @@ def wait_for_state(controllers, wanted, timeout_s, what, name=SET):
 
 
 @contextlib.contextmanager
-def two_in_sync(directory, kind, size):
+def two_in_sync(directory, kind, size, *broker_settings):
     """Controllers, a name server and a set of two brokers that are both in sync, for as long as it lasts: (controllers, address of the name
     server, brokers)."""
     servers = []
@@ -187,7 +198,7 @@ def two_in_sync(directory, kind, size):
         servers.append(java.namesrv(directory / "namesrv", namesrv_port))
         controllers.up()
         namesrv = f"127.0.0.1:{namesrv_port}"
-        brokers = [Replica(directory / f"broker-{n}", namesrv, controllers.addresses) for n in range(2)]
+        brokers = [Replica(directory / f"broker-{n}", namesrv, controllers.addresses, *broker_settings) for n in range(2)]
         servers += brokers
         wait_for_state(controllers.list, lambda s: len(s["in_sync"]) == 2, 90, "two replicas in sync")
         yield controllers, namesrv, brokers

@@ -7,7 +7,7 @@ import org.apache.rocketmq.client.apis.consumer.ConsumeResult;
 import org.apache.rocketmq.client.apis.consumer.FilterExpression;
 import org.apache.rocketmq.client.apis.producer.Producer;
 
-/** usage: Load ENDPOINT TOPIC. For each number on standard input, sends and consumes that many messages of 1 KiB. */
+/** usage: Load ENDPOINT TOPIC [TLS]. For each number on standard input, sends and consumes that many 1 KiB messages. */
 public final class Load {
     private static final int IN_FLIGHT = 64;
 
@@ -16,7 +16,8 @@ public final class Load {
 
     public static void main(String[] arguments) throws Exception {
         ClientServiceProvider provider = ClientServiceProvider.loadService();
-        ClientConfiguration config = ClientConfiguration.newBuilder().setEndpoints(arguments[0]).build();
+        ClientConfiguration config = ClientConfiguration.newBuilder().setEndpoints(arguments[0])
+            .enableSsl(arguments.length < 3 || Boolean.parseBoolean(arguments[2])).build();
         String topic = arguments[1];
         Semaphore window = new Semaphore(IN_FLIGHT);
         Semaphore consumed = new Semaphore(0);
