@@ -185,6 +185,9 @@ def test_restarts_lose_no_acknowledged_message(mesh, pods, grpc_client, tmp_path
         pod.processes["istio-proxy"].kill()
         pod.start("istio-proxy")
         expect_traffic(f"after a restart of the Envoy of {pod.name}")
+    pods.gateway.processes["proxy"].kill()
+    pods.gateway.start("proxy")
+    expect_traffic("after a restart of the proxy")
 
     for name, client in clients.items():
         client.write_line("stop")
