@@ -38,6 +38,10 @@ set(GANTRY_PROFILE_generate -fprofile-generate)
 # Code that the training does not reach keeps its usual optimization. Threads share counters without a lock.
 set(GANTRY_PROFILE_use -fprofile-use -fprofile-partial-training -fprofile-correction -flto=auto)
 target_link_options(gantry_flags INTERFACE ${GANTRY_PROFILE_${GANTRY_PROFILE}})
+if(GANTRY_PROFILE)  # Only these can index the symbols of objects for link-time optimization.
+  set(CMAKE_AR ${CMAKE_CXX_COMPILER_AR})
+  set(CMAKE_RANLIB ${CMAKE_CXX_COMPILER_RANLIB})
+endif()
 
 # Makes a target take part in these passes.
 function(gantry_use_profile target)
