@@ -112,10 +112,12 @@ void Replica::notice_standstill() {
 void Replica::tick(MonotonicMs relayed_until) {
   if (failed_) return;
   notice_standstill();
+  const MonotonicMs previous = std::exchange(previous_tick_, now());
+  // The rest of a late round does not count either.
+  if (ticked_ && now() - previous > kStoodStillMs) liveness_.stood_still(now() - *ticked_, now());
   ticked_ = now();
   // Under lasting overload every tick is late, and no timeout would ever end. The timer queues with the sockets, so
   // whatever arrived before the previous tick has been read.
-  const MonotonicMs previous = std::exchange(previous_tick_, now());
   if (now() < settled_at_) liveness_.confirm_silence(active_since_, std::min(previous, relayed_until));
   std::vector<LostBroker> silent;
   liveness_.expire(now(), silent);
