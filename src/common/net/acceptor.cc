@@ -71,6 +71,7 @@ Result<std::shared_ptr<Acceptor>> Acceptor::listen(asio::io_context& io, const s
   if (!error && at->address().is_v6()) acceptor.set_option(asio::ip::v6_only(false), error);
   if (!error) acceptor.bind(*at, error);
   if (!error) acceptor.listen(tcp::acceptor::max_listen_connections, error);
+  if (!error) acceptor.non_blocking(true, error);
   if (!error) self->local_ = acceptor.local_endpoint(error);
   if (error) return std::unexpected(listen_error({host, port}, error));
   return self;
@@ -99,11 +100,14 @@ void Acceptor::accept() {
       }
       return self->accept_later();
     }
-    if (!error) {
+    // A busy loop comes back here only after many other events, so the connections that wait are taken together.
+    for (int taken = 1; !error; ++taken) {
       error_code gone;  // a peer that has already hung up has no remote endpoint
       const auto remote = socket.remote_endpoint(gone);
       set_options(socket);
       if (!gone) self->accepted_(std::move(socket), unmapped(remote));
+      if (taken == tcp::acceptor::max_listen_connections || !self->acceptor_.is_open()) break;
+      socket = self->acceptor_.accept(error);
     }
     if (self->acceptor_.is_open()) self->accept();
   });

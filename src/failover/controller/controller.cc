@@ -44,9 +44,11 @@ constexpr int kLooksMax = 16;  // at the sockets, before what has gathered goes 
 // With this many brokers, waking up for each heartbeat costs more CPU than handling it.
 constexpr std::size_t kBatchingConnectionsMin = 1'000;
 constexpr std::chrono::microseconds kBatchingPause{2'000};
+constexpr std::uint64_t kAcceptQueueFull = 2'000;  // Connections in one tick. The queue usually holds 2,048 or 4,096.
 constexpr std::size_t kSnapshotPlaces = 8;
 constexpr std::chrono::milliseconds kRetireMax{1'000};
 constexpr std::chrono::milliseconds kHeartbeatReportTimeout{3'000};
+constexpr std::chrono::milliseconds kOverloadedReportTimeout{30'000};
 constexpr std::chrono::milliseconds kIdentityTimeout{1'500};  // to ask a node that is to be taken in who it is
 
 MonotonicMs monotonic_ms() {
@@ -254,7 +256,8 @@ class Controller::Impl final : public ReplicatedLog {
     return [this](const raft::Member& peer, std::string query, HeartbeatRelay::Done done) {
       wire::Command request = wire::make_request(wire::request_code::kGantryControllerHeartbeats);
       request.body = std::move(query);
-      client_.call(peer.address, std::move(request), kHeartbeatReportTimeout,
+      const auto timeout = replica_.settled() ? kHeartbeatReportTimeout : kOverloadedReportTimeout;
+      client_.call(peer.address, std::move(request), timeout,
                    [done = std::move(done)](Result<wire::Command> response) {
                      if (!response) return done(std::unexpected(response.error()));
                      if (response->code != wire::response_code::kSuccess)
@@ -378,6 +381,8 @@ class Controller::Impl final : public ReplicatedLog {
   void tick() {
     ticking_.ring_after(kTick);  // whatever happens below
     if (certificates_.look()) use_certificates();
+    const std::uint64_t accepted = server_->stats().accepted;
+    if (accepted - std::exchange(accepted_, accepted) >= kAcceptQueueFull) replica_.accept_queue_overflowed();
     replica_.tick(relay_ ? relay_->complete_until() : replica_.now());
     if (relay_) relay_->tick();
     monitor_.tick();
@@ -427,6 +432,7 @@ class Controller::Impl final : public ReplicatedLog {
   asio::steady_timer retiring_;
   std::function<void()> retired_;
   std::shared_ptr<bool> alive_ = std::make_shared<bool>();
+  std::uint64_t accepted_ = 0;  // Connections, until the last tick.
   bool flushing_ = false;
   bool stopped_ = false;
 };

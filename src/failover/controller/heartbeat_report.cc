@@ -20,7 +20,7 @@ void reported_fields(auto& codec, auto& heartbeat) {
 std::string encode_heartbeat_query(const HeartbeatQuery& query) {
   std::string bytes;
   replication::FieldWriter write(bytes, kReportFormat);
-  write(query.after_revision, query.offset, query.sparse);
+  write(query.after_revision, query.offset, query.sparse, query.large_pages);
   return bytes;
 }
 
@@ -28,7 +28,7 @@ Result<HeartbeatQuery> decode_heartbeat_query(std::string_view bytes) {
   HeartbeatQuery query;
   replication::FieldReader read(bytes, kReportFormat);
   read(query.after_revision, query.offset);
-  if (!read.at_end()) read(query.sparse);
+  if (!read.at_end()) read(query.sparse, query.large_pages);
   if (!read.ok()) return fail(Errc::invalid_argument, "malformed heartbeat query");
   return query;
 }
@@ -46,7 +46,7 @@ Result<HeartbeatReport> decode_heartbeat_report(std::string_view bytes) {
   std::size_t count = 0;
   replication::FieldReader read(bytes, kReportFormat);
   read(report.revision, report.next_offset, count);
-  if (count > HeartbeatReport::kPageSize)
+  if (count > HeartbeatReport::kLargePageSize)
     return fail(Errc::invalid_argument, "a heartbeat report with {} entries is over the limit", count);
   report.heartbeats.resize(count);
   for (ReportedHeartbeat& heartbeat : report.heartbeats) {

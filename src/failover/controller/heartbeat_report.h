@@ -34,10 +34,14 @@ struct HeartbeatQuery {
   // Selects only new and closed connections, and four heartbeats in each timeout. That is enough for a controller that
   // receives the same heartbeats itself. Releases before 0.4.0 neither send nor read it.
   bool sparse = false;
+  // Allows pages of kLargePageSize, which releases before 0.4.0 reject. Under overload each page takes seconds.
+  bool large_pages = false;
 };
 
 struct HeartbeatReport {
-  static constexpr std::size_t kPageSize = 2'000;  // Under 2 MB with the longest names.
+  static constexpr std::size_t kPageSize = 2'000;
+  static constexpr std::size_t kLargePageSize = 50'000;
+  static constexpr std::size_t kPageNameBytes = 4 << 20;  // Ends a page early, so that it fits into a frame.
 
   std::uint64_t revision = 0;
   std::uint32_t next_offset = 0;  // 0 on the last page.

@@ -31,10 +31,13 @@ HeartbeatReport Liveness::report(const HeartbeatQuery& query, MonotonicMs now) c
   const std::uint64_t after = query.after_revision > revision_ ? 0 : query.after_revision;
   HeartbeatReport page{.revision = revision_};
   if (after == revision_) return page;
+  const std::size_t page_size = query.large_pages ? HeartbeatReport::kLargePageSize : HeartbeatReport::kPageSize;
+  std::size_t name_bytes = 0;
   const auto include = [&](ReportedHeartbeat heartbeat, MonotonicMs seen, bool closed) {
     if (now - seen > heartbeat.timeout_ms || (!closed && seen < backlog_until_)) return;
     heartbeat.age_ms = static_cast<std::uint32_t>(now - seen);
     heartbeat.closed = closed;
+    name_bytes += heartbeat.cluster_name.size() + heartbeat.broker_name.size() + heartbeat.address.size();
     page.heartbeats.push_back(std::move(heartbeat));
   };
   for (const Misplaced& one : misplaced_) {
@@ -44,7 +47,7 @@ HeartbeatReport Liveness::report(const HeartbeatQuery& query, MonotonicMs now) c
     const Broker& broker = brokers_[index];
     const std::uint64_t revision = query.sparse ? broker.sparse_revision : broker.revision;
     if (revision <= after || !broker.set || broker.direct == Direct::none) continue;
-    if (page.heartbeats.size() == HeartbeatReport::kPageSize) {
+    if (page.heartbeats.size() == page_size || name_bytes >= HeartbeatReport::kPageNameBytes) {
       page.next_offset = index;
       break;
     }

@@ -28,6 +28,11 @@ ElectionReason reason_of(LostBroker::Why why) {
 // What brokers sent while this node stood still waits to be read: until then their silence is its own.
 constexpr MonotonicMs kStoodStillMs = 1'000;
 constexpr MonotonicMs kSettledAfterMs = 3'000;
+// A tick this late, after this many heartbeats, is overload. Brokers close connections whose requests time out, and do
+// so for a while after it has ended.
+constexpr MonotonicMs kOverloadedRoundMs = 500;
+constexpr std::size_t kOverloadedHeartbeats = 1'000;
+constexpr MonotonicMs kSettledAfterOverloadMs = 30'000;
 constexpr std::size_t kSweptPerTick = 200;  // brokers: all of a full book are looked at in less than a minute
 
 const Error kNotLeader{Errc::unavailable, "this controller does not lead"};
@@ -106,19 +111,21 @@ void Replica::notice_standstill() {
   spdlog::warn("controller: nothing was done here for {} ms: is the machine overloaded, or was it suspended?", passed);
   liveness_.stood_still(passed, now());
   ticked_ = now();
-  settled_at_ = now() + kSettledAfterMs;
+  settled_at_ = std::max(settled_at_, now() + kSettledAfterMs);
 }
 
 void Replica::tick(MonotonicMs relayed_until) {
   if (failed_) return;
   notice_standstill();
   const MonotonicMs previous = std::exchange(previous_tick_, now());
+  if (std::exchange(heartbeats_since_tick_, 0) >= kOverloadedHeartbeats && now() - previous > kOverloadedRoundMs)
+    settled_at_ = now() + kSettledAfterOverloadMs;
   // The rest of a late round does not count either.
   if (ticked_ && now() - previous > kStoodStillMs) liveness_.stood_still(now() - *ticked_, now());
   ticked_ = now();
   // Under lasting overload every tick is late, and no timeout would ever end. The timer queues with the sockets, so
   // whatever arrived before the previous tick has been read.
-  if (now() < settled_at_) liveness_.confirm_silence(active_since_, std::min(previous, relayed_until));
+  if (!settled()) liveness_.confirm_silence(active_since_, std::min(previous, relayed_until));
   std::vector<LostBroker> silent;
   liveness_.expire(now(), silent);
   lost(silent);
@@ -135,6 +142,7 @@ void Replica::tick(MonotonicMs relayed_until) {
 
 void Replica::heartbeat(const Heartbeat& heartbeat) {
   notice_standstill();
+  ++heartbeats_since_tick_;
   const auto seen = liveness_.on_heartbeat(heartbeat, now());
   if (seen == Liveness::Seen::refused) return refused(heartbeat);
   if (seen == Liveness::Seen::elsewhere) return elsewhere(heartbeat);
@@ -216,10 +224,16 @@ void Replica::refused(const Heartbeat& heartbeat) {
 void Replica::connection_closed(std::uint64_t connection, bool by_peer) {
   notice_standstill();
   // A broker that had no answer for 3 s closes its connection and opens another one, whose heartbeats are read after this.
-  if (!by_peer || now() < settled_at_) return liveness_.on_dropped(connection);
+  if (!by_peer || !settled()) return liveness_.on_dropped(connection);
   std::vector<LostBroker> closed;
   liveness_.on_closed(connection, closed);
   lost(closed);
+}
+
+void Replica::accept_queue_overflowed() {
+  if (ticked_) liveness_.stood_still(now() - *ticked_, now());
+  ticked_ = active_since_ = now();
+  settled_at_ = now() + kSettledAfterOverloadMs;
 }
 
 void Replica::lost(const std::vector<LostBroker>& brokers) {

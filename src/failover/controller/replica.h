@@ -72,6 +72,8 @@ class Replica final : public LogListener {
   void merge_heartbeats(raft::NodeId from, const HeartbeatReport& report, MonotonicMs requested_at);
   // by_peer: the broker ended it, so it is gone; else nothing is known of it but by its heartbeats, which may come again.
   void connection_closed(std::uint64_t connection, bool by_peer);
+  // The kernel may have dropped brokers' connection attempts, so their silence since the last tick says nothing.
+  void accept_queue_overflowed();
 
   // What is asked for, with all that the decision will need of what this controller alone knows: heartbeats, settings, the time
   // of day.
@@ -84,6 +86,8 @@ class Replica final : public LogListener {
   Liveness& liveness() { return liveness_; }
   std::vector<replication::BrokerFacts> facts(std::string_view broker_name) const;
   MonotonicMs now() const { return env_.now(); }
+  // False during and shortly after a standstill or overload.
+  bool settled() const { return now() >= settled_at_; }
   std::int64_t wall_ms() const { return env_.wall_ms(); }
 
   bool leads() const { return leadership_.role == raft::Role::leader; }
@@ -157,6 +161,7 @@ class Replica final : public LogListener {
   MonotonicMs leading_since_ = 0;
   std::optional<MonotonicMs> ticked_;  // last
   MonotonicMs previous_tick_ = 0;      // Unlike ticked_, it is not reset by a standstill.
+  std::size_t heartbeats_since_tick_ = 0;
   MonotonicMs active_at_ = 0;          // The last event of any kind.
   MonotonicMs active_since_ = 0;       // The end of the last long gap between events.
   // After a standstill: who closed a connection in it has had the time to open another one.

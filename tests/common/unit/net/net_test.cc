@@ -249,6 +249,18 @@ TEST(Acceptor, GivenNoDescriptorLeftWhenAPeerConnectsThenItIsAcceptedOnceThereIs
   EXPECT_EQ(accepted, 1);
 }
 
+TEST(Acceptor, GivenWaitingPeersThenOneEventAcceptsThemAll) {
+  asio::io_context io;
+  auto acceptor = Acceptor::listen(io, "127.0.0.1", 0);
+  ASSERT_TRUE(acceptor) << acceptor.error().message;
+  std::deque<tcp::socket> peers;
+  for (int i = 0; i < 100; ++i) peers.emplace_back(io).connect((*acceptor)->local_endpoint());
+  int accepted = 0;
+  (*acceptor)->start([&](tcp::socket, const tcp::endpoint&) { ++accepted; });
+  io.run_one();
+  EXPECT_EQ(accepted, 100);
+}
+
 struct ConnectorTest : testing::Test {
   Result<tcp::socket> connect(Endpoint to, std::chrono::milliseconds timeout = 5s) {
     std::optional<Result<tcp::socket>> result;

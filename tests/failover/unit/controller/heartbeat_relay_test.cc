@@ -176,7 +176,7 @@ TEST_F(HeartbeatRelayTest, BacklogOfAStalledFollowerIsNotReported) {
 }
 
 TEST_F(HeartbeatRelayTest, LargeReportsArriveInPages) {
-  const std::size_t brokers = 2 * HeartbeatReport::kPageSize + 1;
+  const std::size_t brokers = HeartbeatReport::kLargePageSize + 1;
   for (std::size_t i = 0; i < brokers; ++i) {
     const std::string name = std::to_string(i);
     followers[2].on_heartbeat({.cluster_name = "c", .broker_name = name, .connection = i + 1},
@@ -184,6 +184,20 @@ TEST_F(HeartbeatRelayTest, LargeReportsArriveInPages) {
   }
   pass(400);
   EXPECT_EQ(leader.liveness().alive_count(now), brokers);
+  // A query of 0.3.0 ends before the last two fields.
+  const std::string query = encode_heartbeat_query({.sparse = true, .large_pages = true});
+  const auto page =
+      followers[2].report(*decode_heartbeat_query(query.substr(0, query.size() - 2)), now + kFollowerClockOffset);
+  EXPECT_EQ(page.heartbeats.size(), HeartbeatReport::kPageSize);
+}
+
+TEST_F(HeartbeatRelayTest, PagesWithLongNamesFitIntoAFrame) {
+  const std::string cluster(250, 'c');
+  for (std::size_t i = 0; i < HeartbeatReport::kLargePageSize; ++i) {
+    const std::string name = cluster + std::to_string(i);
+    followers[2].on_heartbeat({.cluster_name = cluster, .broker_name = name, .connection = i + 1}, now);
+  }
+  EXPECT_LT(encode_heartbeat_report(followers[2].report({.large_pages = true}, now)).size(), 8u << 20);
 }
 
 TEST(HeartbeatReportCodec, RoundTripsAndRejectsMalformedInput) {
@@ -193,7 +207,7 @@ TEST(HeartbeatReportCodec, RoundTripsAndRejectsMalformedInput) {
   for (std::size_t size = 0; size < bytes.size(); ++size) EXPECT_FALSE(decode_heartbeat_report(bytes.substr(0, size)));
   report.heartbeats[0].broker_name.assign(256, 'x');
   EXPECT_FALSE(decode_heartbeat_report(encode_heartbeat_report(report)));
-  report.heartbeats.assign(HeartbeatReport::kPageSize + 1, {});
+  report.heartbeats.assign(HeartbeatReport::kLargePageSize + 1, {});
   EXPECT_FALSE(decode_heartbeat_report(encode_heartbeat_report(report)));
   EXPECT_FALSE(decode_heartbeat_query(""));
 }

@@ -271,6 +271,20 @@ TEST_F(ReplicaTest, GivenALeaderThatStandsStillAgainAndAgainThenAMasterThatIsSil
   EXPECT_NE(replica.state().find("set")->master_id, 1);
 }
 
+TEST_F(ReplicaTest, GivenRecentOverloadThenAMasterThatReconnectsStays) {
+  three_in_sync();
+  pass(100);
+  for (const MonotonicMs until = now + 600; now < until; ++now) {
+    for (std::int64_t id = 1; id <= 3; ++id) heartbeat(id, 10 + static_cast<std::uint64_t>(id));
+  }
+  pass(8'000);
+  replica.connection_closed(11, true);
+  turn();
+  for (std::int64_t id = 1; id <= 3; ++id) heartbeat(id, 20 + static_cast<std::uint64_t>(id));
+  pass(5'000);
+  EXPECT_THAT(changes, testing::ElementsAre(ElectionReason::broker_asked));
+}
+
 // One pass over all sockets takes `round_ms`, and each broker is read once in it.
 class OverloadedReplicaTest : public ReplicaTest, public testing::WithParamInterface<MonotonicMs> {
  protected:
@@ -309,6 +323,18 @@ TEST_P(OverloadedReplicaTest, GivenAMasterThatAnotherControllerMayHearThenItStay
   for (int i = 0; i < 40; ++i) round({2, 3}, last_report);
   EXPECT_EQ(master(), 1);
   round({2, 3}, now);
+  EXPECT_EQ(master(), 2);
+}
+
+TEST_P(OverloadedReplicaTest, GivenAMasterThatCannotConnectThenItsSilenceCountsFromTheLastOverflow) {
+  three_in_sync();
+  pass(100);
+  for (int i = 0; i < 40; ++i) {
+    round({2, 3}, now);
+    replica.accept_queue_overflowed();
+  }
+  EXPECT_EQ(master(), 1);
+  for (const MonotonicMs until = now + 10'000 + 2 * GetParam(); now < until;) round({2, 3}, now);
   EXPECT_EQ(master(), 2);
 }
 
