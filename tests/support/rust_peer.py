@@ -8,7 +8,7 @@ from .process import Process
 
 CONTROLLER = os.environ.get("ROCKETMQ_RUST_CONTROLLER")
 PROXY = os.environ.get("ROCKETMQ_RUST_PROXY")
-CONTROLLER_READY = "started"
+CONTROLLER_READY = "Controller started successfully"
 
 
 def controller_arguments(directory, number, addresses):

@@ -82,7 +82,9 @@ wire::Command ControllerSession::heartbeat(const std::string& set_name, std::int
   header.confirm_offset = 1'000'000;
   header.heartbeat_timeout_ms = timeout.count();
   header.election_priority = static_cast<std::int32_t>(broker_id);
-  return wire::make_request(code::kBrokerHeartbeat, header);
+  wire::Command request = wire::make_request(code::kBrokerHeartbeat, header);
+  request.fields.add("storeReady", "true");  // rocketmq-rust needs it to count a broker as alive. Others ignore it.
+  return request;
 }
 
 awaitable<Result<void>> ControllerSession::find_leader() {

@@ -4,6 +4,7 @@
 
 #include <algorithm>
 #include <boost/asio/post.hpp>
+#include <fstream>
 #include <boost/asio/steady_timer.hpp>
 #include <chrono>
 #include <optional>
@@ -44,12 +45,18 @@ constexpr int kLooksMax = 16;  // at the sockets, before what has gathered goes 
 // With this many brokers, waking up for each heartbeat costs more CPU than handling it.
 constexpr std::size_t kBatchingConnectionsMin = 1'000;
 constexpr std::chrono::microseconds kBatchingPause{2'000};
-constexpr std::uint64_t kAcceptQueueFull = 2'000;  // Connections in one tick. The queue usually holds 2,048 or 4,096.
 constexpr std::size_t kSnapshotPlaces = 8;
 constexpr std::chrono::milliseconds kRetireMax{1'000};
 constexpr std::chrono::milliseconds kHeartbeatReportTimeout{3'000};
 constexpr std::chrono::milliseconds kOverloadedReportTimeout{30'000};
 constexpr std::chrono::milliseconds kIdentityTimeout{1'500};  // to ask a node that is to be taken in who it is
+
+// How many connections the kernel queues for a listening socket.
+std::uint64_t accept_queue_length() {
+  std::uint64_t limit = 0;
+  std::ifstream("/proc/sys/net/core/somaxconn") >> limit;
+  return limit > 0 && limit < SOMAXCONN ? limit : SOMAXCONN;
+}
 
 MonotonicMs monotonic_ms() {
   return std::chrono::duration_cast<std::chrono::milliseconds>(std::chrono::steady_clock::now().time_since_epoch())
@@ -382,7 +389,7 @@ class Controller::Impl final : public ReplicatedLog {
     ticking_.ring_after(kTick);  // whatever happens below
     if (certificates_.look()) use_certificates();
     const std::uint64_t accepted = server_->stats().accepted;
-    if (accepted - std::exchange(accepted_, accepted) >= kAcceptQueueFull) replica_.accept_queue_overflowed();
+    if (accepted - std::exchange(accepted_, accepted) >= accept_queue_length_) replica_.accept_queue_overflowed();
     replica_.tick(relay_ ? relay_->complete_until() : replica_.now());
     if (relay_) relay_->tick();
     monitor_.tick();
@@ -432,6 +439,7 @@ class Controller::Impl final : public ReplicatedLog {
   asio::steady_timer retiring_;
   std::function<void()> retired_;
   std::shared_ptr<bool> alive_ = std::make_shared<bool>();
+  const std::uint64_t accept_queue_length_ = accept_queue_length();
   std::uint64_t accepted_ = 0;  // Connections, until the last tick.
   bool flushing_ = false;
   bool stopped_ = false;
