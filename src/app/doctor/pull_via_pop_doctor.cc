@@ -6,10 +6,13 @@
 
 #include "doctor/conversion_advice.h"
 #include "pull_via_pop/virtual_offset.h"
+#include "queueing/held_messages.h"
+#include "queueing/member_id.h"
 #include "queueing/topic_names.h"
 #include "rocketmq/admin.h"
 #include "wire/bodies/consumer_offsets.h"
 #include "wire/codes.h"
+#include "wire/headers/group.h"
 #include "wire/pop_receipt.h"
 
 namespace gantry::doctor {
@@ -56,9 +59,22 @@ boost::asio::awaitable<Result<controller::Properties>> broker_settings(rocketmq:
   co_return controller::parse_properties(response->body);
 }
 
-// Only the consumers themselves know which kind of offset they use. Returns whether any is converted.
-boost::asio::awaitable<bool> check_member_offsets(rocketmq::AdminQueries& admin, std::string address, std::string group,
-                                                  Findings& findings) {
+// A proxy responds to this request itself if it converts the consumer.
+boost::asio::awaitable<bool> proxy_converts(rocketmq::Cluster& cluster, std::string address, std::string group,
+                                            std::string client_id, std::chrono::milliseconds timeout) {
+  if (queueing::is_proxy_member(client_id)) co_return false;
+  const wire::GetConsumerRunningInfoRequestHeader header{group, client_id, false};
+  wire::Command request = wire::make_request(wire::request_code::kGetConsumerRunningInfo, header);
+  request.fields.add(queueing::kHeldField, "true");
+  const auto response = co_await cluster.call_ok(address, std::move(request), timeout);
+  if (!response) co_return false;
+  const auto info = wire::decode_body<wire::ConsumerRunningInfo>(response->body);
+  co_return info && info->properties.contains(queueing::kHeldField);
+}
+
+// A consumer's report shows which kind of offset it uses. Returns whether any is converted.
+boost::asio::awaitable<bool> check_member_offsets(rocketmq::Cluster& cluster, rocketmq::AdminQueries& admin,
+                                                  std::string address, std::string group, Findings& findings) {
   constexpr std::chrono::milliseconds kTimeout{2'000};
   const auto members = co_await admin.consumer_connection(address, group);
   if (!members) co_return false;
@@ -66,6 +82,11 @@ boost::asio::awaitable<bool> check_member_offsets(rocketmq::AdminQueries& admin,
   std::vector<std::string> native;
   for (const wire::Connection& member : members->connection_set) {
     const auto info = co_await admin.consumer_running_info(address, group, member.client_id, kTimeout);
+    // The Go client cannot report while one of its statistics is NaN.
+    if (!info && !admin.out_of_time()) {
+      const bool is_converted = co_await proxy_converts(cluster, address, group, member.client_id, kTimeout);
+      if (is_converted) ++converted;
+    }
     if (!info || !info->mq_pop_table.empty()) continue;
     const auto is_virtual = [](const auto& queue) { return pull_via_pop::is_virtual(queue.second.commit_offset); };
     if (std::ranges::any_of(info->mq_table, is_virtual)) {
@@ -178,7 +199,7 @@ class ConversionCheck {
       if (info) report = std::move(*info);
       advise_on_consumer(members, client, report, findings_);
     }
-    if (is_first) is_converted_ = co_await check_member_offsets(admin_, address, group_, findings_);
+    if (is_first) is_converted_ = co_await check_member_offsets(*cluster_, admin_, address, group_, findings_);
   }
 
   // Only an unordered POP reads a POP retry topic.
@@ -236,7 +257,7 @@ boost::asio::awaitable<void> check_converted_groups(std::shared_ptr<rocketmq::Cl
                    fmt::format("the --pull-via-pop check timed out before group {}", group.first));
       break;
     }
-    const bool is_converted = co_await check_member_offsets(admin, group.second, group.first, findings);
+    const bool is_converted = co_await check_member_offsets(*cluster, admin, group.second, group.first, findings);
     if (!is_converted) continue;
     for (const auto& [broker, topics] : brokers) {
       advise_on_retry_topics(broker, group.first, topics, findings);

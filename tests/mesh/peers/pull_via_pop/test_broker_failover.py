@@ -64,6 +64,7 @@ def test_rocksdb_mode_is_reported_and_a_surviving_proxy_loses_nothing(new_pair, 
     stuck = hold_messages(pair, group, proxy, client)
     assert WARNING in proxy.tail() and WARNING in str(stats(proxy, group)["warnings"])
     assert WARNING in str(doctor(group, "--pull-via-pop", group.name))
+    time.sleep(12)  # From its first statistics on, a stuck Go consumer fails to report its state.
     assert WARNING in str(doctor(group))
 
     pair.master.suspend()  # The election then takes longer than the invisible time.
