@@ -1,5 +1,6 @@
 """Stock KEDA scales real consumers to a delay target, through two scaler replicas that are restarted."""
 
+import concurrent.futures
 import contextlib
 import subprocess
 import threading
@@ -19,13 +20,15 @@ def run_workload(binary, cluster, topic, deployment, stopping):
     """Sends at a steady rate, and keeps one consumer running for each replica."""
     command = [binary, "consume", "-n", cluster.namesrv, "-t", topic, "-g", topic]
     consumers, next_send = [], time.monotonic()
+    senders = concurrent.futures.ThreadPoolExecutor(4)  # One cannot keep the rate with a slow broker.
     try:
         while not stopping.wait(max(0, next_send - time.monotonic())):
             next_send += 8 / RATE
-            cluster.send(topic, 8)
+            senders.submit(cluster.send, topic, 8)
             if len(consumers) < deployment.replicas():
                 consumers.append(subprocess.Popen(command, stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL))
     finally:
+        senders.shutdown(cancel_futures=True)
         for consumer in consumers:
             consumer.kill()
             consumer.wait()
