@@ -145,8 +145,8 @@ TEST_F(HeartbeatRelayTest, ReportsAreSparseOnlyWhileTheLeaderReceivesEveryBroker
 TEST_F(HeartbeatRelayTest, QueryOfAnOlderReleaseGetsEveryHeartbeat) {
   std::string query = encode_heartbeat_query({.after_revision = 7, .sparse = true});
   EXPECT_TRUE(decode_heartbeat_query(query)->sparse);
-  query.pop_back();
-  EXPECT_FALSE(decode_heartbeat_query(query)->sparse);
+  query.resize(query.size() - 2);
+  EXPECT_FALSE(decode_heartbeat_query(query).value().sparse);
 }
 
 TEST_F(HeartbeatRelayTest, PeerIsUsedOnceItIsUpgraded) {
