@@ -18,7 +18,7 @@ OPTIONS = {"lagThreshold": "100000", "targetDelaySeconds": "30", "replicaCapacit
 
 def run_workload(binary, cluster, topic, deployment, stopping):
     """Sends at a steady rate, and keeps one consumer running for each replica."""
-    command = [binary, "consume", "-n", cluster.namesrv, "-t", topic, "-g", topic]
+    command = [binary, "consume", "-n", cluster.namesrv, "-t", topic, "-g", topic, "--cost", "90ms"]
     consumers, next_send = [], time.monotonic()
     senders = concurrent.futures.ThreadPoolExecutor(4)  # One cannot keep the rate with a slow broker.
     try:
