@@ -19,12 +19,14 @@ OPTIONS = {"lagThreshold": "100000", "targetDelaySeconds": "30", "replicaCapacit
 def run_workload(binary, cluster, topic, deployment, stopping):
     """Sends at a steady rate, and keeps one consumer running for each replica."""
     command = [binary, "consume", "-n", cluster.namesrv, "-t", topic, "-g", topic, "--cost", "90ms"]
-    consumers, next_send = [], time.monotonic()
+    consumers, sends, next_send = [], [], time.monotonic()
     senders = concurrent.futures.ThreadPoolExecutor(4)  # One cannot keep the rate with a slow broker.
     try:
         while not stopping.wait(max(0, next_send - time.monotonic())):
             next_send += 8 / RATE
-            senders.submit(cluster.send, topic, 8)
+            sends.append(senders.submit(cluster.send, topic, 8))
+            while sends and sends[0].done():
+                sends.pop(0).result()
             if len(consumers) < deployment.replicas():
                 consumers.append(subprocess.Popen(command, stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL))
     finally:
