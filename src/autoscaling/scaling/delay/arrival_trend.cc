@@ -10,6 +10,7 @@ namespace {
 using Point = OffsetHistory::Point;
 
 constexpr double kShareSeconds = 300;
+constexpr double kFirstAverageSeconds = 55;
 constexpr double kSteepRise = 2;
 constexpr double kFirstRiseMax = 3;
 constexpr size_t kRisesAboveMargin = 2;
@@ -73,8 +74,9 @@ void ArrivalTrend::measure_margin(const Point& now, Flow& flow) {
 void ArrivalTrend::update(const OffsetHistory& history, Flow& flow) {
   const Point& now = history.now();
   measure_shares(history, flow);
-  const Point* start = history.before(now, std::min(2 * scales_.rate_window(), 55.0));
+  const Point* start = history.before(now, std::min(2 * scales_.rate_window(), kFirstAverageSeconds));
   flow.rates_known = start != nullptr;
+  flow.average_known = history.before(now, kFirstAverageSeconds) != nullptr;
   if (!flow.rates_known) return minute_.reset();
 
   const double span_s = now.at_s - start->at_s;

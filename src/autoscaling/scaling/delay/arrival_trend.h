@@ -17,7 +17,7 @@ class ArrivalTrend {
 
   // Call after each OffsetHistory::add(). Sets these members of `flow`, whose partitions must have their size:
   //   arrival_rate  over two short windows; rates_known and arrived refer to them
-  //   average_rate  over two windows of a minute or more
+  //   average_rate  over two windows of a minute or more, as far as the history allows; see average_known
   //   margin        a rise within one minute that was exceeded in two of the last 60 minutes
   //   and each partition's arrival_rate, consume_rate and share
   void update(const OffsetHistory& history, Flow& flow);

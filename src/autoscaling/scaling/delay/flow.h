@@ -81,6 +81,7 @@ struct Capacity {
 struct Flow {
   bool rates_known = false;
   bool rates_expected = false;  // false if the readings have been too far apart to measure rates
+  bool average_known = false;   // the history spans about a minute; until then average_rate can be much too low
   bool shared = false;
   std::vector<PartitionFlow> partitions;
   int32_t slots = 0;

@@ -163,6 +163,10 @@ class GroupSizer {
 
   // A scale-in must leave a reserve, and the waiting messages must still meet their deadlines.
   int32_t scale_in() {
+    if (!flow_.average_known && flow_.arrived > 0) {
+      say("keeping {} until arrivals have been measured for a minute", plural(current_, "replica"));
+      return current_;
+    }
     const int32_t with_reserve = new_size(kScaleInReserve, flow_.average_rate);
     const int32_t for_deadlines = replicas_for_deadlines(std::numeric_limits<double>::infinity());
     const int32_t size = std::min(current_, std::max(with_reserve, for_deadlines));

@@ -41,7 +41,7 @@ def sizing(scaler):
 
 
 @pytest.mark.long
-@pytest.mark.seconds(280)
+@pytest.mark.seconds(340)
 @pytest.mark.usefixtures("keda")
 @pytest.mark.parametrize("server", ["gantry", "java"])
 def test_replicas_survive_scaler_restarts(plane, names, binary, brokers, server, namespace, tmp_path):
@@ -66,7 +66,7 @@ def test_replicas_survive_scaler_restarts(plane, names, binary, brokers, server,
         for scaler in scalers:
             scaler.kill()
             scaler.start()
-        for state in ("not measured yet", "keeping"):
-            wait_until(lambda state=state: any(state in sizing(one) for one in scalers), 90, state, every_s=0.5)
+        for state in ("not measured yet", "fewer would not cover"):
+            wait_until(lambda state=state: any(state in sizing(one) for one in scalers), 120, state, every_s=0.5)
         print([sizing(scaler) for scaler in scalers])
         assert set(recorder.stop()) <= {3, 4}

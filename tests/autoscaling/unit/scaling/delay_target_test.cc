@@ -67,6 +67,15 @@ TEST(DelayTarget, ScalesInOnlyIfTheWaitingMessagesMeetTheirDeadlines) {
   EXPECT_THAT(group.last_line(), HasSubstr("until the oldest messages are consumed"));
 }
 
+TEST(DelayTarget, DoesNotScaleInOnAFewSecondsOfArrivals) {
+  Group restarted(kConfigured), oversized(kConfigured);
+  for (int t = 0; t <= 120; t += 6) {
+    const double produced = 240.0 * t - (t == 12 ? 400 : 0);  // One reading is almost two seconds old.
+    EXPECT_EQ(restarted.read(t, produced, 0, 3), 3) << t;
+    EXPECT_EQ(oversized.read(t, produced, 0, 9), t < 54 ? 9 : 3) << t;
+  }
+}
+
 TEST(DelayTarget, TakesItsMarginFromTheRisesOfTheRate) {
   Group steady(kConfigured), noisy(kConfigured);
   double produced = 0;
