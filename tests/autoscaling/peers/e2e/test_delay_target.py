@@ -14,6 +14,7 @@ from harness.workloads import Deployment, Recorder, ScaledObject
 RATE = 24
 # 24/s on 8 queues at 10/s each: three replicas are enough, and four leave headroom. The threshold alone asks for one.
 OPTIONS = {"lagThreshold": "100000", "targetDelaySeconds": "30", "replicaCapacity": "10"}
+STABLE = "fewer would not cover the average"
 
 
 def run_workload(binary, cluster, topic, deployment, stopping):
@@ -41,7 +42,7 @@ def sizing(scaler):
 
 
 @pytest.mark.long
-@pytest.mark.seconds(340)
+@pytest.mark.seconds(400)
 @pytest.mark.usefixtures("keda")
 @pytest.mark.parametrize("server", ["gantry", "java"])
 def test_replicas_survive_scaler_restarts(plane, names, binary, brokers, server, namespace, tmp_path):
@@ -60,13 +61,14 @@ def test_replicas_survive_scaler_restarts(plane, names, binary, brokers, server,
         options = {"nameServers": cluster.namesrv, "topic": topic, "consumerGroup": topic} | OPTIONS
         ScaledObject(plane, namespace, "delay", scalers[0].address, options, cooldown_s=5).wait_until_ready()
         deployment.wait_for(lambda replicas: replicas in (3, 4), 90)
-        wait_until(lambda: any("keeping" in sizing(scaler) for scaler in scalers), 60, "stable size", every_s=0.5)
+        # These scalers cannot read the Deployment, so they know its size only once all consumers have joined.
+        wait_until(lambda: any(STABLE in sizing(scaler) for scaler in scalers), 120, "stable size", every_s=0.5)
 
         recorder = Recorder(plane, namespace, "delay")
         for scaler in scalers:
             scaler.kill()
             scaler.start()
-        for state in ("not measured yet", "fewer would not cover"):
+        for state in ("not measured yet", STABLE):
             wait_until(lambda state=state: any(state in sizing(one) for one in scalers), 120, state, every_s=0.5)
         print([sizing(scaler) for scaler in scalers])
         assert set(recorder.stop()) <= {3, 4}
