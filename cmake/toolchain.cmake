@@ -47,6 +47,13 @@ if(CMAKE_SYSTEM_PROCESSOR STREQUAL "aarch64")
   # Keeps char signed and arithmetic unfused, as on x86-64, so that parsers and scaling decisions give the same results.
   target_compile_options(gantry_flags INTERFACE -fsigned-char -ffp-contract=off -Wno-psabi)
 endif()
+# Hardening. Fortified calls need optimization, and would hide the calls from the sanitizers.
+target_compile_options(gantry_flags INTERFACE -fstack-protector-strong -fstack-clash-protection)
+target_compile_definitions(gantry_flags INTERFACE _GLIBCXX_ASSERTIONS)
+target_link_options(gantry_flags INTERFACE -Wl,-z,relro,-z,now)
+if(CMAKE_BUILD_TYPE STREQUAL "Release" AND NOT GANTRY_SANITIZE)
+  target_compile_options(gantry_flags INTERFACE "SHELL:-U_FORTIFY_SOURCE -D_FORTIFY_SOURCE=2")
+endif()
 find_program(GANTRY_MOLD mold)
 if(GANTRY_MOLD)
   target_link_options(gantry_flags INTERFACE -fuse-ld=mold)
