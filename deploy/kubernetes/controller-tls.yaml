@@ -17,7 +17,7 @@ metadata:
     app.kubernetes.io/component: controller
     app.kubernetes.io/instance: gantry-controller
     app.kubernetes.io/name: gantry-controller
-    app.kubernetes.io/version: "0.4.0"
+    app.kubernetes.io/version: "0.5.0-dev"
 spec:
   podSelector:
     matchLabels:
@@ -58,7 +58,7 @@ metadata:
     app.kubernetes.io/component: controller
     app.kubernetes.io/instance: gantry-controller
     app.kubernetes.io/name: gantry-controller
-    app.kubernetes.io/version: "0.4.0"
+    app.kubernetes.io/version: "0.5.0-dev"
 spec:
   maxUnavailable: 1
   selector:
@@ -76,7 +76,7 @@ metadata:
     app.kubernetes.io/component: controller
     app.kubernetes.io/instance: gantry-controller
     app.kubernetes.io/name: gantry-controller
-    app.kubernetes.io/version: "0.4.0"
+    app.kubernetes.io/version: "0.5.0-dev"
 # a controller asks nothing of the API server
 automountServiceAccountToken: false
 ---
@@ -89,7 +89,7 @@ metadata:
     app.kubernetes.io/component: controller
     app.kubernetes.io/instance: gantry-controller
     app.kubernetes.io/name: gantry-controller
-    app.kubernetes.io/version: "0.4.0"
+    app.kubernetes.io/version: "0.5.0-dev"
 data:
   controller.yaml: |
     dataDirectory: /var/lib/gantry/data
@@ -117,7 +117,7 @@ metadata:
     app.kubernetes.io/component: controller
     app.kubernetes.io/instance: gantry-controller
     app.kubernetes.io/name: gantry-controller
-    app.kubernetes.io/version: "0.4.0"
+    app.kubernetes.io/version: "0.5.0-dev"
     gantry/service: peers
 spec:
   clusterIP: None
@@ -145,7 +145,7 @@ metadata:
     app.kubernetes.io/component: controller
     app.kubernetes.io/instance: gantry-controller
     app.kubernetes.io/name: gantry-controller
-    app.kubernetes.io/version: "0.4.0"
+    app.kubernetes.io/version: "0.5.0-dev"
 spec:
   selector:
     app.kubernetes.io/name: gantry-controller
@@ -165,7 +165,7 @@ metadata:
     app.kubernetes.io/component: controller
     app.kubernetes.io/instance: gantry-controller
     app.kubernetes.io/name: gantry-controller
-    app.kubernetes.io/version: "0.4.0"
+    app.kubernetes.io/version: "0.5.0-dev"
 spec:
   replicas: 3
   serviceName: gantry-controller-peers
@@ -189,7 +189,7 @@ spec:
         app.kubernetes.io/component: controller
         app.kubernetes.io/instance: gantry-controller
         app.kubernetes.io/name: gantry-controller
-        app.kubernetes.io/version: "0.4.0"
+        app.kubernetes.io/version: "0.5.0-dev"
       annotations:
         # a changed configuration is a new pod
         gantry/config-sha256: f5bde00eb8d081d4c38640e7b4189cd923fe7c56df36f6f76e7391c24ffd9f26
@@ -226,7 +226,7 @@ spec:
           type: RuntimeDefault
       containers:
         - name: controller
-          image: "gantry:0.4.0"
+          image: "gantry:0.5.0-dev"
           imagePullPolicy: IfNotPresent
           args:
             - controller

@@ -17,7 +17,7 @@ metadata:
     app.kubernetes.io/component: controller
     app.kubernetes.io/instance: gantry-controller
     app.kubernetes.io/name: gantry-controller
-    app.kubernetes.io/version: "0.4.0"
+    app.kubernetes.io/version: "0.5.0-dev"
 spec:
   podSelector:
     matchLabels:
@@ -58,7 +58,7 @@ metadata:
     app.kubernetes.io/component: controller
     app.kubernetes.io/instance: gantry-controller
     app.kubernetes.io/name: gantry-controller
-    app.kubernetes.io/version: "0.4.0"
+    app.kubernetes.io/version: "0.5.0-dev"
 spec:
   maxUnavailable: 1
   selector:
@@ -76,7 +76,7 @@ metadata:
     app.kubernetes.io/component: controller
     app.kubernetes.io/instance: gantry-controller
     app.kubernetes.io/name: gantry-controller
-    app.kubernetes.io/version: "0.4.0"
+    app.kubernetes.io/version: "0.5.0-dev"
 # a controller asks nothing of the API server
 automountServiceAccountToken: false
 ---
@@ -89,7 +89,7 @@ metadata:
     app.kubernetes.io/component: controller
     app.kubernetes.io/instance: gantry-controller
     app.kubernetes.io/name: gantry-controller
-    app.kubernetes.io/version: "0.4.0"
+    app.kubernetes.io/version: "0.5.0-dev"
 data:
   controller.yaml: |
     dataDirectory: /var/lib/gantry/data
@@ -111,7 +111,7 @@ metadata:
     app.kubernetes.io/component: controller
     app.kubernetes.io/instance: gantry-controller
     app.kubernetes.io/name: gantry-controller
-    app.kubernetes.io/version: "0.4.0"
+    app.kubernetes.io/version: "0.5.0-dev"
     gantry/service: peers
 spec:
   clusterIP: None
@@ -139,7 +139,7 @@ metadata:
     app.kubernetes.io/component: controller
     app.kubernetes.io/instance: gantry-controller
     app.kubernetes.io/name: gantry-controller
-    app.kubernetes.io/version: "0.4.0"
+    app.kubernetes.io/version: "0.5.0-dev"
 spec:
   selector:
     app.kubernetes.io/name: gantry-controller
@@ -159,7 +159,7 @@ metadata:
     app.kubernetes.io/component: controller
     app.kubernetes.io/instance: gantry-controller
     app.kubernetes.io/name: gantry-controller
-    app.kubernetes.io/version: "0.4.0"
+    app.kubernetes.io/version: "0.5.0-dev"
 spec:
   replicas: 3
   serviceName: gantry-controller-peers
@@ -183,7 +183,7 @@ spec:
         app.kubernetes.io/component: controller
         app.kubernetes.io/instance: gantry-controller
         app.kubernetes.io/name: gantry-controller
-        app.kubernetes.io/version: "0.4.0"
+        app.kubernetes.io/version: "0.5.0-dev"
       annotations:
         # a changed configuration is a new pod
         gantry/config-sha256: 4cd94331263cb72e5635b574a480b0ed57cd929a52175081ef6655d95121bb45
@@ -220,7 +220,7 @@ spec:
           type: RuntimeDefault
       containers:
         - name: controller
-          image: "gantry:0.4.0"
+          image: "gantry:0.5.0-dev"
           imagePullPolicy: IfNotPresent
           args:
             - controller
