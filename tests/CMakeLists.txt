@@ -51,7 +51,8 @@ function(gantry_test_program prefix name label library timeout_s)
   gantry_test_pch(${program})
   target_include_directories(${program} PRIVATE ${CMAKE_CURRENT_SOURCE_DIR} ${test_roots})
   gtest_discover_tests(${program} TEST_PREFIX ${prefix}. DISCOVERY_MODE PRE_TEST
-                       PROPERTIES LABELS ${label}/${name} TIMEOUT ${timeout_s})
+                       PROPERTIES LABELS ${label}/${name} TIMEOUT ${timeout_s}
+                                  ENVIRONMENT GANTRY_ABORT_ON_INTERNAL_ERROR=1)
   add_dependencies(${label} ${program})
 endfunction()
 

@@ -1,5 +1,6 @@
 """What all Python suites share: options, a timeout for each test, and the fixtures of support/servers.py."""
 
+import os
 import signal
 
 import pytest
@@ -20,6 +21,7 @@ def pytest_addoption(parser):
 
 def pytest_configure(config):
     matrix.pytest_configure(config)
+    os.environ["GANTRY_ABORT_ON_INTERNAL_ERROR"] = "1"
     # A background job starts with SIGINT ignored. Its children would inherit that, and ignore a test's Ctrl-C.
     signal.signal(signal.SIGINT, signal.default_int_handler)
 

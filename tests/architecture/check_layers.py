@@ -10,6 +10,8 @@ import sys
 IMPURE = re.compile(
     r"<(boost/asio|boost/beast|sys/|netinet/|arpa/|unistd|thread|mutex|shared_mutex|condition_variable|atomic|future|"
     r"chrono|ctime|time\.h|poll|fcntl|fstream|filesystem|rocksdb|spdlog)")
+# Pure code reports its bugs from every thread. No decision reads that count.
+IMPURE_ALLOWED = {("src/common/base/invariant.cc", "<atomic>")}
 LAYER = re.compile(r"^gantry_layer\((\w+)\s+(PURE|EDGE)([^)]*)\)", re.M)
 INCLUDE = re.compile(r'^\s*#\s*include\s+(?:"([^"]+)"|(<[^>]+>))', re.M)
 
@@ -77,7 +79,7 @@ def violations(root):
             line = text.count("\n", 0, match.start()) + 1
             where = f"{path.relative_to(root)}:{line}"
             if match[2]:
-                if pure and IMPURE.match(match[2]):
+                if pure and IMPURE.match(match[2]) and (str(path.relative_to(root)), match[2]) not in IMPURE_ALLOWED:
                     yield f"{where}: PURE folder {folder} includes {match[2]}"
                 continue
             target = match[1].split("/")[0]

@@ -12,6 +12,7 @@
 #include <vector>
 
 #include "base/near_name.h"
+#include "cli/bug_reports.h"
 #include "cli/command_table.h"
 #include "cli/log_sink.h"
 #include "cli/output.h"
@@ -59,6 +60,7 @@ int words_of_ours(int argc, char** argv) {
 
 int main(int words, char** argv, const char* version, const char* commit) {
   start_log();
+  start_bug_reports(argv[0]);
   http::set_build_info(version, commit);
   try {
     CLI::App app("Gantry: autoscaling for Kafka and RocketMQ, and a RocketMQ proxy, controller and broker.", "gantry");

@@ -4,6 +4,7 @@
 #include <boost/asio/redirect_error.hpp>
 #include <boost/asio/use_awaitable.hpp>
 
+#include "base/invariant.h"
 #include "base/sweep.h"
 #include "net/spawn.h"
 
@@ -133,6 +134,7 @@ awaitable<Result<lag::LagReading>> LagCache::fetch(std::shared_ptr<State> state,
     } catch (const std::exception& error) {
       reading =
           fail(Errc::internal, "the reading of {}/{} failed: {}", std::get<0>(key), std::get<1>(key), error.what());
+      report_internal_error(reading.error().message);
     }
     mark->ended(reading);
   }

@@ -11,6 +11,7 @@
 #include <sstream>
 #include <vector>
 
+#include "base/invariant.h"
 #include "base/parse_number.h"
 #include "prometheus/text_writer.h"
 
@@ -97,6 +98,8 @@ Response metrics_response(std::string series) {
   prometheus::TextWriter out(kBytesMax);
   out.family("gantry_build_info", SeriesType::gauge, "Always 1; the labels identify the binary.");
   out.sample(build_labels(), 1);
+  out.family("gantry_internal_errors_total", SeriesType::counter, "Broken invariants and escaped exceptions: bugs.");
+  out.sample("", static_cast<std::int64_t>(internal_error_count()));
   write_process_metrics(out);
   series += out.take();
   return {200, std::string(prometheus::kContentType), std::move(series), {}};

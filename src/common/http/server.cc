@@ -11,6 +11,7 @@
 #include <optional>
 #include <sstream>
 
+#include "base/invariant.h"
 #include "http/content.h"
 #include "http/guard.h"
 #include "net/acceptor.h"
@@ -64,7 +65,7 @@ asio::awaitable<Response> run(const AsyncHandler& handler, Request request) {
   try {
     co_return co_await handler(std::move(request));
   } catch (const std::exception& error) {
-    spdlog::error("an HTTP handler threw: {}", error.what());
+    report_internal_error(fmt::format("an HTTP handler threw: {}", error.what()));
   }
   co_return http::error(500, "internal error");
 }
@@ -73,7 +74,7 @@ Response run(const Handler& handler, const Request& request) {
   try {
     return handler(request);
   } catch (const std::exception& error) {
-    spdlog::error("the HTTP handler of {} threw: {}", request.path, error.what());
+    report_internal_error(fmt::format("the HTTP handler of {} threw: {}", request.path, error.what()));
     return http::error(500, "internal error");
   }
 }
@@ -256,7 +257,7 @@ class Server::Impl : public std::enable_shared_from_this<Impl> {
       taken = handler(request, stream);
     } catch (const std::exception& error) {
       taken = fail(Errc::internal, "internal error");
-      spdlog::error("the handler of the event stream {} threw: {}", request.path, error.what());
+      report_internal_error(fmt::format("the handler of the event stream {} threw: {}", request.path, error.what()));
     }
     if (taken) {
       stream->start(kEventStreamHead);

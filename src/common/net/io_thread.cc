@@ -3,6 +3,8 @@
 #include <pthread.h>
 #include <spdlog/spdlog.h>
 
+#include "base/invariant.h"
+
 namespace gantry::net {
 
 IoThread::IoThread(std::string name) : name_(std::move(name)) {}
@@ -24,7 +26,7 @@ void IoThread::start() {
         return;
       } catch (const std::exception& error) {
         // a handler of a component let it out: that is a fault of ours, but no reason to take the others down
-        spdlog::error("{}: a handler threw: {}", name_, error.what());
+        report_internal_error(fmt::format("{}: a handler threw: {}", name_, error.what()));
       }
     }
   });

@@ -6,6 +6,8 @@
 #include <algorithm>
 #include <thread>
 
+#include "base/invariant.h"
+
 namespace gantry::net {
 
 void WaitHistory::add(bool short_wait) {
@@ -20,7 +22,7 @@ void run_despite_faults(std::string_view who, Run&& run) {
     try {
       return run();
     } catch (const std::exception& error) {
-      spdlog::error("{}: a handler threw: {}", who, error.what());
+      report_internal_error(fmt::format("{}: a handler threw: {}", who, error.what()));
     }
   }
 }

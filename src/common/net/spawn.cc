@@ -2,6 +2,8 @@
 
 #include <spdlog/spdlog.h>
 
+#include "base/invariant.h"
+
 namespace gantry::net {
 
 void log_escaped(const std::string& what, const std::exception_ptr& escaped) {
@@ -9,9 +11,9 @@ void log_escaped(const std::string& what, const std::exception_ptr& escaped) {
   try {
     std::rethrow_exception(escaped);
   } catch (const std::exception& error) {
-    spdlog::error("{} ended by an exception: {}", what, error.what());
+    report_internal_error(fmt::format("{} ended by an exception: {}", what, error.what()));
   } catch (...) {
-    spdlog::error("{} ended by an exception of an unknown kind", what);
+    report_internal_error(fmt::format("{} ended by an exception of an unknown kind", what));
   }
 }
 

@@ -6,6 +6,7 @@
 #include <algorithm>
 #include <boost/asio/post.hpp>
 
+#include "base/invariant.h"
 #include "net/endpoint.h"
 #include "net/proxy_protocol.h"
 #include "net/tls_record.h"
@@ -47,7 +48,7 @@ void call_back(ResponseCallback& done, Result<wire::Command>&& result) {
   try {
     done(std::move(result));
   } catch (const std::exception& error) {
-    spdlog::error("the callback of a response threw: {}", error.what());
+    report_internal_error(fmt::format("the callback of a response threw: {}", error.what()));
   }
 }
 

@@ -6,6 +6,7 @@
 #include <atomic>
 #include <boost/asio/post.hpp>
 
+#include "base/invariant.h"
 #include "remoting/connection.h"
 #include "wire/codes.h"
 
@@ -59,7 +60,7 @@ void Hub::dispatch(const std::shared_ptr<Connection>& from, wire::Command&& comm
     handler(Request{std::move(command), from, std::move(reply)});
   } catch (const std::exception& error) {
     // the reply went down with the handler and has answered SYSTEM_ERROR
-    if (log_limit_.admit()) spdlog::error("the handler of request code {} threw: {}", code, error.what());
+    report_internal_error(fmt::format("the handler of request code {} threw: {}", code, error.what()));
   }
 }
 

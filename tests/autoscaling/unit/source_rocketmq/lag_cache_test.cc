@@ -4,6 +4,7 @@
 #include <gtest/gtest.h>
 
 #include <boost/asio.hpp>
+#include "base/invariant.h"
 
 namespace gantry::triggers {
 namespace {
@@ -233,6 +234,7 @@ class BrokenSource : public lag::LagSource {
 };
 
 TEST_F(LagCacheTest, GivenASourceThatThrowsThenItIsAnErrorAndTheNextAsksAgain) {
+  const ExpectedInternalErrors expected;
   auto broken = std::make_shared<BrokenSource>();
   LagCache cache(io, broken, 0ms);
   for (int i = 1; i <= 2; ++i) {
@@ -242,6 +244,7 @@ TEST_F(LagCacheTest, GivenASourceThatThrowsThenItIsAnErrorAndTheNextAsksAgain) {
     EXPECT_EQ(broken->asked, i);
   }
   EXPECT_THAT(answers, testing::Each(-1));
+  EXPECT_EQ(expected.count(), 2);
 }
 
 TEST_F(LagCacheTest, GivenAReaderThatIsDestroyedThenWhoeverWaitsIsToldAndTheNextAsksAgain) {

@@ -10,6 +10,7 @@
 #include <optional>
 
 #include "http/client.h"
+#include "base/invariant.h"
 
 namespace gantry::http {
 namespace {
@@ -162,6 +163,7 @@ TEST_F(HttpServer, GivenRoutesWhenAskedThenExactGoesBeforeTheLongestPrefix) {
 }
 
 TEST_F(HttpServer, GivenWhatIsNotServedWhenAskedThenTheErrorIsJsonWithItsStatus) {
+  const ExpectedInternalErrors expected;
   start();
   struct Case {
     std::string request;
@@ -186,6 +188,7 @@ TEST_F(HttpServer, GivenWhatIsNotServedWhenAskedThenTheErrorIsJsonWithItsStatus)
     const auto body = boost::json::parse(answer.substr(answer.find("\r\n\r\n") + 4));
     EXPECT_THAT(std::string(body.at("error").as_string()), HasSubstr(c.message)) << c.request;
   }
+  EXPECT_EQ(expected.count(), 3);
 }
 
 TEST_F(HttpServer, GivenABodyWhenPostedThenTheHandlerGetsItAndHeadHasNoBody) {

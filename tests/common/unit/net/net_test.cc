@@ -23,6 +23,7 @@
 #include "net/shutdown.h"
 #include "net/spawn.h"
 #include "unit/net/certificates.h"
+#include "base/invariant.h"
 
 namespace gantry::net {
 namespace {
@@ -130,6 +131,7 @@ TEST(IoThread, GivenAThreadWhenCalledThenTheFunctionRunsThereAndItsResultComesBa
 }
 
 TEST(IoThread, GivenAHandlerThatThrowsWhenPostedThenTheThreadGoesOnAndCanBeStartedAgain) {
+  const ExpectedInternalErrors expected;
   IoThread thread("io");
   thread.start();
   thread.post([] { throw std::runtime_error("a fault"); });
@@ -138,6 +140,7 @@ TEST(IoThread, GivenAHandlerThatThrowsWhenPostedThenTheThreadGoesOnAndCanBeStart
   thread.stop();
   thread.start();
   EXPECT_EQ(thread.call([] { return 2; }), 2);
+  EXPECT_EQ(expected.count(), 1);
 }
 
 TEST(Shutdown, GivenASignalWhenReceivedThenTheCallbackRunsAndTheBoundStopsTheRest) {
@@ -320,10 +323,8 @@ TEST_F(ConnectorTest, GivenAConnectionThenNeitherEndWaitsLongForAPeerThatIsGone)
 
 // What a log line would say of the exception that ended the coroutine.
 TEST(Spawn, GivenAnExceptionThatEscapesThenItIsLoggedWithTheNameOfTheCoroutine) {
-  std::ostringstream log;
-  auto before = spdlog::default_logger();
-  spdlog::set_default_logger(
-      std::make_shared<spdlog::logger>("", std::make_shared<spdlog::sinks::ostream_sink_st>(log)));
+  const ExpectedInternalErrors expected;
+  testing::internal::CaptureStderr();
   asio::io_context io(1);
   int ended = 0;
   const auto throws = [&]() -> asio::awaitable<void> {
@@ -338,10 +339,11 @@ TEST(Spawn, GivenAnExceptionThatEscapesThenItIsLoggedWithTheNameOfTheCoroutine) 
   spawn(io, "the loop that throws", throws);
   spawn(io.get_executor(), "the loop that returns", returns());
   io.run();
-  spdlog::set_default_logger(before);
+  const std::ostringstream log(testing::internal::GetCapturedStderr());
   EXPECT_EQ(ended, 2);
   EXPECT_NE(log.str().find("the loop that throws ended by an exception: out of luck"), std::string::npos) << log.str();
   EXPECT_EQ(log.str().find("returns"), std::string::npos) << log.str();
+  EXPECT_EQ(expected.count(), 1);
 }
 
 TEST_F(ConnectorTest, GivenAConnectorWhenCancelledThenItDoesNotCallBack) {

@@ -8,6 +8,7 @@
 #include <stdexcept>
 #include <string>
 #include <thread>
+#include "base/invariant.h"
 
 namespace gantry::net {
 namespace {
@@ -208,12 +209,14 @@ TEST(RunLoop, GivenAPauseInVainThenItSleepsUntilThereIsWork) {
 }
 
 TEST(RunLoop, GivenAHandlerThatThrowsThenTheOthersRunAllTheSame) {
+  const ExpectedInternalErrors expected;
   boost::asio::io_context io;
   bool ran = false;
   boost::asio::post(io, [] { throw std::runtime_error("a bug"); });
   boost::asio::post(io, [&] { ran = true; });
   run_loop(io, "test");
   EXPECT_TRUE(ran);
+  EXPECT_EQ(expected.count(), 1);
 }
 
 }  // namespace

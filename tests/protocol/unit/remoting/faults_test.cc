@@ -5,6 +5,7 @@
 #include "net/acceptor.h"
 #include "net/open_files.h"
 #include "unit/remoting/support.h"
+#include "base/invariant.h"
 
 namespace gantry::remoting {
 namespace {
@@ -647,10 +648,12 @@ TEST_F(Faults, GivenAnUnusedConnectionWhenIdleTooLongThenTheClientClosesIt) {
 }
 
 TEST_F(Faults, GivenACallbackThatThrowsWhenCalledThenTheOthersAreCalledAllTheSame) {
+  const ExpectedInternalErrors expected;
   start();
   Client client(io, {});
   client.call(address, echo_request(), 10s, [](auto) { throw std::runtime_error("a fault"); });
   EXPECT_TRUE(call(client, echo_request()));
+  EXPECT_EQ(expected.count(), 1);
 }
 
 TEST_F(Faults, GivenNothingToDoWhenConnectionsAreIdleThenNothingTicks) {

@@ -3,6 +3,7 @@
 #include <boost/asio/experimental/awaitable_operators.hpp>
 
 #include "unit/remoting/support.h"
+#include "base/invariant.h"
 
 namespace gantry::remoting {
 namespace {
@@ -135,6 +136,7 @@ TEST_F(Roundtrip, GivenAnAuthorizationWhenItRefusesThenTheHandlerDoesNotRun) {
 }
 
 TEST_F(Roundtrip, GivenAHandlerThatForgetsThrowsOrAnswersTwiceThenTheClientGetsExactlyOneAnswer) {
+  const ExpectedInternalErrors expected;
   start();
   server->handle(1, [](Request) {});
   server->handle(2, [](Request) { throw std::runtime_error("a fault"); });
@@ -148,6 +150,7 @@ TEST_F(Roundtrip, GivenAHandlerThatForgetsThrowsOrAnswersTwiceThenTheClientGetsE
   EXPECT_EQ(call(client, wire::make_request(2))->code, rc::kSystemError);
   EXPECT_EQ(call(client, wire::make_request(3))->remark, "first");
   EXPECT_EQ(call(client, echo_request("still there"))->body, "still there");
+  EXPECT_EQ(expected.count(), 1);
 }
 
 TEST_F(Roundtrip, GivenAOnewayRequestWhenHandledThenNothingIsAnswered) {
