@@ -41,6 +41,10 @@ struct DelayStatus {
   MissCause cause = MissCause::none;
   std::string cause_text;      // a phrase such as "queue broker-a:5 is blocked"; empty without a miss
   std::string member_warning;  // set while the members and the workload's replicas have disagreed for long
+  std::string summary{};       // the state and its reason, in one plain sentence
+  std::optional<double> capacity{};  // messages a second that one replica handles; empty: neither known nor reported
+  std::optional<double> startup_s{};  // measured time from a scale-out until the new replicas have work
+  std::optional<double> pause_s{};    // measured time for which partitions stop at a change of size
 
   bool operator==(const DelayStatus&) const = default;
 };

@@ -191,6 +191,7 @@ std::optional<scaling::FlowSample> FlowSampler::sample(const Readings& readings,
       offsets.produced += own.produced;
       offsets.lag += own.produced - own.consumed;
       if (!sample.shared) offsets.slot = slot++;
+      if (!sample.shared) offsets.topic = static_cast<std::int32_t>(&reading - readings.data());
       if (queue.oldest_age_ms)
         offsets.age_s = std::max(offsets.age_s.value_or(0), static_cast<double>(*queue.oldest_age_ms) / 1'000);
       ++index;

@@ -4,6 +4,7 @@
 
 #include <cstdint>
 #include <map>
+#include <memory>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -53,6 +54,8 @@ struct GroupRetries {
   bool operator==(const GroupRetries&) const = default;
 };
 
+struct ConsumerReports;
+
 struct LagReading {
   std::string topic;
   std::string group;
@@ -81,6 +84,7 @@ struct LagReading {
   // With a filter: the share of recent messages that it accepts, from a sample. Empty if none was taken.
   std::optional<double> own_share{};
   std::optional<std::int64_t> consumer_hosts{};  // RocketMQ: the distinct addresses in the consumers' client IDs
+  std::shared_ptr<const ConsumerReports> reports{};  // RocketMQ: what a sample of the consumers last reported, or null
 
   // Kafka Streams
   bool internal = false;            // a repartition topic: the application's own output

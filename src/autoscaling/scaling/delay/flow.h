@@ -19,6 +19,7 @@ struct PartitionOffsets {
   // Partitions with the same slot are assigned to one consumer. Slots count from 0 without gaps. Empty: its own index.
   std::optional<int32_t> slot{};
   std::optional<double> age_s{};  // of the oldest message by its timestamp; used only where the history is too short
+  int32_t topic = 0;              // its topic's index among the trigger's topics
 
   double consumed() const { return produced - lag; }
 };
@@ -35,6 +36,10 @@ struct FlowSample {
   int32_t extra_tasks = 0;         // that can occupy a member, beside the slots: Kafka Streams' later sub-topologies
   std::string warming_up{};        // what new members wait for before they take partitions; empty: nothing
   std::function<std::string(size_t)> partition_name{};  // for messages; the default is "partition N"
+  // The mean share of the last minute in which the replicas were busy, from 0 to 1, if the application exports it.
+  std::optional<double> busy_share{};
+  std::optional<double> pause_s{};  // how long partitions stopped at recent changes of size; empty: not measured
+  std::string stall_cause{};        // why some partitions do not advance, if the source knows; the cause of a miss
 };
 
 struct PartitionFlow {
