@@ -18,7 +18,7 @@ def broker(directory):
     try:
         yield running
     finally:
-        running.kill()
+        running.stop()
 
 
 @contextlib.contextmanager
@@ -28,7 +28,7 @@ def controller(directory):
         wire.wait_until(lambda: controller_call(GET_NEXT_BROKER_ID, "none").code == 0, 30, "controller")
         yield
     finally:
-        process.kill()
+        process.stop()
 
 
 def controller_call(code, name, **fields):
