@@ -4,7 +4,7 @@ import os
 import pathlib
 import subprocess
 
-from . import ports, wire
+from . import exits, ports, wire
 from .process import Process
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
@@ -29,7 +29,7 @@ class Broker:
         self._process = Process([executable, "broker", "--namesrv-listen", self.namesrv, "--listen", self.broker,
                                  "--data", directory, "--flush", "async", *arguments])
         try:
-            wire.wait_until(self._is_up, 10, "gantry broker's answer")
+            wire.wait_until(self._is_up, 30, "gantry broker's answer")
         except AssertionError as error:
             self._process.kill()
             raise AssertionError(f"{error}\n{self._process.tail()}") from None
@@ -97,6 +97,7 @@ class Proxy:
 def command(*arguments, timeout_s=30, check=True):
     """Runs a command of ours to its end; the parsed lines of its JSON output are `.json`."""
     done = subprocess.run([path(), *map(str, arguments)], capture_output=True, text=True, timeout=timeout_s, stdin=subprocess.DEVNULL)
+    assert done.returncode not in exits.CRASHES, f"{exits.UNCLEAN}: {done.args}\n{done.stderr[-4000:]}"
     if check:
         assert done.returncode == 0, f"gantry {' '.join(map(str, arguments))} -> {done.returncode}\n{done.stdout[-2000:]}\n{done.stderr[-2000:]}"
     return done

@@ -6,7 +6,7 @@ import pathlib
 import subprocess
 import threading
 
-from .process import Process
+from .process import PeerDidNotStart, Process
 
 SCRIPT = pathlib.Path(__file__).resolve().parent / "peers" / "rocketmq" / "rocketmq"
 LACKING = 77
@@ -32,9 +32,9 @@ def _started(command, env, ready, version):
     server = Process([SCRIPT, *command], env=_environment(version, env))
     try:
         server.wait_for(lambda p: any(ready in line for line in p.out), 60, f"{ready!r} from {command[0]}")
-    except AssertionError:
+    except AssertionError as error:
         server.kill()
-        raise
+        raise PeerDidNotStart(error) from None
     return server
 
 

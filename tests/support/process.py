@@ -5,6 +5,12 @@ import subprocess
 import threading
 import time
 
+from . import exits
+
+
+class PeerDidNotStart(AssertionError):
+    """Another project's server did not come up. The runner retries such a test, because Gantry had no part in it."""
+
 
 class Process:
     """stdout and stderr are read by a thread each; `wait_for` returns as soon as a line matches."""
@@ -23,6 +29,7 @@ class Process:
                          for pair in ((self._child.stdout, self.out, on_line), (self._child.stderr, self.err, None))]
         for reader in self._readers:
             reader.start()
+        exits.watch(self._child, self._final_tail)
 
     @property
     def pid(self):
@@ -77,23 +84,25 @@ class Process:
         if self.code is None:
             self._child.send_signal(number)
 
-    def stop(self, timeout_s=5):
-        """SIGTERM, then SIGKILL for the whole group. Returns the exit code."""
-        if self.code is None:
-            self._child.terminate()
-            try:
-                self._child.wait(timeout_s)
-            except subprocess.TimeoutExpired:
-                pass
-        self.kill()
-        return self._child.wait()
+    def stop(self, timeout_s=None):
+        """SIGTERM, then SIGKILL for the whole group. Returns the exit code, which must be 0 for a Gantry server."""
+        code = exits.stop(self._child, timeout_s)
+        self._kill_group()
+        return code
 
     def kill(self):
+        exits.kill(self._child)
+        self._kill_group()
+
+    def _kill_group(self):
         try:
             os.killpg(self._child.pid, signal.SIGKILL)
         except ProcessLookupError:
             pass
-        self._child.wait()
+
+    def _final_tail(self):
+        self._readers[1].join(1)
+        return self.tail(80)
 
     def tail(self, lines=30):
         # RocketMQ's logging library reports on its own configuration in some hundred lines

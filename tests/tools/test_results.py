@@ -7,7 +7,7 @@ from testing.suites import Suite
 
 FAULTS = "tests/mesh/peers/proxy/test_proxy_faults.py::test"
 TOO_SLOW = "a.cc:1: Failure\nExpected: (took) < (500ms), actual: 1 vs 0\n"
-UNEQUAL = "a.cc:2: Failure\nExpected equality of these values:\n"
+NOT_STARTED = 'failed on setup with "support.process.PeerDidNotStart: no boot from namesrv within 60 s"'
 
 
 @pytest.mark.parametrize(
@@ -18,13 +18,16 @@ UNEQUAL = "a.cc:2: Failure\nExpected equality of these values:\n"
         (FAULTS, "AssertionError: no all messages within 10 s", "", False),
         (FAULTS, "AssertionError: driver: no delivery of 9 of {'topic': 't'} within 30 s", "", False),
         (FAULTS, "TimeoutError: the test ran for more than 75 s", "", False),
-        (FAULTS, "AssertionError: no route of orders within 30 s", "", True),
-        (FAULTS, "assert 12 < 11", ">   assert took_s < 11", True),
-        ("unit.Store.Case", "", TOO_SLOW, True),
-        ("unit.Store.Case", "", TOO_SLOW + UNEQUAL, False),
-        ("unit.Store.Case", "", TOO_SLOW + "ERROR: AddressSanitizer", False),
+        (FAULTS, "AssertionError: no route of orders within 30 s", "", False),
+        (FAULTS, "AssertionError: no new master within 30 s", "", False),
+        (FAULTS, "assert 12 < 11", ">   assert took_s < 11", False),
+        (FAULTS, "AssertionError: CODE: 2 DESC: [TIMEOUT_CLEAN_QUEUE]broker busy, start flow control", "", True),
+        (FAULTS, NOT_STARTED, "", True),
+        (FAULTS, NOT_STARTED, "ERROR: AddressSanitizer", False),
+        (FAULTS, NOT_STARTED, "a Gantry process did not end cleanly: exit code 130", False),
+        ("unit.Store.Case", "", TOO_SLOW, False),
         ("unit.Store.Case", "SEGFAULT", "", False),
-        ("web_browser", "", "", True),
+        ("web_browser", "", "", False),
     ],
 )
 def test_which_failures_are_retried(name, reason, output, expected):
@@ -42,9 +45,12 @@ import pathlib, pytest
 def first_run(name):
     return not pathlib.Path(name).exists() and not pathlib.Path(name).touch()
 
+class PeerDidNotStart(AssertionError):
+    pass
+
 def test_slow():
-    took_s = 9 if first_run("slow") else 0
-    assert took_s < 1
+    if first_run("slow"):
+        raise PeerDidNotStart("no boot within 60 s")
 
 def test_lossy():
     assert not first_run("lossy")

@@ -29,30 +29,16 @@ class SuiteResult:
         return any(result.outcome == "failed" for result in self.results)
 
 
-# Retries are granted by these lists alone. A check for lost, damaged or reordered messages is on none of them.
-WITHOUT_MESSAGE_CHECKS = re.compile(
-    r"web_browser|unit\.(RunLoop|WaitHistory)\.|integration\.Scaler|tests/(deploy|autoscaling/peers/sources)/"
-    r"|tests/autoscaling/peers/e2e/test_(control_plane|keda_\w+|manifests|metrics_api)\.py"
-    r"|tests/failover/peers/controller/test_controller_peers\.py|tests/monitoring/peers/exporter/"
-)
-SLOW_PEER = re.compile(
-    r"AssertionError: no [^\n]*\b(route|broker|topic|master|members|boot)\b[^\n]* within \d"
+PEER_FAULT = re.compile(
+    r"\bPeerDidNotStart: "  # tests/support/process.py
     r"|\[TIMEOUT_CLEAN_QUEUE\]broker busy"  # Apache's broker rejects a send that was queued for 200 ms.
 )
-DURATION = r"(took|elapsed|seconds|now\(\)|_ms\b|_MS_|\b\d+m?s\b)"
-PYTEST_DURATION_CHECK = re.compile(rf"^>\s+assert (?=.* < ).*{DURATION}", re.M)
-GTEST_DURATION_CHECK = re.compile(rf"Expected: (?=.*\) <=? \().*{DURATION}")
+OWN_FAULT = re.compile(r"Sanitizer|runtime error:|internal error at |did not end cleanly")
 
 
 def may_retry(failure: Result) -> bool:
-    """True if a stalled machine explains the failure and no message can have been lost behind it."""
-    if re.search(r"Sanitizer|runtime error:", failure.output):
-        return False
-    if WITHOUT_MESSAGE_CHECKS.match(failure.name):
-        return True
-    if checks := re.findall(r":\d+: Failure\n(.*)", failure.output):
-        return all(GTEST_DURATION_CHECK.match(check) for check in checks)
-    return bool(SLOW_PEER.search(failure.reason) or PYTEST_DURATION_CHECK.search(failure.output))
+    """True if a peer did not start or Apache's broker was busy, and nothing points to a bug in Gantry."""
+    return bool(PEER_FAULT.search(failure.reason)) and not OWN_FAULT.search(failure.reason + failure.output)
 
 
 def parse_junit(xml: str) -> list[Result]:

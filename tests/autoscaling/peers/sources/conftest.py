@@ -18,6 +18,7 @@ import urllib.request
 
 import grpc
 import pytest
+from support import exits
 
 ROOT = pathlib.Path(__file__).resolve().parents[4]
 GANTRY = os.environ.get("GANTRY", str(ROOT / "build/release/gantry"))
@@ -53,15 +54,12 @@ def write_json(path, value):
 @contextlib.contextmanager
 def running(command, log):
     with log.open("a") as output, subprocess.Popen(command, stdout=output, stderr=output) as process:
+        exits.watch(process, log.read_text)
         try:
             yield process
         finally:
-            process.terminate()
-            try:
-                process.wait(30)
-            finally:
-                process.kill()
-                print(log.read_text())
+            exits.stop(process)
+            print(log.read_text())
 
 
 class Pages(http.server.ThreadingHTTPServer):

@@ -5,6 +5,8 @@ import signal
 import subprocess
 import time
 
+from support import exits
+
 _PR_SET_PDEATHSIG = 1
 _libc = ctypes.CDLL(None, use_errno=True)
 
@@ -23,6 +25,7 @@ class Daemon:
             self._child = subprocess.Popen(self.command, stdin=subprocess.DEVNULL, stdout=output, stderr=output,
                                            env={**os.environ, **(env or {})}, start_new_session=True,
                                            preexec_fn=_die_with_parent)
+        exits.watch(self._child, lambda: self.tail(80))
 
     @property
     def pid(self):
@@ -36,18 +39,12 @@ class Daemon:
     def signal(self, number):
         self._child.send_signal(number)
 
-    def stop(self, timeout_s=10):
-        """SIGTERM, then SIGKILL. Returns the exit code."""
-        self._child.terminate()
-        self._child.send_signal(signal.SIGCONT)
-        try:
-            return self._child.wait(timeout_s)
-        except subprocess.TimeoutExpired:
-            return self.kill()
+    def stop(self, timeout_s=30):
+        """SIGTERM, then SIGKILL. Returns the exit code, which must be 0 for a Gantry server."""
+        return exits.stop(self._child, timeout_s)
 
     def kill(self):
-        self._child.kill()
-        return self._child.wait()
+        return exits.kill(self._child)
 
     def tail(self, lines=20):
         text = self.log.read_text(errors="replace").splitlines()[-lines:] if self.log.exists() else []
