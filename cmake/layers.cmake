@@ -61,7 +61,7 @@ gantry_layer(scrape EDGE base net http kube prometheus)
 gantry_layer(source_rocketmq EDGE base wire queueing net scaling kube backlog lag rocketmq triggers)
 gantry_layer(source_prometheus EDGE base net http scaling kube prometheus scrape triggers)
 gantry_layer(source_cron EDGE base scaling kube triggers)
-gantry_layer(source_kafka EDGE base net http scaling kube backlog kafka triggers exporter)
+gantry_layer(source_kafka EDGE base net http scaling kube backlog kafka triggers scrape exporter)
 gantry_layer(autoscaler EDGE base net scaling kube triggers workload)
 gantry_layer(metrics_api EDGE base net http scaling kube kube_api backlog triggers scrape)
 gantry_layer(scaler EDGE base wire net http rpc kube kube_api metrics_api scaling backlog rocketmq triggers prometheus
