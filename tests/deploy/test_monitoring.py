@@ -22,6 +22,8 @@ ABSENT_HERE = {"gantry_controller_master_changes_total"}
 ON, OFF = ("1x60", "0x60"), ("0x60", "1x60")
 CASES = {
     **{f"Gantry{role.title()}Down": ({"up{}": ON, 'up{instance="b"}': ("0x60", "0x60")}, {}) for role in ROLES},
+    # The error came before the first scrape, so the counter never rises.
+    **{f"Gantry{role.title()}InternalError": ({"gantry_internal_errors_total{}": OFF}, {}) for role in ROLES},
     "GantryScalerTriggerFailing": (
         {
             'gantry_scaler_trigger_errors_total{name="a"}': ("0+1x60", "0+4x60"),

@@ -9,6 +9,16 @@ groups:
         annotations:
           summary: No controller can be scraped
           description: Check the pods, and that networkPolicy.metricsNamespaces admits Prometheus.
+      - alert: GantryControllerInternalError
+        expr: |
+          count(
+            gantry_internal_errors_total{job="gantry"} > 0
+            unless gantry_internal_errors_total{job="gantry"} == gantry_internal_errors_total{job="gantry"} offset 1h
+          )
+        labels: {severity: warning}
+        annotations:
+          summary: A controller met a bug in the last hour
+          description: Search its log for "internal error at", and report that line.
       - alert: GantryControllerNoLeader
         expr: max(gantry_controller_leader_known{job="gantry"}) == 0
         for: 1m

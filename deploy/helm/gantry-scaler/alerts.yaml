@@ -9,6 +9,16 @@ groups:
         annotations:
           summary: No scaler can be scraped
           description: Check the pods, and that networkPolicy.metricsNamespaces admits Prometheus.
+      - alert: GantryScalerInternalError
+        expr: |
+          count(
+            gantry_internal_errors_total{job="gantry"} > 0
+            unless gantry_internal_errors_total{job="gantry"} == gantry_internal_errors_total{job="gantry"} offset 1h
+          )
+        labels: {severity: warning}
+        annotations:
+          summary: A scaler met a bug in the last hour
+          description: Search its log for "internal error at", and report that line.
       - alert: GantryScalerTriggerFailing
         expr: |
           sum by (namespace, exported_namespace, name) (rate(gantry_scaler_trigger_errors_total{job="gantry"}[5m]))

@@ -9,6 +9,16 @@ groups:
         annotations:
           summary: No control plane replica can be scraped
           description: Check the pods, and that networkPolicy.metricsNamespaces admits Prometheus.
+      - alert: GantryXdsInternalError
+        expr: |
+          count(
+            gantry_internal_errors_total{job="gantry"} > 0
+            unless gantry_internal_errors_total{job="gantry"} == gantry_internal_errors_total{job="gantry"} offset 1h
+          )
+        labels: {severity: warning}
+        annotations:
+          summary: A control plane replica met a bug in the last hour
+          description: Search its log for "internal error at", and report that line.
       - alert: GantryXdsNameServersDown
         expr: min by (cluster) (gantry_xds_name_servers_up{job="gantry"}) == 0
         for: 5m
