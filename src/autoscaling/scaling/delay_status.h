@@ -5,6 +5,7 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <vector>
 
 namespace gantry::scaling {
 
@@ -13,6 +14,7 @@ struct WorkloadSize {
   int32_t desired = 0;           // spec.replicas
   std::optional<int32_t> ready;  // running and ready, without those that are terminating
   std::optional<int32_t> max;    // the autoscaler's maximum
+  std::vector<std::string> metrics_urls{};  // of the running replicas, where they are known
 
   bool operator==(const WorkloadSize&) const = default;
 };

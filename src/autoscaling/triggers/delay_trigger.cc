@@ -39,7 +39,10 @@ class DelayTrigger : public Trigger {
     return lag_->wait_for_arrival(at_most);
   }
 
-  void set_workload(const scaling::WorkloadSize& size) override { workload_ = size; }
+  void set_workload(const scaling::WorkloadSize& size) override {
+    workload_ = size;
+    lag_->set_workload(size);
+  }
 
  private:
   void resize(TriggerRead& result, const std::optional<scaling::WorkloadSize>& workload) {

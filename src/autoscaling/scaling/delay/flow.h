@@ -40,6 +40,8 @@ struct FlowSample {
   std::optional<double> busy_share{};
   std::optional<double> pause_s{};  // how long partitions stopped at recent changes of size; empty: not measured
   std::string stall_cause{};        // why some partitions do not advance, if the source knows; the cause of a miss
+  bool counts_gaps = false;         // the offsets being consumed may hold no record, so they show no capacity
+  bool mixes_tasks = false;         // a member can get several slots unless there is one for each slot and extra task
 };
 
 struct PartitionFlow {
