@@ -22,6 +22,18 @@ const std::string* non_empty_value(const Parameters& parameters, const std::stri
   return found == parameters.end() || trimmed(found->second).empty() ? nullptr : &found->second;
 }
 
+bool takes_seconds(const std::string& name) { return name.contains("Seconds"); }
+
+std::optional<double> duration_s(const std::string& name, std::string_view text) {
+  if (!takes_seconds(name)) return std::nullopt;
+  const auto ms = kube::parse_duration_ms(text);
+  return ms ? std::optional(static_cast<double>(*ms) / 1'000) : std::nullopt;
+}
+
+std::string with_duration_form(const std::string& name, std::string form) {
+  return takes_seconds(name) ? form + " or a duration such as 2m" : std::move(form);
+}
+
 }  // namespace
 
 const std::string* OptionReader::find(const std::string& name) const {
@@ -63,7 +75,10 @@ std::optional<std::int64_t> OptionReader::integer(const std::string& name, std::
   const auto given = text(name);
   if (!given) return std::nullopt;
   if (const auto value = kube::parse_integer(*given); value && *value >= min) return *value;
-  expected(name, min == 1 ? "a positive integer" : fmt::format("an integer of at least {}", min));
+  if (const auto value = duration_s(name, *given); value && *value == std::floor(*value) && *value >= min)
+    return static_cast<std::int64_t>(*value);
+  expected(name,
+           with_duration_form(name, min == 1 ? "a positive integer" : fmt::format("an integer of at least {}", min)));
   return std::nullopt;
 }
 
@@ -74,7 +89,8 @@ std::optional<double> OptionReader::number(const std::string& name) {
   double value = 0;
   const auto [end, error] = std::from_chars(digits.data(), digits.data() + digits.size(), value);
   if (error == std::errc{} && end == digits.data() + digits.size() && std::isfinite(value)) return value;
-  expected(name, "a number");
+  if (const auto seconds = duration_s(name, digits)) return seconds;
+  expected(name, with_duration_form(name, "a number"));
   return std::nullopt;
 }
 

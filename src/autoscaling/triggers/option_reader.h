@@ -27,6 +27,7 @@ class OptionReader {
   // begins or ends with a line break.
   std::optional<std::string> secret(const std::string& name);
   std::optional<std::string> binary_secret(const std::string& name);  // the same, and never trimmed
+  // These two also take a duration, such as 2m or 1m30s, for an option whose name contains "Seconds".
   std::optional<std::int64_t> integer(const std::string& name, std::int64_t min);
   std::optional<double> number(const std::string& name);  // finite
   std::optional<bool> boolean(const std::string& name);   // the spellings of Go's strconv.ParseBool

@@ -150,7 +150,7 @@ def test_says_why_a_target_is_out_of_reach(gantry, options, cause):
 @pytest.mark.parametrize(
     ("option", "message"),
     [
-        ('targetDelaySeconds: "30s"', "expected a number"),
+        ('targetDelaySeconds: "30 sec"', "expected a number"),
         ('targetDelaySeconds: "0"', "from 1 to 86400"),
         ('targetDelaySecond: "30"', "targetDelaySeconds"),
         ('replicaCapacity: "5"', "needs targetDelaySeconds"),
