@@ -53,10 +53,11 @@ gantry_layer(exporter EDGE base wire prometheus queueing net http backlog lag ro
 
 gantry_group(autoscaling common protocol monitoring)
 gantry_layer(scaling PURE base)
+gantry_layer(workload_model PURE base scaling)
 gantry_layer(kube PURE base yaml)
 gantry_layer(workload EDGE base kube)
 gantry_layer(kube_api EDGE base net http kube workload)
-gantry_layer(triggers EDGE base wire net scaling kube backlog)
+gantry_layer(triggers EDGE base wire net scaling workload_model kube backlog)
 gantry_layer(scrape EDGE base net http kube prometheus)
 gantry_layer(source_rocketmq EDGE base wire queueing net scaling kube backlog lag rocketmq triggers)
 gantry_layer(source_prometheus EDGE base net http scaling kube prometheus scrape triggers)
@@ -65,11 +66,11 @@ gantry_layer(source_kafka EDGE base net http scaling kube backlog kafka triggers
 gantry_layer(autoscaler EDGE base net scaling kube triggers workload)
 gantry_layer(metrics_api EDGE base net http scaling kube kube_api backlog triggers scrape)
 gantry_layer(scaler EDGE base wire net http rpc kube kube_api metrics_api scaling backlog rocketmq triggers prometheus
-             exporter autoscaler)
+             exporter autoscaler workload_model)
 
 gantry_group(simulation common autoscaling)
 gantry_layer(timeseries PURE base)
-gantry_layer(simulator PURE base scaling timeseries)
+gantry_layer(simulator PURE base scaling workload_model timeseries)
 gantry_layer(policy_file EDGE base yaml scaling simulator kube triggers autoscaler)
 
 gantry_group(app common protocol embedded_broker failover mesh monitoring autoscaling simulation)

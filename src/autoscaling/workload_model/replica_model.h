@@ -5,9 +5,9 @@
 #include <deque>
 #include <limits>
 
-#include "simulator/model.h"
+#include "workload_model/model.h"
 
-namespace gantry::simulator {
+namespace gantry::workload_model {
 
 class ReplicaModel {
  public:
@@ -27,6 +27,12 @@ class ReplicaModel {
     desired_ = replicas;
     warm_ = std::min(warm_, replicas);
     advance(now_ms);
+  }
+
+  // For later changes of size.
+  void set_costs(std::int64_t startup_ms, std::int64_t rebalance_pause_ms) {
+    workload_.startup_ms = startup_ms;
+    workload_.rebalance_pause_ms = rebalance_pause_ms;
   }
 
   void advance(std::int64_t now_ms) {
@@ -79,4 +85,4 @@ class ReplicaModel {
   std::int64_t paused_until_ms_ = 0;
 };
 
-}  // namespace gantry::simulator
+}  // namespace gantry::workload_model

@@ -1,11 +1,13 @@
-#include "simulator/topic_model.h"
+#include "workload_model/topic_model.h"
 
 #include <algorithm>
 #include <cmath>
 #include <limits>
 #include <numeric>
 
-namespace gantry::simulator {
+#include "base/invariant.h"
+
+namespace gantry::workload_model {
 namespace {
 
 constexpr double kBucketsPerRootMs = 4;  // a bucket is 0.1 s wide at a delay of 40 s
@@ -13,7 +15,7 @@ constexpr double kRoundingMessages = 1e-6;
 
 }  // namespace
 
-TopicModel::TopicModel(const timeseries::Series& load, const Workload& workload, double target_ms)
+TopicModel::TopicModel(const Workload& workload, double target_ms)
     : capacity_(workload.capacity),
       shared_(workload.partitions == 0),
       shared_limit_(workload.shared_limit),
@@ -21,15 +23,54 @@ TopicModel::TopicModel(const timeseries::Series& load, const Workload& workload,
       incident_(workload.incident),
       commit_interval_ms_(workload.commit_interval_ms),
       target_ms_(target_ms) {
-  Segment last;
-  for (const timeseries::Point& point : load.points) {
-    const double produced = last.produced_before + last.rate * static_cast<double>(point.at_ms - last.start_ms) / 1'000;
-    last = {point.at_ms, *point.value, produced};
-    segments_.push_back(last);
-  }
   const std::int32_t count = std::max(1, workload.partitions);
   partitions_.assign(count, {.share = (1 - workload.hot_share) / count});
   partitions_.front().share += workload.hot_share;
+}
+
+void TopicModel::add_rate(std::int64_t from_ms, double rate) {
+  const Segment last = segments_.back();
+  if (!invariant(from_ms >= std::max(last.start_ms, now_ms_), "a rate does not change the past")) return;
+  if (from_ms == last.start_ms) {
+    segments_.back().rate = rate;
+    return;
+  }
+  const double produced = last.produced_before + last.rate * static_cast<double>(from_ms - last.start_ms) / 1'000;
+  segments_.push_back({from_ms, rate, produced});
+  if (from_ms == now_ms_) ++segment_;
+}
+
+void TopicModel::set_backlog(std::span<const double> lags) {
+  if (!invariant(lags.size() == partitions_.size() && segments_.size() == 1, "a backlog is set at the start")) return;
+  segments_.front().produced_before = produced_ = lag_ = lag_at_commit_ =
+      std::accumulate(lags.begin(), lags.end(), 0.0);
+  for (std::size_t i = 0; i < lags.size(); ++i) {
+    partitions_[i].lag = lags[i];
+    partitions_[i].correction = lags[i] - produced_ * partitions_[i].share;
+  }
+}
+
+void TopicModel::set_shares(std::span<const double> arrivals) {
+  constexpr double kShareMin = 1e-6;  // A partition's lag is divided by its share.
+  const double all = std::accumulate(arrivals.begin(), arrivals.end(), 0.0);
+  if (arrivals.size() != partitions_.size() || all <= 0) return;
+  for (std::size_t i = 0; i < arrivals.size(); ++i) {
+    const double share = std::max(kShareMin, arrivals[i] / all);
+    partitions_[i].correction += produced_ * (partitions_[i].share - share);
+    partitions_[i].share = share;
+  }
+}
+
+std::size_t TopicModel::forget_consumed() {
+  std::size_t oldest = segment_;
+  for (Partition& partition : partitions_) {
+    if (partition.lag == 0) partition.segment = segment_;
+    oldest = std::min(oldest, partition.segment);
+  }
+  segments_.erase(segments_.begin(), segments_.begin() + static_cast<std::ptrdiff_t>(oldest));
+  for (Partition& partition : partitions_) partition.segment -= oldest;
+  segment_ -= oldest;
+  return segments_.size();
 }
 
 std::int64_t TopicModel::next_rate_change_ms() const {
@@ -72,7 +113,7 @@ double TopicModel::budget_within_limit(std::size_t owners, double arrived, doubl
 }
 
 void TopicModel::commit() {
-  for (Partition& partition : partitions_) partition.committed = produced_ * partition.share - partition.lag;
+  for (Partition& partition : partitions_) partition.committed = produced_in(partition) - partition.lag;
   lag_at_commit_ = lag_;
 }
 
@@ -156,7 +197,7 @@ std::vector<scaling::PartitionOffsets> TopicModel::offsets() const {
   std::vector<scaling::PartitionOffsets> all;
   all.reserve(partitions_.size());
   for (const Partition& partition : partitions_) {
-    const double produced = produced_ * partition.share;
+    const double produced = produced_in(partition);
     all.push_back({produced, commit_interval_ms_ > 0 ? produced - partition.committed : partition.lag});
   }
   return all;
@@ -171,4 +212,4 @@ double TopicModel::finish_p99_delay_ms() {
   return std::pow(static_cast<double>(bucket) / kBucketsPerRootMs, 2);
 }
 
-}  // namespace gantry::simulator
+}  // namespace gantry::workload_model

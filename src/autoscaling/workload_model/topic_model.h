@@ -4,19 +4,30 @@
 #include <span>
 
 #include "scaling/delay/flow.h"
-#include "simulator/model.h"
-#include "timeseries/series.h"
+#include "workload_model/model.h"
 
-namespace gantry::simulator {
+namespace gantry::workload_model {
 
 class TopicModel {
  public:
-  TopicModel(const timeseries::Series& load, const Workload& workload, double target_ms);
+  // No messages arrive until add_rate() says so. Those that wait longer than `target_ms` are late.
+  TopicModel(const Workload& workload, double target_ms);
+
+  // Messages arrive at `rate` a second from `from_ms` on. Times must not decrease, or lie in the model's past.
+  void add_rate(std::int64_t from_ms, double rate);
+
+  // These four are for a model that follows a live workload.
+  void set_backlog(std::span<const double> lags);  // of each partition; only before the first advance() or add_rate()
+  void set_capacity(double capacity) { capacity_ = capacity; }
+  void set_shares(std::span<const double> arrivals);  // each partition's part of the arrivals, in any unit
+  std::size_t forget_consumed();  // drops the rates of consumed messages, and returns how many rates are left
 
   // Runs until `to_ms`, which must not be after next_change_ms().
   void advance(std::int64_t to_ms, Consumers consumers);
 
-  std::int64_t next_change_ms() const;  // of the rate or the incident, or the next commit
+  std::int64_t next_change_ms() const;        // of the rate or the incident, or the next commit
+  bool is_shared() const { return shared_; }  // all consumers read one queue
+  std::int64_t commit_interval_ms() const { return commit_interval_ms_; }
   double rate() const { return segments_[segment_].rate; }
   double lag() const { return lag_; }
   double oldest_age_ms() const { return oldest_age_ms_; }
@@ -40,6 +51,7 @@ class TopicModel {
   };
   struct Partition {
     double share = 0;
+    double correction = 0;  // keeps its count of messages continuous when the share changes
     double lag = 0;
     double age_ms = 0;
     std::size_t segment = 0;  // in which its oldest message arrived
@@ -48,6 +60,7 @@ class TopicModel {
     bool blocked = false;
   };
 
+  double produced_in(const Partition& partition) const { return produced_ * partition.share + partition.correction; }
   std::int64_t next_rate_change_ms() const;
   double budget_within_limit(std::size_t owners, double arrived, double budget, double limit);
   std::span<Partition> assigned_to(std::size_t owner, std::size_t owners);
@@ -63,7 +76,7 @@ class TopicModel {
   Incident incident_;
   std::int64_t commit_interval_ms_;
   double target_ms_;
-  std::vector<Segment> segments_;
+  std::vector<Segment> segments_{Segment{}};
   std::vector<Partition> partitions_;
   std::vector<double> delay_histogram_;  // messages by the square root of their delay
   std::size_t segment_ = 0;
@@ -77,4 +90,4 @@ class TopicModel {
   double oldest_age_ms_ = 0;
 };
 
-}  // namespace gantry::simulator
+}  // namespace gantry::workload_model

@@ -7,7 +7,7 @@
 #include "kube/candidates.h"
 #include "policy_file/objects.h"
 #include "triggers/manifest_trigger.h"
-#include "triggers/option_reader.h"
+#include "triggers/modelled_trigger.h"
 
 namespace gantry::policy_file {
 namespace {
@@ -80,17 +80,7 @@ class PolicyBuilder {
     }
     if (!info) return std::unexpected(yaml::to_error(triggers::locate(info.error(), trigger, position, object_.file)));
 
-    triggers::OptionReader reader(definition);
-    const auto flag = [&](const char* name) { return reader.boolean(name).value_or(false); };
-    result_.policy.triggers.push_back({
-        .lag_threshold = info->metrics.front().target,
-        .capped = !flag("allowIdleConsumers") && (!object_.is_hpa() || definition.metadata.contains("lagThreshold")),
-        .capped_at_partitions_with_lag = flag("limitToPartitionsWithLag") || flag("limitToQueuesWithLag"),
-        .even_distribution = flag("ensureEvenDistributionOfPartitions") || flag("ensureEvenDistributionOfQueues"),
-        .pushes = trigger.type == "external-push",
-        .delay = info->delay,
-        .lag_at_commit = definition.source == "kafka" && info->delay.commit_interval_s > 0,
-    });
+    result_.policy.triggers.push_back(triggers::modelled_trigger(definition, *info, trigger.type == "external-push"));
     if (definition.metadata.contains("commitIntervalSeconds")) {
       result_.policy.commit_interval_ms = std::max<std::int64_t>(result_.policy.commit_interval_ms,
                                                                  std::llround(info->delay.commit_interval_s * 1'000));
