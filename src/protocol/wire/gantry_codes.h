@@ -28,10 +28,17 @@ inline constexpr std::int32_t kGantryControllerTransfer = 19'012;
 inline constexpr std::int32_t kGantryControllerSnapshot = 19'013;
 // Of the one that is asked, which has no data: forms a group although peers are silent; no body.
 inline constexpr std::int32_t kGantryControllerBootstrap = 19'014;
+// One page of a backup: see controller/backup.h. The first request has no body. Later ones have "ID OFFSET", with the
+// "id" field of the first response, whose "bytes" field is the total size. Linearizable. Operators only.
+inline constexpr std::int32_t kGantryControllerBackup = 19'015;
 
 // Replica sets of another controller, to be taken over: {"sets": [{cluster, set, next_broker_id, master_id, master_epoch,
 // sync_state_set_epoch, in_sync, replicas: [{id, address}]}]}, at most 1,000. The answer, in the same order:
 // [{set, imported, remark}]. Operators only.
 inline constexpr std::int32_t kGantryControllerImport = 19'020;
+// Elects a broker that is not in sync. Fields and response as ELECT_MASTER (1002). Operators only.
+inline constexpr std::int32_t kGantryControllerForceMaster = 19'021;
+// How far the leader has carried a set's latest change of master through: see controller/handovers.h.
+inline constexpr std::int32_t kGantryControllerHandover = 19'022;
 
 }  // namespace gantry::wire::request_code
