@@ -250,6 +250,11 @@ Result<GroupNames> AdminClient::list_groups() {
   }
   if (!list) return groups;
   for (const auto& group : items(list->groups, list->group_cnt)) groups.names.insert(group.group);
+  if (!groups.complete || connection_.metadata().brokers.size() == 1) return groups;
+  // That call reports only the error of the last response. The newer one reports the error of every broker.
+  auto confirmed = list_consumer_groups();
+  groups.complete = confirmed.has_value();
+  if (confirmed) groups.names.merge(*confirmed);
   return groups;
 }
 

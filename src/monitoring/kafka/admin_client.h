@@ -31,7 +31,7 @@ enum class Wait { until_timeout, briefly };
 
 struct GroupNames {
   std::set<std::string> names;
-  bool complete = true;  // otherwise a broker did not respond, and its groups are missing
+  bool complete = true;  // otherwise a broker failed or did not respond, and its groups are missing
 };
 
 // Whether a new connection may cure the failure.
