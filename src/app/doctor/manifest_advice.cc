@@ -120,15 +120,23 @@ TriggerWidth width_of(const TriggerPlace& place, const triggers::TriggerInfo& in
   // Kafka can spread the partitions of several topics over all members, but a delay target counts the tasks.
   const std::int32_t queues = facts.is_kafka && !info.delay.target_s ? facts.all_queues() : facts.tasks();
   const int per_replica = std::max(info.delay.consumers_per_replica, facts.stream_threads.value_or(1));
-  return {place, (queues + per_replica - 1) / per_replica, queues, facts.is_kafka};
+  const auto replicas_of = [&](std::int32_t members) { return (members + per_replica - 1) / per_replica; };
+  return {place, replicas_of(queues), queues, facts.is_kafka,
+          replicas_of(info.delay.target_s ? facts.tasks_if_inputs_joined() : queues)};
 }
 
 void advise_on_maximum(const TriggerWidth& widest, Findings& findings) {
   using enum Findings::State;
-  const auto& [place, useful, queues, is_kafka] = widest;
+  const auto& [place, useful, queues, is_kafka, joined] = widest;
   if (queues == 0) return;
   const std::string found = fmt::format("{}, and {} can keep {} busy", place.max_replicas,
                                         plural(queues, is_kafka ? "partition" : "queue"), plural(useful, "replica"));
+  if (place.max_replicas < useful && place.max_replicas == joined) {
+    return findings.add(warning, place.name + " maximum", found,
+                        fmt::format("it fits only topics that are assigned together, as gantry init 0.4.0 assumed; "
+                                    "unless the group uses the range assignor or joins them, raise it to {}",
+                                    useful));
+  }
   if (place.max_replicas <= useful) return findings.add(ok, place.name + " maximum", found);
   findings.add(warning, place.name + " maximum", found,
                fmt::format("lower it to {}, or {}", useful, is_kafka ? "add partitions" : "add queues or use POP"));

@@ -31,6 +31,7 @@ struct TriggerWidth {
   std::int32_t useful_replicas = 0;
   std::int32_t queues = 0;  // 0: they are no limit
   bool is_kafka = false;
+  std::int32_t joined_replicas = 0;  // the useful replicas if all input topics were assigned together
 };
 
 TriggerWidth width_of(const TriggerPlace& place, const triggers::TriggerInfo& info, const init::GroupFacts& facts);

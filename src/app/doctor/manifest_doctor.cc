@@ -262,8 +262,10 @@ class ManifestDoctor {
       return std::nullopt;
     }
     advise_on_trigger_group(place, *facts, findings_);
-    if (auto width = width_of(place, info, *facts); !widest_ || width.useful_replicas > widest_->useful_replicas)
-      widest_ = std::move(width);
+    TriggerWidth width = width_of(place, info, *facts);
+    const std::int32_t joined = std::max(width.joined_replicas, widest_ ? widest_->joined_replicas : 0);
+    if (!widest_ || width.useful_replicas > widest_->useful_replicas) widest_ = std::move(width);
+    widest_->joined_replicas = joined;
     if (const std::string cluster = triggers::normal_addresses(info.addresses); !processes_.contains(cluster))
       processes_[cluster] = group.read_all_processes();
     Coverage& coverage = coverage_[facts->group];

@@ -30,6 +30,14 @@ std::int32_t GroupFacts::tasks() const {
   return all;
 }
 
+std::int32_t GroupFacts::tasks_if_inputs_joined() const {
+  GroupFacts joined = *this;
+  for (auto& [name, topic] : joined.topics) {
+    if (!topic.internal) topic.task_group = -1;
+  }
+  return std::min(tasks(), joined.tasks());
+}
+
 Topics GroupFacts::input_topics() const {
   const bool has_input = std::ranges::any_of(topics, [](const auto& entry) { return !entry.second.internal; });
   Topics inputs;

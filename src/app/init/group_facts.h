@@ -21,7 +21,7 @@ struct TopicFacts {
   // For RocketMQ.
   bool pop = false;
   std::optional<lag::MessageFilter> filter{};  // empty: unknown, or the brokers report different ones
-  // For Kafka Streams, as in lag::LagReading.
+  // For Kafka, as in lag::LagReading.
   bool internal = false;
   std::int32_t task_group = 0;
 };
@@ -44,15 +44,17 @@ struct GroupFacts {
 
   std::optional<std::int32_t> stream_threads;  // Kafka Streams: of one instance
   bool is_streams = false;
-  bool knows_tasks = false;  // the members' assignments name each topic's sub-topology
+  bool knows_tasks = false;  // the members' assignments show which topics are assigned together
+  std::string assignor;      // Kafka: empty if it is unknown
   bool members_share_a_host = false;
   // Kafka: partitions, as topic and id, that have records but no commit, although their member commits in others.
   std::set<std::pair<std::string, std::int32_t>> passed_over;
 
   std::int32_t most_queues() const;  // of one topic
   std::int32_t all_queues() const;
-  std::int32_t tasks() const;   // over all sub-topologies; most_queues() unless the group is a Streams application
-  Topics input_topics() const;  // without repartition topics, unless there are no others
+  std::int32_t tasks() const;  // the members that can have work: queues that are assigned together count once
+  std::int32_t tasks_if_inputs_joined() const;  // the same, if all input topics were assigned together
+  Topics input_topics() const;                  // without repartition topics, unless there are no others
   std::size_t pop_topics() const;
   // Copies of these facts, each with the topics that have one filter, or an unknown one.
   std::vector<GroupFacts> split_by_filter() const;

@@ -60,7 +60,8 @@ class KafkaGroup : public LiveGroup {
       facts.passed_over.emplace(partition.topic, partition.id);
     if (std::string awaited = kafka::what_group_awaits(*group); !awaited.empty())
       facts.warnings.push_back(std::move(awaited));
-    facts.knows_tasks = !group->streams.subtopology_of.empty();
+    facts.knows_tasks = !group->streams.subtopology_of.empty() || !group->assigned_together.empty();
+    if (group->description) facts.assignor = group->description->assignor;
     facts.is_streams = facts.stream_threads || uses_streams_protocol(*group) ||
                        std::ranges::any_of(facts.consumed, [&](const std::string& topic) {
                          return kafka::is_repartition_topic(topic, facts.group);

@@ -88,20 +88,30 @@ class Proposer {
     return {0, "the consumers report CONSUME_FROM_FIRST_OFFSET, so a late start skips nothing"};
   }
 
+  // "12 partitions in all topics and 2 consumers per replica"
+  std::string tasks_text() const {
+    std::string text = plural(facts_.tasks(), facts_.is_streams ? "task" : queue_noun());
+    if (facts_.topics.size() > 1 && facts_.is_streams) {
+      text += " in all sub-topologies";
+    } else if (facts_.topics.size() > 1) {
+      if (facts_.tasks() == facts_.all_queues()) {
+        text += " in all topics";
+      } else {
+        text += facts_.tasks() == facts_.most_queues() ? " in the largest topic" : " that are assigned separately";
+      }
+      if (!facts_.assignor.empty()) text += fmt::format(" (assignor {})", facts_.assignor);
+    }
+    if (per_replica_ > 1)
+      text += fmt::format(" and {} {} per replica", per_replica_, facts_.is_streams ? "threads" : "consumers");
+    return text;
+  }
+
   Reasoned<std::int32_t> choose_maximum() {
     const std::int32_t today = out_.replicas_today.value_or(0);
     const std::int32_t useful = replicas_of(facts_.tasks(), per_replica_);
     const bool pops = facts_.pop_topics() > 0;
     out_.useful_replicas = pops ? std::numeric_limits<std::int32_t>::max() : useful;
-    std::string queues = plural(facts_.tasks(), facts_.is_streams ? "task" : queue_noun());
-    if (facts_.topics.size() > 1) queues += facts_.is_streams ? " in all sub-topologies" : " in the largest topic";
-    if (per_replica_ > 1)
-      queues += fmt::format(" and {} {} per replica", per_replica_, facts_.is_streams ? "threads" : "consumers");
-    if (facts_.is_streams && !facts_.knows_tasks && facts_.input_topics().size() > 1) {
-      warn(
-          "the input topics are taken to share their tasks, as in a join; if they are in separate sub-topologies, "
-          "more replicas can work: set --max-replicas and remove targetDelaySeconds");
-    }
+    const std::string queues = tasks_text();
     if (request_.max_replicas) {
       if (request_.max_replicas > out_.useful_replicas)
         out_.maximum_warning = fmt::format("with {}, only {} can work", queues, useful);
@@ -114,6 +124,10 @@ class Proposer {
     } else if (useful > std::max(kDerivedReplicasMax, today)) {
       maximum = {std::max(kDerivedReplicasMax, today),
                  fmt::format("ASSUMED: with {}, up to {} could work; set --max-replicas", queues, grouped(useful))};
+    } else if (facts_.is_kafka && !facts_.knows_tasks && facts_.tasks_if_inputs_joined() < facts_.tasks()) {
+      maximum.reason = fmt::format("ASSUMED: {}, as no assignment could be read; {}, only {} can work", queues,
+                                   facts_.is_streams ? "if the input topics are joined" : "with the range assignor",
+                                   replicas_of(facts_.tasks_if_inputs_joined(), per_replica_));
     } else if (today > useful) {
       out_.maximum_warning =
           fmt::format("the group has {} today, which is above the maximum of {}", plural(today, "replica"), useful);

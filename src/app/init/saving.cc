@@ -64,7 +64,7 @@ std::vector<std::string> describe_saving(const simulator::Policy& policy, const 
     return lines;
   }
   simulator::Workload workload;
-  workload.partitions = facts.most_queues();
+  workload.partitions = facts.is_kafka && !facts.is_streams ? facts.tasks() : facts.most_queues();
   workload.commit_interval_ms = proposal.commit_interval_s * 1'000;
   if (proposal.capacity) {
     workload.capacity = *proposal.capacity;

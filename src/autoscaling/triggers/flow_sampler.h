@@ -17,8 +17,8 @@ class FlowSampler {
  public:
   using Readings = std::vector<Result<lag::LagReading>>;
 
-  // Returns nothing when an offset is unknown. Partitions with the same index in several topics share a slot, because
-  // the usual assignment strategies give them to one consumer. FlowSample::partition_name refers to `readings`.
+  // Returns nothing when an offset is unknown. Partitions with the same index share a slot if their topics have the same
+  // LagReading::task_group. FlowSample::partition_name refers to `readings`.
   std::optional<scaling::FlowSample> sample(const Readings& readings, bool shared_queues, std::int64_t now_ms);
 
  private:

@@ -86,11 +86,18 @@ struct LagReading {
   std::optional<std::int64_t> consumer_hosts{};  // RocketMQ: the distinct addresses in the consumers' client IDs
   std::shared_ptr<const ConsumerReports> reports{};  // RocketMQ: what a sample of the consumers last reported, or null
 
-  // Kafka Streams
-  bool internal = false;            // a repartition topic: the application's own output
-  std::int32_t task_group = 0;      // topics with the same number belong to one sub-topology
+  // Kafka
+  bool internal = false;            // a repartition topic: a Streams application's own output
+  std::int32_t task_group = 0;      // one member gets partition N of all topics with the same number
   std::int64_t idle_consumers = 0;  // of `consumers`: those without an assignment
   std::string warming_up{};         // what new members wait for, and the setting that shortens it; empty: nothing
+  bool background = false;          // its records are no work for a delay target: table updates or delayed retries
+  bool compacted = false;           // old offsets may hold no record
+  bool mixes_tasks = false;         // the assignor balances the number of tasks, and not each sub-topology
+  // These three describe the whole group, as in scaling::FlowSample.
+  std::optional<double> busy_share{};
+  std::optional<double> pause_s{};
+  std::string stall_cause{};
 
   bool operator==(const LagReading&) const = default;
 

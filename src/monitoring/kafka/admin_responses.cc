@@ -12,7 +12,8 @@ GroupMember to_group_member(const rd_kafka_MemberDescription_t* described) {
   member.client_id = text_or_empty(rd_kafka_MemberDescription_client_id(described));
   const std::string host = text_or_empty(rd_kafka_MemberDescription_host(described));  // Java's "name/address"
   member.host = host.substr(host.rfind('/') + 1);
-  member.is_static = !text_or_empty(rd_kafka_MemberDescription_group_instance_id(described)).empty();
+  member.instance_id = text_or_empty(rd_kafka_MemberDescription_group_instance_id(described));
+  member.is_static = !member.instance_id.empty();
   if (const auto* assigned = rd_kafka_MemberAssignment_partitions(rd_kafka_MemberDescription_assignment(described))) {
     for (const auto& entry : items(assigned->elems, assigned->cnt))
       member.assignment.push_back({entry.topic, entry.partition});
@@ -86,6 +87,7 @@ Result<GroupDescription> to_group_description(const Handle& handle, rd_kafka_eve
   }
   GroupDescription group;
   group.rebalancing = state != RD_KAFKA_CONSUMER_GROUP_STATE_STABLE && state != RD_KAFKA_CONSUMER_GROUP_STATE_EMPTY;
+  group.assignor = text_or_empty(rd_kafka_ConsumerGroupDescription_partition_assignor(groups[0]));
   for (std::size_t i = 0; i < rd_kafka_ConsumerGroupDescription_member_count(groups[0]); ++i)
     group.members.push_back(to_group_member(rd_kafka_ConsumerGroupDescription_member(groups[0], i)));
   return group;

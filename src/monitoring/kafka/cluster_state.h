@@ -65,6 +65,7 @@ struct GroupMember {
   std::string host;        // the address that the coordinator sees
   bool is_static = false;  // it has a group.instance.id
   std::vector<TopicPartition> assignment;
+  std::string instance_id{};  // its group.instance.id
 
   bool operator==(const GroupMember&) const = default;
 };
@@ -72,6 +73,7 @@ struct GroupMember {
 struct GroupDescription {
   bool rebalancing = false;
   std::vector<GroupMember> members;
+  std::string assignor{};  // such as "range" or "cooperative-sticky"; may be empty unless the group is stable
 };
 
 // An offset in a partition.

@@ -4,6 +4,7 @@
 
 #include <algorithm>
 #include <limits>
+#include <set>
 
 #include "base/words.h"
 #include "net/client_address.h"
@@ -98,17 +99,16 @@ void apply_probe(PartitionLag& partition, const Result<NextRecord>& record, std:
   }
 }
 
-std::int32_t task_group_of(const GroupLag& group, const std::string& topic) {
-  const auto& known = group.streams.subtopology_of;
-  if (const auto found = known.find(topic); found != known.end()) return found->second;
-  if (!is_repartition_topic(topic, group.group)) return 0;
-  std::int32_t number = 0;
-  for (const auto& [name, subtopology] : known) number = std::max(number, subtopology);
-  for (const auto other : group.by_topic()) {
-    const std::string& name = other.front().partition.topic;
-    if (name <= topic && is_repartition_topic(name, group.group)) ++number;
+TaskGroups task_groups_of(const GroupLag& group) {
+  TaskGroups numbers = group.streams.subtopology_of.empty() ? group.assigned_together : group.streams.subtopology_of;
+  std::set<std::int32_t> taken;
+  for (const auto& [topic, number] : numbers) taken.insert(number);
+  std::int32_t next = 0;
+  for (const auto partitions : group.by_topic()) {
+    while (taken.contains(next)) ++next;
+    if (numbers.try_emplace(partitions.front().partition.topic, next).second) ++next;
   }
-  return number;
+  return numbers;
 }
 
 std::string what_group_awaits(const GroupLag& group, std::int64_t restoring) {
@@ -154,11 +154,12 @@ std::vector<lag::LagReading> to_topic_readings(const GroupLag& group, std::int64
   if (group.description && !group.description->rebalancing)
     idle = std::ranges::count_if(group.description->members, [](const auto& one) { return one.assignment.empty(); });
   const std::string warming_up = what_group_awaits(group, restoring);
+  const TaskGroups task_groups = task_groups_of(group);
   std::vector<lag::LagReading> readings;
   for (const auto partitions : group.by_topic()) {
     lag::LagReading& reading = readings.emplace_back(to_reading(group, partitions));
     reading.internal = is_repartition_topic(reading.topic, group.group);
-    reading.task_group = task_group_of(group, reading.topic);
+    reading.task_group = task_groups.at(reading.topic);
     reading.idle_consumers = idle;
     reading.warming_up = warming_up;
   }

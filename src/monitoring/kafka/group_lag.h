@@ -10,6 +10,7 @@
 #include "backlog/held.h"
 #include "backlog/reading.h"
 #include "kafka/cluster_state.h"
+#include "kafka/copartitioning.h"
 #include "kafka/streams_layout.h"
 
 namespace gantry::kafka {
@@ -41,9 +42,10 @@ struct GroupLag {
   std::vector<PartitionLag> partitions;  // sorted by topic and id
   Result<GroupDescription> description;
 
-  // For Kafka Streams, with LagQuery::with_tasks.
-  bool has_state = false;
+  // With LagQuery::with_tasks.
+  bool has_state = false;  // a Streams application with changelog topics
   StreamsLayout streams{};
+  TaskGroups assigned_together{};  // of a group that is no Streams application; empty: unknown
 
   bool has_commits() const;
   std::vector<std::span<const PartitionLag>> by_topic() const;
@@ -55,9 +57,9 @@ void compute_lag(PartitionLag& partition);
 // Refines a positive lag with the result of a probe at position().
 void apply_probe(PartitionLag& partition, const Result<NextRecord>& record, std::int64_t now_unix_ms);
 
-// Topics with the same number share their tasks by partition id. Without a Streams layout, the input topics are taken
-// to share theirs, and each repartition topic to start a sub-topology.
-std::int32_t task_group_of(const GroupLag& group, const std::string& topic);
+// Numbers every topic of the group. A topic that no assignment shows gets a number of its own, because a group that is
+// wrongly taken to be co-partitioned would be denied replicas that it needs.
+TaskGroups task_groups_of(const GroupLag& group);
 
 // Why a Streams application cannot use its members yet, and the setting that shortens the wait; or empty. `restoring`
 // counts the partitions whose tasks are restoring their state, which only successive readings show.

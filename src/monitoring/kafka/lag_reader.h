@@ -24,7 +24,7 @@ struct LagQuery {
   bool fresh_members = true;    // otherwise the description may be LagReader::kGroupsMaxAge old
   std::string topic_pattern{};  // instead of `topics`; see topic_pattern.h
   bool repeated = false;        // it will be read again, so its first reading may leave most probes for later
-  bool with_tasks = false;      // of a Kafka Streams application
+  bool with_tasks = false;      // which partitions are assigned together, and the state of a Streams application
 
   auto operator<=>(const LagQuery&) const = default;
 };

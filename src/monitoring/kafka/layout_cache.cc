@@ -2,13 +2,27 @@
 
 namespace gantry::kafka {
 
+// A group that was emptied may come back with another assignor, so only a rebalance keeps the last result.
+void LayoutCache::update_plain_group(const GroupLag& group, Clock::time_point now) {
+  Entry& entry = entries_[group.group];
+  entry.used_at = now;
+  if (group.description->rebalancing) return;
+  entry.assigned_together = task_groups_by_assignment(*group.description);
+  if (group.description->members.empty()) return;
+  entry.layout = {};
+  entry.members.clear();
+}
+
 void LayoutCache::fill(std::span<GroupLag* const> groups, const ClusterMetadata& metadata) {
   const auto now = Clock::now();
   std::erase_if(entries_, [&](const auto& entry) { return now - entry.second.used_at > kForgetAfter; });
   std::set<std::string> outdated;
   for (GroupLag* group : groups) {
     const bool is_classic_streams = group->description && stream_threads_of(group->description->members);
-    if (group->description && !is_classic_streams) continue;
+    if (group->description && !is_classic_streams) {
+      update_plain_group(*group, now);
+      continue;
+    }
     group->has_state = !changelog_topics(group->group, metadata).empty();
     if (!is_classic_streams) continue;
     Entry& entry = entries_[group->group];
@@ -30,6 +44,7 @@ void LayoutCache::fill(std::span<GroupLag* const> groups, const ClusterMetadata&
     if (!group->description || group->description->members.empty())
       entry->second.layout.probing_rebalance_at_ms.reset();
     group->streams = entry->second.layout;
+    group->assigned_together = entry->second.assigned_together;
   }
 }
 

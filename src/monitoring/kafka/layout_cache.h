@@ -1,4 +1,4 @@
-// Fetches and caches the layouts of Kafka Streams applications. Every call blocks.
+// Caches which partitions of a group are assigned together, and fetches that for Kafka Streams. Every call blocks.
 #pragma once
 
 #include <map>
@@ -18,16 +18,20 @@ class LayoutCache {
 
   explicit LayoutCache(AdminClient& admin) : admin_(admin) {}
 
-  // Sets `has_state` and `streams` of each group. While a group rebalances or cannot be read, its last layout applies.
+  // Sets `has_state`, `streams` and `assigned_together` of each group. While a group rebalances or cannot be read, its
+  // last layout applies.
   void fill(std::span<GroupLag* const> groups, const ClusterMetadata& metadata);
 
  private:
   struct Entry {
     StreamsLayout layout;
+    TaskGroups assigned_together;
     std::vector<GroupMember> members;  // when it was last requested
     Clock::time_point expires_at{};
     Clock::time_point used_at{};
   };
+
+  void update_plain_group(const GroupLag& group, Clock::time_point now);
 
   AdminClient& admin_;
   std::map<std::string, Entry> entries_;

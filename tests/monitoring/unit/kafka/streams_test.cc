@@ -79,7 +79,7 @@ TEST(StreamsReadings, TellInputFromRepartitionTopicsAndCountIdleMembers) {
       text += fmt::format("{}{} ", topic.task_group, topic.internal ? "i" : "");
     return text;
   };
-  EXPECT_EQ(task_groups(), "1i 2i 0 0 ");
+  EXPECT_EQ(task_groups(), "0i 1i 2 3 ") << "without a layout, no topics are taken to share their tasks";
   group.streams = {{{"app-x-repartition", 1}, {"app-y-repartition", 1}, {"in", 0}, {"more", 2}}, kProbeAtMs};
   EXPECT_EQ(task_groups(), "1i 1i 0 2 ");
   EXPECT_EQ(to_topic_readings(group).front().idle_consumers, 1);

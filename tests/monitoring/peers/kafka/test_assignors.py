@@ -1,0 +1,88 @@
+"""A group that reads several topics is sized by what its assignor would give to further members."""
+
+import contextlib
+
+import pytest
+import yaml
+from confluent_kafka import Consumer
+from gantry_process import Gantry
+from kafka_broker import eventually
+from support.init_groups import comment_on, doctor, spec_of
+
+THRESHOLD = 1000
+# With three members, every one of these gives each member one partition of each topic, or could do so.
+ASSIGNORS = {
+    "range": ({"partition.assignment.strategy": "range"}, 3),
+    "roundrobin": ({"partition.assignment.strategy": "roundrobin"}, 12),
+    "cooperative-sticky": ({"partition.assignment.strategy": "cooperative-sticky"}, 12),
+    "kip-848-uniform": ({"group.protocol": "consumer"}, 12),
+    "kip-848-range": ({"group.protocol": "consumer", "group.remote.assignor": "range"}, 3),
+}
+
+
+@pytest.fixture
+def topics(broker, name):
+    """Four topics of three partitions, each with a large backlog of the group `name`."""
+    names = [f"{name}.{letter}" for letter in "abcd"]
+    for topic in names:
+        broker.backlog(topic, [201] * 3)
+        broker.commit(name, topic, [1] * 3)
+    return names
+
+
+@contextlib.contextmanager
+def members(broker, group, subscriptions, settings):
+    common = {"bootstrap.servers": broker.bootstrap, "group.id": group, "enable.auto.commit": False}
+    with contextlib.ExitStack() as stack:
+        consumers = [stack.enter_context(contextlib.closing(Consumer(common | settings))) for _ in subscriptions]
+        for consumer, subscription in zip(consumers, subscriptions, strict=True):
+            consumer.subscribe(subscription)
+
+        def is_balanced():
+            for consumer in consumers:
+                consumer.poll(0.05)
+            return all(len(consumer.assignment()) == 12 // len(consumers) for consumer in consumers)
+
+        eventually(is_balanced, "even assignment")
+        yield
+
+
+def init(gantry, broker, group):
+    return gantry.run("init", "--bootstrap-server", broker.bootstrap, "-g", group, "--deployment=worker", "--watch=0s")
+
+
+@pytest.mark.parametrize("assignor", ASSIGNORS)
+def test_the_size_and_the_maximum_follow_the_assignor(broker, name, topics, assignor, tmp_path):
+    settings, useful = ASSIGNORS[assignor]
+    gantry = Gantry(tmp_path, newest_library="group.protocol" in settings)
+    with members(broker, name, [topics] * 3, settings), gantry.scaler() as scaler:
+        done = eventually(lambda: "(assignor" in (done := init(gantry, broker, name)).stdout and done, "stable group")
+        assert spec_of(done)["maxReplicaCount"] == useful
+        assert not comment_on(done, "maxReplicaCount").startswith("ASSUMED")
+        options = {"lagThreshold": str(THRESHOLD), "targetDelaySeconds": "10", "replicaCapacity": "1"}
+        trigger = scaler.trigger(broker.bootstrap, name, topic=",".join(topics), **options)
+        eventually(lambda: trigger.value() == useful * THRESHOLD, "every replica that can work")
+
+
+@pytest.mark.parametrize(
+    ("assignor", "maximum", "warns"), [("roundrobin", 3, True), ("roundrobin", 8, False), ("range", 3, False)]
+)
+@pytest.mark.usefixtures("topics")
+def test_doctor_warns_of_a_maximum_that_counts_one_topic(gantry, broker, name, tmp_path, assignor, maximum, warns):
+    with members(broker, name, [[f"^{name}.*"]], ASSIGNORS[assignor][0]):
+        manifest = yaml.safe_load(init(gantry, broker, name).stdout)
+        manifest["spec"]["maxReplicaCount"] = maximum
+        _, findings = doctor(tmp_path / "object.yaml", manifest)
+    assert ("warning worker maximum" in findings and "raise it to 12" in findings) == warns, findings
+
+
+def test_listeners_with_their_own_topics_add_up(gantry, broker, name, topics):
+    with members(broker, name, [topics[:2], topics[2:]], ASSIGNORS["range"][0]):
+        assert spec_of(init(gantry, broker, name))["maxReplicaCount"] == 6
+
+
+@pytest.mark.usefixtures("topics")
+def test_without_members_the_larger_maximum_is_assumed(gantry, broker, name):
+    done = init(gantry, broker, name)
+    assert spec_of(done)["maxReplicaCount"] == 12
+    assert comment_on(done, "maxReplicaCount").startswith("ASSUMED")

@@ -1,0 +1,45 @@
+#include "kafka/copartitioning.h"
+
+#include <gmock/gmock.h>
+
+#include "kafka/group_lag.h"
+
+namespace gantry::kafka {
+namespace {
+
+// Each member is a list such as "a0 a1 b0".
+GroupDescription assigned_by(std::string assignor, const std::vector<std::string>& members) {
+  GroupDescription group{.rebalancing = false, .members = {}, .assignor = std::move(assignor)};
+  for (const std::string& list : members) {
+    GroupMember& member = group.members.emplace_back();
+    for (std::size_t i = 0; i < list.size(); i += 3) member.assignment.push_back({{list[i]}, list[i + 1] - '0'});
+  }
+  return group;
+}
+
+TEST(Copartitioning, OnlyTheRangeAssignorKeepsTopicsTogether) {
+  const std::vector<std::string> members{"a0 b0", "a1 b1"};
+  EXPECT_EQ(task_groups_by_assignment(assigned_by("range", members)), (TaskGroups{{"a", 0}, {"b", 0}}));
+  for (const char* other : {"roundrobin", "sticky", "cooperative-sticky", "uniform", "custom", ""})
+    EXPECT_EQ(task_groups_by_assignment(assigned_by(other, members)), (TaskGroups{{"a", 0}, {"b", 1}})) << other;
+}
+
+TEST(Copartitioning, ASmallerTopicGoesWithALargerOneOfTheSameSubscribers) {
+  EXPECT_EQ(task_groups_by_assignment(assigned_by("range", {"a0 b0", "b1", "b2", ""})),
+            (TaskGroups{{"a", 0}, {"b", 0}}));
+}
+
+TEST(Copartitioning, ListenersWithTheirOwnSubscriptionsAreSeparate) {
+  EXPECT_EQ(task_groups_by_assignment(assigned_by("range", {"a0 c0", "a1 c1", "b0", "b1"})),
+            (TaskGroups{{"a", 0}, {"b", 1}, {"c", 0}}));
+}
+
+TEST(Copartitioning, ATopicWithoutAnAssignmentSharesNothing) {
+  GroupLag group{"billing", {{{"a", 0}}, {{"b", 0}}, {{"c", 0}}}, {}};
+  EXPECT_EQ(task_groups_of(group), (TaskGroups{{"a", 0}, {"b", 1}, {"c", 2}}));
+  group.assigned_together = {{"b", 0}, {"c", 0}};
+  EXPECT_EQ(task_groups_of(group), (TaskGroups{{"a", 1}, {"b", 0}, {"c", 0}}));
+}
+
+}  // namespace
+}  // namespace gantry::kafka
