@@ -74,14 +74,15 @@ check-all:  ## also the long matrices, all sanitizers, the portable release, cov
 
 bench: release  ## measurements beside the Java broker; results: bench/README.md
 	@tools/setup test
-	@bench/run
+	@bench/broker
 	@bench/exporter
 	@bench/scaler
 	@bench/proxy
+	@"$$(tools/venv)/python" bench/grpc_proxy
 	@bench/pull_via_pop
 	@bench/lite_topics
 	@bench/xds
-	@bench/controller --seconds 2
+	@bench/controller
 	@bench/activation || echo "no Kubernetes and KEDA here to measure activation with: see tests/autoscaling/peers/e2e/README.md"
 
 soak: release  ## MINUTES=60 of the scaler, exporter and proxy while clients come and go; fails if anything grows

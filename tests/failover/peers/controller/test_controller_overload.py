@@ -10,7 +10,7 @@ from pathlib import Path
 import pytest
 from support import gantry
 
-BENCH = Path(__file__).resolve().parents[4] / "bench/controller"
+BENCH = Path(__file__).resolve().parents[4] / "bench/controller_overload"
 
 
 @pytest.mark.long
@@ -18,7 +18,7 @@ BENCH = Path(__file__).resolve().parents[4] / "bench/controller"
 @pytest.mark.skipif(resource.getrlimit(resource.RLIMIT_NOFILE)[1] < 12_000, reason="needs 12,000 open files")
 @pytest.mark.parametrize("share", ["1", "0.1"])
 def test_only_dead_masters_are_replaced(share):
-    command = [sys.executable, BENCH, "--kinds", "gantry", "--parts", "overload", "--overload-share", share]
+    command = [sys.executable, BENCH, "--share", share]
     environment = os.environ | {"GANTRY": str(gantry.path())}
     row = json.loads(subprocess.run(command, env=environment, stdout=subprocess.PIPE, check=True, timeout=380).stdout)
     assert row["healthy_replaced"] == 0, row

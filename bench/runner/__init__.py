@@ -1,0 +1,10 @@
+"""The method that all published speed benchmarks share. docs/performance.md describes it.
+
+Importing this package makes the servers and clients in tests/support importable.
+"""
+
+import pathlib
+import sys
+
+ROOT = pathlib.Path(__file__).resolve().parents[2]
+sys.path.append(str(ROOT / "tests"))

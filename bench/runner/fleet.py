@@ -1,0 +1,138 @@
+"""Simulated brokers for the controller's benchmarks."""
+
+import concurrent.futures
+import contextlib
+import json
+import os
+import signal
+import subprocess
+import threading
+import time
+from collections.abc import Callable, Iterator, Sequence
+from typing import Any
+
+from support import wire
+
+from .load import GENERATOR
+
+HEARTBEAT, ALTER, ELECT, REGISTER, REPLICA_INFO, NEXT_ID, APPLY_ID = 904, 1001, 1002, 1003, 1004, 1012, 1013
+LIST_SETS = 19_002
+CLUSTER = "bench"
+CONNECTIONS_PER_NODE = 20
+
+
+def call(connection: Any, code: int, fields: dict[str, Any], body: object = None) -> Any:
+    encoded = b"" if body is None else json.dumps(body).encode()
+    response = connection.call(code, {name: str(value) for name, value in fields.items()}, encoded)
+    if response.code != 0:
+        raise RuntimeError(f"request {code} failed with code {response.code}: {response.remark}")
+    return response
+
+
+def replica_sets(connection: Any) -> list[dict[str, Any]]:
+    sets: list[dict[str, Any]] = []
+    while page := json.loads(call(connection, LIST_SETS, {}, {"after": sets[-1]["set"]} if sets else {}).body):
+        sets += page
+        if len(page) < 1_000:
+            break
+    return sets
+
+
+def address_of(broker_id: int) -> str:
+    return f"127.0.0.1:{10_000 + broker_id}"
+
+
+def _discard_input(connection: Any) -> None:
+    connection.socket.settimeout(None)
+    while connection.socket.recv(65_536):
+        pass
+
+
+def _send_heartbeats(nodes: Sequence[str], names: Sequence[str], broker_ids: Sequence[int]) -> None:
+    connections = [[wire.Connection(node) for node in nodes] for _ in range(CONNECTIONS_PER_NODE)]
+    for connection in (one for group in connections for one in group):
+        threading.Thread(target=_discard_input, args=[connection], daemon=True).start()
+    fields = {"clusterName": CLUSTER, "epoch": "1", "maxOffset": "1000", "confirmOffset": "1000"}
+    fields |= {"heartbeatTimeoutMills": "10000"}
+    while True:
+        for index, name in enumerate(names):
+            for broker_id in broker_ids:
+                fields |= {"brokerName": name, "brokerAddr": address_of(broker_id)}
+                fields |= {"brokerId": str(broker_id), "electionPriority": str(broker_id)}
+                for connection in connections[index % CONNECTIONS_PER_NODE]:
+                    connection.socket.sendall(wire.request(HEARTBEAT, fields, b"", wire.ONEWAY_FLAG))
+        time.sleep(1)
+
+
+class Heartbeats:
+    """A process that sends the heartbeats of some brokers. Killing it closes all of their connections at once."""
+
+    def __init__(self, nodes: Sequence[str], names: Sequence[str], broker_ids: Sequence[int]) -> None:
+        self._pid = os.fork()
+        if self._pid == 0:
+            try:
+                _send_heartbeats(nodes, names, broker_ids)
+            finally:
+                os._exit(1)
+
+    def kill(self) -> None:
+        if self._pid:
+            os.kill(self._pid, signal.SIGKILL)
+            os.waitpid(self._pid, 0)
+            self._pid = 0
+
+
+def _register(connection: Any, name: str) -> None:
+    of_set = {"clusterName": CLUSTER, "brokerName": name}
+    for broker_id in 1, 2, 3:
+        address = address_of(broker_id)
+        call(connection, NEXT_ID, of_set)
+        call(connection, APPLY_ID, of_set | {"appliedBrokerId": broker_id, "registerCheckCode": f"{address};1"})
+        call(connection, REGISTER, of_set | {"brokerId": broker_id, "brokerAddress": address})
+
+
+def _elect_first(connection: Any, name: str) -> None:
+    call(connection, ELECT, {"clusterName": CLUSTER, "brokerName": name, "brokerId": 1, "designateElect": "false"})
+    info = call(connection, REPLICA_INFO, {"brokerName": name})
+    master = {"brokerName": name, "masterBrokerId": 1, "masterEpoch": info.fields["masterEpoch"]}
+    epoch = json.loads(info.body)["syncStateSetEpoch"]
+    call(connection, ALTER, master, {"syncStateSet": [1, 2, 3], "syncStateSetEpoch": epoch})
+
+
+def _for_each(action: Callable[[Any, str], None], address: str, names: Sequence[str], threads: int = 8) -> None:
+    def work(first: int) -> None:
+        with wire.Connection(address, 30) as connection:
+            for name in names[first::threads]:
+                action(connection, name)
+
+    with concurrent.futures.ThreadPoolExecutor(threads) as pool:
+        list(pool.map(work, range(threads)))
+
+
+@contextlib.contextmanager
+def sets_in_sync(controllers: Any, names: Sequence[str]) -> Iterator[Heartbeats]:
+    """Creates replica sets of three brokers that are all in sync, and yields the process of their masters."""
+    leader = controllers.leader_address
+    _for_each(_register, leader, names)
+    with contextlib.ExitStack() as stack:
+        masters = Heartbeats(controllers.list, names, [1])
+        stack.callback(masters.kill)
+        stack.callback(Heartbeats(controllers.list, names, [2, 3]).kill)
+        time.sleep(3)  # At least one round of heartbeats.
+        _for_each(_elect_first, leader, names)
+        yield masters
+
+
+@contextlib.contextmanager
+def paced_fleet(controllers: Any, sets: int, seconds: float) -> Iterator[list["subprocess.Popen[str]"]]:
+    """Sets of three brokers at their normal request rate. Three processes share them, to stay within the file limit."""
+    share = str(-(-sets // 3))
+    command = [str(GENERATOR), "bench", "controller", "--endpoints", controllers.addresses, "-o", "json"]
+    command += ["--case", "fleet", "--sets", share, "--replicas", "3", "--connections", share]
+    command += ["--seconds", str(seconds), "--pids", *map(str, controllers.pids)]
+    with contextlib.ExitStack() as stack:
+        processes = []
+        for _ in range(3):
+            processes.append(stack.enter_context(subprocess.Popen(command, stdout=subprocess.PIPE, text=True)))
+            stack.callback(processes[-1].kill)
+        yield processes
