@@ -3,12 +3,15 @@
 Files outside docs/ that the manual links to become pages below repository/, so the site needs no other host.
 """
 
+import dataclasses
+import json
 import os
 import re
 from collections.abc import Callable
 from pathlib import Path
 from typing import Any
 
+import phrases
 from mkdocs.exceptions import PluginError
 from mkdocs.structure.files import File, InclusionLevel
 from mkdocs.utils import get_relative_url
@@ -19,6 +22,11 @@ MERMAID = "assets/mermaid.min.js"
 IMAGES = (".png", ".svg")
 FENCE = re.compile(r"(^ *```.*?^ *```$)", re.MULTILINE | re.DOTALL)
 LINK_TARGET = re.compile(r"(?<=\]\()(?![a-z]+:)[^)\s#]+")
+THEME_WORKER = re.compile(r"(?<=assets/javascripts/workers/)search\.\w+\.min\.js")
+SEARCH_WORKER = Path(__file__).with_name("search_worker.js")
+SEARCH_TERMS = Path(__file__).with_name("search_terms.json")  # By page: other words that readers use for its topic.
+
+troubleshooting_rows: list[phrases.Row] = []
 
 
 def source_of(path: Path) -> Path:
@@ -94,6 +102,7 @@ def navigation() -> list[Any]:
 
 def on_config(config: Any) -> None:
     config.nav = navigation()
+    troubleshooting_rows.clear()
 
 
 def on_files(files: Any, config: Any) -> None:
@@ -124,9 +133,36 @@ def on_files(files: Any, config: Any) -> None:
     add(MERMAID, abs_src_path=os.environ["MERMAID_SCRIPT"])
 
 
+def on_page_content(html: str, page: Any, **_: Any) -> str:
+    html, rows = phrases.with_row_anchors(html, page.url)
+    troubleshooting_rows.extend(rows)
+    return html
+
+
 def on_post_page(html: str, page: Any, **_: Any) -> str:
     if "zh-CN" in page.url:
         html = html.replace('<html lang="en"', '<html lang="zh-CN"')
     if 'class="mermaid"' in html:  # The theme fetches Mermaid from another host unless it is already loaded.
         html = html.replace("</head>", f'<script src="{get_relative_url(MERMAID, page.url)}"></script></head>')
-    return html
+    return THEME_WORKER.sub(SEARCH_WORKER.name, html)
+
+
+def on_post_build(config: Any) -> None:
+    """Hooks run after plugins, so the theme has written its index."""
+    terms = json.loads(SEARCH_TERMS.read_text())
+    if missing := [page for page in terms if not (DOCS / page).is_file()]:
+        raise PluginError(f"{SEARCH_TERMS.relative_to(ROOT)} names pages that are not in docs/: {missing}")
+    path = Path(config.site_dir, "search/search_index.json")
+    index = json.loads(path.read_text())
+    index["config"]["phrases"] = {  # The theme passes only `config` and `docs` to its worker.
+        "rows": list(map(dataclasses.asdict, troubleshooting_rows)),
+        "terms": {page.removesuffix(".md") + "/": words for page, words in terms.items()},
+    }
+    for entry in index["docs"]:
+        if entry["location"].startswith("repository/"):
+            entry["boost"] = 0.2  # The changelog and the like mention everything, but explain little.
+    path.write_text(json.dumps(index, separators=(",", ":")))
+    (theme_worker,) = Path(config.site_dir).glob("assets/javascripts/workers/search.*.min.js")
+    theme_worker.with_name(SEARCH_WORKER.name).write_text(
+        SEARCH_WORKER.read_text().replace("THEME_WORKER", theme_worker.name)
+    )
