@@ -120,12 +120,16 @@ asio::awaitable<double> round_trip_ms(ClusterPtr cluster, std::string address) {
   co_return std::chrono::duration<double, std::milli>(std::chrono::steady_clock::now() - asked).count();
 }
 
-// What a failover would cost. Brokers of other kinds, and who may not ask, have nothing to say.
+// What a failover would cost, and whether the disk has room. Brokers of other kinds, and who may not ask, have nothing to say.
 asio::awaitable<std::vector<std::string>> check_failover(ClusterPtr cluster, std::string what, std::string address,
                                                          Findings& findings) {
   auto answer = co_await cluster->call(address, wire::make_request(wire::request_code::kGetBrokerConfig));
   if (!answer || answer->code != wire::response_code::kSuccess) co_return std::vector<std::string>{};
-  co_return advise_on_broker(what, controller::parse_properties(answer->body), findings);
+  const controller::Properties settings = controller::parse_properties(answer->body);
+  rocketmq::AdminQueries admin(cluster);
+  const auto info = co_await admin.runtime_info(address);
+  if (info) advise_on_disk(what, settings, *info, findings);
+  co_return advise_on_broker(what, settings, answer->version, findings);
 }
 
 asio::awaitable<void> check_controller(ClusterPtr cluster, std::string address, Findings& findings) {

@@ -1,7 +1,12 @@
 #include <fmt/format.h>
 
+#include <algorithm>
+#include <charconv>
+#include <cmath>
+
 #include "base/parse_number.h"
 #include "base/temporary.h"
+#include "controller/broker_settings.h"
 #include "doctor/failover_advice.h"
 
 namespace gantry::doctor {
@@ -22,33 +27,50 @@ bool is_enabled(const controller::Properties& settings, std::string_view name) {
 }  // namespace
 
 std::vector<std::string> advise_on_broker(std::string_view what, const controller::Properties& settings,
-                                          Findings& findings) {
+                                          std::int32_t version, Findings& findings) {
   if (!is_enabled(settings, "enableControllerMode")) return {};
   const std::string check = fmt::format("{} failover", what);
-  bool safe = true;
-  const auto warn = [&](std::string found, std::string advice) {
-    safe = false;
-    findings.add(Findings::State::warning, check, std::move(found), std::move(advice));
-  };
-  if (!is_enabled(settings, "allAckInSyncStateSet")) {
-    warn("allAckInSyncStateSet=false: messages are acknowledged that a member in sync does not have yet",
-         "it may become master and they are lost; set allAckInSyncStateSet=true");
-  }
-  const std::string_view in_sync = value_of(settings, "minInSyncReplicas", "1");
-  if (const auto count = parse_number<std::int64_t>(in_sync); !count || *count < 2) {
-    warn(fmt::format("minInSyncReplicas={}: messages are acknowledged that the master alone has", in_sync),
-         "they are lost with its disk; set minInSyncReplicas=2");
-  }
-  if (safe) findings.add(Findings::State::ok, check, "acknowledged messages survive the loss of the master");
+  const auto risks = controller::durability_risks({version, controller::broker_settings_of(settings)});
+  for (const auto& risk : risks) findings.add(Findings::State::warning, check, risk.found, risk.advice);
+  if (risks.empty()) findings.add(Findings::State::ok, check, "acknowledged messages survive the loss of the master");
+  return controller::split_addresses(value_of(settings, "controllerAddr", ""));
+}
 
-  std::vector<std::string> controllers;
-  std::string_view rest = value_of(settings, "controllerAddr", "");
-  while (!rest.empty()) {
-    const auto end = rest.find(';');
-    if (const std::string_view one = rest.substr(0, end); !one.empty()) controllers.emplace_back(one);
-    rest = end == std::string_view::npos ? std::string_view{} : rest.substr(end + 1);
+void advise_on_disk(std::string_view what, const controller::Properties& settings,
+                    const std::map<std::string, std::string>& runtime_info, Findings& findings) {
+  if (!settings.contains("diskSpaceWarningLevelRatio")) return;  // Other brokers have other limits.
+  std::optional<double> used_percent;
+  for (const char* name : {"commitLogDiskRatio", "consumeQueueDiskRatio"}) {
+    const auto found = runtime_info.find(name);
+    if (found == runtime_info.end()) continue;
+    double ratio = -1;  // Also what a broker sends if it cannot tell.
+    std::from_chars(found->second.data(), found->second.data() + found->second.size(), ratio);
+    if (ratio >= 0) used_percent = std::max(used_percent.value_or(0), std::round(ratio * 100));
   }
-  return controllers;
+  if (!used_percent) return;
+  // DefaultMessageStore limits both settings to these ranges.
+  const auto percent = [&](std::string_view name, int low, int high) {
+    return std::clamp(parse_number<int>(value_of(settings, name, "")).value_or(high), low, high);
+  };
+  const double full = percent("diskSpaceWarningLevelRatio", 35, 90);
+  const double forced = percent("diskSpaceCleanForciblyRatio", 30, 85);
+  const std::string check = fmt::format("{} disk", what);
+  const std::string used = fmt::format("{:.0f}% used", *used_percent);
+  if (*used_percent > full) {
+    const bool master = value_of(settings, "brokerRole", "") != "SLAVE";
+    const bool movable = master && is_enabled(settings, "enableControllerMode");
+    findings.add(master ? Findings::State::failed : Findings::State::warning, check,
+                 fmt::format("{}: above {:.0f}%, {}", used, full,
+                             master ? "the broker rejects every send" : "it would reject every send as the master"),
+                 movable ? "free space, or move mastership away with: gantry controller drain --broker HOST:PORT"
+                         : "free space, or enlarge the volume");
+  } else if (*used_percent > forced) {
+    findings.add(Findings::State::warning, check,
+                 fmt::format("{}: above {:.0f}%, the broker deletes messages before they expire", used, forced),
+                 fmt::format("free space, or enlarge the volume: sends fail above {:.0f}%", full));
+  } else {
+    findings.add(Findings::State::ok, check, used);
+  }
 }
 
 void advise_on_controller(std::string_view what, const controller::Properties& settings, Findings& findings) {

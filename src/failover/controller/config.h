@@ -46,6 +46,8 @@ struct Config {
   // Operators: who signs with one of these (ACL), or shows a certificate of the authority below. What they alone may do is
   // in kOperatorsMay. With neither, everybody may, as with the Java controller.
   std::vector<wire::Credentials> operators;
+  std::string broker_user_file;                  // The command reads it into `broker_user`.
+  std::optional<wire::Credentials> broker_user;  // Signs requests to brokers, which need that if they use ACL.
   // Certificate, key and the authority of both sides' certificates: all or none. Between controllers every connection is
   // TLS then, with certificates on both ends; clients may come with TLS and a certificate, with TLS alone, or plain.
   net::TlsFiles tls;

@@ -73,6 +73,10 @@ settings::Table settings_of(Config& c) {
       required({"--tls-ca", "CA certificate used to verify peers; clients with a certificate from this CA are operators",
                 File{store(c.tls.ca_file)}, "tls.ca"}),
       {"--tls-required", "reject plaintext client connections", toggle(c.tls_required), "tls.required"},
+      {"--broker-user-file",
+       "key of a broker ACL user, which signs requests to brokers: a file with ACCESS_KEY:SECRET_KEY, or a directory "
+       "with the files accessKey and secretKey",
+       File{store(c.broker_user_file)}, "brokerUserFile"},
       {"", "", toggle(c.notify_role_changed), "notifyBrokerRoleChanged"},
       {"", "", Duration{store_parsed(c.heartbeat_timeout_ms, parse_heartbeat_timeout)}, "heartbeatTimeout"},
       {"", "", List{store_list(c.config_black_list)}, "configBlackList"},

@@ -87,7 +87,7 @@ class Controller::Impl final : public ReplicatedLog {
         directory_(config_),
         settings_(config_),
         client_(io, peer_client()),
-        broker_client_(io, {}),
+        broker_client_(io, broker_client()),
         replica_(replica_settings(), *this, {monotonic_ms, wall_clock_ms, [this] { flush_soon(); }}),
         log_meter_(replica_, monotonic_us),
         participation_(io, client_, config_, certificates_, meters_.raft, log_meter_, participation_env()),
@@ -232,6 +232,14 @@ class Controller::Impl final : public ReplicatedLog {
         wire::sign(request, credentials);
       };
     }
+    return client;
+  }
+
+  remoting::ClientConfig broker_client() const {
+    remoting::ClientConfig client;
+    client.connections_max = config_.connections_max;
+    if (config_.broker_user)
+      client.sign = [credentials = *config_.broker_user](wire::Command& request) { wire::sign(request, credentials); };
     return client;
   }
 

@@ -4,7 +4,7 @@
 
 #include <chrono>
 
-#include "controller/properties.h"
+#include "controller/broker_settings.h"
 #include "wire/codes.h"
 
 namespace gantry::controller {
@@ -13,13 +13,11 @@ namespace {
 constexpr MonotonicMs kCheckRetryMs = 5'000;  // Also the request's timeout.
 constexpr MonotonicMs kCheckIntervalMs = 3'600'000;
 
-void warn_if_lossy(const std::string& set, std::string_view broker_config) {
-  Properties settings = parse_properties(broker_config);
-  if (settings["allAckInSyncStateSet"] != "false" && settings["minInSyncReplicas"] != "1") return;
-  spdlog::warn(
-      "controller: a failover of {:?} can lose acknowledged messages; set allAckInSyncStateSet=true and "
-      "minInSyncReplicas=2 on its brokers, and check the others with gantry doctor --namesrv",
-      set);
+void warn_if_lossy(const std::string& set, const BrokerProfile& master) {
+  for (const DurabilityRisk& risk : durability_risks(master)) {
+    spdlog::warn("controller: a failover of {:?} can lose acknowledged messages: {}; {}. Check the other brokers with "
+                 "gantry doctor --namesrv", set, risk.found, risk.advice);
+  }
 }
 
 }  // namespace
@@ -42,7 +40,7 @@ void DurabilityCheck::tick() {
                [this, name = last_set_](const Result<wire::Command>& response) {
                  if (!response) return;
                  due_ = replica_.now() + kCheckIntervalMs;
-                 if (response->code == wire::response_code::kSuccess) warn_if_lossy(name, response->body);
+                 warn_if_lossy(name, broker_profile_of(*response));
                });
 }
 

@@ -1,4 +1,4 @@
-// Warns if a master has Apache's default settings, with which a failover loses acknowledged messages.
+// Warns if a master has settings or a version with which a failover can lose acknowledged messages.
 #pragma once
 
 #include <string>
@@ -8,8 +8,8 @@
 
 namespace gantry::controller {
 
-// The leader reads the settings of one master at a time, in turn, with GET_BROKER_CONFIG. A broker that refuses, as
-// it does with ACL, causes no warning. Both arguments must outlive it, and the client must be stopped first.
+// The leader reads the settings of one master at a time, in turn, with GET_BROKER_CONFIG. Both arguments must outlive
+// it, and the client must be stopped first.
 class DurabilityCheck {
  public:
   DurabilityCheck(remoting::Client& client, const Replica& replica) : client_(client), replica_(replica) {}

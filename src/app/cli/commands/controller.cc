@@ -74,6 +74,23 @@ Result<void> read_peers_option(ControllerOptions& options) {
               config.self);
 }
 
+Result<void> read_broker_user(controller::Config& config) {
+  if (config.broker_user_file.empty()) return {};
+  const auto users = read_users({}, {config.broker_user_file});
+  if (!users) {
+    constexpr std::string_view kOtherFlag = "--user-file";
+    std::string_view message = users.error().message;
+    if (message.starts_with(kOtherFlag)) message.remove_prefix(kOtherFlag.size());
+    return fail(users.error().code, "--broker-user-file{}", message);
+  }
+  if (users->size() != 1) {
+    return fail(Errc::invalid_argument, "--broker-user-file: expected one key in {}, got {}", config.broker_user_file,
+                users->size());
+  }
+  config.broker_user = users->front();
+  return {};
+}
+
 // Flags override a file; only operators are added to those of the file. Returns FromProperties::misspelt.
 Result<std::size_t> complete_config(CLI::App& command, ControllerOptions& options) {
   controller::Config& config = options.config;
@@ -101,6 +118,7 @@ Result<std::size_t> complete_config(CLI::App& command, ControllerOptions& option
   const auto users = read_users(options.users, options.user_files);
   if (!users) return std::unexpected(users.error());
   config.operators.insert(config.operators.end(), users->begin(), users->end());
+  if (auto read = read_broker_user(config); !read) return std::unexpected(read.error());
   return misspelt;
 }
 

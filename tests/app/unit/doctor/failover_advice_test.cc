@@ -12,13 +12,15 @@ using testing::ElementsAre;
 using testing::HasSubstr;
 using testing::IsEmpty;
 
+constexpr std::int32_t kV533 = 479, kV534 = 481, kV540 = 493, kV551 = 515;
+
 std::string told(const Findings& findings) { return boost::json::serialize(findings.list()); }
 
 TEST(FailoverAdvice, GivenABrokerThatIsNotInControllerModeThenNothingIsSaid) {
   Findings findings;
-  EXPECT_THAT(advise_on_broker("b", {{"enableControllerMode", "false"}, {"controllerAddr", "c:1"}}, findings),
+  EXPECT_THAT(advise_on_broker("b", {{"enableControllerMode", "false"}, {"controllerAddr", "c:1"}}, kV533, findings),
               IsEmpty());
-  EXPECT_THAT(advise_on_broker("b", {}, findings), IsEmpty());
+  EXPECT_THAT(advise_on_broker("b", {}, kV533, findings), IsEmpty());
   EXPECT_TRUE(findings.list().empty());
 }
 
@@ -26,7 +28,7 @@ TEST(FailoverAdvice, GivenTheDefaultsThenEachThatLosesMessagesIsWarnedOfWithWhat
   Findings findings;
   const auto controllers = advise_on_broker(
       "broker a", {{"enableControllerMode", "true"}, {"minInSyncReplicas", "1"}, {"controllerAddr", "c:1;d:2;"}},
-      findings);
+      kV533, findings);
   EXPECT_THAT(controllers, ElementsAre("c:1", "d:2"));
   ASSERT_EQ(findings.list().size(), 2u);
   EXPECT_THAT(told(findings), HasSubstr("set allAckInSyncStateSet=true"));
@@ -38,9 +40,44 @@ TEST(FailoverAdvice, GivenSafeSettingsThenSo) {
   Findings findings;
   advise_on_broker("broker a",
                    {{"enableControllerMode", "true"}, {"allAckInSyncStateSet", "true"}, {"minInSyncReplicas", "2"}},
-                   findings);
+                   kV533, findings);
   ASSERT_EQ(findings.list().size(), 1u);
   EXPECT_THAT(told(findings), HasSubstr("\"state\":\"ok\""));
+}
+
+TEST(FailoverAdvice, SurvivalIsPromisedOnlyBefore540) {
+  controller::Properties safe{
+      {"enableControllerMode", "true"}, {"allAckInSyncStateSet", "true"}, {"minInSyncReplicas", "2"}};
+  const auto advice = [&](std::int32_t version) {
+    Findings findings;
+    advise_on_broker("b", safe, version, findings);
+    return told(findings);
+  };
+  EXPECT_THAT(advice(kV534), HasSubstr("messages survive"));
+  for (const std::int32_t version : {0, kV540, kV551}) {
+    EXPECT_THAT(advice(version), testing::Not(HasSubstr("messages survive")));
+    EXPECT_THAT(advice(version), testing::AllOf(HasSubstr("5.4.0"), HasSubstr("set haHousekeepingInterval=3600000")));
+  }
+  safe["haHousekeepingInterval"] = "3600000";
+  EXPECT_THAT(advice(kV551), testing::AllOf(HasSubstr("\"warning\""), HasSubstr("the sends in flight")));
+}
+
+TEST(FailoverAdvice, OnlyAMastersFullDiskFails) {
+  const struct {
+    const char *role, *limit, *commit_log, *queues, *state;
+  } cases[] = {{"SYNC_MASTER", "90", "0.95", "0.1", "failed"},  {"ASYNC_MASTER", "90", "0.1", "0.91", "failed"},
+               {"SYNC_MASTER", "99", "0.91", "0.91", "failed"}, {"SYNC_MASTER", "50", "0.6", "0.6", "failed"},
+               {"SLAVE", "90", "0.95", "0.95", "warning"},      {"SYNC_MASTER", "90", "0.9", "0.9", "warning"},
+               {"SYNC_MASTER", "90", "0.5", "-1.0", "ok"}};
+  for (const auto& one : cases) {
+    Findings findings;
+    advise_on_disk("b", {{"brokerRole", one.role}, {"diskSpaceWarningLevelRatio", one.limit}},
+                   {{"commitLogDiskRatio", one.commit_log}, {"consumeQueueDiskRatio", one.queues}}, findings);
+    EXPECT_EQ(findings.list().at(0).at("state"), one.state) << told(findings);
+  }
+  Findings unknown;
+  advise_on_disk("b", {{"diskSpaceWarningLevelRatio", "90"}}, {{"commitLogDiskRatio", "-1.0"}}, unknown);
+  EXPECT_TRUE(unknown.list().empty());
 }
 
 TEST(FailoverAdvice, GivenAControllerThenUncleanElectionIsWarnedOf) {
