@@ -1,0 +1,65 @@
+"""Faults for a ReplicaCluster. Each lasts for a fixed time, so that all controllers face the same, and is then healed."""
+
+import time
+
+
+def _down(servers, seconds):
+    for server in servers:
+        server.kill()
+    time.sleep(seconds)
+    for server in servers:
+        server.start()
+
+
+def _hung(server, seconds):
+    server.suspend()
+    time.sleep(seconds)
+    server.resume()
+
+
+def _cut(cluster, one_side, other_side, seconds):
+    with cluster.partition(one_side, other_side):
+        time.sleep(seconds)
+
+
+def _isolated(cluster, server, seconds):
+    everyone = (cluster.network.hub, *cluster.network.machines)
+    _cut(cluster, [server.machine], [machine for machine in everyone if machine is not server.machine], seconds)
+
+
+def two_sites(cluster):
+    """The master, a slave and the clients lose their link to the other slave and the controllers."""
+    near, far = cluster.slaves()
+    remote = [far.machine, *(node.machine for node in cluster.controllers)]
+    _cut(cluster, [cluster.master().machine, near.machine, cluster.network.hub], remote, 40)
+
+
+def two_brokers_hang(cluster):
+    """The master hangs, and a second later the slave that would be elected. Only the master resumes at first."""
+    master, slave = cluster.master(), min(cluster.slaves(), key=cluster.id_of)
+    master.suspend()
+    time.sleep(1)
+    slave.suspend()
+    time.sleep(14)
+    master.resume()
+    try:
+        cluster.wait_for_sends()
+    finally:
+        slave.resume()
+
+
+FAULTS = {
+    "master-killed": lambda cluster: _down([cluster.master()], 10),
+    "master-hangs": lambda cluster: _hung(cluster.master(), 25),
+    "master-isolated": lambda cluster: _isolated(cluster, cluster.master(), 30),
+    "slave-killed": lambda cluster: _down(cluster.slaves()[:1], 5),
+    "master-loses-slave": lambda cluster: _cut(cluster, [cluster.master().machine], [cluster.slaves()[0].machine], 25),
+    "master-loses-leader": lambda cluster: _cut(cluster, [cluster.master().machine], [cluster.leader().machine], 15),
+    "two-sites": two_sites,
+    "two-brokers-hang": two_brokers_hang,
+    "leader-killed": lambda cluster: _down([cluster.leader()], 10),
+    "leader-hangs": lambda cluster: _hung(cluster.leader(), 15),
+    "leader-isolated": lambda cluster: _isolated(cluster, cluster.leader(), 15),
+    "leader-and-master-killed": lambda cluster: _down([cluster.leader(), cluster.master()], 25),
+    "controllers-killed": lambda cluster: _down(cluster.controllers, 5),
+}
