@@ -256,7 +256,11 @@ class ReplicaCluster(contextlib.ExitStack):
         A message counts for the latest event that began before it was acknowledged, or else for the first.
         """
         quick, stock = (
-            {sent["key"]: sent["at_ms"] for sent in producer.outcome(120).get("sent", []) if sent["status"] == "SEND_OK"}
+            {
+                sent["key"]: sent["at_ms"]
+                for sent in producer.outcome(120).get("sent", [])
+                if sent["status"] == "SEND_OK"
+            }
             for producer in (self._quick.stop(), self._stock.stop())
         )
         time.sleep(1)  # The last messages have yet to reach the consume queues.

@@ -1,4 +1,4 @@
-"""Faults for a ReplicaCluster. Each lasts for a fixed time, so that all controllers face the same, and is then healed."""
+"""Faults for a ReplicaCluster. Each lasts for a fixed time, so that all controllers face the same, and then heals."""
 
 import time
 

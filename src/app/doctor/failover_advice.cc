@@ -62,7 +62,7 @@ void advise_on_disk(std::string_view what, const controller::Properties& setting
     findings.add(master ? Findings::State::failed : Findings::State::warning, check,
                  fmt::format("{}: above {:.0f}%, {}", used, full,
                              master ? "the broker rejects every send" : "it would reject every send as the master"),
-                 movable ? "free space, or move mastership away with: gantry controller drain --broker HOST:PORT"
+                 movable ? "free space, or move mastership away with: gantry controller elect SET --broker-id N"
                          : "free space, or enlarge the volume");
   } else if (*used_percent > forced) {
     findings.add(Findings::State::warning, check,

@@ -15,8 +15,10 @@ constexpr MonotonicMs kCheckIntervalMs = 3'600'000;
 
 void warn_if_lossy(const std::string& set, const BrokerProfile& master) {
   for (const DurabilityRisk& risk : durability_risks(master)) {
-    spdlog::warn("controller: a failover of {:?} can lose acknowledged messages: {}; {}. Check the other brokers with "
-                 "gantry doctor --namesrv", set, risk.found, risk.advice);
+    spdlog::warn(
+        "controller: a failover of {:?} can lose acknowledged messages: {}; {}. Check the other brokers with "
+        "gantry doctor --namesrv",
+        set, risk.found, risk.advice);
   }
 }
 
