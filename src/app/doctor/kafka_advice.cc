@@ -5,6 +5,7 @@
 #include <set>
 
 #include "base/words.h"
+#include "kafka/streams_state.h"
 
 namespace gantry::doctor {
 namespace {
@@ -128,7 +129,7 @@ void advise_on_kafka_members(const kafka::GroupLag& group, Findings& findings) {
   if (std::ranges::any_of(members, [](const auto& member) { return member.client_id.contains("-StreamThread-"); })) {
     findings.add(Findings::State::warning, "leaving the group",
                  "Kafka Streams on the classic protocol stays in the group after a plain close()",
-                 "make sure that a shutdown hook closes it with the option to leave, or set group.protocol=streams");
+                 "make sure that a shutdown hook closes it with the option to leave");
     findings.add(Findings::State::warning, "records-lag",
                  "this JMX metric of Kafka Streams understates the backlog and is absent at zero replicas",
                  "scale on a kafka trigger instead");
@@ -172,9 +173,8 @@ void advise_on_kafka_topic(const std::string& topic, const Result<kafka::Propert
 }
 
 void advise_on_streams_state(std::int64_t changelog_records, Findings& findings) {
-  constexpr std::int64_t kAcceptableRecoveryLag = 10'000;  // the default of Kafka Streams
   const std::string found = "up to " + plural(changelog_records, "record") + " to restore per changelog partition";
-  if (changelog_records <= kAcceptableRecoveryLag) return findings.add(Findings::State::ok, "state", found);
+  if (changelog_records <= kafka::kAcceptableRecoveryLag) return findings.add(Findings::State::ok, "state", found);
   findings.add(Findings::State::warning, "state", found,
                "above acceptable.recovery.lag, a new instance gets tasks only at a probing rebalance (every 10 "
                "minutes); lower probing.rebalance.interval.ms and keep state in a StatefulSet");

@@ -5,6 +5,7 @@
 #include "base/words.h"
 #include "doctor/kafka_advice.h"
 #include "init/commit_timer.h"
+#include "kafka/streams_state.h"
 
 namespace gantry::doctor {
 namespace {
@@ -36,18 +37,9 @@ void check_kafka_brokers(kafka::AdminClient& admin, const kafka::ClusterMetadata
 
 void check_streams_state(kafka::AdminClient& admin, const kafka::ClusterMetadata& metadata, const std::string& group,
                          Findings& findings) {
-  std::vector<kafka::TopicPartition> changelogs;
-  for (const std::string& topic : kafka::changelog_topics(group, metadata)) {
-    for (std::int32_t id = 0; id < std::ssize(metadata.topics.at(topic)); ++id) changelogs.push_back({topic, id});
-  }
-  if (changelogs.empty()) return;
-  const kafka::Offsets starts = admin.log_offsets(changelogs, kafka::LogEdge::start);
-  std::int64_t largest = 0;
-  for (const auto& [partition, end] : admin.log_offsets(changelogs, kafka::LogEdge::end)) {
-    if (!end) return findings.add(Findings::State::warning, "state", "size unknown: " + end.error().message);
-    largest = std::max(largest, *end - starts.at(partition).value_or(0));
-  }
-  advise_on_streams_state(largest, findings);
+  const auto largest = kafka::largest_changelog(admin, group, metadata);
+  if (!largest) return findings.add(Findings::State::warning, "state", "size unknown: " + largest.error().message);
+  if (*largest) advise_on_streams_state(**largest, findings);
 }
 
 std::optional<std::chrono::seconds> measure_commit_interval(kafka::AdminClient& admin, const std::string& group,
@@ -77,7 +69,7 @@ void check_kafka_group(kafka::LagReader& reader, kafka::LagQuery query, const ka
   if (query.topics.empty() && query.topic_pattern.empty()) advise_on_kafka_subscription(*group, metadata, findings);
   for (const auto partitions : group->by_topic()) {
     const std::string& topic = partitions.front().partition.topic;
-    advise_on_kafka_topic(topic, reader.admin().topic_config(topic), findings);
+    advise_on_kafka_topic(topic, reader.admin().topic_configs({topic}).front(), findings);
   }
 }
 

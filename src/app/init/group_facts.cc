@@ -23,8 +23,9 @@ std::int32_t GroupFacts::all_queues() const {
 
 std::int32_t GroupFacts::tasks() const {
   std::map<std::int32_t, std::int32_t> by_group;
-  for (const auto& [name, topic] : topics)
-    by_group[topic.task_group] = std::max(by_group[topic.task_group], topic.queues);
+  for (const auto& [name, topic] : topics) {
+    if (!topic.background) by_group[topic.task_group] = std::max(by_group[topic.task_group], topic.queues);
+  }
   std::int32_t all = 0;
   for (const auto& [number, count] : by_group) all += count;
   return all;
@@ -42,7 +43,7 @@ Topics GroupFacts::input_topics() const {
   const bool has_input = std::ranges::any_of(topics, [](const auto& entry) { return !entry.second.internal; });
   Topics inputs;
   for (const auto& [name, topic] : topics) {
-    if (!topic.internal || !has_input) inputs.insert(name);
+    if (!topic.background && (!topic.internal || !has_input)) inputs.insert(name);
   }
   return inputs;
 }

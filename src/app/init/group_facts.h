@@ -24,6 +24,8 @@ struct TopicFacts {
   // For Kafka, as in lag::LagReading.
   bool internal = false;
   std::int32_t task_group = 0;
+  bool background = false;
+  std::optional<bool> compacted = false;  // empty: the topic's settings could not be read
 };
 
 struct GroupFacts {
@@ -44,8 +46,11 @@ struct GroupFacts {
 
   std::optional<std::int32_t> stream_threads;  // Kafka Streams: of one instance
   bool is_streams = false;
-  bool knows_tasks = false;  // the members' assignments show which topics are assigned together
-  std::string assignor;      // Kafka: empty if it is unknown
+  bool knows_tasks = false;            // the members' assignments show which topics are assigned together
+  std::string assignor;                // Kafka: empty if it is unknown
+  bool uses_streams_protocol = false;  // KIP-1071
+  std::int64_t changelog_records = 0;  // Kafka Streams: in the largest changelog partition
+  bool has_static_members = false;
   bool members_share_a_host = false;
   // Kafka: partitions, as topic and id, that have records but no commit, although their member commits in others.
   std::set<std::pair<std::string, std::int32_t>> passed_over;
@@ -54,7 +59,7 @@ struct GroupFacts {
   std::int32_t all_queues() const;
   std::int32_t tasks() const;  // the members that can have work: queues that are assigned together count once
   std::int32_t tasks_if_inputs_joined() const;  // the same, if all input topics were assigned together
-  Topics input_topics() const;                  // without repartition topics, unless there are no others
+  Topics input_topics() const;  // without background topics, and without repartition topics unless there are no others
   std::size_t pop_topics() const;
   // Copies of these facts, each with the topics that have one filter, or an unknown one.
   std::vector<GroupFacts> split_by_filter() const;

@@ -1,8 +1,10 @@
 #include <algorithm>
 
 #include "init/live_group.h"
+#include "kafka/background_topics.h"
 #include "kafka/group_status.h"
 #include "kafka/lag_reader.h"
+#include "kafka/streams_state.h"
 
 namespace gantry::init {
 namespace {
@@ -12,13 +14,15 @@ void add_kafka_members(const kafka::GroupLag& group, GroupFacts& facts) {
   if (!group.description) return;
   const std::vector<kafka::GroupMember>& members = group.description->members;
   facts.stream_threads = kafka::stream_threads_of(members);
+  facts.has_static_members = std::ranges::any_of(members, &kafka::GroupMember::is_static);
   std::set<std::string> hosts;
   Topics assigned;
   for (const kafka::GroupMember& member : members) {
     hosts.insert(member.host);
     for (const kafka::TopicPartition& partition : member.assignment) assigned.insert(partition.topic);
   }
-  facts.members_share_a_host = hosts.size() < members.size();
+  const auto main_members = kafka::count_main_members(group, kafka::find_background_topics(group));
+  facts.members_share_a_host = main_members && std::ssize(hosts) < main_members->all;
   if (group.description->rebalancing || assigned.empty()) return;
   facts.has_subscription = true;
   Topics abandoned;
@@ -32,7 +36,11 @@ class KafkaGroup : public LiveGroup {
  public:
   KafkaGroup(kafka::ConnectionSettings settings, std::string group)
       : reader_(std::move(settings), {}),
-        query_{.group = std::move(group), .with_age = false, .repeated = true, .with_tasks = true} {}
+        query_{.group = std::move(group),
+               .with_age = false,
+               .repeated = true,
+               .with_tasks = true,
+               .with_compaction = true} {}
 
   Result<GroupFacts> inspect(Topics topics) override {
     GroupFacts facts;
@@ -48,11 +56,16 @@ class KafkaGroup : public LiveGroup {
     query_.topics = topics.empty() ? facts.consumed : std::move(topics);
     group = std::move(reader_.read({query_}).front());
     if (!group) return std::unexpected(group.error());
-    for (const lag::LagReading& reading : kafka::to_topic_readings(*group)) {
+    background_ = kafka::find_background_topics(*group);
+    for (const lag::LagReading& reading : kafka::to_topic_readings(*group, 0, background_)) {
       if (!reading.lag) return fail(Errc::unavailable, "{}", reading.unknown.front());
       facts.topics[reading.topic] = {.queues = static_cast<std::int32_t>(reading.queues.size()),
                                      .internal = reading.internal,
-                                     .task_group = reading.task_group};
+                                     .task_group = reading.task_group,
+                                     .background = reading.background,
+                                     .compacted = reading.compacted};
+      if (!reading.internal && !group->is_compacted.contains(reading.topic))
+        facts.topics[reading.topic].compacted.reset();
       facts.consumers = reading.consumers;
     }
     facts.has_commits = group->has_commits();
@@ -62,10 +75,16 @@ class KafkaGroup : public LiveGroup {
       facts.warnings.push_back(std::move(awaited));
     facts.knows_tasks = !group->streams.subtopology_of.empty() || !group->assigned_together.empty();
     if (group->description) facts.assignor = group->description->assignor;
-    facts.is_streams = facts.stream_threads || uses_streams_protocol(*group) ||
+    facts.uses_streams_protocol = uses_streams_protocol(*group);
+    facts.is_streams = facts.stream_threads || facts.uses_streams_protocol ||
                        std::ranges::any_of(facts.consumed, [&](const std::string& topic) {
                          return kafka::is_repartition_topic(topic, facts.group);
                        });
+    if (facts.is_streams) {
+      const auto largest = kafka::largest_changelog(reader_.admin(), facts.group, **metadata);
+      if (!largest) facts.warnings.push_back("the size of the state is unknown: " + largest.error().message);
+      facts.changelog_records = largest.value_or(std::nullopt).value_or(0);
+    }
     facts.broker_addresses = broker_addresses_;
     return facts;
   }
@@ -73,7 +92,7 @@ class KafkaGroup : public LiveGroup {
   Readings read() override {
     const auto group = std::move(reader_.read({query_}).front());
     if (!group) return {std::unexpected(group.error())};
-    const std::vector<lag::LagReading> topics = kafka::to_topic_readings(*group);
+    const std::vector<lag::LagReading> topics = kafka::to_topic_readings(*group, 0, background_);
     return {topics.begin(), topics.end()};
   }
 
@@ -104,6 +123,7 @@ class KafkaGroup : public LiveGroup {
 
   kafka::LagReader reader_;
   kafka::LagQuery query_;
+  Topics background_;
   std::set<std::string> broker_addresses_;
 };
 

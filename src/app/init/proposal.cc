@@ -5,6 +5,7 @@
 #include <limits>
 
 #include "base/words.h"
+#include "init/kafka_limits.h"
 
 namespace gantry::init {
 namespace {
@@ -50,6 +51,7 @@ class Proposer {
     add_cluster();
     add_topics(part);
     if (facts_.is_kafka) {
+      add_background_topics();
       add_reset_policy();
     } else {
       add_mode(part);
@@ -94,7 +96,9 @@ class Proposer {
     if (facts_.topics.size() > 1 && facts_.is_streams) {
       text += " in all sub-topologies";
     } else if (facts_.topics.size() > 1) {
-      if (facts_.tasks() == facts_.all_queues()) {
+      if (facts_.input_topics().size() < facts_.topics.size()) {
+        text += " outside the background topics";
+      } else if (facts_.tasks() == facts_.all_queues()) {
         text += " in all topics";
       } else {
         text += facts_.tasks() == facts_.most_queues() ? " in the largest topic" : " that are assigned separately";
@@ -163,10 +167,23 @@ class Proposer {
     for (const auto& [name, topic] : part.topics) topics.insert(name);
     const char* reason = facts_.is_kafka ? "assigned to the group's members" : "the group's subscription";
     if (!facts_.has_subscription) reason = "ASSUMED: the group has offsets here, but no consumer reports its topics";
-    if (facts_.has_subscription && part.input_topics() != topics)
+    if (facts_.has_subscription &&
+        std::ranges::any_of(part.topics, [](const auto& one) { return one.second.internal; }))
       reason = "the input is the demand; a backlog in a repartition topic is only delay";
     if (request_.names_topics) reason = "from --topic";
     add(facts_.is_kafka || topics.size() == 1 ? "topic" : "topics", fmt::format("{}", fmt::join(topics, ",")), reason);
+  }
+
+  void add_background_topics() {
+    Topics background;
+    for (const auto& [name, topic] : facts_.topics) {
+      if (topic.background) background.insert(name);
+    }
+    if (background.empty()) return;
+    add("backgroundTopics", fmt::format("{}", fmt::join(background, ",")),
+        fmt::format("ASSUMED: {}, so they only keep a replica running; set \"none\" if they need more",
+                    facts_.is_streams ? "compacted topics beside a stream are tables, whose updates cost little"
+                                      : "retry and dead-letter records wait on purpose"));
   }
 
   // With a consumer that keeps running, `earliest` can only overstate the lag, whereas `latest` would hide a backlog.
@@ -262,14 +279,17 @@ class Proposer {
 
   void add_sizing() {
     const double target_s = add_target();
-    if (facts_.is_streams) {
-      add("rebalanceCostSeconds", std::to_string(std::llround(std::min(30.0, target_s / 2))),
-          "ASSUMED: busy Streams instances hand their tasks over slowly");
-    }
-    out_.capacity = request_.capacity ? request_.capacity : measured_.capacity;
+    for (std::string& limit : kafka_scaling_limits(facts_, target_s)) warn(std::move(limit));
+    if (facts_.is_streams)
+      add("rebalanceCostSeconds", std::nullopt, "the scaler measures the pause at each change of size");
+    const std::string doubt = why_offsets_overstate_records(facts_);
+    out_.capacity = request_.capacity || !doubt.empty() ? request_.capacity : measured_.capacity;
     if (out_.capacity) {
       add("replicaCapacity", rate_value(*out_.capacity),
           request_.capacity ? "from --capacity" : "messages a second, measured while the group was behind");
+    } else if (!doubt.empty()) {
+      add("replicaCapacity", std::nullopt, doubt);
+      if (measured_.capacity) warn(fmt::format("the capacity was not measured, because {}; set --capacity", doubt));
     } else if (facts_.consumers || request_.replicas) {
       add("replicaCapacity", std::nullopt,
           "no lasting backlog to measure it by; the scaler measures it at the next one");
@@ -278,7 +298,7 @@ class Proposer {
           "it cannot be measured, because the brokers do not list the group's members");
       warn("the group's members cannot be counted; set --replicas to measure the capacity, or set --capacity");
     }
-    const double rate = out_.capacity.value_or(measured_.capacity_at_least);
+    const double rate = out_.capacity.value_or(doubt.empty() ? measured_.capacity_at_least : 0);
     out_.lag_threshold = std::max<std::int64_t>(kLagThresholdMin, std::llround(rate * target_s / 2));
     std::string reason = fmt::format("half the target at the {} messages a second {}", rate_value(rate),
                                      out_.capacity ? "of one replica" : "that one replica was seen to handle");

@@ -57,13 +57,21 @@ void ClusterReadings::finish(const kafka::LagQuery& query, Result<kafka::GroupLa
   Entry& entry = *entries_.at(query);
   entry.finished_at = kafka::Clock::now();
   if (result) {
-    entry.last_success = std::make_shared<TrackedLag>(
-        track_commits(entry.last_success.get(), entry.error.has_value(), std::move(*result), *entry.finished_at));
+    const bool interrupted = entry.error.has_value();
+    TrackedLag tracked = track_commits(entry.last_success.get(), interrupted, std::move(*result), *entry.finished_at);
+    tracked.workload = entry.workload;
+    if (entry.last_success && query.fresh_members)
+      tracked.resize_gap = entry.pauses.update(*entry.last_success, tracked, interrupted);
+    entry.last_success = std::make_shared<TrackedLag>(std::move(tracked));
     entry.error.reset();
   } else {
     entry.error = result.error();
   }
   std::exchange(entry.in_flight, nullptr)->cancel();
+}
+
+void ClusterReadings::set_workload(const kafka::LagQuery& query, const scaling::WorkloadSize& size) {
+  if (const auto entry = entries_.find(query); entry != entries_.end()) entry->second->workload = size;
 }
 
 void ClusterReadings::forget_idle() {

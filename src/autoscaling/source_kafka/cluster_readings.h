@@ -10,6 +10,7 @@
 
 #include "kafka/lag_worker.h"
 #include "source_kafka/commit_progress.h"
+#include "source_kafka/pause_meter.h"
 #include "triggers/source.h"
 
 namespace gantry::source_kafka {
@@ -29,6 +30,9 @@ class ClusterReadings : public std::enable_shared_from_this<ClusterReadings> {
   // unresponsive cluster would hold up KEDA's polls. The caller keeps this object alive.
   boost::asio::awaitable<SharedReading> read(kafka::LagQuery query, std::chrono::milliseconds max_age);
 
+  // The size of the query's scale target, which its next readings carry. Does nothing before its first reading.
+  void set_workload(const kafka::LagQuery& query, const scaling::WorkloadSize& size);
+
   void forget_idle();
   bool empty() const { return entries_.empty(); }
   void stop();  // waits for the request in flight
@@ -39,6 +43,8 @@ class ClusterReadings : public std::enable_shared_from_this<ClusterReadings> {
     std::optional<Error> error;  // of the last reading
     std::optional<kafka::Clock::time_point> finished_at;
     std::shared_ptr<boost::asio::steady_timer> in_flight;  // cancelled when the reading arrives
+    std::optional<scaling::WorkloadSize> workload;
+    PauseMeter pauses;
 
     SharedReading result() const;
   };

@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "kafka/group_lag.h"
+#include "scaling/delay_status.h"
 
 namespace gantry::source_kafka {
 
@@ -34,6 +35,14 @@ struct CommitProgress {
   std::int64_t uncommitted(std::int64_t lag, std::chrono::milliseconds interval) const;
 };
 
+// A time in which a partition had records waiting and no commit.
+struct CommitGap {
+  CommitProgress::Duration seen{};        // from the first to the last reading that showed it
+  CommitProgress::Duration resolution{};  // between two readings; the gap was longer by about this much
+
+  auto operator<=>(const CommitGap&) const = default;
+};
+
 struct TrackedLag {
   kafka::GroupLag group;
   std::vector<CommitProgress> progress;  // one for each of group.partitions
@@ -43,6 +52,9 @@ struct TrackedLag {
   // was last idle or its members left.
   int advances = 0;
   std::optional<kafka::Clock::time_point> idle_since{};  // no lag and no commit
+
+  std::optional<scaling::WorkloadSize> workload{};
+  std::optional<CommitGap> resize_gap{};  // see pause_meter.h
 };
 
 // `previous` is the last successful reading, or null. `interrupted` says that a reading has failed since.

@@ -2,6 +2,7 @@
 
 #include "source_kafka/cluster_readings.h"
 #include "source_kafka/collector.h"
+#include "source_kafka/departed_members.h"
 #include "source_kafka/restoring.h"
 #include "source_kafka/trigger_value.h"
 
@@ -65,6 +66,7 @@ class KafkaTrigger : public triggers::Trigger {
   boost::asio::awaitable<Result<triggers::TriggerRead>> read(std::chrono::milliseconds max_age) override {
     const auto cluster = source_->cluster_of(options_.connection, definition_);
     if (!cluster) co_return std::unexpected(cluster.error());
+    if (workload_) (*cluster)->set_workload(options_.query, *workload_);
     const SharedReading reading = co_await (*cluster)->read(options_.query, max_age);
     co_return to_trigger_read(reading);
   }
@@ -79,6 +81,8 @@ class KafkaTrigger : public triggers::Trigger {
     co_return kafka::lag_per_member(settled_lag(options_, **reading));
   }
 
+  void set_workload(const scaling::WorkloadSize& size) override { workload_ = size; }
+
  private:
   triggers::TriggerRead to_trigger_read(const SharedReading& reading) const {
     triggers::TriggerRead read;
@@ -90,11 +94,14 @@ class KafkaTrigger : public triggers::Trigger {
     const kafka::GroupLag& group = (*reading)->group;
     read.value = trigger_value(options_, **reading, source_->settings().persistent_after);
     const std::int64_t restoring = restoring_partitions(**reading, options_.commit_interval);
+    const std::string departed = describe_departed_members(**reading, options_.commit_interval);
     auto progress = (*reading)->progress.begin();
-    for (lag::LagReading& topic : kafka::to_topic_readings(group, restoring)) {
+    for (lag::LagReading& topic : kafka::to_topic_readings(group, restoring, options_.background_topics)) {
       for (lag::QueueReading& queue : topic.queues)
         queue.uncommitted = (progress++)->uncommitted(queue.lag.value_or(0), options_.commit_interval);
-      read.notice = topic.warming_up;
+      if (const auto& gap = (*reading)->resize_gap) topic.pause_s = pause_s_of(*gap, options_.commit_interval);
+      topic.stall_cause = departed;
+      read.notice = departed.empty() ? topic.warming_up : departed;
       read.readings.emplace_back(std::move(topic));
     }
     if (!group.has_commits())
@@ -105,6 +112,7 @@ class KafkaTrigger : public triggers::Trigger {
   std::shared_ptr<KafkaSource> source_;
   triggers::TriggerDefinition definition_;
   TriggerOptions options_;
+  std::optional<scaling::WorkloadSize> workload_;
 };
 
 triggers::Parsed<std::shared_ptr<triggers::Trigger>> KafkaSource::bind(const triggers::TriggerDefinition& definition) {

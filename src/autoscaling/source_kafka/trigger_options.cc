@@ -55,6 +55,24 @@ std::vector<PartitionRange> read_partition_limitation(triggers::OptionReader& re
   return ranges;
 }
 
+std::optional<std::set<std::string>> read_background_topics(triggers::OptionReader& reader,
+                                                            const kafka::LagQuery& query) {
+  const std::vector<std::string> names = reader.list("backgroundTopics");
+  if (names.empty()) return std::nullopt;
+  std::set<std::string> topics(names.begin(), names.end());
+  if (names.size() == 1) topics.erase("none");
+  for (const std::string& topic : topics) {
+    if (const auto valid = kafka::check_topic_name(topic); !valid) {
+      reader.problem("backgroundTopics", valid.error().message);
+    } else if (!query.topics.empty() && !query.topics.contains(topic)) {
+      reader.problem("backgroundTopics", fmt::format("{} is not in topic; add it there, or remove it here", topic));
+    }
+  }
+  if (!topics.empty() && topics == query.topics)
+    reader.problem("backgroundTopics", "names every topic; leave at least one to scale on");
+  return topics;
+}
+
 void check_combinations(const TriggerOptions& options, triggers::OptionReader& reader) {
   if (options.limit_to_partitions_with_lag && options.allow_idle_consumers)
     reader.problem("limitToPartitionsWithLag", "cannot be combined with allowIdleConsumers");
@@ -81,6 +99,7 @@ triggers::Parsed<TriggerOptions> parse_trigger_options(const triggers::TriggerDe
   options.connection = read_connection_options(reader, definition.trusted());
   options.query = read_query(reader);
   options.partition_limitation = read_partition_limitation(reader);
+  options.background_topics = read_background_topics(reader, options.query);
   const auto lag_threshold = reader.integer("lagThreshold", 1);
   options.lag_threshold = lag_threshold.value_or(options.lag_threshold);
   options.activation_lag_threshold = reader.integer("activationLagThreshold", 0).value_or(0);
@@ -105,7 +124,7 @@ triggers::Parsed<TriggerOptions> parse_trigger_options(const triggers::TriggerDe
   if (auto problems = reader.finish(); !problems.empty()) return std::unexpected(std::move(problems));
 
   options.query.with_age = definition.with_details || options.lag_seconds_threshold;
-  options.query.fresh_members = definition.with_details;
+  options.query.fresh_members = options.query.with_compaction = definition.with_details;
   return options;
 }
 

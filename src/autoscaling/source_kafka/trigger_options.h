@@ -18,7 +18,8 @@ struct PartitionRange {
 struct TriggerOptions {
   ConnectionOptions connection;
   kafka::LagQuery query;
-  std::vector<PartitionRange> partition_limitation;  // empty: all partitions
+  std::vector<PartitionRange> partition_limitation;        // empty: all partitions
+  std::optional<std::set<std::string>> background_topics;  // empty: a delay target detects them
   std::int64_t lag_threshold = 10;
   std::int64_t activation_lag_threshold = 0;
   std::optional<std::int64_t> lag_seconds_threshold;

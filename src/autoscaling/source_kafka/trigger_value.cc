@@ -4,6 +4,7 @@
 #include <cmath>
 
 #include "base/words.h"
+#include "kafka/background_topics.h"
 #include "kafka/group_status.h"
 
 namespace gantry::source_kafka {
@@ -20,6 +21,7 @@ struct LagTotals {
   double without_offset = 0;  // left out by scaleToZeroOnInvalidOffset
   double keep_alive = 0;      // added so that a consumer runs until it has committed a valid offset
   double persistent = 0;      // left out by excludePersistentLag
+  double background = 0;      // left out by backgroundTopics
   double since_commit = 0;    // left out until the next commit
   std::int64_t oldest_age_ms = 0;
   std::string lag_unknown;
@@ -54,6 +56,9 @@ LagTotals sum_partitions(const TriggerOptions& options, const TrackedLag& readin
   if (reading.group.description) totals.members = std::ssize(reading.group.description->members);
   const auto passed_over =
       options.exclude_persistent_lag ? kafka::passed_over_partitions(reading.group) : std::set<kafka::TopicPartition>();
+  // As in KEDA, a threshold counts every topic, so detected background topics do not apply.
+  const auto background =
+      kafka::background_topics_of(reading.group, options.background_topics.value_or(std::set<std::string>()));
   for (std::size_t i = 0; i < reading.progress.size(); ++i) {
     const kafka::PartitionLag& one = reading.group.partitions[i];
     if (!options.covers(one.partition.id)) continue;
@@ -66,6 +71,8 @@ LagTotals sum_partitions(const TriggerOptions& options, const TrackedLag& readin
     } else if (needs_a_consumer(one) && !options.scale_to_zero_on_invalid_offset) {
       ++totals.keep_alive;
       ++totals.partitions_with_lag;
+    } else if (background.contains(one.partition.topic)) {
+      totals.background += lag;
     } else if (options.exclude_persistent_lag && (one.committed || passed_over.contains(one.partition)) &&
                reading.progress[i].stalled_for >= persistent_after) {
       totals.persistent += lag;
@@ -129,6 +136,8 @@ void count_messages(scaling::MetricReading& metric, const TriggerOptions& option
          "excludePersistentLag: stalled partitions do not count");
   if (*metric.value == 0) return;
   // At least 1, because an HPA may scale to zero on the value alone.
+  adjust(metric, std::max(1.0, *metric.value - totals.background), "reduced from",
+         "backgroundTopics: their records only keep a replica running");
   adjust(metric, std::max(1.0, *metric.value - totals.since_commit), "at the last commit; now",
          "commitIntervalSeconds: newer records may already be processed");
   const double uncapped = *metric.value;

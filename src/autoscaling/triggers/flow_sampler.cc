@@ -19,13 +19,22 @@ bool is_complete(const Result<lag::LagReading>& reading) {
 
 // A trigger that names only repartition topics takes them as its input.
 auto topics_of(const Readings& readings, bool derived) {
-  const bool has_input = std::ranges::any_of(readings, [](const auto& one) { return !one->internal; });
-  return readings | std::views::filter([=](const auto& one) { return (has_input && one->internal) == derived; });
+  const bool has_input =
+      std::ranges::any_of(readings, [](const auto& one) { return !one->internal && !one->background; });
+  return readings | std::views::filter(
+                        [=](const auto& one) { return !one->background && (has_input && one->internal) == derived; });
 }
 
 // Excluded messages after the last own one are no backlog.
 std::int64_t committed_of(const lag::QueueReading& queue) {
   return *queue.broker_offset - (*queue.lag > 0 ? *queue.lag + queue.excluded : 0);
+}
+
+// Compaction spares the newest records, so it can have reached only those that are old, or of unknown age because they
+// were there before the first reading.
+bool may_be_cleaned(const lag::QueueReading& queue, std::int64_t position, std::int64_t first_end) {
+  constexpr std::int64_t kUncleanedAgeMs = 600'000;
+  return position < first_end || queue.oldest_age_ms > kUncleanedAgeMs;
 }
 
 // Without a sample, the backlog shows the share, and without a backlog every message counts.
@@ -54,6 +63,10 @@ std::map<std::int32_t, std::int32_t> tasks_by_group(const Readings& readings, bo
 void add_members(const Readings& readings, scaling::FlowSample& sample) {
   for (const auto& reading : readings) {
     if (sample.warming_up.empty()) sample.warming_up = reading->warming_up;
+    if (sample.stall_cause.empty()) sample.stall_cause = reading->stall_cause;
+    if (!sample.busy_share) sample.busy_share = reading->busy_share;
+    if (!sample.pause_s) sample.pause_s = reading->pause_s;
+    sample.mixes_tasks |= reading->mixes_tasks;
     if (!reading->consumers || *reading->consumers <= sample.members.value_or(-1)) continue;
     sample.members = static_cast<std::int32_t>(*reading->consumers);
     sample.idle_members = static_cast<std::int32_t>(reading->idle_consumers);
@@ -173,7 +186,11 @@ std::optional<scaling::FlowSample> FlowSampler::sample(const Readings& readings,
   for (const auto& reading : topics_of(readings, false)) {
     for (const lag::QueueReading& queue : reading->queues) {
       Queue& last = queues_[index++];
-      if (is_new) last = {*queue.broker_offset, committed_of(queue), 0, 0, -static_cast<double>(*queue.lag)};
+      if (!is_new) continue;
+      last = {.end = *queue.broker_offset,
+              .committed = committed_of(queue),
+              .first_end = *queue.broker_offset,
+              .consumed = -static_cast<double>(*queue.lag)};
     }
   }
 
@@ -186,6 +203,9 @@ std::optional<scaling::FlowSample> FlowSampler::sample(const Readings& readings,
     std::int32_t slot = first_slots[reading->task_group];
     for (const lag::QueueReading& queue : reading->queues) {
       Queue& own = queues_[index];
+      // The step from the last position also counts, because it may have crossed the last gaps.
+      sample.counts_gaps |=
+          reading->compacted && may_be_cleaned(queue, std::min(own.committed, committed_of(queue)), own.first_end);
       advance(own, queue, own_share, derived.empty() ? Derived{} : derived[index]);
       scaling::PartitionOffsets& offsets = sample.partitions[sample.shared ? 0 : index];
       offsets.produced += own.produced;

@@ -1,7 +1,7 @@
 // Turns the lag readings of a trigger into the offsets that a delay target needs: those of the group's own messages.
 //
 // A filter leaves out the messages of other groups. A repartition topic of Kafka Streams adds no arrivals, but its
-// backlog counts as the input records that it came from. Pure.
+// backlog counts as the input records that it came from. Background topics are left out. Pure.
 #pragma once
 
 #include <optional>
@@ -26,6 +26,7 @@ class FlowSampler {
   struct Queue {
     std::int64_t end = 0;
     std::int64_t committed = 0;
+    std::int64_t first_end = 0;  // at the first reading
     std::int64_t derived_committed = 0;
     double produced = 0;  // these two count the group's own messages
     double consumed = 0;

@@ -270,18 +270,20 @@ Result<std::set<std::string>> AdminClient::list_consumer_groups() {
   return names;
 }
 
-Result<Properties> AdminClient::topic_config(const std::string& topic) {
-  const auto send = [&](std::size_t, rd_kafka_AdminOptions_t* options) {
-    auto* resource = rd_kafka_ConfigResource_new(RD_KAFKA_RESOURCE_TOPIC, topic.c_str());
+std::vector<Result<Properties>> AdminClient::topic_configs(const std::vector<std::string>& topics) {
+  const auto send = [&](std::size_t i, rd_kafka_AdminOptions_t* options) {
+    auto* resource = rd_kafka_ConfigResource_new(RD_KAFKA_RESOURCE_TOPIC, topics[i].c_str());
     rd_kafka_DescribeConfigs(handle().client(), &resource, 1, options, handle().queue());
     rd_kafka_ConfigResource_destroy(resource);
   };
-  Result<Properties> config;
-  const auto outcomes = run_requests(1, send, [&](std::size_t, rd_kafka_event_t* response) {
-    return store_in(config, to_topic_config(handle(), response));
+  std::vector<Result<Properties>> configs(topics.size());
+  const auto outcomes = run_requests(topics.size(), send, [&](std::size_t i, rd_kafka_event_t* response) {
+    return store_in(configs[i], to_topic_config(handle(), response));
   });
-  if (!outcomes.front()) return std::unexpected(outcomes.front().error());
-  return config;
+  for (std::size_t i = 0; i < topics.size(); ++i) {
+    if (!outcomes[i]) configs[i] = std::unexpected(outcomes[i].error());
+  }
+  return configs;
 }
 
 }  // namespace gantry::kafka

@@ -59,7 +59,7 @@ class AdminClient {
 
   Result<GroupNames> list_groups();                      // of every protocol
   Result<std::set<std::string>> list_consumer_groups();  // classic and KIP-848; fails unless all brokers respond
-  Result<Properties> topic_config(const std::string& topic);
+  std::vector<Result<Properties>> topic_configs(const std::vector<std::string>& topics);  // one result for each
 
   void maintain_login() { connection_.maintain_login(); }
   Clock::time_point connected_at() const { return connection_.connected_at(); }

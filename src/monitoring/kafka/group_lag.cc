@@ -7,6 +7,7 @@
 #include <set>
 
 #include "base/words.h"
+#include "kafka/background_topics.h"
 #include "net/client_address.h"
 
 namespace gantry::kafka {
@@ -49,6 +50,12 @@ std::vector<std::string> unknown_reasons(std::span<const PartitionLag> partition
 
 bool GroupLag::has_commits() const {
   return std::ranges::any_of(partitions, [](const PartitionLag& one) { return one.committed.has_value(); });
+}
+
+std::set<std::string> GroupLag::topics() const {
+  std::set<std::string> names;
+  for (const auto topic : by_topic()) names.insert(topic.front().partition.topic);
+  return names;
 }
 
 std::vector<std::span<const PartitionLag>> GroupLag::by_topic() const {
@@ -149,10 +156,10 @@ lag::LagReading to_reading(const GroupLag& group, std::span<const PartitionLag> 
   return reading;
 }
 
-std::vector<lag::LagReading> to_topic_readings(const GroupLag& group, std::int64_t restoring) {
-  std::int64_t idle = 0;
-  if (group.description && !group.description->rebalancing)
-    idle = std::ranges::count_if(group.description->members, [](const auto& one) { return one.assignment.empty(); });
+std::vector<lag::LagReading> to_topic_readings(const GroupLag& group, std::int64_t restoring,
+                                               const std::optional<std::set<std::string>>& background) {
+  const std::set<std::string> left_out = background_topics_of(group, background);
+  const auto members = count_main_members(group, background ? left_out : std::set<std::string>());
   const std::string warming_up = what_group_awaits(group, restoring);
   const TaskGroups task_groups = task_groups_of(group);
   std::vector<lag::LagReading> readings;
@@ -160,8 +167,13 @@ std::vector<lag::LagReading> to_topic_readings(const GroupLag& group, std::int64
     lag::LagReading& reading = readings.emplace_back(to_reading(group, partitions));
     reading.internal = is_repartition_topic(reading.topic, group.group);
     reading.task_group = task_groups.at(reading.topic);
-    reading.idle_consumers = idle;
+    reading.consumers = members ? std::optional(members->all) : std::nullopt;
+    reading.idle_consumers = members ? members->idle : 0;
     reading.warming_up = warming_up;
+    reading.background = left_out.contains(reading.topic);
+    reading.compacted = group.is_compacted.contains(reading.topic) && group.is_compacted.at(reading.topic);
+    // Only a Streams group of KIP-1071 has commits but no description.
+    reading.mixes_tasks = group.is_streams && !group.description && group.description.error().code == Errc::not_found;
   }
   return readings;
 }

@@ -2,6 +2,7 @@
 #pragma once
 
 #include <optional>
+#include <set>
 #include <span>
 #include <string>
 #include <string_view>
@@ -43,11 +44,15 @@ struct GroupLag {
   Result<GroupDescription> description;
 
   // With LagQuery::with_tasks.
+  bool is_streams = false;
   bool has_state = false;  // a Streams application with changelog topics
   StreamsLayout streams{};
   TaskGroups assigned_together{};  // of a group that is no Streams application; empty: unknown
+  // With LagQuery::with_compaction. A topic is missing if it is internal, or its settings could not be read.
+  std::map<std::string, bool> is_compacted{};
 
   bool has_commits() const;
+  std::set<std::string> topics() const;
   std::vector<std::span<const PartitionLag>> by_topic() const;
 };
 
@@ -68,8 +73,10 @@ std::string what_group_awaits(const GroupLag& group, std::int64_t restoring = 0)
 // Sums up `partitions` of `group`. A queue is a partition, and its broker is the leader's id.
 lag::LagReading to_reading(const GroupLag& group, std::span<const PartitionLag> partitions);
 
-// One reading for each topic, with what a delay target needs to know about tasks and members.
-std::vector<lag::LagReading> to_topic_readings(const GroupLag& group, std::int64_t restoring = 0);
+// One reading for each topic, with what a delay target needs to know about tasks and members. Without `background`, those
+// topics are detected. With it, the members that read only those topics are also left out.
+std::vector<lag::LagReading> to_topic_readings(const GroupLag& group, std::int64_t restoring = 0,
+                                               const std::optional<std::set<std::string>>& background = {});
 
 // The lag of each member. Fails when the members or their assignments are unknown.
 Result<lag::HeldLag> lag_per_member(const GroupLag& group);

@@ -88,11 +88,14 @@ std::vector<LagAttempt> LagReader::read_once(const std::vector<LagQuery>& querie
       read_log_offsets(attempts) >= kManyNewPartitions && std::ranges::all_of(queries, &LagQuery::repeated);
   probe_records(queries, attempts, postpone ? kFirstProbesTime : context_.timeouts.probes);
   std::vector<GroupLag*> with_tasks;
+  std::vector<GroupLag*> with_compaction;
   for (std::size_t i = 0; i < queries.size(); ++i) {
     if (attempts[i].failure) descriptions_.erase(queries[i].group);
     if (attempts[i].lag && queries[i].with_tasks) with_tasks.push_back(&*attempts[i].lag);
+    if (attempts[i].lag && queries[i].with_compaction) with_compaction.push_back(&*attempts[i].lag);
   }
   layouts_.fill(with_tasks, **metadata);
+  compaction_.fill(with_compaction);
   return attempts;
 }
 

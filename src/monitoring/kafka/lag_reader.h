@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "kafka/admin_client.h"
+#include "kafka/compaction_cache.h"
 #include "kafka/group_lag.h"
 #include "kafka/layout_cache.h"
 #include "kafka/probe_cache.h"
@@ -25,6 +26,7 @@ struct LagQuery {
   std::string topic_pattern{};  // instead of `topics`; see topic_pattern.h
   bool repeated = false;        // it will be read again, so its first reading may leave most probes for later
   bool with_tasks = false;      // which partitions are assigned together, and the state of a Streams application
+  bool with_compaction = false;
 
   auto operator<=>(const LagQuery&) const = default;
 };
@@ -73,6 +75,7 @@ class LagReader {
   RecordProber prober_{context_};
   ProbeCache probes_;
   LayoutCache layouts_{admin_};
+  CompactionCache compaction_{admin_};
   ShareGroupCheck share_groups_{admin_, wait_};
   std::map<std::string, Result<GroupDescription>> descriptions_;
   Clock::time_point groups_expire_at_{};  // applies to the two above

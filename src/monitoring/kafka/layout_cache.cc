@@ -19,6 +19,9 @@ void LayoutCache::fill(std::span<GroupLag* const> groups, const ClusterMetadata&
   std::set<std::string> outdated;
   for (GroupLag* group : groups) {
     const bool is_classic_streams = group->description && stream_threads_of(group->description->members);
+    // Without members, only the names of its internal topics identify a Streams application.
+    const bool has_members = group->description && !group->description->members.empty();
+    group->is_streams = has_members ? is_classic_streams : has_internal_topics(group->group, metadata);
     if (group->description && !is_classic_streams) {
       update_plain_group(*group, now);
       continue;

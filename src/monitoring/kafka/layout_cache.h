@@ -18,8 +18,7 @@ class LayoutCache {
 
   explicit LayoutCache(AdminClient& admin) : admin_(admin) {}
 
-  // Sets `has_state`, `streams` and `assigned_together` of each group. While a group rebalances or cannot be read, its
-  // last layout applies.
+  // Sets what LagQuery::with_tasks asks for. While a group rebalances or cannot be read, its last layout applies.
   void fill(std::span<GroupLag* const> groups, const ClusterMetadata& metadata);
 
  private:

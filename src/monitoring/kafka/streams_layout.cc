@@ -114,6 +114,15 @@ bool is_repartition_topic(std::string_view topic, std::string_view application_i
          (rest.starts_with("-KTABLE-FK-JOIN-SUBSCRIPTION-") && rest.ends_with("-topic"));
 }
 
+bool has_internal_topics(const std::string& application_id, const ClusterMetadata& metadata) {
+  const std::string prefix = application_id + "-";
+  for (auto next = metadata.topics.lower_bound(prefix);
+       next != metadata.topics.end() && next->first.starts_with(prefix); ++next) {
+    if (next->first.ends_with("-changelog") || is_repartition_topic(next->first, application_id)) return true;
+  }
+  return false;
+}
+
 std::vector<std::string> changelog_topics(const std::string& application_id, const ClusterMetadata& metadata) {
   const std::string prefix = application_id + "-";
   std::vector<std::string> topics;

@@ -30,6 +30,9 @@ std::optional<std::int32_t> stream_threads_of(std::span<const GroupMember> membe
 // Whether Kafka Streams would give this name to a repartition or foreign-key join topic of the application.
 bool is_repartition_topic(std::string_view topic, std::string_view application_id);
 
+// Whether the cluster has a changelog or repartition topic of the application.
+bool has_internal_topics(const std::string& application_id, const ClusterMetadata& metadata);
+
 // The application's changelog topics, which only one with state has.
 std::vector<std::string> changelog_topics(const std::string& application_id, const ClusterMetadata& metadata);
 

@@ -57,6 +57,8 @@ TEST(KafkaTrigger, RejectsBadOptions) {
       {{{"partitionLimitation", "-1"}}, "partitionLimitation"},
       {{{"limitToPartitionsWithLag", "true"}, {"allowIdleConsumers", "true"}}, "cannot be combined"},
       {{{"ensureEvenDistributionOfPartitions", "true"}, {"topic", ""}}, "needs a topic"},
+      {{{"backgroundTopics", "other"}}, "other is not in topic"},
+      {{{"backgroundTopics", "t"}}, "names every topic"},
       {{{"sasl", "gssapi"}}, "sasl"},
       {{{"sasl", "plaintext"}}, "username and a password"},
       {{{"password", "p"}}, "passwordFromEnv"},

@@ -114,5 +114,45 @@ TEST(FlowSampler, AnUnknownOffsetGivesNoSample) {
   EXPECT_FALSE(FlowSampler().sample(readings, false, 0));
 }
 
+TEST(FlowSampler, LeavesOutBackgroundTopics) {
+  FlowSampler::Readings readings = {topic({{900, 800}}), topic({{5, 2}, {5, 1}})};
+  readings.front()->topic = "customers";
+  readings.front()->background = true;
+  readings.back()->task_group = 1;
+  const auto sample = FlowSampler().sample(readings, false, 0);
+  ASSERT_EQ(sample->partitions.size(), 2);
+  EXPECT_EQ(sample->partitions.front().lag, 2);
+  EXPECT_EQ(sample->partitions.front().slot, 0);
+  EXPECT_EQ(sample->partition_name(0), "partition 0 of orders on broker a");
+}
+
+TEST(FlowSampler, OnlyTheOldOffsetsOfACompactedTopicCanBeGaps) {
+  FlowSampler sampler;
+  const auto counts_gaps = [&](QueueOffsets offsets, std::int64_t age_ms, bool compacted = true) {
+    lag::LagReading reading = topic({offsets});
+    reading.compacted = compacted;
+    reading.queues.front().oldest_age_ms = age_ms;
+    return sampler.sample({reading}, false, 0)->counts_gaps;
+  };
+  EXPECT_TRUE(counts_gaps({120'000, 120'000}, 1'000));
+  EXPECT_FALSE(counts_gaps({120'000, 90'000}, 1'000, false));
+  EXPECT_TRUE(counts_gaps({120'100, 50}, 1'000)) << "this step crossed gaps";
+  EXPECT_FALSE(counts_gaps({121'000, 900}, 90'000)) << "the backlog is new";
+  EXPECT_TRUE(counts_gaps({900'000, 700'000}, 3'600'000));
+}
+
+TEST(FlowSampler, PassesOnWhatTheSourceKnowsOfTheGroup) {
+  lag::LagReading reading = topic({{5, 1}});
+  reading.busy_share = 0.25;
+  reading.pause_s = 18;
+  reading.stall_cause = "a member is gone";
+  reading.mixes_tasks = true;
+  const auto sample = FlowSampler().sample({reading}, false, 0);
+  EXPECT_EQ(sample->busy_share, 0.25);
+  EXPECT_EQ(sample->pause_s, 18);
+  EXPECT_EQ(sample->stall_cause, "a member is gone");
+  EXPECT_TRUE(sample->mixes_tasks);
+}
+
 }  // namespace
 }  // namespace gantry::triggers

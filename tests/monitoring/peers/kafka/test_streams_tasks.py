@@ -59,6 +59,20 @@ def test_a_warm_up_is_named(gantry, broker, name, start):
     findings = eventually(lambda: "warm-up" in (text := doctor()) and text, "warm-up")
     assert "1 of 2 members without a task" in findings and "replicas x threads" not in findings
     assert "lower probing.rebalance.interval.ms" in init(gantry, broker, name).stdout
+    assert "the target of 60 s cannot be held when the load rises" in init(gantry, broker, name).stdout
+    assert "cannot be held" not in init(gantry, broker, name, "--target-delay=30m").stdout
+
+
+@pytest.mark.parametrize("protocol", ["classic", "streams"])
+def test_a_joined_table_is_a_background_topic(gantry, broker, name, start, protocol):
+    table = f"{name}.table"
+    broker.create_topic(table, 4, config={"cleanup.policy": "compact"})
+    start("a", TABLE_TOPIC=table, STATEFUL="false", STREAMS_GROUP_PROTOCOL=protocol)
+    for topic in (table, name):
+        broker.produce(topic, [1] * 4, key="word")
+    done = eventually(lambda: "backgroundTopics" in (done := init(gantry, broker, name)).stdout and done, "the table")
+    assert (trigger_of(done)["backgroundTopics"], spec_of(done)["maxReplicaCount"]) == (table, 4)
+    assert "rebalanceCostSeconds" not in trigger_of(done)
 
 
 def test_a_kip_1071_group_is_recognised(gantry, broker, name, start):

@@ -21,6 +21,10 @@ record Settings(Map<String, String> environment) {
     return Optional.ofNullable(environment.get("SIDE_TOPIC"));
   }
 
+  Optional<String> tableTopic() {
+    return Optional.ofNullable(environment.get("TABLE_TOPIC"));
+  }
+
   long recordCostMs() {
     String value = environment.getOrDefault("RECORD_COST_MS", "10");
     if (!value.matches("\\d{1,5}")) {

@@ -12,6 +12,7 @@ import org.apache.kafka.streams.Topology;
 import org.apache.kafka.streams.errors.StreamsException;
 import org.apache.kafka.streams.kstream.Consumed;
 import org.apache.kafka.streams.kstream.Grouped;
+import org.apache.kafka.streams.kstream.Joined;
 import org.apache.kafka.streams.kstream.KStream;
 import org.apache.kafka.streams.kstream.Materialized;
 import org.apache.kafka.streams.kstream.Produced;
@@ -48,6 +49,12 @@ final class WordCount {
     KStream<String, String> words = builder
         .stream(settings.inputTopic(), Consumed.with(Serdes.String(), Serdes.String()))
         .processValues(() -> new SimulatedWork(costMs));
+    if (settings.tableTopic().isPresent()) {
+      words = words.leftJoin(
+          builder.table(settings.tableTopic().get(), Consumed.with(Serdes.String(), Serdes.String())),
+          (value, replacement) -> replacement == null ? value : replacement,
+          Joined.with(Serdes.String(), Serdes.String(), Serdes.String()));
+    }
     if (settings.splitValues()) {
       // A new key makes Streams send the words through a repartition topic to a second sub-topology.
       words = words.flatMapValues(line -> List.of(line.split(" "))).selectKey((key, word) -> word);
