@@ -4,6 +4,7 @@
 includeObjectNames:
   - kafka.consumer:type=consumer-fetch-manager-metrics,*
   - kafka.consumer:type=consumer-coordinator-metrics,*
+  - kafka.streams:type=stream-metrics,*
   - kafka.streams:type=stream-thread-metrics,*
 rules:
   # Kafka 4.1 and newer report the topic a.b twice, as a.b and a_b. This rule keeps a_b, which older versions report too.
@@ -31,3 +32,22 @@ rules:
     type: COUNTER
     labels: {thread_id: $1}
     cache: true
+  # A delay target derives the capacity from these three.
+  - pattern: 'thread-id=([^,]+)><>process-ratio:'
+    name: kafka_streams_stream_thread_metrics_process_ratio
+    help: Share of the thread's time that it spent processing records
+    type: GAUGE
+    labels: {thread_id: $1}
+    cache: true
+  - pattern: 'thread-id=([^,]+)><>blocked-time-ns-total:'
+    name: kafka_streams_stream_thread_metrics_blocked_time_ns_total
+    help: Nanoseconds that the thread waited for Kafka
+    type: COUNTER
+    labels: {thread_id: $1}
+    cache: true
+  - pattern: 'type=stream-metrics, client-id=([^,]+)><>version: (.+)'
+    name: kafka_streams_stream_metrics_version
+    help: Version of Kafka Streams
+    type: GAUGE
+    value: 1
+    labels: {client_id: $1, version: $2}

@@ -280,8 +280,11 @@ class Proposer {
   void add_sizing() {
     const double target_s = add_target();
     for (std::string& limit : kafka_scaling_limits(facts_, target_s)) warn(std::move(limit));
-    if (facts_.is_streams)
+    if (facts_.is_streams) {
       add("rebalanceCostSeconds", std::nullopt, "the scaler measures the pause at each change of size");
+      add("metricsUrls", std::nullopt,
+          "with the pods' JMX exporters here, the scaler needs no backlog to measure them");
+    }
     const std::string doubt = why_offsets_overstate_records(facts_);
     out_.capacity = request_.capacity || !doubt.empty() ? request_.capacity : measured_.capacity;
     if (out_.capacity) {

@@ -3,12 +3,23 @@
 #include <boost/json/value.hpp>
 
 #include "prometheus/text_writer.h"
+#include "scrape/gauge.h"
 #include "triggers/delay_report.h"
 
 namespace gantry::up {
 
 scaling::WorkloadSize workload_size(const workload::Deployment& deployment, std::int32_t replicas_max) {
-  return {.desired = deployment.desired(), .ready = deployment.ready(), .max = replicas_max};
+  scaling::WorkloadSize size{.desired = deployment.desired(), .ready = deployment.ready(), .max = replicas_max};
+  const kube::PodTemplate& pod = deployment.spec().pod;
+  const kube::ContainerPort* port = metrics_port(pod);
+  if (port == nullptr) return size;
+  for (const workload::ReplicaStatus& replica : deployment.replicas()) {
+    if (replica.state != workload::ReplicaState::running) continue;
+    const auto local_port = deployment.local_port(replica.index, port->number);
+    if (auto url = scrape::endpoint_url("127.0.0.1", pod.metadata.annotations, {.port = local_port}))
+      size.metrics_urls.push_back(std::move(*url));
+  }
+  return size;
 }
 
 boost::json::array to_json(const std::vector<DelayTarget>& targets) {

@@ -12,8 +12,8 @@ namespace {
 
 using boost::asio::awaitable;
 
-awaitable<Result<double>> scrape_one(std::shared_ptr<ResponseCache> cache, ScraperConfig config, std::string url,
-                                     GaugeQuery query) {
+awaitable<Result<std::shared_ptr<const std::string>>> scrape_text(std::shared_ptr<ResponseCache> cache,
+                                                                  ScraperConfig config, std::string url) {
   http::GetOptions options;
   options.timeout = config.timeout;
   options.body_bytes_max = config.body_bytes_max;
@@ -21,7 +21,14 @@ awaitable<Result<double>> scrape_one(std::shared_ptr<ResponseCache> cache, Scrap
   const auto response = co_await cache->get(url, std::move(options), config.max_age);
   if (!response) co_return std::unexpected(in_context(url, response.error()));
   if ((*response)->status != 200) co_return fail(Errc::unavailable, "{}: HTTP status {}", url, (*response)->status);
-  const auto value = gauge_value((*response)->body, query);
+  co_return std::shared_ptr<const std::string>(*response, &(*response)->body);
+}
+
+awaitable<Result<double>> scrape_one(std::shared_ptr<ResponseCache> cache, ScraperConfig config, std::string url,
+                                     GaugeQuery query) {
+  const auto text = co_await scrape_text(std::move(cache), config, url);
+  if (!text) co_return std::unexpected(text.error());
+  const auto value = gauge_value(**text, query);
   if (!value) co_return std::unexpected(in_context(url, value.error()));
   co_return *value;
 }
@@ -64,6 +71,10 @@ Scraper::Scraper(boost::asio::io_context& io, ScraperConfig config)
 
 awaitable<Result<double>> Scraper::read(std::string url, GaugeQuery query) {
   return scrape_one(cache_, config_, std::move(url), std::move(query));
+}
+
+awaitable<Result<std::shared_ptr<const std::string>>> Scraper::read_text(std::string url) {
+  return scrape_text(cache_, config_, std::move(url));
 }
 
 awaitable<std::vector<Result<double>>> Scraper::read_all(std::vector<std::string> urls, GaugeQuery query) {

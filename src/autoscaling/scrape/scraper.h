@@ -30,6 +30,8 @@ class Scraper {
 
   // Errors name the URL: those of http::get and gauge_value, and unavailable for a status other than 200.
   boost::asio::awaitable<Result<double>> read(std::string url, GaugeQuery query);
+  // The whole exposition text. Errors: as above, without those of gauge_value.
+  boost::asio::awaitable<Result<std::shared_ptr<const std::string>>> read_text(std::string url);
   // Scrapes concurrently. The results are in the order of `urls`.
   boost::asio::awaitable<std::vector<Result<double>>> read_all(std::vector<std::string> urls, GaugeQuery query);
 

@@ -1,5 +1,6 @@
 #include "source_kafka/source.h"
 
+#include "scrape/busy_watch.h"
 #include "source_kafka/cluster_readings.h"
 #include "source_kafka/collector.h"
 #include "source_kafka/departed_members.h"
@@ -11,10 +12,11 @@ namespace {
 
 class KafkaSource : public triggers::Source, public std::enable_shared_from_this<KafkaSource> {
  public:
-  static constexpr std::size_t kClustersMax = 128;  // each costs several threads; then resource_exhausted
+  static constexpr std::size_t kClustersMax = 128;       // each costs several threads; then resource_exhausted
+  static constexpr std::size_t kBusyWatchesMax = 2'000;  // further applications are sized by their offsets
 
   explicit KafkaSource(triggers::SourceContext context, std::optional<kafka::ConnectionSettings> fixed = {})
-      : context_(std::move(context)), fixed_connection_(std::move(fixed)) {}
+      : context_(std::move(context)), fixed_connection_(std::move(fixed)), scraper_(context_.io) {}
 
   triggers::Parsed<std::shared_ptr<triggers::Trigger>> bind(const triggers::TriggerDefinition& definition) override;
   std::size_t clusters() const override { return clusters_.size(); }
@@ -22,12 +24,16 @@ class KafkaSource : public triggers::Source, public std::enable_shared_from_this
   void close_idle() override {
     for (const auto& entry : clusters_) entry.second->forget_idle();
     std::erase_if(clusters_, [](const auto& entry) { return entry.second->empty(); });
+    const auto idle_before = kafka::Clock::now() - ClusterReadings::kIdleAfter;
+    std::erase_if(busy_watches_, [&](const auto& entry) { return entry.second->started_at() < idle_before; });
   }
 
   void stop() override {
     stopped_ = true;
     for (const auto& entry : clusters_) entry.second->stop();
     clusters_.clear();
+    for (const auto& entry : busy_watches_) entry.second->stop();
+    busy_watches_.clear();
   }
 
   Result<std::shared_ptr<ClusterReadings>> cluster_of(const ConnectionOptions& options,
@@ -46,12 +52,22 @@ class KafkaSource : public triggers::Source, public std::enable_shared_from_this
     return cluster;
   }
 
+  // Null at the limit, and after stop().
+  std::shared_ptr<scrape::BusyWatch> busy_watch_of(const std::string& group, const std::vector<std::string>& urls) {
+    const auto key = std::pair(group, urls);
+    if (const auto found = busy_watches_.find(key); found != busy_watches_.end()) return found->second;
+    if (stopped_ || busy_watches_.size() >= kBusyWatchesMax) return nullptr;
+    return busy_watches_[key] = std::make_shared<scrape::BusyWatch>(context_.io, scraper_, group);
+  }
+
   const triggers::SourceSettings& settings() const { return context_.settings; }
 
  private:
   triggers::SourceContext context_;
   std::optional<kafka::ConnectionSettings> fixed_connection_;
   std::map<kafka::ConnectionSettings, std::shared_ptr<ClusterReadings>> clusters_;
+  scrape::Scraper scraper_;
+  std::map<std::pair<std::string, std::vector<std::string>>, std::shared_ptr<scrape::BusyWatch>> busy_watches_;
   bool stopped_ = false;
 };
 
@@ -68,7 +84,9 @@ class KafkaTrigger : public triggers::Trigger {
     if (!cluster) co_return std::unexpected(cluster.error());
     if (workload_) (*cluster)->set_workload(options_.query, *workload_);
     const SharedReading reading = co_await (*cluster)->read(options_.query, max_age);
-    co_return to_trigger_read(reading);
+    triggers::TriggerRead read = to_trigger_read(reading);
+    if (reading && definition_.with_details) add_busy_share((*reading)->group, read);
+    co_return read;
   }
 
   boost::asio::awaitable<Result<lag::HeldLag>> read_per_consumer(std::chrono::milliseconds max_age) override {
@@ -109,6 +127,26 @@ class KafkaTrigger : public triggers::Trigger {
     return read;
   }
 
+  void add_busy_share(const kafka::GroupLag& group, triggers::TriggerRead& read) const {
+    // `gantry up` knows its replicas' addresses. A stateless KIP-1071 application shows only as a group without members.
+    const bool is_local = workload_ && !workload_->metrics_urls.empty() && (group.is_streams || !group.description);
+    std::vector<std::string> urls = is_local ? workload_->metrics_urls : std::vector<std::string>();
+    for (const http::Url& url : options_.metrics_urls) {
+      if (!is_local) urls.push_back("http://" + net::to_string(url.at) + url.target);
+    }
+    if (urls.empty()) return;
+    const auto watch = source_->busy_watch_of(group.group, urls);
+    if (!watch) return;
+    watch->poll(urls);
+    // A replica has at least one thread.
+    std::int64_t threads = workload_ ? workload_->ready.value_or(workload_->desired) : 1;
+    if (group.description) threads = std::ssize(group.description->members);
+    const auto share = watch->busy_share(threads);
+    for (auto& topic : read.readings) topic->busy_share = share;
+    if (read.notice.empty() && !is_local && threads > 0 && !watch->problem().empty())
+      read.notice = "metricsUrls gives no busy share, so offsets decide: " + watch->problem();
+  }
+
   std::shared_ptr<KafkaSource> source_;
   triggers::TriggerDefinition definition_;
   TriggerOptions options_;
@@ -118,6 +156,14 @@ class KafkaTrigger : public triggers::Trigger {
 triggers::Parsed<std::shared_ptr<triggers::Trigger>> KafkaSource::bind(const triggers::TriggerDefinition& definition) {
   auto options = parse_trigger_options(definition);
   if (!options) return std::unexpected(options.error());
+  const std::set<std::string>& allowed = context_.settings.allowed_addresses;
+  for (const http::Url& url : options->metrics_urls) {
+    const std::string address = net::to_string(url.at);
+    if (definition.trusted() || allowed.empty() || allowed.contains(address)) continue;
+    const triggers::OptionProblem problem{
+        "metricsUrls", address + " is not in sources.kafka.allowedAddresses of the scaler's configuration"};
+    return std::unexpected(std::vector{problem});
+  }
   return std::make_shared<KafkaTrigger>(shared_from_this(), definition, std::move(*options));
 }
 

@@ -4,6 +4,7 @@
 
 #include "base/parse_number.h"
 #include "kafka/topic_pattern.h"
+#include "scrape/gauge.h"
 
 namespace gantry::source_kafka {
 namespace {
@@ -73,6 +74,23 @@ std::optional<std::set<std::string>> read_background_topics(triggers::OptionRead
   return topics;
 }
 
+std::vector<http::Url> read_metrics_urls(triggers::OptionReader& reader) {
+  constexpr std::size_t kMetricsUrlsMax = 64;
+  std::vector<http::Url> urls;
+  for (const std::string& text : reader.list("metricsUrls")) {
+    const auto url = http::parse_url(text);
+    if (!url || url->secure || url->at.port == 0 || !scrape::is_endpoint_path(url->target) ||
+        !scrape::is_endpoint_path("/" + url->host_header) || urls.size() == kMetricsUrlsMax) {
+      // The value is not repeated, because a URL can hold a password.
+      reader.problem("metricsUrls", fmt::format("expected up to {} URLs such as http://word-count.shop:9404/metrics",
+                                                kMetricsUrlsMax));
+      break;
+    }
+    urls.push_back(*url);
+  }
+  return urls;
+}
+
 void check_combinations(const TriggerOptions& options, triggers::OptionReader& reader) {
   if (options.limit_to_partitions_with_lag && options.allow_idle_consumers)
     reader.problem("limitToPartitionsWithLag", "cannot be combined with allowIdleConsumers");
@@ -100,6 +118,7 @@ triggers::Parsed<TriggerOptions> parse_trigger_options(const triggers::TriggerDe
   options.query = read_query(reader);
   options.partition_limitation = read_partition_limitation(reader);
   options.background_topics = read_background_topics(reader, options.query);
+  options.metrics_urls = read_metrics_urls(reader);
   const auto lag_threshold = reader.integer("lagThreshold", 1);
   options.lag_threshold = lag_threshold.value_or(options.lag_threshold);
   options.activation_lag_threshold = reader.integer("activationLagThreshold", 0).value_or(0);

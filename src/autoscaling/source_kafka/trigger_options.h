@@ -5,6 +5,7 @@
 #include <optional>
 #include <vector>
 
+#include "http/url.h"
 #include "kafka/lag_reader.h"
 #include "source_kafka/connection_options.h"
 
@@ -20,6 +21,7 @@ struct TriggerOptions {
   kafka::LagQuery query;
   std::vector<PartitionRange> partition_limitation;        // empty: all partitions
   std::optional<std::set<std::string>> background_topics;  // empty: a delay target detects them
+  std::vector<http::Url> metrics_urls;                     // of the instances' JMX exporters
   std::int64_t lag_threshold = 10;
   std::int64_t activation_lag_threshold = 0;
   std::optional<std::int64_t> lag_seconds_threshold;

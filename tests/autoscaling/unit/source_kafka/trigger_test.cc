@@ -59,6 +59,8 @@ TEST(KafkaTrigger, RejectsBadOptions) {
       {{{"ensureEvenDistributionOfPartitions", "true"}, {"topic", ""}}, "needs a topic"},
       {{{"backgroundTopics", "other"}}, "other is not in topic"},
       {{{"backgroundTopics", "t"}}, "names every topic"},
+      {{{"metricsUrls", "app:9404"}}, "metricsUrls"},
+      {{{"metricsUrls", "https://app:9404/metrics"}}, "metricsUrls"},
       {{{"sasl", "gssapi"}}, "sasl"},
       {{{"sasl", "plaintext"}}, "username and a password"},
       {{{"password", "p"}}, "passwordFromEnv"},

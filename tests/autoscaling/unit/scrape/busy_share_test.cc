@@ -1,0 +1,80 @@
+#include "scrape/busy_share.h"
+
+#include <gtest/gtest.h>
+
+namespace gantry::scrape {
+namespace {
+
+std::chrono::steady_clock::time_point at_second(int second) {
+  return std::chrono::steady_clock::time_point(std::chrono::seconds(second));
+}
+
+struct ExportedThread {
+  std::string version;  // empty: not exported
+  std::optional<double> ratio;
+  std::optional<double> blocked_share;
+
+  std::string text(int second, std::string_view id = "app-1-StreamThread-1") const {
+    std::string lines;
+    if (!version.empty()) lines += fmt::format("kafka_streams_stream_metrics_version{{version=\"{}\"}} 1\n", version);
+    if (ratio)
+      lines += fmt::format("kafka_streams_stream_thread_metrics_process_ratio{{thread_id=\"{}\"}} {}\n", id, *ratio);
+    if (blocked_share) {
+      lines += fmt::format("kafka_streams_stream_thread_metrics_blocked_time_ns_total{{thread_id=\"{}\"}} {}\n", id,
+                           *blocked_share * second * 1e9);
+    }
+    return lines;
+  }
+};
+
+void add_scrape(BusyShareMeter& meter, const std::string& text, int second) {
+  meter.add(read_stream_threads(text, "app", at_second(second)).value(), at_second(second));
+}
+
+TEST(BusyShare, UsesTheMetricThatTheVersionAndProtocolGetRight) {
+  constexpr double kUnknown = -1;
+  const std::vector<std::pair<ExportedThread, double>> cases{
+      {{"4.3.1", 0.25, 0.7}, 0.25},
+      {{"4.3.1", 0.25, 0.995}, 0.25},
+      {{"4.10.0", 0.25, 0.7}, 0.25},
+      {{"3.9.1", 1, 0.7}, 0.3},
+      {{"", 1, 0.7}, 0.3},
+      {{"", 0.25, 0.995}, 0.25},
+      {{"4.2.0", 1, 0.995}, kUnknown},
+      {{"4.3.1", {}, 0.7}, 0.3},
+      {{"4.3.1", 7, {}}, kUnknown},
+      {{"4.3.1", -0.5, -1}, kUnknown},
+  };
+  for (const auto& [thread, expected] : cases) {
+    BusyShareMeter meter;
+    for (int second = 100; second <= 200; second += 10) add_scrape(meter, thread.text(second), second);
+    EXPECT_NEAR(meter.value(at_second(200)).value_or(BusyShare{kUnknown}).share, expected, 1e-6) << thread.text(1);
+  }
+}
+
+TEST(BusyShare, NeedsRecentScrapesOfTheSameThreads) {
+  const ExportedThread busy{"4.3.1", 0.8, {}}, idle{"4.3.1", 0, {}};
+  BusyShareMeter meter;
+  for (int second = 0; second <= 30; second += 10) add_scrape(meter, busy.text(second), second);
+  EXPECT_FALSE(meter.value(at_second(30)));
+  add_scrape(meter, busy.text(40), 40);
+  EXPECT_TRUE(meter.value(at_second(40)));
+  EXPECT_FALSE(meter.value(at_second(101)));
+  for (int second = 50; second <= 90; second += 10) {
+    add_scrape(meter, busy.text(second) + idle.text(second, "app-2") + busy.text(second, "other-1"), second);
+    EXPECT_EQ(meter.value(at_second(second)).has_value(), second == 90);
+  }
+  EXPECT_EQ(meter.value(at_second(90))->threads, 2);
+  EXPECT_DOUBLE_EQ(meter.value(at_second(90))->share, 0.4);
+}
+
+TEST(BusyShare, ARestartedCounterOrAnotherExporterGivesNone) {
+  BusyShareMeter meter;
+  add_scrape(meter, ExportedThread{"3.9.1", {}, 0.5}.text(1'000), 0);
+  add_scrape(meter, ExportedThread{"3.9.1", {}, 0.5}.text(10), 50);
+  EXPECT_FALSE(meter.value(at_second(50)));
+  EXPECT_EQ(read_stream_threads("jvm_threads 3\n", "app", at_second(0)).error().code, Errc::not_found);
+}
+
+}  // namespace
+}  // namespace gantry::scrape
