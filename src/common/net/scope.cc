@@ -60,12 +60,13 @@ class Scope::State : public std::enable_shared_from_this<State> {
 
   void after(Duration delay, std::move_only_function<void()> function) {
     if (is_cancelled_) return;
-    const auto timer = timers_.emplace(timers_.end(), asio::steady_timer(io_, delay), std::move(function));
-    timer->first.async_wait([self = shared_from_this(), timer](const boost::system::error_code&) {
+    // The handler owns the function, which may own the scope, so that destroying the io_context releases both.
+    const auto due = std::make_shared<std::move_only_function<void()>>(std::move(function));
+    const auto timer = timers_.emplace(timers_.end(), asio::steady_timer(io_, delay), due);
+    timer->first.async_wait([self = shared_from_this(), timer, due](const boost::system::error_code&) {
       if (self->is_cancelled_) return;
-      auto due = std::move(timer->second);
       self->timers_.erase(timer);
-      due();
+      (*due)();
     });
   }
 
@@ -76,7 +77,10 @@ class Scope::State : public std::enable_shared_from_this<State> {
       ++ending_->count;
       interrupt_after({}, 0);
     }
-    std::exchange(timers_, {}).clear();
+    const auto timers = std::exchange(timers_, {});
+    for (const auto& [timer, function] : timers) {
+      if (const auto pending = function.lock()) *pending = nullptr;
+    }
   }
 
   static asio::awaitable<void> join(std::shared_ptr<State> self) {
@@ -133,7 +137,7 @@ class Scope::State : public std::enable_shared_from_this<State> {
   asio::io_context& io_;
   bool is_cancelled_ = false;
   std::list<Task*> tasks_;
-  std::list<std::pair<asio::steady_timer, std::move_only_function<void()>>> timers_;
+  std::list<std::pair<asio::steady_timer, std::weak_ptr<std::move_only_function<void()>>>> timers_;
   asio::steady_timer interrupts_;
   asio::steady_timer joined_;       // Cancelled to wake those who join.
   EndingScopes* ending_ = nullptr;  // Set if the scope had coroutines when it was cancelled.
