@@ -62,8 +62,7 @@ void Connector::resolve() {
         if (self->addresses_.size() < kAddressesMax) self->addresses_.emplace_back(address, self->to_.port);
       }
     } else {
-      self->last_error_ = found.error().message;
-      self->own_shortage_ = found.error().code == Errc::resource_exhausted;
+      self->note_failure(found.error().message, found.error().code == Errc::resource_exhausted);
     }
     self->try_next();
   });
@@ -76,10 +75,16 @@ void Connector::arm() {
   timer_.expires_after(left / static_cast<int>(to_try));
   timer_.async_wait([self = shared_from_this()](error_code error) {
     if (error || !self->done_) return;
-    self->last_error_ = fmt::format("no answer within {} ms", self->timeout_.count());
     error_code ignored;
     self->socket_.close(ignored);  // the attempt ends with operation_aborted and goes on to the next address
   });
+}
+
+// An attempt that reached the network says more than one that could not start, as for IPv6 on a host without it.
+void Connector::note_failure(std::string reason, bool is_own_shortage) {
+  if (is_own_shortage && !own_shortage_) return;
+  last_error_ = std::move(reason);
+  own_shortage_ = is_own_shortage;
 }
 
 void Connector::try_next() {
@@ -95,8 +100,9 @@ void Connector::try_next() {
       set_options(self->socket_);
       return self->finish(std::move(self->socket_));
     }
-    if (error != asio::error::operation_aborted) self->last_error_ = error.message();
-    self->own_shortage_ = is_own_shortage(error);
+    const bool timed_out = !error || error == asio::error::operation_aborted;
+    self->note_failure(timed_out ? fmt::format("no answer within {} ms", self->timeout_.count()) : error.message(),
+                       is_own_shortage(error));
     error_code ignored;
     self->socket_.close(ignored);
     self->try_next();

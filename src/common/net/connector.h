@@ -27,6 +27,7 @@ class Connector : public std::enable_shared_from_this<Connector> {
   static std::shared_ptr<Connector> start(boost::asio::io_context& io, Endpoint to, std::chrono::milliseconds timeout,
                                           Connected done);
   void cancel();
+  bool is_resolving() const { return lookup_ != nullptr; }
 
   Connector(boost::asio::io_context& io, Endpoint to, Connected done);  // use start()
 
@@ -34,6 +35,7 @@ class Connector : public std::enable_shared_from_this<Connector> {
   void resolve();
   void try_next();
   void arm();
+  void note_failure(std::string reason, bool is_own_shortage);
   void finish(Result<boost::asio::ip::tcp::socket> result);
 
   std::shared_ptr<Lookup> lookup_;  // while the name is being resolved
@@ -45,8 +47,8 @@ class Connector : public std::enable_shared_from_this<Connector> {
   Connected done_;
   std::vector<boost::asio::ip::tcp::endpoint> addresses_;
   std::size_t next_ = 0;
-  std::string last_error_ = "no answer";
-  bool own_shortage_ = false;  // so the last attempt failed
+  std::string last_error_;
+  bool own_shortage_ = true;  // of every attempt so far
 };
 
 }  // namespace gantry::net

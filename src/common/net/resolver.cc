@@ -2,6 +2,7 @@
 
 #include <netdb.h>
 #include <pthread.h>
+#include <spdlog/spdlog.h>
 
 #include <algorithm>
 #include <boost/asio/io_context.hpp>
@@ -14,6 +15,7 @@
 #include <thread>
 
 #include "net/endpoint.h"
+#include "net/log_limit.h"
 
 namespace gantry::net {
 
@@ -32,9 +34,12 @@ Result<Addresses> call_getaddrinfo(const std::string& host) {
   if (status != 0) {
     // Without a free descriptor, glibc can report that the name is unknown.
     const bool is_shortage = cause == EMFILE || cause == ENFILE || cause == ENOMEM;
-    return fail(is_shortage || status == EAI_MEMORY ? Errc::resource_exhausted : Errc::unavailable,
-                "cannot resolve {}: {}", host,
-                is_shortage || status == EAI_SYSTEM ? std::system_category().message(cause) : gai_strerror(status));
+    const std::string reason =
+        is_shortage || status == EAI_SYSTEM ? std::system_category().message(cause) : gai_strerror(status);
+    if (is_shortage || status == EAI_MEMORY)
+      return fail(Errc::resource_exhausted, "cannot resolve {}: {}", host, reason);
+    const bool is_temporary = status == EAI_AGAIN || status == EAI_FAIL || status == EAI_SYSTEM;
+    return fail(is_temporary ? Errc::timeout : Errc::unavailable, "cannot resolve {}: {} (DNS)", host, reason);
   }
   const std::unique_ptr<addrinfo, void (*)(addrinfo*)> owner(first, freeaddrinfo);
   Addresses addresses;
@@ -95,8 +100,13 @@ class Resolver : public std::enable_shared_from_this<Resolver> {
     const std::lock_guard lock(mutex_);
     const auto [query, is_first] = queries_.try_emplace(lookup->host_);
     query->second.waiters.emplace(lookup.get(), Waiter{lookup, executor, std::move(mailbox)});
-    if (!is_first) return;
     const auto previous = history_.find(lookup->host_);
+    if (previous != history_.end() && !previous->second.addresses.empty()) {
+      query->second.is_refresh = true;
+      lookup->last_known_ = previous->second.addresses;
+      lookup->timer_.expires_at(std::min(lookup->timer_.expiry(), query->second.added + limits_.last_known_after));
+    }
+    if (!is_first) return;
     Pool& pool = previous == history_.end() ? new_ : previous->second.was_slow ? slow_ : fast_;
     query->second.queued_in = &pool;
     query->second.position = pool.queue.insert(pool.queue.end(), lookup->host_);
@@ -108,7 +118,7 @@ class Resolver : public std::enable_shared_from_this<Resolver> {
     const auto query = queries_.find(lookup.host_);
     if (query == queries_.end()) return;
     query->second.waiters.erase(&lookup);
-    if (query->second.waiters.empty() && query->second.queued_in != nullptr) erase(query);
+    if (query->second.waiters.empty() && query->second.queued_in != nullptr && !query->second.is_refresh) erase(query);
   }
 
  private:
@@ -128,10 +138,13 @@ class Resolver : public std::enable_shared_from_this<Resolver> {
     std::map<const Lookup*, Waiter> waiters;
     Pool* queued_in = nullptr;  // null once a thread has taken it
     std::list<std::string>::iterator position;
+    Clock::time_point added = Clock::now();
+    bool is_refresh = false;  // of last known addresses; it runs even if nobody waits for it any more
   };
   struct Outcome {
     Clock::time_point ended;
     bool was_slow = false;
+    Addresses addresses;  // the last known ones
   };
   using Queries = std::map<std::string, Query>;
 
@@ -162,14 +175,19 @@ class Resolver : public std::enable_shared_from_this<Resolver> {
       const Result<Addresses> result = resolve_(host);
       const auto ended = Clock::now();
       lock.lock();
-      remember(host, {ended, ended - started >= limits_.slow_after});
+      remember(host, result, started, ended);
       complete(host, result);
     }
     --pool.threads;
   }
 
-  void remember(const std::string& host, Outcome outcome) {
-    history_[host] = outcome;
+  void remember(const std::string& host, const Result<Addresses>& result, Clock::time_point started,
+                Clock::time_point ended) {
+    Outcome& outcome = history_[host];
+    outcome.ended = ended;
+    outcome.was_slow = ended - started >= limits_.slow_after;
+    // The address of a name that was deleted may be given to another server.
+    if (result || result.error().code == Errc::unavailable) outcome.addresses = result.value_or(Addresses{});
     if (history_.size() > limits_.remembered_names_max)
       history_.erase(std::ranges::min_element(history_, {}, [](const auto& entry) { return entry.second.ended; }));
   }
@@ -229,6 +247,14 @@ std::shared_ptr<Lookup> Lookup::start(const asio::any_io_executor& executor, std
 }
 
 Result<Addresses> Lookup::result() const {
+  const bool is_final =
+      result_ && (*result_ || result_->error().code == Errc::unavailable || result_->error().code == Errc::cancelled);
+  if (!is_final && !last_known_.empty()) {
+    thread_local LogLimit log_limit;
+    if (log_limit.admit())
+      spdlog::warn("DNS is slow or failing: using the last known address of {}, {}", host_, last_known_[0].to_string());
+    return last_known_;
+  }
   if (result_) return *result_;
   return fail(Errc::timeout, "cannot resolve {}: no response from DNS within {} ms", host_, timeout_.count());
 }

@@ -1,5 +1,6 @@
 // Resolves host names with getaddrinfo, so that /etc/hosts, search domains and nsswitch.conf apply. Lookups of
-// different names run concurrently, on threads that do not delay the exit. Results are not cached.
+// different names run concurrently, on threads that do not delay the exit. Every lookup queries the system, so a name
+// that moves is followed. While DNS is slow or failing, a name resolves to its last known addresses.
 #pragma once
 
 #include <boost/asio/any_io_executor.hpp>
@@ -26,6 +27,8 @@ struct ResolverLimits {
   std::size_t new_threads_max = 128;  // for names without a previous lookup
   std::size_t slow_threads_max = 32;
   std::chrono::milliseconds slow_after{2'000};
+  // How long a query may take before its callers get the last known addresses. It then continues in the background.
+  std::chrono::milliseconds last_known_after{200};
   std::size_t remembered_names_max = 4'096;  // beyond this, the name that was looked up longest ago counts as new
 };
 
@@ -50,7 +53,8 @@ class Lookup {
   auto async_wait(Token&& token) {
     return timer_.async_wait(std::forward<Token>(token));
   }
-  // Errors name the host: unavailable, timeout, cancelled, or resource_exhausted for a shortage on this machine.
+  // Errors name the host: unavailable if DNS says that it does not exist, timeout if DNS is slow or failing, cancelled,
+  // or resource_exhausted for a shortage on this machine.
   Result<Addresses> result() const;
   void cancel();
 
@@ -69,6 +73,7 @@ class Lookup {
   const std::chrono::milliseconds timeout_;
   std::shared_ptr<Resolver> resolver_;  // null for an IP address
   std::optional<Result<Addresses>> result_;
+  Addresses last_known_;  // as of the start; may be empty
 };
 
 // Blocks the calling thread for at most 30 s. For start-up, when there is nothing to serve yet.

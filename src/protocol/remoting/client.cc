@@ -83,6 +83,12 @@ class Client::Impl final : public Hub {
     Hub::closed(connection, closing);
   }
 
+  std::string timeout_reason(const Connection& connection) const override {
+    const auto connector = connectors_.find(connection.id());
+    if (connector == connectors_.end() || !connector->second->is_resolving()) return Hub::timeout_reason(connection);
+    return fmt::format("cannot resolve {}: no response from DNS in time", connection.address());
+  }
+
  private:
   static ServerLimits limits_of(const ClientConfig& config) {
     ServerLimits limits;

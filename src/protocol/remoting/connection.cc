@@ -396,7 +396,7 @@ Connection::Clock::time_point Connection::check(Clock::time_point now) {
   const auto& limits = hub_->limits();
   const bool silent = peer_is_silent(now);
   if (auto expired = pending_.take_expired(now); !expired.empty()) {
-    call_back_soon(hub_->io(), std::move(expired), {Errc::timeout, fmt::format("no answer from {} in time", address_)});
+    call_back_soon(hub_->io(), std::move(expired), {Errc::timeout, hub_->timeout_reason(*this)});
   }
   if (silent) {
     shut({Errc::unavailable, fmt::format("nothing came from {} since a request that has expired", address_)});

@@ -77,6 +77,10 @@ void Hub::closed(Connection& connection, const Closing& closing) {
   });
 }
 
+std::string Hub::timeout_reason(const Connection& connection) const {
+  return fmt::format("no answer from {} in time", connection.address());
+}
+
 void Hub::writable(const std::shared_ptr<Connection>& connection) {
   if (!on_writable_) return;
   boost::asio::post(io_, [hub = shared_from_this(), peer = std::shared_ptr<Peer>(connection)] {

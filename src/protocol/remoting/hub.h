@@ -55,6 +55,8 @@ class Hub : public std::enable_shared_from_this<Hub> {
   // By the connections:
   void dispatch(const std::shared_ptr<Connection>& from, wire::Command&& request, std::size_t frame_bytes);
   virtual void closed(Connection& connection, const Closing& closing);
+  // Why a request on the connection has expired.
+  virtual std::string timeout_reason(const Connection& connection) const;
   void writable(const std::shared_ptr<Connection>& connection);
   void wake_by(Clock::time_point time);  // check() is called not later than then, save for coarseness
   // Memory held by a connection. When it is too much in all, those that hold most are closed, which may be the one that asks.

@@ -31,7 +31,11 @@ class FakeDns {
     ++calls_[host];
     changed_.notify_all();
     changed_.wait(lock, [&] { return !is_blocking_ || !host.starts_with("silent"); });
-    return Addresses{make_address("10.0.0.1")};
+    return result_;
+  }
+  void set_result(Result<Addresses> result) {
+    const std::lock_guard lock(mutex_);
+    result_ = std::move(result);
   }
   void set_blocking(bool is_blocking) {
     const std::lock_guard lock(mutex_);
@@ -52,6 +56,7 @@ class FakeDns {
   std::condition_variable changed_;
   std::map<std::string, int> calls_;
   bool is_blocking_ = true;
+  Result<Addresses> result_ = Addresses{make_address("10.0.0.1")};
 };
 
 struct ResolverTest : testing::Test {
@@ -61,7 +66,7 @@ struct ResolverTest : testing::Test {
     resolver = make_resolver(limits, [dns = dns](const std::string& host) { return dns->resolve(host); });
   }
   std::shared_ptr<Lookup> start(const std::string& host, std::chrono::milliseconds timeout = 30s) {
-    if (!resolver) limit({});
+    if (!resolver) limit({.last_known_after = 1h});
     return Lookup::start(io.get_executor(), host, timeout, resolver);
   }
   Result<Addresses> wait(const std::shared_ptr<Lookup>& lookup) {
@@ -119,6 +124,31 @@ TEST_F(ResolverTest, NamesThatWereSlowDoNotDelayANewName) {
   const auto running = start("silent-1"), queued = start("silent-2");
   EXPECT_TRUE(wait(start("healthy")));
   EXPECT_EQ(dns->calls("silent-2"), 1);
+}
+
+TEST_F(ResolverTest, AKnownNameKeepsItsAddressWhileDnsIsSilentAndThenFollowsAMove) {
+  const Addresses before{make_address("10.0.0.1")}, after{make_address("10.0.0.2")};
+  limit({.last_known_after = 0ms});
+  dns->set_blocking(false);
+  ASSERT_EQ(wait(start("silent")), before);
+  dns->set_blocking(true);
+  dns->set_result(after);
+  for (int i = 0; i < 3; ++i) EXPECT_EQ(wait(start("silent", 1h)), before);
+  dns->set_blocking(false);
+  while (wait(start("silent")) != after) std::this_thread::yield();
+}
+
+TEST_F(ResolverTest, OnlyADeletedNameLosesItsLastKnownAddress) {
+  const Addresses known = wait(start("broker")).value();
+  for (const Errc temporary : {Errc::timeout, Errc::resource_exhausted}) {
+    dns->set_result(fail(temporary, "failing"));
+    EXPECT_EQ(wait(start("broker")), known);
+    EXPECT_EQ(wait(start("another")).error().code, temporary);
+  }
+  dns->set_result(fail(Errc::unavailable, "no such name"));
+  EXPECT_FALSE(wait(start("broker")));
+  dns->set_result(fail(Errc::timeout, "failing"));
+  EXPECT_FALSE(wait(start("broker")));
 }
 
 TEST_F(ResolverTest, AnEventLoopCanEndBeforeItsLookup) {
