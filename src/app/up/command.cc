@@ -282,6 +282,7 @@ int run_show(const Options& options, Plan plan) {
   };
   show.start();
   io.run();
+  show.join();
   view.finish();
   const int exit_code = conclude(options, show);
   return shutdown.forced() ? kForced : exit_code;

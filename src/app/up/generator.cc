@@ -2,8 +2,6 @@
 
 #include <algorithm>
 
-#include "net/spawn.h"
-
 namespace gantry::up {
 
 using boost::asio::awaitable;
@@ -15,33 +13,31 @@ BurstGenerator::BurstGenerator(std::shared_ptr<rocketmq::Cluster> cluster, kube:
     : cluster_(std::move(cluster)),
       burst_(std::move(burst)),
       tally_(std::move(tally)),
-      producer_(cluster_, rocketmq::ProducerConfig{.group = "gantry-generator"}),
-      begin_(cluster_->io()) {}
+      producer_(cluster_, rocketmq::ProducerConfig{.group = "gantry-generator"}) {}
 
-void BurstGenerator::start() { net::spawn(cluster_->io(), "the generator", run(shared_from_this())); }
+void BurstGenerator::start() { scope_.spawn("the generator", run()); }
 
-awaitable<void> BurstGenerator::run(std::shared_ptr<BurstGenerator> self) {
-  co_await begin_.wait(std::chrono::milliseconds(burst_.start_after_ms));
+awaitable<void> BurstGenerator::run() {
+  co_await scope_.sleep(std::chrono::milliseconds(burst_.start_after_ms));
   began_ = std::chrono::steady_clock::now();
   const int workers = static_cast<int>(std::min<std::int64_t>(kInFlight, burst_.messages));
-  for (int i = 0; i < workers && !stopped_; ++i) net::spawn(cluster_->io(), "a sender of the generator", worker(self));
+  for (int i = 0; i < workers; ++i) scope_.spawn("a sender of the generator", worker());
 }
 
-awaitable<void> BurstGenerator::worker(std::shared_ptr<BurstGenerator> self) {
-  rocketmq::Wakeup pause(cluster_->io());
-  while (!self->stopped_ && next_ < burst_.messages) {
+awaitable<void> BurstGenerator::worker() {
+  while (!scope_.is_cancelled() && next_ < burst_.messages) {
     const std::int64_t number = next_++;
     if (burst_.rate_per_s > 0) {
       const auto due = began_ + std::chrono::milliseconds(number * 1'000 / burst_.rate_per_s);
       const auto wait = std::chrono::duration_cast<std::chrono::milliseconds>(due - std::chrono::steady_clock::now());
-      if (wait.count() > 0) co_await pause.wait(wait);
+      if (wait.count() > 0) co_await scope_.sleep(wait);
     }
     rocketmq::Message message;
     message.topic = burst_.topic;
     message.keys = tally_->key_of(number);
     message.body.assign(static_cast<std::size_t>(burst_.body_size_bytes), 'x');
     tally_->offered(number);
-    while (!stopped_) {
+    while (!scope_.is_cancelled()) {
       auto receipt = co_await producer_.send(message);
       if (receipt) {
         ++sent_;
@@ -50,7 +46,7 @@ awaitable<void> BurstGenerator::worker(std::shared_ptr<BurstGenerator> self) {
         break;
       }
       last_error_ = receipt.error().message;
-      co_await pause.wait(kRetryPause);
+      co_await scope_.sleep(kRetryPause);
     }
   }
 }

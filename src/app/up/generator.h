@@ -8,24 +8,21 @@
 #include <string>
 
 #include "kube/gantry_annotations.h"
+#include "net/scope.h"
 #include "rocketmq/cluster.h"
 #include "rocketmq/producer.h"
-#include "rocketmq/wakeup.h"
 #include "up/delivery_tally.h"
 
 namespace gantry::up {
 
-// Made by std::make_shared; on the thread of the cluster's io_context.
-class BurstGenerator : public std::enable_shared_from_this<BurstGenerator> {
+// Lives on the thread of the cluster's io_context.
+class BurstGenerator {
  public:
   BurstGenerator(std::shared_ptr<rocketmq::Cluster> cluster, kube::Generator burst,
                  std::shared_ptr<DeliveryTally> tally);
 
   void start();
-  void stop() {
-    stopped_ = true;
-    begin_.notify();
-  }
+  void stop() { scope_.cancel(); }  // Join the scope before the generator is destroyed.
 
   std::int64_t total() const { return burst_.messages; }
   std::int64_t sent() const { return sent_; }  // acknowledged
@@ -37,19 +34,18 @@ class BurstGenerator : public std::enable_shared_from_this<BurstGenerator> {
  private:
   static constexpr int kInFlight = 16;
 
-  boost::asio::awaitable<void> run(std::shared_ptr<BurstGenerator> self);
-  boost::asio::awaitable<void> worker(std::shared_ptr<BurstGenerator> self);
+  boost::asio::awaitable<void> run();
+  boost::asio::awaitable<void> worker();
 
   std::shared_ptr<rocketmq::Cluster> cluster_;
   kube::Generator burst_;
   std::shared_ptr<DeliveryTally> tally_;
   rocketmq::Producer producer_;
-  rocketmq::Wakeup begin_;
   std::chrono::steady_clock::time_point began_;
   std::int64_t next_ = 0;
   std::int64_t sent_ = 0;
   std::string last_error_;
-  bool stopped_ = false;
+  net::Scope scope_{cluster_->io()};
 };
 
 }  // namespace gantry::up

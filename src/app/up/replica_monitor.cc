@@ -3,7 +3,6 @@
 #include <cmath>
 
 #include "http/client.h"
-#include "net/spawn.h"
 #include "scrape/gauge.h"
 #include "up/consumer_metrics.h"
 #include "workload/process_usage.h"
@@ -73,17 +72,8 @@ struct ReplicaMonitor::Instance {
 };
 
 void ReplicaMonitor::start() {
-  if (stopped_) return;
   measure();
-  timer_.expires_after(kMeasureInterval);
-  timer_.async_wait([this](boost::system::error_code cancelled) {
-    if (!cancelled) start();
-  });
-}
-
-void ReplicaMonitor::stop() {
-  stopped_ = true;
-  timer_.cancel();
+  scope_.after(kMeasureInterval, [this] { start(); });
 }
 
 void ReplicaMonitor::measure() {
@@ -102,7 +92,7 @@ void ReplicaMonitor::measure() {
   for (const auto& [pid, instance] : instances_) {
     if (instance->url.empty() || now < instance->next_scrape) continue;
     instance->next_scrape = MonitorClock::time_point::max();  // one scrape at a time
-    net::spawn(io_, "the scrape of " + instance->name, scrape_once(instance));
+    scope_.spawn("the scrape of " + instance->name, scrape_once(instance));
   }
 }
 

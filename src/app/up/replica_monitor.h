@@ -2,8 +2,7 @@
 // metrics-server and a custom metrics adapter. Lives on the thread of its io_context.
 #pragma once
 
-#include <boost/asio/steady_timer.hpp>
-
+#include "net/scope.h"
 #include "up/inputs.h"
 #include "up/report.h"
 #include "workload/deployment.h"
@@ -17,10 +16,10 @@ class ReplicaMonitor {
 
   // `workloads` must outlive the monitor.
   ReplicaMonitor(boost::asio::io_context& io, const std::vector<std::unique_ptr<workload::Deployment>>& workloads)
-      : io_(io), workloads_(workloads), timer_(io) {}
+      : workloads_(workloads), scope_(io) {}
 
   void start();
-  void stop();
+  void stop() { scope_.cancel(); }  // Join the scope before the monitor is destroyed.
 
   // The average over the replicas of `target` that have a value. `input` is of kind resource or scraped.
   scaling::TriggerReading read(const workload::Deployment& target, const Input& input) const;
@@ -34,11 +33,9 @@ class ReplicaMonitor {
   void measure();
   static boost::asio::awaitable<void> scrape_once(std::shared_ptr<Instance> instance);
 
-  boost::asio::io_context& io_;
   const std::vector<std::unique_ptr<workload::Deployment>>& workloads_;
-  boost::asio::steady_timer timer_;
   std::map<pid_t, std::shared_ptr<Instance>> instances_;  // a restarted replica is a new instance
-  bool stopped_ = false;
+  net::Scope scope_;
 };
 
 }  // namespace gantry::up

@@ -6,7 +6,6 @@
 #include <numeric>
 
 #include "kube/candidates.h"
-#include "net/spawn.h"
 #include "rocketmq/admin.h"
 #include "rocketmq/gather.h"
 #include "triggers/delay_report.h"
@@ -57,8 +56,7 @@ Show::Show(boost::asio::io_context& io, Plan plan, std::shared_ptr<rocketmq::Clu
       cluster_(std::move(cluster)),
       reader_(io, std::move(sources)),
       group_monitor_(io, cluster_, plan_.new_broker),
-      replica_monitor_(io, deployments_),
-      wakeup_(io) {}
+      replica_monitor_(io, deployments_) {}
 
 Result<std::unique_ptr<Show>> Show::create(boost::asio::io_context& io, Plan plan,
                                            std::shared_ptr<rocketmq::Cluster> cluster, triggers::SourceTable sources) {
@@ -195,11 +193,11 @@ std::string Show::load_error() const {
   return "";
 }
 
-void Show::start() { net::spawn(io_, "the loop of gantry up", run()); }
+void Show::start() { scope_.spawn("the loop of gantry up", run()); }
 
 awaitable<void> Show::run() {
   if (plan_.embedded) co_await create_topics();
-  if (stopped_) co_return;
+  if (scope_.is_cancelled()) co_return;
   for (std::size_t i = 0; i < deployments_.size(); ++i) {
     (void)deployments_[i]->set_replicas(plan_.manifest->deployments[i].replicas);
   }
@@ -207,12 +205,10 @@ awaitable<void> Show::run() {
   for (auto& object : scaled_jobs_) object->runner().start();
   replica_monitor_.start();
   start_load();
-  while (!stopped_) {
+  while (!scope_.is_cancelled()) {
     const auto next = std::chrono::steady_clock::now() + kSampleInterval;
     co_await sample();
-    if (stopped_) co_return;
-    co_await wakeup_.wait(
-        std::chrono::duration_cast<std::chrono::milliseconds>(next - std::chrono::steady_clock::now()));
+    co_await scope_.sleep(next - std::chrono::steady_clock::now());
   }
 }
 
@@ -229,20 +225,19 @@ awaitable<void> Show::create_topics() {
     topic.topic_name = query.topic;
     topic.read_queue_nums = kTopicQueues;
     topic.write_queue_nums = kTopicQueues;
-    for (int attempt = 0; attempt < kCreateAttempts && !stopped_; ++attempt) {
+    for (int attempt = 0; attempt < kCreateAttempts && !scope_.is_cancelled(); ++attempt) {
       auto known = co_await cluster_->route(query.topic, rocketmq::Freshness::now);
       if (known) break;
       auto created = co_await admin.create_topic(topic);
       if (created) break;
       spdlog::warn("topic {} cannot be created yet: {}", query.topic, created.error().message);
-      co_await wakeup_.wait(kCreateAgain);
+      co_await scope_.sleep(kCreateAgain);
     }
   }
 }
 
 awaitable<void> Show::stop(std::chrono::milliseconds grace) {
-  stopped_ = true;
-  wakeup_.notify();
+  scope_.cancel();
   if (generator_) generator_->stop();
   for (LoadCommand& command : load_commands_) command.stop();
   replica_monitor_.stop();
@@ -256,6 +251,12 @@ awaitable<void> Show::stop(std::chrono::milliseconds grace) {
   if (cluster_) cluster_->stop();
 }
 
+void Show::join() {
+  reader_.stop();
+  if (cluster_) cluster_->stop();
+  net::join_cancelled_scopes(io_);
+}
+
 // Decisions and samples both fall on whole seconds, so a sample would often show a scale-out half done.
 awaitable<void> Show::wait_for_pending_replicas() {
   constexpr std::chrono::milliseconds kStep{20};
@@ -264,8 +265,8 @@ awaitable<void> Show::wait_for_pending_replicas() {
     return std::ranges::count(deployment->replicas(), workload::ReplicaState::pending,
                               &workload::ReplicaStatus::state) > 0;
   };
-  for (int step = 0; step < kStepsMax && !stopped_ && std::ranges::any_of(deployments_, has_pending); ++step) {
-    co_await wakeup_.wait(kStep);
+  for (int step = 0; step < kStepsMax && !scope_.is_cancelled() && std::ranges::any_of(deployments_, has_pending); ++step) {
+    co_await scope_.sleep(kStep);
   }
 }
 
@@ -275,7 +276,7 @@ awaitable<void> Show::sample() {
   Sample sample = co_await group_monitor_.read();
   for (const DelayTarget& target : delay_targets()) sample.waits_s.push_back(target.status.wait_s);
   co_await wait_for_pending_replicas();
-  if (stopped_) co_return;  // replicas that are being stopped must not count as scaled in
+  if (scope_.is_cancelled()) co_return;  // replicas that are being stopped must not count as scaled in
   replica_monitor_.add_to(sample);
   if (witness_) count_consumers();
   sample.t_s = std::round(uptime_s() * 10) / 10;

@@ -15,8 +15,8 @@
 #include <vector>
 
 #include "autoscaler/scaled_object_runner.h"
+#include "net/scope.h"
 #include "rocketmq/cluster.h"
-#include "rocketmq/wakeup.h"
 #include "triggers/trigger_reader.h"
 #include "up/delay_targets.h"
 #include "up/delivery_tally.h"
@@ -46,6 +46,8 @@ class Show {
   void start();
   // Stops deciding and sending, ends every worker within `grace`.
   boost::asio::awaitable<void> stop(std::chrono::milliseconds grace);
+  // Ends all readings, and runs the loop until the background work has ended. Call it after the loop has returned.
+  void join();
 
   const Plan& plan() const { return plan_; }
   const History& history() const { return history_; }
@@ -120,11 +122,10 @@ class Show {
   History history_;
   Sample last_;
   std::chrono::steady_clock::time_point began_ = std::chrono::steady_clock::now();
-  rocketmq::Wakeup wakeup_;        // ends the wait for the next sample
   bool replicas_at_work_ = false;  // at the last sample more replicas existed than at rest
   std::string failing_workers_;    // at the last sample
   bool interrupted_ = false;
-  bool stopped_ = false;
+  net::Scope scope_{io_};
 };
 
 }  // namespace gantry::up

@@ -17,7 +17,7 @@
 #include "net/acceptor.h"
 #include "net/endpoint.h"
 #include "net/log_limit.h"
-#include "net/spawn.h"
+#include "net/scope.h"
 #include "net/tls_record.h"
 
 namespace gantry::http {
@@ -111,7 +111,7 @@ class Server::Impl : public std::enable_shared_from_this<Impl> {
 
   void stop() {
     if (acceptor_) acceptor_->stop();
-    stopped_ = true;
+    scope_.cancel();
     auto sessions = std::exchange(sessions_, {});
     for (auto& [id, close] : sessions) close();
   }
@@ -139,7 +139,8 @@ class Server::Impl : public std::enable_shared_from_this<Impl> {
     sessions_[session->id] = [weak = std::weak_ptr(session)] {
       if (auto session = weak.lock(); session && session->stream) session->stream->close();
     };
-    net::spawn(io_, "the HTTP session of " + session->remote, serve(shared_from_this(), session));
+    scope_.spawn("the HTTP session of " + session->remote,
+                 [self = shared_from_this(), session] { return serve(self, session); });
   }
 
   void warn_if_tls(const Session& session, std::string_view received) {
@@ -164,7 +165,7 @@ class Server::Impl : public std::enable_shared_from_this<Impl> {
         session->peer = session->stream->peer();
       }
     }
-    while (keep_alive && !handed_over && !self->stopped_) {
+    while (keep_alive && !handed_over && !self->scope_.is_cancelled()) {
       error_code error;
       if (buffer.size() == 0) {
         session->stream->tcp().expires_after(limits.idle_timeout);
@@ -305,10 +306,10 @@ class Server::Impl : public std::enable_shared_from_this<Impl> {
   Router router_;
   std::shared_ptr<net::Acceptor> acceptor_;
   bool local_only_ = false;
-  bool stopped_ = false;
   std::uint64_t last_id_ = 0;
   std::map<std::uint64_t, std::function<void()>> sessions_;  // how to close each that is open
   net::LogLimit log_limit_;
+  net::Scope scope_{io_};
 };
 
 Server::Server(asio::io_context& io, ServerConfig config) : impl_(std::make_shared<Impl>(io, std::move(config))) {}

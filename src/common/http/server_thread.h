@@ -11,6 +11,7 @@
 #include "net/endpoint.h"
 #include "net/io_thread.h"
 #include "net/questions.h"
+#include "net/scope.h"
 
 namespace gantry::http {
 
@@ -35,22 +36,24 @@ class ServerThread {
     return thread_.call([this] { return server_ ? server_->url() : std::string(); });
   }
   void stop() {
-    if (std::exchange(stopped_, true)) return;
+    if (scope_.is_cancelled()) return;
     questions_.close();
-    thread_.call([this] {
-      if (server_) server_->stop();
-    });
     thread_.stop();
+    if (server_) server_->stop();
+    scope_.cancel();
+    net::join_cancelled_scopes(thread_.io());
   }
 
   boost::asio::io_context& io() { return thread_.io(); }
   net::Questions& questions() { return questions_; }
+  // For background work on the server's thread. stop() cancels and joins it.
+  net::Scope& scope() { return scope_; }
 
  private:
   net::IoThread thread_;
   std::optional<Server> server_;
-  bool stopped_ = false;
   net::Questions questions_;
+  net::Scope scope_{thread_.io()};
 };
 
 }  // namespace gantry::http

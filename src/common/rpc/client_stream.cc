@@ -12,7 +12,6 @@
 #include <utility>
 
 #include "base/parse_number.h"
-#include "net/spawn.h"
 
 namespace gantry::rpc {
 
@@ -135,7 +134,7 @@ ClientStream::~ClientStream() { nghttp2_session_del(session_); }
 void ClientStream::start() {
   deadline_ = Clock::now() + config_.connect_timeout;
   alarm_.ring_at(deadline_);
-  net::spawn(io_, "a gRPC client stream", read_loop(shared_from_this()));
+  scope_.spawn("a gRPC client stream", [self = shared_from_this()] { return read_loop(self); });
 }
 
 asio::awaitable<void> ClientStream::read_loop(std::shared_ptr<ClientStream> self) {
@@ -144,11 +143,11 @@ asio::awaitable<void> ClientStream::read_loop(std::shared_ptr<ClientStream> self
   if (!self->submit_request()) co_return self->close({Code::internal, "cannot create an HTTP/2 session"});
   self->flush();
   std::array<std::uint8_t, kClientReadBytes> buffer{};
-  while (!self->closed_) {
+  while (!self->scope_.is_cancelled()) {
     const std::size_t size =
         co_await self->socket_.async_read_some(asio::buffer(buffer), asio::redirect_error(asio::use_awaitable, error));
     if (error) self->close({Code::unavailable, self->connection_error(error.message())});
-    if (!self->closed_) self->receive(buffer.data(), size);
+    if (!self->scope_.is_cancelled()) self->receive(buffer.data(), size);
   }
 }
 
@@ -197,7 +196,7 @@ void ClientStream::receive(const std::uint8_t* bytes, std::size_t size) {
 }
 
 void ClientStream::deliver_messages() {
-  while (!closed_) {
+  while (!scope_.is_cancelled()) {
     auto message = reader_.next();
     if (!message) return close({Code::internal, message.error().message});
     if (!*message) return;
@@ -225,7 +224,7 @@ std::string ClientStream::connection_error(const std::string& cause) const {
 }
 
 void ClientStream::send(std::string_view message) {
-  if (closed_ || !opened_) return;
+  if (scope_.is_cancelled() || !opened_) return;
   if (unsent_.size() + message.size() > config_.unsent_bytes_max)
     return close_soon({Code::resource_exhausted, "the server does not read its requests"});
   unsent_ += frame_message(message);
@@ -234,7 +233,7 @@ void ClientStream::send(std::string_view message) {
 }
 
 void ClientStream::flush() {
-  if (closed_ || !writing_.empty()) return;
+  if (scope_.is_cancelled() || !writing_.empty()) return;
   while (writing_.size() < kClientWriteBytes) {
     const std::uint8_t* bytes = nullptr;
     const ssize_t size = nghttp2_session_mem_send(session_, &bytes);
@@ -265,13 +264,13 @@ void ClientStream::check_deadline() {
 }
 
 void ClientStream::cancel() {
-  closed_ = true;
+  scope_.cancel();
   alarm_.stop();
   socket_.close();
 }
 
 void ClientStream::close(const Status& status) {
-  if (closed_) return;
+  if (scope_.is_cancelled()) return;
   cancel();
   events_.on_close(status);
 }

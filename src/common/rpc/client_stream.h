@@ -13,6 +13,7 @@
 
 #include "http/stream.h"
 #include "net/alarm.h"
+#include "net/scope.h"
 #include "rpc/client.h"
 #include "rpc/framing.h"
 
@@ -68,7 +69,7 @@ class ClientStream : public std::enable_shared_from_this<ClientStream> {
   bool opened_ = false;
   bool ping_in_flight_ = false;
   bool pinged_too_often_ = false;
-  bool closed_ = false;
+  net::Scope scope_{io_};  // cancelled when the stream closes
 };
 
 }  // namespace gantry::rpc

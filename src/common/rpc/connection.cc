@@ -11,7 +11,6 @@
 #include <boost/asio/write.hpp>
 #include <vector>
 
-#include "net/spawn.h"
 #include "rpc/response_headers.h"
 
 namespace gantry::rpc {
@@ -158,7 +157,10 @@ bool Connection::open_session() {
          nghttp2_session_set_local_window_size(session_, NGHTTP2_FLAG_NONE, 0, kConnectionWindow) == 0;
 }
 
-void Connection::start() { net::spawn(io_, "the gRPC connection of " + remote_, run(shared_from_this())); }
+void Connection::start(net::Scope& server) {
+  // The connection keeps the scope's owner alive, through `table_`.
+  server.spawn("the gRPC connection of " + remote_, [self = shared_from_this()] { return run(self); });
+}
 
 asio::awaitable<void> Connection::run(std::shared_ptr<Connection> self) {
   self->limit_handshake();

@@ -11,6 +11,7 @@
 
 #include "http/stream.h"
 #include "net/alarm.h"
+#include "net/scope.h"
 #include "rpc/budget.h"
 #include "rpc/call.h"
 #include "rpc/call_counts.h"
@@ -54,7 +55,7 @@ class Connection : public std::enable_shared_from_this<Connection> {
   Connection(const Connection&) = delete;
   Connection& operator=(const Connection&) = delete;
 
-  void start();
+  void start(net::Scope& server);
   // Before start(): the connection's ID and endpoints, for Call::peer().
   void identify(Peer peer) { peer_ = std::make_shared<const Peer>(std::move(peer)); }
   std::uint64_t id() const { return peer_->connection; }

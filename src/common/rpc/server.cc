@@ -6,7 +6,6 @@
 #include <boost/asio/bind_cancellation_slot.hpp>
 #include <boost/asio/cancellation_signal.hpp>
 #include <boost/asio/co_spawn.hpp>
-#include <boost/asio/steady_timer.hpp>
 #include <map>
 #include <set>
 #include <utility>
@@ -14,6 +13,7 @@
 #include "net/acceptor.h"
 #include "net/endpoint.h"
 #include "net/log_limit.h"
+#include "net/scope.h"
 #include "net/spawn.h"
 #include "rpc/connection.h"
 #include "rpc/preamble.h"
@@ -58,10 +58,10 @@ void take_one(const std::shared_ptr<Call>& call, std::function<void(std::shared_
 }
 
 void run_unary(asio::io_context& io, asio::awaitable<Result<std::string>> handler, const std::shared_ptr<Call>& call,
-               bool cancellable) {
+               bool cancellable, std::shared_ptr<void> held) {
   const auto cancel = cancellable ? std::make_shared<asio::cancellation_signal>() : nullptr;
   if (cancel) call->on_gone = [cancel] { cancel->emit(asio::cancellation_type::terminal); };
-  auto respond = [call, cancel](std::exception_ptr thrown, Result<std::string> response) {
+  auto respond = [call, cancel, held = std::move(held)](std::exception_ptr thrown, Result<std::string> response) {
     call->on_gone = nullptr;
     if (cancel && !call->is_open()) return;  // A cancelled coroutine ends with an exception, which is no fault.
     if (thrown) {
@@ -85,6 +85,7 @@ class Server::Impl final : public CallTable, public std::enable_shared_from_this
 
   std::map<std::string, Method, std::less<>>& methods() { return methods_; }
   asio::io_context& io() { return io_; }
+  std::shared_ptr<void> hold_handler() { return scope_.hold("a gRPC handler", shared_from_this()); }
   std::uint16_t port() const { return acceptor_ ? acceptor_->local_endpoint().port() : 0; }
   std::size_t connections() const { return connections_.size(); }
   std::size_t calls() const { return budgets_->calls.used(); }
@@ -118,6 +119,7 @@ class Server::Impl final : public CallTable, public std::enable_shared_from_this
     stop_accepting();
     // let go of here, because what each posts when it is closed may never run: it holds us
     for (const auto& [key, connection] : std::exchange(connections_, {})) connection->close();
+    scope_.cancel();
   }
 
   Budgets& budgets() override { return *budgets_; }
@@ -170,7 +172,7 @@ class Server::Impl final : public CallTable, public std::enable_shared_from_this
                                                    shared_from_this(), config_.limits);
     connection->identify(std::move(peer));
     connections_[connection.get()] = connection;
-    connection->start();
+    connection->start(scope_);
   }
 
   void wait_for_end(std::chrono::steady_clock::time_point notice_ends, std::chrono::steady_clock::time_point deadline,
@@ -183,8 +185,7 @@ class Server::Impl final : public CallTable, public std::enable_shared_from_this
       stop();
       return done();
     }
-    auto timer = std::make_shared<asio::steady_timer>(io_, kLookForEnd);
-    timer->async_wait([self = shared_from_this(), timer, notice_ends, deadline, done = std::move(done)](auto) mutable {
+    scope_.after(kLookForEnd, [self = shared_from_this(), notice_ends, deadline, done = std::move(done)]() mutable {
       self->wait_for_end(notice_ends, deadline, std::move(done));
     });
   }
@@ -199,6 +200,7 @@ class Server::Impl final : public CallTable, public std::enable_shared_from_this
   std::uint64_t last_id_ = 0;
   std::function<void(std::uint64_t)> on_closed_;
   net::LogLimit log_limit_;
+  net::Scope scope_{io_};
 };
 
 Server::Server(asio::io_context& io, ServerConfig config) : impl_(std::make_shared<Impl>(io, std::move(config))) {
@@ -210,16 +212,16 @@ Server::~Server() {
 }
 
 void Server::unary(std::string method, Unary handler, MethodOptions options) {
-  const ServerStream run = [&io = impl_->io(), handler = std::make_shared<Unary>(std::move(handler))](
+  const ServerStream run = [&impl = *impl_, handler = std::make_shared<Unary>(std::move(handler))](
                                std::shared_ptr<Call> call, std::string request) {
-    run_unary(io, (*handler)(std::move(request)), call, false);
+    run_unary(impl.io(), (*handler)(std::move(request)), call, false, impl.hold_handler());
   };
   impl_->methods()[std::move(method)] = {[run](std::shared_ptr<Call> call) { take_one(call, run); }, options, false};
 }
 void Server::cancellable_unary(std::string method, CancellableUnary handler, MethodOptions options) {
-  const ServerStream run = [&io = impl_->io(), handler = std::make_shared<CancellableUnary>(std::move(handler))](
+  const ServerStream run = [&impl = *impl_, handler = std::make_shared<CancellableUnary>(std::move(handler))](
                                std::shared_ptr<Call> call, std::string request) {
-    run_unary(io, (*handler)(call, std::move(request)), call, true);
+    run_unary(impl.io(), (*handler)(call, std::move(request)), call, true, impl.hold_handler());
   };
   impl_->methods()[std::move(method)] = {[run](std::shared_ptr<Call> call) { take_one(call, run); }, options, false};
 }

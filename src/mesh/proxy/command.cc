@@ -81,9 +81,7 @@ int run_proxy(Config config) {
   };
   // it never looks for work while there is none: a broker takes longer to answer, and needs the core meanwhile
   net::run_gathering_loop(io, "proxy", [&] { return (*proxy)->pause(); });
-  (*proxy)->stop();  // a second signal ends the loop without it
-  io.restart();
-  io.poll();  // requests that were under way end while all that they refer to is there
+  unused.stop();  // a second signal ends the loop without it
   proxy->reset();
   return shutdown.forced() ? kForced : kDone;
 }

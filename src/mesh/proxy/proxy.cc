@@ -6,7 +6,7 @@
 #include <utility>
 
 #include "net/alarm.h"
-#include "net/spawn.h"
+#include "net/scope.h"
 #include "net/watched_tls.h"
 #include "proxy/admin/admin_listener.h"
 #include "proxy/telemetry/request_recorder.h"
@@ -47,7 +47,7 @@ class Proxy::Impl {
     } else if (auto used = config_.xds ? use_xds() : use(config_.mesh); !used) {
       return used;
     }
-    auto filters = make_filters({io_, config_, clusters_, addresses_, converted_groups_, access_.get()});
+    auto filters = make_filters({io_, scope_, config_, clusters_, addresses_, converted_groups_, access_.get()});
     if (!filters) return std::unexpected(filters.error());
     filters_.factories = std::move(*filters);
     if (auto listening = listeners_.start(); !listening) return listening;
@@ -105,10 +105,10 @@ class Proxy::Impl {
   }
 
   void stop() {
+    scope_.cancel();
     if (admin_) admin_->stop();
     if (watched_) watched_->stop();
     tls_alarm_.stop();
-    dispatcher_.stop();
     grpc_.stop();
     if (access_) access_->refresher().stop();
     listeners_.stop();
@@ -117,6 +117,8 @@ class Proxy::Impl {
     pool_.shared.stop();
     clusters_.stop();
   }
+
+  void join() { net::join_cancelled_scopes(io_); }
 
  private:
   static remoting::ClientConfig broker_client(const Config& config) {
@@ -174,7 +176,7 @@ class Proxy::Impl {
     AdminListener::Sources sources;
     sources.view = [this] { return view(); };
     sources.explain = [this](AdminListener::Question question, std::function<void(Result<Explanation>)> answer) {
-      net::spawn(io_, "the explanation of a route", explain(std::move(question), std::move(answer)));
+      scope_.spawn("the explanation of a route", explain(std::move(question), std::move(answer)));
     };
     sources.drain = [this] { drain(nullptr, true); };
     auto admin = AdminListener::start(io_, *config_.admin, config_.admin_access, config_.stat_prefix, std::move(sources));
@@ -244,6 +246,7 @@ class Proxy::Impl {
 
   asio::io_context& io_;
   Config config_;
+  net::Scope scope_{io_};  // The background work of all stages.
   std::shared_ptr<pull_via_pop::Groups> converted_groups_ = std::make_shared<pull_via_pop::Groups>();
 
   // The stages, last one first, because each refers to those after it in the pipeline.
@@ -256,13 +259,13 @@ class Proxy::Impl {
                    .endpoints = Endpoints(config_.endpoint_limits),
                    .transport = {io_, broker_client(config_)},
                    .shared = {io_, broker_client(config_)}};
-  Dispatcher dispatcher_{io_, pool_, config_.request_timeout};
+  Dispatcher dispatcher_{io_, scope_, pool_, config_.request_timeout};
   RouteRules rules_{clusters_, config_.consumers_know_after};
   NameService names_{io_, clusters_, rules_, [this](const remoting::Peer& client, std::string_view broker) {
                        listeners_.assign_port(broker);  // A route can name a broker before discovery does.
                        return addresses_.address(client, broker);
                      }};
-  Router router_{{io_, config_, clusters_, rules_, pool_, dispatcher_, recorder_}, names_};
+  Router router_{{io_, scope_, config_, clusters_, rules_, pool_, dispatcher_, recorder_}, names_};
   FilterStage filters_{{}, recorder_, [this](ActiveRequest&& request) { router_.route(std::move(request)); }};
   ConnectionManager connections_{io_, filters_, pool_, config_.client_rate_max};
   Listeners listeners_{io_, config_, connections_, addresses_};
@@ -279,12 +282,15 @@ class Proxy::Impl {
 };
 
 Proxy::Proxy(std::unique_ptr<Impl> impl) : impl_(std::move(impl)) {}
-Proxy::~Proxy() { stop(); }
+Proxy::~Proxy() {
+  impl_->stop();
+  impl_->join();
+}
 
 Result<std::unique_ptr<Proxy>> Proxy::start(asio::io_context& io, Config config) {
-  auto impl = std::make_unique<Impl>(io, std::move(config));
-  if (auto started = impl->start(); !started) return std::unexpected(started.error());
-  return std::unique_ptr<Proxy>(new Proxy(std::move(impl)));
+  std::unique_ptr<Proxy> proxy(new Proxy(std::make_unique<Impl>(io, std::move(config))));
+  if (auto started = proxy->impl_->start(); !started) return std::unexpected(started.error());
+  return proxy;
 }
 
 std::uint16_t Proxy::port() const { return impl_->port(); }

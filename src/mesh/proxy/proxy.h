@@ -18,7 +18,8 @@ class Proxy {
   // Listens. `io` is run by one thread, on which everything here is called; it must outlive the proxy. That no name server answers
   // yet is no error: clients hear of it. Errors name the setting or the port.
   static Result<std::unique_ptr<Proxy>> start(boost::asio::io_context& io, Config config);
-  ~Proxy();  // stop()
+  // Stops, and runs `io` until all work that refers to the proxy has ended. So no handler of `io` may destroy it.
+  ~Proxy();
   Proxy(const Proxy&) = delete;
   Proxy& operator=(const Proxy&) = delete;
 
@@ -27,7 +28,7 @@ class Proxy {
   // Takes no new clients, and lets those that are here go, as proxy/downstream/draining.h says. `done` is called, maybe at once, when none is left or it takes too
   // long. others_go_on: while Config::keep_places says so.
   void drain(std::function<void()> done, bool others_go_on);
-  // Closes every connection; idempotent. What was under way refers to the proxy until `io` was polled once more: only then may it go.
+  // Closes every connection; idempotent.
   void stop();
   // How long its thread may pause before it looks for more to do. Zero: not at all.
   std::chrono::microseconds pause();

@@ -6,6 +6,7 @@
 #include "net/early_signals.h"
 #include "net/open_files.h"
 #include "net/run_loop.h"
+#include "net/scope.h"
 #include "net/shutdown.h"
 #include "net/unused_memory.h"
 #include "route_config/watched_mesh.h"
@@ -65,6 +66,13 @@ class ControlPlane {
     return {};
   }
 
+  // Ends the sessions while everything that they refer to exists.
+  ~ControlPlane() {
+    if (admin_) admin_->stop();
+    grpc_.stop();
+    net::join_cancelled_scopes(io_);
+  }
+
   // Proxies keep their resources, and reconnect to another replica.
   void drain(std::function<void()> done) {
     if (admin_) admin_->stop();
@@ -95,7 +103,7 @@ Result<int> run_control_plane(const Config& config) {
   net::raise_open_files_max();
   net::defer_stop_signals();
   boost::asio::io_context io(1);
-  const auto plane = ControlPlane::create(io, config);
+  auto plane = ControlPlane::create(io, config);
   if (!plane) return std::unexpected(plane.error());
   if (auto listening = (*plane)->listen(); !listening) return std::unexpected(listening.error());
   net::UnusedMemory unused_memory(io);
@@ -105,6 +113,7 @@ Result<int> run_control_plane(const Config& config) {
   };
   const net::Shutdown shutdown(io, on_signal, kShutdownTimeout);
   net::run_loop(io, "xds", net::IdleLoop::sleeps);
+  plane->reset();
   return shutdown.forced() ? kForced : kDone;
 }
 

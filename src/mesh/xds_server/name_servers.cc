@@ -41,10 +41,7 @@ void NameServers::set_addresses(std::vector<std::string> addresses) {
 
 void NameServers::query(const wire::Command& request, rocketmq::NameServers::Done done) {
   if (!queries_) return done(fail(Errc::unavailable, "no name server is configured"));
-  queries_->query(request, kRequestTimeout,
-                  [alive = std::weak_ptr(alive_), done = std::move(done)](Result<rocketmq::MergedResponse> merged) {
-                    if (!alive.expired()) done(std::move(merged));
-                  });
+  queries_->query(request, kRequestTimeout, scope_.guard(std::move(done)));
 }
 
 void NameServers::probe_all(const std::vector<std::string>& addresses, std::function<void(Responses)> done) {
@@ -57,10 +54,10 @@ void NameServers::probe_all(const std::vector<std::string>& addresses, std::func
   const auto batch = std::make_shared<Batch>(Batch{Responses(addresses.size()), addresses.size(), std::move(done)});
   for (std::size_t i = 0; i < addresses.size(); ++i) {
     client_.call(addresses[i], wire::make_request(kProbeCode), kRequestTimeout,
-                 [alive = std::weak_ptr(alive_), batch, i](Result<wire::Command> response) {
+                 scope_.guard([batch, i](Result<wire::Command> response) {
                    batch->responses[i] = std::move(response);
-                   if (--batch->in_flight == 0 && !alive.expired()) batch->done(std::move(batch->responses));
-                 });
+                   if (--batch->in_flight == 0) batch->done(std::move(batch->responses));
+                 }));
   }
 }
 

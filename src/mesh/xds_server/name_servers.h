@@ -14,6 +14,7 @@
 #include <string>
 #include <vector>
 
+#include "net/scope.h"
 #include "net/watched_tls.h"
 #include "remoting/client.h"
 #include "rocketmq/name_servers.h"
@@ -69,7 +70,7 @@ class NameServers {
   Brokers brokers_;
   std::map<std::string, Clock::time_point> unregistered_since_;
   std::string error_ = "no name server has responded yet";
-  std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);
+  net::Scope scope_{io_};
 };
 
 }  // namespace gantry::xds_server

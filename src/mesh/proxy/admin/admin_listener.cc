@@ -8,8 +8,6 @@
 #include "http/guard.h"
 #include "http/metrics_response.h"
 #include "http/server_thread.h"
-#include "net/alarm.h"
-#include "net/spawn.h"
 #include "prometheus/text_writer.h"
 #include "proxy/admin/admin_json.h"
 #include "proxy/admin/page_json.h"
@@ -128,11 +126,7 @@ class AdminListener::Impl {
   }
 
   void add_page(http::Server& server) {
-    looks_.emplace(http_.io(), [this] {
-      looks_->ring_after(kLookEvery);
-      net::spawn(http_.io(), "a look at the proxy", look());
-    });
-    looks_->ring_after({});
+    http_.scope().spawn("the dashboard's samples", keep_looking());
     std::vector<http::Asset> assets;
     for (const web::Asset& asset : web::page("proxy")) assets.push_back({asset.path, asset.text()});
     server.assets(assets);
@@ -161,6 +155,12 @@ class AdminListener::Impl {
     if (recent_.empty()) co_await look();
     if (recent_.empty()) co_return stopped();
     co_return show(recent_.span(), request);
+  }
+  awaitable<void> keep_looking() {
+    while (!http_.scope().is_cancelled()) {
+      co_await look();
+      co_await http_.scope().sleep(kLookEvery);
+    }
   }
   awaitable<void> look() {
     auto view = co_await http_.questions().ask<ProxyView>(sources_.view);
@@ -217,7 +217,6 @@ class AdminListener::Impl {
   // On its thread:
   RecentViews recent_;
   std::int64_t looked_at_ms_ = 0;
-  std::optional<net::Alarm> looks_;
 };
 
 AdminListener::AdminListener(std::unique_ptr<Impl> impl) : impl_(std::move(impl)) {}

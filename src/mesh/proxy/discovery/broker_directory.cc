@@ -6,7 +6,6 @@
 #include <set>
 #include <utility>
 
-#include "net/spawn.h"
 #include "proxy/discovery/discovery.h"
 #include "proxy/protocol/probe.h"
 #include "rocketmq/gather.h"
@@ -42,25 +41,24 @@ void BrokerDirectory::start() {
 }
 
 void BrokerDirectory::stop() {
-  *alive_ = false;
+  scope_.cancel();
   alarm_.stop();
   tell();
 }
 
 void BrokerDirectory::refresh(Done done) {
-  if (!*alive_ || (!asking_ && std::chrono::steady_clock::now() - asked_at_ < kNotBefore)) return done();
+  if (scope_.is_cancelled() || (!asking_ && std::chrono::steady_clock::now() - asked_at_ < kNotBefore)) return done();
   waiting_.push_back(std::move(done));
-  if (!std::exchange(asking_, true)) net::spawn(cluster_->io(), "the look-up of brokers", ask(cluster_, alive_));
+  if (!std::exchange(asking_, true))
+    scope_.spawn("the look-up of brokers", [self = shared_from_this()] { return self->ask(); });
 }
 
-// It may begin when `this` is gone.
-asio::awaitable<void> BrokerDirectory::ask(std::shared_ptr<rocketmq::Cluster> cluster, std::shared_ptr<bool> alive) {
-  if (!*alive) co_return;
+asio::awaitable<void> BrokerDirectory::ask() {
   auto question = wire::make_request(wire::request_code::kGetBrokerClusterInfo);
   question.fields.add(kMarkField, mark_);
   auto answer =
-      co_await cluster->ask_name_server(std::move(question), std::chrono::steady_clock::now() + kDiscoveryTimeout);
-  if (!*alive) co_return;
+      co_await cluster_->ask_name_server(std::move(question), std::chrono::steady_clock::now() + kDiscoveryTimeout);
+  if (scope_.is_cancelled()) co_return;
   const bool is_news = answered_ || !was_asked_;  // that they are silent
   leads_back_ = std::exchange(came_back_, false);
   if (answer && answer->code == wire::response_code::kSuccess) {
@@ -71,10 +69,10 @@ asio::awaitable<void> BrokerDirectory::ask(std::shared_ptr<rocketmq::Cluster> cl
       Brokers missing = masters_missing_in(named);
       std::vector<asio::awaitable<Result<wire::Command>>> questions;
       for (const auto& [name, broker] : missing)
-        questions.push_back(cluster->call(*rocketmq::master_of(broker), probe(),
+        questions.push_back(cluster_->call(*rocketmq::master_of(broker), probe(),
                                           missed_.contains(name) ? kMissedPatience : kBrokerPatience));
-      const auto answers = co_await rocketmq::gather(cluster->io(), std::move(questions));
-      if (!*alive) co_return;
+      const auto answers = co_await rocketmq::gather(cluster_->io(), std::move(questions));
+      if (scope_.is_cancelled()) co_return;
       auto its = answers.begin();
       std::erase_if(missing, [&](const auto&) { return !*its++; });
       take(std::move(named), std::move(missing));

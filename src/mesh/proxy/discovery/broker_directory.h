@@ -15,12 +15,13 @@
 
 #include "base/error.h"
 #include "net/alarm.h"
+#include "net/scope.h"
 #include "rocketmq/cluster.h"
 #include "wire/bodies/route.h"
 
 namespace gantry::proxy {
 
-class BrokerDirectory {
+class BrokerDirectory : public std::enable_shared_from_this<BrokerDirectory> {
  public:
   static constexpr std::chrono::milliseconds kEvery{5'000};
   static constexpr std::chrono::milliseconds kAgain{1'000};           // when no name server has answered
@@ -32,10 +33,9 @@ class BrokerDirectory {
   // away_after: as in Config.
   BrokerDirectory(std::shared_ptr<rocketmq::Cluster> cluster, std::function<void()> on_answer,
                   std::chrono::milliseconds away_after);
-  ~BrokerDirectory() { stop(); }
 
   void start();
-  void stop();  // who waits in refresh() is told
+  void stop();  // who waits in refresh() is told; a lookup in flight keeps the directory alive, but calls nobody
 
   // One that is restarted is not known for a while, and stays this cluster's: another may have one of that name.
   bool claims(std::string_view broker) const { return brokers_.contains(broker) || missed_.contains(broker); }
@@ -61,7 +61,7 @@ class BrokerDirectory {
   void refresh(Done done);
 
  private:
-  boost::asio::awaitable<void> ask(std::shared_ptr<rocketmq::Cluster> cluster, std::shared_ptr<bool> alive);
+  boost::asio::awaitable<void> ask();
   // Brokers whose master is known, and is not in what the name servers say now.
   Brokers masters_missing_in(const Brokers& named);
   bool was_unnamed_for_long(std::string_view broker) const;
@@ -90,8 +90,8 @@ class BrokerDirectory {
   std::chrono::steady_clock::time_point asked_at_, heard_at_ = std::chrono::steady_clock::now();
   const std::string mark_;                       // of the questions from here
   bool came_back_ = false, leads_back_ = false;  // the question that is under way; the last one
-  std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);
   bool asking_ = false, was_asked_ = false, answered_ = false;
+  net::Scope scope_{cluster_->io()};
 };
 
 }  // namespace gantry::proxy

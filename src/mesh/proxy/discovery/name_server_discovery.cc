@@ -54,33 +54,34 @@ struct NameServerDiscovery::Lookup {
 
 NameServerDiscovery::NameServerDiscovery(std::shared_ptr<rocketmq::Cluster> name_servers,
                                          std::chrono::milliseconds down_after)
-    : name_servers_(std::move(name_servers)), directory_(name_servers_, [this] { on_update_(); }, down_after) {}
+    : name_servers_(std::move(name_servers)),
+      directory_(std::make_shared<BrokerDirectory>(name_servers_, [this] { on_update_(); }, down_after)) {}
 
 void NameServerDiscovery::inherit(const NameServerDiscovery& previous) {
-  directory_.inherit(previous.directory_);
+  directory_->inherit(*previous.directory_);
   responses_ = previous.responses_;
 }
 
 void NameServerDiscovery::start(std::function<void()> on_update) {
   on_update_ = std::move(on_update);
-  directory_.start();
+  directory_->start();
 }
 
 void NameServerDiscovery::stop() {
-  directory_.stop();
+  directory_->stop();
   name_servers_->stop();
 }
 
 DiscoveryState NameServerDiscovery::state() const {
-  if (directory_.leads_back() || directory_.is_away()) return DiscoveryState::down;
-  if (!directory_.was_asked()) return DiscoveryState::pending;
-  return directory_.answered() ? DiscoveryState::live : DiscoveryState::stale;
+  if (directory_->leads_back() || directory_->is_away()) return DiscoveryState::down;
+  if (!directory_->was_asked()) return DiscoveryState::pending;
+  return directory_->answered() ? DiscoveryState::live : DiscoveryState::stale;
 }
 
 BrokerPresence NameServerDiscovery::presence(std::string_view broker) const {
-  if (directory_.is_unnamed(broker)) return BrokerPresence::retained;
+  if (directory_->is_unnamed(broker)) return BrokerPresence::retained;
   if (brokers().contains(broker)) return BrokerPresence::listed;
-  return directory_.claims(broker) ? BrokerPresence::missing : BrokerPresence::unknown;
+  return directory_->claims(broker) ? BrokerPresence::missing : BrokerPresence::unknown;
 }
 
 bool NameServerDiscovery::has_cached_route(std::string_view topic, std::string_view broker) const {
@@ -93,13 +94,13 @@ asio::awaitable<Result<wire::Command>> NameServerDiscovery::query(wire::Command 
 }
 
 asio::awaitable<Result<wire::Command>> NameServerDiscovery::query_until(wire::Command request, Deadline deadline) {
-  if (directory_.leads_back())
+  if (directory_->leads_back())
     co_return fail(Errc::unavailable, "name server {} is this proxy itself, or asks it: give it the real one",
                    source());
   const std::string key = cache_key(request);
-  if (directory_.is_silent()) {
+  if (directory_->is_silent()) {
     if (const std::string* cached = responses_.use(key, steady_now_ms())) co_return cached_response(*cached);
-    if (directory_.is_away()) co_return fail(Errc::unavailable, "name server {} gives no answers", source());
+    if (directory_->is_away()) co_return fail(Errc::unavailable, "name server {} gives no answers", source());
   }
 
   auto response = co_await name_servers_->ask_name_server(std::move(request), deadline);
@@ -119,14 +120,14 @@ asio::awaitable<Result<wire::Command>> NameServerDiscovery::query_until(wire::Co
 
 asio::awaitable<void> NameServerDiscovery::refresh_directory() {
   const auto refreshed = std::make_shared<rocketmq::Wakeup>(name_servers_->io());
-  directory_.refresh([refreshed] { refreshed->notify(); });
+  directory_->refresh([refreshed] { refreshed->notify(); });
   co_await refreshed->wait(rocketmq::kUntilWoken);
 }
 
 asio::awaitable<bool> NameServerDiscovery::names_retained_broker(std::string body) {
   co_await refresh_directory();
   co_return std::ranges::any_of(brokers(), [&](const auto& broker) {
-    return directory_.is_unnamed(broker.first) && body_names(body, broker.first);
+    return directory_->is_unnamed(broker.first) && body_names(body, broker.first);
   });
 }
 
@@ -135,7 +136,7 @@ asio::awaitable<Result<rocketmq::Route>> NameServerDiscovery::route(std::string 
   const bool is_first = !lookups_.contains(topic);
   if (is_first) {
     const CachedRoute* cached = routes_.find(topic);
-    if (cached != nullptr && cached->directory_version == directory_.version() &&
+    if (cached != nullptr && cached->directory_version == directory_->version() &&
         std::chrono::steady_clock::now() - cached->fetched_at < kRouteMaxAge)
       co_return cached->route;
     lookups_.emplace(topic, std::make_shared<Lookup>(name_servers_->io()));
@@ -155,7 +156,7 @@ asio::awaitable<Result<rocketmq::Route>> NameServerDiscovery::route(std::string 
 
 asio::awaitable<Result<rocketmq::Route>> NameServerDiscovery::fetch_route(std::string topic, Deadline deadline) {
   const auto now = std::chrono::steady_clock::now();
-  if (directory_.is_silent()) deadline = now;  // Leaves the caller's time for the other clusters.
+  if (directory_->is_silent()) deadline = now;  // Leaves the caller's time for the other clusters.
   auto request = wire::make_request(code::kGetRouteinfoByTopic);
   request.fields.add("topic", topic);
   const auto response = co_await query_until(std::move(request), deadline);
@@ -166,7 +167,7 @@ asio::awaitable<Result<rocketmq::Route>> NameServerDiscovery::fetch_route(std::s
   }
   if (response->code != rc::kSuccess) co_return std::unexpected(rocketmq::error_of_name_server(*response, source()));
   auto decoded = rocketmq::decode_route(topic, response->body);
-  if (decoded) routes_.insert(topic, steady_now_ms()) = {*decoded, now, directory_.version()};
+  if (decoded) routes_.insert(topic, steady_now_ms()) = {*decoded, now, directory_->version()};
   co_return decoded;
 }
 
@@ -180,7 +181,7 @@ Result<rocketmq::Route> NameServerDiscovery::route_of_unlisted_topic(const std::
       return cached->route;
     routes_.erase(topic);
   }
-  if (std::ranges::all_of(brokers(), [&](const auto& broker) { return directory_.is_unnamed(broker.first); }))
+  if (std::ranges::all_of(brokers(), [&](const auto& broker) { return directory_->is_unnamed(broker.first); }))
     return fail(Errc::unavailable, "topic {}: no broker is registered with name server {}: is one running?", topic,
                 source());
   return fail(Errc::not_found, "topic {} does not exist, or its broker is down (see: gantry doctor)", topic);

@@ -22,6 +22,7 @@ class NameServerDiscovery final : public Discovery {
  public:
   // The state turns from stale to down after `down_after` without a response.
   NameServerDiscovery(std::shared_ptr<rocketmq::Cluster> name_servers, std::chrono::milliseconds down_after);
+  ~NameServerDiscovery() override { directory_->stop(); }
   // Starts from what the cluster's previous name servers reported. Call it before start().
   void inherit(const NameServerDiscovery& previous);
 
@@ -30,15 +31,15 @@ class NameServerDiscovery final : public Discovery {
   void use_tls(std::shared_ptr<net::TlsContext> tls) override { name_servers_->use_tls(std::move(tls)); }
   const std::string& source() const override { return name_servers_->config().name_servers; }
   DiscoveryState state() const override;
-  const Brokers& brokers() const override { return directory_.brokers(); }
+  const Brokers& brokers() const override { return directory_->brokers(); }
   BrokerPresence presence(std::string_view broker) const override;
-  bool has_missing_brokers() const override { return directory_.misses_some(); }
-  void refresh(Done done) override { directory_.refresh(std::move(done)); }
+  bool has_missing_brokers() const override { return directory_->misses_some(); }
+  void refresh(Done done) override { directory_->refresh(std::move(done)); }
   boost::asio::awaitable<Result<rocketmq::Route>> route(std::string topic, Deadline deadline) override;
   bool has_cached_route(std::string_view topic, std::string_view broker) const override;
   boost::asio::awaitable<Result<wire::Command>> query(wire::Command request) override;
   boost::asio::awaitable<Result<void>> delete_route(wire::Command request) override;
-  bool detect_loop(const wire::Command& request) override { return directory_.comes_back(request); }
+  bool detect_loop(const wire::Command& request) override { return directory_->comes_back(request); }
 
  private:
   static constexpr std::size_t kCacheEntriesMax = 65'536;
@@ -58,7 +59,7 @@ class NameServerDiscovery final : public Discovery {
 
   std::shared_ptr<rocketmq::Cluster> name_servers_;
   std::function<void()> on_update_;
-  BrokerDirectory directory_;
+  const std::shared_ptr<BrokerDirectory> directory_;
   routing::TopicMap<std::string> responses_{kCacheEntriesMax};  // The last good bodies, by request code and subject.
   routing::TopicMap<CachedRoute> routes_{kCacheEntriesMax};     // Decoded for route(), by topic.
   std::map<std::string, std::shared_ptr<Lookup>> lookups_;      // In flight, by topic.

@@ -23,7 +23,7 @@ Result<std::vector<FilterFactory>> make_filters(const FilterEnvironment& environ
   filters.push_back(producer_registration_filter());
   filters.push_back(member_list_filter());
   filters.push_back(transaction_check_filter());
-  filters.push_back(topic_deletion_filter(environment.io, environment.clusters));
+  filters.push_back(topic_deletion_filter(environment));
   if (!config.keep_store_hosts) filters.push_back(store_host_filter(environment.addresses));
   return filters;
 }

@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "base/error.h"
+#include "net/scope.h"
 #include "proxy/config/config.h"
 #include "proxy/discovery/advertised_addresses.h"
 #include "proxy/discovery/clusters.h"
@@ -18,6 +19,7 @@ class AccessControl;
 // What filters may use. The referenced objects outlive them.
 struct FilterEnvironment {
   boost::asio::io_context& io;
+  net::Scope& scope;  // The proxy cancels it when it stops, and joins it before any filter is destroyed.
   const Config& config;
   Clusters& clusters;
   const AdvertisedAddresses& addresses;
@@ -39,7 +41,7 @@ FilterFactory pull_via_pop_filter(const FilterEnvironment& environment);
 FilterFactory producer_registration_filter();
 FilterFactory send_back_filter(const Clusters& clusters);
 FilterFactory store_host_filter(const AdvertisedAddresses& addresses);
-FilterFactory topic_deletion_filter(boost::asio::io_context& io, const Clusters& clusters);
+FilterFactory topic_deletion_filter(const FilterEnvironment& environment);
 FilterFactory transaction_check_filter();
 FilterFactory virtual_offset_guard_filter();
 

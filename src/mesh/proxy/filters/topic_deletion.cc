@@ -6,7 +6,6 @@
 #include <chrono>
 #include <deque>
 
-#include "net/spawn.h"
 #include "proxy/filters/registry.h"
 #include "proxy/upstream/upstream_session.h"
 #include "rocketmq/wakeup.h"
@@ -23,7 +22,8 @@ namespace {
 // Shared by all connections, because the two steps arrive on different ports.
 class TopicDeleter {
  public:
-  TopicDeleter(asio::io_context& io, const Clusters& clusters) : io_(io), clusters_(clusters) {}
+  explicit TopicDeleter(const FilterEnvironment& environment)
+      : io_(environment.io), scope_(environment.scope), clusters_(environment.clusters) {}
 
   FilterStatus delete_from_broker(const FilterContext& context, ActiveRequest& request) {
     if (clusters_.on_demand() != nullptr) {  // The second step would fail.
@@ -45,7 +45,7 @@ class TopicDeleter {
   }
 
   FilterStatus delete_route(const FilterContext& context, ActiveRequest& request) {
-    net::spawn(io_, "a topic deletion", delete_routes(context, context.take(request)));
+    scope_.spawn("a topic deletion", delete_routes(context, context.take(request)));
     return FilterStatus::stop;
   }
 
@@ -116,6 +116,7 @@ class TopicDeleter {
   }
 
   asio::io_context& io_;
+  net::Scope& scope_;
   const Clusters& clusters_;
   std::deque<Deletion> recent_;
 };
@@ -137,8 +138,8 @@ class TopicDeletionFilter final : public Filter {
 
 }  // namespace
 
-FilterFactory topic_deletion_filter(asio::io_context& io, const Clusters& clusters) {
-  return [deleter = std::make_shared<TopicDeleter>(io, clusters)](FilterContext context) {
+FilterFactory topic_deletion_filter(const FilterEnvironment& environment) {
+  return [deleter = std::make_shared<TopicDeleter>(environment)](FilterContext context) {
     return std::make_shared<TopicDeletionFilter>(std::move(context), *deleter);
   };
 }

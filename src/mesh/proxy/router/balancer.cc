@@ -6,7 +6,6 @@
 #include <utility>
 
 #include "base/parse_number.h"
-#include "net/spawn.h"
 #include "proxy/protocol/clock.h"
 #include "proxy/protocol/named_broker.h"
 #include "proxy/protocol/request_table.h"
@@ -171,8 +170,8 @@ void Balancer::find_queues(const SendingPtr& sending) {
   if (is_old && !std::exchange(queues->asking, true)) {
     const wire::Command& message = sending->request.command;
     std::string model(message.fields.get(names_of(message.code).model, wire::kAutoCreateTopic));
-    net::spawn(context_.io, "a question for a topic's queues",
-               ask(sending->topic, std::move(model), sending->route, queues));
+    context_.scope.spawn("a question for a topic's queues",
+                         ask(sending->topic, std::move(model), sending->route, queues));
   }
   if (queues->brokers.empty() && queues->asking) return queues->waiting.push_back(sending);
   sending->queues = queues;

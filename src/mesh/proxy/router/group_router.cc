@@ -5,7 +5,6 @@
 #include <utility>
 #include <vector>
 
-#include "net/spawn.h"
 #include "proxy/protocol/responses.h"
 #include "proxy/router/audience.h"
 #include "proxy/router/fan_out.h"
@@ -28,7 +27,7 @@ void GroupRouter::heartbeat(ActiveRequest&& request) {
     return request.reply.fail(client.error());
   }
   if (!request.broker)
-    return net::spawn(context_.io, "a heartbeat", broadcast_heartbeat(std::move(request), std::move(*client)));
+    return context_.scope.spawn("a heartbeat", broadcast_heartbeat(std::move(request), std::move(*client)));
 
   // On a broker's own port, the client registers with that broker only.
   const std::string* address = context_.clusters.address(*request.broker, true);
@@ -62,7 +61,7 @@ void GroupRouter::list_members(ActiveRequest&& request) {
     if (const std::string* address = best_informed(candidates)) addresses.insert(*address);
   }
   if (addresses.size() == 1) return context_.dispatcher.forward(*addresses.begin(), std::move(request));
-  net::spawn(context_.io, "a member list", merge_member_lists(std::move(request), std::move(addresses)));
+  context_.scope.spawn("a member list", merge_member_lists(std::move(request), std::move(addresses)));
 }
 
 // Prefers a broker that has been up long enough to have every member's heartbeat. Null if none is healthy.

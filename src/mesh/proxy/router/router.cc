@@ -4,7 +4,6 @@
 
 #include <utility>
 
-#include "net/spawn.h"
 #include "wire/codes.h"
 
 namespace gantry::proxy {
@@ -39,7 +38,7 @@ void Router::route_loaded(ActiveRequest&& request) {
   if (answered_by == AnsweredBy::name_server) {
     context_.recorder.record(request, {});
     request.session->registration().add_topic(request.topic());
-    return net::spawn(context_.io, "a name server request", names_.answer(std::move(request)));
+    return context_.scope.spawn("a name server request", names_.answer(std::move(request)));
   }
 
   context_.recorder.record(request, request.broker_name());
@@ -66,8 +65,7 @@ void Router::route_send(ActiveRequest&& request, bool may_wait) {
 }
 
 void Router::route_to_broker(ActiveRequest&& request, bool may_wait) {
-  if (!request.broker)
-    return net::spawn(context_.io, "a request that names no broker", topics_.route(std::move(request)));
+  if (!request.broker) return context_.scope.spawn("a request that names no broker", topics_.route(std::move(request)));
   if (const std::string* address = context_.clusters.address(*request.broker, request.kind().reads))
     return context_.dispatcher.forward(*address, std::move(request));
   if (may_wait) return wait_for_broker(std::move(request), &Router::route_to_broker);

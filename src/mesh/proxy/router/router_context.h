@@ -3,6 +3,7 @@
 
 #include <boost/asio/io_context.hpp>
 
+#include "net/scope.h"
 #include "proxy/config/config.h"
 #include "proxy/discovery/clusters.h"
 #include "proxy/router/route_rules.h"
@@ -13,6 +14,7 @@ namespace gantry::proxy {
 
 struct RouterContext {
   boost::asio::io_context& io;
+  net::Scope& scope;
   const Config& config;
   Clusters& clusters;
   const RouteRules& rules;

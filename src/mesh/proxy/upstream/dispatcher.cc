@@ -1,7 +1,6 @@
 #include "proxy/upstream/dispatcher.h"
 
 #include <algorithm>
-#include <boost/asio/steady_timer.hpp>
 #include <map>
 #include <utility>
 
@@ -34,13 +33,14 @@ remoting::ResponseCallback relay_to(remoting::Reply reply) {
 
 }  // namespace
 
-Dispatcher::Dispatcher(boost::asio::io_context& io, BrokerPool& pool, std::chrono::milliseconds timeout)
-    : io_(io),
+Dispatcher::Dispatcher(boost::asio::io_context& io, net::Scope& scope, BrokerPool& pool,
+                       std::chrono::milliseconds timeout)
+    : scope_(scope),
       pool_(pool),
       timeout_(timeout),
       held_(io),
       health_checks_(
-          io, pool.endpoints, pool.transport, [this](const std::string& address) { on_ejected(address); },
+          io, scope, pool.endpoints, pool.transport, [this](const std::string& address) { on_ejected(address); },
           [this](const std::string& address) { held_.answers(address); },
           [this](const std::string& address) { on_sends_stalled(address); },
           [this](const std::string& address) { return oldest_connection(address); }) {}
@@ -119,6 +119,8 @@ bool Dispatcher::is_foreign_retry_topic(const std::string& address, const Active
   if (pool_.clusters.all().size() < 2) return false;
   const std::string_view topic = request.topic();
   if (!topic.starts_with(queueing::kRetryPrefix)) return false;
+  // A consumer repeats its rebalance every second until it gets the queue's offset. Reading that changes nothing.
+  if (request.command.code == wire::request_code::kQueryConsumerOffset) return false;
   const std::string_view group = topic.substr(queueing::kRetryPrefix.size());
   return !request.session->registration().introduction().is_at_home(group, pool_.clusters.locate(address).cluster);
 }
@@ -128,10 +130,8 @@ void Dispatcher::hide_foreign_retries(ActiveRequest&& request, std::chrono::mill
   if (wait.count() == 0) return request.reply.send(rc::kServiceNotAvailable, kRemark);
   std::int64_t offset = 0;
   parse_number(request.command.fields.get("queueOffset"), offset);
-  const auto timer = std::make_shared<boost::asio::steady_timer>(io_, wait);
-  timer->async_wait([timer, offset, reply = std::move(request.reply)](const boost::system::error_code&) mutable {
-    reply.send(empty_pull_response(offset, kRemark));
-  });
+  scope_.after(
+      wait, [offset, reply = std::move(request.reply)]() mutable { reply.send(empty_pull_response(offset, kRemark)); });
 }
 
 std::vector<std::shared_ptr<UpstreamSession>> Dispatcher::sessions_at(const std::string& address) const {

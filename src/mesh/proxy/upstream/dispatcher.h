@@ -8,6 +8,7 @@
 #include <string_view>
 #include <vector>
 
+#include "net/scope.h"
 #include "proxy/protocol/active_request.h"
 #include "proxy/upstream/health_checks.h"
 #include "proxy/upstream/held_messages.h"
@@ -18,10 +19,9 @@ namespace gantry::proxy {
 class Dispatcher {
  public:
   // A long poll gets `timeout` in addition to its own wait.
-  Dispatcher(boost::asio::io_context& io, BrokerPool& pool, std::chrono::milliseconds timeout);
+  Dispatcher(boost::asio::io_context& io, net::Scope& scope, BrokerPool& pool, std::chrono::milliseconds timeout);
 
   void start() { health_checks_.start(); }
-  void stop() { health_checks_.stop(); }
 
   // Responds to the client with the result.
   void forward(const std::string& address, ActiveRequest&& request);
@@ -42,7 +42,7 @@ class Dispatcher {
   void on_ejected(const std::string& address);
   void on_sends_stalled(const std::string& address);
 
-  boost::asio::io_context& io_;
+  net::Scope& scope_;
   BrokerPool& pool_;
   const std::chrono::milliseconds timeout_;
   HeldMessages held_;

@@ -26,17 +26,20 @@ class HealthChecksTest : public testing::Test {
     checks.start();
     EXPECT_TRUE(test::run_until(io, [&] { return !endpoint.health.wants_probe(steady_now_ms()); }));  // it is under way
     test::run_until(io, [&] { return gone; }, std::chrono::milliseconds(300));
-    checks.stop();
+    scope.cancel();
     client.stop();
+    net::join_cancelled_scopes(io);
     return endpoint.health.is_ejected();
   }
 
   asio::io_context io{1};
+  net::Scope scope{io};
   Endpoints endpoints{{}};
   remoting::Client client{io, {}};
   bool gone = false;
   std::shared_ptr<remoting::Peer> older;
   HealthChecks checks{io,
+                      scope,
                       endpoints,
                       client,
                       [this](const std::string&) { gone = true; },

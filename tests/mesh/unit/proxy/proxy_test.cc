@@ -15,6 +15,7 @@
 #include "proxy/downstream/draining.h"
 #include "remoting/client.h"
 #include "unit/drive.h"
+#include "unit/loop_clock.h"
 #include "unit/net/certificates.h"
 #include "unit/remoting/support.h"
 #include "wire/bodies/heartbeat.h"
@@ -96,8 +97,7 @@ class ProxyTest : public testing::Test {
   }
   void TearDown() override {
     client.stop();
-    proxy->stop();
-    test::run_until(io, [] { return false; }, 10ms);
+    proxy.reset();
   }
 
   std::string data(const std::string& name) {
@@ -511,12 +511,12 @@ TEST_F(ProxyTest, GivenABrokerThatHangsThenClientsHearItInTimeAndAtOnceUntilItAn
   EXPECT_EQ(call(code::kGetRouteinfoByTopic, {{"topic", "both"}}).code, rc::kSuccess);
   const auto send_to_a = [&] { return call(code::kSendMessage, {{"bname", "a"}, {"topic", "both"}}); };
   a.hangs = true;
-  const auto from = std::chrono::steady_clock::now();
+  const test::LoopClock clock(io);
   EXPECT_EQ(send_to_a().code, rc::kSystemError) << "whether it was done is not known";
-  const auto heard = std::chrono::steady_clock::now();
-  EXPECT_LT(heard - from, 2'900ms);
+  const auto heard = clock.elapsed();
+  EXPECT_LT(heard, 2'900ms);
   EXPECT_EQ(send_to_a().code, rc::kServiceNotAvailable) << "b would have it before what waits at a";
-  EXPECT_LT(std::chrono::steady_clock::now() - heard, 500ms);
+  EXPECT_LT(clock.elapsed() - heard, 500ms);
   EXPECT_EQ(call(code::kSendMessage, {{"bname", "b"}}).remark, "b");
   a.unanswered.clear();
   auto oneway = wire::make_request(code::kSendMessage);
@@ -546,11 +546,12 @@ TEST_F(ProxyTest, GivenABrokerThatHangsWhenNoOtherHasTheTopicThenFurtherMessages
                 });
   };
   const auto from = std::chrono::steady_clock::now();
+  const test::LoopClock clock(io);
   send("1");
   EXPECT_TRUE(test::run_until(io, [&] { return !stored.empty(); }));
   EXPECT_THAT(stored, ElementsAre("refused"));
   EXPECT_GT(std::chrono::steady_clock::now() - from, 2s);
-  EXPECT_LT(std::chrono::steady_clock::now() - from, 2'900ms);
+  EXPECT_LT(clock.elapsed(), 2'900ms);
   EXPECT_THAT(a.unanswered,
               testing::Each(testing::Field(&remoting::Request::command,
                                            testing::Field(&wire::Command::code, testing::Ne(code::kSendMessageV2)))));
@@ -595,7 +596,7 @@ TEST_F(ProxyTest, GivenABrokerThatAnswersAllButMessagesThenProducersOfTopicsWith
   EXPECT_EQ(send_to_b("both").remark, "b");
   const std::size_t connections = b.clients.size();
   b.hangs_on = code::kSendMessage;
-  const auto from = std::chrono::steady_clock::now();
+  const test::LoopClock clock(io);
   std::map<std::string, wire::Command> told;
   for (const char* topic : {"both", "only-b"}) {
     auto message = wire::make_request(code::kSendMessage);
@@ -608,7 +609,7 @@ TEST_F(ProxyTest, GivenABrokerThatAnswersAllButMessagesThenProducersOfTopicsWith
     EXPECT_EQ(call(code::kGetMaxOffset, {{"bname", "b"}}).code, rc::kSuccess);
     test::run_until(io, [&] { return !told.empty(); }, 100ms);
   }
-  EXPECT_LT(std::chrono::steady_clock::now() - from, 2'950ms);
+  EXPECT_LT(clock.elapsed(), 2'950ms);
   EXPECT_EQ(told["both"].code, rc::kSystemError) << "whether it was done is not known";
   EXPECT_EQ(b.clients.size(), connections) << "what else the client does there goes on";
   EXPECT_EQ(send_to_b("both").code, rc::kServiceNotAvailable);
@@ -639,7 +640,7 @@ TEST_F(ProxyTest, GivenAMemberThatOnlySaysThatNothingHasChangedWhenItsBrokerWasR
 }
 
 TEST_F(ProxyTest, GivenMessagesOfAClientThatNamesNoBrokerWhileTheirRouteIsAskedForThenTheyKeepTheirOrder) {
-  const auto began = std::chrono::steady_clock::now();
+  const test::LoopClock clock(io);
   std::vector<remoting::Request> asked;
   names.handle(code::kGetRouteinfoByTopic, [&](remoting::Request request) { asked.push_back(std::move(request)); });
   remoting::RawPeer producer(io, proxy->port());
@@ -665,7 +666,7 @@ TEST_F(ProxyTest, GivenMessagesOfAClientThatNamesNoBrokerWhileTheirRouteIsAskedF
   }
   EXPECT_TRUE(test::run_until(io, [&] { return b.queues.size() == sent.size(); }));
   EXPECT_EQ(b.queues, sent);
-  EXPECT_LT(std::chrono::steady_clock::now() - began, 5s);
+  EXPECT_LT(clock.elapsed(), 5s);
 }
 
 TEST_F(ProxyTest, GivenThousandsOfRequestsForABrokerThatNobodyKnowsThenOthersDoNotWaitForThem) {
@@ -820,8 +821,7 @@ class MeshTest : public testing::Test {
   }
   void TearDown() override {
     client.stop();
-    if (proxy) proxy->stop();
-    test::run_until(io, [] { return false; }, 10ms);
+    proxy.reset();
   }
   void write(std::string_view routes) const {
     const std::string fresh = file.string() + ".new";
@@ -977,10 +977,10 @@ TEST_F(MeshTest, GivenAnOldClientsQuestionForAnOffsetThenItsTimeIsCountedFromWhe
 TEST_F(MeshTest, GivenNameServersThatHangThenClientsAreToldInTimeWhatWasKnown) {
   EXPECT_EQ(writable("t"), (Queues{{"a", 6}, {"b", 2}}));
   green.hangs = true;
-  const auto from = std::chrono::steady_clock::now();
+  const test::LoopClock clock(io);
   EXPECT_EQ(writable("t"), (Queues{{"a", 6}, {"b", 2}}));
   EXPECT_NE(call(code::kGetRouteinfoByTopic, "topic", "new").code, rc::kSuccess) << "what green has is not known";
-  EXPECT_LT(std::chrono::steady_clock::now() - from, 2 * 1'900ms);
+  EXPECT_LT(clock.elapsed(), 2 * 1'900ms);
 }
 
 TEST_F(MeshTest, GivenAClusterThatIsAwayWhenAProxyStartsThenClientsAreToldWhatTheOthersHave) {
@@ -1198,6 +1198,11 @@ TEST_F(MeshTest, GivenGroupsOfOneNameInTwoClustersThenEachIsAMemberInItsOwnAndRe
   };
   EXPECT_EQ(pull("a"), rc::kSuccess);
   EXPECT_EQ(pull("b"), rc::kPullNotFound);
+
+  auto query = wire::make_request(code::kQueryConsumerOffset);
+  query.fields.add("topic", "%RETRY%g");
+  query.fields.add("bname", "b");
+  EXPECT_EQ(call(query).code, rc::kSuccess) << "or the consumer's rebalance would never end";
 }
 
 // Brokers find who waits for a reply by its name, and forget that when a connection ends on which it was a producer, even if it is one on another by then.

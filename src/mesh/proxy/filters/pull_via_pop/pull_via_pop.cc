@@ -8,7 +8,6 @@
 #include <set>
 
 #include "base/parse_number.h"
-#include "net/spawn.h"
 #include "proxy/discovery/topic_brokers.h"
 #include "proxy/filters/pull_via_pop/consumer_driver.h"
 #include "proxy/filters/registry.h"
@@ -205,7 +204,7 @@ class PullViaPopFilter final : public Filter, public std::enable_shared_from_thi
     if (taken.broker) {
       serve(*member, taken);
     } else {
-      net::spawn(environment_.io, "a broker lookup", look_up_and_serve(shared_from_this(), member, std::move(taken)));
+      environment_.scope.spawn("a broker lookup", look_up_and_serve(shared_from_this(), member, std::move(taken)));
     }
     return FilterStatus::stop;
   }
