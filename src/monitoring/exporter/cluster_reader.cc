@@ -7,6 +7,7 @@
 #include "exporter/readings.h"
 #include "backlog/arithmetic.h"
 #include "lag/topic_brokers.h"
+#include "queueing/lite_topics.h"
 #include "queueing/topic_names.h"
 #include "rocketmq/gather.h"
 #include "rocketmq/identity.h"
@@ -81,7 +82,7 @@ bool races(const GroupQueue& queue) {
 }  // namespace
 
 ClusterReader::ClusterReader(std::shared_ptr<rocketmq::Cluster> cluster, Config config)
-    : cluster_(cluster), config_(config), admin_(cluster), details_(cluster->io(), config_) {}
+    : cluster_(cluster), config_(config), admin_(cluster), details_(cluster->io(), config_), pop_pairs_(cluster, config_) {}
 
 // Once a broker does not answer, it is asked nothing more in this cycle: each request would wait for its timeout.
 asio::awaitable<Result<wire::Command>> ClusterReader::ask(Cycle& cycle, BrokerFacts& broker, const char* name,
@@ -157,6 +158,7 @@ asio::awaitable<void> ClusterReader::read(ClusterFacts& facts) {
   cycle.width = std::max<std::size_t>(config_.requests_in_flight_max / std::max<std::size_t>(brokers.size(), 1), 1);
   co_await rocketmq::gather(cluster_->io(), std::move(brokers));
   co_await find_unread_topics(cycle);
+  co_await pop_pairs_.read(facts);
 }
 
 asio::awaitable<void> ClusterReader::find_unread_topics(Cycle& cycle) {
@@ -345,6 +347,14 @@ asio::awaitable<void> ClusterReader::read_group_names(Cycle& cycle, BrokerFacts&
     } else {
       broker.groups[name].is_listed = true;
     }
+  }
+  if (!response->body.contains(queueing::attribute::kLiteParent)) co_return;  // Most clusters need no full decoding.
+  const auto configs = wire::decode_body<wire::SubscriptionGroupWrapper>(response->body, kLargeBody);
+  if (!configs) co_return cycle.failed("groups");
+  for (const auto& [name, config] : configs->subscription_group_table) {
+    const auto group = broker.groups.find(name);
+    if (group == broker.groups.end()) continue;
+    group->second.lite_parent = queueing::attribute_of(config.attributes, queueing::attribute::kLiteParent);
   }
 }
 

@@ -12,6 +12,7 @@
 #include "exporter/config.h"
 #include "exporter/facts.h"
 #include "exporter/pair_details_reader.h"
+#include "exporter/pop_pair_reader.h"
 #include "rocketmq/admin.h"
 #include "rocketmq/cluster.h"
 #include "wire/bodies/stats.h"
@@ -65,6 +66,7 @@ class ClusterReader {
   Config config_;
   rocketmq::AdminQueries admin_;
   PairDetailsReader details_;
+  PopPairReader pop_pairs_;
 };
 
 }  // namespace gantry::exporter

@@ -12,8 +12,7 @@
 #include "exporter/cluster_reader.h"
 #include "exporter/snapshot.h"
 #include "net/log_limit.h"
-#include "net/spawn.h"
-#include "rocketmq/wakeup.h"
+#include "net/scope.h"
 
 namespace gantry::exporter {
 
@@ -33,20 +32,16 @@ class Exporter::Impl : public std::enable_shared_from_this<Impl> {
       : io_(io),
         config_(config),
         reader_(std::move(cluster), config),
-        rates_(milliseconds(config.rate_window).count()),
-        wakeup_(io) {}
+        rates_(milliseconds(config.rate_window).count()) {}
 
   void start() {
     TextWriter own(kOwnBytesMax);
     write_cycles(own);
     own_ = std::make_shared<const std::string>(own.take());
-    net::spawn(io_, "the exporter", [self = shared_from_this()]() { return run(self); });
+    scope_.spawn("the exporter", [self = shared_from_this()]() { return run(self); });
   }
 
-  void stop() {
-    stopped_ = true;
-    wakeup_.notify();
-  }
+  void stop() { scope_.cancel(); }
 
   std::string text() const {
     std::shared_ptr<const std::string> own, series;
@@ -66,13 +61,13 @@ class Exporter::Impl : public std::enable_shared_from_this<Impl> {
 
  private:
   static asio::awaitable<void> run(std::shared_ptr<Impl> self) {
-    while (!self->stopped_) {
+    while (!self->scope_.is_cancelled()) {
       const auto begin = Clock::now();
       co_await self->cycle();
       const auto next = begin + self->config_.interval;
       const auto wait = std::chrono::ceil<milliseconds>(next - Clock::now());
       // a cycle that takes longer than its interval leaves the cluster some rest
-      if (!self->stopped_) co_await self->wakeup_.wait(std::max(wait, self->config_.interval / 10));
+      co_await self->scope_.sleep(std::max(wait, self->config_.interval / 10));
     }
   }
 
@@ -80,7 +75,7 @@ class Exporter::Impl : public std::enable_shared_from_this<Impl> {
     const auto begin = Clock::now();
     ClusterFacts facts;
     co_await reader_.read(facts);
-    if (stopped_) co_return;
+    if (scope_.is_cancelled()) co_return;
     memory_.learn(facts, steady_ms(), config_);
     for (const auto& [request, count] : facts.errors) errors_[request] += count;
     note_health(facts);
@@ -103,7 +98,7 @@ class Exporter::Impl : public std::enable_shared_from_this<Impl> {
     };
     if (config_.clean_names) co_await write_all(clean_series());
     if (config_.well_known_names) co_await write_all(well_known_series());
-    if (stopped_) co_return;
+    if (scope_.is_cancelled()) co_return;
 
     auto& dropped = facts.dropped;
     dropped["pairs"] = readings.dropped_pairs();
@@ -175,7 +170,7 @@ class Exporter::Impl : public std::enable_shared_from_this<Impl> {
       one("gantry_exporter_last_cycle_timestamp_seconds", SeriesType::gauge,
           "When the last complete cycle began; its numbers are so old.", last_cycle_s_);
       one("gantry_exporter_last_cycle_duration_seconds", SeriesType::gauge, "How long it took.", last_duration_s_);
-      one("gantry_exporter_last_cycle_requests", SeriesType::gauge, "Requests that it made.", last_requests_);
+      one("gantry_exporter_last_cycle_requests", SeriesType::gauge, "Its requests, apart from those for POP and lite groups.", last_requests_);
     }
     one("gantry_exporter_pairs", SeriesType::gauge, "Pairs of topic and group that are exposed.", pairs);
     one("gantry_exporter_samples", SeriesType::gauge, "Samples of the last cycle, these here apart.", samples);
@@ -205,8 +200,6 @@ class Exporter::Impl : public std::enable_shared_from_this<Impl> {
   ClusterReader reader_;
   Memory memory_;
   Rates rates_;
-  rocketmq::Wakeup wakeup_;
-  bool stopped_ = false;
   Health health_ = Health::well;
   std::map<std::string, std::uint64_t> errors_;  // by request: there are few kinds
   double last_cycle_s_ = 0;
@@ -218,6 +211,8 @@ class Exporter::Impl : public std::enable_shared_from_this<Impl> {
   mutable std::mutex mutex_;  // of what scrapes of other threads read
   std::shared_ptr<const std::string> own_, series_;
   Clock::time_point series_at_{};
+
+  net::Scope scope_{io_};
 };
 
 Exporter::Exporter(std::shared_ptr<Impl> impl) : impl_(std::move(impl)) {}

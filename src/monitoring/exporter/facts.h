@@ -8,8 +8,10 @@
 #include <set>
 #include <string>
 #include <unordered_map>
+#include <utility>
 #include <vector>
 
+#include "backlog/reading.h"
 #include "base/error.h"
 #include "lag/broker_facts.h"
 #include "lag/group_profile.h"
@@ -59,6 +61,7 @@ struct PairDetails {
 
 struct GroupFacts {
   bool is_listed = false;  // 201; offsets can outlive their group
+  std::string lite_parent;  // 201; empty unless the group reads lite topics
   std::optional<std::vector<ClientFacts>> clients;  // 203; nobody: an empty list
   std::string consume_type;                         // of the clients
   std::string message_model;
@@ -92,6 +95,13 @@ struct NameServerFacts {
   std::size_t disagreements = 0;  // brokers that it lacks, or lists with another master
 };
 
+// A pair of topic and group that pop_pair_reader.h reads on its own.
+struct PopPair {
+  bool is_lite = false;
+  std::optional<lag::LagReading> reading;  // without its queues
+};
+using PopPairs = std::map<std::pair<std::string, std::string>, PopPair>;
+
 struct ClusterFacts {
   std::vector<NameServerFacts> name_servers;
   std::optional<Error> failed;                   // no name server told the brokers
@@ -100,7 +110,8 @@ struct ClusterFacts {
   std::map<std::string, std::uint64_t> dropped;  // what was beyond a limit, by the name of the limit
   // Topics by broker, for brokers that could not be read: by the topics' routes, or the queues that consumers hold.
   std::map<std::string, std::set<std::string>> unread_topics;
-  std::uint64_t requests = 0;
+  PopPairs pop_pairs;
+  std::uint64_t requests = 0;  // without those for `pop_pairs`
   std::int64_t started_ms = 0;  // Unix time
 };
 

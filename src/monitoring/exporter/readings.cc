@@ -112,6 +112,20 @@ lag::FactsByQueue queue_facts(const BrokerFacts& broker, const std::string& topi
   return all;
 }
 
+bool shows_pop(const BrokerFacts& broker, const std::string& topic, const std::string& group) {
+  const std::string v1 = wire::pop_retry_topic_v1(topic, group);
+  if (broker.topics.contains(v1) && committed_in(broker, v1, group)) return true;
+  if (broker.topics.contains(wire::pop_retry_topic_v2(topic, group))) return true;
+  const GroupFacts* facts = group_of(broker, group);
+  if (facts == nullptr) return false;
+  if (facts->consume_type == wire::kConsumePop) return true;
+  const auto details = facts->details.find(topic);
+  if (details != facts->details.end() && details->second.profile.pop) return true;
+  const auto stats = facts->stats.find(topic);
+  return stats != facts->stats.end() &&
+         std::ranges::any_of(stats->second, [](const GroupQueue& queue) { return queue.pop_in_flight.has_value(); });
+}
+
 void Memory::learn(const ClusterFacts& facts, std::int64_t now_ms, const Config& config) {
   std::set<std::string_view> answered;
   for (const BrokerFacts& broker : facts.brokers) {
@@ -180,6 +194,7 @@ void Readings::find_pairs() {
     for (const auto& [group, group_facts] : broker.groups) {
       for (const auto& [topic, queues] : group_facts.stats) note(topic, group);
       for (const std::string& topic : group_facts.subscriptions) note(topic, group);
+      note(group_facts.lite_parent, group);
     }
   }
   std::erase_if(found, [&](const auto& pair) { return is_deleted(facts_, pair.second); });
@@ -208,27 +223,9 @@ Readings::Share Readings::read_share(const BrokerFacts& broker, const TopicFacts
   if (!topic.queues || !(nothing_to_ask || group->stats_read)) return share;
   share.complete = true;
 
-  const std::vector<GroupQueue>* stats = nullptr;
-  bool nobody = true;
-  if (group != nullptr) {
-    if (const auto found = group->stats.find(std::string(pair.topic)); found != group->stats.end()) {
-      stats = &found->second;
-    }
-    nobody = group->clients && group->clients->empty();
-    share.pop = group->consume_type == wire::kConsumePop;
-    if (const auto found = group->details.find(std::string(pair.topic)); found != group->details.end()) {
-      share.pop = share.pop || found->second.profile.pop;
-    }
-  }
+  const bool nobody = group == nullptr || (group->clients && group->clients->empty());
   const std::string topic_name(pair.topic), group_name(pair.group);
-  const std::string v1 = wire::pop_retry_topic_v1(topic_name, group_name);
-  if ((broker.topics.contains(v1) && committed_in(broker, v1, pair.group)) ||
-      broker.topics.contains(wire::pop_retry_topic_v2(topic_name, group_name))) {
-    share.pop = true;
-  }
-  if (stats != nullptr) {
-    for (const GroupQueue& queue : *stats) share.pop = share.pop || queue.pop_in_flight.has_value();
-  }
+  share.pop = shows_pop(broker, topic_name, group_name);
   if (share.pop) memory_.note_pop(pair.group);
   share.pop = share.pop || memory_.pops(pair.group);
 
@@ -288,8 +285,23 @@ void Readings::read_next_pair() {
     pair.shares.clear();
   }
   pair.lag.queues = {};  // not kept: ten thousand pairs have many
+  const auto pop = facts_.pop_pairs.find({std::string(topic), std::string(group)});
+  if (complete && pop != facts_.pop_pairs.end()) use_pop_reading(pair, pop->second);
   auto [known, first] = group_complete_.try_emplace(group, complete);
   if (!first) known->second = known->second && complete;
+}
+
+void Readings::use_pop_reading(PairReading& pair, const PopPair& pop) {
+  if (pop.is_lite) {  // Its offsets in the parent topic mean nothing.
+    pair.shares.clear();
+    pair.offsets_known = false;
+    pair.lag = pop.reading.value_or(lag::LagReading{});
+  } else if (pop.reading) {
+    pair.lag = *pop.reading;
+    if (pair.lag.retry && pair.lag.retry_ready) held_retries_[pair.group] += *pair.lag.retry - *pair.lag.retry_ready;
+  } else {
+    pair.lag.estimates.emplace_back("the messages that consumers hold were not counted in this cycle");
+  }
 }
 
 void Readings::finish() {
@@ -352,6 +364,7 @@ void Readings::read_group(std::string_view name) {
       if (!client.status.empty()) known->second = &client;
     }
   }
+  if (const auto held = held_retries_.find(name); held != held_retries_.end()) add(group.retry, held->second);
   for (auto& [topic, messages] : group.pop_retry) {
     if (!group.retry || memory_.held_elsewhere(topic)) messages.reset();
   }

@@ -52,6 +52,9 @@ bool is_own_topic(std::string_view topic);
 // Joins all that a broker said of a topic and group. The topic's queues must have been read.
 lag::FactsByQueue queue_facts(const BrokerFacts& broker, const std::string& topic, const std::string& group);
 
+// Whether what the broker said in this cycle shows that the group consumes the topic by POP.
+bool shows_pop(const BrokerFacts& broker, const std::string& topic, const std::string& group);
+
 // What has to be known of earlier cycles: which broker held which topics, and which groups were seen to POP.
 class Memory {
  public:
@@ -95,6 +98,7 @@ class Readings {
   struct Share;
   void find_pairs();
   Share read_share(const BrokerFacts& broker, const TopicFacts& topic, const PairReading& pair);
+  void use_pop_reading(PairReading& pair, const PopPair& pop);
   void read_group(std::string_view group);
 
   const ClusterFacts& facts_;
@@ -105,6 +109,7 @@ class Readings {
   std::vector<PairReading> pairs_;
   std::vector<GroupReading> groups_;
   std::map<std::string_view, bool> group_complete_;
+  std::map<std::string_view, std::int64_t> held_retries_;  // by group: retries that its consumers hold
   std::size_t dropped_pairs_ = 0;
   std::size_t unusable_names_ = 0;
 };

@@ -14,6 +14,7 @@
 #include "net/early_signals.h"
 #include "net/endpoint.h"
 #include "net/run_loop.h"
+#include "net/scope.h"
 #include "net/shutdown.h"
 
 namespace gantry::cli {
@@ -52,6 +53,7 @@ int serve_exporter(boost::asio::io_context& io, const ExporterOptions& options, 
     shutdown.finish();
   });
   net::run_loop(io, "exporter");
+  net::join_cancelled_scopes(io);  // after a forced stop
   return shutdown.forced() ? kForced : kDone;
 }
 

@@ -23,7 +23,7 @@ def settles(read, expected):
 
 def _serve(stack, pattern, *arguments):
     process = Process([gantry.path(), *arguments])
-    stack.callback(process.kill)
+    stack.callback(process.stop)
 
     def address(process):
         return re.search(pattern, "\n".join(process.out + process.err))

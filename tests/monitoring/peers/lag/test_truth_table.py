@@ -252,6 +252,18 @@ def test_pop_consumer_lifts_the_queue_cap(table):
     settles(lambda: table.readers.scaler("large", IDLE, lagThreshold=10), 20)
 
 
+def test_the_exporter_counts_what_a_pop_consumer_holds_as_the_other_readers_do(table):
+    table.require_version_5()
+
+    def differences():
+        reading = table.readers.cli("large", "popping")
+        exported = {name: table.readers.exporter(f"{name}_messages", group="popping") for name in ("lag", "in_flight")}
+        return {name: (value, reading.get(name)) for name, value in exported.items() if value != reading.get(name)}
+
+    settles(lambda: (table.readers.exporter("in_flight_messages", group="popping") or 0) > 0, True)
+    settles(differences, {})
+
+
 def test_pop_without_heartbeats(table):
     table.require_version_5()
     if table.name == "embedded":  # It does not report the filter of a POP request.

@@ -1,0 +1,76 @@
+#include "exporter/pop_pair_reader.h"
+
+#include <algorithm>
+#include <utility>
+#include <vector>
+
+#include "exporter/readings.h"
+#include "rocketmq/gather.h"
+
+namespace gantry::exporter {
+namespace {
+
+// Gantry's broker reports the messages in flight with the offsets.
+bool lacks_held_messages(const BrokerFacts& broker, const std::string& topic, const std::string& group) {
+  const GroupFacts& facts = broker.groups.at(group);
+  const auto is_reported = [](const GroupQueue& queue) { return queue.pop_in_flight.has_value(); };
+  return facts.clients && !facts.clients->empty() && std::ranges::none_of(facts.stats.at(topic), is_reported) &&
+         shows_pop(broker, topic, group);
+}
+
+PopPairs find_pop_pairs(const ClusterFacts& facts) {
+  PopPairs pairs;
+  for (const BrokerFacts& broker : facts.brokers) {
+    for (const auto& [name, group] : broker.groups) {
+      if (broker.topics.contains(group.lite_parent)) pairs[{group.lite_parent, name}].is_lite = true;
+      for (const auto& [topic, queues] : group.stats) {
+        if (!is_own_topic(topic) && lacks_held_messages(broker, topic, name)) pairs.try_emplace({topic, name});
+      }
+    }
+  }
+  return pairs;
+}
+
+}  // namespace
+
+PopPairReader::PopPairReader(const std::shared_ptr<rocketmq::Cluster>& cluster, const Config& config)
+    : io_(cluster->io()),
+      config_(config),
+      lag_(cluster, {.remember_broker = config.remember_broker, .timeout = config.request_timeout}) {}
+
+boost::asio::awaitable<void> PopPairReader::read(ClusterFacts& facts) {
+  constexpr std::size_t kPairsAtOnce = 3;  // Each occupies up to 4 of an Apache broker's 16 admin threads.
+  facts.pop_pairs = find_pop_pairs(facts);
+  auto next = facts.pop_pairs.begin();
+  const rocketmq::Deadline deadline = std::chrono::steady_clock::now() + config_.request_timeout;
+  std::vector<boost::asio::awaitable<bool>> workers;
+  while (workers.size() < std::min(kPairsAtOnce, facts.pop_pairs.size())) {
+    workers.push_back(read_until(facts, next, deadline));
+  }
+  co_await rocketmq::gather(io_, std::move(workers));
+}
+
+boost::asio::awaitable<bool> PopPairReader::read_until(ClusterFacts& facts, PopPairs::iterator& next,
+                                                       rocketmq::Deadline deadline) {
+  while (next != facts.pop_pairs.end() && std::chrono::steady_clock::now() < deadline) {
+    const auto pair = next++;
+    lag::LagQuery query{.topic = pair->first.first, .group = pair->first.second, .policy = config_.policy};
+    // Its lag is unknown anyway, and the reading would wait for the unresponsive broker.
+    const auto holds_topic = [&query](const auto& unread) { return unread.second.contains(query.topic); };
+    if (std::ranges::any_of(facts.unread_topics, holds_topic)) continue;
+    query.needs.dead_letter = false;
+    if (const auto given = config_.filters.find(pair->first); given != config_.filters.end()) {
+      query.filter = given->second;
+    }
+    auto reading = co_await lag_.read(std::move(query));
+    if (reading) {
+      reading->queues = {};
+      pair->second.reading = std::move(*reading);
+    } else {
+      ++facts.errors["pop_group"];
+    }
+  }
+  co_return true;
+}
+
+}  // namespace gantry::exporter

@@ -1,0 +1,30 @@
+// Reads the pairs of topic and group whose lag the offsets do not show: lite groups, and POP groups whose consumers hold
+// messages that the broker has already committed. It uses the reader of the scaler and `gantry lag`, so all three agree.
+#pragma once
+
+#include <boost/asio/awaitable.hpp>
+#include <memory>
+
+#include "exporter/config.h"
+#include "exporter/facts.h"
+#include "lag/rocketmq_lag.h"
+
+namespace gantry::exporter {
+
+class PopPairReader {
+ public:
+  // `config` must outlive the reader.
+  PopPairReader(const std::shared_ptr<rocketmq::Cluster>& cluster, const Config& config);
+
+  // Fills in `facts.pop_pairs`, after the brokers have been read. No reading starts after Config::request_timeout.
+  boost::asio::awaitable<void> read(ClusterFacts& facts);
+
+ private:
+  boost::asio::awaitable<bool> read_until(ClusterFacts& facts, PopPairs::iterator& next, rocketmq::Deadline deadline);
+
+  boost::asio::io_context& io_;
+  const Config& config_;
+  lag::RocketmqLag lag_;
+};
+
+}  // namespace gantry::exporter
