@@ -37,7 +37,7 @@ set(CPACK_PACKAGE_DESCRIPTION_SUMMARY "keeps Apache RocketMQ consumers elastic")
 set(CPACK_DEBIAN_PACKAGE_DESCRIPTION
     "Scales consumers of Apache RocketMQ with their lag: an external scaler for\n KEDA, an autoscaler for one machine, a controller of\n broker replica sets, a proxy for clients, and a broker for development and the edge.")
 set(CPACK_PACKAGING_INSTALL_PREFIX /usr)
-set(CPACK_STRIP_FILES ON)
+set(CPACK_STRIP_FILES OFF)  # The stack of a crash needs the symbols.
 set(CPACK_COMPONENTS_ALL program system)
 set(CPACK_DEB_COMPONENT_INSTALL ON)
 set(CPACK_COMPONENTS_GROUPING ALL_COMPONENTS_IN_ONE)
