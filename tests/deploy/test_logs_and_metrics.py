@@ -100,6 +100,7 @@ def test_version_and_process_metrics(tmp_path, role):
     assert found["process_max_fds",] > descriptors
     assert found["process_cpu_seconds_total",] > 0
     assert found["process_threads",] >= 1
+    assert found["gantry_internal_errors_total",] == 0
 
 
 def test_the_proxy_counts_grpc_calls_by_method_and_status(tmp_path):
