@@ -46,7 +46,7 @@ set(patterns base/* kube/* replication/* routing/* sql92/* timeseries/* wire/* x
     backlog/filter
     kafka/jaas_config kafka/kerberos kafka/memory_file
     messaging/*
-    net/alarm net/endpoint net/proxy_protocol net/spawn
+    net/alarm net/endpoint net/proxy_protocol net/scope net/spawn
     prometheus/text_reader prometheus/text_writer
     proxy/protocol/named_broker proxy/protocol/request_table proxy/protocol/store_hosts
     proxy/router/cluster_answers proxy/router/strict_order

@@ -66,7 +66,8 @@ FUZZ_TARGET(input) {
   boost::asio::ip::tcp::socket socket(io, boost::asio::ip::tcp::v4(), sockets[0]);
   const auto connection =
       std::make_shared<rpc::Connection>(io, std::move(socket), "fuzz", nullptr, server, kFuzzLimits);
-  connection->start();
+  gantry::net::Scope scope(io);
+  connection->start(scope);
 
   const auto deliver = [&](std::string_view bytes) {
     static std::array<char, 65'536> discarded;
