@@ -115,7 +115,7 @@ void Consumer::Impl::call_back(const Callback& callback, const ReceivedMessage& 
   }
 }
 
-// As Java's push consumer tells it; what only Java has (thread pool, stacks) is left out.
+// As Java's push consumer tells it; what only Java has (stacks) is left out.
 wire::ConsumerRunningInfo Consumer::Impl::running_info() const {
   wire::ConsumerRunningInfo info;
   info.properties["PROP_CONSUME_TYPE"] =
@@ -125,6 +125,7 @@ wire::ConsumerRunningInfo Consumer::Impl::running_info() const {
   info.properties["PROP_CLIENT_VERSION"] = "gantry";
   for (const auto& [name, queue] : assigned_) info.mq_table[name] = queue->info();
   info.subscription_set = subscriptions_;
+  workers_.report(config_.topic, info);
   return info;
 }
 

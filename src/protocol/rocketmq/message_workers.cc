@@ -49,6 +49,11 @@ void MessageWorkers::start(int concurrency, std::shared_ptr<void> owner) {
   }
 }
 
+void MessageWorkers::report(const std::string& topic, wire::ConsumerRunningInfo& info) const {
+  info.properties["PROP_THREADPOOL_CORE_SIZE"] = std::to_string(workers_.size());
+  info.status_table[topic] = meter_.status(HandlingMeter::Clock::now());
+}
+
 void MessageWorkers::wake() {
   for (const auto& wakeup : workers_) wakeup->notify();
 }
@@ -68,11 +73,13 @@ asio::awaitable<void> MessageWorkers::handle(Task task) {
   const AtWork at_work(*this);
   const std::string id = task.message.message_id;
   Outcome outcome = Outcome::retry;
+  const auto began = HandlingMeter::Clock::now();
   try {
     outcome = co_await handler_(task.message);
   } catch (...) {
     failed_(caught("handler of message " + id));
   }
+  meter_.add(began, HandlingMeter::Clock::now(), outcome == Outcome::retry);
   // it calls back to the user as well
   try {
     co_await task.settle(std::move(task.message), outcome);

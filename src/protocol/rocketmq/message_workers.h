@@ -12,6 +12,7 @@
 #include <string>
 
 #include "base/error.h"
+#include "rocketmq/handling_meter.h"
 #include "rocketmq/message.h"
 #include "rocketmq/wakeup.h"
 
@@ -41,6 +42,9 @@ class MessageWorkers {
   bool holding() const { return holding_; }
   // hold(), and waits for the handlers at work.
   boost::asio::awaitable<void> stop();
+  // Adds the number of workers, and their rate and handling time, as a Java push consumer reports them.
+  void report(const std::string& topic, wire::ConsumerRunningInfo& info) const;
+  int at_work() const { return at_work_; }
 
  private:
   class AtWork;
@@ -57,6 +61,7 @@ class MessageWorkers {
   Wakeup idle_;
   bool holding_ = false;
   int at_work_ = 0;
+  HandlingMeter meter_{HandlingMeter::Clock::now()};
 };
 
 }  // namespace gantry::rocketmq

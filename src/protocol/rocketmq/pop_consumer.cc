@@ -76,6 +76,7 @@ class PopConsumer::Impl : public std::enable_shared_from_this<Impl> {
   asio::awaitable<void> polls(std::shared_ptr<Source> source);
   asio::awaitable<void> give_back(std::shared_ptr<Source> source);
   std::optional<MessageWorkers::Task> next_task();
+  wire::ConsumerRunningInfo running_info() const;
   asio::awaitable<void> settle(std::string address, ReceivedMessage message, Outcome outcome);
   void keep(std::string_view source, const Result<void>& result) {
     result ? errors_.clear(source) : errors_.note(source, result.error());
@@ -95,11 +96,35 @@ class PopConsumer::Impl : public std::enable_shared_from_this<Impl> {
   bool stopped_ = false;
 };
 
+wire::ConsumerRunningInfo PopConsumer::Impl::running_info() const {
+  wire::ConsumerRunningInfo info;
+  info.properties["PROP_CONSUME_TYPE"] = wire::kConsumePop;
+  info.properties["PROP_CLIENT_VERSION"] = "gantry";
+  info.subscription_set = {subscription_};
+  workers_.report(config_.topic, info);
+  // The workers are shared by all brokers, so the messages that they handle count at the first one.
+  std::int32_t at_work = workers_.at_work();
+  for (const auto& [name, source] : sources_) {
+    MessageQueue queue;
+    queue.topic = config_.topic;
+    queue.broker_name = name;
+    queue.queue_id = -1;
+    info.mq_pop_table[queue].wait_ack_count = static_cast<std::int32_t>(source->held.size()) + std::exchange(at_work, 0);
+  }
+  return info;
+}
+
 asio::awaitable<Result<void>> PopConsumer::Impl::start() {
   auto self = shared_from_this();
   cluster_->forget_route(config_.topic);
   auto route = co_await cluster_->route(config_.topic);
   if (!route) co_return std::unexpected(route.error());
+  GroupListener listener;
+  listener.running_info = [weak = weak_from_this()] {
+    auto impl = weak.lock();
+    return impl ? impl->running_info() : wire::ConsumerRunningInfo{};
+  };
+  member_.listen(std::move(listener));
   std::function<asio::awaitable<void>()> before_heartbeat = [this] { return find_brokers(); };
   auto joined = co_await member_.join(self, std::move(before_heartbeat));
   if (!joined) co_return joined;
