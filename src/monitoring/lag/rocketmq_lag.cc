@@ -65,6 +65,7 @@ RocketmqLag::RocketmqLag(std::shared_ptr<rocketmq::Cluster> cluster, RocketmqLag
       brokers_(cluster, config.remember_broker),
       scanner_(cluster->io(), config.scan),
       held_(cluster),
+      reports_(cluster),
       lite_(cluster) {
   config_.timeout = std::max(config_.timeout, cluster_->config().request_timeout);
 }
@@ -374,6 +375,19 @@ asio::awaitable<void> RocketmqLag::add_held_messages(LagQuery query, std::vector
   }
 }
 
+asio::awaitable<void> RocketmqLag::add_reports(const std::vector<BrokerPart>& parts, bool waits, LagReading& reading) {
+  ReportSchedule::Members members;
+  for (const BrokerPart& part : parts) {
+    for (const std::string& member : *part.clients) members.emplace(member, part.address);
+  }
+  if (waits) {
+    reading.reports = co_await reports_.read(reading, std::move(members));
+  } else {
+    reading.reports = reports_.poll(reading, members);
+  }
+  if (!reading.reports->denied.empty()) reading.warnings.push_back(denied_reports_warning(reading.group, *reading.reports));
+}
+
 asio::awaitable<Result<LagReading>> RocketmqLag::read(LagQuery query) {
   LagReading reading;
   reading.topic = query.topic;
@@ -463,6 +477,7 @@ asio::awaitable<Result<LagReading>> RocketmqLag::read(LagQuery query) {
     std::set<std::string_view> hosts;
     for (const std::string_view client : clients) hosts.insert(client.substr(0, client.find('@')));
     reading.consumer_hosts = static_cast<std::int64_t>(hosts.size());
+    if (query.needs.reports && !reading.broadcasting) co_await add_reports(parts, query.needs.waits_for_reports, reading);
   }
   for (const TopicBroker& broker : *brokers) {
     if (broker.is_slave && complete) mark_read_from_slave(reading, broker.name);

@@ -18,6 +18,7 @@
 #include "lag/group_probe.h"
 #include "lag/held_reader.h"
 #include "lag/lite_groups.h"
+#include "lag/report_reader.h"
 #include "lag/source.h"
 #include "lag/topic_brokers.h"
 #include "rocketmq/admin.h"
@@ -53,6 +54,7 @@ class RocketmqLag : public LagSource {
   boost::asio::awaitable<BrokerPart> read_broker(rocketmq::AdminQueries admin, TopicBroker broker, LagQuery query);
   // Adds the messages that POP consumers hold, where the broker's figures lack them.
   boost::asio::awaitable<void> add_held_messages(LagQuery query, std::vector<BrokerPart>& parts, rocketmq::Deadline deadline);
+  boost::asio::awaitable<void> add_reports(const std::vector<BrokerPart>& parts, bool waits, LagReading& reading);
   // Fills the queues of `part`, with the group's filter applied.
   boost::asio::awaitable<void> read_queues(rocketmq::AdminQueries admin, std::string address, LagQuery query,
                                            FactsByQueue facts, GroupState group, BrokerPart& part);
@@ -89,6 +91,7 @@ class RocketmqLag : public LagSource {
   DisabledGroups disabled_;
   BacklogScanner scanner_;
   HeldReader held_;
+  ReportReader reports_;
   LiteGroups lite_;
   struct RecentMode {
     bool broadcasting = false;  // Otherwise POP.

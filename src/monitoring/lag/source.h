@@ -20,14 +20,18 @@ struct LagNeeds {
   bool consumers = true;  // how many, whether they pop, and what is in their hands
   bool delayed = false;   // messages that are held back until their delivery time: may cost reading them once
   bool own_share = false;  // of a filtered group: costs a sample of the newest messages
+  bool reports = false;    // the consumers' own, which are requested in the background; needs `consumers`
+  bool waits_for_reports = false;  // for a command: the reading includes those that it requests
 
   bool covers(const LagNeeds& other) const {
     return (age || !other.age) && (retry || !other.retry) && (dead_letter || !other.dead_letter) &&
-           (consumers || !other.consumers) && (delayed || !other.delayed) && (own_share || !other.own_share);
+           (consumers || !other.consumers) && (delayed || !other.delayed) && (own_share || !other.own_share) &&
+           (reports || !other.reports) && (waits_for_reports || !other.waits_for_reports);
   }
   LagNeeds with(const LagNeeds& other) const {
     return {age || other.age, retry || other.retry, dead_letter || other.dead_letter, consumers || other.consumers,
-            delayed || other.delayed, own_share || other.own_share};
+            delayed || other.delayed, own_share || other.own_share, reports || other.reports,
+            waits_for_reports || other.waits_for_reports};
   }
 };
 
