@@ -208,6 +208,7 @@ class ManifestDoctor {
     definition.object_namespace = autoscaler.metadata.namespace_;
     definition.target_in_hpa = autoscaler.is_hpa;
     definition.with_details = true;
+    definition.is_read_once = true;
     substitute_flags(definition, autoscaler.environment.has_value());
     const std::string check = place.name + " options";
     if (!definition.unresolved.empty()) {

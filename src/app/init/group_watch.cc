@@ -1,6 +1,7 @@
 #include "init/group_watch.h"
 
 #include "scaling/delay/flow_estimator.h"
+#include "triggers/member_reports.h"
 
 namespace gantry::init {
 namespace {
@@ -40,6 +41,9 @@ Result<void> GroupWatch::add(const Readings& readings, std::chrono::milliseconds
     has_failed_ = true;
     return {};
   }
+  sample->reports = triggers::member_reports(readings, *sample);
+  // The samples have the watch's own clock, and the reports were awaited.
+  for (scaling::MemberReport& report : sample->reports) report.at_ms = sample->at_ms;
   sample->partition_name = nullptr;  // It refers to the readings.
   if (!facts_.consumers && replicas_) sample->members = *replicas_ * consumers_per_replica_;
   for (const auto& reading : readings) track_topic(*reading, at);
@@ -104,8 +108,9 @@ Measurements GroupWatch::measurements() const {
                                     .commit_interval_s = static_cast<double>(commit_interval_s)});
   scaling::Flow flow;
   for (const scaling::FlowSample& sample : samples_) flow = estimator.update(sample);
-  measured.capacity_at_least = flow.capacity.best;
-  measured.capacity = flow.saturated_capacity;
+  measured.capacity_at_least = flow.capacity.best / flow.mean_weight;
+  if (flow.saturated_capacity) measured.capacity = *flow.saturated_capacity / flow.mean_weight;
+  if (flow.reported_capacity) measured.reported_capacity = *flow.reported_capacity / flow.mean_weight;
   return measured;
 }
 

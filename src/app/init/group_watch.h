@@ -11,8 +11,9 @@ namespace gantry::init {
 struct Measurements {
   std::optional<std::int64_t> commit_interval_s;  // at least 1
   std::optional<double> arrival_rate;
-  std::optional<double> capacity;  // of one replica, while the group was saturated
-  double capacity_at_least = 0;    // what one replica was seen to handle
+  std::optional<double> capacity;           // of one replica, while the group was saturated
+  double capacity_at_least = 0;             // what one replica was seen to handle
+  std::optional<double> reported_capacity;  // by the consumers' threads and handling time; an upper bound
   // The members kept up without reading GroupFacts::passed_over, as with auto.offset.reset=latest.
   bool skips_old_records = false;
 };

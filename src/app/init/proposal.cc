@@ -293,6 +293,10 @@ class Proposer {
     } else if (!doubt.empty()) {
       add("replicaCapacity", std::nullopt, doubt);
       if (measured_.capacity) warn(fmt::format("the capacity was not measured, because {}; set --capacity", doubt));
+    } else if (measured_.reported_capacity) {
+      add("replicaCapacity", std::nullopt,
+          fmt::format("not needed: the scaler reads the consumers' reports, now {} messages a second",
+                      rate_value(*measured_.reported_capacity)));
     } else if (facts_.consumers || request_.replicas) {
       add("replicaCapacity", std::nullopt,
           "no lasting backlog to measure it by; the scaler measures it at the next one");
@@ -301,6 +305,7 @@ class Proposer {
           "it cannot be measured, because the brokers do not list the group's members");
       warn("the group's members cannot be counted; set --replicas to measure the capacity, or set --capacity");
     }
+    if (!out_.capacity) out_.capacity = measured_.reported_capacity;
     const double rate = out_.capacity.value_or(doubt.empty() ? measured_.capacity_at_least : 0);
     out_.lag_threshold = std::max<std::int64_t>(kLagThresholdMin, std::llround(rate * target_s / 2));
     std::string reason = fmt::format("half the target at the {} messages a second {}", rate_value(rate),

@@ -130,8 +130,13 @@ class RocketmqGroup : public LiveGroup {
   }
 
   Readings read() override {
-    constexpr lag::LagNeeds kNeeds{
-        .age = false, .retry = true, .dead_letter = false, .consumers = true, .own_share = true};
+    constexpr lag::LagNeeds kNeeds{.age = false,
+                                   .retry = true,
+                                   .dead_letter = false,
+                                   .consumers = true,
+                                   .own_share = true,
+                                   .reports = true,
+                                   .waits_for_reports = true};
     std::vector<boost::asio::awaitable<Result<lag::LagReading>>> reads;
     for (const std::string& topic : topics_)
       reads.push_back(lag_.read({topic, group_, lag::OffsetResetPolicy::earliest, kNeeds}));

@@ -11,9 +11,9 @@ namespace gantry::scaling {
 
 // The scale target, as Kubernetes or `gantry up` sees it.
 struct WorkloadSize {
-  int32_t desired = 0;           // spec.replicas
-  std::optional<int32_t> ready;  // running and ready, without those that are terminating
-  std::optional<int32_t> max;    // the autoscaler's maximum
+  int32_t desired = 0;                      // spec.replicas
+  std::optional<int32_t> ready;             // running and ready, without those that are terminating
+  std::optional<int32_t> max;               // the autoscaler's maximum
   std::vector<std::string> metrics_urls{};  // of the running replicas, where they are known
 
   bool operator==(const WorkloadSize&) const = default;
@@ -41,10 +41,10 @@ struct DelayStatus {
   std::optional<double> late_share;  // 0 to 1, of the messages of the last five minutes; empty: unknown
   bool missed = false;               // does not flap: a miss starts and ends only after several readings
   MissCause cause = MissCause::none;
-  std::string cause_text;      // a phrase such as "queue broker-a:5 is blocked"; empty without a miss
-  std::string member_warning;  // set while the members and the workload's replicas have disagreed for long
-  std::string summary{};       // the state and its reason, in one plain sentence
-  std::optional<double> capacity{};  // messages a second that one replica handles; empty: neither known nor reported
+  std::string cause_text;             // a phrase such as "queue broker-a:5 is blocked"; empty without a miss
+  std::string member_warning;         // set while the members and the workload's replicas have disagreed for long
+  std::string summary{};              // the state and its reason, in one plain sentence
+  std::optional<double> capacity{};   // messages a second that one replica handles; empty: neither known nor reported
   std::optional<double> startup_s{};  // measured time from a scale-out until the new replicas have work
   std::optional<double> pause_s{};    // measured time for which partitions stop at a change of size
 

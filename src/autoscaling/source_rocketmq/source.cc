@@ -83,11 +83,13 @@ awaitable<void> wait_for_topic(std::shared_ptr<ArrivalPolls> polls, triggers::Su
 
 class RocketmqTrigger : public triggers::Trigger {
  public:
-  RocketmqTrigger(std::shared_ptr<RocketmqSource> source, RocketmqTriggerMetadata options, bool with_details)
+  RocketmqTrigger(std::shared_ptr<RocketmqSource> source, RocketmqTriggerMetadata options,
+                  const TriggerDefinition& definition)
       : Trigger(info_of(options)),
         source_(std::move(source)),
         options_(std::move(options)),
-        with_details_(with_details) {}
+        with_details_(definition.with_details),
+        is_read_once_(definition.is_read_once) {}
 
   awaitable<Result<triggers::TriggerRead>> read(milliseconds max_age) override {
     auto cluster = source_->cluster_of(options_);
@@ -95,7 +97,8 @@ class RocketmqTrigger : public triggers::Trigger {
     std::vector<awaitable<Result<lag::LagReading>>> reads;
     for (lag::LagQuery& query : lag_queries(options_)) {
       if (!with_details_) query.needs = needs_of(options_);
-      query.needs.own_share = with_details_;
+      query.needs.own_share = query.needs.reports = with_details_;
+      query.needs.waits_for_reports = is_read_once_;
       reads.push_back(cluster->lag->read(std::move(query), max_age));
     }
     triggers::TriggerRead result;
@@ -146,12 +149,13 @@ class RocketmqTrigger : public triggers::Trigger {
   std::shared_ptr<RocketmqSource> source_;
   RocketmqTriggerMetadata options_;
   bool with_details_;
+  bool is_read_once_;
 };
 
 Parsed<std::shared_ptr<triggers::Trigger>> RocketmqSource::bind(const TriggerDefinition& definition) {
   auto options = options_of(definition);
   if (!options) return std::unexpected(options.error());
-  return std::make_shared<RocketmqTrigger>(shared_from_this(), std::move(*options), definition.with_details);
+  return std::make_shared<RocketmqTrigger>(shared_from_this(), std::move(*options), definition);
 }
 
 ClusterPoolConfig pool_config(const triggers::SourceSettings& settings, const net::TlsFiles& tls) {

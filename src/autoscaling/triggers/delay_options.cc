@@ -10,9 +10,9 @@
 namespace gantry::triggers {
 namespace {
 
-constexpr std::array<std::string_view, 6> kDelayOptionNames = {"targetDelaySeconds",   "replicaCapacity",
-                                                               "rebalanceCostSeconds", "consumersPerReplica",
-                                                               "detectBottleneck",     "bottleneckProbeSeconds"};
+constexpr std::array<std::string_view, 7> kDelayOptionNames = {
+    "targetDelaySeconds", "replicaCapacity",        "rebalanceCostSeconds", "consumersPerReplica",
+    "detectBottleneck",   "bottleneckProbeSeconds", "startupSeconds"};
 // These adjust the lag threshold's value, which the delay target replaces.
 constexpr std::array kThresholdOnlyFlags = {"excludePersistentLag", "limitToPartitionsWithLag", "limitToQueuesWithLag",
                                             "ensureEvenDistributionOfPartitions", "ensureEvenDistributionOfQueues"};
@@ -72,6 +72,7 @@ Parsed<TriggerInfo> describe_with_delay_options(const SourceType& type, const Tr
   scaling::DelayOptions options = info ? info->delay : scaling::DelayOptions();
   options.target_s = number_between(reader, "targetDelaySeconds", 1, kDelaySecondsMax);
   options.rebalance_cost_s = number_between(reader, "rebalanceCostSeconds", 0, kDelaySecondsMax);
+  options.startup_s = number_between(reader, "startupSeconds", 0, scaling::kStartupSecondsMax);
   options.replica_capacity = number_between(reader, "replicaCapacity", 0.0001, 1e9);
   const std::int64_t consumers = reader.integer("consumersPerReplica", 1).value_or(1);
   if (consumers > kConsumersPerReplicaMax) reader.expected("consumersPerReplica", "at most 10000");
@@ -84,6 +85,8 @@ Parsed<TriggerInfo> describe_with_delay_options(const SourceType& type, const Tr
   auto problems = reader.finish();
   if (problems.empty() && options.replica_capacity && !options.enabled())
     problems.push_back({"replicaCapacity", "needs targetDelaySeconds, rebalanceCostSeconds or detectBottleneck"});
+  if (problems.empty() && options.startup_s && !options.target_s)
+    problems.push_back({"startupSeconds", "needs targetDelaySeconds"});
   if (problems.empty() && probe_s && !options.detect_bottleneck)
     problems.push_back({"bottleneckProbeSeconds", "needs detectBottleneck"});
   if (!info) std::ranges::move(info.error(), std::back_inserter(problems));

@@ -4,6 +4,8 @@
 #include <functional>
 #include <utility>
 
+#include "triggers/member_reports.h"
+
 namespace gantry::triggers {
 namespace {
 
@@ -54,6 +56,7 @@ class DelayTrigger : public Trigger {
       result.value.metrics.front().value = std::unexpected("the delay target needs the offsets of every partition");
       return;
     }
+    sample->reports = member_reports(result.readings, *sample);
     // An HPA shows a start from zero only at its next sync.
     if (workload && (workload->desired > 0 || sample->members.value_or(0) == 0)) sample->workload = workload;
     history.target.apply(*sample, info().metrics.front().target, info().activation_threshold, result.value);

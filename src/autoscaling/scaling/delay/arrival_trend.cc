@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <cmath>
 #include <functional>
+#include <numeric>
+#include <span>
 
 namespace gantry::scaling {
 namespace {
@@ -15,9 +17,7 @@ constexpr double kSteepRise = 2;
 constexpr double kFirstRiseMax = 3;
 constexpr size_t kRisesAboveMargin = 2;
 
-double rate_between(const Point& from, const Point& to) {
-  return (to.produced - from.produced) / (to.at_s - from.at_s);
-}
+double rate_between(const Point& from, const Point& to) { return (to.work - from.work) / (to.at_s - from.at_s); }
 
 // The lower rate of the last two windows. In a shorter history, the windows are as long as it allows.
 double rate_seen_twice(const OffsetHistory& history, double window_s, bool is_urgent) {
@@ -31,58 +31,68 @@ double rate_seen_twice(const OffsetHistory& history, double window_s, bool is_ur
                                                    : std::min(earlier, later);
 }
 
-}  // namespace
-
-void ArrivalTrend::measure_shares(const OffsetHistory& history, Flow& flow) {
-  const Point& now = history.now();
-  const Point& last = history.points().size() > 1 ? *(&now - 1) : now;
-  if (&last == &now) recent_arrivals_.assign(now.partitions.size(), 0);
-  const double kept = std::exp((last.at_s - now.at_s) / kShareSeconds);
-  double total = 0;
-  for (size_t i = 0; i < recent_arrivals_.size(); ++i) {
-    recent_arrivals_[i] = recent_arrivals_[i] * kept + now.partitions[i].produced - last.partitions[i].produced;
-    total += recent_arrivals_[i];
-  }
-  const double mean = total / static_cast<double>(recent_arrivals_.size());
-  const double by_chance = 3 * std::sqrt(mean) + 1;
-  const auto is_usual = [&](double arrivals) { return std::abs(arrivals - mean) <= by_chance; };
+// Gives the partitions of one topic their recent work. Those that differ only by chance get the same.
+void even_out(std::span<const double> arrivals, std::span<PartitionFlow> partitions) {
+  const double mean = std::reduce(arrivals.begin(), arrivals.end()) / static_cast<double>(arrivals.size());
+  const auto is_usual = [&](double count) { return std::abs(count - mean) <= 3 * std::sqrt(mean) + 1; };
   double usual_total = 0, usual_count = 0;
-  for (const double arrivals : recent_arrivals_) {
-    if (!is_usual(arrivals)) continue;
-    usual_total += arrivals;
+  for (const double count : arrivals) {
+    if (!is_usual(count)) continue;
+    usual_total += count;
     ++usual_count;
   }
-  for (size_t i = 0; i < recent_arrivals_.size(); ++i) {
-    const double arrivals = is_usual(recent_arrivals_[i]) ? usual_total / usual_count : recent_arrivals_[i];
-    flow.partitions[i].share = total > 1e-9 ? arrivals / total : 1 / usual_count;
+  for (size_t i = 0; i < arrivals.size(); ++i)
+    partitions[i].share = (is_usual(arrivals[i]) ? usual_total / usual_count : arrivals[i]) * partitions[i].weight;
+}
+
+}  // namespace
+
+void ArrivalTrend::measure_shares(const FlowSample& sample, const OffsetHistory& history, Flow& flow) {
+  const Point& now = history.now();
+  const Point& last = history.points().size() > 1 ? *(&now - 1) : now;
+  const size_t count = now.partitions.size();
+  if (&last == &now) recent_arrivals_.assign(count, 0);
+  const double kept = std::exp((last.at_s - now.at_s) / kShareSeconds);
+  double messages = 0, work = 0;
+  for (size_t i = 0, first = 0; i < count; ++i) {
+    recent_arrivals_[i] = recent_arrivals_[i] * kept + now.partitions[i].produced - last.partitions[i].produced;
+    messages += recent_arrivals_[i];
+    work += recent_arrivals_[i] * flow.partitions[i].weight;
+    if (i + 1 < count && sample.partitions[i + 1].topic == sample.partitions[i].topic) continue;
+    even_out(std::span(recent_arrivals_).subspan(first, i + 1 - first), std::span(flow.partitions).subspan(first));
+    first = i + 1;
   }
+  const bool has_arrivals = work > 1e-9;
+  if (has_arrivals) flow.mean_weight = work / messages;
+  for (PartitionFlow& partition : flow.partitions)
+    partition.share = has_arrivals ? partition.share / work : 1 / static_cast<double>(count);
 }
 
 void ArrivalTrend::measure_margin(const Point& now, Flow& flow) {
-  if (minute_ && now.at_s - minute_->start_s >= kReactionSeconds * (1 - OffsetHistory::kJitter)) {
-    const double rate = (now.produced - minute_->produced) / (now.at_s - minute_->start_s);
-    rises_.at(next_rise_++ % rises_.size()) = static_cast<float>(std::max(0.0, rate - minute_->rate));
+  if (period_ && now.at_s - period_->start_s >= flow.scales.reaction() * (1 - OffsetHistory::kJitter)) {
+    const double rate = (now.work - period_->work) / (now.at_s - period_->start_s);
+    rises_.at(next_rise_++ % rises_.size()) = static_cast<float>(std::max(0.0, rate - period_->rate));
     auto sorted = rises_;
     std::ranges::nth_element(sorted, sorted.begin() + kRisesAboveMargin, std::greater());
     margin_ = sorted[kRisesAboveMargin];
-    minute_.reset();
+    period_.reset();
   }
-  if (!minute_) minute_ = Minute{now.at_s, now.produced, flow.arrival_rate};
+  if (!period_) period_ = Period{now.at_s, now.work, flow.arrival_rate};
   flow.margin = margin_;
 }
 
-void ArrivalTrend::update(const OffsetHistory& history, Flow& flow) {
+void ArrivalTrend::update(const FlowSample& sample, const OffsetHistory& history, Flow& flow) {
   const Point& now = history.now();
-  measure_shares(history, flow);
-  const Point* start = history.before(now, std::min(2 * scales_.rate_window(), kFirstAverageSeconds));
+  measure_shares(sample, history, flow);
+  const Point* start = history.before(now, std::min(2 * flow.scales.rate_window(), kFirstAverageSeconds));
   flow.rates_known = start != nullptr;
   flow.average_known = history.before(now, kFirstAverageSeconds) != nullptr;
-  if (!flow.rates_known) return minute_.reset();
+  if (!flow.rates_known) return period_.reset();
 
   const double span_s = now.at_s - start->at_s;
   flow.arrived = now.produced - start->produced;
-  flow.arrival_rate = rate_seen_twice(history, scales_.rate_window(), true);
-  flow.average_rate = rate_seen_twice(history, scales_.average_window(), false);
+  flow.arrival_rate = rate_seen_twice(history, flow.scales.rate_window(), true);
+  flow.average_rate = rate_seen_twice(history, flow.scales.average_window(), false);
   for (size_t i = 0; i < now.partitions.size(); ++i) {
     const OffsetHistory::Offsets &from = start->partitions[i], &to = now.partitions[i];
     flow.partitions[i].arrival_rate = (to.produced - from.produced) / span_s;

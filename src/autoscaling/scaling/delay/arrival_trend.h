@@ -13,30 +13,27 @@ namespace gantry::scaling {
 
 class ArrivalTrend {
  public:
-  explicit ArrivalTrend(const TimeScales& scales) : scales_(scales) {}
-
   // Call after each OffsetHistory::add(). Sets these members of `flow`, whose partitions must have their size:
   //   arrival_rate  over two short windows; rates_known and arrived refer to them
   //   average_rate  over two windows of a minute or more, as far as the history allows; see average_known
-  //   margin        a rise within one minute that was exceeded in two of the last 60 minutes
-  //   and each partition's arrival_rate, consume_rate and share
-  void update(const OffsetHistory& history, Flow& flow);
+  //   margin        the third largest rise of the rate in the last 60 periods, each as long as the reaction time
+  //   and mean_weight, and each partition's arrival_rate, consume_rate and share
+  void update(const FlowSample& sample, const OffsetHistory& history, Flow& flow);
 
  private:
-  void measure_shares(const OffsetHistory& history, Flow& flow);
+  void measure_shares(const FlowSample& sample, const OffsetHistory& history, Flow& flow);
   void measure_margin(const OffsetHistory::Point& now, Flow& flow);
 
-  TimeScales scales_;
   std::vector<double> recent_arrivals_;  // by partition; older ones count less
-  std::array<float, 60> rises_{};        // a ring with one for each minute
+  std::array<float, 60> rises_{};        // a ring with one for each period
   size_t next_rise_ = 0;
   double margin_ = 0;
-  struct Minute {
+  struct Period {
     double start_s = 0;
-    double produced = 0;
+    double work = 0;
     double rate = 0;
   };
-  std::optional<Minute> minute_;
+  std::optional<Period> period_;
 };
 
 }  // namespace gantry::scaling

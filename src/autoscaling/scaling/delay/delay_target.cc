@@ -4,25 +4,27 @@
 
 #include <algorithm>
 
+#include "base/invariant.h"
 #include "base/words.h"
 
 namespace gantry::scaling {
 namespace {
 
-// The lag that the threshold counts: blocked partitions ask for no replicas.
-double unblocked_lag(double lag, const FlowSample& sample, const Flow& flow) {
-  if (std::ranges::none_of(flow.partitions, &PartitionFlow::blocked)) return lag;
-  double unblocked = 0;
+// The lag that the threshold counts: what waits behind a pinned offset asks for no replicas.
+double unpinned_lag(double lag, const FlowSample& sample, const Flow& flow) {
+  const auto is_set_aside = [](const PartitionFlow& one) { return one.wait_s < one.oldest_s; };
+  if (std::ranges::none_of(flow.partitions, is_set_aside)) return lag;
+  double counted = 0;
   for (size_t i = 0; i < flow.partitions.size(); ++i)
-    unblocked += flow.partitions[i].blocked ? 0 : sample.partitions[i].lag;
-  return std::min(lag, unblocked);
+    counted += is_set_aside(flow.partitions[i]) ? flow.partitions[i].backlog : sample.partitions[i].lag;
+  return std::min(lag, counted);
 }
 
 }  // namespace
 
 Flow DelayTarget::apply(const FlowSample& sample, double lag_threshold, double activation_threshold,
                         TriggerReading& reading) {
-  Flow flow = estimator_.update(sample);
+  Flow flow = estimator_.update(sample, requested_);
   MetricReading& metric = reading.metrics.front();
   if (options_.target_s) {
     // Consumers that keep up show no lag, but must not be scaled to zero.
@@ -34,9 +36,12 @@ Flow DelayTarget::apply(const FlowSample& sample, double lag_threshold, double a
       return flow;
     }
   }
-  const int32_t by_threshold = round_up_replicas(unblocked_lag(*metric.value, sample, flow) / lag_threshold);
+  const int32_t by_threshold = round_up_replicas(unpinned_lag(*metric.value, sample, flow) / lag_threshold);
   Sizing sizing = size_group(options_, sample, flow, current_.update(sample, flow), by_threshold);
-  const int32_t requested = sizing.replicas.value_or(by_threshold);
+  if (!sizing.replicas && by_threshold < round_up_replicas(*metric.value / lag_threshold))
+    sizing.replicas = std::max(1, by_threshold);
+  invariant(sizing.replicas.value_or(0) >= 0, "a delay target's size is not negative");
+  const int32_t requested = requested_ = sizing.replicas.value_or(by_threshold);
   metric.sizing = std::move(sizing.lines);
   if (options_.target_s) {
     current_.add_request(sample.at_ms, requested);

@@ -13,8 +13,7 @@ namespace gantry::scaling {
 // The state of one trigger in one scaler.
 class DelayTarget {
  public:
-  explicit DelayTarget(const DelayOptions& options)
-      : options_(options), estimator_(options), misses_(TimeScales(options)) {}
+  explicit DelayTarget(const DelayOptions& options) : options_(options), estimator_(options) {}
 
   // Replaces the first metric of `reading`, which must be a known lag, with replicas x `lag_threshold`. A stock HPA
   // divides by the same threshold, and so arrives at those replicas. The metric also receives the arithmetic and the
@@ -26,6 +25,7 @@ class DelayTarget {
   FlowEstimator estimator_;
   MissTracker misses_;
   CurrentSizeTracker current_;
+  int32_t requested_ = 0;  // for the last sample
 };
 
 }  // namespace gantry::scaling

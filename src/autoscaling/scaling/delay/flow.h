@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "scaling/delay/bottleneck.h"
+#include "scaling/delay/time_scales.h"
 #include "scaling/delay_status.h"
 
 namespace gantry::scaling {
@@ -22,6 +23,27 @@ struct PartitionOffsets {
   int32_t topic = 0;              // its topic's index among the trigger's topics
 
   double consumed() const { return produced - lag; }
+};
+
+// What a member said about its own work. It is checked for plausible values, but may be out of date.
+struct MemberReport {
+  // Means over the minute before the report.
+  struct Topic {
+    int32_t topic = 0;      // as in PartitionOffsets; negative for one that the trigger does not read, such as retries
+    double rate = 0;        // of handled messages
+    double handling_s = 0;  // for one message; 0: unknown
+  };
+  struct Queue {
+    int32_t partition = 0;  // an index of FlowSample::partitions; negative for a queue that the trigger does not read
+    double unfinished = 0;  // messages that the member had fetched, and not finished
+    double unfetched = 0;   // messages in the sample that it had not fetched
+  };
+
+  int64_t at_ms = 0;
+  int32_t threads = 0;      // that call the handler; 0: unknown
+  bool is_ordered = false;  // it handles one message of each queue at a time
+  std::vector<Topic> topics{};
+  std::vector<Queue> queues{};
 };
 
 // One reading of a consumer group.
@@ -42,20 +64,24 @@ struct FlowSample {
   std::string stall_cause{};        // why some partitions do not advance, if the source knows; the cause of a miss
   bool counts_gaps = false;         // the offsets being consumed may hold no record, so they show no capacity
   bool mixes_tasks = false;         // a member can get several slots unless there is one for each slot and extra task
+  std::vector<MemberReport> reports{};  // the latest one of some members
 };
 
 struct PartitionFlow {
+  double weight = 1;  // the work of one message, relative to the other topics'
   double arrival_rate = 0;
   double consume_rate = 0;
-  double backlog = 0;   // the lag, less what may be processed but not yet committed
-  double wait_s = 0;    // of the oldest message in the backlog
+  double share = 0;     // of the last minutes' work; even within a topic, unless chance cannot explain the difference
+  double oldest_s = 0;  // the age of the oldest message that is not known to be handled
+  double wait_s = 0;    // the part of that age which more replicas could shorten
+  double backlog = 0;   // the messages that arrived within wait_s
   double due_rate = 0;  // consumes each message of the backlog in time; infinite if one will be late anyway
-  double share = 0;     // of the last minutes' arrivals; even, unless chance cannot explain the difference
   double idle_s = 0;    // how long it has had lag and no commit
   int32_t slot = 0;
-  bool behind = false;   // it waits longer than commits can explain
-  bool stalled = false;  // it has lag, and has not advanced for longer than chance can explain
-  bool blocked = false;  // stalled while the group works, so more replicas would not help it
+  bool behind = false;   // It does not keep up: it waits for longer than TimeScales::behind().
+  bool stalled = false;  // It has lag, and has not advanced for longer than chance can explain.
+  bool pinned = false;   // It has stalled lately, so its offset says nothing about the consumer's speed.
+  bool blocked = false;  // It is stalled while the group works, and later messages are taken to wait for it.
 };
 
 struct GroupSize {
@@ -67,25 +93,20 @@ struct GroupSize {
   std::string warning;              // see DelayStatus::member_warning
 };
 
-// What one replica is believed to handle.
+// What one replica handles. capacity_estimate.h has the table of these states.
 struct Capacity {
-  enum class Basis {
-    unknown,
-    configured,   // replicaCapacity
-    lower_bound,  // the group has kept up so far
-    measured,     // while partitions were behind
-    recovering,   // rising from a low measurement towards the best known value
-    exploring,    // above the best known value, to see whether fewer replicas suffice
-  };
+  enum class Basis { unknown, configured, reported, measured, recovering, exploring };
 
   Basis basis = Basis::unknown;
-  double rate = 0;
-  double usual = 0;       // the rate before it fell, while a slowdown is short beside the target
-  double best = 0;        // replicaCapacity, or else the highest throughput seen
-  bool is_known = false;  // it was configured or measured once
+  double rate = 0;  // If the basis is unknown, this is only a lower bound.
+  double best = 0;  // replicaCapacity, or else the highest throughput seen
+
+  bool is_known() const { return basis != Basis::unknown; }
 };
 
+// The group's rates, backlog and capacity count each message with the weight of its partition.
 struct Flow {
+  TimeScales scales{DelayOptions{}};
   bool rates_known = false;
   bool rates_expected = false;  // false if the readings have been too far apart to measure rates
   bool average_known = false;   // the history spans about a minute; until then average_rate can be much too low
@@ -93,14 +114,21 @@ struct Flow {
   std::vector<PartitionFlow> partitions;
   int32_t slots = 0;
   GroupSize size;
-  double arrived = 0;       // messages within the last two rate windows
+  double arrived = 0;       // messages within the last two rate windows, without weights
   double arrival_rate = 0;  // these three are explained in arrival_trend.h
   double average_rate = 0;
   double margin = 0;
-  double backlog = 0;  // these two leave out blocked partitions
+  double mean_weight = 1;  // of the last minutes' arrivals
+  double backlog = 0;
+  double usual_age_s = 0;    // of the oldest messages while nothing waits; it shows slow handlers that do not report
+  double common_age_s = 0;   // the median of the partitions' oldest_s, by their shares
+  bool has_reports = false;  // reported_capacity comes from the members' threads
   int32_t partitions_behind = 0;
+  double share_behind = 0;  // the sum of their shares
   Capacity capacity;
+  std::optional<double> reported_capacity;   // an upper bound, from the consumers' threads or busy share
   std::optional<double> saturated_capacity;  // the last measurement in which most partitions were behind
+  std::optional<double> startup_s;           // measured
   std::optional<Bottleneck> bottleneck;
 };
 

@@ -6,6 +6,7 @@
 #include <cmath>
 
 #include "base/words.h"
+#include "scaling/delay/summary.h"
 
 namespace gantry::scaling {
 namespace {
@@ -20,6 +21,11 @@ std::string name_of(const FlowSample& sample, const Flow& flow, const PartitionF
   return sample.partition_name ? sample.partition_name(index) : fmt::format("partition {}", index);
 }
 
+// What waits behind a pinned offset is late only if that offset does not release by itself.
+double counted_wait_s(const PartitionFlow& partition) {
+  return partition.blocked ? partition.oldest_s : partition.wait_s;
+}
+
 // The part of a step in which a wait that changed evenly was above `limit`.
 double part_above(double from, double to, double limit) {
   const auto [low, high] = std::minmax(from, to);
@@ -32,7 +38,7 @@ std::optional<double> longest_wait_s(const FlowSample& sample, const OffsetHisto
   const OffsetHistory::Point& first = history.points().front();
   double longest_s = 0;
   for (size_t i = 0; i < flow.partitions.size(); ++i) {
-    double wait_s = flow.partitions[i].wait_s;
+    double wait_s = flow.partitions[i].oldest_s;
     if (flow.partitions[i].backlog > 0 && sample.partitions[i].consumed() < first.partitions[i].produced) {
       const std::optional<double>& age_s = sample.partitions[i].age_s;
       if (!age_s && !flow.rates_known) return std::nullopt;
@@ -61,10 +67,10 @@ void MissTracker::count_late(const OffsetHistory& history, const Flow& flow) {
   late_ *= kept;
   waits_s_.resize(flow.partitions.size());
   for (size_t i = 0; i < flow.partitions.size(); ++i) {
-    const double wait_s = flow.partitions[i].wait_s;
-    const double due = history.produced_at(i, scales_.target) - history.produced_at(i, scales_.target + step_s);
+    const double wait_s = counted_wait_s(flow.partitions[i]);
+    const double due = history.produced_at(i, flow.scales.target) - history.produced_at(i, flow.scales.target + step_s);
     due_ += due;
-    late_ += due * part_above(waits_s_[i], wait_s, scales_.target);
+    late_ += due * part_above(waits_s_[i], wait_s, flow.scales.target);
     waits_s_[i] = static_cast<float>(wait_s);
   }
 }
@@ -75,15 +81,18 @@ void MissTracker::explain(const FlowSample& sample, const Flow& flow, const Sizi
     status.cause = cause;
     status.cause_text = std::move(text);
   };
-  const PartitionFlow& worst = *std::ranges::max_element(flow.partitions, {}, &PartitionFlow::wait_s);
+  const PartitionFlow& worst = *std::ranges::max_element(flow.partitions, {}, counted_wait_s);
   const std::optional<WorkloadSize>& workload = sample.workload;
   const int32_t joined = flow.size.joined;
   const bool advances =
       std::ranges::any_of(flow.partitions, [](const auto& one) { return one.consume_rate > 0 && !one.stalled; });
   const bool few_behind = 2 * static_cast<size_t>(flow.partitions_behind) < flow.partitions.size();
-  const bool has_all_slots = !flow.shared && flow.size.workers >= flow.slots;
+  const bool has_all_slots =
+      !flow.shared && flow.size.workers >= flow.slots + (sample.mixes_tasks ? sample.extra_tasks : 0);
   const bool is_incomplete = flow.size.replicas && sample.at_ms - complete_ms_ >= kStartUpMaxMs;
 
+  if (!sample.stall_cause.empty()) return set(MissCause::blocked_partition, sample.stall_cause);
+  if (!sample.warming_up.empty()) return set(MissCause::warming_up, sample.warming_up);
   if (worst.blocked) {
     return set(MissCause::blocked_partition,
                fmt::format("{} has lag but no commit for {:.0f} s; more replicas would not help",
@@ -94,7 +103,6 @@ void MissTracker::explain(const FlowSample& sample, const Flow& flow, const Sizi
                fmt::format("only {} of {} joined the group", joined, plural(workload->desired, "replica")));
   if (!advances && worst.stalled)
     return set(MissCause::not_consuming, fmt::format("nothing has been committed for {:.0f} s", worst.idle_s));
-  if (!sample.warming_up.empty()) return set(MissCause::warming_up, sample.warming_up);
   if (sizing.held_by_bottleneck)
     return set(MissCause::bottleneck, "a bottleneck outside the consumers limits the throughput");
   if (few_behind && flow.partitions_behind > 0 && worst.consume_rate <= worst.arrival_rate) {
@@ -126,19 +134,26 @@ DelayStatus MissTracker::update(const FlowSample& sample, const OffsetHistory& h
   joined_ = joined;
   count_late(history, flow);
 
-  DelayStatus status{.target_s = scales_.target, .wait_s = longest_wait_s(sample, history, flow)};
+  DelayStatus status{.target_s = flow.scales.target, .wait_s = longest_wait_s(sample, history, flow)};
   status.member_warning = flow.size.warning;
   if (flow.rates_known) {
     // Without recent messages, only those that still wait can be late.
-    status.late_share = due_ > 0.5 ? std::clamp(late_ / due_, 0.0, 1.0) : (status.wait_s > scales_.target ? 1 : 0);
+    status.late_share = due_ > 0.5 ? std::clamp(late_ / due_, 0.0, 1.0) : (status.wait_s > flow.scales.target ? 1 : 0);
   }
-  if (!status.wait_s || (*status.wait_s > scales_.target) == missed_) confirmed_ms_ = sample.at_ms;
+  const bool is_late = status.wait_s > flow.scales.target && status.late_share.value_or(1) > kLateShareMax;
+  if (!status.wait_s || is_late == missed_) confirmed_ms_ = sample.at_ms;
   if (sample.at_ms - confirmed_ms_ >= (missed_ ? kMissEndsAfterMs : kMissStartsAfterMs)) {
     missed_ = !missed_;
     confirmed_ms_ = sample.at_ms;
   }
   status.missed = missed_;
   if (missed_) explain(sample, flow, sizing, requested, status);
+  // A trial is no figure to publish.
+  const double capacity = std::min(flow.capacity.rate, flow.reported_capacity.value_or(flow.capacity.best));
+  if (flow.capacity.is_known()) status.capacity = capacity / flow.mean_weight;
+  status.startup_s = flow.startup_s;
+  status.pause_s = sample.pause_s;
+  status.summary = summary_of(status, flow, requested);
   return status;
 }
 

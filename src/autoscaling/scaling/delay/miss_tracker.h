@@ -13,8 +13,6 @@ std::string blocked_names(const FlowSample& sample, const Flow& flow);
 
 class MissTracker {
  public:
-  explicit MissTracker(const TimeScales& scales) : scales_(scales) {}
-
   // Call after each FlowEstimator::update(). `requested` is the replica count that was reported for it.
   DelayStatus update(const FlowSample& sample, const OffsetHistory& history, const Flow& flow, const Sizing& sizing,
                      int32_t requested);
@@ -24,7 +22,6 @@ class MissTracker {
   void explain(const FlowSample& sample, const Flow& flow, const Sizing& sizing, int32_t requested,
                DelayStatus& status) const;
 
-  TimeScales scales_;
   std::vector<float> waits_s_;  // of the previous reading, by partition
   double due_ = 0;              // messages that have reached the target's age; older ones count less
   double late_ = 0;             // of these, those that were not consumed by then

@@ -18,40 +18,55 @@ bool OffsetHistory::continues(const FlowSample& sample, double at_s) const {
                             [](const auto& before, const auto& next) { return next.produced >= before.produced; });
 }
 
-bool OffsetHistory::add(const FlowSample& sample) {
+bool OffsetHistory::add(const FlowSample& sample, const Flow& flow) {
+  const TimeScales& scales = flow.scales;
   Point point{static_cast<double>(sample.at_ms) / 1'000, 0, 0, std::vector<Offsets>(sample.partitions.size())};
   const bool continued = continues(sample, point.at_s);
-  if (!continued) points_.clear();
+  if (continued) {
+    point.work = now().work;
+  } else {
+    points_.clear();
+    commit_gaps_s_.assign(sample.partitions.size(), 0);
+  }
   const double step_s = continued ? point.at_s - now().at_s : 0;
   for (size_t i = 0; i < sample.partitions.size(); ++i) {
     Offsets& offsets = point.partitions[i];
-    offsets = {sample.partitions[i].produced, sample.partitions[i].consumed(), static_cast<float>(scales_.commit / 2)};
+    offsets = {sample.partitions[i].produced, sample.partitions[i].consumed(), static_cast<float>(scales.commit / 2)};
     point.produced += offsets.produced;
-    point.consumed += offsets.consumed;
     if (!continued) continue;
     const Offsets& last = now().partitions[i];
+    point.work += (offsets.produced - last.produced) * flow.partitions[i].weight;
     // A commit is taken to lie halfway between the two readings around it.
     const bool committed = std::abs(offsets.consumed - last.consumed) > kSameOffset;
-    offsets.commit_age_s = static_cast<float>(committed ? std::min(step_s, scales_.commit) / 2
-                                                        : std::min(last.commit_age_s + step_s, scales_.commit));
+    offsets.commit_age_s = static_cast<float>(committed ? std::min(step_s, scales.commit) / 2
+                                                        : std::min(last.commit_age_s + step_s, scales.commit));
+    if (committed) commit_gaps_s_[i] = last.idle_s > 0 ? last.idle_s + static_cast<float>(step_s) : 0;
     if (!committed && last.produced - last.consumed > kSameOffset)
       offsets.idle_s = last.idle_s + static_cast<float>(step_s);
   }
   points_.push_back(std::move(point));
-  thin_out();
+  thin_out(scales);
   return continued;
 }
 
-void OffsetHistory::thin_out() {
+double OffsetHistory::typical_commit_gap_s() const {
+  std::vector<float> gaps_s = commit_gaps_s_;
+  if (gaps_s.empty()) return 0;
+  const auto middle = gaps_s.begin() + (std::ssize(gaps_s) - 1) / 2;
+  std::ranges::nth_element(gaps_s, middle);
+  return *middle;
+}
+
+void OffsetHistory::thin_out(const TimeScales& scales) {
   const double now_s = now().at_s;
-  const double gap_min_s = std::min(scales_.rate_window(), scales_.throughput_window()) / 3;
+  const double gap_min_s = std::min(scales.rate_window(), scales.throughput_window()) / 3;
   // The last two points stay, because they show the latest step.
   for (size_t i = 1; i + 2 < points_.size(); ++i) {
     const double gap_s = points_[i + 1].at_s - points_[i - 1].at_s;
     if (gap_s <= std::max(gap_min_s, kGapPerAge * (now_s - points_[i + 1].at_s)))
       points_.erase(points_.begin() + static_cast<std::ptrdiff_t>(i));
   }
-  while (points_.size() > 2 && now_s - points_[1].at_s >= scales_.history()) points_.erase(points_.begin());
+  while (points_.size() > 2 && now_s - points_[1].at_s >= scales.history()) points_.erase(points_.begin());
 }
 
 const OffsetHistory::Point* OffsetHistory::newest_until(double at_s) const {
@@ -63,6 +78,12 @@ double OffsetHistory::mean_rate(size_t partition) const {
   const Point& first = points_.front();
   const double span_s = now().at_s - first.at_s;
   return span_s > 0 ? (now().partitions[partition].produced - first.partitions[partition].produced) / span_s : 0;
+}
+
+double OffsetHistory::consume_rate(const Point& from, const Point& to, size_t partition) {
+  const Offsets &first = from.partitions[partition], &last = to.partitions[partition];
+  const double span_s = to.at_s - from.at_s - last.commit_age_s + first.commit_age_s;
+  return span_s > 0 ? std::max(0.0, last.consumed - first.consumed) / span_s : 0;
 }
 
 double OffsetHistory::produced_at(size_t partition, double age_s) const {

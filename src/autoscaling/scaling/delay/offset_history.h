@@ -5,7 +5,6 @@
 #include <vector>
 
 #include "scaling/delay/flow.h"
-#include "scaling/delay/time_scales.h"
 
 namespace gantry::scaling {
 
@@ -21,21 +20,27 @@ class OffsetHistory {
   };
   struct Point {
     double at_s = 0;
-    double produced = 0;  // these two in all partitions
-    double consumed = 0;
+    double produced = 0;  // in all partitions
+    double work = 0;      // the same since the history began, each message with its weight
     std::vector<Offsets> partitions;
   };
 
-  explicit OffsetHistory(const TimeScales& scales) : scales_(scales) {}
-
   // Times must not decrease. Returns false if the history starts again: after a long gap, a change of the partitions
   // or a truncated log. Older points are kept further apart, which limits their number to about 100.
-  bool add(const FlowSample& sample);
+  // `flow` must have its time scales and weights.
+  bool add(const FlowSample& sample, const Flow& flow);
+
+  // How long the typical partition had lag and no commit before its last commit. It is 0 if the consumers commit
+  // between any two readings.
+  double typical_commit_gap_s() const;
 
   const std::vector<Point>& points() const { return points_; }  // oldest first; never empty after add()
   const Point& now() const { return points_.back(); }
   // The newest point that is about `span_s` older than `to`, or more. Null if there is none.
   const Point* before(const Point& to, double span_s) const { return newest_until(to.at_s - span_s * (1 - kJitter)); }
+
+  // The messages a second that a partition consumed between its last commits before two points.
+  static double consume_rate(const Point& from, const Point& to, size_t partition);
 
   // The end offset `age_s` ago. Before the history began, the partition's mean rate is assumed.
   double produced_at(size_t partition, double age_s) const;
@@ -46,10 +51,10 @@ class OffsetHistory {
   const Point* newest_until(double at_s) const;
   bool continues(const FlowSample& sample, double at_s) const;
   double mean_rate(size_t partition) const;
-  void thin_out();
+  void thin_out(const TimeScales& scales);
 
-  TimeScales scales_;
   std::vector<Point> points_;
+  std::vector<float> commit_gaps_s_;  // the last one of each partition
 };
 
 }  // namespace gantry::scaling

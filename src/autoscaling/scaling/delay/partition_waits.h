@@ -1,16 +1,17 @@
-// Derives each partition's wait and deadlines from its offsets, and finds the partitions that do not advance.
+// Derives how long each partition's messages wait for a thread.
+//
+// A committed offset gives only an upper bound, because one slow message holds it back while later ones are handled.
+// A member's report shows which messages have started. Without one, a partition whose offset has stood still is taken
+// to wait as long as the rest of the group.
 #pragma once
 
 #include "scaling/delay/offset_history.h"
 
 namespace gantry::scaling {
 
-// Sets each partition's slot, backlog, wait_s, due_rate, idle_s, behind and stalled. `flow` must have its rates, shares
-// and size, and the capacity of the previous reading.
-void measure_waits(const TimeScales& scales, const FlowSample& sample, const OffsetHistory& history, Flow& flow);
-
-// Marks the stalled partitions that are not just waiting for their turn: a poison message, an offset that a hung
-// message pins, or a member that has gone without leaving the group.
-void find_blocked(const TimeScales& scales, Flow& flow);
+// Sets everything in each PartitionFlow but its weight, rates and share, and the group's slots, backlog and partitions
+// behind. `flow` must have its rates, shares and size, and the capacity of the previous reading. Without
+// `sets_aside`, every partition's lag counts.
+void measure_waits(const FlowSample& sample, const OffsetHistory& history, bool sets_aside, Flow& flow);
 
 }  // namespace gantry::scaling

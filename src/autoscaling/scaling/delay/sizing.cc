@@ -8,6 +8,7 @@
 
 #include "base/words.h"
 #include "scaling/delay/slot_sums.h"
+#include "scaling/delay/summary.h"
 #include "scaling/delay/time_scales.h"
 
 namespace gantry::scaling {
@@ -16,16 +17,15 @@ namespace {
 constexpr double kScaleInReserve = 1.2;    // so that a scale-in is not undone by the next small rise
 constexpr double kCatchUpFactorMax = 1.5;  // times backlog / target, for messages that cannot all meet their deadlines
 constexpr double kHpaTolerance = 0.1;      // the default of Kubernetes
+constexpr double kBusyRate = 4;            // A replica that handles fewer messages a second is likely to be idle.
+constexpr int64_t kTrialAfterMs = 60'000;  // without a change of the members
 constexpr double kHotBacklogShare = 0.9;
 constexpr double kWorthwhileRelief = 0.25;
-
-std::string rate_text(double rate) {
-  return rate < 100 ? fmt::format("{:.3g}/s", rate) : grouped(std::llround(std::min(rate, 1e18))) + "/s";
-}
 
 std::string basis_text(const Capacity& capacity) {
   switch (capacity.basis) {
     case Capacity::Basis::configured: return "replicaCapacity";
+    case Capacity::Basis::reported: return "reported by the consumers";
     case Capacity::Basis::measured: return "measured";
     case Capacity::Basis::recovering: return "recovering towards " + rate_text(capacity.best);
     case Capacity::Basis::exploring: return "a trial; " + rate_text(capacity.best) + " was seen";
@@ -46,13 +46,13 @@ class GroupSizer {
  public:
   GroupSizer(const DelayOptions& options, const FlowSample& sample, const Flow& flow, CurrentSize current)
       : options_(options),
-        scales_(options),
+        scales_(flow.scales),
         sample_(sample),
         flow_(flow),
         current_(current.replicas),
         is_handing_over_(current.is_handing_over),
         shares_(flow, &PartitionFlow::share),
-        backlogs_(flow, [](const PartitionFlow& one) { return one.blocked ? 0 : one.backlog; }) {}
+        backlogs_(flow, [](const PartitionFlow& one) { return one.backlog * one.weight; }) {}
 
   Sizing decide(int32_t by_threshold) && {
     std::optional<int32_t> wanted;
@@ -89,6 +89,7 @@ class GroupSizer {
       while (slots < flow_.slots && load_of(slots + 1) <= capacity) ++slots;
       consumers = slots > 0 ? most_partitions(flow_.slots, slots)
                             : std::clamp(consumers, flow_.slots, flow_.slots + sample_.extra_tasks);
+      if (slots == 1 && flow_.slots > 1 && sample_.mixes_tasks) consumers = flow_.slots + sample_.extra_tasks;
     }
     return most_partitions(consumers, options_.consumers_per_replica);
   }
@@ -103,18 +104,18 @@ class GroupSizer {
   int32_t replicas_for_deadlines(double part_max) const {
     if (flow_.backlog <= 0) return 1;
     const SlotSums rates(flow_, [&](const PartitionFlow& one) {
-      return one.blocked || one.backlog <= 0 ? 0 : std::min(one.due_rate, one.backlog * part_max);
+      return one.backlog <= 0 ? 0 : std::min(one.due_rate, one.backlog * part_max) * one.weight;
     });
     return replicas_for_load([&](int32_t slots) { return rates.largest(slots); });
   }
 
   // A long target leaves time to react to a rise, so it needs no margin.
-  double margin() const { return flow_.margin * std::clamp((3 - scales_.target / kReactionSeconds) / 2, 0.0, 1.0); }
+  double margin() const { return flow_.margin * std::clamp((3 - scales_.target / scales_.reaction()) / 2, 0.0, 1.0); }
 
   // Keeps the wait within the budget until a later scale-out could take effect.
   Demand within_budget(double pause_s) const {
-    const double horizon_s = kReactionSeconds + scales_.budget();
-    const double arriving = (flow_.arrival_rate + margin()) * kReactionSeconds + flow_.arrival_rate * pause_s;
+    const double horizon_s = scales_.reaction() + scales_.budget();
+    const double arriving = (flow_.arrival_rate + margin()) * scales_.reaction() + flow_.arrival_rate * pause_s;
     return {arriving / horizon_s, 1 / horizon_s};
   }
 
@@ -129,16 +130,41 @@ class GroupSizer {
   }
 
   // A change of size costs a pause, and the new size should last.
-  int32_t new_size(double reserve, double average_rate) const {
+  int32_t new_size() const {
     return std::max(
-        {replicas_for(within_budget(scales_.pause) * reserve), catch_up_size(), replicas_for({average_rate, 0})});
+        {replicas_for(within_budget(scales_.pause)), catch_up_size(), replicas_for({flow_.average_rate, 0})});
+  }
+
+  // A replica may be much slower than any estimate, so a step at most doubles the load that it has handled.
+  int32_t smallest_trial() const {
+    const double scale = flow_.capacity.rate / std::max(flow_.capacity.best, 1e-9);
+    const int32_t proven =
+        std::min(std::max(current_, flow_.size.joined), replicas_for({std::max(flow_.average_rate, 1e-9) * scale, 0}));
+    const bool may_be_busy = !flow_.capacity.is_known() && flow_.capacity.best >= kBusyRate;
+    return std::min(current_, may_be_busy ? std::max(1, proven * 3 / 4) : round_up_replicas(proven / 2.0));
+  }
+
+  // Only a higher load can show the capacity. If it is too high, the backlog gives a measurement.
+  int32_t size_without_capacity(int32_t by_threshold) {
+    if (flow_.average_known && sample_.at_ms - flow_.size.changed_ms >= kTrialAfterMs) {
+      const int32_t size = std::max(smallest_trial(), flow_.partitions_behind == 0 ? 1 : by_threshold);
+      say("capacity is not measured yet, and a replica has handled {}: {} {}", rate_text(flow_.capacity.best),
+          size == by_threshold && flow_.partitions_behind > 0 ? "lagThreshold asks for" : "trying",
+          plural(size, "replica"));
+      return size;
+    }
+    // The capacity is only a lower bound, which would ask for too many replicas.
+    const int32_t size = size_by_rates(), size_max = std::max(current_, by_threshold);
+    if (size > size_max) say("capacity is not measured yet, so lagThreshold limits the size to {}", size_max);
+    return std::min(size, size_max);
   }
 
   int32_t size_by_rates() {
     const Demand demand = within_budget(0);
     const int32_t for_budget = replicas_for(demand), for_deadlines = catch_up_size();
-    say("(backlog of {:.0f} + {} s x ({} arriving + {} margin)) / ({} s + {:.0f} s of the target) = {} to consume",
-        flow_.backlog, kReactionSeconds, rate_text(flow_.arrival_rate), rate_text(margin()), kReactionSeconds,
+    say("(backlog of {:.0f} + {:.0f} s x ({} arriving + {} margin)) / ({:.0f} s + {:.0f} s of the target) = {} to "
+        "consume",
+        flow_.backlog, scales_.reaction(), rate_text(flow_.arrival_rate), rate_text(margin()), scales_.reaction(),
         scales_.budget(), rate_text(total(demand)));
     say("{} / {} per replica ({}) = {:.1f}: needs {}{}", rate_text(total(demand)), rate_text(flow_.capacity.rate),
         basis_text(flow_.capacity), total(demand) / flow_.capacity.rate, plural(for_budget, "replica"),
@@ -147,14 +173,15 @@ class GroupSizer {
       say("the deadlines of the waiting messages need {}", plural(for_deadlines, "replica"));
     if (options_.replica_capacity && flow_.capacity.basis == Capacity::Basis::measured)
       say("the replicas are slower than the replicaCapacity of {}", rate_text(*options_.replica_capacity));
+    if (std::ranges::any_of(flow_.partitions, [](const auto& one) { return one.weight != 1; }))
+      say("each topic's messages count by their reported handling time, on average {:.3g} times", flow_.mean_weight);
     if (!flow_.shared && shares_.largest(1) * flow_.slots > 1.5)
       say("the busiest partition receives {:.0f} % of the messages", shares_.largest(1) * 100);
     return current_ < std::max(for_budget, for_deadlines) ? scale_out() : scale_in();
   }
 
   int32_t scale_out() {
-    // A slowdown that may end within the target needs only the budget.
-    int32_t size = new_size(1, flow_.average_rate * flow_.capacity.rate / flow_.capacity.usual);
+    int32_t size = new_size();
     if (scales_.rebalances_slowly()) size = std::max(size, replicas_for(clearing_after_pause()));
     say("sizing for {}, to cover a rebalance and the average of {}", plural(size, "replica"),
         rate_text(flow_.average_rate));
@@ -167,10 +194,13 @@ class GroupSizer {
       say("keeping {} until arrivals have been measured for a minute", plural(current_, "replica"));
       return current_;
     }
-    const int32_t with_reserve = new_size(kScaleInReserve, flow_.average_rate);
+    const int32_t with_reserve = std::max(new_size(), replicas_for(within_budget(0) * kScaleInReserve));
     const int32_t for_deadlines = replicas_for_deadlines(std::numeric_limits<double>::infinity());
-    const int32_t size = std::min(current_, std::max(with_reserve, for_deadlines));
-    if (size < current_) {
+    const int32_t needed = std::min(current_, std::max(with_reserve, for_deadlines));
+    const int32_t size = std::max(needed, smallest_trial());
+    if (size > needed) {
+      say("sizing for {}: a step at most doubles the load that a replica has handled", plural(size, "replica"));
+    } else if (size < current_) {
       say("sizing for {}, to cover a rebalance and the average of {}", plural(size, "replica"),
           rate_text(flow_.average_rate));
     } else if (with_reserve < current_) {
@@ -185,14 +215,14 @@ class GroupSizer {
   // A backlog within the budget is normal, so the threshold would overreact to it after each restart of the scaler.
   int32_t size_without_rates() {
     const Demand lag_in_time{0, 1 / (scales_.target + scales_.commit)};
-    const int32_t size = flow_.capacity.is_known ? std::max(current_, replicas_for(lag_in_time)) : current_;
+    const int32_t size = flow_.capacity.is_known() ? std::max(current_, replicas_for(lag_in_time)) : current_;
     say("the arrival rate is not measured yet: {} {}", size > current_ ? "the backlog alone needs" : "staying at",
         plural(size, "replica"));
     return size;
   }
 
   std::optional<int32_t> size_for_target(int32_t by_threshold) {
-    if (flow_.rates_known && flow_.capacity.is_known) return size_by_rates();
+    if (flow_.rates_known && flow_.capacity.is_known()) return size_by_rates();
     if (!flow_.size.replicas) {
       say("the group's members are unknown, so capacity cannot be measured: using lagThreshold; set replicaCapacity");
       return std::nullopt;
@@ -207,10 +237,7 @@ class GroupSizer {
           flow_.rates_known ? "capacity" : "the arrival rate", plural(current_, "replica"));
       return by_threshold > current_ ? std::nullopt : std::optional(current_);
     }
-    // The capacity is only a lower bound, which would ask for too many replicas.
-    const int32_t size = size_by_rates(), size_max = std::max(current_, by_threshold);
-    if (size > size_max) say("capacity is not measured yet, so lagThreshold limits the size to {}", size_max);
-    return std::min(size, size_max);
+    return size_without_capacity(by_threshold);
   }
 
   int32_t beyond_tolerance(int32_t proposed) {
@@ -226,7 +253,7 @@ class GroupSizer {
       say("keeping {}: {}", plural(current_, "replica"), sample_.warming_up);
       return true;
     }
-    return proposed > current_ && options_.rebalance_cost_s &&
+    return proposed > current_ && (options_.rebalance_cost_s || (options_.target_s && sample_.pause_s > 0)) &&
            (has_hot_partition(proposed) || pause_costs_more(proposed));
   }
 
@@ -250,7 +277,7 @@ class GroupSizer {
   bool has_hot_partition(int32_t proposed) {
     if (flow_.shared || flow_.slots == 1 || flow_.backlog <= 0) return false;
     const PartitionFlow& hot =
-        *std::ranges::max_element(flow_.partitions, {}, [](const auto& one) { return one.blocked ? 0 : one.backlog; });
+        *std::ranges::max_element(flow_.partitions, {}, [](const auto& one) { return one.backlog * one.weight; });
     if (hot.backlog < kHotBacklogShare * flow_.backlog) return false;
     if (flow_.rates_known && (!hot.behind || flow_.partitions_behind > 1)) return false;
     // A scale-out does help if it takes other busy partitions away from the hot partition's replica.
@@ -273,19 +300,19 @@ class GroupSizer {
   }
 
   bool pause_costs_more(int32_t proposed) {
-    if (!flow_.rates_known || !flow_.capacity.is_known) return false;
+    if (!flow_.rates_known || !flow_.capacity.is_known()) return false;
     const double staying_s = draining_time_s(current_, 0);
     if (std::isinf(staying_s)) return false;
     const double draining_s = draining_time_s(proposed, scales_.pause);
     const bool declined = staying_s <= scales_.pause + draining_s;
-    say("scale-out to {} {}: the backlog clears in {:.0f} s with {}, or in a {} s pause + {:.0f} s with {}", proposed,
-        declined ? "declined" : "pays off", staying_s, plural(current_, "replica"), scales_.pause, draining_s,
+    say("scale-out to {} {}: the backlog clears in {:.0f} s with {}, or in a {:.3g} s pause + {:.0f} s with {}",
+        proposed, declined ? "declined" : "pays off", staying_s, plural(current_, "replica"), scales_.pause, draining_s,
         proposed);
     return declined;
   }
 
   const DelayOptions& options_;
-  TimeScales scales_;
+  const TimeScales& scales_;
   const FlowSample& sample_;
   const Flow& flow_;
   int32_t current_;

@@ -13,16 +13,16 @@ struct ThroughputEvidence {
   struct Measurement {
     double capacity = 0;
     double at_most = 0;    // with the errors of chance and of commit times
-    bool of_most = false;  // at least half of the partitions were measured
+    bool of_most = false;  // it covers at least half of the work
   };
 
   double load = 0;      // what the busiest replica handles now
   double at_least = 0;  // the same, if every error of the measurement was in its favour
   std::optional<Measurement> worst;
   std::optional<double> saturated;  // the whole group's throughput, if nearly all partitions were behind
-  bool is_calm = false;             // no partition is behind, apart from blocked ones
+  bool keeps_up = false;            // no partition is behind
   bool can_shrink = false;          // there are several replicas
-  bool falls_behind = false;        // half of the partitions are behind, and their lag grows
+  bool falls_behind = false;        // most partitions are behind, and the lag grows
 };
 
 // Whether so many partitions are behind that idle replicas cannot explain a low throughput.

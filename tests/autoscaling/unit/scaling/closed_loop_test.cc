@@ -1,7 +1,7 @@
-#include "closed_loop.h"
-
 #include <fmt/format.h>
 #include <gmock/gmock.h>
+
+#include "named_workloads.h"
 
 namespace gantry::scaling::loop {
 namespace {
@@ -9,87 +9,6 @@ namespace {
 using testing::Contains;
 using testing::ElementsAre;
 using testing::HasSubstr;
-
-constexpr int kHour = 3'600;
-
-auto constant(double rate) {
-  return [rate](int) { return rate; };
-}
-double rise(int t) { return t < 1'800 ? 33 : 70; }
-double wave(int t) { return 60 - 40 * std::cos(t * M_PI / kHour); }
-
-auto slow_between(int from, int to, double seconds) {
-  return [=](double t, const Pod&, Random&) { return from <= t && t < to ? seconds : 0.1; };
-}
-double one_slow_queue(double, const Pod& pod, Random&) { return pod.queue == 3 ? 0.5 : 0.0826; }
-bool one_blocked_queue(int t, int queue) { return queue == 5 && t >= 900; }
-
-struct Case {
-  const char* name;
-  Scenario scenario;
-  double cost_max = 1.15;  // as a multiple of the threshold's
-  double late_max = 0.01;
-};
-
-const std::vector<Case> kCases = {
-    {"steady", {}},
-    {"wave", {.duration = 2 * kHour, .rate = wave}},
-    {"wave_in_turns", {.duration = 2 * kHour, .rate = wave, .in_turns = true}},
-    {"wave_with_rare_commits", {.duration = 2 * kHour, .commit = 30, .rate = wave}},
-    {"wave_with_pop", {.duration = 2 * kHour, .rate = wave, .shared = true}},
-    {"wave_with_two_scalers_that_restart", {.duration = 2 * kHour, .rate = wave, .restart_at = 2'000, .scalers = 2}},
-    {"slowdown", {.duration = 4 * kHour, .handling = slow_between(1'800, 2'100, 0.5)}},
-    {"slow_queue", {.duration = 2 * kHour, .handling = one_slow_queue}, 1.6},
-    {"slow_replica",
-     {.duration = 5'400,
-      .handling = [](double t, const Pod& pod, Random&) { return pod.id == 1 && t > 1'800 ? 0.3 : 0.1; }},
-     1.9},
-    {"hourly_batch",
-     {.target = 300,
-      .duration = 3 * kHour,
-      .initial = 1,
-      .rate = constant(8),
-      .batch = [](int t) { return t % kHour == 600 ? 20'000 : 0; }}},
-    {"batch_every_five_minutes",
-     {.target = 600, .rate = constant(0), .batch = [](int t) { return t % 300 == 7 ? 10'000 : 0; }}},
-    {"backfill",
-     {.target = 900,
-      .duration = 4 * kHour,
-      .initial = 1,
-      .rate = constant(8),
-      .batch = [](int t) { return t == kHour ? 100'000 : 0; }}},
-    {"lingering_members", {.initial = 12, .rate = [](int t) { return t > 1'200 ? 70 : 110; }, .lingering = 45}},
-    {"rolling_update", {.initial = 8, .rate = constant(70), .lingering = 45, .deploy_at = 1'800, .ready_after = 20}},
-    {"three_members_in_a_pod", {.members_per_pod = 3}},
-    {"blocked_queue", {.duration = 2 * kHour, .rate = wave, .blocked = one_blocked_queue}},
-    {"warm_up",
-     {.duration = 3 * kHour,
-      .startup = 60,
-      .rate = rise,
-      .handling = [](double t, const Pod& pod,
-                     Random&) { return pod.created_s > 0 && t - pod.joined_s < 120 ? 0.4 : 0.1; }},
-     1.15,
-     0.04},
-    {"crashing_pods",
-     {.duration = 5'400,
-      .crashes = [](int t,
-                    const Pod& pod) { return t >= 1'800 && t < 2'700 && pod.id % 2 == 1 && t - pod.joined_s > 20; }},
-     1.15,
-     0.04},
-    // A threshold is cheaper in these.
-    {"short_slowdown", {.handling = slow_between(1'200, 1'290, 0.5)}, 1.5},
-    {"oversized_start", {.duration = 2 * kHour, .initial = 24, .rate = constant(15)}, 1.7},
-    {"faster_than_configured",
-     {.duration = 2 * kHour, .initial = 8, .rate = constant(70), .handling = slow_between(1'800, 2 * kHour, 0.025)},
-     1.45},
-    {"blocked_queue_is_cleared",
-     {.duration = 2 * kHour, .blocked = [](int t, int queue) { return queue == 5 && t >= 1'800 && t < 5'400; }},
-     1.4},
-    {"rare_slow_messages",
-     {.duration = 5'400,
-      .handling = [](double, const Pod&, Random& random) { return random.uniform() < 0.005 ? 10 : 0.05; }},
-     2},
-};
 
 class ClosedLoop : public testing::TestWithParam<size_t> {};
 
@@ -152,6 +71,10 @@ TEST(ClosedLoopStatus, NamesTheCauseOfAMiss) {
   EXPECT_THAT(causes({.queues = 6, .rate = rise}), ElementsAre(MissCause::at_maximum));
   EXPECT_THAT(causes({.handling = [](double, const Pod& pod, Random&) { return pod.queue == 3 ? 2 : 0.1; }}),
               Contains(MissCause::slow_partition));
+}
+
+TEST(ClosedLoopStatus, ReportsNoMissForSlowMessagesThatWaitForNoThread) {
+  EXPECT_EQ(Loop(installed(kPoolTail, 20, 20), Policy::learned, 1).run().missed_share, 0);
 }
 
 TEST(ClosedLoopStatus, EstimatesTheLateShareOfABlockedQueue) {

@@ -140,7 +140,7 @@ TEST(DelayTarget, LearnsNothingFromConsumersThatAreNotSaturated) {
     slow_messages.read(t, 100.0 * t, 1'000, 4);
     stalled.read(t, 100.0 * t, 100.0 * t, 4);
   }
-  for (const Group* group : {&sawtooth, &slow_messages, &stalled}) EXPECT_FALSE(group->flow.capacity.is_known);
+  for (const Group* group : {&sawtooth, &slow_messages, &stalled}) EXPECT_FALSE(group->flow.capacity.is_known());
 }
 
 TEST(DelayTarget, MessagesThatTakeLongerThanTheTargetAtMostHalveAConfiguredCapacity) {
@@ -170,7 +170,10 @@ TEST(DelayTarget, TriesFewerReplicasWhenCapacityStaysUnknown) {
   Group group(kLearning);
   for (int t = 0; t < 45; t += 15) EXPECT_EQ(group.read(t, 100.0 * t, 0, 10), 10);
   for (int t = 45; t < 900; t += 15) group.read(t, 100.0 * t, 0, 10);
-  EXPECT_EQ(group.read(900, 90'000, 0, 10), 4) << "one probe raises the load at most 2.6 times";
+  EXPECT_EQ(group.read(900, 90'000, 0, 10), 7) << "busy replicas lose a quarter, once";
+  Group quiet(kLearning);
+  for (int t = 0; t < 900; t += 15) quiet.read(t, t, 0, 10);
+  EXPECT_EQ(quiet.read(900, 900, 0, 10), 5);
 }
 
 TEST(DelayTarget, ReportsTheWaitFromTheOffsets) {
@@ -200,6 +203,14 @@ TEST(DelayTarget, AMissStartsAndEndsOnlyAfterSeveralReadings) {
   EXPECT_THAT(*group.status().late_share, testing::AllOf(testing::Gt(0.15), testing::Lt(0.35)));
   EXPECT_TRUE(missed_at(165, 28));
   EXPECT_FALSE(missed_at(210, 0));
+}
+
+TEST(DelayTarget, LeadsWithOneSentenceThatNamesItsEvidence) {
+  Group group(kConfigured);
+  group.at_rate(1'000, 15'000, 10);
+  EXPECT_EQ(group.status().summary,
+            "The target of 30 s is met, and Gantry asks for 10 replicas because messages arrive at 1,000/s and "
+            "replicaCapacity says that one handles 100/s.");
 }
 
 TEST(DelayTarget, NeverGrowsBecauseOfItsMembers) {

@@ -22,19 +22,20 @@ SEND_MESSAGE = 10
 class RocketmqTopic:
     """A topic and a group of the same name."""
 
-    def __init__(self, cluster, name, queues):
+    def __init__(self, cluster, name, queues, consumer="TimedConsumer", arguments=()):
         gantry.command("topic", "create", name, "--queues", queues, "--namesrv", cluster.namesrv)
         cluster.group(name)
         self.name, self._broker = name, cluster.broker
         self.options = {"nameServers": cluster.namesrv}
         self.flags = ["--namesrv", cluster.namesrv]
-        source = HERE / "consumers/TimedConsumer.java"
+        source = HERE / f"consumers/{consumer}.java"
+        self._arguments = arguments
         built = subprocess.check_output([java.SCRIPT, "compile", source], text=True).strip()
         self._java = ["java", "-Xmx64m", "-XX:+UseSerialGC", "-XX:-UsePerfData", "-XX:TieredStopAtLevel=1"]
         self._program = ["-cp", f"{built}/classes:{built}/lib/*", source.stem, cluster.namesrv, name]
 
     def consumer_command(self, directory):
-        return [*self._java, f"-Duser.home={directory}", *self._program, str(directory)]
+        return [*self._java, f"-Duser.home={directory}", *self._program, str(directory), *self._arguments]
 
     def send(self, body, queue):
         fields = {"producerGroup": "timed", "topic": self.name, "queueId": str(queue), "sysFlag": "0", "flag": "0"}
@@ -88,12 +89,13 @@ class TimedWorkload:
         (self.directory / "cost_ms.new").write_text(str(cost_ms))
         (self.directory / "cost_ms.new").replace(self.directory / "cost_ms")
 
-    def send(self, queue, hangs=False):
+    def send(self, queue, hangs=False, cost_ms=None):
+        """`cost_ms` is for PoolConsumer, which takes it from the body."""
         number = len(self.sent)
         if hangs:
             (self.directory / f"blocked-{number}").touch()
         self.sent.append((time.time(), queue))
-        self.topic.send(str(number).encode(), queue)
+        self.topic.send((str(number) if cost_ms is None else f"{number} {cost_ms}").encode(), queue)
 
     def unblock(self):
         for blocker in self.directory.glob("blocked-*"):

@@ -1,0 +1,42 @@
+#include "scaling/delay/summary.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <cmath>
+
+#include "base/words.h"
+
+namespace gantry::scaling {
+namespace {
+
+std::string capacity_evidence(const Flow& flow) {
+  const std::string rate = rate_text(flow.capacity.rate / flow.mean_weight);
+  switch (flow.capacity.basis) {
+    case Capacity::Basis::configured: return fmt::format("replicaCapacity says that one handles {}", rate);
+    case Capacity::Basis::reported: return fmt::format("the consumers report that one handles up to {}", rate);
+    case Capacity::Basis::measured: return fmt::format("one handled {} while the group was behind", rate);
+    case Capacity::Basis::recovering:
+    case Capacity::Basis::exploring: return fmt::format("a trial assumes that one handles {}", rate);
+    case Capacity::Basis::unknown: break;
+  }
+  return "the capacity of one is not known yet";
+}
+
+}  // namespace
+
+std::string rate_text(double rate) {
+  return rate < 100 ? fmt::format("{:.3g}/s", rate) : grouped(std::llround(std::min(rate, 1e18))) + "/s";
+}
+
+std::string summary_of(const DelayStatus& status, const Flow& flow, int32_t requested) {
+  if (status.missed) return fmt::format("The target of {} s is missed: {}.", status.target_s, status.cause_text);
+  const std::string replicas = plural(requested, "replica");
+  if (!flow.rates_known) return fmt::format("Gantry is still measuring the arrivals, and asks for {}.", replicas);
+  const bool is_at_risk = status.wait_s > status.target_s && status.late_share > kLateShareMax;
+  return fmt::format("The target of {} s is {}, and Gantry asks for {} because messages arrive at {} and {}.",
+                     status.target_s, is_at_risk ? "at risk" : "met", replicas,
+                     rate_text(flow.arrival_rate / flow.mean_weight), capacity_evidence(flow));
+}
+
+}  // namespace gantry::scaling

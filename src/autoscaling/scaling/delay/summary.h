@@ -1,0 +1,16 @@
+// Says in one plain sentence how a group with a delay target is doing, and what its size rests on.
+#pragma once
+
+#include <string>
+
+#include "scaling/delay/flow.h"
+
+namespace gantry::scaling {
+
+// "12.5/s" or "1,200/s".
+std::string rate_text(double rate);
+
+// `status` must have its wait and its miss. `requested` is the replica count that was reported.
+std::string summary_of(const DelayStatus& status, const Flow& flow, int32_t requested);
+
+}  // namespace gantry::scaling

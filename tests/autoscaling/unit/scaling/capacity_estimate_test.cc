@@ -1,0 +1,125 @@
+#include "scaling/delay/capacity_estimate.h"
+
+#include <gtest/gtest.h>
+
+#include "scaling/delay/noisy_mean.h"
+#include "scaling/delay/startup_timer.h"
+
+namespace gantry::scaling {
+namespace {
+
+using Basis = Capacity::Basis;
+
+// Feeds one kind of evidence every 15 s.
+struct Estimate {
+  const Capacity& after(int seconds, const ThroughputEvidence& evidence) {
+    for (int i = 0; i < seconds; i += 15) estimate.update(now_s += 15, scales, evidence, bounds);
+    return estimate.capacity();
+  }
+  const Capacity& keeps_up(int seconds, double load) {
+    return after(seconds,
+                 {.load = load, .at_least = load, .worst = {}, .saturated = {}, .keeps_up = true, .can_shrink = true});
+  }
+  const Capacity& is_saturated(double rate) {
+    return after(15, {.load = rate, .at_least = rate, .worst = {{rate, rate, true}}, .saturated = {}});
+  }
+
+  CapacityEstimate::Bounds bounds{};
+  TimeScales scales{DelayOptions{.target_s = 60, .replica_capacity = {}, .rebalance_cost_s = {}}};
+  CapacityEstimate estimate{};
+  double now_s = 0;
+};
+
+TEST(CapacityEstimate, IsOnlyALowerBoundWhileTheGroupKeepsUp) {
+  Estimate one;
+  one.keeps_up(600, 7);
+  const Capacity capacity = one.keeps_up(600, 3);
+  EXPECT_EQ(capacity.basis, Basis::unknown);
+  EXPECT_EQ(capacity.rate, 7);
+}
+
+TEST(CapacityEstimate, TakesTheLowestBound) {
+  EXPECT_EQ((Estimate{{.configured = 10, .reported = 40}}.keeps_up(60, 3).basis), Basis::configured);
+  Estimate one{{.configured = 10, .reported = 8}};
+  EXPECT_EQ(one.keeps_up(60, 3).basis, Basis::reported);
+  EXPECT_EQ(one.is_saturated(5).basis, Basis::measured);
+  EXPECT_EQ(one.estimate.capacity().rate, 5);
+}
+
+TEST(CapacityEstimate, NoReportCountsBelowTheThroughputThatIsSeen) {
+  EXPECT_EQ(Estimate{{.reported = 0.01}}.keeps_up(60, 6).rate, 6);
+}
+
+TEST(CapacityEstimate, RecoversToTheConfiguredCapacityAndNoFurther) {
+  Estimate one{{.configured = 10}};
+  one.is_saturated(2);
+  const Capacity recovering = one.keeps_up(180, 2);
+  EXPECT_EQ(recovering.basis, Basis::recovering);
+  EXPECT_NEAR(recovering.rate, 4, 0.01);
+  EXPECT_EQ(one.keeps_up(3'600, 8).rate, 10);
+}
+
+TEST(CapacityEstimate, RecoversMoreSlowlyAfterAFailedRecovery) {
+  Estimate one{{.configured = 10}};
+  one.is_saturated(2);
+  one.keeps_up(300, 2);
+  one.is_saturated(2);
+  EXPECT_NEAR(one.keeps_up(720, 2).rate, 4, 0.01);
+}
+
+TEST(CapacityEstimate, ExploresAboveTheBestThroughputUntilTheGroupFallsBehind) {
+  Estimate one;
+  one.is_saturated(10);
+  const Capacity exploring = one.keeps_up(3'600, 8);
+  EXPECT_EQ(exploring.basis, Basis::exploring);
+  EXPECT_DOUBLE_EQ(exploring.rate, 2.6 * 8);
+  const Capacity behind = one.after(15, {.worst = {}, .saturated = {}, .falls_behind = true});
+  EXPECT_EQ(behind.basis, Basis::measured);
+  EXPECT_EQ(behind.rate, 10);
+}
+
+TEST(CapacityEstimate, RemembersAConnectionPoolThatTheReportsHide) {
+  Estimate one{{.reported = 50}};
+  one.keeps_up(600, 4);
+  one.is_saturated(10);
+  EXPECT_LT(one.keeps_up(120, 8).rate, 12);
+}
+
+TEST(CapacityEstimate, FollowsTheReportsOutOfASlowdown) {
+  Estimate one{{.reported = 3}};
+  one.is_saturated(3);
+  one.keeps_up(120, 2);
+  one.bounds.reported = 10;
+  EXPECT_EQ(one.keeps_up(15, 2).rate, 10);
+}
+
+TEST(NoisyMean, SmoothsChanceAndFollowsAChange) {
+  NoisyMean mean;
+  for (int i = 0; i < 20; ++i) mean.add(i % 2 == 0 ? 0.8 : 1.2, 50, 15);
+  EXPECT_NEAR(mean.value(), 1, 0.05);
+  mean.add(3, 50, 15);
+  EXPECT_EQ(mean.value(), 3);
+}
+
+TEST(StartupTimer, MeasuresFromTheRequestUntilAllReplicasWork) {
+  StartupTimer timer;
+  timer.update(0, 4, 2);
+  timer.update(10, 4, 4);
+  EXPECT_EQ(timer.seconds(), std::nullopt) << "that scale-out began before the first reading";
+  for (int t = 20; t <= 250; t += 10) timer.update(t, 8, t < 100 ? 4 : 6);
+  timer.update(260, 8, 8);
+  EXPECT_EQ(timer.seconds(), 245);
+}
+
+TEST(StartupTimer, IgnoresAScaleOutThatIsWithdrawnOrNeverGranted) {
+  StartupTimer withdrawn, blocked;
+  for (int t = 0; t <= 2'000; t += 10) {
+    withdrawn.update(t, t == 10 ? 8 : 4, 4);
+    blocked.update(t, t == 0 ? 4 : 8, t < 2'000 ? 4 : 8);
+  }
+  EXPECT_EQ(withdrawn.seconds(), std::nullopt);
+  EXPECT_EQ(blocked.seconds(), std::nullopt);
+}
+
+}  // namespace
+}  // namespace gantry::scaling

@@ -1,0 +1,260 @@
+// The queues and pods of the closed loop: single messages, thread pools, commits, rebalances and rolling updates.
+#pragma once
+
+#include <algorithm>
+#include <numeric>
+
+#include "loop_scenario.h"
+#include "scaling/delay/flow.h"
+
+namespace gantry::scaling::loop {
+
+// What a pod reported at one moment. `fetched` has an offset for each of `report.queues`.
+struct PodReport {
+  MemberReport report;
+  std::vector<double> fetched;
+};
+
+class ModelledGroup {
+ public:
+  ModelledGroup(const Scenario& scenario, unsigned seed)
+      : scenario_(scenario), arrivals_(seed), random_(seed + 7), queues_(scenario.queues) {
+    for (int i = 0; i < scenario.initial; ++i) create_pod(0, 0);
+  }
+
+  // Runs second `t`, in which the workload should have `replicas`.
+  void advance(int t, int replicas) {
+    produce(t);
+    reconcile(t, replicas);
+    update_members(t);
+    for (Pod& pod : pods_) {
+      if (!pod.stops_s && pod.is_member) consume(pod, t);
+    }
+  }
+
+  const std::vector<Pod>& pods() const { return pods_; }
+  int members() const { return static_cast<int>(std::ranges::count_if(pods_, &Pod::is_member)); }
+  int running() const {
+    return static_cast<int>(std::ranges::count_if(pods_, [](const Pod& pod) { return !pod.stops_s; }));
+  }
+  double produced(int queue) const { return static_cast<double>(queues_[queue].log.size()); }
+  double lag(int queue) const { return produced(queue) - static_cast<double>(queues_[queue].committed); }
+
+  // The share of messages whose handling started after the target, without those of blocked queues. Call it once.
+  double finish_late_share() {
+    for (int queue = 0; queue < scenario_.queues; ++queue) {
+      const Queue& one = queues_[queue];
+      for (size_t i = one.next; i < one.log.size(); ++i) record(queue, one.log[i], scenario_.duration);
+    }
+    return late_ / std::max(1.0, counted_);
+  }
+
+  // As in Java's client, the means cover a minute and change every ten seconds.
+  PodReport report(const Pod& pod, int t) const {
+    PodReport result{{.at_ms = int64_t{t} * 1'000, .threads = scenario_.reported_threads}, {}};
+    const double span_s = std::clamp(t / 10 * 10 - pod.joined_s, 1, 60);
+    for (int topic = 0; topic < scenario_.topics; ++topic) {
+      const Pod::Handled sum = handled_by(pod, t, topic);
+      result.report.topics.push_back({topic, sum.messages / span_s, sum.seconds / std::max(1.0, sum.messages)});
+    }
+    if (scenario_.shared) return result;
+    for (const int queue : pod.queues) {
+      const Queue& one = queues_[queue];
+      const auto running = std::ranges::count_if(one.running, [t](const auto& message) { return message.second > t; });
+      const size_t waiting = std::min<size_t>(1'000, one.log.size() - one.next);
+      result.report.queues.push_back({queue, static_cast<double>(running + waiting), 0});
+      result.fetched.push_back(static_cast<double>(one.next + waiting));
+    }
+    return result;
+  }
+
+  double busy_share(int t) const {
+    double seconds = 0;
+    for (const Pod& pod : pods_) {
+      for (int topic = 0; topic < scenario_.topics; ++topic) seconds += handled_by(pod, t, topic).seconds;
+    }
+    return std::min(1.0, seconds / std::clamp(t / 10 * 10, 1, 60) / scenario_.threads / std::max(1, members()));
+  }
+
+ private:
+  struct Queue {
+    std::vector<double> log;  // arrival times
+    size_t next = 0;          // the first message whose handling has not started
+    size_t committed = 0;
+    std::deque<std::pair<size_t, double>> running;  // the offset and the end of each message after `committed`
+  };
+
+  static Pod::Handled handled_by(const Pod& pod, int t, int topic) {
+    Pod::Handled sum;
+    for (int period = t / 10 - 6; period < t / 10; ++period) {
+      const auto found = pod.handled.find({period, topic});
+      if (found != pod.handled.end())
+        sum = {sum.messages + found->second.messages, sum.seconds + found->second.seconds};
+    }
+    return sum;
+  }
+
+  void produce(int t) {
+    const int size = scenario_.queues_per_topic();
+    const auto send = [&](double at) {
+      const int queue = scenario_.pick_topic ? scenario_.pick_topic(t, arrivals_) * size + arrivals_.below(size)
+                                             : arrivals_.below(scenario_.queues);
+      queues_[queue].log.push_back(at);
+    };
+    for (int left = scenario_.batch ? scenario_.batch(t) : 0; left > 0; --left) send(t);
+    const double rate = scenario_.rate(t);
+    if (rate <= 0) return;
+    double at = t + arrivals_.exponential(1 / rate);
+    while (at < t + 1) {
+      send(at);
+      at += arrivals_.exponential(1 / rate);
+    }
+  }
+
+  void create_pod(int t, int startup) {
+    pods_.push_back({++pod_count_, version_, t, t + startup, random_.below(scenario_.commit), random_.uniform()});
+    pods_.back().free_s.assign(scenario_.threads, t);
+  }
+
+  void reconcile(int t, int replicas) {
+    if (t == scenario_.deploy_at) ++version_;
+    int old = 0, current = 0, available = 0;
+    for (Pod& pod : pods_) {
+      if (pod.stops_s) continue;
+      if (pod.version == version_ && current == replicas) {
+        pod.stops_s = t;
+        continue;
+      }
+      ++(pod.version == version_ ? current : old);
+      available += pod.version != version_ || (pod.is_member && t >= pod.joined_s + scenario_.ready_after) ? 1 : 0;
+    }
+    for (Pod& pod : pods_) {
+      if (pod.stops_s || pod.version == version_ || available <= replicas) continue;
+      pod.stops_s = t;
+      --available;
+    }
+    for (; current < replicas && old + current < replicas + (replicas + 3) / 4; ++current)
+      create_pod(t, scenario_.startup + random_.below(4));
+  }
+
+  void update_members(int t) {
+    bool changed = false;
+    std::erase_if(pods_, [&](const Pod& pod) {
+      const bool is_gone = pod.stops_s && (!pod.is_member || t >= *pod.stops_s + scenario_.lingering);
+      changed = changed || (is_gone && pod.is_member);
+      return is_gone;
+    });
+    for (Pod& pod : pods_) {
+      if (pod.is_member && scenario_.crashes && scenario_.crashes(t, pod)) {
+        pod.is_member = false;
+        pod.joins_s = t + 40;
+        changed = true;
+      } else if (!pod.is_member && t >= pod.joins_s &&
+                 (!scenario_.schedulable || members() < scenario_.schedulable(t))) {
+        pod.is_member = changed = true;
+        pod.joined_s = t;
+      }
+    }
+    if (changed) rebalance(t);
+  }
+
+  void rebalance(int t) {
+    paused_until_s_ = t == 0 || scenario_.shared ? 0 : t + scenario_.pause;
+    for (int queue = 0; queue < scenario_.queues; ++queue) commit(queue, t);
+    std::vector<Pod*> group;
+    for (Pod& pod : pods_) {
+      if (pod.is_member) group.push_back(&pod);
+    }
+    std::ranges::sort(group, {}, &Pod::rank);
+    const int size = static_cast<int>(group.size()), slots = scenario_.slots();
+    for (int i = 0, slot = 0; i < size; ++i) {
+      group[i]->queues.clear();
+      group[i]->fetched.clear();
+      const int count = scenario_.shared ? slots : slots / size + (i < slots % size ? 1 : 0);
+      for (int n = 0; n < count; ++n, ++slot) {
+        for (int queue = slot % slots; queue < scenario_.queues; queue += slots) group[i]->queues.push_back(queue);
+      }
+    }
+  }
+
+  bool has_next(int queue, int t) const {
+    return queues_[queue].next < queues_[queue].log.size() && !(scenario_.blocked && scenario_.blocked(t, queue));
+  }
+
+  // Returns -1 if the pod has nothing to consume.
+  int next_queue(Pod& pod, int t) {
+    int oldest = -1;
+    const bool fetches = scenario_.in_turns && pod.fetched.empty();
+    const auto head = [this](int queue) { return queues_[queue].log[queues_[queue].next]; };
+    for (const int queue : pod.queues) {
+      if (!has_next(queue, t)) continue;
+      if (fetches) pod.fetched.insert(pod.fetched.end(), queues_[queue].log.size() - queues_[queue].next, queue);
+      if (oldest < 0 || head(queue) < head(oldest)) oldest = queue;
+    }
+    if (pod.fetched.empty()) return oldest;
+    if (pod.uncommitted == 0) pod.uncommitted = std::min(scenario_.commit_after, static_cast<int>(pod.fetched.size()));
+    oldest = pod.fetched.front();
+    pod.fetched.pop_front();
+    return oldest;
+  }
+
+  void record(int queue, double arrived_s, double started_s) {
+    if (scenario_.blocked && scenario_.blocked(static_cast<int>(arrived_s), queue)) return;
+    ++counted_;
+    late_ += started_s - arrived_s > scenario_.target ? 1 : 0;
+  }
+
+  // A POP consumer acknowledges each message by itself, so its offset counts the finished ones.
+  void commit(int queue, double at_s) {
+    Queue& one = queues_[queue];
+    std::erase_if(one.running, [at_s](const auto& message) { return message.second <= at_s; });
+    one.committed = one.running.empty() || scenario_.shared ? one.next - one.running.size() : one.running.front().first;
+  }
+
+  void handle(Pod& pod, int queue) {
+    Queue& one = queues_[queue];
+    pod.queue = queue;
+    std::ranges::pop_heap(pod.free_s, std::greater());
+    const double arrived_s = one.log[one.next], start_s = std::max(pod.free_s.back(), arrived_s);
+    const double seconds =
+        scenario_.handling ? scenario_.handling(start_s, pod, random_) : scenario_.threads / scenario_.capacity;
+    record(queue, arrived_s, start_s);
+    one.running.emplace_back(one.next++, start_s + seconds);
+    pod.free_s.back() = start_s + seconds;
+    std::ranges::push_heap(pod.free_s, std::greater());
+    if (scenario_.reported_threads == 0 && !scenario_.exports_busy_share) return;
+    const double waiting_threads = std::max(0, scenario_.reported_threads - scenario_.threads);
+    Pod::Handled& handled = pod.handled[{static_cast<int>(start_s + seconds) / 10, scenario_.topic_of(queue)}];
+    ++handled.messages;
+    handled.seconds += seconds + std::min(start_s - arrived_s, waiting_threads * seconds / scenario_.threads);
+  }
+
+  void consume(Pod& pod, int t) {
+    for (double& free_s : pod.free_s) free_s = std::max<double>(free_s, t);
+    while (t >= paused_until_s_ && pod.free_s.front() < t + 1) {
+      const int queue = next_queue(pod, t);
+      if (queue < 0) break;
+      handle(pod, queue);
+      if (pod.uncommitted == 1) {
+        for (const int own : pod.queues) commit(own, pod.free_s.front());
+      }
+      pod.uncommitted = std::max(0, pod.uncommitted - 1);
+    }
+    if (scenario_.commit_after > 0 || (t + pod.phase) % scenario_.commit != 0) return;
+    for (const int queue : pod.queues) commit(queue, t + 1);
+    pod.handled.erase(pod.handled.begin(), pod.handled.lower_bound({t / 10 - 8, 0}));
+  }
+
+  const Scenario& scenario_;
+  Random arrivals_;
+  Random random_;
+  std::vector<Queue> queues_;
+  std::vector<Pod> pods_;
+  int pod_count_ = 0;
+  int version_ = 0;
+  int paused_until_s_ = 0;
+  double counted_ = 0;
+  double late_ = 0;
+};
+
+}  // namespace gantry::scaling::loop

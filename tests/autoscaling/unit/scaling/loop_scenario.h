@@ -1,0 +1,106 @@
+// Describes a workload for the closed loop in closed_loop.h. Times are in seconds.
+#pragma once
+
+#include <cmath>
+#include <cstdint>
+#include <deque>
+#include <functional>
+#include <map>
+#include <optional>
+#include <random>
+#include <string>
+#include <vector>
+
+namespace gantry::scaling::loop {
+
+inline constexpr int kHour = 3'600;
+
+struct Pod {
+  struct Handled {
+    double messages = 0;
+    double seconds = 0;
+  };
+
+  int id = 0;
+  int version = 0;
+  int created_s = 0;
+  int joins_s = 0;
+  int phase = 0;    // of its commits
+  double rank = 0;  // in the assignment
+  bool is_member = false;
+  int joined_s = 0;
+  std::optional<int> stops_s{};
+  std::vector<double> free_s{};  // a heap of the times at which its threads become free
+  int queue = -1;                // of its last message
+  std::vector<int> queues{};
+  std::deque<int> fetched{};  // with Scenario::in_turns
+  int uncommitted = 0;
+  std::map<std::pair<int, int>, Handled> handled{};  // by period of ten seconds and topic
+};
+
+// The standard distributions differ between libraries, so these are written out.
+class Random {
+ public:
+  explicit Random(unsigned seed) : engine_(seed) {}
+  double uniform() { return (static_cast<double>(engine_() >> 11) + 0.5) / static_cast<double>(1ULL << 53); }
+  int below(int count) { return static_cast<int>(uniform() * count); }
+  bool chance(double probability) { return uniform() < probability; }
+  double exponential(double mean) { return -mean * std::log(uniform()); }
+  double normal() { return std::sqrt(exponential(2)) * std::cos(2 * M_PI * uniform()); }
+  double log_normal(double mean, double sigma) { return mean * std::exp(sigma * (normal() - sigma / 2)); }
+  double log_uniform(double low, double high) { return low * std::pow(high / low, uniform()); }
+
+  template <class T>
+  T one_of(std::initializer_list<T> choices) {
+    return choices.begin()[below(static_cast<int>(choices.size()))];
+  }
+
+ private:
+  std::mt19937_64 engine_;
+};
+
+struct Scenario {
+  int queues = 24;       // of all topics
+  double capacity = 10;  // of one pod, in messages per second
+  int target = 60;
+  int duration = kHour;
+  int startup = 20;
+  int pause = 3;
+  int commit = 5;
+  int initial = 4;
+  std::function<double(int)> rate = [](int) { return 33; };
+  std::function<int(int)> batch{};                                // messages that arrive at once
+  std::function<double(double, const Pod&, Random&)> handling{};  // by default threads / capacity
+  std::function<bool(int, int)> blocked{};                        // at this time, this queue
+  std::function<bool(int, const Pod&)> crashes{};                 // it restarts after 40 s
+  std::function<int(int)> schedulable{};                          // further pods stay Pending
+  int lingering = 0;                                              // of a member, after its pod has stopped
+  int members_per_pod = 1;
+  int deploy_at = -1;     // a rolling update with a quarter of surge
+  int ready_after = 0;    // from joining, for the rolling update
+  bool in_turns = false;  // a pod consumes what it fetched queue by queue, as Kafka's Java client does
+  int commit_after = 0;   // messages; replaces the commit interval
+  bool shared = false;    // POP
+  bool knows_workload = false;
+  int restart_at = -1;  // of the scaler
+  int scalers = 1;
+
+  // Messages that a pod handles at once. Each queue commits the offset of its oldest unfinished message.
+  int threads = 1;
+  // The threads that a pod reports, as Java's push consumer does. With 0 it reports nothing. If they exceed `threads`,
+  // the others wait for something such as a connection, and that wait is part of the reported handling time.
+  int reported_threads = 0;
+  bool exports_busy_share = false;  // as Kafka Streams can
+  int topics = 1;                   // The queues are divided evenly among them.
+  bool co_partitioned = true;       // Queue N of every topic has the same owner. Otherwise all queues are spread.
+  std::function<int(int, Random&)> pick_topic{};  // for a message at this time; by default any
+  std::vector<double> listeners{};  // The arrival rates of further groups in each pod, each with its own trigger.
+  bool states_options = true;       // The trigger has rebalanceCostSeconds and commitIntervalSeconds.
+  std::string about{};
+
+  int queues_per_topic() const { return queues / topics; }
+  int topic_of(int queue) const { return queue / queues_per_topic(); }
+  int slots() const { return co_partitioned ? queues_per_topic() : queues; }
+};
+
+}  // namespace gantry::scaling::loop
