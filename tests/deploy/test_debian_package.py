@@ -83,8 +83,8 @@ def test_package_installs_licence_man_page_and_completions(unpacked, path, text)
     assert text in (unpacked[0] / "usr/share" / path).read_text()
 
 
-def test_GivenThePackage_WhenItsBinaryIsRead_ThenItIsStripped(unpacked):
-    assert ", stripped" in run("file", unpacked[0] / "usr/bin/gantry")
+def test_GivenThePackage_WhenItsBinaryIsRead_ThenItHasTheSymbolsForACrashReport(unpacked):
+    assert "start_bug_reports" in run("nm", unpacked[0] / "usr/bin/gantry")
 
 
 @pytest.mark.parametrize("unit", UNITS)
