@@ -58,7 +58,7 @@ def test_archive_has_completions_man_page_and_licences(release):
     assert list((release / "share/doc/gantry/licenses/rocksdb").iterdir())
 
 
-@pytest.mark.parametrize("tests", ["tests/compat", "tests/deploy/test_image.py"])
-def test_release_passes_the_compatibility_and_image_tests(release, tests):
+@pytest.mark.parametrize("tests", ["tests/compat", "tests/deploy/test_image.py", "tests/app/peers/stop"])
+def test_release_passes_the_compatibility_image_and_stop_tests(release, tests):
     environment = {**os.environ, "GANTRY": str(release / "bin/gantry")}
     assert subprocess.call([sys.executable, "-m", "pytest", "-q", tests], cwd=ROOT, env=environment, timeout=600) == 0
