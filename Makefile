@@ -8,7 +8,7 @@ PREFIX ?= /usr/local
 PRESETS := release debug asan asan-ubsan tsan
 
 .PHONY: help run run-kafka run-mesh test test-changed test-full test-unit e2e istio check-all build $(PRESETS) portable bench soak fuzz chaos sim coverage format \
-        run-delay run-pop lint docs dist image deb artifacts install setup clean
+        run-delay run-pop lint docs dist image deb artifacts test-artifacts install setup clean
 
 help:  ## this list
 	@sed -nE 's/^([a-z][a-z0-9 -]*):.*## (.*)/  make \1\t\2/p' $(MAKEFILE_LIST) | expand -t 20
@@ -131,6 +131,15 @@ deb: release  ## a Debian package with systemd units: build/deb/gantry_VERSION_a
 
 artifacts: image deb  ## a release in build/artifacts: archive, package, image, charts, SBOM and checksums
 	@tools/artifacts --image-repository "$(or $(IMAGE_REPOSITORY),gantry)"
+
+test-artifacts:  ## the smoke and compatibility tests on the binaries in build/artifacts, and the portable tests
+	@tools/setup all
+	@rm -rf build/shipped && mkdir -p build/shipped/archive
+	@tar -xf build/artifacts/gantry-*-linux-*.tar.gz --strip-components=1 -C build/shipped/archive
+	@dpkg-deb --extract build/artifacts/gantry_*.deb build/shipped/deb
+	@tools/test --only smoke,compat --binary build/shipped/archive/bin/gantry
+	@tools/test --only smoke,compat --binary build/shipped/deb/usr/bin/gantry
+	@tools/test --only portable
 
 ifeq ($(PRESET),portable)
 install: dist

@@ -15,7 +15,33 @@ concurrency:
   cancel-in-progress: ${{ github.event_name == 'pull_request' }}
 
 jobs:
-  build:
+  suites:
+    uses: ./.github/workflows/suites.yml
+    with:
+      tier: --full
+
+  arm64:
+    runs-on: ubuntu-24.04-arm
+    container:
+      image: debian:12
+      options: --init
+    timeout-minutes: 180
+    steps:
+      - name: Install what the checkout needs
+        run: |
+          apt-get update
+          apt-get install --yes --no-install-recommends bzip2 ca-certificates curl git make zstd
+          git config --global --add safe.directory "$GITHUB_WORKSPACE"
+      - uses: actions/checkout@v4
+        with:
+          persist-credentials: false
+      - uses: ./.github/actions/prepare
+        with:
+          cache: unit
+      - run: make test-unit
+
+  release:
+    if: github.ref_type == 'tag'
     strategy:
       matrix:
         include:
@@ -24,7 +50,7 @@ jobs:
     runs-on: ${{ matrix.runner }}
     container:
       image: debian:12
-      options: --init
+      options: --init --privileged  # The release is tested in other Debian releases' file systems.
     timeout-minutes: 300
     steps:
       - name: Install what the checkout needs
@@ -34,34 +60,17 @@ jobs:
           git config --global --add safe.directory "$GITHUB_WORKSPACE"
       - uses: actions/checkout@v4
         with:
-          fetch-depth: 0  # Upgrade tests use earlier releases.
+          fetch-depth: 0
           persist-credentials: false
-      - name: Check the tag
-        if: github.ref_type == 'tag'
-        run: tools/publish --check "$GITHUB_REF_NAME"
-      - name: Test
-        if: matrix.architecture == 'amd64' && github.ref_type != 'tag'
-        run: .ci/run
-      - name: Test the release
-        if: matrix.architecture == 'amd64' && github.ref_type == 'tag'
-        run: make test-full
-      - name: Test on arm64
-        if: matrix.architecture == 'arm64'
-        run: make test-unit
-      - uses: actions/upload-artifact@v4
-        if: failure()
-        with:
-          name: test-reports-${{ matrix.architecture }}
-          path: build/test-reports
+      - run: tools/publish --check "$GITHUB_REF_NAME"
       - uses: mamba-org/setup-micromamba@v2
-        if: github.ref_type == 'tag'
         with:
           init-shell: none
-      - name: Build the release
-        if: github.ref_type == 'tag'
+      - name: Build the release, without a cache
         run: make artifacts IMAGE_REPOSITORY="ghcr.io/$GITHUB_REPOSITORY"
+      - name: Test the binaries that it ships
+        run: make test-artifacts
       - uses: actions/upload-artifact@v4
-        if: github.ref_type == 'tag'
         with:
           name: release-${{ matrix.architecture }}
           path: build/artifacts
@@ -70,7 +79,7 @@ jobs:
   # A job of its own, so that the build and the tests never have a token that can write.
   publish:
     if: github.ref_type == 'tag'
-    needs: build
+    needs: [suites, arm64, release]
     runs-on: ubuntu-24.04
     timeout-minutes: 20
     permissions:

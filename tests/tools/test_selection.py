@@ -1,5 +1,9 @@
+import json
+import subprocess
+
 import pytest
-from testing.architecture import FOLDERS
+import yaml
+from testing.architecture import FOLDERS, ROOT
 from testing.selection import AFFECTED, AREAS, CHANGED, UNAFFECTED, History, in_ci_order, relevance, stages
 from testing.suites import FULL, Suite
 
@@ -61,3 +65,15 @@ def test_without_a_record_the_order_rotates():
 
 def test_suites_that_share_the_machine_form_one_stage():
     assert names(stages([suite("a"), suite("b", alone=False), suite("c"), suite("d", alone=False)])) == ["a", "bd", "c"]
+
+
+def test_the_github_workflows_run_every_suite_once():
+    def run(*options):
+        return subprocess.check_output([ROOT / "tools/test", *options], text=True)
+
+    workflows = [yaml.safe_load((ROOT / f".github/workflows/{name}.yml").read_text()) for name in ("ci", "weekly")]
+    jobs = [job for one in workflows for job in json.loads(run(one["jobs"]["suites"]["with"]["tier"], "--jobs"))]
+
+    selected = run("--only", ",".join(job["suites"] for job in jobs), "--list").split()
+    assert sorted(selected) == sorted([*run("--all", "--list").split(), "fuzz-build"])
+    assert set(workflows[0]["jobs"]["publish"]["needs"]) == {"suites", "arm64", "release"}

@@ -63,7 +63,8 @@ def _run(suite: Suite, retry: list[str], deadline: float) -> SuiteResult:
     report.unlink(missing_ok=True)
     print(f"=== {log.stem}: running, log in {log.relative_to(ROOT)}\n", end="", flush=True)
     environment = {**os.environ, **ENVIRONMENT, "GANTRY_LONG": "1" if suite.long else ""}
-    environment["GANTRY"] = f"{ROOT}/build/{suite.preset if suite.runner == 'pytest' else 'release'}/gantry"
+    built = f"{ROOT}/build/{suite.preset if suite.runner == 'pytest' else 'release'}/gantry"
+    environment["GANTRY"] = suite.binary or built
     # A test need not notice that a server has ended with a finding.
     findings = REPORTS / f"{log.stem}-findings"
     shutil.rmtree(findings, ignore_errors=True)

@@ -64,3 +64,19 @@ def stages(suites: list[Suite]) -> list[list[Suite]]:
     """Suites that can run side by side form one stage, at the position of the first of them."""
     shared = [suite for suite in suites if not suite.alone]
     return [[suite] if suite.alone else shared for suite in suites if suite.alone or suite is shared[0]]
+
+
+def parallel_jobs(suites: list[Suite]) -> list[dict[str, str | bool]]:
+    """The matrix of .github/workflows/suites.yml. C++ suites of one kind share a job, because they share objects."""
+    by_job: dict[str, list[Suite]] = {}
+    for suite in suites:
+        by_job.setdefault(suite.name.partition("-")[0] if suite.runner == "ctest" else suite.name, []).append(suite)
+    return [
+        {
+            "name": name,
+            "suites": ",".join(suite.name for suite in members),
+            "compiles": members[0].runner == "ctest" or members[0].preset != "release",
+            "kubernetes": name.endswith(("e2e", "istio")),
+        }
+        for name, members in by_job.items()
+    ]

@@ -18,6 +18,7 @@ class Suite:
     workers: int = 2  # Tests that ctest runs at once.
     alone: bool = True  # Otherwise it runs beside another suite.
     long: bool = False  # Only in `make check-all`. A pytest suite then runs the tests marked long.
+    binary: str = ""  # Replaces the preset's binary in a pytest suite.
 
 
 # A peer suite uses about half a core. On two cores, more than two overload the Java brokers, which then reject sends.
@@ -88,7 +89,7 @@ LINT = Suite("lint", "command", ("tools/lint",), timeout_minutes=30, targets=LIN
 CHECKS = [
     _python("tools", "architecture tools", "tools"),
     _python("compat", "compat", "compat cli broker store controller raft"),
-    _python("docs", "docs", "docs cli examples"),
+    _python("docs", "docs", "docs cli examples", "--ignore=tests/docs/test_site.py"),
 ]
 
 # `make test`
@@ -133,19 +134,25 @@ PEERS = [
     Suite("faults-proxy", "pytest", PROXY_FAULTS, ("proxy", "routing")),
 ]
 
+# Stops and crashes every server role, with Gantry's own broker as the peer.
+STOP = _python("stop", "app/peers/stop", "net http rpc remoting proxy xds_server exporter scaler controller broker up")
+
 # Code that only Python tests reach, on the binary with the address sanitizer.
 SANITIZED = [
     dataclasses.replace(suite, preset="asan", alone=True)
     for suite in (
         _python("asan-grpc", "protocol/peers/grpc", "messaging messaging_server", minutes=30),
         _python("asan-inject", "deploy/test_inject.py", "injection"),
+        dataclasses.replace(STOP, name="asan-stop"),
     )
 ]
 
 # `make test-full`, after LINT
 FULL = [
     *CHECKS,
+    _python("site", "docs/test_site.py", "docs tools"),
     *PEERS,
+    STOP,
     *_cpp("unit", "unit"),
     *_cpp("integration", "integration", workers=3),
     *_cpp("asan", "input", preset="asan"),

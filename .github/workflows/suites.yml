@@ -1,0 +1,90 @@
+# Runs every suite of a tier in parallel jobs. The jobs come from tools/testing/suites.py, and none has a deadline.
+name: Suites
+
+"on":
+  workflow_call:
+    inputs:
+      tier:
+        description: An option of tools/test, `--full` or `--long`
+        type: string
+        required: true
+
+permissions:
+  contents: read
+
+jobs:
+  # Fills the compiler cache, from which the other jobs get the binary in about a minute.
+  build:
+    runs-on: ubuntu-24.04
+    container: debian:12
+    timeout-minutes: 60
+    outputs:
+      jobs: ${{ steps.plan.outputs.jobs }}
+    steps:
+      - name: Install what the checkout needs
+        run: |
+          apt-get update
+          apt-get install --yes --no-install-recommends bzip2 ca-certificates curl git make python3 zstd
+          git config --global --add safe.directory "$GITHUB_WORKSPACE"
+      - uses: actions/checkout@v4
+        with:
+          persist-credentials: false
+      - uses: ./.github/actions/prepare
+        with:
+          cache: build
+      - run: make build
+      - id: plan
+        env:
+          TIER: ${{ inputs.tier }}
+        run: |
+          jobs=$(tools/test "$TIER" --jobs)
+          echo "jobs=$jobs" >>"$GITHUB_OUTPUT"
+
+  test:
+    name: ${{ matrix.name }}
+    needs: build
+    strategy:
+      fail-fast: false
+      matrix:
+        include: ${{ fromJSON(needs.build.outputs.jobs) }}
+    runs-on: ubuntu-24.04
+    container:
+      image: debian:12
+      options: --init --privileged  # The fault tests create namespaces and mounts.
+    timeout-minutes: 300
+    steps:
+      - name: Install what the checkout needs
+        run: |
+          apt-get update
+          apt-get install --yes --no-install-recommends bzip2 ca-certificates curl git make zstd
+          git config --global --add safe.directory "$GITHUB_WORKSPACE"
+      - uses: actions/checkout@v4
+        with:
+          fetch-depth: 0  # Upgrade tests use earlier releases.
+          persist-credentials: false
+      - uses: ./.github/actions/prepare
+        with:
+          cache: ${{ matrix.compiles && matrix.name || '' }}
+      - run: tools/setup all
+      - uses: actions/cache@v4
+        if: matrix.kubernetes
+        with:
+          path: ~/.cache/gantry/e2e
+          key: kubernetes-${{ matrix.name == 'istio' }}-${{ hashFiles('tests/autoscaling/peers/e2e/cluster/**') }}
+      - name: Build Kubernetes and KEDA
+        if: matrix.kubernetes
+        run: |
+          tests/autoscaling/peers/e2e/cluster/setup
+          echo GANTRY_E2E_BUILD=1 >>"$GITHUB_ENV"
+      - name: Build Istio
+        if: matrix.name == 'istio'
+        run: tests/autoscaling/peers/e2e/cluster/setup istio
+      - name: Test
+        env:
+          SUITES: ${{ matrix.suites }}
+        run: tools/test --only "$SUITES"
+      - uses: actions/upload-artifact@v4
+        if: failure()
+        with:
+          name: test-reports-${{ matrix.name }}
+          path: build/test-reports
