@@ -21,6 +21,8 @@ set(GANTRY_COLD_SOURCES
     "controller/(java_|live_settings|member_|metrics_text|page_json|participation|peer_list|preflight|properties)"
     "controller/(alerts|durability_check|listen_address|recovery|set_json|twins)"
     "controller/handlers/(bootstrap|change_members|get_config|import_sets|list_|node_|take_snapshot|update_config)")
+# Their small functions run for every header field, where the stack protector would add about 2 % to a proxied send.
+set(GANTRY_WITHOUT_STACK_PROTECTOR gantry_wire_hot gantry_remoting_hot)
 set(GANTRY_OPTIONS_hot)
 set(GANTRY_OPTIONS_warm -O1)
 set(GANTRY_OPTIONS_cold -Og)

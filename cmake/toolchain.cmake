@@ -48,7 +48,11 @@ if(CMAKE_SYSTEM_PROCESSOR STREQUAL "aarch64")
   target_compile_options(gantry_flags INTERFACE -fsigned-char -ffp-contract=off -Wno-psabi)
 endif()
 # Hardening. Fortified calls need optimization, and would hide the calls from the sanitizers.
-target_compile_options(gantry_flags INTERFACE -fstack-protector-strong -fstack-clash-protection)
+# optimization.cmake exempts some targets from the stack protector. They define its macro, or g++ would reject the
+# precompiled header.
+set(exempt "$<BOOL:$<TARGET_PROPERTY:GANTRY_WITHOUT_STACK_PROTECTOR>>")
+target_compile_options(gantry_flags INTERFACE "$<IF:${exempt},-fno-stack-protector,-fstack-protector-strong>"
+                                              "$<${exempt}:-D__SSP_STRONG__=3>" -fstack-clash-protection)
 target_compile_definitions(gantry_flags INTERFACE _GLIBCXX_ASSERTIONS)
 target_link_options(gantry_flags INTERFACE -Wl,-z,relro,-z,now)
 if(CMAKE_BUILD_TYPE STREQUAL "Release" AND NOT GANTRY_SANITIZE)
