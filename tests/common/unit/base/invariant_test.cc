@@ -30,7 +30,8 @@ void fail_a_thousand_times_in_production() {
   const auto before = internal_error_count();
   survive_internal_errors([](std::string_view /*line*/) { ++lines; });
   for (int i = 0; i < 1'000; ++i) invariant(false, "the sum is right");
-  const std::string result = std::to_string(internal_error_count() - before) + " in " + std::to_string(lines) + " lines";
+  const std::string result =
+      std::to_string(internal_error_count() - before) + " in " + std::to_string(lines) + " lines";
   (void)std::fputs(result.c_str(), stderr);
   std::_Exit(0);
 }

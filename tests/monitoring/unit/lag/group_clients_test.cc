@@ -4,6 +4,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include "unit/loop_clock.h"
 #include "unit/rocketmq/fake_cluster.h"
 
 namespace gantry::lag {
@@ -26,9 +27,9 @@ TEST(GroupClients, GivenConsumersThatHangThenAllOfThemTogetherHaveOneDeadline) {
   config.at_once_max = 1;
   config.client_timeout = 300ms;
   config.timeout = 1s;  // two or three of them: below a quarter of a request's 2 s none is begun
-  const auto begin = std::chrono::steady_clock::now();
+  const test::LoopClock clock(io);
   auto clients = await(io, read_group_clients(cluster, "g", {"t"}, config));
-  EXPECT_LT(std::chrono::steady_clock::now() - begin, 1'400ms) << "five would take 1.5 s";
+  EXPECT_LT(clock.elapsed(), 1'400ms) << "five would take 1.5 s";
   ASSERT_TRUE(clients) << clients.error().message;
   ASSERT_EQ(clients->clients.size(), 5U);
   EXPECT_THAT(clients->clients.front().why, HasSubstr("c-1 does not tell its queues"));

@@ -4,6 +4,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include "unit/loop_clock.h"
 #include "unit/rocketmq/fake_cluster.h"
 
 namespace gantry::lag {
@@ -488,9 +489,9 @@ TEST_F(LagTest, GivenABrokerThatDoesNotAnswerInTimeThenItsPartIsUnknownWithinThe
   servers.hold_routes();
   asio::steady_timer later(io, 400ms);
   later.async_wait([this](auto) { servers.answer_routes(); });
-  const auto begin = std::chrono::steady_clock::now();
+  const test::LoopClock clock(io);
   auto reading = await(io, bounded.read(LagQuery{"t", "g"}));
-  EXPECT_LT(std::chrono::steady_clock::now() - begin, 950ms) << "the route and one request would take 1 s";
+  EXPECT_LT(clock.elapsed(), 950ms) << "the route and one request would take 1 s";
   slow->stop();
   ASSERT_TRUE(reading);
   EXPECT_EQ(reading->lag, std::nullopt);
