@@ -24,6 +24,7 @@ UNCLEAN = "a Gantry process did not end cleanly"
 class _Watched:
     tail: Callable[[], str]
     was_stopped: bool = False
+    is_stopping: bool = False
 
 
 _watched = {}
@@ -48,12 +49,20 @@ def _is_running_server(child):
     return words[0] != "controller" or not words[1].isalpha()  # `controller import` is a client.
 
 
+def send_signal(child, number):
+    """`stop` then only waits for a server that is already stopping, because a second signal would force it."""
+    if number in (signal.SIGINT, signal.SIGTERM) and _is_running_server(child):
+        _watched[child].is_stopping = True
+    child.send_signal(number)
+
+
 def stop(child, timeout_s=None):
     """Sends SIGTERM, and SIGKILL after the timeout. Returns the exit code, which must be 0 for a Gantry server."""
     is_server = _is_running_server(child)
     if is_server:
         _watched[child].was_stopped = True
-    child.terminate()
+    if not (is_server and _watched[child].is_stopping):
+        child.terminate()
     child.send_signal(signal.SIGCONT)
     with contextlib.suppress(subprocess.TimeoutExpired):
         child.wait(timeout_s or (SERVER_STOP_TIMEOUT_S if is_server else 5))

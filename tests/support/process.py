@@ -77,12 +77,12 @@ class Process:
 
     def interrupt(self):
         if self.code is None:
-            self._child.send_signal(signal.SIGINT)
+            exits.send_signal(self._child, signal.SIGINT)
 
     def signal(self, number):
         """To the process alone, not its group: SIGSTOP and SIGCONT hang a server and let it go on."""
         if self.code is None:
-            self._child.send_signal(number)
+            exits.send_signal(self._child, number)
 
     def stop(self, timeout_s=None):
         """SIGTERM, then SIGKILL for the whole group. Returns the exit code, which must be 0 for a Gantry server."""
