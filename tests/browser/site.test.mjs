@@ -35,6 +35,7 @@ const TASKS = {
   'failover/controller-recovery/': ['backup', 'disaster recovery', '备份'],
   'performance/': ['benchmark', '性能'],
   'zh-CN/controller/': ['高可用', '消息丢失'],
+  'zh-CN/delay-target/': ['延迟目标', '消费延迟'],
   'zh-CN/keda/': ['弹性伸缩', '自动扩缩容', '扩容'],
 };
 

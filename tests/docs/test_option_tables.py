@@ -22,6 +22,7 @@ def rows_of(page):
         ("source_rocketmq/rocketmq_trigger.cc", "rocketmq-trigger.md"),
         ("source_kafka/trigger_options.cc", "kafka-trigger.md"),
         ("triggers/delay_options.cc", "delay-target.md"),
+        ("triggers/delay_options.cc", "../zh-CN/delay-target.md"),
     ],
 )
 def test_a_page_has_every_option_of_its_trigger(source, page):
