@@ -9,6 +9,13 @@ groups:
         annotations:
           summary: No control plane replica can be scraped
           description: Check the pods, and that networkPolicy.metricsNamespaces admits Prometheus.
+      - alert: GantryXdsCertificateExpiring
+        expr: min(gantry_certificate_expiry_timestamp_seconds{job="gantry"}) - time() < 14 * 86400
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: A TLS certificate of the control plane expires within two weeks
+          description: Renew the file that the metric gantry_certificate_expiry_timestamp_seconds names.
       - alert: GantryXdsInternalError
         expr: |
           count(

@@ -13,6 +13,7 @@
 
 #include "base/invariant.h"
 #include "base/parse_number.h"
+#include "net/certificate_expiry.h"
 #include "prometheus/text_writer.h"
 
 namespace gantry::http {
@@ -100,6 +101,12 @@ Response metrics_response(std::string series) {
   out.sample(build_labels(), 1);
   out.family("gantry_internal_errors_total", SeriesType::counter, "Broken invariants and escaped exceptions: bugs.");
   out.sample("", static_cast<std::int64_t>(internal_error_count()));
+  if (const auto certificates = net::served_certificates(); !certificates.empty()) {
+    out.family("gantry_certificate_expiry_timestamp_seconds", SeriesType::gauge,
+               "When a certificate that this process serves, or the CA that verifies its clients, expires.");
+    for (const auto& one : certificates)
+      out.sample(prometheus::labels({{"file", one.file}, {"usage", one.usage}}), one.not_after_s);
+  }
   write_process_metrics(out);
   series += out.take();
   return {200, std::string(prometheus::kContentType), std::move(series), {}};

@@ -9,6 +9,8 @@
 
 #include <boost/asio/buffer.hpp>
 
+#include "net/certificate_expiry.h"
+
 namespace gantry::net {
 
 namespace ssl = boost::asio::ssl;
@@ -112,7 +114,9 @@ Result<std::shared_ptr<TlsContext>> TlsContext::server(const TlsFiles& files) {
     context->set_verify_mode(files.client_certificate_optional ? ssl::verify_peer
                                                                : ssl::verify_peer | ssl::verify_fail_if_no_peer_cert);
   }
-  return std::shared_ptr<TlsContext>(new TlsContext(std::move(*context), files));
+  std::shared_ptr<TlsContext> made(new TlsContext(std::move(*context), files));
+  remember_served_certificates(expiry_of(*made, files));
+  return made;
 }
 
 Result<std::shared_ptr<TlsContext>> TlsContext::client(const TlsFiles& files) {
