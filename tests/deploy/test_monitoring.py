@@ -17,6 +17,8 @@ ROOT = gantry.ROOT
 ROLES = ["scaler", "proxy", "xds", "controller"]
 # Series that appear only after a failover.
 ABSENT_HERE = {"gantry_controller_master_changes_total"}
+# Only with TLS. tests/failover/peers/controller/test_controller_operations.py reads it from a real process.
+EXPIRY = "gantry_certificate_expiry_timestamp_seconds"
 
 # Alert: ({series: (healthy values, faulty values)}, labels of the alert). One value a minute, in promtool's notation.
 ON, OFF = ("1x60", "0x60"), ("0x60", "1x60")
@@ -24,6 +26,8 @@ CASES = {
     **{f"Gantry{role.title()}Down": ({"up{}": ON, 'up{instance="b"}': ("0x60", "0x60")}, {}) for role in ROLES},
     # The error came before the first scrape, so the counter never rises.
     **{f"Gantry{role.title()}InternalError": ({"gantry_internal_errors_total{}": OFF}, {}) for role in ROLES},
+    **{f"Gantry{r.title()}CertificateExpiring": ({EXPIRY + "{}": ("9000000x60", "90000x60")}, {}) for r in ROLES},
+    "GantryControllerStateOutOfDate": ({"gantry_controller_sets_behind_brokers{}": OFF}, {}),
     "GantryScalerTriggerFailing": (
         {
             'gantry_scaler_trigger_errors_total{name="a"}': ("0+1x60", "0+4x60"),
@@ -221,5 +225,6 @@ def test_alerts_select_real_series_and_are_silent_on_a_healthy_system(query, rol
     for rule in rules_of(role):
         expression = rule["expr"].replace('job="gantry"', f'job="{role}"')
         for selector in re.findall(r"\w+\{[^}]*\}", expression):
-            wire.wait_until(lambda selector=selector: query(selector), 60, selector)
+            if not selector.startswith(EXPIRY):
+                wire.wait_until(lambda selector=selector: query(selector), 60, selector)
         wire.wait_until(lambda expression=expression: query(expression) == [], 60, f"silence of {rule['alert']}")

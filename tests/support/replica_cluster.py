@@ -117,6 +117,13 @@ class ReplicaCluster(contextlib.ExitStack):
         command = ["controller", directory, n, 3, CONTROLLER_PORT, self.kind, *settings]
         return replicas.Server(*command, env=env, ready="boot success", machine=machine)
 
+    def replace_controller(self, n, *options):
+        """Starts Gantry with other options on the machine of a controller that has stopped."""
+        machine = self.controllers[n].machine
+        self.controllers[n] = replicas.Server(
+            "controller", *options, ready=", data ", executable=gantry.path(), machine=machine
+        )
+
     def call(self, broker, code, fields=None, body=b""):
         return wire.call(broker.address, code, fields, body, timeout_s=60, credentials=self.credentials)
 

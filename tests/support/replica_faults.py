@@ -34,6 +34,10 @@ def two_sites(cluster):
     _cut(cluster, [cluster.master().machine, near.machine, cluster.network.hub], remote, 40)
 
 
+def master_loses_controllers(cluster):
+    _cut(cluster, [cluster.master().machine], [node.machine for node in cluster.controllers], 25)
+
+
 def two_brokers_hang(cluster):
     """The master hangs, and a second later the slave that would be elected. Only the master resumes at first."""
     master, slave = cluster.master(), min(cluster.slaves(), key=cluster.id_of)
@@ -55,6 +59,7 @@ FAULTS = {
     "slave-killed": lambda cluster: _down(cluster.slaves()[:1], 5),
     "master-loses-slave": lambda cluster: _cut(cluster, [cluster.master().machine], [cluster.slaves()[0].machine], 25),
     "master-loses-leader": lambda cluster: _cut(cluster, [cluster.master().machine], [cluster.leader().machine], 15),
+    "master-loses-controllers": master_loses_controllers,
     "two-sites": two_sites,
     "two-brokers-hang": two_brokers_hang,
     "leader-killed": lambda cluster: _down([cluster.leader()], 10),

@@ -9,6 +9,13 @@ groups:
         annotations:
           summary: No controller can be scraped
           description: Check the pods, and that networkPolicy.metricsNamespaces admits Prometheus.
+      - alert: GantryControllerCertificateExpiring
+        expr: min(gantry_certificate_expiry_timestamp_seconds{job="gantry"}) - time() < 14 * 86400
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: A TLS certificate of the controller expires within two weeks
+          description: Renew the file that the metric gantry_certificate_expiry_timestamp_seconds names.
       - alert: GantryControllerInternalError
         expr: |
           count(
@@ -63,3 +70,10 @@ groups:
           summary: Some brokers cannot fail over
           description: >-
             The controllers do not know them, or the Java controller's data is not imported. Run gantry doctor.
+      - alert: GantryControllerStateOutOfDate
+        expr: max(gantry_controller_sets_behind_brokers{job="gantry"}) > 0
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: A broker has a higher epoch than the controllers
+          description: Its replica set may not fail over. Run gantry controller status.

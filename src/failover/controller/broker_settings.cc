@@ -4,6 +4,7 @@
 
 #include "base/parse_number.h"
 #include "wire/codes.h"
+#include "wire/command.h"
 
 namespace gantry::controller {
 
@@ -53,6 +54,7 @@ BrokerSettings broker_settings_of(const Properties& properties) {
   settings.housekeeping_ms = number("haHousekeepingInterval", settings.housekeeping_ms);
   settings.acts_as_master = broker_property(properties, "brokerRole").ends_with("MASTER");
   settings.name_servers = split_addresses(broker_property(properties, "namesrvAddr"));
+  settings.broker_name = broker_property(properties, "brokerName");
   return settings;
 }
 

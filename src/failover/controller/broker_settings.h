@@ -8,7 +8,10 @@
 #include <vector>
 
 #include "controller/properties.h"
-#include "wire/command.h"
+
+namespace gantry::wire {
+struct Command;
+}  // namespace gantry::wire
 
 namespace gantry::controller {
 
@@ -19,6 +22,7 @@ struct BrokerSettings {
   std::int64_t housekeeping_ms = 20'000;    // haHousekeepingInterval
   bool acts_as_master = false;              // brokerRole
   std::vector<std::string> name_servers{};  // namesrvAddr
+  std::string broker_name{};                // brokerName
 };
 BrokerSettings broker_settings_of(const Properties& properties);
 
@@ -26,6 +30,8 @@ BrokerSettings broker_settings_of(const Properties& properties);
 struct BrokerProfile {
   std::int32_t version = 0;                  // An ordinal of MQVersion.Version, or 0 if the broker does not send it.
   std::optional<BrokerSettings> settings{};  // Empty if the broker refused, as it does with ACL.
+
+  bool may_belong_to(std::string_view set) const { return !settings || settings->broker_name == set; }
 };
 BrokerProfile broker_profile_of(const wire::Command& response);
 

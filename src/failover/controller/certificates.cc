@@ -35,7 +35,8 @@ Result<Certificates> load_certificates(net::TlsFiles files) {
   files.client_certificate_optional = true;
   auto clients = net::TlsContext::server(files);
   if (!clients) return std::unexpected(clients.error());
-  return Certificates{std::move(*clients), std::move(*peers_in), std::move(*peers_out)};
+  auto expiry = net::expiry_of(**clients, files);
+  return Certificates{std::move(*clients), std::move(*peers_in), std::move(*peers_out), std::move(expiry)};
 }
 
 Result<WatchedCertificates> WatchedCertificates::load(net::TlsFiles files) {

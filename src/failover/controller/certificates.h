@@ -6,6 +6,7 @@
 #include <memory>
 
 #include "base/error.h"
+#include "net/certificate_expiry.h"
 #include "net/file_stamps.h"
 #include "net/tls.h"
 
@@ -16,6 +17,7 @@ struct Certificates {
   std::shared_ptr<net::TlsContext> clients;   // as a server of brokers and operators, who may show a certificate
   std::shared_ptr<net::TlsContext> peers_in;  // as a server of other controllers, who must
   std::shared_ptr<net::TlsContext> peers_out;
+  std::vector<net::CertificateExpiry> expiry{};
 };
 
 // Errors: invalid_argument, naming the file, or what is missing of certificate, key and authority.

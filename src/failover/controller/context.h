@@ -15,11 +15,18 @@ struct Identity;
 class MemberChanges;
 class FailoverMonitor;
 class Forwarder;
+class Handovers;
 class LiveSettings;
 class Twins;
 
 // Asks the Raft group, which lives on a thread of its own; the answer comes on the service's thread.
 using GroupStatusQuery = std::function<void(std::function<void(const raft::GroupStatus&)>)>;
+
+// A backup whose later pages have yet to be read.
+struct PendingBackup {
+  std::uint64_t id = 0;
+  std::string bytes;
+};
 
 struct ControllerContext {
   Replica& replica;
@@ -34,8 +41,10 @@ struct ControllerContext {
   MemberChanges& members;
   Twins& twins;
   FailoverMonitor& monitor;
+  Handovers& handovers;
   std::function<Result<void>()> bootstrap;  // forms a group although peers are silent; founding.h
   std::function<std::string()> waits_for;   // why this controller is of no group yet, and what to do; empty: it is
+  PendingBackup backup{};
 };
 
 }  // namespace gantry::controller

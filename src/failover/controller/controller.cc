@@ -17,19 +17,20 @@
 #include "controller/failover_monitor.h"
 #include "controller/forwarder.h"
 #include "controller/guard.h"
+#include "controller/handovers.h"
 #include "controller/heartbeat_relay.h"
 #include "controller/http_listener.h"
 #include "controller/listen_address.h"
 #include "controller/live_settings.h"
 #include "controller/member_changes.h"
 #include "controller/member_watch.h"
-#include "controller/notices.h"
 #include "controller/participation.h"
 #include "controller/preflight.h"
 #include "controller/replica.h"
 #include "controller/table.h"
 #include "controller/view.h"
 #include "net/alarm.h"
+#include "net/scope.h"
 #include "raft/frames.h"
 #include "wire/codes.h"
 #include "wire/gantry_codes.h"
@@ -50,6 +51,10 @@ constexpr std::chrono::milliseconds kRetireMax{1'000};
 constexpr std::chrono::milliseconds kHeartbeatReportTimeout{3'000};
 constexpr std::chrono::milliseconds kOverloadedReportTimeout{30'000};
 constexpr std::chrono::milliseconds kIdentityTimeout{1'500};  // to ask a node that is to be taken in who it is
+// Beyond this many, brokers are neither probed nor notified until connections are free. They then find out by polling.
+constexpr std::size_t kBrokerConnectionsMax = 4'096;
+constexpr std::chrono::milliseconds kBrokerIdleTimeout{15'000};
+constexpr MonotonicMs kProbeTimeoutMs = 3'000;
 
 // How many connections the kernel queues for a listening socket.
 std::uint64_t accept_queue_length() {
@@ -96,6 +101,7 @@ class Controller::Impl final : public ReplicatedLog {
         member_changes_(config_, replica_, directory_, member_changes_env()),
         member_watch_(client_, replica_, directory_, group_status()),
         monitor_(replica_, config_, find_java_store(config_)),
+        handovers_(replica_, std::bind_front(&Impl::call_broker, this)),
         context_{replica_,
                  forwarder_,
                  directory_,
@@ -111,6 +117,7 @@ class Controller::Impl final : public ReplicatedLog {
                  member_changes_,
                  participation_.twins(),
                  monitor_,
+                 handovers_,
                  [this] { return participation_.force_founding(); },
                  [this] {
                    NodeView view;
@@ -143,6 +150,7 @@ class Controller::Impl final : public ReplicatedLog {
     // The monitor repeats this warning, but only once the group has formed.
     if (const auto store = find_java_store(config_); store && is_first_start(config_))
       monitor_.warn(import_pending_alert(*store, config_));
+    monitor_.set_certificates(certificates_.current().expiry);
     listen_to_replica(owner);
     if (auto opened = participation_.open(); !opened) return opened;
 
@@ -194,13 +202,15 @@ class Controller::Impl final : public ReplicatedLog {
   }
 
   void stop() {
-    if (std::exchange(stopped_, true)) return;
+    if (scope_.is_cancelled()) return;
+    scope_.cancel();
     ticking_.stop();
     doors_.stop();
     retiring_.cancel();
     if (http_) http_->stop();
     participation_.stop();
     replica_.stop();
+    handovers_.tick(false);
     if (server_) server_->stop();
     client_.stop();
     broker_client_.stop();
@@ -237,10 +247,16 @@ class Controller::Impl final : public ReplicatedLog {
 
   remoting::ClientConfig broker_client() const {
     remoting::ClientConfig client;
-    client.connections_max = config_.connections_max;
+    client.connections_max = kBrokerConnectionsMax;
+    client.idle_timeout = kBrokerIdleTimeout;
     if (config_.broker_user)
       client.sign = [credentials = *config_.broker_user](wire::Command& request) { wire::sign(request, credentials); };
     return client;
+  }
+
+  void call_broker(const std::string& address, wire::Command request, MonotonicMs timeout_ms, Handovers::Done done) {
+    broker_client_.call(address, std::move(request), std::chrono::milliseconds(timeout_ms),
+                        scope_.guard([done = std::move(done)](const Result<wire::Command>& response) { done(response); }));
   }
 
   Result<void> check_operator(const Route& route, const remoting::Request& request) const {
@@ -322,9 +338,16 @@ class Controller::Impl final : public ReplicatedLog {
     replica_.on_sets_gone = [this] { meters_.keep_only(replica_.state()); };
     replica_.on_role_changed = [this](const replication::RoleChanged& change, bool leads) {
       if (leads) meters_.changed(change.record.reason);
-      if (leads && settings_.notify_role_changed())
-        notify_role_changed(broker_client_, change, replica_.liveness(), replica_.now());
+      const auto* set = replica_.state().find(change.broker_name);
+      if (leads && set && settings_.notify_role_changed()) handovers_.begin(*set);
     };
+    replica_.probe = [this](const std::string& address, std::function<void(std::optional<BrokerProfile>)> done) {
+      call_broker(address, wire::make_request(wire::request_code::kGetBrokerConfig), kProbeTimeoutMs,
+                  [done = std::move(done)](const Result<wire::Command>& response) {
+                    done(response ? std::optional(broker_profile_of(*response)) : std::nullopt);
+                  });
+    };
+    replica_.on_caught_up = std::bind_front(&FailoverMonitor::on_caught_up, &monitor_);
     replica_.on_leadership_changed = [this] { tell_leadership(); };
     // later, not from within the call that brings it: who hears of it stops us
     replica_.on_stopped = [this, &owner](const Error& error) {
@@ -378,12 +401,8 @@ class Controller::Impl final : public ReplicatedLog {
     if (auto done = std::exchange(retired_, nullptr)) later(std::move(done));
   }
 
-  // Unless we are destroyed before.
-  void later(std::function<void()> call) {
-    asio::post(io_, [call = std::move(call), alive = std::weak_ptr<bool>(alive_)] {
-      if (!alive.expired()) call();
-    });
-  }
+  // Unless we are stopped before.
+  void later(std::function<void()> call) { asio::post(io_, scope_.guard(std::move(call))); }
 
   // For connections that begin from now on.
   void use_certificates() {
@@ -391,6 +410,7 @@ class Controller::Impl final : public ReplicatedLog {
     server_->use_tls(now.clients);
     client_.use_tls(now.peers_out);
     participation_.use_certificates();
+    monitor_.set_certificates(now.expiry);
   }
 
   void tick() {
@@ -400,6 +420,7 @@ class Controller::Impl final : public ReplicatedLog {
     if (accepted - std::exchange(accepted_, accepted) >= accept_queue_length_) replica_.accept_queue_overflowed();
     replica_.tick(relay_ ? relay_->complete_until() : replica_.now());
     if (relay_) relay_->tick();
+    handovers_.tick(settings_.notify_role_changed());
     monitor_.tick();
     durability_.tick();
     member_changes_.tick();
@@ -412,8 +433,7 @@ class Controller::Impl final : public ReplicatedLog {
     if (!std::exchange(flushing_, true)) look_for_more(0, kLooksMax);
   }
   void look_for_more(std::size_t gathered, int looks) {
-    asio::post(io_, [this, alive = std::weak_ptr<bool>(alive_), gathered, looks] {
-      if (alive.expired()) return;
+    later([this, gathered, looks] {
       if (const std::size_t now = replica_.gathered(); now > gathered && looks > 0)
         return look_for_more(now, looks - 1);
       flushing_ = false;
@@ -438,6 +458,7 @@ class Controller::Impl final : public ReplicatedLog {
   MemberChanges member_changes_;
   MemberWatch member_watch_;
   FailoverMonitor monitor_;
+  Handovers handovers_;
   std::optional<HeartbeatRelay> relay_;  // Set once this node is a member of a group.
   ControllerContext context_;
   std::optional<remoting::Server> server_;
@@ -446,11 +467,10 @@ class Controller::Impl final : public ReplicatedLog {
   net::Alarm ticking_;
   asio::steady_timer retiring_;
   std::function<void()> retired_;
-  std::shared_ptr<bool> alive_ = std::make_shared<bool>();
   const std::uint64_t accept_queue_length_ = accept_queue_length();
   std::uint64_t accepted_ = 0;  // Connections, until the last tick.
   bool flushing_ = false;
-  bool stopped_ = false;
+  net::Scope scope_{io_};
 };
 
 Controller::Controller(std::unique_ptr<Impl> impl) : impl_(std::move(impl)) {}

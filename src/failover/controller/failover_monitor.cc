@@ -11,6 +11,7 @@ namespace gantry::controller {
 namespace {
 
 constexpr MonotonicMs kScanPauseMs = 500;
+constexpr MonotonicMs kHourMs = 3'600'000;
 constexpr std::size_t kScannedPerTick = 200;
 constexpr std::size_t kAlertExamplesMax = 5;
 constexpr std::size_t kRefusedBrokersMax = 1'000;  // Further ones are logged but not counted.
@@ -26,7 +27,26 @@ std::string broker_label(const Heartbeat& broker) {
 FailoverMonitor::FailoverMonitor(const Replica& replica, const Config& config, std::optional<JavaStore> java_store)
     : replica_(replica), config_(config), java_store_(std::move(java_store)) {}
 
+FailoverHealth FailoverMonitor::health() const {
+  FailoverHealth health = health_;
+  if (auto alert = certificate_alert(certificates_, replica_.wall_ms() / 1'000, config_))
+    health.alerts.push_back(std::move(*alert));
+  if (caught_up_ && replica_.now() < caught_up_until_) health.alerts.push_back(*caught_up_);
+  std::ranges::stable_partition(health.alerts, &Alert::critical);
+  return health;
+}
+
+void FailoverMonitor::on_caught_up(const replication::ReplicaSet& set, std::int32_t stored_epoch) {
+  caught_up_ = caught_up_alert(set, stored_epoch);
+  caught_up_until_ = replica_.now() + kHourMs;
+  spdlog::warn("controller: {}; {}", caught_up_->message, caught_up_->advice);
+}
+
 void FailoverMonitor::tick() {
+  if (replica_.now() >= next_certificate_check_at_) {
+    next_certificate_check_at_ = replica_.now() + kHourMs;
+    if (const auto alert = certificate_alert(certificates_, replica_.wall_ms() / 1'000, config_)) warn(*alert);
+  }
   if (!replica_.has_state() || replica_.now() < next_scan_at_) return;
   if (scan_.next_broker) {
     scan_.next_broker = replica_.liveness().visit_alive(*scan_.next_broker, kScannedPerTick, replica_.now(),
@@ -59,17 +79,32 @@ bool FailoverMonitor::scan_sets() {
   auto set = sets.upper_bound(scan_.last_set);
   for (std::size_t visited = 0; set != sets.end() && visited < kScannedPerTick; ++set, ++visited) {
     scan_.last_set = set->first;
-    if (set->second.members.size() < kBrokerIdsWarning) continue;
-    if (++scan_.found.sets_near_id_limit <= kAlertExamplesMax)
-      scan_.found.alerts.push_back(broker_id_limit_alert(set->second, replica_.facts(set->first), config_));
+    scan_set(set->second);
   }
   return set == sets.end();
+}
+
+void FailoverMonitor::scan_set(const replication::ReplicaSet& set) {
+  FailoverHealth& found = scan_.found;
+  if (set.members.size() >= kBrokerIdsWarning && ++found.sets_near_id_limit <= kAlertExamplesMax)
+    found.alerts.push_back(broker_id_limit_alert(set, replica_.facts(set.broker_name), config_));
+  if (const StateAge age = replica_.state_age(set);
+      age != StateAge::current && ++found.sets_behind_brokers <= kAlertExamplesMax)
+    found.alerts.push_back(state_behind_alert(set, replica_.facts(set.broker_name), age == StateAge::old));
+  if (const auto candidate = replica_.withheld_candidate(set.broker_name);
+      candidate && ++found.elections_withheld <= kAlertExamplesMax)
+    found.alerts.push_back(election_withheld_alert(set, *candidate));
 }
 
 void FailoverMonitor::publish() {
   health_ = std::move(scan_.found);
   // A follower can receive a new broker's heartbeat just before it applies the registration, so one scan is no proof.
   if (!std::exchange(unknown_in_previous_scan_, health_.unknown_brokers > 0)) health_.unknown_brokers = 0;
+  // The same holds for a heartbeat with the epoch of an election that it has yet to apply.
+  if (!std::exchange(behind_in_previous_scan_, health_.sets_behind_brokers > 0)) {
+    health_.sets_behind_brokers = 0;
+    std::erase_if(health_.alerts, [](const Alert& alert) { return alert.kind == "state_behind_brokers"; });
+  }
   const bool has_sets = replica_.state().sets().size() > 0;
   health_.import_pending = java_store_ && !has_sets;
   auto& alerts = health_.alerts;

@@ -23,7 +23,12 @@ class FailoverMonitor {
 
   void tick();
   // The result of the last complete scan. Scans pause while there is no leader, because the state may be stale.
-  const FailoverHealth& health() const { return health_; }
+  // The alert about certificates is always current.
+  FailoverHealth health() const;
+
+  void set_certificates(std::vector<net::CertificateExpiry> certificates) { certificates_ = std::move(certificates); }
+  // Raises an alert for an hour.
+  void on_caught_up(const replication::ReplicaSet& set, std::int32_t stored_epoch);
 
   // Records a registration refused for an unknown set or id. Such a broker retries but sends no heartbeats.
   void on_unknown_registration(const Heartbeat& broker);
@@ -53,6 +58,7 @@ class FailoverMonitor {
   void count_if_unknown(const Heartbeat& broker);
   void scan_refused();
   bool scan_sets();  // True when the last set was visited.
+  void scan_set(const replication::ReplicaSet& set);
   void publish();
 
   const Replica& replica_;
@@ -61,7 +67,12 @@ class FailoverMonitor {
   Scan scan_;
   MonotonicMs next_scan_at_ = 0;
   bool unknown_in_previous_scan_ = false;
+  bool behind_in_previous_scan_ = false;
   FailoverHealth health_;
+  std::vector<net::CertificateExpiry> certificates_;
+  MonotonicMs next_certificate_check_at_ = 0;
+  std::optional<Alert> caught_up_;
+  MonotonicMs caught_up_until_ = 0;
   std::map<BrokerKey, Refused> refused_;
   std::map<std::string, net::LogLimit> log_limits_;
 };

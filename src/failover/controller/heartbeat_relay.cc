@@ -48,9 +48,12 @@ void HeartbeatRelay::on_response(raft::NodeId peer, Poll& poll, MonotonicMs sent
     spdlog::debug("controller: no heartbeat report from node {}: {}", peer, report.error().message);
     // A timeout may be this node's own overload, so the peer may still receive heartbeats.
     const bool timed_out = report.error().code == Errc::timeout;
+    const bool was_reporting = poll.reporting;
     poll = {.complete_until = timed_out ? poll.complete_until : sent, .due = sent + kRelayBackoffFactor * interval_ms_};
+    if (was_reporting && (!timed_out || replica_.settled())) replica_.relay_lost(peer);
     return;
   }
+  poll.reporting = true;
   // Brokers on the first page may change while later pages are read, so the next poll continues from its revision.
   if (poll.query.offset == 0) {
     poll.first_page_revision = report->revision;

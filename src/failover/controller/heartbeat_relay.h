@@ -41,6 +41,7 @@ class HeartbeatRelay {
     MonotonicMs complete_until = 0;
     MonotonicMs due = 0;
     bool in_flight = false;
+    bool reporting = false;  // Its latest response was a report.
   };
 
   void on_response(raft::NodeId peer, Poll& poll, MonotonicMs sent, const Result<std::string>& body);

@@ -82,6 +82,7 @@ Liveness::Seen Liveness::on_heartbeat(const Heartbeat& heartbeat, MonotonicMs no
     connections_[heartbeat.connection].push_back(index);
     broker.connection = heartbeat.connection;
   }
+  if (broker.heard && heartbeat.max_offset > broker.max_offset) broker.advanced_at = now;
   // Of two heartbeats on their way at once the one with less data is the older; a broker that came back may have less.
   if (!receives_directly(broker, now) || heartbeat.epoch > broker.epoch ||
       (heartbeat.epoch == broker.epoch && heartbeat.max_offset > broker.max_offset)) {
@@ -106,7 +107,7 @@ void Liveness::mark_alive(std::uint32_t index, const Heartbeat& heartbeat, Monot
   broker.timeout_ms = std::clamp(heartbeat.timeout_ms, kTimeoutMinMs, kTimeoutMaxMs);
   broker.last_seen = seen;
   broker.silent_since = std::max(broker.silent_since, seen);
-  broker.closed = false;
+  broker.closed = broker.closing = false;
   broker.heard = true;
   broker.told = false;
   // The wheel looks when the timeout of some former heartbeat is over, and then again later: not moved each time. Only
@@ -121,6 +122,16 @@ void Liveness::mark_closed(Broker& broker, std::vector<LostBroker>& all) {
   // Another controller may read the broker's last heartbeat slightly later. That must not revive the broker.
   broker.relays_ignored_until = std::max(turned_, broker.last_seen) + std::min(kBacklogMs, broker.timeout_ms / 2);
   if (!std::exchange(broker.told, true)) all.push_back(lost(broker, LostBroker::Why::connection_closed));
+}
+
+// Leaves the broker only kCloseGraceMs of its timeout, in case a controller hangs and never reports its own close.
+void Liveness::await_other_connections(std::uint32_t index, MonotonicMs now) {
+  Broker& broker = brokers_[index];
+  broker.closing = true;
+  broker.presumed_until = 0;
+  broker.last_seen = std::min(broker.last_seen, now + kCloseGraceMs - broker.timeout_ms);
+  depends_on_relays_until_ = std::max(depends_on_relays_until_, now + broker.timeout_ms);
+  if (broker.due < 0 || broker.due > deadline(broker)) schedule(index, deadline(broker));
 }
 
 void Liveness::take_off(std::uint32_t index) {
@@ -141,7 +152,14 @@ void Liveness::on_closed(std::uint64_t connection, std::vector<LostBroker>& all)
     const bool obsolete = !broker.relays.empty() && !receives_directly(broker, broker.last_seen);
     broker.direct = Direct::closed;
     broker.revision = broker.sparse_revision = ++revision_;
-    if (!obsolete) mark_closed(broker, all);
+    if (obsolete) continue;
+    const MonotonicMs now = std::max(turned_, broker.direct_seen);
+    std::erase_if(broker.relays, [&](const Relay& relay) { return now - relay.seen > broker.timeout_ms; });
+    if (broker.relays.empty()) {
+      mark_closed(broker, all);
+    } else {
+      await_other_connections(index, now);
+    }
   }
 }
 
@@ -188,7 +206,8 @@ void Liveness::expire(MonotonicMs now, std::vector<LostBroker>& all) {
         schedule(place.broker, by);
       } else if (by >= 0 && !std::exchange(broker.told, true)) {
         using enum LostBroker::Why;
-        all.push_back(lost(broker, !broker.heard ? never_heard : broker.closed ? connection_closed : silent));
+        const bool closed = broker.closed || broker.closing;
+        all.push_back(lost(broker, !broker.heard ? never_heard : closed ? connection_closed : silent));
       }
     }
   }
@@ -201,7 +220,7 @@ void Liveness::lead(MonotonicMs now) {
     Broker& broker = brokers_[index];
     if (!broker.set) continue;
     // What happened to a broker is told by its connection to this node as well as to the leader of before.
-    const bool gone = broker.heard && broker.closed;
+    const bool gone = broker.heard && (broker.closed || broker.closing);
     presume(index, gone ? 0 : std::max(now, broker.last_seen) + broker.timeout_ms);
   }
 }
@@ -257,6 +276,23 @@ bool Liveness::alive(std::string_view cluster_name, std::string_view broker_name
                      MonotonicMs now) const {
   const std::uint32_t index = find(cluster_name, broker_name, broker_id);
   return index != kNone && alive(brokers_[index], now);
+}
+
+MonotonicMs Liveness::last_heard(std::string_view cluster_name, std::string_view broker_name,
+                                 std::int64_t broker_id) const {
+  const std::uint32_t index = find(cluster_name, broker_name, broker_id);
+  if (index == kNone) return 0;
+  MonotonicMs heard = brokers_[index].direct_seen;
+  for (const Relay& relay : brokers_[index].relays) heard = std::max(heard, relay.seen);
+  return heard;
+}
+
+bool Liveness::heard_lately(std::string_view cluster_name, std::string_view broker_name, std::int64_t broker_id,
+                            MonotonicMs now) const {
+  constexpr MonotonicMs kOverdueMinMs = 3'000;
+  const std::uint32_t index = find(cluster_name, broker_name, broker_id);
+  if (index == kNone || !alive(brokers_[index], now)) return false;
+  return now - brokers_[index].last_seen <= std::max(kOverdueMinMs, brokers_[index].timeout_ms / 3);
 }
 
 std::vector<BrokerFacts> Liveness::facts(const replication::ReplicaSet& set, MonotonicMs now) const {
@@ -356,6 +392,15 @@ std::optional<std::size_t> Liveness::visit_alive(std::size_t offset, std::size_t
     if (brokers_[index].set && alive(brokers_[index], now)) visit(latest_heartbeat(brokers_[index]));
   }
   return end < brokers_.size() ? std::optional(end) : std::nullopt;
+}
+
+void Liveness::visit_alive_of(std::string_view cluster_name, std::string_view broker_name, MonotonicMs now,
+                              const std::function<void(const Heartbeat&)>& visit) const {
+  const auto set = sets_.find(key(cluster_name, broker_name));
+  if (set == sets_.end()) return;
+  for (const std::uint32_t index : set->second) {
+    if (alive(brokers_[index], now)) visit(latest_heartbeat(brokers_[index]));
+  }
 }
 
 Heartbeat Liveness::latest_heartbeat(const Broker& broker) {

@@ -62,6 +62,8 @@ class Liveness {
   static constexpr std::int64_t kTimeoutMaxMs = 3'600'000;
   static constexpr MonotonicMs kSlotMs = 25;  // how late expire() may tell, at most, beside the time between its calls
 
+  static constexpr MonotonicMs kCloseGraceMs = 2'000;  // Apache brokers send a heartbeat every second.
+
   // Of who sends a heartbeat. Members have a place always. elsewhere: the id is that of a member at another address, of whom
   // this heartbeat says nothing: two processes have one id, as after copying a store, or it moved and has not registered yet.
   enum class Standing { stranger, member, elsewhere };
@@ -75,7 +77,9 @@ class Liveness {
   enum class Seen { again, back, refused, elsewhere };
   Seen on_heartbeat(const Heartbeat& heartbeat, MonotonicMs now);
 
-  // Its peer has ended the connection: the brokers whose newest heartbeats came on it are lost, at once.
+  // Its peer has ended the connection. The brokers whose newest heartbeats came on it are lost at once, unless another
+  // controller receives their heartbeats. Those are lost when all such connections have closed, or if no new heartbeat
+  // comes within kCloseGraceMs.
   void on_closed(std::uint64_t connection, std::vector<LostBroker>& lost);
   // It has ended, but not by the brokers' doing: they have the rest of their timeouts to be heard on another one.
   void on_dropped(std::uint64_t connection);
@@ -89,6 +93,9 @@ class Liveness {
   // The broker closed its connection to `controller`. It is lost if no other controller receives its heartbeats.
   void on_relayed_close(std::uint64_t controller, const Heartbeat& heartbeat, MonotonicMs now,
                         std::vector<LostBroker>& lost);
+
+  // `controller` is unavailable, so it will report no closed connection.
+  void on_relay_lost(std::uint64_t controller, std::vector<LostBroker>& lost);
 
   // Who became silent since the last call; each loss is told once. To be called every kSlotMs or so.
   void expire(MonotonicMs now, std::vector<LostBroker>& lost);
@@ -114,6 +121,16 @@ class Liveness {
     const std::uint32_t index = find(cluster_name, broker_name, broker_id);
     return index == kNone ? 0 : brokers_[index].last_seen;
   }
+  // When any controller last received a heartbeat. Unlike last_seen(), a standstill does not move it.
+  MonotonicMs last_heard(std::string_view cluster_name, std::string_view broker_name, std::int64_t broker_id) const;
+  // When a heartbeat last showed a higher offset than the one before, or 0.
+  MonotonicMs last_advanced(std::string_view cluster_name, std::string_view broker_name, std::int64_t broker_id) const {
+    const std::uint32_t index = find(cluster_name, broker_name, broker_id);
+    return index == kNone ? 0 : brokers_[index].advanced_at;
+  }
+  // Alive, and not overdue by several heartbeats.
+  bool heard_lately(std::string_view cluster_name, std::string_view broker_name, std::int64_t broker_id,
+                    MonotonicMs now) const;
   // By this node, whether or not it still is.
   bool heard(std::string_view cluster_name, std::string_view broker_name, std::int64_t broker_id) const {
     const std::uint32_t index = find(cluster_name, broker_name, broker_id);
@@ -142,6 +159,9 @@ class Liveness {
   // Visits the live brokers among `count` entries from `offset`. Returns the next offset, or nullopt at the end.
   std::optional<std::size_t> visit_alive(std::size_t offset, std::size_t count, MonotonicMs now,
                                          const std::function<void(const Heartbeat&)>& visit) const;
+  // Visits the live brokers that claim to belong to a set, whether or not they are its members.
+  void visit_alive_of(std::string_view cluster_name, std::string_view broker_name, MonotonicMs now,
+                      const std::function<void(const Heartbeat&)>& visit) const;
 
  private:
   static constexpr std::uint32_t kNone = 0xffff'ffff;
@@ -174,6 +194,7 @@ class Liveness {
     bool heard = false;            // ever
     bool closed = true;            // its connection has ended; also before its first heartbeat
     bool told = false;             // its loss was
+    bool closing = false;          // A connection closed, and no heartbeat has come since.
     std::uint32_t generation = 0;  // of this place in brokers_
     std::uint64_t connection = 0;
     const std::string* set = nullptr;  // the key in sets_; null: free
@@ -186,6 +207,7 @@ class Liveness {
     MonotonicMs sparse_seen = 0;
     std::vector<Relay> relays;   // The other controllers that receive its heartbeats.
     MonotonicMs relays_ignored_until = 0;
+    MonotonicMs advanced_at = 0;   // When a heartbeat last showed more data.
     MonotonicMs silent_since = 0;  // The start of its current timeout. stood_still() does not move it.
   };
   struct Place {
@@ -214,6 +236,7 @@ class Liveness {
   Seen admit(const Heartbeat& heartbeat, std::uint32_t& index, MonotonicMs now);
   void mark_alive(std::uint32_t index, const Heartbeat& heartbeat, MonotonicMs seen);
   void mark_closed(Broker& broker, std::vector<LostBroker>& lost);
+  void await_other_connections(std::uint32_t index, MonotonicMs now);
   void remember_misplaced(const Heartbeat& heartbeat, MonotonicMs now);
   MonotonicMs deadline(const Broker& broker) const;
   void begin(MonotonicMs now);

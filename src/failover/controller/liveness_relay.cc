@@ -77,6 +77,7 @@ Liveness::Seen Liveness::on_relayed(std::uint64_t controller, const Heartbeat& h
   if (result == Seen::again && seen <= broker.last_seen) return result;
   // First-hand data is never overwritten, or report() would pass relayed data on.
   if (!direct) {
+    if (broker.heard && heartbeat.max_offset > broker.max_offset) broker.advanced_at = seen;
     broker.epoch = heartbeat.epoch;
     broker.max_offset = heartbeat.max_offset;
   }
@@ -91,7 +92,18 @@ void Liveness::on_relayed_close(std::uint64_t controller, const Heartbeat& heart
   Broker& broker = brokers_[index];
   std::erase_if(broker.relays, [&](const Relay& relay) { return now - relay.seen > broker.timeout_ms; });
   const auto removed = std::erase_if(broker.relays, [&](const Relay& relay) { return relay.controller == controller; });
-  if (removed > 0 && broker.relays.empty() && !receives_directly(broker, now)) mark_closed(broker, all);
+  if (removed == 0 || receives_directly(broker, now)) return;
+  if (broker.relays.empty()) return mark_closed(broker, all);
+  if (broker.direct == Direct::closed) await_other_connections(index, now);
+}
+
+void Liveness::on_relay_lost(std::uint64_t controller, std::vector<LostBroker>& all) {
+  for (Broker& broker : brokers_) {
+    if (!broker.set) continue;
+    const auto removed =
+        std::erase_if(broker.relays, [&](const Relay& relay) { return relay.controller == controller; });
+    if (removed > 0 && broker.closing && broker.relays.empty()) mark_closed(broker, all);
+  }
 }
 
 std::size_t Liveness::direct_count(MonotonicMs now) const {

@@ -107,6 +107,8 @@ class Text {
           health.import_pending ? 1 : 0);
     gauge("gantry_controller_sets_near_id_limit", "Replica sets that use at least three quarters of their broker ids.",
           {}, health.sets_near_id_limit);
+    gauge("gantry_controller_sets_behind_brokers", "Replica sets with a broker at a higher epoch than the stored one.",
+          {}, health.sets_behind_brokers);
   }
   void log() {
     gauge("gantry_controller_term", "Term of the group.", {}, node_.term);

@@ -3,6 +3,7 @@
 #include <unistd.h>
 
 #include <algorithm>
+#include <ctime>
 #include <filesystem>
 
 #include "controller/alerts.h"
@@ -114,6 +115,11 @@ Plan plan_of(const Config& config) {
       plan.warnings.push_back(std::move(others));
   }
   warn_of_java_store(config, plan);
+  if (const auto certificates = load_certificates(config.tls)) {
+    const std::int64_t now_s = std::time(nullptr);
+    if (const auto alert = certificate_alert(certificates->expiry, now_s, config))
+      plan.warnings.push_back(alert->message + "; " + alert->advice);
+  }
   if (config.peers.size() % 2 == 0)
     plan.warnings.push_back(fmt::format("{} controllers survive the loss of {}, as {} would: take an odd number",
                                         config.peers.size(), (config.peers.size() - 1) / 2, config.peers.size() - 1));

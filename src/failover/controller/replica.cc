@@ -4,6 +4,7 @@
 
 #include <tuple>
 
+#include "base/invariant.h"
 #include "replication/explanation.h"
 #include "replication/malformed.h"
 
@@ -56,6 +57,7 @@ std::optional<Error> Replica::too_early(const replication::Command& command) con
   // these decide by a book of heartbeats, which presumes nobody alive yet
   const bool by_heartbeats = clean || registers || std::holds_alternative<ElectMaster>(command);
   if (by_heartbeats && !leading_) return kNotYet;
+  if (const auto* election = std::get_if<ElectMaster>(&command)) return why_not_now(*election);
   if (heard_long_enough()) return std::nullopt;
   const MonotonicMs wait = leading_since_ + settings_.heartbeat_timeout_ms - now();
   if (registers) {
@@ -134,7 +136,10 @@ void Replica::tick(MonotonicMs relayed_until) {
   });
   writes_.expire(now());
   reads_.expire(now());
-  if (leading_) audit();
+  if (leading_) {
+    judge_vacancies();
+    audit();
+  }
   flush();
 }
 
@@ -170,11 +175,10 @@ void Replica::merge_heartbeats(raft::NodeId from, const HeartbeatReport& report,
   for (const Heartbeat& heartbeat : returned) elect_if_awaited(heartbeat);
 }
 
-void Replica::elect_if_awaited(const Heartbeat& returned) {
-  if (!leading_) return;
-  const ReplicaSet* set = state_.find(returned.broker_name);
-  if (set && set->cluster_name == returned.cluster_name && !set->master_id && set->in_sync(returned.broker_id))
-    elect(set->broker_name, ElectionReason::member_returned, std::nullopt);
+void Replica::relay_lost(raft::NodeId peer) {
+  std::vector<LostBroker> closed;
+  liveness_.on_relay_lost(peer, closed);
+  lost(closed);
 }
 
 const replication::Member* Replica::member(std::string_view cluster_name, std::string_view broker_name,
@@ -240,8 +244,7 @@ void Replica::lost(const std::vector<LostBroker>& brokers) {
   for (const LostBroker& broker : brokers) {
     const ReplicaSet* set = state_.find(broker.broker_name);
     const bool master = set && set->cluster_name == broker.cluster_name && set->master_id == broker.broker_id;
-    if (!leading_ || !master) continue;
-    elect(broker.broker_name, reason_of(broker.why), broker.broker_id);
+    if (leading_ && master) judge(*set, reason_of(broker.why));
   }
 }
 
@@ -254,9 +257,7 @@ replication::Command Replica::with_facts(replication::Command command) const {
   if (auto* alter = std::get_if<replication::AlterSyncStateSet>(&command)) {
     alter->facts = facts(alter->broker_name);
   } else if (auto* asked = std::get_if<ElectMaster>(&command)) {
-    asked->facts = facts(asked->broker_name);
-    asked->unclean_allowed = unclean_allowed();
-    asked->proposed_at_ms = wall_ms();
+    add_facts(*asked);
   } else if (auto* registered = std::get_if<replication::RegisterBroker>(&command)) {
     registered->facts = facts(registered->broker_name);
     const auto heard =
@@ -273,23 +274,6 @@ replication::Command Replica::with_facts(replication::Command command) const {
   return command;
 }
 
-void Replica::elect(std::string_view broker_name, ElectionReason reason, std::optional<std::int64_t> lost_broker) {
-  const ReplicaSet* set = state_.find(broker_name);
-  if (!set || !electing_.emplace(broker_name).second) return;
-  ElectMaster command;
-  command.broker_name = broker_name;
-  command.reason = reason;
-  command.broker_id = lost_broker;
-  command.expected_master_epoch = set->master_epoch;
-  // refused or lost on the way, it is found again by audit()
-  request(std::move(command), [this, name = std::string(broker_name)](const Result<replication::Applied>& applied) {
-    electing_.erase(name);
-    // who was elected may have been lost meanwhile, which lost() passed over because of this election
-    const ReplicaSet* set = state_.find(name);
-    if (leading_ && applied && applied->role_changed && set) judge(*set);
-  });
-}
-
 // What no event tells, or what an election that failed has left: a master that is gone while another could be it.
 void Replica::audit() {
   const auto& sets = state_.sets();
@@ -301,15 +285,6 @@ void Replica::audit() {
     ++set;
     judge(replicas);
   }
-}
-
-void Replica::judge(const ReplicaSet& set) {
-  if (electing_.contains(set.broker_name) || set.sync_state_set.empty()) return;  // never had a master
-  const auto facts = liveness_.facts(set, now());
-  if (set.master_id && replication::is_alive(facts, *set.master_id)) return;
-  const auto result = replication::elect(set, {facts, std::nullopt, unclean_allowed()});
-  if (!result.master && !set.master_id) return;  // nobody there, as before
-  elect(set.broker_name, set.master_id ? ElectionReason::expired : ElectionReason::member_returned, set.master_id);
 }
 
 // ---- the log
@@ -384,6 +359,11 @@ void Replica::apply(const replication::Command& command, Writes::Done* done) {
     on_election(*election, applied.outcome);
   if (applied.role_changed) {
     const auto& change = *applied.role_changed;
+    const ReplicaSet& changed = *state_.find(change.broker_name);
+    const auto& history = changed.elections;
+    invariant(history.size() < 2 || history[history.size() - 2].master_epoch < change.master_epoch,
+              "every change of master has a higher epoch than the one before");
+    invariant(!change.master_id || changed.in_sync(*change.master_id), "a master is in its sync-state set");
     // the leader's line tells it once; a follower, or a start that reads its log again, would tell it as if it were new
     spdlog::log(leading_ ? spdlog::level::info : spdlog::level::debug, "controller: {} of {}: {}", change.broker_name,
                 change.cluster_name, replication::line_of(change.record));
@@ -394,6 +374,7 @@ void Replica::apply(const replication::Command& command, Writes::Done* done) {
       liveness_.expect(change.cluster_name, change.broker_name, *change.master_id, settings_.heartbeat_timeout_ms,
                        now());
     }
+    if (change.master_id) vacancies_.erase(change.broker_name);
     if (on_role_changed) on_role_changed(change, leading_);
   }
   if (before) forget_cleaned(*before);
@@ -424,7 +405,7 @@ void Replica::snapshot_when_due() {
 
 Replica::SnapshotTaken Replica::take_snapshot() {
   bytes_since_snapshot_ = entries_since_snapshot_ = 0;
-  std::string bytes = settings_.formats.encode_snapshot(state_, state_version_);
+  std::string bytes = encode_state();
   const SnapshotTaken taken{applied_, bytes.size()};
   log_.snapshot(applied_, std::move(bytes));
   return taken;
@@ -443,6 +424,7 @@ void Replica::on_leadership(const raft::Output::Leadership& leadership) {
     liveness_.follow();
     electing_.clear();
     moving_.clear();
+    vacancies_.clear();
   }
   begin_to_lead_when_ready();
   if (on_leadership_changed) on_leadership_changed();

@@ -6,6 +6,8 @@
 #include <cstdint>
 #include <functional>
 #include <limits>
+#include <map>
+#include <optional>
 #include <set>
 #include <string>
 #include <string_view>
@@ -15,9 +17,11 @@
 #include "controller/liveness.h"
 #include "controller/reads.h"
 #include "controller/replicated_log.h"
+#include "controller/succession.h"
 #include "controller/writes.h"
 #include "net/log_limit.h"
 #include "replication/formats.h"
+#include "replication/limits.h"
 #include "replication/state.h"
 
 namespace gantry::controller {
@@ -28,6 +32,10 @@ struct ReplicaSettings {
   // How long the master of a set that was taken over may take to come: brokers look for other controllers every 2 min
   // (ReplicasManager.updateControllerAddr).
   std::int64_t imported_timeout_ms = 150'000;
+  // Brokers that fail together do not stop at the same instant, so a sign of life counts only this long after the loss.
+  std::int64_t candidate_delay_ms = 100;
+  // How long the best candidate may stay silent before the next is elected. Apache brokers send a heartbeat each second.
+  std::int64_t candidate_wait_ms = 1'500;
   std::size_t snapshot_after_bytes = 32u << 20;  // of applied entries
   std::size_t snapshot_after_entries = 200'000;
   std::size_t brokers_max = Liveness::kBrokersMax;
@@ -54,6 +62,10 @@ class Replica final : public LogListener {
     write(with_facts(std::move(command)), std::move(done));
   }
   void write(replication::Command command, Writes::Done done);  // of one that has its facts: for simulations and tests
+  // Elects the broker although it is out of sync, if no in-sync broker is alive. If brokers of the set are at a higher
+  // epoch than the state, it catches up with them, with this broker as the master.
+  void force_master(std::string_view cluster_name, std::string_view broker_name, std::int64_t broker_id,
+                    Writes::Done done);
   void read(Reads::Ready ready);                                // on every node
   void flush();                                                 // what has gathered goes to the log
   // To be called every 20 ms. `relayed_until`: see HeartbeatRelay::complete_until().
@@ -64,12 +76,14 @@ class Replica final : public LogListener {
     std::size_t bytes = 0;
   };
   SnapshotTaken take_snapshot();
+  std::string encode_state() const { return settings_.formats.encode_snapshot(state_, state_version_); }
 
   void stop();  // whatever waits is told; nothing is done any more, and on_stopped is not called
 
   void heartbeat(const Heartbeat& heartbeat);
   // Ages count back from `requested_at`, so a delayed report never makes a heartbeat look newer than it is.
   void merge_heartbeats(raft::NodeId from, const HeartbeatReport& report, MonotonicMs requested_at);
+  void relay_lost(raft::NodeId peer);  // It serves no more heartbeat reports.
   // by_peer: the broker ended it, so it is gone; else nothing is known of it but by its heartbeats, which may come again.
   void connection_closed(std::uint64_t connection, bool by_peer);
   // The kernel may have dropped brokers' connection attempts, so their silence since the last tick says nothing.
@@ -85,12 +99,16 @@ class Replica final : public LogListener {
   const Liveness& liveness() const { return liveness_; }
   Liveness& liveness() { return liveness_; }
   std::vector<replication::BrokerFacts> facts(std::string_view broker_name) const;
+  StateAge state_age(const replication::ReplicaSet& set) const;
+  // The lone candidate that this leader does not elect: see Succession::Action::withhold.
+  std::optional<std::int64_t> withheld_candidate(std::string_view broker_name) const;
   MonotonicMs now() const { return env_.now(); }
   // False during and shortly after a standstill or overload.
   bool settled() const { return now() >= settled_at_; }
   std::int64_t wall_ms() const { return env_.wall_ms(); }
 
   bool leads() const { return leadership_.role == raft::Role::leader; }
+  bool judges() const { return leading_; }  // It leads, and has applied all entries of earlier terms.
   const raft::Output::Leadership& leadership() const { return leadership_; }
   const raft::Members& members() const { return members_; }
   raft::Index applied() const { return applied_; }
@@ -102,6 +120,11 @@ class Replica final : public LogListener {
   std::uint64_t heartbeats_refused() const { return heartbeats_refused_; }  // of strangers, at the limit of brokers
   void allow_unclean_election(bool allow) { settings_.unclean_election = allow; }
 
+  // Asks a broker for a sign of life, so that an election need not wait for its next heartbeat. `done` gets nothing if
+  // the broker does not respond, and must not be called from within. Optional.
+  std::function<void(const std::string& address, std::function<void(std::optional<BrokerProfile>)> done)> probe;
+  // This leader has moved a set, which was at `stored_epoch`, past the epochs of its brokers.
+  std::function<void(const replication::ReplicaSet& set, std::int32_t stored_epoch)> on_caught_up;
   // An election was held, whatever came of it; called where this node leads.
   std::function<void(const replication::ElectMaster&, const replication::Outcome&)> on_election;
   // A master changed, as applied; called on every node, in order. `leads`: it is ours to tell the brokers.
@@ -123,26 +146,63 @@ class Replica final : public LogListener {
   void on_failed(const Error& error) override;
 
  private:
+  struct Probe {
+    std::uint64_t round = 0;
+    bool in_flight = false;
+    bool answered = false;
+    bool failed = false;  // Although the broker had been heard, so asking again is pointless.
+    MonotonicMs sent_at = 0;
+    std::optional<BrokerProfile> profile;  // Kept from earlier rounds.
+  };
+  // A set whose master is lost or absent, or whose state is old, while this node leads.
+  struct Vacancy {
+    replication::ElectionReason reason = replication::ElectionReason::expired;
+    bool old_state = false;
+    bool master_kept = false;
+    MonotonicMs since = 0;  // The start of the round. Earlier signs of life do not count.
+    std::uint64_t round = 0;
+    LogPosition newest_at_start;
+    std::optional<std::int64_t> withheld;
+    std::map<std::int64_t, Probe> probes;
+  };
+
   std::optional<Error> too_early(const replication::Command& command) const;  // for this leader to judge it
   void apply(const replication::Command& command, Writes::Done* done);
   void forget_cleaned(const replication::ReplicaSet& before);
   void begin_to_lead_when_ready();
   void lost(const std::vector<LostBroker>& brokers);
-  void elect_if_awaited(const Heartbeat& returned);
   Liveness::Standing standing_of(const Heartbeat& heartbeat) const;
   void refused(const Heartbeat& heartbeat);
   void elsewhere(const Heartbeat& heartbeat);
   void notice_standstill();  // before anything that came meanwhile is looked at
-  void elect(std::string_view broker_name, replication::ElectionReason reason, std::optional<std::int64_t> lost_broker);
   // Every broker has had the time for a heartbeat to this leader: who was not heard does not live.
   bool heard_long_enough() const { return now() - leading_since_ >= settings_.heartbeat_timeout_ms; }
   bool unclean_allowed() const {
     return settings_.unclean_election && heard_long_enough();
   }  // those in sync come first
   void audit();
-  void judge(const replication::ReplicaSet& set);  // an election, when its master is gone or it could have one
   void snapshot_when_due();
   void wake();
+
+  // replica_elections.cc
+  // Opens, advances or closes the set's vacancy. `reason` is recorded if its master turns out to be lost.
+  void judge(const replication::ReplicaSet& set,
+             replication::ElectionReason reason = replication::ElectionReason::expired);
+  void judge_vacancies();
+  void elect_if_awaited(const Heartbeat& returned);
+  void begin_round(const replication::ReplicaSet& set, Vacancy& vacancy);
+  void send_probes(const replication::ReplicaSet& set, Vacancy& vacancy, const std::vector<Contender>& brokers);
+  std::vector<Contender> contenders(const replication::ReplicaSet& set) const;
+  std::vector<Contender> contenders_of_old_state(const replication::ReplicaSet& set) const;
+  Succession succession(const replication::ReplicaSet& set, std::optional<std::int64_t> asking) const;
+  // Empty unless the request would replace a lost or absent master by the controller's own choice.
+  std::optional<Succession> succession_for(const replication::ElectMaster& election) const;
+  void add_facts(replication::ElectMaster& election) const;
+  std::optional<Error> why_not_now(const replication::ElectMaster& election) const;
+  void propose_election(const replication::ReplicaSet& set, const Vacancy& vacancy, Succession plan);
+  void catch_up_when_ready(const replication::ReplicaSet& set, Vacancy& vacancy);
+  void catch_up(const replication::ReplicaSet& set, const std::vector<Contender>& brokers, std::int64_t master,
+                Writes::Done done);
 
   ReplicaSettings settings_;
   ReplicatedLog& log_;
@@ -172,6 +232,8 @@ class Replica final : public LogListener {
   std::set<std::string, std::less<>> electing_;  // sets with an election of ours on its way
   std::set<std::string, std::less<>> moving_;    // sets with a registration of ours on its way
   std::string audited_;                          // the last set that was
+  std::map<std::string, Vacancy, std::less<>> vacancies_;
+  std::uint64_t rounds_ = 0;
   std::uint64_t heartbeats_refused_ = 0;
   net::LogLimit refused_log_{std::chrono::minutes(1)};
   net::LogLimit elsewhere_log_{std::chrono::minutes(1)};

@@ -41,6 +41,9 @@ constexpr Route kRoutes[] = {
     {kGantryControllerSnapshot, "GANTRY_CONTROLLER_SNAPSHOT", handle_take_snapshot, always},
     {kGantryControllerBootstrap, "GANTRY_CONTROLLER_BOOTSTRAP", handle_bootstrap, always},
     {kGantryControllerImport, "GANTRY_CONTROLLER_IMPORT", handle_import_sets, always},
+    {kGantryControllerBackup, "GANTRY_CONTROLLER_BACKUP", handle_get_backup, always},
+    {kGantryControllerForceMaster, "GANTRY_CONTROLLER_FORCE_MASTER", handle_force_master, always},
+    {kGantryControllerHandover, "GANTRY_CONTROLLER_HANDOVER", handle_get_handover},
 };
 
 }  // namespace

@@ -28,17 +28,25 @@ void Writes::submit(replication::Command command, Done done, MonotonicMs now) {
 void Writes::flush() {
   Batch batch = std::exchange(gathered_, {});  // who is told of a failure here may write again: that is the next turn's
   std::size_t at = 0;
-  while (at < batch.commands.size()) {
-    Entry entry = next_entry(batch, at);
-    std::string bytes = formats_.encode_entry(entry.writes.commands, version_);
-    if (auto kept = keep_what_is_written(entry, bytes); !kept) {
-      tell(entry, kept.error());
-      continue;
-    }
-    const Token token = next_token_++;
-    asked_.emplace(token, std::move(entry));
-    log_.propose(token, std::move(bytes));
-  }
+  while (at < batch.commands.size()) propose(next_entry(batch, at));
+}
+
+void Writes::submit_together(std::vector<replication::Command> commands, Done done, MonotonicMs now) {
+  flush();  // Earlier writes stay earlier in the log.
+  Entry entry{.writes = {.commands = std::move(commands), .done = {}}, .deadline = now + limits_.timeout_ms};
+  while (entry.writes.done.size() + 1 < entry.writes.commands.size())
+    entry.writes.done.emplace_back([](const Result<replication::Applied>&) {});
+  entry.writes.done.push_back(std::move(done));
+  waiting_ += entry.writes.commands.size();
+  propose(std::move(entry));
+}
+
+void Writes::propose(Entry entry) {
+  std::string bytes = formats_.encode_entry(entry.writes.commands, version_);
+  if (auto kept = keep_what_is_written(entry, bytes); !kept) return tell(entry, kept.error());
+  const Token token = next_token_++;
+  asked_.emplace(token, std::move(entry));
+  log_.propose(token, std::move(bytes));
 }
 
 // Those of `batch` from `at` on that fit into one entry: nearly always all, which then only change hands.

@@ -41,6 +41,8 @@ class Writes {
 
   // `done` is called once, at the latest timeout_ms from now by expire().
   void submit(replication::Command command, Done done, MonotonicMs now);
+  // Proposes `commands` at once as one entry, so that all are applied or none. `done` gets the result of the last.
+  void submit_together(std::vector<replication::Command> commands, Done done, MonotonicMs now);
   std::size_t gathered() const { return gathered_.commands.size(); }  // for the next flush()
   void flush();                                                       // proposes what has gathered
   // Of entries from now on: what all members read, at most what we write ourselves.
@@ -65,6 +67,7 @@ class Writes {
     raft::Term term = 0;  // 0: not proposed yet
   };
   Entry next_entry(Batch& batch, std::size_t& at) const;
+  void propose(Entry entry);
   void tell(Entry& entry, const Error& error);
   Result<void> keep_what_is_written(Entry& entry, std::string_view bytes) const;
 

@@ -22,7 +22,7 @@ std::string_view words_of(ElectionReason reason) {
     case ElectionReason::member_returned: return "a member came back while there was no master";
     case ElectionReason::master_cleaned: return "the master was cleaned by an operator";
     case ElectionReason::address_changed: return "the master was started anew under another address";
-    case ElectionReason::imported: return "taken over from another controller";
+    case ElectionReason::imported: return "taken over from another controller, or from brokers at a higher epoch";
   }
   return "unknown reason";
 }

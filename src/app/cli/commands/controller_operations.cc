@@ -1,12 +1,12 @@
-// gantry controller status | sets | explain | elect; the verbs about the group itself are in controller_members.cc.
+// gantry controller status | sets | explain. The other verbs are in controller_masters.cc and controller_members.cc.
 #include "cli/commands/controller_operations.h"
 
 #include <boost/asio/co_spawn.hpp>
 #include <boost/json/array.hpp>
 #include <boost/json/serialize.hpp>
-#include <limits>
 
 #include "base/exit_code.h"
+#include "cli/commands/controller_masters.h"
 #include "cli/commands/controller_members.h"
 #include "cli/commands/controller_requests.h"
 #include "cli/commands/declarations.h"
@@ -27,8 +27,6 @@ using rocketmq::ControllerClient;
 struct OperationOptions {
   ControllersOptions controllers;
   std::string set;
-  std::string cluster;
-  std::int64_t broker_id = -1;
 };
 
 asio::awaitable<int> show_status(const OperationOptions& options, ClientPtr client) {
@@ -87,17 +85,9 @@ asio::awaitable<int> show_status(const OperationOptions& options, ClientPtr clie
 }
 
 asio::awaitable<int> show_sets(const OperationOptions& options, ClientPtr client) {
-  json::array all;
-  std::string after;
-  while (true) {
-    std::string body = json::serialize(json::object{{"after", after}});
-    auto answer = co_await ask_any_controller(client, wire::request_code::kGantryControllerSets, std::move(body));
-    if (!answer) co_return report(answer.error());
-    const json::array& page = answer->as_array();
-    if (page.empty()) break;
-    after = page.back().at("set").as_string();
-    all.insert(all.end(), page.begin(), page.end());
-  }
+  auto listed = co_await list_replica_sets(client);
+  if (!listed) co_return report(listed.error());
+  json::array& all = *listed;
   if (options.controllers.format == Format::table) {
     for (json::value& set : all) {
       std::string members;
@@ -136,24 +126,6 @@ asio::awaitable<int> explain_set(const OperationOptions& options, ClientPtr clie
   co_return kDone;
 }
 
-asio::awaitable<int> elect_master(const OperationOptions& options, ClientPtr client) {
-  wire::ElectMasterRequestHeader header;
-  header.cluster_name = options.cluster;
-  header.broker_name = options.set;
-  header.broker_id = options.broker_id;
-  header.designate_elect = options.broker_id >= 0;
-  auto elected = co_await client->elect_master(std::move(header));
-  if (!elected) co_return report(elected.error().error);
-  const auto& master = elected->master;
-  print_object({{"set", options.set},
-                {"changed", elected->changed},
-                {"master_id", master.master_broker_id ? json::value(*master.master_broker_id) : json::value(nullptr)},
-                {"master_address", master.master_address ? json::value(*master.master_address) : json::value(nullptr)},
-                {"master_epoch", master.master_epoch ? json::value(*master.master_epoch) : json::value(nullptr)}},
-               options.controllers.format);
-  co_return kDone;
-}
-
 using Operation = asio::awaitable<int> (*)(const OperationOptions&, ClientPtr);
 
 }  // namespace
@@ -175,14 +147,7 @@ void declare_controller_operations(CLI::App& controller, Invocation& invocation)
   declare("sets", "list replica sets with their master, epochs and in-sync replicas", &show_sets);
   auto* explain = declare("explain", "show a replica set's recent elections and their reasons", &explain_set);
   explain->add_option("set", options->set, "broker name of the replica set")->required();
-  auto* elect = declare("elect", "run a master election, or make a given broker the master", &elect_master);
-  elect->add_option("set", options->set, "broker name of the replica set")->required();
-  elect->add_option("--cluster", options->cluster, "fail unless the replica set belongs to this cluster");
-  elect
-      ->add_option("--broker-id", options->broker_id,
-                   "broker to make master (default: the best candidate); with minInSyncReplicas=2, sends fail "
-                   "until another replica is in sync again")
-      ->check(CLI::Range(std::int64_t{1}, std::numeric_limits<std::int64_t>::max()).description(""));
+  declare_controller_masters(controller, invocation);
   declare_controller_members(controller, invocation);
 }
 

@@ -5,6 +5,7 @@
 #include <boost/asio/this_coro.hpp>
 #include <boost/asio/use_awaitable.hpp>
 #include <boost/json/parse.hpp>
+#include <boost/json/serialize.hpp>
 #include <cstdlib>
 
 #include "base/exit_code.h"
@@ -98,6 +99,20 @@ asio::awaitable<Result<json::value>> change_by_any_controller(ClientPtr client, 
   }
   const auto answers = co_await doctor::ask_nodes(client->remoting(), client->endpoints(), doctor::kStatusWithin);
   co_return std::unexpected(doctor::why_not_done(answers, std::move(last)));
+}
+
+asio::awaitable<Result<json::array>> list_replica_sets(ClientPtr client) {
+  json::array all;
+  std::string after;
+  while (true) {
+    std::string body = json::serialize(json::object{{"after", after}});
+    auto answer = co_await ask_any_controller(client, wire::request_code::kGantryControllerSets, std::move(body));
+    if (!answer) co_return std::unexpected(answer.error());
+    const json::array& page = answer->as_array();
+    if (page.empty()) co_return all;
+    after = page.back().at("set").as_string();
+    all.insert(all.end(), page.begin(), page.end());
+  }
 }
 
 asio::awaitable<void> wait_for(std::chrono::milliseconds time) {

@@ -41,6 +41,8 @@ boost::asio::awaitable<Result<boost::json::value>> ask_any_controller(ClientPtr 
 // answer does not come may have done it, so no other one is asked: timeout.
 boost::asio::awaitable<Result<boost::json::value>> change_by_any_controller(ClientPtr client, std::int32_t code,
                                                                             std::string body);
+// All replica sets, ascending by name.
+boost::asio::awaitable<Result<boost::json::array>> list_replica_sets(ClientPtr client);
 boost::asio::awaitable<void> wait_for(std::chrono::milliseconds time);
 
 // Fails as credentials_of() and tls_of(), and with invalid_argument when the endpoints cannot be read.

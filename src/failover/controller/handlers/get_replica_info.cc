@@ -1,6 +1,7 @@
 // CONTROLLER_GET_REPLICA_INFO (1004): who is master of a set. Linearizable, answered by every controller.
 #include "controller/answers.h"
 #include "controller/handlers/handlers.h"
+#include "controller/handovers.h"
 #include "wire/headers/controller.h"
 
 namespace gantry::controller {
@@ -8,10 +9,10 @@ namespace gantry::controller {
 void handle_get_replica_info(ControllerContext& controller, remoting::Request request) {
   auto header = wire::decode_header<wire::GetReplicaInfoRequestHeader>(request.command.fields);
   if (!header) return request.reply.send(wire::response_code::kControllerInvalidRequest, header.error().message);
-  controller.replica.read([reply = std::move(request.reply), &replica = controller.replica,
+  controller.replica.read([reply = std::move(request.reply), &controller, connection = request.from->id(),
                            name = std::move(header->broker_name)](const Result<void>& ready) mutable {
     if (!ready) return refuse(reply, ready.error());
-    const auto outcome = replica.state().replica_info(name);
+    const auto outcome = controller.replica.state().replica_info(name);
     wire::GetReplicaInfoResponseHeader answer;
     if (outcome.verdict == replication::Verdict::success) answer.master_epoch = outcome.master_epoch;
     if (outcome.master_id) {
@@ -20,7 +21,13 @@ void handle_get_replica_info(ControllerContext& controller, remoting::Request re
     }
     auto response = response_with(reply, answer, code_of(outcome.verdict), outcome.remark);
     if (outcome.verdict == replication::Verdict::success) response.body = sync_state_set_body(outcome);
-    reply.send(std::move(response));
+    const auto broker = controller.handovers.progress(name) ? controller.replica.liveness().identity(connection) : std::nullopt;
+    if (!broker || broker->broker_name != name || !controller.handovers.holds(name, broker->broker_id))
+      return reply.send(std::move(response));
+    controller.handovers.hold(name, [reply = std::move(reply), response = std::move(response)](bool in_turn) mutable {
+      if (!in_turn) return refuse(reply, {Errc::unavailable, "the master is changing; try again"});
+      reply.send(std::move(response));
+    });
   });
 }
 

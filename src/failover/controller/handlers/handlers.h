@@ -29,6 +29,9 @@ void handle_change_members(ControllerContext& controller, remoting::Request requ
 void handle_transfer(ControllerContext& controller, remoting::Request request);        // 19012, ours
 void handle_take_snapshot(ControllerContext& controller, remoting::Request request);   // 19013, ours
 void handle_bootstrap(ControllerContext& controller, remoting::Request request);       // 19014, ours
+void handle_get_backup(ControllerContext& controller, remoting::Request request);      // 19015, ours
 void handle_import_sets(ControllerContext& controller, remoting::Request request);     // 19020, ours
+void handle_force_master(ControllerContext& controller, remoting::Request request);    // 19021, ours
+void handle_get_handover(ControllerContext& controller, remoting::Request request);    // 19022, ours
 
 }  // namespace gantry::controller

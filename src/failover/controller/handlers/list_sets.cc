@@ -44,11 +44,13 @@ Result<Question> parse(std::string_view body) {
 
 json::object to_json(const replication::ReplicaSet& set, const Replica& replica) {
   json::array replicas;
-  for (const auto& member : set.members) {
-    replicas.push_back(
-        {{"id", member.broker_id},
-         {"address", member.address},
-         {"alive", replica.liveness().alive(set.cluster_name, set.broker_name, member.broker_id, replica.now())}});
+  for (const auto& facts : replica.liveness().facts(set, replica.now())) {
+    const std::int64_t id = facts.broker_id;
+    replicas.push_back({{"id", id},
+                        {"address", set.address_of(id)},
+                        {"alive", replica.liveness().alive(set.cluster_name, set.broker_name, id, replica.now())},
+                        {"epoch", facts.epoch < 0 ? json::value(nullptr) : json::value(facts.epoch)},
+                        {"priority", facts.priority}});
   }
   json::object object = json_of(set);
   object["replicas"] = std::move(replicas);
@@ -60,7 +62,16 @@ json::array answer(const Question& question, const Replica& replica) {
   if (!question.set.empty()) {
     if (const auto* set = replica.state().find(question.set)) {
       json::object one = to_json(*set, replica);
-      const auto lines = replication::explain(*set);
+      auto lines = replication::explain(*set);
+      for (const auto& facts : replica.facts(question.set)) {
+        if (!facts.alive) continue;
+        if (facts.epoch > set->master_epoch && !set->sync_state_set.empty()) {
+          lines.push_back(fmt::format("now: broker {} is at epoch {}, above this set's", facts.broker_id, facts.epoch));
+        } else if (!set->master_id && set->in_sync(facts.broker_id)) {
+          lines.push_back(fmt::format("now: broker {} is alive and in sync; gantry controller status says why it waits",
+                                      facts.broker_id));
+        }
+      }
       one.emplace("explanation", json::array(lines.begin(), lines.end()));
       all.push_back(std::move(one));
     }

@@ -23,7 +23,7 @@ json::object to_json(const raft::GroupStatus& status, const ControllerContext& c
     return status.id == 0 ? json::value(nullptr) : json::value(number);
   };
   const Directory& directory = controller.directory;
-  const FailoverHealth& health = controller.monitor.health();
+  const FailoverHealth health = controller.monitor.health();
   json::array members;
   for (const auto& member : status.members) {
     members.push_back({{"id", member.member.id},

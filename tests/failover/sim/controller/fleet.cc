@@ -75,8 +75,30 @@ void Fleet::stop_masters(const replication::State& state) {
   for (auto& broker : brokers_) {
     const auto* set = state.find(broker.set);
     if (!broker.up || !set || set->master_id != broker.id) continue;
-    if (world_.random.one_in(2)) broker.connections.clear();
+    const bool hangs = world_.random.one_in(2);
+    if (hangs) broker.connections.clear();
     go_down(broker, 1'000'000);
+    const auto slave = std::ranges::find_if(brokers_, [&](const Broker& other) { return other.set == broker.set && other.up; });
+    if (slave == brokers_.end() || !hangs || world_.random.one_in(2)) continue;
+    slave->connections.clear();
+    slave->stopped_with_master = true;
+    go_down(*slave, 1'000'000);
+  }
+}
+
+std::optional<std::string> Fleet::stopped_successor(const replication::State& state) const {
+  for (const auto& broker : brokers_) {
+    const auto* set = state.find(broker.set);
+    if (broker.stopped_with_master && set && set->master_id && set->master_id == broker.id)
+      return fmt::format("broker {} of {} was elected, but it had stopped with its master", *broker.id, broker.set);
+  }
+  return std::nullopt;
+}
+
+void Fleet::close_connections_to(raft::NodeId node) {
+  for (auto& broker : brokers_) {
+    const bool reaches_all = broker.connections.size() == world_.founders.list.size();
+    if (reaches_all && !world_.plan.upgrade) close(broker, node);
   }
 }
 

@@ -23,6 +23,7 @@ struct Broker {
   std::uint64_t reaches = ~std::uint64_t{0};  // Bit N - 1 is set if it sends heartbeats to controller N.
 
   bool up = false;
+  bool stopped_with_master = false;
   std::uint64_t life = 0;  // counts its starts
   std::uint64_t comes_ms = 0;
   std::uint64_t moves = 0;
@@ -59,7 +60,11 @@ class Fleet {
   void pass();     // a millisecond
   void disturb();  // brokers and connections that die
   void controller_crashed(raft::NodeId node);
-  void stop_masters(const replication::State& state);  // For good. Some are killed and some hang.
+  // For good. Some are killed and some hang. In some sets, a slave hangs at the same moment.
+  void stop_masters(const replication::State& state);
+  // Names such a slave if it has been elected.
+  std::optional<std::string> stopped_successor(const replication::State& state) const;
+  void close_connections_to(raft::NodeId node);  // Only of brokers that reach every controller.
 
   const std::vector<Broker>& brokers() const { return brokers_; }
   // Every set that can have a live master has one, as far as its brokers and the state know; else what is missing.

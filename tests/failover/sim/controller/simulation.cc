@@ -99,6 +99,8 @@ class World {
     controller::ReplicaSettings settings;
     settings.unclean_election = random_.one_in(4);
     settings.heartbeat_timeout_ms = 300;
+    settings.candidate_delay_ms = 20;
+    settings.candidate_wait_ms = 100;
     settings.snapshot_after_entries = random_.between(20, 200);
     settings.writes = {.entry_bytes_max = 1'000, .entry_commands_max = 4, .timeout_ms = 500};
     settings.reads = {.rounds_max = 3, .timeout_ms = 400};
@@ -304,8 +306,19 @@ class World {
     }
     run_then_expect_masters(1'000, "after a leadership transfer");
     if (truth_.elections() != elections) broken("a live master was replaced");
+    for (auto& one : nodes_) {
+      if (one->leads()) fleet_->close_connections_to(one->id());
+    }
+    run_then_expect_masters(1'000, "after the brokers closed their connections to the leader");
+    if (truth_.elections() != elections) broken("a master that other controllers hear was replaced");
     fleet_->stop_masters(truth_.newest());
-    run_then_expect_masters(1'500, "after the masters failed");
+    for (int step = 0; step < 1'500; ++step) {
+      const auto before = truth_.elections();
+      pass();
+      if (truth_.elections() == before) continue;
+      if (const auto dead = fleet_->stopped_successor(truth_.newest())) broken("{}", *dead);
+    }
+    run_then_expect_masters(0, "after the masters failed");
   }
 
   // A write through any node.

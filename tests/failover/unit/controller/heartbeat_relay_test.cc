@@ -20,6 +20,7 @@ class HeartbeatRelayTest : public testing::Test {
     raft::Members members;
     for (raft::NodeId id = 1; id <= 3; ++id) members.list.push_back({id, "node:1", true});
     leader.on_members(members);
+    leader.probe = [this](const std::string&, auto done) { probes.push_back(std::move(done)); };
     log.lead(leader);
     leader.request(replication::ImportReplicaSet{"c", "set", 3, 1, 1, 1, {1, 2}, {{1, "a:1", ""}, {2, "a:2", ""}}},
                    [](const auto&) {});
@@ -50,6 +51,7 @@ class HeartbeatRelayTest : public testing::Test {
           if (now % 1'000 == 0) beat(id, node);
         }
       }
+      for (const auto& done : std::exchange(probes, {})) done(BrokerProfile{});
       relay.tick();
       leader.tick(relay.complete_until());
       log.commit(leader);
@@ -64,8 +66,11 @@ class HeartbeatRelayTest : public testing::Test {
   std::map<raft::NodeId, Liveness> followers;
   std::set<raft::NodeId> without_reports;
   std::size_t relayed = 0;
+  std::vector<std::function<void(std::optional<BrokerProfile>)>> probes;
   LogOfOne log;
-  Replica leader{{.imported_timeout_ms = 5'000}, log, {[this] { return now; }, [] { return std::int64_t{1}; }, [] {}}};
+  Replica leader{{.imported_timeout_ms = 5'000, .candidate_delay_ms = 0},
+                 log,
+                 {[this] { return now; }, [] { return std::int64_t{1}; }, [] {}}};
   HeartbeatRelay relay{
       leader, kLeader, [this](const raft::Member& peer, const std::string& query, const HeartbeatRelay::Done& done) {
         if (without_reports.contains(peer.id)) return done(fail(Errc::unavailable, "not supported"));
@@ -103,6 +108,29 @@ TEST_F(HeartbeatRelayTest, CloseAtAFollowerDoesNotOverruleDirectHeartbeats) {
   disconnect(1, 2);
   settle();
   EXPECT_EQ(set().master_epoch, 1);
+}
+
+TEST_F(HeartbeatRelayTest, CloseAtTheLeaderCountsOnceTheOthersHaveLostTheMasterToo) {
+  reaches = {{1, {kLeader, 2, 3}}, {2, {kLeader, 2, 3}}};
+  settle();
+  disconnect(1, kLeader);
+  settle();
+  EXPECT_EQ(set().master_epoch, 1);
+  disconnect(1, 2);
+  disconnect(1, 3);
+  pass(300);
+  EXPECT_EQ(set().master_id, 2);
+}
+
+TEST_F(HeartbeatRelayTest, KilledMasterIsReplacedAlthoughAFollowerNeverReportsItsClose) {
+  reaches = {{1, {kLeader, 2, 3}}, {2, {kLeader, 2, 3}}};
+  settle();
+  disconnect(1, kLeader);
+  disconnect(1, 2);
+  reaches.erase(1);
+  pass(Liveness::kCloseGraceMs + 500);
+  EXPECT_EQ(set().master_id, 2);
+  EXPECT_EQ(set().elections.back().reason, replication::ElectionReason::connection_closed);
 }
 
 TEST_F(HeartbeatRelayTest, LateHeartbeatAtAFollowerDoesNotReviveAKilledMaster) {

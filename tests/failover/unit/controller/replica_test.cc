@@ -51,6 +51,12 @@ class ReplicaTest : public testing::Test {
       turn();
     }
   }
+  // The slaves give the sign of life that an election waits for.
+  void hear_slaves() {
+    now += settings.candidate_delay_ms;
+    for (const std::int64_t id : {2, 3}) heartbeat(id, 10 + static_cast<std::uint64_t>(id));
+    replica.tick();
+  }
   // Members 1 to 3, all in sync and heard, on connections 11 to 13; 1 is master at the epochs 1 and 2.
   void three_in_sync() {
     for (std::int64_t id = 1; id <= 3; ++id) {
@@ -122,7 +128,7 @@ TEST_F(ReplicaTest, GivenANewMasterWhoseHeartbeatComesThenItStays) {
 TEST_F(ReplicaTest, GivenTheElectedIsLostWhileItsElectionIsUnderWayThenTheNextIsElectedAtOnce) {
   three_in_sync();
   replica.connection_closed(11, true);  // the master: 2 is proposed
-  replica.flush();
+  hear_slaves();
   replica.connection_closed(12, true);  // who is lost before it is committed
   log.commit(replica);
   EXPECT_EQ(replica.state().find("set")->master_id, 2);
@@ -130,10 +136,10 @@ TEST_F(ReplicaTest, GivenTheElectedIsLostWhileItsElectionIsUnderWayThenTheNextIs
   EXPECT_NE(replica.state().find("set")->master_id, 2) << "without a tick of the clock";
 }
 
-// No tick passes: the audit of all sets would find it, in its turn.
 TEST_F(ReplicaTest, GivenTheMasterIsCleanedThenAnotherIsElectedAtOnce) {
   three_in_sync();
   clean_living(1);
+  hear_slaves();
   turn();
   EXPECT_THAT(changes, testing::ElementsAre(ElectionReason::broker_asked, ElectionReason::master_cleaned,
                                             ElectionReason::member_returned));
@@ -143,6 +149,7 @@ TEST_F(ReplicaTest, GivenTheMasterIsCleanedThenAnotherIsElectedAtOnce) {
 TEST_F(ReplicaTest, GivenTheMasterIsStartedAnewElsewhereThenAnElectionIsHeldAtOnce) {
   three_in_sync();
   write(registration(1, "b:1"));
+  hear_slaves();
   turn();
   EXPECT_THAT(changes, testing::ElementsAre(ElectionReason::broker_asked, ElectionReason::address_changed,
                                             ElectionReason::member_returned));
@@ -196,6 +203,7 @@ TEST_F(ReplicaTest, GivenALeaderThatStoodStillThenNobodyIsLostForWhatItCouldNotH
   pass(1'100);
   EXPECT_THAT(changes, testing::ElementsAre(ElectionReason::broker_asked));
   replica.connection_closed(11, true);  // none of then: a fact
+  hear_slaves();
   turn();
   EXPECT_EQ(replica.state().find("set")->master_id, 2);
 }
@@ -268,6 +276,7 @@ TEST_F(ReplicaTest, GivenALeaderThatStandsStillAgainAndAgainThenAMasterThatIsSil
     heartbeat(2, 12);
     heartbeat(3, 13);
   }
+  pass(20);
   EXPECT_NE(replica.state().find("set")->master_id, 1);
 }
 
@@ -289,8 +298,10 @@ TEST_F(ReplicaTest, GivenRecentOverloadThenAMasterThatReconnectsStays) {
 class OverloadedReplicaTest : public ReplicaTest, public testing::WithParamInterface<MonotonicMs> {
  protected:
   void round(const std::vector<std::int64_t>& alive, MonotonicMs relayed_until) {
+    const MonotonicMs until = now + GetParam();
+    now += 100;
     for (const std::int64_t id : alive) heartbeat(id, 10 + static_cast<std::uint64_t>(id));
-    for (const MonotonicMs until = now + GetParam(); now < until; now += 100)
+    for (; now < until; now += 100)
       replica.heartbeat({.cluster_name = "c", .broker_name = "other", .address = "b:1", .connection = 99});
     replica.tick(relayed_until);
     turn();
@@ -307,12 +318,13 @@ TEST_P(OverloadedReplicaTest, GivenAHealthyMasterThenItIsNeverReplaced) {
   EXPECT_THAT(changes, testing::ElementsAre(ElectionReason::broker_asked));
 }
 
-TEST_P(OverloadedReplicaTest, GivenADeadMasterThenItIsReplacedWithinItsTimeoutAndTwoRounds) {
+// Two rounds prove its silence, and the third brings the candidate's sign of life.
+TEST_P(OverloadedReplicaTest, GivenADeadMasterThenItIsReplacedWithinItsTimeoutAndThreeRounds) {
   three_in_sync();
   pass(100);
   round({1, 2, 3}, now);
   replica.connection_closed(11, true);
-  for (const MonotonicMs until = now + 10'000 + 2 * GetParam(); now < until;) round({2, 3}, now);
+  for (const MonotonicMs until = now + 10'000 + 3 * GetParam(); now < until;) round({2, 3}, now);
   EXPECT_EQ(master(), 2);
 }
 
@@ -323,6 +335,7 @@ TEST_P(OverloadedReplicaTest, GivenAMasterThatAnotherControllerMayHearThenItStay
   for (int i = 0; i < 40; ++i) round({2, 3}, last_report);
   EXPECT_EQ(master(), 1);
   round({2, 3}, now);
+  round({2, 3}, now);  // With the candidate's sign of life.
   EXPECT_EQ(master(), 2);
 }
 
@@ -334,7 +347,7 @@ TEST_P(OverloadedReplicaTest, GivenAMasterThatCannotConnectThenItsSilenceCountsF
     replica.accept_queue_overflowed();
   }
   EXPECT_EQ(master(), 1);
-  for (const MonotonicMs until = now + 10'000 + 2 * GetParam(); now < until;) round({2, 3}, now);
+  for (const MonotonicMs until = now + 10'000 + 3 * GetParam(); now < until;) round({2, 3}, now);
   EXPECT_EQ(master(), 2);
 }
 
@@ -344,6 +357,7 @@ TEST_F(ReplicaTest, GivenHeartbeatsOfAMembersIdFromAnotherAddressThenTheySayNoth
   heartbeat(1, 99, "copy:1");
   EXPECT_EQ(replica.liveness().address("c", "set", 1, now), "a:1");
   replica.connection_closed(11, true);
+  hear_slaves();
   turn();
   EXPECT_EQ(replica.state().find("set")->master_id, 2) << "the master is gone, whoever goes on under its id";
   heartbeat(1, 99, "copy:1");

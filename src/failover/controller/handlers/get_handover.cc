@@ -1,0 +1,33 @@
+// Our own request 19022, for `gantry controller elect --wait` and `drain`: the step that a set's handover has reached,
+// or null if none is in progress, and the latest failed request to each broker.
+#include <boost/json/parse.hpp>
+#include <boost/json/serialize.hpp>
+#include <boost/json/value.hpp>
+
+#include "controller/answers.h"
+#include "controller/forwarder.h"
+#include "controller/handlers/handlers.h"
+#include "controller/handovers.h"
+
+namespace gantry::controller {
+
+void handle_get_handover(ControllerContext& controller, remoting::Request request) {
+  namespace json = boost::json;
+  if (!controller.replica.leads()) return controller.forwarder.forward(std::move(request));
+  std::string broker_name;
+  try {
+    broker_name = json::parse(request.command.body).at("set").as_string();
+  } catch (const std::exception&) {
+    return refuse(request.reply, {Errc::invalid_argument, "expected a JSON object with set"});
+  }
+  json::value step;
+  json::array problems;
+  if (const auto progress = controller.handovers.progress(broker_name)) {
+    step = to_string(progress->step);
+    for (const auto& [id, problem] : progress->problems)
+      problems.push_back(json::object{{"broker_id", id}, {"problem", problem}});
+  }
+  send_body(request.reply, json::serialize(json::object{{"step", std::move(step)}, {"problems", std::move(problems)}}));
+}
+
+}  // namespace gantry::controller

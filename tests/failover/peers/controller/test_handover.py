@@ -1,0 +1,76 @@
+"""Changes of master with Apache brokers under load. Every acknowledged message must be stored at the end."""
+
+import pathlib
+import re
+import shlex
+import time
+
+import pytest
+from support import gantry, netns, replica_cluster, replica_faults
+
+pytestmark = [pytest.mark.long, pytest.mark.seconds(1200)]
+MANUAL = pathlib.Path(gantry.ROOT / "docs/failover/controller-maintenance.md")
+
+
+def start_cluster(directory, *settings, **options):
+    if reason := netns.lacking():
+        pytest.skip(reason)
+    return replica_cluster.ReplicaCluster(directory, *settings, **options)
+
+
+def assert_nothing_lost(cluster):
+    events = cluster.count()
+    print(*events, sep="\n")
+    assert all(event.acknowledged > 0 for event in events), events
+    assert [event for event in events if event.lost or event.out_of_sync] == []
+
+
+def run_pre_stop_hook(cluster, broker):
+    """Runs the arguments of the manual's hook, with the broker's host as the pod's address."""
+    arguments = re.search(r"/gantry/gantry controller (drain .*)'\]", MANUAL.read_text())[1]
+    cluster.command(*shlex.split(arguments.replace("$POD_IP", broker.machine.address)))
+
+
+def restore_old_backup(cluster, backup):
+    for node in cluster.controllers:
+        node.terminate(60)
+    restored = cluster.directory / "restored"
+    with cluster.controllers[0].machine:
+        gantry.command("controller", "restore", "--from", backup, "--to", restored, "--group", "restored", timeout_s=60)
+    options = ["--group", "restored", "--self", "n0", "--peers", f"n0-{cluster.addresses[0]}", "--data", restored]
+    cluster.replace_controller(0, *options)
+
+
+def test_rolling_restart_with_acl_loses_nothing(peer, tmp_path):
+    with start_cluster(tmp_path, *replica_cluster.RECOMMENDED, with_acl=True) as cluster:
+        cluster.start_producers()
+        for broker in cluster.brokers:
+            with cluster.event("restart"):
+                run_pre_stop_hook(cluster, broker)
+                assert cluster.master() is not broker
+                broker.terminate(90)
+                broker.start().up()
+        assert_nothing_lost(cluster)
+
+
+def test_partition_switch_and_restore_lose_nothing_on_the_newest_brokers(peer, tmp_path):
+    with start_cluster(tmp_path, version=replica_cluster.NEWEST) as cluster:
+        cluster.start_producers()
+        cluster.command("backup", tmp_path / "backup")
+        with cluster.event("two-sites"):
+            replica_faults.two_sites(cluster)
+        with cluster.event("switch"):
+            cluster.command("elect", "broker-a", "--broker-id", str(cluster.id_of(cluster.slaves()[0])), "--wait")
+            assert len(cluster.state()["in_sync"]) == 3
+        with cluster.event("switch, then the leader is killed"):
+            leader = cluster.leader()
+            cluster.designate(cluster.slaves()[0])
+            time.sleep(0.1)
+            leader.kill()
+            leader.start()
+        before = cluster.state()
+        with cluster.event("restore"):
+            restore_old_backup(cluster, tmp_path / "backup")
+            after = cluster.wait_for(lambda state: state["epoch"] > before["epoch"], 120, "an epoch above the brokers'")
+            assert after["master"] == before["master"]
+        assert_nothing_lost(cluster)
