@@ -16,6 +16,7 @@ workload_model::LagTrigger modelled_trigger(const TriggerDefinition& definition,
       .pushes = pushes,
       .delay = info.delay,
       .lag_at_commit = definition.source == "kafka" && info.delay.commit_interval_s > 0,
+      .is_kafka = definition.source == "kafka",
   };
 }
 

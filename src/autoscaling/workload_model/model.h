@@ -23,6 +23,13 @@ struct Incident {
   bool is_active(std::int64_t at_ms) const { return at_ms >= start_ms && at_ms < start_ms + length_ms; }
 };
 
+// A replica's thread pool. The mean time of a message is threads / Workload::capacity.
+struct Handlers {
+  std::int32_t threads = 0;  // 0: a message is finished when it is taken, and the consumers report nothing
+  double slow_share = 0;     // of the messages, below 1; they take slow_ms, and hold back their partition's commits
+  std::int64_t slow_ms = 0;
+};
+
 struct Workload {
   double capacity = 100;  // messages per second and replica
   std::int64_t startup_ms = 10'000;
@@ -38,6 +45,7 @@ struct Workload {
   std::int64_t warm_up_ms = 0;  // for how long a new replica is slower
   double warm_up_slowdown = 4;
   std::int64_t linger_ms = 0;  // for how long a removed replica stays a member, and keeps its partitions
+  Handlers handlers{};
 };
 
 // The members of the group at one moment.
@@ -57,6 +65,7 @@ struct LagTrigger {
   bool pushes = false;  // activates without waiting for a poll
   scaling::DelayOptions delay{};
   bool lag_at_commit = false;  // Kafka: between commits, the lag that the last one left over counts
+  bool is_kafka = false;       // The source measures rebalance pauses, and gets no reports from the members.
 };
 
 struct Policy {

@@ -55,6 +55,7 @@ class ReplicaModel {
                      paused_until_ms_ > now_ms ? paused_until_ms_ : kNever});
   }
 
+  std::int64_t rebalance_pause_ms() const { return workload_.rebalance_pause_ms; }
   std::int32_t desired() const { return desired_; }
   std::int32_t ready() const { return ready_; }
   std::int32_t members() const { return ready_ + lingering_; }

@@ -11,6 +11,7 @@ namespace {
 
 constexpr std::int64_t kStepMs = 5'000;     // the longest step between events
 constexpr std::int64_t kPushDelayMs = 250;  // from the first message to the activation by an external-push trigger
+constexpr std::int64_t kPauseMeasuredAfterMs = 120'000;  // from a change of size
 
 }  // namespace
 
@@ -34,6 +35,7 @@ void ScaledWorkload::start_scalers() {
     }
   }
   scalers_started_ms_ = now_ms_;
+  first_resize_ms_.reset();
 }
 
 bool ScaledWorkload::push_activates(std::int64_t within_ms) const {
@@ -78,9 +80,14 @@ scaling::TriggerReading ScaledWorkload::read(std::size_t index, std::size_t scal
   if (model.rate() > spec.activation_threshold && replicas_.ready() > 0) reading.active = true;
   if (!trigger.delay.enabled() || !trigger.reports_lag) return reading;
   const scaling::WorkloadSize size{replicas_.desired(), replicas_.ready(), policy_.spec.max_replica_count};
-  targets_[scaler * policy_.triggers.size() + index].apply(
-      {now_ms_, std::move(offsets), replicas_.members(), model.is_shared(), size}, trigger.lag_threshold,
-      spec.activation_threshold, reading);
+  scaling::FlowSample flow{now_ms_, std::move(offsets), replicas_.members(), model.is_shared(), size};
+  if (!trigger.is_kafka) {
+    flow.reports = model.reports(replicas_.ready());
+  } else if (first_resize_ms_ && now_ms_ - *first_resize_ms_ >= kPauseMeasuredAfterMs) {
+    flow.pause_s = static_cast<double>(replicas_.rebalance_pause_ms()) / 1'000;
+  }
+  targets_[scaler * policy_.triggers.size() + index].apply(flow, trigger.lag_threshold, spec.activation_threshold,
+                                                           reading);
   return reading;
 }
 
@@ -95,6 +102,7 @@ Sample ScaledWorkload::decide() {
   scaling::Decision decision = scaling::step(policy_.spec, state_, observation, now_ms_);
   state_ = std::move(decision.state);
   first.replicas = decision.desired_replicas;
+  if (!first_resize_ms_ && first.replicas != replicas_.desired()) first_resize_ms_ = now_ms_;
   replicas_.scale(first.replicas, now_ms_);
   return first;
 }

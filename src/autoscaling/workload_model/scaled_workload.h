@@ -46,6 +46,7 @@ class ScaledWorkload {
   std::vector<scaling::DelayTarget> targets_;                  // for each scaler replica, one for each trigger
   std::minstd_rand random_;                                    // with its default seed, so that runs repeat
   std::int64_t scalers_started_ms_ = 0;
+  std::optional<std::int64_t> first_resize_ms_;  // since the scalers started
   std::int64_t now_ms_ = 0;
 };
 

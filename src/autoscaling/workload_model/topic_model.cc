@@ -26,6 +26,45 @@ TopicModel::TopicModel(const Workload& workload, double target_ms)
   const std::int32_t count = std::max(1, workload.partitions);
   partitions_.assign(count, {.share = (1 - workload.hot_share) / count});
   partitions_.front().share += workload.hot_share;
+  if (workload.handlers.threads > 0) pool_.emplace(workload.handlers, started());
+}
+
+std::vector<double> TopicModel::started() const {
+  std::vector<double> all;
+  all.reserve(partitions_.size());
+  for (const Partition& partition : partitions_) all.push_back(produced_in(partition) - partition.lag);
+  return all;
+}
+
+double TopicModel::unfinished(std::size_t partition) const {
+  const Partition& one = partitions_[partition];
+  if (!pool_) return one.lag;
+  // Consumers of a shared queue acknowledge each message by itself.
+  return shared_ ? one.lag + pool_->running(partition)
+                 : std::max(one.lag, produced_in(one) - pool_->finished(partition));
+}
+
+void TopicModel::set_threads(std::int32_t threads) {
+  if (!pool_) pool_.emplace(Handlers{}, started());
+  pool_->set_threads(threads);
+}
+
+std::vector<scaling::MemberReport> TopicModel::reports(std::int32_t members) const {
+  constexpr double kFetchedMax = 1'000;  // for each queue, as in Java's client
+  constexpr std::int32_t kSharingReportsMax = 8;
+  if (!pool_ || members == 0) return {};
+  const auto count = static_cast<std::int32_t>(partitions_.size());
+  const std::int32_t owners = std::min(members, shared_ ? kSharingReportsMax : count);
+  const scaling::MemberReport common{
+      .at_ms = now_ms_, .threads = pool_->threads(), .topics = {pool_->means(shared_ ? members : owners)}};
+  std::vector<scaling::MemberReport> all(owners, common);
+  for (std::int32_t owner = 0, i = 0; owner < owners && !shared_; ++owner) {
+    for (std::int32_t left = count / owners + (owner < count % owners ? 1 : 0); left > 0; --left, ++i) {
+      const double fetched = std::min(kFetchedMax, partitions_[i].lag);
+      all[owner].queues.push_back({i, pool_->running(i) + fetched, partitions_[i].lag - fetched});
+    }
+  }
+  return all;
 }
 
 void TopicModel::add_rate(std::int64_t from_ms, double rate) {
@@ -113,8 +152,11 @@ double TopicModel::budget_within_limit(std::size_t owners, double arrived, doubl
 }
 
 void TopicModel::commit() {
-  for (Partition& partition : partitions_) partition.committed = produced_in(partition) - partition.lag;
   lag_at_commit_ = lag_;
+  for (std::size_t i = 0; i < partitions_.size(); ++i) {
+    partitions_[i].committed = produced_in(partitions_[i]) - unfinished(i);
+    lag_at_commit_ += unfinished(i) - partitions_[i].lag;
+  }
 }
 
 void TopicModel::advance(std::int64_t to_ms, Consumers consumers) {
@@ -137,6 +179,12 @@ void TopicModel::advance(std::int64_t to_ms, Consumers consumers) {
   for (std::int32_t owner = 0; owner < static_cast<std::int32_t>(owners); ++owner) {
     const double part = shared_ || owner < warm ? 1 : (owner < consumers.working ? 1 / warm_up_slowdown_ : 0);
     consume(assigned_to(owner, owners), arrived, budget * part);
+  }
+  if (pool_) {
+    // Whatever lowers a replica's throughput makes each message take longer.
+    const double effective = warm + consumers.warming / warm_up_slowdown_;
+    const double rate = consumers.working == 0 ? 0 : budget / step_s * (shared_ ? 1 : effective) / consumers.working;
+    pool_->advance(to_ms, step_s, rate > 0 ? pool_->threads() / rate : 0, started());
   }
   if (commit_interval_ms_ > 0 && (to_ms + commit_interval_ms_ * 2 / 3) % commit_interval_ms_ == 0) commit();
   if (to_ms == next_rate_change_ms()) ++segment_;
@@ -196,9 +244,9 @@ void TopicModel::record_delay(double delay_ms, double messages) {
 std::vector<scaling::PartitionOffsets> TopicModel::offsets() const {
   std::vector<scaling::PartitionOffsets> all;
   all.reserve(partitions_.size());
-  for (const Partition& partition : partitions_) {
-    const double produced = produced_in(partition);
-    all.push_back({produced, commit_interval_ms_ > 0 ? produced - partition.committed : partition.lag});
+  for (std::size_t i = 0; i < partitions_.size(); ++i) {
+    const double produced = produced_in(partitions_[i]);
+    all.push_back({produced, commit_interval_ms_ > 0 ? produced - partitions_[i].committed : unfinished(i)});
   }
   return all;
 }

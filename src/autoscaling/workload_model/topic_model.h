@@ -5,6 +5,7 @@
 
 #include "scaling/delay/flow.h"
 #include "workload_model/model.h"
+#include "workload_model/thread_pool.h"
 
 namespace gantry::workload_model {
 
@@ -16,9 +17,10 @@ class TopicModel {
   // Messages arrive at `rate` a second from `from_ms` on. Times must not decrease, or lie in the model's past.
   void add_rate(std::int64_t from_ms, double rate);
 
-  // These four are for a model that follows a live workload.
+  // These five are for a model that follows a live workload.
   void set_backlog(std::span<const double> lags);  // of each partition; only before the first advance() or add_rate()
   void set_capacity(double capacity) { capacity_ = capacity; }
+  void set_threads(std::int32_t threads);             // of a replica; positive
   void set_shares(std::span<const double> arrivals);  // each partition's part of the arrivals, in any unit
   std::size_t forget_consumed();  // drops the rates of consumed messages, and returns how many rates are left
 
@@ -39,6 +41,9 @@ class TopicModel {
   // What a scaler sees: the lag includes messages that are consumed but not yet committed.
   std::vector<scaling::PartitionOffsets> offsets() const;
   double lag_at_commit() const { return lag_at_commit_; }
+
+  // What the members that have work would report now. Without a thread pool, they report nothing.
+  std::vector<scaling::MemberReport> reports(std::int32_t members) const;
 
   // Ends the run, and returns the delay that 99 % of the messages stayed within.
   double finish_p99_delay_ms();
@@ -61,6 +66,8 @@ class TopicModel {
   };
 
   double produced_in(const Partition& partition) const { return produced_ * partition.share + partition.correction; }
+  std::vector<double> started() const;
+  double unfinished(std::size_t partition) const;  // the waiting messages, and those behind one in progress
   std::int64_t next_rate_change_ms() const;
   double budget_within_limit(std::size_t owners, double arrived, double budget, double limit);
   std::span<Partition> assigned_to(std::size_t owner, std::size_t owners);
@@ -78,6 +85,7 @@ class TopicModel {
   double target_ms_;
   std::vector<Segment> segments_{Segment{}};
   std::vector<Partition> partitions_;
+  std::optional<ThreadPool> pool_;
   std::vector<double> delay_histogram_;  // messages by the square root of their delay
   std::size_t segment_ = 0;
   std::int64_t now_ms_ = 0;
