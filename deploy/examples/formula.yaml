@@ -1,4 +1,5 @@
 # One number out of two triggers: what both lags ask for together, one worker for 300 messages of either.
+# See docs/autoscaling/operations.md, "Formulas", for the values that a formula receives.
 apiVersion: keda.sh/v1alpha1
 kind: ScaledObject
 metadata:

@@ -4,7 +4,8 @@
 
 const sample = { t_s: 'n', lag: 'n?', in_flight: 'n?', oldest_age_ms: 'n?', replicas: 'n', incoming: 'n?', sent: 'n?', consumed: 'n?',
   records_lag: 'n?', rebalance: 'b', instances: [{ name: 's', cpu_cores: 'n?', memory_bytes: 'n?', records_lag: 'n?' }], waits_s: ['n?'] };
-const delay = { target_s: 'n', wait_s: 'n?', late_ratio: 'n?', missed: 'b?', cause: 's', summary: 's', warning: 's' };
+const delay = { target_s: 'n', wait_s: 'n?', late_ratio: 'n?', missed: 'b?', cause: 's', summary: 's', warning: 's',
+  headline: 's', replica_capacity: 'n?', startup_s: 'n?', pause_s: 'n?' };
 
 export const history = { samples: [sample] };
 
@@ -48,12 +49,15 @@ export const state = {
   sample,
 };
 
+const side = { replicas: 'n?', wait_s: 'n?', replica_hours: 'n', worst_wait_s: 'n?', late_ratio: 'n?' };
 const trigger = {
   namespace: 's', name: 's', id: 's', source: 's', subject: 's', topics: ['s'], consumer_group: 's', state: 's', active: 'b?',
   metrics: [{ name: 's', value: 'n?', measured: 'n?', why_counted: 's', why_short: 's', target: 'n', desired: 'n?', unknown: 's' }],
   desired: 'n?',
   delay: { $null: true, ...delay },
   replicas: { current: 'n?', hpa_desired: 'n?', min: 'n?', max: 'n?', hpa: 's', paused: 'b', fallback: 'b', observed: 's', problem: 's', unknown: 's' },
+  summary: 's', lag: 'n?', late: 'b', observed: 'b', formula: 's',
+  comparison: { $null: true, seconds: 'n', upper_bound: 'b', real: side, predicted: side },
   error: 's', notice: 's', newest_error: 's', newest_error_at_ms: 'n?', asked_at_ms: 'n?', asked: 'n', pushes: 'b',
 };
 
@@ -62,13 +66,16 @@ export const list = {
   counts: { error: 'n', active: 'n', idle: 'n', not_asked: 'n' },
   problems: [{ error: 's', triggers: 'n', namespace: 's', name: 's', id: 's' }],
   problems_left_out: 'n',
+  late: 'n',
+  silent: 'n',
+  peer_error: 's',
   replicas_unknown: 's',
   matched: 'n',
   offset: 'n',
   triggers: [trigger],
 };
 
-export const scaledObject = { now_ms: 'n', triggers: [{ ...trigger, history: [{ at_ms: 'n', lag: 'n?', measured: 'n?', lag_seconds: 'n?', wait_s: 'n?' }] }] };
+export const scaledObject = { now_ms: 'n', triggers: [{ ...trigger, history: [{ at_ms: 'n', lag: 'n?', measured: 'n?', lag_seconds: 'n?', wait_s: 'n?', replicas: 'n?', predicted_replicas: 'n?', predicted_wait_s: 'n?' }] }] };
 
 export const controller = {
   now_ms: 'n', name: 's', address: 's', group: 's', ready: 'b', why: 's', role: 's?', term: 'n?', leader: 's?', leader_address: 's?',

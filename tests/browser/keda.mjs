@@ -78,10 +78,12 @@ export class Keda {
   }
 }
 
-/** Lists of what it is given, and watches that stay silent. objects: {'/apis/.../scaledobjects': [..], ...}. */
-export async function startApiServer(lists) {
+/** Lists of what it is given, and watches that stay silent. objects: {'/apis/.../scaledobjects': [..], ...}. Every workload has `replicas`. */
+export async function startApiServer(lists, replicas = 1) {
   const server = createServer((request, response) => {
     const url = new URL(request.url, 'http://localhost');
+    if (url.pathname === '/apis/apps/v1') return response.end(JSON.stringify({ resources: [{ name: 'deployments', kind: 'Deployment' }] }));
+    if (url.pathname.endsWith('/scale')) return response.end(JSON.stringify({ kind: 'Scale', spec: { replicas }, status: { replicas } }));
     const items = lists[url.pathname];
     if (!items) {
       response.writeHead(403, { 'content-type': 'application/json' });

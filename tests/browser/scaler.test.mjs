@@ -110,29 +110,32 @@ describe('the page of a real gantry scaler', () => {
     assert.equal(wrong.status, 3);
 
     const { page, errors, requests } = await opened(url);
-    await until('replicas', async () => /HPA 3/.test(await row(page, 'shop/active').innerText()));
+    await until('replicas', async () => /scaling to 3/.test(await row(page, 'shop/active').innerText()));
     assert.equal(await page.getByTestId('status').getAttribute('data-level'), 'error');
     assert.match(await page.getByTestId('status').innerText(), /2 of 5 triggers fail[\s\S]*shop\/failing: .*127\.0\.0\.1:1[\s\S]*shop\/wrong: lagThreshold: .*"ten"/);
     assert.deepEqual(await page.getByTestId('trigger').evaluateAll((rows) => rows.map((r) => r.dataset.state)), ['error', 'error', 'active', 'idle', 'idle']);
     const cells = async (name) => (await row(page, name).locator('td').allInnerTexts()).map((t) => t.replace(/\s+/g, ' ').trim());
-    const [state, lag, target, desired, current] = await cells('shop/active');
+    const [state, lag, wait, target, replicas] = await cells('shop/active');
     assert.equal(state, 'active push');
-    assert.match(lag, /^35 \d/);
-    assert.equal(target, '10 30 s');
-    assert.equal(desired, '4 HPA 3');
-    assert.equal(current, '2 of 0–20');
+    assert.equal(lag, '35');
+    assert.match(wait, /^\d/);
+    assert.equal(target, '10 a replica 30 s a replica');
+    assert.equal(replicas, '2 scaling to 3, of 0–20');
     const idle = await cells('shop/idle');
-    assert.deepEqual([idle[0], idle[1], idle[3], idle[4]], ['idle paused', '0', '0 HPA 0', '0 of 0–5']);
+    assert.deepEqual([idle[0], idle[1], idle[2], idle[4]], ['idle paused', '0', '–', '0 of 0–5']);
     const failing = await cells('shop/failing');
     assert.match(failing[0], /error fallback/);
-    for (const unknown of [failing[1], failing[3], failing[4]]) assert.match(unknown, /^unknown ?: /);
+    for (const unknown of [failing[1], failing[4]]) assert.match(unknown, /^unknown ?: /);
     assert.match(failing[4], /no HPA keda-hpa-failing/);
     await picture(page, 'scaler-light', { fullPage: true });
 
     await row(page, 'shop/active').getByRole('button').click();
     const details = page.getByTestId('details');
     await details.locator('canvas').first().waitFor();
-    assert.equal(await details.locator('canvas').count(), 2);
+    assert.equal(await details.locator('canvas').count(), 3);
+    assert.match(await page.getByTestId('headline').innerText(), /^35 messages wait, so the trigger asks for \d+ replicas\.$/);
+    assert.doesNotMatch(await details.innerText(), /a replica make/);
+    await page.getByText('Calculation and details').click();
     assert.match(await details.innerText(), /lag: 35 messages at 10 a replica make 4 replicas[\s\S]*keda-hpa-active has 2 replicas and wants 3, within 0–20[\s\S]*a stream is open/);
     await picture(page, 'scaler-open', { fullPage: true });
     assert.match(page.url(), /#open=shop/);
@@ -165,13 +168,14 @@ describe('the page of a real gantry scaler', () => {
     await keda.poll(trigger('capped', { lagThreshold: '5' }));
     await keda.poll(trigger('plain', { topic: 'bills' }));
     const { page, errors } = await opened(url);
-    assert.equal((await row(page, 'shop/capped').locator('td[data-label=Lag]').innerText()).trim(), '20, capped from 35');
+    assert.equal((await row(page, 'shop/capped').locator('td[data-label=Lag]').innerText()).trim(), '35');
     assert.equal((await row(page, 'shop/plain').locator('td[data-label=Lag]').innerText()).trim(), '0');
     assert.deepEqual(await page.getByTestId('notice').allInnerTexts(), ['group capped-workers has never committed an offset here, and no consumer of it is connected: a new or broadcasting group, or is the name wrong? (gantry group list)']);
     assert.equal(await page.getByTestId('status').getAttribute('data-level'), 'busy', 'a notice is no error');
     await row(page, 'shop/capped').getByRole('button').click();
     const details = page.getByTestId('details');
     await details.locator('canvas').first().waitFor();
+    await page.getByText('Calculation and details').click();
     const text = await details.innerText();
     assert.match(text, /lag: 20 messages at 5 a replica make 4 replicas; 35 measured, 4 queues x 5/);
     assert.match(text, /lag measured\s*35[\s\S]*reported to KEDA\s*20/);
@@ -185,7 +189,7 @@ describe('the page of a real gantry scaler', () => {
     await keda.poll(trigger('alone'));
     const { page } = await opened(url);
     assert.match(await page.getByTestId('replicas-unknown').innerText(), /Current replicas are unknown: no access to the Kubernetes API/);
-    assert.match(await row(page, 'shop/alone').locator('td[data-label=Current]').innerText(), /^unknown/);
+    assert.match(await row(page, 'shop/alone').locator('td[data-label=Replicas]').innerText(), /^unknown/);
   });
 
   check('GivenTwoThousandTriggers_WhenSearchedFilteredAndTurned_ThenThePageStaysQuick', async () => {
@@ -220,12 +224,57 @@ describe('the page of a real gantry scaler', () => {
     const { page, errors } = await opened(url);
     await row(page, 'shop/timely').getByRole('button').click();
     await page.getByRole('group', { name: /^Wait.*wait now \d.*target now 10 min/ }).waitFor();
+    assert.equal(await row(page, 'shop/timely').locator('td[data-label=Lag]').innerText(), '35');
+    assert.equal(await row(page, 'shop/timely').locator('td[data-label=Target]').innerText(), '10 min');
+    await page.getByText('Calculation and details').click();
     assert.match(await page.getByTestId('details').innerText(), /the target of 600 s is met/);
     const timely = await get(url, 'api/scaled-objects/shop/timely');
     delete timely.triggers[0].metrics[0].sizing; // The contract's check has no optional fields.
     assert.deepEqual(differences(timely, scaledObject), []);
     assert.deepEqual(errors, []);
     await picture(page, 'scaler-delay');
+  });
+
+  check('a replica shows the triggers of its peer, with the late one first', async () => {
+    const polled = await scaler();
+    process.env.GANTRY_SCALER_PEERS = new URL(polled.url).host;
+    const { url } = await scaler().finally(() => delete process.env.GANTRY_SCALER_PEERS);
+    await Promise.all(Array.from({ length: 499 }, (_, n) => polled.keda.poll(trigger(`object-${n}`, { topic: 'bills', ...(n === 7 ? { lagThreshold: 'x' } : {}) }))));
+    await until('a late trigger', async () => {
+      await polled.keda.poll(trigger('slow', { targetDelaySeconds: '1' }));
+      return (await get(url, 'api/scaled-objects?late=true')).matched === 1;
+    });
+    const { page, errors } = await opened(url);
+    assert.match(await page.getByTestId('status').innerText(), /1 of 500 triggers is late, and 1 fails/);
+    assert.match(await page.getByTestId('trigger').first().innerText(), /shop\/slow[\s\S]*late/);
+    await picture(page, 'scaler-late');
+    await row(page, 'shop/slow').getByRole('button').click();
+    await page.getByRole('group', { name: /^Wait/ }).waitFor();
+    await picture(page, 'scaler-late-open');
+    assert.deepEqual(errors, []);
+  });
+
+  check('an observed object stands beside a polled one of its name, and an invalid one is an error row', async () => {
+    const api = await startApiServer({ '/apis/keda.sh/v1alpha1/scaledobjects': [], '/apis/autoscaling/v2/horizontalpodautoscalers': [] }, 2);
+    cleanup.push(() => api.close());
+    const observed = (name, metadata) => ({
+      apiVersion: 'keda.sh/v1alpha1', kind: 'ScaledObject', metadata: { name, namespace: 'shop', annotations: { 'gantry/hpa-sync-period': '1s' } },
+      spec: { scaleTargetRef: { name }, triggers: [{ type: 'external', metadata: trigger(name, metadata).metadata }] },
+    });
+    const observe = [observed('trial', { targetDelaySeconds: '10m', replicaCapacity: '5' }), observed('mistyped', { lagTreshold: '5' })];
+    writeFileSync(join(dir, 'kubeconfig'), api.kubeconfig);
+    writeFileSync(join(dir, 'observe.yaml'), JSON.stringify({ observe }));
+    const { url, keda } = await scaler('--config', join(dir, 'observe.yaml'), '--kubeconfig', join(dir, 'kubeconfig'));
+    await keda.poll(trigger('trial'));
+    const { page, errors } = await opened(url);
+    await until('both rows', async () => (await row(page, 'shop/trial').count()) === 2);
+    assert.match(await page.getByTestId('status').innerText(), /shop\/mistyped: .*lagTreshold/);
+    await row(page, 'would be').getByRole('button').click();
+    await page.getByTestId('totals').waitFor();
+    await page.getByRole('group', { name: /^Replicas.*real now 2.*predicted/ }).waitFor();
+    assert.match(await page.getByTestId('headline').innerText(), /the workload has 2 replicas, and Gantry would choose \d/);
+    await picture(page, 'scaler-observed', { fullPage: true });
+    assert.deepEqual(errors, []);
   });
 
   check('GivenAScalerThatDies_WhenOpen_ThenThePageIsStaleAndSaysSo', async () => {

@@ -10,7 +10,7 @@ import urllib.request
 import grpc
 import pytest
 import yaml
-from support import gantry, ports, wire
+from support import api_server, gantry, ports, wire
 from support.process import Process
 
 ROOT = gantry.ROOT
@@ -35,6 +35,15 @@ CASES = {
         },
         {"name": "a"},
     ),
+    # KEDA polls one replica, so the other always finds the object silent.
+    "GantryScalerObjectNotPolled": (
+        {
+            'gantry_scaler_object_silent{name="a"}': OFF,
+            'gantry_scaler_object_silent{name="a",instance="b"}': ("1x60", "1x60"),
+        },
+        {"name": "a"},
+    ),
+    "GantryScalerMetricMissing": ({'gantry_scaler_object_metric_missing{name="a"}': OFF}, {"name": "a"}),
     "GantryScalerBacklogGrowing": (
         {
             'gantry_scaler_trigger_lag_messages{name="a"}': ("9000-100x60", "2000+100x60"),
@@ -137,6 +146,16 @@ def read_trigger(scaler, namesrv, **changes):
         channel.unary_unary("/externalscaler.ExternalScaler/IsActive")(request, timeout=60, wait_for_ready=True)
 
 
+def scaled_object(name, namesrv, interval_s=30):
+    options = {"scalerAddress": "gantry-scaler.gantry-system:6000", "nameServers": namesrv, "topic": "orders"}
+    options |= {"consumerGroup": name, "offsetResetPolicy": "latest", "replicaCapacity": "5"}
+    options |= {"targetDelaySeconds": "1m"}
+    spec = {"scaleTargetRef": {"name": name}, "pollingInterval": interval_s}
+    spec["triggers"] = [{"type": "external", "metadata": options}]
+    metadata = {"name": name, "namespace": "shop", "annotations": {"gantry/hpa-sync-period": "1s"}}
+    return {"apiVersion": "keda.sh/v1alpha1", "kind": "ScaledObject", "metadata": metadata, "spec": spec}
+
+
 @pytest.fixture(scope="module")
 def query(binary, tmp_path_factory):
     """Evaluates PromQL over the series of one process of each role. The job is the role's name."""
@@ -155,8 +174,12 @@ def query(binary, tmp_path_factory):
     with contextlib.ExitStack() as stack:
         broker = gantry.Broker(binary, directory / "broker")
         stack.callback(broker.stop)
+        gantry.command("topic", "create", "orders", "--namesrv", broker.namesrv)
+        kubeconfig = stack.enter_context(api_server.serving(directory, [scaled_object("orders", broker.namesrv, 3600)]))
+        (directory / "scaler.yaml").write_text(json.dumps({"observe": [scaled_object("trial", broker.namesrv)]}))
+        watching = ["--config", directory / "scaler.yaml", "--kubeconfig", kubeconfig, "--http", "127.0.0.1:0"]
         for command in (
-            [binary, "scaler", "--grpc-listen", scaler, "--metrics-listen", metrics["scaler"]],
+            [binary, "scaler", "--grpc-listen", scaler, "--metrics-listen", metrics["scaler"], *watching],
             [binary, "xds", "--namesrv", broker.namesrv, "--listen", xds, "--admin-listen", metrics["xds"]],
             [
                 binary,
@@ -215,7 +238,9 @@ def test_every_panel_has_data_with_the_labels_of_its_legend(query, role):
 def test_the_scalers_dashboard_shows_the_backlog_under_the_workloads_name(query):
     expressions = {title: expression for title, expression, _ in dashboard_targets("scaler")}
 
-    (lag,) = wire.wait_until(lambda: query(expressions["Lag"]), 60, "the lag")
+    (lag,) = wire.wait_until(
+        lambda: [one for one in query(expressions["Lag"]) if one["metric"]["name"] != "trial"], 60, "the lag"
+    )
 
     assert (lag["metric"]["namespace"], lag["metric"]["name"], lag["value"][1]) == ("shop", "orders", "9")
 

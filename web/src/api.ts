@@ -65,6 +65,13 @@ export interface Delay {
   summary: string;
   /** Empty, unless the group's members and the workload's replicas have disagreed for long. */
   warning: string;
+  /** The state and its reason, as one plain sentence. */
+  headline: string;
+  /** Messages a second that one replica handles, as reported or measured. */
+  replica_capacity: Maybe;
+  /** Measured: from a scale-out until the new replicas have work, and for how long a change of size stops partitions. */
+  startup_s: Maybe;
+  pause_s: Maybe;
 }
 
 export interface DelayTarget extends Delay {

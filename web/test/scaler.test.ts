@@ -3,16 +3,16 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { List, Metric, Trigger } from '../src/scaler/api';
 import { changed, FIRST, keyOf, listPath, objectPath, parseHash, toHash } from '../src/scaler/query';
-import { before, bounds, complaint, hpaText, problemText, reckoning, subjectText, tabTitle, tellsOther, verdictOf, whyOther } from '../src/scaler/words';
+import { before, bounds, complaint, headingText, hpaText, problemText, reckoning, subjectText, tabTitle, tellsOther, targets, verdictOf, waitOf } from '../src/scaler/words';
 
 const list = (counts: Partial<List['counts']>): List => ({
-  now_ms: 0, counts: { error: 0, active: 0, idle: 0, not_asked: 0, ...counts }, problems: [], problems_left_out: 0, replicas_unknown: '', matched: 0, offset: 0, triggers: [],
+  now_ms: 0, counts: { error: 0, active: 0, idle: 0, not_asked: 0, ...counts }, late: 0, silent: 0, peer_error: '', problems: [], problems_left_out: 0, replicas_unknown: '', matched: 0, offset: 0, triggers: [],
 });
 const metric = (change: Partial<Metric>): Metric => ({ name: 'lag', value: 1234, measured: null, why_counted: '', why_short: '', target: 300, desired: 5, unknown: '', ...change });
 const replicas: Trigger['replicas'] = { current: 2, hpa_desired: 3, min: 0, max: 20, hpa: 'keda-hpa-orders', paused: false, fallback: false, observed: '', problem: '', unknown: '' };
 const trigger: Trigger = {
   namespace: 'shop', name: 'orders', id: 'workers/orders', source: 'rocketmq', subject: '', topics: ['orders'], consumer_group: 'workers', state: 'active', active: true, delay: null, metrics: [metric({})],
-  desired: 5, replicas, error: '', notice: '', newest_error: '', newest_error_at_ms: null, asked_at_ms: 1, asked: 1, pushes: false,
+  summary: '', lag: 1234, late: false, observed: false, comparison: null, formula: '', desired: 5, replicas, error: '', notice: '', newest_error: '', newest_error_at_ms: null, asked_at_ms: 1, asked: 1, pushes: false,
 };
 
 test('GivenAnAddress_WhenReadAndWritten_ThenItIsTheSame', () => {
@@ -71,16 +71,21 @@ test('GivenTriggers_WhenPutInWords_ThenUnknownIsSaidWithItsReason', () => {
   assert.equal(tabTitle(list({ active: 1, idle: 4 }), false), '(stale) 1 active of 5 · Gantry scaler');
 });
 
-test('GivenANumberThatIsNotTheMeasuredOne_WhenShown_ThenItSaysWhy', () => {
-  const rows: [Partial<Metric>, string | null][] = [
-    [{}, null],
-    [{ value: 400, measured: 1000, why_short: 'capped from 1,000' }, 'capped from 1,000'],
-    [{ value: 1, measured: 0, why_short: '1 of it a retry' }, '1 of it a retry'],
-    [{ value: 1, measured: 0 }, '0 measured'],
-    [{ value: 5, measured: 5 }, null],
-    [{ value: null, why_short: 'capped from 1,000' }, null],
-  ];
-  for (const [change, words] of rows) assert.equal(whyOther(metric(change)), words);
+test('late triggers lead the verdict, and have a filter', () => {
+  assert.deepEqual(verdictOf({ ...list({ active: 4, error: 1 }), late: 2 }), { level: 'error', title: '2 of 5 triggers are late, and 1 fails' });
+  assert.equal(verdictOf({ ...list({ active: 4, not_asked: 1 }), silent: 1 }).title, 'KEDA does not poll 1 ScaledObject');
+  assert.equal(listPath({ ...FIRST, state: 'late' }), 'api/scaled-objects?late=true&limit=100');
+});
+
+test('a delay target shows its wait and its target, and an observed row what it would be', () => {
+  const timely = { ...trigger, delay: { target_s: 30, wait_s: 4 } as Trigger['delay'] };
+  assert.deepEqual([waitOf(timely), targets(timely)], [4, ['30 s']]);
+  assert.deepEqual([waitOf(trigger), targets(trigger)], ['not measured', ['300 a replica']]);
+  assert.equal(headingText(trigger), 'scaling to 3');
+  assert.equal(headingText({ ...trigger, observed: true }), 'would be 3');
+});
+
+test('the reported value is charted only if it differs from the measured one', () => {
   const sample = { at_ms: 1, lag: 400, measured: 400, lag_seconds: null };
   assert.equal(tellsOther([sample, { ...sample, lag: null, measured: null }]), false);
   assert.equal(tellsOther([sample, { ...sample, measured: 1000 }]), true);

@@ -35,7 +35,26 @@ groups:
         annotations:
           summary: "{{ or $labels.exported_namespace $labels.namespace }}/{{ $labels.name }} is not being scaled"
           description: >-
-            Most readings fail, so its replicas stay as they are. The scaler's log and dashboard give the reason.
+            Most readings fail, so it is not scaled in, and lag does not scale it out. The scaler's log and dashboard
+            give the reason.
+      - alert: GantryScalerObjectNotPolled
+        expr: min by (namespace, exported_namespace, name) (gantry_scaler_object_silent{job="gantry"}) == 1
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: KEDA does not poll {{ or $labels.exported_namespace $labels.namespace }}/{{ $labels.name }}
+          description: >-
+            The ScaledObject names this scaler, but no replica gets requests for it. Check scalerAddress, the
+            certificates and the network policy. KEDA's operator logs the cause.
+      - alert: GantryScalerMetricMissing
+        expr: max by (namespace, exported_namespace, name) (gantry_scaler_object_metric_missing{job="gantry"}) == 1
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ or $labels.exported_namespace $labels.namespace }}/{{ $labels.name }} is not scaled by lag"
+          description: >-
+            KEDA has dropped the lag metric from the HPA, so cpu or memory alone can shrink the workload. Restart KEDA's
+            operator to restore it.
       - alert: GantryScalerBacklogGrowing
         expr: |
           max by (namespace, exported_namespace, name) (

@@ -55,6 +55,8 @@ std::string explanation_text(const json::array& objects, bool with_namespaces) {
                          name, member(object, "strategy"), member(object, "running"),
                          member(object, "pending"), member(object, "succeeded"), member(object, "failed"),
                          member(object, "min"), member(object, "max"));
+    } else if (object.contains("observed") && object.at("observed") == true) {
+      out += name + ", observed only\n";
     } else if (member(object, "current") == "-") {
       out += name + "\n";  // A line of the explanation says why the replicas are unknown.
     } else {

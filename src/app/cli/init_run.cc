@@ -35,6 +35,7 @@ class InitRun {
 
   Result<void> run() {
     if (auto read = options_.hpa_file.empty() ? find_hpa() : read_hpa(); !read) return read;
+    if (scaler_) workload_.replicas = init::find_cluster_replicas(request_);
     auto access = cluster_.connect(object_namespace());
     if (!access) return std::unexpected(access.error());
     request_.access = std::move(*access);
@@ -284,6 +285,8 @@ class InitRun {
     std::vector<std::string> notes;
     notes.reserve(workload_.groups.size());
     for (const init::WatchedGroup& group : workload_.groups) notes.push_back(watch_summary(group));
+    if (!request_.replicas && !workload_.replicas && workload_.groups.front().facts.consumers > 1)
+      notes.emplace_back("ASSUMED: all consumers belong to this workload; pass --replicas to check that");
     if (auto added = load_ ? add_saving(*proposal, notes) : Result<void>(); !added) return added;
     if (auto written = options_.values_file.empty() ? Result<void>() : write_values(*proposal); !written)
       return written;

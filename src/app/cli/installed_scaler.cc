@@ -6,7 +6,7 @@
 #include "net/address_list.h"
 #include "net/text_file.h"
 #include "source_kafka/trigger_options.h"
-#include "triggers/delay_options.h"
+#include "triggers/group_share.h"
 
 namespace gantry::cli {
 
@@ -38,7 +38,7 @@ Result<void> InstalledScaler::complete(ConnectionOptions& connection, const std:
 
 Result<kafka::ConnectionSettings> InstalledScaler::kafka_connection(
     const triggers::TriggerDefinition& definition) const {
-  const triggers::TriggerDefinition plain = triggers::without_delay_options(definition);
+  const triggers::TriggerDefinition plain = triggers::source_definition(definition);
   const auto options = source_kafka::parse_trigger_options(plain);
   if (!options) return fail(Errc::invalid_argument, "{}", triggers::to_string(options.error()));
   return source_kafka::resolve_connection(options->connection, plain, credentials());

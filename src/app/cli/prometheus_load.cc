@@ -1,5 +1,6 @@
 #include "cli/prometheus_load.h"
 
+#include <boost/json/parse.hpp>
 #include <cstdlib>
 
 #include "base/words.h"
@@ -7,6 +8,7 @@
 #include "init/blocking.h"
 #include "simulator/report.h"
 #include "source_prometheus/range_query.h"
+#include "timeseries/cells.h"
 #include "triggers/manifest_trigger.h"
 
 namespace gantry::cli {
@@ -63,7 +65,41 @@ Error with_prometheus_advice(Error error, const source_prometheus::Options& requ
   return in_context("Prometheus at " + request.address, std::move(error));
 }
 
+std::vector<std::optional<double>> values_by_step(const std::string& result,
+                                                  const source_prometheus::TimeRange& range) {
+  std::vector<std::optional<double>> values((range.end_ms - range.start_ms) / range.step_ms + 1);
+  const boost::json::value all = boost::json::parse(result);
+  for (const boost::json::value& series : all.as_array()) {
+    for (const boost::json::value& item : series.at("values").as_array()) {
+      const boost::json::array* pair = item.if_array();
+      if (pair == nullptr || pair->size() != 2 || !pair->front().is_number() || !pair->back().is_string()) continue;
+      const double step = std::round((pair->front().to_number<double>() * 1'000 - static_cast<double>(range.start_ms)) /
+                                     static_cast<double>(range.step_ms));
+      const auto value = timeseries::parse_plain_number(std::string(pair->back().get_string()));
+      if (step >= 0 && step < static_cast<double>(values.size()) && value && *value >= 0 &&
+          *value <= timeseries::kValueMax)
+        values[static_cast<std::size_t>(step)] = value;
+    }
+  }
+  return values;
+}
+
 }  // namespace
+
+Result<PrometheusGrid> read_prometheus_grid(const PrometheusOptions& options, const std::vector<std::string>& queries) {
+  const auto range = range_until_now(options);
+  if (!range) return std::unexpected(range.error());
+  PrometheusGrid grid{range->start_ms, {}};
+  for (const std::string& query : queries) {
+    const auto request = prometheus_request(options, query);
+    if (!request) return std::unexpected(request.error());
+    boost::asio::io_context io(1);
+    const auto result = init::run_blocking(io, source_prometheus::query_range(*request, *range));
+    if (!result) return std::unexpected(with_prometheus_advice(result.error(), *request));
+    grid.values.push_back(values_by_step(result->json, *range));
+  }
+  return grid;
+}
 
 std::int64_t PrometheusOptions::step_ms() const {
   if (step.count() != 0) return step.count() / 1'000;

@@ -31,4 +31,11 @@ struct PrometheusLoad {
 Result<PrometheusLoad> read_prometheus_load(const PrometheusOptions& options, const std::string& query,
                                             const timeseries::ReadOptions& read);
 
+// One value for each step of the range that ends now, for each query. A query must give at most one series. Blocks.
+struct PrometheusGrid {
+  std::int64_t start_ms = 0;  // Unix time
+  std::vector<std::vector<std::optional<double>>> values;
+};
+Result<PrometheusGrid> read_prometheus_grid(const PrometheusOptions& options, const std::vector<std::string>& queries);
+
 }  // namespace gantry::cli

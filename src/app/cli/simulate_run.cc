@@ -6,6 +6,7 @@
 
 #include "base/json_text.h"
 #include "base/words.h"
+#include "cli/simulate_observed.h"
 #include "cli/sources.h"
 #include "net/text_file.h"
 #include "policy_file/policy_editor.h"
@@ -28,7 +29,9 @@ class SimulateRun {
     for (const std::string& note : notes_) print_error("note: " + note);
     if (options_.suggest) return print_suggestion();
     run_policies();
+    if (observation_) compare_with_observation();
     if (options_.format == Format::table) {
+      if (!headline_.empty()) print(headline_ + "\n\n");
       print(fmt::format("{}\n\n{}", fmt::join(description(), "\n"), to_table(simulator::summary_rows(outcomes_))));
       for (const std::string& miss : misses()) print("\n" + miss + "\n");
     } else {
@@ -44,7 +47,7 @@ class SimulateRun {
   bool replays() const { return !options_.readings.empty(); }
   bool uses_prometheus() const { return !options_.prometheus.url.empty(); }
   const std::string& input_name() const {
-    if (uses_prometheus()) return options_.prometheus.query;
+    if (uses_prometheus()) return options_.observed.empty() ? options_.prometheus.query : options_.observed;
     return replays() ? options_.readings : options_.load;
   }
 
@@ -70,6 +73,7 @@ class SimulateRun {
   }
 
   Result<void> read_policy_files() {
+    if (options_.policy_files.empty() && !options_.observed.empty()) return {};
     if (options_.policy_files.empty()) return add_policies(std::string(policy_file::kStarterPolicy), "built-in policy");
     for (const std::string& file : options_.policy_files) {
       auto text = net::read_text_file(file);
@@ -79,7 +83,39 @@ class SimulateRun {
     return {};
   }
 
-  Result<timeseries::Series> read_prometheus() const {
+  // What the scaler recorded about the workload stands in for the flags that were left out.
+  Result<timeseries::Series> read_observed() {
+    auto observed = read_observation(options_.prometheus, options_.observed);
+    if (!observed) return std::unexpected(observed.error());
+    if (!policies_.empty() && observed->lag_triggers != 1) {
+      return fail(Errc::invalid_argument, "--policy simulates one backlog, but {} has {}; leave out --policy",
+                  options_.observed, plural(observed->lag_triggers, "lag trigger"));
+    }
+    if (policies_.empty() && options_.capacity)
+      return fail(Errc::invalid_argument, "--capacity needs --policy: the scaler's own prediction is already recorded");
+    const bool names_capacity = std::ranges::any_of(
+        policies_, [](const auto& one) { return one.policy.triggers.front().delay.replica_capacity.has_value(); });
+    if (!policies_.empty()) observed->is_bound = !options_.capacity && !names_capacity && !observed->has_capacity;
+    if (!options_.capacity && (observed->has_capacity || !names_capacity))
+      options_.capacity = std::max(0.0001, observed->capacity);
+    simulator::Workload& workload = options_.workload;
+    if (workload.partitions == 0) workload.partitions = observed->partitions;
+    if (!workload.initial_replicas) workload.initial_replicas = observed->real.samples.front().replicas;
+    observation_ = std::move(*observed);
+    return observation_->load;
+  }
+
+  void compare_with_observation() {
+    if (outcomes_.empty()) outcomes_.push_back(observation_->predicted);
+    if (observation_->is_bound) std::ranges::for_each(outcomes_, simulator::forget_waits);
+    headline_ = simulator::saving_text(observation_->real, outcomes_.front(), observation_->is_bound);
+    if (observation_->real.target_ms != outcomes_.front().target_ms)
+      headline_ += " The two shares of late messages are for different targets.";
+    outcomes_.insert(outcomes_.begin(), observation_->real);
+  }
+
+  Result<timeseries::Series> read_prometheus() {
+    if (!options_.observed.empty()) return read_observed();
     auto load = read_prometheus_load(options_.prometheus, options_.prometheus.query, options_.read);
     if (!load) return std::unexpected(load.error());
     return std::move(load->series);
@@ -209,7 +245,9 @@ class SimulateRun {
     const std::string partitions =
         workload.partitions > 0 ? plural(workload.partitions, "partition") : "no partition limit";
     if (replays()) return {fmt::format("Readings: {}, {}", input, partitions)};
+    if (policies_.empty()) return {fmt::format("Observed: {}, up to {:g} messages a second", input, peak_value())};
     std::string more;
+    if (workload.handlers.threads > 0) more += ", " + plural(workload.handlers.threads, "thread");
     if (workload.commit_interval_ms > 0) more += fmt::format(", a commit every {}", time(workload.commit_interval_ms));
     if (std::isfinite(workload.shared_limit))
       more += fmt::format(", at most {:g} a second together", workload.shared_limit);
@@ -308,7 +346,7 @@ class SimulateRun {
     std::ranges::move(misses(), std::back_inserter(paragraphs));
     for (const std::string& note : notes_) paragraphs.push_back("Note: " + note);
     std::ofstream file(options_.report_file);
-    file << simulator::report_html(outcomes_, paragraphs);
+    file << simulator::report_html(outcomes_, paragraphs, headline_);
     file.close();
     if (file) return {};
     return fail(Errc::unavailable, "cannot write {}: {}", options_.report_file, std::generic_category().message(errno));
@@ -319,6 +357,8 @@ class SimulateRun {
   std::vector<policy_file::FilePolicy> policies_;
   std::string policy_text_;  // of the last file
   timeseries::Series series_;
+  std::optional<simulator::Observation> observation_;
+  std::string headline_;
   std::vector<std::string> notes_;
   std::vector<simulator::Outcome> outcomes_;
 };

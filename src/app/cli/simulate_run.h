@@ -13,7 +13,9 @@ struct SimulateOptions {
   std::string load;  // a file or the name of a pattern
   std::string readings;
   PrometheusOptions prometheus;
+  std::string observed;  // NAMESPACE/NAME; Prometheus then has the load, and the real outcome
   timeseries::ReadOptions read;
+  std::optional<std::int64_t> handling_ms;  // of a message that is not slow
   std::optional<double> peak_rate;
   std::optional<std::int64_t> duration_ms;
   std::optional<std::int64_t> sync_period_ms;

@@ -5,14 +5,17 @@
 #include "doctor/manifest_advice.h"
 #include "init/blocking.h"
 #include "init/live_group.h"
+#include "init/workload.h"
 #include "kube/candidates.h"
 #include "kube/environment.h"
 #include "policy_file/objects.h"
 #include "source_kafka/source.h"
 #include "source_kafka/trigger_options.h"
 #include "source_rocketmq/source.h"
-#include "triggers/delay_options.h"
+#include "triggers/formula.h"
+#include "triggers/group_share.h"
 #include "triggers/manifest_trigger.h"
+#include "triggers/modelled_trigger.h"
 #include "triggers/trigger_reader.h"
 
 namespace gantry::doctor {
@@ -27,6 +30,7 @@ struct Autoscaler {
   bool is_hpa = false;
   bool is_job = false;
   std::optional<kube::StringMap> environment{};  // of the scale target; empty: the file does not have all of it
+  bool has_formula = false;
 };
 
 std::optional<kube::StringMap> pod_environment(const kube::Manifest& manifest, const kube::ObjectMeta& owner,
@@ -53,6 +57,8 @@ std::string gantry_source_of(const kube::Trigger& trigger, bool is_hpa) {
   return trigger.source.empty() && has_group ? std::string(triggers::kDefaultSource) : trigger.source;
 }
 
+bool is_resource_trigger(const kube::Trigger& trigger) { return trigger.type == "cpu" || trigger.type == "memory"; }
+
 class ManifestDoctor {
  public:
   explicit ManifestDoctor(const ManifestDoctorOptions& options) : options_(options) {}
@@ -65,6 +71,7 @@ class ManifestDoctor {
         if (!is_beyond_the_reader(problem)) {
           findings_.add(State::failed, "manifest", kube::to_string(problem));
         } else {
+          formula_lines_.insert(problem.line);
           findings_.add(State::warning, "manifest",
                         fmt::format("line {}: {} is not checked", problem.line, problem.path));
         }
@@ -99,8 +106,33 @@ class ManifestDoctor {
       autoscaler.environment =
           pod_environment(manifest, target.metadata, target.pod, object.scale_target_ref.env_source_container_name);
     }
+    const auto formula = formula_lines_.lower_bound(object.line);
+    autoscaler.has_formula =
+        formula != formula_lines_.end() && std::ranges::none_of(manifest.scaled_objects, [&](const auto& other) {
+          return other.line > object.line && other.line <= *formula;
+        });
     for (const kube::HpaMetric& metric : object.hpa_metrics) check_hpa_metric(object, metric);
     check_triggers(autoscaler);
+    const auto is_ours = [](const kube::Trigger& trigger) { return !gantry_source_of(trigger, false).empty(); };
+    if (!autoscaler.has_formula && std::ranges::any_of(object.triggers, is_ours) &&
+        std::ranges::any_of(object.triggers, is_resource_trigger)) {
+      findings_.add(State::warning, object.metadata.name + " outage", std::string(init::kResourceTriggerRisk),
+                    std::string(init::kResourceTriggerRemedy));
+    }
+  }
+
+  void check_formula_input(const TriggerPlace& place, const triggers::TriggerDefinition& definition,
+                           const triggers::TriggerInfo& info) {
+    if (info.consumer_group.empty()) return;
+    const std::string check = place.name + " formula";
+    const double threshold = info.metrics.front().target;
+    if (info.delay.enabled()) {
+      findings_.add(State::warning, check, fmt::format("it receives replicas x {}, and not the lag", threshold),
+                    "divide by that lagThreshold in the formula, or remove the delay target");
+    } else if (triggers::modelled_trigger(definition, info, false).capped && !info.shared_queues) {
+      findings_.add(State::warning, check, fmt::format("it receives at most {} for each queue", threshold),
+                    "KEDA ignores lagThreshold here, but it caps the lag; remove it, or set allowIdleConsumers");
+    }
   }
 
   void check_hpa_metric(const kube::ScaledObject& hpa, const kube::HpaMetric& metric) {
@@ -128,7 +160,7 @@ class ManifestDoctor {
       const TriggerPlace place{
           autoscaler.metadata.name + (autoscaler.triggers.size() > 1 ? fmt::format("[{}]", i) : ""),
           autoscaler.min_replicas, autoscaler.max_replicas,
-          !autoscaler.is_job && trigger.metric_type != kube::Trigger::MetricType::value &&
+          !autoscaler.is_job && !autoscaler.has_formula && trigger.metric_type != kube::Trigger::MetricType::value &&
               (!autoscaler.is_hpa || trigger.metadata.contains("lagThreshold"))};
       if (!gantry_source_of(trigger, autoscaler.is_hpa).empty()) {
         check_trigger(autoscaler, i, place);
@@ -209,6 +241,7 @@ class ManifestDoctor {
     definition.target_in_hpa = autoscaler.is_hpa;
     definition.with_details = true;
     definition.is_read_once = true;
+    if (autoscaler.has_formula) triggers::read_for_formula(definition);
     substitute_flags(definition, autoscaler.environment.has_value());
     const std::string check = place.name + " options";
     if (!definition.unresolved.empty()) {
@@ -225,6 +258,7 @@ class ManifestDoctor {
       return;
     }
     findings_.add(State::ok, check, "valid");
+    if (autoscaler.has_formula) check_formula_input(place, definition, *info);
     if (options_.scaler) check_scaler_limits(autoscaler, trigger, place, *info);
     Result<void> done;
     if (definition.source == triggers::kDefaultSource) {
@@ -285,7 +319,7 @@ class ManifestDoctor {
   // The trigger decides whether TLS and keys are used, so that what it lacks fails here as it would in the scaler.
   Result<void> check_rocketmq(const TriggerPlace& place, const triggers::TriggerDefinition& definition,
                               const triggers::TriggerInfo& info) {
-    auto options = source_rocketmq::parse_rocketmq_trigger(triggers::without_delay_options(definition));
+    auto options = source_rocketmq::parse_rocketmq_trigger(triggers::source_definition(definition));
     options->object_namespace = definition.object_namespace;
     if (!options->credentials.empty() && !options_.has_access_key && !options_.scaler) {
       findings_.add(State::warning, place.name + " credentials", "only the scaler has them, so none are used here",
@@ -308,7 +342,7 @@ class ManifestDoctor {
 
   Result<void> check_kafka(const TriggerPlace& place, const triggers::TriggerDefinition& definition,
                            const triggers::TriggerInfo& info) {
-    const auto options = source_kafka::parse_trigger_options(triggers::without_delay_options(definition));
+    const auto options = source_kafka::parse_trigger_options(triggers::source_definition(definition));
     kafka::ConnectionSettings settings = options->connection.settings;
     if (options_.scaler && !options_.kafka) {
       auto resolved = options_.scaler->kafka(definition);
@@ -334,6 +368,7 @@ class ManifestDoctor {
 
   const ManifestDoctorOptions& options_;
   boost::asio::io_context io_{1};
+  std::set<int> formula_lines_;  // where scalingModifiers stand
   // These three are of the current object.
   std::map<std::string, Coverage> coverage_;                       // by group
   std::map<std::string, Result<init::GroupProcesses>> processes_;  // by cluster

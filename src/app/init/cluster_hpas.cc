@@ -3,7 +3,7 @@
 #include <boost/json/serialize.hpp>
 
 #include "init/blocking.h"
-#include "kube_api/client.h"
+#include "kube_api/scale.h"
 
 namespace gantry::init {
 namespace {
@@ -42,6 +42,16 @@ Result<std::vector<ExistingHpa>> find_cluster_hpas(const Request& request) {
     hpas.push_back(std::move(*hpa));
   }
   return hpas;
+}
+
+std::optional<std::int32_t> find_cluster_replicas(const Request& request) {
+  auto access = kube_api::in_cluster();
+  if (!access || request.namespace_.empty()) return std::nullopt;
+  boost::asio::io_context io(1);
+  kube_api::ScaleReader scale(std::make_shared<kube_api::Client>(io, std::move(*access)), request.namespace_,
+                              {.name = request.name, .api_version = request.api_version, .kind = request.kind});
+  const auto replicas = run_blocking(io, scale.read());
+  return replicas ? std::optional(*replicas) : std::nullopt;
 }
 
 }  // namespace gantry::init

@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "base/words.h"
+
 namespace gantry::init {
 namespace {
 
@@ -54,6 +56,30 @@ void choose_bounds(const Request& request, const Workload& workload, WorkloadPro
   if (!request.max_replicas) out.max_replicas = {workload.hpa->max_replicas, reason};
 }
 
+void warn_of_other_members(const Request& request, std::int32_t replicas, const GroupFacts& facts,
+                           std::vector<std::string>& warnings) {
+  const std::int64_t own = std::int64_t{replicas} * consumers_per_replica(request, facts);
+  if (facts.consumers <= own) return;
+  const std::string share = own > 0 ? fmt::format("{:.2g}", static_cast<double>(own) / *facts.consumers) : "0.5";
+  warnings.push_back(fmt::format(
+      "group {} has {}, but the workload has {}; if another workload shares the group, add groupShare: \"{}\" to "
+      "the trigger, or each is sized for the whole load; if a pod runs several consumers, set --consumers-per-replica",
+      facts.group, plural(*facts.consumers, "consumer"), plural(replicas, "replica"), share));
+}
+
+void warn_of_operations(const Request& request, const Workload& workload, std::vector<std::string>& warnings) {
+  if (const auto replicas = request.replicas ? request.replicas : workload.replicas) {
+    for (const WatchedGroup& group : workload.groups)
+      warn_of_other_members(group.is_named ? request : request_for_found_groups(request), *replicas, group.facts,
+                            warnings);
+    if (*replicas == 0 && !request.hpa)
+      warnings.emplace_back(
+          "the workload has 0 replicas, which deleting the ScaledObject restores; scale it to 1 first");
+  }
+  if (!request.hpa && workload.hpa && !workload.hpa->resource_metrics.empty())
+    warnings.push_back(fmt::format("{}; {}", kResourceTriggerRisk, kResourceTriggerRemedy));
+}
+
 }  // namespace
 
 Request request_for_found_groups(Request request) {
@@ -77,6 +103,7 @@ Result<WorkloadProposal> propose_workload(const Request& request, const Workload
     out.groups.push_back(std::move(*proposal));
   }
   choose_bounds(request, workload, out);
+  warn_of_operations(request, workload, out.warnings);
   if (out.min_replicas.value > out.max_replicas.value) {
     return fail(Errc::invalid_argument, "the minimum of {} ({}) is above the maximum of {} ({}); set both",
                 out.min_replicas.value, out.min_replicas.reason, out.max_replicas.value, out.max_replicas.reason);

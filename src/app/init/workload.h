@@ -17,6 +17,7 @@ struct Workload {
   std::map<std::string, std::string> left_out;  // groups that it runs, or may run, with the reason why they are
   std::string unchecked;                        // why its other groups are unknown; empty: they are known
   std::optional<ExistingHpa> hpa;
+  std::optional<std::int32_t> replicas{};  // by the API server
 };
 
 struct WorkloadProposal {
@@ -26,6 +27,14 @@ struct WorkloadProposal {
   std::vector<Proposal> groups;  // as in Workload::groups
   std::vector<std::string> warnings;
 };
+
+// Why a `cpu` or `memory` trigger is a risk beside a trigger of Gantry's scaler, and what prevents it.
+inline constexpr std::string_view kResourceTriggerRisk =
+    "if the object is edited or KEDA restarts while no scaler replica is reachable, KEDA drops the lag metric from the "
+    "HPA, and cpu or memory alone can shrink the workload";
+inline constexpr std::string_view kResourceTriggerRemedy =
+    "remove the cpu and memory triggers, pass the lag trigger through a scalingModifiers formula, or set "
+    "minReplicaCount to a size that carries the usual load";
 
 // `request` without the flags that describe only the named groups.
 Request request_for_found_groups(Request request);

@@ -117,8 +117,12 @@ void write_scaled_object(YamlLines& out, const Request& request, const std::opti
   write_scale_target(out, request);
   out.number(2, "minReplicaCount", proposal.min_replicas);
   out.number(2, "maxReplicaCount", proposal.max_replicas);
-  if (hpa || ("keda-hpa-" + request.name).size() > kHpaNameMax) {
-    out.add(2, "advanced:");
+  // With a minimum above 0, it is safer that a deleted object leaves the replicas as they are.
+  const bool restores = proposal.min_replicas.value == 0;
+  const bool names_hpa = hpa || ("keda-hpa-" + request.name).size() > kHpaNameMax;
+  if (restores || names_hpa) out.add(2, "advanced:");
+  if (restores) out.add(4, "restoreToOriginalReplicaCount: true", "deleting this object restores today's replicas");
+  if (names_hpa) {
     out.add(4, "horizontalPodAutoscalerConfig:");
     out.string(6, "name", hpa ? hpa->name : request.name,
                hpa ? "KEDA takes over this HPA" : "KEDA's default name would be too long");

@@ -3,12 +3,10 @@
 #include <spdlog/spdlog.h>
 
 #include <algorithm>
-#include <boost/asio/redirect_error.hpp>
-#include <boost/asio/use_awaitable.hpp>
 #include <boost/json/monotonic_resource.hpp>
 #include <utility>
 
-#include "net/spawn.h"
+#include "net/scope.h"
 
 namespace gantry::kube_api {
 
@@ -22,15 +20,15 @@ constexpr std::chrono::milliseconds kWatchTimeMin{1'000};
 class Watch::Loop : public std::enable_shared_from_this<Loop> {
  public:
   Loop(std::shared_ptr<Client> client, WatchConfig config, WatchOwner owner)
-      : client_(std::move(client)), config_(std::move(config)), owner_(std::move(owner)), timer_(client_->io()) {}
+      : client_(std::move(client)), config_(std::move(config)), owner_(std::move(owner)) {}
 
   void start() {
-    if (!std::exchange(started_, true)) net::spawn(client_->io(), "the watch of " + config_.path, run(shared_from_this()));
+    if (std::exchange(started_, true)) return;
+    scope_.spawn("the watch of " + config_.path, [self = shared_from_this()] { return self->run(); });
   }
 
   void stop() {
-    stopped_ = true;
-    timer_.cancel();
+    scope_.cancel();
     stream_.close();
   }
 
@@ -40,31 +38,29 @@ class Watch::Loop : public std::enable_shared_from_this<Loop> {
   const std::string& last_error() const { return error_; }
 
  private:
-  static asio::awaitable<void> run(std::shared_ptr<Loop> self) {
-    auto pause = self->config_.retry_min;
-    while (!self->stopped_) {
-      auto done = co_await self->round();
-      if (self->stopped_) break;
+  asio::awaitable<void> run() {
+    auto pause = config_.retry_min;
+    while (!scope_.is_cancelled()) {
+      auto done = co_await round();
+      if (scope_.is_cancelled()) break;
       if (done) {  // the server has ended the watch in order, as it does every few minutes
-        pause = self->config_.retry_min;
-        self->logged_.clear();
+        pause = config_.retry_min;
+        logged_.clear();
         continue;
       }
       const Errc code = done.error().code;
       // too old, or an event that cannot be read and would come again: only a new list gets over it
-      if (code == Errc::cancelled || code == Errc::corrupt || code == Errc::resource_exhausted) self->version_.clear();
-      if (self->worked_) {
-        pause = self->config_.retry_min;
-        self->logged_.clear();
+      if (code == Errc::cancelled || code == Errc::corrupt || code == Errc::resource_exhausted) version_.clear();
+      if (worked_) {
+        pause = config_.retry_min;
+        logged_.clear();
       }
-      if (self->logged_ != done.error().message) {
-        spdlog::warn("watching {}: {}; trying again", self->config_.path, done.error().message);
+      if (logged_ != done.error().message) {
+        spdlog::warn("watching {}: {}; trying again", config_.path, done.error().message);
       }
-      self->error_ = self->logged_ = done.error().message;
-      self->timer_.expires_after(pause);
-      boost::system::error_code ignored;
-      co_await self->timer_.async_wait(asio::redirect_error(asio::use_awaitable, ignored));
-      pause = std::min(pause * 2, self->config_.retry_max);
+      error_ = logged_ = done.error().message;
+      co_await scope_.sleep(pause);
+      pause = std::min(pause * 2, config_.retry_max);
     }
   }
 
@@ -75,7 +71,7 @@ class Watch::Loop : public std::enable_shared_from_this<Loop> {
       auto listed = co_await list();
       if (!listed) co_return listed;
     }
-    if (stopped_) co_return Result<void>{};
+    if (scope_.is_cancelled()) co_return Result<void>{};
     ListOptions options = config_.list;
     auto opened = co_await client_->watch(stream_, config_.path, std::move(options), version_);
     if (!opened) co_return opened;
@@ -93,16 +89,16 @@ class Watch::Loop : public std::enable_shared_from_this<Loop> {
 
   asio::awaitable<Result<void>> list() {
     std::function<void()> begin = [this] {
-      if (!stopped_) owner_.begin_list();
+      if (!scope_.is_cancelled()) owner_.begin_list();
     };
     std::function<void(json::object&)> put = [this](json::object& item) {
-      if (!stopped_) owner_.put(item);
+      if (!scope_.is_cancelled()) owner_.put(item);
     };
     ListOptions options = config_.list;
     auto version = co_await client_->list(config_.path, std::move(options), std::move(begin), std::move(put));
     if (!version) co_return std::unexpected(version.error());
     if (version->empty()) co_return fail(Errc::corrupt, "the list {} has no resourceVersion", config_.path);
-    if (stopped_) co_return Result<void>{};
+    if (scope_.is_cancelled()) co_return Result<void>{};
     version_ = std::move(*version);
     fresh_at_ = Clock::now();
     owner_.end_list();
@@ -110,10 +106,10 @@ class Watch::Loop : public std::enable_shared_from_this<Loop> {
   }
 
   asio::awaitable<Result<void>> events() {
-    while (!stopped_) {
+    while (!scope_.is_cancelled()) {
       auto line = co_await stream_.next();
       if (!line) co_return std::unexpected(line.error());
-      if (stopped_ || !*line) break;
+      if (scope_.is_cancelled() || !*line) break;
       // One allocation instead of hundreds: a large cluster sends many events each second.
       auto event = parse_object(**line, json::make_shared_resource<json::monotonic_resource>(4 * (*line)->size()));
       if (!event) co_return std::unexpected(event.error());
@@ -152,7 +148,6 @@ class Watch::Loop : public std::enable_shared_from_this<Loop> {
   std::shared_ptr<Client> client_;
   const WatchConfig config_;
   const WatchOwner owner_;
-  asio::steady_timer timer_;
   http::LineStream stream_;
   std::string version_;  // empty: to be listed
   std::string error_ = "not listed yet";
@@ -160,7 +155,7 @@ class Watch::Loop : public std::enable_shared_from_this<Loop> {
   std::string logged_;   // the last error in the log
   bool worked_ = false;  // The last watch delivered an event, or stayed open.
   bool started_ = false;
-  bool stopped_ = false;
+  net::Scope scope_{client_->io()};
 };
 
 Watch::Watch(std::shared_ptr<Client> client, WatchConfig config, WatchOwner owner)

@@ -4,6 +4,7 @@
 
 #include "base/words.h"
 #include "scaling/proposal.h"
+#include "triggers/delay_report.h"
 
 namespace gantry::scaler {
 
@@ -26,14 +27,40 @@ std::string arithmetic_of(const scaling::MetricSpec& spec, const scaling::Metric
                      why, spec.target, plural(*replicas, "replica"));
 }
 
+std::string headline_of(const TriggerRecord& record, const ObjectReplicas& replicas) {
+  if (record.id.empty()) {
+    return replicas.paused
+               ? "KEDA has paused scaling, so nothing is measured."
+               : "This ScaledObject names the scaler, but KEDA does not poll it, so it is not scaled by lag.";
+  }
+  if (record.observed && !replicas.observed.empty() && record.last_error.empty()) return replicas.observed;
+  if (!record.last_error.empty()) {
+    const char* effect = replicas.fallback ? "KEDA uses the fallback" : "the workload is not scaled in";
+    return fmt::format("The trigger {}, so {}.", record.invalid ? "is invalid" : "cannot be read",
+                       record.observed ? "nothing is predicted" : effect);
+  }
+  if (replicas.paused) return "KEDA has paused scaling.";
+  if (const auto delay = record.delay()) return triggers::delay_headline(*delay);
+  const auto measured = record.measured_of(record.main_metric());
+  if (!measured) return "The trigger has not been read yet.";
+  std::string state = fmt::format("The value is {:.6g}", *measured);
+  if (record.main_metric() == triggers::kLagMetric)
+    state = fmt::format("{} {}", plural(std::llround(*measured), "message"), *measured == 1 ? "waits" : "wait");
+  if (!replicas.formula.empty()) return state + ", and KEDA's formula turns that into replicas.";
+  std::int32_t wanted = 0;
+  for (const scaling::MetricSpec& spec : record.metrics)
+    wanted = std::max(wanted, replicas_for(spec, record.find(spec.name)).value_or(0));
+  return fmt::format("{}, so the trigger asks for {}.", state, plural(wanted, "replica"));
+}
+
 std::vector<const TriggerRecord*> polled_triggers(const ScaledObjects& objects, const std::string& namespace_name,
-                                                  const std::string& name, std::int64_t now_ms) {
+                                                  const std::string& name, std::int64_t now_ms, bool observed) {
   std::vector<const TriggerRecord*> found;
   const auto& records = objects.records();
   for (auto it = records.lower_bound({namespace_name, name, std::string()}); it != records.end(); ++it) {
     const TriggerRecord& record = it->second;
     if (record.namespace_ != namespace_name || record.name != name) break;
-    if (state_of(record, now_ms) != TriggerState::not_asked) found.push_back(&record);
+    if (record.observed == observed && state_of(record, now_ms) != TriggerState::not_asked) found.push_back(&record);
     if (found.size() == ScaledObjects::kSiblingsMax) break;
   }
   return found;

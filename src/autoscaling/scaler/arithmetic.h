@@ -6,6 +6,7 @@
 #include <string>
 #include <vector>
 
+#include "scaler/replicas.h"
 #include "scaler/scaled_objects.h"
 
 namespace gantry::scaler {
@@ -16,8 +17,11 @@ std::optional<std::int32_t> replicas_for(const scaling::MetricSpec& spec, const 
 // "lag 400 (capped from 1,000) / 100 per replica = 4 replicas", or "lag is unknown". It contains no option's text.
 std::string arithmetic_of(const scaling::MetricSpec& spec, const scaling::MetricReading* reading);
 
-// The triggers of one ScaledObject that KEDA polled recently, at most ScaledObjects::kSiblingsMax.
+// The trigger's state and its reason, as the plain sentence with which an explanation leads.
+std::string headline_of(const TriggerRecord& record, const ObjectReplicas& replicas);
+
+// The triggers of one ScaledObject that KEDA, or observe mode, polled recently: at most ScaledObjects::kSiblingsMax.
 std::vector<const TriggerRecord*> polled_triggers(const ScaledObjects& objects, const std::string& namespace_name,
-                                                  const std::string& name, std::int64_t now_ms);
+                                                  const std::string& name, std::int64_t now_ms, bool observed = false);
 
 }  // namespace gantry::scaler

@@ -10,6 +10,7 @@
 #include "net/fatal_error.h"
 #include "net/open_files.h"
 #include "net/run_loop.h"
+#include "net/scope.h"
 #include "net/shutdown.h"
 #include "scaler/exposure.h"
 #include "scaler/scaler.h"
@@ -54,6 +55,7 @@ int run_scaler(Config config) {
       },
       kStopBound);
   net::run_loop(io, "scaler", net::IdleLoop::sleeps);
+  net::join_cancelled_scopes(io);
   scaler->reset();
   return shutdown.forced() ? kForced : kDone;
 }

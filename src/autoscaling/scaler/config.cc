@@ -224,16 +224,22 @@ const Schema<Settings::Events>& events_schema() {
   return schema;
 }
 
-void read_observed(kube::Reading& reading, const kube::Node& node, kube::ScaledObject& out) {
+void read_observed(kube::Reading& configuration, const kube::Node& node, ObservedEntry& out) {
+  kube::Reading reading(configuration.file());
+  out.object.file = reading.file();
+  out.object.line = node.line;
   const kube::Node* kind = node.find("kind");
-  if (kind == nullptr || kind->text != "ScaledObject") return reading.problem(node.line, "expected a ScaledObject");
-  out.file = reading.file();
-  out.line = node.line;
-  kube::scaled_object_schema().read(reading, node, out);
+  if (kind != nullptr && kind->text == "ScaledObject") {
+    kube::scaled_object_schema().read(reading, node, out.object);
+  } else {
+    reading.problem(node.line, "expected a ScaledObject");
+  }
+  if (!reading.problems().empty()) out.error = kube::to_error(reading.problems()).message;
+  if (out.object.metadata.name.empty()) out.object.metadata.name = fmt::format("line-{}", node.line);
 }
 
 struct Document {
-  std::vector<kube::ScaledObject> observed;
+  std::vector<ObservedEntry> observed;
   Settings::Events events;
   std::map<std::string, SourcePart> sources;
   std::optional<ExporterPart> exporter;
@@ -247,7 +253,7 @@ Schema<Document> document_schema(const triggers::SourceTable& sources) {
   return Schema<Document>()
       .optional("grpc", &Document::grpc, grpc_schema().reader())
       .optional("events", &Document::events, events_schema().reader())
-      .optional("observe", &Document::observed, kube::list_of<kube::ScaledObject>(read_observed))
+      .optional("observe", &Document::observed, kube::list_of<ObservedEntry>(read_observed))
       .optional("exporter", &Document::exporter, exporter_schema().reader())
       .optional("rocketmq", &Document::rocketmq, rocketmq_schema().reader())
       .optional("credentials", &Document::credentials, credentials_schema().reader())

@@ -9,11 +9,11 @@
 #include <string_view>
 
 #include "exporter/config.h"
-#include "kube/scaled_object.h"
 #include "metrics_api/config.h"
 #include "net/endpoint.h"
 #include "net/tls.h"
 #include "scaler/external_scaler.h"
+#include "scaler/observe/observed_entry.h"
 #include "triggers/credentials.h"
 
 namespace gantry::scaler {
@@ -45,7 +45,7 @@ struct Settings {
   struct Events {
     bool enabled = false;  // Kubernetes Events on ScaledObjects
   } events;
-  std::vector<kube::ScaledObject> observed;  // sized without KEDA, and never scaled
+  std::vector<ObservedEntry> observed;  // sized without KEDA, and never scaled
 };
 
 // Fails with invalid_argument, a line for each problem: "scaler.yaml:3: rocketmq.readingMaxAge: expected a duration ...".

@@ -4,9 +4,11 @@
 #include <boost/json/value.hpp>
 #include <limits>
 #include <map>
+#include <set>
 
 #include "kube_api/client.h"
 #include "scaler/arithmetic.h"
+#include "scaler/silence.h"
 #include "triggers/delay_report.h"
 
 namespace gantry::scaler {
@@ -22,13 +24,17 @@ json::value count_or_null(std::optional<std::int32_t> count) { return count ? js
 
 void explain_trigger(json::array& lines, const TriggerRecord& record, std::int64_t now_ms) {
   constexpr std::int64_t kSecondMs = 1'000;
-  add_line(lines, "trigger", fmt::format("{}, polled {} s ago", record.id, (now_ms - record.asked_at_ms) / kSecondMs));
+  if (!record.id.empty())
+    add_line(lines, "trigger",
+             fmt::format("{}, polled {} s ago", record.id, (now_ms - record.asked_at_ms) / kSecondMs));
   add_line(lines, record.invalid ? "invalid" : "unknown", record.last_error);
   add_line(lines, "notice", record.notice);
   if (const auto delay = record.delay()) {
     add_line(lines, "delay", triggers::delay_summary(*delay));
+    add_line(lines, "measured", triggers::delay_measurements(*delay));
     add_line(lines, "members", delay->member_warning);
   }
+  if (record.observed) return;  // The size is chosen for the model's backlog, and not for this reading.
   for (const scaling::MetricSpec& spec : record.metrics) {
     const scaling::MetricReading* reading = record.find(spec.name);
     if (reading == nullptr || !reading->value) continue;
@@ -47,12 +53,21 @@ void explain_trigger(json::array& lines, const TriggerRecord& record, std::int64
 json::object explain_object(const std::vector<const TriggerRecord*>& triggers, const Replicas& all,
                             std::int64_t now_ms) {
   const TriggerRecord& first = *triggers.front();
-  const ObjectReplicas replicas = all.find(first.namespace_, first.name);
+  const ObjectReplicas replicas = all.find(first.namespace_, first.name, first.observed);
   json::array lines;
+  // The trigger that most needs attention speaks for the object.
+  const TriggerRecord& leading = *std::ranges::max(triggers, {}, [&](const TriggerRecord* record) {
+    const std::string_view metric = record->main_metric();
+    const auto wanted = record->metrics.empty() ? 0 : replicas_for(record->metrics.front(), record->find(metric));
+    return std::tuple(!record->last_error.empty(), is_late(*record, now_ms), wanted);
+  });
+  const bool compares = first.observed && leading.last_error.empty();
+  add_line(lines, compares ? "observed" : "summary", headline_of(leading, replicas));
   for (const TriggerRecord* record : triggers) explain_trigger(lines, *record, now_ms);
   if (replicas.paused) add_line(lines, "paused", "KEDA has paused scaling");
   if (replicas.fallback) add_line(lines, "fallback", "KEDA uses the fallback");
-  add_line(lines, "observed", replicas.observed);
+  if (!replicas.formula.empty())
+    add_line(lines, "formula", fmt::format("KEDA asks for {} replicas, instead of the proposals", replicas.formula));
   add_line(lines, "hpa", replicas.limit);
   add_line(lines, "problem", replicas.problem);
   if (!replicas.unknown.empty()) add_line(lines, "replicas", "unknown: " + replicas.unknown);
@@ -64,6 +79,7 @@ json::object explain_object(const std::vector<const TriggerRecord*>& triggers, c
           {"max", count_or_null(replicas.max)},
           {"current", count_or_null(replicas.current)},
           {"desired", count_or_null(replicas.desired)},
+          {"observed", first.observed},
           {"polled_ago_ms", now_ms - polled_at_ms},
           {"explanation", std::move(lines)}};
 }
@@ -80,7 +96,8 @@ struct MergedExplanations {
       return integer_or(one, "polled_ago_ms", std::numeric_limits<std::int64_t>::max());
     };
     json::object& kept =
-        by_name[{std::string(kube_api::text_of(object, "namespace")), std::string(kube_api::text_of(object, "name"))}];
+        by_name[{std::string(kube_api::text_of(object, "namespace")), std::string(kube_api::text_of(object, "name")),
+                 object.contains("observed") && object.at("observed") == true}];
     if (kept.empty() || age_ms(object) < age_ms(kept)) kept = std::move(object);
   }
 
@@ -93,7 +110,7 @@ struct MergedExplanations {
     }
   }
 
-  std::map<std::pair<std::string, std::string>, json::object> by_name;
+  std::map<std::tuple<std::string, std::string, bool>, json::object> by_name;  // and whether it is observed
   std::int64_t left_out = 0;
 };
 
@@ -115,19 +132,25 @@ Result<json::object> explanations_json(const ScaledObjects& objects, const Repli
   const bool qualified = slash != std::string_view::npos;
   const std::string_view name = qualified ? wanted.substr(slash + 1) : wanted;
   MergedExplanations merged;
-  const TriggerRecord* previous = nullptr;
-  for (const auto& [key, record] : objects.records()) {
-    if (!wanted.empty() && record.name != name) continue;
-    if (qualified && record.namespace_ != wanted.substr(0, slash)) continue;
+  std::set<std::tuple<std::string, std::string, bool>> left_out;
+  const auto explain = [&](const TriggerRecord& record, const auto& triggers) {
+    if (!wanted.empty() && record.name != name) return;
+    if (qualified && record.namespace_ != wanted.substr(0, slash)) return;
+    if (merged.by_name.contains({record.namespace_, record.name, record.observed})) return;
+    if (merged.by_name.size() < kExplainedObjectsMax) return merged.add(explain_object(triggers(), replicas, now_ms));
+    left_out.emplace(record.namespace_, record.name, record.observed);
+  };
+  for (const auto& entry : objects.records()) {
+    const TriggerRecord& record = entry.second;
     if (state_of(record, now_ms) == TriggerState::not_asked) continue;
-    if (previous != nullptr && previous->namespace_ == record.namespace_ && previous->name == record.name) continue;
-    previous = &record;
-    if (merged.by_name.size() == kExplainedObjectsMax) {
-      ++merged.left_out;
-    } else {
-      merged.add(explain_object(polled_triggers(objects, record.namespace_, record.name, now_ms), replicas, now_ms));
-    }
+    explain(record, [&] { return polled_triggers(objects, record.namespace_, record.name, now_ms, record.observed); });
   }
+  // Any replica's poll is more recent than these, and replaces them.
+  for (const NamingObject& object : replicas.naming_objects()) {
+    const TriggerRecord record = unpolled_record(object);
+    explain(record, [&] { return std::vector{&record}; });
+  }
+  merged.left_out = std::ssize(left_out);
   std::string peer_error;
   for (const Result<json::object>& peer : peers) {
     if (peer) {

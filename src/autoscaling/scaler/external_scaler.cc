@@ -81,9 +81,7 @@ awaitable<Result<std::string>> serve_is_active(std::shared_ptr<Questions> questi
 awaitable<Result<std::string>> serve_get_metric_spec(std::shared_ptr<Questions> questions, std::string bytes) {
   const auto ref = parse_ref(bytes);
   if (!ref) co_return std::unexpected(ref.error());
-  const auto specs = get_metric_spec(*questions, *ref);
-  if (!specs) co_return std::unexpected(specs.error());
-  co_return encode(*specs);
+  co_return encode(get_metric_spec(*questions, *ref));
 }
 
 awaitable<Result<std::string>> serve_get_metrics(std::shared_ptr<Questions> questions, std::string bytes) {
@@ -166,9 +164,8 @@ void ExternalScaler::stream_is_active(const std::shared_ptr<rpc::Call>& call, co
 }
 
 void ExternalScaler::stream_metric_spec(const std::shared_ptr<rpc::Call>& call, const ScaledObjectRef& ref) {
-  const auto specs = get_metric_spec(*questions_, ref);
-  if (!specs) return call->finish(rpc::to_status(specs.error()));
-  call->send(encode(*specs));  // targets come from the metadata alone: a change is another stream
+  // Targets come from the metadata alone: a change is another stream.
+  call->send(encode(get_metric_spec(*questions_, ref)));
 }
 
 void ExternalScaler::drain(std::chrono::milliseconds bound, std::function<void()> done) {

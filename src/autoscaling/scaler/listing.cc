@@ -8,7 +8,7 @@
 namespace gantry::scaler {
 namespace {
 
-bool matches(const TriggerRecord& record, std::string_view lower_text) {
+bool matches(const ListRow& record, std::string_view lower_text) {
   if (contains_in_any_case(record.name, lower_text) || contains_in_any_case(record.id, lower_text)) return true;
   return contains_in_any_case(fmt::format("{}/{}", record.namespace_, record.name), lower_text);
 }
@@ -18,25 +18,24 @@ constexpr std::pair<std::string_view, TriggerState> kStateWords[] = {{"error", T
                                                                      {"idle", TriggerState::idle},
                                                                      {"not_asked", TriggerState::not_asked}};
 constexpr std::pair<std::string_view, ListOrder> kOrderWords[] = {
-    {"state", ListOrder::state}, {"name", ListOrder::name}, {"lag", ListOrder::lag}, {"asked", ListOrder::asked}};
+    {"state", ListOrder::state}, {"name", ListOrder::name}, {"lag", ListOrder::lag}, {"asked", ListOrder::asked},
+    {"wait", ListOrder::wait}};
 constexpr std::pair<std::string_view, bool> kDirectionWords[] = {{"asc", false}, {"desc", true}};
 
+constexpr std::pair<std::string_view, bool> kTruthWords[] = {{"true", true}, {"false", false}};
+
 // Unknown before the largest: it may be anything, and somebody has to look.
-double rank_of(const TriggerRecord& record) {
-  return record.value_of(record.main_metric()).value_or(std::numeric_limits<double>::infinity());
-}
+double rank_of(const ListRow& row) { return row.lag.value_or(std::numeric_limits<double>::infinity()); }
 
-struct Row {
-  const TriggerRecord* record;
-  TriggerState state;
-};
-
-// Where it says nothing, the order of the map stands: namespace, name, trigger.
-bool before(const Row& a, const Row& b, ListOrder order) {
+// Where it says nothing, the order of the rows stands: namespace, name, trigger.
+bool before(const ListRow& a, const ListRow& b, ListOrder order) {
   switch (order) {
-    case ListOrder::state: return a.state < b.state;
-    case ListOrder::lag: return rank_of(*a.record) > rank_of(*b.record);
-    case ListOrder::asked: return a.record->asked_at_ms > b.record->asked_at_ms;
+    case ListOrder::state:
+      if (a.late != b.late) return a.late;
+      return a.late ? a.wait_ratio > b.wait_ratio : a.state < b.state;
+    case ListOrder::lag: return rank_of(a) > rank_of(b);
+    case ListOrder::asked: return a.asked_at_ms > b.asked_at_ms;
+    case ListOrder::wait: return a.wait_ratio > b.wait_ratio;
     case ListOrder::name: break;
   }
   return false;
@@ -68,31 +67,63 @@ Result<ListQuery> parse_list_query(const http::Parameters& query) {
   parameters.word("order", kDirectionWords, parsed.reverse);
   parameters.number("offset", ScaledObjects::kTriggersMax, parsed.offset);
   parameters.number("limit", ListQuery::kLimitMax, parsed.limit);
+  parameters.word("late", kTruthWords, parsed.only_late);
   if (auto read = parameters.end(); !read) return std::unexpected(read.error());
   return parsed;
 }
 
-Listing list(const ScaledObjects& objects, const ListQuery& query, std::int64_t now_ms) {
+std::optional<TriggerState> parse_state(std::string_view word) {
+  for (const auto& [known, state] : kStateWords) {
+    if (known == word) return state;
+  }
+  return std::nullopt;
+}
+
+ListRow row_of(const TriggerRecord& record, std::int64_t now_ms) {
+  ListRow row{record.namespace_, record.name, record.id, record.last_error, state_of(record, now_ms)};
+  row.late = is_late(record, now_ms);
+  row.observed = record.observed;
+  row.lag = record.measured_of(record.main_metric());
+  if (const auto delay = record.delay(); delay && delay->wait_s) row.wait_ratio = *delay->wait_s / delay->target_s;
+  row.asked_at_ms = record.asked_at_ms;
+  row.record = &record;
+  return row;
+}
+
+std::vector<ListRow> distinct_rows(const std::vector<ListRow>& rows) {
+  // Replicas that all read a trigger must not take turns, or its charts would flicker.
+  constexpr std::int64_t kClearlyLaterMs = 10'000;
+  std::map<std::tuple<std::string_view, std::string_view, std::string_view>, const ListRow*> by_key;
+  for (const ListRow& row : rows) {
+    const ListRow*& kept = by_key[{row.namespace_, row.name, row.id}];
+    if (kept == nullptr || row.asked_at_ms - kClearlyLaterMs > kept->asked_at_ms) kept = &row;
+  }
+  std::vector<ListRow> distinct;
+  distinct.reserve(by_key.size());
+  for (const auto& [key, row] : by_key) distinct.push_back(*row);
+  return distinct;
+}
+
+Listing list(std::vector<ListRow> rows, const ListQuery& query) {
   Listing listing;
-  std::vector<Row> rows;
   std::map<std::string_view, Problem> by_error;
-  for (const auto& [key, record] : objects.records()) {
-    const TriggerState state = state_of(record, now_ms);
-    ++listing.counts[static_cast<std::size_t>(state)];
-    if (state == TriggerState::error) {
-      Problem& problem = by_error[record.last_error];
-      if (problem.triggers++ == 0) problem = {record.last_error, 1, &record};
-    }
-    if (query.state && state != *query.state) continue;
-    if (!query.text.empty() && !matches(record, query.text)) continue;
-    rows.push_back({&record, state});
+  for (const ListRow& row : rows) {
+    ++listing.counts[static_cast<std::size_t>(row.state)];
+    listing.late += row.late ? 1 : 0;
+    if (row.state != TriggerState::error) continue;
+    Problem& problem = by_error[row.error];
+    if (problem.triggers++ == 0) problem = {std::string(row.error), 1, row};
   }
   find_problems(by_error, listing);
+  std::erase_if(rows, [&](const ListRow& row) {
+    return (query.state && row.state != *query.state) || (query.only_late && !row.late) ||
+           (!query.text.empty() && !matches(row, query.text));
+  });
   listing.matched = rows.size();
-  std::ranges::stable_sort(rows, [&](const Row& a, const Row& b) { return before(a, b, query.order); });
+  std::ranges::stable_sort(rows, [&](const ListRow& a, const ListRow& b) { return before(a, b, query.order); });
   if (query.reverse) std::ranges::reverse(rows);
   for (std::size_t i = query.offset; i < rows.size() && listing.shown.size() < query.limit; ++i)
-    listing.shown.push_back(rows[i].record);
+    listing.shown.push_back(rows[i]);
   return listing;
 }
 

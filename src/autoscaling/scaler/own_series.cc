@@ -1,5 +1,7 @@
 #include "scaler/own_series.h"
 
+#include <set>
+
 #include "prometheus/text_writer.h"
 #include "triggers/definition.h"
 #include "triggers/delay_report.h"
@@ -11,7 +13,7 @@ using prometheus::SeriesType;
 namespace {
 constexpr std::size_t kTextBytesMax = 16 << 20;
 
-std::string trigger_labels(const TriggerRecord& record) {
+std::string subject_labels(const TriggerRecord& record) {
   if (!record.subject.empty()) {
     return prometheus::labels({{"namespace", record.namespace_},
                                {"name", record.name},
@@ -27,9 +29,19 @@ std::string trigger_labels(const TriggerRecord& record) {
                              {"name_servers", record.addresses}});
 }
 
+std::string trigger_labels(const TriggerRecord& record) {
+  return subject_labels(record) + (record.observed ? R"(,observed="true")" : "");
+}
+
 }  // namespace
 
-std::string own_series(const ScaledObjects& objects, const OwnCounts& counts, std::int64_t now_ms) {
+std::string own_series(const ScaledObjects& objects, const OwnCounts& counts, std::int64_t now_ms,
+                       const Replicas& replicas) {
+  std::set<const TriggerRecord*> stale;
+  for (const auto& [key, record] : objects.records()) {
+    if (!is_fresh(record, now_ms) || replicas.find(record.namespace_, record.name, record.observed).paused)
+      stale.insert(&record);
+  }
   prometheus::TextWriter writer(kTextBytesMax);
   const auto single = [&](const char* name, const char* help, std::size_t value) {
     writer.family(name, SeriesType::gauge, help);
@@ -43,6 +55,7 @@ std::string own_series(const ScaledObjects& objects, const OwnCounts& counts, st
   const auto each = [&](std::string_view name, SeriesType type, std::string_view help, const auto& value) {
     writer.family(name, type, help);
     for (const auto& [key, record] : objects.records()) {
+      if (type == SeriesType::gauge && stale.contains(&record)) continue;
       const std::optional<double> number = value(record);
       if (!number) continue;
       writer.sample(trigger_labels(record), *number);
@@ -88,7 +101,7 @@ std::string own_series(const ScaledObjects& objects, const OwnCounts& counts, st
   for (const triggers::DelayGauge& gauge : triggers::kDelayGauges) {
     each(fmt::format("gantry_scaler_{}", gauge.name), SeriesType::gauge, gauge.help, [&](const TriggerRecord& record) {
       const auto delay = record.delay();
-      return delay && state_of(record, now_ms) != TriggerState::not_asked ? gauge.value(*delay) : std::nullopt;
+      return delay ? gauge.value(*delay) : std::nullopt;
     });
   }
   return writer.take();

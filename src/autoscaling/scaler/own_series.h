@@ -4,6 +4,7 @@
 #include <cstdint>
 #include <string>
 
+#include "scaler/replicas.h"
 #include "scaler/scaled_objects.h"
 
 namespace gantry::scaler {
@@ -14,8 +15,9 @@ struct OwnCounts {
   std::size_t calls = 0;     // gRPC calls that are open, streams included
 };
 
-// A value that was not known at the last question has no series. Neither has the delay target of a trigger that is no
-// longer polled at `now_ms`: KEDA may have moved to another replica, and an old miss must not raise an alert.
-std::string own_series(const ScaledObjects& objects, const OwnCounts& counts, std::int64_t now_ms = 0);
+// A value that was not known at the last question has no series. Neither has a value of a trigger that is paused, or no
+// longer polled at `now_ms`: KEDA may have moved to another replica, and an old reading must not pass for a current one.
+std::string own_series(const ScaledObjects& objects, const OwnCounts& counts, std::int64_t now_ms = 0,
+                       const Replicas& replicas = {});
 
 }  // namespace gantry::scaler

@@ -1,8 +1,11 @@
 #include "scaler/page.h"
 
+#include <random>
+
+#include "http/percent_encoding.h"
 #include "rocketmq/identity.h"
 #include "scaler/explanation_json.h"
-#include "scaler/peer_explanations.h"
+#include "scaler/peers.h"
 #include "scaler/state_json.h"
 #include "web_assets.h"
 
@@ -11,33 +14,54 @@ namespace {
 
 constexpr std::string_view kObjects = "/api/scaled-objects";
 
-http::Response serve_list(const ScaledObjects& objects, const Replicas& replicas, const http::Request& request) {
+struct Page {
+  boost::asio::io_context& io;
+  std::shared_ptr<const ScaledObjects> objects;
+  std::function<const Replicas&()> replicas;
+  std::optional<net::Endpoint> peers;
+  std::string instance;  // lets a replica recognize its own request
+};
+
+// A request with local=true comes from another replica, and is not forwarded again.
+boost::asio::awaitable<PeerResponses> ask_peers(const Page& page, const http::Request& request, std::string path) {
+  if (!page.peers || request.parameter("local") == "true") co_return PeerResponses();
+  co_return co_await query_peers(page.io, *page.peers, std::move(path));
+}
+
+// Its own field tells this 404 from that of a server without the route.
+http::Response not_found(const Error& error) {
+  return http::json(boost::json::object{{"not_found", error.message}}, 404);
+}
+
+boost::asio::awaitable<http::Response> serve_list(Page page, http::Request request) {
   const auto query = parse_list_query(request.query);
-  if (!query) return http::error(query.error());
-  return http::json(list_json(objects, replicas, *query, rocketmq::unix_now_ms()));
+  if (!query) co_return http::error(query.error());
+  std::string path = "/api/triggers?from=" + page.instance;
+  const PeerResponses others = co_await ask_peers(page, request, std::move(path));
+  co_return http::json(list_json(*page.objects, page.replicas(), *query, rocketmq::unix_now_ms(), others));
 }
 
 // ".../NAMESPACE/NAME"
-http::Response serve_object(const ScaledObjects& objects, const Replicas& replicas, const http::Request& request) {
+boost::asio::awaitable<http::Response> serve_object(Page page, http::Request request) {
   const std::string which = request.path.substr(kObjects.size() + 1);
   const std::size_t slash = which.find('/');
-  if (slash == std::string::npos) return http::error(404, "expected /api/scaled-objects/NAMESPACE/NAME");
-  auto object =
-      object_json(objects, replicas, which.substr(0, slash), which.substr(slash + 1), rocketmq::unix_now_ms());
-  return object ? http::json(*object) : http::error(object.error());
+  if (slash == std::string::npos) co_return http::error(404, "expected /api/scaled-objects/NAMESPACE/NAME");
+  const std::string namespace_name = which.substr(0, slash), name = which.substr(slash + 1);
+  std::string path =
+      fmt::format("{}/{}/{}?local=true", kObjects, http::percent_encode(namespace_name), http::percent_encode(name));
+  const PeerResponses others = co_await ask_peers(page, request, std::move(path));
+  const auto object = object_json(*page.objects, page.replicas(), namespace_name, name, rocketmq::unix_now_ms(), others);
+  if (!object) co_return http::error(object.error());
+  co_return http::json(*object);
 }
 
-boost::asio::awaitable<http::Response> serve_explanations(boost::asio::io_context& io,
-                                                          std::shared_ptr<const ScaledObjects> objects,
-                                                          std::function<const Replicas&()> replicas,
-                                                          std::optional<net::Endpoint> peers, http::Request request) {
+boost::asio::awaitable<http::Response> serve_explanations(Page page, http::Request request) {
   const std::string name(request.parameter("name"));
-  std::vector<Result<boost::json::object>> others;
-  if (peers && request.parameter("local") != "true") others = co_await query_peers(io, *peers, name);
-  const auto found = explanations_json(*objects, replicas(), name, rocketmq::unix_now_ms(), others);
-  if (found) co_return http::json(*found);
-  // Its own field tells this 404 from that of a server without the route.
-  co_return http::json(boost::json::object{{"not_found", found.error().message}}, 404);
+  std::string path = "/api/explanations?local=true&name=" + http::percent_encode(name);
+  const PeerResponses others = co_await ask_peers(page, request, std::move(path));
+  const auto found = explanations_json(*page.objects, page.replicas(), name, rocketmq::unix_now_ms(), others);
+  if (!found) co_return not_found(found.error());
+  co_return http::json(*found);
 }
 
 }  // namespace
@@ -47,12 +71,16 @@ void serve_page(boost::asio::io_context& io, http::Server& server, std::shared_p
   std::vector<http::Asset> assets;
   for (const web::Asset& asset : web::page("scaler")) assets.push_back({asset.path, asset.text()});
   server.assets(assets);
-  server.get(std::string(kObjects),
-             [=](const http::Request& request) { return serve_list(*objects, replicas(), request); });
-  server.get(fmt::format("{}/*", kObjects),
-             [=](const http::Request& request) { return serve_object(*objects, replicas(), request); });
-  server.route_async("GET", "/api/explanations", [=, &io](http::Request request) {
-    return serve_explanations(io, objects, replicas, peers, std::move(request));
+  const Page page{io, std::move(objects), std::move(replicas), std::move(peers), std::to_string(std::random_device()())};
+  const auto route = [&](std::string path, auto serve) {
+    server.route_async("GET", std::move(path), [=](http::Request request) { return serve(page, std::move(request)); });
+  };
+  route(std::string(kObjects), serve_list);
+  route(fmt::format("{}/*", kObjects), serve_object);
+  route("/api/explanations", serve_explanations);
+  server.get("/api/triggers", [page](const http::Request& request) {
+    if (request.parameter("from") == page.instance) return http::json(boost::json::object());
+    return http::json(triggers_json(*page.objects, page.replicas(), rocketmq::unix_now_ms()));
   });
   server.get("/healthz", [](const http::Request&) { return http::text("ok\n"); });
 }

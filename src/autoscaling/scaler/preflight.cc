@@ -4,7 +4,7 @@
 
 #include "net/watched_tls.h"
 #include "scaler/collectors.h"
-#include "scaler/observe/observer.h"
+#include "scaler/observe/observed_object.h"
 
 namespace gantry::scaler {
 namespace {
@@ -56,13 +56,14 @@ Result<void> check_config(const Config& config) {
   boost::asio::io_context never_run;
   if (const auto collectors = create_collectors(never_run, config); !collectors)
     return std::unexpected(collectors.error());
-  std::set<std::pair<std::string, std::string>> names;
-  for (const kube::ScaledObject& object : config.settings.observed) {
-    if (const auto observed = to_observed(object, config.sources); !observed) return std::unexpected(observed.error());
-    if (!names.emplace(object.metadata.namespace_, object.metadata.name).second)
-      return fail(Errc::invalid_argument, "{}:{}: {} is observed twice", object.file, object.line, object.metadata.name);
-  }
   return check_files(config.settings);
+}
+
+Result<void> check_observed(const Config& config) {
+  for (const ObservedObject& observed : to_observed(config.settings.observed, config.sources)) {
+    if (!observed.error.empty()) return fail(Errc::invalid_argument, "{}", observed.error);
+  }
+  return {};
 }
 
 std::vector<std::string> without_effect(const Config& config) {

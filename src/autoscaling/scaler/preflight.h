@@ -15,6 +15,9 @@ Result<void> check_files(const Settings& settings);
 // check_files, and the options of the sources' exporters.
 Result<void> check_config(const Config& config);
 
+// For --check. A running scaler shows an invalid observed object as an error, and serves the others.
+Result<void> check_observed(const Config& config);
+
 // The keys that the section exporter names, as they are now: they may be rotated. Only where it names any. Errors: those of
 // triggers::Credentials::find.
 Result<gantry::wire::Credentials> exporter_credentials(const Settings& settings);

@@ -4,6 +4,8 @@
 
 #include <algorithm>
 
+#include "kube/trigger.h"
+
 namespace gantry::scaler {
 namespace {
 
@@ -85,6 +87,33 @@ std::vector<std::string> metric_identities(const json::object* spec) {
   return identities;
 }
 
+std::vector<const json::object*> objects_in(const json::object* parent, std::string_view key) {
+  std::vector<const json::object*> objects;
+  const json::value* items = parent == nullptr ? nullptr : parent->if_contains(key);
+  if (items == nullptr || !items->is_array()) return objects;
+  for (const json::value& item : items->get_array()) {
+    if (item.is_object()) objects.push_back(&item.get_object());
+  }
+  return objects;
+}
+
+// The port is not compared, because a wrong one is a reason why KEDA does not arrive.
+bool is_own_address(std::string_view address, std::string_view own) {
+  address.remove_prefix(address.rfind('/') + 1);  // as in dns:///NAME
+  if (own.empty()) return kube::is_our_scaler(address);
+  const std::string host = std::string(address.substr(0, address.find(':'))) + '.';
+  const std::string own_host = std::string(own.substr(0, own.find(':'))) + '.';
+  return host.starts_with(own_host) || own_host.starts_with(host);
+}
+
+std::string formula_of(const json::object& spec) {
+  const json::object* advanced = object_in(spec, "advanced");
+  const json::object* modifiers = advanced == nullptr ? nullptr : object_in(*advanced, "scalingModifiers");
+  if (modifiers == nullptr || text_in(*modifiers, "formula").empty()) return {};
+  return fmt::format("({}) / {}", text_in(*modifiers, "formula"), text_in(*modifiers, "target"))
+      .substr(0, kProblemCharsMax);
+}
+
 }  // namespace
 
 template <class Kept>
@@ -120,6 +149,12 @@ void Replicas::put_scaled_object(const json::object& object) {
     }
     to.min = count_in(spec, "minReplicaCount").value_or(0);
     to.max = count_in(spec, "maxReplicaCount").value_or(100);
+    to.polling_interval_s = count_in(spec, "pollingInterval").value_or(to.polling_interval_s);
+    to.formula = formula_of(*spec);
+    to.names_scaler = std::ranges::any_of(objects_in(spec, "triggers"), [&](const json::object* trigger) {
+      const json::object* options = object_in(*trigger, "metadata");
+      return options != nullptr && is_own_address(text_in(*options, "scalerAddress"), own_address_);
+    });
   }
   if (status != nullptr) to.hpa = text_in(*status, "hpaName");
   if (to.hpa.empty()) to.hpa = "keda-hpa-" + name.second;
@@ -139,6 +174,9 @@ void Replicas::put_hpa(const json::object& object) {
   to.uid = text_in(metadata, "uid");
   to.max = count_in(object_in(object, "spec"), "maxReplicas");
   to.metrics = metric_identities(object_in(object, "spec"));
+  const auto metrics = objects_in(object_in(object, "spec"), "metrics");
+  to.has_only_resources =
+      !metrics.empty() && std::ranges::none_of(metrics, [](const auto* metric) { return metric->contains("external"); });
   const json::object* status = object_in(object, "status");
   const Condition able = condition_of(status, "AbleToScale");
   const Condition active = condition_of(status, "ScalingActive");
@@ -211,9 +249,36 @@ std::optional<scaling::WorkloadSize> Replicas::workload_by_metric(const std::str
 void Replicas::erase_scaled_object(const json::object& object) { scaled_objects_.erase(object); }
 void Replicas::erase_hpa(const json::object& object) { hpas_.erase(object); }
 
+bool Replicas::has_formula(const std::string& namespace_, const std::string& name) const {
+  const auto object = scaled_objects_.kept.find(Name(namespace_, name));
+  return object != scaled_objects_.kept.end() && !object->second.formula.empty();
+}
+
+bool Replicas::lacks_metric(const std::string& namespace_, const ScaledObject& object) const {
+  const auto hpa = hpas_.kept.find(Name(namespace_, object.hpa));
+  return object.names_scaler && hpa != hpas_.kept.end() && hpa->second.has_only_resources;
+}
+
+std::vector<NamingObject> Replicas::naming_objects() const {
+  std::vector<NamingObject> objects;
+  if (!unknown_.empty()) return objects;
+  for (const auto& [name, object] : scaled_objects_.kept) {
+    if (!object.names_scaler) continue;
+    objects.push_back(
+        {name.first, name.second, object.polling_interval_s, object.paused, lacks_metric(name.first, object)});
+  }
+  return objects;
+}
+
+ObjectReplicas Replicas::find(const std::string& namespace_, const std::string& name, bool observed) const {
+  if (!observed) return find(namespace_, name);
+  if (const auto found = observed_.find(Name(namespace_, name)); found != observed_.end()) return found->second;
+  ObjectReplicas none;
+  none.unknown = "the observed object has not been read";
+  return none;
+}
+
 ObjectReplicas Replicas::find(const std::string& namespace_, const std::string& name) const {
-  const auto observed = observed_.find(Name(namespace_, name));
-  if (observed != observed_.end() && identity(namespace_, name) == nullptr) return observed->second;
   ObjectReplicas found;
   if (!unknown_.empty()) {
     found.unknown = unknown_;
@@ -232,6 +297,12 @@ ObjectReplicas Replicas::find(const std::string& namespace_, const std::string& 
   found.problem = scaled.problem;
   found.paused = scaled.paused;
   found.fallback = scaled.fallback;
+  found.formula = scaled.formula;
+  if (lacks_metric(namespace_, scaled)) {
+    found.problem =
+        "The HPA has lost the lag metric, and scales by cpu or memory alone. KEDA drops it when it cannot reach the "
+        "scaler; edit the ScaledObject or restart KEDA's operator to restore it";
+  }
   const auto hpa = hpas_.kept.find(Name(namespace_, scaled.hpa));
   if (hpa == hpas_.kept.end()) {
     found.unknown = fmt::format("there is no HPA {}", scaled.hpa);

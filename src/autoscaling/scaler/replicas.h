@@ -12,6 +12,7 @@
 #include <vector>
 
 #include "base/error.h"
+#include "scaler/observe/comparison.h"
 #include "scaling/delay_status.h"
 
 namespace gantry::scaler {
@@ -27,6 +28,16 @@ struct ObjectReplicas {
   bool fallback = false;
   std::string unknown;  // why current and desired are; empty: they are known
   std::string observed{};  // set if the object is only observed; `desired` is then what it would choose
+  std::optional<Comparison> comparison{};  // the figures of `observed`
+  std::string formula{};                   // scalingModifiers, as "(orders + refunds) / 300"
+};
+
+// A ScaledObject that has a trigger with this scaler's address.
+struct NamingObject {
+  std::string namespace_name, name;
+  std::int32_t polling_interval_s = 0;
+  bool paused = false;
+  bool lacks_metric = false;  // Its HPA has no external metric, so it scales by cpu or memory alone.
 };
 
 // Tells a ScaledObject from an earlier one of its name, and from itself before an edit.
@@ -64,12 +75,17 @@ class Replicas {
   void begin_hpas() { ++hpas_.generation; }
   void end_hpas() { hpas_.erase_older(); }
 
-  // Stands in for a ScaledObject of this name while the API server has none.
   void put_observed(const std::string& namespace_, const std::string& name, ObjectReplicas replicas) {
     observed_[{namespace_, name}] = std::move(replicas);
   }
 
   ObjectReplicas find(const std::string& namespace_, const std::string& name) const;
+  ObjectReplicas find(const std::string& namespace_, const std::string& name, bool observed) const;
+  bool has_formula(const std::string& namespace_, const std::string& name) const;  // as last seen
+
+  // The scaler's Service, as "NAME.NAMESPACE:PORT". Without it, the default names of the Service count.
+  void set_own_address(std::string address) { own_address_ = std::move(address); }
+  std::vector<NamingObject> naming_objects() const;  // none while unknown()
   // As last seen, even while the watch is stale. Null if there is none.
   const ObjectIdentity* identity(const std::string& namespace_, const std::string& name) const;
 
@@ -88,8 +104,10 @@ class Replicas {
     std::uint64_t generation = 0;
     std::optional<std::int32_t> min, max;
     ObjectIdentity identity;
-    std::string hpa, problem, target;
+    std::string hpa, problem, target, formula;
     bool paused = false, fallback = false;
+    bool names_scaler = false;
+    std::int32_t polling_interval_s = 30;
   };
   struct Hpa {
     std::uint64_t generation = 0;
@@ -98,6 +116,7 @@ class Replicas {
     std::optional<std::int32_t> max;
     std::string uid, problem, limit;
     std::vector<std::string> metrics;  // "NAME?SELECTOR", unless KEDA serves them
+    bool has_only_resources = false;   // all its metrics are cpu or memory
 
     std::optional<scaling::WorkloadSize> workload() const;
   };
@@ -116,6 +135,9 @@ class Replicas {
 
   void report_resize(const boost::json::object& metadata, const Hpa& before, const Hpa& after) const;
 
+  bool lacks_metric(const std::string& namespace_, const ScaledObject& object) const;
+
+  std::string own_address_;
   std::function<void(const Resize&)> on_resize_;
   std::string unknown_ = "no access to the Kubernetes API";
   List<ScaledObject> scaled_objects_;

@@ -97,17 +97,26 @@ std::optional<scaling::DelayStatus> TriggerRecord::delay() const {
   return triggers::delay_status_of(*target_delay_s, reading ? &*reading : nullptr);
 }
 
+bool is_fresh(const TriggerRecord& record, std::int64_t now_ms) {
+  return now_ms - record.asked_at_ms <= patience_ms(record, ScaledObjects::kQuietAfterMs);
+}
+
+bool is_late(const TriggerRecord& record, std::int64_t now_ms) {
+  const auto delay = record.delay();
+  return delay && is_fresh(record, now_ms) && (delay->missed || delay->wait_s > delay->target_s);
+}
+
 TriggerState state_of(const TriggerRecord& record, std::int64_t now_ms) {
   const bool waits = record.streams > 0 && record.asked_at_ms > 0;
-  if (!waits && now_ms - record.asked_at_ms > patience_ms(record, ScaledObjects::kQuietAfterMs))
-    return TriggerState::not_asked;
+  if (!waits && !is_fresh(record, now_ms)) return TriggerState::not_asked;
   if (!record.last_error.empty() || !record.reading) return TriggerState::error;
   return record.reading->active.value_or(false) ? TriggerState::active : TriggerState::idle;
 }
 
 TriggerRecord* ScaledObjects::find(const ScaledObjectRef& ref, const triggers::TriggerInfo* trigger) {
   std::string addresses = addresses_of(ref, trigger);
-  Key key{ref.namespace_, ref.name, fmt::format("{}@{}", what_is_read(ref, trigger), addresses)};
+  Key key{ref.namespace_, ref.name,
+          fmt::format("{}@{}{}", what_is_read(ref, trigger), addresses, ref.observed ? " (observed)" : "")};
   if (auto found = records_.find(key); found != records_.end()) return &found->second;
   if (trigger != nullptr) forget_mended(ref, *trigger);
   if (records_.size() >= kTriggersMax) return nullptr;
@@ -115,6 +124,7 @@ TriggerRecord* ScaledObjects::find(const ScaledObjectRef& ref, const triggers::T
   std::tie(record.namespace_, record.name, record.id) = std::move(key);
   record.addresses = std::move(addresses);
   record.label = label_of(ref);
+  record.observed = ref.observed;
   return &record;
 }
 
@@ -124,7 +134,7 @@ void ScaledObjects::forget_mended(const ScaledObjectRef& ref, const triggers::Tr
   auto it = records_.lower_bound({ref.namespace_, ref.name, prefix});
   while (it != records_.end() && it->second.namespace_ == ref.namespace_ && it->second.name == ref.name &&
          it->second.id.starts_with(prefix)) {
-    it = it->second.metrics.empty() ? records_.erase(it) : std::next(it);
+    it = it->second.metrics.empty() && !it->second.observed ? records_.erase(it) : std::next(it);
   }
 }
 
@@ -135,8 +145,8 @@ void ScaledObjects::forget_replaced(const TriggerRecord& by) {
     if (record.namespace_ != by.namespace_ || record.name != by.name) return;
     const std::int64_t polls_ms = 2 * std::max(record.ask_interval_ms, by.ask_interval_ms);
     // asked about once only, nobody knows its rhythm: the HPA may ask about others far more often
-    const bool replaced = &record != &by && record.streams == 0 && record.ask_interval_ms > 0 &&
-                          record.first_asked_at_ms < by.first_asked_at_ms &&
+    const bool replaced = &record != &by && !record.observed && !by.observed && record.streams == 0 &&
+                          record.ask_interval_ms > 0 && record.first_asked_at_ms < by.first_asked_at_ms &&
                           by.asked_at_ms - record.asked_at_ms > std::max(kReplacedAfterMs, polls_ms);
     it = replaced ? records_.erase(it) : std::next(it);
   }
@@ -202,17 +212,19 @@ ScaledObjects::Change ScaledObjects::record(const ScaledObjectRef& ref, const tr
   const std::optional<float> seconds = record->value_of(triggers::kLagSecondsMetric);
   const auto delay = record->delay();
   const std::optional<float> wait_s = delay ? delay->wait_s : std::nullopt;
-  if (record->history.empty() || now_ms - record->history.back().at_ms >= kHistoryStepMs) {
+  const std::int64_t step_ms = ref.observed ? kObservedHistoryStepMs : kHistoryStepMs;
+  if (record->history.empty() || now_ms - record->history.back().at_ms >= step_ms) {
     if (record->history.size() >= kHistoryMax) record->history.pop_front();
     record->history.push_back({now_ms, lag, measured, seconds, wait_s});
+    if (on_sample_) on_sample_(*record, record->history.back());
   } else {
     keep_largest(record->history.back().lag, lag);
     keep_largest(record->history.back().measured, measured);
     keep_largest(record->history.back().lag_seconds, seconds);
     keep_largest(record->history.back().wait_s, wait_s);
   }
-  if (on_health_ && (failed || !record->last_error.empty())) on_health_(ref, *record);
-  if (on_delay_ && delay) on_delay_(ref, *record);
+  if (on_health_ && !ref.observed && (failed || !record->last_error.empty())) on_health_(ref, *record);
+  if (on_delay_ && !ref.observed && delay) on_delay_(ref, *record);
   if (failed == !record->last_error.empty())
     return had_notice || record->notice.empty() ? Change::none : Change::notice;
   return failed ? Change::well : Change::fails;

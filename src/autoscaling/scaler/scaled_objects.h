@@ -23,6 +23,7 @@ struct ScaledObjectRef {
   std::string name;
   std::string namespace_;
   std::map<std::string, std::string> metadata;
+  bool observed = false;  // read by observe mode, and not for KEDA
 };
 
 // For a chart: seven digits are enough. What is unknown is empty.
@@ -32,6 +33,9 @@ struct Sample {
   std::optional<float> measured;     // the lag as it was measured
   std::optional<float> lag_seconds;  // empty also without lagSecondsThreshold
   std::optional<float> wait_s{};     // empty also without targetDelaySeconds
+  std::optional<float> replicas{};
+  std::optional<float> predicted_replicas{};  // these two are of an observed object
+  std::optional<float> predicted_wait_s{};
 };
 
 struct TriggerRecord {
@@ -39,6 +43,7 @@ struct TriggerRecord {
   std::string name;
   std::string id;  // of the trigger in its object: "group/topic,topic@nameserver:port;nameserver:port"
   std::string label;  // for Events: made only of options that are written in the object, never of `xFromEnv` values
+  bool observed = false;  // its id then ends in " (observed)", so it can stand beside a trigger that KEDA polls
   bool invalid = false;  // `last_error` is about the trigger's options
   std::vector<std::string> topics;
   std::string consumer_group;
@@ -79,6 +84,12 @@ enum class TriggerState { error, active, idle, not_asked };
 // forgotten it, or somebody has deleted it.
 TriggerState state_of(const TriggerRecord& record, std::int64_t now_ms);
 
+// Whether the last reading is recent. An open stream does not make it so.
+bool is_fresh(const TriggerRecord& record, std::int64_t now_ms);
+
+// Whether a recent reading shows a message that has waited longer than the delay target, or a miss that is going on.
+bool is_late(const TriggerRecord& record, std::int64_t now_ms);
+
 // What may be a mistake in a successful reading, or an empty string.
 std::string notice_of(const triggers::TriggerInfo& trigger, const triggers::TriggerRead& read);
 
@@ -87,6 +98,7 @@ class ScaledObjects {
   static constexpr std::size_t kTriggersMax = 10'000;  // further ones are served, and not recorded
   static constexpr std::size_t kHistoryMax = 120;
   static constexpr std::int64_t kHistoryStepMs = 5'000;
+  static constexpr std::int64_t kObservedHistoryStepMs = 14'000;  // every third reading
   static constexpr std::int64_t kQuietAfterMs = 180'000;   // or three polls, if they are rarer: TriggerState::not_asked
   static constexpr std::int64_t kForgetAfterMs = 900'000;  // the same
   static constexpr std::int64_t kReplacedAfterMs = 30'000;  // or two polls, if they are rarer
@@ -113,6 +125,9 @@ class ScaledObjects {
   // `observer` runs at the end of record(), for a trigger with a delay target.
   void on_delay(HealthObserver observer) { on_delay_ = std::move(observer); }
 
+  // `complete` adds the sizes to each new sample of a trigger's history.
+  void on_sample(std::function<void(const TriggerRecord&, Sample&)> complete) { on_sample_ = std::move(complete); }
+
   const std::map<Key, TriggerRecord>& records() const { return records_; }
   void forget_old(std::int64_t now_ms);
 
@@ -124,6 +139,7 @@ class ScaledObjects {
   std::map<Key, TriggerRecord> records_;
   HealthObserver on_health_;
   HealthObserver on_delay_;
+  std::function<void(const TriggerRecord&, Sample&)> on_sample_;
 };
 
 }  // namespace gantry::scaler

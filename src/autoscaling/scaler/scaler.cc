@@ -7,7 +7,7 @@
 #include "scaler/metrics_readers.h"
 #include "scaler/own_series.h"
 #include "scaler/page.h"
-#include "scaler/peer_explanations.h"
+#include "scaler/peers.h"
 #include "scaler/preflight.h"
 
 namespace gantry::scaler {
@@ -23,7 +23,7 @@ Result<std::unique_ptr<Scaler>> Scaler::start(boost::asio::io_context& io, Confi
 }
 
 Scaler::~Scaler() {
-  for (const auto& observer : observers_) observer->stop();
+  if (observers_) observers_->stop();
   if (events_) events_->stop();
   if (watch_) watch_->stop();
   if (replicas_) replicas_->stop();
@@ -50,6 +50,7 @@ Result<void> Scaler::begin() {
   if (auto access = kube_api::find_access(config_.kubeconfig)) {
     api_server_ = std::make_shared<kube_api::Client>(io_, std::move(*access));
     questions_->replicas = replicas_ = std::make_shared<ReplicaWatch>(api_server_);
+    if (const char* address = std::getenv("GANTRY_SCALER_ADDRESS")) replicas_->set_own_address(address);
     if (config_.http || settings.events.enabled) replicas_->start();
   } else if (config_.kubeconfig.empty()) {
     no_api_server_ = access.error().message;
@@ -59,6 +60,15 @@ Result<void> Scaler::begin() {
     spdlog::warn("scaler: --kubeconfig is not used: {}", access.error().message);
   }
   if (settings.events.enabled) begin_events();
+  begin_observers();
+  questions_->objects->on_sample(scope_.guard([this](const TriggerRecord& record, Sample& sample) {
+    const ObjectReplicas sizes = replicas().find(record.namespace_, record.name, record.observed);
+    sample.replicas = sizes.current;
+    if (!sizes.comparison) return;
+    sample.predicted_replicas = sizes.comparison->predicted.replicas;
+    sample.predicted_wait_s = sizes.comparison->predicted.wait_s;
+    if (!sample.wait_s) sample.wait_s = sizes.comparison->real.wait_s;
+  }));
   if (config_.api) {
     if (auto begun = begin_api(); !begun) return std::unexpected(in_context("--api-listen", begun.error()));
   }
@@ -68,7 +78,6 @@ Result<void> Scaler::begin() {
   if (config_.http) {
     if (auto begun = begin_page(); !begun) return std::unexpected(in_context("--http", begun.error()));
   }
-  begin_observers();
   tidy();
   return {};
 }
@@ -107,11 +116,7 @@ Result<void> Scaler::begin_metrics() {
       exported->cluster.credentials = std::move(*found);
     }
   }
-  auto listener = MetricsListener::start(io_, config_, std::move(exported), [this] {
-    const OwnCounts counts{questions_->reader->clusters(), watch_->triggers(), grpc_->calls()};
-    return own_series(*questions_->objects, counts, rocketmq::unix_now_ms()) + observed_series(observers_) +
-           (events_ ? events_->series() : std::string());
-  });
+  auto listener = MetricsListener::start(io_, config_, std::move(exported), [this] { return series(); });
   if (!listener) return std::unexpected(listener.error());
   metrics_ = std::move(*listener);
   return {};
@@ -133,37 +138,43 @@ void Scaler::begin_observers() {
     if (replicas_) return replicas_->put_observed(object.namespace_, object.name, std::move(replicas));
     no_replicas_.put_observed(object.namespace_, object.name, std::move(replicas));
   };
-  for (const kube::ScaledObject& object : config_.settings.observed) {
-    observers_.push_back(
-        std::make_shared<Observer>(*to_observed(object, config_.sources), questions_, api_server_, publish));
-    observers_.back()->start(io_);
-  }
+  std::vector<Observer> observers;
+  for (ObservedObject& object : to_observed(config_.settings.observed, config_.sources))
+    observers.emplace_back(std::move(object), questions_, api_server_, scope_.guard(publish));
+  observers_ = std::make_shared<Observers>(io_, std::move(observers));
+  observers_->start(peers_from_environment());
+}
+
+std::string Scaler::series() {
+  const std::int64_t now_ms = rocketmq::unix_now_ms();
+  const OwnCounts counts{questions_->reader->clusters(), watch_->triggers(), grpc_->calls()};
+  silence_.update(replicas(), *questions_->objects, now_ms);
+  return own_series(*questions_->objects, counts, now_ms, replicas()) + silence_.series() + observers_->series() +
+         (events_ ? events_->series() : std::string());
 }
 
 Result<void> Scaler::begin_page() {
   page_ =
       std::make_unique<http::Server>(io_, http::ServerConfig{.host = config_.http->host, .port = config_.http->port});
-  const auto replicas = [this]() -> const Replicas& { return replicas_ ? replicas_->now() : no_replicas_; };
-  serve_page(io_, *page_, questions_->objects, replicas, peers_from_environment());
+  serve_page(io_, *page_, questions_->objects, std::bind_front(&Scaler::replicas, this), peers_from_environment());
+  page_->get("/api/observations", [this](const http::Request&) { return http::json(observers_->hand_over()); });
   return page_->start();
 }
 
 void Scaler::tidy() {
   questions_->reader->close_idle();
+  silence_.update(replicas(), *questions_->objects, rocketmq::unix_now_ms());
   questions_->objects->forget_old(rocketmq::unix_now_ms());
   if (metrics_ && config_.settings.exporter && !config_.settings.exporter->credentials.empty()) {
     // what cannot be read, as in the middle of a rotation, stays as it was
     if (auto credentials = exporter_credentials(config_.settings)) metrics_->rotate(std::move(*credentials));
   }
-  tidy_.expires_after(kTidyInterval);
-  tidy_.async_wait([this](boost::system::error_code error) {
-    if (!error) tidy();
-  });
+  scope_.after(kTidyInterval, [this] { tidy(); });
 }
 
 void Scaler::stop(std::chrono::milliseconds bound, std::function<void()> done) {
-  tidy_.cancel();
-  for (const auto& observer : observers_) observer->stop();
+  scope_.cancel();
+  observers_->stop();
   grpc_->drain(bound, [this, done = std::move(done)] {
     watch_->stop();
     if (page_) page_->stop();

@@ -2,7 +2,6 @@
 #pragma once
 
 #include <boost/asio/io_context.hpp>
-#include <boost/asio/steady_timer.hpp>
 #include <functional>
 #include <memory>
 #include <optional>
@@ -16,8 +15,9 @@
 #include "scaler/external_scaler.h"
 #include "scaler/handlers/handlers.h"
 #include "scaler/metrics_listener.h"
-#include "scaler/observe/observer.h"
+#include "scaler/observe/observers.h"
 #include "scaler/replica_watch.h"
+#include "scaler/silence.h"
 
 namespace gantry::scaler {
 
@@ -36,7 +36,7 @@ class Scaler {
   void stop(std::chrono::milliseconds bound, std::function<void()> done);
 
  private:
-  Scaler(boost::asio::io_context& io, Config config) : io_(io), config_(std::move(config)), tidy_(io) {}
+  Scaler(boost::asio::io_context& io, Config config) : io_(io), config_(std::move(config)) {}
   Result<void> begin();
   Result<void> begin_api();
   Result<void> begin_metrics();
@@ -44,6 +44,8 @@ class Scaler {
   void begin_events();
   void begin_observers();
   void tidy();
+  const Replicas& replicas() { return replicas_ ? replicas_->now() : no_replicas_; }
+  std::string series();
 
   boost::asio::io_context& io_;
   Config config_;
@@ -57,9 +59,10 @@ class Scaler {
   Replicas no_replicas_;                    // all unknown: there is no API server
   std::shared_ptr<ReplicaWatch> replicas_;  // empty: the same
   std::shared_ptr<EventWriter> events_;     // empty: off
-  std::vector<std::shared_ptr<Observer>> observers_;
+  std::shared_ptr<Observers> observers_;
+  SilenceTracker silence_;
   std::unique_ptr<http::Server> page_;
-  boost::asio::steady_timer tidy_;
+  net::Scope scope_{io_};
 };
 
 }  // namespace gantry::scaler

@@ -3,7 +3,9 @@
 #include <boost/json/array.hpp>
 #include <boost/json/value.hpp>
 
+#include "kube_api/client.h"
 #include "scaler/arithmetic.h"
+#include "scaler/silence.h"
 #include "triggers/delay_report.h"
 
 namespace gantry::scaler {
@@ -73,6 +75,7 @@ json::object trigger_of(const TriggerRecord& record, const Replicas& replicas, s
   for (const std::string& topic : record.topics) topics.push_back(json::value(topic));
   Metrics metrics = metrics_of(record);
   const auto delay = record.delay();
+  const ObjectReplicas sizes = replicas.find(record.namespace_, record.name, record.observed);
   return {
       {"namespace", record.namespace_},
       {"name", record.name},
@@ -86,7 +89,13 @@ json::object trigger_of(const TriggerRecord& record, const Replicas& replicas, s
       {"metrics", std::move(metrics.json)},
       {"desired", or_null(metrics.desired)},
       {"delay", delay ? json::value(triggers::delay_json(*delay)) : json::value(nullptr)},
-      {"replicas", replicas_of(replicas.find(record.namespace_, record.name))},
+      {"replicas", replicas_of(sizes)},
+      {"summary", headline_of(record, sizes)},
+      {"lag", or_null(record.measured_of(record.main_metric()))},
+      {"late", is_late(record, now_ms)},
+      {"observed", record.observed},
+      {"comparison", sizes.comparison ? json::value(comparison_json(*sizes.comparison)) : json::value(nullptr)},
+      {"formula", sizes.formula},
       {"error", record.last_error},
       {"notice", record.notice},
       {"newest_error", record.newest_error},
@@ -104,16 +113,88 @@ json::array history_of(const TriggerRecord& record) {
                                    {"lag", or_null(sample.lag)},
                                    {"measured", or_null(sample.measured)},
                                    {"lag_seconds", or_null(sample.lag_seconds)},
-                                   {"wait_s", or_null(sample.wait_s)}});
+                                   {"wait_s", or_null(sample.wait_s)},
+                                   {"replicas", or_null(sample.replicas)},
+                                   {"predicted_replicas", or_null(sample.predicted_replicas)},
+                                   {"predicted_wait_s", or_null(sample.predicted_wait_s)}});
   }
   return history;
 }
 
+std::optional<double> number_at(const json::object& object, std::string_view key) {
+  const json::value* value = object.if_contains(key);
+  return value != nullptr && value->is_number() ? std::optional(value->to_number<double>()) : std::nullopt;
+}
+
+// Replicas of an earlier release send no `lag`, and their rows lack what the dashboard needs.
+void add_peer_rows(const json::object& response, std::int64_t now_ms, std::vector<ListRow>& rows) {
+  const json::value* triggers = response.if_contains("triggers");
+  if (triggers == nullptr || !triggers->is_array()) return;
+  for (const json::value& item : triggers->get_array()) {
+    const json::object* trigger = item.if_object();
+    if (trigger == nullptr || !trigger->contains("lag")) continue;
+    const auto text = [&](std::string_view key) { return kube_api::text_of(*trigger, key); };
+    const auto holds = [&](std::string_view key) { return trigger->contains(key) && trigger->at(key) == true; };
+    ListRow row{text("namespace"), text("name"), text("id"), text("error")};
+    row.state = parse_state(text("state")).value_or(TriggerState::not_asked);
+    row.late = holds("late");
+    row.observed = holds("observed");
+    row.lag = number_at(*trigger, "lag");
+    if (const json::object* delay = kube_api::object_of(*trigger, "delay"); delay != nullptr) {
+      if (const auto wait_s = number_at(*delay, "wait_s"))
+        row.wait_ratio = *wait_s / std::max(1.0, number_at(*delay, "target_s").value_or(1));
+    }
+    // The clocks of two nodes can differ.
+    const double age_ms = number_at(response, "now_ms").value_or(0) - number_at(*trigger, "asked_at_ms").value_or(0);
+    row.asked_at_ms = now_ms - static_cast<std::int64_t>(std::clamp(age_ms, 0.0, static_cast<double>(now_ms)));
+    row.json = trigger;
+    rows.push_back(row);
+  }
+}
+
+std::vector<ListRow> with_peer_rows(std::vector<ListRow> rows, const std::vector<Result<json::object>>& peers,
+                                    std::int64_t now_ms) {
+  for (const auto& peer : peers) {
+    if (peer) add_peer_rows(*peer, now_ms, rows);
+  }
+  return distinct_rows(rows);
+}
+
+struct Unpolled {
+  std::deque<TriggerRecord> records;  // of the objects that have no row
+  std::size_t silent = 0;             // objects that are not paused, and have no row that is polled
+};
+
+Unpolled find_unpolled(const std::vector<ListRow>& rows, const Replicas& replicas) {
+  std::map<std::pair<std::string_view, std::string_view>, bool> polled;
+  for (const ListRow& row : rows) {
+    if (!row.observed) polled[{row.namespace_, row.name}] |= row.state != TriggerState::not_asked;
+  }
+  Unpolled unpolled;
+  for (const NamingObject& object : replicas.naming_objects()) {
+    const auto found = polled.find({object.namespace_name, object.name});
+    if (found == polled.end()) unpolled.records.push_back(unpolled_record(object));
+    if (!object.paused && (found == polled.end() || !found->second)) ++unpolled.silent;
+  }
+  return unpolled;
+}
+
 }  // namespace
 
+json::object triggers_json(const ScaledObjects& objects, const Replicas& replicas, std::int64_t now_ms) {
+  json::array triggers;
+  for (const auto& [key, record] : objects.records()) triggers.push_back(trigger_of(record, replicas, now_ms));
+  return {{"now_ms", now_ms}, {"triggers", std::move(triggers)}};
+}
+
 json::object list_json(const ScaledObjects& objects, const Replicas& replicas, const ListQuery& query,
-                       std::int64_t now_ms) {
-  const Listing listing = list(objects, query, now_ms);
+                       std::int64_t now_ms, const std::vector<Result<json::object>>& peers) {
+  std::vector<ListRow> rows;
+  for (const auto& [key, record] : objects.records()) rows.push_back(row_of(record, now_ms));
+  rows = with_peer_rows(std::move(rows), peers, now_ms);
+  const Unpolled unpolled = find_unpolled(rows, replicas);
+  for (const TriggerRecord& record : unpolled.records) rows.push_back(row_of(record, now_ms));
+  const Listing listing = list(distinct_rows(rows), query);
   json::object counts;
   for (const TriggerState state : kTriggerStates)
     counts[to_string(state)] = listing.counts[static_cast<std::size_t>(state)];
@@ -121,14 +202,19 @@ json::object list_json(const ScaledObjects& objects, const Replicas& replicas, c
   for (const Problem& problem : listing.problems) {
     problems.push_back(json::object{{"error", problem.error},
                                     {"triggers", problem.triggers},
-                                    {"namespace", problem.first->namespace_},
-                                    {"name", problem.first->name},
-                                    {"id", problem.first->id}});
+                                    {"namespace", problem.first.namespace_},
+                                    {"name", problem.first.name},
+                                    {"id", problem.first.id}});
   }
   json::array triggers;
-  for (const TriggerRecord* record : listing.shown) triggers.push_back(trigger_of(*record, replicas, now_ms));
+  for (const ListRow& row : listing.shown)
+    triggers.push_back(row.record != nullptr ? trigger_of(*row.record, replicas, now_ms) : *row.json);
+  const auto failed = std::ranges::find_if(peers, [](const auto& peer) { return !peer; });
   return {{"now_ms", now_ms},
           {"counts", std::move(counts)},
+          {"late", listing.late},
+          {"silent", unpolled.silent},
+          {"peer_error", failed == peers.end() ? std::string() : failed->error().message},
           {"problems", std::move(problems)},
           {"problems_left_out", listing.problems_left_out},
           {"replicas_unknown", replicas.unknown()},
@@ -138,14 +224,18 @@ json::object list_json(const ScaledObjects& objects, const Replicas& replicas, c
 }
 
 Result<json::object> object_json(const ScaledObjects& objects, const Replicas& replicas, const std::string& namespace_,
-                                 const std::string& name, std::int64_t now_ms) {
-  json::array triggers;
+                                 const std::string& name, std::int64_t now_ms,
+                                 const std::vector<Result<json::object>>& peers) {
+  std::vector<ListRow> rows;
   const auto& records = objects.records();
   for (auto it = records.lower_bound({namespace_, name, std::string()}); it != records.end(); ++it) {
-    const TriggerRecord& record = it->second;
-    if (record.namespace_ != namespace_ || record.name != name) break;
-    json::object trigger = trigger_of(record, replicas, now_ms);
-    trigger["history"] = history_of(record);
+    if (it->second.namespace_ != namespace_ || it->second.name != name) break;
+    rows.push_back(row_of(it->second, now_ms));
+  }
+  json::array triggers;
+  for (const ListRow& row : with_peer_rows(std::move(rows), peers, now_ms)) {
+    json::object trigger = row.record != nullptr ? trigger_of(*row.record, replicas, now_ms) : *row.json;
+    if (row.record != nullptr) trigger["history"] = history_of(*row.record);
     triggers.push_back(std::move(trigger));
   }
   if (triggers.empty())

@@ -79,6 +79,7 @@ struct TriggerInfo {
   std::vector<Subscription> subscriptions;  // one for each of `topics`
   bool shared_queues = false;               // the options say that all consumers read all queues (RocketMQ's POP)
   scaling::DelayOptions delay{};            // a source sets only the commit interval; see delay_options.h
+  double group_share = 1;                   // the option groupShare; see group_share.h
 };
 
 // One spelling for a list of servers: each once, in lower case, sorted, "host:port;host:port".

@@ -1,6 +1,6 @@
 #include "triggers/delay_report.h"
 
-#include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <boost/json/value.hpp>
 
@@ -31,6 +31,23 @@ std::string delay_summary(const DelayStatus& status) {
   return fmt::format("the target of {} s {} ({})", status.target_s, verdict, figures);
 }
 
+std::string delay_headline(const DelayStatus& status) {
+  std::string text = status.summary.empty() ? delay_summary(status) : status.summary;
+  if (text.front() >= 'a' && text.front() <= 'z') text.front() += 'A' - 'a';
+  return text.ends_with('.') ? std::move(text) : text + ".";
+}
+
+std::string delay_measurements(const DelayStatus& status) {
+  std::vector<std::string> parts;
+  if (const auto rate = status.capacity) {
+    parts.push_back(fmt::format("one replica handles {} messages a second",
+                                *rate < 100 ? fmt::format("{:.3g}", *rate) : fmt::format("{:.0f}", *rate)));
+  }
+  if (status.startup_s) parts.push_back(fmt::format("new replicas have work after {:.0f} s", *status.startup_s));
+  if (status.pause_s) parts.push_back(fmt::format("a change of size pauses partitions for {:.0f} s", *status.pause_s));
+  return fmt::format("{}", fmt::join(parts, "; "));
+}
+
 boost::json::object delay_json(const DelayStatus& status) {
   const auto or_null = [](const auto& value) { return value ? boost::json::value(*value) : boost::json::value(); };
   return {{"target_s", status.target_s},
@@ -39,10 +56,14 @@ boost::json::object delay_json(const DelayStatus& status) {
           {"missed", or_null(is_missed(status))},
           {"cause", scaling::to_string(status.cause)},
           {"summary", delay_summary(status)},
-          {"warning", status.member_warning}};
+          {"warning", status.member_warning},
+          {"headline", delay_headline(status)},
+          {"replica_capacity", or_null(status.capacity)},
+          {"startup_s", or_null(status.startup_s)},
+          {"pause_s", or_null(status.pause_s)}};
 }
 
-const std::array<DelayGauge, 5> kDelayGauges = {{
+const std::array<DelayGauge, 8> kDelayGauges = {{
     {"trigger_target_delay_seconds", "The option targetDelaySeconds.",
      [](const DelayStatus& status) { return std::optional(status.target_s); }},
     {"trigger_wait_seconds", "How long the oldest uncommitted message of a delay target has waited.",
@@ -56,6 +77,12 @@ const std::array<DelayGauge, 5> kDelayGauges = {{
        if (!status.wait_s) return std::nullopt;
        return status.member_warning.empty() ? 0 : 1;
      }},
+    {"trigger_replica_capacity", "Messages a second that one replica handles, as reported or measured.",
+     [](const DelayStatus& status) { return status.capacity; }},
+    {"trigger_startup_seconds", "Measured time from a scale-out until the new replicas have work.",
+     [](const DelayStatus& status) { return status.startup_s; }},
+    {"trigger_rebalance_pause_seconds", "Measured time for which partitions stop at a change of size.",
+     [](const DelayStatus& status) { return status.pause_s; }},
 }};
 
 }  // namespace gantry::triggers

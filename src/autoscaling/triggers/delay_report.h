@@ -21,6 +21,12 @@ std::optional<bool> is_missed(const scaling::DelayStatus& status);
 // "the target of 60 s is missed: queue broker-a:5 is blocked (longest wait 95 s, 12 % late)"
 std::string delay_summary(const scaling::DelayStatus& status);
 
+// The state and its reason as a sentence, with which `gantry explain` and the dashboard lead.
+std::string delay_headline(const scaling::DelayStatus& status);
+
+// "one replica handles 5 messages a second; new replicas have work after 12 s". Empty if none of this is measured.
+std::string delay_measurements(const scaling::DelayStatus& status);
+
 // `Delay` of web/src/api.ts.
 boost::json::object delay_json(const scaling::DelayStatus& status);
 
@@ -30,6 +36,6 @@ struct DelayGauge {
   std::optional<double> (*value)(const scaling::DelayStatus&);  // empty: unknown, so there is no sample
 };
 
-extern const std::array<DelayGauge, 5> kDelayGauges;
+extern const std::array<DelayGauge, 8> kDelayGauges;
 
 }  // namespace gantry::triggers

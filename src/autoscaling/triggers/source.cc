@@ -6,6 +6,7 @@
 
 #include "kube/scalar.h"
 #include "triggers/delay_options.h"
+#include "triggers/group_share.h"
 
 namespace gantry::triggers {
 
@@ -35,6 +36,7 @@ std::vector<std::string> SourceTable::names() const {
 }
 
 Parsed<TriggerInfo> SourceTable::describe(const TriggerDefinition& definition) const {
+  if (has_group_share(definition)) return describe_group_share(definition, describe(without_group_share(definition)));
   if (const SourceType* type = find(definition.source)) return describe_with_delay_options(*type, definition);
   const OptionProblem problem{
       "source", fmt::format("expected one of {}, got {}", fmt::join(names(), ", "), kube::quoted(definition.source))};

@@ -3,6 +3,7 @@
 #include "triggers/default_settings.h"
 #include "triggers/delay_options.h"
 #include "triggers/delay_trigger.h"
+#include "triggers/group_share.h"
 
 namespace gantry::triggers {
 
@@ -17,6 +18,13 @@ TriggerReader::TriggerReader(boost::asio::io_context& io, SourceTable table,
 }
 
 Parsed<std::shared_ptr<Trigger>> TriggerReader::bind_to(Source& source, const TriggerDefinition& definition) {
+  if (has_group_share(definition)) {
+    auto info = table_.describe(definition);
+    if (!info) return std::unexpected(info.error());
+    auto whole = bind_to(source, without_group_share(definition));
+    if (!whole) return whole;
+    return with_group_share(std::move(*whole), std::move(*info));
+  }
   if (!has_delay_options(definition)) return source.bind(definition);
   auto info = table_.describe(definition);
   if (!info) return std::unexpected(info.error());

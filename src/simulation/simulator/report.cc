@@ -15,6 +15,10 @@ json::value rounded_or_null(std::optional<double> value, double steps_per_unit =
   return value ? json::value(std::round(*value * steps_per_unit) / steps_per_unit) : json::value(nullptr);
 }
 
+std::optional<double> peak_lag_of(const Outcome& outcome) {
+  return outcome.peak_lag > 0 || outcome.samples.back().lag ? std::optional(outcome.peak_lag) : std::nullopt;
+}
+
 json::array samples_json(const std::vector<Sample>& samples) {
   json::array all;
   all.reserve(samples.size());
@@ -48,7 +52,7 @@ std::string late_text(const Outcome& outcome) {
 std::vector<std::string> miss_sentences(const std::vector<Outcome>& outcomes, double percentile) {
   std::vector<std::string> sentences;
   for (const Outcome& one : outcomes) {
-    if (late_within(one, percentile)) continue;
+    if (late_within(one, percentile) || one.miss_cause.empty()) continue;
     sentences.push_back(fmt::format("{} misses the target for p{:g}, with {}: {}.", one.name, percentile,
                                     late_text(one), one.miss_cause));
   }
@@ -64,7 +68,7 @@ std::vector<std::vector<std::string>> summary_rows(const std::vector<Outcome>& o
                                                  "LATE"}};
   for (const Outcome& one : outcomes) {
     rows.push_back({one.name, hours(one.replica_hours), seconds(one.p99_delay_ms), seconds(one.worst_age_ms),
-                    std::to_string(one.scale_events), std::to_string(one.peak_replicas), count(one.peak_lag),
+                    std::to_string(one.scale_events), std::to_string(one.peak_replicas), count(peak_lag_of(one)),
                     count(one.samples.back().lag), hours(one.floor_replica_hours), late_text(one)});
   }
   return rows;
@@ -79,7 +83,7 @@ json::object report_json(const std::vector<Outcome>& outcomes, bool with_samples
                         {"p99_delay_ms", rounded_or_null(one.p99_delay_ms)},
                         {"scale_events", one.scale_events},
                         {"peak_replicas", one.peak_replicas},
-                        {"peak_lag", rounded_or_null(one.peak_lag)},
+                        {"peak_lag", rounded_or_null(peak_lag_of(one))},
                         {"final_lag", rounded_or_null(one.samples.back().lag)},
                         {"floor_replica_hours", rounded_or_null(one.floor_replica_hours, 1e6)},
                         {"target_delay_ms", rounded_or_null(one.target_ms)},

@@ -19,7 +19,8 @@ std::vector<std::string> miss_sentences(const std::vector<Outcome>& outcomes, do
 boost::json::object report_json(const std::vector<Outcome>& outcomes, bool with_samples);
 
 // One file without scripts or external resources. `paragraphs` describe the run, in plain text.
-std::string report_html(const std::vector<Outcome>& outcomes, const std::vector<std::string>& paragraphs);
+std::string report_html(const std::vector<Outcome>& outcomes, const std::vector<std::string>& paragraphs,
+                        const std::string& headline = {});
 
 // "90 s", "30 min", "1.5 h", "7 d"
 std::string duration_text(double seconds);

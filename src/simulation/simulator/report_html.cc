@@ -19,6 +19,7 @@ constexpr std::string_view kPageStart = R"(<!doctype html>
 body { max-width: 1400px; margin: 24px auto; padding: 0 20px; }
 h1 { font-size: 22px; } h2 { font-size: 17px; margin: 0; } h3 { font-size: 13px; margin: 12px 0 0; }
 p { margin: 2px 0; opacity: .8; } p, h2 { overflow-wrap: anywhere; }
+p.headline { font-size: 18px; font-weight: 600; opacity: 1; margin-bottom: 12px; }
 .summary { overflow-x: auto; margin: 20px 0; }
 table { border-collapse: collapse; width: 100%; font-variant-numeric: tabular-nums; }
 th { font-size: 12px; } th, td { padding: 6px 10px; text-align: right; border-bottom: 1px solid #8884; }
@@ -46,10 +47,10 @@ struct Chart {
 constexpr std::array kCharts = {
     Chart{"Arrivals per second", "#7d8590", true, [](const Sample& s) { return s.rate; }},
     Chart{"Replicas", "#2f81f7", true, [](const Sample& s) { return std::optional<double>(s.replicas); }},
-    Chart{"Lag in messages", "#d9730d", false, [](const Sample& s) { return s.lag; }},
     Chart{"Age of the oldest message in seconds", "#a371f7", false,
           [](const Sample& s) { return s.oldest_age_ms ? std::optional(*s.oldest_age_ms / 1'000) : std::nullopt; },
           true},
+    Chart{"Lag in messages", "#d9730d", false, [](const Sample& s) { return s.lag; }},
 };
 
 // For element content, not for attributes.
@@ -122,8 +123,10 @@ std::string chart_svg(const Chart& chart, const Outcome& outcome, double top) {
 
 }  // namespace
 
-std::string report_html(const std::vector<Outcome>& outcomes, const std::vector<std::string>& paragraphs) {
+std::string report_html(const std::vector<Outcome>& outcomes, const std::vector<std::string>& paragraphs,
+                        const std::string& headline) {
   std::string page(kPageStart);
+  if (!headline.empty()) page += fmt::format("<p class=\"headline\">{}</p>\n", escape_html(headline));
   for (const std::string& paragraph : paragraphs) page += fmt::format("<p>{}</p>\n", escape_html(paragraph));
   page += "<div class=\"summary\"><table>\n";
   std::string_view tag = "th";
@@ -139,7 +142,8 @@ std::string report_html(const std::vector<Outcome>& outcomes, const std::vector<
   for (const Outcome& outcome : outcomes) {
     page += fmt::format("<section><h2>{}</h2>\n", escape_html(outcome.name));
     for (std::size_t i = 0; i < kCharts.size(); ++i) {
-      if (tops[i]) page += chart_svg(kCharts[i], outcome, *tops[i]);
+      const auto has_value = [&](const Sample& sample) { return kCharts[i].value(sample).has_value(); };
+      if (std::ranges::any_of(outcome.samples, has_value)) page += chart_svg(kCharts[i], outcome, *tops[i]);
     }
     page += "</section>\n";
   }

@@ -1,12 +1,14 @@
 // The contract between the page of scaled objects and `gantry scaler`: what the server sends, and nothing else. The C++
 // side (src/scaler/state_json.cc) writes exactly these shapes; the page reads nothing that is not named here.
 //
-//   GET /api/scaled-objects[?q=&state=&sort=&order=&offset=&limit=]   one List; query.ts says what each may be
+//   GET /api/scaled-objects[?q=&state=&sort=&order=&offset=&limit=&late=]   one List; query.ts says what each may be
 //   GET /api/scaled-objects/NAMESPACE/NAME                            one ScaledObject: its triggers with their history
 //
 // Rules as in ../api.ts: unknown is null with its reason beside it, never 0; units are last in the name; instants are
 // Unix time in milliseconds by the server's clock.
 import type { Delay, Maybe } from '../api';
+
+export type { Delay };
 
 export type TriggerState = 'error' | 'active' | 'idle' | 'not_asked';
 
@@ -14,6 +16,12 @@ export interface List {
   now_ms: number;
   /** Of all triggers, whatever the query chooses. */
   counts: Record<TriggerState, number>;
+  /** Triggers whose messages wait longer than their delay target. */
+  late: number;
+  /** ScaledObjects that name this scaler, are not paused, and are polled at none of its replicas. */
+  silent: number;
+  /** Why another replica of the scaler did not send its triggers; empty: all did. */
+  peer_error: string;
   /** Of all triggers: what fails, the most frequent reason first; at most four, and how many reasons there are besides. */
   problems: Problem[];
   problems_left_out: number;
@@ -43,7 +51,7 @@ export interface Trigger {
   /** Of the ScaledObject or ScaledJob. */
   namespace: string;
   name: string;
-  /** Of the trigger in its object: "group/topic,topic@nameserver:port;nameserver:port". */
+  /** Of the trigger in its object: "group/topic,topic@nameserver:port;nameserver:port". Empty for an object that was never polled. */
   id: string;
   /** "rocketmq", "kafka", "prometheus" or "cron". */
   source: string;
@@ -60,6 +68,16 @@ export interface Trigger {
   /** What the largest metric makes, before the HPA's tolerance, behaviour and bounds; null when one is unknown. */
   desired: Maybe;
   replicas: Replicas;
+  /** The state and its reason, as one plain sentence. */
+  summary: string;
+  /** The main metric as it was measured, whatever KEDA is told. */
+  lag: Maybe;
+  late: boolean;
+  /** Read by observe mode, and not for KEDA. */
+  observed: boolean;
+  comparison: Comparison | null;
+  /** KEDA's scalingModifiers, which then decide instead of `desired`; empty: there are none. */
+  formula: string;
   /** null without targetDelaySeconds. */
   delay: Delay | null;
   /** Of the last question; empty when it was answered. */
@@ -74,6 +92,25 @@ export interface Trigger {
   asked: number;
   /** KEDA holds a StreamIsActive open: the first message is pushed. */
   pushes: boolean;
+}
+
+/** An observed workload beside the one that Gantry would run. */
+export interface Comparison {
+  /** The time that the totals cover. */
+  seconds: number;
+  /** A replica's capacity is unknown, so the predicted figures are upper bounds, without waits. */
+  upper_bound: boolean;
+  real: Side;
+  predicted: Side;
+}
+
+export interface Side {
+  replicas: Maybe;
+  wait_s: Maybe;
+  replica_hours: number;
+  worst_wait_s: Maybe;
+  /** From 0 to 1; null also without a delay target. */
+  late_ratio: Maybe;
 }
 
 export interface Metric {
@@ -124,4 +161,8 @@ export interface Sample {
   lag_seconds: Maybe;
   /** Delay.wait_s, the largest since the sample before; null also without targetDelaySeconds. */
   wait_s: Maybe;
+  replicas: Maybe;
+  /** These two are of an observed object. */
+  predicted_replicas: Maybe;
+  predicted_wait_s: Maybe;
 }

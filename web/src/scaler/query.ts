@@ -5,11 +5,12 @@ import type { TriggerState } from './api';
 
 export { changed, PAGE_ROWS } from '../list_query';
 
-export type Order = 'state' | 'name' | 'lag' | 'asked';
+export type Order = 'state' | 'name' | 'lag' | 'asked' | 'wait';
+export type Filter = TriggerState | 'late';
 
 export interface Query {
   q: string;
-  state: TriggerState | null;
+  state: Filter | null;
   sort: Order;
   reverse: boolean;
   offset: number;
@@ -19,8 +20,8 @@ export interface Query {
 
 export const FIRST: Query = { q: '', state: null, sort: 'state', reverse: false, offset: 0, open: '' };
 
-const STATES: readonly TriggerState[] = ['error', 'active', 'idle', 'not_asked'];
-const ORDERS: readonly Order[] = ['state', 'name', 'lag', 'asked'];
+const STATES: readonly Filter[] = ['late', 'error', 'active', 'idle', 'not_asked'];
+const ORDERS: readonly Order[] = ['state', 'name', 'lag', 'asked', 'wait'];
 
 /** Of the address after "#"; what makes no sense there is as if it were absent. */
 export function parseHash(hash: string): Query {
@@ -53,6 +54,10 @@ export function toHash(query: Query): string {
 
 export function listPath(query: Query): string {
   const to = parameters(query);
+  if (query.state === 'late') {
+    to.delete('state');
+    to.set('late', 'true');
+  }
   to.set('limit', String(PAGE_ROWS));
   return `api/scaled-objects?${to.toString()}`;
 }

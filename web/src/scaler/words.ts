@@ -1,4 +1,5 @@
 // The triggers in words: the verdict over all of them, what a reading makes, what a state means. Pure.
+import type { Maybe } from '../api';
 import { delayProblems } from '../delay';
 import { count, duration, isKnown, plural } from '../format';
 import type { Level } from '../health';
@@ -8,7 +9,7 @@ export const STATES: Record<TriggerState, { name: string; tone: string; help: st
   error: { name: 'error', tone: 'tone-error', help: 'The last request failed: KEDA gets an error, and the HPA keeps its replicas' },
   active: { name: 'active', tone: 'tone-busy', help: 'The value is above the activation threshold: KEDA keeps at least one replica' },
   idle: { name: 'idle', tone: '', help: 'The value is at or below the activation threshold' },
-  not_asked: { name: 'not polled', tone: 'tone-unknown', help: 'KEDA is not polling this trigger here: it is new, deleted or paused, or KEDA uses another scaler replica' },
+  not_asked: { name: 'not polled', tone: 'tone-unknown', help: 'KEDA is not polling this trigger: it is new, deleted or paused, or KEDA cannot reach the scaler' },
 };
 
 export function total(list: List): number {
@@ -23,7 +24,13 @@ export interface Verdict {
 export function verdictOf(list: List): Verdict {
   const { counts } = list;
   const all = total(list);
-  if (counts.error > 0) return { level: 'error', title: `${ofAll(counts.error, all)} ${counts.error === 1 ? 'fails' : 'fail'}` };
+  const fail = counts.error === 1 ? 'fails' : 'fail';
+  if (list.late > 0) {
+    const failing = counts.error > 0 ? `, and ${count(counts.error)} ${fail}` : '';
+    return { level: 'error', title: `${ofAll(list.late, all)} ${list.late === 1 ? 'is' : 'are'} late${failing}` };
+  }
+  if (counts.error > 0) return { level: 'error', title: `${ofAll(counts.error, all)} ${fail}` };
+  if (list.silent > 0) return { level: 'unknown', title: `KEDA does not poll ${plural(list.silent, 'ScaledObject')}` };
   if (all === 0) return { level: 'idle', title: 'Waiting for the first request' };
   if (counts.not_asked === all) return { level: 'unknown', title: `${ofAll(all, all)} ${all === 1 ? 'is' : 'are'} not polled` };
   if (counts.active > 0) return { level: 'busy', title: `${ofAll(counts.active, all)} ${counts.active === 1 ? 'is' : 'are'} active` };
@@ -43,7 +50,8 @@ export function problemText(problem: Problem): string {
 
 export function tabTitle(list: List, live: boolean): string {
   const all = total(list);
-  const text = list.counts.error > 0 ? `${count(list.counts.error)} failing of ${count(all)} · Gantry scaler` : `${count(list.counts.active)} active of ${count(all)} · Gantry scaler`;
+  const [some, what] = list.late > 0 ? [list.late, 'late'] : list.counts.error > 0 ? [list.counts.error, 'failing'] : [list.counts.active, 'active'];
+  const text = `${count(some)} ${what} of ${count(all)} · Gantry scaler`;
   return live ? text : `(stale) ${text}`;
 }
 
@@ -64,6 +72,7 @@ export function decimal(v: number): string {
 
 /** What a trigger reads: "billing reads orders" or "prometheus: sum(up)". */
 export function subjectText(trigger: Trigger): string {
+  if (trigger.id === '') return 'names this scaler';
   if (trigger.subject) return `${trigger.source}: ${trigger.subject}`;
   if (!trigger.consumer_group && trigger.topics.length === 0) return trigger.source;
   return `${trigger.consumer_group || 'no group'} reads ${topicsText(trigger)}`;
@@ -89,7 +98,6 @@ export function reckoning(metric: Metric): string {
 /** What the HPA says, and within which bounds; null when there is nothing to add to "unknown". */
 export function hpaText(replicas: Replicas): string | null {
   if (!isKnown(replicas.current)) return null;
-  if (replicas.observed) return `No HPA: the workload keeps its ${plural(replicas.current, 'replica')}`;
   const wants = isKnown(replicas.hpa_desired) ? ` and wants ${count(replicas.hpa_desired)}` : '';
   return `${replicas.hpa} has ${plural(replicas.current, 'replica')}${wants}${bounds(replicas, ', within ')}`;
 }
@@ -100,12 +108,27 @@ export function bounds(replicas: Replicas, before = ''): string {
   return `${before}${count(replicas.min)}–${count(replicas.max)}`;
 }
 
-/** "capped from 1,000": why the number that KEDA is told is not the measured one; null: it is. */
-export function whyOther(metric: Metric): string | null {
-  if (!isKnown(metric.value)) return null;
-  if (metric.why_short && metric.sizing && isKnown(metric.measured)) return `${metric.why_short} (${amount(metric, metric.measured)} measured)`;
-  if (metric.why_short) return metric.why_short;
-  return isKnown(metric.measured) && metric.measured !== metric.value ? `${amount(metric, metric.measured)} measured` : null;
+/** The longest wait now, in seconds. It is measured for a delay target, lagSecondsThreshold and observe mode. */
+export function waitOf(trigger: Trigger): Maybe | 'not measured' {
+  if (trigger.delay) return trigger.delay.wait_s;
+  if (trigger.comparison) return trigger.comparison.real.wait_s;
+  const age = metricNamed(trigger, 'lag-seconds');
+  return age ? (age.measured ?? age.value) : 'not measured';
+}
+
+/** The delay target, or else each threshold for one replica. */
+export function targets(trigger: Trigger): string[] {
+  if (trigger.delay) return [seconds(trigger.delay.target_s)];
+  if (trigger.formula) return ['formula'];
+  return trigger.metrics.map((m) => `${amount(m, m.target)} a replica`);
+}
+
+/** What follows the current replicas: where they are heading, or would be. */
+export function headingText(trigger: Trigger): string | null {
+  const { current, hpa_desired: wanted } = trigger.replicas;
+  if (trigger.observed) return isKnown(wanted) ? `would be ${trigger.comparison?.upper_bound ? 'at most ' : ''}${count(wanted)}` : null;
+  if (!isKnown(current)) return isKnown(trigger.desired) && !trigger.formula ? `asks for ${count(trigger.desired)}` : null;
+  return isKnown(wanted) && wanted !== current && !trigger.replicas.paused ? `scaling to ${count(wanted)}` : null;
 }
 
 /** Whether KEDA was ever told another number than was measured: then the chart shows both. */

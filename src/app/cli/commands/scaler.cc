@@ -62,6 +62,7 @@ void declare_scaler(CLI::App& command, Invocation& invocation) {
       if (!config) return report(config.error());
       if (options->check) {
         if (auto checked = scaler::check_config(*config); !checked) return report(checked.error());
+        if (auto checked = scaler::check_observed(*config); !checked) return report(checked.error());
         for (const std::string& sentence : scaler::without_effect(*config)) fmt::print(stderr, "note: {}\n", sentence);
         fmt::print("ok\n");
         return 0;

@@ -15,8 +15,15 @@ void declare_simulation_input(CLI::App& command, SimulateOptions& options) {
       ->excludes("--load");
   add_prometheus_options(command, options.prometheus, "read the load from this server instead of a file",
                          "the arrivals in messages a second")
-      ->needs("--query")
       ->excludes("--load", "--readings");
+  command
+      .add_option("--observed", options.observed,
+                  "compare a workload in observe mode with the scaler's prediction, or with --policy (default range: "
+                  "7d, step: 15s)")
+      ->type_name("NAMESPACE/NAME")
+      ->group("Prometheus")
+      ->needs("--prometheus")
+      ->excludes("--query");
   add_simulated_number(command, "--rate", options.peak_rate, 0.0001, 1e9,
                        "scale the load to this peak, in messages a second (default for patterns: 1000)")
       ->excludes("--readings");
@@ -73,6 +80,24 @@ void declare_simulation_model(CLI::App& command, SimulateOptions& options) {
                      "time between HPA decisions (default: 15s)");
 }
 
+void declare_simulation_threads(CLI::App& command, SimulateOptions& options) {
+  auto& handlers = options.workload.handlers;
+  CLI::Option* threads =
+      command
+          .add_option("--threads", handlers.threads, "handler threads of a replica, which reports like a Java consumer")
+          ->check(CLI::Range(1, 10'000));
+  CLI::Option* handling = add_simulated_time(command, "--handling-time", options.handling_ms, 1,
+                                             "time that a thread takes for a message; replaces --capacity");
+  CLI::Option* slow_share = add_simulated_number(command, "--slow-share", handlers.slow_share, 0, 0.5,
+                                                 "share of the messages that take --slow-time instead, up to 0.5");
+  CLI::Option* slow_time = add_simulated_time(command, "--slow-time", handlers.slow_ms, 1, "time for a slow message");
+  handling->needs(threads)->excludes("--capacity");
+  slow_share->needs(handling, slow_time);
+  slow_time->needs(slow_share);
+  for (CLI::Option* option : {threads, handling, slow_share, slow_time})
+    option->group("Thread pool")->excludes("--readings");
+}
+
 void declare_simulation_faults(CLI::App& command, simulator::Workload& workload) {
   simulator::Incident& incident = workload.incident;
   CLI::Option* warm_up = add_simulated_time(command, "--warm-up", workload.warm_up_ms, 0,
@@ -107,6 +132,7 @@ void declare_simulate(CLI::App& command, Invocation& invocation) {
   auto options = std::make_shared<SimulateOptions>();
   declare_simulation_input(command, *options);
   declare_simulation_model(command, *options);
+  declare_simulation_threads(command, *options);
   declare_simulation_faults(command, options->workload);
   add_simulated_time(command, "--target-delay", options->target_delay_ms, 1,
                      "messages that wait longer are late (default: a policy's targetDelaySeconds)")
@@ -116,13 +142,30 @@ void declare_simulate(CLI::App& command, Invocation& invocation) {
   command.add_flag("--suggest", options->suggest, "print the cheapest settings that meet the target, as YAML")
       ->needs("--target-delay")
       ->excludes("--readings");
+  command.get_option("--observed")->excludes("--rate", "--duration", "--suggest", "--target-delay");
   add_output_option(command, options->format);
   command.add_flag("--no-samples", options->without_samples, "leave the samples out of JSON and YAML");
   add_file(command, "--report,--html", options->report_file, "write an HTML report with charts to this file");
-  command.callback([options, &invocation] {
+  command.callback([options, &command, &invocation] {
     if (options->load.empty() && options->readings.empty() && options->prometheus.url.empty())
       throw CLI::RequiredError("--load or --readings or --prometheus");
-    if (options->policy_files.empty() && !options->suggest) throw CLI::RequiredError("--policy");
+    if (options->observed.empty()) {
+      if (!options->prometheus.url.empty() && options->prometheus.query.empty())
+        throw CLI::RequiresError("--prometheus", "--query or --observed");
+      if (options->policy_files.empty() && !options->suggest) throw CLI::RequiredError("--policy");
+    } else {
+      PrometheusOptions& prometheus = options->prometheus;
+      if (command.count("--range") == 0) prometheus.range = std::chrono::days(7);
+      if (command.count("--step") == 0 && prometheus.range <= std::chrono::days(31))
+        prometheus.step = std::min<std::chrono::microseconds>(std::chrono::seconds(15),
+                                                              std::chrono::milliseconds(prometheus.step_ms()));
+    }
+    if (options->handling_ms) {
+      const auto& handlers = options->workload.handlers;
+      const double mean_ms = std::lerp(static_cast<double>(*options->handling_ms),
+                                       static_cast<double>(handlers.slow_ms), handlers.slow_share);
+      options->capacity = std::max(0.0001, handlers.threads * 1'000 / mean_ms);
+    }
     invocation.run = [options] {
       const auto done = run_simulate(*options);
       return done ? kDone : report(done.error());

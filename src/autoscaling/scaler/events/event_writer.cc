@@ -3,11 +3,8 @@
 #include <spdlog/spdlog.h>
 
 #include <boost/asio/ip/host_name.hpp>
-#include <boost/asio/redirect_error.hpp>
-#include <boost/asio/use_awaitable.hpp>
 
 #include "http/percent_encoding.h"
-#include "net/spawn.h"
 #include "prometheus/text_writer.h"
 #include "rocketmq/identity.h"
 #include "scaler/events/redaction.h"
@@ -16,13 +13,12 @@
 namespace gantry::scaler {
 
 EventWriter::EventWriter(std::shared_ptr<kube_api::Client> client, triggers::Credentials credentials)
-    : client_(std::move(client)), credentials_(std::move(credentials)), timer_(client_->io()) {
+    : client_(std::move(client)), credentials_(std::move(credentials)) {
   boost::system::error_code ignored;
   host_ = boost::asio::ip::host_name(ignored);
 }
 
 void EventWriter::start(const std::shared_ptr<ScaledObjects>& objects, ReplicaWatch& replicas) {
-  replicas_ = &replicas;
   objects->on_health([self = shared_from_this()](const ScaledObjectRef& ref, const TriggerRecord& record) {
     self->health_.observe(
         record, [&](const std::string& error) { return redact(error, secrets_of(ref.metadata, self->credentials_)); });
@@ -36,29 +32,21 @@ void EventWriter::start(const std::shared_ptr<ScaledObjects>& objects, ReplicaWa
     if (auto found = resize_event(resize, *objects, now_ms))
       self->queue_.push(std::move(found->event), now_ms + found->delay_ms);
   });
-  net::spawn(client_->io(), "the writer of Events", run(shared_from_this()));
+  scope_.spawn("the writer of Events", [self = shared_from_this(), &replicas] { return self->run(replicas); });
 }
 
-void EventWriter::stop() {
-  replicas_ = nullptr;
-  timer_.cancel();
-}
+void EventWriter::stop() { scope_.cancel(); }
 
-boost::asio::awaitable<void> EventWriter::run(std::shared_ptr<EventWriter> self) {
+boost::asio::awaitable<void> EventWriter::run(ReplicaWatch& replicas) {
   auto pause = kPauseMin;
-  while (self->replicas_ != nullptr) {
+  while (!scope_.is_cancelled()) {
     const std::int64_t now_ms = rocketmq::unix_now_ms();
-    for (ObjectEvent& event : self->health_.take_due(self->replicas_->now(), now_ms))
-      self->queue_.push(std::move(event), now_ms);
-    for (ObjectEvent& event : self->delays_.take_due(self->replicas_->now(), now_ms))
-      self->queue_.push(std::move(event), now_ms);
+    for (ObjectEvent& event : health_.take_due(replicas.now(), now_ms)) queue_.push(std::move(event), now_ms);
+    for (ObjectEvent& event : delays_.take_due(replicas.now(), now_ms)) queue_.push(std::move(event), now_ms);
     bool responsive = true;
-    if (auto event = self->queue_.pop(now_ms)) responsive = co_await self->write(std::move(*event));
-    if (self->replicas_ == nullptr) break;
+    if (auto event = queue_.pop(now_ms)) responsive = co_await write(std::move(*event));
     pause = responsive ? kPauseMin : std::min(2 * pause, kPauseMax);
-    self->timer_.expires_after(pause);
-    boost::system::error_code ignored;
-    co_await self->timer_.async_wait(boost::asio::redirect_error(boost::asio::use_awaitable, ignored));
+    co_await scope_.sleep(pause);
   }
 }
 
@@ -70,7 +58,7 @@ boost::asio::awaitable<bool> EventWriter::write(ObjectEvent event) {
     ++(*created ? written_ : duplicates_);
     co_return true;
   }
-  if (replicas_ == nullptr) co_return false;  // The shutdown has ended the request.
+  if (scope_.is_cancelled()) co_return false;  // The shutdown has ended the request.
   const Errc code = created.error().code;
   if (log_limit_.admit()) {
     spdlog::warn("scaler: cannot write an Event on {}/{}: {}{}", event.namespace_name, event.object_name,

@@ -3,7 +3,6 @@
 #pragma once
 
 #include <boost/asio/awaitable.hpp>
-#include <boost/asio/steady_timer.hpp>
 #include <chrono>
 #include <cstdint>
 #include <memory>
@@ -11,6 +10,7 @@
 
 #include "kube_api/client.h"
 #include "net/log_limit.h"
+#include "net/scope.h"
 #include "scaler/events/delay_events.h"
 #include "scaler/events/event_queue.h"
 #include "scaler/events/trigger_health.h"
@@ -33,14 +33,12 @@ class EventWriter : public std::enable_shared_from_this<EventWriter> {
   std::string series() const;  // in the Prometheus text format
 
  private:
-  static boost::asio::awaitable<void> run(std::shared_ptr<EventWriter> self);
+  boost::asio::awaitable<void> run(ReplicaWatch& replicas);
   boost::asio::awaitable<bool> write(ObjectEvent event);  // false: the API server is failing, and the Event waits again
 
   std::shared_ptr<kube_api::Client> client_;
   triggers::Credentials credentials_;
   std::string host_;
-  boost::asio::steady_timer timer_;
-  ReplicaWatch* replicas_ = nullptr;  // null: not running
   TriggerHealth health_;
   DelayEvents delays_;
   EventQueue queue_;
@@ -49,6 +47,7 @@ class EventWriter : public std::enable_shared_from_this<EventWriter> {
   std::uint64_t duplicates_ = 0;
   std::uint64_t refused_ = 0;
   std::uint64_t retried_ = 0;
+  net::Scope scope_{client_->io()};
 };
 
 }  // namespace gantry::scaler

@@ -34,8 +34,9 @@ void record(Questions& questions, const ScaledObjectRef& ref, const triggers::Tr
 // allowed. Recorded, so that the page shows it.
 Result<std::shared_ptr<triggers::Trigger>> parse_trigger(Questions& questions, const ScaledObjectRef& ref);
 
-// GetMetricSpec: no cluster is asked, so that a broker that is down does not take the HPA's metrics away.
-Result<std::vector<scaling::MetricSpec>> get_metric_spec(Questions& questions, const ScaledObjectRef& ref);
+// GetMetricSpec. It never fails, not even for an invalid trigger: KEDA would remove the metric from the HPA, and a cpu
+// trigger beside it would then shrink the workload. A metric that fails when it is read keeps the replicas.
+std::vector<scaling::MetricSpec> get_metric_spec(Questions& questions, const ScaledObjectRef& ref);
 
 // GetMetrics. invalid_argument: the trigger has no such metric. unavailable: the value is unknown, and why.
 boost::asio::awaitable<Result<double>> get_metrics(Questions& questions, ScaledObjectRef ref, std::string metric_name);

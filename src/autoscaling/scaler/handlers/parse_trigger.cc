@@ -1,4 +1,5 @@
 #include "scaler/handlers/handlers.h"
+#include "triggers/formula.h"
 
 namespace gantry::scaler {
 
@@ -16,6 +17,9 @@ Result<std::shared_ptr<triggers::Trigger>> parse_trigger(Questions& questions, c
   }
   triggers::TriggerDefinition definition = triggers::external_definition(ref.metadata);
   definition.object_namespace = ref.namespace_;
+  definition.with_details = ref.observed;
+  if (!ref.observed && questions.replicas && questions.replicas->has_formula(ref.namespace_, ref.name))
+    triggers::read_for_formula(definition);
   auto trigger = questions.reader->bind(definition);
   if (trigger) return std::move(*trigger);
   const std::string problems = triggers::to_string(trigger.error());

@@ -1,154 +1,154 @@
 #include "scaler/observe/observer.h"
 
-#include "autoscaler/scaled_object_spec.h"
-#include "prometheus/text_writer.h"
-#include "triggers/manifest_trigger.h"
+#include <fmt/ranges.h>
+
+#include "triggers/member_reports.h"
 
 namespace gantry::scaler {
+namespace {
 
-Result<ObservedObject> to_observed(kube::ScaledObject object, const triggers::SourceTable& sources) {
-  ObservedObject observed;
-  std::vector<kube::Trigger> served;
-  std::vector<scaling::TriggerSpec> specs;
-  for (std::size_t i = 0; i < object.triggers.size(); ++i) {
-    kube::Trigger& trigger = object.triggers[i];
-    if (!trigger.type.starts_with("external") || trigger.source.empty()) {
-      observed.skipped.push_back(trigger.type);
-      continue;
-    }
-    triggers::TriggerDefinition definition = triggers::definition_of(trigger, {}, {});
-    definition.object_namespace = object.metadata.namespace_;
-    auto info = sources.describe(definition);
-    if (!definition.unresolved.empty()) {
-      const triggers::OptionProblem problem{*definition.unresolved.begin(),
-                                            "only KEDA reads the workload's environment; write the value itself"};
-      info = std::unexpected(std::vector{problem});
-    }
-    if (!info) return std::unexpected(yaml::to_error(triggers::locate(info.error(), trigger, i, object.file)));
-    if (trigger.metric_type == kube::Trigger::MetricType::value) {
-      for (scaling::MetricSpec& metric : info->metrics) metric.target_type = scaling::TargetType::value;
-    }
-    specs.push_back({fmt::format("s{}", i), info->activation_threshold, info->metrics});
-    trigger.type = "external";  // Nobody waits for a start from zero, so polling is enough.
-    served.push_back(std::move(trigger));
-  }
-  if (served.empty()) {
-    return fail(Errc::invalid_argument, "{}:{}: expected a trigger of this scaler in {}", object.file, object.line,
-                object.metadata.name);
-  }
-  object.triggers = std::move(served);
-  auto spec = autoscaler::spec_of(object, std::move(specs));
-  if (!spec) return std::unexpected(spec.error());
-  observed.spec = std::move(*spec);
-  observed.spec.polling_interval_ms = std::min(observed.spec.polling_interval_ms, observed.spec.hpa_sync_period_ms);
-  observed.object = std::move(object);
-  return observed;
+constexpr std::int64_t kObserveIntervalMaxMs = 5'000;
+constexpr double kMeterTargetSeconds = 60;
+
+std::int64_t observer_clock_ms() {
+  return std::chrono::steady_clock::now().time_since_epoch() / std::chrono::milliseconds(1);
 }
+
+// A delay target explains how it is resizing the real workload, which it does not do here.
+void drop_sizing(scaling::TriggerReading& reading) {
+  for (scaling::MetricReading& metric : reading.metrics) {
+    metric.sizing.clear();
+    if (!metric.delay) continue;
+    metric.delay->summary.clear();
+    const scaling::MissCause cause = metric.delay->cause;
+    if (cause == scaling::MissCause::catching_up || cause == scaling::MissCause::pods_not_starting)
+      metric.delay->cause_text = "the real replicas are behind";
+  }
+}
+
+}  // namespace
 
 Observer::Observer(ObservedObject observed, std::shared_ptr<Questions> questions,
                    const std::shared_ptr<kube_api::Client>& api_server, Publish publish)
     : observed_(std::move(observed)),
       questions_(std::move(questions)),
       publish_(std::move(publish)),
-      readings_(observed_.object.triggers.size()) {
-  if (api_server) scale_.emplace(api_server, metadata().namespace_, observed_.object.scale_target_ref);
+      meters_(observed_.object.triggers.size()),
+      prediction_(observed_.policy) {
+  if (api_server) scale_.emplace(api_server, observed_.object.metadata.namespace_, observed_.object.scale_target_ref);
 }
 
-void Observer::start(boost::asio::io_context& io) {
-  // The runner and this object own each other until stop().
-  const auto self = shared_from_this();
-  const auto replicas = [self] {
-    const std::int32_t count = self->chosen_.value_or(1);
-    return autoscaler::ScaleTarget::Replicas{count, count, count};
-  };
-  const auto scale = [self](std::int32_t count) {
-    self->chosen_ = count;
-    self->compare();
-  };
-  runner_ = std::make_shared<autoscaler::ScaledObjectRunner>(io, observed_.object, observed_.spec,
-                                                             autoscaler::ScaleTarget{replicas, scale},
-                                                             std::bind_front(&Observer::read_trigger, self));
-  runner_->start();
+std::chrono::milliseconds Observer::interval() const {
+  return std::chrono::milliseconds(std::min(kObserveIntervalMaxMs, observed_.policy.policy.spec.hpa_sync_period_ms));
 }
 
-void Observer::stop() {
-  if (const auto runner = std::exchange(runner_, nullptr)) runner->stop();
+ScaledObjectRef Observer::ref_of(std::size_t trigger) const {
+  const kube::ScaledObject& object = observed_.object;
+  return {object.metadata.name, object.metadata.namespace_, object.triggers[trigger].metadata, true};
 }
 
-boost::asio::awaitable<scaling::TriggerReading> Observer::read_trigger(std::shared_ptr<Observer> self,
-                                                                       std::size_t index) {
-  const kube::ScaledObject& object = self->observed_.object;
-  if (index == 0 && self->scale_) self->real_ = co_await self->scale_->read();
-  if (!self->chosen_) self->chosen_ = self->real_.value_or(self->observed_.spec.hpa_min_replicas());
-  const ScaledObjectRef ref{object.metadata.name, object.metadata.namespace_, object.triggers[index].metadata};
-  scaling::TriggerReading reading;
-  if (!self->runner_) co_return reading;
-  if (const auto trigger = parse_trigger(*self->questions_, ref); !trigger) {
-    reading.error = trigger.error().message;
+boost::asio::awaitable<void> Observer::poll() {
+  if (!observed_.error.empty()) {
+    const kube::ObjectMeta& object = observed_.object.metadata;
+    record(*questions_, {object.name, object.namespace_, {}, true}, nullptr, nullptr, observed_.error);
+    co_return;
+  }
+  if (scale_ && observer_clock_ms() >= next_scale_read_ms_) {
+    next_scale_read_ms_ = observer_clock_ms() + observed_.policy.policy.spec.hpa_sync_period_ms;
+    real_ = co_await scale_->read();
+  }
+  Prediction::Round round;
+  if (real_) round.replicas = *real_;
+  for (std::size_t i = 0; i < meters_.size(); ++i) {
+    Prediction::Round::Trigger trigger = co_await read_trigger(i);
+    round.triggers.push_back(std::move(trigger));
+  }
+  round.at_ms = observer_clock_ms();
+  prediction_.add(round);
+  publish();
+}
+
+boost::asio::awaitable<Prediction::Round::Trigger> Observer::read_trigger(std::size_t index) {
+  const ScaledObjectRef ref = ref_of(index);
+  Prediction::Round::Trigger result;
+  const auto trigger = parse_trigger(*questions_, ref);
+  if (!trigger) {
+    result.reading.error = trigger.error().message;
+    co_return result;
+  }
+  if (real_) (*trigger)->set_workload({.desired = *real_, .ready = std::nullopt, .max = std::nullopt});
+  // The age of a cached reading would distort the arrival rate.
+  const auto max_age = observed_.policy.triggers[index].measures_lag ? interval() / 10 : interval();
+  auto read = co_await (*trigger)->read(max_age);
+  if (read) {
+    drop_sizing(read->value);
+    result = measure(index, (*trigger)->info(), *read);
   } else {
-    if (self->real_) (*trigger)->set_workload({.desired = *self->real_, .ready = std::nullopt, .max = std::nullopt});
-    const auto read = co_await (*trigger)->read(self->questions_->reader->reading_max_age(**trigger));
-    if (read) reading = read->value;
-    if (!read) reading.error = read.error().message;
-    record(*self->questions_, ref, &(*trigger)->info(), &read, reading.error.value_or(""));
+    result.reading.error = read.error().message;
   }
-  self->readings_[index] = reading;
-  if (index + 1 == self->readings_.size()) self->compare();
-  co_return reading;
+  record(*questions_, ref, &(*trigger)->info(), &read, result.reading.error.value_or(""));
+  co_return result;
 }
 
-void Observer::compare() {
-  if (!runner_) return;
-  SizeComparison::Sample sample{
-      .at_s = std::chrono::duration<double>(std::chrono::steady_clock::now().time_since_epoch()).count(),
-      .chosen = chosen_};
-  if (real_) sample.real = *real_;
-  for (const scaling::TriggerReading& reading : readings_) {
-    if (reading.error) sample.chosen.reset();
-    for (const scaling::MetricReading& metric : reading.metrics) {
-      if (!metric.value) sample.chosen.reset();
-      if (!metric.delay) continue;
-      sample.wait_s = std::max(sample.wait_s, metric.delay->wait_s);
-      sample.missed |= metric.delay->missed;
-    }
+Prediction::Round::Trigger Observer::measure(std::size_t index, const triggers::TriggerInfo& info,
+                                             const triggers::TriggerRead& read) {
+  Prediction::Round::Trigger result{.reading = read.value};
+  if (!observed_.policy.triggers[index].measures_lag || read.value.metrics.empty()) return result;
+  Meter& meter = meters_[index];
+  result.offsets = meter.sampler.sample(read.readings, info.shared_queues, observer_clock_ms());
+  if (!result.offsets) return result;
+  result.offsets->reports = triggers::member_reports(read.readings, *result.offsets);
+  scaling::TriggerReading measured = read.value;
+  if (!info.delay.target_s && measured.metrics.front().value) {
+    scaling::DelayOptions options = info.delay;
+    options.target_s = kMeterTargetSeconds;
+    if (!meter.target) meter.target.emplace(options);
+    if (real_ && info.group_share == 1) result.offsets->workload = scaling::WorkloadSize{.desired = *real_};
+    meter.target->apply(*result.offsets, info.metrics.front().target, info.activation_threshold, measured);
   }
-  comparison_.add(sample);
+  result.offsets->partition_name = {};  // It refers to `read`.
+  result.status = measured.metrics.front().delay.value_or(scaling::DelayStatus{});
+  return result;
+}
+
+Comparison Observer::comparison() const {
+  Comparison whole = prediction_.comparison();
+  whole.totals.add(taken_over_);
+  return whole;
+}
+
+void Observer::publish() const {
+  const Comparison whole = comparison();
   const kube::ScaleTargetRef& target = observed_.object.scale_target_ref;
-  ObjectReplicas replicas{.min = observed_.spec.min_replica_count,
-                          .max = observed_.spec.max_replica_count,
-                          .current = sample.real,
-                          .desired = sample.chosen,
+  const scaling::ScaledObjectSpec& spec = observed_.policy.policy.spec;
+  ObjectReplicas replicas{.min = spec.min_replica_count,
+                          .max = spec.max_replica_count,
+                          .current = whole.real.replicas,
+                          .desired = whole.predicted.replicas,
                           .target = fmt::format("{}/{}", target.kind, target.name),
                           .unknown = real_ ? "" : real_.error().message,
-                          .observed = comparison_.summary()};
+                          .observed = comparison_text(whole),
+                          .comparison = whole};
   if (!observed_.skipped.empty())
     replicas.observed += fmt::format(" These triggers are left out: {}.", fmt::join(observed_.skipped, ", "));
-  publish_(metadata(), std::move(replicas));
+  publish_(observed_.object.metadata, std::move(replicas));
 }
 
-std::string observed_series(const std::vector<std::shared_ptr<Observer>>& observers) {
-  constexpr std::size_t kBytesMax = 4 << 20;
-  if (observers.empty()) return {};
-  prometheus::TextWriter writer(kBytesMax);
-  const auto sample = [&](const Observer& observer, const char* size, std::optional<double> value) {
-    const kube::ObjectMeta& object = observer.metadata();
-    if (!value) return;
-    writer.sample(prometheus::labels({{"namespace", object.namespace_}, {"name", object.name}, {"size", size}}),
-                  *value);
-  };
-  writer.family("gantry_scaler_observed_replicas", prometheus::SeriesType::gauge,
-                "Replicas of an observed workload: the real count, and the one that Gantry would choose.");
-  for (const auto& observer : observers) {
-    sample(*observer, "real", observer->comparison().last().real);
-    sample(*observer, "chosen", observer->comparison().last().chosen);
-  }
-  writer.family("gantry_scaler_observed_replica_seconds_total", prometheus::SeriesType::counter,
-                "The same counts, summed over the time in which both were known.");
-  for (const auto& observer : observers) {
-    sample(*observer, "real", observer->comparison().real_replica_seconds());
-    sample(*observer, "chosen", observer->comparison().chosen_replica_seconds());
-  }
-  return writer.take();
+boost::json::object Observer::hand_over() const {
+  const Comparison whole = comparison();
+  boost::json::object object = totals_json(whole.totals);
+  if (whole.predicted.replicas && !whole.is_bound) object["replicas"] = *whole.predicted.replicas;
+  return object;
+}
+
+void Observer::take_over(const boost::json::object& from) {
+  const ObservedTotals totals = read_totals(from);
+  if (totals.seconds <= taken_over_.seconds) return;
+  taken_over_ = totals;
+  const boost::json::value* replicas = from.if_contains("replicas");
+  if (replicas == nullptr || !replicas->is_int64()) return;
+  const std::int64_t most = observed_.policy.policy.spec.max_replica_count;
+  prediction_.resume_at(static_cast<std::int32_t>(std::clamp<std::int64_t>(replicas->get_int64(), 0, most)));
 }
 
 }  // namespace gantry::scaler

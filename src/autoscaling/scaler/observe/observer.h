@@ -1,28 +1,18 @@
-// Runs a ScaledObject from the scaler's configuration without KEDA, and changes nothing.
-//
-// KEDA's and the HPA's rules are applied to a count that exists only here. The triggers see the real workload, so that
-// count is the size for the real backlog. Lives on the thread of its io_context.
+// Reads the triggers and the size of one observed workload, and keeps its prediction. It changes nothing in the
+// cluster. Lives on the thread of its io_context.
 #pragma once
 
 #include <functional>
 #include <memory>
 
-#include "autoscaler/scaled_object_runner.h"
 #include "kube_api/scale.h"
 #include "scaler/handlers/handlers.h"
-#include "scaler/observe/comparison.h"
+#include "scaler/observe/observed_object.h"
+#include "triggers/flow_sampler.h"
 
 namespace gantry::scaler {
 
-// The triggers of `object` that this scaler serves, as one ScaledObject. Errors: invalid_argument, with file and line.
-struct ObservedObject {
-  kube::ScaledObject object;
-  scaling::ScaledObjectSpec spec;
-  std::vector<std::string> skipped;  // the types of the other triggers
-};
-Result<ObservedObject> to_observed(kube::ScaledObject object, const triggers::SourceTable& sources);
-
-class Observer : public std::enable_shared_from_this<Observer> {
+class Observer {
  public:
   using Publish = std::function<void(const kube::ObjectMeta&, ObjectReplicas)>;
 
@@ -30,29 +20,39 @@ class Observer : public std::enable_shared_from_this<Observer> {
   Observer(ObservedObject observed, std::shared_ptr<Questions> questions,
            const std::shared_ptr<kube_api::Client>& api_server, Publish publish);
 
-  void start(boost::asio::io_context& io);
-  void stop();  // `publish` is not called after it
+  std::chrono::milliseconds interval() const;  // between two polls
+  boost::asio::awaitable<void> poll();
 
-  const kube::ObjectMeta& metadata() const { return observed_.object.metadata; }
-  const SizeComparison& comparison() const { return comparison_; }
+  // The totals and the predicted size, which a new replica of the scaler takes over before its first poll.
+  boost::json::object hand_over() const;
+  void take_over(const boost::json::object& from);  // Of several, it keeps the one that covers the longest time.
+
+  const ObservedObject& observed() const { return observed_; }
+  const Prediction& prediction() const { return prediction_; }  // of this process alone, as counters must be
 
  private:
-  static boost::asio::awaitable<scaling::TriggerReading> read_trigger(std::shared_ptr<Observer> self,
-                                                                      std::size_t index);
-  void compare();
+  // Measures the real group of a trigger, whether or not that has a delay target.
+  struct Meter {
+    triggers::FlowSampler sampler{};
+    std::optional<scaling::DelayTarget> target{};  // only for a trigger without its own
+  };
+
+  ScaledObjectRef ref_of(std::size_t trigger) const;
+  boost::asio::awaitable<Prediction::Round::Trigger> read_trigger(std::size_t index);
+  Prediction::Round::Trigger measure(std::size_t index, const triggers::TriggerInfo& info,
+                                     const triggers::TriggerRead& read);
+  Comparison comparison() const;
+  void publish() const;
 
   ObservedObject observed_;
   std::shared_ptr<Questions> questions_;
   std::optional<kube_api::ScaleReader> scale_;
   Publish publish_;
-  std::shared_ptr<autoscaler::ScaledObjectRunner> runner_;  // null unless it runs
   Result<std::int32_t> real_ = fail(Errc::unavailable, "no access to the Kubernetes API");
-  std::optional<std::int32_t> chosen_;  // empty before the first reading
-  std::vector<scaling::TriggerReading> readings_;
-  SizeComparison comparison_;
+  std::int64_t next_scale_read_ms_ = 0;
+  std::vector<Meter> meters_;
+  Prediction prediction_;
+  ObservedTotals taken_over_;
 };
-
-// The metrics gantry_scaler_observed_*.
-std::string observed_series(const std::vector<std::shared_ptr<Observer>>& observers);
 
 }  // namespace gantry::scaler

@@ -179,9 +179,10 @@ def test_observing_changes_nothing(cluster):
     wait_until(lambda: sizes() == {"real": "1", "chosen": "2"}, 90, "both sizes", every_s=1)
     assert "gantry_scaler_trigger_wait_seconds" in cluster.scaler.get("metrics", "/metrics")
     explained = cluster.scaler.exec("explain", "shop", "--http", "127.0.0.1:8090").stdout
-    assert "the workload has 1 replica, and Gantry would choose 2 replicas" in explained, explained
+    assert re.search("the workload has 1 replica, and Gantry would choose (at most )?2 replicas", explained), explained
     assert recorder.stop() == [1] and not cluster.kubectl("get", "scaledobjects,hpa", "-o", "name")
-    cluster.deploy("--set", "observe.shop=null")
+    cluster.deploy("--set", "observe.shop=")
+    assert "scaleTargetRef" not in cluster.helm("get", "manifest", cluster.release)
 
 
 def test_an_hpa_is_taken_over_and_given_back(cluster):

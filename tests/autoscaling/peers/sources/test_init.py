@@ -288,7 +288,7 @@ def test_doctor_says_what_it_did_not_check(group, tmp_path):
     manifest["spec"]["advanced"] = {"scalingModifiers": {"formula": "a", "target": "1"}}
     manifest["spec"]["triggers"].append({"type": "redis", "metadata": {}})
     code, findings = doctor(tmp_path / "object.yaml", manifest)
-    assert code == 0 and "ok worker[0] value: lag = 0, target 10: 0 replicas, not active" in findings, findings
+    assert code == 0 and "ok worker[0] value: lag = 0, not active" in findings, findings
     assert "scalingModifiers is not checked" in findings and "does not serve this redis trigger" in findings
 
 

@@ -103,6 +103,13 @@ def test_values_keep_the_settings_of_other_workloads(listener, tmp_path):
         assert {1111, 2222} <= set(merged["networkPolicy"]["rocketmqPorts"]) and merged["replicas"] == 3
 
 
+def test_warns_of_consumers_in_another_workload(listener):
+    group = listener(*(f"10.6.0.{host}@1" for host in range(1, 5)))
+    assert 'groupShare: "0.5"' in group.init("--replicas", 2, "--consumers-per-replica", 1).stderr
+    assert 'groupShare: "0.5"' in group.init("--replicas", 2).stderr
+    assert "groupShare" not in group.init("--replicas", 4).stderr
+
+
 def test_takes_over_an_hpa(listener, tmp_path):
     group, file = listener("10.4.0.1@1"), tmp_path / "hpa.yaml"
     file.write_text(HPA)
@@ -116,7 +123,10 @@ def test_takes_over_an_hpa(listener, tmp_path):
         {"type": "cpu", "metricType": "Utilization", "metadata": {"value": "70"}},
         {"type": "memory", "metricType": "AverageValue", "metadata": {"value": str(2**30), "containerName": "app"}},
     ]
-    assert doctor(tmp_path / "object.yaml", manifest)[0] == 0
+    assert "restoreToOriginalReplicaCount" not in spec["advanced"]
+    code, findings = doctor(tmp_path / "object.yaml", manifest)
+    assert code == 0 and "KEDA drops the lag metric" in findings
+    assert "KEDA drops the lag metric" in group.run(*init).stderr
     assert "scales another workload" in group.run(*init, "--deployment", "a", check=False).stderr
 
     file.write_text(HPA + PODS_METRIC)

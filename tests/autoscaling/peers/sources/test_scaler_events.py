@@ -92,7 +92,7 @@ def outcomes(scaler):
 def test_keda_is_served_while_the_api_server_fails_and_the_event_follows(start_scaler, pages, eventually, status):
     pages.status = status
     scaler = start_scaler(events={"enabled": True})
-    assert "desiredReplica" in scaler.target(INVALID)
+    assert "desiredReplica" in scaler.value(INVALID)
     eventually(lambda: pages.events)
 
     assert scaler.value(pages.trigger()) == 45
@@ -120,7 +120,7 @@ def test_keda_is_served_when_the_api_server_never_responds(start_scaler, pages):
     pages.lists = False
     scaler = start_scaler(events={"enabled": True})
 
-    assert "desiredReplica" in scaler.target(INVALID)
+    assert "desiredReplica" in scaler.value(INVALID)
     assert scaler.value(pages.trigger()) == 45
     assert not outcomes(scaler)
 

@@ -22,9 +22,9 @@ def test_cron(start_scaler):
     assert (scaler.value(cron(0, 2), "replicas"), scaler.active(cron(0, 2))) == (3, True)
     assert (scaler.value(cron(2, 4), "replicas"), scaler.active(cron(2, 4))) == (0, False)
     assert scaler.api("external.metrics.k8s.io/v1beta1/namespaces/shop/office-hours")["items"][0]["value"] == "3"
-    assert "differs from start" in scaler.target(cron(0, 2) | {"start": "0 6 * * *", "end": "0 6 * * *"})
+    assert "differs from start" in scaler.value(cron(0, 2) | {"start": "0 6 * * *", "end": "0 6 * * *"})
     for zone in ("Mars/Olympus", "Asia", "Asia/../UTC", "/usr/share/zoneinfo/UTC"):
-        assert "timezone: expected a time zone" in scaler.target(cron(0, 2) | {"timezone": zone})
+        assert "timezone: expected a time zone" in scaler.value(cron(0, 2) | {"timezone": zone})
 
 
 def test_scraped_pod_metrics(start_scaler, pages, eventually):

@@ -44,9 +44,14 @@ class Listed : public testing::Test {
     const auto trigger = trigger_on(name);
     objects.record({name, "shop", {}}, &trigger, &read, error, at_ms);
   }
+  Listing listed(const ListQuery& query) const {
+    std::vector<ListRow> rows;
+    for (const auto& [key, record] : objects.records()) rows.push_back(row_of(record, kNow));
+    return list(std::move(rows), query);
+  }
   std::vector<std::string> names(const ListQuery& query) {
     std::vector<std::string> names;
-    for (const TriggerRecord* record : list(objects, query, kNow).shown) names.push_back(record->name);
+    for (const ListRow& row : listed(query).shown) names.emplace_back(row.name);
     return names;
   }
   ScaledObjects objects;
@@ -104,7 +109,7 @@ TEST_F(Listed, GivenAllStatesThenErrorsComeFirstAndEachIsCounted) {
   ask("c-error", unknown_because("no route"), "whether shop/c-error is active is unknown: no route");
   ask("d-gone", lag_of_messages(5), {}, kNow - ScaledObjects::kQuietAfterMs - 1);
   EXPECT_THAT(names({}), ElementsAre("c-error", "b-active", "a-idle", "d-gone"));
-  EXPECT_THAT(list(objects, {}, kNow).counts, ElementsAre(1, 1, 1, 1));
+  EXPECT_THAT(listed({}).counts, ElementsAre(1, 1, 1, 1));
   EXPECT_THAT(names({.state = TriggerState::idle}), ElementsAre("a-idle"));
   EXPECT_THAT(names({.order = ListOrder::name, .reverse = true}),
               ElementsAre("d-gone", "c-error", "b-active", "a-idle"));
@@ -115,6 +120,20 @@ TEST_F(Listed, GivenLagThenTheLargestComesFirstAndUnknownBeforeIt) {
   ask("b", lag_of_messages(50));
   ask("c", unknown_because("no route"), "no");
   EXPECT_THAT(names({.order = ListOrder::lag}), ElementsAre("c", "b", "a"));
+}
+
+TEST_F(Listed, LateTriggersComeBeforeErrorsAndTheLatestFirst) {
+  ask("a-error", unknown_because("no route"), "no");
+  for (const auto& [name, wait_s] : {std::pair("b-on-time", 59), {"c-late", 61}, {"d-later", 300}, {"e-stale", 900}}) {
+    auto trigger = trigger_on(name);
+    trigger.delay.target_s = 60;
+    auto read = lag_of_messages(600);
+    read->value.metrics.front().delay = scaling::DelayStatus{.target_s = 60, .wait_s = wait_s};
+    objects.record({name, "shop", {}}, &trigger, &read, {}, wait_s == 900 ? kNow - 3'600'000 : kNow);
+  }
+  EXPECT_THAT(names({}), ElementsAre("d-later", "c-late", "a-error", "b-on-time", "e-stale"));
+  EXPECT_THAT(names({.only_late = true}), ElementsAre("d-later", "c-late"));
+  EXPECT_EQ(listed({}).late, 2);
 }
 
 TEST_F(Listed, GivenASearchThenObjectTopicAndGroupAreSearchedInAnyCase) {
@@ -132,10 +151,10 @@ TEST_F(Listed, GivenASearchThenObjectTopicAndGroupAreSearchedInAnyCase) {
 
 TEST_F(Listed, GivenMoreThanAPageThenOffsetAndLimitChoose) {
   for (int i = 0; i < 250; ++i) ask(fmt::format("o-{:03}", i), lag_of_messages(0));
-  const Listing second = list(objects, {.offset = 100, .limit = 100}, kNow);
+  const Listing second = listed({.offset = 100, .limit = 100});
   EXPECT_EQ(second.matched, 250);
   ASSERT_THAT(second.shown, SizeIs(100));
-  EXPECT_EQ(second.shown.front()->name, "o-100");
+  EXPECT_EQ(second.shown.front().name, "o-100");
   EXPECT_THAT(names({.offset = 240}), SizeIs(10));
   EXPECT_THAT(names({.offset = 1'000}), IsEmpty());
 }
@@ -143,11 +162,11 @@ TEST_F(Listed, GivenMoreThanAPageThenOffsetAndLimitChoose) {
 TEST_F(Listed, GivenOneReasonForManyThenItIsToldOnceWithItsCount) {
   for (int i = 0; i < 5; ++i) ask(fmt::format("o-{}", i), unknown_because("no route"), fmt::format("answer {}", i));
   for (int i = 0; i < 7; ++i) ask(fmt::format("p-{}", i), unknown_because(fmt::format("reason {}", i)), "no");
-  const Listing listing = list(objects, {}, kNow);
+  const Listing listing = listed({});
   ASSERT_THAT(listing.problems, SizeIs(Listing::kProblemsMax));
   EXPECT_EQ(listing.problems[0].error, "no route");
   EXPECT_EQ(listing.problems[0].triggers, 5);
-  EXPECT_EQ(listing.problems[0].first->name, "o-0");
+  EXPECT_EQ(listing.problems[0].first.name, "o-0");
   EXPECT_EQ(listing.problems_left_out, 4);
 }
 
@@ -157,7 +176,7 @@ TEST(ListQuery, GivenWhatIsNotAllowedThenTheErrorNamesIt) {
     const char* error;
   } rows[] = {
       {{{"state", "bad"}}, "state: expected one of error, active, idle, not_asked, got \"bad\""},
-      {{{"sort", "size"}}, "sort: expected one of state, name, lag, asked, got \"size\""},
+      {{{"sort", "size"}}, "sort: expected one of state, name, lag, asked, wait, got \"size\""},
       {{{"order", "up"}}, "order: expected one of asc, desc"},
       {{{"limit", "501"}}, "limit: expected a number up to 500, got \"501\""},
       {{{"limit", "-1"}}, "limit: expected a number up to 500"},

@@ -3,6 +3,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include <boost/json/parse.hpp>
 #include <fstream>
 #include <regex>
 #include <set>
@@ -66,6 +67,24 @@ TEST(OwnSeries, GivenATriggerThatWasNeverAskedAboutThenNothingSaysThatItIsUp) {
   EXPECT_THAT(own_series(objects, {}), Not(HasSubstr("gantry_scaler_trigger_up{")));
 }
 
+TEST(OwnSeries, ATriggerThatIsNotPolledOrIsPausedHasNoLag) {
+  ScaledObjects objects;
+  triggers::TriggerInfo trigger;
+  trigger.metrics = {{.name = "lag", .target = 50}};
+  Result<triggers::TriggerRead> read = triggers::TriggerRead{};
+  read->value.metrics.push_back({"lag", 10.0, {}, {}});
+  objects.pushes({"orders", "shop", {}}, trigger, true);
+  objects.record({"orders", "shop", {}}, &trigger, &read, "", 1'000);
+  EXPECT_THAT(own_series(objects, {}, 60'000), HasSubstr("lag_messages{"));
+  EXPECT_THAT(own_series(objects, {}, 600'000), Not(HasSubstr("lag_messages{")));
+  EXPECT_THAT(own_series(objects, {}, 600'000), HasSubstr("questions_total{"));
+  Replicas paused;
+  paused.set_unknown({});
+  paused.put_scaled_object(boost::json::parse(R"({"metadata": {"namespace": "shop", "name": "orders"},
+      "status": {"conditions": [{"type": "Paused", "status": "True"}]}})").as_object());
+  EXPECT_THAT(own_series(objects, {}, 2'000, paused), Not(HasSubstr("lag_messages{")));
+}
+
 TEST(OwnSeries, GivenOneTopicInTwoClustersThenNoTwoSamplesHaveTheSameLabels) {
   ScaledObjects objects;
   triggers::TriggerInfo trigger;
@@ -90,7 +109,7 @@ TEST(OwnSeries, GivenAllSeriesThenTheDocumentationNamesThemAndNoOther) {
   trigger.metrics = {{.name = "lag", .target = 50}};
   Result<triggers::TriggerRead> read = triggers::TriggerRead{};
   read->value.metrics.push_back({"lag", 120.0, {}, {}});
-  read->value.metrics.front().delay = scaling::DelayStatus{.target_s = 60, .wait_s = 5, .late_share = 0};
+  read->value.metrics.front().delay = scaling::DelayStatus{.target_s = 60, .wait_s = 5, .late_share = 0, .capacity = 5, .startup_s = 9, .pause_s = 2};
   read->value.metrics.push_back({"lag-seconds", 1.0, {}, {}});
   read->value.active = true;
   trigger.delay.target_s = 60;

@@ -103,7 +103,7 @@ TEST_F(StateJson, GivenAnObjectThenItsHistoryHasGapsWhereLagWasUnknown) {
   ASSERT_TRUE(object) << object.error().message;
   EXPECT_EQ(
       json_text(object->at("triggers").at(0).at("history")),
-      R"([{"at_ms":1699999990000,"lag":30,"measured":70,"lag_seconds":null,"wait_s":null},{"at_ms":1699999996000,"lag":null,"measured":null,"lag_seconds":null,"wait_s":null}])");
+      R"([{"at_ms":1699999990000,"lag":30,"measured":70,"lag_seconds":null,"wait_s":null,"replicas":null,"predicted_replicas":null,"predicted_wait_s":null},{"at_ms":1699999996000,"lag":null,"measured":null,"lag_seconds":null,"wait_s":null,"replicas":null,"predicted_replicas":null,"predicted_wait_s":null}])");
   const auto unheard = object_json(objects, replicas, "shop", "order", kJsonNow);
   ASSERT_FALSE(unheard);
   EXPECT_EQ(unheard.error().code, Errc::not_found);

@@ -87,7 +87,7 @@ const Row kRows[] = {
     {"an empty lag", {{"lagThreshold", ""}}, ""},
     {"negative activation", {{"activationLagThreshold", "-1"}}, "expected an integer of at least 0, got \"-1\""},
     {"activation no number", {{"activationLagThreshold", "many"}}, "got \"many\""},
-    {"seconds with a unit", {{"lagSecondsThreshold", "30s"}}, "got \"30s\""},
+    {"seconds with an unknown unit", {{"lagSecondsThreshold", "30x"}}, "got \"30x\""},
     {"no seconds", {{"lagSecondsThreshold", "0"}}, "lagSecondsThreshold: expected a positive integer"},
     {"another mode", {{"mode", "push"}}, "mode: expected one of auto, classic, pop, got \"push\""},
     {"Mode", {{"mode", "POP"}}, "got \"POP\""},
@@ -162,16 +162,20 @@ TEST_P(TriggerMetadata, GivenARowThenItIsTakenOrTheAnswerSaysWhatIsWrong) {
   const auto specs = get_metric_spec(questions, ref);
   const std::string expected = GetParam().error;
   if (expected.empty()) {
-    ASSERT_TRUE(specs) << specs.error().message;
-    EXPECT_EQ(specs->size(), GetParam().options.contains("lagSecondsThreshold") ? 2u : 1u);
+    EXPECT_EQ(specs.size(), GetParam().options.contains("lagSecondsThreshold") ? 2u : 1u);
     EXPECT_TRUE(questions.objects->records().empty());
     return;
   }
-  ASSERT_FALSE(specs);
-  EXPECT_EQ(specs.error().code, Errc::invalid_argument);
-  EXPECT_THAT(specs.error().message, HasSubstr("trigger metadata of shop/orders: "));
-  EXPECT_THAT(specs.error().message, HasSubstr(expected));
-  EXPECT_THAT(specs.error().message, Not(HasSubstr("hunter2")));
+  // Without a metric, KEDA would let a cpu trigger decide alone.
+  ASSERT_FALSE(specs.empty());
+  EXPECT_EQ(specs.front().name, "lag");
+  EXPECT_GT(specs.front().target, 0);
+  const auto trigger = parse_trigger(questions, ref);
+  ASSERT_FALSE(trigger);
+  EXPECT_EQ(trigger.error().code, Errc::invalid_argument);
+  EXPECT_THAT(trigger.error().message, HasSubstr("trigger metadata of shop/orders: "));
+  EXPECT_THAT(trigger.error().message, HasSubstr(expected));
+  EXPECT_THAT(trigger.error().message, Not(HasSubstr("hunter2")));
   // the page shows it too
   ASSERT_EQ(questions.objects->records().size(), 1u);
   EXPECT_THAT(questions.objects->records().begin()->second.last_error, HasSubstr(expected));

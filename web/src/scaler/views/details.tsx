@@ -1,29 +1,75 @@
-// The opened trigger: how its reading becomes replicas, who asks, the newest error, the past.
-import { useMemo } from 'preact/hooks';
-import { ago, count, isKnown, plural, shortCount } from '../../format';
-import { Chart } from '../../views/chart';
-import { WaitChart } from '../../views/wait_chart';
-import type { Sample, Trigger } from '../api';
+// The opened trigger: its state in a sentence, its charts, and, folded away, how its reading becomes replicas.
+import { ago, count, isKnown, rate } from '../../format';
+import type { Comparison, Delay, Side, Trigger } from '../api';
 import type { View } from '../feed';
 import { keyOf } from '../query';
-import { before, decimal, hpaText, metricNamed, reckoning, seconds, tellsOther, topicsText } from '../words';
+import { hpaText, reckoning, seconds, topicsText } from '../words';
+import { History } from './history';
 
 export function Details({ trigger: t, view, now_ms }: { trigger: Trigger; view: View; now_ms: number }) {
   const known = view.object?.triggers.find((each) => keyOf(each) === keyOf(t));
-  const hpa = hpaText(t.replicas);
   return (
     <div class="details" data-testid="details">
-      <ul class="reckoning">
-        {t.delay && <li>{t.delay.summary}</li>}
-        {t.metrics.flatMap((m) => m.sizing ?? []).map((line) => <li key={line}>{line}</li>)}
-        {t.metrics.map((m) => (
-          <li key={m.name}>
-            {reckoning(m)}
-            {m.why_counted && <span class="muted">; {isKnown(m.measured) ? `${count(m.measured)} measured, ` : ''}{m.why_counted}</span>}
-          </li>
-        ))}
-        <li>{hpa ?? <span class="unknown-text">Current replicas are unknown: {t.replicas.unknown}</span>}</li>
-      </ul>
+      <p class="headline" data-testid="headline">{t.summary}</p>
+      {t.comparison && t.comparison.seconds > 0 && <Totals comparison={t.comparison} />}
+      {t.delay && <Measured delay={t.delay} />}
+      {known && t.metrics.length > 0 && <History trigger={known} now_ms={view.object!.now_ms} />}
+      {!known && t.id !== '' && <p class="note-line">{view.object_error || 'Loading history …'}</p>}
+      {t.id !== '' && <Arithmetic trigger={t} now_ms={now_ms} />}
+    </div>
+  );
+}
+
+function Fact({ name, value, help }: { name: string; value: string; help?: string }) {
+  return <div title={help}><dt>{name}</dt><dd>{value}</dd></div>;
+}
+
+const percent = (ratio: number) => `${(100 * ratio).toFixed(1)} %`;
+
+function Totals({ comparison: { real, predicted, upper_bound } }: { comparison: Comparison }) {
+  const both = (key: keyof Side, show: (v: number) => string) => {
+    const [now, then] = [real[key], predicted[key]];
+    return `${isKnown(now) ? show(now) : 'unknown'} → ${isKnown(then) ? `${upper_bound ? 'at most ' : ''}${show(then)}` : 'unknown'}`;
+  };
+  return (
+    <dl class="facts" data-testid="totals">
+      <Fact name="Replica-hours" value={both('replica_hours', (v) => v.toFixed(2))} help="Real, then predicted" />
+      <Fact name="Longest wait" value={both('worst_wait_s', seconds)} help="Real, then predicted" />
+      {isKnown(real.late_ratio) && <Fact name="Late messages" value={both('late_ratio', percent)} help="Real, then predicted" />}
+    </dl>
+  );
+}
+
+function Measured({ delay }: { delay: Delay }) {
+  const or = (v: number | null, show: (v: number) => string) => (isKnown(v) ? show(v) : 'not measured yet');
+  return (
+    <dl class="facts" data-testid="measured">
+      <Fact name="Late, last 5 min" value={or(delay.late_ratio, percent)} help="Estimated share of the messages that waited longer than the target" />
+      <Fact name="Capacity" value={or(delay.replica_capacity, (v) => `${rate(v)}/s a replica`)} help="What the consumers report, or what was measured" />
+      <Fact name="Start-up" value={or(delay.startup_s, seconds)} help="From a scale-out until the new replicas have work" />
+      <Fact name="Rebalance pause" value={or(delay.pause_s, seconds)} help="For how long partitions stop at a change of size" />
+    </dl>
+  );
+}
+
+function Arithmetic({ trigger: t, now_ms }: { trigger: Trigger; now_ms: number }) {
+  return (
+    <details class="arithmetic" data-testid="arithmetic">
+      <summary>{t.observed ? 'Details' : 'Calculation and details'}</summary>
+      {!t.observed && (
+        <ul class="reckoning">
+          {t.delay && <li>{t.delay.summary}</li>}
+          {t.metrics.flatMap((m) => m.sizing ?? []).map((line) => <li key={line}>{line}</li>)}
+          {t.metrics.map((m) => (
+            <li key={m.name}>
+              {reckoning(m)}
+              {m.why_counted && <span class="muted">; {isKnown(m.measured) ? `${count(m.measured)} measured, ` : ''}{m.why_counted}</span>}
+            </li>
+          ))}
+          {t.formula && <li>KEDA asks for {t.formula} replicas instead</li>}
+          <li>{hpaText(t.replicas) ?? <span class="unknown-text">Current replicas are unknown: {t.replicas.unknown}</span>}</li>
+        </ul>
+      )}
       <dl class="facts">
         <Fact name="Source" value={t.source} />
         {!t.subject && <Fact name="Topics" value={topicsText(t)} />}
@@ -33,35 +79,6 @@ export function Details({ trigger: t, view, now_ms }: { trigger: Trigger; view: 
         <Fact name="Last error" value={isKnown(t.newest_error_at_ms) ? ago(t.newest_error_at_ms, now_ms) : 'none'} help={t.newest_error || 'No request has failed'} />
       </dl>
       {t.newest_error && t.newest_error !== t.error && <p class="note-line">Last error (resolved): {t.newest_error}</p>}
-      {known ? <Past history={known.history} now_ms={view.object!.now_ms} isLag={!t.subject} target_s={t.delay?.target_s ?? null} ages={metricNamed(t, 'lag-seconds') !== undefined} /> : <p class="note-line">{view.object_error || 'Loading history …'}</p>}
-    </div>
-  );
-}
-
-function Fact({ name, value, help }: { name: string; value: string; help?: string }) {
-  return <div title={help}><dt>{name}</dt><dd>{value}</dd></div>;
-}
-
-function Past({ history, now_ms, isLag, target_s, ages }: { history: Sample[]; now_ms: number; isLag: boolean; target_s: number | null; ages: boolean }) {
-  const data = useMemo(() => ({
-    t_s: history.map((s) => (s.at_ms - now_ms) / 1000),
-    waits_s: history.map((s) => s.wait_s),
-    lag: [
-      { name: 'lag measured', help: 'Messages not yet consumed, the most between two samples', colour: '--c-backlog', values: history.map((s) => s.measured), fill: true },
-      ...(tellsOther(history) ? [{ name: 'reported to KEDA', help: 'With retries, and at most queues x lagThreshold for classic consumers', colour: '--c-replicas', values: history.map((s) => s.lag), dashed: true }] : []),
-    ],
-    value: [{ name: 'value', help: 'The value reported to KEDA', colour: '--c-backlog', values: history.map((s) => s.lag), fill: true }],
-    age: [{ name: 'oldest', help: 'Age of the oldest message not yet consumed', colour: '--c-age', values: history.map((s) => s.lag_seconds), fill: true }],
-  }), [history, now_ms]);
-  return (
-    <>
-      <div class={ages || target_s !== null ? 'charts' : 'charts charts-one'}>
-        {target_s !== null && <WaitChart t_s={data.t_s} waits_s={data.waits_s} target_s={target_s} time={before} />}
-        {isLag && <Chart title="Lag" unit="messages" help="Messages not yet consumed at each poll; dashed: the value reported to KEDA, if different" t_s={data.t_s} lines={data.lag} show={count} axis={shortCount} time={before} atLeast={10} />}
-        {!isLag && <Chart title="Value" unit="as reported" help="The value reported to KEDA at each poll" t_s={data.t_s} lines={data.value} show={decimal} axis={decimal} time={before} atLeast={1} />}
-        {ages && <Chart title="Oldest message" unit="age" help="Age of the oldest message not yet consumed" t_s={data.t_s} lines={data.age} show={seconds} axis={seconds} time={before} atLeast={1} />}
-      </div>
-      <p class="axis-note">{plural(history.length, 'sample')}, at most one in 5 s and 120 in all. A shaded band means unknown, not zero.</p>
-    </>
+    </details>
   );
 }

@@ -19,7 +19,7 @@ export function Empty() {
           <pre tabIndex={0}>{TRIGGER}</pre>
         </li>
         <li>Check its status: <code>kubectl get scaledobject -A</code>, and its errors: <code>kubectl describe scaledobject NAME</code>.</li>
-        <li>Still empty? KEDA's operator must reach the scaler's gRPC port (<code>kubectl -n keda logs deploy/keda-operator</code>); it uses only one scaler replica, so check the others too.</li>
+        <li>Still empty? KEDA's operator must reach the scaler's gRPC port (<code>kubectl -n keda logs deploy/keda-operator</code>). Without GANTRY_SCALER_PEERS, which the chart sets, this page shows only one scaler replica.</li>
       </ol>
     </section>
   );

@@ -21,7 +21,8 @@ export function Status({ list, live, onOpen }: { list: List; live: boolean; onOp
             {list.problems_left_out > 0 && <li>and {count(list.problems_left_out)} more reasons</li>}
           </ul>
         )}
-        {list.replicas_unknown && list.triggers.some((t) => !t.replicas.observed) && (
+        {list.peer_error && <p class="phase" data-testid="peer-error">Some triggers may be missing, because another scaler replica did not respond: {list.peer_error}</p>}
+        {list.replicas_unknown && list.triggers.some((t) => !t.observed) && (
           <p class="phase" data-testid="replicas-unknown">Current replicas are unknown: {list.replicas_unknown}</p>
         )}
       </div>

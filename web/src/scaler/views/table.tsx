@@ -1,11 +1,11 @@
 // A row for each trigger, its trouble below it, and below the opened one what else is known.
-import { ago, count, isKnown } from '../../format';
+import { ago, count } from '../../format';
 import { type Column, Head, Pager } from '../../views/listing';
 import { Unknown, Value } from '../../views/value';
-import type { List, Metric, Trigger } from '../api';
+import type { List, Trigger } from '../api';
 import type { View } from '../feed';
 import { keyOf, type Order, type Query } from '../query';
-import { amount, bounds, complaint, isAge, STATES, subjectText, whyOther } from '../words';
+import { amount, bounds, complaint, headingText, seconds, STATES, subjectText, targets, waitOf } from '../words';
 import { Details } from './details';
 
 interface Props {
@@ -17,11 +17,11 @@ interface Props {
 
 const COLUMNS: Column<Order>[] = [
   { name: 'Scaled object', help: 'ScaledObject or ScaledJob, and what its trigger reads', order: 'name' },
-  { name: 'State', help: 'Errors first', order: 'state' },
-  { name: 'Lag', help: 'Messages as reported to KEDA, and why where it is not the measured lag; the age of the oldest one where lagSecondsThreshold asks for it', order: 'lag', right: true },
-  { name: 'Target', help: 'Target per replica: lagThreshold, lagSecondsThreshold', order: null, right: true },
-  { name: 'Desired', help: 'Lag / target, rounded up; the HPA adds tolerance, behaviour and bounds', order: null, right: true },
-  { name: 'Current', help: 'Replicas that the HPA counts', order: null, right: true },
+  { name: 'State', help: 'Late objects first, then errors', order: 'state' },
+  { name: 'Lag', help: 'Messages not yet consumed, as measured; for a query or a schedule, its value', order: 'lag', right: true },
+  { name: 'Wait', help: 'How long the oldest message has waited. Sorted by its part of the delay target', order: 'wait', right: true },
+  { name: 'Target', help: 'targetDelaySeconds, or else the threshold for one replica', order: null, right: true },
+  { name: 'Replicas', help: 'Replicas that the workload has, and their bounds', order: null, right: true },
   { name: 'Last poll', help: 'When KEDA last polled this trigger', order: 'asked', right: true },
 ];
 
@@ -52,7 +52,7 @@ export function Table({ list, view, onChange, onOpen }: Props) {
               const wrong = complaint(trigger);
               const rows = [<Row key={key} trigger={trigger} now_ms={list.now_ms} open={open} onOpen={() => onOpen(open ? '' : key)} />];
               if (wrong !== null) rows.push(<tr key={`${key} wrong`} class="wrong-row"><td colSpan={COLUMNS.length}>{wrong}</td></tr>);
-              if (trigger.replicas.observed) rows.push(<tr key={`${key} observed`} class="wrong-row notice-row" data-testid="observed"><td colSpan={COLUMNS.length}>{trigger.replicas.observed}</td></tr>);
+              if (trigger.replicas.observed && !open) rows.push(<tr key={`${key} observed`} class="wrong-row notice-row" data-testid="observed"><td colSpan={COLUMNS.length}>{trigger.replicas.observed}</td></tr>);
               if (trigger.notice) rows.push(<tr key={`${key} notice`} class="wrong-row notice-row" data-testid="notice"><td colSpan={COLUMNS.length}>{trigger.notice}</td></tr>);
               if (open) rows.push(<tr key={`${key} details`} class="details-row"><td colSpan={COLUMNS.length}><Details trigger={trigger} view={view} now_ms={list.now_ms} /></td></tr>);
               return rows;
@@ -68,7 +68,9 @@ export function Table({ list, view, onChange, onOpen }: Props) {
 function Row({ trigger: t, now_ms, open, onOpen }: { trigger: Trigger; now_ms: number; open: boolean; onOpen: () => void }) {
   const state = STATES[t.state];
   const { replicas } = t;
-  const lost = t.error || 'not polled yet';
+  const polled = t.state !== 'not_asked';
+  const lost = t.error || 'not polled';
+  const wait = waitOf(t);
   return (
     <tr class="trigger" data-testid="trigger" data-state={t.state}>
       <th scope="row">
@@ -80,44 +82,27 @@ function Row({ trigger: t, now_ms, open, onOpen }: { trigger: Trigger; now_ms: n
       <td data-label="State">
         <span class="badges">
           <span class={`badge ${state.tone}`} title={state.help}>{state.name}</span>
-          {t.delay?.missed && t.state !== 'not_asked' && <span class="badge tone-error" title="Messages wait longer than targetDelaySeconds">late</span>}
+          {t.late && <span class="badge tone-error" title="Messages wait longer than targetDelaySeconds">late</span>}
           {t.pushes && <span class="badge" title="KEDA holds a stream open: the first message starts the workload at once (external-push)">push</span>}
-          {replicas.observed && <span class="badge" title="Gantry reports the size that it would choose, and changes nothing">observed</span>}
+          {t.observed && <span class="badge" title="Gantry reports the size that it would choose, and changes nothing">observed</span>}
           {replicas.paused && <span class="badge tone-warn" title="By annotation: KEDA does not scale it">paused</span>}
           {replicas.fallback && <span class="badge tone-warn" title="KEDA uses the fallback's replicas in place of a reading">fallback</span>}
         </span>
       </td>
       <td class="n" data-label="Lag">
-        {t.metrics.length === 0 ? <Unknown reason={lost} /> : t.metrics.map((m) => <Reading key={m.name} metric={m} />)}
+        <Value value={polled ? t.lag : null} show={(v) => amount(t.metrics[0]!, v)} reason={lost} />
+      </td>
+      <td class={t.late ? 'n late' : 'n'} data-label="Wait">
+        {wait === 'not measured' ? <span class="muted" title="Set targetDelaySeconds or lagSecondsThreshold to measure it">–</span> : <Value value={polled ? wait : null} show={seconds} reason={t.error || (polled ? 'not measured yet' : lost)} />}
       </td>
       <td class="n" data-label="Target">
-        {t.metrics.length === 0 ? <Unknown reason={lost} /> : t.metrics.map((m) => <span key={m.name} class="line">{amount(m, m.target)}</span>)}
+        {t.metrics.length === 0 ? <Unknown reason={lost} /> : targets(t).map((text) => <span key={text} class="line">{text}</span>)}
       </td>
-      <td class="n" data-label="Desired">
-        <span class="line"><Value value={t.desired} show={count} reason={lost} /></span>
-        {replicas.observed && isKnown(replicas.hpa_desired) && <span class="line muted small" title="After the HPA's bounds and stabilization windows">would be {count(replicas.hpa_desired)}</span>}
-        {!replicas.observed && isKnown(replicas.hpa_desired) && <span class="line muted small" title={`desiredReplicas of ${replicas.hpa}`}>HPA {count(replicas.hpa_desired)}</span>}
-      </td>
-      <td class="n" data-label="Current">
+      <td class="n" data-label="Replicas">
         <span class="line"><Value value={replicas.current} show={count} reason={replicas.unknown} /></span>
-        {bounds(replicas) && <span class="line muted small" title="minReplicaCount to maxReplicaCount">of {bounds(replicas)}</span>}
+        <span class="line muted small">{[headingText(t), bounds(replicas, 'of ')].filter(Boolean).join(', ')}</span>
       </td>
       <td class="n muted" data-label="Last poll">{t.asked_at_ms === null ? 'not yet' : ago(t.asked_at_ms, now_ms)}</td>
     </tr>
-  );
-}
-
-function measuredText(m: Metric): string {
-  if (!m.why_counted || !isKnown(m.measured)) return m.name === 'lag' ? 'Messages not yet consumed' : 'The value reported to KEDA';
-  return `Measured: ${amount(m, m.measured)}. Reported to KEDA: ${m.why_counted}`;
-}
-
-function Reading({ metric: m }: { metric: Metric }) {
-  const other = whyOther(m);
-  return (
-    <span class="line" title={isAge(m) ? 'Age of the oldest message not yet consumed' : measuredText(m)}>
-      <Value value={m.value} show={(v) => amount(m, v)} reason={m.unknown} />
-      {other !== null && <span class="muted small">, {other}</span>}
-    </span>
   );
 }

@@ -1,4 +1,5 @@
 """KEDA's operator and metrics adapter against a control plane. They hold v1beta1.external.metrics.k8s.io while they run."""
+import functools
 import urllib.error
 import urllib.request
 
@@ -30,10 +31,11 @@ class Keda:
         env = {"KUBECONFIG": str(plane.kubeconfig), "WATCH_NAMESPACE": "", "POD_NAMESPACE": NAMESPACE, "POD_NAME": "keda-operator",
                "KEDA_CLUSTER_OBJECT_NAMESPACE": NAMESPACE}
         log = ["--zap-log-level", "debug", "--zap-encoder", "console", "--zap-time-encoding", "rfc3339nano"]
-        self.operator = plane.run("keda-operator", "--leader-elect=false", "--metrics-bind-address", f"{IP}:{metrics}",
+        self._run_operator = functools.partial(plane.run, "keda-operator", "--leader-elect=false", "--metrics-bind-address", f"{IP}:{metrics}",
                                   "--health-probe-bind-address", f"{IP}:{self._health_port}",
                                   "--metrics-service-bind-address", f"{IP}:{grpc}", "--cert-dir", directory, *log,
                                   env=env, names=names)
+        self.operator = self._run_operator()
         self.adapter = plane.run("keda-adapter", "--bind-address", IP, "--secure-port", adapter,
                                  "--port", "0",  # its plain metrics listen on all addresses: any free port is better than a known one
                                  "--metrics-service-address", f"localhost:{grpc}", "--cert-dir", directory,
@@ -44,6 +46,11 @@ class Keda:
         both = (self.operator, self.adapter)
         wait_until(self._is_ready, 90, "ready KEDA operator", watch=both)
         wait_until(lambda: plane.api_service_is_available(_GROUP, _VERSION), 90, "available KEDA metrics adapter", watch=both)
+
+    def restart_operator(self):
+        self.operator.kill()
+        self.operator = self._run_operator()
+        wait_until(self._is_ready, 90, "ready KEDA operator", watch=[self.operator])
 
     def _is_ready(self):
         try:

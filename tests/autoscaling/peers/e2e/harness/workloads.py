@@ -14,7 +14,7 @@ class Deployment:
         self._path = f"/apis/apps/v1/namespaces/{namespace}/deployments/{name}"
         if not exists:
             labels = {"app": name}
-            container = {"name": "consumer", "image": "fake"}
+            container = {"name": "consumer", "image": "fake", "resources": {"requests": {"cpu": "100m"}}}
             if env_from_secret:
                 container["envFrom"] = [{"secretRef": {"name": env_from_secret}}]
             self._api.request("POST", f"/apis/apps/v1/namespaces/{namespace}/deployments", {

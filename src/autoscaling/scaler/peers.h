@@ -1,5 +1,5 @@
-// Explanations from all replicas of the scaler. KEDA polls one replica, and a Service may lead `gantry explain` to
-// another, so the replica that gets the request queries the others.
+// Requests to all replicas of the scaler. KEDA polls one replica, and a Service may lead `gantry explain` or a browser
+// to another, so the replica that gets the request queries the others.
 #pragma once
 
 #include <boost/asio/awaitable.hpp>
@@ -20,8 +20,9 @@ inline constexpr std::size_t kPeersMax = 16;  // Further addresses are not queri
 // key, because a chart may run an older image, which would reject one.
 std::optional<net::Endpoint> peers_from_environment();
 
-// Each response of `GET /api/explanations` from the addresses of `peers`, or why there is none. They do not forward it.
-boost::asio::awaitable<std::vector<Result<boost::json::object>>> query_peers(boost::asio::io_context& io,
-                                                                             net::Endpoint peers, std::string name);
+using PeerResponses = std::vector<Result<boost::json::object>>;
+
+// The response to `GET path` from each address of `peers`, or why there is none. This replica is among them.
+boost::asio::awaitable<PeerResponses> query_peers(boost::asio::io_context& io, net::Endpoint peers, std::string path);
 
 }  // namespace gantry::scaler

@@ -1,4 +1,4 @@
-#include "scaler/peer_explanations.h"
+#include "scaler/peers.h"
 
 #include <spdlog/spdlog.h>
 
@@ -7,7 +7,6 @@
 #include <cstdlib>
 
 #include "http/client.h"
-#include "http/percent_encoding.h"
 #include "kube_api/client.h"
 #include "net/resolver.h"
 #include "rocketmq/gather.h"
@@ -17,15 +16,16 @@ namespace {
 
 constexpr std::chrono::milliseconds kPeerTimeout{2'000};  // for DNS, then for a response; explain waits 5 s
 
-boost::asio::awaitable<Result<boost::json::object>> query_peer(std::string address, std::string name) {
-  std::string url = fmt::format("http://{}/api/explanations?local=true&name={}", address, http::percent_encode(name));
+boost::asio::awaitable<Result<boost::json::object>> query_peer(std::string address, std::string path) {
+  std::string url = fmt::format("http://{}{}", address, path);
   http::GetOptions options;
   options.timeout = kPeerTimeout;
+  options.body_bytes_max = 32 << 20;
   const auto response = co_await http::get(std::move(url), std::move(options));
   if (!response) co_return std::unexpected(response.error());
   auto body = kube_api::parse_object(response->body);
-  if (body && (body->contains("scaled_objects") || body->contains("not_found"))) co_return body;
-  co_return fail(Errc::corrupt, "{} responded with status {} and no explanations", address, response->status);
+  if (body && (response->status == 200 || body->contains("not_found"))) co_return body;
+  co_return fail(Errc::corrupt, "{} responded with status {}", address, response->status);
 }
 
 }  // namespace
@@ -39,8 +39,7 @@ std::optional<net::Endpoint> peers_from_environment() {
   return std::nullopt;
 }
 
-boost::asio::awaitable<std::vector<Result<boost::json::object>>> query_peers(boost::asio::io_context& io,
-                                                                             net::Endpoint peers, std::string name) {
+boost::asio::awaitable<PeerResponses> query_peers(boost::asio::io_context& io, net::Endpoint peers, std::string path) {
   const auto lookup = net::Lookup::start(io.get_executor(), peers.host, kPeerTimeout);
   boost::system::error_code ignored;
   co_await lookup->async_wait(boost::asio::redirect_error(boost::asio::use_awaitable, ignored));
@@ -48,7 +47,7 @@ boost::asio::awaitable<std::vector<Result<boost::json::object>>> query_peers(boo
   std::vector<boost::asio::awaitable<Result<boost::json::object>>> requests;
   for (const auto& address : addresses.value_or(net::Addresses())) {
     if (requests.size() == kPeersMax) break;
-    requests.push_back(query_peer(net::to_string(net::Endpoint{address.to_string(), peers.port}), name));
+    requests.push_back(query_peer(net::to_string(net::Endpoint{address.to_string(), peers.port}), path));
   }
   auto responses = co_await rocketmq::gather(io, std::move(requests));
   if (!addresses) responses.emplace_back(std::unexpected(addresses.error()));
