@@ -15,6 +15,7 @@ ADMIN = ("rocketmq", "12345678")
 CREATE_USER, UPDATE_USER, DELETE_USER, LIST_USER, CREATE_ACL, DELETE_ACL, LIST_ACL = (
     3001, 3002, 3003, 3005, 3006, 3008, 3010,
 )  # fmt: skip
+GET_USER, GET_ACL = 3004, 3009
 NO_PERMISSION = 16
 _PACKAGE = "org.apache.rocketmq.auth"
 # Settings of an Apache broker that stores users and policies.
@@ -143,13 +144,17 @@ def _serving(handler):
 
 
 class FakeBroker(contextlib.ExitStack):
-    """Lists its users and policies, and reports success for everything else. It is also the name server of `peers`."""
+    """Shows its users and policies, and reports success for everything else. It is also the name server of `peers`.
+
+    Like Apache's newest brokers, it lists users without their passwords unless `lists_passwords` is set."""
 
     def __init__(self, name="broker-a"):
         super().__init__()
         self.name, self.peers = name, [self]
         self.users, self.policies = {ADMIN[0]: user_info(ADMIN[0], userType="Super")}, {}
-        self.ignores_lists = False
+        self.ignores_lists = False  # And the lookups of single users.
+        self.lists_passwords = False
+        self._connections = []
         self.requests = []  # All but the sends, which are only counted.
         self.sends = 0
         broker = self
@@ -157,6 +162,7 @@ class FakeBroker(contextlib.ExitStack):
         class Handler(socketserver.BaseRequestHandler):
             def handle(self):
                 self.request.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
+                broker._connections.append(self.request)
                 data = b""
                 with contextlib.suppress(OSError):
                     while received := self.request.recv(1 << 20):
@@ -174,6 +180,15 @@ class FakeBroker(contextlib.ExitStack):
             self.policies[name] = acl_info(name, entries)
         return key(name)
 
+    def disconnect(self):
+        """Closes its connections, as a restart does."""
+        for connection in list(self._connections):
+            with contextlib.suppress(OSError):
+                connection.shutdown(socket.SHUT_RDWR)
+
+    def count(self, code):
+        return sum(request.code == code for request in list(self.requests))
+
     def _respond(self, request):
         fields, body = {}, None
         if request.code == 310:
@@ -181,15 +196,16 @@ class FakeBroker(contextlib.ExitStack):
             fields = {"msgId": "7F00000100002A9F0000000000000000", "queueId": "0", "queueOffset": "0"}
         else:
             self.requests.append(request)
-            body = self._body(request.code)
-        if request.is_oneway or (self.ignores_lists and request.code in (LIST_USER, LIST_ACL)):
+            body = self._body(request)
+        if request.is_oneway or (self.ignores_lists and request.code in (LIST_USER, LIST_ACL, GET_USER, GET_ACL)):
             return b""
         header = {"code": 0, "flag": 1, "language": "JAVA", "opaque": request.opaque, "version": 513}
         header = json.dumps(header | {"extFields": fields}, separators=(",", ":")).encode()
         body = b"" if body is None else body if isinstance(body, bytes) else json.dumps(body).encode()
         return struct.pack(">ii", 4 + len(header) + len(body), len(header)) + header + body
 
-    def _body(self, code):
+    def _body(self, request):
+        code = request.code
         brokers = [{"cluster": "Main", "brokerName": it.name, "brokerAddrs": {"0": it.address}} for it in self.peers]
         queues = {"readQueueNums": 1, "writeQueueNums": 1, "perm": 6, "topicSysFlag": 0}
         if code == 106:
@@ -199,4 +215,10 @@ class FakeBroker(contextlib.ExitStack):
             return {"brokerDatas": brokers, "queueDatas": [{"brokerName": it.name, **queues} for it in self.peers]}
         if code == 26:
             return "\n".join(STORE).encode()
-        return {LIST_USER: list(self.users.values()), LIST_ACL: list(self.policies.values())}.get(code) or None
+        if code == GET_USER:
+            return self.users.get(request.fields["username"])
+        if code == GET_ACL:
+            return self.policies.get(request.fields["subject"].removeprefix("User:"))
+        if code == LIST_USER:
+            return [user | ({} if self.lists_passwords else {"password": None}) for user in list(self.users.values())]
+        return (list(self.policies.values()) or None) if code == LIST_ACL else None

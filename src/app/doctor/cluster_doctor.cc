@@ -253,6 +253,7 @@ asio::awaitable<Findings> diagnose_cluster(ClusterPtr cluster, std::set<std::str
           controllers.insert(named.begin(), named.end());
         }
       }
+      co_await check_users_agree(cluster, *info, findings);
       std::vector<std::string> addresses(controllers.begin(), controllers.end());
       co_await check_controllers(cluster, std::move(addresses), findings);
       co_await check_converted_groups(cluster, findings);

@@ -137,8 +137,7 @@ class Broker::Impl {
     if (!host) return std::unexpected(host.error());
 
     // the ports first: a second broker on this machine should hear of the port, not of the lock
-    broker_server_ = std::make_unique<remoting::Server>(
-        io_, remoting::ServerConfig{config_.host, config_.port, config_.limits, config_.tls});
+    broker_server_ = make_broker_server(config_.port);
     namesrv_server_ = std::make_unique<remoting::Server>(
         io_, remoting::ServerConfig{config_.namesrv_host, config_.namesrv_port, config_.limits, config_.tls});
     if (auto started = namesrv_server_->start(); !started)
@@ -152,10 +151,12 @@ class Broker::Impl {
     if (auto opened = open_store(std::move(*delays), store_host(*host, port)); !opened)
       return opened;
     if (auto created = create_initial_topics(); !created) return created;
-    serve();
+    serve(*namesrv_server_, false);
+    serve(*broker_server_, true);
     auto grpc = start_grpc(*context_, access_);
     if (!grpc) return std::unexpected(grpc.error());
     grpc_ = std::move(*grpc);
+    if (auto opened = open_vip_channel(); !opened) return opened;  // Last, so that it takes no other listener's port.
     messages_->start();
     transactions_->start();
     pops_->start();
@@ -174,6 +175,7 @@ class Broker::Impl {
     if (store_) store_->stop();  // first: who waits for the disk is answered, and the servers write that
     if (arrivals_) arrivals_->stop();
     if (grpc_) grpc_->stop();
+    if (vip_server_) vip_server_->stop();
     if (broker_server_) broker_server_->stop();
     if (namesrv_server_) namesrv_server_->stop();
   }
@@ -182,6 +184,7 @@ class Broker::Impl {
   Config config_;
   AccessControl access_;
   std::unique_ptr<remoting::Server> broker_server_;
+  std::unique_ptr<remoting::Server> vip_server_;  // Null if it does not listen.
   std::unique_ptr<remoting::Server> namesrv_server_;
   std::unique_ptr<messaging_server::FrontEnd> grpc_;  // null if gRPC is not served
   std::string address_;
@@ -267,28 +270,48 @@ class Broker::Impl {
                          });
   }
 
-  void serve() {
-    auto add = [this](remoting::Server& server, std::span<const Route> routes) {
+  std::unique_ptr<remoting::Server> make_broker_server(std::uint16_t port) {
+    remoting::ServerConfig server{config_.host, port, config_.limits, config_.tls};
+    server.open = broker_connections_;
+    return std::make_unique<remoting::Server>(io_, std::move(server));
+  }
+
+  // Apache's brokers listen there too, and rocketmq-dashboard and Java clients before 4.5 use it by default.
+  // Below a port that the user chose, that port may be meant for a server that starts later.
+  Result<void> open_vip_channel() {
+    constexpr std::uint16_t kPortsBelow = 2;
+    if (!config_.vip_channel.value_or(config_.port == Config::kDefaultPort)) return {};
+    if (config_.port <= kPortsBelow)
+      return fail(Errc::invalid_argument, "--vip-channel needs a fixed port above 2 in --listen");
+    auto server = make_broker_server(static_cast<std::uint16_t>(config_.port - kPortsBelow));
+    serve(*server, true);
+    const auto started = server->start();
+    if (started) {
+      vip_server_ = std::move(server);
+    } else if (config_.vip_channel.has_value()) {
+      return std::unexpected(in_context("--vip-channel", started.error()));
+    } else {
+      spdlog::info("broker: no VIP channel, which rocketmq-dashboard uses by default: {}", started.error().message);
+    }
+    return {};
+  }
+
+  void serve(remoting::Server& server, bool is_broker) {
+    const auto add = [&](std::span<const Route> routes) {
       for (const auto& route : routes) {
         server.handle(route.code, [this, handle = route.handle](remoting::Request request) {
           handle(*context_, std::move(request));
         });
       }
     };
-    add(*namesrv_server_, namesrv_routes());
-    add(*broker_server_, namesrv_routes());
-    add(*broker_server_, broker_routes());
-    for (auto* server : {namesrv_server_.get(), broker_server_.get()}) {
-      server->handle_others([this](remoting::Request request) { handle_not_supported(*context_, std::move(request)); });
-    }
-    broker_server_->on_closed(
+    add(namesrv_routes());
+    server.handle_others([this](remoting::Request request) { handle_not_supported(*context_, std::move(request)); });
+    if (access_.enabled())
+      server.authorize([this](const wire::Command& request, const remoting::Peer&) { return access_.check(request); });
+    if (!is_broker) return;
+    add(broker_routes());
+    server.on_closed(
         [this](const std::shared_ptr<remoting::Peer>& peer, const remoting::Closing&) { clients_.closed(peer->id()); });
-    if (access_.enabled()) {
-      for (auto* server : {namesrv_server_.get(), broker_server_.get()}) {
-        server->authorize(
-            [this](const wire::Command& request, const remoting::Peer&) { return access_.check(request); });
-      }
-    }
   }
 
   void housekeep() {
@@ -326,6 +349,7 @@ class Broker::Impl {
   Counters counters_;
   KvConfigs kv_configs_;
   std::optional<BrokerContext> context_;
+  const std::shared_ptr<std::size_t> broker_connections_ = std::make_shared<std::size_t>();  // Of both its ports.
   net::Alarm housekeeping_;
   bool stopped_ = false;
 };

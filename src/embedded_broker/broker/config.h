@@ -4,6 +4,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <memory>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -30,10 +31,14 @@ struct InitialTopic {
 };
 
 struct Config {
+  static constexpr std::uint16_t kDefaultPort = 10911;
+
   std::string namesrv_host = "127.0.0.1";
   std::uint16_t namesrv_port = 9876;  // 0: any free one
   std::string host = "127.0.0.1";
-  std::uint16_t port = 10911;  // 0: any free one
+  std::uint16_t port = kDefaultPort;  // 0: any free one
+  // Whether it also listens on `port` minus 2. Unset: only with the default port, and if the other one is free.
+  std::optional<bool> vip_channel;
   // What routes tell clients to connect to; empty: `host`, or this machine's first address when that is 0.0.0.0 or ::.
   std::string advertised_host;
   std::uint16_t advertised_port = 0;  // 0: the port that the broker listens on

@@ -4,6 +4,7 @@
 
 #include <algorithm>
 
+#include "base/invariant.h"
 #include "broker/queue_scan.h"
 #include "queueing/topic_names.h"
 #include "wire/message.h"
@@ -106,7 +107,9 @@ void Pops::write(const Key& key, State& state) {
     state.saved_next_offset = state.queue.next_offset();
     pop_settings::put_position(store_, key, state.saved_next_offset);
   }
-  if (std::exchange(state.moved, false))
+  // Committing past the messages that were handed out would lose the ones in between.
+  if (std::exchange(state.moved, false) &&
+      invariant(state.queue.commit_offset() <= state.queue.next_offset(), "a POP commit is not past the next message"))
     offsets_.commit(key.group, key.topic, key.queue_id, state.queue.commit_offset());
 }
 
@@ -178,7 +181,10 @@ void Pops::take(Topic& topic, std::int32_t queue_id, const Wanted& wanted, Found
     found.starts.push_back({wire::retry_kind_of(key.topic), queue_id, start});
     found.offsets.push_back({wire::retry_kind_of(key.topic), queue_id, offsets});
   }
+  const bool has_messages = !offsets.empty();
   const queueing::PopBatch* batch = state.queue.pop(end, std::move(offsets), wanted.pop_time_ms, wanted.invisible_ms);
+  invariant(!has_messages || (batch != nullptr && state.queue.commit_offset() < end),
+            "messages that were handed out are not committed before their acknowledgement");
   if (batch != nullptr) mark(key, state, batch->id);
   state.moved = true;
   mark(key, state);
@@ -270,7 +276,8 @@ queueing::OrderedPop::Ack Pops::ack_ordered(const Key& key, std::int64_t offset,
   queueing::OrderedPop& ordered = *found->second.ordered;
   const auto outcome = ordered.ack(offset, pop_time_ms);
   if (outcome != queueing::OrderedPop::Ack::done) return outcome;
-  offsets_.commit(key.group, key.topic, key.queue_id, *ordered.next_offset());
+  if (invariant(ordered.next_offset().has_value(), "an acknowledged FIFO batch has a position"))
+    offsets_.commit(key.group, key.topic, key.queue_id, *ordered.next_offset());
   if (!ordered.blocked("", store_.now_ms()) && on_available) on_available(key.topic, key.queue_id);
   schedule(key, found->second);
   return outcome;

@@ -7,6 +7,7 @@
 #include <string_view>
 
 #include "base/error.h"
+#include "base/invariant.h"
 #include "broker/message_filter.h"
 #include "store/queue_reader.h"
 
@@ -58,6 +59,8 @@ Scanned scan_queue(store::MessageLog& log, const store::Queue& queue, std::int64
     }
     scanned.next = reader.offset() + 1;
   }
+  invariant(scanned.next == from || (scanned.next > from && scanned.next <= queue.max_offset()),
+            "a scan moves forward and stays within its queue");
   scanned.error = reader.error();
   return scanned;
 }

@@ -26,6 +26,8 @@ void Caller::set_address(const wire::Host& address) {
 void Caller::use(const std::shared_ptr<const Account>& account) {
   if (account == account_) return;
   account_ = account;
+  barred_brokers_.reset();
+  if (!account->barred_brokers.empty()) barred_brokers_ = {account, &account->barred_brokers};
   forget_decisions();
 }
 
@@ -53,11 +55,13 @@ Result<void> Caller::authorize_one(const Need& need) const {
 Result<void> Caller::authorize(std::span<const Need> needs) {
   for (const Need& need : needs) {
     if (auto allowed = authorize_one(need); !allowed) return allowed;
-    const bool is_publish = need.resource == Resource::topic && need.actions == kPub;
-    if (!is_publish || published_.size() >= kPublishedMax || !queueing::is_valid_topic(need.name)) continue;
-    last_published_ = need.name;
-    published_.insert(need.name);
   }
+  // Only a request with a single need shows that this need is all that a send to the topic has.
+  if (needs.size() != 1 || needs[0].actions != kPub || published_.size() >= kPublishedMax) return {};
+  const Need& need = needs[0];
+  if (need != need_of_topic(need.name, kPub) || !queueing::is_valid_topic(need.name)) return {};
+  last_published_ = need.name;
+  published_.insert(need.name);
   return {};
 }
 
@@ -66,9 +70,9 @@ Result<void> Caller::authorize_stored(const wire::MessageView& message, Actions 
   const std::string_view topic = queueing::is_system_topic(message.topic)
                                      ? message.property(wire::property::kRealTopic).value_or(message.topic)
                                      : message.topic;
-  if (authorize_one(need_of_topic(topic, actions, group)) ||
-      authorize_one({Resource::topic, std::string(topic), actions}))
-    return {};
+  if (authorize_one(need_of_origin(topic, actions, group))) return {};
+  // Apache checks a lookup in a retry topic under the topic's own name.
+  if ((actions & kGet) != 0 && authorize_one({Resource::topic, std::string(topic), kGet})) return {};
   return fail(Errc::permission_denied, "User:{} has no permission for the topic of the message at offset {}", user(),
               message.physical_offset);
 }

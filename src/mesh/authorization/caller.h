@@ -8,7 +8,7 @@
 #include <string>
 #include <string_view>
 
-#include "authorization/directory.h"
+#include "authorization/account.h"
 #include "authorization/signature_check.h"
 #include "wire/message.h"
 
@@ -20,6 +20,9 @@ class Caller {
   // How the account was proven is not this class's concern: by a signature, or by the transport.
   void use(const std::shared_ptr<const Account>& account);
   const Account* account() const { return account_.get(); }  // Null before use().
+  const wire::Host& address() const { return address_; }
+  // The brokers that the account may not use. Null if there are none.
+  const std::shared_ptr<const std::set<std::string, std::less<>>>& barred_brokers() const { return barred_brokers_; }
   std::string_view user() const { return account_ ? std::string_view(account_->credentials.access_key) : ""; }
   SignatureCheck& signature_check() { return signature_check_; }
 
@@ -41,6 +44,7 @@ class Caller {
 
   wire::Host address_;
   std::shared_ptr<const Account> account_;
+  std::shared_ptr<const std::set<std::string, std::less<>>> barred_brokers_;
   SignatureCheck signature_check_;
   std::string last_published_;
   std::set<std::string, std::less<>> published_;

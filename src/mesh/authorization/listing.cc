@@ -27,13 +27,16 @@ std::span<const json::value> elements_of(const json::value* value) {
   return {value->get_array().data(), value->get_array().size()};
 }
 
-// A broker sends no body for an empty list.
-Result<json::value> parse_list(std::string_view text, std::string_view what) {
-  if (text.empty()) return json::value(json::array());
-  auto list = wire::parse_fastjson(text, {.values_max = std::size_t{4} << 20});
-  if (list && list->is_array()) return list;
-  return fail(Errc::corrupt, "the list of {} is not a JSON array of at most 16 MiB", what);
+// A broker sends no body for an empty list, or for what it does not have.
+Result<json::value> parse_response(std::string_view text, json::kind kind, std::string_view what) {
+  if (text.empty()) return json::value();
+  auto value = wire::parse_fastjson(text, {.values_max = std::size_t{4} << 20});
+  if (value && value->kind() == kind) return value;
+  return fail(Errc::corrupt, "{} is not a JSON {} of at most 16 MiB", what,
+              kind == json::kind::array ? "array" : "object");
 }
+
+bool is_super_user(const json::value& user) { return text_of(member_of(user, "userType")) == "Super"; }
 
 std::optional<PolicyEntry> parse_entry(const json::value& stored) {
   auto entry = PolicyEntry::of_resource(text_of(member_of(stored, "resource")));
@@ -69,34 +72,28 @@ std::vector<PolicyEntry> parse_entries(const json::value& acl, std::string_view 
 
 }  // namespace
 
-Result<Listing> parse_listing(ListingText text) {
-  const auto users = parse_list(text.users, "users");
+Result<UserNames> parse_user_names(std::string_view text) {
+  const auto users = parse_response(text, json::kind::array, "the list of users");
   if (!users) return std::unexpected(users.error());
-  const auto acls = parse_list(text.policies ? *text.policies : std::string_view(), "policies");
-  if (!acls) return std::unexpected(acls.error());
+  UserNames names;
+  for (const json::value& user : elements_of(&*users)) {
+    if (const auto name = text_of(member_of(user, "username")); !name.empty()) names.emplace(name, is_super_user(user));
+  }
+  return names;
+}
 
-  Listing listing{.text = std::move(text), .has_policies = !acls->get_array().empty()};
-  const auto none = std::make_shared<const Policy>(
-      Policy{.cluster = listing.text.cluster, .is_legacy = listing.text.broker_version < kBroker5_4_0});
-  for (const json::value& user : users->get_array()) {
-    const std::string_view name = text_of(member_of(user, "username"));
-    const json::value* status = member_of(user, "userStatus");
-    if (name.empty()) continue;
-    listing.users[std::string(name)] = {.secret = std::string(text_of(member_of(user, "password"))),
-                                        .is_super = text_of(member_of(user, "userType")) == "Super",
-                                        .is_disabled = status != nullptr && text_of(status) != "enable",
-                                        .policy = none};
-  }
-  for (const json::value& acl : acls->get_array()) {
-    constexpr std::string_view kUserPrefix = "User:";
-    const std::string_view subject = text_of(member_of(acl, "subject"));
-    if (!subject.starts_with(kUserPrefix)) continue;
-    const auto user = listing.users.find(subject.substr(kUserPrefix.size()));
-    if (user == listing.users.end()) continue;
-    user->second.policy = std::make_shared<const Policy>(parse_entries(acl, "Custom"), parse_entries(acl, "Default"),
-                                                         none->cluster, none->is_legacy);
-  }
-  return listing;
+Result<StoredUser> parse_user(const UserText& text) {
+  const auto user = parse_response(text.user, json::kind::object, "the user");
+  if (!user) return std::unexpected(user.error());
+  const auto acl = parse_response(text.policy, json::kind::object, "the user's policy");
+  if (!acl) return std::unexpected(acl.error());
+  const json::value* status = member_of(*user, "userStatus");
+  return StoredUser{
+      .secret = std::string(text_of(member_of(*user, "password"))),
+      .is_super = is_super_user(*user),
+      .is_disabled = status != nullptr && text_of(status) != "enable",
+      .policy = std::make_shared<const Policy>(parse_entries(*acl, "Custom"), parse_entries(*acl, "Default"),
+                                               text.cluster, text.broker_version < kBroker5_4_0)};
 }
 
 }  // namespace gantry::authorization

@@ -35,6 +35,7 @@ std::array<std::uint8_t, 16> as_number(const wire::Host& host) {
 bool matches(const PolicyEntry& entry, const wire::Host& address, const Need& need, std::string_view name) {
   if ((entry.actions & need.actions) == 0) return false;
   if (entry.pattern != Pattern::any && entry.resource != need.resource) return false;
+  if (need.is_exact && entry.allows && entry.pattern != Pattern::literal) return false;
   if (entry.pattern == Pattern::literal && name != entry.name) return false;
   if (entry.pattern == Pattern::prefix && !name.starts_with(entry.name)) return false;
   return !entry.sources ||
@@ -94,7 +95,8 @@ std::string to_string(const Need& need) {
     if ((need.actions & action) != 0) actions.push_back(name);
   }
   const auto* kind = std::ranges::find(kResourceNames, need.resource, &std::pair<std::string_view, Resource>::second);
-  return fmt::format("{} on {}:{}", fmt::join(actions, " or "), kind->first, need.name);
+  return fmt::format("{} on {}:{}{}", fmt::join(actions, " or "), kind->first, need.name,
+                     need.is_exact ? " by name, without a wildcard" : "");
 }
 
 std::optional<AddressRange> AddressRange::parse(std::string_view text) {

@@ -31,6 +31,7 @@ struct Need {
   std::string name;
   Actions actions = 0;
   bool is_legacy = false;  // Only brokers before 5.4.0 require it.
+  bool is_exact = false;   // Only an entry with exactly this name grants it, and no wildcard.
 
   bool operator==(const Need&) const = default;
 };
@@ -42,6 +43,7 @@ class AddressRange {
  public:
   static std::optional<AddressRange> parse(std::string_view text);  // An address, or a range in CIDR notation.
   bool contains(const wire::Host& address) const;
+  bool operator==(const AddressRange&) const = default;
 
  private:
   std::array<std::uint8_t, 16> first_{}, last_{};
@@ -63,6 +65,8 @@ struct PolicyEntry {
   Actions actions = 0;
   std::optional<std::vector<AddressRange>> sources;  // Empty: every address.
   bool allows = false;
+
+  bool operator==(const PolicyEntry&) const = default;
 };
 
 struct Policy {
@@ -70,6 +74,8 @@ struct Policy {
   std::vector<PolicyEntry> defaults;  // They count only if no custom entry matches.
   std::string cluster;
   bool is_legacy = false;  // From a broker before 5.4.0, which ranks conflicting entries differently.
+
+  bool operator==(const Policy&) const = default;
 };
 
 enum class Decision : std::uint8_t { allow, deny, no_match };

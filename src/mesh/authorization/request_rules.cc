@@ -5,6 +5,7 @@
 #include <ranges>
 #include <utility>
 
+#include "queueing/lite_topics.h"
 #include "queueing/topic_names.h"
 #include "wire/acl.h"
 #include "wire/bodies/assignment.h"
@@ -119,19 +120,42 @@ std::string_view origin_of_pop_retry(std::string_view topic, std::string_view gr
   return topic.starts_with('_') || topic.starts_with('+') ? topic.substr(1) : std::string_view();
 }
 
+// These have reserved names, but clients write them, and they hold no other topic's messages.
+bool is_clients_system_topic(std::string_view topic) {
+  return topic == "RMQ_SYS_TRACE_TOPIC" || topic.starts_with("rmq_sys_TRACE_DATA_") || topic == "TBW102" ||
+         topic == "BenchmarkTest";
+}
+
+bool is_brokers_own(std::string_view topic, Actions actions) {
+  return (actions == kSub || actions == kPub) && queueing::is_system_topic(topic) && !is_clients_system_topic(topic);
+}
+
+// For a retry topic that the request does not consume from, or whose group it need not state.
+Need need_of_own_topic(std::string_view topic, Actions actions) {
+  return need_of_topic(topic, actions,
+                       queueing::is_retry_topic(topic) ? topic.substr(queueing::kRetryPrefix.size()) : "");
+}
+
+// Apache checks a lite queue under its own name. Both are required.
+void add_topic(Needs& needs, std::string_view topic, Actions actions, std::string_view group) {
+  needs.push_back(need_of_topic(topic, actions, group));
+  if (queueing::is_lite_queue(topic)) needs.push_back({Resource::topic, std::string(topic), actions});
+}
+
 // Apache checks a group named %RETRY%x as group x, while brokers use the name as it is. Both are required.
 void add_group(Needs& needs, std::string_view group, Actions actions) {
   needs.push_back({Resource::group, std::string(group), actions});
-  if (queueing::is_retry_topic(group)) needs.push_back(need_of_topic(group, actions));
+  if (queueing::is_retry_topic(group)) needs.push_back(need_of_own_topic(group, actions));
 }
 
 Needs needs_of_header(const HeaderRule& rule, const wire::Command& request) {
-  const auto popping_group = settles_retried_message(request) ? request.fields.get(kConsumerGroup.name) : "";
+  const std::string_view group = request.fields.get(kConsumerGroup.name);
   Needs needs;
   const auto add = [&](const NameField& field, std::string_view name) {
     if (field.resource == Resource::group) return add_group(needs, name, rule.actions);
     if (!rule.maps_retry_topics) return needs.push_back({Resource::topic, std::string(name), rule.actions});
-    needs.push_back(need_of_topic(name, rule.actions, popping_group));
+    if (settles_retried_message(request)) return needs.push_back(need_of_origin(name, rule.actions, group));
+    add_topic(needs, name, rule.actions, group);
   };
   for (const NameField& field : rule.fields) {
     const std::string_view value = request.fields.get(field.name);
@@ -148,18 +172,26 @@ Needs needs_of_header(const HeaderRule& rule, const wire::Command& request) {
 }
 
 // A consumer may write to its group's retry topic. Brokers before 5.4.0 check the stated group instead.
-Needs needs_of_send(const wire::Command& request) {
-  const std::string_view topic = request.fields.get(topic_field_of_send(request.code));
-  if (!queueing::is_retry_topic(topic)) return {need_of_topic(topic, kPub)};
-  Needs needs{need_of_topic(topic, kSub)};
-  const std::string_view stated = request.fields.get(request.code == kSendMessage ? "group" : "a");
-  if (!stated.empty()) needs.push_back({Resource::group, need_of_topic(stated, kSub).name, kSub, true});
+Needs needs_of_send(std::string_view topic, std::string_view stated) {
+  if (!queueing::is_retry_topic(topic)) {
+    Needs needs;
+    add_topic(needs, topic, kPub, {});
+    return needs;
+  }
+  Needs needs{need_of_own_topic(topic, kSub)};
+  if (!stated.empty()) needs.push_back({Resource::group, need_of_own_topic(stated, kSub).name, kSub, true});
   return needs;
 }
 
-void add_subscription(Needs& needs, std::string_view group, std::string_view topic, Actions actions = kSub) {
-  add_group(needs, group, actions);
-  needs.push_back(need_of_topic(topic, actions));
+Need need_of_route(std::string_view topic) {
+  Need need = need_of_topic(topic, kSub | kGet);
+  if (need.resource == Resource::topic) need.actions |= kPub;
+  return need;
+}
+
+void add_subscription(Needs& needs, std::string_view group, std::string_view topic) {
+  add_group(needs, group, kSub);
+  add_topic(needs, topic, kSub, group);
 }
 
 template <class Body, class Collect>
@@ -177,7 +209,7 @@ Result<RequestNeeds> needs_of_heartbeat(const wire::Command& request) {
     for (const wire::ConsumerData& consumer : client.consumer_data_set) {
       add_group(needs, consumer.group_name, kSub);
       for (const auto& subscription : consumer.subscription_data_set)
-        needs.push_back(need_of_topic(subscription.topic, kSub));
+        add_topic(needs, subscription.topic, kSub, consumer.group_name);
     }
   });
 }
@@ -186,14 +218,23 @@ template <class Body>
 Result<RequestNeeds> needs_of_lock(const wire::Command& request) {
   return needs_of_body(wire::decode_body<Body>(request.body), [](const Body& lock, Needs& needs) {
     add_group(needs, lock.consumer_group, kSub);
-    for (const wire::MessageQueue& queue : lock.mq_set) needs.push_back(need_of_topic(queue.topic, kSub));
+    for (const wire::MessageQueue& queue : lock.mq_set) add_topic(needs, queue.topic, kSub, lock.consumer_group);
   });
 }
 
-template <class Body>
-Result<RequestNeeds> needs_of_group_and_topic(const wire::Command& request, Actions actions) {
-  return needs_of_body(wire::decode_body<Body>(request.body), [actions](const Body& body, Needs& needs) {
-    add_subscription(needs, body.consumer_group, body.topic, actions);
+Result<RequestNeeds> needs_of_assignment(const wire::Command& request) {
+  using Body = wire::QueryAssignmentRequestBody;
+  return needs_of_body(wire::decode_body<Body>(request.body), [](const Body& body, Needs& needs) {
+    add_subscription(needs, body.consumer_group, body.topic);
+  });
+}
+
+// The mode applies to every member of the group.
+Result<RequestNeeds> needs_of_request_mode(const wire::Command& request) {
+  using Body = wire::SetMessageRequestModeRequestBody;
+  return needs_of_body(wire::decode_body<Body>(request.body), [](const Body& body, Needs& needs) {
+    add_group(needs, body.consumer_group, kUpdate);
+    add_topic(needs, body.topic, kSub | kUpdate, body.consumer_group);
   });
 }
 
@@ -202,7 +243,7 @@ Result<RequestNeeds> needs_of_batch_ack(const wire::Command& request) {
   return needs_of_body(wire::decode_body<Body>(request.body), [](const Body& batch, Needs& needs) {
     for (const wire::BatchAck& ack : batch.acks) {
       add_group(needs, ack.consumer_group, kSub);
-      needs.push_back(need_of_topic(ack.topic, kSub, ack.consumer_group));
+      needs.push_back(need_of_origin(ack.topic, kSub, ack.consumer_group));
     }
   });
 }
@@ -218,10 +259,50 @@ RequestNeeds needs_only(Need need) { return {.needs = {std::move(need)}}; }
 
 }  // namespace
 
-Need need_of_topic(std::string_view topic, Actions actions, std::string_view popping_group) {
-  if (const auto origin = origin_of_pop_retry(topic, popping_group); !origin.empty()) topic = origin;
-  if (!queueing::is_retry_topic(topic)) return {Resource::topic, std::string(topic), actions};
-  return {Resource::group, std::string(topic.substr(queueing::kRetryPrefix.size())), actions};
+Need need_of_topic(std::string_view topic, Actions actions, std::string_view group) {
+  if (!queueing::is_retry_topic(topic)) {
+    return {.resource = Resource::topic,
+            .name = std::string(queueing::parent_of_lite_queue(topic)),
+            .actions = actions,
+            .is_exact = is_brokers_own(topic, actions)};
+  }
+  const std::string_view owner = topic.substr(queueing::kRetryPrefix.size());
+  return {.resource = Resource::group,
+          .name = std::string(owner),
+          .actions = actions,
+          .is_exact = actions == kSub && owner != group};
+}
+
+Need need_of_origin(std::string_view topic, Actions actions, std::string_view group) {
+  const std::string_view origin = origin_of_pop_retry(topic, group);
+  return need_of_topic(origin.empty() ? topic : origin, actions, group);
+}
+
+std::vector<Need> needs_to_consume(std::string_view topic, std::string_view group) {
+  Needs needs;
+  add_subscription(needs, group, topic);
+  return needs;
+}
+
+std::vector<Need> needs_of_call(std::int32_t code, std::string_view topic, std::string_view group) {
+  Needs needs;
+  Actions actions = kSub;
+  if (code == kGetRouteinfoByTopic) {
+    actions = kPub | kSub;
+    needs.push_back(need_of_route(topic));
+  } else if (!topic_field_of_send(code).empty()) {
+    actions = kPub;
+    needs = needs_of_send(topic, {});
+  } else if (topic.empty()) {
+    add_group(needs, group, kSub);
+    return needs;
+  } else {
+    add_subscription(needs, group, topic);
+  }
+  // Over gRPC, Apache's proxy checks every topic under its own name, and does not count Get.
+  Need stated{Resource::topic, std::string(topic), actions};
+  if (std::ranges::find(needs, stated) == needs.end()) needs.push_back(std::move(stated));
+  return needs;
 }
 
 bool settles_retried_message(const wire::Command& request) {
@@ -231,23 +312,20 @@ bool settles_retried_message(const wire::Command& request) {
 
 Result<RequestNeeds> needs_of(const wire::Command& request) {
   const std::int32_t code = request.code;
-  if (!topic_field_of_send(code).empty()) return RequestNeeds{needs_of_send(request)};
+  if (const std::string_view field = topic_field_of_send(code); !field.empty())
+    return RequestNeeds{
+        needs_of_send(request.fields.get(field), request.fields.get(code == kSendMessage ? "group" : "a"))};
   if (const auto* rule = std::ranges::find(kHeaderRules, code, &HeaderRule::code); rule != std::end(kHeaderRules))
     return RequestNeeds{needs_of_header(*rule, request)};
   switch (code) {
-    case kGetRouteinfoByTopic: {
-      Need need = need_of_topic(request.fields.get(kTopic.name), kSub | kGet);
-      if (need.resource == Resource::topic) need.actions |= kPub;
-      return needs_only(std::move(need));
-    }
+    case kGetRouteinfoByTopic: return needs_only(need_of_route(request.fields.get(kTopic.name)));
     case kHeartBeat: return needs_of_heartbeat(request);
     case kLockBatchMq: return needs_of_lock<wire::LockBatchRequestBody>(request);
     case kUnlockBatchMq: return needs_of_lock<wire::UnlockBatchRequestBody>(request);
     case kBatchAckMessage: return needs_of_batch_ack(request);
     case kCheckClientConfig: return needs_of_client_check(request);
-    case kQueryAssignment: return needs_of_group_and_topic<wire::QueryAssignmentRequestBody>(request, kSub);
-    case kSetMessageRequestMode:
-      return needs_of_group_and_topic<wire::SetMessageRequestModeRequestBody>(request, kSub | kUpdate);
+    case kQueryAssignment: return needs_of_assignment(request);
+    case kSetMessageRequestMode: return needs_of_request_mode(request);
     default: break;
   }
   if (is_one_of(code, kForEveryUser)) return RequestNeeds{};

@@ -1,4 +1,5 @@
-// The permissions that each remoting request needs. They include all that Apache's proxy requires.
+// The permissions that each request needs. They include all that Apache's proxy requires. A gRPC call is checked by the
+// rule of the remoting request that corresponds to it.
 // Rule: org.apache.rocketmq.auth.authorization.builder.DefaultAuthorizationContextBuilder.
 #pragma once
 
@@ -24,8 +25,19 @@ struct RequestNeeds {
 // Fails with permission_denied for a code without a rule, and for a request whose names cannot be read.
 Result<RequestNeeds> needs_of(const wire::Command& request);
 
-// A retry topic counts as its group. With `popping_group`, a POP retry topic of that group counts as its origin.
-Need need_of_topic(std::string_view topic, Actions actions, std::string_view popping_group = {});
+// The needs of the remoting request `code` with these names, for a call that is not a remoting request. Either name may
+// be empty. `code` is that of a route lookup, a send or a POP.
+std::vector<Need> needs_of_call(std::int32_t code, std::string_view topic, std::string_view group);
+
+// What consuming `topic` in `group` needs.
+std::vector<Need> needs_to_consume(std::string_view topic, std::string_view group);
+
+// A retry topic counts as its group, and a lite queue as its parent topic. System topics and retry topics hold messages
+// of other topics, so no wildcard lets a client consume them, except the retry topic of its own `group`.
+Need need_of_topic(std::string_view topic, Actions actions, std::string_view group = {});
+
+// Like need_of_topic(), but a POP retry topic of `group` counts as the topic that its messages came from.
+Need need_of_origin(std::string_view topic, Actions actions, std::string_view group);
 
 // Whether it acknowledges or delays a message in a POP retry topic of its own group.
 bool settles_retried_message(const wire::Command& request);

@@ -2,7 +2,16 @@
 
 #include <algorithm>
 
+#include "base/invariant.h"
+
 namespace gantry::messaging {
+namespace {
+
+bool is_from(const Batch& batch, const LeaseTable::Sources* sources) {
+  return sources == nullptr || sources->contains({batch.group, batch.topic});
+}
+
+}  // namespace
 
 // FNV-1a for the names, and a multiply-xorshift round for each number.
 LeaseKey key_of(const Lease& lease) {
@@ -36,6 +45,8 @@ void LeaseTable::add(std::shared_ptr<Batch> batch, Receipt receipt, std::int64_t
 }
 
 LeaseTable::Table::iterator LeaseTable::erase(Table::iterator lease) {
+  if (!invariant(lease->second.in_flight == Step::none, "a lease is not dropped while its request is in flight"))
+    --in_flight_;
   schedule(lease->first, lease->second, kNever);
   return held_.erase(lease);
 }
@@ -63,6 +74,7 @@ std::optional<Receipt> LeaseTable::claim(LeaseKey key) {
   const auto found = held_.find(key);
   if (found == held_.end()) return std::nullopt;
   Held& held = found->second;
+  invariant(held.in_flight == Step::none, "a lease is not claimed while its receipt is being replaced");
   ++held.claims;
   note_settled(held);
   reschedule(key, held);
@@ -107,16 +119,33 @@ bool LeaseTable::release(LeaseKey key) {
   return true;
 }
 
-void LeaseTable::release_all() {
+void LeaseTable::release_all(const Sources* sources) {
   for (const auto& [key, held] : held_) {
-    if (held.batch->is_released) release(key);
+    if (held.batch->is_released && is_from(*held.batch, sources)) release(key);
   }
-  abandon_all();
+  abandon_all(sources);
 }
 
-void LeaseTable::abandon_all() {
+LeaseTable::Sources LeaseTable::renewed_sources() const {
+  Sources sources;
+  const Batch* last = nullptr;
+  for (const auto& [key, held] : held_) {
+    const Batch& batch = *held.batch;
+    if (held.next != Step::renew || (last != nullptr && last->topic == batch.topic && last->group == batch.group))
+      continue;
+    sources.emplace(batch.group, batch.topic);
+    last = &batch;
+  }
+  return sources;
+}
+
+void LeaseTable::abandon_all(const Sources* sources) {
   for (auto at = held_.begin(); at != held_.end();) {
     Held& held = at->second;
+    if (!is_from(*held.batch, sources)) {
+      ++at;
+      continue;
+    }
     if (held.next == Step::renew) held.next = Step::none;
     const bool is_idle = held.next == Step::none && held.in_flight == Step::none && held.claims == 0;
     at = is_idle ? erase(at) : std::next(at);
@@ -181,7 +210,12 @@ std::vector<LeaseTable::Request> LeaseTable::take_due(std::int64_t now_ms, bool 
   std::optional<std::int64_t> oldest_sure_ms;
   while (next_due_ms() <= now_ms) {
     const auto at = held_.find(due_.begin()->second);
+    if (!invariant(at != held_.end(), "every scheduled lease is held")) {
+      due_.erase(due_.begin());
+      continue;
+    }
     auto& [key, held] = *at;
+    invariant(held.claims == 0 && held.in_flight == Step::none, "a lease has one request in flight at a time");
     // Apache's brokers accept an expired receipt for a new invisible time, and then deliver the message twice.
     const std::int64_t margin_ms = held.next == Step::retry && !held.has_new_receipt ? kReleaseDelayMs : 0;
     if (now_ms + margin_ms >= held.expires_ms) {
@@ -209,6 +243,8 @@ wire::Command LeaseTable::request_for(const Held& held) const {
 
 void LeaseTable::on_response(LeaseKey key, const wire::Command& response, std::int64_t now_ms) {
   const auto at = held_.find(key);
+  if (!invariant(at != held_.end() && at->second.in_flight != Step::none, "a response belongs to a lease's request"))
+    return;
   Held& held = at->second;
   const Step step = std::exchange(held.in_flight, Step::none);
   --in_flight_;

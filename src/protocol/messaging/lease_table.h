@@ -69,6 +69,8 @@ class LeaseTable {
  public:
   static constexpr std::size_t kRequestsMax = 32;  // In flight. Further requests wait.
 
+  using Sources = std::set<std::pair<std::string, std::string>>;  // Group and topic.
+
   struct Request {
     LeaseKey key = 0;
     wire::Command command;
@@ -86,8 +88,10 @@ class LeaseTable {
 
   void apply(const Settlement& settlement);
   bool release(LeaseKey key);  // False if it is not held.
-  void release_all();
-  void abandon_all();  // The messages return when their leases expire.
+  // Each ends the renewal of the leases from these sources, or of all if `sources` is null.
+  void release_all(const Sources* sources = nullptr);
+  void abandon_all(const Sources* sources = nullptr);  // The messages return when their leases expire.
+  Sources renewed_sources() const;
   // A replica has failed, and its last settlements are lost. At their next renewal, the messages that the consumer has
   // reached by then are taken as settled: renewing a settled message would deliver it again.
   void suspect_all();

@@ -29,7 +29,7 @@ Outcome<Lease> stated_lease(const Client& client, const Request& request, const 
   return Lease{std::move(*group), std::move(*topic), std::move(*receipt)};
 }
 
-// Brokers ignore a late request but report success.
+// Brokers report success for a late request, whether or not it still has an effect.
 Outcome<void> check_not_expired(const messaging::Receipt& receipt) {
   const std::int64_t late_ms = unix_ms() - receipt.expires_ms();
   if (late_ms <= 0) return {};
@@ -126,14 +126,18 @@ Outcome<void> ack_message(const ClientPtr& client, const CallPtr& call, v2::AckM
       continue;
     }
     client->leases->claim(client, std::move(*lease), [client, batch, index](Claim claim) {
-      // An expired receipt is still passed on, because the broker's clock decides.
-      auto in_time = claim.may_be_renewed ? Outcome<void>() : check_not_expired(claim.lease.receipt);
+      // A late request is not passed on, so that the message returns as the response says. A lease that is held here
+      // has not expired by this process's own clock, whatever the broker's says.
+      if (const auto in_time = check_not_expired(claim.lease.receipt);
+          !in_time && !claim.is_held && !claim.may_be_renewed) {
+        end_claim(*client->leases, claim, in_time);
+        return batch->complete(index, in_time);
+      }
       wire::Command ack = messaging::ack_request(claim.lease);
-      client->peer->call(std::move(ack), [client, batch, index, claim = std::move(claim),
-                                          in_time = std::move(in_time)](wire::Command&& response) {
+      client->peer->call(std::move(ack), [client, batch, index, claim = std::move(claim)](wire::Command&& response) {
         const Outcome<void> outcome = messaging::lease_outcome(response);
         end_claim(*client->leases, claim, outcome);
-        batch->complete(index, in_time || !is_final(outcome) ? outcome : in_time);
+        batch->complete(index, outcome);
       });
     });
   }

@@ -24,7 +24,12 @@ Client::Client(const std::shared_ptr<ClientPeer>& its_peer, std::shared_ptr<Leas
       watches(std::make_shared<Watches>(its_peer)),
       leases(std::move(its_leases)),
       registration(its_peer, leases->member_id()),
-      turn(its_peer->id()) {}
+      turn(its_peer->id()) {
+  peer->on_abandoned = [weak_metadata = std::weak_ptr(metadata), weak_leases = std::weak_ptr(leases)] {
+    if (const auto waiting = weak_metadata.lock()) waiting->abandon();
+    if (const auto waiting = weak_leases.lock()) waiting->stop();
+  };
+}
 
 Outcome<std::string> Client::topic_name(const v2::Resource& topic) const {
   std::string name = name_at_brokers(*peer, topic);
@@ -60,6 +65,11 @@ Outcome<queueing::Subscription> Client::subscription(const v2::Resource& topic,
 
 bool Client::reads_lite_topics(const wire::SubscriptionGroupConfig& group) const {
   return is_lite.value_or(!messaging::lite_parent_of(group).empty());
+}
+
+void Client::hear() {
+  last_call = Clock::now();
+  leases->hear(steady_ms(last_call));
 }
 
 void Client::end_receives() {

@@ -29,6 +29,7 @@ struct Client {
   // Its group decides until it has told this replica its type.
   bool reads_lite_topics(const wire::SubscriptionGroupConfig& group) const;
 
+  void hear();          // At every call that is allowed.
   void end_receives();  // With an empty result.
   void close();
 

@@ -5,6 +5,7 @@
 #include <limits>
 #include <utility>
 
+#include "messaging_server/guard.h"
 #include "wire/codes.h"
 #include "wire/lite.h"
 
@@ -41,13 +42,13 @@ void ClientPeer::call(wire::Command request, Done done) {
   remoting::Reply::Send respond = [self = shared_from_this(), charged = is_admitted ? bytes : 0, is_counted,
                                    done = std::move(done)](wire::Command&& response) mutable {
     self->memory_.give_back(charged);
-    if (self->context_->is_stopped) return;
+    if (self->abandon_if_stopped()) return;
     if (response.code == wire::response_code::kNoPermission && self->identity_.has_unverified_key && !self->signer)
       response.remark += "; the proxy passes credentials on only with --grpc-credentials FILE";
     // The backend may be in the middle of something that the next request would disturb.
     boost::asio::post(self->context_->io,
                       [self, is_counted, done = std::move(done), response = std::move(response)]() mutable {
-                        if (!self->context_->is_stopped) done(std::move(response));
+                        if (!self->abandon_if_stopped()) done(std::move(response));
                         if (is_counted && --self->in_flight_ == 0 && self->closes_when_idle_) self->close();
                       });
   };
@@ -65,14 +66,24 @@ void ClientPeer::close_when_idle() {
   if (in_flight_ == 0) close();
 }
 
+bool ClientPeer::is_revoked(const std::string& group, const std::string& topic) const {
+  return context_->backend.guard && context_->backend.guard->is_revoked(signer, group, topic);
+}
+
 std::shared_ptr<ClientPeer> ClientPeer::successor() const {
   auto peer = std::make_shared<ClientPeer>(context_, transport_, identity_);
   peer->signer = signer;
   return peer;
 }
 
+bool ClientPeer::abandon_if_stopped() const {
+  if (!context_->scope.is_cancelled()) return false;
+  if (on_abandoned) on_abandoned();
+  return true;
+}
+
 void ClientPeer::dispatch(wire::Command request, remoting::Reply::Send send) {
-  if (context_->is_stopped) return;
+  if (abandon_if_stopped()) return;
   request.language = identity_.language;
   // Binary headers are cheaper for both sides, but their request codes have 16 bits.
   if (request.code <= std::numeric_limits<std::int16_t>::max()) request.serialization = wire::Serialization::rocketmq;
@@ -96,10 +107,9 @@ void ClientPeer::send_request(wire::Command request, std::chrono::milliseconds /
 }
 
 void ClientPeer::close() {
-  if (!std::exchange(is_open_, false) || context_->is_stopped) return;
-  boost::asio::post(context_->io, [context = context_, id = id_] {
-    if (!context->is_stopped) context->backend.closed(id);
-  });
+  if (!std::exchange(is_open_, false)) return;
+  boost::asio::post(context_->io,
+                    context_->scope.guard([context = context_, id = id_] { context->backend.closed(id); }));
 }
 
 void ClientPeer::sign(wire::Command& request) const {

@@ -38,11 +38,15 @@ class ClientPeer final : public remoting::GatewayPeer,
   void oneway(wire::Command request);
   // Closes it once only long polls are in flight. Closing is the only way to cancel those.
   void close_when_idle();
+  // Whether the backend's guard has withdrawn its permission to consume.
+  bool is_revoked(const std::string& group, const std::string& topic) const;
   // Another peer for the same client, without the handlers of brokers' requests.
   std::shared_ptr<ClientPeer> successor() const;
 
   std::function<void(const wire::Command&)> on_oneway;
   std::function<wire::Command(const wire::Command&)> on_running_info;
+  // The front end has stopped, so a call's `done` will never run. Whoever waits for it must release its callbacks.
+  std::function<void()> on_abandoned;
   std::function<void(wire::Command&)> signer;  // If set, it replaces the signature of the identity's user.
 
   std::uint64_t id() const override { return id_; }
@@ -64,6 +68,7 @@ class ClientPeer final : public remoting::GatewayPeer,
 
  private:
   void dispatch(wire::Command request, remoting::Reply::Send send);
+  bool abandon_if_stopped() const;
 
   const std::shared_ptr<Context> context_;
   const std::uint64_t id_;

@@ -59,11 +59,9 @@ Outcome<ClientPtr> ClientTable::client_of(const rpc::Call& call) {
   if (!is_known) entry = create(call, id, access_key, caller);
   if (!entry->second.client->peer->is_open()) retire(entry, true);
   if (entry->second.calls[call.peer().connection]++ == 0)
-    keys_by_connection_[call.peer().connection].push_back(entry->first);
+    keys_by_connection_[call.peer().connection].insert(entry->first);
   const ClientPtr& client = entry->second.client;
   client->verified_signature = std::move(signature);
-  client->last_call = Clock::now();
-  client->leases->hear(steady_ms(client->last_call));
   return client;
 }
 
@@ -116,7 +114,13 @@ ClientPtr ClientTable::wire_up(const Key& key, const std::shared_ptr<ClientPeer>
 ClientTable::Entries::iterator ClientTable::retire(Entries::iterator entry, bool is_needed) {
   const ClientPtr former = entry->second.client;
   former->close();
-  if (!is_needed) return clients_.erase(entry);
+  if (!is_needed) {
+    for (const auto& [connection, calls] : entry->second.calls) {
+      if (const auto keys = keys_by_connection_.find(connection); keys != keys_by_connection_.end())
+        keys->second.erase(entry->first);
+    }
+    return clients_.erase(entry);
+  }
   const ClientPtr client = wire_up(entry->first, former->peer->successor(), former->leases);
   client->registration.resume(former->registration);
   client->telemetry = former->telemetry;

@@ -7,10 +7,10 @@
 #include <functional>
 #include <map>
 #include <memory>
+#include <set>
 #include <string>
 #include <tuple>
 #include <unordered_map>
-#include <vector>
 
 #include "messaging_server/client.h"
 #include "net/alarm.h"
@@ -48,7 +48,7 @@ class ClientTable {
   const std::shared_ptr<Context> context_;
   const std::size_t clients_max_;
   Entries clients_;
-  std::unordered_map<std::uint64_t, std::vector<Key>> keys_by_connection_;
+  std::unordered_map<std::uint64_t, std::set<Key>> keys_by_connection_;
   net::Alarm alarm_;
   Clock::time_point hand_over_until_;
   std::function<void()> on_handed_over_;

@@ -12,6 +12,7 @@
 #include "messaging/status.h"
 #include "messaging_server/front_end.h"
 #include "net/log_limit.h"
+#include "net/scope.h"
 #include "rpc/budget.h"
 
 namespace gantry::messaging_server {
@@ -36,7 +37,7 @@ struct Context {
   std::size_t leases = 0;                                 // Leases and logged settlements of all clients.
   std::map<std::string, int> polls_by_proxy;              // In flight.
   bool is_draining = false;
-  bool is_stopped = false;
+  net::Scope scope{io};  // Cancelled when the front end stops. The backend must not be used after that.
 };
 
 inline std::int64_t steady_ms(Clock::time_point time = Clock::now()) {

@@ -79,19 +79,18 @@ class FrontEnd::Impl {
     if (is_drained_) return finish_drain();
     if (std::exchange(context_->is_draining, true)) return;
     const bool has_clients = server_.connections() > 0;
-    server_.drain(kDrainTimeMax, [this, has_clients, context = context_, deadline = Clock::now() + kDrainTimeMax] {
-      if (context->is_stopped) return;
+    server_.drain(kDrainTimeMax, context_->scope.guard([this, has_clients, deadline = Clock::now() + kDrainTimeMax] {
       clients_.hand_over(deadline, [this, has_clients] {
         clients_.clear();
         // The last long polls may have brought messages, whose release must still reach the brokers.
         drained_.ring_after(std::chrono::milliseconds(has_clients ? 200 : 0));
       });
-    });
+    }));
     clients_.end_receives();  // After the GOAWAY, so that the next receive goes elsewhere.
   }
 
   void stop() {
-    context_->is_stopped = true;
+    context_->scope.cancel();
     drained_.stop();
     server_.stop();
     clients_.clear();
@@ -136,6 +135,7 @@ class FrontEnd::Impl {
       return reject(v2::BAD_REQUEST, "the request is not a valid {}", request.GetTypeName());
     const auto client = guarded_ ? admit(*call, resources_of(request), bytes.size()) : clients_.client_of(*call);
     if (!client) return std::unexpected(client.error());
+    (*client)->hear();  // Only now, because a denied call is no sign of life.
     return handler(*client, call, request);
   }
 
@@ -161,13 +161,12 @@ class FrontEnd::Impl {
     waiting_bytes_ += bytes.size();
     call->pause_reading();
     guard->wait(guarded_->user_of(*call), resources_of(request).topic(),
-                [this, context = context_, call, bytes, serve] {
-                  if (context->is_stopped) return;
+                context_->scope.guard([this, call, bytes, serve] {
                   waiting_bytes_ -= bytes.size();
                   if (!call->is_open()) return;
                   call->resume_reading();  // It takes effect in a later turn, unless the handler pauses again.
                   serve(call, bytes);
-                });
+                }));
   }
 
   template <class Request>

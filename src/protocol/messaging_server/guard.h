@@ -45,6 +45,8 @@ class Guard {
   // For an authenticated call of the client `peer_id`. The guard sets that client's `signer`, and keeps its state there.
   virtual Result<void> authorize(const GuardedCall& call, std::span<const Use> uses, std::uint64_t peer_id,
                                  Signer& signer) = 0;
+  // Whether the client with this `signer` has lost the permission to consume since its call was authorized.
+  virtual bool is_revoked(const Signer& signer, const std::string& group, const std::string& topic) = 0;
 };
 
 }  // namespace gantry::messaging_server

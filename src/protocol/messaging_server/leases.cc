@@ -6,6 +6,7 @@
 #include <utility>
 #include <vector>
 
+#include "base/invariant.h"
 #include "base/parse_number.h"
 #include "messaging/lite.h"
 #include "messaging_server/message_stream.h"
@@ -274,12 +275,31 @@ void Leases::check_liveness(std::int64_t now_ms) {
   table_.abandon_all();
 }
 
+// A consumer that may no longer use one topic can still be alive, and keeps the messages of its other topics.
+void Leases::check_permissions(const ClientPeer& peer, std::int64_t now_ms) {
+  if (!context_->backend.guard || now_ms < next_check_ms_) return;
+  next_check_ms_ = now_ms + poll_ms_;
+  messaging::LeaseTable::Sources revoked = table_.renewed_sources();
+  std::erase_if(revoked, [&](const auto& source) { return !peer.is_revoked(source.first, source.second); });
+  if (revoked.empty()) return revoked_since_ms_.reset();
+  if (!revoked_since_ms_) {
+    revoked_since_ms_ = now_ms;
+    if (replicas_) replicas_->sync();
+  }
+  const bool is_synced = !replicas_ || replicas_->is_synced();
+  if (!is_synced && now_ms < *revoked_since_ms_ + kSyncMsMax) return;
+  revoked_since_ms_.reset();
+  if (is_synced) return table_.release_all(&revoked);
+  table_.abandon_all(&revoked);
+}
+
 void Leases::step() {
   const ClientPtr client = client_.lock();
   if (!client || !client->peer->is_open()) return;
   const std::int64_t now_ms = steady_ms();
   while (!log_.empty() && now_ms >= log_.front().at_ms + context_->config.lease_ms) log_.pop_front();
   check_liveness(now_ms);
+  check_permissions(*client->peer, now_ms);
   // A renewal during a drain would leave the consumer with a receipt that no replica can translate.
   for (auto& request : table_.take_due(now_ms, !context_->is_draining)) send(*client, std::move(request));
   if (replicas_) wake_at(replicas_->step(client, member_, table_.size() > 0 || !log_.empty(), now_ms));
@@ -299,9 +319,11 @@ void Leases::send(Client& client, messaging::LeaseTable::Request request) {
 
 void Leases::wake() {
   const std::size_t count = table_.size() + log_.size();
+  invariant(context_->leases >= counted_, "the count of all leases includes each client's");
   context_->leases += count - std::exchange(counted_, count);
   std::int64_t next_ms = table_.next_due_ms();
   if (table_.size() > 0 && !gone_since_ms_) next_ms = std::min(next_ms, has_left_ ? 0 : silent_from_ms());
+  if (table_.size() > 0 && context_->backend.guard) next_ms = std::min(next_ms, next_check_ms_);
   if (!log_.empty()) next_ms = std::min(next_ms, log_.front().at_ms + context_->config.lease_ms + poll_ms_);
   wake_at(next_ms);
 }

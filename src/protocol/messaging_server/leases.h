@@ -37,7 +37,7 @@ class Leases : public std::enable_shared_from_this<Leases> {
   Leases& operator=(const Leases&) = delete;
 
   const std::string& member_id() const { return member_.id; }  // For the brokers.
-  void hear(std::int64_t now_ms) { heard_ms_ = now_ms; }       // At every call.
+  void hear(std::int64_t now_ms) { heard_ms_ = now_ms; }       // At every call that is allowed.
   // Requests go through the client that joined last.
   void join(const std::shared_ptr<Client>& client, const std::string& group, const std::string& topic);
   void replace(const Client& former, const std::shared_ptr<Client>& successor);
@@ -80,6 +80,7 @@ class Leases : public std::enable_shared_from_this<Leases> {
   void wake();  // After every change of the table.
   void wake_at(std::int64_t ms);
   void check_liveness(std::int64_t now_ms);
+  void check_permissions(const ClientPeer& peer, std::int64_t now_ms);
   void send(Client& client, messaging::LeaseTable::Request request);
   void on_report(messaging::ReplicaReport&& report);
   messaging::ReplicaReport report_since(std::uint64_t cursor);
@@ -99,7 +100,9 @@ class Leases : public std::enable_shared_from_this<Leases> {
   std::size_t counted_ = 0;  // Its part of Context::leases.
   net::Alarm alarm_;
   std::int64_t heard_ms_ = 0, heard_elsewhere_ms_ = 0, linger_until_ms_ = 0;
-  std::optional<std::int64_t> gone_since_ms_;  // While it waits for the other replicas' last reports.
+  std::optional<std::int64_t> gone_since_ms_;     // While it waits for the other replicas' last reports.
+  std::optional<std::int64_t> revoked_since_ms_;  // Likewise.
+  std::int64_t next_check_ms_ = 0;                // Of its permissions.
   bool has_left_ = false, has_released_ = false, is_simple_ = false;
 };
 

@@ -84,6 +84,11 @@ void Metadata::expire_route(const std::string& topic) {
   if (const auto found = routes_.find(topic); found != routes_.end()) found->second.expires_at = {};
 }
 
+void Metadata::abandon() {
+  for (auto& [name, entry] : routes_) entry.waiters.clear();
+  for (auto& [name, entry] : groups_) entry.waiters.clear();
+}
+
 void Metadata::load_route(const std::string& topic) {
   peer_->call(request_about(wire::request_code::kGetRouteinfoByTopic, "topic", topic),
               [self = shared_from_this(), topic](wire::Command&& response) {

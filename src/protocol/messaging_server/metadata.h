@@ -36,6 +36,7 @@ class Metadata : public std::enable_shared_from_this<Metadata> {
   // The cached route, or null. Starts a refresh if one is due.
   std::shared_ptr<const messaging::TopicRoute> peek_route(const std::string& topic);
   void expire_route(const std::string& topic);
+  void abandon();  // Drops the waiting callbacks, which may hold this object's owner.
 
  private:
   template <class T>

@@ -219,6 +219,9 @@ class Receive : public std::enable_shared_from_this<Receive> {
     if (response.code == rc::kSuccess && !response.body.empty()) {
       if (!has_waited) client_->watches->record(key_of(broker), Watches::Popped::messages);
       detach();
+      // The poll may have outlasted the permission. The stream releases the messages of a call that has ended.
+      if (client_->peer->is_revoked(request_->group, topic()))
+        respond(*call_, Failure{v2::FORBIDDEN, fmt::format("the permission to consume topic {} was revoked", topic())});
       return stream_messages(client_, call_, request_, broker, std::move(response));
     }
     const bool is_empty = response.code == rc::kSuccess || response.code == rc::kPollingTimeout ||

@@ -1,5 +1,4 @@
 // The calls with which a client starts, stays registered and stops.
-#include <boost/asio/steady_timer.hpp>
 #include <utility>
 
 #include "messaging/client_settings.h"
@@ -29,10 +28,9 @@ void make_exponential(v2::RetryPolicy& policy) {
 }
 
 // The Node client waits for ever at start-up if its settings arrive before its last route.
-void repeat_settings(const Context& context, rpc::Call& call, const std::string& settings) {
+void repeat_settings(Context& context, rpc::Call& call, const std::string& settings) {
   for (const int seconds : {1, 5}) {
-    const auto timer = std::make_shared<boost::asio::steady_timer>(context.io, std::chrono::seconds(seconds));
-    timer->async_wait([timer, weak = call.weak_from_this(), settings](const boost::system::error_code&) {
+    context.scope.after(std::chrono::seconds(seconds), [weak = call.weak_from_this(), settings] {
       if (const CallPtr stream = weak.lock(); stream && stream->is_writable()) stream->send(settings);
     });
   }

@@ -10,7 +10,9 @@ namespace gantry::wire {
 
 namespace request_code {
 inline constexpr std::int32_t kAuthCreateUser = 3001;  // The first of the ten.
+inline constexpr std::int32_t kAuthGetUser = 3004;
 inline constexpr std::int32_t kAuthListUser = 3005;
+inline constexpr std::int32_t kAuthGetAcl = 3009;
 inline constexpr std::int32_t kAuthListAcl = 3010;  // The last.
 }  // namespace request_code
 

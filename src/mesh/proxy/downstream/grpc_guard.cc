@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "authorization/request_rules.h"
 #include "queueing/topic_names.h"
 #include "wire/codes.h"
 
@@ -19,10 +20,10 @@ class GrpcGuard final : public messaging_server::Guard {
     return config_.acl.identities ? config_.acl.identities->user_of(peer.workload) : access_key;
   }
 
-  bool must_wait(std::string_view user) const override { return access_.refresher().must_wait(user); }
+  bool must_wait(std::string_view user) const override { return access_.users().must_wait(user); }
 
   void wait(std::string_view user, std::string_view topic, std::move_only_function<void()> resume) override {
-    access_.refresher().wait(user, topic, std::move(resume));
+    access_.users().wait(user, topic, std::move(resume));
   }
 
   Result<void> authenticate(const GuardedCall& call, const IsSignedWith& is_signed_with) override {
@@ -30,8 +31,8 @@ class GrpcGuard final : public messaging_server::Guard {
     if (!has_key && call.user.empty()) return deny(call, authorization::Identities::without_user(call.peer.workload));
     const auto account = access_.account_of(call.user);
     if (!account) return deny(call, account.error());
-    if (has_key && !is_signed_with((*account)->credentials.secret_key))
-      return deny(call, AccessControl::wrong_key(call.user));
+    const std::string& secret = (*account)->credentials.secret_key;
+    if (has_key && (secret.empty() || !is_signed_with(secret))) return deny(call, AccessControl::wrong_key(call.user));
     const auto usable = AccessControl::check_usable(**account);
     return usable ? usable : deny(call, usable.error());
   }
@@ -48,12 +49,22 @@ class GrpcGuard final : public messaging_server::Guard {
     const CallerPtr& caller = signer.target<ClientSigner>()->caller;
     caller->set_address(host_of(call.peer.remote.address()));
     if (auto current = access_.renew(*caller); !current) return deny(call, current.error());
+    std::string group;  // It comes before the topics that it consumes.
     for (const Use& use : uses) {
-      const authorization::Need need = need_of(use);
-      if (use.kind == Use::Kind::publish && caller->is_known_to_publish(need.name)) continue;
-      if (auto allowed = caller->authorize({&need, 1}); !allowed) return deny(call, allowed.error());
+      if (use.kind == Use::Kind::publish && caller->is_known_to_publish(use.name)) continue;
+      const bool is_group = use.kind == Use::Kind::join;
+      if (is_group) group = renamed(use.name);
+      const auto needs =
+          authorization::needs_of_call(code_of(use.kind), is_group ? "" : renamed_topic(use.name), group);
+      if (auto allowed = caller->authorize(needs); !allowed) return deny(call, allowed.error());
     }
     return {};
+  }
+
+  bool is_revoked(const Signer& signer, const std::string& group, const std::string& topic) override {
+    const auto* bound = signer.target<ClientSigner>();
+    return bound != nullptr &&
+           access_.is_revoked(bound->caller->user(), bound->caller->address(), renamed(group), renamed_topic(topic));
   }
 
  private:
@@ -70,16 +81,18 @@ class GrpcGuard final : public messaging_server::Guard {
     return std::unexpected(error);
   }
 
+  // The remoting request whose rule applies.
+  static std::int32_t code_of(Use::Kind kind) {
+    if (kind == Use::Kind::route) return wire::request_code::kGetRouteinfoByTopic;
+    return kind == Use::Kind::publish ? wire::request_code::kSendMessageV2 : wire::request_code::kPopMessage;
+  }
+
   // Policies apply to the names that --consumer-group gives a group and its topics.
-  authorization::Need need_of(const Use& use) const {
-    using namespace authorization;
-    if (use.kind == Use::Kind::join) return {Resource::group, renamed(use.name), kSub};
-    Need need{Resource::topic, use.name, kPub | kSub};
-    if (use.kind != Use::Kind::route) need.actions = use.kind == Use::Kind::publish ? kPub : kSub;
+  std::string renamed_topic(const std::string& topic) const {
     for (const std::string_view prefix : {queueing::kRetryPrefix, queueing::kDeadLetterPrefix}) {
-      if (use.name.starts_with(prefix)) need.name = std::string(prefix) + renamed(use.name.substr(prefix.size()));
+      if (topic.starts_with(prefix)) return std::string(prefix) + renamed(topic.substr(prefix.size()));
     }
-    return need;
+    return topic;
   }
 
   std::string renamed(const std::string& group) const {
@@ -90,13 +103,13 @@ class GrpcGuard final : public messaging_server::Guard {
   // The proxy makes these queries for itself. Their responses do not reach the client.
   const wire::Credentials& key_for(const authorization::Account& account, const wire::Command& request) const {
     namespace code = wire::request_code;
-    const authorization::Directory& directory = *access_.refresher().last();
     if (request.code == code::kGetTopicConfig || request.code == code::kGetSubscriptiongroupConfig ||
         request.code == code::kViewMessageById || request.code == code::kGetConsumerRunningInfo) {
       if (own_) return *own_;
-      if (directory.super_user() && account.is_known_everywhere) return *directory.super_user();
+      const auto& super_user = access_.users().brokers().super_user();
+      if (super_user && account.is_known_everywhere) return *super_user;
     }
-    return directory.signer_of(account, request);
+    return access_.signer_of(account, request);
   }
 
   AccessControl& access_;

@@ -2,8 +2,10 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <memory>
 #include <optional>
+#include <set>
 #include <string>
 #include <string_view>
 
@@ -22,6 +24,8 @@ struct ActiveRequest : remoting::Request {
   std::optional<std::string> broker;
   // The router can move a send to another broker. If a filter sets this, the router stores that broker's name here.
   std::shared_ptr<std::string> chosen_broker;
+  // The brokers that do not have the client's user. The router avoids them. Null if there are none.
+  std::shared_ptr<const std::set<std::string, std::less<>>> barred_brokers;
   std::int64_t received_us = 0;    // On Traffic::clock_us().
   bool is_on_broker_port = false;  // Arrived on a port dedicated to one broker.
   bool is_recorded = false;        // Already counted in the metrics and the access log.
@@ -30,6 +34,7 @@ struct ActiveRequest : remoting::Request {
   const RequestKind& kind() const { return kind_of(command.code); }
   // The topic in the header, or empty. Valid until the header changes.
   std::string_view topic() const { return command.fields.get(kind().topic_field); }
+  bool is_barred_from(std::string_view name) const { return barred_brokers && barred_brokers->contains(name); }
   std::string_view broker_name() const { return broker ? std::string_view(*broker) : std::string_view(); }
 };
 

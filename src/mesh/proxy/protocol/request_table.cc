@@ -71,6 +71,11 @@ const RequestKind& kind_of(std::int32_t code) {
   return found == std::end(kKinds) ? kOther : *found;
 }
 
+bool is_offset_query(std::int32_t code) {
+  return code == kQueryConsumerOffset || code == kGetMinOffset || code == kGetMaxOffset ||
+         code == kSearchOffsetByTimestamp;
+}
+
 bool is_always_taken(std::int32_t request) {
   switch (request) {
     case kHeartBeat:

@@ -37,6 +37,9 @@ struct RequestKind {
 // Of a code that has no row: for a broker, with the usual fields.
 const RequestKind& kind_of(std::int32_t code);
 
+// Whether it only reads a queue's offsets or a group's position in it.
+bool is_offset_query(std::int32_t code);
+
 // However often its client asks: who is refused one of these does again what it had done already, as receive a message twice, waits for a member that
 // has left, holds its queues for lost, or begins them anew.
 bool is_always_taken(std::int32_t code);

@@ -28,6 +28,11 @@ wire::Command empty_pull_response(std::int64_t offset, std::string_view remark) 
   return response;
 }
 
+Error barred_from(std::string_view broker) {
+  return {Errc::permission_denied,
+          fmt::format("this user has no permission on broker {}, which lacks the user or its policy", broker)};
+}
+
 void respond_with_body(remoting::Reply& reply, Result<std::string> body) {
   if (!body) return reply.fail(body.error());
   auto response = reply.response(rc::kSuccess);

@@ -22,4 +22,7 @@ wire::Command empty_pull_response(std::int64_t offset, std::string_view remark);
 // Sends SUCCESS with the body, or the error.
 void respond_with_body(remoting::Reply& reply, Result<std::string> body);
 
+// The denial of a request to one of ActiveRequest::barred_brokers.
+Error barred_from(std::string_view broker);
+
 }  // namespace gantry::proxy

@@ -33,29 +33,35 @@ void meet_at(std::vector<MeetingPlace>& places, const std::vector<std::string>& 
   if (places.size() < kMeetingsMax) places.push_back(brokers);
 }
 
+// The audience of a client that no subscription ties to particular brokers.
+asio::awaitable<std::vector<std::string>> general_audience(std::set<std::string, std::less<>> topics,
+                                                           std::vector<ClusterPtr> clusters,
+                                                           Discovery::Deadline deadline) {
+  std::vector<std::string> masters, addresses;
+  for (const ClusterPtr& cluster : clusters) std::ranges::copy(cluster->masters(), std::back_inserter(masters));
+  if (masters.size() <= kMastersTold) co_return masters;
+  for (const std::string& topic : topics) {
+    const TopicBrokers found = co_await brokers_of(topic, clusters, false, deadline);
+    for (const BrokerAt& broker : found.all) {
+      if (!broker.address.empty()) addresses.push_back(broker.address);
+    }
+  }
+  if (addresses.empty()) addresses.push_back(masters.front());
+  co_return addresses;
+}
+
 }  // namespace
 
 asio::awaitable<Audience> audience_of(wire::HeartbeatData client, std::set<std::string, std::less<>> topics,
                                       std::vector<ClusterPtr> clusters) {
   Audience audience;
   const auto deadline = std::chrono::steady_clock::now() + kDiscoveryTimeout;
-  if (is_producer(client)) {
-    for (const ClusterPtr& cluster : clusters)
-      std::ranges::copy(cluster->masters(), std::back_inserter(audience.addresses));
-    if (audience.addresses.size() > kMastersTold) {
-      audience.addresses.clear();
-      for (const std::string& topic : topics) {
-        const TopicBrokers found = co_await brokers_of(topic, clusters, false, deadline);
-        for (const BrokerAt& broker : found.all)
-          if (!broker.address.empty()) audience.addresses.push_back(broker.address);
-      }
-    }
-  }
   struct Place {
     std::vector<std::string> brokers;
     std::set<std::string, std::less<>> clusters;
   };
   std::map<std::string, Place, std::less<>> known;  // by topic
+  bool has_unplaced_group = false;  // It is a member all the same, as the workers of RocketMQ Connect are.
   for (const auto& consumer : client.consumer_data_set) {
     std::vector<MeetingPlace> places;
     for (const auto& subscription : consumer.subscription_data_set) {
@@ -79,6 +85,15 @@ asio::awaitable<Audience> audience_of(wire::HeartbeatData client, std::set<std::
     }
     for (MeetingPlace& place : places) place.resize(std::min(place.size(), kMeetingBrokersMax));
     audience.meetings[consumer.group_name] = std::move(places);
+    // With several clusters, a group of this name in one that lacks its topics may be another application's.
+    const bool has_topics = std::ranges::any_of(consumer.subscription_data_set, [](const auto& subscription) {
+      return !queueing::is_retry_topic(subscription.topic);
+    });
+    has_unplaced_group |= !client.without_sub && audience.meetings[consumer.group_name].empty() && (!has_topics || clusters.size() == 1);
+  }
+  if (is_producer(client) || has_unplaced_group) {
+    std::vector<std::string> told = co_await general_audience(std::move(topics), std::move(clusters), deadline);
+    std::ranges::move(told, std::back_inserter(audience.addresses));
   }
   co_return audience;
 }

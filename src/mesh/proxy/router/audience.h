@@ -1,4 +1,5 @@
 // Which brokers must know a client: consumers are known to the brokers of what they subscribe to, producers to those that they may send to.
+// A consumer without a subscription is known to the same brokers as a producer.
 #pragma once
 
 #include <boost/asio/awaitable.hpp>

@@ -235,7 +235,8 @@ std::optional<std::string> Balancer::next_broker(Sending& sending) {
     const bool answers = endpoint != nullptr && !endpoint->health.refuses(now) && !endpoint->storing.refuses(now);
     const auto* destination = routing::destination_of(*sending.route, queues.cluster, queues.broker);
     const bool takes =
-        destination != nullptr && (answers || keeps_its_queue) && !tried && (!is_bound || its_queue < queues.writable);
+        destination != nullptr && (answers || keeps_its_queue) && !tried && (!is_bound || its_queue < queues.writable) &&
+        !sending.request.is_barred_from(name_of(queues));
     const std::int32_t writable = is_bound ? 1 : std::min(queues.writable, queues_max);
     loads.push_back({takes ? writable : 0, endpoint ? endpoint->active : 0});
     leads_to.push_back(destination == nullptr ? destinations.size()

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <chrono>
 
+#include "proxy/protocol/responses.h"
 #include "wire/codes.h"
 
 namespace gantry::proxy {
@@ -14,8 +15,16 @@ constexpr std::chrono::milliseconds kAllPatience{2'500}, kOnePatience{1'500};
 
 }  // namespace
 
+std::optional<Error> drop_barred(std::vector<BrokerAt>& brokers, const ActiveRequest& request) {
+  if (!request.barred_brokers || brokers.empty()) return std::nullopt;
+  const std::string first = brokers.front().name;
+  std::erase_if(brokers, [&](const BrokerAt& broker) { return request.is_barred_from(broker.name); });
+  return brokers.empty() ? std::optional(barred_from(first)) : std::nullopt;
+}
+
 boost::asio::awaitable<Result<FannedOut>> fan_out(remoting::Client& transport, wire::Command request,
                                                   std::vector<BrokerAt> brokers) {
+  if (brokers.empty()) co_return fail(Errc::unavailable, "no broker is available");
   const auto deadline = std::chrono::steady_clock::now() + kAllPatience;
   FannedOut all;
   for (const BrokerAt& broker : brokers) {

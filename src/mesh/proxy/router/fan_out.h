@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "proxy/discovery/topic_brokers.h"
+#include "proxy/protocol/active_request.h"
 #include "proxy/router/cluster_answers.h"
 #include "remoting/client.h"
 #include "wire/command.h"
@@ -17,7 +18,10 @@ struct FannedOut {
   std::optional<wire::Command> refusal;  // of the last broker that had another answer than SUCCESS
 };
 
-// One after another, while the client may wait. Errors: one has not answered. A part of the answers would be worse than none: who
+// Removes the brokers that the request's user may not use. Returns the denial if that leaves none.
+std::optional<Error> drop_barred(std::vector<BrokerAt>& brokers, const ActiveRequest& request);
+
+// One after another, while the client may wait. Errors: there is no broker, or one has not answered. A part of the answers would be worse than none: who
 // hears of a part of his group, or of its queues, takes or leaves what he should not.
 boost::asio::awaitable<Result<FannedOut>> fan_out(remoting::Client& transport, wire::Command request,
                                                   std::vector<BrokerAt> brokers);

@@ -2,6 +2,7 @@
 
 #include <spdlog/spdlog.h>
 
+#include <algorithm>
 #include <utility>
 #include <vector>
 
@@ -39,19 +40,47 @@ asio::awaitable<void> GroupRouter::broadcast_heartbeat(ActiveRequest request, wi
   UpstreamSession& session = *request.session;
   Registration& registration = session.registration();
   const bool is_full = !client.without_sub;
+  const bool is_consumer = !client.consumer_data_set.empty();
+  std::vector<ClusterPtr> clusters = usable_clusters(request);
   Audience audience =
-      co_await audience_of(std::move(client), registration.introduction().topics(), context_.clusters.all());
+      co_await audience_of(std::move(client), registration.introduction().topics(), std::move(clusters));
   if (!session.has_client() || registration.reply_if_duplicate(request)) co_return;
   // The client must not stay a member on brokers that have left every cluster.
   if (const auto known = context_.clusters.all_addresses())
     session.close_if([&](const std::string& address, const auto&) { return !known->contains(address); });
+  if (audience.addresses.empty() && !is_consumer) connect_to_any_master(request);
   registration.heartbeat(audience.addresses, std::move(audience.meetings), std::move(audience.homes),
                          std::move(request), context_.config.request_timeout, is_full);
 }
 
 void GroupRouter::unregister(ActiveRequest&& request) {
   UpstreamSession& session = *request.session;
-  if (session.has_client()) session.registration().unregister(std::move(request), context_.config.request_timeout);
+  if (!session.has_client()) return;
+  connect_to_any_master(request);
+  session.registration().unregister(std::move(request), context_.config.request_timeout);
+}
+
+// A consumer must not join its group in a cluster where its user does not exist.
+std::vector<ClusterPtr> GroupRouter::usable_clusters(const ActiveRequest& request) const {
+  std::vector<ClusterPtr> clusters = context_.clusters.all();
+  if (!request.barred_brokers) return clusters;
+  std::erase_if(clusters, [&](const ClusterPtr& cluster) {
+    return std::ranges::all_of(cluster->discovery->brokers(),
+                               [&](const auto& broker) { return request.is_barred_from(broker.first); });
+  });
+  return clusters;
+}
+
+// A broadcast goes to the connected brokers. Without any, the client would get no broker's response.
+void GroupRouter::connect_to_any_master(const ActiveRequest& request) {
+  UpstreamSession& session = *request.session;
+  if (std::ranges::any_of(session.connections(), [](const auto& entry) { return entry.second->peer->is_open(); }))
+    return;
+  for (const ClusterPtr& cluster : usable_clusters(request)) {
+    for (const std::string& address : cluster->masters()) {
+      if (!context_.pool.endpoints.at(address).health.is_ejected() && session.connect(address)) return;
+    }
+  }
 }
 
 void GroupRouter::list_members(ActiveRequest&& request) {
@@ -89,7 +118,8 @@ asio::awaitable<void> GroupRouter::merge_member_lists(ActiveRequest request, std
     for (const auto& [name, broker] : cluster->discovery->brokers()) {
       const std::string* address = broker_address(broker, true);
       if (address == nullptr || context_.pool.endpoints.at(*address).health.is_ejected()) continue;
-      if (addresses.empty() || addresses.contains(*address)) brokers.push_back({cluster, name, *address});
+      if (addresses.empty() ? !request.is_barred_from(name) : addresses.contains(*address))
+        brokers.push_back({cluster, name, *address});
     }
   }
   if (brokers.empty() || brokers.size() < addresses.size())

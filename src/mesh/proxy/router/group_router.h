@@ -4,6 +4,7 @@
 #include <boost/asio/awaitable.hpp>
 #include <set>
 #include <string>
+#include <vector>
 
 #include "net/log_limit.h"
 #include "proxy/router/router_context.h"
@@ -20,6 +21,8 @@ class GroupRouter {
 
  private:
   boost::asio::awaitable<void> broadcast_heartbeat(ActiveRequest request, wire::HeartbeatData client);
+  std::vector<ClusterPtr> usable_clusters(const ActiveRequest& request) const;
+  void connect_to_any_master(const ActiveRequest& request);
   const std::string* best_informed(const MeetingPlace& addresses);
   // Queries every broker if `addresses` is empty.
   boost::asio::awaitable<void> merge_member_lists(ActiveRequest request, std::set<std::string> addresses);

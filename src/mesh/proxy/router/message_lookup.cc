@@ -10,6 +10,7 @@
 
 #include "base/parse_number.h"
 #include "proxy/discovery/topic_brokers.h"
+#include "proxy/router/fan_out.h"
 #include "proxy/upstream/upstream_session.h"
 #include "wire/bodies/kv_table.h"
 #include "wire/codes.h"
@@ -186,12 +187,16 @@ boost::asio::awaitable<bool> look_up_message(RouterContext context, ActiveReques
   const auto offset = parse_number<std::int64_t>(request.command.fields.get("offset"));
   if (!offset || request.command.is_oneway()) co_return false;
   std::string topic(request.topic());
-  const auto brokers = co_await lookup_candidates(context.clusters, std::move(topic));
+  auto brokers = co_await lookup_candidates(context.clusters, std::move(topic));
   if (!brokers) {
     request.reply.fail(brokers.error());
     co_return true;
   }
   if (brokers->size() < 2) co_return false;
+  if (const auto barred = drop_barred(*brokers, request)) {
+    request.reply.fail(*barred);
+    co_return true;
+  }
   const auto lookup = std::make_shared<MessageLookup>(std::move(request), *offset, brokers->size());
   for (const BrokerAt& broker : *brokers) query_for_message(context.pool, broker, lookup);
   co_return true;

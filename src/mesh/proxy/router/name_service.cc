@@ -4,6 +4,7 @@
 #include <optional>
 #include <utility>
 
+#include "proxy/protocol/responses.h"
 #include "proxy/upstream/upstream_session.h"
 #include "rocketmq/gather.h"
 #include "rocketmq/name_server_merge.h"
@@ -106,7 +107,14 @@ asio::awaitable<void> NameService::answer(ActiveRequest request) {
       co_return request.reply.send(rc::kTopicNotExist, fmt::format("no cluster is configured for topic {}", topic));
     co_return request.reply.send(std::move(asked->last));
   }
-  const View view = view_for(request.from.get());
+  View view = view_for(request.from.get());
+  if (is_routed && request.barred_brokers) {
+    view.is_reached = [&request, is_reached = view.is_reached](std::string_view broker, std::string_view cluster) {
+      return is_reached(broker, cluster) && !request.is_barred_from(broker);
+    };
+    if (const auto queues = queues_of(asked->answers, view); queues && queues->empty())
+      co_return request.reply.fail(barred_from(*request.barred_brokers->begin()));
+  }
   auto body = kind == code::kGetRouteinfoByTopic        ? merge_routes(asked->answers, view, sends.get(), reads.get())
               : kind == code::kGetBrokerClusterInfo     ? merge_cluster_infos(asked->answers, view)
               : kind == code::kGetSystemTopicListFromNs ? merge_system_topics(asked->answers, view)

@@ -4,6 +4,7 @@
 
 #include <utility>
 
+#include "proxy/protocol/responses.h"
 #include "wire/codes.h"
 
 namespace gantry::proxy {
@@ -32,6 +33,8 @@ void Router::park_until_loaded(OnDemandTopics& topics, ActiveRequest&& request) 
 
 void Router::route_loaded(ActiveRequest&& request) {
   const std::int32_t request_code = request.command.code;
+  if (request.broker && request.is_barred_from(*request.broker)) [[unlikely]]
+    return request.reply.fail(barred_from(*request.broker));
   if (routing::routed_as(request_code) == routing::kSends) return route_send(std::move(request), true);
 
   const AnsweredBy answered_by = request.kind().answered_by;

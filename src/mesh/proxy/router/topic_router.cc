@@ -27,7 +27,8 @@ Error no_broker_available(std::string_view topic) {
 
 asio::awaitable<void> TopicRouter::route(ActiveRequest request) {
   const auto busy = request.session->keep_busy();
-  if (request.command.code == wire::request_code::kViewMessageById) {
+  // A filter's lookup must reach the broker that the request which it checks will reach.
+  if (request.command.code == wire::request_code::kViewMessageById && !request.is_internal) {
     if (co_await look_up_message(context_, request)) co_return;
   }
   const RequestKind& kind = request.kind();
@@ -39,6 +40,7 @@ asio::awaitable<void> TopicRouter::route(ActiveRequest request) {
 
   const auto deadline = std::chrono::steady_clock::now() + kDiscoveryTimeout;
   TopicBrokers brokers = co_await brokers_of(*topic, context_.clusters.all(), kind.reads, deadline);
+  if (const auto barred = drop_barred(brokers.all, request)) co_return request.reply.fail(*barred);
   if (kind.answered_by == AnsweredBy::named_broker)
     co_return to_only_broker_of(*topic, brokers.all, std::move(request));
   if (brokers.all.empty() && brokers.error) co_return request.reply.fail(*brokers.error);
@@ -51,7 +53,8 @@ asio::awaitable<void> TopicRouter::route(ActiveRequest request) {
 
 void TopicRouter::to_any_master(ActiveRequest&& request) {
   for (const std::string& address : context_.clusters.masters()) {
-    if (!context_.pool.endpoints.at(address).health.is_ejected())
+    if (!context_.pool.endpoints.at(address).health.is_ejected() &&
+        !request.is_barred_from(context_.clusters.locate(address).broker))
       return context_.dispatcher.forward(address, std::move(request));
   }
   request.reply.send(rc::kServiceNotAvailable, "no broker is available");
@@ -59,7 +62,11 @@ void TopicRouter::to_any_master(ActiveRequest&& request) {
 
 void TopicRouter::to_only_master(ActiveRequest&& request) {
   const auto masters = context_.clusters.masters();
-  if (masters.size() == 1) return context_.dispatcher.forward(masters.front(), std::move(request));
+  if (masters.size() == 1) {
+    const std::string broker = context_.clusters.locate(masters.front()).broker;
+    if (request.is_barred_from(broker)) return request.reply.fail(barred_from(broker));
+    return context_.dispatcher.forward(masters.front(), std::move(request));
+  }
   if (request.kind().answered_by == AnsweredBy::name_server_admin)
     return request.reply.send(
         rc::kRequestCodeNotSupported,
@@ -113,7 +120,8 @@ asio::awaitable<void> TopicRouter::to_every_cluster(std::string topic, ActiveReq
   for (const ClusterPtr& cluster : clusters) {
     if (rule && !routing::leads_to(*rule, cluster->name)) continue;
     std::vector<ClusterPtr> only{cluster};
-    const TopicBrokers brokers = co_await brokers_of(topic, std::move(only), true, deadline);
+    TopicBrokers brokers = co_await brokers_of(topic, std::move(only), true, deadline);
+    if (auto barred = drop_barred(brokers.all, request)) error = std::move(*barred);
     if (brokers.error) {
       error = *brokers.error;
       if (error.code != Errc::not_found && cluster->discovery->state() != DiscoveryState::down)
@@ -127,14 +135,15 @@ asio::awaitable<void> TopicRouter::to_every_cluster(std::string topic, ActiveReq
   }
   if (targets.empty()) co_return request.reply.fail(error);
   if (!rule) rule = context_.rules.find(routing::kReads, topic, request);  // The lookup may have loaded it.
-  if (!rule && clusters.size() == 1) co_return context_.dispatcher.forward(targets.front().address, std::move(request));
+  if (!rule && clusters.size() == 1 && !request.barred_brokers)
+    co_return context_.dispatcher.forward(targets.front().address, std::move(request));
 
   auto responses = co_await fan_out(context_.pool.shared, request.command, std::move(targets));
   if (!responses) co_return request.reply.fail(responses.error());
   if (responses->refusal) co_return request.reply.send(std::move(*responses->refusal));
   const MayRead may_read = [&](std::string_view cluster, std::string_view broker) {
     const Cluster* owner = context_.clusters.owner(broker);
-    return owner != nullptr && owner->name == cluster &&
+    return owner != nullptr && owner->name == cluster && !request.is_barred_from(broker) &&
            (!rule || routing::destination_of(*rule, cluster, owner->labels_of(broker)) != nullptr);
   };
   respond_with_body(request.reply, merge_assignments(responses->answers, may_read));

@@ -119,8 +119,10 @@ void Registration::broadcast(remoting::Request request, std::chrono::millisecond
                                      if (const auto latest = weak.lock()) latest->on_result(std::move(result));
                                    });
   }
-  // A producer may have no connections yet. Its heartbeat is replayed before its first message.
-  if (current->remaining == 0) current->respond(wire::make_response({}, rc::kSuccess));
+  if (current->remaining > 0) return;
+  // A heartbeat is still kept, and is replayed on the next connection to a broker.
+  current->has_failed = true;
+  current->respond(wire::make_response({}, rc::kServiceNotAvailable, "no broker is available"));
 }
 
 void Registration::unregister_producers(std::function<void()> done) {

@@ -50,6 +50,57 @@ def test_source_addresses_are_the_clients(layout):
                 assert (remoting.code, client.try_send(topic, b"x").status.code) == codes
 
 
+def hold_messages(layout, proxy):
+    """A push consumer holds one message of each of two topics, and then loses its permission for the first."""
+    topics, group = [layout.server.topic(queues=1) for _ in range(2)], layout.server.group()
+    entries = [entry(f"Topic:{topic}") for topic in topics] + [entry(f"Group:{group}")]
+    user = acl.create_user(layout.server, topics[0], *entries)
+    consumer, other = (grpc_calls.Client(proxy.endpoint, user=key) for key in (user, ADMIN))
+    held = []
+    for topic in topics:
+        other.send(topic, b"x")
+        held += consumer.collect(topic, group, 1, acknowledge=False, push_from=("broker-a", 0))
+    layout.server.admin(acl.DELETE_ACL, {"subject": f"User:{user[0]}", "resource": f"Topic:{topics[0]}"})
+    return topics, group, consumer, other, held
+
+
+def test_a_consumer_that_loses_one_topic_loses_its_messages_and_keeps_the_others(layout):
+    options = "--acl", "--acl-credentials", layout.own_key(), "--acl-refresh", "1s", "--grpc-lease", "9s"
+    with layout.start_proxy(*options) as proxy:
+        (lost, kept), group, consumer, other, held = hold_messages(layout, proxy)
+
+        def has_returned():
+            assert consumer.call("Heartbeat", group={"name": group}, client_type="PUSH_CONSUMER").status.code == OK
+            return other.receive(lost, group)
+
+        wire.wait_until(has_returned, 120, "the message of the revoked topic")
+        assert (other.receive(kept, group), [consumer.ack(group, it).code for it in held]) == ([], [40300, OK])
+
+
+def test_a_long_poll_returns_nothing_after_its_permission_has_ended(stores):
+    topic, group, user = stores.application()
+    with stores.start_proxy("--acl", "--acl-refresh", "1s") as proxy:
+        consumer, other = (grpc_calls.Client(proxy.endpoint, user=key) for key in (user, ADMIN))
+        assert consumer.receive(topic, group) == []
+        poll = consumer.start_receive(topic, group, wait_s=20)
+        stores.server.admin(acl.DELETE_ACL, {"subject": f"User:{user[0]}"})
+        wire.wait_until(lambda: consumer.route(topic).status.code == 40300, 60, "the revocation")
+        other.send(topic, b"x")
+        assert [response for response in poll if response.HasField("message")] == []
+        assert len(other.collect(topic, group, 1)) == 1
+
+
+def test_a_wildcard_reads_no_denied_topic_through_a_system_topic(stores):
+    group = stores.server.group()
+    entries = entry("Topic:*", "Sub"), entry("Group:*", "Sub"), entry("Topic:payroll", "Sub", "Deny")
+    user = acl.create_user(stores.server, group, *entries)
+    client = grpc_calls.Client(stores.proxy.endpoint, user=user)
+    for topic in "payroll", "SCHEDULE_TOPIC_XXXX", "rmq_sys_wheel_timer", "RMQ_SYS_TRANS_HALF_TOPIC", "%RETRY%hr":
+        pull = {"topic": topic, "consumerGroup": group, "queueId": "0", "bname": "broker-a"}
+        codes = next(client.start_receive(topic, group)).status.code, stores.proxy.call(user, 11, pull).code
+        assert codes == (40300, NO_PERMISSION), topic
+
+
 def stored_offset(response):
     assert response.code == 0, response.remark
     return int(response.fields["msgId"][-16:], 16)

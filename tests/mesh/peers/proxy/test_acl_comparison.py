@@ -18,6 +18,7 @@ from support.process import Process
 pytestmark = pytest.mark.seconds(600)
 TOPICS = "orders", "orders-eu", "payroll"
 GROUPS = "billing", "audit"
+SYSTEM_TOPIC = "SCHEDULE_TOPIC_XXXX"
 APP = entry("Topic:orders"), entry("Group:billing")
 USERS = {
     "app": APP,
@@ -142,9 +143,9 @@ def is_denial(text):
     )
 
 
-def remoting_verdicts(address, requests):
+def remoting_verdicts(address, requests, *more_topics):
     """Apache's proxy never responds to an ACK or a delay that it has allowed, so these get connections of their own."""
-    verdicts = {}
+    verdicts, topics = {}, (*TOPICS, "%DLQ%billing", "%RETRY%billing", "%RETRY%audit", *more_topics)
 
     def is_allowed(response):
         return response.code != NO_PERMISSION and not is_denial(response.remark or "")
@@ -152,7 +153,7 @@ def remoting_verdicts(address, requests):
     for caller, user in CALLERS.items():
         with contextlib.ExitStack() as stack:
             shared, pending = stack.enter_context(wire.Connection(address, 60)), {}
-            for topic, group in itertools.product((*TOPICS, "%DLQ%billing", "%RETRY%billing", "%RETRY%audit"), GROUPS):
+            for topic, group in itertools.product(topics, GROUPS):
                 for name, code, fields, body in requests(topic, group):
                     case, signed = (caller, name, topic, group), wire.signed(fields, body, *user) if user else fields
                     if code in (200051, 200053):
@@ -204,7 +205,7 @@ def grpc_verdicts(endpoint):
     verdicts = {}
     for caller, user in CALLERS.items():
         with contextlib.closing(grpc_calls.Client(endpoint, user=user)) as client:
-            for topic in ("orders", "orders-eu", "payroll", "%DLQ%billing", "%RETRY%billing"):
+            for topic in (*TOPICS, "%DLQ%billing", "%RETRY%billing", SYSTEM_TOPIC):
                 for group in GROUPS:
                     for name, code in grpc_codes(client, topic, group):
                         verdicts[caller, name, topic, group] = code not in (40100, 40300)
@@ -220,18 +221,52 @@ def compare(apache, ours, may_be_stricter):
 
 
 def test_grpc_calls_get_apaches_decisions(populated, apache_proxy):
-    # Apache's proxy does not check the topic of this call.
-    compare(
-        grpc_verdicts(apache_proxy[1]),
-        grpc_verdicts(populated.proxy.endpoint),
-        lambda caller, name, topic, group: name == "ChangeInvisibleDuration",
-    )
+    def may_be_stricter(caller, name, topic, group):
+        """Apache's proxy does not check the topic of this call, and takes a retry topic for an ordinary one.
+
+        It authorizes calls for a system topic, and then rejects its name."""
+        return name == "ChangeInvisibleDuration" or topic == SYSTEM_TOPIC or topic.startswith("%RETRY%")
+
+    ours = grpc_verdicts(populated.proxy.endpoint)
+    compare(grpc_verdicts(apache_proxy[1]), ours, may_be_stricter)
+    assert {case[0] for case in ours if ours[case] and case[1:3] == ("ReceiveMessage", SYSTEM_TOPIC)} == {ADMIN[0]}
+    assert ours["everything", "ReceiveMessage", "%RETRY%billing", "billing"]
+    assert not ours["everything", "ReceiveMessage", "%RETRY%billing", "audit"]
+
+
+@pytest.mark.long
+def test_a_revocation_reaches_both_proxies(populated, apache_proxy):
+    changes = {
+        "policy-deleted": lambda name: (acl.DELETE_ACL, {"subject": f"User:{name}"}),
+        "user-deleted": lambda name: (acl.DELETE_USER, {"username": name}),
+        "user-disabled": lambda name: (
+            acl.UPDATE_USER,
+            {"username": name},
+            json.dumps(acl.user_info(name, userStatus="disable")).encode(),
+        ),
+    }
+    users = [acl.create_user(populated.server, name, *APP) for name in changes]
+
+    def verdicts():
+        found = set()
+        for address, endpoint in apache_proxy, (populated.proxy.address, populated.proxy.endpoint):
+            for user in users:
+                found.add(wire.call(address, 105, {"topic": "orders"}, b"", 60, user).code == 0)
+                with contextlib.closing(grpc_calls.Client(endpoint, user=user)) as client:
+                    status = first_status(client.start_receive("orders", "billing", wait_s=0.01, broker="broker-a"))
+                    found.add(status not in (40100, 40300))
+        return found
+
+    assert verdicts() == {True}
+    for name, change in changes.items():
+        populated.server.admin(*change(name))
+    wire.wait_until(lambda: verdicts() == {False}, 200, "denials from both proxies")
 
 
 @pytest.mark.long
 def test_remoting_requests_get_apaches_decisions(populated, apache_proxy):
     def may_be_stricter(caller, name, topic, group):
-        """Apache's proxy does not check these requests, and lets a consumer use the retry topic of any group."""
+        """Apache's proxy does not check these requests, and lets wildcards reach system and retry topics."""
         unchecked = (
             "lite pull",
             "ack",
@@ -241,20 +276,28 @@ def test_remoting_requests_get_apaches_decisions(populated, apache_proxy):
             "search offset",
             "connections",
         )
-        return name in unchecked or (topic.startswith("%RETRY%") and topic != f"%RETRY%{group}")
+        return (
+            name in unchecked or topic == SYSTEM_TOPIC or (topic.startswith("%RETRY%") and topic != f"%RETRY%{group}")
+        )
 
     compare(
-        *(remoting_verdicts(it, client_requests) for it in (apache_proxy[0], populated.proxy.address)), may_be_stricter
+        *(remoting_verdicts(it, client_requests, SYSTEM_TOPIC) for it in (apache_proxy[0], populated.proxy.address)),
+        may_be_stricter,
     )
 
 
 @pytest.mark.long
 def test_admin_requests_get_the_decisions_of_a_broker_that_checks(populated, checks):
+    def may_be_stricter(caller, name, topic, group):
+        """Users and policies are for super users, and no wildcard reaches another group's retry topic."""
+        is_foreign_retry = topic.startswith("%RETRY%") and topic != f"%RETRY%{group}"
+        return "user" in name or name == "list policies" or (name == "pop" and is_foreign_retry)
+
     populate(checks.server)
     compare(
         remoting_verdicts(checks.server.brokers["broker-a"], admin_requests),
         remoting_verdicts(populated.proxy.address, admin_requests),
-        lambda caller, name, topic, group: "user" in name or name == "list policies",  # They are for super users.
+        may_be_stricter,
     )
 
 
@@ -287,7 +330,8 @@ def test_conflicting_entries_are_ranked_as_by_apache(populated, apache_proxy):
         }
         return {case: response.code == 0 for case, response in routes.items()}
 
-    last = acl.create_user(populated.server, "last")  # The proxy's reading of it includes all the others.
-    assert "has no permission" in populated.proxy.send(last, "orders").remark
+    # Until it has listed them, the proxy looks up only a few new names in a second.
+    count = len(json.loads(wire.call(populated.server.brokers["broker-a"], acl.LIST_USER).body))
+    wire.wait_until(lambda: f"gantry_proxy_acl_users {count}\n" in populated.proxy.get("/metrics"), 60, "the list")
     # Before 5.4.0, Apache can let an Allow win over a more specific Deny.
     compare(verdicts(apache_proxy[0]), verdicts(populated.proxy.address), lambda *_: populated.version == "5.3.3")

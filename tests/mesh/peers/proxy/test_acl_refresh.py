@@ -1,6 +1,7 @@
 """How the proxy follows the users and policies of brokers that change, disagree or stop responding."""
 
 import json
+import time
 import urllib.error
 
 import pytest
@@ -9,6 +10,8 @@ from support.acl import NO_PERMISSION, entry
 
 UNAVAILABLE = 14
 QUICK = "--acl-refresh", "1s"
+SLOW = "--acl-refresh", "1h", "--acl-max-age", "2h"
+UNLISTED_PER_SECOND = 20
 
 
 @pytest.fixture
@@ -26,6 +29,11 @@ def second(broker):
 
 def checking(broker, *options):
     return acl.Proxy("--namesrv", broker.address, "--acl", *options)
+
+
+def wait_for_readings(broker, count):
+    target = broker.count(acl.LIST_USER) + count
+    wire.wait_until(lambda: broker.count(acl.LIST_USER) >= target, 60, f"{count} more readings")
 
 
 class Sender:
@@ -68,13 +76,59 @@ def test_a_change_reaches_open_connections(broker, change, expected):
         assert (sender.codes(), broker.sends) == (expected, stored)
 
 
-def test_a_new_user_works_at_once_and_unknown_ones_cause_few_readings(broker):
-    with checking(broker, "--acl-refresh", "1h", "--acl-max-age", "2h") as proxy:
+def test_a_new_user_works_at_once_and_each_name_is_looked_up_once(broker):
+    with checking(broker, *SLOW) as proxy:
         assert proxy.send(acl.ADMIN, "orders").code == 0
         assert Sender(proxy, broker.add("alice", entry("Topic:orders"))).codes() == SENT
         stranger = Sender(proxy, ("stranger", "guess"))
         assert {stranger.codes() for _ in range(50)} == {UNKNOWN}
-        assert sum(request.code == acl.LIST_USER for request in broker.requests) == 3
+        asked = [request.fields["username"] for request in broker.requests if request.code == acl.GET_USER]
+        assert (asked, broker.count(acl.LIST_USER)) == ([acl.ADMIN[0], "alice", "stranger"], 1)
+
+
+def test_unknown_names_cause_few_lookups_and_keep_no_user_out(broker):
+    users = [broker.add(f"user-{n}", entry("Topic:orders")) for n in range(30)]
+    with checking(broker, *SLOW) as proxy, wire.Connection(proxy.address, 30) as flood:
+        started = time.monotonic()
+        for user in users:
+            for n in range(100):
+                fields = wire.signed(acl.send_fields("orders"), b"x", f"{user[0]}-{n}", "guess")
+                assert flood.call(310, fields, b"x").code == NO_PERMISSION
+            assert proxy.send(user, "orders").code == 0
+        allowed = UNLISTED_PER_SECOND * (time.monotonic() - started + 1)
+    assert broker.count(acl.GET_USER) <= len(users) + allowed
+
+
+def test_an_idle_user_is_not_refreshed_but_read_before_its_next_request(broker):
+    alice = broker.add("alice", entry("Topic:orders"))
+    with checking(broker, *QUICK) as proxy:
+        assert proxy.send(alice, "orders").code == 0
+        wait_for_readings(broker, 4)
+        lookups = broker.count(acl.GET_USER)
+        broker.add("alice", entry("Topic:orders", decision="Deny"))
+        wait_for_readings(broker, 2)
+        assert (broker.count(acl.GET_USER), proxy.send(alice, "orders").code) == (lookups, NO_PERMISSION)
+
+
+def test_users_can_share_a_connection(broker):
+    users = [broker.add(f"user-{n}", entry("Topic:orders")) for n in range(5)]
+    requests = (wire.request(310, wire.signed(acl.send_fields("orders"), b"x", *user), b"x") for user in users)
+    with checking(broker) as proxy, wire.Connection(proxy.address, 30) as connection:
+        connection.socket.sendall(b"".join(requests))
+        assert [connection.receive().code for _ in users] == [0] * len(users)
+
+
+@pytest.mark.parametrize("revoke", [lambda it: it.policies.clear(), lambda it: it.users.pop("alice")])
+def test_a_remoting_consumer_that_loses_its_permission_is_disconnected(broker, revoke):
+    alice, bob = (broker.add(name, entry("Topic:orders"), entry("Group:billing")) for name in ("alice", "bob"))
+    pull = {"topic": "orders", "consumerGroup": "billing", "queueId": "0", "queueOffset": "0", "bname": "broker-a"}
+    with checking(broker, *QUICK) as proxy, wire.Connection(proxy.address, 30) as consumer:
+        producer = Sender(proxy, bob)
+        assert (consumer.call(11, wire.signed(pull, b"", *alice)).code, producer.codes()) == (0, SENT)
+        revoke(broker)
+        with pytest.raises(ConnectionError):
+            consumer.receive()
+        assert producer.connection.call(106, wire.signed({}, b"", *bob)).code == 0
 
 
 def test_every_request_needs_its_own_signature(broker):
@@ -112,11 +166,79 @@ def test_nothing_passes_before_the_first_reading(broker, tmp_path):
 def test_brokers_that_disagree_must_all_allow(broker, second):
     alice = broker.add("alice", entry("Topic:orders"), entry("Topic:payroll"))
     second.add("alice", entry("Topic:orders"))
-    deleted = second.add("bob", entry("Topic:orders"))
     with checking(broker, *QUICK) as proxy:
-        proxy.wait_for_log("have different users or policies")
+        proxy.wait_for_log("applies the brokers' access control")
         assert [Sender(proxy, alice).codes(topic) for topic in ("orders", "payroll")] == [SENT, FORBIDDEN]
-        assert "does not exist on broker broker-a" in proxy.send(deleted, "orders").remark
+
+
+def send_to(proxy, user, name):
+    return proxy.call(user, 310, acl.send_fields("orders") | {"n": name}, b"x").code
+
+
+def test_a_brokers_gaps_affect_only_requests_to_that_broker(broker, second):
+    older = broker.add("older", entry("Topic:orders"))
+    newer, _ = (it.add("newer", entry("Topic:orders")) for it in (broker, second))
+    with checking(broker, *QUICK) as proxy:
+        proxy.wait_for_log("brokers have different users")
+        assert [send_to(proxy, older, name) for name in ("broker-a", "broker-b")] == [0, NO_PERMISSION]
+        sender = Sender(proxy, older)
+        assert ({sender.codes() for _ in range(4)}, second.sends) == ({SENT}, 0)
+        routes = [proxy.call(user, 105, {"topic": "orders"}).body for user in (older, newer)]
+        assert [b"broker-b" in route for route in routes] == [False, True]
+        second.add("older", entry("Topic:orders"))
+        wire.wait_until(lambda: send_to(proxy, older, "broker-b") == 0, 30, "a send to broker-b")
+
+
+def test_a_broker_that_stops_restores_no_deleted_user(broker, second):
+    for it in broker, second:
+        alice, bob = (it.add(name, entry("Topic:orders")) for name in ("alice", "bob"))
+    with checking(broker, *QUICK) as proxy:
+        sender = Sender(proxy, alice)
+        sender.wait_for(SENT)
+        wait_for_readings(second, 2)
+        del second.users["alice"], second.policies["alice"]
+        sender.wait_for(UNKNOWN)
+        second.ignores_lists = True
+        broker.peers.remove(second)
+        second.disconnect()
+        proxy.wait_for_log("cannot read the users and policies of broker broker-b")
+        wait_for_readings(broker, 3)
+        assert (sender.codes(), send_to(proxy, bob, "broker-a")) == (UNKNOWN, 0)
+        assert "was deleted on broker broker-b" in proxy.send(alice, "orders").remark
+
+
+def test_a_broker_that_returns_empty_locks_nobody_out(broker, second):
+    for it in broker, second:
+        alice = it.add("alice", entry("Topic:orders"))
+    with checking(broker, *QUICK) as proxy:
+        sender = Sender(proxy, alice)
+        sender.wait_for(SENT)
+        second.ignores_lists = True
+        del second.users["alice"], second.policies["alice"]
+        second.disconnect()
+        second.ignores_lists = False
+        wait_for_readings(second, 3)
+        assert sender.codes() == SENT
+
+
+def test_doctor_names_the_users_that_differ(broker, second):
+    def finding():
+        listed = gantry.document("doctor", "--namesrv", broker.address, check=False)
+        return next((it["state"], it["found"]) for it in listed if it["check"] == "cluster Main users")
+
+    entries = entry("Topic:orders"), entry("Group:billing")
+    for name in "same", "rotated", "narrowed":
+        broker.add(name, *entries)
+        second.add(name, *reversed(entries))
+    assert finding() == ("ok", "2 brokers have the same 4 users")
+    broker.add("older")
+    second.add("rotated", password="hunter2")
+    second.add("narrowed", entries[0])
+    assert finding() == (
+        "warning",
+        '"narrowed" has another policy on broker-b than on broker-a; "older" is missing on broker-b; '
+        '"rotated" has another password on broker-b than on broker-a',
+    )
 
 
 @pytest.mark.parametrize("is_silent", [False, True], ids=["new and empty", "silent"])
@@ -168,6 +290,7 @@ def test_denials_are_logged_and_counted(broker, tmp_path):
         assert Sender(proxy, (alice[0], "mistyped")).codes() == UNKNOWN
         assert proxy.send(alice, "orders").code == 0
         assert "no access rule for request code 1008" in proxy.call(acl.ADMIN, 1008, {"bname": "broker-a"}).remark
+        assert proxy.call(alice, 105, {"topic": "TBW102"}).code == NO_PERMISSION  # It is not counted.
         metrics = proxy.get("/metrics")
     assert 'gantry_proxy_acl_denied_total{reason="forbidden"} 3\n' in metrics
     assert 'gantry_proxy_acl_denied_total{reason="unauthenticated"} 2\n' in metrics

@@ -1,8 +1,11 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include <random>
+
 #include "authorization/caller.h"
 #include "authorization/request_rules.h"
+#include "wire/codes.h"
 #include "wire/lite.h"
 
 namespace gantry::authorization {
@@ -19,27 +22,23 @@ std::string entry(std::string_view resource, std::string_view decision = "Allow"
                      decision, source.empty() ? "" : fmt::format("{:?}", source));
 }
 
-std::string user(std::string_view name, std::string_view more = "") {
-  return fmt::format(R"({{"username":"{}","password":"secret"{}}})", name, more);
+StoredUser stored(const std::vector<std::string>& entries, std::string_view more = "", std::int16_t version = k5_5_0) {
+  const std::string acl =
+      fmt::format(R"({{"policies":[{{"policyType":"Custom","entries":[{}]}}]}})", fmt::join(entries, ","));
+  return parse_user({fmt::format(R"({{"password":"secret"{}}})", more), entries.empty() ? "" : acl, "Main", version})
+      .value();
 }
 
-const std::string kRoot = user("root", R"(,"userType":"Super")");
-
-// The entries are alice's.
-Source broker(const std::vector<std::string>& users, const std::vector<std::string>& entries,
-              bool authenticates = false, std::int16_t version = k5_5_0) {
-  const std::string acl = fmt::format(
-      R"([{{"subject":"User:alice","policies":[{{"policyType":"Custom","entries":[{}]}}]}}])", fmt::join(entries, ","));
-  auto listing =
-      parse_listing({fmt::format("[{}]", fmt::join(users, ",")), entries.empty() ? "" : acl, "Main", version});
-  return {"b", std::make_shared<const Listing>(std::move(listing.value())), authenticates};
-}
-
-Caller caller_of(const Directory& directory, std::string_view address = "10.0.0.1:1") {
+Caller caller_of(const Account& account, std::string_view address = "10.0.0.1:1") {
   Caller caller;
   caller.set_address(wire::parse_host(address).value());
-  caller.use(*directory.find("alice"));
+  caller.use(std::make_shared<const Account>(account));
   return caller;
+}
+
+Caller caller_with(const std::vector<std::string>& entries, std::string_view address = "10.0.0.1:1",
+                   std::int16_t version = k5_5_0) {
+  return caller_of({.policies = {stored(entries, "", version).policy}}, address);
 }
 
 bool may_publish(Caller& caller, const std::string& topic) {
@@ -77,7 +76,7 @@ TEST(Policy, TheMostSpecificEntryDecidesAndOldBrokersMustAgree) {
   };
   for (const auto& [entries, on_new, on_old] : cases) {
     for (const auto& [version, expected] : {std::pair(k5_5_0, on_new), std::pair(k5_3_3, on_old)}) {
-      Caller caller = caller_of(Directory(std::vector{broker({user("alice")}, entries, false, version)}, {}));
+      Caller caller = caller_with(entries, "10.0.0.1:1", version);
       EXPECT_EQ(may_publish(caller, "orders"), expected) << version << testing::PrintToString(entries);
     }
   }
@@ -89,17 +88,15 @@ TEST(Policy, SourceAddresses) {
       {"10.0.0.9/29", "10.0.0.16:1", false}, {"0.0.0.0/0", "[fd00::1]:1", false}, {"fd00::/8", "[fd12::1]:1", true},
       {"10.0.0.0/33", "10.0.0.1:1", false},  {"::/0", "10.0.0.1:1", true},        {"host/8", "10.0.0.1:1", false}};
   for (const auto& [source, address, expected] : cases) {
-    const Directory directory(std::vector{broker({user("alice")}, {entry("*", "Allow", source)})}, {});
-    Caller caller = caller_of(directory, address);
+    Caller caller = caller_with({entry("*", "Allow", source)}, address);
     EXPECT_EQ(may_publish(caller, "orders"), expected) << source << " " << address;
   }
-  const Directory unclear(std::vector{broker({user("alice")}, {entry("*"), entry("Topic:*", "Deny", "host/8")})}, {});
-  Caller caller = caller_of(unclear);
+  Caller caller = caller_with({entry("*"), entry("Topic:*", "Deny", "host/8")});
   EXPECT_FALSE(may_publish(caller, "orders"));
 }
 
 TEST(Caller, ForgetsItsDecisionsWhenItsAddressChanges) {
-  Caller caller = caller_of(Directory(std::vector{broker({user("alice")}, {entry("*", "Allow", "10.0.0.1")})}, {}));
+  Caller caller = caller_with({entry("*", "Allow", "10.0.0.1")});
   EXPECT_FALSE(caller.is_known_to_publish(""));
   ASSERT_TRUE(may_publish(caller, "orders"));
   EXPECT_TRUE(caller.is_known_to_publish("orders"));
@@ -108,63 +105,232 @@ TEST(Caller, ForgetsItsDecisionsWhenItsAddressChanges) {
 }
 
 TEST(Caller, RejectsNamesThatBrokersCouldReadDifferently) {
-  Caller caller = caller_of(Directory(std::vector{broker({user("alice")}, {entry("*")})}, {}));
+  Caller caller = caller_with({entry("*")});
   for (const std::string name : {"", "a@b", "a b", "a\xff"}) EXPECT_FALSE(may_publish(caller, name)) << name;
 }
 
-TEST(Directory, FileUsersReachOnlyBrokersWhoseUsersAreUnknown) {
-  const DirectoryOptions options{.file_users = {{"bob", "key"}}};
-  const Source plain{"plain"};
-  const auto admits_bob = [&](const std::vector<Source>& sources) {
-    return Directory(sources, options).find("bob") != nullptr;
-  };
-  EXPECT_TRUE(admits_bob({plain}));
-  EXPECT_FALSE(admits_bob({broker({user("alice")}, {entry("*")})}));
-  EXPECT_FALSE(admits_bob({plain, broker({user("alice")}, {entry("*")})}));
-  EXPECT_TRUE(admits_bob({plain, broker({user("alice")}, {entry("*")}, true)}));
-  EXPECT_EQ(Directory(std::vector{plain}, {.file_users = options.file_users, .admits_file_users = false}).size(), 0U);
+TEST(Brokers, FileUsersReachOnlyBrokersWhoseUsersAreUnknown) {
+  const BrokerState plain, stores{.users = std::make_shared<const UserNames>(), .has_policies = true};
+  BrokerState checks = stores;
+  checks.authenticates = true;
+  EXPECT_TRUE(admits_file_users({{"a", plain}}));
+  EXPECT_FALSE(admits_file_users({{"a", stores}}));
+  EXPECT_FALSE(admits_file_users({{"a", plain}, {"b", stores}}));
+  EXPECT_TRUE(admits_file_users({{"a", plain}, {"b", checks}}));
 }
 
-TEST(Directory, WithoutAnyPolicyOnlyABrokerThatAuthenticatesDecidesItself) {
+// The user alice on the brokers a and b of one cluster, and c of another.
+class UserRecordsTest : public testing::Test {
+ protected:
+  UserRecordsTest() {
+    for (const std::string name : {"a", "b", "c"}) {
+      brokers[name] = {.cluster = name == "c" ? "green" : "blue",
+                       .users = std::make_shared<const UserNames>(),
+                       .stores_policies = true,
+                       .has_policies = true};
+    }
+  }
+
+  void read(const std::string& broker, std::optional<StoredUser> user) {
+    brokers[broker].is_readable = true;
+    records.add(brokers, broker, {std::move(user), connections[broker]});
+  }
+  void stop(const std::string& broker) {
+    brokers[broker].is_readable = false;
+    ++connections[broker];
+  }
+  Account account(bool requires_policies = true) const {
+    return records.resolve("alice", brokers, requires_policies).value().account;
+  }
+
+  // The brokers to which alice may send.
+  std::string reach() const {
+    const auto resolved = records.resolve("alice", brokers, true);
+    if (!resolved || !resolved->account.refusal.empty()) return "";
+    Caller caller = caller_of(resolved->account);
+    std::string names;
+    for (const auto& [name, state] : brokers) {
+      if (may_publish(caller, "orders") && !resolved->account.barred_brokers.contains(name)) names += name;
+    }
+    return names;
+  }
+
+  const StoredUser allowed = stored({entry("Topic:orders")}), without_policy = stored({});
+  const StoredUser changed = stored({entry("Topic:orders"), entry("Topic:new")});
+  const StoredUser disabled = stored({entry("Topic:orders")}, R"(,"userStatus":"disable")");
+  BrokerStates brokers;
+  std::map<std::string, std::uint64_t> connections;
+  UserRecords records;
+};
+
+TEST_F(UserRecordsTest, AGapAffectsOnlyItsBroker) {
+  read("a", allowed);
+  read("b", std::nullopt);
+  EXPECT_EQ(reach(), "a");
+  read("b", without_policy);
+  EXPECT_EQ(reach(), "a");
+  read("b", allowed);
+  EXPECT_EQ(reach(), "ab");
+}
+
+TEST_F(UserRecordsTest, OthersDecideForABrokerWithoutAnyPolicy) {
+  brokers["b"].has_policies = false;
+  read("a", allowed);
+  read("b", std::nullopt);
+  EXPECT_EQ(reach(), "ab");
+  brokers["b"].authenticates = true;
+  EXPECT_EQ(reach(), "a");
+}
+
+TEST_F(UserRecordsTest, EveryBrokerThatHasThePolicyMustAllow) {
+  read("a", allowed);
+  read("c", stored({entry("Topic:payroll")}));
+  EXPECT_EQ(reach(), "");
+}
+
+TEST_F(UserRecordsTest, ADeletionAppliesToItsClusterAndOutlivesItsBroker) {
+  for (const auto& deleted : {std::optional<StoredUser>(), std::optional(without_policy)}) {
+    for (const std::string name : {"a", "b", "c"}) read(name, allowed);
+    ASSERT_EQ(reach(), "abc");
+    read("a", deleted);
+    EXPECT_EQ(reach(), "c");
+    stop("a");
+    read("b", allowed);
+    EXPECT_EQ(reach(), "c");
+    read("a", deleted);
+    EXPECT_EQ(reach(), "c");
+    EXPECT_TRUE(records.has_history(brokers));
+  }
+}
+
+TEST_F(UserRecordsTest, ABrokerThatMissedADeletionDoesNotRestoreTheUser) {
+  read("a", allowed);
+  read("b", allowed);
+  stop("b");
+  read("a", std::nullopt);
+  read("b", allowed);
+  EXPECT_EQ(account().refusal, "was deleted on broker a");
+  read("b", changed);
+  EXPECT_EQ(reach(), "b");
+}
+
+TEST_F(UserRecordsTest, AReplacedBrokerHasDeletedNobody) {
+  read("a", allowed);
+  read("b", allowed);
+  stop("b");
+  read("b", std::nullopt);
+  EXPECT_EQ(reach(), "a");
+}
+
+TEST_F(UserRecordsTest, AStoppedBrokersRecordCountsUntilTheUserIsChanged) {
+  read("a", allowed);
+  read("b", disabled);
+  stop("b");
+  brokers.erase("b");
+  read("a", allowed);
+  EXPECT_EQ(reach(), "");
+  read("a", changed);
+  EXPECT_EQ(reach(), "a");
+}
+
+TEST_F(UserRecordsTest, NoSeriesOfRestartsWidensAccess) {
+  const std::vector<std::optional<StoredUser>> kinds{std::nullopt, allowed, allowed, without_policy, changed, disabled};
+  for (unsigned seed = 0; seed < 2'000; ++seed) {
+    std::mt19937 random(seed);
+    const auto any_broker = [&] { return std::string(1, static_cast<char>('a' + (random() % 3))); };
+    records = {};
+    std::map<std::string, std::optional<StoredUser>> state;
+    for (const std::string name : {"a", "b", "c"}) read(name, state[name] = kinds[random() % kinds.size()]);
+    for (unsigned changes = random() % 4; changes > 0; --changes) {
+      const std::string name = any_broker();
+      read(name, state[name] = kinds[random() % kinds.size()]);
+    }
+    const std::string before = reach();
+    for (int step = 0; step < 8; ++step) {
+      const std::string name = any_broker();
+      random() % 2 == 0 ? stop(name) : read(name, state[name]);
+      ASSERT_EQ(reach(), before) << "seed " << seed;
+    }
+  }
+}
+
+TEST_F(UserRecordsTest, WithoutAnyPolicyOnlyABrokerThatAuthenticatesDecidesItself) {
+  brokers = {{"a", {.users = std::make_shared<const UserNames>(), .stores_policies = true}}};
+  read("a", without_policy);
   for (const bool authenticates : {false, true}) {
-    const std::vector sources{broker({user("alice")}, {}, authenticates)};
-    Caller caller = caller_of(Directory(sources, {}));
+    brokers["a"].authenticates = authenticates;
+    Caller caller = caller_of(account(false)), checked = caller_of(account(true));
     EXPECT_EQ(may_publish(caller, "orders"), authenticates);
-    Caller checked = caller_of(Directory(sources, {.requires_policies = true}));
     EXPECT_FALSE(may_publish(checked, "orders"));
   }
 }
 
-TEST(Directory, LendsItsOwnKeyOnlyWhereItKnowsEveryPolicy) {
-  const auto ack = [](std::string_view topic) {
-    return request(code::kAckMessage, {{"topic", topic}, {"consumerGroup", "billing"}});
+TEST_F(UserRecordsTest, TheProxyLendsItsOwnKeyOnlyWhereItKnowsEveryPolicy) {
+  const auto is_lent = [&](std::string_view topic) {
+    return needs_super_user(account(), request(code::kAckMessage, {{"topic", topic}, {"consumerGroup", "billing"}}));
   };
-  const auto signer = [](const std::vector<Source>& sources, const wire::Command& command) {
-    const Directory directory(sources, {.own = wire::Credentials{"root", "secret", {}}});
-    return directory.signer_of(**directory.find("alice"), command).access_key;
-  };
-  const Source usual = broker({kRoot, user("alice")}, {entry("*")}, true);
-  EXPECT_EQ(signer({usual}, ack("%RETRY%billing_orders")), "root");
-  EXPECT_EQ(signer({usual}, ack("%RETRY%billing+orders")), "root");
-  EXPECT_EQ(signer({usual}, ack("%RETRY%billings_orders")), "alice");
-  EXPECT_EQ(signer({usual}, ack("orders")), "alice");
-  EXPECT_EQ(signer({broker({kRoot, user("alice")}, {entry("*", "Allow", "10.0.0.1")}, true)}, ack("orders")), "root");
-  EXPECT_EQ(signer({usual, broker({kRoot}, {entry("*")}, true)}, ack("%RETRY%billing_orders")), "alice");
-  EXPECT_EQ(signer({usual, Source{"hidden", nullptr, true}}, ack("%RETRY%billing_orders")), "alice");
+  for (auto& [name, state] : brokers) state.authenticates = true;
+  read("a", allowed);
+  EXPECT_TRUE(is_lent("%RETRY%billing_orders"));
+  EXPECT_TRUE(is_lent("%RETRY%billing+orders"));
+  EXPECT_FALSE(is_lent("%RETRY%billings_orders"));
+  EXPECT_FALSE(is_lent("orders"));
+  EXPECT_THAT(account().barred_brokers, ElementsAre("b", "c"));
+  read("a", stored({entry("*", "Allow", "10.0.0.1")}));
+  EXPECT_TRUE(is_lent("orders"));
+  brokers["hidden"].authenticates = true;
+  EXPECT_FALSE(is_lent("%RETRY%billing_orders"));
 }
 
 TEST(Listing, AnErrorDoesNotQuoteSecrets) {
-  const auto listing = parse_listing({.users = R"([{"password":"hunter2")"});
-  ASSERT_FALSE(listing);
-  EXPECT_THAT(listing.error().message, testing::Not(HasSubstr("hunter2")));
+  EXPECT_THAT(parse_user_names(R"([{"password":"hunter2")").error().message, testing::Not(HasSubstr("hunter2")));
+  EXPECT_THAT(parse_user({.user = R"({"password":"hunter2")"}).error().message, testing::Not(HasSubstr("hunter2")));
+}
+
+TEST(RequestRules, BothProtocolsKeepWildcardsOutOfTopicsThatHoldOtherTopicsMessages) {
+  Caller caller = caller_with(
+      {entry("Topic:*"), entry("Group:*"), entry("Topic:payroll", "Deny"), entry("Topic:TRANS_CHECK_MAX_TIME_TOPIC")});
+  const std::pair<std::string_view, bool> topics[] = {{"orders", true},
+                                                      {"%RETRY%g", true},
+                                                      {"TRANS_CHECK_MAX_TIME_TOPIC", true},
+                                                      {"%LMQ%$orders$1", true},
+                                                      {"%LMQ%$payroll$1", false},
+                                                      {"%RETRY%hr", false},
+                                                      {"%RETRY%hr_payroll", false},
+                                                      {"SCHEDULE_TOPIC_XXXX", false},
+                                                      {"rmq_sys_wheel_timer", false},
+                                                      {"RMQ_SYS_TRACE_TOPIC", true},
+                                                      {"rmq_sys_TRACE_DATA_eu", true},
+                                                      {"RMQ_SYS_TRANS_HALF_TOPIC", false}};
+  for (const auto& [topic, expected] : topics) {
+    for (const std::int32_t read :
+         {code::kPullMessage, code::kLitePullMessage, code::kPopMessage, code::kPeekMessage}) {
+      const auto needs = needs_of(request(read, {{"topic", topic}, {"consumerGroup", "g"}}));
+      EXPECT_EQ(caller.authorize(needs->needs).has_value(), expected) << topic << " " << read;
+    }
+    EXPECT_EQ(caller.authorize(needs_of_call(code::kPopMessage, topic, "g")).has_value(), expected) << topic;
+  }
+  // The timer delivers a message to whatever topic its properties name.
+  EXPECT_TRUE(caller.authorize(needs_of(request(code::kEndTransaction, {{"topic", "rmq_sys_wheel_timer"}}))->needs));
+  EXPECT_FALSE(caller.is_known_to_publish("rmq_sys_wheel_timer"));
+  EXPECT_FALSE(caller.authorize(needs_of(request(code::kSendMessageV2, {{"b", "rmq_sys_wheel_timer"}}))->needs));
+  EXPECT_TRUE(caller.authorize(needs_of(request(code::kSendMessageV2, {{"b", "RMQ_SYS_TRACE_TOPIC"}}))->needs));
+}
+
+TEST(RequestRules, TheRequestModeNeedsUpdateOnTheGroup) {
+  wire::Command mode = wire::make_request(code::kSetMessageRequestMode);
+  mode.body = R"({"consumerGroup":"g","topic":"t","mode":"POP","popShareQueueNum":0})";
+  EXPECT_THAT(needs_text(mode), ElementsAre("Update on Group:g", "Sub or Update on Topic:t"));
 }
 
 TEST(RequestRules, RetryTopicsBelongToTheirGroups) {
   const auto consume = [](std::int32_t request_code, std::string_view topic) {
     return needs_text(request(request_code, {{"topic", topic}, {"consumerGroup", "g"}}));
   };
-  EXPECT_THAT(consume(code::kPullMessage, "%RETRY%other"), ElementsAre("Sub on Group:other", "Sub on Group:g"));
-  EXPECT_THAT(consume(code::kPullMessage, "%RETRY%g_t"), ElementsAre("Sub on Group:g_t", "Sub on Group:g"));
+  EXPECT_THAT(consume(code::kPullMessage, "%RETRY%other"),
+              ElementsAre("Sub on Group:other by name, without a wildcard", "Sub on Group:g"));
+  EXPECT_THAT(consume(code::kPullMessage, "%RETRY%g_t"),
+              ElementsAre("Sub on Group:g_t by name, without a wildcard", "Sub on Group:g"));
   EXPECT_THAT(consume(code::kAckMessage, "%RETRY%g_t"), ElementsAre("Sub on Topic:t", "Sub on Group:g"));
   EXPECT_THAT(consume(code::kAckMessage, "%RETRY%g_%RETRY%g"), ElementsAre("Sub on Group:g", "Sub on Group:g"));
   EXPECT_THAT(consume(code::kPopMessage, "%DLQ%g"), ElementsAre("Sub on Topic:%DLQ%g", "Sub on Group:g"));
@@ -190,14 +356,14 @@ TEST(RequestRules, EveryEntryOfABatchIsChecked) {
 }
 
 TEST(RequestRules, OnlySuperUsersReachLiteSubscriptionsWithoutGrpc) {
-  Caller caller = caller_of(Directory(std::vector{broker({user("alice")}, {entry("Topic:t"), entry("Group:g")})}, {}));
+  Caller caller = caller_with({entry("Topic:t"), entry("Group:g")});
   for (const std::int32_t request_code : {code::kPopLiteMessage, code::kLiteSubscriptionCtl})
     EXPECT_FALSE(caller.authorize(needs_of(request(request_code, {{"topic", "t"}, {"consumerGroup", "g"}}))->needs));
   EXPECT_THAT(needs_text(request(code::kGetLiteGroupInfo, {{"group", "g"}})), ElementsAre("Get on Group:g"));
 }
 
 TEST(RequestRules, ARequestWithoutNamesGetsAlmostNothing) {
-  Caller caller = caller_of(Directory(std::vector{broker({user("alice")}, {entry("Topic:t")})}, {}));
+  Caller caller = caller_with({entry("Topic:t")});
   std::vector<std::int32_t> allowed;
   for (std::int32_t request_code = 0; request_code < 201'000; ++request_code) {
     const auto found = needs_of(wire::make_request(request_code));

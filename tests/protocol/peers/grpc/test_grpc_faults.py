@@ -8,6 +8,7 @@ import re
 import signal
 import threading
 import time
+import uuid
 
 import grpc
 import pytest
@@ -174,3 +175,20 @@ def test_memory_is_bounded_with_a_client_that_does_not_read(tmp_path, connect):
         if "libasan" not in (process / "maps").read_text():  # The sanitizer holds freed memory back.
             assert int(re.search(r"VmHWM:\s+(\d+)", (process / "status").read_text())[1]) < 250 * 1024
         connect(server).send(topic, b"others are served")
+
+
+def test_departed_clients_of_a_shared_connection_are_forgotten(tmp_path, connect):
+    def resident_kib():
+        return int((process / "status").read_text().partition("RssAnon:")[2].split()[0])
+
+    def depart(count):
+        for _ in range(count):
+            client.metadata[0] = "x-mq-client-id", uuid.uuid4().hex * 7
+            assert client.call("NotifyClientTermination").status.code == OK
+
+    with grpc_servers.embedded(tmp_path) as server:
+        client, process = connect(server), pathlib.Path(f"/proc/{server.process.pid}")
+        depart(1000)
+        before = resident_kib()
+        depart(6000)  # Their IDs alone take 1,300 KiB.
+        assert resident_kib() - before < 600 or "libasan" in (process / "maps").read_text()

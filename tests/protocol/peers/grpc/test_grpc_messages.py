@@ -188,6 +188,15 @@ def test_a_changed_receipt_acknowledges_and_an_expired_one_is_reported(server, c
     assert client.ack("changes", again).code == OK
 
 
+def test_a_message_whose_acknowledgement_is_reported_as_late_returns(server, client):
+    topic = server.topic()
+    client.send(topic, b"x")
+    (got,) = client.collect(topic, "late", 1, acknowledge=False, invisible_s=1)
+    time.sleep(1.3)  # Apache's brokers would still take it, until their next round of revival.
+    assert client.ack("late", got).code == 40013
+    assert bodies(client.collect(topic, "late", 1)) == [b"x"]
+
+
 def test_a_recalled_message_is_not_delivered(server, client):
     topic, due = server.topic(), int(time.time()) + 6
     recalled = client.send(topic, b"recalled", delivery_timestamp={"seconds": due})

@@ -46,6 +46,16 @@ class LeaseTableTest : public testing::Test {
   LeaseTable table{60'000, 100'000};
 };
 
+TEST_F(LeaseTableTest, ReleasesOneTopicAndRenewsTheOthers) {
+  add(5);
+  add(6, std::make_shared<Batch>(Batch{"group", "revoked", 0, true, true}));
+  const LeaseTable::Sources revoked{{"group", "revoked"}};
+  EXPECT_EQ(table.renewed_sources().size(), 2U);
+  table.release_all(&revoked);
+  EXPECT_EQ(table.renewed_sources(), (LeaseTable::Sources{{"group", "topic"}}));
+  EXPECT_EQ(run(40'000), (Sent{"5 60000", "6 1000"}));
+}
+
 TEST_F(LeaseTableTest, RenewsUpToTheLimit) {
   add(5);
   EXPECT_EQ(run(39'999), Sent{});

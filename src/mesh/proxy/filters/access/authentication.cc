@@ -25,7 +25,7 @@ class AuthenticationFilter final : public Filter, public std::enable_shared_from
   FilterStatus on_request(ActiveRequest& request) override {
     const std::string_view user = user_of(request);
     const bool is_known = is_current(user);
-    if (paused_.empty() && (is_known || !access_.refresher().must_wait(user))) return admit(request, user, is_known);
+    if (paused_.empty() && (is_known || !access_.users().must_wait(user))) return admit(request, user, is_known);
     return pause(request, user);
   }
 
@@ -38,7 +38,7 @@ class AuthenticationFilter final : public Filter, public std::enable_shared_from
   }
 
   bool is_current(std::string_view user) const {
-    return caller_->generation == access_.refresher().generation() && (mapped_user_ || user == caller_->user());
+    return caller_->generation == access_.users().generation() && (mapped_user_ || user == caller_->user());
   }
 
   bool proves(const wire::Command& request, const authorization::Account& account) {
@@ -60,7 +60,7 @@ class AuthenticationFilter final : public Filter, public std::enable_shared_from
       return false;
     }
     caller_->use(*account);
-    caller_->generation = access_.refresher().generation();
+    caller_->generation = access_.users().generation();
     return true;
   }
 
@@ -83,17 +83,21 @@ class AuthenticationFilter final : public Filter, public std::enable_shared_from
 
   [[gnu::noinline]] FilterStatus pause(ActiveRequest& request, std::string_view user) {
     if (paused_.empty())
-      access_.refresher().wait(user, request.topic(),
-                               [self = shared_from_this(), busy = request.session->keep_busy()] { self->resume(); });
+      access_.users().wait(user, request.topic(),
+                           [self = shared_from_this(), busy = request.session->keep_busy()] { self->resume(); });
     paused_.push_back(std::move(request));  // Later requests must not overtake it.
     return FilterStatus::stop;
   }
 
+  // Requests of further users may have to wait again.
   void resume() {
+    const std::string awaited(paused_.empty() ? "" : user_of(paused_.front()));
     for (ActiveRequest& request : std::exchange(paused_, {})) {
       if (!context_.is_open()) return;
-      const std::string_view user = user_of(request);
-      if (admit(request, user, is_current(user)) == FilterStatus::next) context_.resume(std::move(request));
+      const bool has_waited = paused_.empty() && user_of(request) == awaited;
+      const FilterStatus status =
+          has_waited ? admit(request, user_of(request), is_current(awaited)) : on_request(request);
+      if (status == FilterStatus::next) context_.resume(std::move(request));
     }
   }
 
@@ -107,9 +111,9 @@ class AuthenticationFilter final : public Filter, public std::enable_shared_from
 };
 
 // `has_key`: the signature of a client's request was verified, and can stay.
-void sign_for_brokers(const authorization::Directory& directory, const authorization::Account& account, bool has_key,
+void sign_for_brokers(const AccessControl& access, const authorization::Account& account, bool has_key,
                       ActiveRequest& request) {
-  const wire::Credentials& signer = directory.signer_of(account, request.command);
+  const wire::Credentials& signer = access.signer_of(account, request.command);
   const bool is_signed = (has_key || request.is_internal) && request.command.fields.find(wire::kSignatureField);
   if (is_signed && &signer == &account.credentials) return;
   // Pull via POP leaves the time to the broker, but one that authorizes reads the field before it has filled it in.
@@ -127,12 +131,13 @@ FilterFactory authentication_filter(const FilterEnvironment& environment) {
         if (context.is_gateway()) return nullptr;  // downstream/grpc_guard.h has checked the call.
         CallerPtr caller = access.caller(context.client()->id());
         caller->set_address(host_of(context.client()->endpoint().address()));
-        context.set_last_step(
-            [&refresher = access.refresher(), caller, has_key = !config.acl.identities](ActiveRequest& request) {
-              const authorization::Directory* directory = refresher.last();
-              if (directory != nullptr && directory->brokers_authenticate() && caller->account() != nullptr)
-                sign_for_brokers(*directory, *caller->account(), has_key, request);
-            });
+        caller->connection = context.client();
+        context.set_last_step([&access, &brokers = access.users().brokers(), caller,
+                               has_key = !config.acl.identities](ActiveRequest& request) {
+          if (request.is_internal) request.barred_brokers = caller->barred_brokers();
+          if (brokers.any_authenticates() && caller->account() != nullptr)
+            sign_for_brokers(access, *caller->account(), has_key, request);
+        });
         return std::make_shared<AuthenticationFilter>(std::move(context), access, std::move(caller), config);
       };
 }

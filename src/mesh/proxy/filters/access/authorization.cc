@@ -6,6 +6,7 @@
 #include "base/parse_number.h"
 #include "proxy/filters/access/access_control.h"
 #include "proxy/filters/registry.h"
+#include "proxy/protocol/responses.h"
 #include "proxy/upstream/upstream_session.h"
 
 namespace gantry::proxy {
@@ -25,6 +26,8 @@ class AuthorizationFilter final : public Filter, public std::enable_shared_from_
 
   FilterStatus on_request(ActiveRequest& request) override {
     const wire::Command& command = request.command;
+    if (caller_->barred_brokers() && !may_use_broker(request)) [[unlikely]]
+      return FilterStatus::stop;
     if (is_gateway_) return command.code == code::kConsumerSendMsgBack ? check_stored(request) : FilterStatus::next;
     const std::string_view topic_field = authorization::topic_field_of_send(command.code);
     if (!topic_field.empty() && caller_->is_known_to_publish(command.fields.get(topic_field)))
@@ -44,6 +47,20 @@ class AuthorizationFilter final : public Filter, public std::enable_shared_from_
   }
 
  private:
+  // The router applies the same rule where it chooses the broker.
+  [[gnu::noinline]] bool may_use_broker(ActiveRequest& request) {
+    request.barred_brokers = caller_->barred_brokers();
+    if (!request.broker || !request.is_barred_from(*request.broker)) return true;
+    deny(request, barred_from(*request.broker));
+    return false;
+  }
+
+  void note_consumer(const ActiveRequest& request) {
+    constexpr std::size_t kConsumedMax = 1'024;  // Losing the permission for further ones only denies their requests.
+    const std::tuple use(caller_->user(), request.command.fields.get("consumerGroup"), request.topic());
+    if (caller_->consumed.size() < kConsumedMax && !caller_->consumed.contains(use)) caller_->consumed.emplace(use);
+  }
+
   [[gnu::noinline]] FilterStatus authorize(ActiveRequest& request) {
     auto needs = authorization::needs_of(request.command);
     const auto allowed = needs ? caller_->authorize(needs->needs) : std::unexpected(needs.error());
@@ -55,6 +72,9 @@ class AuthorizationFilter final : public Filter, public std::enable_shared_from_
     switch (request.command.code) {
       case code::kConsumerSendMsgBack:
       case code::kEndTransaction: return check_stored(request);
+      case code::kPullMessage:
+      case code::kLitePullMessage:
+      case code::kPopMessage: note_consumer(request); break;
       case code::kViewMessageById: filter_response(request, authorization::kGet); break;
       case code::kQueryMessage: filter_response(request, authorization::kSub | authorization::kGet); break;
       default: break;
@@ -94,8 +114,8 @@ class AuthorizationFilter final : public Filter, public std::enable_shared_from_
     wire::Command lookup = wire::make_request(code::kViewMessageById);
     lookup.fields.add("offset", std::to_string(*offset));
     if (!request.topic().empty()) lookup.fields.add("topic", request.topic());
-    const authorization::Directory* directory = access_.refresher().last();
-    if (!is_gateway_ && directory->super_user()) wire::sign(lookup, *directory->super_user());
+    const auto& super_user = access_.users().brokers().super_user();
+    if (!is_gateway_ && super_user) wire::sign(lookup, *super_user);
     auto broker = request.broker;
     auto busy = request.session->keep_busy();
     context_.call(std::move(lookup), std::move(broker),
@@ -105,7 +125,8 @@ class AuthorizationFilter final : public Filter, public std::enable_shared_from_
   }
 
   void on_stored(ActiveRequest request, const wire::Command& found) {
-    // Then the broker authorizes, and the proxy has no rights there to lend.
+    // Then the broker authorizes, and the proxy has no rights there to lend. If the broker is barred, the router denies
+    // the request as it did the lookup.
     if (found.code == rc::kNoPermission) return context_.resume(std::move(request));
     if (found.code != rc::kSuccess)
       return context_.take(request).reply.send(found.code, "cannot look up the message: " + found.remark);

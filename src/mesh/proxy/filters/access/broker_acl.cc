@@ -36,10 +36,17 @@ class AclQuery {
     co_return outcome;
   }
 
- private:
-  boost::asio::awaitable<Result<wire::Command>> call(std::int32_t code) {
-    constexpr std::chrono::seconds kTimeout{5};
+  boost::asio::awaitable<Result<wire::Command>> get(std::int32_t code, std::string_view field, std::string_view value) {
     wire::Command request = wire::make_request(code);
+    request.fields.add(field, value);
+    return call(std::move(request));
+  }
+
+ private:
+  boost::asio::awaitable<Result<wire::Command>> call(std::int32_t code) { return call(wire::make_request(code)); }
+
+  boost::asio::awaitable<Result<wire::Command>> call(wire::Command request) {
+    constexpr std::chrono::seconds kTimeout{5};
     if (reader_) wire::sign(request, *reader_);
     return client_.call(address_, std::move(request), kTimeout);
   }
@@ -57,7 +64,7 @@ bool lacks_permission(std::string_view refusal) {
 }  // namespace
 
 boost::asio::awaitable<Result<BrokerAcl>> read_broker_acl(remoting::Client& client, std::string address,
-                                                          std::vector<AclReader> readers) {
+                                                          std::vector<AclReader> readers, bool has_policies) {
   std::string refusal;
   BrokerAcl acl;
   for (const AclReader& reader : readers) {
@@ -71,17 +78,44 @@ boost::asio::awaitable<Result<BrokerAcl>> read_broker_acl(remoting::Client& clie
     }
     acl = BrokerAcl{.reader = reader};
     if (!users->list) co_return acl;
+    acl.users = std::move(users->list->body);
+    acl.stores_policies = acl.has_policies = has_policies;
+    if (has_policies) co_return acl;
     auto policies = co_await query.list(wire::request_code::kAuthListAcl, &wire::AclSettings::stores_policies);
     if (!policies) co_return std::unexpected(policies.error());
     if (!policies->refusal.empty()) co_return fail(Errc::permission_denied, "{}", policies->refusal);
-    acl.text.emplace();
-    acl.text->users = std::move(users->list->body);
-    acl.text->broker_version = users->list->version;
-    if (policies->list) acl.text->policies = std::move(policies->list->body);
+    acl.stores_policies = policies->list.has_value();
+    acl.has_policies = policies->list && policies->list->body.contains('{');
     co_return acl;
   }
   if (acl.hides_users) co_return acl;
   co_return fail(Errc::permission_denied, "{}; give --acl-credentials the key of a super user", refusal);
+}
+
+boost::asio::awaitable<Result<std::optional<authorization::UserText>>> read_user(remoting::Client& client,
+                                                                                 std::string address, AclReader reader,
+                                                                                 std::string name,
+                                                                                 bool stores_policies) {
+  const auto refusal = [](const wire::Command& response) {
+    return fail(Errc::permission_denied, "{:.200} (code {})", response.remark, response.code);
+  };
+  AclQuery query(client, address, reader);
+  std::optional<authorization::UserText> text;
+  auto user = co_await query.get(wire::request_code::kAuthGetUser, "username", name);
+  if (!user) co_return std::unexpected(user.error());
+  if (user->code != wire::response_code::kSuccess) co_return refusal(*user);
+  if (user->body.empty()) co_return text;
+  std::string policy;
+  if (stores_policies) {
+    const std::string subject = "User:" + name;
+    auto acl = co_await query.get(wire::request_code::kAuthGetAcl, "subject", subject);
+    if (!acl) co_return std::unexpected(acl.error());
+    if (acl->remark.contains("subject is not exist")) co_return text;  // It has just been deleted.
+    if (acl->code != wire::response_code::kSuccess) co_return refusal(*acl);
+    policy = std::move(acl->body);
+  }
+  text = {.user = std::move(user->body), .policy = std::move(policy), .broker_version = user->version};
+  co_return text;
 }
 
 }  // namespace gantry::proxy

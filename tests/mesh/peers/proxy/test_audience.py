@@ -1,0 +1,73 @@
+"""The proxy reports success only for requests that a broker has received, and goes on after a broker has left."""
+
+import json
+
+import pytest
+from support import acl, grpc_servers, wire
+
+HEARTBEAT, UNREGISTER, MEMBERS = 34, 35, 38
+
+
+def heartbeat(*topics, group="workers"):
+    subscriptions = [{"topic": topic, "subString": "*", "subVersion": 1} for topic in topics]
+    consumer = {"groupName": group, "consumeType": "CONSUME_ACTIVELY", "messageModel": "CLUSTERING"}
+    return json.dumps({"clientID": "worker-1", "consumerDataSet": [consumer | {"subscriptionDataSet": subscriptions}]})
+
+
+REQUESTS = {
+    "consumer without topics": (HEARTBEAT, {}, heartbeat()),
+    "client without groups": (HEARTBEAT, {}, json.dumps({"clientID": "c"})),
+    "inner producer": (
+        HEARTBEAT,
+        {},
+        json.dumps({"clientID": "c", "producerDataSet": [{"groupName": "CLIENT_INNER_PRODUCER"}]}),
+    ),
+    "producer": (HEARTBEAT, {}, json.dumps({"clientID": "c", "producerDataSet": [{"groupName": "p"}]})),
+    "unregister": (UNREGISTER, {"clientID": "c", "consumerGroup": "workers"}, ""),
+    "members": (MEMBERS, {"consumerGroup": "workers"}, ""),
+    "request mode": (401, {}, json.dumps({"topic": "t", "consumerGroup": "g", "mode": "POP"})),
+    "assignment": (400, {}, json.dumps({"topic": "t", "consumerGroup": "g", "clientId": "c"})),
+    "unlock": (42, {}, json.dumps({"consumerGroup": "g", "clientId": "c", "mqSet": []})),
+    "system topics": (305, {}, ""),
+}
+
+
+@pytest.mark.parametrize("has_broker", [True, False], ids=["one broker", "no broker"])
+def test_a_success_comes_from_a_broker(has_broker):
+    with acl.FakeBroker() as broker:
+        broker.peers = broker.peers if has_broker else []
+        with acl.Proxy("--namesrv", broker.address) as proxy:
+            assert proxy.call(None, 106).code == 0
+            for name, (code, fields, body) in REQUESTS.items():
+                before = broker.count(code)
+                response = proxy.call(None, code, fields, body.encode())
+                assert broker.count(code) - before == has_broker, name
+                assert has_broker or response.code != 0, name
+
+
+@pytest.mark.parametrize("topics", [(), ("%RETRY%workers",), ("not-created-yet",)])
+def test_a_consumer_is_a_member_without_a_topic(tmp_path, topics):
+    with (
+        grpc_servers.embedded(tmp_path) as broker,
+        grpc_servers.proxied(broker) as proxied,
+        wire.Connection(proxied.process.address) as worker,
+    ):
+        assert worker.call(HEARTBEAT, {}, heartbeat(*topics).encode()).code == 0
+        assert b"worker-1" in worker.call(MEMBERS, {"consumerGroup": "workers"}).body
+
+
+def test_a_send_back_is_checked_at_its_own_broker_after_another_has_left():
+    with acl.FakeBroker() as broker, acl.FakeBroker("broker-b") as second:
+        broker.peers.append(second)
+        for it in broker, second:
+            alice = it.add("alice", acl.entry("Topic:orders"), acl.entry("Group:billing"))
+        with acl.Proxy("--namesrv", broker.address, "--acl") as proxy:
+            wire.wait_until(lambda: second.count(acl.LIST_USER), 30, "a reading of broker-b")
+            broker.peers.remove(second)
+            second.close()
+            second.disconnect()
+            lookup = {"topic": "orders", "offset": "0"}
+            wire.wait_until(lambda: "has left" in (proxy.call(acl.ADMIN, 33, lookup).remark or ""), 60, "its absence")
+            back = {"group": "billing", "offset": "0", "delayLevel": "0", "originTopic": "orders"}
+            # The fake broker stores no message, so reaching it ends in this denial.
+            wire.wait_until(lambda: "no message starts" in (proxy.call(alice, 36, back).remark or ""), 30, "the lookup")
