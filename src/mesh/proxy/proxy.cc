@@ -110,7 +110,7 @@ class Proxy::Impl {
     if (watched_) watched_->stop();
     tls_alarm_.stop();
     grpc_.stop();
-    if (access_) access_->refresher().stop();
+    if (access_) access_->users().stop();
     listeners_.stop();
     connections_.stop();
     pool_.transport.stop();
@@ -133,7 +133,7 @@ class Proxy::Impl {
 
   void on_brokers_changed() {
     assign_broker_ports();
-    if (access_) access_->refresher().on_brokers_changed();
+    if (access_) access_->users().on_brokers_changed();
     if (has_asked_for_acl_ || !config_.acl.warns_if_unchecked || config_.acl.is_required) return;
     if (clusters_.any_pending() || clusters_.masters().empty()) return;
     has_asked_for_acl_ = true;
@@ -168,7 +168,7 @@ class Proxy::Impl {
       pool_.transport.use_tls(upstream_tls_->current());
       pool_.shared.use_tls(upstream_tls_->current());
       clusters_.use_tls(upstream_tls_->current());
-      if (access_) access_->refresher().use_tls(upstream_tls_->current());
+      if (access_) access_->users().use_tls(upstream_tls_->current());
     }
   }
 

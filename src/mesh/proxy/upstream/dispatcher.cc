@@ -120,7 +120,7 @@ bool Dispatcher::is_foreign_retry_topic(const std::string& address, const Active
   const std::string_view topic = request.topic();
   if (!topic.starts_with(queueing::kRetryPrefix)) return false;
   // A consumer repeats its rebalance every second until it gets the queue's offset. Reading that changes nothing.
-  if (request.command.code == wire::request_code::kQueryConsumerOffset) return false;
+  if (is_offset_query(request.command.code)) return false;
   const std::string_view group = topic.substr(queueing::kRetryPrefix.size());
   return !request.session->registration().introduction().is_at_home(group, pool_.clusters.locate(address).cluster);
 }

@@ -36,7 +36,6 @@ class AccessControl {
   AccessControl(boost::asio::io_context& io, const Config& config, const Clusters& clusters, RequestRecorder& recorder);
 
   UserCache& users() { return users_; }
-  UserCache& refresher() { return users_; }
   // The caller of a remoting::Peer. It exists as long as someone holds it, and can outlive this object.
   CallerPtr caller(std::uint64_t peer_id);
 
