@@ -1,5 +1,8 @@
 #include "init/group_watch.h"
 
+#include <algorithm>
+#include <vector>
+
 #include "scaling/delay/flow_estimator.h"
 #include "triggers/member_reports.h"
 
@@ -107,9 +110,15 @@ Measurements GroupWatch::measurements() const {
                                     .consumers_per_replica = consumers_per_replica_,
                                     .commit_interval_s = static_cast<double>(commit_interval_s)});
   scaling::Flow flow;
-  for (const scaling::FlowSample& sample : samples_) flow = estimator.update(sample);
+  std::vector<double> capacities;
+  for (const scaling::FlowSample& sample : samples_) {
+    flow = estimator.update(sample);
+    if (flow.saturated_capacity) capacities.push_back(*flow.saturated_capacity / flow.mean_weight);
+  }
   measured.capacity_at_least = flow.capacity.best / flow.mean_weight;
-  if (flow.saturated_capacity) measured.capacity = *flow.saturated_capacity / flow.mean_weight;
+  // One measurement spans only a few commits, so it can be a quarter off, and replicaCapacity limits the scaler for good.
+  std::ranges::sort(capacities);
+  if (!capacities.empty()) measured.capacity = capacities[capacities.size() / 2];
   if (flow.reported_capacity) measured.reported_capacity = *flow.reported_capacity / flow.mean_weight;
   return measured;
 }

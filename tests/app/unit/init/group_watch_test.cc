@@ -14,7 +14,8 @@ struct ModelGroup {
   std::int64_t backlog = 0;
   std::optional<std::int64_t> consumers = 2;
   std::optional<std::int32_t> replicas{};
-  std::int64_t outputs_per_input = 0;  // in a repartition topic, which the group keeps up with
+  std::int64_t outputs_per_input = 0;     // in a repartition topic, which the group keeps up with
+  std::int64_t slow_from_ms = 1'000'000;  // from then on, it consumes at half its rate
 
   Measurements watch(std::int64_t seconds, std::int64_t first_commit_ms = 1'200) const {
     GroupWatch watch({}, 1, replicas);
@@ -23,7 +24,8 @@ struct ModelGroup {
       const auto end = [&](std::int64_t ms) { return 100'000 + backlog + std::llround(arrival_rate * ms / 1'000); };
       lag::QueueReading queue;
       queue.broker_offset = end(now_ms);
-      queue.consumer_offset = std::min(end(commit_ms), 100'000 + std::llround(consume_rate * commit_ms / 1'000));
+      const std::int64_t worked_ms = commit_ms - std::max<std::int64_t>(0, commit_ms - slow_from_ms) / 2;
+      queue.consumer_offset = std::min(end(commit_ms), 100'000 + std::llround(consume_rate * worked_ms / 1'000));
       queue.lag = *queue.broker_offset - *queue.consumer_offset;
       lag::LagReading reading;
       reading.consumers = consumers;
@@ -53,6 +55,12 @@ TEST(GroupWatch, MeasuresTheCapacityUnderABacklogWhateverThePhaseOfTheCommits) {
     EXPECT_NEAR(measured.arrival_rate.value_or(0), 120, 1);
     EXPECT_NEAR(measured.capacity.value_or(0), 100, 5) << phase_ms;
   }
+}
+
+TEST(GroupWatch, ASlowEndOfTheWatchDoesNotSetTheCapacity) {
+  ModelGroup group{30, 50, 20'000};
+  group.slow_from_ms = 85'000;
+  EXPECT_NEAR(group.watch(100).capacity.value_or(0), 100, 5);
 }
 
 TEST(GroupWatch, AGroupThatKeepsUpGivesOnlyALowerBound) {
