@@ -19,6 +19,7 @@ const TASKS = {
   'upgrade/': ['upgrade', 'rollback', '升级'],
   'autoscaling/keda/': ['getting started', 'scale to zero', 'keda'],
   'autoscaling/observe/': ['dry run', 'dry-run', 'shadow mode', '试运行'],
+  'autoscaling/operations/': ['uninstall', 'Flux', 'pause', 'scalingModifiers', '卸载'],
   'autoscaling/delay-target/': ['delay target', 'latency SLO'],
   'autoscaling/policy-simulator/': ['simulate', 'capacity planning', '容量规划'],
   'autoscaling/kafka/': ['kafka streams'],
