@@ -12,6 +12,8 @@ namespace {
 // The largest target with the estimator's shortest rate window, so that a short watch can measure a capacity.
 constexpr double kMeasuringTargetSeconds = 12.5;
 
+constexpr double kReportedShareMin = 0.8;
+
 // The default auto.commit.interval.ms: a consumer that reads from the start has committed by then.
 constexpr std::int64_t kFirstCommitWithinMs = 5'000;
 
@@ -120,6 +122,8 @@ Measurements GroupWatch::measurements() const {
   std::ranges::sort(capacities);
   if (!capacities.empty()) measured.capacity = capacities[capacities.size() / 2];
   if (flow.reported_capacity) measured.reported_capacity = *flow.reported_capacity / flow.mean_weight;
+  // Saturated consumers report about the throughput that they reach. Otherwise slow messages held the offsets back.
+  if (measured.capacity < kReportedShareMin * measured.reported_capacity.value_or(0)) measured.capacity.reset();
   return measured;
 }
 

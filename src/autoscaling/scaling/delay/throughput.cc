@@ -159,6 +159,8 @@ class ThroughputMeter {
   }
 
   bool shows_capacity(const Progress& worst) const {
+    // Reports show a real limit within a minute, and are more exact. Offsets overrule them only if that is too late.
+    if (flow_.has_reports && worst.wait_s + scales_.reaction() < scales_.deadline()) return false;
     if (worst.has_constant_lag() && worst.wait_s < scales_.deadline()) return false;
     if (worst.is_most()) return true;
     // A few partitions can be behind by bad luck, so they count only if they are about to miss the target.

@@ -25,7 +25,7 @@ def broker(binary, tmp_path_factory):
 
 @pytest.fixture
 def group(broker):
-    """A group with a topic of its own name, which gets 8 messages of 500 ms a second."""
+    """A group with a topic of its own name, which gets 8 messages a second. PoolConsumer needs 500 ms for each."""
     with Group(broker) as created:
         created.topic(QUEUES, created.name)
         stopped = threading.Event()
@@ -47,7 +47,7 @@ def group(broker):
 
 def consume(binary, group, *flags):
     where = ["--topic", group.name, "--group", group.name, "--namesrv", group.server.namesrv]
-    consumer = Process([binary, "consume", *where, "--cost", "500ms", "--concurrency", "10", *flags])
+    consumer = Process([binary, "consume", *where, "--cost", "50ms", *flags])
     group.callback(consumer.kill)
     return consumer
 
