@@ -29,6 +29,8 @@ void CapacityEstimate::raise_limit(double step_s, const TimeScales& scales, cons
   const bool recovers = *limit_ < capacity_.best;
   const double back_off = std::pow(kTrialBackOff, recovers ? failed_recoveries_ : failed_trials_);
   const double doubling_s = std::min(kDoublingSecondsMax, kDoublingReactions * scales.reaction() * back_off);
+  // The next size can be only a few percent away, so a slow rise alone would not space the trials out.
+  if (!recovers && kept_up_s_ < doubling_s / 12) return;
   const double explored = !recovers && evidence.can_shrink ? kExploredLoadMax * evidence.load : 0;
   limit_ = std::min(*limit_ * std::exp2(std::min(1.0, step_s / doubling_s)), std::max(capacity_.best, explored));
 }

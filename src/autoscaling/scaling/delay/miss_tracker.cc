@@ -84,8 +84,10 @@ void MissTracker::explain(const FlowSample& sample, const Flow& flow, const Sizi
   const PartitionFlow& worst = *std::ranges::max_element(flow.partitions, {}, counted_wait_s);
   const std::optional<WorkloadSize>& workload = sample.workload;
   const int32_t joined = flow.size.joined;
-  const bool advances =
-      std::ranges::any_of(flow.partitions, [](const auto& one) { return one.consume_rate > 0 && !one.stalled; });
+  // A consumer with large batches commits its partitions in turn, so only the group's last commit shows a stop.
+  const bool advances = std::ranges::any_of(flow.partitions, [&](const PartitionFlow& one) {
+    return one.stalled ? one.idle_s < std::min(worst.idle_s, flow.scales.target) / 2 : one.consume_rate > 0;
+  });
   const bool few_behind = 2 * static_cast<size_t>(flow.partitions_behind) < flow.partitions.size();
   const bool has_all_slots =
       !flow.shared && flow.size.workers >= flow.slots + (sample.mixes_tasks ? sample.extra_tasks : 0);

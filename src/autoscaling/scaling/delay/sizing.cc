@@ -144,18 +144,30 @@ class GroupSizer {
     return std::min(current_, may_be_busy ? std::max(1, proven * 3 / 4) : round_up_replicas(proven / 2.0));
   }
 
+  // Whether a message will be late by the time that a scale-out at the next reading takes effect.
+  bool is_urgent() const {
+    const double horizon_s = scales_.startup + TimeScales::kDecisionSeconds;
+    return std::ranges::any_of(flow_.partitions, [&](const PartitionFlow& one) {
+      const double growth = one.arrival_rate > 0 ? std::max(0.0, 1 - one.consume_rate / one.arrival_rate) : 1;
+      return one.backlog > 0 && one.wait_s + growth * horizon_s > scales_.deadline();
+    });
+  }
+
   // Only a higher load can show the capacity. If it is too high, the backlog gives a measurement.
   int32_t size_without_capacity(int32_t by_threshold) {
+    // A change of size would end the measurement, and the same trial would fail again and again.
+    const int32_t size_max = is_urgent() ? std::max(current_, by_threshold) : current_;
     if (flow_.average_known && sample_.at_ms - flow_.size.changed_ms >= kTrialAfterMs) {
-      const int32_t size = std::max(smallest_trial(), flow_.partitions_behind == 0 ? 1 : by_threshold);
+      const int32_t size =
+          std::max(smallest_trial(), flow_.partitions_behind == 0 ? 1 : std::min(by_threshold, size_max));
       say("capacity is not measured yet, and a replica has handled {}: {} {}", rate_text(flow_.capacity.best),
-          size == by_threshold && flow_.partitions_behind > 0 ? "lagThreshold asks for" : "trying",
-          plural(size, "replica"));
+          size > current_ ? "lagThreshold asks for" : "trying", plural(size, "replica"));
       return size;
     }
     // The capacity is only a lower bound, which would ask for too many replicas.
-    const int32_t size = size_by_rates(), size_max = std::max(current_, by_threshold);
-    if (size > size_max) say("capacity is not measured yet, so lagThreshold limits the size to {}", size_max);
+    const int32_t size = size_by_rates();
+    if (size > size_max)
+      say("capacity is not measured yet, so lagThreshold and the waits limit the size to {}", size_max);
     return std::min(size, size_max);
   }
 
