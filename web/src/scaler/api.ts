@@ -70,7 +70,7 @@ export interface Trigger {
   replicas: Replicas;
   /** The state and its reason, as one plain sentence. */
   summary: string;
-  /** The main metric as it was measured, whatever KEDA is told. */
+  /** The main metric as it was measured, which can differ from the value that is reported to KEDA. */
   lag: Maybe;
   late: boolean;
   /** Read by observe mode, and not for KEDA. */

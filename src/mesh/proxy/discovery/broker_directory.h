@@ -35,7 +35,7 @@ class BrokerDirectory : public std::enable_shared_from_this<BrokerDirectory> {
                   std::chrono::milliseconds away_after);
 
   void start();
-  void stop();  // who waits in refresh() is told; a lookup in flight keeps the directory alive, but calls nobody
+  void stop();  // Wakes the callers of refresh(). A lookup in flight keeps the directory alive, but runs no callback.
 
   // One that is restarted is not known for a while, and stays this cluster's: another may have one of that name.
   bool claims(std::string_view broker) const { return brokers_.contains(broker) || missed_.contains(broker); }
