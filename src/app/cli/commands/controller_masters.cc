@@ -292,18 +292,8 @@ asio::awaitable<int> drain_masters(const MasterOptions& options, ClientPtr clien
 
 void declare_controller_masters(CLI::App& controller, Invocation& invocation) {
   auto options = std::make_shared<MasterOptions>();
-  const auto declare = [&](const char* verb, const char* summary, auto operation) {
-    CLI::App& command = *controller.add_subcommand(verb, summary);
-    add_controller_options(command, options->controllers);
-    command.callback([options, operation, &invocation] {
-      invocation.run = [options, operation] {
-        return run_with_controllers(options->controllers,
-                                    [&](ClientPtr client) { return operation(*options, std::move(client)); });
-      };
-    });
-    return &command;
-  };
-  auto* elect = declare("elect", "run a master election, or make a given broker the master", &elect_master);
+  const auto declare = controller_verb_declarer(options, invocation);
+  auto* elect = declare(controller, "elect", "run a master election, or make a given broker the master", &elect_master);
   elect->add_option("set", options->set, "broker name of the replica set")->required();
   elect->add_option("--cluster", options->cluster, "fail unless the replica set belongs to this cluster");
   auto* broker_id = elect->add_option("--broker-id", options->broker_id,
@@ -318,8 +308,8 @@ void declare_controller_masters(CLI::App& controller, Invocation& invocation) {
                                "return when the master accepts sends and all live replicas are in sync");
   add_duration(*elect, "--timeout", options->timeout, "how long --wait waits")->needs(wait);
 
-  auto* drain =
-      declare("drain", "move mastership away from a broker or a host, so that it can be stopped", &drain_masters);
+  auto* drain = declare(controller, "drain", "move mastership away from a broker or a host, so that it can be stopped",
+                        &drain_masters);
   auto* broker = drain->add_option("--broker", options->broker, "HOST:PORT of the broker, as it is registered");
   drain->add_option("--host", options->host, "all brokers that are registered with this host")->excludes(broker);
   drain

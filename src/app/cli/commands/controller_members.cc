@@ -193,19 +193,7 @@ asio::awaitable<int> bootstrap(const MembersOptions& options, ClientPtr client) 
 
 void declare_controller_members(CLI::App& controller, Invocation& invocation) {
   auto options = std::make_shared<MembersOptions>();
-  using Verb = asio::awaitable<int> (*)(const MembersOptions&, ClientPtr);
-  const auto declare = [&](CLI::App& parent, const char* name, const char* summary, Verb verb) {
-    CLI::App& command = *parent.add_subcommand(name, summary);
-    add_controller_options(command, options->controllers);
-    command.callback([options, verb, &command, &invocation] {
-      if (!command.get_subcommands().empty()) return;
-      invocation.run = [options, verb] {
-        return run_with_controllers(options->controllers,
-                                    [&](ClientPtr client) { return verb(*options, std::move(client)); });
-      };
-    });
-    return &command;
-  };
+  const auto declare = controller_verb_declarer(options, invocation);
   auto* members =
       declare(controller, "members", "list, add, remove or replace members of the Raft group", &list_members);
   members->require_subcommand(0, 1);

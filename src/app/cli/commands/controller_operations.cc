@@ -126,26 +126,14 @@ asio::awaitable<int> explain_set(const OperationOptions& options, ClientPtr clie
   co_return kDone;
 }
 
-using Operation = asio::awaitable<int> (*)(const OperationOptions&, ClientPtr);
-
 }  // namespace
 
 void declare_controller_operations(CLI::App& controller, Invocation& invocation) {
   auto options = std::make_shared<OperationOptions>();
-  const auto declare = [&](const char* verb, const char* summary, Operation operation) {
-    CLI::App& command = *controller.add_subcommand(verb, summary);
-    add_controller_options(command, options->controllers);
-    command.callback([options, operation, &invocation] {
-      invocation.run = [options, operation] {
-        return run_with_controllers(options->controllers,
-                                    [&](ClientPtr client) { return operation(*options, std::move(client)); });
-      };
-    });
-    return &command;
-  };
-  declare("status", "show each controller's role and log position, and failover alerts", &show_status);
-  declare("sets", "list replica sets with their master, epochs and in-sync replicas", &show_sets);
-  auto* explain = declare("explain", "show a replica set's recent elections and their reasons", &explain_set);
+  const auto declare = controller_verb_declarer(options, invocation);
+  declare(controller, "status", "show each controller's role and log position, and failover alerts", &show_status);
+  declare(controller, "sets", "list replica sets with their master, epochs and in-sync replicas", &show_sets);
+  auto* explain = declare(controller, "explain", "show a replica set's recent elections and their reasons", &explain_set);
   explain->add_option("set", options->set, "broker name of the replica set")->required();
   declare_controller_masters(controller, invocation);
   declare_controller_members(controller, invocation);

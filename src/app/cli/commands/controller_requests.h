@@ -11,6 +11,7 @@
 #include <string>
 
 #include "base/error.h"
+#include "cli/command.h"
 #include "cli/connection.h"
 #include "cli/output.h"
 #include "rocketmq/controller_client.h"
@@ -53,5 +54,24 @@ using ControllerVerb = std::function<boost::asio::awaitable<int>(ClientPtr)>;
 
 // Runs `verb` to its end on an io_context of its own and returns its exit code.
 int run_with_controllers(const ControllersOptions& options, const ControllerVerb& verb);
+
+// Returns a function that adds a subcommand to `parent`, which runs `verb` unless one of its own subcommands is chosen.
+// `Options` has a member `controllers`. `invocation` must outlive the parsing of the command line.
+template <typename Options>
+auto controller_verb_declarer(std::shared_ptr<Options> options, Invocation& invocation) {
+  using Verb = boost::asio::awaitable<int> (*)(const Options&, ClientPtr);
+  return [options, &invocation](CLI::App& parent, const char* name, const char* summary, Verb verb) {
+    CLI::App& command = *parent.add_subcommand(name, summary);
+    add_controller_options(command, options->controllers);
+    command.callback([options, verb, &command, &invocation] {
+      if (!command.get_subcommands().empty()) return;
+      invocation.run = [options, verb] {
+        return run_with_controllers(options->controllers,
+                                    [&](ClientPtr client) { return verb(*options, std::move(client)); });
+      };
+    });
+    return &command;
+  };
+}
 
 }  // namespace gantry::cli
