@@ -46,8 +46,9 @@ spec:
               app.kubernetes.io/component: controller
       ports:
         - {port: controller, protocol: TCP}
-    - ports: # brokers, to tell them of a new master
+    - ports: # brokers, to tell them of a new master, and their name servers
         - {port: 10911, protocol: TCP}
+        - {port: 9876, protocol: TCP}
 ---
 apiVersion: policy/v1
 kind: PodDisruptionBudget

@@ -46,6 +46,11 @@ tls:
 operator:
   secretName: ""
 
+# A Secret with the keys accessKey and secretKey: the user that the controllers sign with if the brokers check ACL.
+# See docs/failover/controller-security.md.
+brokerUser:
+  secretName: ""
+
 # More of the configuration file (docs/failover/controller.md), as YAML: spreadBrokers, uncleanElection, configBlackList, ...
 config: {}
 
@@ -89,6 +94,8 @@ networkPolicy:
   metricsNamespaces: []
   # Ports on which brokers are told of a new master, anywhere.
   brokerPorts: [10911]
+  # Ports of the name servers, anywhere. The leader checks that they name a new master before it notifies the slaves.
+  nameServerPorts: [9876]
 
 serviceMonitor:
   enabled: false # needs the CRD of the Prometheus operator

@@ -42,8 +42,8 @@ spec:
               {{- include "gantry-controller.selector" . | nindent 14 }}
       ports:
         - {port: controller, protocol: TCP}
-    - ports: # brokers, to tell them of a new master
-        {{- range .Values.networkPolicy.brokerPorts }}
+    - ports: # brokers, to tell them of a new master, and their name servers
+        {{- range concat (.Values.networkPolicy.brokerPorts | default list) (.Values.networkPolicy.nameServerPorts | default list) }}
         - {port: {{ . }}, protocol: TCP}
         {{- end }}
 {{- end }}

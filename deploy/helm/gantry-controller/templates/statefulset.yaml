@@ -1,5 +1,6 @@
 {{- include "gantry-controller.checkQuorum" . }}
 {{- $keyInArguments := include "gantry-controller.keyInArguments" . }}
+{{- $brokerUser := (.Values.brokerUser).secretName }}
 {{- $keyInFiles := and .Values.operator.secretName (not $keyInArguments) -}}
 apiVersion: apps/v1
 kind: StatefulSet
@@ -96,6 +97,9 @@ spec:
             {{- else if $keyInArguments }}
             - --user=$(OPERATOR_ACCESS_KEY):$(OPERATOR_SECRET_KEY)
             {{- end }}
+            {{- if $brokerUser }}
+            - --broker-user-file=/etc/gantry/broker-user
+            {{- end }}
             {{- with concat (include "gantry-controller.logArgs" . | fromJsonArray) (.Values.extraArgs | default list) }}
             {{- toYaml . | nindent 12 }}
             {{- end }}
@@ -151,6 +155,11 @@ spec:
               mountPath: /etc/gantry/operator
               readOnly: true
             {{- end }}
+            {{- if $brokerUser }}
+            - name: broker-user
+              mountPath: /etc/gantry/broker-user
+              readOnly: true
+            {{- end }}
             {{- if include "gantry-controller.tlsSecret" . }}
             - name: tls
               mountPath: /etc/gantry/tls
@@ -167,6 +176,12 @@ spec:
         - name: operator
           secret:
             secretName: {{ .Values.operator.secretName }}
+            defaultMode: 0440
+        {{- end }}
+        {{- with $brokerUser }}
+        - name: broker-user
+          secret:
+            secretName: {{ . }}
             defaultMode: 0440
         {{- end }}
         {{- with include "gantry-controller.tlsSecret" . }}

@@ -216,6 +216,17 @@ def test_the_hardened_controller_admits_its_peers_and_the_brokers(helm):
     assert [one for one in arguments_of(objects) if "--user" in one] == ["--user-file=/etc/gantry/operator"]
 
 
+def test_the_controller_can_reach_brokers_with_acl_and_their_name_servers(helm):
+    objects = render_role(helm, "controller", {"brokerUser": {"secretName": "key"}})
+
+    (pod,) = pods(objects)
+    (volume,) = [one["name"] for one in pod["volumes"] if one.get("secret", {}).get("secretName") == "key"]
+    (path,) = [one["mountPath"] for one in pod["containers"][0]["volumeMounts"] if one["name"] == volume]
+    assert f"--broker-user-file={path}" in arguments_of(objects)
+    (policy,) = of_kind(objects, "NetworkPolicy")
+    assert [one["port"] for one in policy["spec"]["egress"][-1]["ports"]] == [10911, 9876]
+
+
 def test_a_pinned_old_controller_image_still_gets_its_key(helm):
     objects = render_role(helm, "controller", {"image": {"tag": "0.1.0"}, "operator": {"secretName": "ops"}})
 
