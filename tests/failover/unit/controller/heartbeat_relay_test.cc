@@ -16,6 +16,8 @@ class HeartbeatRelayTest : public testing::Test {
   static constexpr raft::NodeId kLeader = 1;
   static constexpr MonotonicMs kFollowerClockOffset = 7'000'000;
 
+  explicit HeartbeatRelayTest(MonotonicMs delay_ms = 0) : candidate_delay_ms(delay_ms) {}
+
   void SetUp() override {
     raft::Members members;
     for (raft::NodeId id = 1; id <= 3; ++id) members.list.push_back({id, "node:1", true});
@@ -61,6 +63,7 @@ class HeartbeatRelayTest : public testing::Test {
   void settle() { pass(15'000); }
   const replication::ReplicaSet& set() const { return *leader.state().find("set"); }
 
+  const MonotonicMs candidate_delay_ms;
   MonotonicMs now = 1'000;
   std::map<std::int64_t, std::set<raft::NodeId>> reaches;  // The controllers that each broker sends heartbeats to.
   std::map<raft::NodeId, Liveness> followers;
@@ -68,7 +71,7 @@ class HeartbeatRelayTest : public testing::Test {
   std::size_t relayed = 0;
   std::vector<std::function<void(std::optional<BrokerProfile>)>> probes;
   LogOfOne log;
-  Replica leader{{.imported_timeout_ms = 5'000, .candidate_delay_ms = 0},
+  Replica leader{{.imported_timeout_ms = 5'000, .candidate_delay_ms = candidate_delay_ms},
                  log,
                  {[this] { return now; }, [] { return std::int64_t{1}; }, [] {}}};
   HeartbeatRelay relay{
@@ -119,6 +122,21 @@ TEST_F(HeartbeatRelayTest, CloseAtTheLeaderCountsOnceTheOthersHaveLostTheMasterT
   disconnect(1, 2);
   disconnect(1, 3);
   pass(300);
+  EXPECT_EQ(set().master_id, 2);
+}
+
+class DefaultCandidateDelayTest : public HeartbeatRelayTest {
+ protected:
+  DefaultCandidateDelayTest() : HeartbeatRelayTest(ReplicaSettings().candidate_delay_ms) {}
+};
+
+// The kill comes just after a heartbeat, so only a probe can give the candidate's sign of life in time.
+TEST_F(DefaultCandidateDelayTest, KilledMasterIsReplacedWithinHalfASecond) {
+  reaches = {{1, {kLeader, 2, 3}}, {2, {kLeader, 2, 3}}};
+  settle();
+  ASSERT_EQ(now % 1'000, 20);
+  for (const raft::NodeId node : {kLeader, raft::NodeId{2}, raft::NodeId{3}}) disconnect(1, node);
+  pass(500);
   EXPECT_EQ(set().master_id, 2);
 }
 
