@@ -46,6 +46,7 @@ class Event:
     repeated: int = 0
     pause_s: float = 0  # The longest gap between two acknowledgements, with routes refreshed every 0.1 s.
     stock_pause_s: float = 0  # The same with the client's default of 30 s.
+    election_s: float | None = None  # From the kill of a master until a controller names another.
 
 
 def _now_ms():
@@ -210,8 +211,14 @@ class ReplicaCluster(contextlib.ExitStack):
         return sum(int(response.fields.get("offset", 0)) for response in offsets)
 
     def wait_for_sends(self, count=100):
-        target = self._stored() + count
-        wire.wait_until(lambda: time.sleep(0.2) or self._stored() >= target, 120, f"{count} more messages")
+        counts = []
+
+        def arrived():
+            time.sleep(0.2)
+            counts.append(self._stored())  # This fails while a master that was not replaced is still starting.
+            return counts[-1] >= counts[0] + count
+
+        wire.wait_until(arrived, 120, f"{count} more messages")
 
     def start_producers(self):
         options = {"namesrv": self.namesrv, "topic": TOPIC, "n": 100_000_000, "timeout_s": 86_400}
@@ -223,8 +230,11 @@ class ReplicaCluster(contextlib.ExitStack):
         self.wait_for_sends(500)
 
     @contextlib.contextmanager
-    def event(self, name, sync_timeout_s=90):
-        """Records what the block does, and waits until every broker is in sync and sends work."""
+    def event(self, name, sync_timeout_s=120):
+        """Records what the block does, and waits until every broker is in sync and sends work.
+
+        A slave of RocketMQ 5.3.3 can hang for 90 s while it truncates its log, so the timeout is longer than that.
+        """
         event = Event(name, _now_ms())
         yield event
         try:

@@ -1,6 +1,9 @@
 """Faults for a ReplicaCluster. Each lasts for a fixed time, so that all controllers face the same, and then heals."""
 
+import contextlib
 import time
+
+from . import replicas
 
 
 def _down(servers, seconds):
@@ -27,6 +30,21 @@ def _isolated(cluster, server, seconds):
     _cut(cluster, [server.machine], [machine for machine in everyone if machine is not server.machine], seconds)
 
 
+def master_killed(cluster):
+    """Returns the seconds until a controller named another master, or None if none did while the master was down."""
+    master, election_s = cluster.master(), None
+    killed = time.monotonic()
+    master.kill()
+    with contextlib.suppress(AssertionError):
+        replicas.wait_for_state(
+            cluster.addresses, lambda s: s["master"] and s["address"] != master.address, 10, "a master"
+        )
+        election_s = round(time.monotonic() - killed, 3)
+    time.sleep(max(0, killed + 10 - time.monotonic()))
+    master.start()
+    return election_s
+
+
 def two_sites(cluster):
     """The master, a slave and the clients lose their link to the other slave and the controllers."""
     near, far = cluster.slaves()
@@ -46,14 +64,12 @@ def two_brokers_hang(cluster):
     slave.suspend()
     time.sleep(14)
     master.resume()
-    try:
-        cluster.wait_for_sends()
-    finally:
-        slave.resume()
+    time.sleep(25)
+    slave.resume()
 
 
 FAULTS = {
-    "master-killed": lambda cluster: _down([cluster.master()], 10),
+    "master-killed": master_killed,
     "master-hangs": lambda cluster: _hung(cluster.master(), 25),
     "master-isolated": lambda cluster: _isolated(cluster, cluster.master(), 30),
     "slave-killed": lambda cluster: _down(cluster.slaves()[:1], 5),
