@@ -1,5 +1,8 @@
 #include "rocketmq/queue_client.h"
 
+#include <boost/asio/as_tuple.hpp>
+#include <boost/asio/use_awaitable.hpp>
+
 #include "queueing/subscription.h"
 #include "rocketmq/received.h"
 #include "wire/codes.h"
@@ -76,7 +79,15 @@ asio::awaitable<Result<void>> QueueClient::commit(MessageQueue queue, std::int64
   auto header = about<wire::UpdateConsumerOffsetRequestHeader>(queue);
   header.consumer_group = group_;
   header.commit_offset = offset;
+  using Clock = asio::steady_timer::clock_type;
+  const std::pair table{queue.topic, queue.broker_name};
+  const bool is_first = !first_commits_.contains(table);
+  if (is_first) first_commits_[table] = std::make_shared<asio::steady_timer>(cluster_->io(), Clock::time_point::max());
+  const auto first = first_commits_[table];
+  if (!is_first && first->expiry() > Clock::now()) co_await first->async_wait(asio::as_tuple(asio::use_awaitable));
   auto response = co_await call_ok(queue, wire::make_request(code::kUpdateConsumerOffset, header));
+  if (is_first) first->expires_at(Clock::now());
+  if (is_first && !response) first_commits_.erase(table);
   if (!response) co_return std::unexpected(response.error());
   co_return Result<void>{};
 }

@@ -2,10 +2,13 @@
 #pragma once
 
 #include <boost/asio/awaitable.hpp>
+#include <boost/asio/steady_timer.hpp>
 #include <chrono>
+#include <map>
 #include <memory>
 #include <optional>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "rocketmq/cluster.h"
@@ -30,6 +33,8 @@ class QueueClient {
 
   // The committed offset; nullopt when the group has never committed in this queue.
   boost::asio::awaitable<Result<std::optional<std::int64_t>>> committed(MessageQueue queue);
+  // Other commits wait for the first one of their topic and broker. Apache's broker creates a group's table of offsets
+  // without a lock, so it can acknowledge several first commits and keep only one.
   boost::asio::awaitable<Result<void>> commit(MessageQueue queue, std::int64_t offset);
   boost::asio::awaitable<Result<std::int64_t>> min_offset(MessageQueue queue);
   boost::asio::awaitable<Result<std::int64_t>> max_offset(MessageQueue queue);
@@ -50,6 +55,8 @@ class QueueClient {
 
   std::shared_ptr<Cluster> cluster_;
   std::string group_;
+  // By topic and broker. Each timer expires when the first commit has ended.
+  std::map<std::pair<std::string, std::string>, std::shared_ptr<boost::asio::steady_timer>> first_commits_;
 };
 
 }  // namespace gantry::rocketmq

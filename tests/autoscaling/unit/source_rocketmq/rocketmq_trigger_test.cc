@@ -118,7 +118,7 @@ TEST(RocketmqTrigger, GivenABadOptionWhenParsedThenTheProblemNamesItAndWhatIsAll
       {"lagThreshold", "99999999999999999999", "lagThreshold",
        "expected a positive integer, got \"99999999999999999999\""},
       {"activationLagThreshold", "-1", "activationLagThreshold", "expected an integer of at least 0, got \"-1\""},
-      {"lagSecondsThreshold", "1.5s", "lagSecondsThreshold", "expected a positive integer or a duration such as 2m"},
+      {"lagSecondsThreshold", "1.5s", "lagSecondsThreshold", "expected a positive integer or a duration such as 2m, got \"1.5s\""},
       {"nameServers", "ns", "nameServers", addresses + "\"ns\""},
       {"nameServers", "", "nameServers", "expected a value, got nothing"},
       {"nameServers", ":1", "nameServers", addresses + "\":1\""},

@@ -58,6 +58,25 @@ TEST_F(LeavingTest, GivenACommitThatIsUnderWayThenStopWaitsForItsAnswerAndForNot
   EXPECT_TRUE(doubtful.empty());
 }
 
+TEST_F(LeavingTest, GivenSeveralQueuesThenTheGroupsFirstCommitIsSentAlone) {
+  for (int queue = 0; queue < 4; ++queue) broker->store("t", queue, "x");
+  hold_commits();
+  ConsumerConfig rare_commits = config(ConsumeMode::pull);
+  rare_commits.commit_interval = 1h;
+  Consumer consumer(cluster, rare_commits, take(), note(), note_doubt());
+  ASSERT_TRUE(await(io, consumer.start()));
+  ASSERT_TRUE(until([&] { return handled.size() == 4; }));
+  begin_to_stop(consumer);
+  ASSERT_TRUE(until([&] { return !held.empty(); }));
+  EXPECT_TRUE(falls_silent());
+  ASSERT_EQ(held.size(), 1);
+  answer_held();
+  ASSERT_TRUE(until([&] { return held.size() == 3; }));
+  answer_held();
+  ASSERT_TRUE(until([&] { return stopped; }));
+  EXPECT_EQ(acknowledged.size(), 4);
+}
+
 TEST_F(LeavingTest, GivenACommitThatIsNeverAnsweredThenStopEndsAndTheMessageIsToldAsUnacknowledged) {
   cluster->stop();
   cluster = servers.connect({}, 200ms);
