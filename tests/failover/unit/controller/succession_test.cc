@@ -106,8 +106,9 @@ TEST_F(SuccessionTest, SlaveThatStoppedAfterTheMasterIsNotElected) {
   brokers[1].running = false;
   pass(5'000);
   brokers[2].running = false;
-  pass(14'000);
-  EXPECT_EQ(set().master_id, 3);
+  pass(7'000);
+  EXPECT_EQ(set().master_id, 3) << "before the stopped slave's own timeout";
+  pass(7'000);
   EXPECT_EQ(set().master_epoch, 2);
 }
 
