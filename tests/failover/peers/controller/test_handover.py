@@ -1,11 +1,13 @@
 """Changes of master with Apache brokers under load. Every acknowledged message must be stored at the end."""
 
+import os
 import pathlib
 import re
-import shlex
+import subprocess
 import time
 
 import pytest
+import yaml
 from support import gantry, netns, replica_cluster, replica_faults
 
 pytestmark = [pytest.mark.long, pytest.mark.seconds(1200)]
@@ -26,9 +28,13 @@ def assert_nothing_lost(cluster):
 
 
 def run_pre_stop_hook(cluster, broker):
-    """Runs the arguments of the manual's hook, with the broker's host as the pod's address."""
-    arguments = re.search(r"/gantry/gantry controller (drain .*)'\]", MANUAL.read_text())[1]
-    cluster.command(*shlex.split(arguments.replace("$POD_IP", broker.machine.address)))
+    """Runs the manual's hook as a kubelet would: on the pod's network, with only the container's environment."""
+    container = yaml.safe_load(re.search(r"```yaml\n(.*?)```", MANUAL.read_text(), re.DOTALL)[1])
+    values = {"ROCKETMQ_CONTROLLER_ADDR": cluster.endpoints, "POD_IP": broker.machine.address}
+    env = {variable["name"]: values[variable["name"]] for variable in container["env"]}
+    env["PATH"] = f"{pathlib.Path(gantry.path()).parent}:{os.defpath}"
+    with broker.machine:
+        subprocess.run(container["lifecycle"]["preStop"]["exec"]["command"], env=env, check=True, timeout=300)
 
 
 def restore_old_backup(cluster, backup):
