@@ -241,7 +241,8 @@ class ManifestDoctor {
     definition.target_in_hpa = autoscaler.is_hpa;
     definition.with_details = true;
     definition.is_read_once = true;
-    if (autoscaler.has_formula) triggers::read_for_formula(definition);
+    // The formula is not read here, so the cap that it gives the trigger is left out.
+    if (autoscaler.has_formula && triggers::takes_formula_threshold(definition)) definition.target_in_hpa = true;
     substitute_flags(definition, autoscaler.environment.has_value());
     const std::string check = place.name + " options";
     if (!definition.unresolved.empty()) {

@@ -26,8 +26,8 @@ class ReplicaWatch {
   std::optional<scaling::WorkloadSize> workload_by_metric(const std::string& namespace_, std::string_view metric,
                                                           std::string_view selector);
 
-  bool has_formula(const std::string& namespace_, const std::string& name) const {
-    return replicas_->has_formula(namespace_, name);
+  std::optional<std::int64_t> formula_threshold(const std::string& namespace_, const std::string& name) const {
+    return replicas_->formula_threshold(namespace_, name);
   }
   void set_own_address(std::string address) { replicas_->set_own_address(std::move(address)); }  // before start()
 

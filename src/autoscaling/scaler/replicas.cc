@@ -5,6 +5,7 @@
 #include <algorithm>
 
 #include "kube/trigger.h"
+#include "triggers/formula.h"
 
 namespace gantry::scaler {
 namespace {
@@ -106,12 +107,14 @@ bool is_own_address(std::string_view address, std::string_view own) {
   return host.starts_with(own_host) || own_host.starts_with(host);
 }
 
-std::string formula_of(const json::object& spec) {
+// The formula as text, and its threshold.
+std::pair<std::string, std::optional<std::int64_t>> formula_of(const json::object& spec) {
   const json::object* advanced = object_in(spec, "advanced");
   const json::object* modifiers = advanced == nullptr ? nullptr : object_in(*advanced, "scalingModifiers");
   if (modifiers == nullptr || text_in(*modifiers, "formula").empty()) return {};
-  return fmt::format("({}) / {}", text_in(*modifiers, "formula"), text_in(*modifiers, "target"))
-      .substr(0, kProblemCharsMax);
+  const std::string formula = text_in(*modifiers, "formula"), target = text_in(*modifiers, "target");
+  return {fmt::format("({}) / {}", formula, target).substr(0, kProblemCharsMax),
+          triggers::formula_threshold(formula, target)};
 }
 
 }  // namespace
@@ -150,7 +153,7 @@ void Replicas::put_scaled_object(const json::object& object) {
     to.min = count_in(spec, "minReplicaCount").value_or(0);
     to.max = count_in(spec, "maxReplicaCount").value_or(100);
     to.polling_interval_s = count_in(spec, "pollingInterval").value_or(to.polling_interval_s);
-    to.formula = formula_of(*spec);
+    std::tie(to.formula, to.formula_threshold) = formula_of(*spec);
     to.names_scaler = std::ranges::any_of(objects_in(spec, "triggers"), [&](const json::object* trigger) {
       const json::object* options = object_in(*trigger, "metadata");
       return options != nullptr && is_own_address(text_in(*options, "scalerAddress"), own_address_);
@@ -249,9 +252,9 @@ std::optional<scaling::WorkloadSize> Replicas::workload_by_metric(const std::str
 void Replicas::erase_scaled_object(const json::object& object) { scaled_objects_.erase(object); }
 void Replicas::erase_hpa(const json::object& object) { hpas_.erase(object); }
 
-bool Replicas::has_formula(const std::string& namespace_, const std::string& name) const {
+std::optional<std::int64_t> Replicas::formula_threshold(const std::string& namespace_, const std::string& name) const {
   const auto object = scaled_objects_.kept.find(Name(namespace_, name));
-  return object != scaled_objects_.kept.end() && !object->second.formula.empty();
+  return object == scaled_objects_.kept.end() ? std::nullopt : object->second.formula_threshold;
 }
 
 bool Replicas::lacks_metric(const std::string& namespace_, const ScaledObject& object) const {

@@ -81,7 +81,8 @@ class Replicas {
 
   ObjectReplicas find(const std::string& namespace_, const std::string& name) const;
   ObjectReplicas find(const std::string& namespace_, const std::string& name, bool observed) const;
-  bool has_formula(const std::string& namespace_, const std::string& name) const;  // as last seen
+  // See triggers/formula.h. As last seen; empty for an object without a formula.
+  std::optional<std::int64_t> formula_threshold(const std::string& namespace_, const std::string& name) const;
 
   // The scaler's Service, as "NAME.NAMESPACE:PORT". Without it, the default names of the Service count.
   void set_own_address(std::string address) { own_address_ = std::move(address); }
@@ -105,6 +106,7 @@ class Replicas {
     std::optional<std::int32_t> min, max;
     ObjectIdentity identity;
     std::string hpa, problem, target, formula;
+    std::optional<std::int64_t> formula_threshold;
     bool paused = false, fallback = false;
     bool names_scaler = false;
     std::int32_t polling_interval_s = 30;

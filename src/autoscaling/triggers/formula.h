@@ -1,19 +1,20 @@
 // Triggers whose values a ScaledObject combines with scalingModifiers.formula. Pure.
+//
+// KEDA ignores the threshold of such a trigger, so its queue cap must follow the formula instead.
 #pragma once
 
-#include "triggers/delay_options.h"
+#include <cstdint>
+#include <string_view>
+
+#include "triggers/definition.h"
 
 namespace gantry::triggers {
 
-// With a formula, KEDA ignores each trigger's threshold, so the default one must not cap the lag. A threshold that the
-// user wrote still does, and some options need one.
-inline void read_for_formula(TriggerDefinition& definition) {
-  const auto needs_threshold = [](const Parameters::value_type& option) {
-    return option.first.starts_with("lagThreshold") || option.first.starts_with("limitTo") ||
-           option.first.starts_with("ensureEven") || option.first == "query";
-  };
-  if (!has_delay_options(definition) && std::ranges::none_of(definition.metadata, needs_threshold))
-    definition.target_in_hpa = true;
-}
+// The messages for one replica: the target, times the formula's largest constant divisor. A factor of 0.01 counts as a
+// divisor of 100. At least the default lagThreshold, which is also the result for a target that is no number.
+std::int64_t formula_threshold(std::string_view formula, std::string_view target);
+
+// Whether the trigger measures lag, and has neither a threshold of its own nor an option that depends on one.
+bool takes_formula_threshold(const TriggerDefinition& definition);
 
 }  // namespace gantry::triggers

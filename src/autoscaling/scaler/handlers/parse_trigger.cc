@@ -18,8 +18,11 @@ Result<std::shared_ptr<triggers::Trigger>> parse_trigger(Questions& questions, c
   triggers::TriggerDefinition definition = triggers::external_definition(ref.metadata);
   definition.object_namespace = ref.namespace_;
   definition.with_details = ref.observed;
-  if (!ref.observed && questions.replicas && questions.replicas->has_formula(ref.namespace_, ref.name))
-    triggers::read_for_formula(definition);
+  if (!ref.observed && questions.replicas) {
+    const auto threshold = questions.replicas->formula_threshold(ref.namespace_, ref.name);
+    if (threshold && triggers::takes_formula_threshold(definition))
+      definition.metadata["lagThreshold"] = std::to_string(*threshold);
+  }
   auto trigger = questions.reader->bind(definition);
   if (trigger) return std::move(*trigger);
   const std::string problems = triggers::to_string(trigger.error());
