@@ -29,7 +29,7 @@ REPLICAS = {
     "delayed": 8,
     "fallback": 8,
     "filter": 2,
-    "formula": 12,
+    "formula": 11,  # 8 for the queues of orders, and 3 for refunds
     "idle-consumers": 9,
     "lag": 8,
     "mtls": 8,
@@ -38,7 +38,7 @@ REPLICAS = {
     "push": 8,
     "queues": 8,
     "seconds": 8,
-    "several-topics": 12,  # Each topic is capped by itself: 8 + 3 + 1.
+    "several-topics": 8,  # 12 by the lag, but only 8 would get queues
     "several-triggers": 8,
 }
 # The Jobs of each ScaledJob for three messages, while no pod starts.
@@ -46,7 +46,7 @@ JOBS = {
     "scaled-job": {"reports": 3},
     "scaled-job-strategies": {"reports-default": 3, "reports-custom": 4, "reports-eager": 11},
 }
-WITHOUT_KEDA = {"hpa", "proxy-sidecar"}
+WITHOUT_KEDA = {"hpa", "proxy-sidecar"}  # test_metrics_api.py runs them together.
 
 NO_PODS = {"apiVersion": "v1", "kind": "ResourceQuota", "metadata": {"name": "none"}, "spec": {"hard": {"pods": "0"}}}
 

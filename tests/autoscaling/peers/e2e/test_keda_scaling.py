@@ -19,8 +19,9 @@ def test_GivenLagThatComesAndGoes_WhenKedaAsksTheScaler_ThenReplicasGoFromZeroTo
         topic = cluster.topic(name)
         cluster.group(name)
         deployment = Deployment(plane, namespace, name)
-        ScaledObject(plane, namespace, name, scaler.address, {"nameServers": cluster.namesrv, "topic": topic, "consumerGroup": name,
-                                                              "lagThreshold": "10"}, trigger=trigger).wait_until_ready()
+        # Only the last of the 45 messages activates it, so that the HPA never sees a part of them.
+        options = {"nameServers": cluster.namesrv, "topic": topic, "consumerGroup": name, "lagThreshold": "10", "activationLagThreshold": "44"}
+        ScaledObject(plane, namespace, name, scaler.address, options, trigger=trigger).wait_until_ready()
         runs[trigger] = (topic, deployment, Recorder(plane, namespace, name), name)
     assert all(deployment.replicas() == 0 for _, deployment, _, _ in runs.values())
 

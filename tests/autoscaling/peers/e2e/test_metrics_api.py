@@ -12,7 +12,7 @@ from harness.daemon import wait_until
 from harness.metrics_api import MetricsApi
 from harness.pod_consumer import PodConsumer
 from harness.workloads import Deployment
-from support import ports, wire
+from support import gantry, ports, wire
 
 EXTERNAL = "/apis/external.metrics.k8s.io/v1beta1/namespaces"
 CUSTOM = "/apis/custom.metrics.k8s.io/v1beta2/namespaces"
@@ -92,6 +92,18 @@ def test_GivenAnObjectMetric_WhenThereIsLag_ThenTheHpaScalesByItsAverage(bare_pl
     broker.send(topic, 72)
 
     deployment.wait_for(4)
+
+
+def test_the_hpa_example_scales_the_sidecar_example(bare_plane, metrics, broker, space):
+    gantry.command("topic", "create", "orders", "--queues", QUEUES, "--namesrv", broker.namesrv)
+    gantry.command("send", "--topic", "orders", "--count", 1100, "--namesrv", broker.namesrv)
+
+    for example in ("proxy-sidecar", "hpa"):
+        bare_plane.api.apply(gantry.ROOT / f"deploy/examples/{example}.yaml", space)
+
+    path = f"/apis/apps/v1/namespaces/{space}/deployments/orders-worker"
+    resized = wait_until(lambda: {bare_plane.api.get(path)["spec"]["replicas"]} - {1}, 60, "a new size")
+    assert resized == {4}  # one for 300 messages
 
 
 def broker_name(broker):
