@@ -154,26 +154,6 @@ std::int64_t delayed_retries_of(const lag::LagReading& reading, Counted& counted
   return std::max<std::int64_t>(0, retries);
 }
 
-bool is_classic(const RocketmqTriggerMetadata& trigger, const lag::LagReading& reading) {
-  return trigger.mode == ConsumeMode::classic || (trigger.mode == ConsumeMode::automatic && !reading.pop);
-}
-
-// Clients assign each topic by itself, starting with the same consumer. Consumers beyond the queues of the largest
-// topic therefore get none, however many topics there are.
-void limit_to_largest_topic(const RocketmqTriggerMetadata& trigger,
-                            const std::vector<Result<lag::LagReading>>& readings, Messages& sum) {
-  std::int64_t queues = 1, most = 0;
-  for (const auto& reading : readings) {
-    if (!is_classic(trigger, *reading)) return;
-    queues = std::max<std::int64_t>(queues, std::ssize(reading->queues));
-  }
-  if (trigger.allow_idle_consumers || __builtin_mul_overflow(queues, trigger.lag_threshold, &most)) return;
-  if (sum.counted <= most) return;
-  sum.counted = most;
-  sum.explain(fmt::format("in all, {} of the largest topic x {} (further consumers would get no queue)",
-                          plural(queues, "queue"), trigger.lag_threshold));
-}
-
 // Messages of one topic that want a consumer.
 std::expected<Messages, std::string> messages_of(const RocketmqTriggerMetadata& trigger, const lag::LagReading& reading,
                                                  Counted& before) {
@@ -235,8 +215,9 @@ std::expected<Messages, std::string> messages_of(const RocketmqTriggerMetadata& 
                       lag, plural(queues, "queue")));
     }
   }
+  const bool classic = trigger.mode == ConsumeMode::classic || (trigger.mode == ConsumeMode::automatic && !reading.pop);
   messages.before_limits = messages.counted;
-  if (is_classic(trigger, reading)) limit_to_queues(trigger, reading, messages);
+  if (classic) limit_to_queues(trigger, reading, messages);
   return messages;
 }
 
@@ -284,7 +265,6 @@ std::expected<Messages, std::string> total(const RocketmqTriggerMetadata& trigge
     sum.without_persistent += more->without_persistent;
     if (!more->why.empty()) sum.explain((readings.size() > 1 ? reading->topic + ": " : "") + more->why);
   }
-  limit_to_largest_topic(trigger, readings, sum);
   return sum;
 }
 

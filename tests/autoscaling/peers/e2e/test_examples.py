@@ -38,7 +38,7 @@ REPLICAS = {
     "push": 8,
     "queues": 8,
     "seconds": 8,
-    "several-topics": 8,  # 12 by the lag, but only 8 would get queues
+    "several-topics": 12,  # Each topic is capped by itself: 8 + 3 + 1.
     "several-triggers": 8,
 }
 # The Jobs of each ScaledJob for three messages, while no pod starts.

@@ -170,20 +170,6 @@ TEST(TriggerValue, GivenMessagesInFlightThenTheyAreLeftOutOnlyWhenAskedFor) {
   EXPECT_EQ(value(trigger_value(t, {r})), 8) << "a broker that does not tell it leaves it out of the lag";
 }
 
-TEST(TriggerValue, GivenSeveralTopicsThenTheLargestCapsTheirSum) {
-  auto t = trigger();
-  t.topics = {"orders", "bills"};
-  EXPECT_EQ(value(trigger_value(t, {reading(5'000, 2), reading(100, 8)})), 300) << "each has its own cap too";
-  std::vector<Result<lag::LagReading>> readings{reading(5'000, 2), reading(700, 8)};
-  EXPECT_EQ(value(trigger_value(t, readings)), 800);
-  EXPECT_EQ(trigger_value(t, readings).metrics[0].measured, 5'700);
-  t.allow_idle_consumers = true;
-  EXPECT_EQ(value(trigger_value(t, readings)), 5'700);
-  t.allow_idle_consumers = false;
-  readings[0]->pop = true;
-  EXPECT_EQ(value(trigger_value(t, readings)), 5'700) << "any number of consumers can share a topic with POP";
-}
-
 TEST(TriggerValue, GivenSeveralTopicsThenWhatTheyShareCountsOnceABroker) {
   auto t = trigger();
   t.topics = {"orders", "bills"};
