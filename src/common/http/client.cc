@@ -88,6 +88,7 @@ asio::awaitable<Result<void>> open_wire(std::shared_ptr<Wire> wire, GetOptions& 
   wire->stream = std::make_unique<Stream>(asio::ip::tcp::socket(wire->executor),
                                           url.secure ? options.tls : nullptr);
   Stream& stream = *wire->stream;
+  stream.enable_cancellation();
   stream.tcp().expires_at(deadline);
   co_await stream.tcp().async_connect(addresses, asio::redirect_error(asio::use_awaitable, error));
   if (error) co_return std::unexpected(failed(url, "connect to", error));

@@ -2,6 +2,7 @@
 // reads and writes HTTP is written once. Deadlines are those of the TCP stream below, `tcp()`.
 #pragma once
 
+#include <boost/asio/associated_cancellation_slot.hpp>
 #include <boost/asio/async_result.hpp>
 #include <boost/asio/awaitable.hpp>
 #include <boost/asio/buffer.hpp>
@@ -43,25 +44,39 @@ class Stream {
   // Says goodbye under TLS, so that the peer can tell the end from a cut; then closes. The caller sets the deadline.
   boost::asio::awaitable<void> shutdown();
   void close() { tcp_.close(); }
+  // From now on, a cancellation signal ends a read or write too. Servers close their streams instead, which costs
+  // nothing per operation.
+  void enable_cancellation() { is_cancellable_ = true; }
 
   // As Asio has them, but for the first buffer of a sequence, and with the handler's type erased: each of Beast's many
   // operations would else be compiled anew for TLS and for plain TCP, which took the compiler minutes and gigabytes.
-  // Handlers are called on the stream's executor; cancellation slots are not connected, deadlines end an operation.
+  // Handlers are called on the stream's executor; deadlines end an operation.
   template <class Buffers, class Token>
   auto async_read_some(const Buffers& buffers, Token&& token) {
     return boost::asio::async_initiate<Token, void(boost::system::error_code, std::size_t)>(
-        [this](auto handler, boost::asio::mutable_buffer to) { read_some(to, Done(std::move(handler))); }, token,
+        [this](auto handler, boost::asio::mutable_buffer to) { read_some(to, erase(std::move(handler))); }, token,
         first_of<boost::asio::mutable_buffer>(buffers));
   }
   template <class Buffers, class Token>
   auto async_write_some(const Buffers& buffers, Token&& token) {
     return boost::asio::async_initiate<Token, void(boost::system::error_code, std::size_t)>(
-        [this](auto handler, boost::asio::const_buffer from) { write_some(from, Done(std::move(handler))); }, token,
+        [this](auto handler, boost::asio::const_buffer from) { write_some(from, erase(std::move(handler))); }, token,
         first_of<boost::asio::const_buffer>(buffers));
   }
 
  private:
   using Done = std::move_only_function<void(boost::system::error_code, std::size_t)>;
+
+  template <class Handler>
+  Done erase(Handler handler) {
+    auto slot = boost::asio::get_associated_cancellation_slot(handler);
+    if (!is_cancellable_ || !slot.is_connected()) return Done(std::move(handler));
+    slot.assign([this](boost::asio::cancellation_type) { tcp_.cancel(); });
+    return [slot, handler = std::move(handler)](boost::system::error_code error, std::size_t bytes) mutable {
+      slot.clear();  // The signal can outlive the stream.
+      std::move(handler)(error, bytes);
+    };
+  }
 
   void read_some(boost::asio::mutable_buffer to, Done done);
   void write_some(boost::asio::const_buffer from, Done done);
@@ -79,6 +94,7 @@ class Stream {
   std::shared_ptr<net::TlsContext> context_;
   std::optional<boost::asio::ssl::stream<Tcp&>> tls_;
   std::string refused_;  // why the client's certificate did not verify
+  bool is_cancellable_ = false;
 };
 
 }  // namespace gantry::http
