@@ -1,10 +1,6 @@
 #include "autoscaler/scaled_job_runner.h"
 
 #include <algorithm>
-#include <boost/asio/redirect_error.hpp>
-#include <boost/asio/use_awaitable.hpp>
-
-#include "net/spawn.h"
 
 namespace gantry::autoscaler {
 
@@ -12,31 +8,27 @@ using boost::asio::awaitable;
 
 ScaledJobRunner::ScaledJobRunner(boost::asio::io_context& io, kube::ScaledJob object, scaling::ScaledJobSpec spec,
                                  JobTarget target, ReadTrigger read, WallClock wall_clock)
-    : io_(io),
-      object_(std::move(object)),
+    : object_(std::move(object)),
       spec_(std::move(spec)),
       target_(std::move(target)),
       read_(std::move(read)),
       wall_clock_(std::move(wall_clock)),
-      timer_(io) {}
+      scope_(io) {}
 
-void ScaledJobRunner::start() { net::spawn(io_, "the scaling of " + object_.metadata.name, run(shared_from_this())); }
-
-void ScaledJobRunner::stop() {
-  stopped_ = true;
-  timer_.cancel();
+void ScaledJobRunner::start() {
+  scope_.spawn("the scaling of " + object_.metadata.name, [self = shared_from_this()] { return self->run(); });
 }
 
-awaitable<void> ScaledJobRunner::run(std::shared_ptr<ScaledJobRunner> self) {
-  while (!self->stopped_) {
+void ScaledJobRunner::stop() { scope_.cancel(); }
+
+awaitable<void> ScaledJobRunner::run() {
+  while (!scope_.is_cancelled()) {
     std::vector<scaling::TriggerReading> readings;
     for (std::size_t i = 0; i < spec_.triggers.size(); ++i) readings.push_back(co_await read_(i));
-    if (stopped_) co_return;
+    if (scope_.is_cancelled()) co_return;
     decide(readings);
     clean_up();
-    timer_.expires_after(std::chrono::milliseconds(spec_.polling_interval_ms));
-    boost::system::error_code ignored;
-    co_await timer_.async_wait(boost::asio::redirect_error(boost::asio::use_awaitable, ignored));
+    co_await scope_.sleep(std::chrono::milliseconds(spec_.polling_interval_ms));
   }
 }
 

@@ -5,7 +5,6 @@
 
 #include <boost/asio/awaitable.hpp>
 #include <boost/asio/io_context.hpp>
-#include <boost/asio/steady_timer.hpp>
 #include <cstdint>
 #include <functional>
 #include <memory>
@@ -15,6 +14,7 @@
 
 #include "autoscaler/scaled_object_runner.h"
 #include "kube/scaled_job.h"
+#include "net/scope.h"
 #include "scaling/job_scaling.h"
 
 namespace gantry::autoscaler {
@@ -51,21 +51,19 @@ class ScaledJobRunner : public std::enable_shared_from_this<ScaledJobRunner> {
   const std::string& last_error() const { return last_error_; }  // empty: the last readings all succeeded
 
  private:
-  boost::asio::awaitable<void> run(std::shared_ptr<ScaledJobRunner> self);
+  boost::asio::awaitable<void> run();
   void decide(const std::vector<scaling::TriggerReading>& readings);
   void clean_up();
 
-  boost::asio::io_context& io_;
   kube::ScaledJob object_;
   scaling::ScaledJobSpec spec_;
   JobTarget target_;
   ReadTrigger read_;
   WallClock wall_clock_;
-  boost::asio::steady_timer timer_;
-  bool stopped_ = false;
   std::optional<scaling::JobDecision> decision_;
   std::optional<std::int64_t> decided_at_ms_;
   std::string last_error_;
+  net::Scope scope_;
 };
 
 }  // namespace gantry::autoscaler

@@ -1,10 +1,6 @@
 #include "autoscaler/scaled_object_runner.h"
 
 #include <algorithm>
-#include <boost/asio/redirect_error.hpp>
-#include <boost/asio/use_awaitable.hpp>
-
-#include "net/spawn.h"
 
 namespace gantry::autoscaler {
 
@@ -28,22 +24,18 @@ std::int64_t steady_ms() {
 ScaledObjectRunner::ScaledObjectRunner(boost::asio::io_context& io, kube::ScaledObject object,
                                        scaling::ScaledObjectSpec spec, ScaleTarget target, ReadTrigger read,
                                        WallClock wall_clock)
-    : io_(io),
-      object_(std::move(object)),
+    : object_(std::move(object)),
       target_(std::move(target)),
       read_(std::move(read)),
       wall_clock_(std::move(wall_clock)),
       autoscaler_(std::make_unique<scaling::Autoscaler>(std::move(spec), steady_ms())),
-      timer_(io) {}
+      scope_(io) {}
 
 void ScaledObjectRunner::start() {
-  net::spawn(io_, "the scaling of " + object_.metadata.name, run(shared_from_this()));
+  scope_.spawn("the scaling of " + object_.metadata.name, [self = shared_from_this()] { return self->run(); });
 }
 
-void ScaledObjectRunner::stop() {
-  stopped_ = true;
-  timer_.cancel();
-}
+void ScaledObjectRunner::stop() { scope_.cancel(); }
 
 scaling::Explanation ScaledObjectRunner::explain() const { return autoscaler_->explain(steady_ms()); }
 
@@ -53,18 +45,16 @@ bool ScaledObjectRunner::watches_push() const {
                      [](const kube::Trigger& trigger) { return trigger.type == "external-push"; });
 }
 
-awaitable<void> ScaledObjectRunner::run(std::shared_ptr<ScaledObjectRunner> self) {
-  while (!self->stopped_) {
+awaitable<void> ScaledObjectRunner::run() {
+  while (!scope_.is_cancelled()) {
     const std::int64_t until_due_ms = std::max<std::int64_t>(0, autoscaler_->next_due_ms() - steady_ms());
     std::chrono::milliseconds wait(until_due_ms);
     if (watches_push()) wait = std::min(wait, kPushInterval);
-    timer_.expires_after(wait);
-    boost::system::error_code ignored;
-    co_await timer_.async_wait(boost::asio::redirect_error(boost::asio::use_awaitable, ignored));
-    if (stopped_) co_return;
+    co_await scope_.sleep(wait);
+    if (scope_.is_cancelled()) co_return;
 
     scaling::Observation observation = co_await observe();
-    if (stopped_) co_return;
+    if (scope_.is_cancelled()) co_return;
     const bool pushed = watches_push() && std::any_of(observation.triggers.begin(), observation.triggers.end(),
                                                       [](const auto& t) { return t.active.value_or(false); });
     if (pushed) autoscaler_->poll_at_once(steady_ms());

@@ -4,7 +4,6 @@
 
 #include <boost/asio/awaitable.hpp>
 #include <boost/asio/io_context.hpp>
-#include <boost/asio/steady_timer.hpp>
 #include <cstdint>
 #include <functional>
 #include <memory>
@@ -13,6 +12,7 @@
 
 #include "base/error.h"
 #include "kube/scaled_object.h"
+#include "net/scope.h"
 #include "scaling/autoscaler.h"
 
 namespace gantry::autoscaler {
@@ -61,22 +61,20 @@ class ScaledObjectRunner : public std::enable_shared_from_this<ScaledObjectRunne
   const std::string& last_error() const { return last_error_; }  // empty: the last readings all succeeded
 
  private:
-  boost::asio::awaitable<void> run(std::shared_ptr<ScaledObjectRunner> self);
+  boost::asio::awaitable<void> run();
   boost::asio::awaitable<scaling::Observation> observe();
   bool watches_push() const;
   void decide(const scaling::Observation& observation);
 
-  boost::asio::io_context& io_;
   kube::ScaledObject object_;
   ScaleTarget target_;
   ReadTrigger read_;
   WallClock wall_clock_;
   std::unique_ptr<scaling::Autoscaler> autoscaler_;
-  boost::asio::steady_timer timer_;
-  bool stopped_ = false;
   std::optional<std::int64_t> decided_at_ms_;
   std::optional<bool> active_;
   std::string last_error_;
+  net::Scope scope_;
 };
 
 }  // namespace gantry::autoscaler

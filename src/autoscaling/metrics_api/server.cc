@@ -88,6 +88,7 @@ class Server::Impl : public std::enable_shared_from_this<Impl> {
   std::uint16_t port() const { return server_.port(); }
   void stop() {
     server_.stop();
+    scraper_.stop();
     if (pods_) pods_->stop();
     if (front_proxies_) front_proxies_->stop();
   }

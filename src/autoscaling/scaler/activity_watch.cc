@@ -1,6 +1,6 @@
 #include "scaler/activity_watch.h"
 
-#include "net/spawn.h"
+#include "net/scope.h"
 #include "rocketmq/wakeup.h"
 #include "scaler/look_budget.h"
 #include "triggers/definition.h"
@@ -29,10 +29,13 @@ struct ActivityWatch::Trigger {
   std::map<Id, Changed> subscribers;
   ActivitySteps steps;
   rocketmq::Wakeup wakeup;
-  bool ended = false;
+  bool ended = false;  // its last subscriber has left
 };
 
 struct ActivityWatch::State {
+  State(boost::asio::io_context& io, std::shared_ptr<triggers::TriggerReader> reader, ActivityWatchConfig config)
+      : io(io), reader(std::move(reader)), config(config), looks(config.look_interval, config.looks_per_second_max) {}
+
   boost::asio::io_context& io;
   std::shared_ptr<triggers::TriggerReader> reader;
   ActivityWatchConfig config;
@@ -40,26 +43,19 @@ struct ActivityWatch::State {
   std::map<Id, std::shared_ptr<Trigger>> by_id;
   LookBudget looks;
   Id last_id = 0;
-  bool stopped = false;
+  net::Scope scope{io};
 };
 
 ActivityWatch::ActivityWatch(boost::asio::io_context& io, std::shared_ptr<triggers::TriggerReader> reader,
                              ActivityWatchConfig config)
-    : state_(std::make_shared<State>(State{io,
-                                           std::move(reader),
-                                           config,
-                                           {},
-                                           {},
-                                           LookBudget(config.look_interval, config.looks_per_second_max),
-                                           0,
-                                           false})) {}
+    : state_(std::make_shared<State>(io, std::move(reader), config)) {}
 
 ActivityWatch::~ActivityWatch() { stop(); }
 
 Result<ActivityWatch::Id> ActivityWatch::subscribe(const std::string& key, std::shared_ptr<triggers::Trigger> bound,
                                                    Changed changed,
                                                    std::function<void(triggers::Trigger&)> before_read) {
-  if (state_->stopped) return fail(Errc::cancelled, "the scaler is stopping");
+  if (state_->scope.is_cancelled()) return fail(Errc::cancelled, "the scaler is stopping");
   auto& trigger = state_->triggers[key];
   if (!trigger) {
     if (state_->triggers.size() > state_->config.triggers_max) {
@@ -70,7 +66,7 @@ Result<ActivityWatch::Id> ActivityWatch::subscribe(const std::string& key, std::
     trigger = std::make_shared<Trigger>(state_->io, key, bound,
                                         ActivitySteps(state_->config, state_->reader->reading_max_age(*bound)));
     trigger->before_read = std::move(before_read);
-    net::spawn(state_->io, "the watch of a trigger", watch(state_, trigger));
+    state_->scope.spawn("the watch of a trigger", [state = state_, trigger] { return watch(state, trigger); });
   }
   const Id id = ++state_->last_id;
   if (trigger->steps.active()) changed(*trigger->steps.active());
@@ -102,11 +98,7 @@ void ActivityWatch::told_inactive(const std::string& key) {
 std::size_t ActivityWatch::triggers() const { return state_->triggers.size(); }
 
 void ActivityWatch::stop() {
-  state_->stopped = true;
-  for (auto& [key, trigger] : state_->triggers) {
-    trigger->ended = true;
-    trigger->wakeup.notify();
-  }
+  state_->scope.cancel();
   state_->triggers.clear();
   state_->by_id.clear();
 }
@@ -131,13 +123,14 @@ awaitable<void> ActivityWatch::pause_until_look(std::shared_ptr<State> state, st
 awaitable<void> ActivityWatch::watch(std::shared_ptr<State> state, std::shared_ptr<Trigger> trigger) {
   using Step = ActivitySteps::Step;
   ActivitySteps& steps = trigger->steps;
-  while (!trigger->ended) {
+  const auto is_over = [&] { return trigger->ended || state->scope.is_cancelled(); };
+  while (!is_over()) {
     const std::uint64_t turn = steps.turn();
     const Step step = steps.step();
     if (step == Step::read) {
       if (trigger->before_read) trigger->before_read(*trigger->bound);
       const auto read = co_await trigger->bound->read(steps.max_age());
-      if (trigger->ended || turn != steps.turn()) continue;
+      if (is_over() || turn != steps.turn()) continue;
       if (steps.was_read(read ? read->value.active : std::nullopt)) tell(*trigger);
     } else if (step == Step::pause) {
       co_await trigger->wakeup.wait(steps.pause());

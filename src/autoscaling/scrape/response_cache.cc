@@ -4,8 +4,6 @@
 #include <boost/asio/steady_timer.hpp>
 #include <boost/asio/use_awaitable.hpp>
 
-#include "net/spawn.h"
-
 namespace gantry::scrape {
 
 using std::chrono::steady_clock;
@@ -23,6 +21,25 @@ struct ResponseCache::Entry {
   std::optional<Response> response;  // empty while the request is in flight
   steady_clock::time_point completed_at;
   boost::asio::steady_timer done;  // cancelled to wake the waiting readers
+};
+
+// Completes its entry when it is destroyed, so that no reader waits for a request that was cancelled before it began.
+class ResponseCache::Request {
+ public:
+  Request(std::shared_ptr<ResponseCache> cache, std::shared_ptr<Entry> entry)
+      : cache_(std::move(cache)), entry_(std::move(entry)) {}
+  ~Request() { cache_->complete(entry_, std::move(result_)); }
+  Request(const Request&) = delete;
+  Request& operator=(const Request&) = delete;
+
+  boost::asio::awaitable<void> run(std::string url, http::GetOptions options) {
+    result_ = co_await http::get(std::move(url), std::move(options));
+  }
+
+ private:
+  std::shared_ptr<ResponseCache> cache_;
+  std::shared_ptr<Entry> entry_;
+  Result<http::GetResult> result_ = fail(Errc::cancelled, "the HTTP request was cancelled");
 };
 
 boost::asio::awaitable<ResponseCache::Response> ResponseCache::get(std::string url, http::GetOptions options,
@@ -46,13 +63,9 @@ std::shared_ptr<ResponseCache::Entry> ResponseCache::send(Key key, std::string u
   auto entry = std::make_shared<Entry>(io_, key);
   newest_.insert_or_assign(std::move(key), entry);
   ++in_flight_;
-  boost::asio::co_spawn(
-      io_, http::get(std::move(url), std::move(options)),
-      [self = shared_from_this(), entry](const std::exception_ptr& escaped, Result<http::GetResult> result) {
-        net::log_escaped("an HTTP request", escaped);
-        if (escaped) result = fail(Errc::internal, "the HTTP request failed; see the log");
-        self->complete(entry, std::move(result));
-      });
+  scope_.spawn("an HTTP request",
+               [request = std::make_unique<Request>(shared_from_this(), entry), url = std::move(url),
+                options = std::move(options)]() mutable { return request->run(std::move(url), std::move(options)); });
   return entry;
 }
 

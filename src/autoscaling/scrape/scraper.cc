@@ -4,7 +4,6 @@
 #include <boost/asio/steady_timer.hpp>
 #include <boost/asio/use_awaitable.hpp>
 
-#include "net/spawn.h"
 #include "scrape/response_cache.h"
 
 namespace gantry::scrape {
@@ -52,12 +51,13 @@ awaitable<void> work_on(std::shared_ptr<Batch> batch, Scraper scraper) {
   }
 }
 
-awaitable<std::vector<Result<double>>> run_batch(std::shared_ptr<Batch> batch, Scraper scraper, std::size_t workers) {
+awaitable<std::vector<Result<double>>> run_batch(std::shared_ptr<Batch> batch, Scraper scraper, net::Scope& scope,
+                                                 std::size_t workers) {
   for (const std::string& url : batch->urls)
     batch->results.emplace_back(fail(Errc::timeout, "{}: not scraped in time", url));
   for (std::size_t i = 0; i < workers; ++i)
-    net::spawn(batch->deadline.get_executor(), "a scrape", work_on(batch, scraper));
-  if (batch->finished < batch->urls.size()) {
+    scope.spawn("a scrape", [batch, scraper] { return work_on(batch, scraper); });
+  if (batch->finished < batch->urls.size() && !scope.is_cancelled()) {
     co_await batch->deadline.async_wait(boost::asio::as_tuple(boost::asio::use_awaitable));
   }
   batch->started = batch->urls.size();  // Workers that missed the deadline start no further scrape.
@@ -80,7 +80,9 @@ awaitable<Result<std::shared_ptr<const std::string>>> Scraper::read_text(std::st
 awaitable<std::vector<Result<double>>> Scraper::read_all(std::vector<std::string> urls, GaugeQuery query) {
   const std::size_t workers = std::min(urls.size(), config_.concurrency_max);
   Batch batch{std::move(urls), std::move(query), boost::asio::steady_timer(io_, config_.total_timeout)};
-  return run_batch(std::make_shared<Batch>(std::move(batch)), *this, workers);
+  return run_batch(std::make_shared<Batch>(std::move(batch)), *this, cache_->scope(), workers);
 }
+
+void Scraper::stop() { cache_->scope().cancel(); }
 
 }  // namespace gantry::scrape

@@ -35,6 +35,9 @@ class Scraper {
   // Scrapes concurrently. The results are in the order of `urls`.
   boost::asio::awaitable<std::vector<Result<double>>> read_all(std::vector<std::string> urls, GaugeQuery query);
 
+  // Fails the scrapes in flight and all later ones, also those of its copies.
+  void stop();
+
  private:
   boost::asio::io_context& io_;
   ScraperConfig config_;

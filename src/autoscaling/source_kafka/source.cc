@@ -34,6 +34,7 @@ class KafkaSource : public triggers::Source, public std::enable_shared_from_this
     clusters_.clear();
     for (const auto& entry : busy_watches_) entry.second->stop();
     busy_watches_.clear();
+    scraper_.stop();
   }
 
   Result<std::shared_ptr<ClusterReadings>> cluster_of(const ConnectionOptions& options,

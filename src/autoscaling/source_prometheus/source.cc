@@ -44,6 +44,7 @@ class PrometheusSource : public triggers::Source, public std::enable_shared_from
 
   Parsed<std::shared_ptr<triggers::Trigger>> bind(const TriggerDefinition& definition) override;
   void close_idle() override { responses_->evict(); }
+  void stop() override { responses_->scope().cancel(); }
 
   // Called for every reading, so that rotated credentials take effect.
   Result<Options> apply_credentials(const TriggerDefinition& definition, const Options& options) const {

@@ -1,7 +1,9 @@
 #include "source_rocketmq/arrival_polls.h"
 
+#include <algorithm>
+
 #include "lag/topic_brokers.h"
-#include "net/spawn.h"
+#include "net/scope.h"
 #include "rocketmq/identity.h"
 #include "source_rocketmq/poll_places.h"
 #include "wire/codes.h"
@@ -16,13 +18,23 @@ namespace {
 constexpr milliseconds kAnswerAfterPoll{5'000};  // a broker answers a little after the time that it was given
 }
 
+struct ArrivalPolls::Waiter {
+  explicit Waiter(boost::asio::io_context& io) : wakeup(io) {}
+
+  void add(Outcome result) {
+    if (result != Outcome::nothing && outcome != Outcome::arrived) outcome = result;
+    wakeup.notify();
+  }
+
+  Outcome outcome = Outcome::nothing;
+  rocketmq::Wakeup wakeup;
+};
+
 struct ArrivalPolls::Watched {
   std::string topic;
   std::string group;
   std::set<std::string> held_at;  // brokers whose answer is due
-  std::set<std::shared_ptr<rocketmq::Wakeup>> waiting;
-  std::uint64_t arrivals = 0;  // answers that said so, and those that failed, since it is watched
-  std::uint64_t failures = 0;
+  std::set<std::shared_ptr<Waiter>> waiting;
 };
 
 struct ArrivalPolls::State {
@@ -33,7 +45,7 @@ struct ArrivalPolls::State {
   std::vector<std::shared_ptr<rocketmq::Cluster>> connections;  // each has one to each broker
   PollPlaces places{kHeldByConnectionMax, kConnectionsMax};
   std::map<std::pair<std::string, std::string>, std::shared_ptr<Watched>> watched;
-  bool stopped = false;
+  net::Scope scope{io};
 
   // The index of a connection on which a poll of that broker may be held; nothing when all are full.
   std::optional<std::size_t> take_place(const std::string& address) {
@@ -71,66 +83,79 @@ awaitable<void> ArrivalPolls::hold(std::shared_ptr<State> state, std::shared_ptr
   auto answer = co_await cluster->call_ok(address, std::move(request), at_most + kAnswerAfterPoll);
   state->places.give_back(connection, address);
   watched->held_at.erase(broker);
+  Outcome outcome = Outcome::impossible;
   if (answer) {
     auto said = wire::decode_header<wire::NotificationResponseHeader>(answer->fields);
-    if (said && said->has_msg) ++watched->arrivals;
-    if (!said || said->polling_full) ++watched->failures;
-  } else {
-    ++watched->failures;
+    if (said && !said->polling_full) outcome = Outcome::nothing;
+    if (said && said->has_msg) outcome = Outcome::arrived;
   }
-  for (const auto& one : watched->waiting) one->notify();
+  for (const auto& waiter : watched->waiting) waiter->add(outcome);
   state->forget_if_idle(*watched);
 }
 
-awaitable<ArrivalPolls::Outcome> ArrivalPolls::wait(std::string topic, std::string group, milliseconds at_most) {
-  auto state = state_;
-  if (state->stopped || lag::is_light_queue(topic)) co_return Outcome::impossible;
-  auto route = co_await state->routes->route(topic);
-  if (!route || state->stopped) co_return Outcome::impossible;
-  auto& entry = state->watched[{topic, group}];
-  if (!entry) {
-    entry = std::make_shared<Watched>();
-    entry->topic = topic;
-    entry->group = group;
-  }
-  auto watched = entry;
-  const std::uint64_t arrivals = watched->arrivals, failures = watched->failures;
-  std::set<std::string> brokers;
-  for (const wire::QueueData& queues : route->queues) brokers.insert(queues.broker_name);
-  for (const std::string& broker : brokers) {
+bool ArrivalPolls::start_polls(const std::shared_ptr<State>& state, const std::shared_ptr<Watched>& watched,
+                               const rocketmq::Route& route, milliseconds at_most) {
+  bool all = true;
+  for (const wire::QueueData& queues : route.queues) {
+    const std::string& broker = queues.broker_name;
     if (watched->held_at.contains(broker)) continue;
-    const std::string* master = route->master(broker);
+    const std::string* master = route.master(broker);
     const auto connection = master == nullptr ? std::nullopt : state->take_place(*master);
     if (!connection) {
-      ++watched->failures;
+      all = false;
       continue;
     }
     watched->held_at.insert(broker);
-    net::spawn(state->io, "the wait for messages of " + topic,
-               hold(state, watched, *connection, broker, *master, at_most));
+    state->scope.spawn("the wait for messages of " + watched->topic,
+                       [=, address = *master] { return hold(state, watched, *connection, broker, address, at_most); });
   }
-  auto wakeup = std::make_shared<rocketmq::Wakeup>(state->io);
-  watched->waiting.insert(wakeup);
+  return all;
+}
+
+awaitable<ArrivalPolls::Outcome> ArrivalPolls::wait(std::vector<triggers::Subscription> subscriptions,
+                                                    milliseconds at_most) {
+  auto state = state_;
+  std::vector<rocketmq::Route> routes;
+  for (const triggers::Subscription& subscription : subscriptions) {
+    if (state->scope.is_cancelled() || lag::is_light_queue(subscription.topic)) co_return Outcome::impossible;
+    auto route = co_await state->routes->route(subscription.topic);
+    if (!route || state->scope.is_cancelled()) co_return Outcome::impossible;
+    routes.push_back(std::move(*route));
+  }
+  const auto waiter = std::make_shared<Waiter>(state->io);
+  std::set<std::shared_ptr<Watched>> all;
+  for (std::size_t i = 0; i < subscriptions.size(); ++i) {
+    auto& watched = state->watched[{subscriptions[i].topic, subscriptions[i].group}];
+    if (!watched) {
+      watched = std::make_shared<Watched>();
+      watched->topic = subscriptions[i].topic;
+      watched->group = subscriptions[i].group;
+    }
+    watched->waiting.insert(waiter);
+    all.insert(watched);
+    if (!start_polls(state, watched, routes[i], at_most)) waiter->add(Outcome::impossible);
+  }
+  const auto is_held = [](const std::shared_ptr<Watched>& watched) { return !watched->held_at.empty(); };
   const auto deadline = std::chrono::steady_clock::now() + at_most + kAnswerAfterPoll;
-  while (watched->arrivals == arrivals && watched->failures == failures && !watched->held_at.empty() &&
-         !state->stopped) {
+  while (waiter->outcome == Outcome::nothing && std::ranges::any_of(all, is_held)) {
     const auto left = std::chrono::ceil<milliseconds>(deadline - std::chrono::steady_clock::now());
     if (left <= milliseconds::zero()) break;
-    co_await wakeup->wait(left);
+    co_await waiter->wakeup.wait(left);
   }
-  watched->waiting.erase(wakeup);
-  state->forget_if_idle(*watched);
-  if (watched->arrivals > arrivals) co_return Outcome::arrived;
-  co_return watched->failures > failures || state->stopped ? Outcome::impossible : Outcome::nothing;
+  for (const auto& watched : all) {
+    watched->waiting.erase(waiter);
+    state->forget_if_idle(*watched);
+  }
+  co_return waiter->outcome;
 }
 
 std::size_t ArrivalPolls::held() const { return state_->places.taken(); }
 
 void ArrivalPolls::stop() {
-  state_->stopped = true;
+  state_->scope.cancel();
   for (const auto& cluster : state_->connections) cluster->stop();
   for (auto& [key, watched] : state_->watched) {
-    for (const auto& one : watched->waiting) one->notify();
+    for (const auto& waiter : watched->waiting) waiter->add(Outcome::impossible);
   }
 }
 

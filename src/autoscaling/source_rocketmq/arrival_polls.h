@@ -30,17 +30,26 @@ class ArrivalPolls {
 
   // Routes come from `cluster`; the held requests go over clusters of the same configuration.
   ArrivalPolls(boost::asio::io_context& io, std::shared_ptr<rocketmq::Cluster> cluster);
+  ~ArrivalPolls() { stop(); }
+  ArrivalPolls(const ArrivalPolls&) = delete;
+  ArrivalPolls& operator=(const ArrivalPolls&) = delete;
 
+  // The first arrival or failure in one of the subscriptions ends the wait.
   // Any number may wait for the same topic and group: each broker is asked once for all of them.
-  boost::asio::awaitable<Outcome> wait(std::string topic, std::string group, std::chrono::milliseconds at_most);
+  boost::asio::awaitable<Outcome> wait(std::vector<triggers::Subscription> subscriptions,
+                                       std::chrono::milliseconds at_most);
 
   std::size_t held() const;
   void stop();
 
  private:
+  struct Waiter;   // one call of wait()
   struct Watched;  // a topic and group with requests held or with somebody who waits
   struct State;    // outlives us for as long as an answer is due
 
+  // Sends a request to each broker of the route that holds none yet. False: that is impossible for one of them.
+  static bool start_polls(const std::shared_ptr<State>& state, const std::shared_ptr<Watched>& watched,
+                          const rocketmq::Route& route, std::chrono::milliseconds at_most);
   static boost::asio::awaitable<void> hold(std::shared_ptr<State> state, std::shared_ptr<Watched> watched,
                                            std::size_t connection, std::string broker, std::string address,
                                            std::chrono::milliseconds at_most);

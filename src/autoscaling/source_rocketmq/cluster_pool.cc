@@ -7,6 +7,7 @@ namespace gantry::source_rocketmq {
 namespace {
 
 void disconnect(const PooledCluster& pooled) {
+  pooled.lag->stop();
   pooled.arrivals->stop();
   pooled.cluster->stop();
 }

@@ -6,7 +6,6 @@
 
 #include "base/invariant.h"
 #include "base/sweep.h"
-#include "net/spawn.h"
 
 namespace gantry::triggers {
 
@@ -67,10 +66,9 @@ bool LagCache::Entry::is_due(SteadyClock::time_point now) const {
 LagCache::LagCache(boost::asio::io_context& io, std::shared_ptr<lag::LagSource> source,
                    std::chrono::milliseconds max_age, ReadAhead read_ahead,
                    std::chrono::milliseconds slow)
-    : ahead_(read_ahead == ReadAhead::on && max_age > kAhead),  // else it would be too old when it is asked for
-      state_(std::make_shared<State>(State{io, std::move(source), max_age, slow, {}, 0, 0, {}})),
-      alarm_(io, [this] { this->read_ahead(); }) {
-  if (ahead_) alarm_.ring_after(kAheadInterval);
+    : state_(std::make_shared<State>(io, std::move(source), max_age, slow)) {
+  // With a shorter maximum age, the reading would be too old when it is asked for.
+  if (read_ahead == ReadAhead::on && max_age > kAhead) read_ahead_after(kAheadInterval);
 }
 
 awaitable<Result<lag::LagReading>> LagCache::read(lag::LagQuery query, std::chrono::milliseconds max_age) {
@@ -91,12 +89,15 @@ awaitable<Result<lag::LagReading>> LagCache::read(lag::LagQuery query, std::chro
     const bool covered = entry.needs.covers(query.needs) && entry.number >= number_min;
     const bool fresh = covered && entry.reading && SteadyClock::now() - entry.read_at < max_age;
     if (usual && entry.may_tell_unknown(query.needs)) {
-      if (!fresh && !entry.under_way)
-        net::spawn(state->io, "a reading for later",
-                   fetch_for_later(state, key, std::make_unique<UnderWay>(state, key)));
+      if (!fresh && !entry.under_way) {
+        state->scope.spawn("a reading for later", [state, key, mark = std::make_unique<UnderWay>(state, key)]() mutable {
+          return fetch_for_later(state, key, std::move(mark));
+        });
+      }
       if (const auto from = entry.unknown_since + state->slow; SteadyClock::now() < from) {
         boost::asio::steady_timer moment(state->io, from);
-        co_await moment.async_wait(boost::asio::use_awaitable);
+        boost::system::error_code cancelled;
+        co_await moment.async_wait(boost::asio::redirect_error(boost::asio::use_awaitable, cancelled));
         continue;
       }
       co_return *entry.unknown;
@@ -158,18 +159,19 @@ awaitable<void> LagCache::fetch_ahead(std::shared_ptr<State> state, Key key) {
   --state->ahead_under_way;
 }
 
+void LagCache::read_ahead_after(std::chrono::milliseconds delay) {
+  state_->scope.after(delay, [this] { read_ahead(); });
+}
+
 void LagCache::read_ahead() {
-  alarm_.ring_after(kAheadInterval);
   const auto now = SteadyClock::now();
   for (auto& [key, entry] : state_->entries) {
-    if (state_->ahead_under_way >= kAheadAtOnceMax) {
-      alarm_.ring_after(kAheadInterval / 10);
-      return;
-    }
+    if (state_->ahead_under_way >= kAheadAtOnceMax) return read_ahead_after(kAheadInterval / 10);
     if (entry.under_way || !entry.is_due(now)) continue;
     ++state_->ahead_under_way;
-    net::spawn(state_->io, "a reading ahead", fetch_ahead(state_, key));
+    state_->scope.spawn("a reading ahead", [state = state_, pair = key] { return fetch_ahead(state, pair); });
   }
+  read_ahead_after(kAheadInterval);
 }
 
 }  // namespace gantry::triggers

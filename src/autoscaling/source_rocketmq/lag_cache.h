@@ -24,7 +24,7 @@
 #include <tuple>
 
 #include "lag/source.h"
-#include "net/alarm.h"
+#include "net/scope.h"
 #include "triggers/ask_pattern.h"
 #include "source_rocketmq/recent_needs.h"
 
@@ -44,6 +44,9 @@ class LagCache {
 
   LagCache(boost::asio::io_context& io, std::shared_ptr<lag::LagSource> source, std::chrono::milliseconds max_age,
            ReadAhead read_ahead = ReadAhead::off, std::chrono::milliseconds slow = kSlow);
+  ~LagCache() { stop(); }
+  LagCache(const LagCache&) = delete;
+  LagCache& operator=(const LagCache&) = delete;
 
   // Errors: the source's; internal when the source threw; cancelled when the reading that was waited for went away.
   // With max_age: at most that old; a reading that is under way is young enough. Zero: one that begins after this call,
@@ -52,6 +55,9 @@ class LagCache {
     return read(std::move(query), state_->max_age);
   }
   boost::asio::awaitable<Result<lag::LagReading>> read(lag::LagQuery query, std::chrono::milliseconds max_age);
+
+  // Cancels the readings in the background, and starts no more.
+  void stop() { state_->scope.cancel(); }
 
  private:
   using Key = std::tuple<std::string, std::string, lag::OffsetResetPolicy, std::optional<lag::MessageFilter>,
@@ -76,6 +82,10 @@ class LagCache {
   class UnderWay;
   // Outlives us for as long as a reading is under way.
   struct State {
+    State(boost::asio::io_context& io, std::shared_ptr<lag::LagSource> source, std::chrono::milliseconds max_age,
+          std::chrono::milliseconds slow)
+        : io(io), source(std::move(source)), max_age(max_age), slow(slow) {}
+
     boost::asio::io_context& io;
     std::shared_ptr<lag::LagSource> source;
     std::chrono::milliseconds max_age;
@@ -84,6 +94,7 @@ class LagCache {
     std::uint64_t readings_begun = 0;
     std::size_t ahead_under_way = 0;
     std::chrono::steady_clock::time_point swept_at{};  // when old readings were looked for last
+    net::Scope scope{io};
   };
 
   static boost::asio::awaitable<Result<lag::LagReading>> fetch(std::shared_ptr<State> state, Key key);
@@ -92,11 +103,10 @@ class LagCache {
   static boost::asio::awaitable<void> fetch_for_later(std::shared_ptr<State> state, Key key,
                                                       std::unique_ptr<UnderWay> under_way);
   static boost::asio::awaitable<void> fetch_ahead(std::shared_ptr<State> state, Key key);
+  void read_ahead_after(std::chrono::milliseconds delay);
   void read_ahead();
 
-  bool ahead_;
   std::shared_ptr<State> state_;
-  net::Alarm alarm_;
 };
 
 }  // namespace gantry::triggers

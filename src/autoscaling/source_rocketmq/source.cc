@@ -2,7 +2,6 @@
 
 #include "lag/group_clients.h"
 #include "lag/rocketmq_lag.h"
-#include "net/spawn.h"
 #include "rocketmq/gather.h"
 #include "source_rocketmq/cluster_pool.h"
 #include "source_rocketmq/rocketmq_trigger.h"
@@ -64,23 +63,6 @@ class RocketmqSource : public triggers::Source, public std::enable_shared_from_t
   boost::asio::io_context& io_;
 };
 
-// The long polls of one trigger, one for each topic. The first arrival or failure ends the wait.
-struct TopicWaits {
-  explicit TopicWaits(boost::asio::io_context& io) : changed(io) {}
-
-  std::size_t pending = 0;
-  Arrival outcome = Arrival::nothing;
-  rocketmq::Wakeup changed;
-};
-
-awaitable<void> wait_for_topic(std::shared_ptr<ArrivalPolls> polls, triggers::Subscription subscription,
-                               milliseconds at_most, std::shared_ptr<TopicWaits> waits) {
-  const Arrival outcome = co_await polls->wait(subscription.topic, subscription.group, at_most);
-  --waits->pending;
-  if (outcome != Arrival::nothing && waits->outcome != Arrival::arrived) waits->outcome = outcome;
-  waits->changed.notify();
-}
-
 class RocketmqTrigger : public triggers::Trigger {
  public:
   RocketmqTrigger(std::shared_ptr<RocketmqSource> source, RocketmqTriggerMetadata options,
@@ -134,15 +116,7 @@ class RocketmqTrigger : public triggers::Trigger {
   awaitable<Arrival> wait_for_arrival(milliseconds at_most) override {
     const auto cluster = source_->cluster_of(options_);
     if (!cluster) co_return Arrival::impossible;
-    const auto waits = std::make_shared<TopicWaits>(source_->io());
-    for (const triggers::Subscription& subscription : info().subscriptions) {
-      ++waits->pending;
-      net::spawn(source_->io(), "the long poll of a trigger",
-                 wait_for_topic(cluster->arrivals, subscription, at_most, waits));
-    }
-    while (waits->pending > 0 && waits->outcome == Arrival::nothing)
-      co_await waits->changed.wait(rocketmq::kUntilWoken);
-    co_return waits->outcome;
+    co_return co_await cluster->arrivals->wait(info().subscriptions, at_most);
   }
 
  private:
@@ -209,7 +183,10 @@ class SingleClusterSource : public RocketmqSource {
 
   Result<PooledCluster> cluster_of(const RocketmqTriggerMetadata&) override { return cluster_; }
   std::size_t clusters() const override { return 1; }
-  void stop() override { cluster_.arrivals->stop(); }
+  void stop() override {
+    cluster_.lag->stop();
+    cluster_.arrivals->stop();
+  }
 
  private:
   PooledCluster cluster_;

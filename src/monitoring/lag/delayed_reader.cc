@@ -3,7 +3,7 @@
 #include <boost/asio/redirect_error.hpp>
 #include <boost/asio/use_awaitable.hpp>
 
-#include "net/spawn.h"
+#include "net/scope.h"
 #include "rocketmq/admin.h"
 #include "rocketmq/gather.h"
 #include "wire/codes.h"
@@ -30,7 +30,8 @@ constexpr std::chrono::milliseconds kBackgroundPause{10};  // between two pulls,
 }  // namespace
 
 struct DelayedReader::Broker {
-  Broker(std::string address, std::int64_t waiting_max) : address(std::move(address)), levels(waiting_max) {}
+  Broker(asio::io_context& io, std::string address, std::int64_t waiting_max)
+      : address(std::move(address)), levels(waiting_max), scope(io) {}
 
   std::string address;
   DelayedMessages levels;
@@ -40,6 +41,7 @@ struct DelayedReader::Broker {
   DelayClock::time_point asked_at{};
   std::shared_ptr<asio::steady_timer> under_way;  // cancelled when the reading has come
   bool in_background = false;
+  net::Scope scope;
 
   Result<std::int64_t> count(const std::string& topic) const {
     auto total = levels.count(topic);
@@ -68,7 +70,10 @@ class DelayedReader::UnderWay {
 
 DelayedReader::DelayedReader(std::shared_ptr<rocketmq::Cluster> cluster, DelayedReaderConfig config)
     : cluster_(std::move(cluster)), config_(config) {}
-DelayedReader::~DelayedReader() = default;
+
+DelayedReader::~DelayedReader() {
+  for (const auto& [address, broker] : brokers_) broker->scope.cancel();
+}
 
 asio::awaitable<Result<std::vector<std::int64_t>>> DelayedReader::read(std::string address,
                                                                        std::vector<std::string> topics) {
@@ -77,7 +82,7 @@ asio::awaitable<Result<std::vector<std::int64_t>>> DelayedReader::read(std::stri
     return entry.first != address && !entry.second->under_way && now - entry.second->asked_at > kForgetAfter;
   });
   auto& entry = brokers_[address];
-  if (!entry) entry = std::make_shared<Broker>(address, config_.waiting_max);
+  if (!entry) entry = std::make_shared<Broker>(cluster_->io(), address, config_.waiting_max);
   const std::shared_ptr<Broker> broker = entry;
   broker->asked_at = now;
   while (broker->under_way) {
@@ -135,7 +140,8 @@ asio::awaitable<std::optional<Error>> DelayedReader::refresh(std::shared_ptr<roc
   while (!broker->levels.next_pulls().empty()) {
     if (DelayClock::now() >= until || broker->levels.read() >= enough) {
       broker->in_background = true;
-      net::spawn(cluster->io(), "counting the delayed messages of " + broker->address, go_on(cluster, broker));
+      broker->scope.spawn("the count of delayed messages of " + broker->address,
+                          [cluster, broker] { return go_on(cluster, broker); });
       break;
     }
     const auto further = co_await pull_all(cluster, broker);
@@ -150,13 +156,11 @@ asio::awaitable<void> DelayedReader::go_on(std::shared_ptr<rocketmq::Cluster> cl
     Broker& broker;
     ~Ended() { broker.in_background = false; }
   } const ended{*broker};
-  asio::steady_timer pause(cluster->io());
   while (!broker->levels.next_pulls().empty() && DelayClock::now() - broker->asked_at < kNobodyAsksAfter) {
     const auto further = co_await pull_all(cluster, broker);
     if (!further || !*further) break;  // the next reading says why
-    pause.expires_after(kBackgroundPause);
-    boost::system::error_code cancelled;
-    co_await pause.async_wait(asio::redirect_error(asio::use_awaitable, cancelled));
+    co_await broker->scope.sleep(kBackgroundPause);
+    if (broker->scope.is_cancelled()) break;
   }
 }
 

@@ -14,7 +14,7 @@
 // below 0 is an error.
 //
 // Messages that are not read in a reading are read in the background, slowly; until then the answer is an error that
-// says how far it is. On the thread of the cluster's io_context; must outlive its reads, not the background's.
+// says how far it is. On the thread of the cluster's io_context; must outlive its reads. Its end cancels the background.
 #pragma once
 
 #include <boost/asio/awaitable.hpp>

@@ -6,6 +6,7 @@ import json
 import os
 import random
 import signal
+import socket
 import threading
 import time
 
@@ -14,6 +15,7 @@ import loaded_roles
 import pytest
 from loaded_roles import HEARTBEAT, PULL
 from support import gantry, wire
+from support.scaler_calls import Scaler
 
 ROUNDS = int(os.environ.get("STOP_ROUNDS", "2"))
 SEED = int(os.environ.get("STOP_SEED", random.randrange(1 << 32)))
@@ -68,6 +70,28 @@ def test_a_role_ends_cleanly_at_any_moment(role, signals, upstream, tmp_path):
             # The second signal can also arrive after the handler has been removed.
             assert code in ((0,) if signals == 1 else (0, FORCED, -signal.SIGINT)), server.process.tail()
             assert not any("the stop hangs" in line or "still waiting for" in line for line in server.process.err)
+
+
+@pytest.mark.parametrize("source", ["prometheus", "kafka", "rocketmq"])
+def test_the_scaler_ends_its_requests_to_an_unresponsive_source(stack, source):
+    silent = stack.enter_context(socket.create_server(("127.0.0.1", 0)))
+    silent.settimeout(60)
+    address = f"127.0.0.1:{silent.getsockname()[1]}"
+    options = {
+        "prometheus": {"serverAddress": f"http://{address}", "query": "up", "threshold": 1, "timeout": "1m"},
+        "kafka": {"bootstrapServers": address, "consumerGroup": "g", "topic": "t"},
+        "rocketmq": {"nameServers": address, "consumerGroup": "g", "topic": "t"},
+    }
+    trigger = {"source": source, **options[source]}
+    scaler = stack.enter_context(Scaler())
+    stack.callback(scaler.watch("watched", trigger).cancel)
+    threading.Thread(target=scaler.value, args=("polled", trigger), daemon=True).start()
+    stack.enter_context(silent.accept()[0])
+
+    scaler.process.signal(signal.SIGTERM)
+
+    assert scaler.process.wait(120) == 0, scaler.process.tail()
+    assert not any("still waiting for" in line for line in scaler.process.err)
 
 
 @pytest.mark.parametrize("signals", [[signal.SIGTERM], [signal.SIGINT, signal.SIGINT]], ids=["once", "twice"])

@@ -51,5 +51,20 @@ TEST_F(ScraperTest, ReturnsTheOtherValuesWhileAnEndpointHangs) {
   EXPECT_EQ(values[1].value(), 1);
 }
 
+TEST_F(ScraperTest, StopFailsTheScrapesInFlightAndLaterOnes) {
+  boost::asio::ip::tcp::acceptor hanging(io, {boost::asio::ip::address_v4::loopback(), 0});
+  const std::string hanging_url = fmt::format("http://127.0.0.1:{}/", hanging.local_endpoint().port());
+  Scraper scraper(io, {.timeout = 1h, .total_timeout = 1h});
+  boost::asio::ip::tcp::socket held(io);
+  hanging.async_accept(held, [&](boost::system::error_code) {
+    // The request has been sent, so the scraper waits for the response.
+    held.async_wait(boost::asio::ip::tcp::socket::wait_read, [&](boost::system::error_code) { scraper.stop(); });
+  });
+  EXPECT_FALSE(test::await(io, scraper.read_all({hanging_url}, query)).at(0));
+  EXPECT_EQ(test::await(io, scraper.read(url, query)).error().code, Errc::cancelled);
+  EXPECT_FALSE(test::await(io, scraper.read_all({url}, query)).at(0));
+  EXPECT_EQ(scrapes, 0);
+}
+
 }  // namespace
 }  // namespace gantry::scrape
