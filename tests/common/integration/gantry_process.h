@@ -13,11 +13,13 @@
 #include <chrono>
 #include <filesystem>
 #include <fstream>
+#include <set>
 #include <sstream>
 #include <string>
 #include <thread>
 #include <vector>
 
+#include "integration/ports.h"
 #include "paths.h"
 
 namespace gantry::integration {
@@ -31,14 +33,7 @@ inline std::string read_file(const std::filesystem::path& path) {
   return text.str();
 }
 
-// Two ports that nobody listens on now.
-inline std::pair<int, int> free_ports() {
-  using boost::asio::ip::tcp;
-  boost::asio::io_context io;
-  tcp::acceptor a(io, {boost::asio::ip::address_v4::loopback(), 0});
-  tcp::acceptor b(io, {boost::asio::ip::address_v4::loopback(), 0});
-  return {a.local_endpoint().port(), b.local_endpoint().port()};
-}
+inline std::pair<int, int> free_ports() { return {free_port(), free_port()}; }
 
 struct Ended {
   int code = -1;
@@ -53,12 +48,13 @@ struct Ended {
   }
 };
 
-// A process of ours, its output in files of `directory`.
+// A process of ours, its output in files of `directory`. The test fails if it crashes. A server that still runs at the
+// end gets SIGTERM, and must exit with 0.
 class Running {
  public:
   Running(std::filesystem::path directory, std::vector<std::string> arguments,
           std::vector<std::string> environment = {})
-      : directory_(std::move(directory)) {
+      : directory_(std::move(directory)), is_server_(is_server(arguments)) {
     static int number = 0;
     name_ = std::to_string(number++);
     pid_ = fork();
@@ -74,6 +70,11 @@ class Running {
     }
   }
   ~Running() {
+    if (is_server_ && !ended()) {
+      if (!is_stopping_) signal(SIGTERM);  // A second signal would force the stop.
+      signal(SIGCONT);
+      EXPECT_EQ(wait().code, 0) << "the server did not stop cleanly\n" << err();
+    }
     if (pid_ > 0) {
       kill(pid_, SIGKILL);
       waitpid(pid_, nullptr, 0);
@@ -82,9 +83,16 @@ class Running {
   Running(const Running&) = delete;
 
   pid_t pid() const { return pid_; }  // 0 once it has ended
-  void signal(int number) { kill(pid_, number); }
+  void signal(int number) {
+    is_stopping_ = is_stopping_ || number == SIGTERM || number == SIGINT;
+    if (pid_ > 0) kill(pid_, number);
+  }
   bool ended() {
-    if (pid_ > 0 && waitpid(pid_, &status_, WNOHANG) == pid_) pid_ = 0;
+    if (pid_ > 0 && waitpid(pid_, &status_, WNOHANG) == pid_) {
+      pid_ = 0;
+      const std::set<int> crashes{SIGABRT, SIGBUS, SIGFPE, SIGILL, SIGSEGV};
+      EXPECT_FALSE(WIFSIGNALED(status_) && crashes.contains(WTERMSIG(status_))) << "it crashed\n" << err();
+    }
     return pid_ <= 0;
   }
   Ended wait(std::chrono::seconds within = std::chrono::seconds(30)) {
@@ -97,6 +105,11 @@ class Running {
   std::string err() const { return read_file(err_path()); }
 
  private:
+  static bool is_server(const std::vector<std::string>& arguments) {
+    const std::set<std::string> servers{"broker", "controller", "exporter", "proxy", "scaler", "up", "xds"};
+    // `controller import` is a client.
+    return arguments.size() > 1 && servers.contains(arguments[0]) && arguments[1].starts_with('-');
+  }
   std::filesystem::path out_path() const { return directory_ / (name_ + ".out"); }
   std::filesystem::path err_path() const { return directory_ / (name_ + ".err"); }
   static void redirect(const std::filesystem::path& path, int to) {
@@ -105,6 +118,8 @@ class Running {
   }
 
   std::filesystem::path directory_;
+  bool is_server_;
+  bool is_stopping_ = false;
   std::string name_;
   pid_t pid_ = -1;
   int status_ = 0;

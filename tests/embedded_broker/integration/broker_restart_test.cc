@@ -17,6 +17,7 @@
 #include <thread>
 #include <vector>
 
+#include "integration/ports.h"
 #include "integration/small_disk.h"
 #include "paths.h"
 #include "remoting/client.h"
@@ -29,14 +30,8 @@ namespace gantry {
 namespace {
 
 using namespace std::chrono_literals;
+using integration::free_port;
 using testing::HasSubstr;
-
-// A port that was free a moment ago.
-std::uint16_t free_port() {
-  boost::asio::io_context io;
-  boost::asio::ip::tcp::acceptor acceptor(io, {boost::asio::ip::make_address("127.0.0.1"), 0});
-  return acceptor.local_endpoint().port();
-}
 
 struct BrokerProcess {
   BrokerProcess() {
@@ -44,7 +39,10 @@ struct BrokerProcess {
     directory = mkdtemp(name);
   }
   ~BrokerProcess() {
-    if (pid > 0) kill_hard();
+    if (pid > 0) {
+      kill(pid, SIGTERM);
+      EXPECT_EQ(wait_exit(), 0) << log();
+    }
     std::filesystem::remove_all(directory);
   }
 
@@ -189,15 +187,13 @@ TEST_P(Restart, GivenABurstWhenTheBrokerIsKilledThenNothingAcknowledgedIsLost) {
 INSTANTIATE_TEST_SUITE_P(Flush, Restart, testing::Values("async", "sync"),
                          [](const auto& info) { return std::string(info.param); });
 
-TEST(BrokerCommand, GivenASignalThenItStopsWithinTwoSecondsAndSaysWhatItIs) {
+TEST(BrokerCommand, GivenASignalThenItStopsWithinItsBoundAndSaysWhatItIs) {
   BrokerProcess broker;
   broker.spawn("async");
   Sender sender(broker.address());
   ASSERT_TRUE(sender.wait_ready()) << broker.log();
-  const auto before = std::chrono::steady_clock::now();
   kill(broker.pid, SIGTERM);
-  EXPECT_EQ(broker.wait_exit(), 0);
-  EXPECT_LT(std::chrono::steady_clock::now() - before, 2s);
+  EXPECT_EQ(broker.wait_exit(), 0) << "a stop that exceeds its bound exits with 130";
   EXPECT_THAT(broker.log(), HasSubstr("single node"));
 }
 
