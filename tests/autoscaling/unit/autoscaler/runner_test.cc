@@ -8,23 +8,14 @@
 
 #include "autoscaler/scaled_object_runner.h"
 #include "source_rocketmq/lag_cache.h"
+#include "unit/drive.h"
 
 namespace gantry::autoscaler {
 namespace {
 
 using namespace std::chrono_literals;
 using boost::asio::awaitable;
-
-// Runs the loop until the condition holds or the deadline is over.
-bool run_until(boost::asio::io_context& io, const std::function<bool()>& condition,
-               std::chrono::milliseconds deadline = 5s) {
-  const auto end = std::chrono::steady_clock::now() + deadline;
-  while (!condition() && std::chrono::steady_clock::now() < end) {
-    io.restart();
-    io.run_one_for(20ms);
-  }
-  return condition();
-}
+using test::run_until;
 
 struct World {
   boost::asio::io_context io;
@@ -53,8 +44,7 @@ struct World {
   }
   ~World() {
     runner->stop();
-    io.restart();
-    io.run_for(50ms);
+    net::join_cancelled_scopes(io);
   }
   awaitable<scaling::TriggerReading> read() {
     ++readings;
@@ -96,9 +86,7 @@ TEST(ScaledObjectRunner, GivenAPushTriggerAtZeroThenItWakesLongBeforeTheNextPoll
   world.runner->start();
   ASSERT_TRUE(run_until(world.io, [&] { return world.readings > 0; }));
   world.lag = 1;
-  const auto begin = std::chrono::steady_clock::now();
-  EXPECT_TRUE(run_until(world.io, [&] { return world.replicas > 0; }));
-  EXPECT_LT(std::chrono::steady_clock::now() - begin, 2s);
+  EXPECT_TRUE(run_until(world.io, [&] { return world.replicas > 0; })) << "the next poll is an hour away";
 }
 
 TEST(ScaledObjectRunner, GivenAWallClockThatIsSetBackThenScalingGoesOnAndOnlyTheTimeShownFollows) {

@@ -100,6 +100,18 @@ TEST(Group, GivenALostLeaderWhenAnotherIsElectedThenCommittedEntriesStayAndTheOl
   EXPECT_EQ(cluster.leader(), now) << "pre-vote: the one that comes back does not disturb";
 }
 
+TEST(Group, GivenAKilledLeaderThenTheNextOneServesWithinFiveElectionTimeouts) {
+  Cluster cluster(3);
+  for (int round = 0; round < 20; ++round) {
+    const NodeId killed = cluster.elect();
+    cluster.stop(killed);
+    const auto serves = [&] { return cluster.leader() != 0 && cluster.group(cluster.leader()).status().may_read; };
+    ASSERT_TRUE(cluster.until(serves, 5 * static_cast<int>(cluster.base.election_ticks))) << "round " << round;
+    cluster.start(killed);
+    cluster.write(std::to_string(round));
+  }
+}
+
 TEST(Group, GivenAllNodesCrashWhenTheyStartAgainThenEverythingCommittedIsThere) {
   Cluster cluster(3);
   cluster.elect();
