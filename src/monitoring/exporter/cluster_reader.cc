@@ -98,6 +98,16 @@ asio::awaitable<Result<wire::Command>> ClusterReader::ask(Cycle& cycle, BrokerFa
   co_return response;
 }
 
+template <class Body>
+asio::awaitable<Result<Body>> ClusterReader::ask_for(Cycle& cycle, BrokerFacts& broker, const char* name,
+                                                     wire::Command request) {
+  const auto response = co_await ask(cycle, broker, name, std::move(request));
+  if (!response) co_return std::unexpected(response.error());
+  auto body = wire::decode_body<Body>(response->body, kLargeBody);
+  if (!body) cycle.failed(name);
+  co_return body;
+}
+
 asio::awaitable<Result<void>> ClusterReader::list_brokers(Cycle& cycle) {
   ClusterFacts& facts = cycle.facts;
   ++facts.requests;
@@ -308,16 +318,11 @@ asio::awaitable<void> ClusterReader::read_lists(Cycle& cycle, BrokerFacts& broke
 }
 
 asio::awaitable<void> ClusterReader::read_topics(Cycle& cycle, BrokerFacts& broker) {
-  auto response = co_await ask(cycle, broker, "topic_configs", wire::make_request(code::kGetAllTopicConfig));
-  if (!response) {
-    // which topics it holds is what all else hangs on
-    if (!broker.failed) broker.failed = response.error();
-    co_return;
-  }
-  auto body = wire::decode_body<wire::TopicConfigSerializeWrapper>(response->body, kLargeBody);
+  auto body = co_await ask_for<wire::TopicConfigSerializeWrapper>(cycle, broker, "topic_configs",
+                                                                  wire::make_request(code::kGetAllTopicConfig));
   if (!body) {
-    cycle.failed("topic_configs");
-    broker.failed = body.error();
+    // which topics it holds is what all else hangs on
+    if (!broker.failed) broker.failed = body.error();
     co_return;
   }
   for (const auto& [name, config] : body->topic_config_table) {
@@ -359,27 +364,15 @@ asio::awaitable<void> ClusterReader::read_group_names(Cycle& cycle, BrokerFacts&
 }
 
 asio::awaitable<void> ClusterReader::read_committed(Cycle& cycle, BrokerFacts& broker) {
-  auto response = co_await ask(cycle, broker, "committed_offsets", wire::make_request(code::kGetAllConsumerOffset));
-  if (!response) co_return;
-  auto body = wire::decode_body<wire::ConsumerOffsets>(response->body, kLargeBody);
-  if (body) {
-    broker.committed = std::move(body->offset_table);
-  } else {
-    cycle.failed("committed_offsets");
-  }
+  auto body = co_await ask_for<wire::ConsumerOffsets>(cycle, broker, "committed_offsets",
+                                                      wire::make_request(code::kGetAllConsumerOffset));
+  if (body) broker.committed = std::move(body->offset_table);
 }
 
 asio::awaitable<void> ClusterReader::read_runtime(Cycle& cycle, BrokerFacts& broker) {
   if (broker.is_slave) co_return;  // The runtime metrics describe the master.
-  auto response = co_await ask(cycle, broker, "runtime", wire::make_request(code::kGetBrokerRuntimeInfo));
-  if (response) {
-    auto body = wire::decode_body<wire::KVTable>(response->body);
-    if (body) {
-      broker.runtime = std::move(body->entries);
-    } else {
-      cycle.failed("runtime");
-    }
-  }
+  auto body = co_await ask_for<wire::KVTable>(cycle, broker, "runtime", wire::make_request(code::kGetBrokerRuntimeInfo));
+  if (body) broker.runtime = std::move(body->entries);
   for (auto& [address, runtime] : broker.replicas) {
     ++cycle.facts.requests;
     auto answer = co_await admin_.runtime_info(address);
@@ -392,13 +385,9 @@ asio::awaitable<void> ClusterReader::read_runtime(Cycle& cycle, BrokerFacts& bro
 }
 
 asio::awaitable<void> ClusterReader::read_producers(Cycle& cycle, BrokerFacts& broker) {
-  auto response = co_await ask(cycle, broker, "producers", wire::make_request(code::kGetAllProducerInfo));
-  if (!response) co_return;
-  auto body = wire::decode_body<wire::ProducerTableInfo>(response->body, kLargeBody);
-  if (!body) {
-    cycle.failed("producers");
-    co_return;
-  }
+  auto body = co_await ask_for<wire::ProducerTableInfo>(cycle, broker, "producers",
+                                                        wire::make_request(code::kGetAllProducerInfo));
+  if (!body) co_return;
   auto& producers = broker.producers.emplace();
   for (const auto& [group, clients] : body->data) {
     if (producers.size() >= config_.groups_max) {
@@ -412,22 +401,16 @@ asio::awaitable<void> ClusterReader::read_producers(Cycle& cycle, BrokerFacts& b
 asio::awaitable<void> ClusterReader::read_topic_stats(Cycle& cycle, Job job) {
   wire::GetTopicStatsInfoRequestHeader header;
   header.topic = job.topic;
-  auto response = co_await ask(cycle, *job.broker, "topic_stats", wire::make_request(code::kGetTopicStatsInfo, header));
-  if (!response) {
-    if (response.error().code == Errc::not_found) job.broker->topics.erase(job.topic);  // deleted since the list
-    co_return;
-  }
-  auto body = wire::decode_body<wire::TopicStatsTable>(response->body);
+  auto body = co_await ask_for<wire::TopicStatsTable>(cycle, *job.broker, "topic_stats",
+                                                      wire::make_request(code::kGetTopicStatsInfo, header));
   if (!body) {
-    cycle.failed("topic_stats");
+    if (body.error().code == Errc::not_found) job.broker->topics.erase(job.topic);  // deleted since the list
     co_return;
   }
   const auto found = job.broker->topics.find(job.topic);
   if (found == job.broker->topics.end()) co_return;
-  auto& queues = found->second.queues.emplace();
-  queues.reserve(body->offset_table.size());
+  found->second.queues = lag::topic_queues(*body, job.topic);
   for (const auto& [queue, offsets] : body->offset_table) {
-    queues.push_back({queue.queue_id, offsets.min_offset, offsets.max_offset});
     found->second.last_store_ms = std::max(found->second.last_store_ms, offsets.last_update_timestamp_ms);
   }
 }
@@ -436,25 +419,20 @@ asio::awaitable<void> ClusterReader::read_group(Cycle& cycle, Job job) {
   GroupFacts& group = job.broker->groups[job.group];
   wire::GetConsumerConnectionListRequestHeader header;
   header.consumer_group = job.group;
-  auto response =
-      co_await ask(cycle, *job.broker, "connections", wire::make_request(code::kGetConsumerConnectionList, header));
-  if (response) {
-    auto body = wire::decode_body<wire::ConsumerConnection>(response->body, kLargeBody);
-    if (body) {
-      for (const auto& [topic, subscription] : body->subscription_table) {
-        group.details[topic].profile = lag::profile_of(*body, topic);
-      }
-      auto& clients = group.clients.emplace();
-      for (wire::Connection& client : body->connection_set) {
-        clients.push_back({std::move(client.client_id), std::move(client.client_addr), {}});
-      }
-      group.consume_type = std::move(body->consume_type);
-      group.message_model = std::move(body->message_model);
-      for (const auto& [topic, subscription] : body->subscription_table) group.subscriptions.push_back(topic);
-    } else {
-      cycle.failed("connections");
+  auto body = co_await ask_for<wire::ConsumerConnection>(cycle, *job.broker, "connections",
+                                                         wire::make_request(code::kGetConsumerConnectionList, header));
+  if (body) {
+    for (const auto& [topic, subscription] : body->subscription_table) {
+      group.details[topic].profile = lag::profile_of(*body, topic);
+      group.subscriptions.push_back(topic);
     }
-  } else if (response.error().code == Errc::not_found) {
+    auto& clients = group.clients.emplace();
+    for (wire::Connection& client : body->connection_set) {
+      clients.push_back({std::move(client.client_id), std::move(client.client_addr), {}});
+    }
+    group.consume_type = std::move(body->consume_type);
+    group.message_model = std::move(body->message_model);
+  } else if (body.error().code == Errc::not_found) {
     group.clients.emplace();
   }
   // topics that the group has committed in come without being named, those that it only subscribes to do not
@@ -475,32 +453,19 @@ asio::awaitable<void> ClusterReader::read_group_stats(Cycle& cycle, Job job) {
   wire::GetConsumeStatsRequestHeader header;
   header.consumer_group = job.group;
   if (!job.topic.empty()) header.topic = job.topic;
-  auto response = co_await ask(cycle, *job.broker, "consume_stats", wire::make_request(code::kGetConsumeStats, header));
-  if (!response) {
-    group.stats_read = false;
-    co_return;
-  }
-  auto body = wire::decode_body<wire::ConsumeStats>(response->body, kLargeBody);
-  if (!body) {
-    group.stats_read = false;
-    cycle.failed("consume_stats");
-    co_return;
-  }
-  group.stats_read = true;
-  take_stats(*body, group);
+  auto body = co_await ask_for<wire::ConsumeStats>(cycle, *job.broker, "consume_stats",
+                                                   wire::make_request(code::kGetConsumeStats, header));
+  group.stats_read = body.has_value();
+  if (body) take_stats(*body, group);
 }
 
 asio::awaitable<void> ClusterReader::read_delays(Cycle& cycle, Job job) {
   wire::QueryConsumeTimeSpanRequestHeader header;
   header.topic = job.topic;
   header.group = job.group;
-  auto response = co_await ask(cycle, *job.broker, "delays", wire::make_request(code::kQueryConsumeTimeSpan, header));
-  if (!response) co_return;
-  auto body = wire::decode_body<wire::QueryConsumeTimeSpanBody>(response->body);
-  if (!body) {
-    cycle.failed("delays");
-    co_return;
-  }
+  auto body = co_await ask_for<wire::QueryConsumeTimeSpanBody>(cycle, *job.broker, "delays",
+                                                               wire::make_request(code::kQueryConsumeTimeSpan, header));
+  if (!body) co_return;
   auto& queues = job.broker->groups[job.group].stats[job.topic];
   for (const wire::QueueTimeSpan& span : body->consume_time_span_set) {
     const auto queue = std::ranges::find(queues, span.message_queue.queue_id, &GroupQueue::queue_id);

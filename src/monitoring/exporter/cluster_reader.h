@@ -57,6 +57,10 @@ class ClusterReader {
 
   boost::asio::awaitable<Result<wire::Command>> ask(Cycle& cycle, BrokerFacts& broker, const char* name,
                                                     wire::Command request);
+  // As ask, and decodes the response. A body that cannot be decoded counts as a failed request.
+  template <class Body>
+  boost::asio::awaitable<Result<Body>> ask_for(Cycle& cycle, BrokerFacts& broker, const char* name,
+                                               wire::Command request);
 
   // 315 of the last minute; empty when the broker has no such numbers of the key, which is no error.
   boost::asio::awaitable<std::optional<wire::BrokerStatsItem>> last_minute(Cycle& cycle, BrokerFacts& broker,
