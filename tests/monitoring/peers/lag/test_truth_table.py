@@ -70,7 +70,7 @@ class Table:
         self._start_special_consumers()
         for topic, kind in KINDS.items():
             for how in self.consumers_of(topic):
-                self._consume(topic, f"{topic}-{how}", how, kind.members, **kind.filter)
+                self.consume(topic, f"{topic}-{how}", how, kind.members, **kind.filter)
         flags = [f"{FLAGS[key]}={t}@{IDLE}={text}" for t in FILTERED for key, text in KINDS[t].filter.items()]
         self.readers = Readers(stack, self.broker.namesrv, "--no-client-details", *flags)
         self._directory = directory
@@ -91,7 +91,7 @@ class Table:
         for _ in range(8):
             self.clients.send("large", 999, "batch")
 
-    def _consume(self, topic, group, how="push", members=1, **options):
+    def consume(self, topic, group, how="push", members=1, **options):
         self.broker.commit(topic, group)
         if how == "pop":
             self.broker.switch_to_pop(topic, group)
@@ -99,16 +99,16 @@ class Table:
             self.clients.consume(topic, group, how, member=member, **options)
 
     def _start_special_consumers(self):
-        self._consume("sync", "retrying", fail_level=1)
-        self._consume("sync", "rejecting", fail_level=-1)
+        self.consume("sync", "retrying", fail_level=1)
+        self.consume("sync", "rejecting", fail_level=-1)
         self.clients.consume("sync", "broadcasting", "broadcast")
         for topic in PARTLY_MATCHING:
-            self._consume(topic, f"{topic}-stalled", stall_from=0, **KINDS[topic].filter)
+            self.consume(topic, f"{topic}-stalled", stall_from=0, **KINDS[topic].filter)
         for strategy in STRATEGIES:
-            self._consume("ordered", strategy, members=2, strategy=strategy, stall_from=8)
+            self.consume("ordered", strategy, members=2, strategy=strategy, stall_from=8)
         self.broker.commit("large", IDLE)
         if self.has_pop_and_timers:
-            self._consume("large", "popping", "pop", stall_from=0)
+            self.consume("large", "popping", "pop", stall_from=0)
             self.broker.pop("sync", "expiring", SENT, invisible_ms=1000)
             self.broker.pop("large", "proxied", 1, invisible_ms=3_600_000, tags="A")
 
@@ -252,16 +252,38 @@ def test_pop_consumer_lifts_the_queue_cap(table):
     settles(lambda: table.readers.scaler("large", IDLE, lagThreshold=10), 20)
 
 
+def exporter_differences(table, topic, group):
+    """The figures on which the exporter disagrees with `gantry lag`, which uses the scaler's reader."""
+    reading = table.readers.cli(topic, group)
+    exported = {
+        name: table.readers.exporter(f"{name}_messages", topic=topic, group=group)
+        for name in ("lag", "in_flight", "ready")
+    }
+    for name, metric in {"retry": "retry_messages", "dlq": "dead_letter_messages", "consumers": "consumers"}.items():
+        exported[name] = table.readers.exporter(metric, group=group)
+    return {name: (value, reading[name]) for name, value in exported.items() if value != reading[name]}
+
+
+@pytest.mark.parametrize(
+    ("name", "group"),
+    [
+        *(("sync", group) for group in (IDLE, "sync-push", "sync-pull", "retrying", "rejecting")),
+        *((name, f"{name}-stalled") for name in PARTLY_MATCHING),
+        ("ordered", "average"),
+        ("parallel", "parallel-push"),
+        ("large", IDLE),
+    ],
+)
+def test_the_exporter_agrees_with_the_other_readers_on_every_figure(table, name, group):
+    settles(lambda: exporter_differences(table, name, group), {})
+
+
 def test_the_exporter_counts_what_a_pop_consumer_holds_as_the_other_readers_do(table):
     table.require_version_5()
-
-    def differences():
-        reading = table.readers.cli("large", "popping")
-        exported = {name: table.readers.exporter(f"{name}_messages", group="popping") for name in ("lag", "in_flight")}
-        return {name: (value, reading.get(name)) for name, value in exported.items() if value != reading.get(name)}
-
-    settles(lambda: (table.readers.exporter("in_flight_messages", group="popping") or 0) > 0, True)
-    settles(differences, {})
+    # A consumer of its own, because held messages become visible again a minute after it has stalled.
+    table.consume("large", "holding", "pop", stall_from=0)
+    settles(lambda: (table.readers.exporter("in_flight_messages", group="holding") or 0) > 0, True)
+    settles(lambda: exporter_differences(table, "large", "holding"), {})
 
 
 def test_pop_without_heartbeats(table):
