@@ -97,6 +97,18 @@ test('GivenATrigger_WhenSomethingIsWrong_ThenItsOwnErrorComesBeforeThatOfKuberne
   assert.equal(complaint({ ...trigger, state: 'error', error: 'no route', replicas: { ...replicas, problem: 'HPA: x' } }), 'no route');
 });
 
+test('an opened row leaves the miss to its headline', () => {
+  const delay = {
+    target_s: 60, wait_s: 90, late_ratio: 1, missed: true, cause: 'catching_up', summary: 'missed', headline: 'Missed.', warning: '',
+    replica_capacity: null, startup_s: null, pause_s: null,
+  };
+  const late = { ...trigger, delay, summary: delay.headline };
+  assert.equal(complaint(late), 'missed');
+  assert.equal(complaint(late, true), null);
+  assert.equal(complaint({ ...late, delay: { ...delay, warning: '6 members' } }, true), '6 members');
+  assert.equal(complaint({ ...late, summary: 'Observed only' }, true), 'missed');
+});
+
 test('triggers of other sources show their subject and fractional values', () => {
   assert.equal(subjectText(trigger), 'workers reads orders');
   assert.equal(subjectText({ ...trigger, source: 'kafka', topics: [] }), 'workers reads all its topics');

@@ -136,10 +136,11 @@ export function tellsOther(history: Sample[]): boolean {
   return history.some((s) => s.lag !== s.measured);
 }
 
-/** The sentence under a row that something is wrong with; null: nothing is. */
-export function complaint(trigger: Trigger): string | null {
+/** The sentence under a row that something is wrong with; null: nothing is. An opened row's headline states the miss. */
+export function complaint(trigger: Trigger, open = false): string | null {
   if (trigger.state === 'error') return trigger.error;
-  const delay = trigger.delay && trigger.state !== 'not_asked' ? delayProblems(trigger.delay) : [];
+  const status = trigger.state === 'not_asked' ? null : trigger.delay;
+  const delay = !status ? [] : open && trigger.summary === status.headline ? [status.warning] : delayProblems(status);
   return [trigger.replicas.problem, ...delay].filter((text) => text !== '').join('; ') || null;
 }
 

@@ -49,7 +49,7 @@ export function Table({ list, view, onChange, onOpen }: Props) {
             {list.triggers.flatMap((trigger) => {
               const key = keyOf(trigger);
               const open = query.open === key;
-              const wrong = complaint(trigger);
+              const wrong = complaint(trigger, open);
               const rows = [<Row key={key} trigger={trigger} now_ms={list.now_ms} open={open} onOpen={() => onOpen(open ? '' : key)} />];
               if (wrong !== null) rows.push(<tr key={`${key} wrong`} class="wrong-row"><td colSpan={COLUMNS.length}>{wrong}</td></tr>);
               if (trigger.replicas.observed && !open) rows.push(<tr key={`${key} observed`} class="wrong-row notice-row" data-testid="observed"><td colSpan={COLUMNS.length}>{trigger.replicas.observed}</td></tr>);
