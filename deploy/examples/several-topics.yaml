@@ -7,6 +7,9 @@ metadata:
 spec:
   scaleTargetRef:
     name: orders-worker
+  # The queues of the largest topic. By default, clients assign each topic by itself and start with the same consumer,
+  # so further replicas would get no queue.
+  maxReplicaCount: 8
   triggers:
     - type: external-push
       metadata:

@@ -19,7 +19,7 @@ BACKLOGS = [
     ("orders", "paid", 500),
     ("refunds", "created", 900),
     ("returns", "created", 300),
-    ("reports", "created", 3),
+    ("reports", "created", 0),  # Its three messages come later.
     ("production%orders", "created", 1400),
 ]
 # The most replicas of each file's Deployment.
@@ -38,7 +38,7 @@ REPLICAS = {
     "push": 8,
     "queues": 8,
     "seconds": 8,
-    "several-topics": 12,  # Each topic is capped by itself: 8 + 3 + 1.
+    "several-topics": 8,  # the maximum; each topic is capped by itself, which gives 8 + 3 + 1
     "several-triggers": 8,
 }
 # The Jobs of each ScaledJob for three messages, while no pod starts.
@@ -46,6 +46,7 @@ JOBS = {
     "scaled-job": {"reports": 3},
     "scaled-job-strategies": {"reports-default": 3, "reports-custom": 4, "reports-eager": 11},
 }
+REQUESTS_PER_POLL = 2  # GetMetrics and IsActive
 WITHOUT_KEDA = {"hpa", "proxy-sidecar"}  # test_metrics_api.py runs them together.
 
 NO_PODS = {"apiVersion": "v1", "kind": "ResourceQuota", "metadata": {"name": "none"}, "spec": {"hard": {"pods": "0"}}}
@@ -92,7 +93,8 @@ def test_each_example_reaches_its_count(binary, plane, names, service_names, tmp
         cluster = stack.enter_context(rocketmq.embedded(binary, tmp_path / "broker", host, 9876, 10911, tls))
         for topic, tag, count in BACKLOGS:
             gantry.command("topic", "create", topic, "--queues", 8, "--namesrv", cluster.namesrv)
-            gantry.command("send", "--topic", topic, "--tag", tag, "--count", count, "--namesrv", cluster.namesrv)
+            if count:
+                gantry.command("send", "--topic", topic, "--tag", tag, "--count", count, "--namesrv", cluster.namesrv)
         plain = Scaler(binary, tmp_path / "plain", names, *plain_name, config=config, kubeconfig=plane.kubeconfig)
         secure = Scaler(binary, tmp_path / "secure", names, *secure_name, config=mtls)
         for scaler in (plain, secure):
@@ -103,6 +105,13 @@ def test_each_example_reaches_its_count(binary, plane, names, service_names, tmp
             items = objects_of(name, secure if name == "mtls" else plain, client)
             plane.api.apply(json.dumps({"apiVersion": "v1", "kind": "List", "items": items}), namespace)
 
+        # KEDA restarts the loop of a new ScaledJob. The second loop can overlook a Job that the first is creating.
+        def jobs_are_settled():
+            requests = [one["asked"] for one in plain.page()["triggers"] if one["topics"] == ["reports"]]
+            return len(requests) == sum(map(len, JOBS.values())) and min(requests) > 2 * REQUESTS_PER_POLL
+
+        wait_until(jobs_are_settled, 120, "a third poll of each ScaledJob", every_s=1)
+        gantry.command("send", "--topic", "reports", "--count", 3, "--batch", 3, "--namesrv", cluster.namesrv)
         peaks = dict.fromkeys(REPLICAS, 0)
 
         def counts():
