@@ -64,7 +64,7 @@ const trigger = {
 export const list = {
   now_ms: 'n',
   counts: { error: 'n', active: 'n', idle: 'n', not_asked: 'n' },
-  problems: [{ error: 's', triggers: 'n', namespace: 's', name: 's', id: 's' }],
+  problems: [{ error: 's', triggers: 'n', namespace: 's', name: 's', id: 's', observed: 'b' }],
   problems_left_out: 'n',
   late: 'n',
   silent: 'n',

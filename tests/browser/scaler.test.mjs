@@ -273,6 +273,9 @@ describe('the page of a real gantry scaler', () => {
     await page.getByTestId('totals').waitFor();
     await page.getByRole('group', { name: /^Replicas.*real now 2.*predicted/ }).waitFor();
     assert.match(await page.getByTestId('headline').innerText(), /the workload has 2 replicas, and Gantry would choose \d/);
+    const { triggers } = await get(url, 'api/scaled-objects/shop/trial');
+    assert.notEqual(triggers.find((one) => one.observed).metrics[0].sizing.length, 0);
+    assert.equal(triggers[0].id, triggers[1].id);
     await picture(page, 'scaler-observed', { fullPage: true });
     assert.deepEqual(errors, []);
   });

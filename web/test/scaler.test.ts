@@ -64,7 +64,7 @@ test('GivenTriggers_WhenPutInWords_ThenUnknownIsSaidWithItsReason', () => {
   assert.equal(hpaText({ ...replicas, current: null }), null);
   assert.equal(hpaText({ ...replicas, hpa_desired: null, min: null }), 'keda-hpa-orders has 2 replicas');
   assert.equal(bounds({ ...replicas, max: null }), '');
-  assert.equal(problemText({ error: 'no route', triggers: 3, namespace: 'shop', name: 'orders', id: '' }), 'shop/orders and 2 more: no route');
+  assert.equal(problemText({ error: 'no route', triggers: 3, namespace: 'shop', name: 'orders', id: '', observed: false }), 'shop/orders and 2 more: no route');
   assert.equal(before(-300), '−5 min');
   assert.equal(before(0), 'now');
   assert.equal(tabTitle(list({ error: 1, idle: 4 }), true), '1 failing of 5 · Gantry scaler');

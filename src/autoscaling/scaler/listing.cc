@@ -93,9 +93,9 @@ ListRow row_of(const TriggerRecord& record, std::int64_t now_ms) {
 std::vector<ListRow> distinct_rows(const std::vector<ListRow>& rows) {
   // Replicas that all read a trigger must not take turns, or its charts would flicker.
   constexpr std::int64_t kClearlyLaterMs = 10'000;
-  std::map<std::tuple<std::string_view, std::string_view, std::string_view>, const ListRow*> by_key;
+  std::map<std::tuple<std::string_view, std::string_view, std::string_view, bool>, const ListRow*> by_key;
   for (const ListRow& row : rows) {
-    const ListRow*& kept = by_key[{row.namespace_, row.name, row.id}];
+    const ListRow*& kept = by_key[{row.namespace_, row.name, row.id, row.observed}];
     if (kept == nullptr || row.asked_at_ms - kClearlyLaterMs > kept->asked_at_ms) kept = &row;
   }
   std::vector<ListRow> distinct;

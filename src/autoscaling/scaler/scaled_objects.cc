@@ -115,13 +115,15 @@ TriggerState state_of(const TriggerRecord& record, std::int64_t now_ms) {
 
 TriggerRecord* ScaledObjects::find(const ScaledObjectRef& ref, const triggers::TriggerInfo* trigger) {
   std::string addresses = addresses_of(ref, trigger);
-  Key key{ref.namespace_, ref.name,
-          fmt::format("{}@{}{}", what_is_read(ref, trigger), addresses, ref.observed ? " (observed)" : "")};
+  std::string id = fmt::format("{}@{}", what_is_read(ref, trigger), addresses);
+  const Key key{ref.namespace_, ref.name, ref.observed ? id + " (observed)" : id};
   if (auto found = records_.find(key); found != records_.end()) return &found->second;
   if (trigger != nullptr) forget_mended(ref, *trigger);
   if (records_.size() >= kTriggersMax) return nullptr;
   TriggerRecord& record = records_[key];
-  std::tie(record.namespace_, record.name, record.id) = std::move(key);
+  record.namespace_ = ref.namespace_;
+  record.name = ref.name;
+  record.id = std::move(id);
   record.addresses = std::move(addresses);
   record.label = label_of(ref);
   record.observed = ref.observed;

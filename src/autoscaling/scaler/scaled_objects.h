@@ -43,7 +43,7 @@ struct TriggerRecord {
   std::string name;
   std::string id;  // of the trigger in its object: "group/topic,topic@nameserver:port;nameserver:port"
   std::string label;  // for Events: made only of options that are written in the object, never of `xFromEnv` values
-  bool observed = false;  // its id then ends in " (observed)", so it can stand beside a trigger that KEDA polls
+  bool observed = false;  // It can then stand beside a trigger of the same id that KEDA polls.
   bool invalid = false;  // `last_error` is about the trigger's options
   std::vector<std::string> topics;
   std::string consumer_group;

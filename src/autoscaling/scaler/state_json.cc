@@ -204,7 +204,8 @@ json::object list_json(const ScaledObjects& objects, const Replicas& replicas, c
                                     {"triggers", problem.triggers},
                                     {"namespace", problem.first.namespace_},
                                     {"name", problem.first.name},
-                                    {"id", problem.first.id}});
+                                    {"id", problem.first.id},
+ {"observed", problem.first.observed}});
   }
   json::array triggers;
   for (const ListRow& row : listing.shown)

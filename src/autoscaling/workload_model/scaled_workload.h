@@ -22,6 +22,7 @@ class ScaledWorkload {
   Sample decide();
   // Runs until the next event, but not past `until_ms`, which must be in the future.
   void advance(std::int64_t until_ms);
+  void start_scalers();  // They lose what they have measured, as in a restart.
 
   // From now on the trigger has this reading instead of the model's, as one that measures no lag must.
   void set_reading(std::size_t trigger, scaling::TriggerReading reading) { given_[trigger] = std::move(reading); }
@@ -31,9 +32,10 @@ class ScaledWorkload {
   const TopicModel& topic(std::size_t trigger) const { return topics_[topics_.size() == 1 ? 0 : trigger]; }
   ReplicaModel& replicas() { return replicas_; }
   const ReplicaModel& replicas() const { return replicas_; }
+  scaling::State& state() { return state_; }  // of KEDA and the HPA
+  const scaling::State& state() const { return state_; }
 
  private:
-  void start_scalers();
   bool push_activates(std::int64_t within_ms) const;
   scaling::TriggerReading read(std::size_t index, std::size_t scaler, Sample& sample);
 

@@ -79,14 +79,30 @@ void TopicModel::add_rate(std::int64_t from_ms, double rate) {
   if (from_ms == now_ms_) ++segment_;
 }
 
-void TopicModel::set_backlog(std::span<const double> lags) {
+Backlog TopicModel::backlog() const {
+  Backlog backlog{{}, oldest_age_ms_};
+  for (const Partition& partition : partitions_) backlog.lags.push_back(partition.lag);
+  return backlog;
+}
+
+void TopicModel::set_backlog(const Backlog& backlog) {
+  const std::vector<double>& lags = backlog.lags;
   if (!invariant(lags.size() == partitions_.size() && segments_.size() == 1, "a backlog is set at the start")) return;
   segments_.front().produced_before = produced_ = lag_ = lag_at_commit_ =
       std::accumulate(lags.begin(), lags.end(), 0.0);
+  double since_oldest = 0;  // messages of the whole topic
   for (std::size_t i = 0; i < lags.size(); ++i) {
     partitions_[i].lag = lags[i];
     partitions_[i].correction = lags[i] - produced_ * partitions_[i].share;
+    if (lags[i] > 0) since_oldest = std::max(since_oldest, lags[i] / partitions_[i].share);
   }
+  if (since_oldest == 0 || backlog.age_ms < 1) return;
+  // The messages are taken to have arrived evenly since the oldest one.
+  oldest_age_ms_ = backlog.age_ms;
+  const double rate = since_oldest * 1'000 / oldest_age_ms_;
+  for (Partition& partition : partitions_) partition.age_ms = partition.lag / partition.share / rate * 1'000;
+  segments_.insert(segments_.begin(), {-std::llround(oldest_age_ms_), rate, produced_ - since_oldest});
+  segment_ = 1;
 }
 
 void TopicModel::set_shares(std::span<const double> arrivals) {

@@ -9,6 +9,11 @@
 
 namespace gantry::workload_model {
 
+struct Backlog {
+  std::vector<double> lags;  // of each partition
+  double age_ms = 0;         // of the oldest message
+};
+
 class TopicModel {
  public:
   // No messages arrive until add_rate() says so. Those that wait longer than `target_ms` are late.
@@ -17,8 +22,9 @@ class TopicModel {
   // Messages arrive at `rate` a second from `from_ms` on. Times must not decrease, or lie in the model's past.
   void add_rate(std::int64_t from_ms, double rate);
 
-  // These five are for a model that follows a live workload.
-  void set_backlog(std::span<const double> lags);  // of each partition; only before the first advance() or add_rate()
+  // These six are for a model that follows a live workload.
+  Backlog backlog() const;
+  void set_backlog(const Backlog& backlog);  // only before the first advance() or add_rate()
   void set_capacity(double capacity) { capacity_ = capacity; }
   void set_threads(std::int32_t threads);             // of a replica; positive
   void set_shares(std::span<const double> arrivals);  // each partition's part of the arrivals, in any unit

@@ -40,6 +40,7 @@ export interface Problem {
   namespace: string;
   name: string;
   id: string;
+  observed: boolean;
 }
 
 export interface ScaledObject {

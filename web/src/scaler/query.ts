@@ -62,8 +62,8 @@ export function listPath(query: Query): string {
   return `api/scaled-objects?${to.toString()}`;
 }
 
-export function keyOf(trigger: { namespace: string; name: string; id: string }): string {
-  return `${trigger.namespace}/${trigger.name}/${trigger.id}`;
+export function keyOf(trigger: { namespace: string; name: string; id: string; observed?: boolean }): string {
+  return `${trigger.namespace}/${trigger.name}/${trigger.id}${trigger.observed ? '/observed' : ''}`;
 }
 
 /** Of the object whose trigger is open; null: none, or no key. */

@@ -14,10 +14,9 @@ std::int64_t observer_clock_ms() {
   return std::chrono::steady_clock::now().time_since_epoch() / std::chrono::milliseconds(1);
 }
 
-// A delay target explains how it is resizing the real workload, which it does not do here.
-void drop_sizing(scaling::TriggerReading& reading) {
+// A delay target's status says how it is resizing the real workload, which it does not do here.
+void drop_resizing(scaling::TriggerReading& reading) {
   for (scaling::MetricReading& metric : reading.metrics) {
-    metric.sizing.clear();
     if (!metric.delay) continue;
     metric.delay->summary.clear();
     const scaling::MissCause cause = metric.delay->cause;
@@ -81,7 +80,7 @@ boost::asio::awaitable<Prediction::Round::Trigger> Observer::read_trigger(std::s
   const auto max_age = observed_.policy.triggers[index].measures_lag ? interval() / 10 : interval();
   auto read = co_await (*trigger)->read(max_age);
   if (read) {
-    drop_sizing(read->value);
+    drop_resizing(read->value);
     result = measure(index, (*trigger)->info(), *read);
   } else {
     result.reading.error = read.error().message;
@@ -135,9 +134,8 @@ void Observer::publish() const {
 }
 
 boost::json::object Observer::hand_over() const {
-  const Comparison whole = comparison();
-  boost::json::object object = totals_json(whole.totals);
-  if (whole.predicted.replicas && !whole.is_bound) object["replicas"] = *whole.predicted.replicas;
+  boost::json::object object = totals_json(comparison().totals);
+  if (const auto checkpoint = prediction_.hand_over()) object["model"] = checkpoint_json(*checkpoint);
   return object;
 }
 
@@ -145,10 +143,9 @@ void Observer::take_over(const boost::json::object& from) {
   const ObservedTotals totals = read_totals(from);
   if (totals.seconds <= taken_over_.seconds) return;
   taken_over_ = totals;
-  const boost::json::value* replicas = from.if_contains("replicas");
-  if (replicas == nullptr || !replicas->is_int64()) return;
-  const std::int64_t most = observed_.policy.policy.spec.max_replica_count;
-  prediction_.resume_at(static_cast<std::int32_t>(std::clamp<std::int64_t>(replicas->get_int64(), 0, most)));
+  const boost::json::object* model = kube_api::object_of(from, "model");
+  if (auto checkpoint = model != nullptr ? read_checkpoint(*model) : std::nullopt)
+    prediction_.take_over(std::move(*checkpoint));
 }
 
 }  // namespace gantry::scaler

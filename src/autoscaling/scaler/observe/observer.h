@@ -23,7 +23,7 @@ class Observer {
   std::chrono::milliseconds interval() const;  // between two polls
   boost::asio::awaitable<void> poll();
 
-  // The totals and the predicted size, which a new replica of the scaler takes over before its first poll.
+  // The totals and the model's state, which a new replica of the scaler takes over before its first poll.
   boost::json::object hand_over() const;
   void take_over(const boost::json::object& from);  // Of several, it keeps the one that covers the longest time.
 

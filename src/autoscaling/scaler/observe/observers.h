@@ -11,7 +11,7 @@ class Observers : public std::enable_shared_from_this<Observers> {
  public:
   Observers(boost::asio::io_context& io, std::vector<Observer> observers) : io_(io), observers_(std::move(observers)) {}
 
-  // First takes over the totals of the other replicas, so that a rolling update does not reset them.
+  // First takes over from the other replicas, so that a rolling update resets neither totals nor models.
   void start(std::optional<net::Endpoint> peers);
   void stop() { scope_.cancel(); }
 

@@ -2,20 +2,20 @@
 
 #include <algorithm>
 #include <cmath>
+#include <numeric>
 
 namespace gantry::scaler {
 namespace {
 
 constexpr double kCapacityMin = 0.0001;
 
-// A workload with a part of a group has that part of the partitions, and of the messages.
-std::vector<double> own_lags(const std::vector<double>& lags, double share) {
-  if (share == 1) return lags;
-  const double count = std::ceil(static_cast<double>(lags.size()) * share);
-  double all = 0;
-  for (const double lag : lags) all += lag;
-  std::vector<double> own(static_cast<std::size_t>(count), all * share / count);
-  return own;
+double sum_of(const std::vector<double>& lags) { return std::accumulate(lags.begin(), lags.end(), 0.0); }
+
+// `share` of a backlog, on that many partitions.
+workload_model::Backlog fit_backlog(workload_model::Backlog backlog, std::size_t partitions, double share) {
+  if (share != 1 || backlog.lags.size() != partitions)
+    backlog.lags.assign(partitions, sum_of(backlog.lags) * share / static_cast<double>(partitions));
+  return backlog;
 }
 
 }  // namespace
@@ -68,8 +68,28 @@ void Prediction::add(const Round& round) {
   run_model(round);
 }
 
+Checkpoint Prediction::checkpoint() const {
+  const scaling::State& state = model_->state();
+  Checkpoint now{model_->replicas().desired(), {}, state.recommendations, state.last_active_ms};
+  for (const Group& group : groups_) now.groups.push_back({model_->topic(group.trigger).backlog(), group.capacity});
+  for (scaling::Recommendation& past : now.recommendations) past.at_ms -= model_->now_ms();
+  if (now.last_active_ms) *now.last_active_ms -= model_->now_ms();
+  return now;
+}
+
+std::optional<Checkpoint> Prediction::hand_over() const {
+  if (comparison_.is_bound) return std::nullopt;
+  return model_ ? checkpoint() : taken_over_;
+}
+
+void Prediction::take_over(Checkpoint checkpoint) {
+  if (checkpoint.groups.size() != groups_.size()) return;
+  for (std::size_t i = 0; i < groups_.size(); ++i) groups_[i].capacity = checkpoint.groups[i].capacity;
+  taken_over_ = std::move(checkpoint);
+}
+
 void Prediction::start_model(const Round& round) {
-  if (model_) resumed_replicas_ = model_->replicas().desired();
+  const std::optional<Checkpoint> from = model_ ? checkpoint() : std::exchange(taken_over_, std::nullopt);
   workload_model::Policy policy = policy_.policy;
   std::vector<workload_model::TopicModel> topics(policy.triggers.size(), workload_model::TopicModel({}, 0));
   std::optional<std::int32_t> members;
@@ -77,23 +97,48 @@ void Prediction::start_model(const Round& round) {
     const workload_model::LagTrigger& trigger = policy.triggers[group.trigger];
     const scaling::FlowSample& offsets = *round.triggers[group.trigger].offsets;
     group.real.emplace(trigger.delay, offsets);
-    const auto lags = own_lags(group.real->lags(), policy_.triggers[group.trigger].group_share);
+    // A workload with a part of a group has that part of the partitions, and of the messages.
+    const double share = policy_.triggers[group.trigger].group_share;
+    const auto partitions = static_cast<std::size_t>(std::ceil(static_cast<double>(group.real->slots()) * share));
     workload_model::Workload workload;
-    workload.partitions = offsets.shared ? 0 : static_cast<std::int32_t>(lags.size());
+    workload.partitions = offsets.shared ? 0 : static_cast<std::int32_t>(partitions);
     if (offsets.shared) workload.rebalance_pause_ms = 0;
     if (trigger.lag_at_commit) workload.commit_interval_ms = std::llround(trigger.delay.commit_interval_s * 1'000);
     const double target_s = trigger.delay.target_s.value_or(std::numeric_limits<double>::infinity());
     topics[group.trigger] = workload_model::TopicModel(workload, target_s * 1'000);
-    topics[group.trigger].set_backlog(lags);
+    if (from) {
+      group.first_lags.reset();
+      topics[group.trigger].set_backlog(fit_backlog(from->groups[&group - groups_.data()].backlog, partitions, 1));
+    } else {
+      group.first_lags = group.real->lags();
+    }
     if (&group != &groups_.front()) continue;
     assumptions_.workload = workload;
     if (offsets.members) members = *offsets.members / trigger.delay.consumers_per_replica;
   }
   const std::int32_t real = round.replicas.value_or(members.value_or(policy.spec.hpa_min_replicas()));
-  const std::int32_t replicas = resumed_replicas_.value_or(real);
-  if (!comparison_.is_bound) resumed_replicas_.reset();
-  model_.emplace(std::move(policy), assumptions_.workload, std::move(topics), replicas);
+  model_.emplace(std::move(policy), assumptions_.workload, std::move(topics), from ? from->replicas : real);
   started_ms_ = round.at_ms;
+  if (!from) return;
+  model_->state().recommendations = from->recommendations;
+  model_->state().last_active_ms = from->last_active_ms;
+}
+
+// A backlog that nobody works on would be there at any size. Any other is the result of the real size: a scaled
+// workload would not have it, and would already have grown for the load.
+void Prediction::start_without_checkpoint(Group& group, const RealGroup::Interval& first, double seconds,
+                                          bool has_consumers) {
+  const std::vector<double> lags = *std::exchange(group.first_lags, std::nullopt);
+  const double share = policy_.triggers[group.trigger].group_share;
+  workload_model::TopicModel& topic = model_->topic(group.trigger);
+  const std::size_t partitions = topic.backlog().lags.size();
+  if (!has_consumers || first.arrived + first.consumed == 0)
+    return topic.set_backlog(fit_backlog({lags}, partitions, share));
+  if (!group.capacity || sum_of(lags) <= first.arrived) return;
+  double needed = std::ceil(first.arrived * share / seconds / std::max(kCapacityMin, *group.capacity));
+  if (!topic.is_shared()) needed = std::min(needed, static_cast<double>(partitions));
+  const auto replicas = static_cast<std::int32_t>(std::min<double>(needed, policy_.policy.spec.max_replica_count));
+  if (replicas > model_->replicas().desired()) model_->replicas() = {assumptions_.workload, replicas};
 }
 
 void Prediction::feed_model(const Round& round) {
@@ -109,6 +154,7 @@ void Prediction::feed_model(const Round& round) {
     const double replicas =
         round.replicas ? *round.replicas / share : static_cast<double>(real.offsets->members.value_or(1)) / per_replica;
     const RealGroup::Interval interval = group.real->add(*real.offsets, replicas);
+    if (group.first_lags) start_without_checkpoint(group, interval, seconds, real.offsets->members != 0);
     comparison_.totals.messages += interval.arrived * share;
     comparison_.totals.real.late_messages += interval.late * share;
     const double capacity = std::max(kCapacityMin, group.capacity.value_or(group.real->least_capacity()));

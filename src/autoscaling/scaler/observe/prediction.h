@@ -1,8 +1,10 @@
 // Predicts what a ScaledObject would do, by running the workload model on a real workload's arrivals. Pure.
 //
-// The modelled replicas have their own backlog, so the triggers see what they would see after the switch.
+// The modelled replicas have their own backlog, so the triggers see what they would see after the switch. The real
+// backlog is the result of the real size, so a new model starts from a checkpoint if there is one.
 #pragma once
 
+#include "scaler/observe/checkpoint.h"
 #include "scaler/observe/comparison.h"
 #include "scaler/observe/real_group.h"
 #include "workload_model/scaled_workload.h"
@@ -45,8 +47,9 @@ class Prediction {
 
   explicit Prediction(ObservedPolicy policy);
 
-  // The model starts with this size instead of the real one.
-  void resume_at(std::int32_t replicas) { resumed_replicas_ = replicas; }
+  // What the next replica of the scaler goes on from. There is none while the prediction is only a bound.
+  std::optional<Checkpoint> hand_over() const;
+  void take_over(Checkpoint checkpoint);  // before the first round; one for other triggers is ignored
 
   // Times must increase. The predicted size is unknown until the second round, and while a trigger cannot be read.
   void add(const Round& round);
@@ -58,12 +61,15 @@ class Prediction {
   struct Group {
     std::size_t trigger = 0;
     std::optional<RealGroup> real{};
-    std::optional<double> capacity{};  // the last that was known
+    std::optional<double> capacity{};                 // the last that was known
+    std::optional<std::vector<double>> first_lags{};  // the real ones, until a model without a checkpoint is fed
   };
 
   bool is_readable(const Round& round) const;
   bool continues_with(const Round& round) const;
+  Checkpoint checkpoint() const;
   void start_model(const Round& round);
+  void start_without_checkpoint(Group& group, const RealGroup::Interval& first, double seconds, bool has_consumers);
   void feed_model(const Round& round);
   void run_model(const Round& round);
   double predicted_late_messages() const;
@@ -71,8 +77,8 @@ class Prediction {
   ObservedPolicy policy_;
   std::vector<Group> groups_;
   std::optional<workload_model::ScaledWorkload> model_;
-  std::optional<std::int32_t> resumed_replicas_;
-  std::int64_t started_ms_ = 0;  // the model's time 0
+  std::optional<Checkpoint> taken_over_;  // until the model starts
+  std::int64_t started_ms_ = 0;           // the model's time 0
   Assumptions assumptions_;
   Comparison comparison_;
 };

@@ -39,8 +39,9 @@ RealGroup::RealGroup(const scaling::DelayOptions& options, const scaling::FlowSa
       last_(first.partitions),
       lags_(lags_by_slot(first)),
       recent_arrivals_(lags_.size()),
-      history_{{first.at_ms, produced_of(first)}},
-      judged_(produced_of(first)),
+      first_{first.at_ms, produced_of(first)},
+      history_{first_},
+      judged_(first_.produced),
       consumed_{{first.at_ms, 0}} {}
 
 bool RealGroup::continues_with(const scaling::FlowSample& sample) const {
@@ -49,21 +50,31 @@ bool RealGroup::continues_with(const scaling::FlowSample& sample) const {
 
 RealGroup::Interval RealGroup::add(const scaling::FlowSample& sample, double replicas) {
   Interval interval;
-  double consumed = 0;
   const double kept = std::exp(static_cast<double>(at_ms_ - sample.at_ms) / kArrivalsFadeMs);
   for (double& arrivals : recent_arrivals_) arrivals *= kept;
   for (std::size_t i = 0; i < last_.size(); ++i) {
     const double arrived = std::max(0.0, sample.partitions[i].produced - last_[i].produced);
     interval.arrived += arrived;
     recent_arrivals_[slot_of(sample, i)] += arrived;
-    consumed += std::max(0.0, sample.partitions[i].consumed() - last_[i].consumed());
+    interval.consumed += std::max(0.0, sample.partitions[i].consumed() - last_[i].consumed());
   }
   if (options_.target_s) interval.late = count_late(sample);
-  measure_capacity(sample, consumed, replicas);
+  measure_capacity(sample, interval.consumed, replicas);
   at_ms_ = sample.at_ms;
   last_ = sample.partitions;
   lags_ = lags_by_slot(sample);
   return interval;
+}
+
+// Messages from before the first reading can still become late. They are taken to have come at the rate since then.
+double RealGroup::produced_at(double at_ms, std::size_t partition, const scaling::FlowSample& sample) const {
+  const bool is_covered = at_ms >= static_cast<double>(first_.at_ms) && history_.size() > 1;
+  const Offsets& from = is_covered ? history_[0] : first_;
+  const std::int64_t to_ms = is_covered ? history_[1].at_ms : sample.at_ms;
+  const double to = is_covered ? history_[1].produced[partition] : sample.partitions[partition].produced;
+  const auto span_ms = static_cast<double>(std::max<std::int64_t>(1, to_ms - from.at_ms));
+  const double part = std::min(1.0, (at_ms - static_cast<double>(from.at_ms)) / span_ms);
+  return std::floor(std::lerp(from.produced[partition], to, part));
 }
 
 // A commit trails the work by half its interval on average, so a message has that much longer.
@@ -73,12 +84,11 @@ double RealGroup::count_late(const scaling::FlowSample& sample) {
     history_.push_back({sample.at_ms, produced_of(sample)});
   const double due_ms = static_cast<double>(sample.at_ms) - allowed_ms;
   while (history_.size() > 2 && static_cast<double>(history_[1].at_ms) <= due_ms) history_.pop_front();
-  if (history_.size() < 2 || due_ms < static_cast<double>(history_[0].at_ms)) return 0;
-  const double part = std::min(1.0, (due_ms - static_cast<double>(history_[0].at_ms)) /
-                                        static_cast<double>(history_[1].at_ms - history_[0].at_ms));
+  const double last_due_ms = static_cast<double>(at_ms_) - allowed_ms;
   double late = 0;
   for (std::size_t i = 0; i < judged_.size(); ++i) {
-    const double due = std::floor(std::lerp(history_[0].produced[i], history_[1].produced[i], part));
+    if (last_due_ms < static_cast<double>(first_.at_ms)) judged_[i] = produced_at(last_due_ms, i, sample);
+    const double due = produced_at(due_ms, i, sample);
     late += std::max(0.0, due - std::max(judged_[i], sample.partitions[i].consumed()));
     judged_[i] = due;
   }

@@ -17,6 +17,7 @@ class RealGroup {
 
   struct Interval {
     double arrived = 0;
+    double consumed = 0;
     double late = 0;  // messages that have passed the delay target without being consumed
   };
 
@@ -41,6 +42,7 @@ class RealGroup {
     double by_busiest_replica = 0;
   };
 
+  double produced_at(double at_ms, std::size_t partition, const scaling::FlowSample& sample) const;
   double count_late(const scaling::FlowSample& sample);
   void measure_capacity(const scaling::FlowSample& sample, double consumed, double replicas);
 
@@ -50,11 +52,12 @@ class RealGroup {
   std::vector<scaling::PartitionOffsets> last_;
   std::vector<double> lags_;
   std::vector<double> recent_arrivals_;  // by slot, fading
-  std::deque<Offsets> history_;          // about 50 readings that span the delay target
-  std::vector<double> judged_;           // by partition: the offset up to which messages were on time or counted
-  std::deque<Consumed> consumed_;        // a running total, over the last minute or ten commits
-  double proven_capacity_ = 0;           // the most in any such window
-  double recent_capacity_ = 0;           // in the current one, which may still be shorter
+  Offsets first_;
+  std::deque<Offsets> history_;    // about 50 readings that span the delay target
+  std::vector<double> judged_;     // by partition: the offset up to which messages were on time or counted
+  std::deque<Consumed> consumed_;  // a running total, over the last minute or ten commits
+  double proven_capacity_ = 0;     // the most in any such window
+  double recent_capacity_ = 0;     // in the current one, which may still be shorter
 };
 
 }  // namespace gantry::scaler
