@@ -1,13 +1,11 @@
 #include "scaler/metrics_listener.h"
 
-#include <boost/asio/co_spawn.hpp>
-#include <boost/asio/use_awaitable.hpp>
-
 #include "exporter/exporter.h"
 #include "exporter/metrics_route.h"
 #include "http/metrics_response.h"
 #include "http/server.h"
 #include "net/io_thread.h"
+#include "net/questions.h"
 #include "prometheus/text_writer.h"
 #include "rpc/call_counts.h"
 #include "scaler/collectors.h"
@@ -17,16 +15,10 @@ namespace gantry::scaler {
 
 using boost::asio::awaitable;
 
-namespace {
-
-awaitable<std::string> call_back(std::shared_ptr<std::function<std::string()>> make) { co_return (*make)(); }
-
-}  // namespace
-
 class MetricsListener::Impl {
  public:
   Impl(boost::asio::io_context& main, std::function<std::string()> own_series)
-      : main_(main), own_series_(std::make_shared<std::function<std::string()>>(std::move(own_series))) {}
+      : own_series_(std::move(own_series)), questions_(thread_.io(), main) {}
   ~Impl() { stop(); }
 
   Result<void> start(const Config& config, std::optional<Exported> exported) {
@@ -66,6 +58,7 @@ class MetricsListener::Impl {
 
   void stop() {
     if (std::exchange(stopped_, true)) return;
+    questions_.close();
     thread_.call([this] {
       if (server_) server_->stop();
       if (exporter_) exporter_->stop();
@@ -77,19 +70,23 @@ class MetricsListener::Impl {
 
  private:
   awaitable<http::Response> metrics() {
-    auto own = own_series_;
-    auto asked = call_back(own);
-    std::string text = co_await boost::asio::co_spawn(main_, std::move(asked), boost::asio::use_awaitable);
+    auto own = co_await questions_.ask<std::string>(own_series_);
+    if (!own) {
+      http::Response stopping = http::text("the scaler is stopping\n");
+      stopping.status = 503;
+      co_return stopping;
+    }
+    std::string text = std::move(*own);
     text += exposure_;
     if (exporter_) text += exporter_->text();
     for (const auto& collector : collectors_) text += collector->text();
     co_return http::metrics_response(std::move(text) + rpc::call_series());
   }
 
-  boost::asio::io_context& main_;
-  std::shared_ptr<std::function<std::string()>> own_series_;
+  std::function<std::string()> own_series_;
   std::string exposure_;
   net::IoThread thread_{"metrics"};
+  net::Questions questions_;
   std::shared_ptr<rocketmq::Cluster> cluster_;
   std::unique_ptr<exporter::Exporter> exporter_;
   Collectors collectors_;
