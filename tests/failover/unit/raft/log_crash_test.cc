@@ -203,14 +203,15 @@ class CrashingLog {
   Term term_ = 1;
 };
 
-TEST(LogCrash, GivenPowerLossInTheMiddleOfAnyWriteThenTheLogIsAsBeforeOrAsAfterIt) {
-  for (std::uint64_t seed = 1; seed <= 20; ++seed) {
-    SCOPED_TRACE(fmt::format("seed {}", seed));
-    CrashingLog log(seed);
-    for (int i = 0; i < 120 && !testing::Test::HasFailure(); ++i) log.step();
-    if (testing::Test::HasFailure()) return;
-  }
+// A test for each seed, because all of them together take most of a test's time limit on a busy machine.
+class LogCrashBySeed : public testing::TestWithParam<int> {};
+
+TEST_P(LogCrashBySeed, GivenPowerLossInTheMiddleOfAnyWriteThenTheLogIsAsBeforeOrAsAfterIt) {
+  CrashingLog log(static_cast<std::uint64_t>(GetParam()));
+  for (int i = 0; i < 120 && !testing::Test::HasFailure(); ++i) log.step();
 }
+
+INSTANTIATE_TEST_SUITE_P(Seeds, LogCrashBySeed, testing::Range(1, 21));
 
 TEST(LogCrash, GivenPowerLossBetweenWritesThenAllThatWasWrittenIsThere) {
   for (std::uint64_t seed = 1; seed <= 5; ++seed) {

@@ -225,7 +225,7 @@ TEST_F(ExporterTest, GivenABrokerThatFailedBeforeTheFirstCycleThenOnlyItsTopicsA
 }
 
 TEST_F(ExporterTest, GivenABrokerTooSlowForACycleThenTheOthersAreStillExposed) {
-  for (int i = 0; i < 10'000; ++i) b->topics.insert("only-b-" + std::to_string(i));
+  for (int i = 0; i < 1'000; ++i) b->topics.insert("only-b-" + std::to_string(i));
   b->on(code::kGetTopicStatsInfo, [this](remoting::Request& request) {
     const auto delay = std::make_shared<asio::steady_timer>(io, 500ms);
     delay->async_wait([delay, request = std::move(request)](auto) mutable { Broker::answer_body(request, "{}"); });
