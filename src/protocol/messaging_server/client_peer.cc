@@ -46,11 +46,11 @@ void ClientPeer::call(wire::Command request, Done done) {
     if (response.code == wire::response_code::kNoPermission && self->identity_.has_unverified_key && !self->signer)
       response.remark += "; the proxy passes credentials on only with --grpc-credentials FILE";
     // The backend may be in the middle of something that the next request would disturb.
-    boost::asio::post(self->context_->io,
-                      [self, is_counted, done = std::move(done), response = std::move(response)]() mutable {
-                        if (!self->abandon_if_stopped()) done(std::move(response));
-                        if (is_counted && --self->in_flight_ == 0 && self->closes_when_idle_) self->close();
-                      });
+    auto held = std::make_unique<wire::Command>(std::move(response));  // Asio moves its handler several times.
+    boost::asio::post(self->context_->io, [self, is_counted, done = std::move(done), held = std::move(held)]() mutable {
+      if (!self->abandon_if_stopped()) done(std::move(*held));
+      if (is_counted && --self->in_flight_ == 0 && self->closes_when_idle_) self->close();
+    });
   };
   if (is_admitted) return dispatch(std::move(request), std::move(respond));
   respond(wire::make_response(request, wire::response_code::kSystemBusy, "too many requests are in flight"));

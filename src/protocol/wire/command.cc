@@ -15,13 +15,18 @@ bool is_within(std::string_view part, std::string_view whole) {
          std::less_equal()(part.data() + part.size(), whole.data() + whole.size());
 }
 
+[[gnu::noinline]] void add_copy(Fields& fields, std::string_view key, std::string_view value) {
+  fields.add(std::string(key), std::string(value));
+}
+
 }  // namespace
 
 [[gnu::flatten]] std::optional<std::string_view> Fields::find(std::string_view key) const {
   for (std::size_t place = places_.size(); place-- > 0;) {
+    if (places_.data()[place].name_bytes != key.size()) continue;
     const auto [name, value] = at(places_[place]);
     // All field names of a send are one letter long. Checking the first byte saves a memcmp call for each.
-    if (name.size() == key.size() && (key.empty() || name[0] == key[0]) && (key.size() == 1 || name == key)) return value;
+    if ((key.empty() || name[0] == key[0]) && (key.size() == 1 || name == key)) return value;
   }
   return std::nullopt;
 }
@@ -36,8 +41,8 @@ std::uint32_t Fields::append(std::string_view text) {
   return static_cast<std::uint32_t>(place);
 }
 
-void Fields::add(std::string_view key, std::string_view value) {
-  if (holds(key) || holds(value)) return add(std::string(key), std::string(value));
+[[gnu::flatten]] void Fields::add(std::string_view key, std::string_view value) {
+  if (holds(key) || holds(value)) return add_copy(*this, key, value);
   read_bytes_ = 0;
   if (places_.capacity() == 0) {  // Room for a usual header saves ten reallocations.
     places_.reserve(16);
@@ -98,6 +103,18 @@ Command make_response(const Command& request, std::int32_t response_code, std::s
 }
 
 namespace fields_detail {
+
+std::optional<std::int64_t> plain_digits(std::string_view text) {
+  constexpr std::size_t kDigitsMax = 18;  // These cannot overflow.
+  if (text.empty() || text.size() > kDigitsMax) return std::nullopt;
+  std::int64_t number = 0;
+  for (const char c : text) {
+    const auto digit = static_cast<unsigned char>(c - '0');
+    if (digit > 9) return std::nullopt;
+    number = number * 10 + digit;
+  }
+  return number;
+}
 
 Error missing(std::string_view name) {
   return Error{Errc::invalid_argument, fmt::format("header field {} is missing", name)};

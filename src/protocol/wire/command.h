@@ -103,6 +103,11 @@ class Fields::Reader {
   // text: what begins with all of them in that form. It outlives the reader.
   Reader(Fields& fields, Serialization form, std::string_view text);
   void add(std::string_view key, std::string_view value);       // views of `text`, or of anything else
+  void add_within(std::string_view key, std::string_view value) {  // Both are views of `text`.
+    const auto narrow = [](auto number) { return static_cast<std::uint32_t>(number); };
+    fields_.places_.push_back({narrow(key.data() - text_.data()), narrow(key.size()),
+                               narrow(value.data() - text_.data()), narrow(value.size())});
+  }
   void end(std::size_t bytes) { fields_.read_bytes_ = bytes; }  // they took so many of `text`
 
  private:

@@ -19,6 +19,19 @@ std::string_view body_of(std::string_view frame, std::size_t header_bytes) {
 }
 void body_of(Temporary<std::string> auto&& frame, std::size_t header_bytes) = delete;
 
+Result<void> decode_into(std::string_view frame, const FrameLimits& limits, Command& command) {
+  Result<std::optional<std::size_t>> size = frame_size(frame, limits);
+  if (!size) return std::unexpected(size.error());
+  if (*size != frame.size() || frame.size() < kHeadBytes) return fail(Errc::corrupt, "not one whole frame");
+  const auto word = load_big<std::uint32_t>(frame.data() + kLengthBytes);
+  const std::size_t header_bytes = word & kHeaderLengthMask;
+  std::string_view header = frame.substr(kHeadBytes, header_bytes);
+  command.serialization = static_cast<Serialization>(word >> 24);
+  if (const std::string_view body = body_of(frame, header_bytes); !body.empty()) command.body.assign(body);
+  return command.serialization == Serialization::json ? decode_json_header(header, limits, command)
+                                                      : decode_binary_header(header, limits, command);
+}
+
 }  // namespace
 
 Result<void> encode_frame_head(const Command& command, std::size_t body_bytes, std::string& out) {
@@ -86,18 +99,8 @@ Result<std::optional<std::size_t>> frame_size(std::string_view bytes, const Fram
 }
 
 Result<Command> decode_frame(std::string_view frame, const FrameLimits& limits) {
-  Result<std::optional<std::size_t>> size = frame_size(frame, limits);
-  if (!size) return std::unexpected(size.error());
-  if (*size != frame.size() || frame.size() < kHeadBytes) return fail(Errc::corrupt, "not one whole frame");
-  const auto word = load_big<std::uint32_t>(frame.data() + kLengthBytes);
-  const std::size_t header_bytes = word & kHeaderLengthMask;
-  std::string_view header = frame.substr(kHeadBytes, header_bytes);
-  Command command;
-  command.serialization = static_cast<Serialization>(word >> 24);
-  Result<void> result = command.serialization == Serialization::json ? decode_json_header(header, limits, command)
-                                                                     : decode_binary_header(header, limits, command);
-  if (!result) return std::unexpected(result.error());
-  command.body.assign(body_of(frame, header_bytes));
+  Result<Command> command;  // The only value that is returned, so that it is not moved.
+  if (auto decoded = decode_into(frame, limits, *command); !decoded) command = std::unexpected(decoded.error());
   return command;
 }
 

@@ -1,6 +1,11 @@
 #include "wire/header_json_compact.h"
 
+#ifdef __SSE2__
+#include <emmintrin.h>
+#endif
+
 #include <array>
+#include <bit>
 #include <cstdint>
 #include <cstring>
 #include <utility>
@@ -13,16 +18,37 @@ namespace {
 
 constexpr std::size_t kCompactBytesMax = 4'096;
 
+// The first quote, backslash or unprintable byte from `at` on. There must be one before `end`.
+const char* end_of_plain(const char* at, [[maybe_unused]] const char* end) {
+#ifdef __SSE2__
+  for (; end - at >= 16; at += 16) {
+    const __m128i bytes = _mm_loadu_si128(reinterpret_cast<const __m128i*>(at));
+    // After adding 1, the bytes from 0x7f on are negative or 0, so one signed comparison finds all unprintable ones.
+    const __m128i unprintable = _mm_cmplt_epi8(_mm_add_epi8(bytes, _mm_set1_epi8(1)), _mm_set1_epi8(0x21));
+    const __m128i special =
+        _mm_or_si128(_mm_cmpeq_epi8(bytes, _mm_set1_epi8('"')), _mm_cmpeq_epi8(bytes, _mm_set1_epi8('\\')));
+    if (const auto found = static_cast<unsigned>(_mm_movemask_epi8(_mm_or_si128(unprintable, special))))
+      return at + std::countr_zero(found);
+  }
+#endif
+  while (kPlain[static_cast<unsigned char>(*at)]) ++at;
+  return at;
+}
+
 // Every function returns false for text that is not compact. Strings begin at or before the header's last quote, so
 // that quote ends each scan, and the loops need no other bound.
 class CompactReader {
  public:
-  CompactReader(std::string_view header, const FrameLimits& limits, Command& command)
+  using Scratch = std::array<char, kCompactBytesMax>;
+
+  // `scratch` is no member, so that the compiler can keep the members in registers.
+  CompactReader(std::string_view header, const FrameLimits& limits, Command& command, Scratch& scratch)
       : at_(header.data()),
         end_(at_ + header.size()),
         last_quote_(at_ + header.rfind('"')),
         limits_(limits),
-        command_(command) {}
+        command_(command),
+        scratch_(scratch) {}
 
   bool read() {
     if (!take("{")) return false;
@@ -74,10 +100,8 @@ class CompactReader {
   // Stops at the first quote, backslash or unprintable byte.
   std::string_view unescaped_run() {
     const char* const begin = at_;
-    const char* end = begin;
-    while (kPlain[static_cast<unsigned char>(*end)]) ++end;
-    at_ = end;
-    return {begin, end};
+    at_ = end_of_plain(begin, end_);
+    return {begin, at_};
   }
 
   bool open_string() { return at_ < last_quote_ && take("\""); }
@@ -96,7 +120,8 @@ class CompactReader {
     while (take("\\u000")) {
       if (*at_ < '0' || *at_ > '9') return false;
       *to++ = static_cast<char>(*at_++ - '0');
-      for (const char byte : unescaped_run()) *to++ = byte;
+      const std::string_view run = unescaped_run();
+      to += run.copy(to, run.size());
     }
     text = {scratch_.data(), to};
     return true;
@@ -110,7 +135,11 @@ class CompactReader {
       const std::string_view key = unescaped_run();
       std::string_view value;
       if (!take(R"(":)") || !string(value)) return false;
-      reader.add(key, value);
+      if (value.data() == scratch_.data()) {
+        reader.add(key, value);
+      } else {
+        reader.add_within(key, value);
+      }
       if (take(",")) continue;
       reader.end(static_cast<std::size_t>(at_ + 1 - begin));
       return take("}");
@@ -123,14 +152,15 @@ class CompactReader {
   const char* last_quote_;
   const FrameLimits& limits_;
   Command& command_;
-  std::array<char, kCompactBytesMax> scratch_;  // NOLINT(*-member-init): clearing it would cost more than the reading.
+  Scratch& scratch_;
 };
 
 }  // namespace
 
 [[gnu::flatten]] bool decode_compact_json_header(std::string_view header, const FrameLimits& limits, Command& command) {
   if (header.size() > kCompactBytesMax || !header.starts_with("{\"")) return false;
-  if (CompactReader(header, limits, command).read()) return true;
+  CompactReader::Scratch scratch;  // NOLINT(*-member-init): clearing it would cost more than the reading.
+  if (CompactReader(header, limits, command, scratch).read()) return true;
   command.fields = {};
   return false;
 }

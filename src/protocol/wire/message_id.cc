@@ -1,6 +1,7 @@
 #include "wire/message_id.h"
 
 #include <algorithm>
+#include <array>
 #include <charconv>
 
 #include "wire/bytes.h"
@@ -10,12 +11,12 @@ namespace {
 
 std::string to_hex(std::string_view bytes) {
   constexpr char kDigits[] = "0123456789ABCDEF";
-  std::string hex;
-  hex.reserve(bytes.size() * 2);
+  std::string hex(bytes.size() * 2, '0');
+  char* to = hex.data();
   for (const char c : bytes) {
     const auto byte = static_cast<unsigned char>(c);
-    hex.push_back(kDigits[byte >> 4]);
-    hex.push_back(kDigits[byte & 0xf]);
+    *to++ = kDigits[byte >> 4];
+    *to++ = kDigits[byte & 0xf];
   }
   return hex;
 }
@@ -33,10 +34,13 @@ bool from_hex(std::string_view hex, std::string& bytes) {
 }  // namespace
 
 std::string encode_offset_message_id(const OffsetMessageId& id) {
-  std::string bytes(id.store_host.address_bytes());
-  append_big(id.store_host.port, bytes);
-  append_big(id.physical_offset, bytes);
-  return to_hex(bytes);
+  const std::string_view address = id.store_host.address_bytes();
+  std::array<char, sizeof id.store_host.address + 4 + 8> bytes{};
+  ByteWriter write(bytes.data());
+  write.put_bytes(address);
+  write.put(id.store_host.port);
+  write.put(id.physical_offset);
+  return to_hex({bytes.data(), address.size() + 4 + 8});
 }
 
 Result<OffsetMessageId> decode_offset_message_id(std::string_view text) {

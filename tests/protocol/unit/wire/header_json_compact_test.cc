@@ -44,7 +44,7 @@ TEST(CompactJsonHeader, AgreesWithTheTolerantReaderAfterAnyChangeOfOneByte) {
     for (std::size_t at = 0; at < original.size(); ++at) {
       headers.emplace_back(original.substr(0, at));
       headers.push_back(std::string(original).erase(at, 1));
-      for (const char byte : std::string_view("\"\\,:{}-09a \x01\xc3")) {
+      for (const char byte : std::string_view("\"\\,:{}-09a ~\x01\x1f\x7f\x80\xc3\xff")) {
         headers.push_back(std::string(original).insert(at, 1, byte));
         headers.push_back(std::string(original).replace(at, 1, 1, byte));
       }
