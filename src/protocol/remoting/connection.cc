@@ -82,7 +82,10 @@ Connection::Tcp::endpoint Connection::local_endpoint() const {
 
 void Connection::read() {
   const bool sparing = !tls_ && hub_->connections() > buffered_waits_max(hub_->limits());
-  if (!tls_ && !sparing) received_.trim();
+  if (!tls_ && !sparing) {
+    received_.trim();
+    received_.widen(whole_);
+  }
   const auto room = sparing ? received_.prepare_small(whole_) : received_.prepare(whole_);
   recharge();
   if (state_ == State::closed) return;
@@ -130,6 +133,8 @@ bool Connection::cut() {
       break;
     }
     const std::string_view bytes = received_.view();
+    whole_ = 0;
+    if (bytes.empty()) break;
     const auto whole = wire::frame_size(bytes, limits.frame);
     if (!whole && !tls_context_ && net::starts_tls_handshake(bytes)) {
       shut({Errc::invalid_argument,
@@ -149,7 +154,13 @@ bool Connection::cut() {
     }
     whole_ = whole->value_or(0);
     if (whole_ == 0 || whole_ > bytes.size()) break;
-    auto command = wire::decode_frame(bytes.substr(0, whole_), limits.frame);
+    const std::string_view frame = bytes.substr(0, whole_);
+    if (!leave_by_ && hub->takes_shortcut(frame, *this)) {
+      received_.consume(whole_);
+      any = true;
+      continue;
+    }
+    auto command = wire::decode_frame(frame, limits.frame);
     if (!command) {
       shut(in_context("unreadable frame", command.error()));
       break;

@@ -64,6 +64,15 @@ void Hub::dispatch(const std::shared_ptr<Connection>& from, wire::Command&& comm
   }
 }
 
+bool Hub::run_shortcut(std::string_view frame, const Peer& from) {
+  try {
+    return shortcut_(frame, from);
+  } catch (const std::exception& error) {
+    report_internal_error(fmt::format("the shortcut for a one-way request threw: {}", error.what()));
+    return true;
+  }
+}
+
 void Hub::closed(Connection& connection, const Closing& closing) {
   const auto found = connections_.find(connection.id());
   if (found == connections_.end()) return;

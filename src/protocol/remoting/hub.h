@@ -40,6 +40,7 @@ class Hub : public std::enable_shared_from_this<Hub> {
 
   void handle(std::int32_t request_code, Handler handler) { handlers_[request_code] = std::move(handler); }
   void handle_others(Handler handler) { others_ = std::move(handler); }
+  void use_shortcut(Shortcut shortcut) { shortcut_ = std::move(shortcut); }
   void authorize(std::function<Result<void>(const wire::Command&, const Peer&)> check) {
     authorize_ = std::move(check);
   }
@@ -53,6 +54,7 @@ class Hub : public std::enable_shared_from_this<Hub> {
   std::shared_ptr<Connection> add(std::string address, boost::asio::ip::tcp::endpoint endpoint);
 
   // By the connections:
+  bool takes_shortcut(std::string_view frame, const Peer& from) { return shortcut_ && run_shortcut(frame, from); }
   void dispatch(const std::shared_ptr<Connection>& from, wire::Command&& request, std::size_t frame_bytes);
   virtual void closed(Connection& connection, const Closing& closing);
   // Why a request on the connection has expired.
@@ -71,6 +73,7 @@ class Hub : public std::enable_shared_from_this<Hub> {
   const std::map<std::uint64_t, std::shared_ptr<Connection>>& all() const { return connections_; }
 
  private:
+  bool run_shortcut(std::string_view frame, const Peer& from);
   void check_all();
 
   boost::asio::io_context& io_;
@@ -83,6 +86,7 @@ class Hub : public std::enable_shared_from_this<Hub> {
 
   std::unordered_map<std::int32_t, Handler> handlers_;
   Handler others_;
+  Shortcut shortcut_;
   std::function<Result<void>(const wire::Command&, const Peer&)> authorize_;
   std::function<void(const std::shared_ptr<Peer>&, const Closing&)> on_closed_;
   std::function<void(const std::shared_ptr<Peer>&)> on_writable_;

@@ -9,6 +9,8 @@ namespace gantry::remoting {
 namespace {
 constexpr std::size_t kSmallBytes = 4 * 1024;  // what a connection with part of a small frame keeps
 constexpr std::size_t kSmallestBytes = 512;
+constexpr std::size_t kLargeFrameBytes = 16 * 1024;
+constexpr std::size_t kWideBytes = 512 * 1024;
 }  // namespace
 
 std::unique_ptr<char[]> BufferPool::take() {
@@ -58,6 +60,11 @@ std::span<char> ReadBuffer::prepare_small(std::size_t whole) {
     begin_ = end_ = 0;
   }
   return {memory_.get() + end_, capacity_ - end_};
+}
+
+void ReadBuffer::widen(std::size_t whole) {
+  if (filled_ && whole >= kLargeFrameBytes && capacity_ >= BufferPool::kBytes && capacity_ < kWideBytes)
+    move_to(std::make_unique_for_overwrite<char[]>(kWideBytes), kWideBytes);
 }
 
 void ReadBuffer::trim() {

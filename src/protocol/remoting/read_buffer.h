@@ -35,6 +35,9 @@ class ReadBuffer {
   // The same for a read that may wait long: the room is about as large as the last read, unless that
   // one filled its room and more is therefore waiting.
   std::span<char> prepare_small(std::size_t whole);
+  // Before prepare(): makes room for several large frames if the last read filled its room and ended inside one. They
+  // are then handled in one turn, and share its writes. trim() gives the room back when the peer has no more.
+  void widen(std::size_t whole);
   void commit(std::size_t bytes) {
     end_ += bytes;
     last_read_ = end_ - begin_;

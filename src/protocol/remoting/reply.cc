@@ -46,7 +46,7 @@ wire::Command Reply::response(std::int32_t code, std::string_view remark) const 
   command.version = wire::kVersion;
   command.opaque = opaque_;
   command.flag = wire::Command::kResponseFlag;
-  command.remark.assign(remark);
+  if (!remark.empty()) command.remark.assign(remark);
   command.serialization = serialization_;
   return command;
 }

@@ -116,6 +116,8 @@ void Server::handle(std::int32_t request_code, Handler handler) { impl_->handle(
 
 void Server::handle_others(Handler handler) { impl_->handle_others(std::move(handler)); }
 
+void Server::use_shortcut(Shortcut shortcut) { impl_->use_shortcut(std::move(shortcut)); }
+
 void Server::authorize(std::function<Result<void>(const wire::Command&, const Peer&)> check) {
   impl_->authorize(std::move(check));
 }

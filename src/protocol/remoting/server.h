@@ -112,6 +112,8 @@ struct Request {
 };
 
 using Handler = std::function<void(Request&&)>;
+// Sees a whole frame before it is decoded. Returns true if it has handled the frame, which must be a one-way request.
+using Shortcut = std::function<bool(std::string_view frame, const Peer& from)>;
 
 struct ServerLimits {
   wire::FrameLimits frame;
@@ -167,6 +169,8 @@ class Server {
 
   void handle(std::int32_t request_code, Handler handler);
   void handle_others(Handler handler);  // default: REQUEST_CODE_NOT_SUPPORTED with a remark
+  // For a request that is so frequent that decoding it would be most of the server's work. It bypasses authorize().
+  void use_shortcut(Shortcut shortcut);
   // Runs before every handler; returns an error to refuse the request (ACL, shutdown), by Reply::fail.
   void authorize(std::function<Result<void>(const wire::Command&, const Peer&)> check);
   // Called once a connection, later than whatever closed it; not any more after stop().

@@ -133,6 +133,25 @@ TEST(ReadBuffer, GivenAFrameThatWouldPassTheEndWhenPreparedThenItIsMovedToTheFro
   EXPECT_EQ(buffer.capacity(), BufferPool::kBytes);
 }
 
+TEST(ReadBuffer, WidensOnlyWhileLargeFramesFillIt) {
+  struct Case {
+    std::size_t read, frame;
+    bool widens;
+  };
+  for (const Case one : {Case{BufferPool::kBytes, 40'000, true}, {BufferPool::kBytes, 5'000, false}, {60'000, 40'000, false}}) {
+    BufferPool pool;
+    ReadBuffer buffer(pool);
+    receive(buffer, std::string(one.read - 3'000, 'a') + std::string(3'000, 'b'));
+    buffer.consume(one.read - 3'000);
+    buffer.widen(one.frame);
+    EXPECT_EQ(buffer.prepare(one.frame).size() > 4 * BufferPool::kBytes, one.widens) << one.read << " " << one.frame;
+    EXPECT_EQ(buffer.view(), std::string(3'000, 'b'));
+    buffer.consume(3'000);
+    buffer.trim();
+    EXPECT_EQ(buffer.capacity(), 0U);
+  }
+}
+
 std::string drained(WriteQueue& queue, std::size_t step) {
   std::string all;
   while (!queue.empty()) {
