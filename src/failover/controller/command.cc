@@ -11,14 +11,12 @@
 #include "controller/exposure.h"
 #include "net/early_signals.h"
 #include "net/fatal_error.h"
-#include "net/open_files.h"
 #include "net/run_loop.h"
 #include "net/shutdown.h"
 
 namespace gantry::controller {
 
 int run_controller(const Config& config) {
-  net::raise_open_files_max();
   net::defer_stop_signals();
   boost::asio::io_context io(1);
   auto controller = Controller::start(io, config);

@@ -52,7 +52,7 @@ struct Config {
   // TLS then, with certificates on both ends; clients may come with TLS and a certificate, with TLS alone, or plain.
   net::TlsFiles tls;
   bool tls_required = false;  // no plain connections of clients
-  std::size_t connections_max = 16'000;
+  std::size_t connections_max = 100'000;  // Each broker has its own.
   std::vector<std::string> config_black_list;  // configBlackList: names that 1009 may not change
 
   const Peer* own() const {

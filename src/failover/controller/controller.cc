@@ -28,8 +28,10 @@
 #include "controller/preflight.h"
 #include "controller/replica.h"
 #include "controller/table.h"
+#include "controller/usual_heartbeat.h"
 #include "controller/view.h"
 #include "net/alarm.h"
+#include "net/open_files.h"
 #include "net/scope.h"
 #include "raft/frames.h"
 #include "wire/codes.h"
@@ -61,6 +63,16 @@ std::uint64_t accept_queue_length() {
   std::uint64_t limit = 0;
   std::ifstream("/proc/sys/net/core/somaxconn") >> limit;
   return limit > 0 && limit < SOMAXCONN ? limit : SOMAXCONN;
+}
+
+// Clients must leave some descriptors for the log's files and for the connections to other nodes.
+std::size_t connections_allowed(std::size_t configured) {
+  constexpr std::size_t kReservedPart = 16;
+  const std::size_t files = net::raise_open_files_max();
+  const std::size_t possible = files - files / kReservedPart;
+  if (files == 0 || configured <= possible) return configured;
+  spdlog::info("controller: accepts at most {} connections, because the limit of open files is {}", possible, files);
+  return possible;
 }
 
 MonotonicMs monotonic_ms() {
@@ -134,7 +146,7 @@ class Controller::Impl final : public ReplicatedLog {
     remoting::ServerConfig server;
     server.host = listen.endpoint.host;
     server.port = listen.endpoint.port;
-    server.limits.connections_max = config_.connections_max;
+    server.limits.connections_max = connections_allowed(config_.connections_max);
     server.tls = certificates_.current().clients;
     server.tls_required = config_.tls_required;
     auto raft = std::make_shared<remoting::OtherProtocol>();
@@ -157,7 +169,8 @@ class Controller::Impl final : public ReplicatedLog {
     for (std::uint32_t kind = 0; kind < routes().size(); ++kind) {
       const Route& route = routes()[kind];
       const bool timed = route.code != wire::request_code::kBrokerHeartbeat;
-      server_->handle(route.code, [this, kind, timed, &route](remoting::Request request) {
+      if (!timed) server_->use_shortcut(std::bind_front(&Impl::take_heartbeat, this, kind));
+      server_->handle(route.code, [this, kind, timed, &route](remoting::Request&& request) {
         meters_.requests.begin(request, kind, timed);
         if (auto allowed = check_operator(route, request); !allowed) return request.reply.fail(allowed.error());
         route.handle(context_, std::move(request));
@@ -257,6 +270,15 @@ class Controller::Impl final : public ReplicatedLog {
   void call_broker(const std::string& address, wire::Command request, MonotonicMs timeout_ms, Handovers::Done done) {
     broker_client_.call(address, std::move(request), std::chrono::milliseconds(timeout_ms),
                         scope_.guard([done = std::move(done)](const Result<wire::Command>& response) { done(response); }));
+  }
+
+  bool take_heartbeat(std::uint32_t kind, std::string_view frame, const remoting::Peer& from) {
+    std::optional<Heartbeat> heartbeat = read_usual_heartbeat(frame);
+    if (!heartbeat) return false;
+    heartbeat->connection = from.id();
+    replica_.heartbeat(*heartbeat);
+    meters_.requests.count_success(kind);
+    return true;
   }
 
   Result<void> check_operator(const Route& route, const remoting::Request& request) const {

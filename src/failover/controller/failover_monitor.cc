@@ -10,7 +10,8 @@ namespace gantry::controller {
 
 namespace {
 
-constexpr MonotonicMs kScanPauseMs = 500;
+// The pause between scans grows with their cost.
+constexpr MonotonicMs kScanPauseMinMs = 500, kScanPauseMaxMs = 3'000, kScanPausePerBrokerMs = 3;
 constexpr MonotonicMs kHourMs = 3'600'000;
 constexpr std::size_t kScannedPerTick = 200;
 constexpr std::size_t kAlertExamplesMax = 5;
@@ -56,7 +57,8 @@ void FailoverMonitor::tick() {
   scan_refused();
   publish();
   scan_ = Scan();
-  next_scan_at_ = replica_.now() + kScanPauseMs;
+  const auto brokers = static_cast<MonotonicMs>(replica_.liveness().size());
+  next_scan_at_ = replica_.now() + std::clamp(brokers * kScanPausePerBrokerMs, kScanPauseMinMs, kScanPauseMaxMs);
 }
 
 void FailoverMonitor::count_if_unknown(const Heartbeat& broker) {

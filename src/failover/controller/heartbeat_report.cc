@@ -33,7 +33,7 @@ Result<HeartbeatQuery> decode_heartbeat_query(std::string_view bytes) {
   return query;
 }
 
-std::string encode_heartbeat_report(const HeartbeatReport& report) {
+[[gnu::flatten]] std::string encode_heartbeat_report(const HeartbeatReport& report) {
   std::string bytes;
   replication::FieldWriter write(bytes, kReportFormat);
   write(report.revision, report.next_offset, report.heartbeats.size());
@@ -41,7 +41,7 @@ std::string encode_heartbeat_report(const HeartbeatReport& report) {
   return bytes;
 }
 
-Result<HeartbeatReport> decode_heartbeat_report(std::string_view bytes) {
+[[gnu::flatten]] Result<HeartbeatReport> decode_heartbeat_report(std::string_view bytes) {
   HeartbeatReport report;
   std::size_t count = 0;
   replication::FieldReader read(bytes, kReportFormat);

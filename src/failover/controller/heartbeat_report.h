@@ -12,12 +12,13 @@
 
 namespace gantry::controller {
 
-// A broker's latest heartbeat at the reporting controller.
+// A broker's latest heartbeat at the reporting controller. Its texts belong to the Liveness that reported it, until that
+// changes, or to the bytes that it was decoded from.
 struct ReportedHeartbeat {
-  std::string cluster_name;
-  std::string broker_name;
+  std::string_view cluster_name;
+  std::string_view broker_name;
   std::int64_t broker_id = 0;
-  std::string address;
+  std::string_view address;
   std::int32_t epoch = -1;
   std::int64_t max_offset = -1;
   std::int64_t timeout_ms = 0;

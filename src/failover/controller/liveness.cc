@@ -21,13 +21,15 @@ void set_names(Temporary<std::string> auto&& key) = delete;
 }  // namespace
 
 std::string_view Liveness::key(std::string_view cluster_name, std::string_view broker_name) const {
-  key_.assign(cluster_name);
-  key_ += '\0';
-  key_ += broker_name;
-  return key_;
+  const std::size_t size = cluster_name.size() + 1 + broker_name.size();
+  if (key_.size() < size) key_.resize(size);
+  char* const end = std::ranges::copy(cluster_name, key_.data()).out;
+  *end = '\0';
+  std::ranges::copy(broker_name, end + 1);
+  return {key_.data(), size};
 }
 
-std::uint32_t Liveness::find(std::string_view cluster_name, std::string_view broker_name,
+[[gnu::flatten]] std::uint32_t Liveness::find(std::string_view cluster_name, std::string_view broker_name,
                              std::int64_t broker_id) const {
   const auto set = sets_.find(key(cluster_name, broker_name));
   if (set == sets_.end()) return kNone;
@@ -39,7 +41,7 @@ std::uint32_t Liveness::find(std::string_view cluster_name, std::string_view bro
 
 std::uint32_t Liveness::add(std::string_view cluster_name, std::string_view broker_name, std::int64_t broker_id) {
   auto set = sets_.find(key(cluster_name, broker_name));
-  if (set == sets_.end()) set = sets_.emplace(key_, std::vector<std::uint32_t>{}).first;
+  if (set == sets_.end()) set = sets_.emplace(key(cluster_name, broker_name), std::vector<std::uint32_t>{}).first;
   std::uint32_t index = 0;
   if (free_.empty()) {
     index = static_cast<std::uint32_t>(brokers_.size());

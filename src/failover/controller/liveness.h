@@ -177,7 +177,8 @@ class Liveness {
   };
   // A heartbeat with Standing::elsewhere. The leader needs it to correct an outdated registration.
   struct Misplaced {
-    ReportedHeartbeat heartbeat;
+    std::string cluster_name, broker_name, address;
+    ReportedHeartbeat heartbeat;  // Without its texts.
     MonotonicMs seen = 0;
     std::uint64_t revision = 0;
   };

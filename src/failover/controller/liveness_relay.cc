@@ -9,10 +9,10 @@ namespace gantry::controller {
 namespace {
 
 ReportedHeartbeat to_reported(const Heartbeat& heartbeat) {
-  return {.cluster_name = std::string(heartbeat.cluster_name),
-          .broker_name = std::string(heartbeat.broker_name),
+  return {.cluster_name = heartbeat.cluster_name,
+          .broker_name = heartbeat.broker_name,
           .broker_id = heartbeat.broker_id,
-          .address = std::string(heartbeat.address),
+          .address = heartbeat.address,
           .epoch = heartbeat.epoch,
           .max_offset = heartbeat.max_offset,
           .timeout_ms = std::clamp(heartbeat.timeout_ms, Liveness::kTimeoutMinMs, Liveness::kTimeoutMaxMs),
@@ -23,10 +23,13 @@ ReportedHeartbeat to_reported(const Heartbeat& heartbeat) {
 
 void Liveness::remember_misplaced(const Heartbeat& heartbeat, MonotonicMs now) {
   if (misplaced_.size() == kMisplacedMax) misplaced_.pop_front();
-  misplaced_.push_back({to_reported(heartbeat), now, ++revision_});
+  ReportedHeartbeat numbers = to_reported(heartbeat);
+  numbers.cluster_name = numbers.broker_name = numbers.address = {};
+  misplaced_.push_back({std::string(heartbeat.cluster_name), std::string(heartbeat.broker_name),
+                        std::string(heartbeat.address), numbers, now, ++revision_});
 }
 
-HeartbeatReport Liveness::report(const HeartbeatQuery& query, MonotonicMs now) const {
+[[gnu::flatten]] HeartbeatReport Liveness::report(const HeartbeatQuery& query, MonotonicMs now) const {
   // A revision that does not exist yet was issued before this process restarted.
   const std::uint64_t after = query.after_revision > revision_ ? 0 : query.after_revision;
   HeartbeatReport page{.revision = revision_};
@@ -38,10 +41,15 @@ HeartbeatReport Liveness::report(const HeartbeatQuery& query, MonotonicMs now) c
     heartbeat.age_ms = static_cast<std::uint32_t>(now - seen);
     heartbeat.closed = closed;
     name_bytes += heartbeat.cluster_name.size() + heartbeat.broker_name.size() + heartbeat.address.size();
-    page.heartbeats.push_back(std::move(heartbeat));
+    page.heartbeats.push_back(heartbeat);
   };
   for (const Misplaced& one : misplaced_) {
-    if (query.offset == 0 && one.revision > after) include(one.heartbeat, one.seen, false);
+    if (query.offset != 0 || one.revision <= after) continue;
+    ReportedHeartbeat heartbeat = one.heartbeat;
+    heartbeat.cluster_name = one.cluster_name;
+    heartbeat.broker_name = one.broker_name;
+    heartbeat.address = one.address;
+    include(heartbeat, one.seen, false);
   }
   for (std::uint32_t index = query.offset; index < brokers_.size(); ++index) {
     const Broker& broker = brokers_[index];

@@ -34,7 +34,7 @@ constexpr MonotonicMs kSettledAfterMs = 3'000;
 constexpr MonotonicMs kOverloadedRoundMs = 500;
 constexpr std::size_t kOverloadedHeartbeats = 1'000;
 constexpr MonotonicMs kSettledAfterOverloadMs = 30'000;
-constexpr std::size_t kSweptPerTick = 200;  // brokers: all of a full book are looked at in less than a minute
+constexpr std::size_t kTicksPerSweep = 2'000, kSweptPerTickMin = 16;  // All brokers are looked at in less than a minute.
 
 const Error kNotLeader{Errc::unavailable, "this controller does not lead"};
 const Error kNotYet{Errc::unavailable, "this controller has only just begun to lead; try again"};
@@ -131,7 +131,7 @@ void Replica::tick(MonotonicMs relayed_until) {
   std::vector<LostBroker> silent;
   liveness_.expire(now(), silent);
   lost(silent);
-  liveness_.forget_silent(now(), kSweptPerTick, [this](auto cluster, auto broker, auto id) {
+  liveness_.forget_silent(now(), liveness_.size() / kTicksPerSweep + kSweptPerTickMin, [this](auto cluster, auto broker, auto id) {
     return member(cluster, broker, id) != nullptr;
   });
   writes_.expire(now());
@@ -159,14 +159,15 @@ void Replica::merge_heartbeats(raft::NodeId from, const HeartbeatReport& report,
   notice_standstill();
   std::vector<LostBroker> closed;
   std::vector<Heartbeat> returned;
+  const MonotonicMs at = now();
   for (const ReportedHeartbeat& one : report.heartbeats) {
     const Heartbeat heartbeat{one.cluster_name, one.broker_name, one.broker_id,  one.address,
                               one.epoch,        one.max_offset,  one.timeout_ms, one.priority};
     if (one.closed) {
-      liveness_.on_relayed_close(from, heartbeat, now(), closed);
+      liveness_.on_relayed_close(from, heartbeat, at, closed);
       continue;
     }
-    const auto seen = liveness_.on_relayed(from, heartbeat, requested_at - one.age_ms, now());
+    const auto seen = liveness_.on_relayed(from, heartbeat, requested_at - one.age_ms, at);
     if (seen == Liveness::Seen::back) returned.push_back(heartbeat);
     if (seen == Liveness::Seen::elsewhere && leading_) elsewhere(heartbeat);
   }

@@ -21,6 +21,8 @@ void RequestMeter::begin(remoting::Request& request, std::uint32_t kind, bool ti
   request.reply.observe(*this, kind, timed ? clock_us() : kNotTimed);
 }
 
+void RequestMeter::count_success(std::uint32_t kind) { answered(kind, kNotTimed, wire::response_code::kSuccess); }
+
 void RequestMeter::answered(std::uint32_t kind, std::int64_t since_us, std::int32_t code) {
   Kind& counts = kinds_[kind];
   ++counts.ended[static_cast<std::size_t>(ending_of(code))];

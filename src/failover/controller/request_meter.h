@@ -24,6 +24,7 @@ class RequestMeter final : public remoting::ReplyObserver {
 
   // The request is of that kind, a place in [0, kinds).
   void begin(remoting::Request& request, std::uint32_t kind, bool timed);
+  void count_success(std::uint32_t kind);  // Of a request that has no Reply, and is not timed.
   void answered(std::uint32_t kind, std::int64_t since_us, std::int32_t code) override;
 
   const std::vector<Kind>& kinds() const { return kinds_; }

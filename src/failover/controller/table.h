@@ -14,7 +14,7 @@ using NeedsOperator = bool (*)(const wire::Command& request);
 struct Route {
   std::int32_t code;
   std::string_view name;  // request_type of the metrics: ControllerMetricsConstant.RequestType's where Java has it
-  void (*handle)(ControllerContext&, remoting::Request);
+  void (*handle)(ControllerContext&, remoting::Request&&);
   NeedsOperator needs_operator = nullptr;  // null: never; guard.h
 };
 

@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <boost/asio/post.hpp>
 #include <boost/asio/read.hpp>
+#include <cstring>
 
 #include "net/certificate_check.h"
 #include "raft/frames.h"
@@ -207,9 +208,10 @@ void Intake::on_read(std::size_t bytes) {
     begin += kMessageHeadBytes + message.size();
   }
   if (!owner_) return;  // closed by who received
-  received_.erase(0, begin);
+  // The buffer keeps its size, or read() would fill its room with zeros again.
+  if (begin > 0) std::memmove(received_.data(), received_.data() + begin, filled_ - begin);
   filled_ -= begin;
-  if (filled_ == 0 && received_.capacity() > kKeptBytes) received_ = {};
+  if (filled_ == 0 && received_.capacity() > kKeptBytes) std::string().swap(received_);
   read();
 }
 

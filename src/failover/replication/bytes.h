@@ -45,7 +45,8 @@ class FieldWriter {
 
  private:
   void put(bool value) { out_.push_back(value ? 1 : 0); }
-  void put(const std::string& value) {
+  void put(const std::string& value) { put(std::string_view(value)); }
+  void put(std::string_view value) {
     put_varint(out_, value.size());
     out_ += value;
   }
@@ -134,6 +135,7 @@ class FieldReader {
     value = byte == 1;
   }
   void get(std::string& value) { value = bytes(varint()); }
+  void get(std::string_view& value) { value = bytes(varint()); }
   template <std::signed_integral Int>
   void get(Int& value) {
     const std::uint64_t zigzag = varint();

@@ -6,7 +6,7 @@
 
 namespace gantry::controller {
 
-void handle_alter_sync_state_set(ControllerContext& controller, remoting::Request request) {
+void handle_alter_sync_state_set(ControllerContext& controller, remoting::Request&& request) {
   if (!controller.replica.leads()) return controller.forwarder.forward(std::move(request));
   auto header = wire::decode_header<wire::AlterSyncStateSetRequestHeader>(request.command.fields);
   if (!header) return request.reply.send(wire::response_code::kControllerInvalidRequest, header.error().message);

@@ -7,7 +7,7 @@
 
 namespace gantry::controller {
 
-void handle_apply_broker_id(ControllerContext& controller, remoting::Request request) {
+void handle_apply_broker_id(ControllerContext& controller, remoting::Request&& request) {
   if (!controller.replica.leads()) return controller.forwarder.forward(std::move(request));
   auto header = wire::decode_header<wire::ApplyBrokerIdRequestHeader>(request.command.fields);
   if (!header) return request.reply.send(wire::response_code::kControllerInvalidRequest, header.error().message);

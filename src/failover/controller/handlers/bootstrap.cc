@@ -5,7 +5,7 @@
 
 namespace gantry::controller {
 
-void handle_bootstrap(ControllerContext& controller, remoting::Request request) {
+void handle_bootstrap(ControllerContext& controller, remoting::Request&& request) {
   if (auto formed = controller.bootstrap(); !formed) return refuse(request.reply, formed.error());
   request.reply.send(request.reply.response(wire::response_code::kSuccess));
 }

@@ -25,7 +25,7 @@ MemberChanges::Done answer_with_member(remoting::Reply reply) {
 
 }  // namespace
 
-void handle_change_members(ControllerContext& controller, remoting::Request request) {
+void handle_change_members(ControllerContext& controller, remoting::Request&& request) {
   if (!controller.replica.leads())
     return controller.forwarder.forward(std::move(request), Forwarder::kOperationTimeout);
   auto wish = parse_member_request(request.command.body);
@@ -33,7 +33,7 @@ void handle_change_members(ControllerContext& controller, remoting::Request requ
   controller.members.begin(std::move(*wish), answer_with_member(std::move(request.reply)));
 }
 
-void handle_transfer(ControllerContext& controller, remoting::Request request) {
+void handle_transfer(ControllerContext& controller, remoting::Request&& request) {
   if (!controller.replica.leads())
     return controller.forwarder.forward(std::move(request), Forwarder::kOperationTimeout);
   std::string name;

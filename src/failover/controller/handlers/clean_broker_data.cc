@@ -27,7 +27,7 @@ Result<std::vector<std::int64_t>> parse_ids(std::string_view text) {
 
 }  // namespace
 
-void handle_clean_broker_data(ControllerContext& controller, remoting::Request request) {
+void handle_clean_broker_data(ControllerContext& controller, remoting::Request&& request) {
   if (!controller.replica.leads()) return controller.forwarder.forward(std::move(request));
   auto header = wire::decode_header<wire::CleanControllerBrokerDataRequestHeader>(request.command.fields);
   if (!header) return request.reply.send(wire::response_code::kControllerInvalidRequest, header.error().message);

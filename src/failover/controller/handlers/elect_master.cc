@@ -42,7 +42,7 @@ wire::Command answer(const remoting::Reply& reply, const std::string& broker_nam
 
 }  // namespace
 
-void handle_elect_master(ControllerContext& controller, remoting::Request request) {
+void handle_elect_master(ControllerContext& controller, remoting::Request&& request) {
   if (!controller.replica.leads()) return controller.forwarder.forward(std::move(request));
   auto header = wire::decode_header<wire::ElectMasterRequestHeader>(request.command.fields);
   if (!header) return request.reply.send(wire::response_code::kControllerInvalidRequest, header.error().message);

@@ -9,7 +9,7 @@
 
 namespace gantry::controller {
 
-void handle_force_master(ControllerContext& controller, remoting::Request request) {
+void handle_force_master(ControllerContext& controller, remoting::Request&& request) {
   namespace json = boost::json;
   if (!controller.replica.leads()) return controller.forwarder.forward(std::move(request));
   std::string cluster_name, broker_name;

@@ -43,7 +43,7 @@ void send_backup_page(PendingBackup& pending, std::size_t offset, remoting::Repl
 
 }  // namespace
 
-void handle_get_backup(ControllerContext& controller, remoting::Request request) {
+void handle_get_backup(ControllerContext& controller, remoting::Request&& request) {
   const std::string_view body = request.command.body;
   if (body.empty()) {
     return controller.replica.read([reply = std::move(request.reply), &controller](const Result<void>& ready) mutable {

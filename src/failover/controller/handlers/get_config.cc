@@ -4,7 +4,7 @@
 
 namespace gantry::controller {
 
-void handle_get_config(ControllerContext& controller, remoting::Request request) {
+void handle_get_config(ControllerContext& controller, remoting::Request&& request) {
   send_body(request.reply, controller.settings.text());
 }
 

@@ -11,7 +11,7 @@
 
 namespace gantry::controller {
 
-void handle_get_handover(ControllerContext& controller, remoting::Request request) {
+void handle_get_handover(ControllerContext& controller, remoting::Request&& request) {
   namespace json = boost::json;
   if (!controller.replica.leads()) return controller.forwarder.forward(std::move(request));
   std::string broker_name;

@@ -20,7 +20,7 @@ std::optional<raft::NodeId> given_to(const ControllerContext& controller, const 
 
 }  // namespace
 
-void handle_get_metadata(ControllerContext& controller, remoting::Request request) {
+void handle_get_metadata(ControllerContext& controller, remoting::Request&& request) {
   const auto header = controller.directory.metadata(controller.replica, given_to(controller, request));
   request.reply.send(response_with(request.reply, header));
 }

@@ -5,7 +5,7 @@
 
 namespace gantry::controller {
 
-void handle_get_next_broker_id(ControllerContext& controller, remoting::Request request) {
+void handle_get_next_broker_id(ControllerContext& controller, remoting::Request&& request) {
   auto header = wire::decode_header<wire::GetNextBrokerIdRequestHeader>(request.command.fields);
   if (!header) return request.reply.send(wire::response_code::kControllerInvalidRequest, header.error().message);
   controller.replica.read([reply = std::move(request.reply), &replica = controller.replica,

@@ -6,7 +6,7 @@
 
 namespace gantry::controller {
 
-void handle_get_replica_info(ControllerContext& controller, remoting::Request request) {
+void handle_get_replica_info(ControllerContext& controller, remoting::Request&& request) {
   auto header = wire::decode_header<wire::GetReplicaInfoRequestHeader>(request.command.fields);
   if (!header) return request.reply.send(wire::response_code::kControllerInvalidRequest, header.error().message);
   controller.replica.read([reply = std::move(request.reply), &controller, connection = request.from->id(),

@@ -34,7 +34,7 @@ wire::ReplicasInfo info_of(const replication::ReplicaSet& set, const Replica& re
 
 }  // namespace
 
-void handle_get_sync_state_data(ControllerContext& controller, remoting::Request request) {
+void handle_get_sync_state_data(ControllerContext& controller, remoting::Request&& request) {
   if (request.command.body.empty()) return request.reply.send(wire::response_code::kSuccess);  // as the Java controller
   if (request.command.body.size() > kBodyBytesMax) {
     return request.reply.send(wire::response_code::kControllerInvalidRequest,

@@ -5,7 +5,7 @@
 
 namespace gantry::controller {
 
-void handle_heartbeat(ControllerContext& controller, remoting::Request request) {
+void handle_heartbeat(ControllerContext& controller, remoting::Request&& request) {
   auto header = wire::decode_header<wire::BrokerHeartbeatRequestHeader>(request.command.fields);
   if (!header) return request.reply.send(wire::response_code::kControllerInvalidRequest, header.error().message);
   if (!header->broker_id) {

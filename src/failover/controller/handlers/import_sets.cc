@@ -77,7 +77,7 @@ struct Answers {
 
 }  // namespace
 
-void handle_import_sets(ControllerContext& controller, remoting::Request request) {
+void handle_import_sets(ControllerContext& controller, remoting::Request&& request) {
   if (!controller.replica.leads()) return controller.forwarder.forward(std::move(request));
   auto sets = read_sets(request.command.body);
   if (!sets) return request.reply.send(wire::response_code::kControllerInvalidRequest, sets.error().message);

@@ -34,7 +34,7 @@ json::array members_json(const raft::GroupStatus& status) {
 
 }  // namespace
 
-void handle_list_members(ControllerContext& controller, remoting::Request request) {
+void handle_list_members(ControllerContext& controller, remoting::Request&& request) {
   if (!controller.replica.leads()) return controller.forwarder.forward(std::move(request));
   auto reply = std::make_shared<remoting::Reply>(std::move(request.reply));
   controller.members.status([reply](const raft::GroupStatus& status) {

@@ -85,7 +85,7 @@ json::array answer(const Question& question, const Replica& replica) {
 
 }  // namespace
 
-void handle_list_sets(ControllerContext& controller, remoting::Request request) {
+void handle_list_sets(ControllerContext& controller, remoting::Request&& request) {
   auto question = parse(request.command.body);
   if (!question) return refuse(request.reply, question.error());
   controller.replica.read([reply = std::move(request.reply), &replica = controller.replica,

@@ -6,7 +6,7 @@
 
 namespace gantry::controller {
 
-void handle_node_identity(ControllerContext& controller, remoting::Request request) {
+void handle_node_identity(ControllerContext& controller, remoting::Request&& request) {
   controller.twins.asked(request.command.body);
   send_body(request.reply, peer_identity_body(controller.config, controller.identity, controller.replica.members(),
                                               controller.twins.instance()));

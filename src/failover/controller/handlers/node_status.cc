@@ -54,7 +54,7 @@ json::object to_json(const raft::GroupStatus& status, const ControllerContext& c
 
 }  // namespace
 
-void handle_node_status(ControllerContext& controller, remoting::Request request) {
+void handle_node_status(ControllerContext& controller, remoting::Request&& request) {
   auto reply = std::make_shared<remoting::Reply>(std::move(request.reply));
   controller.group_status([reply, &controller](const raft::GroupStatus& status) {
     json::object body = to_json(status, controller);

@@ -20,7 +20,7 @@ void refuse_old_broker(FailoverMonitor& monitor, remoting::Request& request) {
 
 }  // namespace
 
-void handle_register_broker(ControllerContext& controller, remoting::Request request) {
+void handle_register_broker(ControllerContext& controller, remoting::Request&& request) {
   if (!request.command.fields.find("brokerId")) return refuse_old_broker(controller.monitor, request);
   if (!controller.replica.leads()) return controller.forwarder.forward(std::move(request));
   auto header = wire::decode_header<wire::RegisterBrokerToControllerRequestHeader>(request.command.fields);

@@ -5,7 +5,7 @@
 
 namespace gantry::controller {
 
-void handle_report_heartbeats(ControllerContext& controller, remoting::Request request) {
+void handle_report_heartbeats(ControllerContext& controller, remoting::Request&& request) {
   const auto query = decode_heartbeat_query(request.command.body);
   if (!query) return refuse(request.reply, query.error());
   const Replica& replica = controller.replica;

@@ -7,7 +7,7 @@
 
 namespace gantry::controller {
 
-void handle_take_snapshot(ControllerContext& controller, remoting::Request request) {
+void handle_take_snapshot(ControllerContext& controller, remoting::Request&& request) {
   if (controller.replica.applied() == 0)
     return refuse(request.reply, {Errc::unavailable, "this controller is of no group yet, or has nothing of its log"});
   const auto taken = controller.replica.take_snapshot();

@@ -6,7 +6,7 @@
 
 namespace gantry::controller {
 
-void handle_update_config(ControllerContext& controller, remoting::Request request) {
+void handle_update_config(ControllerContext& controller, remoting::Request&& request) {
   const auto passed_over = controller.settings.update(request.command.body);
   if (!passed_over) {
     const bool denied = passed_over.error().code == Errc::permission_denied;

@@ -1,4 +1,4 @@
-"""Three controllers under the heartbeats of 30,000 brokers, with all of the CPU and with a tenth of it."""
+"""Three controllers under the heartbeats of up to 30,000 brokers, with all of the CPU and with a tenth of it."""
 
 import json
 import os

@@ -26,6 +26,7 @@ TEST(ControllerFile, GivenPeersAloneThenDefaultsApply) {
   EXPECT_FALSE(config->unclean_election);
   EXPECT_TRUE(config->notify_role_changed);
   EXPECT_EQ(config->connections_max, Config{}.connections_max);
+  EXPECT_GT(config->connections_max, 30'000u) << "10,000 replica sets of three brokers";
 }
 
 TEST(ControllerFile, GivenEverythingThenItArrives) {

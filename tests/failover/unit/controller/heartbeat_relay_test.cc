@@ -251,7 +251,8 @@ TEST(HeartbeatReportCodec, RoundTripsAndRejectsMalformedInput) {
   const std::string bytes = encode_heartbeat_report(report);
   EXPECT_EQ(decode_heartbeat_report(bytes + "future fields").value().heartbeats, report.heartbeats);
   for (std::size_t size = 0; size < bytes.size(); ++size) EXPECT_FALSE(decode_heartbeat_report(bytes.substr(0, size)));
-  report.heartbeats[0].broker_name.assign(256, 'x');
+  const std::string long_name(256, 'x');
+  report.heartbeats[0].broker_name = long_name;
   EXPECT_FALSE(decode_heartbeat_report(encode_heartbeat_report(report)));
   report.heartbeats.assign(HeartbeatReport::kLargePageSize + 1, {});
   EXPECT_FALSE(decode_heartbeat_report(encode_heartbeat_report(report)));
