@@ -28,6 +28,12 @@ def current_build() -> Path:
     return Path(os.environ.get("GANTRY", ROOT / "build/release/gantry")).absolute()
 
 
+def raise_open_files_max() -> int:
+    _, files_max = resource.getrlimit(resource.RLIMIT_NOFILE)
+    resource.setrlimit(resource.RLIMIT_NOFILE, (files_max, files_max))
+    return files_max
+
+
 @contextlib.contextmanager
 def environment(**values: object) -> Iterator[None]:
     """Servers that tests/support starts meanwhile use these variables: GANTRY for the binary, PEER_JVM for Java."""
@@ -181,8 +187,7 @@ class Benchmark:
             self.parser.error(f"{current_build()} does not exist. Run `make build`, or set GANTRY.")
         if not options.smoke:
             os.environ.setdefault("PEER_JVM", PRODUCTION_JVM)
-        _, files_max = resource.getrlimit(resource.RLIMIT_NOFILE)
-        resource.setrlimit(resource.RLIMIT_NOFILE, (files_max, files_max))
+        raise_open_files_max()
         # Servers run in their own sessions, so only an exception stops them.
         signal.signal(signal.SIGTERM, lambda *_: sys.exit(128 + signal.SIGTERM))
         table = None

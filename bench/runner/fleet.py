@@ -3,16 +3,20 @@
 import concurrent.futures
 import contextlib
 import json
+import math
 import os
 import signal
 import subprocess
+import sys
 import threading
 import time
 from collections.abc import Callable, Iterator, Sequence
+from pathlib import Path
 from typing import Any
 
 from support import wire
 
+from .benchmark import raise_open_files_max
 from .load import GENERATOR
 
 HEARTBEAT, ALTER, ELECT, REGISTER, REPLICA_INFO, NEXT_ID, APPLY_ID = 904, 1001, 1002, 1003, 1004, 1012, 1013
@@ -109,11 +113,16 @@ def _for_each(action: Callable[[Any, str], None], address: str, names: Sequence[
         list(pool.map(work, range(threads)))
 
 
+def register(leader: str, names: Sequence[str]) -> None:
+    """Creates replica sets of three brokers."""
+    _for_each(_register, leader, names)
+
+
 @contextlib.contextmanager
 def sets_in_sync(controllers: Any, names: Sequence[str]) -> Iterator[Heartbeats]:
     """Creates replica sets of three brokers that are all in sync, and yields the process of their masters."""
     leader = controllers.leader_address
-    _for_each(_register, leader, names)
+    register(leader, names)
     with contextlib.ExitStack() as stack:
         masters = Heartbeats(controllers.list, names, [1])
         stack.callback(masters.kill)
@@ -123,16 +132,29 @@ def sets_in_sync(controllers: Any, names: Sequence[str]) -> Iterator[Heartbeats]
         yield masters
 
 
+def largest_fleet() -> int:
+    """10,000 replica sets, or as many thousands as this machine can connect. Each broker needs a local port, and a
+    descriptor in the node, which keeps a sixteenth of its descriptors for itself."""
+    first_port, last_port = map(int, Path("/proc/sys/net/ipv4/ip_local_port_range").read_text().split())
+    connections = min(raise_open_files_max() * 15 // 16, last_port - first_port) - 500
+    if connections < 3_000:
+        sys.exit("a fleet needs at least 4,096 open files: raise the hard limit (ulimit -Hn)")
+    return min(10_000, connections // 3_000 * 1_000)
+
+
 @contextlib.contextmanager
 def paced_fleet(controllers: Any, sets: int, seconds: float) -> Iterator[list["subprocess.Popen[str]"]]:
-    """Sets of three brokers at their normal request rate. Three processes share them, to stay within the file limit."""
-    share = str(-(-sets // 3))
+    """Sets of three brokers at their normal request rate. Each broker has its own connection to each node.
+
+    Several processes share the sets, to stay within the limit of open files."""
+    count = math.ceil(sets / min(3_000, raise_open_files_max() // 10))
+    share = math.ceil(sets / count)
     command = [str(GENERATOR), "bench", "controller", "--endpoints", controllers.addresses, "-o", "json"]
-    command += ["--case", "fleet", "--sets", share, "--replicas", "3", "--connections", share]
+    command += ["--case", "fleet", "--sets", str(share), "--replicas", "3", "--connections", str(3 * share)]
     command += ["--seconds", str(seconds), "--pids", *map(str, controllers.pids)]
     with contextlib.ExitStack() as stack:
         processes = []
-        for _ in range(3):
+        for _ in range(count):
             processes.append(stack.enter_context(subprocess.Popen(command, stdout=subprocess.PIPE, text=True)))
             stack.callback(processes[-1].kill)
         yield processes

@@ -2,6 +2,7 @@
 
 import itertools
 import json
+import struct
 import subprocess
 import sys
 import uuid
@@ -29,6 +30,13 @@ STOCK_FILE_SIZES = (
 
 def free_address() -> str:
     return f"127.0.0.1:{ports.free(1)}"
+
+
+def java_request(code: int, fields: dict[str, str], body: bytes = b"", flag: int = 0, opaque: int = 1) -> bytes:
+    """A frame as Apache's clients and brokers write it: compact JSON, with its members in their order."""
+    header = {"code": code, "extFields": fields, "flag": flag, "language": "JAVA", "opaque": opaque}
+    text = json.dumps(header | {"serializeTypeCurrentRPC": "JSON", "version": 477}, separators=(",", ":")).encode()
+    return struct.pack(">ii", 4 + len(text) + len(body), len(text)) + text + body
 
 
 def require_java() -> None:

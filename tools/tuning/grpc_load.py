@@ -92,8 +92,12 @@ class Client:
 
 
 def run(port: int, tls: bool, in_flight: int, rounds: int) -> None:
+    exchange(Client(port, tls), uuid.uuid4().hex, in_flight, rounds)
+
+
+def exchange(client: Client, topic: str, in_flight: int, rounds: int) -> None:
     """In each round, a producer sends `in_flight` messages, and a push consumer receives and acknowledges them."""
-    client, name = Client(port, tls), field(2, uuid.uuid4().hex.encode())
+    name = field(2, topic.encode())
     all_queues = field(2, field(1, name), field(2, 2**64 - 1))
     receive = field(1, name) + all_queues + field(4, 32) + field(6, 1) + field(7, field(1, 1))
     for _ in range(rounds):

@@ -191,11 +191,12 @@ awaitable<void> fleet_alter(ControllerSession& session, std::size_t index, Windo
   const Asked asked(open);
   ReplicaSet& set = session.sets()[index];
   const auto started = SteadyClock::now();
-  auto response = co_await session.alter(index, set, set.in_sync.sync_state_set.size() < session.options().replicas);
-  if (!tally_answer(count, window, started, response)) co_await session.look_again(index, set);
+  const std::size_t master = index * session.options().replicas;
+  auto response = co_await session.alter(master, set, set.in_sync.sync_state_set.size() < session.options().replicas);
+  if (!tally_answer(count, window, started, response)) co_await session.look_again(master, set);
 }
 
-// What one broker does in one second.
+// What one broker does in one second. With as many connections as brokers, each has its own.
 void fleet_turn(ControllerSession& session, const boost::asio::any_io_executor& executor, std::uint64_t second,
                 std::size_t broker, Window& window, ControllerCount& count, std::size_t& open) {
   const auto& nodes = session.endpoints();
@@ -203,16 +204,16 @@ void fleet_turn(ControllerSession& session, const boost::asio::any_io_executor& 
   const std::size_t replica = broker % session.options().replicas;
   const ReplicaSet& set = session.sets()[index];
   const wire::Command beat = session.heartbeat(set.name, static_cast<std::int64_t>(replica) + 1, kFleetTimeout);
-  for (const std::string& node : nodes) session.tell(index, node, beat);
+  for (const std::string& node : nodes) session.tell(broker, node, beat);
   const auto now = SteadyClock::now();
   if (now >= window.begin && now <= window.end) count.operations += nodes.size();
   if ((second + broker) % kFleetInfoEvery_s == 0) {
     net::spawn(executor, "a broker of the bench",
-               fleet_ask(session, index, session.leader(), replica_info_of(set), window, count, open));
+               fleet_ask(session, broker, session.leader(), replica_info_of(set), window, count, open));
   }
   if ((second + broker) % kFleetMetadataEvery_s == 3) {
     net::spawn(executor, "a broker of the bench",
-               fleet_ask(session, index, nodes[broker % nodes.size()],
+               fleet_ask(session, broker, nodes[broker % nodes.size()],
                          wire::make_request(code::kControllerGetMetadataInfo), window, count, open));
   }
   if (replica == 0 && (second + index) % kFleetAlterEvery_s == 0) {

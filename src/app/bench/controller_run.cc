@@ -145,7 +145,8 @@ awaitable<ControllerRow> measure_controller(ControllerSession& session, std::str
   Window window;
   auto warm_up = std::max(kControllerWarmUpMin, std::chrono::milliseconds(static_cast<int>(options.seconds * 100)));
   // a fleet opens its connections in it
-  if (name == kPacedCase) warm_up = std::max(warm_up, std::chrono::milliseconds(session.sets().size() * 3));
+  if (name == kPacedCase)
+    warm_up = std::max(warm_up, std::chrono::milliseconds(std::max(session.sets().size(), options.connections) * 3));
   window.begin = SteadyClock::now() + warm_up;
   window.end = window.begin + std::chrono::milliseconds(static_cast<int>(options.seconds * 1'000));
   std::size_t running = in_flight;
