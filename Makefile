@@ -75,7 +75,7 @@ check-all:  ## also the long matrices, all sanitizers, the portable release, cov
 bench: release  ## measurements beside the Java broker; results: bench/README.md
 	@tools/setup test
 	@bench/broker
-	@bench/exporter
+	@bench/exporter $$([ -n "$$ROCKETMQ_EXPORTER_JAR" ] || echo --without-peers)
 	@bench/scaler
 	@bench/proxy
 	@"$$(tools/venv)/python" bench/grpc_proxy
