@@ -31,13 +31,18 @@ void CapacityEstimate::raise_limit(double step_s, const TimeScales& scales, cons
   const double doubling_s = std::min(kDoublingSecondsMax, kDoublingReactions * scales.reaction() * back_off);
   // The next size can be only a few percent away, so a slow rise alone would not space the trials out.
   if (!recovers && kept_up_s_ < doubling_s / 12) return;
-  const double explored = !recovers && evidence.can_shrink ? kExploredLoadMax * evidence.load : 0;
+  // If new replicas need longer than the target to start, each failed trial makes messages late. One is enough.
+  const bool may_fail = failed_trials_ == 0 || scales.startup <= scales.target;
+  const double explored = !recovers && evidence.can_shrink && may_fail ? kExploredLoadMax * evidence.load : 0;
   limit_ = std::min(*limit_ * std::exp2(std::min(1.0, step_s / doubling_s)), std::max(capacity_.best, explored));
 }
 
 void CapacityEstimate::set_limit(double rate) {
   const bool was_trial = kept_up_s_ >= kTrialSeconds;
-  if (was_trial && limit_ && *limit_ <= capacity_.best) ++failed_recoveries_;
+  // The size follows the limit only after the HPA's delay, so the limit may have passed the best throughput by now.
+  const bool was_recovering =
+      limit_ <= capacity_.best || (kept_up_s_ < 3 * kTrialSeconds && rate < 0.8 * capacity_.best);
+  if (was_trial && limit_ && was_recovering) ++failed_recoveries_;
   // A scaler that has never seen the group keep up may have started during a slowdown, so that is no failed trial.
   if (failed_trials_ == 0 ? kept_up_s_ > 0 : was_trial && capacity_.rate > capacity_.best) ++failed_trials_;
   kept_up_s_ = 0;
@@ -66,7 +71,8 @@ void CapacityEstimate::update(double now_s, const TimeScales& scales, const Thro
 
   const auto& worst = evidence.worst;
   if (worst && worst->at_most < std::min(limit_.value_or(kNone), bounds.configured.value_or(kNone))) {
-    set_limit(worst->capacity);
+    // One slow message can stop a replica for a whole window, so one reading at most halves the capacity.
+    set_limit(std::max(worst->capacity, std::min(capacity_.rate, capacity_.best) / 2));
   } else if (evidence.falls_behind && limit_ > capacity_.best) {
     set_limit(capacity_.best);
   }

@@ -13,6 +13,7 @@ using Point = OffsetHistory::Point;
 constexpr double kReadingAgeSeconds = 2;  // readings come from a cache
 constexpr double kMeasuredMessagesMin = 20;
 constexpr double kSaturatedShare = 0.9;  // of the work
+constexpr double kPinnedShareMax = 0.25;
 
 // What happened in some partitions during a window.
 struct Progress {
@@ -69,8 +70,13 @@ class ThroughputMeter {
     if (consumers_ == 0) return evidence_;
     busiest_share_ = SlotSums(flow_, &PartitionFlow::share).busiest(consumers_) * consumers_per_replica_;
     for (const PartitionFlow& partition : flow_.partitions) {
-      if (!partition.pinned) worst_wait_s_ = std::max(worst_wait_s_, partition.wait_s);
+      if (partition.pinned) {
+        pinned_share_ += partition.share;
+      } else {
+        worst_wait_s_ = std::max(worst_wait_s_, partition.wait_s);
+      }
     }
+    evidence_.load = flow_.average_rate * busiest_share_;
     // A short window reacts quickly, and a long one sees a small difference.
     for (const double windows : {0.5, 1.0, 2.0, 6.0}) {
       const Point* from = history_.before(now_, windows * scales_.throughput_window());
@@ -118,32 +124,31 @@ class ThroughputMeter {
   }
 
   void measure_window(const Point& from, bool is_shortest) {
-    Progress all, busy, worst;
+    Progress all, worst;
+    double busy_share = 0;
     for (size_t i = 0; i < flow_.partitions.size(); ++i) {
       const PartitionFlow& partition = flow_.partitions[i];
       all.add(from, now_, i, partition);
       if (!partition.behind || !never_ran_dry(from, now_, i)) continue;
-      busy.share += partition.share;
+      busy_share += partition.share;
       if (!partition.pinned && partition.wait_s >= worst_wait_s_ / 2) worst.add(from, now_, i, partition);
     }
-    if (is_shortest) {
-      evidence_.load = all.rate * busiest_share_;
-      evidence_.falls_behind = flow_.share_behind >= 0.5 && all.produced > all.consumed;
-    }
+    if (is_shortest) evidence_.falls_behind = flow_.share_behind >= 0.5 && all.produced > all.consumed;
     if (from.at_s < changed_s_ + scales_.pause) return;
     const double mean = all.rate * mean_share();
-    if (busy.share >= kSaturatedShare) {
+    if (busy_share >= kSaturatedShare) {
       evidence_.saturated = all.rate;
       add_measurement(all, from, mean);
     }
     if (worst.share <= 0) return;
-    const double capacity = worst.rate / worst.share * busiest_share_;
     // A consumer that serves its partitions in turn starves some of them at any time.
-    add_measurement(worst, from, worst.is_most() ? capacity : std::max(capacity, mean));
+    add_measurement(worst, from, std::max(worst.rate / worst.share * busiest_share_, mean));
   }
 
   void add_measurement(const Progress& progress, const Point& from, double capacity) {
     if (progress.consumed <= 0 || !shows_capacity(progress)) return;
+    // Pinned offsets hide finished messages, so they cannot prove the reports wrong about a slowdown.
+    if (flow_.has_reports && pinned_share_ > kPinnedShareMax) capacity = std::max(capacity, flow_.capacity.best);
     if (progress.has_constant_lag()) capacity = std::max(capacity, configured_ / 2);
     const double chance = (progress.is_most() ? 2 : 3) / std::sqrt(progress.consumed);
     // Messages that are handled, but not yet committed, are missing from the window.
@@ -177,6 +182,7 @@ class ThroughputMeter {
   double configured_;
   double changed_s_;
   double busiest_share_ = 0;  // of the work, for one replica
+  double pinned_share_ = 0;
   double worst_wait_s_ = 0;
   ThroughputEvidence evidence_;
 };

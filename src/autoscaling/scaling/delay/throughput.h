@@ -16,8 +16,8 @@ struct ThroughputEvidence {
     bool of_most = false;  // it covers at least half of the work
   };
 
-  double load = 0;      // what the busiest replica handles now
-  double at_least = 0;  // the same, if every error of the measurement was in its favour
+  double load = 0;      // what the busiest replica receives on average
+  double at_least = 0;  // what it has just handled, if every error of the measurement was in its favour
   std::optional<Measurement> worst;
   std::optional<double> saturated;  // the whole group's throughput, if nearly all partitions were behind
   bool keeps_up = false;            // no partition is behind

@@ -21,17 +21,19 @@ class UsualAge {
     if (!flow.rates_known || flow.arrived <= 0) return;
     const double age_s = flow.common_age_s, target_s = flow.scales.target;
     recent_s_ = std::lerp(age_s, recent_s_.value_or(age_s), std::exp(-step_s / TimeScales::kMinute));
-    const double highest_s = usual_s_ ? *usual_s_ + step_s * target_s / kRiseByTargetSeconds : target_s;
-    usual_s_ = flow.average_known ? std::optional(std::min({*recent_s_, highest_s, target_s / 4})) : std::nullopt;
+    const double highest_s = is_settled_ ? usual_s_ + step_s * target_s / kRiseByTargetSeconds : target_s;
+    usual_s_ = std::min({*recent_s_, highest_s, target_s / 4});
+    is_settled_ = flow.average_known;
   }
 
-  double seconds() const { return usual_s_.value_or(0); }
+  double seconds() const { return usual_s_; }
 
  private:
   static constexpr double kRiseByTargetSeconds = 14'400;
 
   std::optional<double> recent_s_;
-  std::optional<double> usual_s_;
+  double usual_s_ = 0;
+  bool is_settled_ = false;  // In the first minute, the ages still grow to their usual size.
   double last_s_ = 0;
 };
 

@@ -20,8 +20,8 @@ struct Estimate {
     return after(seconds,
                  {.load = load, .at_least = load, .worst = {}, .saturated = {}, .keeps_up = true, .can_shrink = true});
   }
-  const Capacity& is_saturated(double rate) {
-    return after(15, {.load = rate, .at_least = rate, .worst = {{rate, rate, true}}, .saturated = {}});
+  const Capacity& is_saturated(double rate, int seconds = 45) {
+    return after(seconds, {.load = rate, .at_least = rate, .worst = {{rate, rate, true}}, .saturated = {}});
   }
 
   CapacityEstimate::Bounds bounds{};
@@ -65,6 +65,33 @@ TEST(CapacityEstimate, RecoversMoreSlowlyAfterAFailedRecovery) {
   one.keeps_up(300, 2);
   one.is_saturated(2);
   EXPECT_NEAR(one.keeps_up(720, 2).rate, 4, 0.01);
+}
+
+TEST(CapacityEstimate, ARecoveryAlsoFailsIfTheLimitHasJustPassedTheBestThroughput) {
+  Estimate one{{.configured = 10}};
+  one.is_saturated(4);
+  ASSERT_EQ(one.keeps_up(600, 8).basis, Basis::configured);
+  one.is_saturated(4);
+  EXPECT_NEAR(one.keeps_up(720, 4).rate, 8, 0.01);
+}
+
+TEST(CapacityEstimate, OneReadingAtMostHalvesIt) {
+  Estimate one;
+  one.keeps_up(600, 8);
+  EXPECT_EQ(one.is_saturated(1, 15).rate, 4);
+  EXPECT_EQ(one.is_saturated(1, 15).rate, 2);
+  EXPECT_EQ(one.is_saturated(1, 30).rate, 1);
+}
+
+TEST(CapacityEstimate, RepeatsNoTrialIfReplicasStartTooSlowlyToCorrectIt) {
+  Estimate slow, quick;
+  slow.scales.startup = 90;
+  for (Estimate* one : {&slow, &quick}) {
+    one->keeps_up(600, 8);
+    one->is_saturated(10);
+  }
+  EXPECT_EQ(slow.keeps_up(7'200, 8).rate, 10);
+  EXPECT_GT(quick.keeps_up(7'200, 8).rate, 20);
 }
 
 TEST(CapacityEstimate, ExploresAboveTheBestThroughputUntilTheGroupFallsBehind) {

@@ -67,6 +67,17 @@ TEST(DelayTarget, ScalesInOnlyIfTheWaitingMessagesMeetTheirDeadlines) {
   EXPECT_THAT(group.last_line(), HasSubstr("until the oldest messages are consumed"));
 }
 
+TEST(DelayTarget, TriesNoSmallerSizeWhileMostPartitionsAreBehind) {
+  constexpr DelayOptions kLoose{.target_s = 300};
+  Group calm(kLoose), behind(kLoose);
+  for (int t = 0; t < 300; t += 15) {
+    calm.read(t, 6.0 * t, 0, 6);
+    behind.read(t, 6.0 * t, std::min(6.0 * t, 900.0) * (t > 120 ? 1 : 0), 6);
+  }
+  EXPECT_EQ(calm.read(300, 1'800, 0, 6), 3);
+  EXPECT_EQ(behind.read(300, 1'800, 900, 6), 6);
+}
+
 TEST(DelayTarget, DoesNotScaleInOnAFewSecondsOfArrivals) {
   Group restarted(kConfigured), oversized(kConfigured);
   for (int t = 0; t <= 120; t += 6) {
