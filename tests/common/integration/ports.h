@@ -42,6 +42,7 @@ inline std::uint16_t free_port() {
     tcp::acceptor probe(io, tcp::v4());
     probe.set_option(tcp::acceptor::reuse_address(true));
     boost::system::error_code in_use;
+    // NOLINTNEXTLINE(bugprone-unused-return-value): it sets `in_use`.
     probe.bind({boost::asio::ip::address_v4::loopback(), port}, in_use);
     if (!in_use) return port;
   }
