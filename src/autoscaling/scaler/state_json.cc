@@ -205,7 +205,7 @@ json::object list_json(const ScaledObjects& objects, const Replicas& replicas, c
                                     {"namespace", problem.first.namespace_},
                                     {"name", problem.first.name},
                                     {"id", problem.first.id},
- {"observed", problem.first.observed}});
+                                    {"observed", problem.first.observed}});
   }
   json::array triggers;
   for (const ListRow& row : listing.shown)
