@@ -9,6 +9,7 @@
 #include "base/words.h"
 #include "scaling/delay/slot_sums.h"
 #include "scaling/delay/summary.h"
+#include "scaling/delay/throughput.h"
 #include "scaling/delay/time_scales.h"
 
 namespace gantry::scaling {
@@ -158,7 +159,7 @@ class GroupSizer {
     // A change of size would end the measurement, and the same trial would fail again and again.
     const int32_t size_max = is_urgent() ? std::max(current_, by_threshold) : current_;
     if (flow_.average_known && sample_.at_ms - flow_.size.changed_ms >= kTrialAfterMs) {
-      const int32_t size = std::max(flow_.share_behind >= 0.5 ? current_ : smallest_trial(),
+      const int32_t size = std::max(is_mostly_behind(flow_) ? current_ : smallest_trial(),
                                     flow_.partitions_behind == 0 ? 1 : std::min(by_threshold, size_max));
       say("capacity is not measured yet, and a replica has handled {}: {} {}", rate_text(flow_.capacity.best),
           size > current_ ? "lagThreshold asks for" : "trying", plural(size, "replica"));

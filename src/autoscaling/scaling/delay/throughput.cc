@@ -133,7 +133,7 @@ class ThroughputMeter {
       busy_share += partition.share;
       if (!partition.pinned && partition.wait_s >= worst_wait_s_ / 2) worst.add(from, now_, i, partition);
     }
-    if (is_shortest) evidence_.falls_behind = flow_.share_behind >= 0.5 && all.produced > all.consumed;
+    if (is_shortest) evidence_.falls_behind = is_mostly_behind(flow_) && all.produced > all.consumed;
     if (from.at_s < changed_s_ + scales_.pause) return;
     const double mean = all.rate * mean_share();
     if (busy_share >= kSaturatedShare) {
@@ -190,6 +190,8 @@ class ThroughputMeter {
 }  // namespace
 
 bool is_saturated(const Flow& flow) { return flow.share_behind >= kSaturatedShare; }
+
+bool is_mostly_behind(const Flow& flow) { return flow.share_behind >= 0.5; }
 
 ThroughputEvidence measure_throughput(const DelayOptions& options, const OffsetHistory& history, const Flow& flow) {
   return ThroughputMeter(options, history, flow).measure();

@@ -28,6 +28,9 @@ struct ThroughputEvidence {
 // Whether so many partitions are behind that idle replicas cannot explain a low throughput.
 bool is_saturated(const Flow& flow);
 
+// Whether the partitions that are behind have at least half of the work.
+bool is_mostly_behind(const Flow& flow);
+
 ThroughputEvidence measure_throughput(const DelayOptions& options, const OffsetHistory& history, const Flow& flow);
 
 }  // namespace gantry::scaling
