@@ -93,6 +93,7 @@ struct ReportReader::State {
   std::shared_ptr<rocketmq::Cluster> cluster;
   std::map<std::string, Group> groups;
   std::map<std::string, Broker> brokers;  // by address
+  ReportBudget budget;
   net::Scope scope{cluster->io()};
 };
 
@@ -105,7 +106,7 @@ std::shared_ptr<const ConsumerReports> ReportReader::poll(const LagReading& read
                                                           const ReportSchedule::Members& members) {
   const std::int64_t now_ms = report_clock_ms();
   const auto schedule = state_->schedule_of(reading.group, now_ms);
-  for (std::string& member : schedule->take_due(reading, members, now_ms)) {
+  for (std::string& member : schedule->take_due(reading, members, now_ms, state_->budget)) {
     const std::string& address = members.at(member);
     State::Broker& broker = state_->brokers[address];
     if (broker.queued.size() >= kReportsQueuedMax) {
@@ -126,7 +127,7 @@ boost::asio::awaitable<std::shared_ptr<const ConsumerReports>> ReportReader::rea
   const std::int64_t now_ms = report_clock_ms();
   const auto schedule = state_->schedule_of(reading.group, now_ms);
   std::vector<boost::asio::awaitable<bool>> requests;
-  for (const std::string& member : schedule->take_due(reading, members, now_ms, kReportsInFlightMax)) {
+  for (const std::string& member : schedule->take_due(reading, members, now_ms, state_->budget, kReportsInFlightMax)) {
     ReportRequest request{reading.group, member, schedule};
     requests.push_back(request_report(state_->cluster, members.at(member), std::move(request), kAwaitedReportTimeout));
   }

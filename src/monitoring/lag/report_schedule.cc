@@ -1,11 +1,19 @@
 #include "lag/report_schedule.h"
 
 #include <algorithm>
+#include <cmath>
 #include <utility>
 
 #include "queueing/member_id.h"
 
 namespace gantry::lag {
+
+std::size_t ReportBudget::take_round(std::int64_t now_ms) {
+  constexpr double kMeanSeconds = 60;
+  const double elapsed_s = static_cast<double>(now_ms - std::exchange(updated_ms_, now_ms)) / 1'000;
+  rounds_per_second_ = (rounds_per_second_ * std::exp(-elapsed_s / kMeanSeconds)) + (1 / kMeanSeconds);
+  return std::clamp(static_cast<std::size_t>(kRequestsPerSecond / rounds_per_second_), kSampleMin, kSampleMax);
+}
 
 // Whether a message that was there at least one interval ago is still uncommitted.
 bool ReportSchedule::has_old_lag(const LagReading& reading, std::int64_t now_ms) {
@@ -23,7 +31,8 @@ bool ReportSchedule::has_old_lag(const LagReading& reading, std::int64_t now_ms)
 }
 
 std::vector<std::string> ReportSchedule::take_due(const LagReading& reading, const Members& members,
-                                                  std::int64_t now_ms, std::optional<std::size_t> count) {
+                                                  std::int64_t now_ms, ReportBudget& budget,
+                                                  std::optional<std::size_t> count) {
   std::erase_if(members_, [&](const auto& entry) { return !members.contains(entry.first); });
   const bool takes_many = has_old_lag(reading, now_ms) && !count;
   if (now_ms < denied_until_ms_ || (!takes_many && now_ms < next_round_ms_)) return {};
@@ -34,7 +43,7 @@ std::vector<std::string> ReportSchedule::take_due(const LagReading& reading, con
     if (!entry.second.is_in_flight && entry.second.due_ms <= now_ms) due.push_back(&entry);
   }
   std::ranges::stable_sort(due, {}, [](const auto* entry) { return entry->second.due_ms; });
-  due.resize(std::min(due.size(), takes_many ? kSampleMax : count.value_or(1)));
+  due.resize(std::min(due.size(), takes_many && !due.empty() ? budget.take_round(now_ms) : count.value_or(1)));
   std::vector<std::string> ids;
   for (auto* entry : due) {
     entry->second.is_in_flight = true;

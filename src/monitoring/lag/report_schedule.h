@@ -16,17 +16,31 @@
 
 namespace gantry::lag {
 
+// Shares a fixed rate of requests among the groups whose offsets trail. An outage can make all groups trail at once, and
+// their reports would then cost more CPU than their readings.
+class ReportBudget {
+ public:
+  static constexpr double kRequestsPerSecond = 200;
+  static constexpr std::size_t kSampleMin = 2, kSampleMax = 16;
+
+  // Counts one round, and returns the most members that it may ask. Times must not decrease.
+  std::size_t take_round(std::int64_t now_ms);
+
+ private:
+  double rounds_per_second_ = 0;  // a mean over about a minute
+  std::int64_t updated_ms_ = 0;
+};
+
 class ReportSchedule {
  public:
-  static constexpr std::size_t kSampleMax = 16;        // members of one round
   static constexpr std::int64_t kIntervalMs = 8'000;   // between rounds; a consumer's means change every 10 s
   static constexpr std::int64_t kRetryMs = 120'000;    // for a member that gave no report, and after a denial
   using Members = std::map<std::string, std::string>;  // For each member ID, the address of a broker that lists it.
 
   // Call with each reading. Returns the members that are due; each needs a call of on_response() or on_denied(). They are
-  // `count` if that is given, and otherwise one, or kSampleMax while an offset trails.
+  // `count` if that is given, and otherwise one, or what `budget` allows while an offset trails.
   std::vector<std::string> take_due(const LagReading& reading, const Members& members, std::int64_t now_ms,
-                                    std::optional<std::size_t> count = {});
+                                    ReportBudget& budget, std::optional<std::size_t> count = {});
   // `report` is null if the member gave none.
   void on_response(const std::string& member, std::shared_ptr<const ConsumerReport> report, std::int64_t now_ms);
   void on_denied(const std::string& member, std::string reason, std::int64_t now_ms);

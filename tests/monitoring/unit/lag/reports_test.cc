@@ -66,10 +66,11 @@ struct ScheduledGroup {
     reading.queues.resize(1);
     reading.queues[0].broker_offset = 10'000 + (100 * seconds);
     reading.queues[0].lag = lag;
-    return schedule.take_due(reading, members, seconds * 1'000);
+    return schedule.take_due(reading, members, seconds * 1'000, budget);
   }
 
   ReportSchedule::Members members;
+  ReportBudget budget;
   ReportSchedule schedule;
 };
 
@@ -89,7 +90,20 @@ TEST(ReportSchedule, AsksOneMemberInTurnWhileNoOffsetTrails) {
 TEST(ReportSchedule, AsksABoundedSampleWhileAnOffsetTrails) {
   ScheduledGroup group(100);
   group.due_at(0);
-  EXPECT_THAT(group.due_at(15, 5'000), SizeIs(ReportSchedule::kSampleMax));
+  EXPECT_THAT(group.due_at(15, 5'000), SizeIs(ReportBudget::kSampleMax));
+}
+
+TEST(ReportBudget, GivesEachTrailingGroupTheSameShare) {
+  for (const auto& [groups, sample] : {std::pair{150, 16}, {550, 5}, {2'000, 2}, {20'000, 2}}) {
+    ReportBudget budget;
+    for (int reading = 0; reading < 40 * groups; ++reading) {
+      const std::size_t taken = budget.take_round(15'000L * reading / groups);
+      if (reading > 30 * groups) {
+        ASSERT_EQ(taken, sample) << groups;
+      }
+    }
+    EXPECT_EQ(budget.take_round(1'200'000), ReportBudget::kSampleMax) << "ten minutes after the outage";
+  }
 }
 
 TEST(ReportSchedule, LeavesASilentMemberAlone) {
