@@ -14,7 +14,9 @@ constexpr double kHiddenLimitFactor = 1.5;
 constexpr double kDoublingReactions = 3;
 constexpr double kDoublingSecondsMax = 14'400;
 constexpr double kTrialBackOff = 4;
-constexpr double kTrialSeconds = 300;     // The HPA scales in only after this time.
+constexpr double kTrialSeconds = 300;  // The HPA scales in only after this time.
+constexpr double kLateRecoverySeconds = 3 * kTrialSeconds;
+constexpr double kRecoveredShare = 0.8;   // of the best throughput
 constexpr double kExploredLoadMax = 2.6;  // times the busiest replica's load, which is enough to halve the group
 
 }  // namespace
@@ -41,7 +43,7 @@ void CapacityEstimate::set_limit(double rate) {
   const bool was_trial = kept_up_s_ >= kTrialSeconds;
   // The size follows the limit only after the HPA's delay, so the limit may have passed the best throughput by now.
   const bool was_recovering =
-      limit_ <= capacity_.best || (kept_up_s_ < 3 * kTrialSeconds && rate < 0.8 * capacity_.best);
+      limit_ <= capacity_.best || (kept_up_s_ < kLateRecoverySeconds && rate < kRecoveredShare * capacity_.best);
   if (was_trial && limit_ && was_recovering) ++failed_recoveries_;
   // A scaler that has never seen the group keep up may have started during a slowdown, so that is no failed trial.
   if (failed_trials_ == 0 ? kept_up_s_ > 0 : was_trial && capacity_.rate > capacity_.best) ++failed_trials_;

@@ -42,15 +42,16 @@ Flow DelayTarget::apply(const FlowSample& sample, double lag_threshold, double a
     sizing.replicas = std::max(1, by_threshold);
   invariant(sizing.replicas.value_or(0) >= 0, "a delay target's size is not negative");
   const int32_t requested = requested_ = sizing.replicas.value_or(by_threshold);
+  // An HPA may scale to zero on the value alone, so an idle group keeps its 0.
+  const bool is_idle = reading.active == false && by_threshold == 0;
   metric.sizing = std::move(sizing.lines);
   if (options_.target_s) {
     current_.add_request(sample.at_ms, requested);
-    metric.delay = misses_.update(sample, estimator_.history(), flow, sizing, requested);
+    metric.delay = misses_.update(sample, estimator_.history(), flow, sizing, is_idle ? 0 : requested);
     if (const std::string blocked = blocked_names(sample, flow); !blocked.empty())
       metric.sizing.insert(metric.sizing.begin(), fmt::format("leaving out {}, with lag but no commits", blocked));
   }
-  // An HPA may scale to zero on the value alone, so an idle group keeps its 0.
-  if (!sizing.replicas || (reading.active == false && by_threshold == 0)) return flow;
+  if (!sizing.replicas || is_idle) return flow;
   if (!metric.measured) metric.measured = *metric.value;
   metric.value = requested * lag_threshold;
   const char* option = options_.target_s ? "targetDelaySeconds" : "rebalanceCostSeconds";

@@ -22,13 +22,17 @@ void ReportedWork::weigh(const FlowSample& sample, Flow& flow) {
   step_s_ = static_cast<double>(sample.at_ms) / 1'000 - now_s_;
   now_s_ += step_s_;
   std::map<int32_t, Handled> topics;
+  const auto queues = static_cast<double>(sample.partitions.size());
   double members = 0, threads = 0;
   for (const MemberReport& report : sample.reports) {
     if (!is_recent(report, sample) || report.threads == 0) continue;
     ++members;
-    threads += report.threads;
+    // An orderly consumer runs one thread for each queue, even if it gets all queues.
+    const double usable =
+        std::min<double>(report.threads, report.is_ordered && !sample.shared ? queues : report.threads);
+    threads += usable;
     for (const MemberReport::Topic& topic : report.topics) {
-      if (topic.topic < 0) threads -= std::min(topic.rate * topic.handling_s, report.threads / 2.0);
+      if (topic.topic < 0) threads -= std::min(topic.rate * topic.handling_s, usable / 2);
       if (topic.topic < 0 || topic.handling_s <= 0) continue;
       // An idle member repeats an earlier mean.
       const double rate = std::max(topic.rate, 1e-6);

@@ -22,6 +22,8 @@ struct Group {
     sample.partitions.front().lag += hot_lag;
     sample.workload = workload;
     sample.warming_up = warming_up;
+    sample.reports = reports;
+    for (MemberReport& report : sample.reports) report.at_ms = sample.at_ms;
     reading = {.metrics = {{"lag", lag + hot_lag}}, .active = lag > 0};
     flow = target.apply(sample, kThreshold, 0, reading);
     return static_cast<int>(std::ceil(reading.metrics.front().value.value_or(-kThreshold) / kThreshold));
@@ -40,6 +42,7 @@ struct Group {
   DelayTarget target;
   std::optional<WorkloadSize> workload;
   std::string warming_up;
+  std::vector<MemberReport> reports;
   int partitions = 1;
   double hot_lag = 0;
   Flow flow;
@@ -222,6 +225,19 @@ TEST(DelayTarget, LeadsWithOneSentenceThatNamesItsEvidence) {
   EXPECT_EQ(group.status().summary,
             "The target of 30 s is met, and Gantry asks for 10 replicas because messages arrive at 1,000/s and "
             "replicaCapacity says that one handles 100/s.");
+  Group idle(kConfigured);
+  EXPECT_EQ(idle.at_rate(0, 0, 3), 0);
+  EXPECT_THAT(idle.status().summary, HasSubstr("asks for 0 replicas"));
+}
+
+TEST(DelayTarget, AnOrderlyConsumerUsesOneThreadForEachQueue) {
+  for (const auto& [is_ordered, queues, capacity] : {std::tuple{false, 4, 40}, {true, 4, 8}, {true, 32, 40}}) {
+    Group group(kLearning);
+    group.partitions = queues;
+    group.reports = {{.threads = 20, .is_ordered = is_ordered, .topics = {{.rate = 4, .handling_s = 0.5}}}};
+    EXPECT_EQ(group.at_rate(4, 0, 1), 1);
+    EXPECT_EQ(group.flow.reported_capacity, capacity) << queues;
+  }
 }
 
 TEST(DelayTarget, NeverGrowsBecauseOfItsMembers) {
