@@ -98,6 +98,8 @@ TrackedLag track_commits(const TrackedLag* previous, bool interrupted, kafka::Gr
                          kafka::Clock::time_point now) {
   TrackedLag tracked{std::move(group), {}, now};
   if (previous != nullptr) track_activity(*previous, tracked);
+  if (tracked.group.description && tracked.group.description->rebalancing)
+    tracked.rebalancing_since = previous != nullptr && !interrupted ? previous->rebalancing_since.value_or(now) : now;
   const bool consumers = has_consumers(tracked);
   tracked.progress.reserve(tracked.group.partitions.size());
   for (const kafka::PartitionLag& partition : tracked.group.partitions) {

@@ -53,6 +53,8 @@ struct TrackedLag {
   int advances = 0;
   std::optional<kafka::Clock::time_point> idle_since{};  // no lag and no commit
 
+  std::optional<kafka::Clock::time_point> rebalancing_since{};  // every reading since then has shown a rebalance
+
   std::optional<scaling::WorkloadSize> workload{};
   std::optional<CommitGap> resize_gap{};  // see pause_meter.h
 };

@@ -3,8 +3,8 @@
 #include "scrape/busy_watch.h"
 #include "source_kafka/cluster_readings.h"
 #include "source_kafka/collector.h"
-#include "source_kafka/departed_members.h"
 #include "source_kafka/restoring.h"
+#include "source_kafka/stall_cause.h"
 #include "source_kafka/trigger_value.h"
 
 namespace gantry::source_kafka {
@@ -113,14 +113,15 @@ class KafkaTrigger : public triggers::Trigger {
     const kafka::GroupLag& group = (*reading)->group;
     read.value = trigger_value(options_, **reading, source_->settings().persistent_after);
     const std::int64_t restoring = restoring_partitions(**reading, options_.commit_interval);
-    const std::string departed = describe_departed_members(**reading, options_.commit_interval);
+    const std::string stall_cause = describe_stall(**reading, options_.commit_interval);
     auto progress = (*reading)->progress.begin();
     for (lag::LagReading& topic : kafka::to_topic_readings(group, restoring, options_.background_topics)) {
       for (lag::QueueReading& queue : topic.queues)
         queue.uncommitted = (progress++)->uncommitted(queue.lag.value_or(0), options_.commit_interval);
       if (const auto& gap = (*reading)->resize_gap) topic.pause_s = pause_s_of(*gap, options_.commit_interval);
-      topic.stall_cause = departed;
-      read.notice = departed.empty() ? topic.warming_up : departed;
+      topic.stall_cause = stall_cause;
+      topic.is_rebalancing = (*reading)->rebalancing_since.has_value();
+      read.notice = stall_cause.empty() ? topic.warming_up : stall_cause;
       read.readings.emplace_back(std::move(topic));
     }
     if (!group.has_commits())

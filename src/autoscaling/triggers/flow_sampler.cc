@@ -66,6 +66,8 @@ void add_members(const Readings& readings, scaling::FlowSample& sample) {
     if (sample.stall_cause.empty()) sample.stall_cause = reading->stall_cause;
     if (!sample.busy_share) sample.busy_share = reading->busy_share;
     if (!sample.pause_s) sample.pause_s = reading->pause_s;
+    sample.is_rebalancing |= reading->is_rebalancing;
+    sample.is_serial |= reading->is_serial;
     sample.mixes_tasks |= reading->mixes_tasks;
     if (!reading->consumers || *reading->consumers <= sample.members.value_or(-1)) continue;
     sample.members = static_cast<std::int32_t>(*reading->consumers);

@@ -170,6 +170,7 @@ std::vector<lag::LagReading> to_topic_readings(const GroupLag& group, std::int64
     reading.consumers = members ? std::optional(members->all) : std::nullopt;
     reading.idle_consumers = members ? members->idle : 0;
     reading.warming_up = warming_up;
+    reading.is_serial = true;
     reading.background = left_out.contains(reading.topic);
     reading.compacted = group.is_compacted.contains(reading.topic) && group.is_compacted.at(reading.topic);
     // Only a Streams group of KIP-1071 has commits but no description.

@@ -78,7 +78,8 @@ void ArrivalTrend::measure_margin(const Point& now, Flow& flow) {
     period_.reset();
   }
   if (!period_) period_ = Period{now.at_s, now.work, flow.arrival_rate};
-  flow.margin = margin_;
+  // A rise to more than double is a batch or a spike. To keep replicas for it between them would cost too much.
+  flow.margin = std::min(margin_, flow.average_rate);
 }
 
 void ArrivalTrend::update(const FlowSample& sample, const OffsetHistory& history, Flow& flow) {

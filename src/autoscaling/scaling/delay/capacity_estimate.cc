@@ -8,7 +8,7 @@
 namespace gantry::scaling {
 namespace {
 
-constexpr double kReportsRenewSeconds = 75;  // A report covers a minute.
+constexpr double kReportsRenewSeconds = 120;  // A report covers a minute, and is then used for another.
 // A handling time that falls by this factor once the backlog has gone was a wait for a pool, not a slow handler.
 constexpr double kHiddenLimitFactor = 1.5;
 constexpr double kDoublingReactions = 3;
@@ -33,8 +33,8 @@ void CapacityEstimate::raise_limit(double step_s, const TimeScales& scales, cons
   const double doubling_s = std::min(kDoublingSecondsMax, kDoublingReactions * scales.reaction() * back_off);
   // The next size can be only a few percent away, so a slow rise alone would not space the trials out.
   if (!recovers && kept_up_s_ < doubling_s / 12) return;
-  // If new replicas need longer than the target to start, each failed trial makes messages late. One is enough.
-  const bool may_fail = failed_trials_ == 0 || scales.startup <= scales.target;
+  // If new replicas need longer than the target to take over, each failed trial makes messages late. One is enough.
+  const bool may_fail = failed_trials_ == 0 || scales.startup + scales.pause <= scales.target;
   const double explored = !recovers && evidence.can_shrink && may_fail ? kExploredLoadMax * evidence.load : 0;
   limit_ = std::min(*limit_ * std::exp2(std::min(1.0, step_s / doubling_s)), std::max(capacity_.best, explored));
 }

@@ -64,6 +64,8 @@ struct FlowSample {
   std::string stall_cause{};        // why some partitions do not advance, if the source knows; the cause of a miss
   bool counts_gaps = false;         // the offsets being consumed may hold no record, so they show no capacity
   bool mixes_tasks = false;         // a member can get several slots unless there is one for each slot and extra task
+  bool is_rebalancing = false;      // the members are exchanging partitions, so their commits show no capacity
+  bool is_serial = false;           // a member handles one message at a time, as Kafka's consumers do
   std::vector<MemberReport> reports{};  // the latest one of some members
 };
 
@@ -89,7 +91,7 @@ struct GroupSize {
   int32_t listed = 0;               // replicas, as counted from the members
   int32_t joined = 0;               // replicas that have joined the group
   int32_t workers = 0;              // members with an assignment; 0 also if that is unknown
-  int64_t changed_ms = 0;           // when the members last changed
+  int64_t changed_ms = 0;           // when the members or their partitions last changed
   std::string warning;              // see DelayStatus::member_warning
 };
 
@@ -130,6 +132,9 @@ struct Flow {
   std::optional<double> saturated_capacity;  // the last measurement in which most partitions were behind
   std::optional<double> startup_s;           // measured
   std::optional<Bottleneck> bottleneck;
+
+  // Slow messages can hold the offsets of a few partitions back for this long, although nothing waits.
+  double chance_age_s() const { return 6 * usual_age_s; }
 };
 
 // The slots of the consumer that has the most. Both arguments are positive.

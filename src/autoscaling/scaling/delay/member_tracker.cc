@@ -69,7 +69,8 @@ GroupSize MemberTracker::update(const FlowSample& sample) {
     size.workers =
         members ? std::min(size.workers, running * consumers_per_replica_) : running * consumers_per_replica_;
   }
-  const bool is_same = last_ && last_->workers == size.workers && last_->joined == size.joined && counted_ == members;
+  const bool is_same = last_ && !sample.is_rebalancing && last_->workers == size.workers &&
+                       last_->joined == size.joined && counted_ == members;
   // Without the members, only time shows that new replicas have joined.
   size.changed_ms = is_same ? last_->changed_ms : sample.at_ms + (members || !last_ ? 0 : kAssumedJoinMs);
   counted_ = members;

@@ -119,7 +119,8 @@ void measure_waits(const FlowSample& sample, const OffsetHistory& history, bool 
     const OffsetHistory::Offsets& now = history.now().partitions[i];
     PartitionFlow& partition = flow.partitions[i];
     partition.wait_s = partition.oldest_s;
-    if (partition.pinned && partition.oldest_s > common_s * kSetAsideFactor) {
+    const bool may_be_chance = partition.pinned || partition.oldest_s < flow.chance_age_s();
+    if (may_be_chance && partition.oldest_s > common_s * kSetAsideFactor) {
       partition.wait_s = common_s;
       partition.backlog = std::min(partition.backlog, now.produced - history.produced_at(i, common_s));
       const bool is_confirmed = reported[i] != kNoBound || !sample.stall_cause.empty();

@@ -19,6 +19,7 @@ constexpr double kScaleInReserve = 1.2;    // so that a scale-in is not undone b
 constexpr double kCatchUpFactorMax = 1.5;  // times backlog / target, for messages that cannot all meet their deadlines
 constexpr double kHpaTolerance = 0.1;      // the default of Kubernetes
 constexpr double kBusyRate = 4;            // A replica that handles fewer messages a second is likely to be idle.
+constexpr double kSerialBusyRate = 1;      // the same without a thread pool
 constexpr int64_t kTrialAfterMs = 60'000;  // without a change of the members
 constexpr double kHotBacklogShare = 0.9;
 constexpr double kWorthwhileRelief = 0.25;
@@ -141,7 +142,8 @@ class GroupSizer {
     const double scale = flow_.capacity.rate / std::max(flow_.capacity.best, 1e-9);
     const int32_t proven =
         std::min(std::max(current_, flow_.size.joined), replicas_for({std::max(flow_.average_rate, 1e-9) * scale, 0}));
-    const bool may_be_busy = !flow_.capacity.is_known() && flow_.capacity.best >= kBusyRate;
+    const double busy_rate = sample_.is_serial ? kSerialBusyRate : kBusyRate;
+    const bool may_be_busy = !flow_.capacity.is_known() && flow_.capacity.best >= busy_rate;
     return std::min(current_, may_be_busy ? std::max(1, proven * 3 / 4) : round_up_replicas(proven / 2.0));
   }
 

@@ -91,16 +91,18 @@ class ThroughputMeter {
  private:
   double mean_share() const { return static_cast<double>(consumers_per_replica_) / consumers_; }
 
-  // Whether one step removed far more backlog than the group has ever been seen to handle, as an offset reset does.
+  // Whether one step removed far more backlog than the group handles or receives, as an offset reset does.
   bool skips_backlog(const Point& from) const {
+    if (flow_.capacity.best <= 0) return false;
+    // The best throughput may be from a time with almost no load.
+    const double rate = std::max(flow_.capacity.best / mean_share(), flow_.average_rate);
     for (const Point* point = &from; point != &now_; ++point) {
       double removed = 0;
       for (size_t i = 0; i < flow_.partitions.size(); ++i) {
         const OffsetHistory::Offsets &first = point->partitions[i], &next = (point + 1)->partitions[i];
         removed += (first.produced - first.consumed - (next.produced - next.consumed)) * flow_.partitions[i].weight;
       }
-      const double possible = flow_.capacity.best / mean_share() * ((point + 1)->at_s - point->at_s + scales_.commit);
-      if (possible > 0 && removed > 4 * possible) return true;
+      if (removed > 4 * rate * ((point + 1)->at_s - point->at_s + scales_.commit)) return true;
     }
     return false;
   }
@@ -140,9 +142,12 @@ class ThroughputMeter {
       evidence_.saturated = all.rate;
       add_measurement(all, from, mean);
     }
-    if (worst.share <= 0) return;
-    // A consumer that serves its partitions in turn starves some of them at any time.
-    add_measurement(worst, from, std::max(worst.rate / worst.share * busiest_share_, mean));
+    if (worst.share <= 0 || (!worst.is_most() && now_.at_s - from.at_s < flow_.chance_age_s())) return;
+    // A consumer that serves its partitions in turn starves some of them at any time, and rushes through others. The
+    // whole group bounds the result: while its lag grows, the busiest replica consumes at most its share.
+    const double rate =
+        all.produced > all.consumed ? std::min(worst.rate / worst.share, all.rate) : worst.rate / worst.share;
+    add_measurement(worst, from, std::max(rate * busiest_share_, mean));
   }
 
   void add_measurement(const Progress& progress, const Point& from, double capacity) {

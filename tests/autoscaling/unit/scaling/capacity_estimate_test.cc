@@ -84,13 +84,14 @@ TEST(CapacityEstimate, OneReadingAtMostHalvesIt) {
 }
 
 TEST(CapacityEstimate, RepeatsNoTrialIfReplicasStartTooSlowlyToCorrectIt) {
-  Estimate slow, quick;
-  slow.scales.startup = 90;
-  for (Estimate* one : {&slow, &quick}) {
+  Estimate slow, pausing, quick;
+  slow.scales.startup = pausing.scales.pause = 90;
+  for (Estimate* one : {&slow, &pausing, &quick}) {
     one->keeps_up(600, 8);
     one->is_saturated(10);
   }
   EXPECT_EQ(slow.keeps_up(7'200, 8).rate, 10);
+  EXPECT_EQ(pausing.keeps_up(7'200, 8).rate, 10);
   EXPECT_GT(quick.keeps_up(7'200, 8).rate, 20);
 }
 

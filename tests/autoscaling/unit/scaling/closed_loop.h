@@ -80,6 +80,7 @@ class Loop {
   FlowSample offsets_at(int t) const {
     FlowSample sample = members_at(t);
     sample.shared = scenario_.shared;
+    sample.is_serial = scenario_.in_turns;
     sample.partitions.resize(scenario_.shared ? 1 : scenario_.queues);
     for (int queue = 0; queue < scenario_.queues; ++queue) {
       PartitionOffsets& offsets = sample.partitions[scenario_.shared ? 0 : queue];

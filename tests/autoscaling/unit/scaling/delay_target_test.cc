@@ -22,6 +22,8 @@ struct Group {
     sample.partitions.front().lag += hot_lag;
     sample.workload = workload;
     sample.warming_up = warming_up;
+    sample.is_rebalancing = is_rebalancing;
+    sample.is_serial = is_serial;
     sample.reports = reports;
     for (MemberReport& report : sample.reports) report.at_ms = sample.at_ms;
     reading = {.metrics = {{"lag", lag + hot_lag}}, .active = lag > 0};
@@ -43,6 +45,8 @@ struct Group {
   std::optional<WorkloadSize> workload;
   std::string warming_up;
   std::vector<MemberReport> reports;
+  bool is_rebalancing = false;
+  bool is_serial = false;
   int partitions = 1;
   double hot_lag = 0;
   Flow flow;
@@ -170,6 +174,22 @@ TEST(DelayTarget, AnOffsetResetIsNoThroughput) {
   EXPECT_DOUBLE_EQ(group.flow.capacity.best, 100);
 }
 
+TEST(DelayTarget, OrdinaryCommitsAreNoOffsetResetAfterAQuietStart) {
+  Group group({.target_s = 60});
+  for (int t = 0; t < 90; t += 3) group.read(t, 0.2 * t, 0, 6);
+  for (int t = 90; t < 400; t += 3) group.read(t, 18 + (24.0 * (t - 90)), 24.0 * (t % 5), 6);
+  EXPECT_GT(group.flow.capacity.best, 3.5);
+}
+
+TEST(DelayTarget, MeasuresNothingDuringARebalance) {
+  for (const bool is_rebalancing : {false, true}) {
+    Group group(kConfigured);
+    group.is_rebalancing = is_rebalancing;
+    for (int t = 0; t <= 120; t += 15) group.read(t, 500.0 * t, 250.0 * t, 6);
+    EXPECT_EQ(group.flow.capacity.basis, is_rebalancing ? Capacity::Basis::configured : Capacity::Basis::measured);
+  }
+}
+
 TEST(DelayTarget, AReleasedOffsetIsNoThroughput) {
   Group group(kLearning);
   group.partitions = 4;
@@ -188,6 +208,13 @@ TEST(DelayTarget, TriesFewerReplicasWhenCapacityStaysUnknown) {
   Group quiet(kLearning);
   for (int t = 0; t < 900; t += 15) quiet.read(t, t, 0, 10);
   EXPECT_EQ(quiet.read(900, 900, 0, 10), 5);
+}
+
+TEST(DelayTarget, TakesSmallerStepsWithConsumersThatHaveNoThreadPool) {
+  Group pooled(kLearning), serial(kLearning);
+  serial.is_serial = true;
+  EXPECT_EQ(pooled.at_rate(24, 0, 8), 4);
+  EXPECT_EQ(serial.at_rate(24, 0, 8), 6);
 }
 
 TEST(DelayTarget, ReportsTheWaitFromTheOffsets) {

@@ -5,8 +5,8 @@
 #include <functional>
 #include <random>
 
-#include "source_kafka/departed_members.h"
 #include "source_kafka/pause_meter.h"
+#include "source_kafka/stall_cause.h"
 
 namespace gantry::source_kafka {
 namespace {

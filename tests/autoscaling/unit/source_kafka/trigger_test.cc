@@ -1,6 +1,7 @@
 #include <gmock/gmock.h>
 
 #include "source_kafka/restoring.h"
+#include "source_kafka/stall_cause.h"
 #include "source_kafka/trigger_value.h"
 
 namespace gantry::source_kafka {
@@ -156,6 +157,21 @@ TEST(KafkaTrigger, TakesAMovedTaskWithoutCommitsForARestore) {
   EXPECT_EQ(restoring_after(40, false, true, "b", 10), 0) << "there is no state";
   EXPECT_EQ(restoring_after(40, true, false, "b", 0), 0) << "nothing runs";
   EXPECT_EQ(restoring_after(1'900, true, true, "b", 10), 0) << "it takes too long";
+}
+
+TEST(KafkaTrigger, NamesARebalanceThatDoesNotEnd) {
+  TrackedLag last;
+  const auto cause_at = [&](int second, bool rebalancing) {
+    kafka::GroupLag group;
+    group.description->rebalancing = rebalancing;
+    last = track_commits(&last, false, std::move(group), kafka::Clock::time_point(std::chrono::seconds(second)));
+    return describe_stall(last, std::chrono::seconds(5));
+  };
+  EXPECT_EQ(cause_at(0, true), "");
+  EXPECT_EQ(cause_at(15, true), "");
+  EXPECT_THAT(cause_at(45, true), testing::HasSubstr("rebalancing for 45 s"));
+  EXPECT_EQ(cause_at(60, false), "");
+  EXPECT_EQ(cause_at(75, true), "");
 }
 
 TEST(KafkaTrigger, HidesTheSawtoothAtEveryPollingIntervalAndPhase) {

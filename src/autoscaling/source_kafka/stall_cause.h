@@ -1,4 +1,4 @@
-// Recognizes members that the coordinator still lists although their pods are gone. Pure.
+// Explains why partitions of a Kafka group do not advance, where the state of the group shows it. Pure.
 #pragma once
 
 #include <string>
@@ -11,5 +11,8 @@ namespace gantry::source_kafka {
 // Returns a phrase that names such members and the setting, if they have stopped committing while another member
 // works. If the workload's size is known, the group must also list more instances than that. Empty otherwise.
 std::string describe_departed_members(const TrackedLag& reading, std::chrono::milliseconds commit_interval);
+
+// A phrase that names a long rebalance or else departed members, and the setting that helps. Empty if there is neither.
+std::string describe_stall(const TrackedLag& reading, std::chrono::milliseconds commit_interval);
 
 }  // namespace gantry::source_kafka

@@ -1,4 +1,4 @@
-#include "source_kafka/departed_members.h"
+#include "source_kafka/stall_cause.h"
 
 #include <algorithm>
 #include <set>
@@ -9,6 +9,7 @@ namespace gantry::source_kafka {
 namespace {
 
 constexpr std::chrono::milliseconds kSilenceMin{10'000};
+constexpr std::chrono::seconds kLongRebalance{30};
 constexpr std::size_t kDepartedNamesMax = 3;
 
 // The member's partitions with lag, if it has committed in none of them for `silence`. Otherwise 0.
@@ -54,6 +55,15 @@ std::string describe_departed_members(const TrackedLag& reading, std::chrono::mi
       "session.timeout.ms has passed: lower that, or {}",
       plural(std::ssize(silent), are_static ? "static member" : "member"), names, partitions,
       are_static ? "remove group.instance.id" : "close the application with the option to leave the group");
+}
+
+std::string describe_stall(const TrackedLag& reading, std::chrono::milliseconds commit_interval) {
+  const auto rebalancing_for = reading.read_at - reading.rebalancing_since.value_or(reading.read_at);
+  if (rebalancing_for < kLongRebalance) return describe_departed_members(reading, commit_interval);
+  return fmt::format(
+      "the group has been rebalancing for {} s; a rebalance waits for each member to finish the records of its last "
+      "poll, or for its session to time out: lower max.poll.records, and check for members that restart",
+      rebalancing_for / std::chrono::seconds(1));
 }
 
 }  // namespace gantry::source_kafka
