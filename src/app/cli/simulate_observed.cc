@@ -22,8 +22,7 @@ class ObservedQueries {
   }
 
   std::string lag() const {
-    return fmt::format("sum(avg by (topics, group, name_servers) ({}))",
-                       series("trigger_lag_messages", R"(,observed="true")", "", ""));
+    return fmt::format("sum(avg by (topics, group, name_servers) ({}))", series("trigger_lag_messages", "", "", ""));
   }
 
  private:

@@ -1,6 +1,7 @@
 #include "scaler/own_series.h"
 
-#include <set>
+#include <map>
+#include <utility>
 
 #include "prometheus/text_writer.h"
 #include "triggers/definition.h"
@@ -13,7 +14,7 @@ using prometheus::SeriesType;
 namespace {
 constexpr std::size_t kTextBytesMax = 16 << 20;
 
-std::string subject_labels(const TriggerRecord& record) {
+std::string trigger_labels(const TriggerRecord& record) {
   if (!record.subject.empty()) {
     return prometheus::labels({{"namespace", record.namespace_},
                                {"name", record.name},
@@ -29,19 +30,30 @@ std::string subject_labels(const TriggerRecord& record) {
                              {"name_servers", record.addresses}});
 }
 
-std::string trigger_labels(const TriggerRecord& record) {
-  return subject_labels(record) + (record.observed ? R"(,observed="true")" : "");
+struct ExportedTrigger {
+  const TriggerRecord* record = nullptr;
+  bool is_stale = false;
+};
+
+// By labels. A trigger can be both observed and polled by KEDA; it then has one series, from KEDA's readings.
+std::map<std::string, ExportedTrigger> exported_triggers(const ScaledObjects& objects, std::int64_t now_ms,
+                                                         const Replicas& replicas) {
+  std::map<std::string, ExportedTrigger> exported;
+  for (const auto& [key, record] : objects.records()) {
+    const bool is_stale =
+        !is_fresh(record, now_ms) || replicas.find(record.namespace_, record.name, record.observed).paused;
+    ExportedTrigger& entry = exported[trigger_labels(record)];
+    if (entry.record == nullptr || std::pair(is_stale, record.observed) < std::pair(entry.is_stale, entry.record->observed))
+      entry = {&record, is_stale};
+  }
+  return exported;
 }
 
 }  // namespace
 
 std::string own_series(const ScaledObjects& objects, const OwnCounts& counts, std::int64_t now_ms,
                        const Replicas& replicas) {
-  std::set<const TriggerRecord*> stale;
-  for (const auto& [key, record] : objects.records()) {
-    if (!is_fresh(record, now_ms) || replicas.find(record.namespace_, record.name, record.observed).paused)
-      stale.insert(&record);
-  }
+  const auto exported = exported_triggers(objects, now_ms, replicas);
   prometheus::TextWriter writer(kTextBytesMax);
   const auto single = [&](const char* name, const char* help, std::size_t value) {
     writer.family(name, SeriesType::gauge, help);
@@ -54,11 +66,9 @@ std::string own_series(const ScaledObjects& objects, const OwnCounts& counts, st
 
   const auto each = [&](std::string_view name, SeriesType type, std::string_view help, const auto& value) {
     writer.family(name, type, help);
-    for (const auto& [key, record] : objects.records()) {
-      if (type == SeriesType::gauge && stale.contains(&record)) continue;
-      const std::optional<double> number = value(record);
-      if (!number) continue;
-      writer.sample(trigger_labels(record), *number);
+    for (const auto& [labels, trigger] : exported) {
+      if (type == SeriesType::gauge && trigger.is_stale) continue;
+      if (const std::optional<double> number = value(*trigger.record)) writer.sample(labels, *number);
     }
   };
   const auto metric = [](std::string_view name) {

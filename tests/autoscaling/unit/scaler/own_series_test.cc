@@ -85,6 +85,26 @@ TEST(OwnSeries, ATriggerThatIsNotPolledOrIsPausedHasNoLag) {
   EXPECT_THAT(own_series(objects, {}, 2'000, paused), Not(HasSubstr("lag_messages{")));
 }
 
+TEST(OwnSeries, ATriggerThatIsAlsoObservedHasOneSeries) {
+  ScaledObjects objects;
+  triggers::TriggerInfo trigger;
+  trigger.metrics = {{.name = "lag", .target = 50}};
+  const auto record = [&](bool observed, double lag, std::int64_t at_ms) {
+    ScaledObjectRef ref{"orders", "shop", {}};
+    ref.observed = observed;
+    Result<triggers::TriggerRead> read = triggers::TriggerRead{};
+    read->value.metrics.push_back({"lag", lag, {}, {}});
+    objects.record(ref, &trigger, &read, "", at_ms);
+    return own_series(objects, {}, at_ms);
+  };
+  const std::string series = R"(lag_messages{namespace="shop",name="orders",topics="",group="",name_servers=""} )";
+  EXPECT_THAT(record(true, 10, 1'000), HasSubstr(series + "10\n"));
+  const std::string both = record(false, 20, 2'000);
+  EXPECT_THAT(both, HasSubstr(series + "20\n"));
+  EXPECT_THAT(both, Not(HasSubstr(series + "10\n")));
+  EXPECT_THAT(record(true, 30, 900'000), HasSubstr(series + "30\n")) << "KEDA no longer polls it";
+}
+
 TEST(OwnSeries, GivenOneTopicInTwoClustersThenNoTwoSamplesHaveTheSameLabels) {
   ScaledObjects objects;
   triggers::TriggerInfo trigger;
