@@ -4,13 +4,13 @@
 #include <limits>
 #include <utility>
 
-#include "scaling/delay/reported_work.h"
-
 namespace gantry::scaling {
 namespace {
 
 constexpr double kStallMessages = 5;     // a partition that could have consumed these, and did not, is stalled
 constexpr double kSetAsideFactor = 1.3;  // times the median age; a smaller difference is chance
+// A reading uses the reports that the previous one requested, and another scaler replica may get the polls in between.
+constexpr int64_t kReportedQueuesKeptMs = 120'000;
 constexpr double kNoBound = std::numeric_limits<double>::infinity();
 
 // The messages a second that a partition's consumer is assumed to have handled since it was last heard of. It is
@@ -25,7 +25,7 @@ std::vector<double> reported_backlogs(const FlowSample& sample, const Flow& flow
   std::vector<double> backlogs(flow.partitions.size(), kNoBound);
   double members = 0, running_in_all = 0;
   for (const MemberReport& report : sample.reports) {
-    if (!is_recent(report, sample)) continue;
+    if (sample.at_ms - report.at_ms > kReportedQueuesKeptMs) continue;
     double unfinished = 0, rate = 0;
     const auto can_run = [&](const MemberReport::Queue& queue) {
       return report.is_ordered ? std::min(1.0, queue.unfinished) : queue.unfinished;

@@ -12,11 +12,11 @@ struct Handled {
   double busy_threads = 0;
 };
 
-}  // namespace
-
 bool is_recent(const MemberReport& report, const FlowSample& sample) {
   return static_cast<double>(sample.at_ms - report.at_ms) <= 1'000 * TimeScales::kMinute * (1 + OffsetHistory::kJitter);
 }
+
+}  // namespace
 
 void ReportedWork::weigh(const FlowSample& sample, Flow& flow) {
   step_s_ = static_cast<double>(sample.at_ms) / 1'000 - now_s_;

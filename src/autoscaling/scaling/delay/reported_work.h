@@ -12,9 +12,6 @@
 
 namespace gantry::scaling {
 
-// Whether a report describes the present. An older one is ignored.
-bool is_recent(const MemberReport& report, const FlowSample& sample);
-
 class ReportedWork {
  public:
   // Takes in the sample's reports, and sets the weights of `flow`'s partitions. Times must not decrease.
