@@ -10,6 +10,8 @@ namespace {
 constexpr int kTellingStreak = 4;
 // Consumers without work do not commit, so after this long nothing shows that they are still there.
 constexpr std::chrono::seconds kGroupIdleAfter{2};
+constexpr std::chrono::seconds kStableAfter{20};
+constexpr std::chrono::minutes kRebalanceTimeMax{5};  // the default of max.poll.interval.ms
 
 CommitProgress after_commit(const CommitProgress& progress, const kafka::PartitionLag& before,
                             const kafka::PartitionLag& now, CommitProgress::Duration elapsed) {
@@ -81,7 +83,21 @@ void track_owners(const TrackedLag* previous, TrackedLag& now) {
   }
 }
 
+// A group that rebalances again and again is stable for a moment in between.
+void track_rebalances(const TrackedLag* previous, TrackedLag& now) {
+  if (previous != nullptr) now.rebalances = previous->rebalances;
+  if (now.group.description && now.group.description->rebalancing) {
+    now.rebalances = Rebalances{now.rebalances ? now.rebalances->first_at : now.read_at, now.read_at};
+  } else if (now.rebalances && now.read_at - now.rebalances->last_at > kStableAfter) {
+    now.rebalances.reset();
+  }
+}
+
 }  // namespace
+
+bool TrackedLag::is_rebalancing() const {
+  return rebalances && rebalances->last_at == read_at && read_at - rebalances->first_at < kRebalanceTimeMax;
+}
 
 bool CommitProgress::is_between_commits(std::chrono::milliseconds interval) const {
   const auto overdue_after = interval * 5 / 4;
@@ -98,8 +114,7 @@ TrackedLag track_commits(const TrackedLag* previous, bool interrupted, kafka::Gr
                          kafka::Clock::time_point now) {
   TrackedLag tracked{std::move(group), {}, now};
   if (previous != nullptr) track_activity(*previous, tracked);
-  if (tracked.group.description && tracked.group.description->rebalancing)
-    tracked.rebalancing_since = previous != nullptr && !interrupted ? previous->rebalancing_since.value_or(now) : now;
+  track_rebalances(previous, tracked);
   const bool consumers = has_consumers(tracked);
   tracked.progress.reserve(tracked.group.partitions.size());
   for (const kafka::PartitionLag& partition : tracked.group.partitions) {

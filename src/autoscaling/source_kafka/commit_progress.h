@@ -43,6 +43,12 @@ struct CommitGap {
   auto operator<=>(const CommitGap&) const = default;
 };
 
+// The first and the last reading that showed one of several rebalances in a row.
+struct Rebalances {
+  kafka::Clock::time_point first_at;
+  kafka::Clock::time_point last_at;
+};
+
 struct TrackedLag {
   kafka::GroupLag group;
   std::vector<CommitProgress> progress;  // one for each of group.partitions
@@ -53,10 +59,13 @@ struct TrackedLag {
   int advances = 0;
   std::optional<kafka::Clock::time_point> idle_since{};  // no lag and no commit
 
-  std::optional<kafka::Clock::time_point> rebalancing_since{};  // every reading since then has shown a rebalance
+  std::optional<Rebalances> rebalances{};  // empty once the group has stayed stable for a while
 
   std::optional<scaling::WorkloadSize> workload{};
   std::optional<CommitGap> resize_gap{};  // see pause_meter.h
+
+  // Whether the group is in a rebalance that can be expected to end.
+  bool is_rebalancing() const;
 };
 
 // `previous` is the last successful reading, or null. `interrupted` says that a reading has failed since.

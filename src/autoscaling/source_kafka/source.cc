@@ -120,7 +120,7 @@ class KafkaTrigger : public triggers::Trigger {
         queue.uncommitted = (progress++)->uncommitted(queue.lag.value_or(0), options_.commit_interval);
       if (const auto& gap = (*reading)->resize_gap) topic.pause_s = pause_s_of(*gap, options_.commit_interval);
       topic.stall_cause = stall_cause;
-      topic.is_rebalancing = (*reading)->rebalancing_since.has_value();
+      topic.is_rebalancing = (*reading)->is_rebalancing();
       read.notice = stall_cause.empty() ? topic.warming_up : stall_cause;
       read.readings.emplace_back(std::move(topic));
     }

@@ -58,11 +58,12 @@ std::string describe_departed_members(const TrackedLag& reading, std::chrono::mi
 }
 
 std::string describe_stall(const TrackedLag& reading, std::chrono::milliseconds commit_interval) {
-  const auto rebalancing_for = reading.read_at - reading.rebalancing_since.value_or(reading.read_at);
+  const auto rebalancing_for =
+      reading.rebalances ? reading.rebalances->last_at - reading.rebalances->first_at : kafka::Clock::duration();
   if (rebalancing_for < kLongRebalance) return describe_departed_members(reading, commit_interval);
   return fmt::format(
-      "the group has been rebalancing for {} s; a rebalance waits for each member to finish the records of its last "
-      "poll, or for its session to time out: lower max.poll.records, and check for members that restart",
+      "the group has been rebalancing for {} s; a member that is busy between two polls delays a rebalance, or "
+      "misses it and causes the next: lower max.poll.records, and check for members that restart",
       rebalancing_for / std::chrono::seconds(1));
 }
 

@@ -64,7 +64,7 @@ struct FlowSample {
   std::string stall_cause{};        // why some partitions do not advance, if the source knows; the cause of a miss
   bool counts_gaps = false;         // the offsets being consumed may hold no record, so they show no capacity
   bool mixes_tasks = false;         // a member can get several slots unless there is one for each slot and extra task
-  bool is_rebalancing = false;      // the members are exchanging partitions, so their commits show no capacity
+  bool is_rebalancing = false;      // the members are exchanging partitions, and commit late
   bool is_serial = false;           // a member handles one message at a time, as Kafka's consumers do
   std::vector<MemberReport> reports{};  // the latest one of some members
 };

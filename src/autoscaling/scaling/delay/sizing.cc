@@ -268,6 +268,11 @@ class GroupSizer {
       say("keeping {}: {}", plural(current_, "replica"), sample_.warming_up);
       return true;
     }
+    // Members do not commit during a rebalance, so the lag is too high, and more of them would start it again.
+    if (options_.target_s && sample_.is_rebalancing && proposed > current_) {
+      say("keeping {} until the group has rebalanced", plural(current_, "replica"));
+      return true;
+    }
     return proposed > current_ && (options_.rebalance_cost_s || (options_.target_s && sample_.pause_s > 0)) &&
            (has_hot_partition(proposed) || pause_costs_more(proposed));
   }

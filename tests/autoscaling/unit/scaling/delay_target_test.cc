@@ -190,6 +190,14 @@ TEST(DelayTarget, MeasuresNothingDuringARebalance) {
   }
 }
 
+TEST(DelayTarget, AddsNoReplicasDuringARebalance) {
+  Group group(kConfigured);
+  group.is_rebalancing = true;
+  EXPECT_EQ(group.at_rate(1'000, 36'000, 10), 10);
+  group.is_rebalancing = false;
+  EXPECT_EQ(group.read(135, 135'000, 36'000, 10), 18);
+}
+
 TEST(DelayTarget, AReleasedOffsetIsNoThroughput) {
   Group group(kLearning);
   group.partitions = 4;

@@ -170,8 +170,14 @@ TEST(KafkaTrigger, NamesARebalanceThatDoesNotEnd) {
   EXPECT_EQ(cause_at(0, true), "");
   EXPECT_EQ(cause_at(15, true), "");
   EXPECT_THAT(cause_at(45, true), testing::HasSubstr("rebalancing for 45 s"));
-  EXPECT_EQ(cause_at(60, false), "");
-  EXPECT_EQ(cause_at(75, true), "");
+  EXPECT_TRUE(last.is_rebalancing());
+  cause_at(60, false);
+  EXPECT_FALSE(last.is_rebalancing());
+  EXPECT_THAT(cause_at(75, true), testing::HasSubstr("rebalancing for 75 s")) << "it was stable only for a moment";
+  EXPECT_THAT(cause_at(400, true), testing::HasSubstr("rebalancing for 400 s"));
+  EXPECT_FALSE(last.is_rebalancing()) << "it must not hold the size for ever";
+  EXPECT_EQ(cause_at(430, false), "");
+  EXPECT_EQ(cause_at(445, true), "");
 }
 
 TEST(KafkaTrigger, HidesTheSawtoothAtEveryPollingIntervalAndPhase) {
