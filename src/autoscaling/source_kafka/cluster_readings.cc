@@ -62,6 +62,7 @@ void ClusterReadings::finish(const kafka::LagQuery& query, Result<kafka::GroupLa
     tracked.workload = entry.workload;
     if (entry.last_success && query.fresh_members)
       tracked.resize_gap = entry.pauses.update(*entry.last_success, tracked, interrupted);
+    tracked.scale_in_gap = entry.pauses.scale_in_gap();
     entry.last_success = std::make_shared<TrackedLag>(std::move(tracked));
     entry.error.reset();
   } else {

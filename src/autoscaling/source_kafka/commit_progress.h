@@ -63,6 +63,7 @@ struct TrackedLag {
 
   std::optional<scaling::WorkloadSize> workload{};
   std::optional<CommitGap> resize_gap{};  // see pause_meter.h
+  std::optional<CommitGap> scale_in_gap{};
 
   // Whether the group is in a rebalance that can be expected to end.
   bool is_rebalancing() const;

@@ -122,8 +122,9 @@ std::optional<CommitGap> PauseMeter::update(const TrackedLag& before, const Trac
       (resize_->is_scale_out ? scale_out_ : scale_in_) = Measurement{resize_->longest, resize_->changed_at};
   }
   std::optional<CommitGap> longest;
-  for (const auto& measured : {scale_out_, scale_in_}) {
-    if (measured && now.read_at - measured->at < kKeepFor) longest = std::max(longest, std::optional(measured->gap));
+  for (std::optional<Measurement>* measured : {&scale_out_, &scale_in_}) {
+    if (*measured && now.read_at - (*measured)->at >= kKeepFor) measured->reset();
+    if (*measured) longest = std::max(longest, std::optional((*measured)->gap));
   }
   return longest;
 }

@@ -21,6 +21,9 @@ class PauseMeter {
   // Takes two successive readings, and `interrupted` if one failed between them. Returns the longer of the longest gaps
   // at the last scale-out and the last scale-in, or nothing if neither was measured.
   std::optional<CommitGap> update(const TrackedLag& before, const TrackedLag& now, bool interrupted);
+  std::optional<CommitGap> scale_in_gap() const {
+    return scale_in_.transform([](const auto& one) { return one.gap; });
+  }
 
  private:
   using Time = kafka::Clock::time_point;

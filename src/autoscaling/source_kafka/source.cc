@@ -119,6 +119,8 @@ class KafkaTrigger : public triggers::Trigger {
       for (lag::QueueReading& queue : topic.queues)
         queue.uncommitted = (progress++)->uncommitted(queue.lag.value_or(0), options_.commit_interval);
       if (const auto& gap = (*reading)->resize_gap) topic.pause_s = pause_s_of(*gap, options_.commit_interval);
+      if (const auto& gap = (*reading)->scale_in_gap)
+        topic.scale_in_pause_s = pause_s_of(*gap, options_.commit_interval);
       topic.stall_cause = stall_cause;
       topic.is_rebalancing = (*reading)->is_rebalancing();
       read.notice = stall_cause.empty() ? topic.warming_up : stall_cause;

@@ -67,6 +67,7 @@ void add_members(const Readings& readings, scaling::FlowSample& sample) {
     if (!sample.busy_share) sample.busy_share = reading->busy_share;
     if (!sample.pause_s) sample.pause_s = reading->pause_s;
     sample.is_rebalancing |= reading->is_rebalancing;
+    if (!sample.scale_in_pause_s) sample.scale_in_pause_s = reading->scale_in_pause_s;
     sample.is_serial |= reading->is_serial;
     sample.mixes_tasks |= reading->mixes_tasks;
     if (!reading->consumers || *reading->consumers <= sample.members.value_or(-1)) continue;

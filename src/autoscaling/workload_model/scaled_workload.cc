@@ -84,7 +84,7 @@ scaling::TriggerReading ScaledWorkload::read(std::size_t index, std::size_t scal
   if (!trigger.is_kafka) {
     flow.reports = model.reports(replicas_.ready());
   } else if (first_resize_ms_ && now_ms_ - *first_resize_ms_ >= kPauseMeasuredAfterMs) {
-    flow.pause_s = static_cast<double>(replicas_.rebalance_pause_ms()) / 1'000;
+    flow.pause_s = flow.scale_in_pause_s = static_cast<double>(replicas_.rebalance_pause_ms()) / 1'000;
   }
   targets_[scaler * policy_.triggers.size() + index].apply(flow, trigger.lag_threshold, spec.activation_threshold,
                                                            reading);

@@ -94,9 +94,10 @@ struct LagReading {
   bool background = false;          // its records are no work for a delay target: table updates or delayed retries
   bool compacted = false;           // old offsets may hold no record
   bool mixes_tasks = false;         // the assignor balances the number of tasks, and not each sub-topology
-  // These five describe the whole group, as in scaling::FlowSample.
+  // These describe the whole group, as in scaling::FlowSample.
   std::optional<double> busy_share{};
   std::optional<double> pause_s{};
+  std::optional<double> scale_in_pause_s{};
   std::string stall_cause{};
   bool is_rebalancing = false;
   bool is_serial = false;

@@ -61,11 +61,12 @@ struct FlowSample {
   // The mean share of the last minute in which the replicas were busy, from 0 to 1, if the application exports it.
   std::optional<double> busy_share{};
   std::optional<double> pause_s{};  // how long partitions stopped at recent changes of size; empty: not measured
-  std::string stall_cause{};        // why some partitions do not advance, if the source knows; the cause of a miss
-  bool counts_gaps = false;         // the offsets being consumed may hold no record, so they show no capacity
-  bool mixes_tasks = false;         // a member can get several slots unless there is one for each slot and extra task
-  bool is_rebalancing = false;      // the members are exchanging partitions, and commit late
-  bool is_serial = false;           // a member handles one message at a time, as Kafka's consumers do
+  std::optional<double> scale_in_pause_s{};  // the same for the last scale-in alone
+  std::string stall_cause{};    // why some partitions do not advance, if the source knows; the cause of a miss
+  bool counts_gaps = false;     // the offsets being consumed may hold no record, so they show no capacity
+  bool mixes_tasks = false;     // a member can get several slots unless there is one for each slot and extra task
+  bool is_rebalancing = false;  // the members are exchanging partitions, and commit late
+  bool is_serial = false;       // a member handles one message at a time, as Kafka's consumers do
   std::vector<MemberReport> reports{};  // the latest one of some members
 };
 

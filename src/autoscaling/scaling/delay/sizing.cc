@@ -132,9 +132,14 @@ class GroupSizer {
   }
 
   // A change of size costs a pause, and the new size should last.
-  int32_t new_size() const {
-    return std::max(
-        {replicas_for(within_budget(scales_.pause)), catch_up_size(), replicas_for({flow_.average_rate, 0})});
+  int32_t new_size(double pause_s) const {
+    return std::max({replicas_for(within_budget(pause_s)), catch_up_size(), replicas_for({flow_.average_rate, 0})});
+  }
+
+  // A scale-out under a backlog can pause for much longer, and that must not keep the group at its peak size.
+  double scale_in_pause_s() const {
+    if (!sample_.pause_s) return scales_.pause;
+    return sample_.scale_in_pause_s.value_or(std::min(scales_.pause, scales_.budget()));
   }
 
   // A replica may be much slower than any estimate, so a step at most doubles the load that it has handled.
@@ -196,7 +201,7 @@ class GroupSizer {
   }
 
   int32_t scale_out() {
-    int32_t size = new_size();
+    int32_t size = new_size(scales_.pause);
     if (scales_.rebalances_slowly()) size = std::max(size, replicas_for(clearing_after_pause()));
     say("sizing for {}, to cover a rebalance and the average of {}", plural(size, "replica"),
         rate_text(flow_.average_rate));
@@ -209,7 +214,8 @@ class GroupSizer {
       say("keeping {} until arrivals have been measured for a minute", plural(current_, "replica"));
       return current_;
     }
-    const int32_t with_reserve = std::max(new_size(), replicas_for(within_budget(0) * kScaleInReserve));
+    const int32_t with_reserve =
+        std::max(new_size(scale_in_pause_s()), replicas_for(within_budget(0) * kScaleInReserve));
     const int32_t for_deadlines = replicas_for_deadlines(std::numeric_limits<double>::infinity());
     const int32_t needed = std::min(current_, std::max(with_reserve, for_deadlines));
     const int32_t size = std::max(needed, smallest_trial());

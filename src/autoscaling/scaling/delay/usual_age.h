@@ -27,6 +27,7 @@ class UsualAge {
   }
 
   double seconds() const { return usual_s_; }
+  bool is_known() const { return recent_s_.has_value(); }
 
  private:
   static constexpr double kRiseByTargetSeconds = 14'400;

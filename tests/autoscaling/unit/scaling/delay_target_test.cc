@@ -24,6 +24,8 @@ struct Group {
     sample.warming_up = warming_up;
     sample.is_rebalancing = is_rebalancing;
     sample.is_serial = is_serial;
+    sample.pause_s = pause_s;
+    sample.scale_in_pause_s = scale_in_pause_s;
     sample.reports = reports;
     for (MemberReport& report : sample.reports) report.at_ms = sample.at_ms;
     reading = {.metrics = {{"lag", lag + hot_lag}}, .active = lag > 0};
@@ -47,6 +49,8 @@ struct Group {
   std::vector<MemberReport> reports;
   bool is_rebalancing = false;
   bool is_serial = false;
+  std::optional<double> pause_s;
+  std::optional<double> scale_in_pause_s;
   int partitions = 1;
   double hot_lag = 0;
   Flow flow;
@@ -196,6 +200,22 @@ TEST(DelayTarget, AddsNoReplicasDuringARebalance) {
   EXPECT_EQ(group.at_rate(1'000, 36'000, 10), 10);
   group.is_rebalancing = false;
   EXPECT_EQ(group.read(135, 135'000, 36'000, 10), 18);
+}
+
+TEST(DelayTarget, OnlyASlowScaleInKeepsSpareReplicas) {
+  for (const auto& [scale_in_pause_s, replicas] : {std::pair<std::optional<double>, int>{{}, 11}, {3, 11}, {80, 20}}) {
+    Group group(kConfigured);
+    group.pause_s = 80;
+    group.scale_in_pause_s = scale_in_pause_s;
+    EXPECT_EQ(group.at_rate(1'000, 0, 30), replicas);
+  }
+}
+
+TEST(DelayTarget, MeasuresNothingBeforeItKnowsTheUsualAge) {
+  Group group(kLearning);
+  group.read(0, 0, 0, 24);
+  group.read(15, 400, 380, 24);
+  EXPECT_FALSE(group.flow.capacity.is_known());
 }
 
 TEST(DelayTarget, AReleasedOffsetIsNoThroughput) {

@@ -34,6 +34,7 @@ class ResizedGroup {
     if (!last_->resize_gap) return std::nullopt;
     return pause_s_of(*last_->resize_gap, seconds(commit_s));
   }
+  bool has_measured_a_scale_in() const { return meter_.scale_in_gap().has_value(); }
   std::string departed() const { return describe_departed_members(*last_, seconds(commit_s)); }
 
   int members = 3;   // 0: they are not visible
@@ -104,7 +105,9 @@ TEST(PauseMeter, KeepsTheLongerOfTheLastScaleOutAndScaleInForADay) {
     return group.pause_s().value_or(-1);
   };
   group.run(60);
+  EXPECT_FALSE(group.has_measured_a_scale_in());
   EXPECT_NEAR(change(2, 60), 60, 5);
+  EXPECT_TRUE(group.has_measured_a_scale_in());
   EXPECT_NEAR(change(6, 20), 60, 5);
   EXPECT_NEAR(change(3, 0), 20, 5);
   group.step_s = 30;
