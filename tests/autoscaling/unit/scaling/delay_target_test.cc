@@ -213,9 +213,11 @@ TEST(DelayTarget, OnlyASlowScaleInKeepsSpareReplicas) {
 
 TEST(DelayTarget, MeasuresNothingBeforeItKnowsTheUsualAge) {
   Group group(kLearning);
-  group.read(0, 0, 0, 24);
-  group.read(15, 400, 380, 24);
+  group.read(0, 1'000, 1'000, 24);
+  group.read(15, 1'400, 1'200, 24);
   EXPECT_FALSE(group.flow.capacity.is_known());
+  group.read(30, 1'800, 1'400, 24);
+  EXPECT_TRUE(group.flow.capacity.is_known());
 }
 
 TEST(DelayTarget, AReleasedOffsetIsNoThroughput) {
