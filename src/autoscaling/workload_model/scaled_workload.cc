@@ -81,6 +81,7 @@ scaling::TriggerReading ScaledWorkload::read(std::size_t index, std::size_t scal
   if (!trigger.delay.enabled() || !trigger.reports_lag) return reading;
   const scaling::WorkloadSize size{replicas_.desired(), replicas_.ready(), policy_.spec.max_replica_count};
   scaling::FlowSample flow{now_ms_, std::move(offsets), replicas_.members(), model.is_shared(), size};
+  flow.is_serial = trigger.is_kafka;
   if (!trigger.is_kafka) {
     flow.reports = model.reports(replicas_.ready());
   } else if (first_resize_ms_ && now_ms_ - *first_resize_ms_ >= kPauseMeasuredAfterMs) {
