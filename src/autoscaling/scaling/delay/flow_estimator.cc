@@ -62,15 +62,16 @@ Flow FlowEstimator::update(const FlowSample& sample, int32_t requested) {
   flow.usual_age_s = usual_age_.seconds();
   // Without a target, the lag threshold counts every partition.
   measure_waits(sample, history_, options_.target_s.has_value(), flow);
-  // Until the usual age is known, slow handlers look like a backlog.
   const bool are_waits_known = usual_age_.is_known() || flow.arrived <= 0;
   usual_age_.update(history_.now().at_s, flow);
   time_startup(sample, requested, flow);
 
-  const bool measures = flow.rates_known && are_waits_known && !sample.counts_gaps;
+  const bool measures = flow.rates_known && !sample.counts_gaps;
   flow.reported_capacity = reported_.capacity(sample, history_, flow, options_.consumers_per_replica);
   flow.has_reports = flow.reported_capacity && reported_.knows_threads();
-  const ThroughputEvidence evidence = measures ? measure_throughput(options_, history_, flow) : ThroughputEvidence{};
+  ThroughputEvidence evidence = measures ? measure_throughput(options_, history_, flow) : ThroughputEvidence{};
+  // Until the usual age is known, slow handlers look like a backlog. What was consumed is still a lower bound.
+  if (!are_waits_known) evidence = {.at_least = evidence.at_least};
   // replicaCapacity counts messages, whatever their weight.
   auto configured = options_.replica_capacity;
   if (configured) *configured *= std::max(1.0, flow.mean_weight);

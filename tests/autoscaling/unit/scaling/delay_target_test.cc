@@ -216,6 +216,7 @@ TEST(DelayTarget, MeasuresNothingBeforeItKnowsTheUsualAge) {
   group.read(0, 1'000, 1'000, 24);
   group.read(15, 1'400, 1'200, 24);
   EXPECT_FALSE(group.flow.capacity.is_known());
+  EXPECT_GT(group.flow.capacity.best, 0) << "without a lower bound, lagThreshold would decide";
   group.read(30, 1'800, 1'400, 24);
   EXPECT_TRUE(group.flow.capacity.is_known());
 }
