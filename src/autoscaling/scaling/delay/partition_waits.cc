@@ -9,6 +9,8 @@ namespace {
 
 constexpr double kStallMessages = 5;     // a partition that could have consumed these, and did not, is stalled
 constexpr double kSetAsideFactor = 1.3;  // times the median age; a smaller difference is chance
+// A slow replica's offsets also stall, but only briefly compared with the wait that builds up behind them.
+constexpr double kStalledWaitShare = 0.25;
 // A reading uses the reports that the previous one requested, and another scaler replica may get the polls in between.
 constexpr int64_t kReportedQueuesKeptMs = 120'000;
 constexpr double kNoBound = std::numeric_limits<double>::infinity();
@@ -55,6 +57,12 @@ std::vector<double> reported_backlogs(const FlowSample& sample, const Flow& flow
   return backlogs;
 }
 
+double shortest_stall_s(const Flow& flow) {
+  const auto count = static_cast<double>(flow.partitions.size());
+  const double partition_capacity = flow.capacity.best * std::max(1, flow.size.joined) / count;
+  return std::max(flow.scales.commit_gap(), partition_capacity > 0 ? kStallMessages / partition_capacity : 0);
+}
+
 bool has_stalled_lately(const OffsetHistory& history, size_t partition, double stall_s, double within_s) {
   for (auto point = history.points().rbegin();
        point != history.points().rend() && history.now().at_s - point->at_s <= within_s; ++point) {
@@ -93,12 +101,14 @@ double due_rate_of(const OffsetHistory& history, size_t index, const PartitionFl
 
 }  // namespace
 
+bool stall_explains_wait(const OffsetHistory& history, const Flow& flow, size_t partition, double within_s) {
+  const double stall_s = std::max(shortest_stall_s(flow), kStalledWaitShare * flow.partitions[partition].wait_s);
+  return has_stalled_lately(history, partition, stall_s, within_s);
+}
+
 void measure_waits(const FlowSample& sample, const OffsetHistory& history, bool sets_aside, Flow& flow) {
   const TimeScales& scales = flow.scales;
-  const auto count = static_cast<double>(flow.partitions.size());
-  const double partition_capacity = flow.capacity.best * std::max(1, flow.size.joined) / count;
-  const double stall_s =
-      std::max(scales.commit_gap(), partition_capacity > 0 ? kStallMessages / partition_capacity : 0);
+  const double stall_s = shortest_stall_s(flow);
   const std::vector<double> reported = reported_backlogs(sample, flow);
   for (size_t i = 0; i < flow.partitions.size(); ++i) {
     const OffsetHistory::Offsets& now = history.now().partitions[i];

@@ -14,4 +14,8 @@ namespace gantry::scaling {
 // `sets_aside`, every partition's lag counts.
 void measure_waits(const FlowSample& sample, const OffsetHistory& history, bool sets_aside, Flow& flow);
 
+// Whether the partition's offset stood still for much of its wait in the last `within_s`, as behind one slow message.
+// Call it after measure_waits.
+bool stall_explains_wait(const OffsetHistory& history, const Flow& flow, size_t partition, double within_s);
+
 }  // namespace gantry::scaling

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <cmath>
 
+#include "scaling/delay/partition_waits.h"
 #include "scaling/delay/slot_sums.h"
 
 namespace gantry::scaling {
@@ -133,7 +134,8 @@ class ThroughputMeter {
       all.add(from, now_, i, partition);
       if (!partition.behind || !never_ran_dry(from, now_, i)) continue;
       busy_share += partition.share;
-      if (!partition.pinned && partition.wait_s >= worst_wait_s_ / 2) worst.add(from, now_, i, partition);
+      if (partition.pinned || stall_explains_wait(history_, flow_, i, now_.at_s - from.at_s)) continue;
+      if (partition.wait_s >= worst_wait_s_ / 2) worst.add(from, now_, i, partition);
     }
     if (is_shortest) evidence_.falls_behind = is_mostly_behind(flow_) && all.produced > all.consumed;
     if (from.at_s < changed_s_ + scales_.pause) return;
@@ -142,6 +144,8 @@ class ThroughputMeter {
       evidence_.saturated = all.rate;
       add_measurement(all, from, mean);
     }
+    // If slow messages pin many offsets, they also delay the others.
+    if (pinned_share_ > kPinnedShareMax) return;
     if (worst.share <= 0 || (!worst.is_most() && now_.at_s - from.at_s < flow_.chance_age_s())) return;
     // A consumer that serves its partitions in turn starves some of them at any time, and rushes through others. The
     // whole group bounds the result: while its lag grows, the busiest replica consumes at most its share.

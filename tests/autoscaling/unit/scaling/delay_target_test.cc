@@ -221,6 +221,19 @@ TEST(DelayTarget, MeasuresNothingBeforeItKnowsTheUsualAge) {
   EXPECT_TRUE(group.flow.capacity.is_known());
 }
 
+TEST(DelayTarget, SlowMessagesInARowAreNoMeasurement) {
+  Group group(kLearning);
+  group.partitions = 8;
+  int t = 0;
+  // All offsets trail by 10 s. One stands still for 30 s, and then advances only to the next slow messages.
+  for (const double age_s : {0, 0, 0, 0, 0, 0, 0, 0, 12, 27, 42, 41, 40, 39, 38, 0}) {
+    group.hot_lag = 10 * age_s;
+    group.read(t, 1'000 + 80.0 * t, 80 * 10, 8);
+    EXPECT_FALSE(group.flow.capacity.is_known()) << t;
+    t += 15;
+  }
+}
+
 TEST(DelayTarget, AReleasedOffsetIsNoThroughput) {
   Group group(kLearning);
   group.partitions = 4;
