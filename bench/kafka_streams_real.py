@@ -1,6 +1,6 @@
 """Scales real Kafka Streams applications with the unedited output of `gantry init`. bench/kafka_streams calls it.
 
-The applications read the same topic at the same time, and their instances share one JVM (StreamsHost.java).
+The applications read the same topic at the same time, and their instances share one JVM.
 """
 
 import collections
@@ -9,12 +9,9 @@ import itertools
 import json
 import os
 import subprocess
-import sys
-import tempfile
 import threading
 import time
-import urllib.request
-from collections.abc import Iterator, Sequence
+from collections.abc import Sequence
 from concurrent.futures import ThreadPoolExecutor
 from dataclasses import dataclass, field
 from pathlib import Path
@@ -22,16 +19,12 @@ from typing import Any
 
 import yaml
 from confluent_kafka import Consumer, TopicPartition
+from hosted_replicas import INSTANCE, gantry_up, shared_jvm, work_directory
 
-ROOT = Path(__file__).resolve().parents[1]
-sys.path += [
-    str(ROOT / folder)
-    for folder in ("tests/monitoring/peers/kafka", "tests", "tests/autoscaling/peers/e2e", "examples/kafka-streams")
-]
-
-from gantry_process import BINARY  # noqa: E402
-from kafka_broker import Broker, eventually  # noqa: E402
-from local_kafka import WORD_COUNT, background, free_ports, wait_for_log  # noqa: E402
+# isort: split
+from gantry_process import BINARY
+from kafka_broker import Broker, eventually
+from local_kafka import background, wait_for_log
 
 INPUT = "lines"
 PARTITIONS = 6
@@ -52,15 +45,6 @@ SETTINGS = {
     "STREAMS_POLL_MS": "1000",
     "STREAMS_FETCH_MAX_WAIT_MS": "2000",
 }
-[HOST_PORT] = free_ports(1)
-# A replica: it runs an instance in the shared JVM, and ends when that has closed.
-INSTANCE = [
-    "bash",
-    "-c",
-    f"exec 3<>/dev/tcp/127.0.0.1/{HOST_PORT}; trap 'echo stop >&3' TERM; env >&3; echo >&3; "
-    "(trap '' TERM; exec cat <&3) & wait; wait",
-]
-
 
 Phases = Sequence[tuple[float, float]]  # Records a second, and seconds.
 
@@ -193,17 +177,7 @@ def workload(run: Run, bootstrap: str) -> dict[str, Any]:
 def scale_under_load(runs: list[Run], broker: Broker, load: Load, phases: Phases, directory: Path) -> None:
     """Runs all applications in one `gantry up`, and writes its explanations to explain.jsonl."""
     objects = [one for run in runs for one in (workload(run, broker.bootstrap), run.manifest)]
-    (directory / "all.yaml").write_text(yaml.safe_dump_all(objects))
-    [port] = free_ports(1)
-    files = [f"--file={directory}/all.yaml", f"--logs={directory}/logs", f"--volumes={directory}/volumes"]
-    command = [BINARY, "up", *files, f"--http=127.0.0.1:{port}", "--stop-timeout=30s"]
-
-    def scaled_objects() -> dict[str, Any]:
-        with urllib.request.urlopen(f"http://127.0.0.1:{port}/api/state", timeout=60) as response:
-            return {one["name"]: one for one in json.load(response)["scaled_objects"]}
-
-    with background(command, directory / "up.log") as up, ThreadPoolExecutor(1) as pool:
-        eventually(scaled_objects, "gantry up")
+    with gantry_up(objects, directory) as scaled_objects, ThreadPoolExecutor(1) as pool:
         for run in runs:
             eventually(lambda run=run: is_running(run, directory / "logs"), f"first instance of {run.name}")
         start = time.time()
@@ -218,8 +192,6 @@ def scale_under_load(runs: list[Run], broker: Broker, load: Load, phases: Phases
         sending.result()
         for run in runs:
             eventually(lambda run=run: len(outputs(broker, run, load)) >= load.count, f"end of {run.name}'s backlog")
-        up.terminate()
-        up.wait(60)
 
 
 def is_running(run: Run, logs: Path) -> bool:
@@ -248,27 +220,6 @@ def check_outputs(run: Run, broker: Broker, load: Load, since: float) -> None:
         expected = [1 if run.settings.get("STATEFUL") == "false" else n + 1 for n in range(len(times))]
         run.is_exact &= [count for count, _ in results[key]] == expected
         run.delays_s += [at - sent for sent, (_, at) in zip(times, results[key], strict=False) if sent >= since]
-
-
-@contextlib.contextmanager
-def shared_jvm(directory: Path) -> Iterator[None]:
-    home = subprocess.check_output([WORD_COUNT, "setup"], text=True).strip()
-    classes = f"{directory}:{home}/classes:{home}/lib/*"
-    subprocess.run(["javac", "-cp", classes, "-d", directory, ROOT / "bench/StreamsHost.java"], check=True)
-    options = ["-Xmx3g", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1", f"-Djava.io.tmpdir={directory}"]
-    options += ["-Dorg.slf4j.simpleLogger.defaultLogLevel=warn"]
-    log = directory / "host.log"
-    with background(["java", *options, "-cp", classes, "gantry.wordcount.StreamsHost", str(HOST_PORT)], log) as host:
-        wait_for_log(host, log, "listening")
-        yield
-
-
-@contextlib.contextmanager
-def work_directory(keep: Path | None) -> Iterator[Path]:
-    with tempfile.TemporaryDirectory(prefix="gantry-streams-") as temporary:
-        if keep:
-            keep.mkdir(parents=True)
-        yield keep.resolve() if keep else Path(temporary)
 
 
 def run_all(runs: list[Run], phases: Phases, keep: Path | None) -> None:

@@ -12,15 +12,16 @@ import java.util.Map;
 import org.apache.kafka.streams.KafkaStreams;
 
 /**
- * Runs instances of the word-count example in one JVM, so that a small machine can hold a hundred of them.
+ * Runs replicas in one JVM, so that a small machine can hold a hundred of them.
  *
- * <p>Each connection is one instance. It sends NAME=VALUE lines and an empty line; one more line stops the instance.
+ * <p>Each connection is one replica. It sends NAME=VALUE lines and an empty line; one more line stops the replica. A
+ * replica with TOPICS is a {@link PlainConsumer}, and any other is an instance of the word-count example.
  */
-public final class StreamsHost {
+public final class ReplicaHost {
   /** Stands in for the start of a JVM. */
   private static final long START_UP_MS = 5_000;
 
-  private StreamsHost() {}
+  private ReplicaHost() {}
 
   /** Listens on the given loopback port. */
   public static void main(String[] args) throws IOException {
@@ -43,17 +44,23 @@ public final class StreamsHost {
         environment.put(parts[0], parts[parts.length - 1]);
       }
       Thread.sleep(START_UP_MS);
-      Settings settings = new Settings(environment);
-      KafkaStreams streams = new KafkaStreams(WordCount.topology(settings), settings.streams());
-      streams.setStateListener((state, previous) -> output.println("state " + state));
-      streams.start();
+      Runnable stop = environment.containsKey("TOPICS")
+          ? PlainConsumer.start(environment, output) : startStreams(new Settings(environment), output);
       try {
         input.readLine();
       } finally {
-        WordCount.close(streams, settings.leaveGroupOnClose());
+        stop.run();
       }
     } catch (IOException | InterruptedException e) {
       e.printStackTrace();
     }
+  }
+
+  /** Returns what stops the instance. */
+  private static Runnable startStreams(Settings settings, PrintStream output) {
+    KafkaStreams streams = new KafkaStreams(WordCount.topology(settings), settings.streams());
+    streams.setStateListener((state, previous) -> output.println("state " + state));
+    streams.start();
+    return () -> WordCount.close(streams, settings.leaveGroupOnClose());
   }
 }
