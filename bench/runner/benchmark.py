@@ -53,7 +53,9 @@ class Run(contextlib.ExitStack):
         super().__init__()
         self.options = options
         self.with_peers: bool = not options.without_peers
-        self.builds = {"Gantry": current_build()} | ({tables.BASELINE: options.baseline} if options.baseline else {})
+        self.builds = {"Gantry": current_build()}
+        for number, binary in enumerate(options.baseline, 1):
+            self.builds[tables.BASELINE + (f" {number}" if len(options.baseline) > 1 else "")] = binary
         self.comparisons: list[Comparison] = []
         self._machine = observer
         options.output.mkdir(parents=True, exist_ok=True)
@@ -145,7 +147,14 @@ class Benchmark:
         add("--parts", nargs="+", choices=self._parts, default=list(self._parts))
         add("--cases", nargs="+", metavar="TEXT", help="only the cases whose name contains one of these")
         add("--rounds", type=round_count, default=rounds_default, help="default: %(default)s")
-        add("--baseline", type=executable, metavar="BINARY", help="another build of Gantry to compare $GANTRY with")
+        add(
+            "--baseline",
+            type=executable,
+            nargs="+",
+            default=[],
+            metavar="BINARY",
+            help="builds to compare $GANTRY with",
+        )
         add("--without-peers", action="store_true", help="measure only the builds of Gantry")
         add("--smoke", action="store_true", help="one small round without warm-up, also on a busy machine")
         add("--output", type=lambda text: Path(text).absolute(), default=ROOT / "build/bench", metavar="DIRECTORY")

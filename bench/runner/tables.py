@@ -115,11 +115,12 @@ def markdown(table: Table) -> str:
 
 
 def without_baseline(comparison: Comparison) -> Comparison:
+    kept = [name for name in comparison.contenders if not name.startswith(BASELINE)]
     return dataclasses.replace(
         comparison,
-        contenders=[name for name in comparison.contenders if name != BASELINE],
-        rounds=[{name: one[name] for name in one if name != BASELINE} for one in comparison.rounds],
-        not_steady=[name for name in comparison.not_steady if name != BASELINE],
+        contenders=kept,
+        rounds=[{name: one[name] for name in kept} for one in comparison.rounds],
+        not_steady=[name for name in comparison.not_steady if name in kept],
     )
 
 

@@ -170,6 +170,13 @@ def test_a_benchmark_compares_two_builds_and_a_warm_peer(measure, tmp_path):
     assert list((tmp_path / "out").iterdir()) == []
 
 
+def test_several_baselines_are_numbered_and_not_published(measure, tmp_path):
+    (comparison,) = measure(FakeMachine(), "--baseline", tmp_path / "old", tmp_path / "new").comparisons
+    rates = {name: figures["per_s"] for name, figures in comparison.rounds[0].items()}
+    assert rates == {"Gantry": 300, "Baseline 1": 200, "Baseline 2": 300, "JVM": 100}
+    assert tables.without_baseline(comparison).contenders == ["Gantry", "JVM"]
+
+
 def test_a_peer_that_never_settles_is_named(measure):
     assert tables.warnings(measure(FakeMachine(), compiling_runs=999)) == ['JVM did not become steady before "Send".']
 
