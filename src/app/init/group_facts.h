@@ -51,6 +51,7 @@ struct GroupFacts {
   bool uses_streams_protocol = false;  // KIP-1071
   std::int64_t changelog_records = 0;  // Kafka Streams: in the largest changelog partition
   bool has_static_members = false;
+  bool may_poll_batches = false;  // Kafka: a member may be Java's consumer, which handles many records between polls
   bool members_share_a_host = false;
   // Kafka: partitions, as topic and id, that have records but no commit, although their member commits in others.
   std::set<std::pair<std::string, std::int32_t>> passed_over;

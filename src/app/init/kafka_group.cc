@@ -15,6 +15,7 @@ void add_kafka_members(const kafka::GroupLag& group, GroupFacts& facts) {
   const std::vector<kafka::GroupMember>& members = group.description->members;
   facts.stream_threads = kafka::stream_threads_of(members);
   facts.has_static_members = std::ranges::any_of(members, &kafka::GroupMember::is_static);
+  facts.may_poll_batches = std::ranges::any_of(members, [](const auto& one) { return one.client_id != "rdkafka"; });
   std::set<std::string> hosts;
   Topics assigned;
   for (const kafka::GroupMember& member : members) {

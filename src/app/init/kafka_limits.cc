@@ -6,8 +6,15 @@
 #include "kafka/streams_state.h"
 
 namespace gantry::init {
+namespace {
 
-std::vector<std::string> kafka_scaling_limits(const GroupFacts& facts, double target_s) {
+constexpr double kDefaultPollRecords = 500;
+// Java's consumer takes a step of a rebalance only in a poll: it joins and syncs, in each of two rounds.
+constexpr double kCooperativeRebalancePolls = 4;
+
+}  // namespace
+
+std::vector<std::string> kafka_scaling_limits(const GroupFacts& facts, double target_s, double consumer_rate) {
   std::vector<std::string> limits;
   const bool has_large_state = facts.changelog_records > kafka::kAcceptableRecoveryLag;
   const auto probing_s = static_cast<double>(kafka::kProbingRebalanceInterval.count());
@@ -24,6 +31,14 @@ std::vector<std::string> kafka_scaling_limits(const GroupFacts& facts, double ta
         "the target of {} s cannot be held across a scale-in unless session.timeout.ms is well below it: the members "
         "have a group.instance.id, so a stopped pod keeps its partitions for that long; lower the timeout, or remove "
         "group.instance.id",
+        target_s));
+  }
+  if (facts.assignor == "cooperative-sticky" && facts.may_poll_batches &&
+      consumer_rate * target_s < kCooperativeRebalancePolls * kDefaultPollRecords) {
+    limits.push_back(fmt::format(
+        "the target of {} s may be missed for minutes at each scale-out, also after a trial with fewer replicas: with "
+        "the cooperative sticky assignor, Java's consumer needs several polls for a rebalance, and under a backlog "
+        "each has 500 records by default; lower max.poll.records to about a second of work",
         target_s));
   }
   if (facts.uses_streams_protocol &&

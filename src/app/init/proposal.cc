@@ -279,7 +279,8 @@ class Proposer {
 
   void add_sizing() {
     const double target_s = add_target();
-    for (std::string& limit : kafka_scaling_limits(facts_, target_s)) warn(std::move(limit));
+    const double known_rate = request_.capacity.value_or(measured_.capacity.value_or(measured_.capacity_at_least));
+    for (std::string& limit : kafka_scaling_limits(facts_, target_s, known_rate / per_replica_)) warn(std::move(limit));
     if (facts_.is_streams) {
       add("rebalanceCostSeconds", std::nullopt, "the scaler measures the pause at each change of size");
       add("metricsUrls", std::nullopt,

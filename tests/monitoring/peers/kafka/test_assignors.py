@@ -47,8 +47,9 @@ def members(broker, group, subscriptions, settings):
         yield
 
 
-def init(gantry, broker, group):
-    return gantry.run("init", "--bootstrap-server", broker.bootstrap, "-g", group, "--deployment=worker", "--watch=0s")
+def init(gantry, broker, group, *options):
+    target = ["-g", group, "--deployment=worker", "--watch=0s"]
+    return gantry.run("init", "--bootstrap-server", broker.bootstrap, *target, *options)
 
 
 @pytest.mark.parametrize("assignor", ASSIGNORS)
@@ -74,6 +75,23 @@ def test_doctor_warns_of_a_maximum_that_counts_one_topic(gantry, broker, name, t
         manifest["spec"]["maxReplicaCount"] = maximum
         _, findings = doctor(tmp_path / "object.yaml", manifest)
     assert ("warning worker maximum" in findings and "raise it to 12" in findings) == warns, findings
+
+
+@pytest.mark.parametrize(
+    ("assignor", "client", "capacity", "warns"),
+    [
+        ("cooperative-sticky", "consumer-billing-1", [], True),
+        ("cooperative-sticky", "consumer-billing-1", ["--capacity=5"], True),
+        ("cooperative-sticky", "consumer-billing-1", ["--capacity=50"], False),
+        ("cooperative-sticky", "rdkafka", [], False),
+        ("roundrobin", "consumer-billing-1", [], False),
+    ],
+)
+def test_init_warns_of_long_polls_in_a_cooperative_rebalance(
+    gantry, broker, name, topics, assignor, client, capacity, warns
+):
+    with members(broker, name, [topics], ASSIGNORS[assignor][0] | {"client.id": client}):
+        assert ("lower max.poll.records" in init(gantry, broker, name, *capacity).stdout) == warns
 
 
 def test_listeners_with_their_own_topics_add_up(gantry, broker, name, topics):
