@@ -133,6 +133,8 @@ json::array explanation_of(const autoscaler::ScaledObjectRunner& runner, const O
     if (target == targets.end()) continue;
     const std::string prefix = inputs.scaled_on.size() > 1 ? input.spec.name + ": " : "";
     lines.push_back({{"key", "delay"}, {"text", prefix + triggers::delay_summary(target->status)}});
+    if (const std::string measured = triggers::delay_measurements(target->status); !measured.empty())
+      lines.push_back({{"key", "measured"}, {"text", prefix + measured}});
     if (!target->status.member_warning.empty())
       lines.push_back({{"key", "members"}, {"text", prefix + target->status.member_warning}});
   }

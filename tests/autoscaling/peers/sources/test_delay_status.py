@@ -99,6 +99,7 @@ def test_the_demo_starts_and_up_reports_its_target(binary, eventually, gantry):
 
         assert eventually(exported).items() >= {"target_delay_seconds": 20, "target_missed": 0}.items()
         assert re.search(r"delay +the target of 20 s is met", gantry("explain", "--http", url).stdout)
+        eventually(lambda: re.search(r"measured +one replica handles", gantry("explain", "--http", url).stdout))
     finally:
         demo.stop()
 

@@ -142,4 +142,6 @@ def test_a_departed_static_member_is_named_and_its_pause_is_measured(run):
     wait_for = run(2, settings, targetDelaySeconds="20", replicaCapacity=str(CAPACITY))
     missed = wait_for(lambda status: "static member" in status["summary"], "miss after the scale-in")
     assert "app-1" in missed["summary"] and "session.timeout.ms" in missed["summary"]
-    assert wait_for(lambda status: status["pause_s"], "measured pause")["pause_s"] > 0.8 * SESSION_TIMEOUT_S
+    measured = wait_for(lambda status: status["pause_s"], "measured pause")
+    assert measured["pause_s"] > 0.8 * SESSION_TIMEOUT_S
+    assert "a change of size pauses partitions for" in measured["explanation"]
