@@ -38,9 +38,7 @@ endif()
 set(GANTRY_PROFILE "" CACHE STRING "generate or use; empty for no profile-guided and link-time optimization")
 set(GANTRY_PROFILE_generate -fprofile-generate)
 # Code that the training does not reach keeps its usual optimization. Threads share counters without a lock.
-# g++ can give a function a different control flow in the two passes. It then ignores that function's profile and warns.
-set(GANTRY_PROFILE_use -fprofile-use -fprofile-partial-training -fprofile-correction -flto=auto
-                       -Wno-error=coverage-mismatch)
+set(GANTRY_PROFILE_use -fprofile-use -fprofile-partial-training -fprofile-correction -flto=auto)
 target_link_options(gantry_flags INTERFACE ${GANTRY_PROFILE_${GANTRY_PROFILE}})
 if(GANTRY_PROFILE)  # Only these can index the symbols of objects for link-time optimization.
   set(CMAKE_AR ${CMAKE_CXX_COMPILER_AR})

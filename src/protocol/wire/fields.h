@@ -63,7 +63,8 @@ Error malformed(std::string_view name, std::string_view expected, std::string_vi
 // The usual integer, which std::from_chars reads at three times the cost. nullopt for any other text.
 std::optional<std::int64_t> plain_digits(std::string_view text);
 
-inline bool parse(std::string_view text, std::string& out) {
+// Left to itself, g++ inlines this early in only one pass of a profile-guided build, and then rejects the profile.
+[[gnu::always_inline]] inline bool parse(std::string_view text, std::string& out) {
   out.clear();  // Appending costs less than assigning.
   out.append(text);
   return true;
