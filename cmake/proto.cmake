@@ -33,7 +33,8 @@ target_include_directories(gantry_messages SYSTEM PUBLIC ${proto_out})
 target_link_libraries(gantry_messages PUBLIC gantry_flags)
 # PRIVATE: their compile flags would make the precompiled headers of those that use the messages useless
 target_link_libraries(gantry_messages PRIVATE protobuf::libprotobuf)
-target_compile_options(gantry_messages PRIVATE -w $<$<CONFIG:Release>:-O1>)
+# Without NDEBUG, newer versions of Protobuf verify every field of a message each time that they serialize it.
+target_compile_options(gantry_messages PRIVATE -w "$<$<CONFIG:Release>:-O1;-DNDEBUG>")
 set_target_properties(gantry_messages PROPERTIES UNITY_BUILD OFF)  # its files repeat names
 
 # RocketMQ's gRPC messages are a library of their own, so that only the folders that serve them wait for it.
@@ -47,7 +48,7 @@ add_custom_command(
 add_library(gantry_rocketmq_v2 STATIC ${rocketmq_v2})
 target_include_directories(gantry_rocketmq_v2 SYSTEM PUBLIC ${proto_out})
 target_link_libraries(gantry_rocketmq_v2 PUBLIC gantry_flags PRIVATE protobuf::libprotobuf)
-target_compile_options(gantry_rocketmq_v2 PRIVATE -w $<$<CONFIG:Release>:-O1>)
+target_compile_options(gantry_rocketmq_v2 PRIVATE -w "$<$<CONFIG:Release>:-O1;-DNDEBUG>")
 gantry_use_profile(gantry_rocketmq_v2)
 
 function(gantry_proto_clients)
