@@ -3,6 +3,7 @@
 import json
 import os
 import pathlib
+import re
 import subprocess
 import sys
 
@@ -49,6 +50,15 @@ def test_demo_runs_as_nobody(release, bare_root):
 
     verdict = json.loads(report)["verdict"]
     assert verdict["lost"] == 0 and verdict["max_replicas"] > 1
+
+
+def test_no_library_uses_the_allocator_of_glibc(release):
+    environment = {"LD_DEBUG": "bindings", "LD_BIND_NOW": "1"}
+    bindings = subprocess.run(
+        [release / "bin/gantry", "version"], env=environment, capture_output=True, text=True
+    ).stderr
+    providers = re.findall(r"file \S*/lib/gantry/.* to (\S+) .*symbol `(?:malloc|free|malloc_usable_size)'", bindings)
+    assert {pathlib.Path(path).name for path in providers} == {"gantry"}
 
 
 def test_archive_has_completions_man_page_and_licences(release):
