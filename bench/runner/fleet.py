@@ -134,9 +134,11 @@ def sets_in_sync(controllers: Any, names: Sequence[str]) -> Iterator[Heartbeats]
 
 def largest_fleet() -> int:
     """10,000 replica sets, or as many thousands as this machine can connect. Each broker needs a local port, and a
-    descriptor in the node, which keeps a sixteenth of its descriptors for itself."""
+    descriptor in the node, which keeps a sixteenth of its descriptors for itself.
+
+    Linux gives even ports to connect(). Once they are used up, each call searches them all and stalls the fleet."""
     first_port, last_port = map(int, Path("/proc/sys/net/ipv4/ip_local_port_range").read_text().split())
-    connections = min(raise_open_files_max() * 15 // 16, last_port - first_port) - 500
+    connections = min(raise_open_files_max() * 15 // 16, (last_port - first_port) // 2) - 500
     if connections < 3_000:
         sys.exit("a fleet needs at least 4,096 open files: raise the hard limit (ulimit -Hn)")
     return min(10_000, connections // 3_000 * 1_000)
