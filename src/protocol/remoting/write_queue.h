@@ -5,7 +5,7 @@
 #include <array>
 #include <boost/asio/buffer.hpp>
 #include <cstddef>
-#include <deque>
+#include <list>
 #include <string>
 
 #include "base/error.h"
@@ -44,7 +44,8 @@ class WriteQueue {
   std::string& open_piece();
 
   std::string* spare_;
-  std::deque<std::string> pieces_;  // none is empty
+  // Not a deque, which would allocate 576 bytes for each idle connection.
+  std::list<std::string> pieces_;   // none is empty
   std::size_t front_offset_ = 0;    // of the first piece, written already
   std::size_t sealed_ = 0;          // that many pieces from the front were gathered: they must not move any more
   bool appendable_ = false;         // the last piece may grow
