@@ -72,7 +72,10 @@ Result<void> read_option_files(const KafkaOptions& options, const ConnectionOpti
 }  // namespace
 
 CLI::Option* selects_kafka(CLI::Option* option, const KafkaOptions& options) {
-  // CLI11 checks needs() and excludes() after this.
+  // The selector must be set before CLI11 checks needs() and excludes(). Newer versions check those first by default.
+#if CLI11_VERSION_MAJOR > 2 || CLI11_VERSION_MINOR >= 6
+  option->callback_priority(CLI::CallbackPriority::PreRequirementsCheck);
+#endif
   return option->each([selector = options.selector](const std::string&) {
     if (selector->count() == 0) selector->add_result(std::string());
   });
