@@ -18,6 +18,8 @@ def test_flags_that_select_kafka_count_as_bootstrap_server(tmp_path, arguments, 
     properties = tmp_path / "client.properties"
     properties.write_text("security.protocol=UNKNOWN\n")
 
-    done = gantry.command(*(word.format(properties=properties) for word in arguments.split()), timeout_s=10, check=False)
+    done = gantry.command(
+        *(word.format(properties=properties) for word in arguments.split()), timeout_s=10, check=False
+    )
 
     assert done.returncode != 0 and error in done.stderr, done.stderr
