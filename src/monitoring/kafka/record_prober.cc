@@ -9,18 +9,33 @@ namespace gantry::kafka {
 namespace {
 
 constexpr std::size_t kPartitionsPerRound = 100;
+constexpr std::size_t kFetchBytes = 16'384;  // of each partition
+constexpr std::size_t kRecordOverheadBytes = 16;
 constexpr std::size_t kOpenTopicsMax = 5'000;  // then the handle is replaced
 
 using FetchRound = std::map<TopicPartition, std::int64_t>;
 using FetchedMessage = Owned<rd_kafka_message_t, rd_kafka_message_destroy>;
 
-// A client has one fetch position per partition, so several positions in one partition take several rounds.
+// A client has one fetch position per partition, so a round starts at each partition's lowest position.
 FetchRound take_round(std::set<Position>& positions) {
   FetchRound round;
   for (auto next = positions.begin(); next != positions.end() && round.size() < kPartitionsPerRound;) {
     next = round.emplace(next->partition, next->offset).second ? positions.erase(next) : std::next(next);
   }
   return round;
+}
+
+// Gives `record` to the positions of its partition that the fetch has reached. Returns whether the next one is so near
+// that reading on costs less than another fetch, as it does for groups that keep up with the same topic.
+bool answer_reached(const TopicPartition& partition, const NextRecord& record, std::size_t record_bytes,
+                    std::set<Position>& positions, NextRecords& found) {
+  const auto records_per_fetch = static_cast<std::int64_t>(kFetchBytes / (record_bytes + kRecordOverheadBytes));
+  for (auto next = positions.lower_bound({partition, 0}); next != positions.end() && next->partition == partition;
+       next = positions.erase(next)) {
+    if (next->offset > record.offset) return next->offset - record.offset <= records_per_fetch;
+    found[*next] = record;
+  }
+  return false;
 }
 
 }  // namespace
@@ -45,10 +60,10 @@ class RecordProber::Fetcher {
     NextRecords found;
     while (!positions.empty() && Clock::now() < deadline && !context_.cancelled) {
       FetchRound round = take_round(positions);
-      auto outcome = fetch_round(round, found);
+      auto outcome = fetch_round(round, positions, found);
       if (!outcome && outcome.error().code == Errc::unavailable) {
         close();  // a new handle knows about added partitions and new leaders
-        outcome = fetch_round(round, found);
+        outcome = fetch_round(round, positions, found);
       }
       if (outcome) continue;
       for (const auto& [partition, offset] : round) found[{partition, offset}] = std::unexpected(outcome.error());
@@ -69,7 +84,7 @@ class RecordProber::Fetcher {
                                             {"auto.commit.enable", "false"},
                                             {"fetch.wait.max.ms", "1"},
                                             {"fetch.error.backoff.ms", "50"},
-                                            {"max.partition.fetch.bytes", "16384"},
+                                            {"max.partition.fetch.bytes", std::to_string(kFetchBytes)},
                                             {"fetch.max.bytes", "1048576"},
                                             {"queued.max.messages.kbytes", "16384"}});
       if (!handle) return std::unexpected(handle.error());
@@ -78,30 +93,36 @@ class RecordProber::Fetcher {
     return handle_->refresh_token();
   }
 
-  // Moves partitions from `round` to `found`. An error applies to those that remain.
-  Result<void> fetch_round(FetchRound& round, NextRecords& found) {
+  // Moves positions from `round`, and nearby ones from `later`, to `found`. An error applies to what remains in `round`.
+  Result<void> fetch_round(FetchRound& round, std::set<Position>& later, NextRecords& found) {
     if (auto opened = open(); !opened) return opened;
     if (auto opened = open_topics(round); !opened) return opened;
     if (auto skipped = skip_unreadable(round, found); !skipped) return skipped;
-    for (const auto& [partition, offset] : round)
+    std::set<TopicPartition> fetching;
+    for (const auto& [partition, offset] : round) {
       rd_kafka_consume_start_queue(topics_.at(partition.topic).get(), partition.id, offset, handle_->queue());
+      fetching.insert(partition);
+    }
 
     Error failure{Errc::timeout, "the fetch timed out"};
     const auto deadline = Clock::now() + context_.timeouts.request;
-    while (!round.empty() && Clock::now() < deadline && !context_.cancelled) {
+    while (!fetching.empty() && Clock::now() < deadline && !context_.cancelled) {
       const FetchedMessage message(rd_kafka_consume_queue(handle_->queue(), kWaitSliceMs));
       if (!message || message->rkt == nullptr) continue;
-      const auto entry = round.find({rd_kafka_topic_name(message->rkt), message->partition});
-      if (entry == round.end()) continue;
+      const TopicPartition partition{rd_kafka_topic_name(message->rkt), message->partition};
+      if (!fetching.contains(partition)) continue;
       if (message->err == RD_KAFKA_RESP_ERR__UNKNOWN_PARTITION) {
         failure = handle_->error_of(message->err);
         break;
       }
-      found[{entry->first, entry->second}] = to_next_record(*message);
-      stop(entry->first);
-      round.erase(entry);
+      const auto record = to_next_record(*message);
+      if (const auto first = round.extract(partition)) found[{partition, first.mapped()}] = record;
+      const bool is_record = message->err == RD_KAFKA_RESP_ERR_NO_ERROR;
+      if (is_record && answer_reached(partition, *record, message->key_len + message->len, later, found)) continue;
+      stop(partition);
+      fetching.erase(partition);
     }
-    for (const auto& entry : round) stop(entry.first);
+    for (const TopicPartition& partition : fetching) stop(partition);
     discard_prefetched();
     if (!round.empty()) return std::unexpected(failure);
     return {};
