@@ -275,6 +275,8 @@ def exporter_differences(table, topic, group):
     ],
 )
 def test_the_exporter_agrees_with_the_other_readers_on_every_figure(table, name, group):
+    if group == "sync-pull" and "pull" not in table.consumers_of(name):
+        group = "sync-legacy-pull"
     settles(lambda: exporter_differences(table, name, group), {})
 
 
