@@ -39,7 +39,9 @@ void AckHistory::on_unavailable(std::string_view broker, std::int64_t now_ms) {
   recovery_until_ms_ = now_ms + kRecoveryMs;
   if (pop_time_ms_by_identity_.size() >= kEntriesMax) pop_time_ms_by_identity_.clear();
   for (auto& [key, queue] : queues_) {
-    if (std::get<2>(key) == broker) queue.replay_until_ms = now_ms + kReplayMs;
+    if (std::get<2>(key) != broker) continue;
+    if (now_ms >= queue.replay_until_ms) queue.has_replayed = false;
+    queue.replay_until_ms = now_ms + kReplayMs;
   }
 }
 
@@ -49,9 +51,13 @@ bool AckHistory::is_replayed(const Receipt& receipt, std::int64_t now_ms) {
   if (queue == nullptr || now_ms >= queue->replay_until_ms) return false;
   const std::int64_t offset = *receipt.handle.queue_offset;
   const auto entry = std::ranges::lower_bound(queue->entries, offset, {}, &Entry::offset);
-  if (entry == queue->entries.end() || offset == queue->entries.back().offset)
-    queue->replay_until_ms = std::min(queue->replay_until_ms, now_ms + kReorderingMs);
-  return entry != queue->entries.end() && entry->offset == offset && entry->fingerprint == receipt.fingerprint;
+  if (entry == queue->entries.end()) {
+    if (!queue->has_replayed) queue->end_replay(now_ms);
+    return false;
+  }
+  const bool is_acknowledged = entry->offset == offset && entry->fingerprint == receipt.fingerprint;
+  queue->has_replayed |= is_acknowledged;
+  return is_acknowledged;
 }
 
 // After an offset reset, the message's first POP is later than the one that was acknowledged.
@@ -61,9 +67,17 @@ bool AckHistory::is_redelivery_of_acknowledged(const Receipt& receipt) const {
   return found != pop_time_ms_by_identity_.end() && *receipt.first_pop_time_ms <= found->second;
 }
 
-void AckHistory::end_replay(const wire::MessageQueue& name, std::int64_t now_ms) {
-  if (Queue* queue = find(name.queue_id, name.topic, name.broker_name))
-    queue->replay_until_ms = std::min(queue->replay_until_ms, now_ms + kReorderingMs);
+void AckHistory::on_empty(const wire::MessageQueue& name, std::int64_t now_ms) {
+  Queue* queue = find(name.queue_id, name.topic, name.broker_name);
+  if (queue != nullptr && !queue->has_replayed) queue->end_replay(now_ms);
+}
+
+void AckHistory::on_reset(const wire::MessageQueue& name, std::int64_t now_ms) {
+  if (Queue* queue = find(name.queue_id, name.topic, name.broker_name)) queue->end_replay(now_ms);
+}
+
+void AckHistory::Queue::end_replay(std::int64_t now_ms) {
+  replay_until_ms = std::min(replay_until_ms, now_ms + kReorderingMs);
 }
 
 AckHistory::Queue* AckHistory::find(std::int32_t queue_id, const std::string& topic, const std::string& broker) {
@@ -77,7 +91,7 @@ void AckHistory::expire(std::int64_t now_ms) {
   next_expiry_ms_ = now_ms + kExpiryIntervalMs;
   if (now_ms >= recovery_until_ms_) decltype(pop_time_ms_by_identity_)().swap(pop_time_ms_by_identity_);
   for (auto queue = queues_.begin(); queue != queues_.end();) {
-    auto& [entries, replay_until_ms] = queue->second;
+    auto& [entries, replay_until_ms, has_replayed] = queue->second;
     for (; now_ms >= replay_until_ms && !entries.empty() && now_ms - entries.front().added_ms >= kKeepMs; --size_)
       entries.pop_front();
     queue = entries.empty() ? queues_.erase(queue) : std::next(queue);

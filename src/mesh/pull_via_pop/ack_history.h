@@ -2,7 +2,8 @@
 // some seconds old, so its POPs replay those messages, and the proxy can skip them.
 //
 // An offset reset looks the same, but must be delivered. A replay is therefore expected only after the broker was
-// unavailable, and only until the queue has caught up.
+// unavailable, and no longer once the queue has caught up without one. A queue that did replay can do so again:
+// Apache's broker discards its uncommitted POP positions up to 5 s after it has become the master.
 //
 // A new master also drops acknowledgements until it has minInSyncReplicas, although it reports success. It redelivers
 // those messages later through the POP retry topic, and they are skipped too.
@@ -34,8 +35,8 @@ class AckHistory {
   void on_unavailable(std::string_view broker, std::int64_t now_ms);
   // Call it for every popped message. Returns whether a failover has replayed an acknowledged one.
   bool is_replayed(const Receipt& receipt, std::int64_t now_ms);
-  // The queue has no more messages, or its offset is being reset.
-  void end_replay(const wire::MessageQueue& name, std::int64_t now_ms);
+  void on_empty(const wire::MessageQueue& name, std::int64_t now_ms);
+  void on_reset(const wire::MessageQueue& name, std::int64_t now_ms);
 
   std::size_t size() const { return size_; }
 
@@ -48,6 +49,9 @@ class AckHistory {
   struct Queue {
     std::deque<Entry> entries;  // By offset.
     std::int64_t replay_until_ms = 0;
+    bool has_replayed = false;  // In the period that ends at replay_until_ms.
+
+    void end_replay(std::int64_t now_ms);
   };
   using Key = std::tuple<std::int32_t, std::string, std::string>;  // Queue ID, topic and broker.
 

@@ -164,7 +164,7 @@ void Consumer::on_pop_response(const wire::MessageQueue& name, const wire::Comma
     return fail_pull(queue, status::kSystemError, pop_error(name, response) + cause, now_ms);
   }
   if (is_empty) {
-    group_->history().end_replay(name, now_ms);
+    group_->history().on_empty(name, now_ms);
     queue.respond_by_ms = now_ms;
     return;
   }
@@ -240,7 +240,7 @@ void Consumer::on_gate_response(PopGate& gate, const wire::Command& response, st
 bool Consumer::on_reset(const wire::MessageQueue& name, std::int64_t offset, std::int64_t now_ms) {
   const auto found = queues_.find(name);
   if (found == queues_.end()) return false;
-  group_->history().end_replay(name, now_ms);
+  group_->history().on_reset(name, now_ms);
   gate_of(*found, now_ms).reset(name.queue_id, offset, now_ms);
   return true;
 }

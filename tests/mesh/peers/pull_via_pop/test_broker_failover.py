@@ -106,7 +106,7 @@ def test_a_surviving_proxy_skips_the_replay_but_not_a_later_reset(new_pair, new_
     print(f"skipped {skipped}, repeated {group.history.repeats()}")
     assert skipped >= 300 and group.history.repeats() == 0
 
-    time.sleep(2)  # A queue that has caught up skips for one more second.
+    time.sleep(2)  # The proxy skips for 30 s after the outage, and the redeliveries took about that long.
     group.history.done.clear()
     group.command("group", "reset", group.name, "--topic", group.topic, "--to", "earliest")
     group.drain(timeout_s=120)

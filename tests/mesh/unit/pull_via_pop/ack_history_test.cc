@@ -36,13 +36,34 @@ TEST_F(AckHistoryTest, DeliversAnotherMessageAtTheSameOffset) {
   EXPECT_FALSE(history_.is_replayed(other, 0));
 }
 
-TEST_F(AckHistoryTest, DeliversAResetAfterTheReplay) {
+TEST_F(AckHistoryTest, SkipsASecondReplay) {
+  history_.on_unavailable("b", 0);
+  for (const std::int64_t now_ms : {0, 5'000}) {
+    for (const std::int64_t offset : {3, 5, 9}) EXPECT_TRUE(history_.is_replayed(receipt_at(offset), now_ms));
+    EXPECT_FALSE(history_.is_replayed(receipt_at(10), now_ms));
+    history_.on_empty({"b", 0, "t"}, now_ms);
+  }
+  EXPECT_FALSE(history_.is_replayed(receipt_at(3), AckHistory::kReplayMs));
+}
+
+TEST_F(AckHistoryTest, DeliversAResetThatPassesThroughTheProxy) {
   history_.on_unavailable("b", 0);
   EXPECT_TRUE(history_.is_replayed(receipt_at(9), 0));
+  history_.on_reset({"b", 0, "t"}, 0);
   EXPECT_FALSE(history_.is_replayed(receipt_at(3), 1'000));
 
   history_.on_unavailable("b", 2'000);
-  history_.end_replay({"b", 0, "t"}, 2'000);
+  history_.on_empty({"b", 0, "t"}, 2'000);
+  EXPECT_FALSE(history_.is_replayed(receipt_at(3), 3'000)) << "the earlier outage's replay does not count";
+}
+
+TEST_F(AckHistoryTest, DeliversAResetAfterAnOutageWithoutAReplay) {
+  history_.on_unavailable("b", 0);
+  EXPECT_FALSE(history_.is_replayed(receipt_at(10), 0));
+  EXPECT_FALSE(history_.is_replayed(receipt_at(3), 1'000));
+
+  history_.on_unavailable("b", 2'000);
+  history_.on_empty({"b", 0, "t"}, 2'000);
   EXPECT_FALSE(history_.is_replayed(receipt_at(3), 3'000));
 
   history_.on_unavailable("b", 4'000);
