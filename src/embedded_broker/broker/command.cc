@@ -4,6 +4,7 @@
 
 #include <boost/asio/io_context.hpp>
 #include <cstdio>
+#include <optional>
 
 #include "base/exit_code.h"
 #include "broker/broker.h"
@@ -21,6 +22,7 @@ int run_broker(const Config& config) {
   net::raise_open_files_max();
   net::defer_stop_signals();
   boost::asio::io_context io(1);
+  std::optional<net::Shutdown> shutdown;  // Outlives the fixture, so that a late signal cannot end its cleanup.
   Fixture fixture(io);
   Config prepared = config;
   const Result<void> ready = config.is_fixture ? fixture.prepare(prepared) : Result<void>();
@@ -38,17 +40,17 @@ int run_broker(const Config& config) {
   if (config.flush == store::Flush::async)
     spdlog::info("broker: acknowledged messages survive a process crash; use --flush sync to survive power loss");
   net::UnusedMemory unused(io);
-  net::Shutdown shutdown(io, [&](int signal) {
+  shutdown.emplace(io, [&](int signal) {
     spdlog::info("broker: signal {}, stopping", signal);
     unused.stop();
     fixture.stop();
     (*broker)->stop();
-    shutdown.finish();
+    shutdown->finish();
   });
   if (config.is_fixture) fixture.announce(**broker);
   net::run_loop(io, "broker");
   broker->reset();
-  return shutdown.forced() ? kForced : kDone;
+  return shutdown->forced() ? kForced : kDone;
 }
 
 }  // namespace gantry::broker

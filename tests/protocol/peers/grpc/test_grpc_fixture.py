@@ -5,6 +5,7 @@ import os
 import re
 import subprocess
 import sys
+import time
 
 import pytest
 from support import gantry, grpc_clients, grpc_servers, wire
@@ -22,7 +23,8 @@ def environment(tmp_path):
 
 def succeeds(*command, **options):
     done = subprocess.run(list(map(str, command)), capture_output=True, text=True, timeout=300, check=False, **options)
-    assert done.returncode == 0, done.stdout + done.stderr
+    print(done.stderr)  # pytest shows it if data is left behind.
+    assert done.returncode == 0, done.stdout
     return done.stdout
 
 
@@ -40,6 +42,17 @@ def test_the_junit_example(environment, tmp_path):
     java = "java", *grpc_clients.LIGHT_JVM, f"-Duser.home={tmp_path}", "-cp", classes
     launch = "org.junit.platform.console.ConsoleLauncher", "execute", "-c", "OrdersTest"
     assert "1 tests successful" in succeeds(*java, *launch, env=environment)
+
+
+def test_signals_during_the_stop_do_not_interrupt_the_cleanup(environment):
+    pipes = {"stdin": subprocess.PIPE, "stdout": subprocess.PIPE}
+    with subprocess.Popen(["gantry", "broker", "--fixture"], env=environment, **pipes) as broker:
+        data = json.loads(broker.stdout.readline())["data"]
+        broker.stdin.close()
+        while broker.poll() is None:
+            broker.terminate()
+            time.sleep(0.0001)
+    assert not os.path.exists(data)
 
 
 def test_two_fixtures_have_their_topics_and_end_with_a_killed_test(environment, tmp_path):
