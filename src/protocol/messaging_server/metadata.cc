@@ -22,6 +22,12 @@ wire::Command request_about(std::int32_t code, std::string_view field, std::stri
   return request;
 }
 
+wire::Command topic_config_request(std::string_view topic) {
+  wire::Command request = request_about(wire::request_code::kGetTopicConfig, "topic", topic);
+  request.fields.add("lo", "true");
+  return request;
+}
+
 template <class Body>
 Outcome<Body> body_of(const wire::Command& response) {
   if (response.code != wire::response_code::kSuccess) return std::unexpected(messaging::failure_of(response));
@@ -110,14 +116,12 @@ void Metadata::load_new_route(const std::string& topic) {
               [self = shared_from_this(), topic](wire::Command&& response) {
                 Outcome<TopicRoute> route = unknown_topic(topic, "no broker creates topics automatically");
                 if (const auto model = body_of<wire::TopicRouteData>(response)) {
-                  const auto former = self->routes_[topic].value;
-                  if (former && former->exists && !messaging::was_deleted(*former, *model)) {
-                    // store() keeps the former route.
-                    route = reject(v2::INTERNAL_SERVER_ERROR, "a broker of topic {} is unavailable", topic);
-                  } else if (auto found = messaging::route_of_new_topic(topic, *model)) {
+                  if (auto found = messaging::route_of_new_topic(topic, *model)) {
                     route = std::move(*found);
                     route->is_embedded = self->peer_->context().config.infers_lite();
                   }
+                  if (const auto former = self->routes_[topic].value; former && former->exists)
+                    return self->replace_if_deleted(topic, *former, *model, std::move(route));
                 } else if (model.error().code != v2::TOPIC_NOT_FOUND) {
                   route = std::unexpected(model.error());
                 }
@@ -125,20 +129,33 @@ void Metadata::load_new_route(const std::string& topic) {
               });
 }
 
+// The name servers alone cannot tell: a broker may have returned between the two lookups, or to only one of them.
+void Metadata::replace_if_deleted(const std::string& topic, const TopicRoute& former, const wire::TopicRouteData& model,
+                                  Outcome<TopicRoute> route) {
+  auto finish = [self = shared_from_this(), topic, route = std::move(route)](bool is_deleted) mutable {
+    // store() keeps the former route after this failure.
+    if (!is_deleted) route = reject(v2::INTERNAL_SERVER_ERROR, "a broker of topic {} is unavailable", topic);
+    store(self->routes_, topic, std::move(route), kShortLifetime);
+  };
+  if (!messaging::was_deleted(former, model)) return finish(false);
+  ask_brokers(former, topic_config_request(topic), [finish = std::move(finish)](wire::Command&& response) mutable {
+    finish(response.code == wire::response_code::kTopicNotExist);
+  });
+}
+
 // A topic whose type cannot be read is taken to have none, as for remoting clients.
 void Metadata::load_topic_type(const std::string& topic, TopicRoute route) {
   const auto shared = std::make_shared<TopicRoute>(std::move(route));
-  wire::Command request = request_about(wire::request_code::kGetTopicConfig, "topic", topic);
-  request.fields.add("lo", "true");
-  ask_brokers(*shared, request, [self = shared_from_this(), topic, shared](wire::Command&& response) {
-    const Config& settings = self->peer_->context().config;
-    const bool needs_type =
-        settings.is_strict && !queueing::is_retry_topic(topic) && !queueing::is_dead_letter_topic(topic);
-    if (const auto config = body_of<wire::TopicConfig>(response))
-      shared->type = messaging::declared_type_of(*config, needs_type);
-    shared->is_embedded = settings.infers_lite();
-    store<TopicRoute>(self->routes_, topic, std::move(*shared), kLifetime);
-  });
+  ask_brokers(*shared, topic_config_request(topic),
+              [self = shared_from_this(), topic, shared](wire::Command&& response) {
+                const Config& settings = self->peer_->context().config;
+                const bool needs_type =
+                    settings.is_strict && !queueing::is_retry_topic(topic) && !queueing::is_dead_letter_topic(topic);
+                if (const auto config = body_of<wire::TopicConfig>(response))
+                  shared->type = messaging::declared_type_of(*config, needs_type);
+                shared->is_embedded = settings.infers_lite();
+                store<TopicRoute>(self->routes_, topic, std::move(*shared), kLifetime);
+              });
 }
 
 void Metadata::group(const std::string& name, const std::string& topic, Callback<SubscriptionGroupConfig> done) {

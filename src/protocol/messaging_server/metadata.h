@@ -56,6 +56,8 @@ class Metadata : public std::enable_shared_from_this<Metadata> {
 
   void load_route(const std::string& topic);
   void load_new_route(const std::string& topic);
+  void replace_if_deleted(const std::string& topic, const messaging::TopicRoute& former,
+                          const wire::TopicRouteData& model, Outcome<messaging::TopicRoute> route);
   void load_topic_type(const std::string& topic, messaging::TopicRoute route);
   void load_group(const std::string& name, const Route& route);
   // Yields the first success. Without one: a response that says the group is unknown, else the last failure.
