@@ -78,8 +78,9 @@ def test_gantry_consume_reports_its_capacity(binary, start_scaler, group, eventu
 
 
 @pytest.mark.long
-@pytest.mark.parametrize(("kind", "capacity"), [("concurrent", 40), ("orderly", 40), ("batch", 160), ("pop", 40)])
+@pytest.mark.parametrize(("kind", "capacity"), [("concurrent", 40), ("orderly", 8), ("batch", 160), ("pop", 40)])
 def test_a_java_consumer_reports_its_capacity(start_scaler, group, eventually, tmp_path, kind, capacity):
+    """It has 20 threads, but an orderly listener can use only one for each of the four queues."""
     if reason := java.setup():
         pytest.skip(reason)
     if kind == "pop":
