@@ -13,7 +13,9 @@
 
 namespace gantry::broker {
 
-Fixture::~Fixture() {
+Fixture::~Fixture() { remove_directory(); }
+
+void Fixture::remove_directory() const {
   std::error_code ignored;
   if (!directory_.empty()) std::filesystem::remove_all(directory_, ignored);
 }
@@ -57,6 +59,8 @@ void Fixture::read_input() {
 void Fixture::stop() {
   boost::system::error_code ignored;
   input_.close(ignored);  // NOLINT(bugprone-unused-return-value): there is nothing to do about a failed close.
+  // The store's last sync can outlast the stop's time limit on a busy disk, and then no destructor runs.
+  remove_directory();
 }
 
 }  // namespace gantry::broker

@@ -14,7 +14,7 @@ namespace gantry::broker {
 class Fixture {
  public:
   explicit Fixture(boost::asio::io_context& io) : input_(io) {}
-  ~Fixture();  // Removes the directory, so it must outlive the broker.
+  ~Fixture();  // Removes what the broker wrote after stop(), so it must outlive the broker.
   Fixture(const Fixture&) = delete;
   Fixture& operator=(const Fixture&) = delete;
 
@@ -26,6 +26,7 @@ class Fixture {
 
  private:
   void read_input();
+  void remove_directory() const;
 
   std::string directory_;  // Empty if it is the user's.
   boost::asio::posix::stream_descriptor input_;
