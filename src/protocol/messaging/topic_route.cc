@@ -86,7 +86,7 @@ std::optional<TopicRoute> route_of_new_topic(std::string_view topic, const wire:
   return TopicRoute{.brokers = {chosen}, .fifo_brokers = {chosen}, .exists = false};
 }
 
-bool was_deleted(const TopicRoute& former, const wire::TopicRouteData& model) {
+bool may_be_deleted(const TopicRoute& former, const wire::TopicRouteData& model) {
   const std::vector<BrokerQueues> present = route_of(model).brokers;
   return std::ranges::includes(present, former.brokers, {}, &BrokerQueues::name, &BrokerQueues::name);
 }

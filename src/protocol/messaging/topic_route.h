@@ -38,9 +38,9 @@ TopicRoute route_of(const wire::TopicRouteData& data);
 // The route of a topic that does not exist yet, from that of TBW102. It has one broker, the same at every replica:
 // a route that shrank after the first send would move FIFO groups to other queues.
 std::optional<TopicRoute> route_of_new_topic(std::string_view topic, const wire::TopicRouteData& model);
-// Whether a topic that has lost its `former` route was deleted: all its brokers are still in `model`, the route of
-// TBW102. Otherwise it may be on an unavailable broker, and creating it on another one would reorder FIFO groups.
-bool was_deleted(const TopicRoute& former, const wire::TopicRouteData& model);
+// Whether all brokers of a topic that has lost its `former` route are in `model`, the route of TBW102, and so can confirm
+// its deletion. Otherwise it may be on an unavailable broker, and creating it on another one would reorder FIFO groups.
+bool may_be_deleted(const TopicRoute& former, const wire::TopicRouteData& model);
 // Apache's proxy, and so `is_strict`, takes a topic without a type as NORMAL.
 v2::MessageType declared_type_of(const wire::TopicConfig& config, bool is_strict = false);
 

@@ -137,7 +137,7 @@ void Metadata::replace_if_deleted(const std::string& topic, const TopicRoute& fo
     if (!is_deleted) route = reject(v2::INTERNAL_SERVER_ERROR, "a broker of topic {} is unavailable", topic);
     store(self->routes_, topic, std::move(route), kShortLifetime);
   };
-  if (!messaging::was_deleted(former, model)) return finish(false);
+  if (!messaging::may_be_deleted(former, model)) return finish(false);
   ask_brokers(former, topic_config_request(topic), [finish = std::move(finish)](wire::Command&& response) mutable {
     finish(response.code == wire::response_code::kTopicNotExist);
   });

@@ -75,10 +75,10 @@ TEST(TopicRoute, ATopicCountsAsDeletedOnlyWhileAllItsBrokersAreUp) {
   model.broker_datas = {{.broker_addrs = {{0, "c:1"}}, .broker_name = "c"},
                         {.broker_addrs = {{0, "a:1"}}, .broker_name = "a"}};
   model.queue_datas = {{"c", 6, 4, 0, 4}, {"a", 6, 4, 0, 4}};
-  EXPECT_TRUE(was_deleted(route_with({{"c", 2, 2}}), model));
-  EXPECT_TRUE(was_deleted(route_with({{"a", 2, 2}, {"c", 2, 2}}), model));
-  EXPECT_FALSE(was_deleted(route_with({{"b", 2, 2}}), model));
-  EXPECT_FALSE(was_deleted(route_with({{"a", 2, 2}, {"b", 2, 2}}), model));
+  EXPECT_TRUE(may_be_deleted(route_with({{"c", 2, 2}}), model));
+  EXPECT_TRUE(may_be_deleted(route_with({{"a", 2, 2}, {"c", 2, 2}}), model));
+  EXPECT_FALSE(may_be_deleted(route_with({{"b", 2, 2}}), model));
+  EXPECT_FALSE(may_be_deleted(route_with({{"a", 2, 2}, {"b", 2, 2}}), model));
 }
 
 TEST(ReceiveWait, EndsBeforeTheDeadline) {
