@@ -23,4 +23,11 @@ void append_code_point(char32_t code_point, std::string& out);
 // `text` with kReplacementCharacter for each byte that is not of a valid sequence.
 std::string as_utf8(std::string_view text);
 
+// `text` without its leading byte order marks. An editor can add one to a file that already has one.
+constexpr std::string_view without_byte_order_marks(std::string_view text) {
+  constexpr std::string_view kMark = "\xEF\xBB\xBF";
+  while (text.starts_with(kMark)) text.remove_prefix(kMark.size());
+  return text;
+}
+
 }  // namespace gantry

@@ -3,11 +3,12 @@
 #include <algorithm>
 #include <charconv>
 
+#include "base/utf8.h"
+
 namespace gantry::prometheus {
 namespace {
 
 constexpr std::size_t kScrapedSamplesMax = 100'000;
-constexpr std::string_view kByteOrderMark = "\xEF\xBB\xBF";
 
 // Consumes one line from left to right. Blanks between tokens are skipped.
 class LineCursor {
@@ -82,7 +83,7 @@ std::optional<double> parse_sample_value(std::string_view text) {
 }
 
 Result<std::vector<ScrapedSample>> read_samples(std::string_view text, std::string_view name) {
-  if (text.starts_with(kByteOrderMark)) text.remove_prefix(kByteOrderMark.size());
+  text = without_byte_order_marks(text);
   std::vector<ScrapedSample> samples;
   for (std::size_t line = 1; !text.empty(); ++line) {
     const std::size_t end = std::min(text.find('\n'), text.size());

@@ -49,11 +49,9 @@ Result<std::string> normalized(std::string_view bytes, std::string_view file) {
       big_endian || bytes.starts_with("\xff\xfe") ? from_utf16(bytes.substr(2), big_endian) : std::string(bytes);
   if (decoded.contains('\0') || as_utf8(decoded) != decoded)
     return fail(Errc::invalid_argument, "{}: expected text in UTF-8, or in UTF-16 with a byte order mark", file);
-  std::string_view content = decoded;
-  while (content.starts_with("\xef\xbb\xbf")) content.remove_prefix(3);
   std::string text;
   char previous = 0;
-  for (const char c : content) {
+  for (const char c : without_byte_order_marks(decoded)) {
     if (c != '\n' || previous != '\r') text += c == '\r' ? '\n' : c;
     previous = c;
   }

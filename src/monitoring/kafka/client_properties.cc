@@ -13,6 +13,7 @@
 #include "base/letter_case.h"
 #include "base/near_name.h"
 #include "base/trim.h"
+#include "base/utf8.h"
 #include "kafka/jaas_config.h"
 #include "net/address_list.h"
 #include "net/text_file.h"
@@ -387,7 +388,7 @@ class ClientPropertiesReader {
 
 Result<ClientProperties> parse_client_properties(std::string_view text, std::string_view file,
                                                  const ReadNamedFile& read) {
-  if (text.starts_with("\xEF\xBB\xBF")) text.remove_prefix(3);
+  text = without_byte_order_marks(text);
   if (text.contains('\0'))
     return fail(Errc::invalid_argument, "{}: is binary or UTF-16; expected a properties file in UTF-8", file);
   return ClientPropertiesReader(text, file, read).run();

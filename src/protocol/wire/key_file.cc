@@ -4,12 +4,12 @@
 #include <ranges>
 
 #include "base/trim.h"
+#include "base/utf8.h"
 
 namespace gantry::wire {
 
 Result<std::vector<KeyLine>> parse_key_file(std::string_view text, std::string_view before_number) {
-  constexpr std::string_view kByteOrderMark = "\xEF\xBB\xBF";
-  if (text.starts_with(kByteOrderMark)) text.remove_prefix(kByteOrderMark.size());
+  text = without_byte_order_marks(text);
   std::vector<KeyLine> lines;
   int number = 0;
   for (const auto part : std::views::split(text, '\n')) {

@@ -13,9 +13,8 @@ namespace {
 
 // Excel and PowerShell write UTF-16 with a byte order mark.
 std::string decode_text(std::string_view bytes) {
-  if (bytes.starts_with("\xEF\xBB\xBF")) return std::string(bytes.substr(3));
   const bool little_endian = bytes.starts_with("\xFF\xFE");
-  if (!little_endian && !bytes.starts_with("\xFE\xFF")) return std::string(bytes);
+  if (!little_endian && !bytes.starts_with("\xFE\xFF")) return std::string(without_byte_order_marks(bytes));
   std::string text;
   for (std::size_t i = 2; i + 1 < bytes.size(); i += 2) {
     const char32_t first = static_cast<unsigned char>(bytes[i]);
