@@ -123,7 +123,8 @@ Result<std::vector<routing::Queues>> queues_in(std::vector<Part>& parts, const V
     const bool is_ordered = part.body.is_object() && !text_of(part.body.get_object(), "orderTopicConf").empty();
     std::map<std::string, const json::object*> by_name;
     for (const json::value& broker : *brokers) {
-      if (const auto* data = broker.if_object()) by_name.emplace(text_of(*data, "brokerName"), data);
+      // An entry that is not an object has no name either, so it must not match a broker without one.
+      if (auto name = name_of(broker); !name.empty()) by_name.emplace(std::move(name), broker.if_object());
     }
     for (const json::value& value : *queues) {
       const auto* data = value.if_object();

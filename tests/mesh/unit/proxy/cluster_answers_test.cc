@@ -100,6 +100,14 @@ TEST(ClusterAnswers, GivenBrokersOfOneNameThenTheOneThatIsReachedIsTold) {
   EXPECT_NE(route->find(R"("readQueueNums":4)"), std::string::npos) << *route;
 }
 
+TEST(ClusterAnswers, LeavesOutEntriesWithoutABrokerName) {
+  const std::vector<ClusterAnswer> answers{
+      {"blue", route_of("a", 4)},
+      {"green", R"({"brokerDatas":[{"brokerAddrs":{"0":"x:1"}},7],"queueDatas":[3,{"perm":4,"readQueueNums":4}]})"}};
+  EXPECT_EQ(merge_routes(answers, behind("p:1"), nullptr, nullptr).value(),
+            merge_routes({answers.data(), 1}, behind("p:1"), nullptr, nullptr).value());
+}
+
 TEST(ClusterAnswers, GivenListsOfTopicsThenEachNameComesOnce) {
   const std::vector<ClusterAnswer> answers{{"blue", R"({"brokerAddr":null,"topicList":["a","b"]})"},
                                            {"green", R"({"brokerAddr":null,"topicList":["b","c"]})"}};
