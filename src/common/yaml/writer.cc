@@ -71,7 +71,9 @@ std::string double_quoted(std::string_view text) {
 }
 
 void write_entry(const Entry& entry, const std::string& lead, std::string& out) {
-  out += lead + string_scalar(entry.key) + ":";
+  constexpr std::size_t kImplicitKeyBytesMax = 1000;  // YAML needs "?" before a key of over 1,024 characters.
+  const std::string key = string_scalar(entry.key);
+  out += lead + (key.size() <= kImplicitKeyBytesMax ? key : "? " + key + "\n" + std::string(lead.size(), ' ')) + ":";
   if (!has_children(entry.value)) return write_block(entry.value, " ", out);
   out += '\n';
   write_block(entry.value, std::string(lead.size() + 2, ' '), out);

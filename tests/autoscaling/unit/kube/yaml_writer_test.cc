@@ -22,5 +22,13 @@ TEST(YamlWriter, QuotesOnlyWhatAReaderCouldMistake) {
   EXPECT_EQ(written("a\u2028\"b\"\n"), "\"a\\u2028\\\"b\\\"\\n\"\n");
 }
 
+TEST(YamlWriter, WritesALongKeyAsAnExplicitKey) {
+  Entry entry;
+  entry.key = std::string(1'025, 'k');
+  std::string out;
+  write_entry(entry, "  - ", out);
+  EXPECT_EQ(out, "  - ? " + entry.key + "\n    : null\n");
+}
+
 }  // namespace
 }  // namespace gantry::yaml
