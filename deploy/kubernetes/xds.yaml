@@ -17,7 +17,7 @@ metadata:
     app.kubernetes.io/component: xds
     app.kubernetes.io/instance: gantry-xds
     app.kubernetes.io/name: gantry-xds
-    app.kubernetes.io/version: "0.5.0-dev"
+    app.kubernetes.io/version: "0.5.0"
 spec:
   podSelector:
     matchLabels:
@@ -53,7 +53,7 @@ metadata:
     app.kubernetes.io/component: xds
     app.kubernetes.io/instance: gantry-xds
     app.kubernetes.io/name: gantry-xds
-    app.kubernetes.io/version: "0.5.0-dev"
+    app.kubernetes.io/version: "0.5.0"
 spec:
   maxUnavailable: 1
   selector:
@@ -71,7 +71,7 @@ metadata:
     app.kubernetes.io/component: xds
     app.kubernetes.io/instance: gantry-xds
     app.kubernetes.io/name: gantry-xds
-    app.kubernetes.io/version: "0.5.0-dev"
+    app.kubernetes.io/version: "0.5.0"
 automountServiceAccountToken: false
 ---
 apiVersion: v1
@@ -83,7 +83,7 @@ metadata:
     app.kubernetes.io/component: xds
     app.kubernetes.io/instance: gantry-xds
     app.kubernetes.io/name: gantry-xds
-    app.kubernetes.io/version: "0.5.0-dev"
+    app.kubernetes.io/version: "0.5.0"
 data:
   mesh.yaml: |
     clusters:
@@ -98,7 +98,7 @@ metadata:
     app.kubernetes.io/component: xds
     app.kubernetes.io/instance: gantry-xds
     app.kubernetes.io/name: gantry-xds
-    app.kubernetes.io/version: "0.5.0-dev"
+    app.kubernetes.io/version: "0.5.0"
 spec:
   selector:
     app.kubernetes.io/name: gantry-xds
@@ -123,7 +123,7 @@ metadata:
     app.kubernetes.io/component: xds
     app.kubernetes.io/instance: gantry-xds
     app.kubernetes.io/name: gantry-xds
-    app.kubernetes.io/version: "0.5.0-dev"
+    app.kubernetes.io/version: "0.5.0"
 spec:
   replicas: 2
   selector:
@@ -142,7 +142,7 @@ spec:
         app.kubernetes.io/component: xds
         app.kubernetes.io/instance: gantry-xds
         app.kubernetes.io/name: gantry-xds
-        app.kubernetes.io/version: "0.5.0-dev"
+        app.kubernetes.io/version: "0.5.0"
     spec:
       serviceAccountName: gantry-xds
       automountServiceAccountToken: false
@@ -166,7 +166,7 @@ spec:
           type: RuntimeDefault
       containers:
         - name: xds
-          image: "gantry:0.5.0-dev"
+          image: "gantry:0.5.0"
           imagePullPolicy: IfNotPresent
           args:
             - xds
