@@ -74,20 +74,20 @@ check-all:  ## also the long matrices, all sanitizers, the portable release, cov
 
 bench: release  ## measurements beside the Java broker; results: bench/README.md
 	@tools/setup test
-	@bench/broker
-	@bench/exporter $$([ -n "$$ROCKETMQ_EXPORTER_JAR" ] || echo --without-peers)
-	@bench/scaler
-	@bench/proxy
-	@"$$(tools/venv)/python" bench/grpc_proxy
-	@bench/pull_via_pop
-	@bench/lite_topics
-	@bench/xds
-	@bench/controller
-	@bench/activation || echo "no Kubernetes and KEDA here to measure activation with: see tests/autoscaling/peers/e2e/README.md"
+	@bench/embedded_broker/broker
+	@bench/monitoring/exporter $$([ -n "$$ROCKETMQ_EXPORTER_JAR" ] || echo --without-peers)
+	@bench/autoscaling/scaler
+	@bench/mesh/proxy
+	@"$$(tools/venv)/python" bench/mesh/grpc_proxy
+	@bench/mesh/pull_via_pop
+	@bench/embedded_broker/lite_topics
+	@bench/mesh/xds
+	@bench/failover/controller
+	@bench/autoscaling/activation || echo "no Kubernetes and KEDA here to measure activation with: see tests/autoscaling/peers/e2e/README.md"
 
 soak: release  ## MINUTES=60 of the scaler, exporter and proxy while clients come and go; fails if anything grows
 	@tools/setup test
-	@"$$(tools/venv)/python" bench/soak --minutes $(or $(MINUTES),60)
+	@"$$(tools/venv)/python" bench/app/soak --minutes $(or $(MINUTES),60)
 
 fuzz:  ## SECONDS_EACH=60 of every fuzz target under asan
 	@tools/setup all

@@ -17,9 +17,9 @@ set(GANTRY_COLD_SOURCES
     "broker/handlers/query_(subscription|consume_)"
     "proxy/(admin/admin_|admin/page_json|admin/stats|command|config/)"
     "proxy/(admin/xds_view|startup_checks|discovery/xds_connection|discovery/xds_responses)"
-    "controller/(certificates|command|config_file|directory|disk_usage|formation|founding|http_listener|identity)"
-    "controller/(java_|live_settings|member_|metrics_text|page_json|participation|peer_list|preflight|properties)"
-    "controller/(alerts|backup|broker_settings|durability_check|handovers|listen_address|recovery|set_json|twins)"
+    "controller/(command|participation|preflight|admin/|membership/|storage/|forwarding/directory|status/member_)"
+    "controller/config/(certificates|config_file|java_|listen_address|live_settings|peer_list|properties)"
+    "controller/(status/set_json|elections/alerts|elections/broker_settings|elections/durability_|elections/handovers)"
     "controller/handlers/(bootstrap|change_members|get_config|import_sets|list_|node_|take_snapshot|update_config)")
 # Their small functions run for every header field, where the stack protector would add about 2 % to a proxied send.
 set(GANTRY_WITHOUT_STACK_PROTECTOR gantry_wire_hot gantry_remoting_hot)

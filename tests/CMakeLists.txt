@@ -95,9 +95,9 @@ if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU")  # false positives of g++ 12 at -O1, ab
 endif()
 
 # What `gantry bench broker` is for brokers, for scalers: a program of its own, so that the binary needs no gRPC client.
-add_executable(scaler_bench ${PROJECT_SOURCE_DIR}/bench/scaler_bench.cc)
+add_executable(scaler_bench ${PROJECT_SOURCE_DIR}/bench/autoscaling/scaler_bench.cc)
 target_link_libraries(scaler_bench PRIVATE gantry_bench gantry_proto_client)
 
 # The replicated log alone, in memory but for its disks.
-add_executable(raft_bench ${PROJECT_SOURCE_DIR}/bench/raft_bench.cc)
+add_executable(raft_bench ${PROJECT_SOURCE_DIR}/bench/failover/raft_bench.cc)
 target_link_libraries(raft_bench PRIVATE gantry_raft)

@@ -181,7 +181,7 @@ class Benchmark:
                 self._parts[name](run)
             if run.comparisons:
                 yield tables.Table(
-                    name=f"{self._name}-{name}",
+                    name=f"{Path(self._name).name}-{name}",
                     command=self._command(name, options),
                     date=datetime.date.today().isoformat(),
                     build=build,

@@ -44,7 +44,7 @@ set(patterns base/* kube/* replication/* routing/* sql92/* timeseries/* wire/* x
     http/stream
     injection/*
     backlog/filter
-    kafka/jaas_config kafka/kerberos kafka/memory_file
+    kafka/config/jaas_config kafka/security/kerberos kafka/security/memory_file
     messaging/*
     net/alarm net/endpoint net/proxy_protocol net/scope net/spawn
     prometheus/text_reader prometheus/text_writer

@@ -1,8 +1,8 @@
 // The files of a Kafka client: properties, a JAAS configuration and a keytab. Selecting a principal is idempotent.
 #include "base/java_properties.h"
 #include "fuzz.h"
-#include "kafka/jaas_config.h"
-#include "kafka/kerberos.h"
+#include "kafka/config/jaas_config.h"
+#include "kafka/security/kerberos.h"
 
 namespace kafka = gantry::kafka;
 

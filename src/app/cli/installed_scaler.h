@@ -8,7 +8,7 @@
 #include <string>
 
 #include "cli/connection.h"
-#include "kafka/connection_settings.h"
+#include "kafka/config/connection_settings.h"
 #include "scaler/config.h"
 
 namespace gantry::cli {

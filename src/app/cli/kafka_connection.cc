@@ -3,8 +3,8 @@
 #include <cstdlib>
 
 #include "cli/values.h"
-#include "kafka/client_properties.h"
-#include "kafka/tls_material.h"
+#include "kafka/config/client_properties.h"
+#include "kafka/security/tls_material.h"
 #include "net/text_file.h"
 
 namespace gantry::cli {

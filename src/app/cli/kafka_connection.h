@@ -5,7 +5,7 @@
 #include <string>
 
 #include "cli/connection.h"
-#include "kafka/lag_reader.h"
+#include "kafka/reader/lag_reader.h"
 
 namespace gantry::cli {
 

@@ -4,7 +4,7 @@
 #include <ranges>
 #include <thread>
 
-#include "kafka/topic_pattern.h"
+#include "kafka/model/topic_pattern.h"
 
 namespace gantry::cli {
 

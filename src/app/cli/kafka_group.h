@@ -2,7 +2,7 @@
 #pragma once
 
 #include "cli/kafka_connection.h"
-#include "kafka/group_status.h"
+#include "kafka/groups/group_status.h"
 
 namespace gantry::cli {
 

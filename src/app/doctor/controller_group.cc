@@ -12,7 +12,7 @@
 #include <boost/json/serialize.hpp>
 #include <memory>
 
-#include "controller/view.h"
+#include "controller/status/view.h"
 #include "rocketmq/cluster.h"
 #include "wire/codes.h"
 #include "wire/gantry_codes.h"

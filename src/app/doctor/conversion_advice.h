@@ -8,7 +8,7 @@
 #include <set>
 #include <string>
 
-#include "controller/properties.h"
+#include "controller/config/properties.h"
 #include "doctor/findings.h"
 #include "wire/bodies/consumer.h"
 

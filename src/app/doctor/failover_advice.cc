@@ -6,7 +6,7 @@
 
 #include "base/parse_number.h"
 #include "base/temporary.h"
-#include "controller/broker_settings.h"
+#include "controller/elections/broker_settings.h"
 #include "doctor/failover_advice.h"
 
 namespace gantry::doctor {

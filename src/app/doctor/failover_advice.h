@@ -10,7 +10,7 @@
 #include <vector>
 
 #include "doctor/findings.h"
-#include "controller/properties.h"
+#include "controller/config/properties.h"
 
 namespace gantry::doctor {
 

@@ -5,7 +5,7 @@
 #include <set>
 
 #include "base/words.h"
-#include "kafka/streams_state.h"
+#include "kafka/reader/streams_state.h"
 
 namespace gantry::doctor {
 namespace {

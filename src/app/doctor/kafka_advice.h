@@ -2,8 +2,8 @@
 #pragma once
 
 #include "doctor/findings.h"
-#include "kafka/connection_settings.h"
-#include "kafka/group_lag.h"
+#include "kafka/config/connection_settings.h"
+#include "kafka/groups/group_lag.h"
 
 namespace gantry::doctor {
 

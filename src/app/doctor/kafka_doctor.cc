@@ -5,7 +5,7 @@
 #include "base/words.h"
 #include "doctor/kafka_advice.h"
 #include "init/commit_timer.h"
-#include "kafka/streams_state.h"
+#include "kafka/reader/streams_state.h"
 
 namespace gantry::doctor {
 namespace {

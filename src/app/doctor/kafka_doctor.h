@@ -5,7 +5,7 @@
 #include <optional>
 
 #include "doctor/findings.h"
-#include "kafka/lag_reader.h"
+#include "kafka/reader/lag_reader.h"
 
 namespace gantry::doctor {
 

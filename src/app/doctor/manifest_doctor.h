@@ -6,7 +6,7 @@
 #include <string>
 
 #include "doctor/findings.h"
-#include "kafka/connection_settings.h"
+#include "kafka/config/connection_settings.h"
 #include "rocketmq/cluster.h"
 #include "source_rocketmq/rocketmq_trigger.h"
 #include "triggers/source.h"

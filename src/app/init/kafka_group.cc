@@ -1,10 +1,10 @@
 #include <algorithm>
 
 #include "init/live_group.h"
-#include "kafka/background_topics.h"
-#include "kafka/group_status.h"
-#include "kafka/lag_reader.h"
-#include "kafka/streams_state.h"
+#include "kafka/groups/background_topics.h"
+#include "kafka/groups/group_status.h"
+#include "kafka/reader/lag_reader.h"
+#include "kafka/reader/streams_state.h"
 
 namespace gantry::init {
 namespace {

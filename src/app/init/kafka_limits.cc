@@ -3,7 +3,7 @@
 #include <algorithm>
 
 #include "base/words.h"
-#include "kafka/streams_state.h"
+#include "kafka/reader/streams_state.h"
 
 namespace gantry::init {
 namespace {

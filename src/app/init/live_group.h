@@ -5,7 +5,7 @@
 
 #include "init/group_facts.h"
 #include "init/siblings.h"
-#include "kafka/connection_settings.h"
+#include "kafka/config/connection_settings.h"
 #include "rocketmq/cluster.h"
 
 namespace gantry::init {

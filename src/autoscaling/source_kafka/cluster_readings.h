@@ -8,7 +8,7 @@
 #include <map>
 #include <memory>
 
-#include "kafka/lag_worker.h"
+#include "kafka/reader/lag_worker.h"
 #include "source_kafka/commit_progress.h"
 #include "source_kafka/pause_meter.h"
 #include "triggers/source.h"

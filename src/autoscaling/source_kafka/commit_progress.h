@@ -7,7 +7,7 @@
 #include <optional>
 #include <vector>
 
-#include "kafka/group_lag.h"
+#include "kafka/groups/group_lag.h"
 #include "scaling/delay_status.h"
 
 namespace gantry::source_kafka {

@@ -3,7 +3,7 @@
 #include <filesystem>
 
 #include "http/url.h"
-#include "kafka/client_properties.h"
+#include "kafka/config/client_properties.h"
 #include "net/endpoint.h"
 
 namespace gantry::source_kafka {

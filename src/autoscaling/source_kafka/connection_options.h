@@ -4,7 +4,7 @@
 #include <string>
 #include <vector>
 
-#include "kafka/connection_settings.h"
+#include "kafka/config/connection_settings.h"
 #include "triggers/credentials.h"
 #include "triggers/option_reader.h"
 

@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <set>
 
-#include "kafka/background_topics.h"
+#include "kafka/groups/background_topics.h"
 
 namespace gantry::source_kafka {
 namespace {

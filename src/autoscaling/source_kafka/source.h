@@ -1,7 +1,7 @@
 // The Kafka trigger source: consumer lag, with the options of KEDA's `kafka` trigger. See docs/autoscaling/kafka-trigger.md.
 #pragma once
 
-#include "kafka/connection_settings.h"
+#include "kafka/config/connection_settings.h"
 #include "triggers/source.h"
 
 namespace gantry::source_kafka {

@@ -3,7 +3,7 @@
 #include <algorithm>
 
 #include "base/parse_number.h"
-#include "kafka/topic_pattern.h"
+#include "kafka/model/topic_pattern.h"
 #include "scrape/gauge.h"
 
 namespace gantry::source_kafka {

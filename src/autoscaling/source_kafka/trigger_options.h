@@ -6,7 +6,7 @@
 #include <vector>
 
 #include "http/url.h"
-#include "kafka/lag_reader.h"
+#include "kafka/reader/lag_reader.h"
 #include "source_kafka/connection_options.h"
 
 namespace gantry::source_kafka {

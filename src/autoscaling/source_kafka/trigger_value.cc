@@ -4,8 +4,8 @@
 #include <cmath>
 
 #include "base/words.h"
-#include "kafka/background_topics.h"
-#include "kafka/group_status.h"
+#include "kafka/groups/background_topics.h"
+#include "kafka/groups/group_status.h"
 
 namespace gantry::source_kafka {
 namespace {

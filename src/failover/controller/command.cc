@@ -8,7 +8,7 @@
 
 #include "base/exit_code.h"
 #include "controller/controller.h"
-#include "controller/exposure.h"
+#include "controller/config/exposure.h"
 #include "net/early_signals.h"
 #include "net/fatal_error.h"
 #include "net/run_loop.h"

@@ -1,7 +1,7 @@
 // `gantry controller`: runs a controller until SIGINT or SIGTERM.
 #pragma once
 
-#include "controller/config.h"
+#include "controller/config/config.h"
 
 namespace gantry::controller {
 

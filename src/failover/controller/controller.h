@@ -10,7 +10,7 @@
 #include <string>
 
 #include "base/error.h"
-#include "controller/config.h"
+#include "controller/config/config.h"
 
 namespace gantry::controller {
 

@@ -8,7 +8,7 @@
 #include <set>
 #include <utility>
 
-#include "controller/formation.h"
+#include "controller/membership/formation.h"
 #include "net/endpoint.h"
 #include "replication/entry_codec.h"
 #include "replication/snapshot.h"

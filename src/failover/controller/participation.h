@@ -11,14 +11,14 @@
 #include <string>
 
 #include "base/error.h"
-#include "controller/certificates.h"
-#include "controller/config.h"
-#include "controller/directory_lock.h"
-#include "controller/founding.h"
-#include "controller/identity.h"
-#include "controller/raft_thread.h"
-#include "controller/twins.h"
-#include "controller/view.h"
+#include "controller/config/certificates.h"
+#include "controller/config/config.h"
+#include "controller/storage/directory_lock.h"
+#include "controller/membership/founding.h"
+#include "controller/storage/identity.h"
+#include "controller/raft_log/raft_thread.h"
+#include "controller/membership/twins.h"
+#include "controller/status/view.h"
 #include "remoting/client.h"
 
 namespace gantry::controller {

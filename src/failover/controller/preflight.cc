@@ -6,11 +6,11 @@
 #include <ctime>
 #include <filesystem>
 
-#include "controller/alerts.h"
-#include "controller/certificates.h"
-#include "controller/formation.h"
-#include "controller/identity.h"
-#include "controller/listen_address.h"
+#include "controller/elections/alerts.h"
+#include "controller/config/certificates.h"
+#include "controller/membership/formation.h"
+#include "controller/storage/identity.h"
+#include "controller/config/listen_address.h"
 
 namespace gantry::controller {
 

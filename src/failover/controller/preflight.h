@@ -5,7 +5,7 @@
 #include <string>
 #include <vector>
 
-#include "controller/config.h"
+#include "controller/config/config.h"
 
 namespace gantry::controller {
 

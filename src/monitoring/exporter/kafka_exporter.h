@@ -8,7 +8,7 @@
 
 #include "exporter/kafka_series.h"
 #include "exporter/series_selection.h"
-#include "kafka/supervised_reader.h"
+#include "kafka/reader/supervised_reader.h"
 
 namespace gantry::exporter {
 

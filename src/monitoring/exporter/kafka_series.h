@@ -3,7 +3,7 @@
 
 #include <vector>
 
-#include "kafka/group_status.h"
+#include "kafka/groups/group_status.h"
 #include "prometheus/text_writer.h"
 
 namespace gantry::exporter {

@@ -5,7 +5,7 @@
 #include <boost/asio/write.hpp>
 #include <future>
 
-#include "controller/http_listener.h"
+#include "controller/admin/http_listener.h"
 #include "integration/gantry_process.h"
 #include "net/io_thread.h"
 #include "unit/net/certificates.h"

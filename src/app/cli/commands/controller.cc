@@ -10,9 +10,9 @@
 #include "cli/setting_options.h"
 #include "cli/user_file.h"
 #include "controller/command.h"
-#include "controller/config_file.h"
-#include "controller/java_properties.h"
-#include "controller/peer_list.h"
+#include "controller/config/config_file.h"
+#include "controller/config/java_properties.h"
+#include "controller/config/peer_list.h"
 #include "controller/preflight.h"
 #include "net/text_file.h"
 

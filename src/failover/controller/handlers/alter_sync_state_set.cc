@@ -1,6 +1,6 @@
 // CONTROLLER_ALTER_SYNC_STATE_SET (1001): a master reports which replicas have all that it acknowledges.
-#include "controller/answers.h"
-#include "controller/forwarder.h"
+#include "controller/forwarding/answers.h"
+#include "controller/forwarding/forwarder.h"
 #include "controller/handlers/handlers.h"
 #include "wire/headers/controller.h"
 

@@ -1,7 +1,7 @@
 // CONTROLLER_APPLY_BROKER_ID (1013): a new broker takes the id that it was told.
-#include "controller/answers.h"
-#include "controller/failover_monitor.h"
-#include "controller/forwarder.h"
+#include "controller/forwarding/answers.h"
+#include "controller/elections/failover_monitor.h"
+#include "controller/forwarding/forwarder.h"
 #include "controller/handlers/handlers.h"
 #include "wire/headers/controller.h"
 

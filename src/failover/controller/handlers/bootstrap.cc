@@ -1,6 +1,6 @@
 // Our own request 19014: an operator says that the silent peers of a node without data have none either, and never will:
 // it forms a group without having heard them, `gantry controller bootstrap --force`.
-#include "controller/answers.h"
+#include "controller/forwarding/answers.h"
 #include "controller/handlers/handlers.h"
 
 namespace gantry::controller {

@@ -3,10 +3,10 @@
 #include <boost/json/serialize.hpp>
 #include <boost/json/value.hpp>
 
-#include "controller/answers.h"
-#include "controller/forwarder.h"
+#include "controller/forwarding/answers.h"
+#include "controller/forwarding/forwarder.h"
 #include "controller/handlers/handlers.h"
-#include "controller/member_changes.h"
+#include "controller/membership/member_changes.h"
 
 namespace gantry::controller {
 

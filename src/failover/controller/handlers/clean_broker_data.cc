@@ -1,7 +1,7 @@
 // CLEAN_BROKER_DATA (1011): an operator removes brokers that will not come back, or a whole set.
 #include "base/parse_number.h"
-#include "controller/answers.h"
-#include "controller/forwarder.h"
+#include "controller/forwarding/answers.h"
+#include "controller/forwarding/forwarder.h"
 #include "controller/handlers/handlers.h"
 #include "wire/headers/controller.h"
 

@@ -1,6 +1,6 @@
 // CONTROLLER_ELECT_MASTER (1002): a broker wants to be master where there is none, or an operator asks for an election.
-#include "controller/answers.h"
-#include "controller/forwarder.h"
+#include "controller/forwarding/answers.h"
+#include "controller/forwarding/forwarder.h"
 #include "controller/handlers/handlers.h"
 #include "wire/headers/controller.h"
 

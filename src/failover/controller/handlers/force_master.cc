@@ -3,8 +3,8 @@
 #include <boost/json/serialize.hpp>
 #include <boost/json/value.hpp>
 
-#include "controller/answers.h"
-#include "controller/forwarder.h"
+#include "controller/forwarding/answers.h"
+#include "controller/forwarding/forwarder.h"
 #include "controller/handlers/handlers.h"
 
 namespace gantry::controller {

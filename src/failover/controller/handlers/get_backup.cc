@@ -3,11 +3,11 @@
 // and "bytes". The body "ID OFFSET" requests a later page. A node keeps only its latest backup, until the last page is
 // read.
 #include "base/parse_number.h"
-#include "controller/answers.h"
-#include "controller/backup.h"
-#include "controller/config.h"
-#include "controller/directory.h"
+#include "controller/config/config.h"
+#include "controller/forwarding/answers.h"
+#include "controller/forwarding/directory.h"
 #include "controller/handlers/handlers.h"
+#include "controller/membership/backup.h"
 #include "wire/codes.h"
 
 namespace gantry::controller {

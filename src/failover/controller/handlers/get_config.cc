@@ -1,6 +1,6 @@
 // GET_CONTROLLER_CONFIG (1010): the settings of this controller, as lines of a properties file.
 #include "controller/handlers/handlers.h"
-#include "controller/live_settings.h"
+#include "controller/config/live_settings.h"
 
 namespace gantry::controller {
 

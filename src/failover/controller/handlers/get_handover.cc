@@ -4,10 +4,10 @@
 #include <boost/json/serialize.hpp>
 #include <boost/json/value.hpp>
 
-#include "controller/answers.h"
-#include "controller/forwarder.h"
+#include "controller/elections/handovers.h"
+#include "controller/forwarding/answers.h"
+#include "controller/forwarding/forwarder.h"
 #include "controller/handlers/handlers.h"
-#include "controller/handovers.h"
 
 namespace gantry::controller {
 

@@ -1,7 +1,7 @@
 // CONTROLLER_GET_METADATA_INFO (1005): whom to ask for everything else. A broker believes it to be the leader and sticks to
 // it; every controller answers everything, so where brokers are spread it need not be.
-#include "controller/directory.h"
-#include "controller/doors.h"
+#include "controller/forwarding/directory.h"
+#include "controller/forwarding/doors.h"
 #include "controller/handlers/handlers.h"
 #include "wire/headers/controller.h"
 

@@ -1,5 +1,5 @@
 // CONTROLLER_GET_NEXT_BROKER_ID (1012): the id that a new broker has to apply for.
-#include "controller/answers.h"
+#include "controller/forwarding/answers.h"
 #include "controller/handlers/handlers.h"
 #include "wire/headers/controller.h"
 

@@ -1,7 +1,7 @@
 // CONTROLLER_GET_REPLICA_INFO (1004): who is master of a set. Linearizable, answered by every controller.
-#include "controller/answers.h"
+#include "controller/forwarding/answers.h"
 #include "controller/handlers/handlers.h"
-#include "controller/handovers.h"
+#include "controller/elections/handovers.h"
 #include "wire/headers/controller.h"
 
 namespace gantry::controller {

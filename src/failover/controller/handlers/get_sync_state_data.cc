@@ -1,6 +1,6 @@
 // CONTROLLER_GET_SYNC_STATE_DATA (1006): replica sets by name, as operators see them. Linearizable but for `alive`, which
 // is what this controller's heartbeats say.
-#include "controller/answers.h"
+#include "controller/forwarding/answers.h"
 #include "controller/handlers/handlers.h"
 #include "replication/limits.h"
 #include "wire/bodies/controller.h"

@@ -2,7 +2,7 @@
 // leader: a follower hands the request on as it is (forwarder.h) and relays the answer.
 #pragma once
 
-#include "controller/context.h"
+#include "controller/handlers/context.h"
 
 namespace gantry::controller {
 

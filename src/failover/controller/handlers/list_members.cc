@@ -2,9 +2,9 @@
 #include <boost/json/serialize.hpp>
 #include <boost/json/value.hpp>
 
-#include "controller/forwarder.h"
+#include "controller/forwarding/forwarder.h"
 #include "controller/handlers/handlers.h"
-#include "controller/member_changes.h"
+#include "controller/membership/member_changes.h"
 
 namespace gantry::controller {
 

@@ -4,9 +4,9 @@
 #include <boost/json/serialize.hpp>
 #include <boost/json/value.hpp>
 
-#include "controller/answers.h"
+#include "controller/forwarding/answers.h"
 #include "controller/handlers/handlers.h"
-#include "controller/set_json.h"
+#include "controller/status/set_json.h"
 #include "replication/explanation.h"
 
 namespace gantry::controller {

@@ -1,8 +1,8 @@
 // Our own request 19003: whether this controller has data, and of which group; asked by peers that have none, and by each
 // controller of its own address (twins.h).
-#include "controller/founding.h"
+#include "controller/membership/founding.h"
 #include "controller/handlers/handlers.h"
-#include "controller/twins.h"
+#include "controller/membership/twins.h"
 
 namespace gantry::controller {
 

@@ -2,10 +2,10 @@
 #include <boost/json/serialize.hpp>
 #include <boost/json/value.hpp>
 
-#include "controller/config.h"
-#include "controller/directory.h"
-#include "controller/exposure.h"
-#include "controller/failover_monitor.h"
+#include "controller/config/config.h"
+#include "controller/forwarding/directory.h"
+#include "controller/config/exposure.h"
+#include "controller/elections/failover_monitor.h"
 #include "controller/handlers/handlers.h"
 
 namespace gantry::controller {

@@ -1,7 +1,7 @@
 // CONTROLLER_REGISTER_BROKER (1003): a broker that has its id says where it is, and is told who the master is.
-#include "controller/answers.h"
-#include "controller/failover_monitor.h"
-#include "controller/forwarder.h"
+#include "controller/forwarding/answers.h"
+#include "controller/elections/failover_monitor.h"
+#include "controller/forwarding/forwarder.h"
 #include "controller/handlers/handlers.h"
 #include "wire/headers/controller.h"
 

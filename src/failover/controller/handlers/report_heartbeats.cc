@@ -1,7 +1,7 @@
 // GANTRY_CONTROLLER_HEARTBEATS (19004): another controller polls the broker heartbeats that this one receives.
-#include "controller/answers.h"
+#include "controller/forwarding/answers.h"
 #include "controller/handlers/handlers.h"
-#include "controller/heartbeat_report.h"
+#include "controller/heartbeats/heartbeat_report.h"
 
 namespace gantry::controller {
 

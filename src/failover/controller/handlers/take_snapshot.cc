@@ -2,7 +2,7 @@
 #include <boost/json/serialize.hpp>
 #include <boost/json/value.hpp>
 
-#include "controller/answers.h"
+#include "controller/forwarding/answers.h"
 #include "controller/handlers/handlers.h"
 
 namespace gantry::controller {

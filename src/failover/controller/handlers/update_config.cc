@@ -2,7 +2,7 @@
 #include <spdlog/spdlog.h>
 
 #include "controller/handlers/handlers.h"
-#include "controller/live_settings.h"
+#include "controller/config/live_settings.h"
 
 namespace gantry::controller {
 

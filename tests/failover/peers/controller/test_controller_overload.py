@@ -10,7 +10,7 @@ from pathlib import Path
 import pytest
 from support import gantry
 
-BENCH = Path(__file__).resolve().parents[4] / "bench/controller_overload"
+BENCH = Path(__file__).resolve().parents[4] / "bench/failover/controller_overload"
 
 
 @pytest.mark.long

@@ -2,7 +2,7 @@
 
 #include <utility>
 
-#include "controller/entry_version.h"
+#include "controller/raft_log/entry_version.h"
 #include "replication/entry_codec.h"
 
 namespace gantry::sim {

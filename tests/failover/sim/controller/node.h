@@ -11,9 +11,9 @@
 #include <variant>
 #include <vector>
 
-#include "controller/heartbeat_relay.h"
-#include "controller/log_driver.h"
-#include "controller/replica.h"
+#include "controller/elections/heartbeat_relay.h"
+#include "controller/raft_log/log_driver.h"
+#include "controller/elections/replica.h"
 #include "sim/controller/clock.h"
 #include "sim/controller/history.h"
 #include "sim/controller/simulation.h"

@@ -1,5 +1,5 @@
 // TLS files of a controller.
-#include "controller/certificates.h"
+#include "controller/config/certificates.h"
 
 #include <gtest/gtest.h>
 

@@ -1,4 +1,4 @@
-#include "controller/config_file.h"
+#include "controller/config/config_file.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>

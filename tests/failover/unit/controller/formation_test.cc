@@ -1,4 +1,4 @@
-#include "controller/formation.h"
+#include "controller/membership/formation.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>

@@ -1,9 +1,9 @@
-#include "controller/guard.h"
+#include "controller/config/guard.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
-#include "controller/table.h"
+#include "controller/handlers/table.h"
 #include "wire/codes.h"
 #include "wire/gantry_codes.h"
 #include "wire/headers/controller.h"

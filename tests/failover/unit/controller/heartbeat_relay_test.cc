@@ -1,5 +1,5 @@
 // A leader and two followers that share heartbeats. Brokers 1 and 2 are in sync, and 1 is the master.
-#include "controller/heartbeat_relay.h"
+#include "controller/elections/heartbeat_relay.h"
 
 #include <gtest/gtest.h>
 

@@ -1,11 +1,11 @@
-#include "controller/java_properties.h"
+#include "controller/config/java_properties.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
-#include "controller/live_settings.h"
-#include "controller/peer_list.h"
-#include "controller/properties.h"
+#include "controller/config/live_settings.h"
+#include "controller/config/peer_list.h"
+#include "controller/config/properties.h"
 
 namespace gantry::controller {
 namespace {

@@ -1,4 +1,4 @@
-#include "controller/listen_address.h"
+#include "controller/config/listen_address.h"
 
 #include <gtest/gtest.h>
 

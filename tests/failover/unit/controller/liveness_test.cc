@@ -1,4 +1,4 @@
-#include "controller/liveness.h"
+#include "controller/heartbeats/liveness.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>

@@ -1,4 +1,4 @@
-#include "controller/log_driver.h"
+#include "controller/raft_log/log_driver.h"
 
 #include <gtest/gtest.h>
 

@@ -5,7 +5,7 @@
 #include <utility>
 #include <vector>
 
-#include "controller/replica.h"
+#include "controller/elections/replica.h"
 
 namespace gantry::controller {
 

@@ -1,4 +1,4 @@
-#include "controller/member_plan.h"
+#include "controller/membership/member_plan.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>

@@ -1,5 +1,5 @@
 // What a node learns of the others' silence, from its own group or from the leader, which the test plays.
-#include "controller/member_watch.h"
+#include "controller/status/member_watch.h"
 
 #include <gtest/gtest.h>
 

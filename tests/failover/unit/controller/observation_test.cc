@@ -7,10 +7,10 @@
 #include <set>
 #include <sstream>
 
-#include "controller/log_meter.h"
-#include "controller/metrics_text.h"
-#include "controller/page_json.h"
-#include "controller/table.h"
+#include "controller/raft_log/log_meter.h"
+#include "controller/admin/metrics_text.h"
+#include "controller/admin/page_json.h"
+#include "controller/handlers/table.h"
 #include "wire/codes.h"
 
 namespace gantry::controller {

@@ -3,10 +3,10 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
-#include "controller/doors.h"
-#include "controller/forwarder.h"
-#include "controller/founding.h"
-#include "controller/twins.h"
+#include "controller/forwarding/doors.h"
+#include "controller/forwarding/forwarder.h"
+#include "controller/membership/founding.h"
+#include "controller/membership/twins.h"
 #include "unit/controller/log_of_one.h"
 #include "unit/drive.h"
 #include "wire/gantry_codes.h"

@@ -1,5 +1,5 @@
 // Raft threads of three or four nodes over real connections and disks: what only shows where all parts are together.
-#include "controller/raft_thread.h"
+#include "controller/raft_log/raft_thread.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>

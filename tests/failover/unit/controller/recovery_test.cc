@@ -1,5 +1,5 @@
 // What a survivor's directory holds, and the group that begins with it.
-#include "controller/recovery.h"
+#include "controller/membership/recovery.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>

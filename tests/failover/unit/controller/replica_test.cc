@@ -1,5 +1,5 @@
 // What a replica does about the log and the heartbeats, with a log that commits what it is given as soon as it is told.
-#include "controller/replica.h"
+#include "controller/elections/replica.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>

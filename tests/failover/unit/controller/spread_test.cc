@@ -1,4 +1,4 @@
-#include "controller/spread.h"
+#include "controller/heartbeats/spread.h"
 
 #include <gtest/gtest.h>
 
@@ -6,7 +6,7 @@
 #include <string>
 #include <vector>
 
-#include "controller/liveness.h"
+#include "controller/heartbeats/liveness.h"
 
 namespace gantry::controller {
 namespace {

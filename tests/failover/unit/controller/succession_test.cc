@@ -1,11 +1,11 @@
 // A leader and three modelled brokers, all in sync at epoch 1, with broker 1 as the master.
-#include "controller/succession.h"
+#include "controller/elections/succession.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
-#include "controller/backup.h"
-#include "controller/handovers.h"
+#include "controller/elections/handovers.h"
+#include "controller/membership/backup.h"
 #include "unit/controller/log_of_one.h"
 #include "wire/codes.h"
 

@@ -1,4 +1,4 @@
-#include "controller/usual_heartbeat.h"
+#include "controller/heartbeats/usual_heartbeat.h"
 
 #include <gtest/gtest.h>
 

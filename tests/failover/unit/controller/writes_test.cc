@@ -1,9 +1,9 @@
-#include "controller/writes.h"
+#include "controller/raft_log/writes.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
-#include "controller/reads.h"
+#include "controller/raft_log/reads.h"
 #include "replication/entry_codec.h"
 
 namespace gantry::controller {

@@ -1,4 +1,4 @@
-#include "kafka/background_topics.h"
+#include "kafka/groups/background_topics.h"
 
 #include <gmock/gmock.h>
 

@@ -1,4 +1,4 @@
-#include "kafka/client_properties.h"
+#include "kafka/config/client_properties.h"
 
 #include <gmock/gmock.h>
 

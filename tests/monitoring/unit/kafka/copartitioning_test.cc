@@ -1,8 +1,8 @@
-#include "kafka/copartitioning.h"
+#include "kafka/groups/copartitioning.h"
 
 #include <gmock/gmock.h>
 
-#include "kafka/group_lag.h"
+#include "kafka/groups/group_lag.h"
 
 namespace gantry::kafka {
 namespace {

@@ -1,10 +1,10 @@
 #include <absl/strings/escaping.h>
 #include <gmock/gmock.h>
 
-#include "kafka/aws_credentials.h"
-#include "kafka/aws_endpoints.h"
-#include "kafka/aws_signature.h"
-#include "kafka/kerberos.h"
+#include "kafka/config/aws_endpoints.h"
+#include "kafka/security/aws_credentials.h"
+#include "kafka/security/aws_signature.h"
+#include "kafka/security/kerberos.h"
 
 namespace gantry::kafka {
 namespace {

@@ -1,8 +1,8 @@
 #include <gmock/gmock.h>
 
-#include "kafka/group_lag.h"
-#include "kafka/probe_cache.h"
-#include "kafka/token_provider.h"
+#include "kafka/groups/group_lag.h"
+#include "kafka/reader/probe_cache.h"
+#include "kafka/security/token_provider.h"
 
 namespace gantry::kafka {
 namespace {

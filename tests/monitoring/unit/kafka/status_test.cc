@@ -1,7 +1,7 @@
 #include <gmock/gmock.h>
 
-#include "kafka/group_status.h"
-#include "kafka/topic_pattern.h"
+#include "kafka/groups/group_status.h"
+#include "kafka/model/topic_pattern.h"
 
 namespace gantry::kafka {
 namespace {

@@ -1,6 +1,6 @@
 #include <gmock/gmock.h>
 
-#include "kafka/group_lag.h"
+#include "kafka/groups/group_lag.h"
 
 namespace gantry::kafka {
 namespace {

@@ -2,8 +2,8 @@
 
 #include <future>
 
-#include "kafka/slow_queries.h"
-#include "kafka/supervised_reader.h"
+#include "kafka/reader/slow_queries.h"
+#include "kafka/reader/supervised_reader.h"
 
 namespace gantry::kafka {
 namespace {

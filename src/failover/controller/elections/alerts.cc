@@ -1,0 +1,127 @@
+#include "controller/elections/alerts.h"
+
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
+#include <algorithm>
+#include <boost/json/value.hpp>
+#include <string_view>
+
+#include "base/words.h"
+
+namespace gantry::controller {
+
+namespace {
+
+// Brokers choose their own names, and operators paste the advice into a shell.
+std::string shell_quoted(std::string_view text) {
+  std::string quoted = "'";
+  for (const char c : text) quoted += c == '\'' ? std::string("'\\''") : std::string(1, c);
+  return quoted + "'";
+}
+
+}  // namespace
+
+Alert import_pending_alert(const JavaStore& store, const Config& config) {
+  return {"import_pending", true,
+          fmt::format("the Java controller's {} data in {} has not been imported, so its brokers cannot fail over",
+                      store.kind, store.path),
+          import_advice(config)};
+}
+
+Alert unknown_brokers_alert(std::size_t count, const std::vector<std::string>& examples, bool has_sets,
+                            const Config& config) {
+  // Once Gantry manages replica sets, restarted Java controllers could elect masters for them from stale data.
+  std::string advice = has_sets
+                           ? "if they were cleaned or `gantry controller import` missed them, register them again as "
+                             "described in docs/failover/controller-migration.md; otherwise check their controllerAddr"
+                           : "if Gantry replaced Java controllers, import their replica sets: " + import_advice(config);
+  return {"unknown_brokers", true,
+          fmt::format("{} with an unknown replica set or broker id cannot fail over: {}{}",
+                      plural(static_cast<std::int64_t>(count), "running broker"), fmt::join(examples, ", "),
+                      count > examples.size() ? ", ..." : ""),
+          std::move(advice)};
+}
+
+Alert broker_id_limit_alert(const replication::ReplicaSet& set, const std::vector<replication::BrokerFacts>& facts,
+                            const Config& config) {
+  std::vector<std::int64_t> unused;
+  for (const auto& broker : facts) {
+    if (!broker.alive && !set.in_sync(broker.broker_id)) unused.push_back(broker.broker_id);
+  }
+  std::string advice = "a broker takes a new id whenever it starts with an empty store, so use persistent disks";
+  // Without ids, the command would delete the whole replica set.
+  if (!unused.empty()) {
+    advice += fmt::format(
+        "; if these offline brokers will not return, free their ids with "
+        "`mqadmin cleanBrokerMetadata -a {} -c {} -bn {} -b '{}'`",
+        net::to_string(config.own()->endpoint), shell_quoted(set.cluster_name), shell_quoted(set.broker_name),
+        fmt::join(unused, ";"));
+  }
+  return {"broker_id_limit", false,
+          fmt::format("replica set {} uses {} of {} broker ids; new brokers are refused at the limit", set.broker_name,
+                      set.members.size(), replication::kMembersMax),
+          std::move(advice)};
+}
+
+Alert state_behind_alert(const replication::ReplicaSet& set, const std::vector<replication::BrokerFacts>& facts,
+                         bool is_old) {
+  replication::BrokerFacts newest;
+  for (const auto& broker : facts) {
+    if (broker.alive && broker.epoch > newest.epoch) newest = broker;
+  }
+  const std::string force =
+      fmt::format("`gantry controller elect {} --broker-id N --force`", shell_quoted(set.broker_name));
+  return {"state_behind_brokers", is_old,
+          fmt::format("broker {} of {} is at epoch {}, but the controllers have epoch {}", newest.broker_id,
+                      set.broker_name, newest.epoch, set.master_epoch),
+          is_old ? "their state is out of date, and the set cannot fail over. They catch up once all but one of its "
+                   "brokers send heartbeats; if that cannot happen, choose the master with " +
+                       force
+                 : "if that broker has the store of another set, stop it and empty its store; if the controllers were "
+                   "restored from old state, choose the master with " +
+                       force};
+}
+
+Alert caught_up_alert(const replication::ReplicaSet& set, std::int32_t stored_epoch) {
+  return {
+      "caught_up", false,
+      fmt::format("the state of {} was out of date at epoch {}; it is now at epoch {}, with broker {} as the master",
+                  set.broker_name, stored_epoch, set.master_epoch, set.master_id.value_or(0)),
+      "this is expected after a restore; otherwise check that its brokers use no other controllers"};
+}
+
+Alert election_withheld_alert(const replication::ReplicaSet& set, std::int64_t candidate) {
+  return {
+      "election_withheld", true,
+      fmt::format("{} has no master: broker {} could accept no send alone, and the brokers that are missing may be "
+                  "acknowledging messages that it lacks",
+                  set.broker_name, candidate),
+      fmt::format("bring one of them back; if they are lost for good, run `gantry controller elect {} --broker-id {}`",
+                  shell_quoted(set.broker_name), candidate)};
+}
+
+std::optional<Alert> certificate_alert(const std::vector<net::CertificateExpiry>& certificates, std::int64_t now_s,
+                                       const Config& config) {
+  constexpr std::int64_t kDayS = 86'400;
+  constexpr std::int64_t kWarningS = 21 * kDayS;
+  const auto first = std::ranges::min_element(certificates, {}, &net::CertificateExpiry::not_after_s);
+  if (first == certificates.end() || first->not_after_s - now_s > kWarningS) return std::nullopt;
+  const std::int64_t left_s = first->not_after_s - now_s;
+  std::string when = left_s < kDayS ? "expires within a day" : "expires in " + plural(left_s / kDayS, "day");
+  if (left_s < 0) when = "has expired";
+  return Alert{"certificate_expiry", left_s < 0,
+               fmt::format("the certificate in {} on {} {}", first->file, config.self, when),
+               "replace the file: with an expired certificate, controllers cannot reconnect and lose their quorum"};
+}
+
+boost::json::array alerts_json(const std::vector<Alert>& alerts) {
+  boost::json::array list;
+  for (const Alert& alert : alerts) {
+    list.push_back(boost::json::object{
+        {"kind", alert.kind}, {"critical", alert.critical}, {"message", alert.message}, {"advice", alert.advice}});
+  }
+  return list;
+}
+
+}  // namespace gantry::controller

@@ -1,0 +1,58 @@
+// Conditions that prevent failover, or soon will, even though the Raft group is healthy. The log, `status`, `doctor`
+// and the dashboard all show the texts made here.
+#pragma once
+
+#include <boost/json/array.hpp>
+#include <cstddef>
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "controller/storage/java_store.h"
+#include "net/certificate_expiry.h"
+#include "replication/facts.h"
+#include "replication/limits.h"
+#include "replication/replica_set.h"
+
+namespace gantry::controller {
+
+// A replica set with at least this many broker ids raises an alert.
+inline constexpr std::size_t kBrokerIdsWarning = replication::kMembersMax * 3 / 4;
+
+struct Alert {
+  std::string kind;       // Such as "import_pending". The functions below make one kind each.
+  bool critical = false;  // Failover does not work now.
+  std::string message;
+  std::string advice;
+};
+
+struct FailoverHealth {
+  bool import_pending = false;      // The Java controller left data, and this group has no replica sets.
+  std::size_t unknown_brokers = 0;  // Running brokers that are not members of any replica set.
+  std::size_t sets_near_id_limit = 0;
+  std::size_t sets_behind_brokers = 0;  // A live broker has a higher epoch than the set.
+  std::size_t elections_withheld = 0;   // Known only to the leader.
+  std::vector<Alert> alerts;            // Critical ones first.
+};
+
+Alert import_pending_alert(const JavaStore& store, const Config& config);
+// `examples` names some of the `count` brokers. `has_sets`: this group already manages replica sets.
+Alert unknown_brokers_alert(std::size_t count, const std::vector<std::string>& examples, bool has_sets,
+                            const Config& config);
+// The advice lists the ids that are neither alive nor in sync.
+Alert broker_id_limit_alert(const replication::ReplicaSet& set, const std::vector<replication::BrokerFacts>& facts,
+                            const Config& config);
+
+// `is_old`: the set's state is known to be out of date, so that it does not fail over.
+Alert state_behind_alert(const replication::ReplicaSet& set, const std::vector<replication::BrokerFacts>& facts,
+                         bool is_old);
+Alert caught_up_alert(const replication::ReplicaSet& set, std::int32_t stored_epoch);
+Alert election_withheld_alert(const replication::ReplicaSet& set, std::int64_t candidate);
+// Empty unless one of the certificates expires within three weeks.
+std::optional<Alert> certificate_alert(const std::vector<net::CertificateExpiry>& certificates, std::int64_t now_s,
+                                       const Config& config);
+
+boost::json::array alerts_json(const std::vector<Alert>& alerts);
+
+}  // namespace gantry::controller

@@ -1,0 +1,88 @@
+#include "controller/elections/broker_settings.h"
+
+#include <fmt/format.h>
+
+#include "base/parse_number.h"
+#include "wire/codes.h"
+#include "wire/command.h"
+
+namespace gantry::controller {
+
+namespace {
+
+constexpr std::int64_t kAdvisedHousekeepingMs = 3'600'000;
+
+std::string broker_property(const Properties& properties, std::string_view name) {
+  const auto found = properties.find(name);
+  return found == properties.end() ? std::string() : found->second;
+}
+
+DurabilityRisk version_risk(const BrokerProfile& broker) {
+  DurabilityRisk risk{broker.version == 0 ? "the broker's version is unknown; from RocketMQ 5.4.0 on, a master"
+                                          : "from RocketMQ 5.4.0 on (seen up to 5.5.1), a master",
+                      {}};
+  risk.found += " that loses a slave's connection acknowledges messages without that slave, which can then be elected";
+  if (broker.settings && broker.settings->housekeeping_ms >= kAdvisedHousekeepingMs) {
+    risk.advice = "haHousekeepingInterval limits the loss to about the sends in flight; RocketMQ 5.3 loses none";
+  } else {
+    risk.advice = fmt::format(
+        "a network partition can lose them; set haHousekeepingInterval={} to limit the loss, or run RocketMQ 5.3",
+        kAdvisedHousekeepingMs);
+  }
+  return risk;
+}
+
+}  // namespace
+
+std::vector<std::string> split_addresses(std::string_view list) {
+  std::vector<std::string> addresses;
+  while (!list.empty()) {
+    const std::size_t end = list.find(';');
+    if (const std::string_view one = list.substr(0, end); !one.empty()) addresses.emplace_back(one);
+    list = end == std::string_view::npos ? std::string_view() : list.substr(end + 1);
+  }
+  return addresses;
+}
+
+BrokerSettings broker_settings_of(const Properties& properties) {
+  BrokerSettings settings;
+  const auto number = [&](std::string_view name, std::int64_t otherwise) {
+    return parse_number<std::int64_t>(broker_property(properties, name)).value_or(otherwise);
+  };
+  settings.all_ack = parse_boolean(broker_property(properties, "allAckInSyncStateSet")).value_or(settings.all_ack);
+  settings.min_in_sync = number("minInSyncReplicas", settings.min_in_sync);
+  settings.housekeeping_ms = number("haHousekeepingInterval", settings.housekeeping_ms);
+  settings.acts_as_master = broker_property(properties, "brokerRole").ends_with("MASTER");
+  settings.name_servers = split_addresses(broker_property(properties, "namesrvAddr"));
+  settings.broker_name = broker_property(properties, "brokerName");
+  return settings;
+}
+
+BrokerProfile broker_profile_of(const wire::Command& response) {
+  BrokerProfile profile{.version = response.version};
+  if (response.code == wire::response_code::kSuccess)
+    profile.settings = broker_settings_of(parse_properties(response.body));
+  return profile;
+}
+
+std::vector<DurabilityRisk> durability_risks(const BrokerProfile& broker) {
+  std::vector<DurabilityRisk> risks;
+  if (!broker.settings) {
+    risks.push_back({"its settings cannot be read",
+                     "with ACL on the brokers, give the controllers a broker user with --broker-user-file"});
+  } else {
+    if (!broker.settings->all_ack) {
+      risks.push_back({"allAckInSyncStateSet=false: messages are acknowledged that a member in sync does not have yet",
+                       "it may become master and they are lost; set allAckInSyncStateSet=true"});
+    }
+    if (broker.settings->min_in_sync < 2) {
+      risks.push_back({fmt::format("minInSyncReplicas={}: messages are acknowledged that the master alone has",
+                                   broker.settings->min_in_sync),
+                       "they are lost with its disk; set minInSyncReplicas=2"});
+    }
+  }
+  if (broker.version == 0 || shrinks_without_controller(broker.version)) risks.push_back(version_risk(broker));
+  return risks;
+}
+
+}  // namespace gantry::controller

@@ -1,0 +1,54 @@
+// The settings and version of an Apache broker that matter in a failover, and the ways in which they can lose
+// acknowledged messages. The leader's log and `gantry doctor` both report the texts made here.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "controller/config/properties.h"
+
+namespace gantry::wire {
+struct Command;
+}  // namespace gantry::wire
+
+namespace gantry::controller {
+
+// The defaults are those of Apache's MessageStoreConfig.
+struct BrokerSettings {
+  bool all_ack = false;                     // allAckInSyncStateSet
+  std::int64_t min_in_sync = 1;             // minInSyncReplicas
+  std::int64_t housekeeping_ms = 20'000;    // haHousekeepingInterval
+  bool acts_as_master = false;              // brokerRole
+  std::vector<std::string> name_servers{};  // namesrvAddr
+  std::string broker_name{};                // brokerName
+};
+BrokerSettings broker_settings_of(const Properties& properties);
+
+// What a response to GET_BROKER_CONFIG says about its broker.
+struct BrokerProfile {
+  std::int32_t version = 0;                  // An ordinal of MQVersion.Version, or 0 if the broker does not send it.
+  std::optional<BrokerSettings> settings{};  // Empty if the broker refused, as it does with ACL.
+
+  bool may_belong_to(std::string_view set) const { return !settings || settings->broker_name == set; }
+};
+BrokerProfile broker_profile_of(const wire::Command& response);
+
+inline constexpr std::int32_t kRocketMq540 = 493;
+
+// From 5.4.0 on, a master removes a disconnected slave from its sync-state set before the controller agrees
+// (AutoSwitchHAService.removeConnection). A deposed master then acknowledges messages that its successor lacks.
+inline bool shrinks_without_controller(std::int32_t version) { return version >= kRocketMq540; }
+
+struct DurabilityRisk {
+  std::string found;
+  std::string advice;
+};
+// Returns nothing only if acknowledged messages are known to survive the loss of the master.
+std::vector<DurabilityRisk> durability_risks(const BrokerProfile& broker);
+
+// Splits "host:port;host:port", and leaves out empty entries.
+std::vector<std::string> split_addresses(std::string_view list);
+
+}  // namespace gantry::controller

@@ -1,0 +1,80 @@
+// Scans brokers and replica sets for the conditions in alerts.h, and logs them along with refused brokers.
+// A scan is spread over ticks so that a large cluster does not delay requests. Runs on the service thread.
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <tuple>
+#include <vector>
+
+#include "controller/elections/alerts.h"
+#include "controller/elections/replica.h"
+#include "net/log_limit.h"
+
+namespace gantry::controller {
+
+class FailoverMonitor {
+ public:
+  // `replica` and `config` must outlive the monitor.
+  FailoverMonitor(const Replica& replica, const Config& config, std::optional<JavaStore> java_store);
+
+  void tick();
+  // The result of the last complete scan. Scans pause while there is no leader, because the state may be stale.
+  // The alert about certificates is always current.
+  FailoverHealth health() const;
+
+  void set_certificates(std::vector<net::CertificateExpiry> certificates) { certificates_ = std::move(certificates); }
+  // Raises an alert for an hour.
+  void on_caught_up(const replication::ReplicaSet& set, std::int32_t stored_epoch);
+
+  // Records a registration refused for an unknown set or id. Such a broker retries but sends no heartbeats.
+  void on_unknown_registration(const Heartbeat& broker);
+  // Warns at once if the set is near the limit of broker ids.
+  void on_broker_id_assigned(std::string_view broker_name);
+  // Whether the set has running brokers from the Java controller and is not imported. Creating the set for a new
+  // broker would give it a second master.
+  bool awaits_import(std::string_view cluster_name, std::string_view broker_name) const;
+
+  // Logs `message` at most once a minute per `cause`, which must come from a fixed set.
+  void warn(std::string_view cause, std::string_view message);
+  void warn(const Alert& alert);
+
+ private:
+  struct Scan {
+    std::optional<std::size_t> next_broker = 0;  // Empty once all brokers were visited.
+    std::string last_set;
+    std::vector<std::string> unknown_examples;
+    FailoverHealth found;
+  };
+  struct Refused {
+    std::string address;
+    MonotonicMs at = 0;
+  };
+  using BrokerKey = std::tuple<std::string, std::string, std::int64_t>;  // Cluster, broker name, broker id.
+
+  void count_if_unknown(const Heartbeat& broker);
+  void scan_refused();
+  bool scan_sets();  // True when the last set was visited.
+  void scan_set(const replication::ReplicaSet& set);
+  void publish();
+
+  const Replica& replica_;
+  const Config& config_;
+  std::optional<JavaStore> java_store_;
+  Scan scan_;
+  MonotonicMs next_scan_at_ = 0;
+  bool unknown_in_previous_scan_ = false;
+  bool behind_in_previous_scan_ = false;
+  FailoverHealth health_;
+  std::vector<net::CertificateExpiry> certificates_;
+  MonotonicMs next_certificate_check_at_ = 0;
+  std::optional<Alert> caught_up_;
+  MonotonicMs caught_up_until_ = 0;
+  std::map<BrokerKey, Refused> refused_;
+  std::map<std::string, net::LogLimit> log_limits_;
+};
+
+}  // namespace gantry::controller

@@ -1,0 +1,318 @@
+#include "controller/elections/handovers.h"
+
+#include <spdlog/spdlog.h>
+
+#include <algorithm>
+#include <set>
+#include <utility>
+#include <vector>
+
+#include "base/invariant.h"
+#include "controller/elections/broker_settings.h"
+#include "wire/bodies/controller.h"
+#include "wire/codes.h"
+#include "wire/headers/controller.h"
+
+namespace gantry::controller {
+
+using replication::ReplicaSet;
+
+namespace {
+
+constexpr MonotonicMs kIdentifyTimeoutMs = 300;
+constexpr MonotonicMs kDemoteTimeoutMs = 1'500;
+constexpr MonotonicMs kAfterDemoteMs = 100;      // For the slaves to see their connections end.
+constexpr MonotonicMs kNoticeTimeoutMs = 7'000;  // A broker can sleep for 5 s while it changes its role.
+constexpr MonotonicMs kRouteTimeoutMs = 300;     // Of one request, and the wait if no name server can be asked.
+constexpr MonotonicMs kRouteWaitMaxMs = 1'500;
+constexpr MonotonicMs kRoutePollMs = 20;
+constexpr MonotonicMs kRepeatMs = 500;
+constexpr std::size_t kNameServersMax = 8;   // Further ones are not polled.
+constexpr std::size_t kHeldReadersMax = 64;  // Of one set. Further ones get their response at once.
+
+bool succeeded(const Result<wire::Command>& response) {
+  return response && response->code == wire::response_code::kSuccess;
+}
+
+wire::Command role_notice(const ReplicaSet& set) {
+  wire::NotifyBrokerRoleChangedRequestHeader header;
+  header.master_broker_id = set.master_id;
+  header.master_address = std::string(set.master_address());
+  header.master_epoch = set.master_epoch;
+  header.sync_state_set_epoch = set.sync_state_set_epoch;
+  wire::Command notice = wire::make_request(wire::request_code::kNotifyBrokerRoleChanged);
+  wire::encode_header(header, notice.fields);
+  notice.body = wire::encode_body(wire::SyncStateSet{set.sync_state_set, set.sync_state_set_epoch});
+  return notice;
+}
+
+// The response to GET_BROKER_MEMBER_GROUP has the same member as that to an election. A master has id 0 there.
+bool names_master(std::string_view body, std::string_view address) {
+  const auto decoded = wire::decode_body<wire::ElectMasterResponseBody>(body);
+  if (!decoded || !decoded->broker_member_group) return false;
+  const auto& brokers = decoded->broker_member_group->broker_addrs;
+  return brokers.contains(0) && brokers.at(0) == address;
+}
+
+std::string problem_of(const Result<wire::Command>& response) {
+  constexpr std::size_t kRemarkMax = 200;
+  if (!response) return response.error().message;
+  return fmt::format("it refused with code {}: {:?}{}", response->code, response->remark.substr(0, kRemarkMax),
+                     response->code == wire::response_code::kNoPermission
+                         ? "; give the controllers a broker user with --broker-user-file"
+                         : "");
+}
+
+}  // namespace
+
+struct Handovers::Handover : std::enable_shared_from_this<Handover> {
+  struct Broker {
+    bool notified = false;
+    bool in_flight = false;
+    bool refuses = false;  // It would refuse again.
+  };
+
+  std::string name;
+  std::int32_t master_epoch = 0;
+  MonotonicMs began = 0;
+  Progress progress;
+  MonotonicMs step_began = 0;
+  MonotonicMs due = 0;
+  std::size_t awaited = 0;  // Responses that the current step waits for.
+  std::map<std::int64_t, Broker> brokers;
+  bool old_master_identified = false;
+  std::set<std::string> name_servers;  // Those that have yet to name the new master.
+  bool routed = false;                 // One of them does.
+  std::string replication_address;
+  bool holding = false;
+  std::vector<Reader> readers;
+};
+
+std::string_view to_string(Handovers::Step step) {
+  switch (step) {
+    case Handovers::Step::demote: return "demote";
+    case Handovers::Step::promote: return "promote";
+    case Handovers::Step::route: return "route";
+    case Handovers::Step::replicate: break;
+  }
+  return "replicate";
+}
+
+void Handovers::begin(const ReplicaSet& set) {
+  if (!set.master_id) return;
+  auto handover = std::make_shared<Handover>();
+  handover->name = set.broker_name;
+  handover->master_epoch = set.master_epoch;
+  handover->began = replica_.now();
+  handover->holding = set.previous_master_id && set.sync_state_set.size() == 1;
+  if (const auto replaced = std::exchange(handovers_[set.broker_name], handover)) release_readers(*replaced, false);
+  enter(*handover, Step::demote, 0);
+}
+
+void Handovers::tick(bool enabled) {
+  if (!enabled || !replica_.judges()) {
+    resumed_in_ = 0;
+    for (const auto& [name, handover] : std::exchange(handovers_, {})) release_readers(*handover, true);
+    return;
+  }
+  if (std::exchange(resumed_in_, replica_.leadership().term) != replica_.leadership().term) {
+    for (const auto& [name, set] : replica_.state().sets()) {
+      if (set.sync_state_set.size() < set.members.size() && !handovers_.contains(name)) begin(set);
+    }
+  }
+  const MonotonicMs now = replica_.now();
+  for (auto next = handovers_.begin(); next != handovers_.end();) {
+    Handover& handover = *next->second;
+    const bool goes_on = now < handover.due || advance(handover);
+    if (!goes_on || now - handover.began >= kHoldMaxMs) release_readers(handover, !goes_on);
+    next = goes_on ? std::next(next) : handovers_.erase(next);
+  }
+}
+
+bool Handovers::advance(Handover& handover) {
+  const ReplicaSet* set = replica_.state().find(handover.name);
+  if (!set || set->master_epoch != handover.master_epoch) return false;
+  if (!invariant(set->master_id.has_value(), "a set keeps its master within an epoch")) return false;
+  if (replica_.state_age(*set) == StateAge::old) return false;
+  if (replica_.now() - handover.began > kGiveUpAfterMs) return false;
+  if (handover.awaited > 0) return true;
+  switch (handover.progress.step) {
+    case Step::demote: demote(handover, *set); break;
+    case Step::promote: promote(handover, *set); break;
+    case Step::route: await_route(handover, *set); break;
+    case Step::replicate: return replicate(handover, *set);
+  }
+  return true;
+}
+
+// The step runs at a later tick.
+void Handovers::enter(Handover& handover, Step step, MonotonicMs delay_ms) {
+  handover.progress.step = step;
+  handover.step_began = handover.due = replica_.now() + delay_ms;
+  handover.awaited = 0;
+}
+
+void Handovers::demote(Handover& handover, const ReplicaSet& set) {
+  const auto old = set.previous_master_id;
+  if (!old || old == set.master_id || !set.member(*old)) return enter(handover, Step::promote, 0);
+  handover.awaited = 1;
+  if (alive(set, *old) || handover.old_master_identified) {
+    return notify(handover, set, *old, kDemoteTimeoutMs, [this](Handover& same, const Result<wire::Command>& response) {
+      enter(same, Step::promote, succeeded(response) ? kAfterDemoteMs : 0);
+    });
+  }
+  // A master without heartbeats may still be taking sends. But a notice does not name its set, and by now the address
+  // may belong to a broker of another one.
+  ask(handover, std::string(set.address_of(*old)), wire::make_request(wire::request_code::kGetBrokerConfig),
+      kIdentifyTimeoutMs, [this](Handover& same, const Result<wire::Command>& response) {
+        const auto settings = response ? broker_profile_of(*response).settings : std::nullopt;
+        same.old_master_identified = settings && settings->broker_name == same.name;
+        enter(same, same.old_master_identified ? Step::demote : Step::promote, 0);
+      });
+}
+
+void Handovers::promote(Handover& handover, const ReplicaSet& set) {
+  const std::int64_t master = *set.master_id;
+  if (!replication::is_alive(replica_.facts(set.broker_name), master)) return enter(handover, Step::replicate, 0);
+  handover.awaited = 1;
+  notify(handover, set, master, kNoticeTimeoutMs,
+         [this, address = std::string(set.master_address())](Handover& same, const Result<wire::Command>& response) {
+           if (!succeeded(response)) return enter(same, Step::replicate, 0);
+           ask(same, address, wire::make_request(wire::request_code::kGetBrokerConfig), kDemoteTimeoutMs,
+               [this](Handover& again, const Result<wire::Command>& config) {
+                 if (auto settings = config ? broker_profile_of(*config).settings : std::nullopt) {
+                   settings->name_servers.resize(std::min(settings->name_servers.size(), kNameServersMax));
+                   again.name_servers.insert(settings->name_servers.begin(), settings->name_servers.end());
+                 }
+                 enter(again, Step::route, 0);
+               });
+         });
+}
+
+void Handovers::await_route(Handover& handover, const ReplicaSet& set) {
+  const MonotonicMs waited = replica_.now() - handover.step_began;
+  if (handover.name_servers.empty() || waited >= kRouteWaitMaxMs)
+    return enter(handover, Step::replicate, handover.routed ? 0 : std::max<MonotonicMs>(0, kRouteTimeoutMs - waited));
+  handover.due = replica_.now() + kRoutePollMs;
+  handover.awaited = handover.name_servers.size();
+  for (const std::string& name_server : handover.name_servers) {
+    wire::Command request = wire::make_request(wire::request_code::kGetBrokerMemberGroup);
+    request.fields.add("clusterName", set.cluster_name);
+    request.fields.add("brokerName", set.broker_name);
+    ask(handover, name_server, std::move(request), kRouteTimeoutMs,
+        [name_server, master = std::string(set.master_address())](Handover& same,
+                                                                  const Result<wire::Command>& response) {
+          --same.awaited;
+          const bool named = succeeded(response) && names_master(response->body, master);
+          same.routed |= named;
+          if (named || !succeeded(response)) same.name_servers.erase(name_server);
+        });
+  }
+}
+
+bool Handovers::replicate(Handover& handover, const ReplicaSet& set) {
+  handover.due = replica_.now() + kRepeatMs;
+  const Handover::Broker& master = handover.brokers[*set.master_id];
+  // A slave can only be in sync with a master that has taken up its role.
+  const bool promoted = master.notified || set.sync_state_set.size() > 1;
+  if (promoted && set.sync_state_set.size() == set.members.size()) return false;
+  for (const auto& member : set.members) instruct(handover, set, member.broker_id);
+  release_readers(handover, true);
+  return true;
+}
+
+// Sends the broker the next request that it lacks. A slave is given the address until it is in sync, because a response
+// of a name server can overwrite it.
+void Handovers::instruct(Handover& handover, const ReplicaSet& set, std::int64_t broker_id) {
+  const Handover::Broker& broker = handover.brokers[broker_id];
+  const bool is_master = broker_id == set.master_id;
+  if (broker.in_flight || broker.refuses || !alive(set, broker_id) || (!is_master && set.in_sync(broker_id))) return;
+  const auto go_on = [](Handover& same, const Result<wire::Command>& response) {
+    if (succeeded(response)) same.due = 0;
+  };
+  if (!broker.notified) return notify(handover, set, broker_id, kNoticeTimeoutMs, go_on);
+  wire::Command request = wire::make_request(wire::request_code::kExchangeBrokerHaInfo);
+  if (is_master && handover.replication_address.empty()) {
+    ask_broker(handover, set, broker_id, std::move(request), kNoticeTimeoutMs,
+               [](Handover& same, const Result<wire::Command>& response) {
+                 if (succeeded(response)) same.replication_address = response->fields.get("masterHaAddress");
+                 if (!same.replication_address.empty()) same.due = 0;
+               });
+  } else if (!is_master && !handover.replication_address.empty()) {
+    request.fields.add("masterHaAddress", handover.replication_address);
+    request.fields.add("masterAddress", set.master_address());
+    request.fields.add("masterFlushOffset", "0");
+    ask_broker(handover, set, broker_id, std::move(request), kNoticeTimeoutMs, [](Handover&, const auto&) {});
+  }
+}
+
+void Handovers::notify(Handover& handover, const ReplicaSet& set, std::int64_t broker_id, MonotonicMs timeout_ms,
+                       Answered then) {
+  ask_broker(handover, set, broker_id, role_notice(set), timeout_ms,
+             [broker_id, then = std::move(then)](Handover& same, const Result<wire::Command>& response) {
+               same.brokers[broker_id].notified = succeeded(response);
+               then(same, response);
+             });
+}
+
+void Handovers::ask_broker(Handover& handover, const ReplicaSet& set, std::int64_t broker_id, wire::Command request,
+                           MonotonicMs timeout_ms, Answered then) {
+  handover.brokers[broker_id].in_flight = true;
+  ask(handover, std::string(set.address_of(broker_id)), std::move(request), timeout_ms,
+      [this, broker_id, then = std::move(then)](Handover& same, const Result<wire::Command>& response) {
+        Handover::Broker& broker = same.brokers[broker_id];
+        broker.in_flight = false;
+        const bool forbidden = response && response->code == wire::response_code::kNoPermission;
+        broker.refuses = forbidden || (response && response->code == wire::response_code::kRequestCodeNotSupported);
+        if (succeeded(response)) {
+          same.progress.problems.erase(broker_id);
+        } else {
+          same.progress.problems[broker_id] = problem_of(response);
+        }
+        if (forbidden &&
+            refusal_log_.admit(net::LogLimit::Clock::time_point(std::chrono::milliseconds(replica_.now())))) {
+          spdlog::warn("controller: broker {} of {} learns of its role late, because {}", broker_id, same.name,
+                       problem_of(response));
+        }
+        then(same, response);
+      });
+}
+
+void Handovers::ask(Handover& handover, const std::string& address, wire::Command request, MonotonicMs timeout_ms,
+                    Answered then) {
+  call_(address, std::move(request), timeout_ms,
+        [weak = handover.weak_from_this(), then = std::move(then)](const Result<wire::Command>& response) {
+          if (const auto same = weak.lock()) then(*same, response);
+        });
+}
+
+bool Handovers::alive(const ReplicaSet& set, std::int64_t broker_id) const {
+  return replica_.liveness().address(set.cluster_name, set.broker_name, broker_id, replica_.now()) ==
+         set.address_of(broker_id);
+}
+
+bool Handovers::holds(std::string_view broker_name, std::int64_t broker_id) const {
+  const auto found = handovers_.find(broker_name);
+  const ReplicaSet* set = replica_.state().find(broker_name);
+  if (found == handovers_.end() || !set) return false;
+  const Handover& handover = *found->second;
+  if (!handover.holding || handover.readers.size() >= kHeldReadersMax) return false;
+  if (handover.progress.step == Step::demote) return broker_id != set->previous_master_id;
+  return broker_id != set->master_id;
+}
+
+void Handovers::hold(std::string_view broker_name, Reader reader) {
+  handovers_.find(broker_name)->second->readers.push_back(std::move(reader));
+}
+
+void Handovers::release_readers(Handover& handover, bool in_turn) {
+  if (in_turn) handover.holding = false;
+  for (Reader& reader : std::exchange(handover.readers, {})) reader(in_turn);
+}
+
+std::optional<Handovers::Progress> Handovers::progress(std::string_view broker_name) const {
+  const auto found = handovers_.find(broker_name);
+  return found == handovers_.end() ? std::nullopt : std::optional(found->second->progress);
+}
+
+}  // namespace gantry::controller

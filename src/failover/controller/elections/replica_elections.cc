@@ -1,0 +1,315 @@
+// The part of Replica that fills vacancies: it gathers signs of life, asks succession.h, and proposes the result.
+#include <spdlog/spdlog.h>
+
+#include <algorithm>
+
+#include "base/invariant.h"
+#include "controller/elections/replica.h"
+
+namespace gantry::controller {
+
+using replication::ElectionReason;
+using replication::ElectMaster;
+using replication::ReplicaSet;
+
+namespace {
+
+constexpr MonotonicMs kProbeRetryMs = 500;   // A broker that is starting sends a heartbeat before it listens.
+constexpr MonotonicMs kReceivingMs = 3'000;  // Several heartbeats.
+
+bool lacks_master(const ReplicaSet& set, std::span<const replication::BrokerFacts> facts) {
+  return !set.sync_state_set.empty() && !(set.master_id && replication::is_alive(facts, *set.master_id));
+}
+
+}  // namespace
+
+std::vector<Contender> Replica::contenders(const ReplicaSet& set) const {
+  const auto vacancy = vacancies_.find(set.broker_name);
+  const MonotonicMs master_heard =
+      std::max(leading_since_, liveness_.last_heard(set.cluster_name, set.broker_name, set.master_id.value_or(0)));
+  std::vector<Contender> all;
+  for (const auto& facts : liveness_.facts(set, now())) {
+    Contender& one = all.emplace_back(facts, std::string(set.address_of(facts.broker_id)));
+    one.probing = facts.alive && probe;
+    const MonotonicMs advanced = liveness_.last_advanced(set.cluster_name, set.broker_name, facts.broker_id);
+    one.receiving = advanced > std::max(master_heard + kReceivingMs, now() - kReceivingMs);
+    if (vacancy == vacancies_.end()) continue;
+    const Vacancy& open = vacancy->second;
+    one.heard = liveness_.last_heard(set.cluster_name, set.broker_name, facts.broker_id) >=
+                open.since + settings_.candidate_delay_ms;
+    if (const auto asked = open.probes.find(facts.broker_id); asked != open.probes.end()) {
+      const bool done = asked->second.round == open.round && !asked->second.in_flight;
+      one.heard |= done && asked->second.answered;
+      one.probing &= !(done && (asked->second.answered || asked->second.failed));
+      one.profile = asked->second.profile;
+    }
+    one.heard &= facts.alive;
+  }
+  return all;
+}
+
+// With old state, a broker that this controller does not know may be the real master.
+std::vector<Contender> Replica::contenders_of_old_state(const ReplicaSet& set) const {
+  std::vector<Contender> all = contenders(set);
+  const auto vacancy = vacancies_.find(set.broker_name);
+  liveness_.visit_alive_of(set.cluster_name, set.broker_name, now(), [&](const Heartbeat& broker) {
+    if (broker.broker_id < set.next_broker_id || all.size() >= replication::kMembersMax) return;
+    Contender& one = all.emplace_back(
+        replication::BrokerFacts{broker.broker_id, true, broker.epoch, broker.max_offset, broker.priority},
+        std::string(broker.address));
+    if (vacancy == vacancies_.end()) return;
+    const auto asked = vacancy->second.probes.find(broker.broker_id);
+    if (asked != vacancy->second.probes.end()) one.profile = asked->second.profile;
+  });
+  for (Contender& one : all) {
+    one.heard =
+        liveness_.heard_lately(set.cluster_name, set.broker_name, one.facts.broker_id, now()) && one.facts.alive;
+  }
+  return all;
+}
+
+Succession Replica::succession(const ReplicaSet& set, std::optional<std::int64_t> asking) const {
+  std::vector<Contender> members = contenders(set);
+  for (Contender& one : members) one.heard |= one.facts.broker_id == asking && one.facts.alive;
+  const auto vacancy = vacancies_.find(set.broker_name);
+  const bool patient = vacancy == vacancies_.end() || now() - vacancy->second.since < settings_.candidate_wait_ms;
+  return plan_succession(set, members, unclean_allowed(), patient);
+}
+
+std::optional<Succession> Replica::succession_for(const ElectMaster& election) const {
+  const ReplicaSet* set = state_.find(election.broker_name);
+  if (!set || election.reason == ElectionReason::operator_designated ||
+      !lacks_master(*set, liveness_.facts(*set, now())))
+    return std::nullopt;
+  return succession(*set, election.reason == ElectionReason::broker_asked ? election.broker_id : std::nullopt);
+}
+
+void Replica::add_facts(ElectMaster& election) const {
+  election.proposed_at_ms = wall_ms();
+  if (auto plan = succession_for(election)) {
+    election.facts = std::move(plan->facts);
+    election.unclean_allowed = plan->unclean_allowed;
+    return;
+  }
+  election.facts = facts(election.broker_name);
+  election.unclean_allowed = unclean_allowed();
+  const ReplicaSet* set = state_.find(election.broker_name);
+  if (!set || !set->master_id || election.reason != ElectionReason::operator_designated) return;
+  // A working master is not given up for a broker that has missed several heartbeats.
+  for (auto& facts : election.facts) {
+    if (facts.broker_id == election.broker_id && facts.broker_id != set->master_id)
+      facts.alive &= liveness_.heard_lately(set->cluster_name, set->broker_name, facts.broker_id, now());
+  }
+}
+
+std::optional<Error> Replica::why_not_now(const ElectMaster& election) const {
+  const ReplicaSet* set = state_.find(election.broker_name);
+  if (set && state_age(*set) == StateAge::old) {
+    return Error{Errc::unavailable,
+                 fmt::format("the brokers of {} are at a higher epoch than this controller, which has to catch up "
+                             "first; see gantry controller status",
+                             set->broker_name)};
+  }
+  const auto plan = succession_for(election);
+  if (!plan) return std::nullopt;
+  if (plan->action == Succession::Action::wait) {
+    return Error{Errc::unavailable,
+                 fmt::format("the controller is checking which brokers of {} are alive; try again", set->broker_name)};
+  }
+  if (plan->action == Succession::Action::keep) {
+    return Error{Errc::unavailable,
+                 fmt::format("the master of {} still replicates to its slaves, and replacing it could lose messages; "
+                             "stop it, or designate a broker",
+                             set->broker_name)};
+  }
+  if (plan->action == Succession::Action::withhold) {
+    return Error{Errc::unavailable,
+                 fmt::format("broker {} of {} could accept no send alone, and electing it could lose messages; start "
+                             "another broker, or designate it",
+                             plan->candidate, set->broker_name)};
+  }
+  return std::nullopt;
+}
+
+StateAge Replica::state_age(const ReplicaSet& set) const { return age_of(set, liveness_.facts(set, now())); }
+
+std::optional<std::int64_t> Replica::withheld_candidate(std::string_view broker_name) const {
+  const auto vacancy = vacancies_.find(broker_name);
+  return vacancy == vacancies_.end() ? std::nullopt : vacancy->second.withheld;
+}
+
+void Replica::elect_if_awaited(const Heartbeat& returned) {
+  const ReplicaSet* set = leading_ ? state_.find(returned.broker_name) : nullptr;
+  if (!set || set->cluster_name != returned.cluster_name || set->master_id) return;
+  // Signs of life from before its return may be old, and its own first heartbeats may have waited in the network.
+  if (const auto vacancy = vacancies_.find(set->broker_name); vacancy != vacancies_.end()) {
+    if (vacancy->second.withheld) begin_round(*set, vacancy->second);
+  }
+  judge(*set);
+}
+
+void Replica::begin_round(const ReplicaSet& set, Vacancy& vacancy) {
+  vacancy.since = now();
+  vacancy.round = ++rounds_;
+  vacancy.withheld.reset();
+  if (vacancy.old_state) vacancy.newest_at_start = newest_position(contenders_of_old_state(set));
+}
+
+void Replica::judge_vacancies() {
+  for (auto next = vacancies_.begin(); next != vacancies_.end();) {
+    const std::string name = next->first;
+    if (const ReplicaSet* set = state_.find(name)) {
+      judge(*set);
+    } else {
+      vacancies_.erase(next);
+    }
+    next = vacancies_.upper_bound(name);
+  }
+}
+
+void Replica::judge(const ReplicaSet& set, ElectionReason reason) {
+  if (electing_.contains(set.broker_name)) return;
+  const auto facts = liveness_.facts(set, now());
+  const bool old_state = age_of(set, facts) == StateAge::old;
+  const bool anyone_alive = std::ranges::any_of(facts, &replication::BrokerFacts::alive);
+  if (!old_state && (!lacks_master(set, facts) || (!set.master_id && !anyone_alive))) {
+    if (!vacancies_.empty()) vacancies_.erase(set.broker_name);
+    return;
+  }
+  const auto [place, is_new] = vacancies_.try_emplace(set.broker_name);
+  Vacancy& vacancy = place->second;
+  // The audit can notice a loss just before the event that has its reason.
+  if (is_new || reason != ElectionReason::expired) vacancy.reason = reason;
+  if (std::exchange(vacancy.old_state, old_state) != old_state || is_new) begin_round(set, vacancy);
+  if (old_state) return catch_up_when_ready(set, vacancy);
+
+  Succession plan = succession(set, std::nullopt);
+  const bool keep = plan.action == Succession::Action::keep;
+  const bool kept = std::exchange(vacancy.master_kept, keep);
+  if (keep && !kept) {
+    spdlog::warn(
+        "controller: the master of {} sends no heartbeats, but stays while its slaves receive messages from "
+        "it; check its network to the controllers",
+        set.broker_name);
+  }
+  if (keep) return;
+  if (kept) return begin_round(set, vacancy);  // The signs of life are old by now.
+  const bool withhold = plan.action == Succession::Action::withhold;
+  vacancy.withheld = withhold ? std::optional(plan.candidate) : std::nullopt;
+  if (plan.action == Succession::Action::wait) return send_probes(set, vacancy, contenders(set));
+  if (plan.action == Succession::Action::elect || set.master_id) return propose_election(set, vacancy, std::move(plan));
+  if (!withhold) vacancies_.erase(place);
+}
+
+void Replica::send_probes(const ReplicaSet& set, Vacancy& vacancy, const std::vector<Contender>& brokers) {
+  if (!probe || now() - vacancy.since < settings_.candidate_delay_ms) return;
+  for (const Contender& broker : brokers) {
+    if (!broker.facts.alive) continue;
+    Probe& asked = vacancy.probes[broker.facts.broker_id];
+    const bool settled = asked.in_flight || asked.answered || asked.failed || now() - asked.sent_at < kProbeRetryMs;
+    if (asked.round == vacancy.round && settled) continue;
+    asked = {.round = vacancy.round, .in_flight = true, .sent_at = now(), .profile = std::move(asked.profile)};
+    probe(broker.address, [this, name = set.broker_name, id = broker.facts.broker_id, was_heard = broker.heard,
+                           round = vacancy.round](std::optional<BrokerProfile> profile) {
+      const auto open = vacancies_.find(name);
+      if (open == vacancies_.end() || open->second.round != round) return;
+      Probe& answered = open->second.probes[id];
+      answered.in_flight = false;
+      answered.answered = profile && profile->may_belong_to(name);
+      answered.failed = !answered.answered && was_heard;
+      if (answered.answered) answered.profile = std::move(profile);
+    });
+  }
+}
+
+void Replica::propose_election(const ReplicaSet& set, const Vacancy& vacancy, Succession plan) {
+  ElectMaster command{.broker_name = set.broker_name,
+                      .reason = set.master_id ? vacancy.reason : ElectionReason::member_returned,
+                      .broker_id = set.master_id,
+                      .facts = std::move(plan.facts),
+                      .unclean_allowed = plan.unclean_allowed,
+                      .expected_master_epoch = set.master_epoch,
+                      .proposed_at_ms = wall_ms()};
+  electing_.insert(set.broker_name);
+  // If it is refused or lost on the way, the vacancy is still there at the next tick.
+  writes_.submit(
+      std::move(command),
+      [this, name = set.broker_name](const Result<replication::Applied>& applied) {
+        electing_.erase(name);
+        const ReplicaSet* after = state_.find(name);
+        if (!leading_ || !after) return;
+        // Signs of life are old by the time that a write fails.
+        const auto open = vacancies_.find(name);
+        if (!applied && open != vacancies_.end()) begin_round(*after, open->second);
+        // The new master may have been lost while its election was in flight.
+        if (applied && applied->role_changed) judge(*after);
+      },
+      now());
+  wake();
+}
+
+void Replica::catch_up_when_ready(const ReplicaSet& set, Vacancy& vacancy) {
+  std::vector<Contender> brokers = contenders_of_old_state(set);
+  for (Contender& one : brokers) {
+    one.heard &= liveness_.last_heard(set.cluster_name, set.broker_name, one.facts.broker_id) >=
+                 vacancy.since + settings_.candidate_delay_ms;
+  }
+  send_probes(set, vacancy, brokers);
+  // An acknowledged message is on two brokers, so one may be missing. It first gets the time to be heard, also at a
+  // new address.
+  const auto missing = std::ranges::count(brokers, false, &Contender::heard);
+  const MonotonicMs wait_ms =
+      missing == 0 ? settings_.candidate_wait_ms : settings_.heartbeat_timeout_ms + 2 * settings_.candidate_wait_ms;
+  if (missing > 1 || now() - vacancy.since < wait_ms) return;
+  const auto master = newest_broker(brokers, vacancy.newest_at_start);
+  begin_round(set, vacancy);  // In case this attempt fails.
+  if (master) catch_up(set, brokers, *master, [](const Result<replication::Applied>&) {});
+}
+
+void Replica::catch_up(const ReplicaSet& set, const std::vector<Contender>& brokers, std::int64_t master,
+                       Writes::Done done) {
+  auto commands = catch_up_commands(set, brokers, master, wall_ms());
+  if (!commands) {
+    spdlog::warn("controller: cannot catch up with the brokers of {}: {}", set.broker_name, commands.error().message);
+    return done(std::unexpected(commands.error()));
+  }
+  electing_.insert(set.broker_name);
+  writes_.submit_together(
+      std::move(*commands),
+      [this, name = set.broker_name, stored_epoch = set.master_epoch,
+       done = std::move(done)](const Result<replication::Applied>& applied) mutable {
+        electing_.erase(name);
+        const ReplicaSet* after = state_.find(name);
+        if (applied && invariant(after && after->master_epoch > stored_epoch, "catching up raises the epoch") &&
+            on_caught_up)
+          on_caught_up(*after, stored_epoch);
+        done(applied);
+      },
+      now());
+}
+
+void Replica::force_master(std::string_view cluster_name, std::string_view broker_name, std::int64_t broker_id,
+                           Writes::Done done) {
+  notice_standstill();
+  if (!leading_ || !heard_long_enough() || electing_.contains(broker_name)) {
+    return done(fail(Errc::unavailable,
+                     "the leader is new and may not have heard every broker yet, or an election of "
+                     "this set is in flight; try again in a few seconds"));
+  }
+  const ReplicaSet* set = state_.find(broker_name);
+  if (set && (cluster_name.empty() || cluster_name == set->cluster_name)) {
+    const std::vector<Contender> brokers = contenders_of_old_state(*set);
+    const auto is_wanted = [&](const Contender& one) { return one.facts.broker_id == broker_id && one.heard; };
+    if (newest_position(brokers).first > set->master_epoch && std::ranges::any_of(brokers, is_wanted))
+      return catch_up(*set, brokers, broker_id, std::move(done));
+  }
+  ElectMaster election{.cluster_name = std::string(cluster_name),
+                       .broker_name = std::string(broker_name),
+                       .reason = ElectionReason::operator_designated,
+                       .broker_id = broker_id};
+  add_facts(election);
+  election.unclean_allowed = true;
+  write(std::move(election), std::move(done));
+}
+
+}  // namespace gantry::controller

@@ -1,0 +1,219 @@
+#include "kafka/client/record_prober.h"
+
+#include <algorithm>
+
+#include "kafka/client/admin_responses.h"
+#include "kafka/client/handle_closer.h"
+
+namespace gantry::kafka {
+namespace {
+
+constexpr std::size_t kPartitionsPerRound = 100;
+constexpr std::size_t kFetchBytes = 16'384;  // of each partition
+constexpr std::size_t kRecordOverheadBytes = 16;
+constexpr std::size_t kOpenTopicsMax = 5'000;  // then the handle is replaced
+
+using FetchRound = std::map<TopicPartition, std::int64_t>;
+using FetchedMessage = Owned<rd_kafka_message_t, rd_kafka_message_destroy>;
+
+// A client has one fetch position per partition, so a round starts at each partition's lowest position.
+FetchRound take_round(std::set<Position>& positions) {
+  FetchRound round;
+  for (auto next = positions.begin(); next != positions.end() && round.size() < kPartitionsPerRound;) {
+    next = round.emplace(next->partition, next->offset).second ? positions.erase(next) : std::next(next);
+  }
+  return round;
+}
+
+// Gives `record` to the positions of its partition that the fetch has reached. Returns whether the next one is so near
+// that reading on costs less than another fetch, as it does for groups that keep up with the same topic.
+bool answer_reached(const TopicPartition& partition, const NextRecord& record, std::size_t record_bytes,
+                    std::set<Position>& positions, NextRecords& found) {
+  const auto records_per_fetch = static_cast<std::int64_t>(kFetchBytes / (record_bytes + kRecordOverheadBytes));
+  for (auto next = positions.lower_bound({partition, 0}); next != positions.end() && next->partition == partition;
+       next = positions.erase(next)) {
+    if (next->offset > record.offset) return next->offset - record.offset <= records_per_fetch;
+    found[*next] = record;
+  }
+  return false;
+}
+
+}  // namespace
+
+// One librdkafka consumer with a fixed isolation level.
+class RecordProber::Fetcher {
+ public:
+  Fetcher(ClientContext& context, const std::string& brokers, NextRecord::Kind finds)
+      : context_(context), brokers_(brokers), finds_(finds) {}
+  ~Fetcher() { close(); }
+
+  void close() {
+    topics_.clear();
+    closer_.close(std::move(handle_));
+  }
+
+  void maintain_login() {
+    if (handle_ && !handle_->can_log_in()) close();
+  }
+
+  NextRecords fetch(std::set<Position> positions, Clock::time_point deadline) {
+    NextRecords found;
+    while (!positions.empty() && Clock::now() < deadline && !context_.cancelled) {
+      FetchRound round = take_round(positions);
+      auto outcome = fetch_round(round, positions, found);
+      if (!outcome && outcome.error().code == Errc::unavailable) {
+        close();  // a new handle knows about added partitions and new leaders
+        outcome = fetch_round(round, positions, found);
+      }
+      if (outcome) continue;
+      for (const auto& [partition, offset] : round) found[{partition, offset}] = std::unexpected(outcome.error());
+      close();
+    }
+    return found;
+  }
+
+ private:
+  Result<void> open() {
+    if (topics_.size() > kOpenTopicsMax) close();
+    if (!handle_) {
+      const char* isolation = finds_ == NextRecord::Kind::committed ? "read_committed" : "read_uncommitted";
+      auto handle = Handle::open(context_, {{"bootstrap.servers", brokers_},
+                                            {"isolation.level", isolation},
+                                            {"enable.partition.eof", "true"},
+                                            {"auto.offset.reset", "error"},
+                                            {"auto.commit.enable", "false"},
+                                            {"fetch.wait.max.ms", "1"},
+                                            {"fetch.error.backoff.ms", "50"},
+                                            {"max.partition.fetch.bytes", std::to_string(kFetchBytes)},
+                                            {"fetch.max.bytes", "1048576"},
+                                            {"queued.max.messages.kbytes", "16384"}});
+      if (!handle) return std::unexpected(handle.error());
+      handle_ = std::move(*handle);
+    }
+    return handle_->refresh_token();
+  }
+
+  // Moves positions from `round`, and nearby ones from `later`, to `found`. An error applies to what remains in `round`.
+  Result<void> fetch_round(FetchRound& round, std::set<Position>& later, NextRecords& found) {
+    if (auto opened = open(); !opened) return opened;
+    if (auto opened = open_topics(round); !opened) return opened;
+    if (auto skipped = skip_unreadable(round, found); !skipped) return skipped;
+    std::set<TopicPartition> fetching;
+    for (const auto& [partition, offset] : round) {
+      rd_kafka_consume_start_queue(topics_.at(partition.topic).get(), partition.id, offset, handle_->queue());
+      fetching.insert(partition);
+    }
+
+    Error failure{Errc::timeout, "the fetch timed out"};
+    const auto deadline = Clock::now() + context_.timeouts.request;
+    while (!fetching.empty() && Clock::now() < deadline && !context_.cancelled) {
+      const FetchedMessage message(rd_kafka_consume_queue(handle_->queue(), kWaitSliceMs));
+      if (!message || message->rkt == nullptr) continue;
+      const TopicPartition partition{rd_kafka_topic_name(message->rkt), message->partition};
+      if (!fetching.contains(partition)) continue;
+      if (message->err == RD_KAFKA_RESP_ERR__UNKNOWN_PARTITION) {
+        failure = handle_->error_of(message->err);
+        break;
+      }
+      const auto record = to_next_record(*message);
+      if (const auto first = round.extract(partition)) found[{partition, first.mapped()}] = record;
+      const bool is_record = message->err == RD_KAFKA_RESP_ERR_NO_ERROR;
+      if (is_record && answer_reached(partition, *record, message->key_len + message->len, later, found)) continue;
+      stop(partition);
+      fetching.erase(partition);
+    }
+    for (const TopicPartition& partition : fetching) stop(partition);
+    discard_prefetched();
+    if (!round.empty()) return std::unexpected(failure);
+    return {};
+  }
+
+  Result<void> open_topics(const FetchRound& round) {
+    for (const auto& [partition, offset] : round) {
+      auto& topic = topics_[partition.topic];
+      if (!topic) topic.reset(rd_kafka_topic_new(handle_->client(), partition.topic.c_str(), nullptr));
+      if (!topic) return std::unexpected(handle_->error_of(rd_kafka_last_error()));
+    }
+    return {};
+  }
+
+  // A fetch beyond the last stable offset would get neither a record nor an end-of-partition event.
+  Result<void> skip_unreadable(FetchRound& round, NextRecords& found) {
+    std::vector<TopicPartition> partitions;
+    for (const auto& entry : round) partitions.push_back(entry.first);
+    const auto ends = list_offsets(*handle_, partitions, RD_KAFKA_OFFSET_END, context_.timeouts.request);
+    if (!ends) return std::unexpected(ends.error());
+    for (const auto& [partition, end] : *ends) {
+      const std::int64_t offset = round.at(partition);
+      if (!end) return std::unexpected(end.error());
+      if (offset < *end) continue;
+      found[{partition, offset}] = NextRecord{NextRecord::Kind::none, offset};
+      round.erase(partition);
+    }
+    return {};
+  }
+
+  Result<NextRecord> to_next_record(const rd_kafka_message_t& message) const {
+    if (message.err == RD_KAFKA_RESP_ERR__PARTITION_EOF) return NextRecord{NextRecord::Kind::none, message.offset};
+    if (message.err != RD_KAFKA_RESP_ERR_NO_ERROR) return std::unexpected(handle_->error_of(message.err));
+    NextRecord record{finds_, message.offset};
+    if (const auto timestamp_ms = rd_kafka_message_timestamp(&message, nullptr); timestamp_ms >= 0)
+      record.timestamp_ms = timestamp_ms;
+    return record;
+  }
+
+  void stop(const TopicPartition& partition) { rd_kafka_consume_stop(topics_.at(partition.topic).get(), partition.id); }
+
+  void discard_prefetched() {
+    while (auto* message = rd_kafka_consume_queue(handle_->queue(), 0)) rd_kafka_message_destroy(message);
+  }
+
+  ClientContext& context_;
+  const std::string& brokers_;
+  NextRecord::Kind finds_;
+  HandleCloser closer_;
+  std::unique_ptr<Handle> handle_;
+  std::map<std::string, Owned<rd_kafka_topic_t, rd_kafka_topic_destroy>> topics_;  // destroyed before the handle
+};
+
+RecordProber::RecordProber(ClientContext& context)
+    : committed_(std::make_unique<Fetcher>(context, brokers_, NextRecord::Kind::committed)),
+      uncommitted_(std::make_unique<Fetcher>(context, brokers_, NextRecord::Kind::in_open_transaction)) {}
+
+RecordProber::~RecordProber() = default;
+
+void RecordProber::use_brokers(const std::string& addresses) {
+  if (addresses == brokers_) return;
+  brokers_ = addresses;
+  committed_->close();
+  uncommitted_->close();
+}
+
+void RecordProber::maintain_logins() {
+  committed_->maintain_login();
+  uncommitted_->maintain_login();
+}
+
+NextRecords RecordProber::probe(const std::map<Position, std::int64_t>& log_ends,
+                                std::chrono::milliseconds time_limit) {
+  const auto deadline = Clock::now() + time_limit;
+  std::set<Position> positions;
+  for (const auto& entry : log_ends) positions.insert(entry.first);
+  NextRecords found = committed_->fetch(std::move(positions), deadline);
+
+  // A fetch that ends before the high watermark has run into an open transaction.
+  std::set<Position> blocked;
+  for (const auto& [position, record] : found) {
+    if (record && record->kind == NextRecord::Kind::none && record->offset < log_ends.at(position))
+      blocked.insert({position.partition, record->offset});
+  }
+  const NextRecords hidden = uncommitted_->fetch(std::move(blocked), deadline);
+  for (auto& [position, record] : found) {
+    if (!record) continue;
+    if (const auto entry = hidden.find({position.partition, record->offset}); entry != hidden.end())
+      record = entry->second;
+  }
+  return found;
+}
+
+}  // namespace gantry::kafka

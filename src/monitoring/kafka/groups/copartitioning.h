@@ -1,0 +1,19 @@
+// Finds the topics whose equal partition numbers stay with one member at every size of a consumer group. Pure.
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <string>
+
+#include "kafka/model/cluster_state.h"
+
+namespace gantry::kafka {
+
+// A number for each topic. One member gets partition N of all topics that have the same number.
+using TaskGroups = std::map<std::string, std::int32_t>;
+
+// Numbers the assigned topics of a stable group. Only the range assignor keeps topics together, and only those that the
+// same members subscribe to. Another assignor can produce the same assignment at one size, so that alone proves nothing.
+TaskGroups task_groups_by_assignment(const GroupDescription& group);
+
+}  // namespace gantry::kafka

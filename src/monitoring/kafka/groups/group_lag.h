@@ -1,0 +1,84 @@
+// The lag of a consumer group, and the arithmetic that derives it from offsets. Pure.
+#pragma once
+
+#include <optional>
+#include <set>
+#include <span>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "backlog/held.h"
+#include "backlog/reading.h"
+#include "kafka/groups/copartitioning.h"
+#include "kafka/groups/streams_layout.h"
+#include "kafka/model/cluster_state.h"
+
+namespace gantry::kafka {
+
+// Where a consumer starts in a partition without a committed offset: its auto.offset.reset.
+enum class ResetPolicy { earliest, latest };
+
+struct PartitionLag {
+  TopicPartition partition;
+  std::int32_t leader = kNoLeader;
+  ResetPolicy policy = ResetPolicy::earliest;
+
+  bool never_committed = false;
+  std::optional<std::int64_t> committed;
+  std::optional<std::int64_t> log_start;  // not read when the group is at the end
+  std::optional<std::int64_t> log_end;
+
+  std::optional<std::int64_t> lag;
+  std::optional<std::int64_t> age_ms;  // of the oldest unconsumed record; 0 without lag
+  bool open_transaction = false;       // that record is not yet visible to read_committed consumers
+  std::string unknown;                 // why the lag is empty, or else the age
+
+  // Where the group will continue. Requires a known lag.
+  Position position() const { return {partition, *log_end - *lag}; }
+};
+
+struct GroupLag {
+  std::string group;
+  std::vector<PartitionLag> partitions;  // sorted by topic and id
+  Result<GroupDescription> description;
+
+  // With LagQuery::with_tasks.
+  bool is_streams = false;
+  bool has_state = false;  // a Streams application with changelog topics
+  StreamsLayout streams{};
+  TaskGroups assigned_together{};  // of a group that is no Streams application; empty: unknown
+  // With LagQuery::with_compaction. A topic is missing if it is internal, or its settings could not be read.
+  std::map<std::string, bool> is_compacted{};
+
+  bool has_commits() const;
+  std::set<std::string> topics() const;
+  std::vector<std::span<const PartitionLag>> by_topic() const;
+};
+
+// Sets `lag` from the offsets. The commit must have been read before the log end.
+void compute_lag(PartitionLag& partition);
+
+// Refines a positive lag with the result of a probe at position().
+void apply_probe(PartitionLag& partition, const Result<NextRecord>& record, std::int64_t now_unix_ms);
+
+// Numbers every topic of the group. A topic that no assignment shows gets a number of its own, because a group that is
+// wrongly taken to be co-partitioned would be denied replicas that it needs.
+TaskGroups task_groups_of(const GroupLag& group);
+
+// Why a Streams application cannot use its members yet, and the setting that shortens the wait; or empty. `restoring`
+// counts the partitions whose tasks are restoring their state, which only successive readings show.
+std::string what_group_awaits(const GroupLag& group, std::int64_t restoring = 0);
+
+// Sums up `partitions` of `group`. A queue is a partition, and its broker is the leader's id.
+lag::LagReading to_reading(const GroupLag& group, std::span<const PartitionLag> partitions);
+
+// One reading for each topic, with what a delay target needs to know about tasks and members. Without `background`, those
+// topics are detected. With it, the members that read only those topics are also left out.
+std::vector<lag::LagReading> to_topic_readings(const GroupLag& group, std::int64_t restoring = 0,
+                                               const std::optional<std::set<std::string>>& background = {});
+
+// The lag of each member. Fails when the members or their assignments are unknown.
+Result<lag::HeldLag> lag_per_member(const GroupLag& group);
+
+}  // namespace gantry::kafka

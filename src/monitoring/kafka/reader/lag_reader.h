@@ -1,0 +1,84 @@
+// Reads the lag of many groups at once: members, commits, log ends, log starts and record probes, in that order.
+// Groups share the requests for log offsets and records. Every call blocks; lag_worker.h runs it on a thread.
+#pragma once
+
+#include <map>
+#include <set>
+#include <string>
+#include <vector>
+
+#include "kafka/client/admin_client.h"
+#include "kafka/client/record_prober.h"
+#include "kafka/groups/group_lag.h"
+#include "kafka/reader/compaction_cache.h"
+#include "kafka/reader/layout_cache.h"
+#include "kafka/reader/probe_cache.h"
+#include "kafka/reader/share_groups.h"
+
+namespace gantry::kafka {
+
+struct LagQuery {
+  std::string group;
+  std::set<std::string> topics{};  // empty: those with commits or assignments
+  ResetPolicy policy = ResetPolicy::earliest;
+  bool with_age = true;
+  bool fresh_members = true;    // otherwise the description may be LagReader::kGroupsMaxAge old
+  std::string topic_pattern{};  // instead of `topics`; see topic_pattern.h
+  bool repeated = false;        // it will be read again, so its first reading may leave most probes for later
+  bool with_tasks = false;      // which partitions are assigned together, and the state of a Streams application
+  bool with_compaction = false;
+
+  auto operator<=>(const LagQuery&) const = default;
+};
+
+struct LagAttempt {
+  Result<GroupLag> lag;         // an error means that nothing is known; a partly unknown lag is a value
+  std::optional<Errc> failure;  // of one of its requests, if another attempt may succeed
+};
+
+class LagReader {
+ public:
+  static constexpr std::chrono::seconds kGroupsMaxAge{20};
+  static constexpr std::chrono::milliseconds kLoginCheckInterval = TokenProvider::kExpiryMargin / 2;
+
+  LagReader(ConnectionSettings settings, Timeouts timeouts, Wait wait = Wait::until_timeout,
+            std::shared_ptr<KnownBrokers> known = std::make_shared<KnownBrokers>())
+      : context_{std::move(settings), timeouts}, wait_(wait), admin_(context_, std::move(known), wait) {}
+
+  // These return one result for each query.
+  std::vector<LagAttempt> read_once(const std::vector<LagQuery>& queries);
+  std::vector<LagAttempt> read_with_retries(const std::vector<LagQuery>& queries);
+  std::vector<Result<GroupLag>> read(const std::vector<LagQuery>& queries);  // with retries
+
+  // librdkafka logs in again by itself, also while a handle is idle. This gives every handle the current token, and
+  // closes those that cannot log in. With SASL, call it every kLoginCheckInterval between readings.
+  void maintain_logins();
+  bool uses_sasl() const { return context_.settings.sasl != Sasl::none; }
+
+  AdminClient& admin() { return admin_; }
+
+  // From any thread: makes the current call end after the request in flight, and all later calls fail.
+  void cancel() { context_.cancelled = true; }
+
+ private:
+  std::vector<LagAttempt> read_commits(const std::vector<LagQuery>& queries, const ClusterMetadata& metadata);
+  void refresh_descriptions(const std::vector<LagQuery>& queries);
+  Result<GroupLag> lay_out(const LagQuery& query, Result<std::set<std::string>> topics, const Offsets& commits,
+                           const ClusterMetadata& metadata);
+  std::size_t read_log_offsets(std::vector<LagAttempt>& attempts);  // returns how many partitions are new
+  void probe_records(const std::vector<LagQuery>& queries, std::vector<LagAttempt>& attempts,
+                     std::chrono::milliseconds time_limit);
+
+  ClientContext context_;
+  Wait wait_;
+  AdminClient admin_;
+  RecordProber prober_{context_};
+  ProbeCache probes_;
+  LayoutCache layouts_{admin_};
+  CompactionCache compaction_{admin_};
+  ShareGroupCheck share_groups_{admin_, wait_};
+  std::map<std::string, Result<GroupDescription>> descriptions_;
+  Clock::time_point groups_expire_at_{};  // applies to the two above
+};
+
+}  // namespace gantry::kafka
