@@ -18,7 +18,7 @@ metadata:
     app.kubernetes.io/component: proxy
     app.kubernetes.io/instance: gantry-proxy
     app.kubernetes.io/name: gantry-proxy
-    app.kubernetes.io/version: "0.5.0"
+    app.kubernetes.io/version: "0.6.0-dev"
 spec:
   podSelector:
     matchLabels:
@@ -59,7 +59,7 @@ metadata:
     app.kubernetes.io/component: proxy
     app.kubernetes.io/instance: gantry-proxy
     app.kubernetes.io/name: gantry-proxy
-    app.kubernetes.io/version: "0.5.0"
+    app.kubernetes.io/version: "0.6.0-dev"
 spec:
   maxUnavailable: 1
   selector:
@@ -77,7 +77,7 @@ metadata:
     app.kubernetes.io/component: proxy
     app.kubernetes.io/instance: gantry-proxy
     app.kubernetes.io/name: gantry-proxy
-    app.kubernetes.io/version: "0.5.0"
+    app.kubernetes.io/version: "0.6.0-dev"
 # a proxy asks nothing of the API server
 automountServiceAccountToken: false
 ---
@@ -90,7 +90,7 @@ metadata:
     app.kubernetes.io/component: proxy
     app.kubernetes.io/instance: gantry-proxy
     app.kubernetes.io/name: gantry-proxy
-    app.kubernetes.io/version: "0.5.0"
+    app.kubernetes.io/version: "0.6.0-dev"
 data:
   mesh.yaml: |
     clusters:
@@ -119,7 +119,7 @@ metadata:
     app.kubernetes.io/component: proxy
     app.kubernetes.io/instance: gantry-proxy
     app.kubernetes.io/name: gantry-proxy
-    app.kubernetes.io/version: "0.5.0"
+    app.kubernetes.io/version: "0.6.0-dev"
 spec:
   type: ClusterIP
   selector:
@@ -147,7 +147,7 @@ metadata:
     app.kubernetes.io/component: proxy
     app.kubernetes.io/instance: gantry-proxy
     app.kubernetes.io/name: gantry-proxy
-    app.kubernetes.io/version: "0.5.0"
+    app.kubernetes.io/version: "0.6.0-dev"
     gantry/service: admin
 spec:
   clusterIP: None
@@ -169,7 +169,7 @@ metadata:
     app.kubernetes.io/component: proxy
     app.kubernetes.io/instance: gantry-proxy
     app.kubernetes.io/name: gantry-proxy
-    app.kubernetes.io/version: "0.5.0"
+    app.kubernetes.io/version: "0.6.0-dev"
 spec:
   replicas: 2
   selector:
@@ -188,7 +188,7 @@ spec:
         app.kubernetes.io/component: proxy
         app.kubernetes.io/instance: gantry-proxy
         app.kubernetes.io/name: gantry-proxy
-        app.kubernetes.io/version: "0.5.0"
+        app.kubernetes.io/version: "0.6.0-dev"
     spec:
       serviceAccountName: gantry-proxy
       automountServiceAccountToken: false
@@ -212,7 +212,7 @@ spec:
           type: RuntimeDefault
       containers:
         - name: proxy
-          image: "gantry:0.5.0"
+          image: "gantry:0.6.0-dev"
           imagePullPolicy: IfNotPresent
           args:
             - proxy

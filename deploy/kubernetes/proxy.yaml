@@ -17,7 +17,7 @@ metadata:
     app.kubernetes.io/component: proxy
     app.kubernetes.io/instance: gantry-proxy
     app.kubernetes.io/name: gantry-proxy
-    app.kubernetes.io/version: "0.5.0"
+    app.kubernetes.io/version: "0.6.0-dev"
 spec:
   podSelector:
     matchLabels:
@@ -53,7 +53,7 @@ metadata:
     app.kubernetes.io/component: proxy
     app.kubernetes.io/instance: gantry-proxy
     app.kubernetes.io/name: gantry-proxy
-    app.kubernetes.io/version: "0.5.0"
+    app.kubernetes.io/version: "0.6.0-dev"
 spec:
   maxUnavailable: 1
   selector:
@@ -71,7 +71,7 @@ metadata:
     app.kubernetes.io/component: proxy
     app.kubernetes.io/instance: gantry-proxy
     app.kubernetes.io/name: gantry-proxy
-    app.kubernetes.io/version: "0.5.0"
+    app.kubernetes.io/version: "0.6.0-dev"
 # a proxy asks nothing of the API server
 automountServiceAccountToken: false
 ---
@@ -84,7 +84,7 @@ metadata:
     app.kubernetes.io/component: proxy
     app.kubernetes.io/instance: gantry-proxy
     app.kubernetes.io/name: gantry-proxy
-    app.kubernetes.io/version: "0.5.0"
+    app.kubernetes.io/version: "0.6.0-dev"
 data:
   mesh.yaml: |
     clusters:
@@ -100,7 +100,7 @@ metadata:
     app.kubernetes.io/component: proxy
     app.kubernetes.io/instance: gantry-proxy
     app.kubernetes.io/name: gantry-proxy
-    app.kubernetes.io/version: "0.5.0"
+    app.kubernetes.io/version: "0.6.0-dev"
 spec:
   type: ClusterIP
   selector:
@@ -122,7 +122,7 @@ metadata:
     app.kubernetes.io/component: proxy
     app.kubernetes.io/instance: gantry-proxy
     app.kubernetes.io/name: gantry-proxy
-    app.kubernetes.io/version: "0.5.0"
+    app.kubernetes.io/version: "0.6.0-dev"
     gantry/service: admin
 spec:
   clusterIP: None
@@ -144,7 +144,7 @@ metadata:
     app.kubernetes.io/component: proxy
     app.kubernetes.io/instance: gantry-proxy
     app.kubernetes.io/name: gantry-proxy
-    app.kubernetes.io/version: "0.5.0"
+    app.kubernetes.io/version: "0.6.0-dev"
 spec:
   replicas: 2
   selector:
@@ -163,7 +163,7 @@ spec:
         app.kubernetes.io/component: proxy
         app.kubernetes.io/instance: gantry-proxy
         app.kubernetes.io/name: gantry-proxy
-        app.kubernetes.io/version: "0.5.0"
+        app.kubernetes.io/version: "0.6.0-dev"
     spec:
       serviceAccountName: gantry-proxy
       automountServiceAccountToken: false
@@ -187,7 +187,7 @@ spec:
           type: RuntimeDefault
       containers:
         - name: proxy
-          image: "gantry:0.5.0"
+          image: "gantry:0.6.0-dev"
           imagePullPolicy: IfNotPresent
           args:
             - proxy

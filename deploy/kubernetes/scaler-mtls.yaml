@@ -18,7 +18,7 @@ metadata:
     app.kubernetes.io/component: exporter
     app.kubernetes.io/instance: gantry-scaler
     app.kubernetes.io/name: gantry-scaler
-    app.kubernetes.io/version: "0.5.0"
+    app.kubernetes.io/version: "0.6.0-dev"
 spec:
   podSelector:
     matchLabels:
@@ -54,7 +54,7 @@ metadata:
     app.kubernetes.io/component: scaler
     app.kubernetes.io/instance: gantry-scaler
     app.kubernetes.io/name: gantry-scaler
-    app.kubernetes.io/version: "0.5.0"
+    app.kubernetes.io/version: "0.6.0-dev"
 spec:
   podSelector:
     matchLabels:
@@ -113,7 +113,7 @@ metadata:
     app.kubernetes.io/component: scaler
     app.kubernetes.io/instance: gantry-scaler
     app.kubernetes.io/name: gantry-scaler
-    app.kubernetes.io/version: "0.5.0"
+    app.kubernetes.io/version: "0.6.0-dev"
 spec:
   maxUnavailable: 1
   selector:
@@ -131,7 +131,7 @@ metadata:
     app.kubernetes.io/component: scaler
     app.kubernetes.io/instance: gantry-scaler
     app.kubernetes.io/name: gantry-scaler
-    app.kubernetes.io/version: "0.5.0"
+    app.kubernetes.io/version: "0.6.0-dev"
 # the pods that need a token say so
 automountServiceAccountToken: false
 ---
@@ -144,7 +144,7 @@ metadata:
     app.kubernetes.io/component: scaler
     app.kubernetes.io/instance: gantry-scaler
     app.kubernetes.io/name: gantry-scaler
-    app.kubernetes.io/version: "0.5.0"
+    app.kubernetes.io/version: "0.6.0-dev"
 data:
   scaler.yaml: |
     credentials:
@@ -167,7 +167,7 @@ metadata:
     app.kubernetes.io/component: scaler
     app.kubernetes.io/instance: gantry-scaler
     app.kubernetes.io/name: gantry-scaler
-    app.kubernetes.io/version: "0.5.0"
+    app.kubernetes.io/version: "0.6.0-dev"
 rules:
   - apiGroups: [keda.sh]
     resources: [scaledobjects]
@@ -184,7 +184,7 @@ metadata:
     app.kubernetes.io/component: scaler
     app.kubernetes.io/instance: gantry-scaler
     app.kubernetes.io/name: gantry-scaler
-    app.kubernetes.io/version: "0.5.0"
+    app.kubernetes.io/version: "0.6.0-dev"
 roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: ClusterRole
@@ -203,7 +203,7 @@ metadata:
     app.kubernetes.io/component: exporter
     app.kubernetes.io/instance: gantry-scaler
     app.kubernetes.io/name: gantry-scaler
-    app.kubernetes.io/version: "0.5.0"
+    app.kubernetes.io/version: "0.6.0-dev"
 spec:
   selector:
     app.kubernetes.io/name: gantry-scaler
@@ -223,7 +223,7 @@ metadata:
     app.kubernetes.io/component: scaler
     app.kubernetes.io/instance: gantry-scaler
     app.kubernetes.io/name: gantry-scaler
-    app.kubernetes.io/version: "0.5.0"
+    app.kubernetes.io/version: "0.6.0-dev"
 spec:
   selector:
     app.kubernetes.io/name: gantry-scaler
@@ -251,7 +251,7 @@ metadata:
     app.kubernetes.io/component: scaler
     app.kubernetes.io/instance: gantry-scaler
     app.kubernetes.io/name: gantry-scaler
-    app.kubernetes.io/version: "0.5.0"
+    app.kubernetes.io/version: "0.6.0-dev"
 spec:
   clusterIP: None
   selector:
@@ -272,7 +272,7 @@ metadata:
     app.kubernetes.io/component: scaler
     app.kubernetes.io/instance: gantry-scaler
     app.kubernetes.io/name: gantry-scaler
-    app.kubernetes.io/version: "0.5.0"
+    app.kubernetes.io/version: "0.6.0-dev"
 spec:
   replicas: 2
   selector:
@@ -291,7 +291,7 @@ spec:
         app.kubernetes.io/component: scaler
         app.kubernetes.io/instance: gantry-scaler
         app.kubernetes.io/name: gantry-scaler
-        app.kubernetes.io/version: "0.5.0"
+        app.kubernetes.io/version: "0.6.0-dev"
       annotations:
         # a changed configuration is a new pod
         gantry/config-sha256: dec5b5dfc4e3933152f8283a53e4f5638e2867ab3224be1963124a36af14eb9f
@@ -310,7 +310,7 @@ spec:
           type: RuntimeDefault
       containers:
         - name: scaler
-          image: "gantry:0.5.0"
+          image: "gantry:0.6.0-dev"
           imagePullPolicy: IfNotPresent
           args:
             - scaler
@@ -411,7 +411,7 @@ metadata:
     app.kubernetes.io/component: exporter
     app.kubernetes.io/instance: gantry-scaler
     app.kubernetes.io/name: gantry-scaler
-    app.kubernetes.io/version: "0.5.0"
+    app.kubernetes.io/version: "0.6.0-dev"
 spec:
   replicas: 1
   selector:
@@ -425,7 +425,7 @@ spec:
         app.kubernetes.io/component: exporter
         app.kubernetes.io/instance: gantry-scaler
         app.kubernetes.io/name: gantry-scaler
-        app.kubernetes.io/version: "0.5.0"
+        app.kubernetes.io/version: "0.6.0-dev"
     spec:
       serviceAccountName: gantry-scaler
       automountServiceAccountToken: false
@@ -440,7 +440,7 @@ spec:
           type: RuntimeDefault
       containers:
         - name: exporter
-          image: "gantry:0.5.0"
+          image: "gantry:0.6.0-dev"
           imagePullPolicy: IfNotPresent
           args:
             - exporter

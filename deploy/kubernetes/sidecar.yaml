@@ -9,7 +9,7 @@ metadata:
     app.kubernetes.io/component: sidecar
     app.kubernetes.io/instance: gantry-sidecar
     app.kubernetes.io/name: gantry-sidecar
-    app.kubernetes.io/version: "0.5.0"
+    app.kubernetes.io/version: "0.6.0-dev"
 spec:
   failurePolicy: Fail
   # A second run would undo what webhooks have changed in the sidecar, such as its image.
@@ -171,7 +171,7 @@ spec:
         variables.conflicts.filter(problem, problem != '')[?0].orValue('')
     - name: image
       expression: |-
-        "gantry:0.5.0"
+        "gantry:0.6.0-dev"
     - name: secrets
       expression: |-
         ['xds-tls', 'upstream-ca', 'credentials'].filter(name, variables.settings[name + '-secret'] != '' &&
@@ -325,7 +325,7 @@ metadata:
     app.kubernetes.io/component: sidecar
     app.kubernetes.io/instance: gantry-sidecar
     app.kubernetes.io/name: gantry-sidecar
-    app.kubernetes.io/version: "0.5.0"
+    app.kubernetes.io/version: "0.6.0-dev"
 spec:
   policyName: gantry-sidecar
 ---
@@ -337,7 +337,7 @@ metadata:
     app.kubernetes.io/component: sidecar
     app.kubernetes.io/instance: gantry-sidecar
     app.kubernetes.io/name: gantry-sidecar
-    app.kubernetes.io/version: "0.5.0"
+    app.kubernetes.io/version: "0.6.0-dev"
 spec:
   failurePolicy: Fail
   matchConstraints:
@@ -521,7 +521,7 @@ metadata:
     app.kubernetes.io/component: sidecar
     app.kubernetes.io/instance: gantry-sidecar
     app.kubernetes.io/name: gantry-sidecar
-    app.kubernetes.io/version: "0.5.0"
+    app.kubernetes.io/version: "0.6.0-dev"
 spec:
   failurePolicy: Ignore
   matchConstraints:
@@ -664,7 +664,7 @@ metadata:
     app.kubernetes.io/component: sidecar
     app.kubernetes.io/instance: gantry-sidecar
     app.kubernetes.io/name: gantry-sidecar
-    app.kubernetes.io/version: "0.5.0"
+    app.kubernetes.io/version: "0.6.0-dev"
 spec:
   policyName: gantry-sidecar
   validationActions: [Deny]
@@ -677,7 +677,7 @@ metadata:
     app.kubernetes.io/component: sidecar
     app.kubernetes.io/instance: gantry-sidecar
     app.kubernetes.io/name: gantry-sidecar
-    app.kubernetes.io/version: "0.5.0"
+    app.kubernetes.io/version: "0.6.0-dev"
 spec:
   policyName: gantry-sidecar-warnings
   validationActions: [Warn]

@@ -17,7 +17,7 @@ metadata:
     app.kubernetes.io/component: xds
     app.kubernetes.io/instance: gantry-xds
     app.kubernetes.io/name: gantry-xds
-    app.kubernetes.io/version: "0.5.0"
+    app.kubernetes.io/version: "0.6.0-dev"
 spec:
   podSelector:
     matchLabels:
@@ -53,7 +53,7 @@ metadata:
     app.kubernetes.io/component: xds
     app.kubernetes.io/instance: gantry-xds
     app.kubernetes.io/name: gantry-xds
-    app.kubernetes.io/version: "0.5.0"
+    app.kubernetes.io/version: "0.6.0-dev"
 spec:
   maxUnavailable: 1
   selector:
@@ -71,7 +71,7 @@ metadata:
     app.kubernetes.io/component: xds
     app.kubernetes.io/instance: gantry-xds
     app.kubernetes.io/name: gantry-xds
-    app.kubernetes.io/version: "0.5.0"
+    app.kubernetes.io/version: "0.6.0-dev"
 automountServiceAccountToken: false
 ---
 apiVersion: v1
@@ -83,7 +83,7 @@ metadata:
     app.kubernetes.io/component: xds
     app.kubernetes.io/instance: gantry-xds
     app.kubernetes.io/name: gantry-xds
-    app.kubernetes.io/version: "0.5.0"
+    app.kubernetes.io/version: "0.6.0-dev"
 data:
   mesh.yaml: |
     clusters:
@@ -98,7 +98,7 @@ metadata:
     app.kubernetes.io/component: xds
     app.kubernetes.io/instance: gantry-xds
     app.kubernetes.io/name: gantry-xds
-    app.kubernetes.io/version: "0.5.0"
+    app.kubernetes.io/version: "0.6.0-dev"
 spec:
   selector:
     app.kubernetes.io/name: gantry-xds
@@ -123,7 +123,7 @@ metadata:
     app.kubernetes.io/component: xds
     app.kubernetes.io/instance: gantry-xds
     app.kubernetes.io/name: gantry-xds
-    app.kubernetes.io/version: "0.5.0"
+    app.kubernetes.io/version: "0.6.0-dev"
 spec:
   replicas: 2
   selector:
@@ -142,7 +142,7 @@ spec:
         app.kubernetes.io/component: xds
         app.kubernetes.io/instance: gantry-xds
         app.kubernetes.io/name: gantry-xds
-        app.kubernetes.io/version: "0.5.0"
+        app.kubernetes.io/version: "0.6.0-dev"
     spec:
       serviceAccountName: gantry-xds
       automountServiceAccountToken: false
@@ -166,7 +166,7 @@ spec:
           type: RuntimeDefault
       containers:
         - name: xds
-          image: "gantry:0.5.0"
+          image: "gantry:0.6.0-dev"
           imagePullPolicy: IfNotPresent
           args:
             - xds
