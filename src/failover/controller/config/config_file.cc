@@ -51,15 +51,15 @@ settings::Table settings_of(Config& c) {
     yaml::list_of<wire::Credentials>(read_operator)(reading, node, c.operators);
   };
   return {
-      {"--self", "name of this node in the peer list", Text{store(c.self), "n0"}, "self"},
+      {"--self", "name of this node in the peer list", settings::Text{store(c.self), "n0"}, "self"},
       required({"", "", Nested{peers}, "peers"}),
       {"--group", "Raft group name; nodes of other groups are rejected", text_of(c.group), "group", "", "--config"},
       {"--listen-host", "address to listen on (default: this node's peer address if it is a local IP, else all interfaces)",
-       Text{unless_empty(store(c.listen_host))}, "listenHost"},
-      {"--data", "data directory (default: the user's state directory)", Text{unless_empty(store(c.data_directory))},
+       settings::Text{unless_empty(store(c.listen_host))}, "listenHost"},
+      {"--data", "data directory (default: the user's state directory)", settings::Text{unless_empty(store(c.data_directory))},
        "dataDirectory"},
       {"--http", "address for the dashboard, /metrics, /healthz and /readyz (default: disabled)",
-       Text{unless_empty(store_parsed(c.http, net::parse_listen_endpoint))}, "http"},
+       settings::Text{unless_empty(store_parsed(c.http, net::parse_listen_endpoint))}, "http"},
       {"--join", "wait to be added to an existing group with `members add` instead of forming one", toggle(c.join)},
       {"--unclean-election", "elect an out-of-sync replica when no in-sync replica is alive (can lose messages)",
        toggle(c.unclean_election), "uncleanElection"},
