@@ -49,7 +49,8 @@ class Proxy(gantry.Proxy):
 class Group(contextlib.ExitStack):
     """`server` has the addresses `namesrv` and `broker`. `admin` is a pair of ACL keys. Exiting stops all processes."""
 
-    def __init__(self, server, directory, queues=2, admin=None):
+    def __init__(self, server, directory, queues=2, admin=None, topic=None):
+        """With `topic`, the group reads a topic that exists."""
         super().__init__()
         self.server, self.directory, self.queues, self.admin = server, directory, queues, admin
         self.name, self.topic = (f"{stem}-{uuid.uuid4().hex[:8]}" for stem in ("group", "topic"))
@@ -58,7 +59,10 @@ class Group(contextlib.ExitStack):
         self._processes = []
         # Clients would otherwise take up to 50 s to discover the retry topic.
         self._create_topic(f"%RETRY%{self.name}", 1)
-        self._create_topic(self.topic, queues)
+        if topic:
+            self.topic = topic
+        else:
+            self._create_topic(self.topic, queues)
 
     def _create_topic(self, topic, queues):
         self.command("topic", "create", topic, "--queues", queues)
@@ -90,9 +94,10 @@ class Group(contextlib.ExitStack):
     def start(self, client, address, **options):
         """Starts consumers. `client` is go, java or a Java client's version.
 
-        Both take mode (push, orderly), tag, work_ms, retries, user and fail (the key of a message that always fails).
+        Both take mode (push, orderly), tag, work_ms, threads, retries, user, fail (the key of a message that always
+        fails) and start (first, last, or a time in Unix seconds).
         Go adds the option batch and the modes broadcast, pull and suspend (for 8 s). Java adds the modes lite, seek,
-        pop and suspend (after a line on its input), and the options sql, threads, consumers (in one JVM) and
+        pop and suspend (after a line on its input), and the options sql, consumers (in one JVM) and
         first_work_ms (of the first of those)."""
         options = {"namesrv": address, "topic": self.topic, "group": self.name, **options}
         arguments = [f"-{name}={value}" for name, value in options.items()]

@@ -102,11 +102,6 @@ void advise_on_consumer(const wire::ConsumerConnection& group, const wire::Conne
                         "only the Java and Go clients are tested; if it is one of those, try again");
   }
   const auto property = [&](const char* name) { return value_or_empty(report->properties, name); };
-  if (group.consume_from_where == "CONSUME_FROM_TIMESTAMP") {
-    findings.add(warning, check,
-                 "CONSUME_FROM_TIMESTAMP is ignored: a queue without an offset starts at its oldest message",
-                 "let the group commit on every queue first");
-  }
   const bool is_lite = !property("pullThreadNums").empty();
   if (is_lite && report->subscription_set.empty()) {
     findings.add(failed, check,

@@ -42,6 +42,7 @@ struct GroupFacts {
 
   std::set<std::string> brokers;        // RocketMQ: the names of those that hold the topics
   bool starts_at_first_offset = false;  // RocketMQ: the consumers report CONSUME_FROM_FIRST_OFFSET
+  bool hides_start = false;             // RocketMQ: pull consumers, whose heartbeats ignore their start position
   bool hides_in_flight = false;         // RocketMQ: nobody counts the messages that POP consumers hold
 
   std::optional<std::int32_t> stream_threads;  // Kafka Streams: of one instance

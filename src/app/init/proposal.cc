@@ -86,6 +86,8 @@ class Proposer {
     if (!uncounted_topics().empty()) return {1, "a backlog in a topic that is not counted would start no replica"};
     if (facts_.is_kafka) return {0, "with auto.offset.reset=earliest, a late start skips nothing"};
     if (facts_.hides_in_flight) return {1, "the lag can read 0 while the consumers still hold messages"};
+    if (facts_.hides_start)
+      return {1, "pull consumers do not report their start; with CONSUME_FROM_FIRST_OFFSET, use --min-replicas 0"};
     if (!starts_at_first) return {1, "0 is safe only if the consumers report CONSUME_FROM_FIRST_OFFSET"};
     return {0, "the consumers report CONSUME_FROM_FIRST_OFFSET, so a late start skips nothing"};
   }

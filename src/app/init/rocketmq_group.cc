@@ -74,6 +74,7 @@ struct Subscriptions {
   std::map<std::string, std::set<lag::MessageFilter>> filters;  // by topic
   Topics committed;
   std::set<std::string> start_positions;
+  bool hides_start = false;
   bool broadcasts = false;
   std::optional<Error> failure;  // of a broker
 
@@ -88,6 +89,8 @@ struct Subscriptions {
     if (!view->consumers) return;
     broadcasts |= view->consumers->message_model == wire::kBroadcasting;
     start_positions.insert(view->consumers->consume_from_where);
+    hides_start |= view->consumers->consume_type == "CONSUME_ACTIVELY" &&
+                   view->consumers->consume_from_where == wire::kConsumeFromLastOffset;
     for (const auto& [topic, subscription] : view->consumers->subscription_table) {
       if (!queueing::is_retry_topic(topic)) filters[topic].insert(lag::filter_of(subscription));
     }
@@ -126,6 +129,7 @@ class RocketmqGroup : public LiveGroup {
       add_topic(*reading, *subscriptions, facts);
     }
     facts.starts_at_first_offset = subscriptions->start_positions == std::set<std::string>{"CONSUME_FROM_FIRST_OFFSET"};
+    facts.hides_start = subscriptions->hides_start;
     return facts;
   }
 

@@ -25,8 +25,6 @@ std::string_view property_of(const wire::ConsumerRunningInfo& report, const std:
 
 void ClientProfile::apply(const wire::ConsumerData& heartbeat) {
   is_push = heartbeat.consume_type == wire::kConsumePassively;
-  starts_at_end = heartbeat.consume_from_where == wire::kConsumeFromLastOffset;
-  starts_at_time = heartbeat.consume_from_where == "CONSUME_FROM_TIMESTAMP";
   replace_subscriptions(heartbeat.subscription_data_set, subscriptions);
 }
 

@@ -33,8 +33,6 @@ struct ClientProfile {
   bool commits_by_itself = false;  // A lite pull consumer without auto-commit.
   bool signs = false;
   bool commits_in_pulls = false;  // Other clients commit on a timer.
-  bool starts_at_end = false;     // If the group has no offset yet.
-  bool starts_at_time = false;
   std::optional<std::int64_t> reported_concurrency;
   std::map<std::string, Subscription> subscriptions;  // By topic.
 };

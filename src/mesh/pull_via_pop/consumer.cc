@@ -72,18 +72,19 @@ Consumer::Consumer(std::shared_ptr<Group> group, std::string unique_id, Settings
   group_->attach(leases_);
 }
 
-std::int64_t Consumer::committed_offset(const wire::MessageQueue& name, std::int64_t unix_ms) const {
+bool Consumer::reads(const wire::MessageQueue& name) const {
   const auto found = queues_.find(name);
-  if (found == queues_.end() || !is_virtual(found->second.messages.next_offset()))
-    return first_virtual_offset(unix_ms, profile_.is_orderly);
-  return found->second.messages.first_uncommitted();
+  return found != queues_.end() && is_virtual(found->second.messages.next_offset());
+}
+
+std::int64_t Consumer::committed_offset(const wire::MessageQueue& name, std::int64_t unix_ms) const {
+  return reads(name) ? queues_.at(name).messages.first_uncommitted()
+                     : first_virtual_offset(unix_ms, profile_.is_orderly);
 }
 
 std::optional<std::int64_t> Consumer::seek_limit(const wire::MessageQueue& name) const {
-  const auto found = queues_.find(name);
-  if (!profile_.is_lite || found == queues_.end() || !is_virtual(found->second.messages.next_offset()))
-    return std::nullopt;
-  return found->second.messages.next_offset();
+  if (!profile_.is_lite || !reads(name)) return std::nullopt;
+  return queues_.at(name).messages.next_offset();
 }
 
 void Consumer::on_pull(PullId id, const wire::MessageQueue& name, wire::PullMessageRequestHeader header,
@@ -401,8 +402,7 @@ std::vector<Consumer::Queues::value_type*> Consumer::admit(std::vector<Queues::v
   std::erase_if(candidates, [&](Queues::value_type* entry) {
     const auto subscription = profile_.subscription_for(entry->second.last_pull);
     const bool has_filter = !subscription || (!subscription->expression.empty() && subscription->expression != "*");
-    if (gate_of(*entry, now_ms).admit(entry->first.queue_id, {has_filter, profile_.starts_at_end}, now_ms))
-      return false;
+    if (gate_of(*entry, now_ms).admit(entry->first.queue_id, {has_filter}, now_ms)) return false;
     wake_at(now_ms + kGateWakeMs);
     return true;
   });
@@ -498,7 +498,7 @@ bool Consumer::start_pop(Queues::value_type& entry, std::int64_t count, bool of_
   header.max_messages = static_cast<std::int32_t>(queue.popping);
   header.invisible_time_ms = settings_.invisible_ms;
   header.poll_time_ms = poll_time_ms(entry, now_ms);
-  header.init_mode = profile_.starts_at_end ? 1 : 0;
+  header.init_mode = 0;  // The oldest message. A client's choice of a later start has been committed by now.
   header.exp_type = subscription->type.empty() ? "TAG" : std::move(subscription->type);
   header.exp = subscription->expression.empty() ? "*" : std::move(subscription->expression);
   const bool orderly = uses_orderly_pop(profile_, name);
@@ -528,8 +528,6 @@ void Consumer::warn_of_differences(const wire::MessageQueue& name) {
     warn("pull consumers lose the order within a queue; use --pull-via-pop-orderly if they need it");
   if (profile_.is_lite && !profile_.subscriptions.contains(name.topic))
     warn("consumers that assign() the same queue share its messages, instead of each receiving all");
-  if (profile_.starts_at_time)
-    warn("CONSUME_FROM_TIMESTAMP is ignored: a queue without a committed offset starts at its oldest message");
 }
 
 void Consumer::warn(const std::string& text) {

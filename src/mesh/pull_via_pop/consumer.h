@@ -65,6 +65,8 @@ class Consumer {
   Consumer& operator=(const Consumer&) = delete;
 
   ClientProfile& profile() { return profile_; }
+  // Whether the client has recently pulled the queue at a virtual offset.
+  bool reads(const wire::MessageQueue& name) const;
   // The response to an offset query. The client may commit it, so it never covers an unfinished message.
   std::int64_t committed_offset(const wire::MessageQueue& name, std::int64_t unix_ms) const;
   // The offset after the last delivered message, if this is a lite pull consumer that reads the queue.

@@ -196,7 +196,7 @@ void PopGate::on_step(Queue& queue, const wire::Command& response, std::int64_t 
   if (queue.step == Step::query) {
     const bool is_new_group = response.code != wire::response_code::kSuccess;
     queue.offset = is_new_group ? 0 : parse_number<std::int64_t>(response.fields.get("offset")).value_or(0);
-    queue.step = is_new_group && queue.reader.starts_at_end ? Step::open : Step::rewind;
+    queue.step = Step::rewind;
   } else if (queue.step == Step::commit && mode_ != Mode::file && !target_.is_orderly) {
     queue.step = Step::rewind;
   } else {

@@ -31,7 +31,6 @@ class PopGate {
   };
   struct Reader {
     bool has_filter = false;
-    bool starts_at_end = false;
   };
 
   // From `quiet_at_ms` on, no long poll of an unconverted consumer can be left on the broker.

@@ -56,6 +56,9 @@ def test_scales_to_zero_only_if_a_late_start_skips_nothing(group):
     group.join({topic: "*"})
     assert spec_of(group.init())["minReplicaCount"] == 1
     assert "can skip" in group.init("--min-replicas", 0).stdout
+    group.join({topic: "*"}, consumeType="CONSUME_ACTIVELY")
+    pulling = group.init()
+    assert spec_of(pulling)["minReplicaCount"] == 1 and "do not report their start" in pulling.stdout
     group.join({topic: "*"}, consumeFromWhere="CONSUME_FROM_FIRST_OFFSET")
     spec = spec_of(group.init())
     assert (spec["minReplicaCount"], spec["triggers"][0]["type"]) == (0, "external-push")

@@ -14,6 +14,8 @@ import org.apache.rocketmq.client.consumer.listener.ConsumeConcurrentlyStatus;
 import org.apache.rocketmq.client.consumer.listener.ConsumeOrderlyStatus;
 import org.apache.rocketmq.client.consumer.listener.MessageListenerConcurrently;
 import org.apache.rocketmq.client.consumer.listener.MessageListenerOrderly;
+import org.apache.rocketmq.common.UtilAll;
+import org.apache.rocketmq.common.consumer.ConsumeFromWhere;
 import org.apache.rocketmq.common.message.MessageExt;
 import org.apache.rocketmq.common.message.MessageQueue;
 import org.apache.rocketmq.remoting.RPCHook;
@@ -41,6 +43,8 @@ public final class Workers {
         consumer.setNamesrvAddr(OPTIONS.get("namesrv"));
         consumer.setConsumeThreadMin(number("threads", consumer.getConsumeThreadMin()));
         consumer.setMaxReconsumeTimes(number("retries", consumer.getMaxReconsumeTimes()));
+        consumer.setConsumeFromWhere(startPosition());
+        consumer.setConsumeTimestamp(startTime());
         consumer.subscribe(OPTIONS.get("topic"), selector());
         if (isMode("pop")) {
             // Reflection lets this file compile against RocketMQ 4.
@@ -71,6 +75,8 @@ public final class Workers {
     private static Runnable startLite(int index) throws Exception {
         DefaultLitePullConsumer consumer = new DefaultLitePullConsumer(OPTIONS.get("group"), signer());
         consumer.setNamesrvAddr(OPTIONS.get("namesrv"));
+        consumer.setConsumeFromWhere(startPosition());
+        consumer.setConsumeTimestamp(startTime());
         consumer.subscribe(OPTIONS.get("topic"), selector());
         consumer.start();
         while (isMode("seek") && consumer.poll().isEmpty()) {
@@ -106,6 +112,20 @@ public final class Workers {
         System.out.println("event " + kind + " " + ProcessHandle.current().pid() + "/" + index + " "
             + message.getKeys() + " " + message.getTopic() + " " + message.getReconsumeTimes() + " "
             + message.getBornTimestamp() + " " + ChronoUnit.MICROS.between(Instant.EPOCH, Instant.now()));
+    }
+
+    private static ConsumeFromWhere startPosition() {
+        String start = OPTIONS.getOrDefault("start", "last");
+        if (start.equals("first")) {
+            return ConsumeFromWhere.CONSUME_FROM_FIRST_OFFSET;
+        }
+        return start.equals("last")
+            ? ConsumeFromWhere.CONSUME_FROM_LAST_OFFSET : ConsumeFromWhere.CONSUME_FROM_TIMESTAMP;
+    }
+
+    private static String startTime() {
+        boolean isUsed = startPosition() == ConsumeFromWhere.CONSUME_FROM_TIMESTAMP;
+        return UtilAll.timeMillisToHumanString3(isUsed ? Long.parseLong(OPTIONS.get("start")) * 1000 : 0);
     }
 
     private static MessageSelector selector() {

@@ -9,6 +9,7 @@
 #include "rocketmq/identity.h"
 #include "wire/codes.h"
 #include "wire/headers/group.h"
+#include "wire/headers/offset.h"
 
 namespace gantry::proxy {
 namespace {
@@ -49,6 +50,43 @@ ConsumerDriver::ConsumerDriver(boost::asio::io_context& io, const Clusters& clus
 
 std::int64_t ConsumerDriver::committed_offset(const wire::MessageQueue& queue) const {
   return consumer_.committed_offset(queue, rocketmq::unix_now_ms());
+}
+
+// For a group without an offset, a broker responds with 0 while the queue still has its first message.
+void ConsumerDriver::query_broker_offset(const wire::MessageQueue& queue, FilterContext::OnResponse on_response) {
+  const wire::QueryConsumerOffsetRequestHeader header{identity_.group->name(), queue.topic, queue.queue_id,
+                                                      std::nullopt, queue.broker_name};
+  call(wire::make_request(wire::request_code::kQueryConsumerOffset, header), queue.broker_name, std::move(on_response));
+}
+
+void ConsumerDriver::on_offset_query(const wire::MessageQueue& queue, remoting::Reply reply) {
+  auto respond = [this, queue, reply = std::move(reply)](wire::Command&& response) mutable {
+    if (response.code != wire::response_code::kSuccess) return reply.send(response.code, response.remark);
+    wire::Command offset = reply.response(wire::response_code::kSuccess);
+    wire::encode_header(wire::QueryConsumerOffsetResponseHeader{committed_offset(queue)}, offset.fields);
+    reply.send(std::move(offset));
+  };
+  if (consumer_.reads(queue)) return respond(wire::make_response({}, wire::response_code::kSuccess));
+  query_broker_offset(queue, std::move(respond));
+}
+
+void ConsumerDriver::adopt(const wire::MessageQueue& queue, std::int64_t start, remoting::Reply reply) {
+  auto respond = [this, queue, reply = std::move(reply)](wire::Command&& response) mutable {
+    if (response.code == wire::response_code::kSuccess)
+      return reply.send(empty_pull_response(committed_offset(queue), {}));
+    const std::string problem =
+        fmt::format("cannot set the start of queue {} of topic {}: {}", queue.queue_id, queue.topic, response.remark);
+    warn(problem);
+    reply.send(wire::response_code::kSystemError, problem);
+  };
+  // POP starts at the oldest message by itself.
+  if (start <= 0) return respond(wire::make_response({}, wire::response_code::kSuccess));
+  query_broker_offset(queue, [this, queue, start, respond = std::move(respond)](wire::Command&& response) mutable {
+    if (response.code != wire::response_code::kQueryNotFound) return respond(std::move(response));
+    const wire::UpdateConsumerOffsetRequestHeader header{identity_.group->name(), queue.topic, queue.queue_id, start,
+                                                         queue.broker_name};
+    call(wire::make_request(wire::request_code::kUpdateConsumerOffset, header), queue.broker_name, std::move(respond));
+  });
 }
 
 void ConsumerDriver::on_heartbeat(const std::string& client_id, const wire::ConsumerData& data) {

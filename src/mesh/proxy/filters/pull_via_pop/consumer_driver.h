@@ -29,10 +29,16 @@ class ConsumerDriver : public std::enable_shared_from_this<ConsumerDriver> {
 
   const pull_via_pop::Signer& signer() const { return identity_.signer; }
   pull_via_pop::ClientProfile& profile() { return consumer_.profile(); }
-  std::int64_t committed_offset(const wire::MessageQueue& queue) const;
   std::optional<std::int64_t> seek_limit(const wire::MessageQueue& queue) const { return consumer_.seek_limit(queue); }
   queueing::HeldMessages held() const { return consumer_.held(alarm_clock_ms()); }
 
+  // Heartbeats misstate where a new group starts, so the client decides, as it does without the proxy. It gets the
+  // broker's QUERY_NOT_FOUND, and its first pull then has the real offset of its choice. Otherwise the response is a
+  // virtual offset.
+  void on_offset_query(const wire::MessageQueue& queue, remoting::Reply reply);
+  // Responds to a pull at a real offset with a virtual one. If the broker has no start for the queue, it commits `start`
+  // first.
+  void adopt(const wire::MessageQueue& queue, std::int64_t start, remoting::Reply reply);
   void on_heartbeat(const std::string& client_id, const wire::ConsumerData& data);
   void on_pull(const wire::MessageQueue& queue, wire::PullMessageRequestHeader header, remoting::Reply reply);
   // Counts this consumer as refused, once.
@@ -42,6 +48,8 @@ class ConsumerDriver : public std::enable_shared_from_this<ConsumerDriver> {
   void close();
 
  private:
+  std::int64_t committed_offset(const wire::MessageQueue& queue) const;
+  void query_broker_offset(const wire::MessageQueue& queue, FilterContext::OnResponse on_response);
   void schedule();
   void advance();
   void respond(pull_via_pop::PullResponse&& response);

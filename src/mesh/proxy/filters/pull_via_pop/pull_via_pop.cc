@@ -5,7 +5,6 @@
 
 #include <algorithm>
 #include <map>
-#include <set>
 
 #include "base/parse_number.h"
 #include "proxy/discovery/topic_brokers.h"
@@ -81,7 +80,8 @@ class PullViaPopFilter final : public Filter, public std::enable_shared_from_thi
     std::string group;
     std::optional<wire::ConsumerData> heartbeat;
     std::shared_ptr<ConsumerDriver> driver;
-    std::set<std::string> queried_early;  // Queues whose real offset the client read before its first heartbeat.
+    // The queues for which the client has chosen a real offset, each with the offset of its first pull.
+    std::map<std::string, std::optional<std::int64_t>> real_starts;
     bool locks_queues = false;
     bool has_left = false;
     bool was_refused = false;  // Before it had a driver.
@@ -189,14 +189,24 @@ class PullViaPopFilter final : public Filter, public std::enable_shared_from_thi
     return fmt::format("{:.10} {:.255} {:.255}", fields.get("queueId"), request.topic(), fields.get("bname"));
   }
 
+  static void expect_real_offset(Member& member, const std::string& key) {
+    if (member.real_starts.size() < pull_via_pop::Consumer::kQueuesMax) member.real_starts.try_emplace(key);
+  }
+
+  // Returns the offset of the queue's first pull, if the client was expected to choose a real one.
+  static std::optional<std::int64_t> note_real_pull(Member& member, const ActiveRequest& request) {
+    const auto found = member.real_starts.find(queue_key(request));
+    if (found == member.real_starts.end()) return std::nullopt;
+    if (!found->second) found->second = offset_of(request.command);
+    return found->second;
+  }
+
   FilterStatus on_queue_request(ActiveRequest& request) {
     Member* member = find_member(request.command.fields.get("consumerGroup"));
     if (member == nullptr) return FilterStatus::next;
     // After a reconnect, a consumer is recognised by its virtual offsets until it sends a heartbeat.
     if (!member->heartbeat && !member->driver && !pull_via_pop::is_virtual(offset_of(request.command))) {
-      const bool has_room = member->queried_early.size() < pull_via_pop::Consumer::kQueuesMax;
-      if (request.command.code == code::kQueryConsumerOffset && has_room)
-        member->queried_early.insert(queue_key(request));
+      if (request.command.code == code::kQueryConsumerOffset) expect_real_offset(*member, queue_key(request));
       return on_plain_request(*member, request);
     }
     if (!request.broker) request.broker = only_cached_broker(request.topic());
@@ -212,6 +222,7 @@ class PullViaPopFilter final : public Filter, public std::enable_shared_from_thi
   FilterStatus on_plain_request(Member& member, ActiveRequest& request) {
     if (request.command.code != code::kPullMessage && request.command.code != code::kLitePullMessage)
       return FilterStatus::next;
+    note_real_pull(member, request);
     if (shared(member)->admit_plain_pull(request.topic(), request.broker_name(), alarm_clock_ms()))
       return FilterStatus::next;
     ActiveRequest taken = context_.take(request);
@@ -262,25 +273,40 @@ class PullViaPopFilter final : public Filter, public std::enable_shared_from_thi
     ConsumerDriver& driver = driver_of(member, std::move(*signer));
     const std::int64_t offset = offset_of(request.command);
     if (request.command.code == code::kQueryConsumerOffset) {
-      wire::Command response = request.reply.response(rc::kSuccess);
-      wire::encode_header(wire::QueryConsumerOffsetResponseHeader{driver.committed_offset(queue)}, response.fields);
-      request.reply.send(std::move(response));
+      on_response(request, [self = shared_from_this(), &member, key = queue_key(request)](wire::Command& response) {
+        if (response.code == rc::kQueryNotFound) expect_real_offset(member, key);
+      });
+      driver.on_offset_query(queue, std::move(request.reply));
     } else if (!pull_via_pop::is_virtual(offset)) {
-      // A consumer that started before its conversion adopts a virtual offset. Push consumers cannot seek at all.
-      const bool is_pull = request.command.code != code::kUpdateConsumerOffset;
-      if (is_pull && (driver.profile().is_push || member.queried_early.erase(queue_key(request)) > 0))
-        return request.reply.send(empty_pull_response(driver.committed_offset(queue), {}));
-      const std::string reason = pull_via_pop::seek_error(member.group, offset);
-      if (is_pull) driver.on_refusal(reason);
-      reject(request, rc::kIllegalOperation, reason);
+      serve_real_offset(member, queue, request);
     } else if (request.command.code == code::kUpdateConsumerOffset) {
       driver.on_commit(queue, offset);
       request.reply.send(rc::kSuccess);
     } else if (auto header = wire::decode_header<wire::PullMessageRequestHeader>(request.command.fields)) {
+      if (!member.real_starts.empty()) member.real_starts.erase(queue_key(request));
       driver.on_pull(queue, std::move(*header), std::move(request.reply));
     } else {
       request.reply.fail(header.error());
     }
+  }
+
+  // A consumer that has chosen its start, or that started before its conversion, adopts a virtual offset. Any other real
+  // offset is a seek, which push consumers cannot do.
+  void serve_real_offset(Member& member, const wire::MessageQueue& queue, ActiveRequest& request) {
+    const std::int64_t offset = offset_of(request.command);
+    const bool is_pull = request.command.code != code::kUpdateConsumerOffset;
+    // The Go client commits the -1 that stands for QUERY_NOT_FOUND.
+    if (!is_pull && offset < 0) return request.reply.send(rc::kSuccess);
+    const auto start = is_pull ? note_real_pull(member, request) : std::nullopt;
+    if (start || (is_pull && member.driver->profile().is_push)) {
+      on_response(request, [self = shared_from_this(), &member, key = queue_key(request)](wire::Command& response) {
+        if (response.code == rc::kPullNotFound) member.real_starts.erase(key);
+      });
+      return member.driver->adopt(queue, start.value_or(offset), std::move(request.reply));
+    }
+    const std::string reason = pull_via_pop::seek_error(member.group, offset);
+    if (is_pull) member.driver->on_refusal(reason);
+    reject(request, rc::kIllegalOperation, reason);
   }
 
   // A driver serves one user, so nobody receives or acknowledges messages with another user's permissions.

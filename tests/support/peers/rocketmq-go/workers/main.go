@@ -8,6 +8,7 @@ import (
 	"log"
 	"os"
 	"os/signal"
+	"strconv"
 	"strings"
 	"syscall"
 	"time"
@@ -28,6 +29,8 @@ var (
 	user    = flag.String("user", "", "ACCESS_KEY:SECRET_KEY")
 	workMs  = flag.Int("work_ms", 0, "processing time per message")
 	batch   = flag.Int("batch", 1, "messages per call of the listener")
+	start   = flag.String("start", "last", "start of a new group: first, last, or a time in Unix seconds")
+	threads = flag.Int("threads", 0, "handlers that run at once")
 	retries = flag.Int("retries", -1, "retry limit")
 )
 
@@ -90,6 +93,15 @@ func main() {
 		consumer.WithConsumerOrder(*mode == "orderly"),
 		consumer.WithMaxReconsumeTimes(int32(*retries)),
 		consumer.WithConsumeMessageBatchMaxSize(*batch),
+	}
+	if *threads > 0 {
+		options = append(options, consumer.WithConsumeGoroutineNums(*threads))
+	}
+	if *start == "first" {
+		options = append(options, consumer.WithConsumeFromWhere(consumer.ConsumeFromFirstOffset))
+	} else if seconds, err := strconv.ParseInt(*start, 10, 64); err == nil {
+		options = append(options, consumer.WithConsumeFromWhere(consumer.ConsumeFromTimestamp),
+			consumer.WithConsumeTimestamp(time.Unix(seconds, 0).UTC().Format("20060102150405")))
 	}
 	if *mode == "broadcast" {
 		options = append(options, consumer.WithConsumerModel(consumer.BroadCasting),
