@@ -39,7 +39,7 @@ def expiring_broker(kind, binary, directory):
 
 def expire_first_messages(owner):
     filler = Group(owner.server, owner.directory)
-    owner.send(QUEUES, "expired")
+    owner.send(10 * QUEUES, "expired")  # A retried send can skip a queue.
     filler.send(140, "filler", "--size", 1_000_000)
 
     def have_expired():
