@@ -32,7 +32,11 @@ std::vector<std::string> advise_on_broker(std::string_view what, const controlle
   const std::string check = fmt::format("{} failover", what);
   const auto risks = controller::durability_risks({version, controller::broker_settings_of(settings)});
   for (const auto& risk : risks) findings.add(Findings::State::warning, check, risk.found, risk.advice);
-  if (risks.empty()) findings.add(Findings::State::ok, check, "acknowledged messages survive the loss of the master");
+  if (risks.empty()) {
+    findings.add(Findings::State::ok, check,
+                 "acknowledged messages survive the loss of the master; topics, groups and offsets of its last 13 s "
+                 "may not");
+  }
   return controller::split_addresses(value_of(settings, "controllerAddr", ""));
 }
 

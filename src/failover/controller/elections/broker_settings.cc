@@ -23,11 +23,10 @@ DurabilityRisk version_risk(const BrokerProfile& broker) {
                       {}};
   risk.found += " that loses a slave's connection acknowledges messages without that slave, which can then be elected";
   if (broker.settings && broker.settings->housekeeping_ms >= kAdvisedHousekeepingMs) {
-    risk.advice = "haHousekeepingInterval limits the loss to about the sends in flight; RocketMQ 5.3 loses none";
+    risk.advice = "haHousekeepingInterval limits the loss to about the sends in flight";
   } else {
-    risk.advice = fmt::format(
-        "a network partition can lose them; set haHousekeepingInterval={} to limit the loss, or run RocketMQ 5.3",
-        kAdvisedHousekeepingMs);
+    risk.advice = fmt::format("a network partition can lose them; set haHousekeepingInterval={} to limit the loss",
+                              kAdvisedHousekeepingMs);
   }
   return risk;
 }
@@ -82,6 +81,11 @@ std::vector<DurabilityRisk> durability_risks(const BrokerProfile& broker) {
     }
   }
   if (broker.version == 0 || shrinks_without_controller(broker.version)) risks.push_back(version_risk(broker));
+  if (slaves_drop_topics(broker.version)) {
+    risks.push_back({"in RocketMQ 5.3.2 and 5.3.3, one topic with an attribute, such as message.type, makes slaves drop "
+                     "other topics",
+                     "a new master then lacks them, and their messages cannot be read; upgrade to RocketMQ 5.3.4"});
+  }
   return risks;
 }
 

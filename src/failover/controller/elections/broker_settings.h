@@ -35,11 +35,15 @@ struct BrokerProfile {
 };
 BrokerProfile broker_profile_of(const wire::Command& response);
 
-inline constexpr std::int32_t kRocketMq540 = 493;
+inline constexpr std::int32_t kRocketMq532 = 477, kRocketMq533 = 479, kRocketMq540 = 493;
 
 // From 5.4.0 on, a master removes a disconnected slave from its sync-state set before the controller agrees
 // (AutoSwitchHAService.removeConnection). A deposed master then acknowledges messages that its successor lacks.
 inline bool shrinks_without_controller(std::int32_t version) { return version >= kRocketMq540; }
+
+// A slave of these versions removes all its topics at each copy from its master, and adds them again until one with an
+// attribute throws (SlaveSynchronize.syncTopicConfig). The same holds for subscription groups.
+inline bool slaves_drop_topics(std::int32_t version) { return version >= kRocketMq532 && version <= kRocketMq533; }
 
 struct DurabilityRisk {
   std::string found;

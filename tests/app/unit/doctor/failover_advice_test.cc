@@ -28,7 +28,7 @@ TEST(FailoverAdvice, GivenTheDefaultsThenEachThatLosesMessagesIsWarnedOfWithWhat
   Findings findings;
   const auto controllers = advise_on_broker(
       "broker a", {{"enableControllerMode", "true"}, {"minInSyncReplicas", "1"}, {"controllerAddr", "c:1;d:2;"}},
-      kV533, findings);
+      kV534, findings);
   EXPECT_THAT(controllers, ElementsAre("c:1", "d:2"));
   ASSERT_EQ(findings.list().size(), 2u);
   EXPECT_THAT(told(findings), HasSubstr("set allAckInSyncStateSet=true"));
@@ -40,7 +40,7 @@ TEST(FailoverAdvice, GivenSafeSettingsThenSo) {
   Findings findings;
   advise_on_broker("broker a",
                    {{"enableControllerMode", "true"}, {"allAckInSyncStateSet", "true"}, {"minInSyncReplicas", "2"}},
-                   kV533, findings);
+                   kV534, findings);
   ASSERT_EQ(findings.list().size(), 1u);
   EXPECT_THAT(told(findings), HasSubstr("\"state\":\"ok\""));
 }
@@ -54,6 +54,8 @@ TEST(FailoverAdvice, SurvivalIsPromisedOnlyBefore540) {
     return told(findings);
   };
   EXPECT_THAT(advice(kV534), HasSubstr("messages survive"));
+  EXPECT_THAT(advice(kV533), testing::AllOf(HasSubstr("drop other topics"), testing::Not(HasSubstr("survive"))));
+  EXPECT_THAT(advice(kV551), testing::Not(HasSubstr("RocketMQ 5.3")));
   for (const std::int32_t version : {0, kV540, kV551}) {
     EXPECT_THAT(advice(version), testing::Not(HasSubstr("messages survive")));
     EXPECT_THAT(advice(version), testing::AllOf(HasSubstr("5.4.0"), HasSubstr("set haHousekeepingInterval=3600000")));
