@@ -129,14 +129,14 @@ void Intake::on_hello() {
   if (hello.to != config.self) {
     return refuse(
         {Errc::permission_denied,
-         fmt::format("node {} looks for node {} here, this is {}: is the address of one of them wrong, or was "
-                     "this node's data removed?",
-                     hello.from, hello.to, config.self)});
+         fmt::format("{} expects {} at this address, but this is {}: check the peer list, and whether this node's "
+                     "data was removed",
+                     owner_->name_of(hello.from), owner_->name_of(hello.to), owner_->name_of(config.self))});
   }
   if (hello.from == config.self || (owner_->admits && !owner_->admits(hello.from))) {
     return refuse(
         {Errc::permission_denied,
-         fmt::format("node {} is no other member of the group: was it removed, and still runs?", hello.from)});
+         fmt::format("{} is not a peer in this cluster: stop it if it was removed", owner_->name_of(hello.from))});
   }
   from_ = hello.from;
   hello_by_.cancel();

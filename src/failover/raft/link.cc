@@ -208,7 +208,7 @@ void Link::write() {
 void Link::written() {
   if (said_lost_ && std::chrono::steady_clock::now() - greeted_at_ >= kProven) {
     said_lost_ = false;
-    spdlog::info("raft: connected to node {} at {} again", peer_, net::to_string(endpoint_));
+    spdlog::info("raft: {} ({}) is reachable again", owner_->name_of(peer_), net::to_string(endpoint_));
   }
   if (large_ && large_->written == large_->message.size()) end_large(true);
   write();
@@ -218,8 +218,8 @@ void Link::lost(const std::string& why) {
   const bool refused = state_ == State::open && std::chrono::steady_clock::now() - greeted_at_ < kProven;
   refused_ = refused_ || refused;
   if (!said_lost_) {
-    spdlog::warn("raft: node {} at {} cannot be reached: {}{}; trying again", peer_, net::to_string(endpoint_), why,
-                 refused ? ", after our greeting: its log may say why it refuses us" : "");
+    spdlog::warn("raft: {} ({}) is unreachable: {}{}; retrying", owner_->name_of(peer_), net::to_string(endpoint_), why,
+                 refused ? ", after the handshake; its log may say why it rejects this node" : "");
   }
   said_lost_ = true;
   state_ = State::waiting;

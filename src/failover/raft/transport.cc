@@ -39,6 +39,11 @@ void Transport::set_peers(const std::map<std::uint64_t, net::Endpoint>& peers) {
   }
 }
 
+std::string Transport::name_of(std::uint64_t node) const {
+  const auto name = names_.find(node);
+  return name == names_.end() || name->second.empty() ? fmt::format("Raft node {}", node) : "controller " + name->second;
+}
+
 void Transport::use_tls(std::shared_ptr<net::TlsContext> client, std::shared_ptr<net::TlsContext> server) {
   config_.client_tls = std::move(client);
   config_.server_tls = std::move(server);
@@ -123,10 +128,9 @@ void Transport::displaced(std::uint64_t peer, const std::string& former, const s
   if (!contested_log_.admit()) return;
   const auto link = links_.find(peer);
   spdlog::error(
-      "raft: two processes seem to be node {}: their connections, of {} and {}, drive each other out. Does a copy of "
-      "its "
-      "directory run? Stop the one that is not at {}",
-      peer, former, newer, link == links_.end() ? "its address" : net::to_string(link->second->endpoint()));
+      "raft: two processes seem to be {}: the connections from {} and {} keep replacing each other. One may run on a "
+      "copy of its data directory; stop the one that is not at {}",
+      name_of(peer), former, newer, link == links_.end() ? "its address" : net::to_string(link->second->endpoint()));
 }
 
 void Transport::stop() {

@@ -63,6 +63,9 @@ class Transport {
 
   // Who is where; ourselves are skipped. Connections to who is no longer there are closed.
   void set_peers(const std::map<std::uint64_t, net::Endpoint>& peers);
+  // For messages: "controller n1", or "Raft node 2" while its name is unknown.
+  void set_names(std::map<std::uint64_t, std::string> names) { names_ = std::move(names); }
+  std::string name_of(std::uint64_t node) const;
   // Gathered, and written at the end of the turn. To an unknown peer: dropped.
   void send(std::uint64_t to, std::string_view message);
   // One that may be larger than a frame: goes in pieces, other messages between them, so it may come after later ones. Its fate
@@ -94,6 +97,7 @@ class Transport {
   Stats stats() const;
 
  private:
+  std::map<std::uint64_t, std::string> names_;
   friend class Intake;
   friend class Link;
 

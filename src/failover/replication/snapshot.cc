@@ -51,7 +51,7 @@ Result<std::uint32_t> version_of(std::string_view bytes) {
         "the snapshot was written by snapshot format {}, this gantry reads formats up to {}: start a newer gantry",
         version, kSnapshotVersion);
   }
-  if (version == 0) return fail(Errc::corrupt, "the snapshot has format 0, which never was");
+  if (version == 0) return fail(Errc::corrupt, "the snapshot has the invalid format version 0");
   return version;
 }
 

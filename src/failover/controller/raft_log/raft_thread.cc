@@ -99,7 +99,7 @@ class RaftThread::Impl final : public LogDriverHost {
       };
       transport_->admits = [this](raft::NodeId from) { return admits(from); };
       transport_->on_announced = [this] { agree_on_entry_version(); };
-      transport_->set_peers(endpoints_of(config_.seeds));
+      connect_to(config_.seeds);
       tick();
     });
   }
@@ -138,8 +138,14 @@ class RaftThread::Impl final : public LogDriverHost {
     return true;
   }
   void flush() override { transport_->flush(); }
-  void set_peers(const raft::Members& members) override {
+  void connect_to(const raft::Members& members) {
+    std::map<std::uint64_t, std::string> names;
+    for (const raft::Member& member : members.list) names[member.id] = member.name;
+    transport_->set_names(std::move(names));
     transport_->set_peers(endpoints_of(members));
+  }
+  void set_peers(const raft::Members& members) override {
+    connect_to(members);
     members_ = members;
     agree_on_entry_version();
   }
@@ -153,7 +159,7 @@ class RaftThread::Impl final : public LogDriverHost {
   }
   void dropped(const Error& refusal) override {
     if (auto left_out = bad_message_log_.admit()) {
-      spdlog::warn("raft: dropped a message of node {}: {}{}", stepping_, refusal.message,
+      spdlog::warn("raft: dropped a message from {}: {}{}", transport_->name_of(stepping_), refusal.message,
                    *left_out == 0 ? "" : fmt::format(" ({} such lines left out)", *left_out));
     }
   }
