@@ -135,7 +135,7 @@ describe('the page of a real gantry controller', () => {
     const { url } = await start({ others: [`n1-127.0.0.1:${other}`] });
     assert.equal((await fetch(new URL('/readyz', url))).status, 503);
     const { page } = await opened(url);
-    await until('the reason', async () => /not ready: .*no answer yet of n1/.test(await page.getByTestId('why').innerText()));
+    await until('the reason', async () => /not ready: .*waiting for n1/.test(await page.getByTestId('why').innerText()));
     assert.match(await page.getByTestId('status').innerText(), /Waiting to join a group/);
     await picture(page, 'controller-forming');
   });

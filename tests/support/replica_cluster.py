@@ -13,9 +13,9 @@ import pathlib
 import subprocess
 import time
 
-from . import acl, gantry, java, netns, ports, replicas, wire
+from . import acl, gantry, java, netns, ports, replica_metadata, replicas, wire
 
-PULL, CREATE_TOPIC, GET_ALL_TOPIC_CONFIG, GET_MAX_OFFSET, ELECT = 11, 17, 21, 30, 1002
+PULL, GET_ALL_TOPIC_CONFIG, GET_MAX_OFFSET, ELECT = 11, 21, 30, 1002
 TOPIC, QUEUES = "counted", 4
 CONTROLLER_PORT = 9878
 NEWEST = "5.5.1"
@@ -44,6 +44,7 @@ class Event:
     acknowledged: int = 0
     lost: int = 0
     repeated: int = 0
+    metadata_lost: list[str] | None = None  # Topics, groups, offsets and the like that a planned switch lost.
     pause_s: float = 0  # The longest gap between two acknowledgements, with routes refreshed every 0.1 s.
     stock_pause_s: float = 0  # The same with the client's default of 30 s.
     election_s: float | None = None  # From the kill of a master until a controller names another.
@@ -59,10 +60,15 @@ def _longest_gap_s(times_ms, event):
 
 
 class ReplicaCluster(contextlib.ExitStack):
-    """`kind` is gantry, dledger or jraft. `settings` are lines of broker.conf, added to the manual's safe ones."""
+    """`kind` is gantry, dledger or jraft. `settings` are lines of broker.conf, added to the manual's safe ones.
 
-    def __init__(self, directory, *settings, version="5.3.3", kind="gantry", with_acl=False):
+    `flags` are those of Gantry's controllers. `released` is another binary for all of them but the first.
+    """
+
+    def __init__(self, directory, *settings, version="5.3.3", kind="gantry", with_acl=False, flags=(), released=None):
         super().__init__()
+        self.flags, self.version, self.learner, self._bulk = flags, version, None, None
+        self.released = released
         self.directory, self.kind, self.events = pathlib.Path(directory), kind, []
         self.credentials = acl.ADMIN if with_acl else None
         java.setup(version=version)
@@ -73,10 +79,10 @@ class ReplicaCluster(contextlib.ExitStack):
             raise
 
     def _start(self, settings, env):
-        self.network = netns.Network(6)
+        self.network = netns.Network(7)
         self.callback(self.network.close)
         self.enter_context(self.network.hub)
-        self.addresses = [f"{machine.address}:{CONTROLLER_PORT}" for machine in self.network.machines[3:]]
+        self.addresses = [f"{machine.address}:{CONTROLLER_PORT}" for machine in self.network.machines[3:6]]
         self.endpoints = ";".join(self.addresses)
         self.controllers = []
         self.callback(lambda: [node.terminate(60) for node in self.controllers])
@@ -102,11 +108,12 @@ class ReplicaCluster(contextlib.ExitStack):
         directory, machine = self.directory / f"controller-{n}", self.network.machines[3 + n]
         peers = ";".join(f"n{i}-{address}" for i, address in enumerate(self.addresses))
         if self.kind == "gantry":
-            options = ["--self", f"n{n}", "--peers", peers, "--data", directory]
+            options = ["--self", f"n{n}", "--peers", peers, "--data", directory, *self.flags]
             if self.credentials:
                 options += ["--broker-user-file", acl.key_file(self.directory / f"key-{n}", acl.key("controller"))]
-            return replicas.Server("controller", *options, ready=", data ", executable=gantry.path(), machine=machine)
-        raft = [f"{other.address}:{CONTROLLER_PORT + 1}" for other in self.network.machines[3:]]
+            binary = self.released if self.released and n > 0 else gantry.path()
+            return replicas.Server("controller", *options, ready=", data ", executable=binary, machine=machine)
+        raft = [f"{other.address}:{CONTROLLER_PORT + 1}" for other in self.network.machines[3:6]]
         settings = {
             "dledger": [f"controllerDLegerPeers={peers}"],
             "jraft": [
@@ -118,10 +125,23 @@ class ReplicaCluster(contextlib.ExitStack):
         command = ["controller", directory, n, 3, CONTROLLER_PORT, self.kind, *settings]
         return replicas.Server(*command, env=env, ready="boot success", machine=machine)
 
-    def replace_controller(self, n, *options):
-        """Starts Gantry with other options on the machine of a controller that has stopped."""
-        machine = self.controllers[n].machine
-        self.controllers[n] = replicas.Server(
+    def add_learner(self):
+        """Starts a fourth broker, with asyncLearner=true."""
+        place = {"env": {"ROCKETMQ_VERSION": self.version}, "machine": self.network.machines[6]}
+        directory = self.directory / "learner"
+        self.learner = replicas.Replica(directory, self.namesrv, self.endpoints, "asyncLearner=true", **place)
+        self.callback(self.learner.kill)
+        return self.learner.up()
+
+    def restore(self, backup):
+        """Starts a cluster of one controller from a backup. The old controllers must have stopped."""
+        restored, machine = self.directory / "restored", self.controllers[0].machine
+        with machine:
+            gantry.command(
+                "controller", "restore", "--from", backup, "--to", restored, "--group", "restored", timeout_s=60
+            )
+        options = ["--group", "restored", "--self", "n0", "--peers", f"n0-{self.addresses[0]}", "--data", restored]
+        self.controllers[0] = replicas.Server(
             "controller", *options, ready=", data ", executable=gantry.path(), machine=machine
         )
 
@@ -130,7 +150,9 @@ class ReplicaCluster(contextlib.ExitStack):
 
     def _create_controller_user(self):
         """With the permissions that the manual names."""
-        policy = acl.acl_info("controller", [acl.entry(f"Cluster:{replicas.CLUSTER}", "Get,Update")])
+        entries = [acl.entry(f"Cluster:{replicas.CLUSTER}", "Get,Update")]
+        entries += [acl.entry(resource, "Get,List,Create,Update") for resource in ("Topic:*", "Group:*")]
+        policy = acl.acl_info("controller", entries)
         for broker in self.brokers:
             for code, fields, body in (
                 (acl.CREATE_USER, {"username": "controller"}, acl.user_info("controller")),
@@ -140,10 +162,7 @@ class ReplicaCluster(contextlib.ExitStack):
                 assert response.code == 0, response.remark
 
     def _create_topic(self):
-        queues = {"readQueueNums": str(QUEUES), "writeQueueNums": str(QUEUES)}
-        fields = {"topic": TOPIC, "defaultTopic": "TBW102", "perm": "6", "topicFilterType": "SINGLE_TAG", **queues}
-        response = self.call(self.master(), CREATE_TOPIC, {**fields, "order": "false"})
-        assert response.code == 0, response.remark
+        replica_metadata.create_topic(self, self.master(), TOPIC, QUEUES)
 
         def everywhere():
             time.sleep(0.5)
@@ -220,13 +239,17 @@ class ReplicaCluster(contextlib.ExitStack):
 
         wire.wait_until(arrived, 120, f"{count} more messages")
 
-    def start_producers(self):
+    def start_producers(self, bulk=False):
+        """`bulk` adds a producer that has up to 64 sends in flight."""
         options = {"namesrv": self.namesrv, "topic": TOPIC, "n": 100_000_000, "timeout_s": 86_400}
         options |= {"send_timeout_ms": 3_000, "pause_ms": 40}
         if self.credentials:
             options |= {"access_key": self.credentials[0], "secret_key": self.credentials[1]}
         self._quick = self.driver.start("send", group="q", key_prefix="q", threads=4, poll_namesrv_ms=100, **options)
         self._stock = self.driver.start("send", group="s", key_prefix="s", **options)
+        if bulk:
+            options |= {"pause_ms": 400, "threads": 64, "poll_namesrv_ms": 500}
+            self._bulk = self.driver.start("send", group="b", key_prefix="b", **options)
         self.wait_for_sends(500)
 
     @contextlib.contextmanager
@@ -272,17 +295,18 @@ class ReplicaCluster(contextlib.ExitStack):
 
         A message counts for the latest event that began before it was acknowledged, or else for the first.
         """
-        quick, stock = (
+        producers = [producer.stop() for producer in (self._quick, self._stock, self._bulk) if producer]
+        quick, stock, *bulk = (
             {
                 sent["key"]: sent["at_ms"]
                 for sent in producer.outcome(120).get("sent", [])
                 if sent["status"] == "SEND_OK"
             }
-            for producer in (self._quick.stop(), self._stock.stop())
+            for producer in producers
         )
         time.sleep(1)  # The last messages have yet to reach the consume queues.
         stored = self._read_keys()
-        for key, at_ms in (quick | stock).items():
+        for key, at_ms in collections.ChainMap(quick, stock, *bulk).items():
             event = next((event for event in reversed(self.events) if event.start_ms <= at_ms), self.events[0])
             event.acknowledged += 1
             event.lost += stored[key] == 0

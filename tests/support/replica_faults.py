@@ -1,9 +1,10 @@
 """Faults for a ReplicaCluster. Each lasts for a fixed time, so that all controllers face the same, and then heals."""
 
 import contextlib
+import threading
 import time
 
-from . import replicas
+from . import replica_metadata, replicas
 
 
 def _down(servers, seconds):
@@ -45,6 +46,41 @@ def master_killed(cluster):
     return election_s
 
 
+def master_terminated(cluster):
+    """SIGTERM without a drain. Returns as master_killed does."""
+    master, began = cluster.master(), time.monotonic()
+    stopping = threading.Thread(target=master.terminate, args=(90,))
+    stopping.start()
+    cluster.wait_for(lambda state: state["master"] and state["address"] != master.address, 60, "another master")
+    election_s = round(time.monotonic() - began, 3)
+    stopping.join()
+    master.start()
+    return election_s
+
+
+def planned_switch(cluster, successor, stall_s=0, stall_after_s=0):
+    """Adds metadata to the master, switches at once, and returns the entries that the new master lacks.
+
+    The successor is suspended for `stall_s`, from `stall_after_s` after the request. A negative value is before it.
+    """
+    master = cluster.master()
+    replica_metadata.add(cluster, master, len(cluster.events))
+    before = replica_metadata.read(cluster, master)
+    stall = threading.Timer(max(0, stall_after_s), _hung, (successor, stall_s))
+    if stall_s:
+        stall.start()
+        time.sleep(max(0, -stall_after_s))
+    if cluster.kind == "gantry":
+        cluster.command("elect", replicas.SET, "--broker-id", str(cluster.id_of(successor)), "--wait")
+    else:
+        cluster.designate(successor)
+        cluster.wait_for_sync(120)
+    if stall_s:
+        stall.join()
+    assert cluster.master() is successor
+    return replica_metadata.lost(before, replica_metadata.read(cluster, successor))
+
+
 def two_sites(cluster):
     """The master, a slave and the clients lose their link to the other slave and the controllers."""
     near, far = cluster.slaves()
@@ -70,6 +106,7 @@ def two_brokers_hang(cluster):
 
 FAULTS = {
     "master-killed": master_killed,
+    "master-terminated": master_terminated,
     "master-hangs": lambda cluster: _hung(cluster.master(), 25),
     "master-isolated": lambda cluster: _isolated(cluster, cluster.master(), 30),
     "slave-killed": lambda cluster: _down(cluster.slaves()[:1], 5),

@@ -70,10 +70,17 @@ groups:
           summary: Some brokers cannot fail over
           description: >-
             The controllers do not know them, or the Java controller's data is not imported. Run gantry doctor.
+      - alert: GantryControllerSlaveLacksMetadata
+        expr: max(gantry_controller_slaves_lacking_metadata{job="gantry"}) > 0
+        for: 2m
+        labels: {severity: critical}
+        annotations:
+          summary: A slave lacks topics or subscription groups of its master
+          description: A failover can lose them. Run gantry controller status.
       - alert: GantryControllerStateOutOfDate
         expr: max(gantry_controller_sets_behind_brokers{job="gantry"}) > 0
         for: 1m
         labels: {severity: critical}
         annotations:
-          summary: A broker has a higher epoch than the controllers
+          summary: A broker has a higher epoch than the controllers, or a restored state is not confirmed
           description: Its replica set may not fail over. Run gantry controller status.

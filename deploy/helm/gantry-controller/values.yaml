@@ -51,7 +51,7 @@ operator:
 brokerUser:
   secretName: ""
 
-# More of the configuration file (docs/failover/controller.md), as YAML: spreadBrokers, uncleanElection, configBlackList, ...
+# More of the configuration file (docs/failover/controller.md), as YAML: tuneBrokers, spreadBrokers, uncleanElection, configBlackList, ...
 config: {}
 
 # Controllers on nodes of their own: required, or preferred for clusters with fewer nodes than replicas.

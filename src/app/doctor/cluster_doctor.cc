@@ -11,6 +11,7 @@
 #include "doctor/failover_advice.h"
 #include "doctor/held_messages_doctor.h"
 #include "doctor/pull_via_pop_doctor.h"
+#include "doctor/replica_doctor.h"
 #include "rocketmq/admin.h"
 #include "rocketmq/identity.h"
 #include "wire/codes.h"
@@ -213,10 +214,13 @@ asio::awaitable<void> check_brokers_of_sets(ClusterPtr cluster, Result<std::stri
     co_return;
   }
   const auto brokers = brokers_of_sets(*sets);
+  std::map<std::string, Replicas> replicas;
   for (const BrokerOfSet& broker : brokers) {
     const std::string what = fmt::format("broker {} {} {}", broker.set, broker.id, broker.address);
-    co_await check_failover(cluster, what, broker.address, findings);
+    const auto named = co_await check_failover(cluster, what, broker.address, findings);
+    if (!named.empty()) replicas[broker.set].add(broker.address, broker.master);
   }
+  co_await check_replicas(cluster, std::move(replicas), findings);
 }
 
 }  // namespace
@@ -240,6 +244,7 @@ asio::awaitable<Findings> diagnose_cluster(ClusterPtr cluster, std::set<std::str
       findings.add(FindingState::failed, "brokers", "none is registered",
                    "start one with: gantry broker, or look at the brokers' logs");
     } else {
+      std::map<std::string, Replicas> replicas;
       for (const auto& [name, broker] : info->broker_addr_table) {
         if (rocketmq::master_of(broker) == nullptr) {
           findings.add(FindingState::failed, "broker " + name, "has no master",
@@ -251,8 +256,10 @@ asio::awaitable<Findings> diagnose_cluster(ClusterPtr cluster, std::set<std::str
           co_await check_acl(cluster, what, address, findings);
           auto named = co_await check_failover(cluster, what, address, findings);
           controllers.insert(named.begin(), named.end());
+          if (!named.empty()) replicas[name].add(address, id == 0);
         }
       }
+      co_await check_replicas(cluster, std::move(replicas), findings);
       co_await check_users_agree(cluster, *info, findings);
       std::vector<std::string> addresses(controllers.begin(), controllers.end());
       co_await check_controllers(cluster, std::move(addresses), findings);

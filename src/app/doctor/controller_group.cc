@@ -56,7 +56,8 @@ Result<json::object> status_of(const Result<wire::Command>& answer, const std::s
   namespace rc = wire::response_code;
   if (!answer) return std::unexpected(answer.error());
   if (answer->code == rc::kRequestCodeNotSupported)
-    return fail(Errc::unimplemented, "{} is a controller of another kind: ask it by mqadmin", address);
+    return fail(Errc::unimplemented,
+                "{} is not a Gantry controller. Check the port; for a Java controller, use mqadmin", address);
   if (answer->code != rc::kSuccess)
     return std::unexpected(rocketmq::error_of_response(*answer, "controller " + address));
   boost::system::error_code error;
@@ -274,7 +275,8 @@ std::vector<BrokerOfSet> brokers_of_sets(std::string_view answer) {
       const json::object* replica = one.if_object();
       const json::value* alive = replica ? replica->if_contains("alive") : nullptr;
       if (!alive || *alive != true || brokers.size() == kBrokersMax) continue;
-      brokers.push_back({text(*set, "set"), text(*replica, "address"), number(*replica, "id")});
+      const std::int64_t id = number(*replica, "id");
+      brokers.push_back({text(*set, "set"), text(*replica, "address"), id, id == number(*set, "master_id")});
     }
   }
   return brokers;
@@ -291,7 +293,12 @@ void advise_on_sets(std::string_view answer, Findings& findings) {
     const json::value* replicas = set ? set->if_contains("replicas") : nullptr;
     const json::value* in_sync = set ? set->if_contains("in_sync") : nullptr;
     if (!replicas || !replicas->is_array() || !in_sync || !in_sync->is_array()) continue;
-    const std::size_t all = replicas->as_array().size(), synced = in_sync->as_array().size();
+    const auto can_be_in_sync = [](const json::value& replica) {
+      const json::value* learner = replica.is_object() ? replica.get_object().if_contains("learner") : nullptr;
+      return !learner || *learner != true;
+    };
+    const auto all = static_cast<std::size_t>(std::ranges::count_if(replicas->as_array(), can_be_in_sync));
+    const std::size_t synced = in_sync->as_array().size();
     if (all == 0 || synced == 0) continue;  // it never had a master
     const std::string name = text(*set, "set");
     if (!set->contains("master_id") || set->at("master_id").is_null()) {

@@ -47,6 +47,7 @@ Error why_not_done(const std::vector<NodeAnswer>& answers, Error last);
 struct BrokerOfSet {
   std::string set, address;
   std::int64_t id = 0;
+  bool master = false;
 };
 // Those that are alive, of the answer to 19002; at most 200.
 std::vector<BrokerOfSet> brokers_of_sets(std::string_view answer);

@@ -30,12 +30,24 @@ std::vector<std::string> advise_on_broker(std::string_view what, const controlle
                                           std::int32_t version, Findings& findings) {
   if (!is_enabled(settings, "enableControllerMode")) return {};
   const std::string check = fmt::format("{} failover", what);
-  const auto risks = controller::durability_risks({version, controller::broker_settings_of(settings)});
+  const controller::BrokerSettings parsed = controller::broker_settings_of(settings);
+  const auto risks = controller::durability_risks({version, parsed});
   for (const auto& risk : risks) findings.add(Findings::State::warning, check, risk.found, risk.advice);
   if (risks.empty()) {
     findings.add(Findings::State::ok, check,
                  "acknowledged messages survive the loss of the master; topics, groups and offsets of its last 13 s "
                  "may not");
+  }
+  if (settings.contains("haSendHeartbeatInterval") && parsed.ha_heartbeat_ms > 1'000) {
+    findings.add(Findings::State::warning, check,
+                 fmt::format("haSendHeartbeatInterval={}: every change of master pauses sends for that many ms",
+                             parsed.ha_heartbeat_ms),
+                 fmt::format("set haSendHeartbeatInterval={}, or start the controllers with --tune-brokers",
+                             controller::kAdvisedHaHeartbeatMs));
+  }
+  if (parsed.async_learner && parsed.acts_as_master) {
+    findings.add(Findings::State::warning, check, "it is the master although it has asyncLearner=true",
+                 "it was the first of its set to start; move mastership away with gantry controller drain");
   }
   return controller::split_addresses(value_of(settings, "controllerAddr", ""));
 }

@@ -13,12 +13,16 @@
 #include "controller/forwarding/directory.h"
 #include "controller/storage/disk_usage.h"
 #include "controller/forwarding/doors.h"
+#include "controller/elections/broker_requests.h"
+#include "controller/elections/broker_watch.h"
+#include "controller/elections/drain_claims.h"
 #include "controller/elections/durability_check.h"
 #include "controller/elections/failover_monitor.h"
 #include "controller/forwarding/forwarder.h"
 #include "controller/config/guard.h"
 #include "controller/elections/handovers.h"
 #include "controller/elections/heartbeat_relay.h"
+#include "controller/elections/planned_switches.h"
 #include "controller/admin/http_listener.h"
 #include "controller/config/listen_address.h"
 #include "controller/config/live_settings.h"
@@ -56,6 +60,8 @@ constexpr std::chrono::milliseconds kIdentityTimeout{1'500};  // to ask a node t
 // Beyond this many, brokers are neither probed nor notified until connections are free. They then find out by polling.
 constexpr std::size_t kBrokerConnectionsMax = 4'096;
 constexpr std::chrono::milliseconds kBrokerIdleTimeout{15'000};
+// Shorter than the timeouts of requests, so that an unreachable broker can be told from an unresponsive one.
+constexpr std::chrono::milliseconds kBrokerConnectTimeout{2'000};
 constexpr MonotonicMs kProbeTimeoutMs = 3'000;
 
 // How many connections the kernel queues for a listening socket.
@@ -112,8 +118,11 @@ class Controller::Impl final : public ReplicatedLog {
         doors_(io, client_, replica_),
         member_changes_(config_, replica_, directory_, member_changes_env()),
         member_watch_(client_, replica_, directory_, group_status()),
-        monitor_(replica_, config_, find_java_store(config_)),
-        handovers_(replica_, std::bind_front(&Impl::call_broker, this)),
+        survey_(replica_, std::bind_front(&Impl::call_broker, this)),
+        monitor_(replica_, config_, find_java_store(config_), &survey_),
+        handovers_(replica_, std::bind_front(&Impl::call_broker, this), config_.tune_brokers),
+        switches_(replica_, std::bind_front(&Impl::call_broker, this)),
+        broker_watch_(replica_, std::bind_front(&Impl::call_broker, this)),
         context_{replica_,
                  forwarder_,
                  directory_,
@@ -130,6 +139,8 @@ class Controller::Impl final : public ReplicatedLog {
                  participation_.twins(),
                  monitor_,
                  handovers_,
+                 switches_,
+                 drains_,
                  [this] { return participation_.force_founding(); },
                  [this] {
                    NodeView view;
@@ -223,6 +234,7 @@ class Controller::Impl final : public ReplicatedLog {
     if (http_) http_->stop();
     participation_.stop();
     replica_.stop();
+    switches_.tick(false);
     handovers_.tick(false);
     if (server_) server_->stop();
     client_.stop();
@@ -262,14 +274,28 @@ class Controller::Impl final : public ReplicatedLog {
     remoting::ClientConfig client;
     client.connections_max = kBrokerConnectionsMax;
     client.idle_timeout = kBrokerIdleTimeout;
+    client.connect_timeout = kBrokerConnectTimeout;
     if (config_.broker_user)
       client.sign = [credentials = *config_.broker_user](wire::Command& request) { wire::sign(request, credentials); };
     return client;
   }
 
-  void call_broker(const std::string& address, wire::Command request, MonotonicMs timeout_ms, Handovers::Done done) {
+  void call_broker(const std::string& address, wire::Command request, MonotonicMs timeout_ms, BrokerResponse done) {
     broker_client_.call(address, std::move(request), std::chrono::milliseconds(timeout_ms),
                         scope_.guard([done = std::move(done)](const Result<wire::Command>& response) { done(response); }));
+  }
+
+  // The end of the log is read last, so that it is as recent as possible.
+  void probe_broker(const std::string& address, std::function<void(std::optional<BrokerProfile>)> done) {
+    call_broker(address, wire::make_request(wire::request_code::kGetBrokerConfig), kProbeTimeoutMs,
+                [this, address, done = std::move(done)](const Result<wire::Command>& config) {
+                  if (!config) return done(std::nullopt);
+                  call_broker(address, wire::make_request(wire::request_code::kGetBrokerEpochCache), kProbeTimeoutMs,
+                              [done, profile = broker_profile_of(*config)](const Result<wire::Command>& log) mutable {
+                                if (const auto end = log_end_of(log)) profile.log_end.emplace(end->epoch, end->offset);
+                                done(std::move(profile));
+                              });
+                });
   }
 
   bool take_heartbeat(std::uint32_t kind, std::string_view frame, const remoting::Peer& from) {
@@ -359,16 +385,13 @@ class Controller::Impl final : public ReplicatedLog {
     };
     replica_.on_sets_gone = [this] { meters_.keep_only(replica_.state()); };
     replica_.on_role_changed = [this](const replication::RoleChanged& change, bool leads) {
-      if (leads) meters_.changed(change.record.reason);
+      if (leads && !change.record.is_planned_stop()) meters_.changed(change.record.reason);
       const auto* set = replica_.state().find(change.broker_name);
-      if (leads && set && settings_.notify_role_changed()) handovers_.begin(*set);
+      if (!leads || !set || !settings_.notify_role_changed()) return;
+      const MetadataPtr planned = switches_.inheritance(set->broker_name);
+      handovers_.begin(*set, planned ? planned : survey_.inheritance(*set));
     };
-    replica_.probe = [this](const std::string& address, std::function<void(std::optional<BrokerProfile>)> done) {
-      call_broker(address, wire::make_request(wire::request_code::kGetBrokerConfig), kProbeTimeoutMs,
-                  [done = std::move(done)](const Result<wire::Command>& response) {
-                    done(response ? std::optional(broker_profile_of(*response)) : std::nullopt);
-                  });
-    };
+    replica_.probe = std::bind_front(&Impl::probe_broker, this);
     replica_.on_caught_up = std::bind_front(&FailoverMonitor::on_caught_up, &monitor_);
     replica_.on_leadership_changed = [this] { tell_leadership(); };
     // later, not from within the call that brings it: who hears of it stops us
@@ -442,7 +465,11 @@ class Controller::Impl final : public ReplicatedLog {
     if (accepted - std::exchange(accepted_, accepted) >= accept_queue_length_) replica_.accept_queue_overflowed();
     replica_.tick(relay_ ? relay_->complete_until() : replica_.now());
     if (relay_) relay_->tick();
+    switches_.tick(settings_.notify_role_changed());
     handovers_.tick(settings_.notify_role_changed());
+    survey_.tick();
+    broker_watch_.tick();
+    drains_.tick();
     monitor_.tick();
     durability_.tick();
     member_changes_.tick();
@@ -479,8 +506,12 @@ class Controller::Impl final : public ReplicatedLog {
   Doors doors_;
   MemberChanges member_changes_;
   MemberWatch member_watch_;
+  ReplicaSurvey survey_;
   FailoverMonitor monitor_;
   Handovers handovers_;
+  PlannedSwitches switches_;
+  BrokerWatch broker_watch_;
+  DrainClaims drains_{replica_};
   std::optional<HeartbeatRelay> relay_;  // Set once this node is a member of a group.
   ControllerContext context_;
   std::optional<remoting::Server> server_;

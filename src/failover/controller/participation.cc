@@ -126,7 +126,7 @@ void Participation::take_part(raft::NodeId self) {
 
 // Each step is on the disk before the next: a crash in between leaves a node that asks again, or one that is a member.
 void Participation::form(std::map<std::string, std::string> tokens) {
-  spdlog::info("controller: no peer has data that this node could have voted for; forms group {} of {}", config_.group,
+  spdlog::info("controller: all peers are empty; creating cluster {} with {}", config_.group,
                peers_text(config_));
   identity_.stage = Identity::Stage::forming;
   identity_.founding = std::move(tokens);

@@ -54,6 +54,8 @@ std::string line_of(const ElectionRecord& record) {
   std::string line = record.new_master ? fmt::format("master {} (epoch {})", *record.new_master, record.master_epoch)
                                        : fmt::format("no master (epoch {})", record.master_epoch);
   if (record.old_master) line += fmt::format(" instead of {}", *record.old_master);
+  if (record.is_planned_stop()) return line + ": the master was stopped for a planned switch";
+  if (record.is_restore()) return line + ": the state was restored, and its brokers must confirm it";
   line += fmt::format(": {}", words_of(record.reason));
   if (record.first) line += ", the first master of the set";
   if (record.unclean) line += "; unclean: no live broker was in sync, messages may be lost";
@@ -77,7 +79,9 @@ std::vector<std::string> explain(const ReplicaSet& set) {
     return {fmt::format("{} never had a master: the first of its brokers that asks becomes it", set.broker_name)};
   }
   std::vector<std::string> lines{line_of(set.elections.back())};
-  for (const Candidate& candidate : set.candidates) lines.push_back("  " + line_of(candidate));
+  if (!set.stopped_for_switch()) {
+    for (const Candidate& candidate : set.candidates) lines.push_back("  " + line_of(candidate));
+  }
   for (const ElectionRecord& record : set.elections | std::views::reverse | std::views::drop(1)) {
     lines.push_back("before: " + line_of(record));
   }

@@ -68,6 +68,13 @@ struct ElectionRecord {
   bool unclean = false;             // elected out of the sync-state set: messages may be lost
   std::int64_t proposed_at_ms = 0;  // wall clock of the proposer, since 1970; for people only
 
+  // Two kinds of epoch without a master. Each is a combination that nothing else produces, so releases that do not know
+  // them can still read them, and hold an ordinary election.
+  // The master was stopped for a planned switch.
+  bool is_planned_stop() const { return reason == ElectionReason::member_returned && old_master && !new_master; }
+  // The state was restored, and no broker has confirmed it.
+  bool is_restore() const { return reason == ElectionReason::imported && old_master && !new_master; }
+
   bool operator==(const ElectionRecord&) const = default;
 };
 
@@ -88,6 +95,9 @@ struct ReplicaSet {
   bool in_sync(std::int64_t broker_id) const;
   std::string_view address_of(std::int64_t broker_id) const;  // empty: not registered
   std::string_view master_address() const;                    // empty: no master
+
+  bool stopped_for_switch() const { return !elections.empty() && elections.back().is_planned_stop(); }
+  bool unconfirmed() const { return !elections.empty() && elections.back().is_restore(); }
 
   bool operator==(const ReplicaSet&) const = default;
 };

@@ -40,5 +40,11 @@ inline constexpr std::int32_t kGantryControllerImport = 19'020;
 inline constexpr std::int32_t kGantryControllerForceMaster = 19'021;
 // How far the leader has carried a set's latest change of master through: see controller/handovers.h.
 inline constexpr std::int32_t kGantryControllerHandover = 19'022;
+// A planned switch of masters: {"cluster", "set", "broker_id"} -> {"changed", "master_id", "master_address",
+// "master_epoch", "warnings"}, when it has ended. Operators only.
+inline constexpr std::int32_t kGantryControllerSwitchMaster = 19'023;
+// {"brokers": [{"set", "broker_id"}], "release": bool} -> {"conflict": null or {"set", "address", "left_ms"}}. See
+// controller/elections/drain_claims.h. Operators only.
+inline constexpr std::int32_t kGantryControllerClaimDrain = 19'024;
 
 }  // namespace gantry::wire::request_code

@@ -129,7 +129,7 @@ TEST_F(ControllerHttp, GivenAPeerThatIsSilentThenItIsAliveButNotReadyAndSaysWhom
   ASSERT_TRUE(eventually([&] { return get("/healthz").starts_with("HTTP/1.1 200"); })) << controller->err();
   EXPECT_TRUE(eventually([&] {
     const std::string ready = get("/readyz");
-    return ready.starts_with("HTTP/1.1 503") && ready.find("no answer yet of n1 at " + silent) != std::string::npos;
+    return ready.starts_with("HTTP/1.1 503") && ready.find("waiting for n1 at " + silent) != std::string::npos;
   })) << get("/readyz");
   EXPECT_THAT(get("/metrics"), HasSubstr("\ngantry_controller_ready 0\n"));
 }

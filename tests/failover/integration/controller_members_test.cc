@@ -394,9 +394,14 @@ TEST_F(ControllerMembers,
   check_acknowledged();
   const auto after = ask(client->replica_info("orders", addresses[left]));
   ASSERT_TRUE(after);
-  EXPECT_EQ(after->master.master_broker_id, before->master.master_broker_id);
-  EXPECT_EQ(after->master.master_epoch, before->master.master_epoch);
+  EXPECT_EQ(after->master.master_broker_id, std::nullopt) << "until its brokers confirm one";
+  EXPECT_EQ(after->master.master_epoch, *before->master.master_epoch + 1);
   EXPECT_EQ(after->in_sync.sync_state_set, before->in_sync.sync_state_set);
+  EXPECT_TRUE(eventually_asked([&] {
+    for (auto& broker : brokers) heartbeat(*broker);
+    const auto confirmed = ask(client->replica_info("orders", addresses[left]));
+    return confirmed && confirmed->master.master_broker_id == before->master.master_broker_id;
+  }));
   EXPECT_TRUE(ask(client->next_broker_id({"c", "invoices"}, addresses[left]))) << "of the log behind the snapshot";
 
   const std::string joins = first + ";" + name(lost) + "-" + addresses[lost];
@@ -494,8 +499,8 @@ TEST_F(ControllerMembers, GivenAPeerThatIsGoneForGoodThenAnOperatorCanForceTheOt
   }
   start(0);
   start(1);
-  ASSERT_TRUE(eventually([&] { return log(0).find("no answer yet of n2") != std::string::npos; })) << log(0);
-  ASSERT_TRUE(eventually([&] { return log(1).find("no answer yet of n2") != std::string::npos; })) << log(1);
+  ASSERT_TRUE(eventually([&] { return log(0).find("waiting for n2") != std::string::npos; })) << log(0);
+  ASSERT_TRUE(eventually([&] { return log(1).find("waiting for n2") != std::string::npos; })) << log(1);
   endpoints = addresses[0] + ";" + addresses[1];
   const Ended forced = operate({"bootstrap", "--force"});
   EXPECT_EQ(forced.code, 0) << forced.err;

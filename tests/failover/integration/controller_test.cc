@@ -625,7 +625,7 @@ TEST_F(Controllers, GivenAPeerThatIsSilentThenNewNodesFormNoGroupUntilItHasSpoke
   for (std::size_t n = 0; n < 3; ++n) std::filesystem::remove_all(directory / ("n" + std::to_string(n)));
   start(0);
   start(1);
-  ASSERT_TRUE(eventually([&] { return log(1).find("no answer yet of") != std::string::npos; }));
+  ASSERT_TRUE(eventually([&] { return log(1).find("a new cluster starts once") != std::string::npos; }));
   const auto until = std::chrono::steady_clock::now() + 1'500ms;  // an election takes a third of it
   while (std::chrono::steady_clock::now() < until) ASSERT_FALSE(leader());
   start(2);

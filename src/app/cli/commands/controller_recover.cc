@@ -67,7 +67,7 @@ Result<void> nobody_answers(const raft::Members& members, const ConnectionOption
 
 int found_group(controller::Survivor survivor, const RecoverOptions& options) {
   if (auto alone = nobody_answers(survivor.members, options.connection); !alone) return report(alone.error());
-  auto raised = controller::with_raised_sync_state_epochs(survivor.state, rocketmq::unix_now_ms());
+  auto raised = controller::as_unconfirmed(survivor.state, rocketmq::unix_now_ms());
   if (!raised) return report(raised.error());
   survivor.state = std::move(*raised);
 
@@ -97,7 +97,7 @@ int found_group(controller::Survivor survivor, const RecoverOptions& options) {
       "EMPTY\n"
       "                  gantry controller members add NAME-HOST:PORT --endpoints {2}\n"
       "then check:       gantry controller status --endpoints {2}\n"
-      "                  it catches up with elections that it missed, and shows an alert where it needs your help\n",
+      "                  each set gets its master when its brokers confirm it; an alert shows where you must help\n",
       group.group, group.self, group.address, options.to));
   return kDone;
 }

@@ -31,7 +31,8 @@ asio::awaitable<Result<wire::Command>> send(ClientPtr client, std::string addres
 
 Result<json::value> read_answer(const wire::Command& answer, const std::string& address) {
   if (answer.code == rc::kRequestCodeNotSupported)
-    return fail(Errc::unimplemented, "{} is a controller of another kind: ask it by mqadmin", address);
+    return fail(Errc::unimplemented,
+                "{} is not a Gantry controller. Check the port; for a Java controller, use mqadmin", address);
   if (answer.code != rc::kSuccess) return std::unexpected(rocketmq::error_of_response(answer, "controller " + address));
   if (answer.body.empty()) return json::value();
   boost::system::error_code error;

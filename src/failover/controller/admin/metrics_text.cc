@@ -109,6 +109,11 @@ class Text {
           {}, health.sets_near_id_limit);
     gauge("gantry_controller_sets_behind_brokers", "Replica sets with a broker at a higher epoch than the stored one.",
           {}, health.sets_behind_brokers);
+    if (node_.role == raft::Role::leader) {
+      gauge("gantry_controller_slaves_lacking_metadata",
+            "In-sync slaves that are known to lack topics or subscription groups of their master.", {},
+            health.slaves_lacking_metadata);
+    }
   }
   void log() {
     gauge("gantry_controller_term", "Term of the group.", {}, node_.term);

@@ -42,6 +42,7 @@ struct Config {
   // Brokers are spread over all controllers that know a leader, instead of all going to the leader. When one dies its
   // brokers alter their sync-state sets only after their next 1005, every 10 s (syncControllerMetadataPeriod).
   bool spread_brokers = false;
+  bool tune_brokers = false;  // The leader may lower haSendHeartbeatInterval, which rewrites a broker's configuration file.
   std::int64_t heartbeat_timeout_ms = 10'000;  // of a broker that this leader never heard
   // Operators: who signs with one of these (ACL), or shows a certificate of the authority below. What they alone may do is
   // in kOperatorsMay. With neither, everybody may, as with the Java controller.

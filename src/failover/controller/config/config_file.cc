@@ -67,6 +67,10 @@ settings::Table settings_of(Config& c) {
        toggle(c.lease_reads), "leaseReads"},
       {"--spread-brokers", "distribute broker requests across all controllers instead of only the leader",
        toggle(c.spread_brokers), "spreadBrokers"},
+      {"--tune-brokers",
+       "shorten each change of master by about 4 s: set haSendHeartbeatInterval=200 on the brokers, which then rewrite "
+       "their configuration files",
+       toggle(c.tune_brokers), "tuneBrokers"},
       required({"--tls-cert", "PEM certificate; enables TLS between controllers and optional TLS for clients",
                 File{store(c.tls.certificate_file)}, "tls.certificate"}),
       required({"--tls-key", "PEM private key for --tls-cert", File{store(c.tls.key_file)}, "tls.key"}),

@@ -83,6 +83,22 @@ Alert state_behind_alert(const replication::ReplicaSet& set, const std::vector<r
                        force};
 }
 
+Alert state_unconfirmed_alert(const replication::ReplicaSet& set) {
+  return {
+      "state_behind_brokers", true,
+      fmt::format("the state of {} was restored, and names no master until its brokers confirm it", set.broker_name),
+      fmt::format("start all but one of its brokers; if that cannot happen, choose the master with `gantry "
+                  "controller elect {} --broker-id N --force`",
+                  shell_quoted(set.broker_name))};
+}
+
+Alert metadata_missing_alert(std::string_view set, std::string_view slave_address, std::string_view lacked) {
+  return {"metadata_missing", true,
+          fmt::format("the slave {} of {} lacks {} of its master", slave_address, set, lacked),
+          "a failover to it can lose them; upgrade RocketMQ 5.3.2 and 5.3.3 brokers to 5.3.4, or else look for "
+          "\"Sync\" errors in the slave's broker.log. `gantry controller drain` copies them before it switches"};
+}
+
 Alert caught_up_alert(const replication::ReplicaSet& set, std::int32_t stored_epoch) {
   return {
       "caught_up", false,

@@ -7,6 +7,7 @@
 #include <cstdint>
 #include <optional>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "controller/storage/java_store.h"
@@ -31,9 +32,10 @@ struct FailoverHealth {
   bool import_pending = false;      // The Java controller left data, and this group has no replica sets.
   std::size_t unknown_brokers = 0;  // Running brokers that are not members of any replica set.
   std::size_t sets_near_id_limit = 0;
-  std::size_t sets_behind_brokers = 0;  // A live broker has a higher epoch than the set.
-  std::size_t elections_withheld = 0;   // Known only to the leader.
-  std::vector<Alert> alerts;            // Critical ones first.
+  std::size_t sets_behind_brokers = 0;      // A live broker has a higher epoch than the set, or it is unconfirmed.
+  std::size_t elections_withheld = 0;       // Known only to the leader.
+  std::size_t slaves_lacking_metadata = 0;  // Known only to the leader.
+  std::vector<Alert> alerts;                // Critical ones first.
 };
 
 Alert import_pending_alert(const JavaStore& store, const Config& config);
@@ -47,6 +49,9 @@ Alert broker_id_limit_alert(const replication::ReplicaSet& set, const std::vecto
 // `is_old`: the set's state is known to be out of date, so that it does not fail over.
 Alert state_behind_alert(const replication::ReplicaSet& set, const std::vector<replication::BrokerFacts>& facts,
                          bool is_old);
+Alert state_unconfirmed_alert(const replication::ReplicaSet& set);
+// `lacked`: from describe_keys().
+Alert metadata_missing_alert(std::string_view set, std::string_view slave_address, std::string_view lacked);
 Alert caught_up_alert(const replication::ReplicaSet& set, std::int32_t stored_epoch);
 Alert election_withheld_alert(const replication::ReplicaSet& set, std::int64_t candidate);
 // Empty unless one of the certificates expires within three weeks.

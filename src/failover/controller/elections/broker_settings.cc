@@ -54,6 +54,8 @@ BrokerSettings broker_settings_of(const Properties& properties) {
   settings.acts_as_master = broker_property(properties, "brokerRole").ends_with("MASTER");
   settings.name_servers = split_addresses(broker_property(properties, "namesrvAddr"));
   settings.broker_name = broker_property(properties, "brokerName");
+  settings.async_learner = parse_boolean(broker_property(properties, "asyncLearner")).value_or(false);
+  settings.ha_heartbeat_ms = number("haSendHeartbeatInterval", settings.ha_heartbeat_ms);
   return settings;
 }
 
@@ -82,9 +84,10 @@ std::vector<DurabilityRisk> durability_risks(const BrokerProfile& broker) {
   }
   if (broker.version == 0 || shrinks_without_controller(broker.version)) risks.push_back(version_risk(broker));
   if (slaves_drop_topics(broker.version)) {
-    risks.push_back({"in RocketMQ 5.3.2 and 5.3.3, one topic with an attribute, such as message.type, makes slaves drop "
-                     "other topics",
-                     "a new master then lacks them, and their messages cannot be read; upgrade to RocketMQ 5.3.4"});
+    risks.push_back(
+        {"in RocketMQ 5.3.2 and 5.3.3, one topic with an attribute, such as message.type, makes slaves drop "
+         "other topics",
+         "a new master then lacks them, and their messages cannot be read; upgrade to RocketMQ 5.3.4"});
   }
   return risks;
 }

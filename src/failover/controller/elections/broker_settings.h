@@ -5,6 +5,7 @@
 #include <cstdint>
 #include <optional>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "controller/config/properties.h"
@@ -23,6 +24,8 @@ struct BrokerSettings {
   bool acts_as_master = false;              // brokerRole
   std::vector<std::string> name_servers{};  // namesrvAddr
   std::string broker_name{};                // brokerName
+  bool async_learner = false;               // asyncLearner
+  std::int64_t ha_heartbeat_ms = 5'000;     // haSendHeartbeatInterval
 };
 BrokerSettings broker_settings_of(const Properties& properties);
 
@@ -30,6 +33,8 @@ BrokerSettings broker_settings_of(const Properties& properties);
 struct BrokerProfile {
   std::int32_t version = 0;                  // An ordinal of MQVersion.Version, or 0 if the broker does not send it.
   std::optional<BrokerSettings> settings{};  // Empty if the broker refused, as it does with ACL.
+  // The epoch and offset of its log's end, if it was asked for them too (GET_BROKER_EPOCH_CACHE).
+  std::optional<std::pair<std::int32_t, std::int64_t>> log_end{};
 
   bool may_belong_to(std::string_view set) const { return !settings || settings->broker_name == set; }
 };
@@ -44,6 +49,9 @@ inline bool shrinks_without_controller(std::int32_t version) { return version >=
 // A slave of these versions removes all its topics at each copy from its master, and adds them again until one with an
 // attribute throws (SlaveSynchronize.syncTopicConfig). The same holds for subscription groups.
 inline bool slaves_drop_topics(std::int32_t version) { return version >= kRocketMq532 && version <= kRocketMq533; }
+
+// After a change of master, a slave stays silent for haSendHeartbeatInterval, and is in sync only after that.
+inline constexpr std::int64_t kAdvisedHaHeartbeatMs = 200;
 
 struct DurabilityRisk {
   std::string found;

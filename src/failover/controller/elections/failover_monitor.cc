@@ -25,8 +25,9 @@ std::string broker_label(const Heartbeat& broker) {
 
 }  // namespace
 
-FailoverMonitor::FailoverMonitor(const Replica& replica, const Config& config, std::optional<JavaStore> java_store)
-    : replica_(replica), config_(config), java_store_(std::move(java_store)) {}
+FailoverMonitor::FailoverMonitor(const Replica& replica, const Config& config, std::optional<JavaStore> java_store,
+                                 const ReplicaSurvey* survey)
+    : replica_(replica), config_(config), java_store_(std::move(java_store)), survey_(survey) {}
 
 FailoverHealth FailoverMonitor::health() const {
   FailoverHealth health = health_;
@@ -91,8 +92,16 @@ void FailoverMonitor::scan_set(const replication::ReplicaSet& set) {
   if (set.members.size() >= kBrokerIdsWarning && ++found.sets_near_id_limit <= kAlertExamplesMax)
     found.alerts.push_back(broker_id_limit_alert(set, replica_.facts(set.broker_name), config_));
   if (const StateAge age = replica_.state_age(set);
-      age != StateAge::current && ++found.sets_behind_brokers <= kAlertExamplesMax)
-    found.alerts.push_back(state_behind_alert(set, replica_.facts(set.broker_name), age == StateAge::old));
+      age != StateAge::current && ++found.sets_behind_brokers <= kAlertExamplesMax) {
+    found.alerts.push_back(set.unconfirmed()
+                               ? state_unconfirmed_alert(set)
+                               : state_behind_alert(set, replica_.facts(set.broker_name), age == StateAge::old));
+  }
+  for (const auto& lack : survey_ ? survey_->lacks(set) : std::vector<ReplicaSurvey::Lack>()) {
+    if (++found.slaves_lacking_metadata > kAlertExamplesMax) continue;
+    found.alerts.push_back(
+        metadata_missing_alert(set.broker_name, set.address_of(lack.broker_id), describe_keys(lack.keys)));
+  }
   if (const auto candidate = replica_.withheld_candidate(set.broker_name);
       candidate && ++found.elections_withheld <= kAlertExamplesMax)
     found.alerts.push_back(election_withheld_alert(set, *candidate));

@@ -12,14 +12,16 @@
 
 #include "controller/elections/alerts.h"
 #include "controller/elections/replica.h"
+#include "controller/elections/replica_survey.h"
 #include "net/log_limit.h"
 
 namespace gantry::controller {
 
 class FailoverMonitor {
  public:
-  // `replica` and `config` must outlive the monitor.
-  FailoverMonitor(const Replica& replica, const Config& config, std::optional<JavaStore> java_store);
+  // `replica`, `config` and `survey`, if there is one, must outlive the monitor.
+  FailoverMonitor(const Replica& replica, const Config& config, std::optional<JavaStore> java_store,
+                  const ReplicaSurvey* survey = nullptr);
 
   void tick();
   // The result of the last complete scan. Scans pause while there is no leader, because the state may be stale.
@@ -64,6 +66,7 @@ class FailoverMonitor {
   const Replica& replica_;
   const Config& config_;
   std::optional<JavaStore> java_store_;
+  const ReplicaSurvey* survey_;
   Scan scan_;
   MonotonicMs next_scan_at_ = 0;
   bool unknown_in_previous_scan_ = false;

@@ -8,10 +8,9 @@
 #include <vector>
 
 #include "base/invariant.h"
+#include "controller/elections/broker_requests.h"
 #include "controller/elections/broker_settings.h"
-#include "wire/bodies/controller.h"
 #include "wire/codes.h"
-#include "wire/headers/controller.h"
 
 namespace gantry::controller {
 
@@ -26,42 +25,12 @@ constexpr MonotonicMs kNoticeTimeoutMs = 7'000;  // A broker can sleep for 5 s w
 constexpr MonotonicMs kRouteTimeoutMs = 300;     // Of one request, and the wait if no name server can be asked.
 constexpr MonotonicMs kRouteWaitMaxMs = 1'500;
 constexpr MonotonicMs kRoutePollMs = 20;
-constexpr MonotonicMs kRepeatMs = 500;
+constexpr MonotonicMs kRestoreMaxMs = 5'000;
+constexpr int kRestoresMax = 3;  // The copy that the broker had begun as a slave can still remove topics.
+// A slave's first handshake often fails, so it is woken frequently at first.
+constexpr MonotonicMs kEagerRepeatMs = 200, kEagerForMs = 10'000, kRepeatMs = 1'000;
 constexpr std::size_t kNameServersMax = 8;   // Further ones are not polled.
 constexpr std::size_t kHeldReadersMax = 64;  // Of one set. Further ones get their response at once.
-
-bool succeeded(const Result<wire::Command>& response) {
-  return response && response->code == wire::response_code::kSuccess;
-}
-
-wire::Command role_notice(const ReplicaSet& set) {
-  wire::NotifyBrokerRoleChangedRequestHeader header;
-  header.master_broker_id = set.master_id;
-  header.master_address = std::string(set.master_address());
-  header.master_epoch = set.master_epoch;
-  header.sync_state_set_epoch = set.sync_state_set_epoch;
-  wire::Command notice = wire::make_request(wire::request_code::kNotifyBrokerRoleChanged);
-  wire::encode_header(header, notice.fields);
-  notice.body = wire::encode_body(wire::SyncStateSet{set.sync_state_set, set.sync_state_set_epoch});
-  return notice;
-}
-
-// The response to GET_BROKER_MEMBER_GROUP has the same member as that to an election. A master has id 0 there.
-bool names_master(std::string_view body, std::string_view address) {
-  const auto decoded = wire::decode_body<wire::ElectMasterResponseBody>(body);
-  if (!decoded || !decoded->broker_member_group) return false;
-  const auto& brokers = decoded->broker_member_group->broker_addrs;
-  return brokers.contains(0) && brokers.at(0) == address;
-}
-
-std::string problem_of(const Result<wire::Command>& response) {
-  constexpr std::size_t kRemarkMax = 200;
-  if (!response) return response.error().message;
-  return fmt::format("it refused with code {}: {:?}{}", response->code, response->remark.substr(0, kRemarkMax),
-                     response->code == wire::response_code::kNoPermission
-                         ? "; give the controllers a broker user with --broker-user-file"
-                         : "");
-}
 
 }  // namespace
 
@@ -70,6 +39,7 @@ struct Handovers::Handover : std::enable_shared_from_this<Handover> {
     bool notified = false;
     bool in_flight = false;
     bool refuses = false;  // It would refuse again.
+    std::uint32_t wakeups = 0;
   };
 
   std::string name;
@@ -81,6 +51,9 @@ struct Handovers::Handover : std::enable_shared_from_this<Handover> {
   std::size_t awaited = 0;  // Responses that the current step waits for.
   std::map<std::int64_t, Broker> brokers;
   bool old_master_identified = false;
+  MetadataPtr inheritance;
+  std::shared_ptr<bool> restoring;  // The copy ends when this is reset.
+  int restores = 0;
   std::set<std::string> name_servers;  // Those that have yet to name the new master.
   bool routed = false;                 // One of them does.
   std::string replication_address;
@@ -92,21 +65,51 @@ std::string_view to_string(Handovers::Step step) {
   switch (step) {
     case Handovers::Step::demote: return "demote";
     case Handovers::Step::promote: return "promote";
+    case Handovers::Step::restore: return "restore";
     case Handovers::Step::route: return "route";
     case Handovers::Step::replicate: break;
   }
   return "replicate";
 }
 
-void Handovers::begin(const ReplicaSet& set) {
+void Handovers::begin(const ReplicaSet& set, MetadataPtr inheritance) {
   if (!set.master_id) return;
   auto handover = std::make_shared<Handover>();
   handover->name = set.broker_name;
   handover->master_epoch = set.master_epoch;
   handover->began = replica_.now();
   handover->holding = set.previous_master_id && set.sync_state_set.size() == 1;
+  handover->inheritance = std::move(inheritance);
   if (const auto replaced = std::exchange(handovers_[set.broker_name], handover)) release_readers(*replaced, false);
-  enter(*handover, Step::demote, 0);
+  const auto& history = set.elections;
+  const bool stopped = history.size() > 1 && history[history.size() - 2].is_planned_stop() &&
+                       history.back().reason == replication::ElectionReason::operator_designated &&
+                       handover->inheritance;
+  enter(*handover, stopped ? Step::promote : Step::demote, 0);
+  if (!tune_brokers_) return;
+  for (const auto& member : set.members) {
+    if (alive(set, member.broker_id)) tune(*handover, member.address);
+  }
+}
+
+// The setting stays, so a leader that dies leaves nothing to undo.
+void Handovers::tune(Handover& handover, const std::string& address) {
+  ask(handover, address, wire::make_request(wire::request_code::kGetBrokerConfig), kNoticeTimeoutMs,
+      [this, address](Handover& same, const Result<wire::Command>& config) {
+        const auto settings = config ? broker_profile_of(*config).settings : std::nullopt;
+        if (!settings || settings->broker_name != same.name || settings->ha_heartbeat_ms <= kAdvisedHaHeartbeatMs)
+          return;
+        wire::Command update = wire::make_request(wire::request_code::kUpdateBrokerConfig);
+        update.body = fmt::format("haSendHeartbeatInterval={}\n", kAdvisedHaHeartbeatMs);
+        ask(same, address, std::move(update), kNoticeTimeoutMs,
+            [address](Handover& /*handover*/, const Result<wire::Command>& response) {
+              if (succeeded(response)) {
+                spdlog::info("controller: set haSendHeartbeatInterval={} on {}", kAdvisedHaHeartbeatMs, address);
+              } else {
+                spdlog::warn("controller: cannot set haSendHeartbeatInterval on {}: {}", address, problem_of(response));
+              }
+            });
+      });
 }
 
 void Handovers::tick(bool enabled) {
@@ -135,10 +138,12 @@ bool Handovers::advance(Handover& handover) {
   if (!invariant(set->master_id.has_value(), "a set keeps its master within an epoch")) return false;
   if (replica_.state_age(*set) == StateAge::old) return false;
   if (replica_.now() - handover.began > kGiveUpAfterMs) return false;
+  if (handover.progress.step == Step::restore) restore(handover, *set);
   if (handover.awaited > 0) return true;
   switch (handover.progress.step) {
     case Step::demote: demote(handover, *set); break;
     case Step::promote: promote(handover, *set); break;
+    case Step::restore: break;
     case Step::route: await_route(handover, *set); break;
     case Step::replicate: return replicate(handover, *set);
   }
@@ -177,16 +182,53 @@ void Handovers::promote(Handover& handover, const ReplicaSet& set) {
   handover.awaited = 1;
   notify(handover, set, master, kNoticeTimeoutMs,
          [this, address = std::string(set.master_address())](Handover& same, const Result<wire::Command>& response) {
-           if (!succeeded(response)) return enter(same, Step::replicate, 0);
+           if (!succeeded(response)) return enter(same, same.inheritance ? Step::restore : Step::replicate, 0);
            ask(same, address, wire::make_request(wire::request_code::kGetBrokerConfig), kDemoteTimeoutMs,
                [this](Handover& again, const Result<wire::Command>& config) {
                  if (auto settings = config ? broker_profile_of(*config).settings : std::nullopt) {
                    settings->name_servers.resize(std::min(settings->name_servers.size(), kNameServersMax));
                    again.name_servers.insert(settings->name_servers.begin(), settings->name_servers.end());
+                   again.progress.min_in_sync = settings->min_in_sync;
                  }
-                 enter(again, Step::route, 0);
+                 enter(again, again.inheritance ? Step::restore : Step::route, 0);
                });
          });
+}
+
+// Ends when a reading of the new master shows nothing essential missing.
+void Handovers::restore(Handover& handover, const ReplicaSet& set) {
+  const bool failed = replica_.now() - handover.step_began >= kRestoreMaxMs ||
+                      (handover.awaited == 0 && handover.restores >= kRestoresMax);
+  if (failed) {
+    spdlog::warn("controller: the new master of {} {}", set.broker_name, handover.progress.not_restored);
+    handover.restoring.reset();
+    return enter(handover, Step::route, 0);
+  }
+  if (handover.awaited > 0) return;
+  handover.awaited = 1;
+  handover.restoring = std::make_shared<bool>();
+  if (handover.restores++ == 0)
+    handover.progress.not_restored = "may lack topics or groups of the old master: it does not respond";
+  copy_metadata(while_alive(call_, handover.restoring),
+                {handover.inheritance, std::string(set.master_address()), {set.cluster_name, set.broker_name}, true},
+                [this, &handover,
+                 system = SystemTopics{set.cluster_name, set.broker_name}](const Result<MetadataCopied>& copied) {
+                  handover.awaited = 0;
+                  if (!copied) return;
+                  std::set<MetadataKey> lacked;
+                  for (const MetadataGap& gap : metadata_gaps(*handover.inheritance, *copied->target, system)) {
+                    if (gap.essential && gap.present.is_null()) lacked.insert(gap.key);
+                  }
+                  if (lacked.empty()) {
+                    handover.progress.not_restored.clear();
+                    return enter(handover, Step::route, 0);
+                  }
+                  handover.progress.not_restored =
+                      fmt::format("lacks {} of the old master: {}", describe_keys(lacked),
+                                  copied->refusal.empty() ? "they were removed again" : copied->refusal);
+                  if (copied->refusal.empty())
+                    spdlog::info("controller: copied {} to the new master of {}", describe_keys(lacked), handover.name);
+                });
 }
 
 void Handovers::await_route(Handover& handover, const ReplicaSet& set) {
@@ -196,10 +238,7 @@ void Handovers::await_route(Handover& handover, const ReplicaSet& set) {
   handover.due = replica_.now() + kRoutePollMs;
   handover.awaited = handover.name_servers.size();
   for (const std::string& name_server : handover.name_servers) {
-    wire::Command request = wire::make_request(wire::request_code::kGetBrokerMemberGroup);
-    request.fields.add("clusterName", set.cluster_name);
-    request.fields.add("brokerName", set.broker_name);
-    ask(handover, name_server, std::move(request), kRouteTimeoutMs,
+    ask(handover, name_server, member_group_request(set), kRouteTimeoutMs,
         [name_server, master = std::string(set.master_address())](Handover& same,
                                                                   const Result<wire::Command>& response) {
           --same.awaited;
@@ -211,11 +250,16 @@ void Handovers::await_route(Handover& handover, const ReplicaSet& set) {
 }
 
 bool Handovers::replicate(Handover& handover, const ReplicaSet& set) {
-  handover.due = replica_.now() + kRepeatMs;
+  handover.due = replica_.now() + (replica_.now() - handover.step_began < kEagerForMs ? kEagerRepeatMs : kRepeatMs);
   const Handover::Broker& master = handover.brokers[*set.master_id];
   // A slave can only be in sync with a master that has taken up its role.
   const bool promoted = master.notified || set.sync_state_set.size() > 1;
-  if (promoted && set.sync_state_set.size() == set.members.size()) return false;
+  const bool all_follow = std::ranges::all_of(set.members, [&](const replication::Member& member) {
+    const Handover::Broker& broker = handover.brokers[member.broker_id];
+    return set.in_sync(member.broker_id) ||
+           (replica_.is_learner(set, member.broker_id) && broker.wakeups > 0 && !broker.in_flight);
+  });
+  if (promoted && all_follow) return false;
   for (const auto& member : set.members) instruct(handover, set, member.broker_id);
   release_readers(handover, true);
   return true;
@@ -224,25 +268,23 @@ bool Handovers::replicate(Handover& handover, const ReplicaSet& set) {
 // Sends the broker the next request that it lacks. A slave is given the address until it is in sync, because a response
 // of a name server can overwrite it.
 void Handovers::instruct(Handover& handover, const ReplicaSet& set, std::int64_t broker_id) {
-  const Handover::Broker& broker = handover.brokers[broker_id];
+  Handover::Broker& broker = handover.brokers[broker_id];
   const bool is_master = broker_id == set.master_id;
   if (broker.in_flight || broker.refuses || !alive(set, broker_id) || (!is_master && set.in_sync(broker_id))) return;
   const auto go_on = [](Handover& same, const Result<wire::Command>& response) {
     if (succeeded(response)) same.due = 0;
   };
   if (!broker.notified) return notify(handover, set, broker_id, kNoticeTimeoutMs, go_on);
-  wire::Command request = wire::make_request(wire::request_code::kExchangeBrokerHaInfo);
   if (is_master && handover.replication_address.empty()) {
-    ask_broker(handover, set, broker_id, std::move(request), kNoticeTimeoutMs,
-               [](Handover& same, const Result<wire::Command>& response) {
+    ask_broker(handover, set, broker_id, wire::make_request(wire::request_code::kExchangeBrokerHaInfo),
+               kNoticeTimeoutMs, [](Handover& same, const Result<wire::Command>& response) {
                  if (succeeded(response)) same.replication_address = response->fields.get("masterHaAddress");
                  if (!same.replication_address.empty()) same.due = 0;
                });
   } else if (!is_master && !handover.replication_address.empty()) {
-    request.fields.add("masterHaAddress", handover.replication_address);
-    request.fields.add("masterAddress", set.master_address());
-    request.fields.add("masterFlushOffset", "0");
-    ask_broker(handover, set, broker_id, std::move(request), kNoticeTimeoutMs, [](Handover&, const auto&) {});
+    ask_broker(handover, set, broker_id,
+               follow_request(handover.replication_address, set.master_address(), broker.wakeups++), kNoticeTimeoutMs,
+               [](Handover&, const auto&) {});
   }
 }
 

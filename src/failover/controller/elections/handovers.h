@@ -1,9 +1,11 @@
 // Carries each change of master through to the brokers, in the order that lets them resume soonest:
 //
 // 1. demote: the old master is notified (NOTIFY_BROKER_ROLE_CHANGED). It stops taking sends and drops its slaves.
+//    A planned switch has done that before the election.
 // 2. promote: the new master is notified.
-// 3. route: the name servers are polled until they name it, because a notified slave asks them for its master.
-// 4. replicate: each slave is notified and given the master's replication address (EXCHANGE_BROKER_HA_INFO). A slave
+// 3. restore: it is given what it lacks of the old master's metadata, before the slaves copy that from it.
+// 4. route: the name servers are polled until they name it, because a notified slave asks them for its master.
+// 5. replicate: each slave is notified and given the master's replication address (EXCHANGE_BROKER_HA_INFO). A slave
 //    that misses it asks the name servers again only after 30 s.
 //
 // Every step has a time limit, after which the next one begins. Brokers ignore repeated requests, so a new leader
@@ -19,6 +21,7 @@
 #include <string_view>
 
 #include "controller/elections/replica.h"
+#include "controller/metadata/metadata_transfer.h"
 #include "wire/command.h"
 
 namespace gantry::controller {
@@ -28,23 +31,23 @@ class Handovers {
   static constexpr MonotonicMs kGiveUpAfterMs = 120'000;  // Brokers then rely on their own polling.
   static constexpr MonotonicMs kHoldMaxMs = 2'000;        // Brokers wait 3 s for a response.
 
-  using Done = std::function<void(const Result<wire::Command>&)>;
-  // Must call `done` at most once, and not from within the call.
-  using Call =
-      std::function<void(const std::string& address, wire::Command request, MonotonicMs timeout_ms, Done done)>;
   using Reader = std::move_only_function<void(bool in_turn)>;
 
-  enum class Step { demote, promote, route, replicate };
+  enum class Step { demote, promote, restore, route, replicate };
   struct Progress {
     Step step = Step::demote;
     std::map<std::int64_t, std::string> problems;  // The latest failed request, by broker id.
+    std::optional<std::int64_t> min_in_sync;       // The new master's minInSyncReplicas, once it is known.
+    std::string not_restored;                      // What the new master may lack, and why.
   };
 
-  // `replica` must outlive this object.
-  Handovers(const Replica& replica, Call call) : replica_(replica), call_(std::move(call)) {}
+  // `replica` must outlive this object. `tune_brokers`: haSendHeartbeatInterval may be lowered on the brokers.
+  Handovers(const Replica& replica, BrokerCall call, bool tune_brokers = false)
+      : replica_(replica), call_(std::move(call)), tune_brokers_(tune_brokers) {}
 
-  // The set's master changed. Replaces a handover of that set that is in progress.
-  void begin(const replication::ReplicaSet& set);
+  // The set's master changed. Replaces a handover of that set that is in progress. `inheritance`: the metadata that the
+  // new master must have, if any is known.
+  void begin(const replication::ReplicaSet& set, MetadataPtr inheritance = nullptr);
   // Resumes handovers when this node has become the leader, and drops them when it no longer is or `enabled` is false.
   void tick(bool enabled);
 
@@ -66,6 +69,8 @@ class Handovers {
   void enter(Handover& handover, Step step, MonotonicMs delay_ms);
   void demote(Handover& handover, const replication::ReplicaSet& set);
   void promote(Handover& handover, const replication::ReplicaSet& set);
+  void restore(Handover& handover, const replication::ReplicaSet& set);
+  void tune(Handover& handover, const std::string& address);
   void await_route(Handover& handover, const replication::ReplicaSet& set);
   bool replicate(Handover& handover, const replication::ReplicaSet& set);
   void instruct(Handover& handover, const replication::ReplicaSet& set, std::int64_t broker_id);
@@ -80,7 +85,8 @@ class Handovers {
   static void release_readers(Handover& handover, bool in_turn);
 
   const Replica& replica_;
-  Call call_;
+  BrokerCall call_;
+  bool tune_brokers_;
   std::map<std::string, std::shared_ptr<Handover>, std::less<>> handovers_;
   raft::Term resumed_in_ = 0;
   net::LogLimit refusal_log_{std::chrono::minutes(1)};

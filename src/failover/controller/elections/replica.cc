@@ -345,8 +345,9 @@ void Replica::on_committed(std::vector<raft::Output::Committed> entries) {
 void Replica::forget_cleaned(const ReplicaSet& before) {
   const ReplicaSet* now = state_.find(before.broker_name);
   for (const auto& member : before.members) {
-    if (!now || !now->member(member.broker_id))
-      liveness_.forget(before.cluster_name, before.broker_name, member.broker_id);
+    if (now && now->member(member.broker_id)) continue;
+    liveness_.forget(before.cluster_name, before.broker_name, member.broker_id);
+    learners_.erase({before.broker_name, member.broker_id});
   }
 }
 
@@ -356,7 +357,8 @@ void Replica::apply(const replication::Command& command, Writes::Done* done) {
     if (const ReplicaSet* set = state_.find(clean->broker_name)) before = *set;
   }
   const replication::Applied applied = state_.apply(command);
-  if (const auto* election = std::get_if<replication::ElectMaster>(&command); election && leading_ && on_election)
+  const bool planned_stop = applied.role_changed && applied.role_changed->record.is_planned_stop();
+  if (const auto* election = std::get_if<ElectMaster>(&command); election && leading_ && on_election && !planned_stop)
     on_election(*election, applied.outcome);
   if (applied.role_changed) {
     const auto& change = *applied.role_changed;
@@ -425,6 +427,7 @@ void Replica::on_leadership(const raft::Output::Leadership& leadership) {
     liveness_.follow();
     electing_.clear();
     moving_.clear();
+    switching_.clear();
     vacancies_.clear();
   }
   begin_to_lead_when_ready();

@@ -66,6 +66,15 @@ class Replica final : public LogListener {
   // epoch than the state, it catches up with them, with this broker as the master.
   void force_master(std::string_view cluster_name, std::string_view broker_name, std::int64_t broker_id,
                     Writes::Done done);
+  // Commits an epoch without a master, unless the set has left `master_epoch`. Until end_switch(), or until this node no
+  // longer leads, only a designated broker is elected in that set.
+  void stop_for_switch(const std::string& broker_name, std::int32_t master_epoch, Writes::Done done);
+  void end_switch(std::string_view broker_name);
+  // Replaces the master of that epoch although it still sends heartbeats.
+  void master_shut_down(std::string_view broker_name, std::int32_t master_epoch);
+  void set_learner(const std::string& broker_name, std::int64_t broker_id, bool learner);
+  // Whether the broker is outside the sync-state set, and had asyncLearner=true when this node last read its settings.
+  bool is_learner(const replication::ReplicaSet& set, std::int64_t broker_id) const;
   void read(Reads::Ready ready);                                // on every node
   void flush();                                                 // what has gathered goes to the log
   // To be called every 20 ms. `relayed_until`: see HeartbeatRelay::complete_until().
@@ -149,6 +158,7 @@ class Replica final : public LogListener {
   struct Probe {
     std::uint64_t round = 0;
     bool in_flight = false;
+    bool ended = false;  // One of this round has had its response, or has failed.
     bool answered = false;
     bool failed = false;  // Although the broker had been heard, so asking again is pointless.
     MonotonicMs sent_at = 0;
@@ -159,6 +169,7 @@ class Replica final : public LogListener {
     replication::ElectionReason reason = replication::ElectionReason::expired;
     bool old_state = false;
     bool master_kept = false;
+    bool master_shut_down = false;
     MonotonicMs since = 0;  // The start of the round. Earlier signs of life do not count.
     std::uint64_t round = 0;
     LogPosition newest_at_start;
@@ -189,6 +200,7 @@ class Replica final : public LogListener {
   void judge(const replication::ReplicaSet& set,
              replication::ElectionReason reason = replication::ElectionReason::expired);
   void judge_vacancies();
+  std::vector<replication::BrokerFacts> election_facts(const replication::ReplicaSet& set) const;
   void elect_if_awaited(const Heartbeat& returned);
   void begin_round(const replication::ReplicaSet& set, Vacancy& vacancy);
   void send_probes(const replication::ReplicaSet& set, Vacancy& vacancy, const std::vector<Contender>& brokers);
@@ -231,6 +243,8 @@ class Replica final : public LogListener {
   std::size_t entries_since_snapshot_ = 0;
   std::set<std::string, std::less<>> electing_;  // sets with an election of ours on its way
   std::set<std::string, std::less<>> moving_;    // sets with a registration of ours on its way
+  std::set<std::string, std::less<>> switching_;  // Sets whose master is stopped for a planned switch of ours.
+  std::set<std::pair<std::string, std::int64_t>> learners_;  // Members only.
   std::string audited_;                          // the last set that was
   std::map<std::string, Vacancy, std::less<>> vacancies_;
   std::uint64_t rounds_ = 0;

@@ -2,6 +2,7 @@
 #include <spdlog/spdlog.h>
 
 #include <algorithm>
+#include <tuple>
 
 #include "base/invariant.h"
 #include "controller/elections/replica.h"
@@ -23,14 +24,23 @@ bool lacks_master(const ReplicaSet& set, std::span<const replication::BrokerFact
 
 }  // namespace
 
+std::vector<replication::BrokerFacts> Replica::election_facts(const ReplicaSet& set) const {
+  auto all = liveness_.facts(set, now());
+  const auto vacancy = vacancies_.find(set.broker_name);
+  if (vacancy == vacancies_.end() || !vacancy->second.master_shut_down) return all;
+  for (auto& facts : all) facts.alive &= facts.broker_id != set.master_id;
+  return all;
+}
+
 std::vector<Contender> Replica::contenders(const ReplicaSet& set) const {
   const auto vacancy = vacancies_.find(set.broker_name);
   const MonotonicMs master_heard =
       std::max(leading_since_, liveness_.last_heard(set.cluster_name, set.broker_name, set.master_id.value_or(0)));
   std::vector<Contender> all;
-  for (const auto& facts : liveness_.facts(set, now())) {
+  for (const auto& facts : election_facts(set)) {
     Contender& one = all.emplace_back(facts, std::string(set.address_of(facts.broker_id)));
-    one.probing = facts.alive && probe;
+    one.probing = one.measuring = facts.alive && probe;
+    one.learner = is_learner(set, facts.broker_id);
     const MonotonicMs advanced = liveness_.last_advanced(set.cluster_name, set.broker_name, facts.broker_id);
     one.receiving = advanced > std::max(master_heard + kReceivingMs, now() - kReceivingMs);
     if (vacancy == vacancies_.end()) continue;
@@ -42,6 +52,11 @@ std::vector<Contender> Replica::contenders(const ReplicaSet& set) const {
       one.heard |= done && asked->second.answered;
       one.probing &= !(done && (asked->second.answered || asked->second.failed));
       one.profile = asked->second.profile;
+      one.measuring &= !(asked->second.round == open.round && asked->second.ended);
+      if (done && asked->second.answered && one.profile->log_end) {
+        std::tie(one.facts.epoch, one.facts.max_offset) =
+            std::max(*one.profile->log_end, LogPosition(facts.epoch, facts.max_offset));
+      }
     }
     one.heard &= facts.alive;
   }
@@ -78,8 +93,7 @@ Succession Replica::succession(const ReplicaSet& set, std::optional<std::int64_t
 
 std::optional<Succession> Replica::succession_for(const ElectMaster& election) const {
   const ReplicaSet* set = state_.find(election.broker_name);
-  if (!set || election.reason == ElectionReason::operator_designated ||
-      !lacks_master(*set, liveness_.facts(*set, now())))
+  if (!set || election.reason == ElectionReason::operator_designated || !lacks_master(*set, election_facts(*set)))
     return std::nullopt;
   return succession(*set, election.reason == ElectionReason::broker_asked ? election.broker_id : std::nullopt);
 }
@@ -104,6 +118,14 @@ void Replica::add_facts(ElectMaster& election) const {
 
 std::optional<Error> Replica::why_not_now(const ElectMaster& election) const {
   const ReplicaSet* set = state_.find(election.broker_name);
+  if (switching_.contains(election.broker_name) && election.reason != ElectionReason::operator_designated)
+    return Error{Errc::unavailable, fmt::format("a planned switch of {} is in progress", election.broker_name)};
+  if (set && set->unconfirmed()) {
+    return Error{Errc::unavailable,
+                 fmt::format("the state of {} was restored, and its brokers have not confirmed it; see gantry "
+                             "controller status",
+                             set->broker_name)};
+  }
   if (set && state_age(*set) == StateAge::old) {
     return Error{Errc::unavailable,
                  fmt::format("the brokers of {} are at a higher epoch than this controller, which has to catch up "
@@ -168,11 +190,11 @@ void Replica::judge_vacancies() {
 }
 
 void Replica::judge(const ReplicaSet& set, ElectionReason reason) {
-  if (electing_.contains(set.broker_name)) return;
-  const auto facts = liveness_.facts(set, now());
+  if (electing_.contains(set.broker_name) || switching_.contains(set.broker_name)) return;
+  const auto facts = election_facts(set);
   const bool old_state = age_of(set, facts) == StateAge::old;
   const bool anyone_alive = std::ranges::any_of(facts, &replication::BrokerFacts::alive);
-  if (!old_state && (!lacks_master(set, facts) || (!set.master_id && !anyone_alive))) {
+  if ((!old_state && !lacks_master(set, facts)) || (!set.master_id && !anyone_alive)) {
     if (!vacancies_.empty()) vacancies_.erase(set.broker_name);
     return;
   }
@@ -208,15 +230,21 @@ void Replica::send_probes(const ReplicaSet& set, Vacancy& vacancy, const std::ve
     Probe& asked = vacancy.probes[broker.facts.broker_id];
     const bool settled = asked.in_flight || asked.answered || asked.failed || now() - asked.sent_at < kProbeRetryMs;
     if (asked.round == vacancy.round && settled) continue;
-    asked = {.round = vacancy.round, .in_flight = true, .sent_at = now(), .profile = std::move(asked.profile)};
+    asked = {.round = vacancy.round,
+             .in_flight = true,
+             .ended = asked.ended && asked.round == vacancy.round,
+             .sent_at = now(),
+             .profile = std::move(asked.profile)};
     probe(broker.address, [this, name = set.broker_name, id = broker.facts.broker_id, was_heard = broker.heard,
                            round = vacancy.round](std::optional<BrokerProfile> profile) {
       const auto open = vacancies_.find(name);
       if (open == vacancies_.end() || open->second.round != round) return;
       Probe& answered = open->second.probes[id];
       answered.in_flight = false;
+      answered.ended = true;
       answered.answered = profile && profile->may_belong_to(name);
       answered.failed = !answered.answered && was_heard;
+      if (answered.answered && profile->settings) set_learner(name, id, profile->settings->async_learner);
       if (answered.answered) answered.profile = std::move(profile);
     });
   }
@@ -288,6 +316,47 @@ void Replica::catch_up(const ReplicaSet& set, const std::vector<Contender>& brok
       now());
 }
 
+void Replica::stop_for_switch(const std::string& broker_name, std::int32_t master_epoch, Writes::Done done) {
+  // Without facts nobody is alive, so the set keeps its sync-state set and loses its master.
+  write(ElectMaster{.broker_name = broker_name,
+                    .reason = ElectionReason::member_returned,
+                    .expected_master_epoch = master_epoch,
+                    .proposed_at_ms = wall_ms()},
+        [this, broker_name, done = std::move(done)](const Result<replication::Applied>& applied) mutable {
+          if (leading_ && applied && applied->role_changed) switching_.insert(broker_name);
+          done(applied);
+        });
+}
+
+void Replica::end_switch(std::string_view broker_name) {
+  if (switching_.erase(std::string(broker_name)) == 0) return;
+  if (const ReplicaSet* set = state_.find(broker_name); set && leading_) judge(*set);
+}
+
+void Replica::master_shut_down(std::string_view broker_name, std::int32_t master_epoch) {
+  const ReplicaSet* set = state_.find(broker_name);
+  if (!leading_ || !set || !set->master_id || set->master_epoch != master_epoch) return;
+  const auto [place, is_new] = vacancies_.try_emplace(set->broker_name);
+  if (!is_new) return;
+  spdlog::info("controller: the master of {} has closed its port and left the name servers", broker_name);
+  place->second.master_shut_down = true;
+  begin_round(*set, place->second);
+  judge(*set, ElectionReason::connection_closed);
+}
+
+void Replica::set_learner(const std::string& broker_name, std::int64_t broker_id, bool learner) {
+  const ReplicaSet* set = state_.find(broker_name);
+  if (learner && set && set->member(broker_id)) {
+    learners_.emplace(broker_name, broker_id);
+  } else {
+    learners_.erase({broker_name, broker_id});
+  }
+}
+
+bool Replica::is_learner(const ReplicaSet& set, std::int64_t broker_id) const {
+  return !learners_.empty() && !set.in_sync(broker_id) && learners_.contains({set.broker_name, broker_id});
+}
+
 void Replica::force_master(std::string_view cluster_name, std::string_view broker_name, std::int64_t broker_id,
                            Writes::Done done) {
   notice_standstill();
@@ -300,8 +369,8 @@ void Replica::force_master(std::string_view cluster_name, std::string_view broke
   if (set && (cluster_name.empty() || cluster_name == set->cluster_name)) {
     const std::vector<Contender> brokers = contenders_of_old_state(*set);
     const auto is_wanted = [&](const Contender& one) { return one.facts.broker_id == broker_id && one.heard; };
-    if (newest_position(brokers).first > set->master_epoch && std::ranges::any_of(brokers, is_wanted))
-      return catch_up(*set, brokers, broker_id, std::move(done));
+    const bool outdated = set->unconfirmed() || newest_position(brokers).first > set->master_epoch;
+    if (outdated && std::ranges::any_of(brokers, is_wanted)) return catch_up(*set, brokers, broker_id, std::move(done));
   }
   ElectMaster election{.cluster_name = std::string(cluster_name),
                        .broker_name = std::string(broker_name),

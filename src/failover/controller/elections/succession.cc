@@ -18,6 +18,10 @@ constexpr std::int64_t kSyncStateEpochOriginS = 1'700'000'000;  // November 2023
 
 LogPosition position_of(const Contender& broker) { return {broker.facts.epoch, broker.facts.max_offset}; }
 
+bool acts_as_master(const Contender& broker) {
+  return broker.profile && broker.profile->settings && broker.profile->settings->acts_as_master;
+}
+
 std::vector<replication::BrokerFacts> facts_with_alive(std::span<const Contender> brokers,
                                                        const auto& counts_as_alive) {
   std::vector<replication::BrokerFacts> facts;
@@ -33,14 +37,41 @@ const Contender& contender_of(std::span<const Contender> brokers, std::int64_t i
   return *std::ranges::find(brokers, id, [](const Contender& broker) { return broker.facts.broker_id; });
 }
 
+// A learner that is in the sync-state set has been the master.
+bool is_learner(const replication::ReplicaSet& set, const Contender& broker) {
+  return broker.learner && !set.in_sync(broker.facts.broker_id);
+}
+
+// Empty if the stopped master is gone, or has restarted with less than another replica has.
+std::optional<Succession> plan_rollback(const replication::ReplicaSet& set, std::span<const Contender> members,
+                                        bool patient) {
+  if (!set.previous_master_id || !set.in_sync(*set.previous_master_id)) return std::nullopt;
+  const Contender& stopped = contender_of(members, *set.previous_master_id);
+  Succession plan{.action = Succession::Action::wait,
+                  .candidate = stopped.facts.broker_id,
+                  .facts = facts_with_alive(members, [&](const Contender& one) { return &one == &stopped; })};
+  if (patient && (!stopped.heard || stopped.measuring)) return plan;
+  if (!stopped.facts.alive) return std::nullopt;
+  // Without a fresh reading, a master that still takes sends can seem to be behind.
+  const bool is_slave =
+      !stopped.measuring && stopped.profile && stopped.profile->settings && !stopped.profile->settings->acts_as_master;
+  if (is_slave && position_of(stopped) < newest_position(members)) return std::nullopt;
+  if (stopped.heard) plan.action = Succession::Action::elect;
+  return plan;
+}
+
 Succession::Action action_for(const replication::ReplicaSet& set, std::span<const Contender> members,
                               const Contender& candidate, bool patient) {
   using enum Succession::Action;
-  const std::int64_t heard = std::ranges::count_if(members, &Contender::heard);
+  const auto can_acknowledge = [&](const Contender& one) { return one.heard && !is_learner(set, one); };
+  const std::int64_t heard = std::ranges::count_if(members, can_acknowledge);
   const std::int64_t missing = std::ranges::count_if(
       members, [&](const Contender& one) { return !one.heard && set.in_sync(one.facts.broker_id); });
   // The missing brokers matter only if they can form a working master and slave, and those that are heard cannot.
-  if (missing <= heard) return elect;
+  const bool may_be_learner = std::ranges::any_of(members, [&](const Contender& one) {
+    return can_acknowledge(one) && one.measuring && !set.in_sync(one.facts.broker_id);
+  });
+  if (missing <= heard) return may_be_learner && missing == heard ? wait : elect;
   if (!candidate.profile) return candidate.probing ? wait : elect;
   const auto& settings = candidate.profile->settings;
   if (!settings || !shrinks_without_controller(candidate.profile->version)) return elect;
@@ -65,7 +96,9 @@ std::optional<Succession::Action> action_for_working_master(const replication::R
 
 Succession plan_succession(const replication::ReplicaSet& set, std::span<const Contender> members, bool unclean_allowed,
                            bool patient) {
-  Succession plan{.facts = facts_with_alive(members, [](const Contender&) { return true; }),
+  if (auto rollback = set.stopped_for_switch() ? plan_rollback(set, members, patient) : std::nullopt)
+    return *std::move(rollback);
+  Succession plan{.facts = facts_with_alive(members, [&](const Contender& one) { return !is_learner(set, one); }),
                   .unclean_allowed = unclean_allowed};
   auto result = replication::elect(set, {plan.facts, std::nullopt, unclean_allowed});
   if (!result.master) return plan;
@@ -76,9 +109,13 @@ Succession plan_succession(const replication::ReplicaSet& set, std::span<const C
     plan.action = *action;
     return plan;
   }
+  const auto may_be_better = [&](const Contender& one) {
+    return one.measuring && (plan.unclean_allowed || set.in_sync(one.facts.broker_id));
+  };
+  if (patient && std::ranges::any_of(members, may_be_better)) return plan;
   if (!contender_of(members, plan.candidate).heard) {
     if (patient) return plan;
-    plan.facts = facts_with_alive(members, [](const Contender& one) { return one.heard; });
+    plan.facts = facts_with_alive(members, [&](const Contender& one) { return one.heard && !is_learner(set, one); });
     result = replication::elect(set, {plan.facts, std::nullopt, plan.unclean_allowed});
     if (!result.master) return plan;
     plan.candidate = *result.master;
@@ -92,6 +129,7 @@ Succession plan_succession(const replication::ReplicaSet& set, std::span<const C
 StateAge age_of(const replication::ReplicaSet& set, std::span<const replication::BrokerFacts> facts) {
   StateAge age = StateAge::current;
   if (set.sync_state_set.empty()) return age;  // Its first election comes first.
+  if (set.unconfirmed()) return StateAge::old;
   for (const auto& broker : facts) {
     if (!broker.alive || broker.epoch <= set.master_epoch) continue;
     if (set.in_sync(broker.broker_id)) return StateAge::old;
@@ -110,12 +148,13 @@ LogPosition newest_position(std::span<const Contender> brokers) {
 
 std::optional<std::int64_t> newest_broker(std::span<const Contender> brokers, LogPosition earlier) {
   const auto rank = [&](const Contender& broker) {
-    const bool acts = broker.profile && broker.profile->settings && broker.profile->settings->acts_as_master;
-    return std::tuple(broker.facts.epoch, acts && position_of(broker) >= earlier, broker.facts.max_offset);
+    return std::tuple(broker.facts.epoch, acts_as_master(broker) && position_of(broker) >= earlier,
+                      broker.facts.max_offset);
   };
   const Contender* best = nullptr;
   for (const Contender& broker : brokers) {
-    if (broker.heard && (best == nullptr || rank(broker) > rank(*best))) best = &broker;
+    if (broker.heard && (!broker.learner || acts_as_master(broker)) && (best == nullptr || rank(broker) > rank(*best)))
+      best = &broker;
   }
   return best ? std::optional(best->facts.broker_id) : std::nullopt;
 }

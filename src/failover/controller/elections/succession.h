@@ -26,6 +26,8 @@ struct Contender {
   bool probing = false;  // The response to the leader's probe may still come.
   std::optional<BrokerProfile> profile{};
   bool receiving = false;  // Its log still grows, seconds after the master was last heard.
+  bool measuring = false;  // Its first probe has not ended, so its offset may be a second old.
+  bool learner = false;    // It has asyncLearner=true, and never joins the sync-state set as a slave.
 };
 
 struct Succession {
@@ -44,7 +46,8 @@ struct Succession {
 };
 
 // `members`: one for each member of `set`, whose master is lost or absent. `patient`: the best candidate may still be
-// heard, so a worse one has to wait.
+// heard, so a worse one has to wait. A master that was stopped for a planned switch gets its role back, because only it
+// is known to hold everything.
 Succession plan_succession(const replication::ReplicaSet& set, std::span<const Contender> members, bool unclean_allowed,
                            bool patient);
 
@@ -53,7 +56,7 @@ Succession plan_succession(const replication::ReplicaSet& set, std::span<const C
 enum class StateAge {
   current,
   doubtful,  // Only brokers outside the sync-state set are ahead.
-  old,       // A member of the sync-state set is ahead.
+  old,       // A member of the sync-state set is ahead, or the state was restored and is not confirmed.
 };
 StateAge age_of(const replication::ReplicaSet& set, std::span<const replication::BrokerFacts> facts);
 

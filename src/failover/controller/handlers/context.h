@@ -13,10 +13,12 @@ class Doors;
 struct Config;
 struct Identity;
 class MemberChanges;
+class DrainClaims;
 class FailoverMonitor;
 class Forwarder;
 class Handovers;
 class LiveSettings;
+class PlannedSwitches;
 class Twins;
 
 // A backup whose later pages have yet to be read.
@@ -39,6 +41,8 @@ struct ControllerContext {
   Twins& twins;
   FailoverMonitor& monitor;
   Handovers& handovers;
+  PlannedSwitches& switches;
+  DrainClaims& drains;
   std::function<Result<void>()> bootstrap;  // forms a group although peers are silent; founding.h
   std::function<std::string()> waits_for;   // why this controller is of no group yet, and what to do; empty: it is
   PendingBackup backup{};

@@ -1,4 +1,5 @@
 // CONTROLLER_ELECT_MASTER (1002): a broker wants to be master where there is none, or an operator asks for an election.
+#include "controller/elections/planned_switches.h"
 #include "controller/forwarding/answers.h"
 #include "controller/forwarding/forwarder.h"
 #include "controller/handlers/handlers.h"
@@ -53,6 +54,14 @@ void handle_elect_master(ControllerContext& controller, remoting::Request&& requ
   if (header->broker_id >= 0) command.broker_id = header->broker_id;
   const auto* set = controller.replica.state().find(header->broker_name);
   const std::string cluster_name = set ? set->cluster_name : header->cluster_name;
+  if (command.reason == replication::ElectionReason::operator_designated) {
+    return controller.switches.begin({header->cluster_name, header->broker_name, header->broker_id},
+                                     [reply = std::move(request.reply), name = header->broker_name,
+                                      cluster_name](const Result<PlannedSwitches::Switched>& done) mutable {
+                                       if (!done) return refuse(reply, done.error());
+                                       reply.send(answer(reply, name, cluster_name, done->outcome));
+                                     });
+  }
   controller.replica.request(std::move(command), [reply = std::move(request.reply), name = header->broker_name,
                                                   cluster_name](const Result<replication::Applied>& applied) mutable {
     if (!applied) return refuse(reply, applied.error());

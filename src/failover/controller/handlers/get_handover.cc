@@ -20,14 +20,18 @@ void handle_get_handover(ControllerContext& controller, remoting::Request&& requ
   } catch (const std::exception&) {
     return refuse(request.reply, {Errc::invalid_argument, "expected a JSON object with set"});
   }
-  json::value step;
+  json::object result{{"step", nullptr}};
   json::array problems;
   if (const auto progress = controller.handovers.progress(broker_name)) {
-    step = to_string(progress->step);
+    result["step"] = to_string(progress->step);
+    if (progress->min_in_sync) result["min_in_sync"] = *progress->min_in_sync;
+    if (progress->step > Handovers::Step::restore && !progress->not_restored.empty())
+      result["not_restored"] = progress->not_restored;
     for (const auto& [id, problem] : progress->problems)
       problems.push_back(json::object{{"broker_id", id}, {"problem", problem}});
   }
-  send_body(request.reply, json::serialize(json::object{{"step", std::move(step)}, {"problems", std::move(problems)}}));
+  result["problems"] = std::move(problems);
+  send_body(request.reply, json::serialize(result));
 }
 
 }  // namespace gantry::controller

@@ -33,5 +33,7 @@ void handle_get_backup(ControllerContext& controller, remoting::Request&& reques
 void handle_import_sets(ControllerContext& controller, remoting::Request&& request);     // 19020, ours
 void handle_force_master(ControllerContext& controller, remoting::Request&& request);    // 19021, ours
 void handle_get_handover(ControllerContext& controller, remoting::Request&& request);    // 19022, ours
+void handle_switch_master(ControllerContext& controller, remoting::Request&& request);   // 19023, ours
+void handle_claim_drain(ControllerContext& controller, remoting::Request&& request);     // 19024, ours
 
 }  // namespace gantry::controller

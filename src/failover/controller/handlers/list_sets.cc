@@ -50,7 +50,8 @@ json::object to_json(const replication::ReplicaSet& set, const Replica& replica)
                         {"address", set.address_of(id)},
                         {"alive", replica.liveness().alive(set.cluster_name, set.broker_name, id, replica.now())},
                         {"epoch", facts.epoch < 0 ? json::value(nullptr) : json::value(facts.epoch)},
-                        {"priority", facts.priority}});
+                        {"priority", facts.priority},
+                        {"learner", replica.is_learner(set, id)}});
   }
   json::object object = json_of(set);
   object["replicas"] = std::move(replicas);
@@ -67,7 +68,7 @@ json::array answer(const Question& question, const Replica& replica) {
         if (!facts.alive) continue;
         if (facts.epoch > set->master_epoch && !set->sync_state_set.empty()) {
           lines.push_back(fmt::format("now: broker {} is at epoch {}, above this set's", facts.broker_id, facts.epoch));
-        } else if (!set->master_id && set->in_sync(facts.broker_id)) {
+        } else if (!set->master_id && !set->stopped_for_switch() && set->in_sync(facts.broker_id)) {
           lines.push_back(fmt::format("now: broker {} is alive and in sync; gantry controller status says why it waits",
                                       facts.broker_id));
         }

@@ -44,6 +44,8 @@ constexpr Route kRoutes[] = {
     {kGantryControllerBackup, "GANTRY_CONTROLLER_BACKUP", handle_get_backup, always},
     {kGantryControllerForceMaster, "GANTRY_CONTROLLER_FORCE_MASTER", handle_force_master, always},
     {kGantryControllerHandover, "GANTRY_CONTROLLER_HANDOVER", handle_get_handover},
+    {kGantryControllerSwitchMaster, "GANTRY_CONTROLLER_SWITCH_MASTER", handle_switch_master, always},
+    {kGantryControllerClaimDrain, "GANTRY_CONTROLLER_CLAIM_DRAIN", handle_claim_drain, always},
 };
 
 }  // namespace

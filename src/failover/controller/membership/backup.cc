@@ -6,6 +6,8 @@
 #include "controller/elections/succession.h"
 #include "raft/durable_file.h"
 #include "replication/bytes.h"
+#include "replication/checks.h"
+#include "replication/limits.h"
 #include "replication/snapshot.h"
 
 namespace gantry::controller {
@@ -76,10 +78,15 @@ Result<Survivor> survivor_of(const Backup& backup) {
   return survivor;
 }
 
-Result<replication::State> with_raised_sync_state_epochs(const replication::State& state, std::int64_t wall_ms) {
+Result<replication::State> as_unconfirmed(const replication::State& state, std::int64_t wall_ms) {
   replication::State::Sets sets = state.sets();
-  for (auto& [name, set] : sets)
+  for (auto& [name, set] : sets) {
     set.sync_state_set_epoch = sync_state_epoch_after_restore(set.sync_state_set_epoch, wall_ms);
+    if (set.sync_state_set.empty() || set.master_epoch == replication::kEpochMax) continue;
+    replication::begin_epoch(set, std::nullopt,
+                             {.reason = replication::ElectionReason::imported, .proposed_at_ms = wall_ms}, {});
+    set.elections.back().old_master = set.previous_master_id.value_or(set.sync_state_set.front());
+  }
   return replication::State::restore(std::move(sets), state.retired());
 }
 

@@ -32,6 +32,7 @@ Result<void> write_backup(const std::string& file, std::string_view bytes);
 Result<Survivor> survivor_of(const Backup& backup);
 
 // Prepares state that may be out of date for brokers that have kept running: see sync_state_epoch_after_restore().
-Result<replication::State> with_raised_sync_state_epochs(const replication::State& state, std::int64_t wall_ms);
+// Each set also begins an epoch without a master, which lasts until its brokers or an operator confirm one.
+Result<replication::State> as_unconfirmed(const replication::State& state, std::int64_t wall_ms);
 
 }  // namespace gantry::controller

@@ -101,8 +101,8 @@ FormationVerdict may_form(const Config& config, const Identity& own, const std::
     }
   }
   if (!silent.empty() && !silent_are_gone) {
-    return {Step::wait, fmt::format("no data here, and no answer yet of {}: a group is formed when all have said that "
-                                    "they have none either",
+    return {Step::wait, fmt::format("waiting for {}: a new cluster starts once every peer confirms that its data "
+                                    "directory is empty",
                                     silent)};
   }
   return {Step::form, {}};

@@ -63,7 +63,8 @@ std::size_t SetView::alive() const {
 SetState state_of(const SetView& view) {
   const auto& set = view.set;
   if (!set.master_id) return set.sync_state_set.empty() ? SetState::new_set : SetState::no_master;
-  const bool whole = view.alive() == set.members.size() && set.sync_state_set.size() == set.members.size();
+  const bool whole =
+      view.alive() == set.members.size() && set.sync_state_set.size() + view.learners == set.members.size();
   return whole ? SetState::healthy : SetState::degraded;
 }
 
@@ -113,8 +114,10 @@ void watch(NodeView& view, const raft::GroupStatus& status) {
 std::vector<SetView> sets_after(const Replica& replica, std::string_view after, std::size_t count) {
   std::vector<SetView> views;
   const auto& sets = replica.state().sets();
-  for (auto set = sets.upper_bound(after); set != sets.end() && views.size() < count; ++set)
-    views.push_back({set->second, replica.liveness().facts(set->second, replica.now())});
+  for (auto set = sets.upper_bound(after); set != sets.end() && views.size() < count; ++set) {
+    SetView& view = views.emplace_back(set->second, replica.liveness().facts(set->second, replica.now()));
+    for (const auto& member : view.set.members) view.learners += replica.is_learner(view.set, member.broker_id);
+  }
   return views;
 }
 

@@ -95,6 +95,7 @@ struct NumbersView {
 struct SetView {
   replication::ReplicaSet set;
   std::vector<replication::BrokerFacts> facts;  // as `set.members`
+  std::size_t learners = 0;                     // Members that never join the sync-state set.
 
   std::size_t alive() const;
 };

@@ -57,5 +57,6 @@ def test_a_backup_restores_and_a_damaged_one_is_rejected(binary, tmp_path):
 
         stack.enter_context(start_alone(address, tmp_path / "new", "--group", "new")).wait_until_ready()
         state, _ = replicas.wait_for_state([address], bool, 60, "the restored set", "a")
-        assert (state["master"], state["epoch"], state["in_sync"]) == (1, 7, [1, 2])
+        assert (state["master"], state["epoch"], state["in_sync"]) == (None, 8, [1, 2])
         assert state["in_sync_epoch"] > 9
+        assert "must confirm it" in gantry.command("controller", "explain", "a", "--endpoints", address).stdout

@@ -8,7 +8,7 @@ import time
 
 import pytest
 import yaml
-from support import gantry, netns, replica_cluster, replica_faults
+from support import gantry, netns, replica_cluster, replica_faults, replica_metadata
 
 pytestmark = [pytest.mark.long, pytest.mark.seconds(1200)]
 MANUAL = pathlib.Path(gantry.ROOT / "docs/failover/controller-maintenance.md")
@@ -24,7 +24,7 @@ def assert_nothing_lost(cluster):
     events = cluster.count()
     print(*events, sep="\n")
     assert all(event.acknowledged > 0 for event in events), events
-    assert [event for event in events if event.lost or event.out_of_sync] == []
+    assert [event for event in events if event.lost or event.metadata_lost or event.out_of_sync] == []
 
 
 def run_pre_stop_hook(cluster, broker):
@@ -37,23 +37,16 @@ def run_pre_stop_hook(cluster, broker):
         subprocess.run(container["lifecycle"]["preStop"]["exec"]["command"], env=env, check=True, timeout=300)
 
 
-def restore_old_backup(cluster, backup):
-    for node in cluster.controllers:
-        node.terminate(60)
-    restored = cluster.directory / "restored"
-    with cluster.controllers[0].machine:
-        gantry.command("controller", "restore", "--from", backup, "--to", restored, "--group", "restored", timeout_s=60)
-    options = ["--group", "restored", "--self", "n0", "--peers", f"n0-{cluster.addresses[0]}", "--data", restored]
-    cluster.replace_controller(0, *options)
-
-
 def test_rolling_restart_with_acl_loses_nothing(peer, tmp_path):
     with start_cluster(tmp_path, *replica_cluster.RECOMMENDED, with_acl=True) as cluster:
         cluster.start_producers()
         for broker in cluster.brokers:
-            with cluster.event("restart"):
+            with cluster.event("restart") as event:
+                replica_metadata.add(cluster, cluster.master(), len(cluster.events))
+                before = replica_metadata.read(cluster, cluster.master())
                 run_pre_stop_hook(cluster, broker)
                 assert cluster.master() is not broker
+                event.metadata_lost = replica_metadata.lost(before, replica_metadata.read(cluster, cluster.master()))
                 broker.terminate(90)
                 broker.start().up()
         assert_nothing_lost(cluster)
@@ -76,7 +69,9 @@ def test_partition_switch_and_restore_lose_nothing_on_the_newest_brokers(peer, t
             leader.start()
         before = cluster.state()
         with cluster.event("restore"):
-            restore_old_backup(cluster, tmp_path / "backup")
+            for node in cluster.controllers:
+                node.terminate(60)
+            cluster.restore(tmp_path / "backup")
             after = cluster.wait_for(lambda state: state["epoch"] > before["epoch"], 120, "an epoch above the brokers'")
             assert after["master"] == before["master"]
         assert_nothing_lost(cluster)

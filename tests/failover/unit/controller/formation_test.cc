@@ -34,7 +34,7 @@ TEST(Formation, GivenAnswersOfPeersThenAGroupIsFormedOnlyWhenNobodyCanHaveAVoteO
   const auto forming_another = peer(Stage::forming, {{"n1", "of the old disk"}});
   const auto knows_nobody = peer(Stage::formed);
   const std::tuple<const char*, std::map<std::string, PeerIdentity>, Step, const char*> cases[] = {
-      {"nobody answers", {}, Step::wait, "no answer yet of n0 at a:1, n2 at c:1"},
+      {"nobody answers", {}, Step::wait, "waiting for n0 at a:1, n2 at c:1"},
       {"one is silent", {{"n0", none}}, Step::wait, "n2 at c:1"},
       {"one is silent, the other remembers us", {{"n0", knows_us}}, Step::wait, "n2 at c:1"},
       {"all have nothing", {{"n0", none}, {"n2", none}}, Step::form, ""},

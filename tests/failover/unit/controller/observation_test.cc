@@ -50,8 +50,8 @@ TEST(ReadinessOfAController, GivenWhatItKnowsThenReadyOrTheReason) {
            Case{"a little late", [](NodeView& n) { n.commit = 100 + kReadyLagMax; }, true, "follows"},
            Case{"late", [](NodeView& n) { n.commit = 101 + kReadyLagMax; }, false, "applied 100 of 1101"},
            Case{"no leader", [](NodeView& n) { n.leader.reset(); }, false, "no leader in term 3"},
-           Case{"forming", [](NodeView& n) { n.member = false, n.waits_for = "no answer yet of n2"; }, false,
-                "no answer yet of n2"},
+           Case{"forming", [](NodeView& n) { n.member = false, n.waits_for = "waiting for n2"; }, false,
+                "waiting for n2"},
            Case{"removed", [](NodeView& n) { n.removed = true; }, false, "removed from the group"},
            Case{"disk hangs", [](NodeView& n) { n.raft_silent_ms = kRaftSilentMaxMs + 1; }, false, "disk"},
        }) {

@@ -176,7 +176,7 @@ TEST_F(FoundingOf, GivenPeersWithoutDataThenAGroupIsFormedOnceWithTheTokensOfAll
   one.identity = says({"of one", Identity::Stage::empty, {}, 0});
   two.identity = "no JSON";
   founding.start();
-  ASSERT_TRUE(until([&] { return founding.why().find("no answer yet of n2") != std::string::npos; }))
+  ASSERT_TRUE(until([&] { return founding.why().find("waiting for n2") != std::string::npos; }))
       << founding.why() << ": one that cannot be read is no answer";
   EXPECT_TRUE(formed.empty());
   two.identity = says({"of two", Identity::Stage::empty, {}, 0});
@@ -189,7 +189,7 @@ TEST_F(FoundingOf, GivenASilentPeerThenOnlyAnOperatorsWordFormsAGroupWithoutIt) 
   one.identity = says({"of one", Identity::Stage::empty, {}, 0});
   two.server.stop();
   founding.start();
-  ASSERT_TRUE(until([&] { return founding.why().find("no answer yet of n2") != std::string::npos; }));
+  ASSERT_TRUE(until([&] { return founding.why().find("waiting for n2") != std::string::npos; }));
   ASSERT_TRUE(founding.force());
   EXPECT_THAT(formed, ElementsAre(ElementsAre(Pair("n0", "mine"), Pair("n1", "of one"))));
 }

@@ -4,7 +4,10 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include "controller/elections/broker_watch.h"
+#include "controller/elections/drain_claims.h"
 #include "controller/elections/handovers.h"
+#include "controller/elections/replica_survey.h"
 #include "controller/membership/backup.h"
 #include "unit/controller/log_of_one.h"
 #include "wire/codes.h"
@@ -22,14 +25,22 @@ class SuccessionTest : public testing::Test {
     std::int64_t offset = 100;
     std::int64_t growth = 0;  // Of the offset, with each heartbeat.
     bool acts_as_master = false;
+    bool learner = false;
+    bool listens = true;
+    std::int64_t unreported = 0;  // Bytes that it has received since its last heartbeat.
+    std::string topics = "{}";
   };
 
   void SetUp() override {
     log.lead(replica);
     replica.probe = [this](const std::string& address, const auto& done) {
       const Broker& broker = brokers[std::stoi(address.substr(2))];
-      const BrokerSettings settings{.min_in_sync = 2, .acts_as_master = broker.acts_as_master, .broker_name = "set"};
-      if (broker.running) responses.emplace_back([this, done, settings] { done(BrokerProfile{version, settings}); });
+      const BrokerSettings settings{.min_in_sync = 2,
+                                    .acts_as_master = broker.acts_as_master,
+                                    .broker_name = "set",
+                                    .async_learner = broker.learner};
+      const BrokerProfile profile{version, settings, LogPosition(broker.epoch, broker.offset + broker.unreported)};
+      if (broker.running) responses.emplace_back([done, profile] { done(profile); });
     };
     replica.on_role_changed = [this](const auto&, bool) { handovers.begin(set()); };
     replica.request(
@@ -56,11 +67,12 @@ class SuccessionTest : public testing::Test {
       replica.tick();
       log.commit(replica);
       handovers.tick(true);
+      for (const auto& tick : also_ticked) tick();
     }
   }
 
   void call(const std::string& address, const wire::Command& request, MonotonicMs timeout_ms,
-            const Handovers::Done& done) {
+            const BrokerResponse& done) {
     if (request.code != wire::request_code::kGetBrokerConfig)
       requests.push_back(fmt::format("{} {}", address, request.code));
     if (!brokers[std::stoi(address.substr(2))].running) return time_out(now + timeout_ms, done);
@@ -69,9 +81,40 @@ class SuccessionTest : public testing::Test {
     response.fields.add("masterHaAddress", "ha:1");
     responses.emplace_back([done, response] { done(response); });
   }
-  void time_out(MonotonicMs at, const Handovers::Done& done) {
+  void time_out(MonotonicMs at, const BrokerResponse& done) {
     if (now >= at) return done(fail(Errc::timeout, "no response"));
     responses.emplace_back([this, at, done] { time_out(at, done); });
+  }
+
+  // For the parts that read brokers and the name server "ns:0".
+  BrokerCall reader() {
+    return [this](const std::string& address, const wire::Command& request, MonotonicMs, const BrokerResponse& done) {
+      Result<wire::Command> response = wire::Command();
+      response->code = wire::response_code::kSuccess;
+      const Broker* broker = address == "ns:0" ? nullptr : &brokers[std::stoi(address.substr(2))];
+      if (broker == nullptr) {
+        response->body =
+            fmt::format(R"({{"brokerMemberGroup":{{"cluster":"c","brokerName":"set","brokerAddrs":{}}}}})", registered);
+      } else if (!broker->listens) {
+        response = fail(Errc::unavailable, "Connection refused");
+      } else if (request.code == wire::request_code::kGetBrokerConfig) {
+        response->body = fmt::format("brokerName=set\nnamesrvAddr=ns:0\nasyncLearner={}", broker->learner);
+      } else {
+        response->body = fmt::format(R"({{"topicConfigTable":{}}})", broker->topics);
+      }
+      responses.emplace_back([done, response] { done(response); });
+    };
+  }
+
+  void add_learner() {
+    brokers[4] = {.learner = true};
+    replica.request(replication::ApplyBrokerId{"c", "set", 4, "a:4;1"}, [](const auto&) {});
+    pass(2'000);
+  }
+
+  void restore() {
+    const auto restored = as_unconfirmed(replica.state(), 1);
+    replica.on_restore(log.next() - 1, replication::encode_snapshot(restored.value(), 1));
   }
 
   void designate(std::int64_t id) {
@@ -88,10 +131,12 @@ class SuccessionTest : public testing::Test {
   std::map<std::int64_t, Broker> brokers{{1, {}}, {2, {}}, {3, {}}};
   std::vector<std::function<void()>> responses;
   std::vector<std::string> requests;
+  std::vector<std::function<void()>> also_ticked;
+  std::string registered = R"({0:"a:1"})";
   LogOfOne log;
   Replica replica{{.imported_timeout_ms = 5'000}, log, {[this] { return now; }, [] { return std::int64_t{1}; }, [] {}}};
   Handovers handovers{replica, [this](const std::string& address, const wire::Command& request, MonotonicMs timeout_ms,
-                                      const Handovers::Done& done) { call(address, request, timeout_ms, done); }};
+                                      const BrokerResponse& done) { call(address, request, timeout_ms, done); }};
 };
 
 TEST_F(SuccessionTest, KilledMasterIsReplacedWithoutWaitingForAHeartbeat) {
@@ -100,6 +145,129 @@ TEST_F(SuccessionTest, KilledMasterIsReplacedWithoutWaitingForAHeartbeat) {
   replica.connection_closed(1, true);
   pass(200);
   EXPECT_EQ(set().master_id, 2);
+}
+
+TEST_F(SuccessionTest, ElectionUsesPresentOffsets) {
+  brokers[2].offset = 200;
+  pass(1'020);
+  brokers[3].unreported = 2'000;
+  brokers[1].running = false;
+  replica.connection_closed(1, true);
+  pass(200);
+  EXPECT_EQ(set().master_id, 3);
+}
+
+TEST_F(SuccessionTest, LearnerDoesNotEndAWithheldElection) {
+  version = kRocketMq540;
+  add_learner();
+  brokers[1].running = brokers[2].running = false;
+  pass(40'000);
+  EXPECT_EQ(set().master_id, std::nullopt);
+  EXPECT_EQ(replica.withheld_candidate("set"), 3);
+}
+
+TEST_F(SuccessionTest, UncleanElectionPassesOverALearner) {
+  add_learner();
+  replica.allow_unclean_election(true);
+  designate(2);
+  brokers[4].offset = 900;
+  brokers[2].running = false;
+  pass(15'000);
+  EXPECT_EQ(set().master_id, 1);
+}
+
+TEST_F(SuccessionTest, MasterThatRefusesConnectionsIsReplacedOnlyOnceItHasLeftTheNameServers) {
+  BrokerWatch watch(replica, reader());
+  also_ticked.emplace_back([&] { watch.tick(); });
+  add_learner();
+  EXPECT_TRUE(replica.is_learner(set(), 4));
+  brokers[1].listens = false;
+  pass(5'000);
+  EXPECT_EQ(set().master_id, 1) << "a firewall could be the cause";
+  registered = "{}";
+  pass(1'000);
+  EXPECT_EQ(set().master_id, 2);
+}
+
+TEST_F(SuccessionTest, SurveyReportsOnlyWhatASlaveKeepsLackingAndRemembersIt) {
+  ReplicaSurvey survey(replica, reader());
+  also_ticked.emplace_back([&] { survey.tick(); });
+  brokers[1].topics = R"({"t":{}})";
+  pass(12'000);
+  EXPECT_THAT(survey.lacks(set()), testing::IsEmpty()) << "before the slaves' own copy";
+  brokers[3].topics = brokers[1].topics;
+  pass(5'000);
+  const auto lacks = survey.lacks(set());
+  ASSERT_EQ(lacks.size(), 1U);
+  EXPECT_EQ(lacks[0].broker_id, 2);
+  designate(2);
+  ASSERT_TRUE(survey.inheritance(set()));
+  EXPECT_TRUE(survey.inheritance(set())->entries.contains({.topic = "t"}));
+}
+
+TEST_F(SuccessionTest, ADrainClaimLastsUntilItsBrokerStopsOrItIsReleasedOrExpires) {
+  DrainClaims claims(replica);
+  also_ticked.emplace_back([&] { claims.tick(); });
+  const auto conflict = [&](std::int64_t id) {
+    return claims.claim({{"set", {id}}}).value_or(DrainClaims::Conflict{}).address;
+  };
+  EXPECT_EQ(conflict(2), "");
+  EXPECT_EQ(conflict(2), "") << "the same drain again";
+  EXPECT_EQ(conflict(3), "a:2");
+  replica.connection_closed(2, true);
+  brokers[2].running = false;
+  pass(1'000);
+  brokers[2].running = true;
+  pass(2'000);
+  EXPECT_EQ(conflict(3), "");
+  claims.release({{"set", {3}}});
+  EXPECT_EQ(conflict(1), "");
+  pass(DrainClaims::kClaimMs);
+  EXPECT_EQ(conflict(2), "");
+}
+
+TEST_F(SuccessionTest, StoppedMasterGetsItsRoleBackAlthoughASlaveSeemsAhead) {
+  brokers[1].acts_as_master = true;
+  brokers[2].unreported = 50;
+  replica.stop_for_switch("set", 1, [](const auto&) {});
+  pass(5'000);
+  EXPECT_TRUE(set().stopped_for_switch());
+  replica.on_leadership({raft::Role::follower, 2, 3});
+  log.lead(replica, 3);
+  pass(300);
+  EXPECT_EQ(set().master_id, 1);
+}
+
+TEST_F(SuccessionTest, StoppedMasterThatIsLostIsReplacedByTheLongestLog) {
+  replica.stop_for_switch("set", 1, [](const auto&) {});
+  pass(20);
+  brokers[1].running = false;
+  brokers[3].unreported = 50;
+  replica.connection_closed(1, true);
+  replica.end_switch("set");
+  pass(2'000);
+  EXPECT_EQ(set().master_id, 3);
+}
+
+TEST_F(SuccessionTest, RestoredStateNamesNoMasterUntilAllBrokersButOneAreHeard) {
+  brokers[2].running = brokers[3].running = false;
+  pass(15'000);
+  restore();
+  replica.request(replication::ElectMaster{.broker_name = "set", .broker_id = 1}, [](const auto&) {});
+  pass(60'000);
+  EXPECT_EQ(set().master_id, std::nullopt);
+  brokers[2] = {.epoch = 2};
+  pass(15'000);
+  EXPECT_EQ(set().master_id, 2);
+}
+
+TEST_F(SuccessionTest, OperatorCanConfirmARestoredState) {
+  brokers[2].running = brokers[3].running = false;
+  pass(15'000);
+  restore();
+  replica.force_master("", "set", 1, [](const auto&) {});
+  pass(20);
+  EXPECT_EQ(set().master_id, 1);
 }
 
 TEST_F(SuccessionTest, SlaveThatStoppedAfterTheMasterIsNotElected) {
@@ -179,6 +347,7 @@ TEST_F(SuccessionTest, HandoverNotifiesTheOldMasterThenTheNewOneThenTheSlaves) {
   designate(2);
   EXPECT_TRUE(handovers.holds("set", 3));
   pass(700);
+  requests.resize(6);  // The slaves are then woken until they are in sync.
   EXPECT_THAT(requests, testing::ElementsAre("a:1 1008", "a:2 1008", "a:2 906", "a:3 1008", "a:1 906", "a:3 906"));
   EXPECT_FALSE(handovers.holds("set", 3));
 }

@@ -1,0 +1,141 @@
+#include "cli/commands/controller_switch.h"
+
+#include <fmt/ranges.h>
+
+#include <algorithm>
+#include <boost/json/serialize.hpp>
+
+#include "controller/elections/planned_switches.h"
+#include "wire/gantry_codes.h"
+
+namespace gantry::cli {
+
+namespace asio = boost::asio;
+namespace json = boost::json;
+
+namespace {
+
+constexpr std::chrono::milliseconds kMasterPollTimeout{3'000};
+
+asio::awaitable<Result<json::value>> request_election(ClientPtr client, std::string cluster, std::string set,
+                                                      std::int64_t broker_id) {
+  wire::ElectMasterRequestHeader header;
+  header.cluster_name = std::move(cluster);
+  header.broker_name = std::move(set);
+  header.broker_id = broker_id;
+  header.designate_elect = broker_id >= 0;
+  auto elected = co_await client->elect_master(std::move(header));
+  if (!elected) co_return std::unexpected(elected.error().error);
+  const auto& master = elected->master;
+  const auto or_null = [](const auto& value) { return value ? json::value(*value) : json::value(nullptr); };
+  json::object result{{"changed", elected->changed},
+                      {"master_id", or_null(master.master_broker_id)},
+                      {"master_address", or_null(master.master_address)},
+                      {"master_epoch", or_null(master.master_epoch)}};
+  co_return json::value(std::move(result));
+}
+
+}  // namespace
+
+const ReplicaStatus* SetStatus::master() const {
+  const auto found = std::ranges::find_if(replicas, &ReplicaStatus::master);
+  return found == replicas.end() ? nullptr : &*found;
+}
+
+SetStatus set_status_of(const json::value& set) {
+  SetStatus status{std::string(set.at("set").as_string()), std::string(set.at("cluster").as_string())};
+  const json::array& in_sync = set.at("in_sync").as_array();
+  for (const json::value& replica : set.at("replicas").as_array()) {
+    const json::value* priority = replica.as_object().if_contains("priority");
+    const json::value* learner = replica.as_object().if_contains("learner");
+    status.replicas.push_back({.id = replica.at("id").to_number<std::int64_t>(),
+                               .address = std::string(replica.at("address").as_string()),
+                               .alive = replica.at("alive").as_bool(),
+                               .in_sync = std::find(in_sync.begin(), in_sync.end(), replica.at("id")) != in_sync.end(),
+                               .master = set.at("master_id") == replica.at("id"),
+                               .learner = learner != nullptr && *learner == true,
+                               .priority = priority ? priority->to_number<std::int64_t>() : 0});
+  }
+  return status;
+}
+
+std::string what_is_stuck(const SetStatus& set) {
+  static const std::map<std::string, std::string> kSteps{{"demote", "the old master has not responded to its notice"},
+                                                         {"promote", "the new master has not responded to its notice"},
+                                                         {"restore", "the new master is being given topics and groups"},
+                                                         {"route", "the name servers do not name the new master yet"}};
+  std::vector<std::string> parts;
+  if (!set.master()) parts.emplace_back("it has no master");
+  if (const auto step = kSteps.find(set.step); step != kSteps.end()) parts.push_back(step->second);
+  for (const ReplicaStatus& replica : set.replicas) {
+    const std::string broker = fmt::format("broker {} at {}", replica.id, replica.address);
+    const auto problem = set.problems.find(replica.id);
+    if (!replica.alive) {
+      parts.push_back(broker + " sends no heartbeats");
+    } else if (problem != set.problems.end()) {
+      parts.push_back(fmt::format("the controller's request to {} failed: {}", broker, problem->second));
+    } else if (!replica.in_sync && !replica.learner) {
+      parts.push_back(broker + " has not caught up with the master (see mqadmin haStatus)");
+    }
+  }
+  return fmt::format("{}", fmt::join(parts, "; "));
+}
+
+asio::awaitable<Result<json::value>> LeaderRequests::call(std::int32_t code, std::string body,
+                                                          std::chrono::milliseconds timeout) {
+  if (leader_.empty()) {
+    auto found = co_await client_->find_leader();
+    if (!found) co_return std::unexpected(found.error().error);
+    leader_ = std::move(*found);
+  }
+  auto response = co_await ask_controller(client_, leader_, code, std::move(body), timeout);
+  if (!response) leader_.clear();
+  co_return response;
+}
+
+asio::awaitable<Result<SetStatus>> LeaderRequests::read_set(std::string name) {
+  const std::string body = json::serialize(json::object{{"set", name}});
+  const auto sets = co_await call(wire::request_code::kGantryControllerSets, body, kMasterPollTimeout);
+  if (!sets) co_return std::unexpected(sets.error());
+  if (sets->as_array().empty()) co_return fail(Errc::not_found, "set {} is not known to the controllers", name);
+  SetStatus status = set_status_of(sets->at(0));
+  const auto handover = co_await call(wire::request_code::kGantryControllerHandover, body, kMasterPollTimeout);
+  if (!handover || !handover->at("step").is_string()) co_return status;
+  status.step = handover->at("step").as_string();
+  for (const json::value& one : handover->at("problems").as_array())
+    status.problems[one.at("broker_id").to_number<std::int64_t>()] = one.at("problem").as_string();
+  if (const json::value* minimum = handover->as_object().if_contains("min_in_sync"))
+    status.min_in_sync = minimum->to_number<std::int64_t>();
+  if (const json::value* lack = handover->as_object().if_contains("not_restored"))
+    status.not_restored = lack->as_string();
+  co_return status;
+}
+
+asio::awaitable<Result<json::value>> LeaderRequests::elect(std::string cluster, std::string set,
+                                                           std::int64_t broker_id) {
+  if (broker_id < 0) co_return co_await request_election(client_, cluster, set, broker_id);
+  constexpr int kAttempts = 3;  // The leader may just have changed.
+  const std::chrono::milliseconds timeout(controller::PlannedSwitches::kLongestMs);
+  const std::string body = json::serialize(json::object{{"cluster", cluster}, {"set", set}, {"broker_id", broker_id}});
+  Result<json::value> elected;
+  for (int attempt = 0; attempt < kAttempts; ++attempt) {
+    elected = co_await call(wire::request_code::kGantryControllerSwitchMaster, body, timeout);
+    if (elected || elected.error().code != Errc::unavailable) break;
+  }
+  if (elected) {
+    for (const json::value& warning : elected->at("warnings").as_array())
+      print_error(fmt::format("warning: {}: {}", set, std::string_view(warning.as_string())));
+    elected->as_object().stable_erase("warnings");
+  } else if (elected.error().code == Errc::unimplemented) {
+    elected = co_await request_election(client_, cluster, set, broker_id);
+    if (elected && elected->at("changed") == true) {
+      print_error(
+          fmt::format("warning: {}: whether the new master has all messages, topics and offsets is unknown, "
+                      "because only a leader of Gantry 0.6.0 or later checks that",
+                      set));
+    }
+  }
+  co_return elected;
+}
+
+}  // namespace gantry::cli

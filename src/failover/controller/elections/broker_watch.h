@@ -1,0 +1,52 @@
+// Asks brokers for two things that their heartbeats do not say. Runs on the service thread, with no socket or clock of
+// its own.
+//
+// - Whether a live broker outside the sync-state set is an async learner. Every node asks, for its own metrics.
+// - Whether a master is shutting down. It leaves the name servers and closes its port at once, but keeps its
+//   connections to the controllers for about 9 s more. Only the leader asks.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <map>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "controller/elections/replica.h"
+#include "controller/metadata/broker_call.h"
+
+namespace gantry::controller {
+
+class BrokerWatch {
+ public:
+  static constexpr MonotonicMs kPassMs = 500;  // With many sets, a pass takes longer.
+  static constexpr MonotonicMs kSettingsKeptMs = 30'000;
+  static constexpr std::size_t kSetsPerTick = 2;
+
+  // `replica` must outlive this object, and `call` must not respond after it is destroyed.
+  BrokerWatch(Replica& replica, BrokerCall call) : replica_(replica), call_(std::move(call)) {}
+
+  void tick();
+
+ private:
+  struct Watched {
+    MonotonicMs read_at = 0;
+    bool in_flight = false;
+    std::vector<std::string> name_servers{};  // Empty unless it has responded as a broker of its set.
+  };
+  using Key = std::pair<std::string, std::int64_t>;  // Set and broker ID.
+
+  void visit(const replication::ReplicaSet& set);
+  void read_settings(const Key& key, const std::string& address);
+  void check_master(const Key& key, const replication::ReplicaSet& set);
+  void confirm_shutdown(const Key& key, std::int32_t epoch, std::size_t name_server, bool confirmed);
+
+  Replica& replica_;
+  BrokerCall call_;
+  std::string last_set_;
+  MonotonicMs pass_began_ = 0;
+  std::map<Key, Watched> watched_;  // At most one for each member.
+};
+
+}  // namespace gantry::controller

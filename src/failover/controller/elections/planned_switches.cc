@@ -1,0 +1,404 @@
+#include "controller/elections/planned_switches.h"
+
+#include <spdlog/spdlog.h>
+
+#include <algorithm>
+#include <optional>
+#include <set>
+#include <utility>
+
+#include "controller/elections/broker_requests.h"
+#include "wire/codes.h"
+
+namespace gantry::controller {
+
+namespace {
+
+constexpr MonotonicMs kSwitchRequestMs = 3'000;
+constexpr MonotonicMs kPrepareRetryMs = 500;
+constexpr MonotonicMs kLogPollMs = 40;
+constexpr MonotonicMs kRollbackMaxMs = 5'000;
+constexpr int kClosedConnectionsMax = 3;
+constexpr int kFinalCopiesMax = 3;  // A copy that the slave had begun can remove a topic between two requests.
+
+replication::ElectMaster designation(const PlannedSwitches::Request& request) {
+  return {.cluster_name = request.cluster_name,
+          .broker_name = request.broker_name,
+          .reason = replication::ElectionReason::operator_designated,
+          .broker_id = request.successor};
+}
+
+std::set<MetadataKey> keys_where(const std::vector<MetadataGap>& gaps, const auto& wanted) {
+  std::set<MetadataKey> keys;
+  for (const MetadataGap& gap : gaps) {
+    if (wanted(gap)) keys.insert(gap.key);
+  }
+  return keys;
+}
+
+bool is_old_offset(const MetadataCopied& copied, const MetadataGap& gap) {
+  return gap.wanted.is_int64() && !gap.essential && !has_reached(*copied.target, gap);
+}
+
+// Empty if the successor has everything essential.
+std::string essential_lack(const MetadataCopied& copied) {
+  const auto keys = keys_where(copied.left, [](const MetadataGap& gap) { return gap.essential; });
+  return keys.empty() ? std::string() : fmt::format("it lacks {}, and {}", describe_keys(keys), copied.refusal);
+}
+
+std::vector<std::string> warnings_of(const BrokerMetadata& source, const MetadataCopied& copied) {
+  std::vector<std::string> warnings;
+  for (const BrokerMetadata* side : {&source, copied.target.get()}) {
+    if (side->unknown.empty() || !warnings.empty()) continue;
+    const auto& [table, reason] = *side->unknown.begin();
+    warnings.push_back(fmt::format("whether the new master has every {} is unknown: {}", to_string(table), reason));
+  }
+  const auto warn = [&](std::string_view consequence, const auto& wanted) {
+    if (const auto keys = keys_where(copied.left, wanted); !keys.empty())
+      warnings.push_back(fmt::format("{} could not be copied: {}", describe_keys(keys), consequence));
+  };
+  warn("some messages may be delivered twice", [&](const MetadataGap& gap) { return is_old_offset(copied, gap); });
+  warn("a broker creates system topics only when it starts",
+       [](const MetadataGap& gap) { return gap.key.table == MetadataTable::topics && gap.present.is_null(); });
+  warn("run mqadmin updateStaticTopic again",
+       [](const MetadataGap& gap) { return gap.key.table == MetadataTable::static_topics; });
+  return warnings;
+}
+
+}  // namespace
+
+// Each step sends its requests and sets `busy_`. The response chooses the next step, which runs when it is due.
+class PlannedSwitches::Switch : public std::enable_shared_from_this<Switch> {
+ public:
+  Switch(Replica& replica, const replication::ReplicaSet& set, Request request, Done done)
+      : replica_(replica),
+        request_(std::move(request)),
+        done_(std::move(done)),
+        system_{set.cluster_name, set.broker_name},
+        master_(set.master_id.value_or(0)),
+        master_address_(set.master_address()),
+        successor_address_(set.address_of(request_.successor)),
+        epoch_(set.master_epoch),
+        began_(replica.now()) {}
+
+  void start(const BrokerCall& call) {
+    shared_call_ = call;
+    enter(Step::inspect, kInspectMaxMs);
+    advance();
+  }
+
+  bool finished() const { return !done_; }
+  MetadataPtr inheritance() const { return step_ == Step::elect ? source_ : nullptr; }
+
+  void advance() {
+    const replication::ReplicaSet* set = replica_.state().find(request_.broker_name);
+    if (finished() || writing_) return;
+    if (step_ == Step::rollback) return await_rollback(set);
+    if (set == nullptr || set->master_epoch != epoch_) return give_up("another election came first");
+    if (!replication::is_alive(replica_.facts(set->broker_name), master_)) return give_up("the master was lost");
+    if (!set->in_sync(request_.successor)) return give_up("it left the sync-state set");
+    if (replica_.now() >= deadline_) return step_ == Step::inspect ? elect_unchecked() : give_up(problem_);
+    if (busy_ || replica_.now() < due_) return;
+    busy_ = true;
+    switch (step_) {
+      case Step::inspect: return inspect();
+      case Step::prepare: return copy(&Switch::prepared);
+      case Step::keep_up: return compare_logs(&Switch::kept_up);
+      case Step::stop: return stop_master(*set);
+      case Step::drain: return compare_logs(&Switch::drained);
+      case Step::freeze: return freeze_successor(*set);
+      case Step::final_copy: return copy(&Switch::copied_finally);
+      case Step::elect:
+      case Step::rollback: break;
+    }
+  }
+
+  void abandon() {
+    if (finished()) return;
+    if (!writing_ && !stopped_)
+      return finish(fail(Errc::unavailable, "this controller no longer leads, and changed no role; try again"));
+    finish(fail(Errc::timeout,
+                "the outcome is unknown: this controller no longer leads; see gantry controller explain {}",
+                request_.broker_name));
+  }
+
+ private:
+  enum class Step : std::uint8_t { inspect, prepare, keep_up, stop, drain, freeze, final_copy, elect, rollback };
+
+  // Drops the responses of the step before, and sets the time by which this step and those after it must end.
+  void enter(Step step, MonotonicMs limit_ms) {
+    requests_ = std::make_shared<bool>();
+    call_ = while_alive(shared_call_, requests_);
+    deadline_ = replica_.now() + limit_ms;
+    step_ = step;
+    busy_ = false;
+    due_ = 0;
+  }
+
+  void next(Step step, MonotonicMs delay_ms = 0) {
+    step_ = step;
+    busy_ = false;
+    due_ = replica_.now() + delay_ms;
+    advance();
+  }
+
+  void retry(std::string problem, MonotonicMs delay_ms) {
+    problem_ = std::move(problem);
+    next(step_, delay_ms);
+  }
+
+  void inspect() {
+    problem_ = "it does not respond";
+    call_(master_address_, wire::make_request(wire::request_code::kGetBrokerEpochCache), kSwitchRequestMs,
+          [this, asked_at = replica_.now()](const Result<wire::Command>& response) {
+            // A master that stalls is awaited. One that requires TLS closes each connection at once.
+            const bool silent = !response && response.error().code == Errc::timeout;
+            if (silent && (replica_.now() - asked_at >= kSwitchRequestMs / 2 || ++closed_ < kClosedConnectionsMax))
+              return retry(problem_of(response), kLogPollMs);
+            const auto end = log_end_of(response);
+            if (!end || end->broker_name != request_.broker_name) {
+              problem_ = succeeded(response) ? "it is not an Apache broker of this set" : problem_of(response);
+              return elect_unchecked();
+            }
+            enter(Step::prepare, kPrepareMaxMs);
+            call_(master_address_, wire::make_request(wire::request_code::kExchangeBrokerHaInfo), kSwitchRequestMs,
+                  [this](const Result<wire::Command>& info) {
+                    if (succeeded(info)) replication_address_ = info->fields.get("masterHaAddress");
+                  });
+            advance();
+          });
+  }
+
+  void copy(void (Switch::*then)(const MetadataCopied&)) {
+    problem_ = "the copy of the master's topics, groups and offsets did not finish";
+    read_metadata(call_, master_address_, kMetadataRequests, [this, then](const Result<MetadataPtr>& source) {
+      if (!source) return retry("the master does not respond: " + source.error().message, kPrepareRetryMs);
+      source_ = *source;
+      copy_metadata(call_, {source_, successor_address_, system_}, [this, then](const Result<MetadataCopied>& copied) {
+        if (!copied) return retry("it does not respond: " + copied.error().message, kPrepareRetryMs);
+        (this->*then)(*copied);
+      });
+    });
+  }
+
+  // What cannot be written is awaited as it was at the first reading, because the master's offsets keep moving.
+  void prepared(const MetadataCopied& copied) {
+    if (!awaited_) awaited_ = copied.left;
+    std::erase_if(*awaited_, [&](const MetadataGap& gap) { return !is_old_offset(copied, gap); });
+    if (std::string lack = essential_lack(copied); !lack.empty()) return retry(std::move(lack), kPrepareRetryMs);
+    const bool complete = awaited_->empty() && source_->unknown.empty() && copied.target->unknown.empty();
+    if (!complete && request_.patient && replica_.now() - began_ < kSlaveCopyMs)
+      return retry("it has not copied the master's offsets", kPrepareRetryMs);
+    next(Step::keep_up);
+  }
+
+  // The master is read first, so a successor that is not behind has all that the master had at `asked_at`.
+  void compare_logs(void (Switch::*then)(const LogEnd& master, std::int64_t successor_offset, MonotonicMs asked_at)) {
+    const wire::Command request = wire::make_request(wire::request_code::kGetBrokerEpochCache);
+    call_(master_address_, request, kSwitchRequestMs,
+          [this, then, request, asked_at = replica_.now()](const Result<wire::Command>& response) {
+            const auto master = log_end_of(response);
+            if (!master) return retry("the master's log cannot be read: " + problem_of(response), kLogPollMs);
+            if (std::exchange(master_offset_, master->offset) != master->offset) unchanged_since_ = replica_.now();
+            call_(successor_address_, request, kSwitchRequestMs,
+                  [this, then, asked_at, master = *master](const Result<wire::Command>& second) {
+                    const auto successor = log_end_of(second);
+                    if (!successor) return retry("its log cannot be read: " + problem_of(second), kLogPollMs);
+                    problem_ =
+                        fmt::format("its log is {} bytes behind the master's", master.offset - successor->offset);
+                    (this->*then)(master, successor->offset, asked_at);
+                  });
+          });
+  }
+
+  // Under load a healthy successor is always a little behind, so it only has to reach the master's previous reading.
+  void kept_up(const LogEnd& master, std::int64_t successor_offset, MonotonicMs /*asked_at*/) {
+    const auto earlier = std::exchange(earlier_offset_, master.offset);
+    if (successor_offset < earlier.value_or(master.offset)) return next(Step::keep_up, kLogPollMs);
+    writing_ = true;
+    replica_.stop_for_switch(request_.broker_name, epoch_,
+                             [self = shared_from_this()](const Result<replication::Applied>& applied) {
+                               self->writing_ = false;
+                               if (self->finished()) return;
+                               if (!applied) return self->finish(std::unexpected(applied.error()));
+                               if (!applied->role_changed) return self->give_up(applied->outcome.remark);
+                               self->stopped_ = true;
+                               self->epoch_ = applied->role_changed->master_epoch;
+                               self->enter(Step::stop, kStopMaxMs);
+                             });
+  }
+
+  void stop_master(const replication::ReplicaSet& set) {
+    problem_ = "the master did not confirm that it has stopped";
+    // A slave that has reconnected to the stopped master takes up to a second longer to change its role.
+    for (const std::int64_t id : set.sync_state_set) {
+      if (id == master_) continue;
+      call_(std::string(set.address_of(id)), follow_request({}, master_address_, 0), kSwitchRequestMs,
+            [](const Result<wire::Command>&) {});
+    }
+    call_(master_address_, stop_notice(set, master_address_), kStopMaxMs,
+          [this](const Result<wire::Command>& response) {
+            if (response && !succeeded(response)) return give_up("the master did not stop: " + problem_of(response));
+            master_offset_.reset();
+            next(response ? Step::drain : Step::stop, response ? 0 : kLogPollMs);
+          });
+  }
+
+  void drained(const LogEnd& master, std::int64_t successor_offset, MonotonicMs asked_at) {
+    if (master.acts_as_master) return give_up("the master ignored the notice to stop");
+    if (successor_offset < master.offset) {
+      // The stop closed its connection.
+      if (!replication_address_.empty()) {
+        call_(successor_address_, follow_request(replication_address_, master_address_, ++wakeups_), kSwitchRequestMs,
+              [](const Result<wire::Command>&) {});
+      }
+      return next(Step::drain, 5 * kLogPollMs);
+    }
+    if (!metadata_complete_) return next(Step::freeze);
+    if (asked_at - unchanged_since_ < kQuietMs) return retry("the master's log still grows", kLogPollMs);
+    elect();
+  }
+
+  // Otherwise the successor's own copy could undo ours, as it does with topics in RocketMQ 5.3.3.
+  void freeze_successor(const replication::ReplicaSet& set) {
+    call_(successor_address_, stop_notice(set, successor_address_), kSwitchRequestMs,
+          [this](const Result<wire::Command>& response) {
+            if (!succeeded(response)) return retry("it did not stop its own copy: " + problem_of(response), kLogPollMs);
+            next(Step::final_copy);
+          });
+  }
+
+  void copied_finally(const MetadataCopied& copied) {
+    if (const std::string lack = essential_lack(copied); !lack.empty())
+      return ++final_copies_ < kFinalCopiesMax ? retry(lack, kLogPollMs) : give_up(lack);
+    warnings_ = warnings_of(*source_, copied);
+    metadata_complete_ = true;
+    next(Step::drain);
+  }
+
+  void elect_unchecked() {
+    warnings_ = {
+        fmt::format("whether the new master has all messages, topics and offsets is unknown, because the "
+                    "leader cannot read the old master at {}: {}",
+                    master_address_, problem_)};
+    elect();
+  }
+
+  void elect() {
+    enter(Step::elect, 0);
+    replication::ElectMaster election = designation(request_);
+    if (stopped_) election.expected_master_epoch = epoch_;
+    writing_ = true;
+    replica_.request(std::move(election), [self = shared_from_this()](const Result<replication::Applied>& applied) {
+      self->writing_ = false;
+      if (self->finished()) return;
+      if (self->stopped_ && applied && !applied->role_changed) return self->give_up(applied->outcome.remark);
+      if (self->stopped_ && !applied && applied.error().code != Errc::timeout)
+        return self->give_up(applied.error().message);
+      if (!applied) return self->finish(std::unexpected(applied.error()));
+      if (!applied->role_changed) self->warnings_.clear();
+      self->finish(Switched{applied->outcome, self->warnings_});
+    });
+  }
+
+  void give_up(const std::string& reason) {
+    problem_ =
+        fmt::format("broker {} did not become the master of {}: {}", request_.successor, request_.broker_name, reason);
+    enter(Step::rollback, stopped_ ? kRollbackMaxMs : 0);
+    replica_.end_switch(request_.broker_name);
+  }
+
+  void await_rollback(const replication::ReplicaSet* set) {
+    const auto master = set != nullptr ? set->master_id : std::nullopt;
+    if (!master && replica_.now() < deadline_) return;
+    problem_ += master ? fmt::format("; the master is broker {}", *master) : "; the set has no master";
+    spdlog::warn("controller: {}", problem_);
+    finish(Switched{{.verdict = replication::Verdict::elect_master_failed, .remark = problem_}});
+  }
+
+  void finish(const Result<Switched>& result) {
+    requests_.reset();
+    replica_.end_switch(request_.broker_name);
+    if (result && source_) {
+      for (const std::string& warning : result->warnings)
+        spdlog::warn("controller: planned switch of {}: {}", request_.broker_name, warning);
+    }
+    std::exchange(done_, nullptr)(result);
+  }
+
+  Replica& replica_;
+  Request request_;
+  Done done_;
+  SystemTopics system_;
+  std::int64_t master_;
+  std::string master_address_;
+  std::string successor_address_;
+  std::int32_t epoch_;  // The set's, unless another election has come between.
+  MonotonicMs began_;
+
+  BrokerCall shared_call_;
+  BrokerCall call_;  // Its responses arrive only while `requests_` is the same.
+  std::shared_ptr<bool> requests_;
+  Step step_ = Step::inspect;
+  MonotonicMs due_ = 0;
+  MonotonicMs deadline_ = 0;
+  bool busy_ = false;
+  bool writing_ = false;  // A log entry is in flight.
+  bool stopped_ = false;  // The epoch without a master is committed.
+  std::string problem_;   // What to report at the deadline.
+
+  std::string replication_address_;
+  MetadataPtr source_;
+  std::optional<std::vector<MetadataGap>> awaited_;
+  std::optional<std::int64_t> earlier_offset_;
+  std::optional<std::int64_t> master_offset_;
+  MonotonicMs unchanged_since_ = 0;
+  std::uint32_t wakeups_ = 0;
+  int closed_ = 0;
+  int final_copies_ = 0;
+  bool metadata_complete_ = false;
+  std::vector<std::string> warnings_;
+};
+
+void PlannedSwitches::begin(Request request, Done done) {
+  if (const auto other = switches_.find(request.broker_name); other != switches_.end() && !other->second->finished()) {
+    return done(
+        fail(Errc::unavailable, "a planned switch of {} is in progress; try again when it ends", request.broker_name));
+  }
+  const replication::ReplicaSet* set = replica_.state().find(request.broker_name);
+  const auto facts = replica_.facts(request.broker_name);
+  const bool planned = enabled_ && replica_.judges() && set != nullptr && set->master_id &&
+                       set->master_id != request.successor && set->in_sync(request.successor) &&
+                       (request.cluster_name.empty() || request.cluster_name == set->cluster_name) &&
+                       replication::is_alive(facts, *set->master_id) &&
+                       replication::is_alive(facts, request.successor) && replica_.state_age(*set) != StateAge::old;
+  if (!planned) {
+    return replica_.request(designation(request),
+                            [done = std::move(done)](const Result<replication::Applied>& applied) mutable {
+                              if (!applied) return done(std::unexpected(applied.error()));
+                              done(Switched{applied->outcome});
+                            });
+  }
+  const auto started = std::make_shared<Switch>(replica_, *set, std::move(request), std::move(done));
+  switches_[set->broker_name] = started;
+  started->start(call_);
+}
+
+void PlannedSwitches::tick(bool enabled) {
+  enabled_ = enabled;
+  for (const auto& [name, one] : switches_) {
+    if (replica_.judges()) {
+      one->advance();
+    } else {
+      one->abandon();
+    }
+  }
+  std::erase_if(switches_, [](const auto& entry) { return entry.second->finished(); });
+}
+
+MetadataPtr PlannedSwitches::inheritance(std::string_view broker_name) const {
+  const auto found = switches_.find(broker_name);
+  return found == switches_.end() || found->second->finished() ? nullptr : found->second->inheritance();
+}
+
+}  // namespace gantry::controller

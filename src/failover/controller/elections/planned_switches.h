@@ -1,0 +1,75 @@
+// Moves mastership from a working master to a designated successor without losing what the master holds:
+//
+// 1. inspect: the master is asked for the end of its log. If the leader cannot read it, the successor is elected at
+//    once, with a warning.
+// 2. prepare: the master's metadata is copied to the successor, which must also keep up with the log. The master still
+//    serves, and a switch that fails here changes no role.
+// 3. stop: an epoch without a master is committed, and the master is notified that it is a slave.
+// 4. drain: the successor fetches the rest of the log from the stopped master. Its own copying of metadata is then
+//    stopped, and the metadata is copied again.
+// 5. elect: the successor is elected, and Handovers does the rest.
+//
+// The epoch of step 3 is the replicated record of the intent. Whenever no switch is in progress for it, as after a
+// timeout or a change of leader, the ordinary election gives mastership back (succession.h). No setting of a broker is
+// changed, and the log has no new kind of entry. Runs on the service thread, with no socket or clock of its own.
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <map>
+#include <memory>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "controller/elections/replica.h"
+#include "controller/metadata/metadata_transfer.h"
+
+namespace gantry::controller {
+
+class PlannedSwitches {
+ public:
+  static constexpr MonotonicMs kInspectMaxMs = 10'000;  // A master that is unresponsive for longer is replaced.
+  static constexpr MonotonicMs kPrepareMaxMs = 25'000;
+  static constexpr MonotonicMs kSlaveCopyMs = 15'000;  // A slave copies its master's metadata about every 12 s.
+  static constexpr MonotonicMs kStopMaxMs = 10'000;    // A slave that reconnects is silent for 5 s.
+  // A send that was queued before the stop is still stored and acknowledged. Brokers reject those that waited 200 ms.
+  static constexpr MonotonicMs kQuietMs = 250;
+  static constexpr MonotonicMs kLongestMs = 60'000;  // All steps, the rollback and two writes take less.
+
+  struct Request {
+    std::string cluster_name;  // May be empty.
+    std::string broker_name;
+    std::int64_t successor = 0;
+    // Waits for the successor's own copy of what no request can write. Without it, more messages are delivered twice.
+    bool patient = false;
+  };
+  struct Switched {
+    replication::Outcome outcome;  // Its verdict is elect_master_failed if the switch was given up.
+    std::vector<std::string> warnings{};
+  };
+  // Errors: unavailable if no role was changed, and timeout if the outcome is unknown.
+  using Done = std::move_only_function<void(const Result<Switched>&)>;
+
+  // `replica` must outlive this object.
+  PlannedSwitches(Replica& replica, BrokerCall call) : replica_(replica), call_(std::move(call)) {}
+
+  // At most one switch of a set is in progress. A request that would replace no working master is an ordinary election.
+  void begin(Request request, Done done);
+  // Ends all switches when this node no longer leads. If `enabled` is false, the leader may not notify brokers, and
+  // every request is an ordinary election.
+  void tick(bool enabled);
+
+  // What the stopped master of the set held, while its successor is being elected. Otherwise null.
+  MetadataPtr inheritance(std::string_view broker_name) const;
+
+ private:
+  class Switch;
+
+  Replica& replica_;
+  BrokerCall call_;
+  bool enabled_ = true;
+  std::map<std::string, std::shared_ptr<Switch>, std::less<>> switches_;
+};
+
+}  // namespace gantry::controller

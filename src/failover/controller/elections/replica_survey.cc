@@ -1,0 +1,95 @@
+#include "controller/elections/replica_survey.h"
+
+#include <utility>
+
+namespace gantry::controller {
+
+struct ReplicaSurvey::Visit {
+  std::vector<std::pair<std::int64_t, std::string>> slaves;  // Yet to be read.
+  Reading reading;
+  BrokerCall call{};
+  MetadataPtr master{};
+};
+
+void ReplicaSurvey::tick() {
+  if (!replica_.judges()) {
+    visit_.reset();
+    readings_.clear();
+    return;
+  }
+  if (visit_ || replica_.now() < due_) return;
+  const auto& sets = replica_.state().sets();
+  const auto next = sets.upper_bound(last_set_);
+  if (next == sets.end()) {
+    last_set_.clear();
+    due_ = replica_.now() + kPassPauseMs;
+    std::erase_if(readings_, [&](const auto& entry) { return replica_.state().find(entry.first) == nullptr; });
+    return;
+  }
+  const replication::ReplicaSet& set = next->second;
+  last_set_ = set.broker_name;
+  if (!set.master_id || set.sync_state_set.size() < 2) return;
+
+  visit_ = std::make_shared<Visit>(Visit{.reading = {*set.master_id}});
+  visit_->call = while_alive(call_, visit_);
+  for (const std::int64_t id : set.sync_state_set) {
+    if (id != set.master_id) visit_->slaves.emplace_back(id, set.address_of(id));
+  }
+  read_metadata(visit_->call, std::string(set.master_address()), kDefinitionRequests,
+                [this](const Result<MetadataPtr>& master) {
+                  if (!master) return end_visit();  // The last reading stays.
+                  visit_->master = *master;
+                  read_next_slave(*visit_);
+                });
+}
+
+void ReplicaSurvey::read_next_slave(Visit& visit) {
+  if (visit.slaves.empty()) {
+    if (visit.reading.slaves.empty()) {
+      readings_.erase(last_set_);
+    } else if (readings_.size() < kSetsMax || readings_.contains(last_set_)) {
+      readings_[last_set_] = std::move(visit.reading);
+    }
+    return end_visit();
+  }
+  read_metadata(visit.call, visit.slaves.back().second, kDefinitionRequests,
+                [this, &visit](const Result<MetadataPtr>& slave) {
+                  const std::int64_t id = visit.slaves.back().first;
+                  visit.slaves.pop_back();
+                  const auto earlier = readings_.find(last_set_);
+                  const Slave* before = earlier != readings_.end() && earlier->second.slaves.contains(id)
+                                            ? &earlier->second.slaves.at(id)
+                                            : nullptr;
+                  if (!slave) return read_next_slave(visit);
+                  for (const MetadataKey& key : missing_definitions(*visit.master, **slave)) {
+                    Slave& now = visit.reading.slaves[id];
+                    now.missing.entries[key] = visit.master->entries.at(key);
+                    if (before != nullptr && before->missing.entries.contains(key)) now.lasting.insert(key);
+                  }
+                  read_next_slave(visit);
+                });
+}
+
+void ReplicaSurvey::end_visit() {
+  visit_.reset();
+  due_ = replica_.now() + kSetPauseMs;
+}
+
+std::vector<ReplicaSurvey::Lack> ReplicaSurvey::lacks(const replication::ReplicaSet& set) const {
+  std::vector<Lack> all;
+  const auto found = readings_.find(set.broker_name);
+  if (found == readings_.end() || found->second.master_id != set.master_id) return all;
+  for (const auto& [id, slave] : found->second.slaves) {
+    if (!slave.lasting.empty()) all.push_back({id, slave.lasting});
+  }
+  return all;
+}
+
+MetadataPtr ReplicaSurvey::inheritance(const replication::ReplicaSet& set) const {
+  const auto found = readings_.find(set.broker_name);
+  if (found == readings_.end() || found->second.master_id != set.previous_master_id || !set.master_id) return nullptr;
+  const auto slave = found->second.slaves.find(*set.master_id);
+  return slave == found->second.slaves.end() ? nullptr : std::make_shared<const BrokerMetadata>(slave->second.missing);
+}
+
+}  // namespace gantry::controller

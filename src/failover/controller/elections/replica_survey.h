@@ -1,0 +1,64 @@
+// The leader compares the topics and subscription groups of each master with those of its in-sync slaves, one broker at
+// a time. It reports what a slave keeps lacking, and remembers those entries for the case that the master is lost.
+// Runs on the service thread, with no socket or clock of its own.
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <memory>
+#include <set>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "controller/elections/replica.h"
+#include "controller/metadata/metadata_transfer.h"
+
+namespace gantry::controller {
+
+class ReplicaSurvey {
+ public:
+  // Between two readings of one set. It is longer than the period of a slave's own copy, so an entry that is missing in
+  // both will not arrive by itself.
+  static constexpr MonotonicMs kPassPauseMs = 15'000;
+  static constexpr MonotonicMs kSetPauseMs = 100;
+  static constexpr std::size_t kSetsMax = 256;  // With missing entries. Further ones are not reported.
+
+  struct Lack {
+    std::int64_t broker_id = 0;
+    std::set<MetadataKey> keys;
+  };
+
+  // `replica` must outlive this object.
+  ReplicaSurvey(const Replica& replica, BrokerCall call) : replica_(replica), call_(std::move(call)) {}
+
+  void tick();
+
+  // What slaves lacked in both of the last two readings under the set's present master.
+  std::vector<Lack> lacks(const replication::ReplicaSet& set) const;
+  // The entries of the previous master that the set's new master lacked at the last reading, or null.
+  MetadataPtr inheritance(const replication::ReplicaSet& set) const;
+
+ private:
+  struct Slave {
+    BrokerMetadata missing;
+    std::set<MetadataKey> lasting;
+  };
+  struct Reading {
+    std::int64_t master_id = 0;
+    std::map<std::int64_t, Slave> slaves{};  // Only those that lack something.
+  };
+  struct Visit;
+
+  void read_next_slave(Visit& visit);
+  void end_visit();
+
+  const Replica& replica_;
+  BrokerCall call_;
+  std::shared_ptr<Visit> visit_;
+  std::string last_set_;
+  MonotonicMs due_ = 0;
+  std::map<std::string, Reading, std::less<>> readings_;
+};
+
+}  // namespace gantry::controller

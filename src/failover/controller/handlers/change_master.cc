@@ -1,0 +1,66 @@
+// Our own requests that make a given broker the master. 19023, for `gantry controller elect --broker-id` and `drain`,
+// is a planned switch. 19021, for `elect --force`, skips every check and allows an unclean election.
+#include <boost/json/parse.hpp>
+#include <boost/json/serialize.hpp>
+#include <boost/json/value.hpp>
+
+#include "controller/elections/planned_switches.h"
+#include "controller/forwarding/answers.h"
+#include "controller/forwarding/forwarder.h"
+#include "controller/handlers/handlers.h"
+
+namespace gantry::controller {
+
+namespace {
+
+Result<PlannedSwitches::Request> parse_master_change(std::string_view text) {
+  try {
+    const boost::json::value body = boost::json::parse(text);
+    return PlannedSwitches::Request{.cluster_name = std::string(body.at("cluster").as_string()),
+                                    .broker_name = std::string(body.at("set").as_string()),
+                                    .successor = body.at("broker_id").as_int64(),
+                                    .patient = true};
+  } catch (const std::exception&) {
+    return fail(Errc::invalid_argument, "expected a JSON object with cluster, set and broker_id");
+  }
+}
+
+void report_master(remoting::Reply& reply, const replication::Outcome& outcome, boost::json::object result) {
+  const bool changed = outcome.verdict == replication::Verdict::success;
+  if (!changed && outcome.verdict != replication::Verdict::master_still_exist)
+    return reply.send(code_of(outcome.verdict), outcome.remark);
+  result["changed"] = changed;
+  result["master_id"] = outcome.master_id.value_or(0);
+  result["master_address"] = outcome.master_address;
+  result["master_epoch"] = outcome.master_epoch;
+  send_body(reply, boost::json::serialize(result));
+}
+
+}  // namespace
+
+void handle_force_master(ControllerContext& controller, remoting::Request&& request) {
+  if (!controller.replica.leads()) return controller.forwarder.forward(std::move(request));
+  const auto change = parse_master_change(request.command.body);
+  if (!change) return refuse(request.reply, change.error());
+  controller.replica.force_master(
+      change->cluster_name, change->broker_name, change->successor,
+      [reply = std::move(request.reply)](const Result<replication::Applied>& applied) mutable {
+        if (!applied) return refuse(reply, applied.error());
+        report_master(reply, applied->outcome, {});
+      });
+}
+
+void handle_switch_master(ControllerContext& controller, remoting::Request&& request) {
+  if (!controller.replica.leads())
+    return controller.forwarder.forward(std::move(request), std::chrono::milliseconds(PlannedSwitches::kLongestMs));
+  auto change = parse_master_change(request.command.body);
+  if (!change) return refuse(request.reply, change.error());
+  controller.switches.begin(
+      std::move(*change), [reply = std::move(request.reply)](const Result<PlannedSwitches::Switched>& done) mutable {
+        if (!done) return refuse(reply, done.error());
+        report_master(reply, done->outcome,
+                      {{"warnings", boost::json::array(done->warnings.begin(), done->warnings.end())}});
+      });
+}
+
+}  // namespace gantry::controller

@@ -1,0 +1,136 @@
+#include "controller/metadata/metadata_transfer.h"
+
+#include <algorithm>
+#include <iterator>
+#include <optional>
+#include <set>
+#include <utility>
+
+namespace gantry::controller {
+
+namespace {
+
+constexpr std::int64_t kMetadataTimeoutMs = 5'000;
+constexpr std::size_t kWritesInFlightMax = 32;
+// A broker saves its table and registers with the name servers for each request, so many topics go in lists.
+constexpr std::size_t kTopicListMin = 8;
+constexpr std::size_t kTopicListMax = 500;
+
+class MetadataCopier : public std::enable_shared_from_this<MetadataCopier> {
+ public:
+  using Done = std::function<void(const Result<MetadataCopied>&)>;
+
+  MetadataCopier(BrokerCall call, MetadataCopy copy, Done done)
+      : call_(std::move(call)), copy_(std::move(copy)), done_(std::move(done)) {}
+
+  void start() {
+    read_metadata(call_, copy_.target_address, kMetadataRequests,
+                  [self = shared_from_this()](const Result<MetadataPtr>& target) {
+                    if (!target) return self->done_(std::unexpected(target.error()));
+                    self->plan(*target);
+                  });
+  }
+
+ private:
+  void plan(const MetadataPtr& target) {
+    result_.target = target;
+    for (MetadataGap& gap : metadata_gaps(*copy_.source, *target, copy_.system)) {
+      if (copy_.offsets_only_rise && has_reached(*target, gap)) continue;
+      (gap.writable ? gaps_ : result_.left).push_back(std::move(gap));
+    }
+    const auto is_new_topic = [](const MetadataGap& gap) {
+      return gap.key.table == MetadataTable::topics && gap.present.is_null();
+    };
+    const auto others = std::ranges::stable_partition(gaps_, is_new_topic);
+    new_topics_ = gaps_.size() - others.size();
+    create_topics();
+  }
+
+  // If a list is refused, as it is before RocketMQ 5.3, its topics are created one by one.
+  void create_topics() {
+    const std::size_t count = std::min(new_topics_ - next_, kTopicListMax);
+    if (count < kTopicListMin) return write();
+    call_(copy_.target_address, request_to_create_topics(std::span(gaps_).subspan(next_, count)), kMetadataTimeoutMs,
+          [self = shared_from_this(), count](const Result<wire::Command>& response) {
+            if (!response) return self->done_(std::unexpected(response.error()));
+            if (!succeeded(response)) return self->write();
+            self->next_ += count;
+            self->create_topics();
+          });
+  }
+
+  // A table begins only when the one before it is complete.
+  void write() {
+    while (!error_ && next_ < gaps_.size() && in_flight_ < kWritesInFlightMax) {
+      const MetadataGap& gap = gaps_[next_];
+      if (in_flight_ > 0 && gap.key.table != gaps_[next_ - 1].key.table) break;
+      const std::size_t index = next_++;
+      if (denied_.contains(gap.key.table)) {
+        result_.left.push_back(gap);
+        continue;
+      }
+      ++in_flight_;
+      call_(copy_.target_address, request_to_close(gap), kMetadataTimeoutMs,
+            [self = shared_from_this(), index](const Result<wire::Command>& response) {
+              self->written(index, response);
+            });
+    }
+    if (in_flight_ > 0) return;
+    if (error_) return done_(std::unexpected(*error_));
+    done_(result_);
+  }
+
+  void written(std::size_t index, const Result<wire::Command>& response) {
+    --in_flight_;
+    if (!response) {
+      error_ = response.error();
+    } else if (!succeeded(response)) {
+      result_.left.push_back(gaps_[index]);
+      if (result_.refusal.empty()) result_.refusal = problem_of(response);
+      if (response->code == wire::response_code::kNoPermission) denied_.insert(gaps_[index].key.table);
+    }
+    write();
+  }
+
+  BrokerCall call_;
+  MetadataCopy copy_;
+  Done done_;
+  std::vector<MetadataGap> gaps_;  // The writable ones, beginning with the topics that the target lacks.
+  std::size_t new_topics_ = 0;
+  std::size_t next_ = 0;
+  std::size_t in_flight_ = 0;
+  std::set<MetadataTable> denied_;
+  std::optional<Error> error_;
+  MetadataCopied result_;
+};
+
+}  // namespace
+
+void read_metadata(const BrokerCall& call, const std::string& address, std::span<const std::int32_t> requests,
+                   std::function<void(const Result<MetadataPtr>&)> done) {
+  struct Reading {
+    std::function<void(const Result<MetadataPtr>&)> done;
+    std::size_t awaited = 0;
+    BrokerMetadata metadata{};
+    std::optional<Error> error{};
+  };
+  const auto reading = std::make_shared<Reading>(Reading{.done = std::move(done), .awaited = requests.size()});
+  for (const std::int32_t code : requests) {
+    call(address, wire::make_request(code), kMetadataTimeoutMs, [reading, code](const Result<wire::Command>& response) {
+      if (response) {
+        add_metadata(reading->metadata, code, *response);
+      } else {
+        reading->error = response.error();
+      }
+      if (--reading->awaited > 0) return;
+      if (reading->error) return reading->done(std::unexpected(*reading->error));
+      reading->done(std::make_shared<const BrokerMetadata>(std::move(reading->metadata)));
+    });
+  }
+}
+
+void copy_metadata(const BrokerCall& call, MetadataCopy copy, std::function<void(const Result<MetadataCopied>&)> done) {
+  std::make_shared<MetadataCopier>(call, std::move(copy), std::move(done))->start();
+}
+
+}  // namespace gantry::controller

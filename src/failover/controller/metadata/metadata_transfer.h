@@ -1,0 +1,39 @@
+// Reads a broker's metadata, and copies it to another broker of the same replica set.
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <memory>
+#include <span>
+#include <string>
+#include <vector>
+
+#include "controller/metadata/broker_call.h"
+#include "controller/metadata/broker_metadata.h"
+
+namespace gantry::controller {
+
+using MetadataPtr = std::shared_ptr<const BrokerMetadata>;
+
+// Sends `requests`, which are among kMetadataRequests and not empty. Fails if the broker does not respond to one.
+void read_metadata(const BrokerCall& call, const std::string& address, std::span<const std::int32_t> requests,
+                   std::function<void(const Result<MetadataPtr>&)> done);
+
+struct MetadataCopy {
+  MetadataPtr source;
+  std::string target_address;
+  SystemTopics system;
+  bool offsets_only_rise = false;  // For a target that consumers already commit to.
+};
+
+struct MetadataCopied {
+  MetadataPtr target;             // As it was before the copy.
+  std::vector<MetadataGap> left;  // The gaps that are still open.
+  std::string refusal;            // The target's first refusal, if there was one.
+};
+
+// Reads the target, and writes every gap that a request can close. Nothing is deleted. Fails if the target does not
+// respond.
+void copy_metadata(const BrokerCall& call, MetadataCopy copy, std::function<void(const Result<MetadataCopied>&)> done);
+
+}  // namespace gantry::controller

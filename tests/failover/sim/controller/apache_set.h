@@ -1,0 +1,78 @@
+// A model of one replica set of Apache brokers with allAckInSyncStateSet=true and minInSyncReplicas=2, under load. It
+// responds to the controller's requests, and has the faults that were seen in real brokers:
+//
+// - A master that is demoted acknowledges its pending sends, and for 200 ms also those that were queued.
+// - A slave copies metadata every 12 s. With `drops_topics`, it then loses the topics that follow one with an attribute.
+// - A slave whose connection closed sleeps for 5 s, and after its handshake it is silent for haSendHeartbeatInterval.
+#pragma once
+
+#include <boost/json/object.hpp>
+#include <cstdint>
+#include <map>
+#include <random>
+#include <set>
+#include <string>
+#include <vector>
+
+#include "controller/elections/replica.h"
+#include "wire/command.h"
+
+namespace gantry::sim {
+
+struct ModelBroker {
+  using Ms = controller::MonotonicMs;
+
+  std::int64_t id = 0;
+  bool learner = false;
+  Ms stalled_until = 0;
+  Ms ha_heartbeat_ms = 5'000;
+
+  bool master = false;
+  std::int32_t epoch = 1;
+  std::int64_t master_id = 1;
+  std::set<std::int64_t> in_sync{};
+  Ms queue_open_until = 0;
+
+  std::vector<int> log{};     // The messages, by number.
+  std::size_t confirmed = 0;  // As the master.
+  std::string follows = "ha:1";
+  bool connected = true;
+  std::int64_t source = 1;  // The other end of that connection.
+  Ms resumes_at = 0;        // The end of its sleep or of its silence.
+
+  std::int64_t copies_from = 1;
+  Ms next_copy = 0;
+  Ms next_poll = 0;
+  boost::json::object topics{}, groups{}, offsets{};
+};
+
+class ApacheSet {
+ public:
+  // Broker 1 is the master, and broker 4, if there is one, is an async learner.
+  ApacheSet(controller::Replica& replica, std::mt19937_64& random, bool with_learner, bool drops_topics);
+
+  void tick();
+  wire::Command respond(ModelBroker& broker, const wire::Command& request);
+  // Adds a topic, a group and an offset to the master, as an operator and a consumer would.
+  void add_metadata(ModelBroker& master, int number);
+
+  ModelBroker& at(const std::string& address) { return brokers.at(std::stoi(address.substr(address.find(':') + 1))); }
+  bool stalled(const ModelBroker& broker) const { return replica_.now() < broker.stalled_until; }
+
+  std::map<std::int64_t, ModelBroker> brokers;
+  std::vector<int> acknowledged;
+
+ private:
+  void change_role(ModelBroker& broker, std::int64_t master_id, std::int32_t epoch);
+  void serve(ModelBroker& master);
+  void replicate(ModelBroker& slave);
+  void copy_metadata(ModelBroker& slave);
+  void poll(ModelBroker& broker);
+
+  controller::Replica& replica_;
+  std::mt19937_64& random_;
+  bool drops_topics_;
+  int next_message_ = 0;
+};
+
+}  // namespace gantry::sim

@@ -1,0 +1,118 @@
+// Planned switches whose brokers cannot be read or written. tests/failover/sim has those with stalls and lost leaders.
+#include "controller/elections/planned_switches.h"
+
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+
+#include "unit/controller/log_of_one.h"
+
+namespace gantry::controller {
+namespace {
+
+class PlannedSwitchTest : public testing::Test {
+ protected:
+  void SetUp() override {
+    log.lead(replica);
+    replica.request(replication::ImportReplicaSet{"c", "set", 3, 1, 1, 1, {1, 2}, {{1, "a:1", ""}, {2, "a:2", ""}}},
+                    [](const auto&) {});
+    pass(1'000);
+  }
+
+  void pass(MonotonicMs ms) {
+    for (const MonotonicMs until = now + ms; now < until; now += 20) {
+      replica.heartbeat({.cluster_name = "c", .broker_name = "set", .broker_id = 1, .address = "a:1"});
+      replica.heartbeat({.cluster_name = "c", .broker_name = "set", .broker_id = 2, .address = "a:2"});
+      for (const auto& send : std::exchange(responses, {})) send();
+      replica.tick();
+      log.commit(replica);
+      switches.tick(true);
+    }
+  }
+
+  // Two idle brokers that accept no write.
+  Result<wire::Command> respond(const std::string& address, std::int32_t code) {
+    if (failure) return std::unexpected(*failure);
+    wire::Command response;
+    response.code = wire::response_code::kSuccess;
+    stopped = stopped || code == wire::request_code::kNotifyBrokerRoleChanged;
+    if (code == wire::request_code::kGetBrokerEpochCache) {
+      response.body = fmt::format(R"({{"brokerName":"set","brokerId":{},"maxOffset":5}})", stopped ? 1 : 0);
+    } else if (code == wire::request_code::kUpdateAndCreateTopic) {
+      response.code = wire::response_code::kNoPermission;
+    } else {
+      response.body = fmt::format(
+          R"({{"topicConfigTable":{},"subscriptionGroupTable":{{}},"messageRequestModeMap":{{}},"offsetTable":{{3:{}}}}})",
+          topics[address], delay_offsets[address]);
+    }
+    return response;
+  }
+
+  void begin(bool patient) {
+    result.reset();
+    switches.begin({"", "set", 3 - *set().master_id, patient}, [this](const auto& done) { result = done.value(); });
+  }
+  const replication::ReplicaSet& set() const { return *replica.state().find("set"); }
+
+  MonotonicMs now = 1'000;
+  std::optional<Error> failure;
+  bool stopped = false;
+  std::map<std::string, std::string> topics{{"a:1", "{}"}, {"a:2", "{}"}};
+  std::map<std::string, int> delay_offsets;
+  std::vector<std::function<void()>> responses;
+  std::optional<PlannedSwitches::Switched> result;
+  LogOfOne log;
+  Replica replica{{}, log, {[this] { return now; }, [] { return std::int64_t{1}; }, [] {}}};
+  PlannedSwitches switches{
+      replica,
+      [this](const std::string& address, const wire::Command& request, MonotonicMs, const BrokerResponse& done) {
+        responses.emplace_back([done, response = respond(address, request.code)] { done(response); });
+      }};
+};
+
+TEST_F(PlannedSwitchTest, AMasterThatCannotBeReadIsReplacedAtOnceWithAWarning) {
+  for (const Error& error : {Error{Errc::unavailable, "refused"}, Error{Errc::timeout, "the connection closed"}}) {
+    failure = error;
+    const std::int32_t epoch = set().master_epoch;
+    replica.request(replication::AlterSyncStateSet{"set", *set().master_id, epoch, set().sync_state_set_epoch, {1, 2}},
+                    [](const auto&) {});
+    pass(40);
+    begin(true);
+    pass(400);
+    ASSERT_TRUE(result);
+    EXPECT_EQ(set().master_epoch, epoch + 1);
+    EXPECT_THAT(result->warnings, testing::ElementsAre(testing::HasSubstr("is unknown")));
+  }
+}
+
+TEST_F(PlannedSwitchTest, ASuccessorThatCannotBeGivenATopicIsRefusedAndTheMasterIsNeverStopped) {
+  topics["a:1"] = R"({"t":{}})";
+  begin(false);
+  pass(PlannedSwitches::kPrepareMaxMs + 1'000);
+  ASSERT_TRUE(result);
+  EXPECT_EQ(result->outcome.verdict, replication::Verdict::elect_master_failed);
+  EXPECT_THAT(result->outcome.remark, testing::HasSubstr(R"(it lacks 1 topic ("t"))"));
+  EXPECT_EQ(set().master_epoch, 1);
+}
+
+TEST_F(PlannedSwitchTest, WhatCannotBeWrittenIsAwaitedWhileTheMasterServes) {
+  delay_offsets["a:1"] = 7;
+  begin(true);
+  pass(8'000);
+  EXPECT_FALSE(stopped);
+  switches.begin({"", "set", 2}, [](const auto& second) { EXPECT_EQ(second.error().code, Errc::unavailable); });
+  delay_offsets = {{"a:1", 9}, {"a:2", 8}};
+  pass(2'000);
+  ASSERT_TRUE(result);
+  EXPECT_EQ(set().master_id, 2);
+  EXPECT_THAT(result->warnings, testing::ElementsAre(testing::HasSubstr("delivered twice")));
+}
+
+TEST_F(PlannedSwitchTest, MqadminDoesNotWaitForOffsetsThatCannotBeWritten) {
+  delay_offsets["a:1"] = 7;
+  begin(false);
+  pass(1'000);
+  EXPECT_EQ(set().master_id, 2);
+}
+
+}  // namespace
+}  // namespace gantry::controller
