@@ -10,12 +10,14 @@
 
 namespace gantry::scaling::loop {
 
-enum class Policy { configured, learned, threshold };
+enum class Policy { configured, learned, threshold, fixed };
 
 struct Result {
   double replica_hours = 0;
-  double late_share = 0;    // without the messages of blocked queues
-  double missed_share = 0;  // of the readings that reported a miss
+  double late_share = 0;     // without the messages of blocked queues
+  double missed_share = 0;   // of the readings that reported a miss
+  int overdue_readings = 0;  // at which a message had waited for 1.5 times the target
+  int falsely_met = 0;       // of these, those that called the target met
   int events = 0;
   int peak = 0;
   int last = 0;
@@ -33,7 +35,7 @@ class Loop {
         observer_(std::move(observer)),
         group_(scenario, seed),
         random_(seed + 13),
-        replicas_(scenario.initial) {}
+        replicas_(policy == Policy::fixed ? scenario.fixed_size : scenario.initial) {}
 
   Result run() {
     recommendations_.emplace_back(0, replicas_);
@@ -42,7 +44,7 @@ class Loop {
       group_.advance(t, replicas_);
       result_.replica_hours += group_.running() / 3'600.0;
       if (t == 0 || t == scenario_.restart_at) start_scalers();
-      if (t % kSyncSeconds == kSyncSeconds - 1) sync(t + 1);
+      if (t % kSyncSeconds == kSyncSeconds - 1 && policy_ != Policy::fixed) sync(t + 1);
     }
     result_.late_share = group_.finish_late_share();
     result_.last = replicas_;
@@ -90,6 +92,11 @@ class Loop {
       offsets.slot = queue % scenario_.slots();
       offsets.topic = scenario_.topic_of(queue);
     }
+    if (scenario_.hidden_cache > 0) {
+      PartitionOffsets& offsets = sample.partitions.front();
+      offsets.lag = std::max(0.0, offsets.lag - scenario_.hidden_cache * group_.members());
+      sample.members = sample.hosts = std::nullopt;
+    }
     if (scenario_.exports_busy_share) sample.busy_share = group_.busy_share(t);
     return sample;
   }
@@ -104,8 +111,10 @@ class Loop {
       const auto found = scaler.reports.find(pod.id);
       if (found == scaler.reports.end()) continue;
       MemberReport& report = sample.reports.emplace_back(found->second.report);
-      for (size_t i = 0; i < report.queues.size(); ++i)
-        report.queues[i].unfetched = group_.produced(report.queues[i].partition) - found->second.fetched[i];
+      for (size_t i = 0; i < report.queues.size(); ++i) {
+        MemberReport::Queue& queue = report.queues[i];
+        if (queue.partition >= 0) queue.unfetched = group_.produced(queue.partition) - found->second.fetched[i];
+      }
     }
     bool has_old_lag = false;
     scaler.produced.resize(sample.partitions.size());
@@ -121,7 +130,7 @@ class Loop {
   double main_proposal(Scaler& scaler, int t) {
     FlowSample sample = offsets_at(t);
     const double threshold = std::max(1.0, std::round(scenario_.capacity * scenario_.target / 2));
-    double lag = 0;
+    double lag = group_.lag(group_.retry_queue());
     for (int queue = 0; queue < std::ssize(sample.partitions); ++queue) {
       // The threshold has excludePersistentLag.
       if (policy_ != Policy::threshold || !scenario_.blocked || !scenario_.blocked(t, queue))
@@ -135,6 +144,10 @@ class Loop {
     if (metric.delay->missed) {
       result_.causes.insert(metric.delay->cause);
       result_.missed_share += static_cast<double>(kSyncSeconds) / scenario_.duration;
+    }
+    if (group_.longest_wait_s(t) > 1.5 * scenario_.target) {
+      ++result_.overdue_readings;
+      result_.falsely_met += metric.delay->summary.contains(" is met") ? 1 : 0;
     }
     if (!metric.delay->member_warning.empty()) result_.warnings.insert(metric.delay->member_warning);
     if (observer_) observer_(t, replicas_, flow, metric);

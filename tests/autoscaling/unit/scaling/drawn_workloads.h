@@ -3,6 +3,10 @@
 
 #include <fmt/format.h>
 
+#include <cstdlib>
+#include <sstream>
+#include <stdexcept>
+
 #include "closed_loop.h"
 
 namespace gantry::scaling::loop {
@@ -117,20 +121,39 @@ inline Scenario draw_workload(unsigned seed) {
   return drawn;
 }
 
-// Compares a delay target without replicaCapacity with a threshold that was derived from the true capacity.
+// The seeds of GANTRY_WORKLOADS=FIRST-LAST, or else the given ones.
+inline std::pair<unsigned, unsigned> chosen_seeds(unsigned first, unsigned last) {
+  const char* seeds = std::getenv("GANTRY_WORKLOADS");
+  char dash = 0;
+  if (seeds != nullptr && !(std::istringstream(seeds) >> first >> dash >> last))
+    throw std::invalid_argument("GANTRY_WORKLOADS must be FIRST-LAST");
+  return {first, last};
+}
+
+// Compares a delay target without replicaCapacity with a threshold that was derived from the true capacity. Where
+// more replicas cannot help, a threshold runs away too, so the yardstick is a fixed size.
 struct Comparison {
   Comparison(const Scenario& scenario, unsigned seed)
-      : ours(Loop(scenario, Policy::learned, seed).run()), threshold(Loop(scenario, Policy::threshold, seed).run()) {}
+      : ours(Loop(scenario, Policy::learned, seed).run()), threshold(Loop(scenario, Policy::threshold, seed).run()) {
+    if (scenario.fixed_size > 0) fixed = Loop(scenario, Policy::fixed, seed).run();
+  }
 
-  double cost() const { return ours.replica_hours / threshold.replica_hours; }
+  double cost() const { return ours.replica_hours / fixed.value_or(threshold).replica_hours; }
   // Being on time may cost more where the threshold is late.
-  double cost_allowed() const { return threshold.late_share <= 0.01 ? 1.3 : 2; }
-  double late_excess() const { return ours.late_share - std::max(0.01, threshold.late_share); }
+  double cost_allowed() const { return fixed || threshold.late_share <= 0.01 ? 1.3 : 2; }
+  double late_excess() const {
+    return ours.late_share - std::max(0.01, fixed ? 1.1 * fixed->late_share : threshold.late_share);
+  }
   bool passes() const { return cost() <= cost_allowed() && late_excess() <= 0; }
   bool is_far_off() const { return cost() > 1.5 * cost_allowed() || late_excess() > 0.03; }
+  std::string text() const {
+    return fmt::format("cost {:.2f}, {:.1f} % late, {} {:.1f} % late", cost(), 100 * ours.late_share,
+                       fixed ? "fixed size" : "threshold", 100 * fixed.value_or(threshold).late_share);
+  }
 
   Result ours;
   Result threshold;
+  std::optional<Result> fixed;
 };
 
 }  // namespace gantry::scaling::loop

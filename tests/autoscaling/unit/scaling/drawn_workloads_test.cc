@@ -5,18 +5,11 @@
 
 #include <gtest/gtest.h>
 
-#include <cstdlib>
-#include <sstream>
-
 namespace gantry::scaling::loop {
 namespace {
 
 TEST(DrawnWorkloads, AreOnTimeAtAboutTheCostOfAThreshold) {
-  unsigned first = 1'001, last = 1'100;
-  if (const char* seeds = std::getenv("GANTRY_WORKLOADS")) {
-    char dash = 0;
-    ASSERT_TRUE(std::istringstream(seeds) >> first >> dash >> last) << "GANTRY_WORKLOADS must be FIRST-LAST";
-  }
+  const auto [first, last] = chosen_seeds(1'001, 1'100);
   double count = 0, passed = 0, far_off = 0, on_time = 0, log_cost = 0;
   for (unsigned seed = first; seed <= last; ++seed) {
     const Scenario scenario = draw_workload(seed);
@@ -27,8 +20,7 @@ TEST(DrawnWorkloads, AreOnTimeAtAboutTheCostOfAThreshold) {
     on_time += compared.ours.late_share <= 0.01 ? 1 : 0;
     log_cost += std::log(compared.cost());
     if (compared.passes() && first != last) continue;
-    fmt::print("seed {}: cost {:.2f}, {:.1f} % late, threshold {:.1f} % late; {}\n", seed, compared.cost(),
-               100 * compared.ours.late_share, 100 * compared.threshold.late_share, scenario.about);
+    fmt::print("seed {}: {}; {}\n", seed, compared.text(), scenario.about);
   }
   const double cost = std::exp(log_cost / count);
   fmt::print("{} workloads: {} pass, {} far off, {} on time, cost {:.2f}\n", count, passed, far_off, on_time, cost);

@@ -4,7 +4,7 @@
 #include <algorithm>
 #include <numeric>
 
-#include "loop_scenario.h"
+#include "loop_dependency.h"
 #include "scaling/delay/flow.h"
 
 namespace gantry::scaling::loop {
@@ -18,12 +18,13 @@ struct PodReport {
 class ModelledGroup {
  public:
   ModelledGroup(const Scenario& scenario, unsigned seed)
-      : scenario_(scenario), arrivals_(seed), random_(seed + 7), queues_(scenario.queues) {
+      : scenario_(scenario), arrivals_(seed), random_(seed + 7), dependency_(scenario), queues_(scenario.queues + 1) {
     for (int i = 0; i < scenario.initial; ++i) create_pod(0, 0);
   }
 
   // Runs second `t`, in which the workload should have `replicas`.
   void advance(int t, int replicas) {
+    dependency_.advance(t);
     produce(t);
     reconcile(t, replicas);
     update_members(t);
@@ -39,10 +40,20 @@ class ModelledGroup {
   }
   double produced(int queue) const { return static_cast<double>(queues_[queue].log.size()); }
   double lag(int queue) const { return produced(queue) - static_cast<double>(queues_[queue].committed); }
+  int retry_queue() const { return scenario_.queues; }
+
+  // How long the oldest message has waited for its handler.
+  double longest_wait_s(int t) const {
+    double longest_s = 0;
+    for (const Queue& one : queues_) {
+      if (one.next < one.log.size()) longest_s = std::max(longest_s, t - one.log[one.next]);
+    }
+    return longest_s;
+  }
 
   // The share of messages whose handling started after the target, without those of blocked queues. Call it once.
   double finish_late_share() {
-    for (int queue = 0; queue < scenario_.queues; ++queue) {
+    for (int queue = 0; queue <= retry_queue(); ++queue) {
       const Queue& one = queues_[queue];
       for (size_t i = one.next; i < one.log.size(); ++i) record(queue, one.log[i], scenario_.duration);
     }
@@ -51,19 +62,30 @@ class ModelledGroup {
 
   // As in Java's client, the means cover a minute and change every ten seconds.
   PodReport report(const Pod& pod, int t) const {
-    PodReport result{{.at_ms = int64_t{t} * 1'000, .threads = scenario_.reported_threads}, {}};
+    PodReport result{{.at_ms = int64_t{t} * 1'000,
+                      .threads = scenario_.hides_threads ? 0 : scenario_.reported_threads,
+                      .is_ordered = scenario_.is_ordered},
+                     {}};
     const double span_s = std::clamp(t / 10 * 10 - pod.joined_s, 1, 60);
-    for (int topic = 0; topic < scenario_.topics; ++topic) {
+    for (int topic = 0; topic <= scenario_.topics; ++topic) {
       const Pod::Handled sum = handled_by(pod, t, topic);
-      result.report.topics.push_back({topic, sum.messages / span_s, sum.seconds / std::max(1.0, sum.messages)});
+      const double handling_s =
+          scenario_.hides_threads ? 0 : sum.seconds / std::max(1.0, sum.messages) / scenario_.batch_max;
+      result.report.topics.push_back({topic < scenario_.topics ? topic : -1, sum.messages / span_s, handling_s});
     }
     if (scenario_.shared) return result;
     for (const int queue : pod.queues) {
       const Queue& one = queues_[queue];
-      const auto running = std::ranges::count_if(one.running, [t](const auto& message) { return message.second > t; });
       const size_t waiting = std::min<size_t>(1'000, one.log.size() - one.next);
-      result.report.queues.push_back({queue, static_cast<double>(running + waiting), 0});
-      result.fetched.push_back(static_cast<double>(one.next + waiting));
+      // The client states its newest unfinished message, and not how far it has fetched.
+      size_t running = 0, fetched = one.next + waiting;
+      for (const auto& [offset, end_s] : one.running) {
+        if (end_s <= t) continue;
+        ++running;
+        if (waiting == 0) fetched = offset + 1;
+      }
+      result.report.queues.push_back({queue < retry_queue() ? queue : -1, static_cast<double>(running + waiting), 0});
+      result.fetched.push_back(static_cast<double>(fetched));
     }
     return result;
   }
@@ -82,6 +104,7 @@ class ModelledGroup {
     size_t next = 0;          // the first message whose handling has not started
     size_t committed = 0;
     std::deque<std::pair<size_t, double>> running;  // the offset and the end of each message after `committed`
+    double free_s = 0;                              // when an orderly listener can take the next one
   };
 
   static Pod::Handled handled_by(const Pod& pod, int t, int topic) {
@@ -94,13 +117,23 @@ class ModelledGroup {
     return sum;
   }
 
+  int pick_queue() {
+    const std::vector<double>& sums = scenario_.queue_weights;
+    if (sums.empty()) return arrivals_.below(scenario_.queues_per_topic());
+    return static_cast<int>(std::ranges::lower_bound(sums, arrivals_.uniform() * sums.back()) - sums.begin());
+  }
+
   void produce(int t) {
     const int size = scenario_.queues_per_topic();
     const auto send = [&](double at) {
-      const int queue = scenario_.pick_topic ? scenario_.pick_topic(t, arrivals_) * size + arrivals_.below(size)
-                                             : arrivals_.below(scenario_.queues);
-      queues_[queue].log.push_back(at);
+      if (!scenario_.pick_topic) return queues_[arrivals_.below(scenario_.queues)].log.push_back(at);
+      const int first = scenario_.pick_topic(t, arrivals_) * size;
+      queues_[first + pick_queue()].log.push_back(at);
     };
+    while (const auto retry = retries_.take_due(t + 1)) {
+      queues_.back().log.push_back(retry->due_s);
+      attempts_.push_back(retry->attempts);
+    }
     for (int left = scenario_.batch ? scenario_.batch(t) : 0; left > 0; --left) send(t);
     const double rate = scenario_.rate(t);
     if (rate <= 0) return;
@@ -160,7 +193,7 @@ class ModelledGroup {
 
   void rebalance(int t) {
     paused_until_s_ = t == 0 || scenario_.shared ? 0 : t + scenario_.pause;
-    for (int queue = 0; queue < scenario_.queues; ++queue) commit(queue, t);
+    for (int queue = 0; queue <= retry_queue(); ++queue) commit(queue, t);
     std::vector<Pod*> group;
     for (Pod& pod : pods_) {
       if (pod.is_member) group.push_back(&pod);
@@ -174,18 +207,22 @@ class ModelledGroup {
       for (int n = 0; n < count; ++n, ++slot) {
         for (int queue = slot % slots; queue < scenario_.queues; queue += slots) group[i]->queues.push_back(queue);
       }
+      if (i == 0 || scenario_.shared) group[i]->queues.push_back(retry_queue());
     }
   }
 
   bool has_next(int queue, int t) const {
-    return queues_[queue].next < queues_[queue].log.size() && !(scenario_.blocked && scenario_.blocked(t, queue));
+    const Queue& one = queues_[queue];
+    return one.next < one.log.size() && one.free_s < t + 1 && !(scenario_.blocked && scenario_.blocked(t, queue));
   }
 
   // Returns -1 if the pod has nothing to consume.
   int next_queue(Pod& pod, int t) {
     int oldest = -1;
     const bool fetches = scenario_.in_turns && pod.fetched.empty();
-    const auto head = [this](int queue) { return queues_[queue].log[queues_[queue].next]; };
+    const auto head = [this](int queue) {
+      return std::max(queues_[queue].log[queues_[queue].next], queues_[queue].free_s);
+    };
     for (const int queue : pod.queues) {
       if (!has_next(queue, t)) continue;
       if (fetches) pod.fetched.insert(pod.fetched.end(), queues_[queue].log.size() - queues_[queue].next, queue);
@@ -211,13 +248,27 @@ class ModelledGroup {
     one.committed = one.running.empty() || scenario_.shared ? one.next - one.running.size() : one.running.front().first;
   }
 
+  // Returns how long the handler takes.
+  double call(const Pod& pod, double start_s, int attempt) {
+    constexpr double kRejectionSeconds = 0.01;
+    const bool is_rejected = dependency_.rejects(start_s);
+    double seconds = kRejectionSeconds;
+    if (!is_rejected) {
+      seconds = scenario_.handling ? scenario_.handling(start_s, pod, random_) : scenario_.threads / scenario_.capacity;
+      seconds = dependency_.call(start_s, seconds);
+    }
+    if (is_rejected || (scenario_.failing_share > 0 && random_.chance(scenario_.failing_share)))
+      retries_.add(start_s + seconds, attempt);
+    return seconds;
+  }
+
   void handle(Pod& pod, int queue) {
     Queue& one = queues_[queue];
     pod.queue = queue;
     std::ranges::pop_heap(pod.free_s, std::greater());
-    const double arrived_s = one.log[one.next], start_s = std::max(pod.free_s.back(), arrived_s);
-    const double seconds =
-        scenario_.handling ? scenario_.handling(start_s, pod, random_) : scenario_.threads / scenario_.capacity;
+    const double arrived_s = one.log[one.next], start_s = std::max({pod.free_s.back(), arrived_s, one.free_s});
+    const double seconds = call(pod, start_s, queue == retry_queue() ? attempts_[one.next] + 1 : 1);
+    if (scenario_.is_ordered) one.free_s = start_s + seconds;
     record(queue, arrived_s, start_s);
     one.running.emplace_back(one.next++, start_s + seconds);
     pod.free_s.back() = start_s + seconds;
@@ -248,7 +299,10 @@ class ModelledGroup {
   const Scenario& scenario_;
   Random arrivals_;
   Random random_;
-  std::vector<Queue> queues_;
+  Dependency dependency_;
+  RetrySchedule retries_;
+  std::vector<int> attempts_;  // that have failed, for each message of the retry queue
+  std::vector<Queue> queues_;  // the last one holds the retries
   std::vector<Pod> pods_;
   int pod_count_ = 0;
   int version_ = 0;

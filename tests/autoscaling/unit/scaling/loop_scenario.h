@@ -96,6 +96,18 @@ struct Scenario {
   std::function<int(int, Random&)> pick_topic{};  // for a message at this time; by default any
   std::vector<double> listeners{};  // The arrival rates of further groups in each pod, each with its own trigger.
   bool states_options = true;       // The trigger has rebalanceCostSeconds and commitIntervalSeconds.
+
+  bool is_ordered = false;              // Each queue has one message in progress at a time.
+  bool hides_threads = false;           // Its reports leave out the threads, as those of Go's client do.
+  int batch_max = 1;                    // The listener accepts batches, but gets single messages.
+  int hidden_cache = 0;                 // Offsets move on delivery, and each pod holds up to this many messages unseen.
+  std::vector<double> queue_weights{};  // running sums, for the queues of one topic; by default even
+  std::function<double(int)> shared_calls{};  // that a shared dependency runs at full speed; more slow all down
+  double contention = 0;                      // how much its total throughput falls beyond that
+  double failing_share = 0;                   // of the calls; they take their usual time, and are retried
+  std::function<bool(double)> is_down{};      // all calls fail at once
+  double rejects_beyond = 0;                  // calls a second
+  int fixed_size = 0;                         // If more replicas cannot help: the size that just reaches the limit.
   std::string about{};
 
   int queues_per_topic() const { return queues / topics; }
