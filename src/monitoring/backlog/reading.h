@@ -94,6 +94,15 @@ struct LagReading {
   bool background = false;          // its records are no work for a delay target: table updates or delayed retries
   bool compacted = false;           // old offsets may hold no record
   bool mixes_tasks = false;         // the assignor balances the number of tasks, and not each sub-topology
+  bool assigns_ranges = true;       // each member gets consecutive partitions, as by RocketMQ's default too
+  // Members with different subscriptions, such as Spring's listeners. Empty while the assignment does not show them.
+  struct Listener {
+    std::int32_t number = 0;   // the same for all topics that these members read
+    std::int32_t members = 0;  // that have a partition
+
+    bool operator==(const Listener&) const = default;
+  };
+  std::optional<Listener> listener{};
   // These describe the whole group, as in scaling::FlowSample.
   std::optional<double> busy_share{};
   std::optional<double> pause_s{};

@@ -33,4 +33,29 @@ TaskGroups task_groups_by_assignment(const GroupDescription& group) {
   return numbers;
 }
 
+std::vector<Listener> listeners_by_assignment(const GroupDescription& group) {
+  if (group.rebalancing || group.members.empty()) return {};
+  // The range assignor gives a subscriber each of its topics, and the others even out the partitions of equal subscribers.
+  const auto [fewest, most] =
+      std::ranges::minmax_element(group.members, {}, [](const auto& one) { return one.assignment.size(); });
+  const bool differ = group.assignor == "range" || most->assignment.size() > fewest->assignment.size() + 1;
+  std::vector<Listener> listeners;
+  for (const GroupMember& member : group.members) {
+    if (member.assignment.empty()) continue;
+    Listener merged{.members = 1};
+    for (const TopicPartition& partition : member.assignment) merged.topics.insert(partition.topic);
+    std::erase_if(listeners, [&](const Listener& other) {
+      if (differ &&
+          std::ranges::none_of(other.topics, [&](const auto& topic) { return merged.topics.contains(topic); }))
+        return false;
+      merged.topics.insert(other.topics.begin(), other.topics.end());
+      merged.members += other.members;
+      return true;
+    });
+    listeners.push_back(std::move(merged));
+  }
+  std::ranges::sort(listeners, {}, &Listener::topics);
+  return listeners;
+}
+
 }  // namespace gantry::kafka

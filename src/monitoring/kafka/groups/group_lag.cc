@@ -162,6 +162,8 @@ std::vector<lag::LagReading> to_topic_readings(const GroupLag& group, std::int64
   const auto members = count_main_members(group, background ? left_out : std::set<std::string>());
   const std::string warming_up = what_group_awaits(group, restoring);
   const TaskGroups task_groups = task_groups_of(group);
+  const auto listeners =
+      group.description && !group.is_streams ? listeners_by_assignment(*group.description) : std::vector<Listener>();
   std::vector<lag::LagReading> readings;
   for (const auto partitions : group.by_topic()) {
     lag::LagReading& reading = readings.emplace_back(to_reading(group, partitions));
@@ -171,6 +173,11 @@ std::vector<lag::LagReading> to_topic_readings(const GroupLag& group, std::int64
     reading.idle_consumers = members ? members->idle : 0;
     reading.warming_up = warming_up;
     reading.is_serial = true;
+    reading.assigns_ranges = group.description && group.description->assignor == "range";
+    const auto listener =
+        std::ranges::find_if(listeners, [&](const auto& one) { return one.topics.contains(reading.topic); });
+    if (listener != listeners.end())
+      reading.listener = {static_cast<std::int32_t>(listener - listeners.begin()), listener->members};
     reading.background = left_out.contains(reading.topic);
     reading.compacted = group.is_compacted.contains(reading.topic) && group.is_compacted.at(reading.topic);
     // Only a Streams group of KIP-1071 has commits but no description.

@@ -34,6 +34,19 @@ TEST(Copartitioning, ListenersWithTheirOwnSubscriptionsAreSeparate) {
             (TaskGroups{{"a", 0}, {"b", 1}, {"c", 0}}));
 }
 
+TEST(Listeners, AreFoundOnlyWhereOneSubscriptionCannotExplainTheAssignment) {
+  const auto members_of = [](const char* assignor, const std::vector<std::string>& members) {
+    std::vector<std::int32_t> counts;
+    for (const Listener& one : listeners_by_assignment(assigned_by(assignor, members))) counts.push_back(one.members);
+    return counts;
+  };
+  using testing::ElementsAre;
+  EXPECT_THAT(members_of("range", {"b0", "a0 c0", "a1", "c1", ""}), ElementsAre(3, 1));
+  EXPECT_THAT(members_of("range", {"a0 b0", "b1"}), ElementsAre(2));
+  EXPECT_THAT(members_of("roundrobin", {"a0", "a1", "b0", "b1"}), ElementsAre(4));
+  EXPECT_THAT(members_of("uniform", {"a0 a1 a2", "a3 a4 a5", "b0", "b1"}), ElementsAre(2, 2));
+}
+
 TEST(Copartitioning, ATopicWithoutAnAssignmentSharesNothing) {
   GroupLag group{"billing", {{{"a", 0}}, {{"b", 0}}, {{"c", 0}}}, {}};
   EXPECT_EQ(task_groups_of(group), (TaskGroups{{"a", 0}, {"b", 1}, {"c", 2}}));
