@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <vector>
 
+#include "backlog/consumer_reports.h"
 #include "scaling/delay/flow_estimator.h"
 #include "triggers/member_reports.h"
 
@@ -21,6 +22,41 @@ double produced_in(const scaling::FlowSample& sample) {
   double produced = 0;
   for (const scaling::PartitionOffsets& partition : sample.partitions) produced += partition.produced;
   return produced;
+}
+
+// With pullInterval, each queue gives at most one pull in each interval, however many consumers there are.
+std::optional<double> pulled_max(const Readings& readings) {
+  const auto& reports = readings.front()->reports;
+  if (!reports || reports->members.empty()) return std::nullopt;
+  const lag::ConsumerReport& report = *reports->members.front();
+  if (report.pull_interval_ms == 0 || report.pull_batch == 0) return std::nullopt;
+  double queues = 0;
+  for (const auto& reading : readings) queues += static_cast<double>(reading->queues.size());
+  return queues * report.pull_batch * 1'000 / report.pull_interval_ms;
+}
+
+Measurements with_capacity(Measurements measured, const std::vector<scaling::FlowSample>& samples,
+                           int consumers_per_replica, std::int64_t commit_interval_s) {
+  scaling::FlowEstimator estimator({.target_s = kMeasuringTargetSeconds,
+                                    .replica_capacity = std::nullopt,
+                                    .rebalance_cost_s = std::nullopt,
+                                    .consumers_per_replica = consumers_per_replica,
+                                    .commit_interval_s = static_cast<double>(commit_interval_s)});
+  scaling::Flow flow;
+  std::vector<double> capacities;
+  for (const scaling::FlowSample& sample : samples) {
+    flow = estimator.update(sample);
+    if (flow.saturated_capacity) capacities.push_back(*flow.saturated_capacity / flow.mean_weight);
+  }
+  measured.capacity_at_least = flow.capacity.best / flow.mean_weight;
+  // One measurement spans only a few commits, so it can be a quarter off, and replicaCapacity limits the scaler for good.
+  std::ranges::sort(capacities);
+  if (!capacities.empty()) measured.capacity = capacities[capacities.size() / 2];
+  if (flow.reported_capacity) measured.reported_capacity = *flow.reported_capacity / flow.mean_weight;
+  if (flow.unbatched_capacity) measured.unbatched_capacity = *flow.unbatched_capacity / flow.mean_weight;
+  // Saturated consumers report about the throughput that they reach. Otherwise slow messages held the offsets back.
+  if (measured.capacity < kReportedShareMin * measured.reported_capacity.value_or(0)) measured.capacity.reset();
+  return measured;
 }
 
 std::string why_incomplete(const Readings& readings) {
@@ -52,6 +88,12 @@ Result<void> GroupWatch::add(const Readings& readings, std::chrono::milliseconds
   sample->partition_name = nullptr;  // It refers to the readings.
   if (!facts_.consumers && replicas_) sample->members = *replicas_ * consumers_per_replica_;
   for (const auto& reading : readings) track_topic(*reading, at);
+  for (const auto& part : split_.split(readings, consumers_per_replica_, replicas_)) {
+    Listener& listener = listeners_[part.name];
+    listener.consumers_per_replica = part.consumers_per_replica;
+    if (auto own = listener.sampler.sample(part.readings, false, at.count()))
+      listener.samples.emplace_back(std::move(*own)).partition_name = nullptr;
+  }
   if (samples_.empty()) first_ = readings;
   last_ = readings;
   samples_.push_back(std::move(*sample));
@@ -106,25 +148,15 @@ Measurements GroupWatch::measurements() const {
   measured.skips_old_records = skips_old_records();
 
   const auto commit_interval_s = measured.commit_interval_s.value_or(default_commit_interval_s(facts_));
-  scaling::FlowEstimator estimator({.target_s = kMeasuringTargetSeconds,
-                                    .replica_capacity = std::nullopt,
-                                    .rebalance_cost_s = std::nullopt,
-                                    .consumers_per_replica = consumers_per_replica_,
-                                    .commit_interval_s = static_cast<double>(commit_interval_s)});
-  scaling::Flow flow;
-  std::vector<double> capacities;
-  for (const scaling::FlowSample& sample : samples_) {
-    flow = estimator.update(sample);
-    if (flow.saturated_capacity) capacities.push_back(*flow.saturated_capacity / flow.mean_weight);
-  }
-  measured.capacity_at_least = flow.capacity.best / flow.mean_weight;
-  // One measurement spans only a few commits, so it can be a quarter off, and replicaCapacity limits the scaler for good.
-  std::ranges::sort(capacities);
-  if (!capacities.empty()) measured.capacity = capacities[capacities.size() / 2];
-  if (flow.reported_capacity) measured.reported_capacity = *flow.reported_capacity / flow.mean_weight;
-  // Saturated consumers report about the throughput that they reach. Otherwise slow messages held the offsets back.
-  if (measured.capacity < kReportedShareMin * measured.reported_capacity.value_or(0)) measured.capacity.reset();
-  return measured;
+  measured.pulled_max = pulled_max(last_);
+  if (listeners_.empty()) return with_capacity(measured, samples_, consumers_per_replica_, commit_interval_s);
+  // Another listener's cheap records would make a replica look faster than it is.
+  measured.has_listeners = true;
+  std::vector<Measurements> each;
+  for (const auto& [name, listener] : listeners_)
+    each.push_back(with_capacity(measured, listener.samples, listener.consumers_per_replica, commit_interval_s));
+  return std::ranges::min(each, {},
+                          [](const Measurements& one) { return one.capacity.value_or(one.capacity_at_least); });
 }
 
 }  // namespace gantry::init

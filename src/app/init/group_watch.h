@@ -3,7 +3,7 @@
 
 #include "init/commit_timer.h"
 #include "init/group_facts.h"
-#include "triggers/flow_sampler.h"
+#include "triggers/listener_split.h"
 
 namespace gantry::init {
 
@@ -11,9 +11,12 @@ namespace gantry::init {
 struct Measurements {
   std::optional<std::int64_t> commit_interval_s;  // at least 1
   std::optional<double> arrival_rate;
-  std::optional<double> capacity;           // of one replica, while the group was saturated
-  double capacity_at_least = 0;             // what one replica was seen to handle
-  std::optional<double> reported_capacity;  // by the consumers' threads and handling time; an upper bound
+  std::optional<double> capacity;            // of one replica, while the group was saturated
+  double capacity_at_least = 0;              // what one replica was seen to handle
+  std::optional<double> reported_capacity;   // by the consumers' threads and handling time; an upper bound
+  std::optional<double> unbatched_capacity;  // the same for a batch listener, if each call has one message
+  std::optional<double> pulled_max;          // by the whole group, if the consumers pause between their pulls
+  bool has_listeners = false;  // Members read different topics, and the capacities are those of the slowest.
   // The members kept up without reading GroupFacts::passed_over, as with auto.offset.reset=latest.
   bool skips_old_records = false;
 };
@@ -46,6 +49,13 @@ class GroupWatch {
   std::vector<scaling::FlowSample> samples_;  // the caller limits their number
   Readings first_;                            // of the complete ones
   Readings last_;
+  struct Listener {
+    std::int32_t consumers_per_replica = 1;
+    triggers::FlowSampler sampler{};
+    std::vector<scaling::FlowSample> samples{};
+  };
+  triggers::ListenerSplit split_;
+  std::map<std::string, Listener> listeners_;  // only if there are several
   bool has_failed_ = false;
 };
 

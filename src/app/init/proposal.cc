@@ -290,7 +290,10 @@ class Proposer {
     }
     const std::string doubt = why_offsets_overstate_records(facts_);
     out_.capacity = request_.capacity || !doubt.empty() ? request_.capacity : measured_.capacity;
-    if (out_.capacity) {
+    if (measured_.has_listeners && !request_.capacity) {
+      add("replicaCapacity", std::nullopt,
+          "the members read different topics, and the scaler measures each set of them");
+    } else if (out_.capacity) {
       add("replicaCapacity", rate_value(*out_.capacity),
           request_.capacity ? "from --capacity" : "messages a second, measured while the group was behind");
     } else if (!doubt.empty()) {
@@ -300,6 +303,9 @@ class Proposer {
       add("replicaCapacity", std::nullopt,
           fmt::format("not needed: the scaler reads the consumers' reports, now {} messages a second",
                       rate_value(*measured_.reported_capacity)));
+    } else if (measured_.unbatched_capacity) {
+      add("replicaCapacity", std::nullopt,
+          "a batch listener does not report how full its batches are; the scaler measures it at the next backlog");
     } else if (facts_.consumers || request_.replicas) {
       add("replicaCapacity", std::nullopt,
           "no lasting backlog to measure it by; the scaler measures it at the next one");
@@ -309,10 +315,18 @@ class Proposer {
       warn("the group's members cannot be counted; set --replicas to measure the capacity, or set --capacity");
     }
     if (!out_.capacity) out_.capacity = measured_.reported_capacity;
-    const double rate = out_.capacity.value_or(doubt.empty() ? measured_.capacity_at_least : 0);
+    if (measured_.pulled_max) {
+      warn(
+          fmt::format("pullInterval limits the whole group to {} messages a second, whatever its size; set it to 0, or "
+                      "raise pullBatchSize",
+                      rate_value(*measured_.pulled_max)));
+    }
+    const double seen = doubt.empty() ? measured_.capacity_at_least : 0;
+    const double rate = out_.capacity.value_or(std::max(seen, measured_.unbatched_capacity.value_or(0)));
     out_.lag_threshold = std::max<std::int64_t>(kLagThresholdMin, std::llround(rate * target_s / 2));
+    const char* basis = rate > seen ? "of one replica with batches of one" : "that one replica was seen to handle";
     std::string reason = fmt::format("half the target at the {} messages a second {}", rate_value(rate),
-                                     out_.capacity ? "of one replica" : "that one replica was seen to handle");
+                                     out_.capacity ? "of one replica" : basis);
     if (!out_.capacity && out_.lag_threshold < kAssumedLagThreshold) {
       out_.lag_threshold = kAssumedLagThreshold;
       reason = "ASSUMED: messages per replica while the capacity is unknown";

@@ -213,7 +213,9 @@ class RocketmqGroup : public LiveGroup {
     if (reading.pop && !reading.in_flight && !std::exchange(facts.hides_in_flight, true)) {
       facts.warnings.emplace_back(
           "the lag leaves out the messages that the POP consumers hold, so they can be stopped while busy; "
-          "it includes them if the consumers connect through a current gantry proxy");
+          "it includes them if the consumers connect through a current gantry proxy. Unless they report their work, "
+          "as gRPC consumers do not, a delay target cannot be held: the wait is unknown, and the group shrinks only "
+          "with replicaCapacity; a smaller maxCacheMessageCount hides fewer messages");
     }
     std::ranges::copy(reading.warnings, std::back_inserter(facts.warnings));
   }

@@ -14,11 +14,12 @@ struct DelayOptions {
   std::optional<double> rebalance_cost_s;  // absent: no scale-out is declined
   std::optional<double> startup_s{};       // until a new replica works; a longer measurement replaces it
   int consumers_per_replica = 1;
-  double commit_interval_s = 5;  // how far committed offsets may trail the work; RocketMQ's clients use 5 s
-  bool detect_bottleneck = false;
+  double commit_interval_s = 5;             // how far committed offsets may trail the work; RocketMQ's clients use 5 s
+  std::optional<bool> detect_bottleneck{};  // absent: on with a target
   double bottleneck_probe_s = 600;
 
-  bool enabled() const { return target_s || rebalance_cost_s || detect_bottleneck; }
+  bool enabled() const { return target_s || rebalance_cost_s || detects_bottleneck(); }
+  bool detects_bottleneck() const { return detect_bottleneck.value_or(target_s.has_value()); }
 };
 
 }  // namespace gantry::scaling

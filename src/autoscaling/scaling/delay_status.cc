@@ -10,6 +10,8 @@ std::string_view to_string(MissCause cause) {
     case MissCause::slow_partition: return "slow_partition";
     case MissCause::at_maximum: return "at_maximum";
     case MissCause::bottleneck: return "bottleneck";
+    case MissCause::ordered_queues: return "ordered_queues";
+    case MissCause::retry_queue: return "retry_queue";
     case MissCause::warming_up: return "warming_up";
     case MissCause::catching_up: return "catching_up";
     case MissCause::none: break;

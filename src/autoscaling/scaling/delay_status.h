@@ -27,7 +27,9 @@ enum class MissCause {
   pods_not_starting,  // replicas were requested, but have not joined the group
   slow_partition,     // a few partitions are behind, and more replicas would not relieve them
   at_maximum,         // the group needs more replicas than it may have, or than it has partitions
-  bottleneck,         // detectBottleneck holds the size
+  bottleneck,         // a scale-out did not raise the throughput
+  ordered_queues,     // an orderly listener already has a thread for each queue
+  retry_queue,        // retries occupy the one member that holds the retry queue
   warming_up,         // members wait for their state before they take partitions
   catching_up,        // the group is scaling out, or consuming a backlog
 };

@@ -77,7 +77,7 @@ Parsed<TriggerInfo> describe_with_delay_options(const SourceType& type, const Tr
   const std::int64_t consumers = reader.integer("consumersPerReplica", 1).value_or(1);
   if (consumers > kConsumersPerReplicaMax) reader.expected("consumersPerReplica", "at most 10000");
   options.consumers_per_replica = static_cast<int>(consumers);
-  options.detect_bottleneck = reader.boolean("detectBottleneck").value_or(false);
+  options.detect_bottleneck = reader.boolean("detectBottleneck");
   const auto probe_s = number_between(reader, "bottleneckProbeSeconds", 10, kDelaySecondsMax);
   options.bottleneck_probe_s = probe_s.value_or(options.bottleneck_probe_s);
   if (options.enabled()) check_delay_conflicts(options, definition, reader);
@@ -87,8 +87,9 @@ Parsed<TriggerInfo> describe_with_delay_options(const SourceType& type, const Tr
     problems.push_back({"replicaCapacity", "needs targetDelaySeconds, rebalanceCostSeconds or detectBottleneck"});
   if (problems.empty() && options.startup_s && !options.target_s)
     problems.push_back({"startupSeconds", "needs targetDelaySeconds"});
-  if (problems.empty() && probe_s && !options.detect_bottleneck)
-    problems.push_back({"bottleneckProbeSeconds", "needs detectBottleneck"});
+  if (problems.empty() && probe_s && !options.detects_bottleneck())
+    problems.push_back(
+        {"bottleneckProbeSeconds", "needs detectBottleneck, which is on by default with targetDelaySeconds"});
   if (!info) std::ranges::move(info.error(), std::back_inserter(problems));
   if (!problems.empty()) return std::unexpected(std::move(problems));
   info->delay = options;

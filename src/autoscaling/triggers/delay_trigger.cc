@@ -1,6 +1,7 @@
 #include "triggers/delay_trigger.h"
 
 #include <algorithm>
+#include <cmath>
 #include <functional>
 #include <utility>
 
@@ -18,6 +19,22 @@ std::string flow_history_key(const TriggerDefinition& definition, const TriggerI
   for (const auto& [key, value] : definition.metadata) options += fmt::format("{}={}\n", key, value);
   return fmt::format("{} {} {} {} {:x}", definition.object_namespace.value_or(""), info.source,
                      normal_addresses(info.addresses), info.consumer_group, std::hash<std::string>()(options));
+}
+
+// The largest size, with the status of the listener that is worst off. An unknown size outweighs the others.
+scaling::TriggerReading most_demanding(std::vector<scaling::TriggerReading> values) {
+  const auto size = [](const auto& one) { return one.metrics.front().value.value_or(HUGE_VAL); };
+  const auto harm = [](const auto& one) {
+    const scaling::DelayStatus status = one.metrics.front().delay.value_or(scaling::DelayStatus());
+    return std::pair(status.missed, status.wait_s.value_or(HUGE_VAL));
+  };
+  scaling::TriggerReading result = *std::ranges::max_element(values, {}, size);
+  const scaling::TriggerReading& worst = *std::ranges::max_element(values, {}, harm);
+  if (const auto [missed, wait_s] = harm(worst);
+      missed || wait_s > result.metrics.front().delay.value_or(scaling::DelayStatus()).target_s)
+    result.metrics.front().delay = worst.metrics.front().delay;
+  if (std::ranges::any_of(values, [](const auto& one) { return one.active == true; })) result.active = true;
+  return result;
 }
 
 class DelayTrigger : public Trigger {
@@ -47,24 +64,41 @@ class DelayTrigger : public Trigger {
   }
 
  private:
-  void resize(TriggerRead& result, const std::optional<scaling::WorkloadSize>& workload) {
-    const auto now_ms = std::chrono::steady_clock::now().time_since_epoch() / std::chrono::milliseconds(1);
-    const scaling::DelayOptions& options = info().delay;
-    FlowHistories::History& history = histories_->find_or_add(key_, options, now_ms);
-    auto sample = history.sampler.sample(result.readings, info().shared_queues, now_ms);
+  using Workload = std::optional<scaling::WorkloadSize>;
+
+  void size_by(FlowHistories::History& history, const FlowSampler::Readings& readings, const Workload& workload,
+               scaling::TriggerReading& value) {
+    auto sample = history.sampler.sample(readings, info().shared_queues, history.read_at_ms);
     if (!sample) {
-      result.value.metrics.front().value = std::unexpected("the delay target needs the offsets of every partition");
+      value.metrics.front().value = std::unexpected("the delay target needs the offsets of every partition");
       return;
     }
-    sample->reports = member_reports(result.readings, *sample);
+    sample->reports = member_reports(readings, *sample);
     // An HPA shows a start from zero only at its next sync.
     if (workload && (workload->desired > 0 || sample->members.value_or(0) == 0)) sample->workload = workload;
-    history.target.apply(*sample, info().metrics.front().target, info().activation_threshold, result.value);
-    if (options.target_s && *options.target_s < 2 * options.commit_interval_s) {
-      result.value.metrics.front().sizing.push_back(
-          fmt::format("warning: a delay below the commit interval of {} s cannot be seen; the target may be missed",
-                      options.commit_interval_s));
+    history.target.apply(*sample, info().metrics.front().target, info().activation_threshold, value);
+  }
+
+  void resize(TriggerRead& result, const Workload& workload) {
+    const auto now_ms = std::chrono::steady_clock::now().time_since_epoch() / std::chrono::milliseconds(1);
+    scaling::DelayOptions options = info().delay;
+    FlowHistories::History& history = histories_->find_or_add(key_, options, now_ms);
+    const auto replicas = workload ? std::optional(workload->desired) : std::nullopt;
+    const auto parts = history.listeners.split(result.readings, options.consumers_per_replica, replicas);
+    if (parts.empty() || !options.target_s) return size_by(history, result.readings, workload, result.value);
+    std::vector<scaling::TriggerReading> values;
+    for (const ListenerSplit::Part& part : parts) {
+      scaling::MetricReading& metric = values.emplace_back(result.value).metrics.front();
+      double lag = 0;
+      for (const auto& reading : part.readings) lag += static_cast<double>(reading->lag.value_or(0));
+      metric.measured = metric.measured.value_or(*metric.value);
+      metric.value = std::min(*metric.value, lag);
+      options.consumers_per_replica = part.consumers_per_replica;
+      const std::string key = fmt::format("{} {} {}", key_, part.name, part.consumers_per_replica);
+      size_by(histories_->find_or_add(key, options, now_ms), part.readings, workload, values.back());
+      metric.sizing.insert(metric.sizing.begin(), fmt::format("for the members that read {}:", part.name));
     }
+    result.value = most_demanding(std::move(values));
   }
 
   std::shared_ptr<Trigger> lag_;

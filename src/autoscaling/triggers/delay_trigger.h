@@ -6,7 +6,7 @@
 #include <string>
 
 #include "scaling/delay/delay_target.h"
-#include "triggers/flow_sampler.h"
+#include "triggers/listener_split.h"
 #include "triggers/source.h"
 
 namespace gantry::triggers {
@@ -19,6 +19,7 @@ class FlowHistories {
   struct History {
     scaling::DelayTarget target;
     FlowSampler sampler{};
+    ListenerSplit listeners{};
     std::int64_t read_at_ms = 0;
   };
 

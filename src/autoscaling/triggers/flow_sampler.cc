@@ -70,6 +70,10 @@ void add_members(const Readings& readings, scaling::FlowSample& sample) {
     if (!sample.scale_in_pause_s) sample.scale_in_pause_s = reading->scale_in_pause_s;
     sample.is_serial |= reading->is_serial;
     sample.mixes_tasks |= reading->mixes_tasks;
+    sample.omits_held |= reading->omits_held_messages();
+    // The topics of a group share one retry queue. With POP, only retries that no member holds are waiting.
+    const auto retries = sample.shared ? reading->retry_ready : reading->retry;
+    sample.retries = std::max(sample.retries, static_cast<double>(retries.value_or(0)));
     if (!reading->consumers || *reading->consumers <= sample.members.value_or(-1)) continue;
     sample.members = static_cast<std::int32_t>(*reading->consumers);
     sample.idle_members = static_cast<std::int32_t>(reading->idle_consumers);
@@ -178,6 +182,9 @@ std::optional<scaling::FlowSample> FlowSampler::sample(const Readings& readings,
   std::map<std::int32_t, std::int32_t> first_slots = tasks_by_group(readings, false);
   std::int32_t slots = 0;
   for (auto& [group, first] : first_slots) slots += std::exchange(first, slots);
+  sample.assigns_ranges = std::ranges::all_of(topics_of(readings, false), [slots](const auto& one) {
+    return one->assigns_ranges && std::ssize(one->queues) == slots;
+  });
 
   // Counting starts again at 0, so that the history does too.
   const bool is_new = queues_.size() != count;

@@ -14,7 +14,7 @@ struct ConsumerReport {
   struct Topic {
     std::string name;
     double rate = 0;        // of handled messages, per second
-    double handling_s = 0;  // for one message; 0: unknown
+    double handling_s = 0;  // for one call of the handler; 0: unknown
   };
   struct Queue {
     std::string topic;
@@ -29,6 +29,9 @@ struct ConsumerReport {
   bool is_ordered = false;
   std::vector<Topic> topics{};
   std::vector<Queue> queues{};
+  std::int32_t batch_max = 1;         // messages in one call of the handler
+  std::int32_t pull_interval_ms = 0;  // the pause between two pulls of a queue
+  std::int32_t pull_batch = 0;        // messages in one pull; 0: unknown
 };
 
 // The latest reports of a group's members. A member that has not reported is left out.

@@ -12,6 +12,7 @@ namespace {
 
 constexpr std::int32_t kReportedThreadsMax = 10'000;
 constexpr std::size_t kReportedEntriesMax = 4'096;  // topics and queues of one consumer
+constexpr std::int32_t kDefaultPullBatch = 32;
 constexpr double kHandlingSecondsMin = 1e-6;
 constexpr double kHandlingSecondsMax = 86'400;
 
@@ -33,7 +34,9 @@ bool is_possible(const ConsumerReport& report) {
       return false;
     busy_threads += topic.rate * std::min(topic.handling_s, 60.0);
   }
-  return report.threads <= kReportedThreadsMax && busy_threads <= 4.0 * report.threads &&
+  // Go's client does not state its threads.
+  const double threads = report.threads > 0 ? report.threads : kReportedThreadsMax;
+  return threads <= kReportedThreadsMax && busy_threads <= 4 * threads * report.batch_max &&
          std::ranges::all_of(report.queues, [](const auto& queue) { return queue.unfinished >= 0; });
 }
 
@@ -55,13 +58,13 @@ std::optional<ConsumerReport> report_of(const wire::ConsumerRunningInfo& info) {
     return std::nullopt;
   ConsumerReport report{.threads = reported_count(info, "PROP_THREADPOOL_CORE_SIZE"),
                         .is_ordered = reported_property(info, "PROP_CONSUMEORDERLY") == "true"};
-  // The time is that of a call, which may hold a batch. Full batches give the upper bound of the capacity.
-  const double batch = std::max(1, reported_count(info, "consumeMessageBatchMaxSize"));
-  for (const auto& [topic, status] : info.status_table) {
-    // Go's client reports no threads, and a time without them gives no capacity.
-    const double handling_s = report.threads > 0 ? status.consume_rt_ms / 1'000 / batch : 0;
-    report.topics.push_back({topic, status.consume_ok_tps + status.consume_failed_tps, handling_s});
-  }
+  report.pull_interval_ms = reported_count(info, "pullInterval");
+  report.pull_batch = reported_count(info, "pullBatchSize");
+  // A call never gets more than one pull.
+  report.batch_max = std::clamp(reported_count(info, "consumeMessageBatchMaxSize"), 1,
+                                report.pull_batch > 0 ? report.pull_batch : kDefaultPullBatch);
+  for (const auto& [topic, status] : info.status_table)
+    report.topics.push_back({topic, status.consume_ok_tps + status.consume_failed_tps, status.consume_rt_ms / 1'000});
   for (const auto& [queue, state] : info.mq_table) {
     if (state.dropped) continue;
     report.queues.push_back({queue.topic, queue.broker_name, queue.queue_id,

@@ -4,7 +4,6 @@
 
 #include <algorithm>
 
-#include "base/invariant.h"
 #include "base/words.h"
 
 namespace gantry::scaling {
@@ -37,10 +36,11 @@ Flow DelayTarget::apply(const FlowSample& sample, double lag_threshold, double a
     }
   }
   const int32_t by_threshold = round_up_replicas(unpinned_lag(*metric.value, sample, flow) / lag_threshold);
-  Sizing sizing = size_group(options_, sample, flow, current_.update(sample, flow), by_threshold);
+  const int32_t current = current_.update(sample, flow);
+  Sizing sizing = size_group(options_, sample, flow, current, by_threshold);
   if (!sizing.replicas && by_threshold < round_up_replicas(*metric.value / lag_threshold))
     sizing.replicas = std::max(1, by_threshold);
-  invariant(sizing.replicas.value_or(0) >= 0, "a delay target's size is not negative");
+  guard_.check(sample, estimator_.history(), flow, current, by_threshold, sizing);
   const int32_t requested = requested_ = sizing.replicas.value_or(by_threshold);
   // An HPA may scale to zero on the value alone, so an idle group keeps its 0.
   const bool is_idle = reading.active == false && by_threshold == 0;
@@ -48,6 +48,11 @@ Flow DelayTarget::apply(const FlowSample& sample, double lag_threshold, double a
   if (options_.target_s) {
     current_.add_request(sample.at_ms, requested);
     metric.delay = misses_.update(sample, estimator_.history(), flow, sizing, is_idle ? 0 : requested);
+    if (flow.scales.target < 2 * flow.scales.commit) {
+      metric.sizing.push_back(
+          fmt::format("warning: a delay below the commit interval of {:.3g} s cannot be seen; the target may be missed",
+                      flow.scales.commit));
+    }
     if (const std::string blocked = blocked_names(sample, flow); !blocked.empty())
       metric.sizing.insert(metric.sizing.begin(), fmt::format("leaving out {}, with lag but no commits", blocked));
   }
@@ -55,9 +60,10 @@ Flow DelayTarget::apply(const FlowSample& sample, double lag_threshold, double a
   if (!metric.measured) metric.measured = *metric.value;
   metric.value = requested * lag_threshold;
   const char* option = options_.target_s ? "targetDelaySeconds" : "rebalanceCostSeconds";
-  metric.why_short = (sizing.held_by_bottleneck ? "bottleneck: held at " : "sized for ") + plural(requested, "replica");
-  metric.why_counted = fmt::format("{} x {} ({})", plural(requested, "replica"), lag_threshold,
-                                   sizing.held_by_bottleneck ? "detectBottleneck" : option);
+  const bool is_held = sizing.limited_by == MissCause::bottleneck;
+  metric.why_short = (is_held ? "bottleneck: held at " : "sized for ") + plural(requested, "replica");
+  metric.why_counted =
+      fmt::format("{} x {} ({})", plural(requested, "replica"), lag_threshold, is_held ? "detectBottleneck" : option);
   return flow;
 }
 

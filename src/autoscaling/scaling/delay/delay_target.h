@@ -1,11 +1,13 @@
 // Sizes a consumer group by how long its messages wait. All lag sources and the simulator decide here.
 //
-// A reading passes through flow_estimator.h, sizing.h and miss_tracker.h. docs/autoscaling/delay-target-algorithm.md
-// describes the rules.
+// A reading passes through four stages, each in a folder: evidence, capacity, size and guard. miss_tracker.h then
+// derives the status. docs/autoscaling/delay-target-algorithm.md describes the rules.
 #pragma once
 
 #include "scaling/delay/flow_estimator.h"
+#include "scaling/delay/guard/guard.h"
 #include "scaling/delay/miss_tracker.h"
+#include "scaling/delay/size/current_size.h"
 #include "scaling/reading.h"
 
 namespace gantry::scaling {
@@ -13,7 +15,7 @@ namespace gantry::scaling {
 // The state of one trigger in one scaler.
 class DelayTarget {
  public:
-  explicit DelayTarget(const DelayOptions& options) : options_(options), estimator_(options) {}
+  explicit DelayTarget(const DelayOptions& options) : options_(options), estimator_(options), guard_(options) {}
 
   // Replaces the first metric of `reading`, which must be a known lag, with replicas x `lag_threshold`. A stock HPA
   // divides by the same threshold, and so arrives at those replicas. The metric also receives the arithmetic and the
@@ -23,6 +25,7 @@ class DelayTarget {
  private:
   DelayOptions options_;
   FlowEstimator estimator_;
+  Guard guard_;
   MissTracker misses_;
   CurrentSizeTracker current_;
   int32_t requested_ = 0;  // for the last sample

@@ -7,7 +7,6 @@
 #include <string>
 #include <vector>
 
-#include "scaling/delay/bottleneck.h"
 #include "scaling/delay/time_scales.h"
 #include "scaling/delay_status.h"
 
@@ -31,12 +30,12 @@ struct MemberReport {
   struct Topic {
     int32_t topic = 0;      // as in PartitionOffsets; negative for one that the trigger does not read, such as retries
     double rate = 0;        // of handled messages
-    double handling_s = 0;  // for one message; 0: unknown
+    double handling_s = 0;  // for one call of the handler; 0: unknown
   };
   struct Queue {
     int32_t partition = 0;  // an index of FlowSample::partitions; negative for a queue that the trigger does not read
     double unfinished = 0;  // messages that the member had fetched, and not finished
-    double unfetched = 0;   // messages in the sample that it had not fetched
+    double unfetched = 0;   // messages in the sample after its newest unfinished one
   };
 
   int64_t at_ms = 0;
@@ -44,6 +43,7 @@ struct MemberReport {
   bool is_ordered = false;  // it handles one message of each queue at a time
   std::vector<Topic> topics{};
   std::vector<Queue> queues{};
+  int32_t batch_max = 1;  // messages in one call of the handler
 };
 
 // One reading of a consumer group.
@@ -68,8 +68,21 @@ struct FlowSample {
   bool is_rebalancing = false;  // the members are exchanging partitions, and commit late
   bool is_serial = false;       // a member handles one message at a time, as Kafka's consumers do
   std::vector<MemberReport> reports{};  // the latest one of some members
+  bool assigns_ranges = false;          // each member gets consecutive slots, and the first members get one more
+  bool omits_held = false;              // offsets move on delivery, and nobody counts the messages that members hold
+  double retries = 0;                   // that are due, and not finished
 };
 
+// Why a partition's messages are older than more replicas could make them.
+//
+//   Hold          The size covers     Late messages are counted by
+//   none          its backlog         its oldest message
+//   slow_message  the group's wait    the group's wait, because later messages have probably been handled
+//   blocked       the group's wait    its oldest message
+//   retries       the group's wait    its oldest message
+enum class Hold { none, slow_message, blocked, retries };
+
+// What the adapters in evidence/ make of a partition. The later stages do not know the kind of client.
 struct PartitionFlow {
   double weight = 1;  // the work of one message, relative to the other topics'
   double arrival_rate = 0;
@@ -80,11 +93,11 @@ struct PartitionFlow {
   double backlog = 0;   // the messages that arrived within wait_s
   double due_rate = 0;  // consumes each message of the backlog in time; infinite if one will be late anyway
   double idle_s = 0;    // how long it has had lag and no commit
+  double steady_s = 0;  // for this long, its progress has shown how fast its consumer is
   int32_t slot = 0;
+  Hold hold = Hold::none;
   bool behind = false;   // It does not keep up: it waits for longer than TimeScales::behind().
   bool stalled = false;  // It has lag, and has not advanced for longer than chance can explain.
-  bool pinned = false;   // It has stalled lately, so its offset says nothing about the consumer's speed.
-  bool blocked = false;  // It is stalled while the group works, and later messages are taken to wait for it.
 };
 
 struct GroupSize {
@@ -93,7 +106,8 @@ struct GroupSize {
   int32_t joined = 0;               // replicas that have joined the group
   int32_t workers = 0;              // members with an assignment; 0 also if that is unknown
   int64_t changed_ms = 0;           // when the members or their partitions last changed
-  std::string warning;              // see DelayStatus::member_warning
+  bool is_replacing = false;        // a member has just joined beyond the replicas, as in a rolling update
+  std::string warning{};            // see DelayStatus::member_warning
 };
 
 // What one replica handles. capacity_estimate.h has the table of these states.
@@ -114,6 +128,8 @@ struct Flow {
   bool rates_expected = false;  // false if the readings have been too far apart to measure rates
   bool average_known = false;   // the history spans about a minute; until then average_rate can be much too low
   bool shared = false;
+  bool assigns_ranges = false;
+  bool waits_known = true;  // otherwise messages can wait unseen, and the backlog and the waits are lower bounds
   std::vector<PartitionFlow> partitions;
   int32_t slots = 0;
   GroupSize size;
@@ -123,19 +139,26 @@ struct Flow {
   double margin = 0;
   double mean_weight = 1;  // of the last minutes' arrivals
   double backlog = 0;
-  double usual_age_s = 0;    // of the oldest messages while nothing waits; it shows slow handlers that do not report
-  double common_age_s = 0;   // the median of the partitions' oldest_s, by their shares
-  bool has_reports = false;  // reported_capacity comes from the members' threads
+  double usual_age_s = 0;  // of the oldest messages while nothing waits; it shows slow handlers that do not report
+  double stall_s = 0;      // an offset with lag that stands still for this long has stalled
   int32_t partitions_behind = 0;
   double share_behind = 0;  // the sum of their shares
   Capacity capacity;
   std::optional<double> reported_capacity;   // an upper bound, from the consumers' threads or busy share
   std::optional<double> saturated_capacity;  // the last measurement in which most partitions were behind
   std::optional<double> startup_s;           // measured
-  std::optional<Bottleneck> bottleneck;
+  double handling_s = 0;                     // in the latest reports, without smoothing; 0: unknown
+  std::optional<double> unbatched_capacity;  // of a batch listener, if each call had one message
+  std::optional<int32_t> ordered_consumers;  // that give each queue of an orderly listener a thread; more cannot help
 
+  bool is_mostly_behind() const { return share_behind >= 0.5; }
   // Slow messages can hold the offsets of a few partitions back for this long, although nothing waits.
   double chance_age_s() const { return 6 * usual_age_s; }
+  // What a partition's consumer is assumed to have handled each second since it was last heard of. It is the
+  // partition's arrival rate, unless that is a burst.
+  double pace_of(const PartitionFlow& one) const {
+    return std::min(one.arrival_rate, 2 * std::min(arrival_rate, average_rate) * one.share / one.weight);
+  }
 };
 
 // The slots of the consumer that has the most. Both arguments are positive.

@@ -1,16 +1,15 @@
-// Estimates a consumer group's arrivals, waits and capacity from its offsets and its members' reports.
+// Runs the first two stages of a delay target: it collects the evidence on a group, and estimates its capacity.
 //
-// It uses only what the brokers, the members and the workload report. Several scaler replicas therefore reach similar estimates
-// without sharing state.
+// It uses only what the brokers, the members and the workload report. Several scaler replicas therefore reach similar
+// estimates without sharing state.
 #pragma once
 
-#include "scaling/delay/arrival_trend.h"
-#include "scaling/delay/capacity_estimate.h"
-#include "scaling/delay/member_tracker.h"
-#include "scaling/delay/offset_history.h"
-#include "scaling/delay/reported_work.h"
-#include "scaling/delay/startup_timer.h"
-#include "scaling/delay/usual_age.h"
+#include "scaling/delay/capacity/capacity_estimate.h"
+#include "scaling/delay/evidence/arrival_trend.h"
+#include "scaling/delay/evidence/client_evidence.h"
+#include "scaling/delay/evidence/member_tracker.h"
+#include "scaling/delay/evidence/offset_history.h"
+#include "scaling/delay/evidence/startup_timer.h"
 
 namespace gantry::scaling {
 
@@ -27,17 +26,14 @@ class FlowEstimator {
  private:
   TimeScales scales_for(const FlowSample& sample) const;
   void time_startup(const FlowSample& sample, int32_t requested, Flow& flow);
-  void detect_bottleneck(const FlowSample& sample, const ThroughputEvidence& evidence, Flow& flow);
 
   DelayOptions options_;
   OffsetHistory history_;
   ArrivalTrend arrivals_;
   MemberTracker members_;
-  ReportedWork reported_;
+  ClientEvidence client_;
   StartupTimer startup_;
   CapacityEstimate capacity_;
-  BottleneckDetector bottleneck_;
-  UsualAge usual_age_;
   int32_t starts_without_rates_ = 0;
   std::optional<double> saturated_capacity_;
 };

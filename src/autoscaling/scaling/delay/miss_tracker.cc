@@ -23,7 +23,7 @@ std::string name_of(const FlowSample& sample, const Flow& flow, const PartitionF
 
 // What waits behind a pinned offset is late only if that offset does not release by itself.
 double counted_wait_s(const PartitionFlow& partition) {
-  return partition.blocked ? partition.oldest_s : partition.wait_s;
+  return partition.hold == Hold::slow_message ? partition.wait_s : partition.oldest_s;
 }
 
 // The part of a step in which a wait that changed evenly was above `limit`.
@@ -52,10 +52,10 @@ std::optional<double> longest_wait_s(const FlowSample& sample, const OffsetHisto
 }  // namespace
 
 std::string blocked_names(const FlowSample& sample, const Flow& flow) {
-  const auto count = std::ranges::count_if(flow.partitions, &PartitionFlow::blocked);
+  const auto count = std::ranges::count(flow.partitions, Hold::blocked, &PartitionFlow::hold);
   if (count == 0) return {};
-  const auto longest =
-      std::ranges::max_element(flow.partitions, {}, [](const auto& one) { return one.blocked ? one.idle_s : -1; });
+  const auto longest = std::ranges::max_element(
+      flow.partitions, {}, [](const auto& one) { return one.hold == Hold::blocked ? one.idle_s : -1; });
   return name_of(sample, flow, *longest) + (count > 1 ? fmt::format(" and {} more", count - 1) : "");
 }
 
@@ -95,7 +95,13 @@ void MissTracker::explain(const FlowSample& sample, const Flow& flow, const Sizi
 
   if (!sample.stall_cause.empty()) return set(MissCause::blocked_partition, sample.stall_cause);
   if (!sample.warming_up.empty()) return set(MissCause::warming_up, sample.warming_up);
-  if (worst.blocked) {
+  if (worst.hold == Hold::retries) {
+    return set(MissCause::retry_queue,
+               fmt::format("the consumer of {} also holds the group's retry queue, and retries take most of its time; "
+                           "more replicas would not help",
+                           name_of(sample, flow, worst)));
+  }
+  if (worst.hold == Hold::blocked) {
     return set(MissCause::blocked_partition,
                fmt::format("{} has lag but no commit for {:.0f} s; more replicas would not help",
                            blocked_names(sample, flow), worst.idle_s));
@@ -105,7 +111,13 @@ void MissTracker::explain(const FlowSample& sample, const Flow& flow, const Sizi
                fmt::format("only {} of {} joined the group", joined, plural(workload->desired, "replica")));
   if (!advances && worst.stalled)
     return set(MissCause::not_consuming, fmt::format("nothing has been committed for {:.0f} s", worst.idle_s));
-  if (sizing.held_by_bottleneck)
+  if (flow.ordered_consumers && flow.size.workers >= *flow.ordered_consumers) {
+    return set(MissCause::ordered_queues,
+               fmt::format("the listener handles each of its {} in order, and each has a thread; add queues, or speed "
+                           "up the handler",
+                           plural(std::ssize(flow.partitions), "queue")));
+  }
+  if (sizing.limited_by == MissCause::bottleneck)
     return set(MissCause::bottleneck, "a bottleneck outside the consumers limits the throughput");
   if (few_behind && flow.partitions_behind > 0 && worst.consume_rate <= worst.arrival_rate) {
     return set(MissCause::slow_partition,
@@ -138,12 +150,14 @@ DelayStatus MissTracker::update(const FlowSample& sample, const OffsetHistory& h
 
   DelayStatus status{.target_s = flow.scales.target, .wait_s = longest_wait_s(sample, history, flow)};
   status.member_warning = flow.size.warning;
-  if (flow.rates_known) {
+  // A lower bound of the wait can show a miss, but cannot rule one out.
+  if (!flow.waits_known && status.wait_s <= flow.scales.target) status.wait_s.reset();
+  if (flow.rates_known && (flow.waits_known || status.wait_s)) {
     // Without recent messages, only those that still wait can be late.
     status.late_share = due_ > 0.5 ? std::clamp(late_ / due_, 0.0, 1.0) : (status.wait_s > flow.scales.target ? 1 : 0);
   }
   const bool is_late = status.wait_s > flow.scales.target && status.late_share.value_or(1) > kLateShareMax;
-  if (!status.wait_s || is_late == missed_) confirmed_ms_ = sample.at_ms;
+  if ((!status.wait_s && flow.waits_known) || is_late == missed_) confirmed_ms_ = sample.at_ms;
   if (sample.at_ms - confirmed_ms_ >= (missed_ ? kMissEndsAfterMs : kMissStartsAfterMs)) {
     missed_ = !missed_;
     confirmed_ms_ = sample.at_ms;

@@ -3,8 +3,8 @@
 
 #include <optional>
 
-#include "scaling/delay/offset_history.h"
-#include "scaling/delay/sizing.h"
+#include "scaling/delay/evidence/offset_history.h"
+#include "scaling/delay/size/sizing.h"
 
 namespace gantry::scaling {
 

@@ -33,10 +33,11 @@ std::string summary_of(const DelayStatus& status, const Flow& flow, int32_t requ
   if (status.missed) return fmt::format("The target of {} s is missed: {}.", status.target_s, status.cause_text);
   const std::string replicas = plural(requested, "replica");
   if (!flow.rates_known) return fmt::format("Gantry is still measuring the arrivals, and asks for {}.", replicas);
-  const bool is_at_risk = status.wait_s > status.target_s && status.late_share > kLateShareMax;
-  return fmt::format("The target of {} s is {}, and Gantry asks for {} because messages arrive at {} and {}.",
-                     status.target_s, is_at_risk ? "at risk" : "met", replicas,
-                     rate_text(flow.arrival_rate / flow.mean_weight), capacity_evidence(flow));
+  const char* verdict = status.wait_s > status.target_s ? "at risk" : "met";
+  return fmt::format("{}, and Gantry asks for {} because messages arrive at {} and {}.",
+                     status.wait_s ? fmt::format("The target of {} s is {}", status.target_s, verdict)
+                                   : "The wait is unknown, as nobody counts the messages that the consumers hold",
+                     replicas, rate_text(flow.arrival_rate / flow.mean_weight), capacity_evidence(flow));
 }
 
 }  // namespace gantry::scaling

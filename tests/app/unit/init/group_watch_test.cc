@@ -16,6 +16,7 @@ struct ModelGroup {
   std::optional<std::int32_t> replicas{};
   std::int64_t outputs_per_input = 0;     // in a repartition topic, which the group keeps up with
   std::int64_t slow_from_ms = 1'000'000;  // from then on, it consumes at half its rate
+  std::int64_t cheap_rate = 0;            // of a second listener in each replica, which keeps up
 
   Measurements watch(std::int64_t seconds, std::int64_t first_commit_ms = 1'200) const {
     GroupWatch watch({}, 1, replicas);
@@ -31,6 +32,12 @@ struct ModelGroup {
       reading.consumers = consumers;
       for (queue.queue_id = 0; queue.queue_id < 4; ++queue.queue_id) reading.queues.push_back(queue);
       Readings readings{reading};
+      if (cheap_rate > 0) {
+        readings.front()->listener = {0, 2};
+        const lag::QueueReading cheap{.broker_offset = cheap_rate * now_ms / 1'000, .lag = 0};
+        readings.emplace_back(lag::LagReading{
+            .topic = "cheap", .consumers = consumers, .queues = {cheap}, .task_group = 1, .listener = {{1, 1}}});
+      }
       if (outputs_per_input > 0) {
         reading.topic = "g-repartition";
         reading.internal = true;
@@ -55,6 +62,14 @@ TEST(GroupWatch, MeasuresTheCapacityUnderABacklogWhateverThePhaseOfTheCommits) {
     EXPECT_NEAR(measured.arrival_rate.value_or(0), 120, 1);
     EXPECT_NEAR(measured.capacity.value_or(0), 100, 5) << phase_ms;
   }
+}
+
+TEST(GroupWatch, AnotherListenersCheapRecordsAreNoCapacity) {
+  ModelGroup group{30, 50, 20'000, 4};
+  group.cheap_rate = 900;
+  const Measurements measured = group.watch(30);
+  EXPECT_TRUE(measured.has_listeners);
+  EXPECT_NEAR(measured.capacity.value_or(0), 100, 5);
 }
 
 TEST(GroupWatch, ASlowEndOfTheWatchDoesNotSetTheCapacity) {

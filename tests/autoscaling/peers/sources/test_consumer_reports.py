@@ -78,7 +78,7 @@ def test_gantry_consume_reports_its_capacity(binary, start_scaler, group, eventu
 
 
 @pytest.mark.long
-@pytest.mark.parametrize(("kind", "capacity"), [("concurrent", 40), ("orderly", 8), ("batch", 160), ("pop", 40)])
+@pytest.mark.parametrize(("kind", "capacity"), [("concurrent", 40), ("orderly", 8), ("pop", 40)])
 def test_a_java_consumer_reports_its_capacity(start_scaler, group, eventually, tmp_path, kind, capacity):
     """It has 20 threads, but an orderly listener can use only one for each of the four queues."""
     if reason := java.setup():
@@ -88,6 +88,22 @@ def test_a_java_consumer_reports_its_capacity(start_scaler, group, eventually, t
         assert wire.call(group.server.broker, SET_REQUEST_MODE, {}, body.encode()).code == 0
     group.callback(java.program(POOL_CONSUMER, tmp_path, group.server.namesrv, group.name, tmp_path, 20, kind).kill)
     assert is_about(reported_capacity(start_scaler(), group, eventually), capacity)
+
+
+@pytest.mark.long
+def test_init_takes_a_batch_listeners_threshold_from_batches_of_one(group, eventually, tmp_path):
+    """Its 20 threads take 0.5 s for a call, and get single messages while they keep up."""
+    if reason := java.setup():
+        pytest.skip(reason)
+    group.callback(java.program(POOL_CONSUMER, tmp_path, group.server.namesrv, group.name, tmp_path, 20, "batch").kill)
+
+    def init():
+        done = group.init(watch="3s", check=False)
+        return done.returncode == 0 and "batches of one" in done.stdout and done
+
+    options = trigger_of(eventually(init))
+    assert "replicaCapacity" not in options
+    assert is_about(int(options["lagThreshold"]), 40 * 30)
 
 
 def test_init_knows_the_capacity_of_a_group_that_keeps_up(binary, group, eventually):

@@ -1,72 +1,115 @@
-#include "scaling/delay/bottleneck.h"
+#include "scaling/delay/guard/bottleneck.h"
 
 #include <gtest/gtest.h>
+
+#include <algorithm>
 
 namespace gantry::scaling {
 namespace {
 
-// A saturated group whose replicas are believed to handle 100 messages a second.
-struct SaturatedGroup {
-  // Returns the most replicas that are allowed afterwards, or 0 if there is no limit.
-  int measure(int after_s, int replicas, double rate) {
-    now_ms += after_s * 1'000;
-    const auto found =
-        detector.update({.at_ms = now_ms, .saturated = true, .throughput = {{replicas, rate}}, .lag_grows = true});
-    return found ? found->replicas_max() : 0;
+constexpr int kAnySize = 0;
+
+// Four replicas have kept up with 400 messages a second.
+struct WatchedGroup {
+  WatchedGroup() { run(180, 4, 400, false); }
+
+  // Returns the most replicas that are allowed afterwards.
+  int run(int seconds, int replicas, double rate, bool is_busy = true) {
+    for (int t = 15; t <= seconds; t += 15) {
+      BottleneckDetector::Reading reading{now_s += 15, replicas, is_busy, is_busy && now_s > 300, 400};
+      if (t >= 30 || replicas == last_replicas) reading.measured = {rate, rate, t >= 60};
+      found = detector.update(reading);
+    }
+    last_replicas = replicas;
+    return found ? found->replicas_max : kAnySize;
   }
 
-  // Six replicas are all that a limit of 600 a second can use.
+  // A database slows down to 250 a second, and the HPA returns to the useful size after its window.
   void reach_limit() {
-    EXPECT_EQ(measure(0, 8, 600), 0);
-    EXPECT_EQ(measure(30, 24, 600), 6);
-    EXPECT_EQ(measure(300, 6, 600), 6);
+    EXPECT_EQ(run(45, 4, 250), 7) << "enough for the arrivals, if each replica is slow by itself";
+    EXPECT_EQ(run(300, 7, 250), 4);
+    EXPECT_EQ(run(90, 4, 250), 4);
   }
 
-  BottleneckDetector detector{100, 600'000};
-  int64_t now_ms = 0;
+  BottleneckDetector detector{600};
+  std::optional<Bottleneck> found;
+  double now_s = 0;
+  int last_replicas = 0;
 };
 
+TEST(Bottleneck, AGroupThatOnlyHasMoreArrivalsGrowsAtOnce) {
+  WatchedGroup group;
+  EXPECT_EQ(group.run(60, 4, 450), kAnySize);
+  EXPECT_EQ(group.run(60, 16, 1'800), kAnySize);
+}
+
 TEST(Bottleneck, ReturnsToTheUsefulSizeAndProbesAgain) {
-  SaturatedGroup group;
+  WatchedGroup group;
   group.reach_limit();
-  EXPECT_EQ(group.measure(300, 6, 600), 12);
-  EXPECT_EQ(group.measure(30, 12, 610), 6);
-  EXPECT_EQ(group.measure(599, 6, 600), 6);
-  EXPECT_EQ(group.measure(1, 6, 600), 12);
-  EXPECT_EQ(group.measure(30, 12, 900), 9) << "the limit has risen";
-  EXPECT_EQ(group.measure(600, 9, 900), 18);
-  EXPECT_EQ(group.measure(30, 18, 1'800), 0) << "the limit is gone";
+  EXPECT_EQ(group.found->tried->replicas, 7);
+  EXPECT_EQ(group.run(495, 4, 250), 4);
+  EXPECT_EQ(group.run(60, 4, 250), 6) << "the probe";
+  EXPECT_EQ(group.run(300, 6, 255), 4);
+  EXPECT_EQ(group.run(630, 4, 250), 6);
+  EXPECT_EQ(group.run(60, 6, 375), 12) << "this one paid";
+  EXPECT_FALSE(group.found->tried);
+}
+
+TEST(Bottleneck, TheLimitFollowsTheThroughputOfADatabaseThatRecovers) {
+  WatchedGroup group;
+  group.reach_limit();
+  EXPECT_EQ(group.run(90, 4, 480), 5);
+  EXPECT_EQ(group.run(90, 5, 600), 6);
+  EXPECT_EQ(group.run(90, 6, 600), 6);
+}
+
+TEST(Bottleneck, ALargeScaleOutThatPaysInPartKeepsThatPart) {
+  WatchedGroup group;
+  EXPECT_EQ(group.run(90, 4, 400), kAnySize);
+  EXPECT_EQ(group.run(60, 24, 600), 7);
 }
 
 TEST(Bottleneck, SlowerConsumersAreNoBottleneck) {
-  SaturatedGroup group;
-  EXPECT_EQ(group.measure(0, 8, 300), 0);
-  EXPECT_EQ(group.measure(30, 16, 600), 0);
-  EXPECT_EQ(group.measure(300, 16, 600), 0);
+  WatchedGroup group;
+  EXPECT_EQ(group.run(45, 4, 200), 8);
+  EXPECT_EQ(group.run(30, 8, 400), 16);
+  EXPECT_EQ(group.run(300, 16, 800), 32);
+  EXPECT_FALSE(group.found->tried);
 }
 
-TEST(Bottleneck, AWrongGuessAtTheMaximumIsUndoneAtOnce) {
-  SaturatedGroup group;
-  EXPECT_EQ(group.measure(0, 48, 2'400), 0);
-  EXPECT_EQ(group.measure(120, 48, 2'400), 24);
-  EXPECT_EQ(group.measure(300, 24, 1'200), 48);
-  EXPECT_EQ(group.measure(30, 48, 2'400), 0);
-  EXPECT_EQ(group.measure(900, 48, 2'400), 0);
+TEST(Bottleneck, ColdPodsDelayTheNextStepOnlyUntilTheyAreWarm) {
+  WatchedGroup group;
+  group.run(45, 4, 200);
+  EXPECT_EQ(group.run(45, 8, 220), 4);
+  EXPECT_EQ(group.run(60, 8, 390), 16);
 }
 
-TEST(Bottleneck, ProbesAtOnceWhenStalledConsumersRecover) {
-  SaturatedGroup group;
-  EXPECT_EQ(group.measure(0, 8, 0), 0);
-  EXPECT_EQ(group.measure(30, 16, 0), 1);
-  EXPECT_EQ(group.measure(300, 1, 0), 1);
-  EXPECT_EQ(group.measure(30, 1, 100), 2);
-  EXPECT_EQ(group.measure(30, 2, 200), 4);
+TEST(Bottleneck, AWrongLimitIsUndoneWhenTheReturnCostsThroughput) {
+  WatchedGroup group;
+  group.run(45, 4, 300);
+  EXPECT_EQ(group.run(300, 8, 300), 4) << "the handlers became slower still during the scale-out";
+  EXPECT_GT(group.run(60, 4, 150), 8);
 }
 
-TEST(Bottleneck, EndsWhenTheGroupKeepsUp) {
-  SaturatedGroup group;
+TEST(Bottleneck, ConsumersThatHaveStoppedProveNoLimit) {
+  WatchedGroup group;
+  for (int replicas : {4, 8, 16}) EXPECT_FALSE(group.detector.update({group.now_s += 60, replicas, true, true, 400}));
+}
+
+TEST(Bottleneck, EndsWhenTheGroupHasKeptUpForMinutes) {
+  WatchedGroup group;
   group.reach_limit();
-  EXPECT_FALSE(group.detector.update({.at_ms = group.now_ms + 601'000}));
+  EXPECT_NE(group.run(120, 4, 400, false), kAnySize);
+  EXPECT_EQ(group.run(240, 4, 400, false), kAnySize);
+}
+
+TEST(Bottleneck, ANewScalerThatFindsTheGroupLateGrowsItStepByStep) {
+  BottleneckDetector detector(600);
+  EXPECT_EQ(detector.update({0, 3, true, std::nullopt})->replicas_max, 6);
+  EXPECT_EQ(detector.update({30, 3, true, true, 400, {{300, 300}}})->replicas_max, 6);
+  BottleneckDetector on_time(600);
+  on_time.update({0, 3, false, std::nullopt});
+  EXPECT_FALSE(on_time.update({30, 3, false, false, 400}));
 }
 
 }  // namespace

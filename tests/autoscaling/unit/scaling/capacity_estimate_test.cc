@@ -1,9 +1,9 @@
-#include "scaling/delay/capacity_estimate.h"
+#include "scaling/delay/capacity/capacity_estimate.h"
 
 #include <gtest/gtest.h>
 
-#include "scaling/delay/noisy_mean.h"
-#include "scaling/delay/startup_timer.h"
+#include "scaling/delay/evidence/noisy_mean.h"
+#include "scaling/delay/evidence/startup_timer.h"
 
 namespace gantry::scaling {
 namespace {
@@ -17,11 +17,10 @@ struct Estimate {
     return estimate.capacity();
   }
   const Capacity& keeps_up(int seconds, double load) {
-    return after(seconds,
-                 {.load = load, .at_least = load, .worst = {}, .saturated = {}, .keeps_up = true, .can_shrink = true});
+    return after(seconds, {.load = load, .at_least = load, .worst = {}, .keeps_up = true, .can_shrink = true});
   }
   const Capacity& is_saturated(double rate, int seconds = 45) {
-    return after(seconds, {.load = rate, .at_least = rate, .worst = {{rate, rate, true}}, .saturated = {}});
+    return after(seconds, {.load = rate, .at_least = rate, .worst = {{rate, rate, true}}});
   }
 
   CapacityEstimate::Bounds bounds{};
@@ -95,13 +94,27 @@ TEST(CapacityEstimate, RepeatsNoTrialIfReplicasStartTooSlowlyToCorrectIt) {
   EXPECT_GT(quick.keeps_up(7'200, 8).rate, 20);
 }
 
+TEST(CapacityEstimate, TriesAThirdTimeOnlyWithAnotherLoadOrOtherPods) {
+  for (const auto& [rate, is_replacing, tries] :
+       {std::tuple{0.0, false, false}, {50.0, false, true}, {0.0, true, true}}) {
+    Estimate one;
+    for (int trial = 0; trial < 2; ++trial) {
+      one.keeps_up(3'600, 8);
+      one.is_saturated(10);
+    }
+    const ThroughputEvidence calm{
+        .load = 8, .arrival_rate = rate, .keeps_up = true, .can_shrink = true, .is_replacing = is_replacing};
+    EXPECT_EQ(one.after(7'200, calm).rate > 10, tries);
+  }
+}
+
 TEST(CapacityEstimate, ExploresAboveTheBestThroughputUntilTheGroupFallsBehind) {
   Estimate one;
   one.is_saturated(10);
   const Capacity exploring = one.keeps_up(3'600, 8);
   EXPECT_EQ(exploring.basis, Basis::exploring);
   EXPECT_DOUBLE_EQ(exploring.rate, 2.6 * 8);
-  const Capacity behind = one.after(15, {.worst = {}, .saturated = {}, .falls_behind = true});
+  const Capacity behind = one.after(15, {.worst = {}, .falls_behind = true});
   EXPECT_EQ(behind.basis, Basis::measured);
   EXPECT_EQ(behind.rate, 10);
 }

@@ -83,6 +83,9 @@ class Loop {
     FlowSample sample = members_at(t);
     sample.shared = scenario_.shared;
     sample.is_serial = scenario_.in_turns;
+    sample.assigns_ranges = scenario_.co_partitioned;
+    sample.retries = group_.lag(group_.retry_queue());
+    sample.omits_held = scenario_.hidden_cache > 0;
     sample.partitions.resize(scenario_.shared ? 1 : scenario_.queues);
     for (int queue = 0; queue < scenario_.queues; ++queue) {
       PartitionOffsets& offsets = sample.partitions[scenario_.shared ? 0 : queue];

@@ -311,6 +311,21 @@ TEST(DelayTarget, AnOrderlyConsumerUsesOneThreadForEachQueue) {
   }
 }
 
+TEST(DelayTarget, NeitherShrinksNorCallsTheTargetMetWhileAMessageIsLate) {
+  Group group(kConfigured);
+  group.partitions = 200;
+  for (int t = 0; t <= 300; t += 15) group.read(t, 200.0 * t, 0, 10);
+  // One partition in 200 still advances, but falls behind.
+  int replicas = 0;
+  for (int t = 315; t <= 360; t += 15) {
+    group.hot_lag = 0.8 * (t - 300);
+    replicas = group.read(t, 200.0 * t, 0, 10);
+  }
+  EXPECT_GT(group.status().wait_s, 30);
+  EXPECT_THAT(group.status().summary, testing::Not(HasSubstr("is met")));
+  EXPECT_EQ(replicas, group.flow.size.replicas);
+}
+
 TEST(DelayTarget, NeverGrowsBecauseOfItsMembers) {
   Group surge(kConfigured);
   surge.workload = WorkloadSize{11, 11, 20};

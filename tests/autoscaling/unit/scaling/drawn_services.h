@@ -95,7 +95,7 @@ class ServiceDraw {
         return say("20 Java threads of which {} can work", drawn_.threads);
       case 10:
         drawn_.is_ordered = true;
-        drawn_.threads = drawn_.reported_threads = random_.one_of({2, 20, 20});
+        drawn_.threads = drawn_.reported_threads = random_.chance(0.3) ? 2 : std::max(20, drawn_.queues);
         return say("an orderly listener with {} threads", drawn_.threads);
       case 11:
         drawn_.reported_threads = 0;
@@ -221,9 +221,9 @@ class ServiceDraw {
   void draw_disturbance() {
     if (random_.chance(0.15)) {
       const double cold = random_.one_of({2, 4, 8}), fading_s = random_.one_of({30, 60});
-      slow_down([=](double t, const Pod& pod) {
-        return pod.created_s > 0 ? 1 + (cold - 1) * std::exp((pod.joined_s - t) / fading_s) : 1;
-      });
+      drawn_.coldness = [=](double t, const Pod& pod) {
+        return pod.created_s > 0 ? (cold - 1) * std::exp((pod.joined_s - t) / fading_s) : 0;
+      };
       say("new pods are {} times slower for about {} s", cold, fading_s);
     }
     const int at = start_ - 300 + random_.below(1'200);

@@ -21,6 +21,10 @@ TEST(DrawnServices, GrowOnlyWhereThatHelpsAndReportTheTruth) {
   fmt::print("{}", verdict.text());
   EXPECT_GE(verdict.helped.passed / verdict.helped.runs, 0.8);
   EXPECT_LE(verdict.helped.far_off / verdict.helped.runs, 0.04);
+  EXPECT_LT(verdict.helped.late, verdict.helped.threshold_late / 2);
+  EXPECT_LE(verdict.limited.cost(), 1.05);
+  EXPECT_LT(verdict.limited.late, verdict.limited.threshold_late);
+  EXPECT_LE(verdict.falsely_met, 0.02 * verdict.overdue_readings);
 }
 
 }  // namespace

@@ -64,13 +64,13 @@ class ModelledGroup {
   PodReport report(const Pod& pod, int t) const {
     PodReport result{{.at_ms = int64_t{t} * 1'000,
                       .threads = scenario_.hides_threads ? 0 : scenario_.reported_threads,
-                      .is_ordered = scenario_.is_ordered},
+                      .is_ordered = scenario_.is_ordered,
+                      .batch_max = scenario_.batch_max},
                      {}};
     const double span_s = std::clamp(t / 10 * 10 - pod.joined_s, 1, 60);
     for (int topic = 0; topic <= scenario_.topics; ++topic) {
       const Pod::Handled sum = handled_by(pod, t, topic);
-      const double handling_s =
-          scenario_.hides_threads ? 0 : sum.seconds / std::max(1.0, sum.messages) / scenario_.batch_max;
+      const double handling_s = sum.seconds / std::max(1.0, sum.messages);
       result.report.topics.push_back({topic < scenario_.topics ? topic : -1, sum.messages / span_s, handling_s});
     }
     if (scenario_.shared) return result;
@@ -255,7 +255,8 @@ class ModelledGroup {
     double seconds = kRejectionSeconds;
     if (!is_rejected) {
       seconds = scenario_.handling ? scenario_.handling(start_s, pod, random_) : scenario_.threads / scenario_.capacity;
-      seconds = dependency_.call(start_s, seconds);
+      seconds =
+          dependency_.call(start_s, seconds) + (scenario_.coldness ? seconds * scenario_.coldness(start_s, pod) : 0);
     }
     if (is_rejected || (scenario_.failing_share > 0 && random_.chance(scenario_.failing_share)))
       retries_.add(start_s + seconds, attempt);

@@ -102,6 +102,7 @@ struct Scenario {
   int batch_max = 1;                    // The listener accepts batches, but gets single messages.
   int hidden_cache = 0;                 // Offsets move on delivery, and each pod holds up to this many messages unseen.
   std::vector<double> queue_weights{};  // running sums, for the queues of one topic; by default even
+  std::function<double(double, const Pod&)> coldness{};  // the pod's own extra time, as a multiple of the handling
   std::function<double(int)> shared_calls{};  // that a shared dependency runs at full speed; more slow all down
   double contention = 0;                      // how much its total throughput falls beyond that
   double failing_share = 0;                   // of the calls; they take their usual time, and are retried

@@ -99,6 +99,14 @@ def test_listeners_with_their_own_topics_add_up(gantry, broker, name, topics):
         assert spec_of(init(gantry, broker, name))["maxReplicaCount"] == 6
 
 
+def test_a_delay_target_sizes_each_listener_by_itself(gantry, broker, name, topics):
+    """Each pod has both listeners, and each listener's three partitions need three pods."""
+    with members(broker, name, [topics[:2], topics[2:]], ASSIGNORS["range"][0]), gantry.scaler() as scaler:
+        options = {"lagThreshold": str(THRESHOLD), "targetDelaySeconds": "10", "replicaCapacity": "1"}
+        trigger = scaler.trigger(broker.bootstrap, name, topic=",".join(topics), **options)
+        eventually(lambda: trigger.value() == 3 * THRESHOLD, "a replica for each partition of a listener")
+
+
 @pytest.mark.usefixtures("topics")
 def test_without_members_the_larger_maximum_is_assumed(gantry, broker, name):
     done = init(gantry, broker, name)

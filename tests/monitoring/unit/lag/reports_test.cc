@@ -30,12 +30,24 @@ TEST(RunningInfo, GivesThreadsHandlingTimeAndPositions) {
   EXPECT_EQ(report.queues.at(0).fetched, 91);
 }
 
-TEST(RunningInfo, GivesOnlyPositionsWithoutThreads) {
+TEST(RunningInfo, KeepsTheHandlingTimeOfAClientThatStatesNoThreads) {
   wire::ConsumerRunningInfo go = java_running_info();
   go.properties["PROP_THREADPOOL_CORE_SIZE"] = "-1";
   const ConsumerReport report = report_of(go).value();
-  EXPECT_EQ(report.topics.at(0).handling_s, 0);
+  EXPECT_EQ(report.threads, 0);
+  EXPECT_EQ(report.topics.at(0).handling_s, 2);
   EXPECT_EQ(report.queues.at(0).fetched, 91);
+}
+
+TEST(RunningInfo, ABatchIsAtMostOnePull) {
+  for (const auto& [batch, pull, expected] :
+       {std::tuple{"1000", "", 32}, {"1000", "64", 64}, {"4", "32", 4}, {"", "", 1}}) {
+    wire::ConsumerRunningInfo info = java_running_info();
+    info.properties["consumeMessageBatchMaxSize"] = batch;
+    info.properties["pullBatchSize"] = pull;
+    EXPECT_EQ(report_of(info)->batch_max, expected);
+    EXPECT_EQ(report_of(info)->topics.at(0).handling_s, 2);
+  }
 }
 
 TEST(RunningInfo, IgnoresWhatCannotBeTrue) {

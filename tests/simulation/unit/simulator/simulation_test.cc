@@ -141,9 +141,11 @@ TEST(DelayPolicy, ReturnsToTheUsefulSizeUnderASharedLimit) {
   Policy threshold = policy_between(1, 48);
   for (Policy policy : {delay_policy(60), delay_policy(60, std::nullopt), threshold}) {
     const Workload workload{.partitions = 48, .shared_limit = 600};
+    scaling::DelayOptions& delay = policy.triggers.front().delay;
+    if (delay.target_s) delay.detect_bottleneck = false;
     const Outcome unlimited = simulate(policy, one_rise(1'000), workload);
     EXPECT_GE(unlimited.samples.back().replicas, 24);
-    policy.triggers.front().delay.detect_bottleneck = true;
+    delay.detect_bottleneck = delay.target_s ? std::nullopt : std::optional(true);
     const Outcome limited = simulate(policy, one_rise(1'000), workload);
     EXPECT_THAT(limited.samples.at(1'500 / 15).replicas, testing::AnyOf(6, 7));
     EXPECT_LT(limited.replica_hours, unlimited.replica_hours / 2);

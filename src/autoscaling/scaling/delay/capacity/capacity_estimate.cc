@@ -1,4 +1,4 @@
-#include "scaling/delay/capacity_estimate.h"
+#include "scaling/delay/capacity/capacity_estimate.h"
 
 #include <algorithm>
 #include <cmath>
@@ -16,7 +16,9 @@ constexpr double kDoublingSecondsMax = 14'400;
 constexpr double kTrialBackOff = 4;
 constexpr double kTrialSeconds = 300;  // The HPA scales in only after this time.
 constexpr double kLateRecoverySeconds = 3 * kTrialSeconds;
-constexpr double kRecoveredShare = 0.8;   // of the best throughput
+constexpr double kRecoveredShare = 0.8;  // of the best throughput
+constexpr double kSettledSeconds = 86'400;
+constexpr double kSameLoadShare = 0.25;
 constexpr double kExploredLoadMax = 2.6;  // times the busiest replica's load, which is enough to halve the group
 
 }  // namespace
@@ -31,10 +33,11 @@ void CapacityEstimate::raise_limit(double step_s, const TimeScales& scales, cons
   const bool recovers = *limit_ < capacity_.best;
   const double back_off = std::pow(kTrialBackOff, recovers ? failed_recoveries_ : failed_trials_);
   const double doubling_s = std::min(kDoublingSecondsMax, kDoublingReactions * scales.reaction() * back_off);
-  // The next size can be only a few percent away, so a slow rise alone would not space the trials out.
-  if (!recovers && kept_up_s_ < doubling_s / 12) return;
   // If new replicas need longer than the target to take over, each failed trial makes messages late. One is enough.
-  const bool may_fail = failed_trials_ == 0 || scales.startup + scales.pause <= scales.target;
+  // A second failure rules out chance, so the next trial waits for another load or day.
+  const bool is_settled = failed_trials_ > 1 && kept_up_s_ < kSettledSeconds &&
+                          std::abs(evidence.arrival_rate - failed_rate_) <= kSameLoadShare * failed_rate_;
+  const bool may_fail = failed_trials_ == 0 || (scales.startup + scales.pause <= scales.target && !is_settled);
   const double explored = !recovers && evidence.can_shrink && may_fail ? kExploredLoadMax * evidence.load : 0;
   limit_ = std::min(*limit_ * std::exp2(std::min(1.0, step_s / doubling_s)), std::max(capacity_.best, explored));
 }
@@ -43,8 +46,8 @@ void CapacityEstimate::set_limit(double rate) {
   const bool was_trial = kept_up_s_ >= kTrialSeconds;
   // The size follows the limit only after the HPA's delay, so the limit may have passed the best throughput by now.
   const bool was_recovering =
-      limit_ <= capacity_.best || (kept_up_s_ < kLateRecoverySeconds && rate < kRecoveredShare * capacity_.best);
-  if (was_trial && limit_ && was_recovering) ++failed_recoveries_;
+      limit_ < capacity_.best || (kept_up_s_ < kLateRecoverySeconds && rate < kRecoveredShare * capacity_.best);
+  if (was_trial && limit_ && was_recovering && measured_ < kRecoveredShare * capacity_.best) ++failed_recoveries_;
   // A scaler that has never seen the group keep up may have started during a slowdown, so that is no failed trial.
   if (failed_trials_ == 0 ? kept_up_s_ > 0 : was_trial && capacity_.rate > capacity_.best) ++failed_trials_;
   kept_up_s_ = 0;
@@ -69,6 +72,7 @@ void CapacityEstimate::update(double now_s, const TimeScales& scales, const Thro
   const double step_s = now_s - updated_s_.value_or(now_s);
   updated_s_ = now_s;
   if (bounds.configured) capacity_.best = *bounds.configured;
+  if (evidence.is_replacing) failed_trials_ = 0;
   if (evidence.keeps_up) raise_limit(step_s, scales, evidence, bounds);
 
   const auto& worst = evidence.worst;
@@ -78,6 +82,8 @@ void CapacityEstimate::update(double now_s, const TimeScales& scales, const Thro
   } else if (evidence.falls_behind && limit_ > capacity_.best) {
     set_limit(capacity_.best);
   }
+
+  if (kept_up_s_ == 0) failed_rate_ = evidence.arrival_rate;
 
   // No bound stays below a throughput that was just seen. A measurement can also be too high by its error.
   const double seen =

@@ -5,7 +5,7 @@
 #include <string>
 #include <vector>
 
-#include "scaling/delay/current_size.h"
+#include "scaling/delay/flow.h"
 #include "scaling/delay_options.h"
 
 namespace gantry::scaling {
@@ -13,16 +13,16 @@ namespace gantry::scaling {
 inline constexpr int32_t kSizedReplicasMax = 1'000'000;
 
 struct Sizing {
-  std::optional<int32_t> replicas;  // empty: the lag threshold's value stands
-  bool held_by_bottleneck = false;
-  std::vector<std::string> lines;  // the arithmetic, one step per line
+  std::optional<int32_t> replicas;         // empty: the lag threshold's value stands
+  MissCause limited_by = MissCause::none;  // set by the guard
+  std::vector<std::string> lines;          // the arithmetic, one step per line
 };
 
 // Rounds up, to at most kSizedReplicasMax.
 int32_t round_up_replicas(double replicas);
 
 // `by_threshold` is what the lag threshold asks for.
-Sizing size_group(const DelayOptions& options, const FlowSample& sample, const Flow& flow, CurrentSize current,
+Sizing size_group(const DelayOptions& options, const FlowSample& sample, const Flow& flow, int32_t current,
                   int32_t by_threshold);
 
 }  // namespace gantry::scaling

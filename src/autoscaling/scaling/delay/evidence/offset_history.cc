@@ -1,4 +1,4 @@
-#include "scaling/delay/offset_history.h"
+#include "scaling/delay/evidence/offset_history.h"
 
 #include <algorithm>
 #include <cmath>
@@ -40,21 +40,20 @@ bool OffsetHistory::add(const FlowSample& sample, const Flow& flow) {
     const bool committed = std::abs(offsets.consumed - last.consumed) > kSameOffset;
     offsets.commit_age_s = static_cast<float>(committed ? std::min(step_s, scales.commit) / 2
                                                         : std::min(last.commit_age_s + step_s, scales.commit));
-    if (committed) commit_gaps_s_[i] = last.idle_s > 0 ? last.idle_s + static_cast<float>(step_s) : 0;
+    // A serial poller's commit that leaves older records behind ends a long poll, and shows no interval.
+    const bool shows_interval =
+        !sample.is_serial || last.idle_s == 0 || offsets.consumed >= last.produced - kSameOffset;
+    if (committed && shows_interval) commit_gaps_s_[i] = last.idle_s > 0 ? last.idle_s + static_cast<float>(step_s) : 0;
     if (!committed && last.produced - last.consumed > kSameOffset)
       offsets.idle_s = last.idle_s + static_cast<float>(step_s);
   }
+  std::vector<float> gaps_s = commit_gaps_s_;
+  const auto middle = gaps_s.begin() + (std::ssize(gaps_s) - 1) / 2;
+  std::ranges::nth_element(gaps_s, middle);
+  typical_gap_s_ = std::max<double>(*middle, typical_gap_s_ * std::exp(-step_s / scales.history()));
   points_.push_back(std::move(point));
   thin_out(scales);
   return continued;
-}
-
-double OffsetHistory::typical_commit_gap_s() const {
-  std::vector<float> gaps_s = commit_gaps_s_;
-  if (gaps_s.empty()) return 0;
-  const auto middle = gaps_s.begin() + (std::ssize(gaps_s) - 1) / 2;
-  std::ranges::nth_element(gaps_s, middle);
-  return *middle;
 }
 
 void OffsetHistory::thin_out(const TimeScales& scales) {
@@ -84,6 +83,12 @@ double OffsetHistory::consume_rate(const Point& from, const Point& to, size_t pa
   const Offsets &first = from.partitions[partition], &last = to.partitions[partition];
   const double span_s = to.at_s - from.at_s - last.commit_age_s + first.commit_age_s;
   return span_s > 0 ? std::max(0.0, last.consumed - first.consumed) / span_s : 0;
+}
+
+double OffsetHistory::work_rate(const Point& from, const Point& to, const Flow& flow) {
+  double rate = 0;
+  for (size_t i = 0; i < to.partitions.size(); ++i) rate += consume_rate(from, to, i) * flow.partitions[i].weight;
+  return rate;
 }
 
 double OffsetHistory::produced_at(size_t partition, double age_s) const {

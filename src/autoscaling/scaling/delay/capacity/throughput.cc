@@ -1,10 +1,9 @@
-#include "scaling/delay/throughput.h"
+#include "scaling/delay/capacity/throughput.h"
 
 #include <algorithm>
 #include <cmath>
 
-#include "scaling/delay/partition_waits.h"
-#include "scaling/delay/slot_sums.h"
+#include "scaling/delay/evidence/slot_sums.h"
 
 namespace gantry::scaling {
 namespace {
@@ -14,7 +13,6 @@ using Point = OffsetHistory::Point;
 constexpr double kReadingAgeSeconds = 2;  // readings come from a cache
 constexpr double kMeasuredMessagesMin = 20;
 constexpr double kSaturatedShare = 0.9;  // of the work
-constexpr double kPinnedShareMax = 0.25;
 
 // What happened in some partitions during a window.
 struct Progress {
@@ -66,16 +64,15 @@ class ThroughputMeter {
         changed_s_(static_cast<double>(flow.size.changed_ms) / 1'000) {}
 
   ThroughputEvidence measure() {
-    evidence_.keeps_up = flow_.partitions_behind == 0;
+    evidence_.keeps_up = flow_.partitions_behind == 0 && flow_.waits_known;
+    evidence_.arrival_rate = flow_.average_rate;
+    evidence_.is_replacing = flow_.size.is_replacing;
     evidence_.can_shrink = flow_.size.joined > 1;
-    if (consumers_ == 0) return evidence_;
+    // Until the members' caches are full, offsets that move on delivery show only the arrivals.
+    if (consumers_ == 0 || (!flow_.waits_known && flow_.partitions_behind == 0)) return evidence_;
     busiest_share_ = SlotSums(flow_, &PartitionFlow::share).busiest(consumers_) * consumers_per_replica_;
     for (const PartitionFlow& partition : flow_.partitions) {
-      if (partition.pinned) {
-        pinned_share_ += partition.share;
-      } else {
-        worst_wait_s_ = std::max(worst_wait_s_, partition.wait_s);
-      }
+      if (is_steady(partition)) worst_wait_s_ = std::max(worst_wait_s_, partition.wait_s);
     }
     evidence_.load = flow_.average_rate * busiest_share_;
     // A short window reacts quickly, and a long one sees a small difference.
@@ -90,6 +87,7 @@ class ThroughputMeter {
   }
 
  private:
+  bool is_steady(const PartitionFlow& partition) const { return partition.steady_s > scales_.throughput_window(); }
   double mean_share() const { return static_cast<double>(consumers_per_replica_) / consumers_; }
 
   // Whether one step removed far more backlog than the group handles or receives, as an offset reset does.
@@ -117,7 +115,7 @@ class ThroughputMeter {
       const OffsetHistory::Offsets &first = from.partitions[i], &last = now_.partitions[i];
       const double moved = std::max(0.0, last.consumed - first.consumed);
       const double own = std::min(moved, last.produced - first.produced);
-      consumed += (flow_.partitions[i].pinned ? own : moved) * flow_.partitions[i].weight;
+      consumed += (is_steady(flow_.partitions[i]) ? moved : own) * flow_.partitions[i].weight;
       arrivals += own * flow_.partitions[i].weight;
     }
     // While the group keeps up, each replica consumes its share of the messages. Otherwise only the mean is certain.
@@ -134,18 +132,14 @@ class ThroughputMeter {
       all.add(from, now_, i, partition);
       if (!partition.behind || !never_ran_dry(from, now_, i)) continue;
       busy_share += partition.share;
-      if (partition.pinned || stall_explains_wait(history_, flow_, i, now_.at_s - from.at_s)) continue;
-      if (partition.wait_s >= worst_wait_s_ / 2) worst.add(from, now_, i, partition);
+      if (partition.steady_s > now_.at_s - from.at_s && partition.wait_s >= worst_wait_s_ / 2)
+        worst.add(from, now_, i, partition);
     }
-    if (is_shortest) evidence_.falls_behind = is_mostly_behind(flow_) && all.produced > all.consumed;
+    if (is_shortest) evidence_.falls_behind = flow_.is_mostly_behind() && all.produced > all.consumed;
     if (from.at_s < changed_s_ + scales_.pause) return;
     const double mean = all.rate * mean_share();
-    if (busy_share >= kSaturatedShare) {
-      evidence_.saturated = all.rate;
-      add_measurement(all, from, mean);
-    }
-    // If slow messages pin many offsets, they also delay the others.
-    if (pinned_share_ > kPinnedShareMax) return;
+    if (busy_share >= kSaturatedShare) add_measurement(all, from, mean);
+    // Several slow messages in a row can keep a few partitions behind for a while.
     if (worst.share <= 0 || (!worst.is_most() && now_.at_s - from.at_s < flow_.chance_age_s())) return;
     // A consumer that serves its partitions in turn starves some of them at any time, and rushes through others. The
     // whole group bounds the result: while its lag grows, the busiest replica consumes at most its share.
@@ -156,25 +150,16 @@ class ThroughputMeter {
 
   void add_measurement(const Progress& progress, const Point& from, double capacity) {
     if (progress.consumed <= 0 || !shows_capacity(progress)) return;
-    // Pinned offsets hide finished messages, so they cannot prove the reports wrong about a slowdown.
-    if (flow_.has_reports && pinned_share_ > kPinnedShareMax) capacity = std::max(capacity, flow_.capacity.best);
     if (progress.has_constant_lag()) capacity = std::max(capacity, configured_ / 2);
-    const double chance = (progress.is_most() ? 2 : 3) / std::sqrt(progress.consumed);
+    const double chance = 2 / std::sqrt(progress.consumed);
     // Messages that are handled, but not yet committed, are missing from the window.
     const double uncommitted =
         2 * flow_.usual_age_s * std::max(capacity, flow_.capacity.rate) / (now_.at_s - from.at_s);
-    ThroughputEvidence::Measurement measured{capacity, capacity * (1 + chance) + uncommitted, progress.is_most()};
-    // A measurement that agrees with the reports confirms them.
-    if (flow_.has_reports && measured.at_most >= flow_.reported_capacity) {
-      if (!progress.is_most()) return;
-      measured.capacity = measured.at_most = *flow_.reported_capacity;
-    }
+    const ThroughputEvidence::Measurement measured{capacity, capacity * (1 + chance) + uncommitted, progress.is_most()};
     if (!evidence_.worst || measured.at_most < evidence_.worst->at_most) evidence_.worst = measured;
   }
 
   bool shows_capacity(const Progress& worst) const {
-    // Reports show a real limit within a minute, and are more exact. Offsets overrule them only if that is too late.
-    if (flow_.has_reports && worst.wait_s + scales_.reaction() < scales_.deadline()) return false;
     if (worst.has_constant_lag() && worst.wait_s < scales_.deadline()) return false;
     if (worst.is_most()) return true;
     // A few partitions can be behind by bad luck, so they count only if they are about to miss the target.
@@ -191,16 +176,11 @@ class ThroughputMeter {
   double configured_;
   double changed_s_;
   double busiest_share_ = 0;  // of the work, for one replica
-  double pinned_share_ = 0;
   double worst_wait_s_ = 0;
   ThroughputEvidence evidence_;
 };
 
 }  // namespace
-
-bool is_saturated(const Flow& flow) { return flow.share_behind >= kSaturatedShare; }
-
-bool is_mostly_behind(const Flow& flow) { return flow.share_behind >= 0.5; }
 
 ThroughputEvidence measure_throughput(const DelayOptions& options, const OffsetHistory& history, const Flow& flow) {
   return ThroughputMeter(options, history, flow).measure();

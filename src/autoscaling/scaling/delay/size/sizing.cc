@@ -1,4 +1,4 @@
-#include "scaling/delay/sizing.h"
+#include "scaling/delay/size/sizing.h"
 
 #include <fmt/format.h>
 
@@ -7,9 +7,8 @@
 #include <limits>
 
 #include "base/words.h"
-#include "scaling/delay/slot_sums.h"
+#include "scaling/delay/evidence/slot_sums.h"
 #include "scaling/delay/summary.h"
-#include "scaling/delay/throughput.h"
 #include "scaling/delay/time_scales.h"
 
 namespace gantry::scaling {
@@ -46,13 +45,12 @@ struct Demand {
 // One decision. Each rule adds its arithmetic to the result's lines.
 class GroupSizer {
  public:
-  GroupSizer(const DelayOptions& options, const FlowSample& sample, const Flow& flow, CurrentSize current)
+  GroupSizer(const DelayOptions& options, const FlowSample& sample, const Flow& flow, int32_t current)
       : options_(options),
         scales_(flow.scales),
         sample_(sample),
         flow_(flow),
-        current_(current.replicas),
-        is_handing_over_(current.is_handing_over),
+        current_(current),
         shares_(flow, &PartitionFlow::share),
         backlogs_(flow, [](const PartitionFlow& one) { return one.backlog * one.weight; }) {}
 
@@ -64,7 +62,7 @@ class GroupSizer {
     } else if (wanted && current_ > 0 && proposed > current_) {
       wanted = beyond_tolerance(proposed);
     }
-    result_.replicas = is_bottleneck(wanted.value_or(by_threshold)) ? flow_.bottleneck->replicas_max() : wanted;
+    result_.replicas = wanted;
     return std::move(result_);
   }
 
@@ -81,34 +79,35 @@ class GroupSizer {
         std::min<int64_t>(int64_t{replicas} * options_.consumers_per_replica, kSizedReplicasMax));
   }
 
-  // The fewest replicas of which the busiest consumer keeps up. `load_of(n)` is the load of the n busiest slots.
+  // The fewest replicas, from `least` on, of which the busiest consumer keeps up. With uneven partitions, one more
+  // replica can be worse. `load_of` returns the load of a partition.
   template <class Function>
-  int32_t replicas_for_load(Function load_of) const {
+  int32_t replicas_for_load(int32_t least, Function load_of) const {
+    const SlotSums loads(flow_, load_of);
     const double capacity = consumer_capacity() * (1 + 1e-9);
-    int32_t consumers = std::max(1, round_up_replicas(load_of(flow_.slots) / capacity));
-    if (!flow_.shared) {
-      int32_t slots = 0;
-      while (slots < flow_.slots && load_of(slots + 1) <= capacity) ++slots;
-      consumers = slots > 0 ? most_partitions(flow_.slots, slots)
-                            : std::clamp(consumers, flow_.slots, flow_.slots + sample_.extra_tasks);
-      if (slots == 1 && flow_.slots > 1 && sample_.mixes_tasks) consumers = flow_.slots + sample_.extra_tasks;
-    }
-    return most_partitions(consumers, options_.consumers_per_replica);
+    const int32_t even = std::max(1, round_up_replicas(loads.total() / capacity));
+    int32_t replicas = std::max(least, most_partitions(even, options_.consumers_per_replica));
+    if (flow_.shared) return replicas;
+    while (consumers_of(replicas) < flow_.slots && loads.busiest(consumers_of(replicas), capacity) > capacity)
+      ++replicas;
+    if (consumers_of(replicas) < flow_.slots) return replicas;
+    const int32_t all = flow_.slots + sample_.extra_tasks;
+    const int32_t consumers = sample_.mixes_tasks && flow_.slots > 1 ? all : std::clamp(even, flow_.slots, all);
+    return std::max(least, most_partitions(consumers, options_.consumers_per_replica));
   }
 
-  int32_t replicas_for(Demand demand) const {
-    return replicas_for_load([&](int32_t slots) {
-      return demand.rate * shares_.largest(slots) + demand.backlog_part * backlogs_.largest(slots);
+  int32_t replicas_for(Demand demand, int32_t least = 1) const {
+    return replicas_for_load(least, [&](const PartitionFlow& one) {
+      return demand.rate * one.share + demand.backlog_part * one.backlog * one.weight;
     });
   }
 
   // The replicas that consume each waiting message by its deadline, but at most `part_max` of the backlog a second.
   int32_t replicas_for_deadlines(double part_max) const {
     if (flow_.backlog <= 0) return 1;
-    const SlotSums rates(flow_, [&](const PartitionFlow& one) {
+    return replicas_for_load(1, [&](const PartitionFlow& one) {
       return one.backlog <= 0 ? 0 : std::min(one.due_rate, one.backlog * part_max) * one.weight;
     });
-    return replicas_for_load([&](int32_t slots) { return rates.largest(slots); });
   }
 
   // A long target leaves time to react to a rise, so it needs no margin.
@@ -126,14 +125,12 @@ class GroupSizer {
     return {flow_.arrival_rate * (1 + (scales_.pause / scales_.target)), 1 / scales_.target};
   }
 
-  // To catch up after a scale-in would undo it, and the next scale-in would leave the same backlog.
-  int32_t catch_up_size() const {
-    return is_handing_over_ ? 1 : replicas_for_deadlines(kCatchUpFactorMax / scales_.target);
-  }
+  int32_t catch_up_size() const { return replicas_for_deadlines(kCatchUpFactorMax / scales_.target); }
 
   // A change of size costs a pause, and the new size should last.
-  int32_t new_size(double pause_s) const {
-    return std::max({replicas_for(within_budget(pause_s)), catch_up_size(), replicas_for({flow_.average_rate, 0})});
+  int32_t new_size(double pause_s, int32_t least) const {
+    const int32_t for_backlog = replicas_for(within_budget(pause_s), std::max(least, catch_up_size()));
+    return replicas_for({flow_.average_rate, 0}, for_backlog);
   }
 
   // A scale-out under a backlog can pause for much longer, and that must not keep the group at its peak size.
@@ -166,7 +163,7 @@ class GroupSizer {
     // A change of size would end the measurement, and the same trial would fail again and again.
     const int32_t size_max = is_urgent() ? std::max(current_, by_threshold) : current_;
     if (flow_.average_known && sample_.at_ms - flow_.size.changed_ms >= kTrialAfterMs) {
-      const int32_t size = std::max(is_mostly_behind(flow_) ? current_ : smallest_trial(),
+      const int32_t size = std::max(flow_.is_mostly_behind() ? current_ : smallest_trial(),
                                     flow_.partitions_behind == 0 ? 1 : std::min(by_threshold, size_max));
       say("capacity is not measured yet, and a replica has handled {}: {} {}", rate_text(flow_.capacity.best),
           size > current_ ? "lagThreshold asks for" : "trying", plural(size, "replica"));
@@ -195,14 +192,14 @@ class GroupSizer {
       say("the replicas are slower than the replicaCapacity of {}", rate_text(*options_.replica_capacity));
     if (std::ranges::any_of(flow_.partitions, [](const auto& one) { return one.weight != 1; }))
       say("each topic's messages count by their reported handling time, on average {:.3g} times", flow_.mean_weight);
-    if (!flow_.shared && shares_.largest(1) * flow_.slots > 1.5)
-      say("the busiest partition receives {:.0f} % of the messages", shares_.largest(1) * 100);
-    return current_ < std::max(for_budget, for_deadlines) ? scale_out() : scale_in();
+    if (!flow_.shared && shares_.busiest(flow_.slots) * flow_.slots > 1.5)
+      say("the busiest partition receives {:.0f} % of the messages", shares_.busiest(flow_.slots) * 100);
+    return current_ < replicas_for(demand, std::max(current_, for_deadlines)) ? scale_out() : scale_in();
   }
 
   int32_t scale_out() {
-    int32_t size = new_size(scales_.pause);
-    if (scales_.rebalances_slowly()) size = std::max(size, replicas_for(clearing_after_pause()));
+    int32_t size = new_size(scales_.pause, current_ + 1);
+    if (scales_.rebalances_slowly()) size = replicas_for(clearing_after_pause(), size);
     say("sizing for {}, to cover a rebalance and the average of {}", plural(size, "replica"),
         rate_text(flow_.average_rate));
     return size;
@@ -214,11 +211,10 @@ class GroupSizer {
       say("keeping {} until arrivals have been measured for a minute", plural(current_, "replica"));
       return current_;
     }
-    const int32_t with_reserve =
-        std::max(new_size(scale_in_pause_s()), replicas_for(within_budget(0) * kScaleInReserve));
+    const int32_t with_reserve = new_size(scale_in_pause_s(), replicas_for(within_budget(0) * kScaleInReserve));
     const int32_t for_deadlines = replicas_for_deadlines(std::numeric_limits<double>::infinity());
     const int32_t needed = std::min(current_, std::max(with_reserve, for_deadlines));
-    const int32_t size = std::max(needed, smallest_trial());
+    const int32_t size = std::min(current_, replicas_for({flow_.average_rate, 0}, std::max(needed, smallest_trial())));
     if (size > needed) {
       say("sizing for {}: a step at most doubles the load that a replica has handled", plural(size, "replica"));
     } else if (size < current_) {
@@ -283,23 +279,6 @@ class GroupSizer {
            (has_hot_partition(proposed) || pause_costs_more(proposed));
   }
 
-  bool is_bottleneck(int32_t proposed) {
-    if (options_.detect_bottleneck && !flow_.size.replicas)
-      say("the group's members are unknown, so detectBottleneck has no effect");
-    if (!flow_.bottleneck || proposed <= flow_.bottleneck->replicas_max()) return false;
-    const Bottleneck& found = *flow_.bottleneck;
-    say("bottleneck outside the consumers: {} consumed only {}, so more than {} do not help",
-        plural(found.tried.replicas, "replica"), rate_text(found.tried.rate), found.useful_replicas);
-    if (found.probe_in_ms > 0) {
-      say("asking for {} instead of {}; the next probe with more replicas is in {} s", found.replicas_max(), proposed,
-          (found.probe_in_ms + 999) / 1'000);
-    } else {
-      say("probing with {} instead of {}, to see whether the bottleneck is gone", found.replicas_max(), proposed);
-    }
-    result_.held_by_bottleneck = true;
-    return true;
-  }
-
   bool has_hot_partition(int32_t proposed) {
     if (flow_.shared || flow_.slots == 1 || flow_.backlog <= 0) return false;
     const PartitionFlow& hot =
@@ -342,7 +321,6 @@ class GroupSizer {
   const FlowSample& sample_;
   const Flow& flow_;
   int32_t current_;
-  bool is_handing_over_;
   SlotSums shares_;
   SlotSums backlogs_;
   Sizing result_;
@@ -354,7 +332,7 @@ int32_t round_up_replicas(double replicas) {
   return static_cast<int32_t>(std::clamp<double>(std::ceil(replicas - 1e-9), 0, kSizedReplicasMax));
 }
 
-Sizing size_group(const DelayOptions& options, const FlowSample& sample, const Flow& flow, CurrentSize current,
+Sizing size_group(const DelayOptions& options, const FlowSample& sample, const Flow& flow, int32_t current,
                   int32_t by_threshold) {
   return GroupSizer(options, sample, flow, current).decide(by_threshold);
 }

@@ -1,4 +1,4 @@
-#include "scaling/delay/member_tracker.h"
+#include "scaling/delay/evidence/member_tracker.h"
 
 #include <fmt/format.h>
 
@@ -73,8 +73,9 @@ GroupSize MemberTracker::update(const FlowSample& sample) {
                        last_->joined == size.joined && counted_ == members;
   // Without the members, only time shows that new replicas have joined.
   size.changed_ms = is_same ? last_->changed_ms : sample.at_ms + (members || !last_ ? 0 : kAssumedJoinMs);
+  size.is_replacing = sample.workload && last_ && size.listed > std::max(last_->listed, sample.workload->desired);
   counted_ = members;
-  last_ = GroupSize{size.replicas, size.listed, size.joined, size.workers, size.changed_ms, {}};
+  last_ = GroupSize{size.replicas, size.listed, size.joined, size.workers, size.changed_ms};
   return size;
 }
 

@@ -15,8 +15,8 @@
 
 #include <optional>
 
+#include "scaling/delay/capacity/throughput.h"
 #include "scaling/delay/flow.h"
-#include "scaling/delay/throughput.h"
 
 namespace gantry::scaling {
 
@@ -39,8 +39,9 @@ class CapacityEstimate {
 
   Capacity capacity_;
   std::optional<double> limit_;
-  double measured_ = 0;   // the limit when it was set
-  double kept_up_s_ = 0;  // since then
+  double measured_ = 0;     // the limit when it was set
+  double kept_up_s_ = 0;    // since then
+  double failed_rate_ = 0;  // the group's arrivals at that time
   int failed_recoveries_ = 0;
   int failed_trials_ = 0;
   std::optional<double> updated_s_;

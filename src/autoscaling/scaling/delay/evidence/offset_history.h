@@ -31,8 +31,8 @@ class OffsetHistory {
   bool add(const FlowSample& sample, const Flow& flow);
 
   // How long the typical partition had lag and no commit before its last commit. It is 0 if the consumers commit
-  // between any two readings.
-  double typical_commit_gap_s() const;
+  // between any two readings. It falls only slowly, because a rebalance adds commits.
+  double typical_commit_gap_s() const { return typical_gap_s_; }
 
   const std::vector<Point>& points() const { return points_; }  // oldest first; never empty after add()
   const Point& now() const { return points_.back(); }
@@ -41,6 +41,8 @@ class OffsetHistory {
 
   // The messages a second that a partition consumed between its last commits before two points.
   static double consume_rate(const Point& from, const Point& to, size_t partition);
+  // The same for all partitions, each with its weight.
+  static double work_rate(const Point& from, const Point& to, const Flow& flow);
 
   // The end offset `age_s` ago. Before the history began, the partition's mean rate is assumed.
   double produced_at(size_t partition, double age_s) const;
@@ -54,6 +56,7 @@ class OffsetHistory {
   void thin_out(const TimeScales& scales);
 
   std::vector<Point> points_;
+  double typical_gap_s_ = 0;
   std::vector<float> commit_gaps_s_;  // the last one of each partition
 };
 

@@ -1,4 +1,4 @@
-#include "scaling/delay/current_size.h"
+#include "scaling/delay/size/current_size.h"
 
 #include <algorithm>
 #include <limits>
@@ -7,20 +7,14 @@ namespace gantry::scaling {
 namespace {
 
 constexpr int64_t kHpaWindowMs = 300'000;  // the default for a scale-in
-constexpr int64_t kHandOverMs = 90'000;
 
 }  // namespace
 
-CurrentSize CurrentSizeTracker::update(const FlowSample& sample, const Flow& flow) {
+int32_t CurrentSizeTracker::update(const FlowSample& sample, const Flow& flow) {
   std::erase_if(requests_, [&](const Request& one) { return sample.at_ms - one.at_ms > kHpaWindowMs; });
   int32_t requested = requests_.empty() ? std::numeric_limits<int32_t>::max() : std::max(1, requests_.front().replicas);
   if (sample.workload) requested = sample.workload->desired;
-  const int32_t replicas = std::min(flow.size.replicas.value_or(0), requested);
-  if (listed_ > requested &&
-      (flow.size.listed < listed_ || std::ranges::any_of(flow.partitions, &PartitionFlow::stalled)))
-    handed_over_ms_ = sample.at_ms;
-  listed_ = flow.size.listed;
-  return {replicas, handed_over_ms_ && sample.at_ms - *handed_over_ms_ < kHandOverMs};
+  return std::min(flow.size.replicas.value_or(0), requested);
 }
 
 void CurrentSizeTracker::add_request(int64_t at_ms, int32_t replicas) {

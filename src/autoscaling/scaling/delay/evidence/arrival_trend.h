@@ -7,7 +7,7 @@
 #include <array>
 #include <vector>
 
-#include "scaling/delay/offset_history.h"
+#include "scaling/delay/evidence/offset_history.h"
 
 namespace gantry::scaling {
 

@@ -1,4 +1,4 @@
-#include "scaling/delay/arrival_trend.h"
+#include "scaling/delay/evidence/arrival_trend.h"
 
 #include <algorithm>
 #include <cmath>
@@ -15,6 +15,7 @@ constexpr double kShareSeconds = 300;
 constexpr double kFirstAverageSeconds = 55;
 constexpr double kSteepRise = 2;
 constexpr double kFirstRiseMax = 3;
+constexpr double kMarginMax = 4;  // times the average rate
 constexpr size_t kRisesAboveMargin = 2;
 
 double rate_between(const Point& from, const Point& to) { return (to.work - from.work) / (to.at_s - from.at_s); }
@@ -78,8 +79,8 @@ void ArrivalTrend::measure_margin(const Point& now, Flow& flow) {
     period_.reset();
   }
   if (!period_) period_ = Period{now.at_s, now.work, flow.arrival_rate};
-  // A rise to more than double is a batch or a spike. To keep replicas for it between them would cost too much.
-  flow.margin = std::min(margin_, flow.average_rate);
+  // A larger rise is a batch or a spike. To keep replicas for it between them would cost too much.
+  flow.margin = std::min(margin_, kMarginMax * flow.average_rate);
 }
 
 void ArrivalTrend::update(const FlowSample& sample, const OffsetHistory& history, Flow& flow) {

@@ -10,15 +10,10 @@
 
 namespace gantry::scaling {
 
-struct CurrentSize {
-  int32_t replicas = 0;
-  bool is_handing_over = false;  // members beyond these replicas have just held partitions
-};
-
 class CurrentSizeTracker {
  public:
   // Times must not decrease.
-  CurrentSize update(const FlowSample& sample, const Flow& flow);
+  int32_t update(const FlowSample& sample, const Flow& flow);
   void add_request(int64_t at_ms, int32_t replicas);
 
  private:
@@ -28,8 +23,6 @@ class CurrentSizeTracker {
   };
 
   std::vector<Request> requests_;  // within the window; each is smaller than the one before it
-  int32_t listed_ = 0;
-  std::optional<int64_t> handed_over_ms_;
 };
 
 }  // namespace gantry::scaling

@@ -1,0 +1,139 @@
+#include "scaling/delay/evidence/client_evidence.h"
+
+#include <algorithm>
+#include <limits>
+#include <utility>
+
+#include "base/invariant.h"
+
+namespace gantry::scaling {
+namespace {
+
+constexpr double kStallMessages = 5;       // a partition that could have consumed these, and did not, is stalled
+constexpr double kRetriesPerMessage = 3;   // that wait at their owner, before it counts as busy with them
+constexpr double kLeftBehindFactor = 1.3;  // times the median age; a smaller difference is chance
+constexpr double kNoBound = std::numeric_limits<double>::infinity();
+
+// A real backlog delays all partitions alike, and a few that are held do not change the median.
+double median_age_s(const Flow& flow) {
+  std::vector<std::pair<double, double>> waits;
+  waits.reserve(flow.partitions.size());
+  for (const PartitionFlow& partition : flow.partitions) waits.emplace_back(partition.oldest_s, partition.share);
+  std::ranges::sort(waits);
+  double share = 0;
+  for (const auto& [wait_s, part] : waits) {
+    share += part;
+    if (share > 0.5) return wait_s;
+  }
+  return 0;
+}
+
+// The lowest throughput at which each message of the backlog is consumed by its deadline.
+double due_rate_of(const OffsetHistory& history, size_t index, const PartitionFlow& partition, double deadline_s) {
+  if (partition.wait_s >= deadline_s) return kNoBound;
+  const double offset = history.now().partitions[index].produced - partition.backlog;
+  double rate = 0;
+  for (auto point = history.points().rbegin(); point != history.points().rend(); ++point) {
+    const double waiting = point->partitions[index].produced - offset;
+    const double age_s = std::min(history.now().at_s - point->at_s, partition.wait_s);
+    if (waiting <= 0) break;
+    rate = std::max(rate, waiting / (deadline_s - age_s));
+  }
+  return rate;
+}
+
+}  // namespace
+
+std::vector<bool> ClientEvidence::measure_ages(const FlowSample& sample, const OffsetHistory& history, Flow& flow) {
+  const auto count = static_cast<double>(flow.partitions.size());
+  const double partition_capacity = flow.capacity.best * std::max(1, flow.size.joined) / count;
+  flow.stall_s = std::max(flow.scales.commit_gap(), partition_capacity > 0 ? kStallMessages / partition_capacity : 0);
+  flow.waits_known = !sample.omits_held;
+  flow.assigns_ranges = sample.assigns_ranges;
+  for (size_t i = 0; i < flow.partitions.size(); ++i) {
+    const OffsetHistory::Offsets& now = history.now().partitions[i];
+    PartitionFlow& partition = flow.partitions[i];
+    partition.slot = sample.partitions[i].slot.value_or(static_cast<int32_t>(i));
+    flow.slots = std::max(flow.slots, partition.slot + 1);
+    partition.backlog =
+        sample.partitions[i].lag - (sample.members != 0 ? flow.pace_of(partition) * now.commit_age_s : 0);
+    partition.idle_s = now.idle_s;
+    partition.stalled = now.idle_s >= flow.stall_s;
+    partition.steady_s = kNoBound;
+  }
+  std::vector<bool> reported = ReportingPool::bound_backlogs(sample, history, flow);
+  // All members of a POP group share its retries.
+  if (flow.shared) flow.partitions.front().backlog += sample.retries;
+  for (size_t i = 0; i < flow.partitions.size(); ++i) {
+    PartitionFlow& partition = flow.partitions[i];
+    partition.backlog = std::max(0.0, partition.backlog);
+    partition.oldest_s = history.age_at(i, sample.partitions[i].produced - partition.backlog);
+  }
+  return reported;
+}
+
+// All retries return through one queue, so one member gets them, and its other partitions wait longer than the rest.
+// More replicas would take those away one by one, which helps only while they are a good part of its work.
+void ClientEvidence::find_retry_owner(double retries, double common_s, Flow& flow) {
+  const auto waits_longer = [&](const PartitionFlow& one) {
+    return one.oldest_s > common_s + flow.scales.commit_gap();
+  };
+  double backlog = 0;
+  for (const PartitionFlow& one : flow.partitions) backlog += waits_longer(one) ? one.backlog : 0;
+  const bool are_many = retries > flow.capacity.best * flow.scales.behind();
+  has_retry_backlog_ =
+      are_many && retries > backlog * (has_retry_backlog_ ? kRetriesPerMessage - 1 : kRetriesPerMessage);
+  for (PartitionFlow& one : flow.partitions) {
+    if (!are_many || !waits_longer(one)) continue;
+    one.steady_s = 0;
+    if (has_retry_backlog_) one.hold = Hold::retries;
+  }
+}
+
+bool ClientEvidence::measure(const FlowSample& sample, const OffsetHistory& history, Flow& flow) {
+  const std::vector<bool> reported = measure_ages(sample, history, flow);
+  const double median_s = median_age_s(flow);
+  const double common_s = holds_partitions_ && sample.members != 0 ? median_s : kNoBound;
+  const bool shows_backlog = sample.is_serial || silent_.knows_usual_age() || flow.arrived <= 0;
+  flow.usual_age_s = silent_.usual_age_s();
+  if (sample.is_serial) {
+    serial_.read(history, flow);
+  } else {
+    silent_.learn_usual_age(history.now().at_s, median_s, flow);
+  }
+  for (size_t i = 0; i < flow.partitions.size(); ++i) {
+    PartitionFlow& partition = flow.partitions[i];
+    // Only the client's adapter can tell why an offset stands still while the others advance.
+    const bool is_left_behind = partition.stalled && partition.oldest_s > std::max(common_s + flow.scales.behind(),
+                                                                                   common_s * kLeftBehindFactor);
+    // Without a reported capacity, the offsets are the only measure of speed, and a slow message distorts that.
+    if (!sample.is_serial && !(reported[i] && flow.handling_s > 0))
+      SilentPool::find_slow_message(history, flow, i, common_s, is_left_behind, partition);
+    if (!sample.is_serial && !reported[i]) continue;
+    const bool is_blocked =
+        sample.is_serial ? serial_.is_blocked(sample, i, partition) : ReportingPool::is_blocked(partition);
+    partition.hold = is_left_behind && is_blocked ? Hold::blocked : Hold::none;
+  }
+  if (!flow.shared) find_retry_owner(sample.retries, common_s, flow);
+
+  for (size_t i = 0; i < flow.partitions.size(); ++i) {
+    const OffsetHistory::Offsets& now = history.now().partitions[i];
+    PartitionFlow& partition = flow.partitions[i];
+    partition.wait_s = partition.hold == Hold::none ? partition.oldest_s : common_s;
+    if (partition.hold != Hold::none)
+      partition.backlog = std::min(partition.backlog, now.produced - history.produced_at(i, common_s));
+    if (partition.hold == Hold::blocked) partition.steady_s = 0;
+    invariant(partition.wait_s <= partition.oldest_s, "a partition waits no longer than its oldest message");
+    partition.due_rate = due_rate_of(history, i, partition, flow.scales.deadline());
+    partition.behind = flow.rates_known && partition.backlog > 0 &&
+                       partition.wait_s + now.commit_age_s > flow.scales.behind() + 2 * flow.usual_age_s;
+    flow.backlog += partition.backlog * partition.weight;
+    flow.partitions_behind += partition.behind ? 1 : 0;
+    flow.share_behind += partition.behind ? partition.share : 0;
+  }
+  reporting_.bound_capacity(sample, flow);
+  if (!flow.reported_capacity) flow.reported_capacity = serial_.capacity(sample, history, flow);
+  return shows_backlog;
+}
+
+}  // namespace gantry::scaling

@@ -1,0 +1,43 @@
+#include "scaling/delay/evidence/serial_poller.h"
+
+#include <algorithm>
+
+namespace gantry::scaling {
+
+// A member may have fetched the largest lag for each of its partitions, and may be half as fast as it once was.
+void SerialPoller::read(const OffsetHistory& history, Flow& flow) {
+  const std::vector<OffsetHistory::Offsets>& partitions = history.now().partitions;
+  double lag = 0;
+  for (const OffsetHistory::Offsets& one : partitions) lag = std::max(lag, one.produced - one.consumed);
+  const double rate = std::max(flow.capacity.best * std::max(1, flow.size.joined), flow.arrival_rate);
+  const double turn_s = flow.scales.commit_gap() + 2 * lag * static_cast<double>(partitions.size()) / rate;
+  turns_s_.resize(partitions.size());
+  for (size_t i = 0; i < partitions.size(); ++i) {
+    if (!flow.partitions[i].stalled)
+      turns_s_[i] = static_cast<float>(rate > 0 ? std::min(turn_s, flow.scales.hung()) : flow.scales.hung());
+  }
+  // The partition whose turn comes last waits up to twice as long as the mean, so a backlog may use less of the target.
+  double longest_s = 0, mean_s = 0;
+  for (const PartitionFlow& one : flow.partitions) {
+    longest_s = std::max(longest_s, one.oldest_s);
+    mean_s += one.oldest_s * one.share;
+  }
+  if (mean_s > 0) flow.scales.spread = std::clamp(longest_s / mean_s, 1.0, 2.0);
+}
+
+std::optional<double> SerialPoller::capacity(const FlowSample& sample, const OffsetHistory& history, const Flow& flow) {
+  const OffsetHistory::Point& now = history.now();
+  const OffsetHistory::Point* from = history.before(now, std::max(TimeScales::kMinute, 2 * flow.scales.commit));
+  if (sample.busy_share > 0 && !sample.counts_gaps && from != nullptr && flow.size.joined > 0 &&
+      from->at_s * 1'000 >= static_cast<double>(flow.size.changed_ms)) {
+    if (const double rate = OffsetHistory::work_rate(*from, now, flow); rate > 0) {
+      replica_time_s_.add(*sample.busy_share * flow.size.joined / rate, rate * TimeScales::kMinute,
+                          now.at_s - measured_s_);
+      measured_s_ = now.at_s;
+    }
+  }
+  if (replica_time_s_.value() == 0 || now.at_s - measured_s_ > TimeScales::kReportKeptSeconds) return std::nullopt;
+  return 1 / replica_time_s_.value();
+}
+
+}  // namespace gantry::scaling

@@ -1,0 +1,31 @@
+// The adapter for members that handle one record at a time, as Kafka's consumers do.
+//
+// Such a member works through what it fetched of one partition before it turns to the next. Under a backlog, each of
+// its offsets therefore stands still for a while, and the records behind that offset really wait.
+#pragma once
+
+#include "scaling/delay/evidence/noisy_mean.h"
+#include "scaling/delay/evidence/offset_history.h"
+
+namespace gantry::scaling {
+
+class SerialPoller {
+ public:
+  // Call once the partitions' ages are known. Sets the spread of `flow`'s time scales.
+  void read(const OffsetHistory& history, Flow& flow);
+
+  // Whether a partition that stands still is blocked: its member should have finished its fetches, or is known to be gone.
+  bool is_blocked(const FlowSample& sample, size_t index, const PartitionFlow& partition) const {
+    return partition.idle_s > turns_s_[index] || !sample.stall_cause.empty();
+  }
+
+  // What one replica handles by the share of time that it is busy. Empty if that has not been reported lately.
+  std::optional<double> capacity(const FlowSample& sample, const OffsetHistory& history, const Flow& flow);
+
+ private:
+  std::vector<float> turns_s_;  // by partition: the longest time until its next commit
+  NoisyMean replica_time_s_;    // for one record
+  double measured_s_ = 0;
+};
+
+}  // namespace gantry::scaling
