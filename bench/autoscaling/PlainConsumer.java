@@ -5,6 +5,7 @@ import java.io.IOException;
 import java.io.PrintStream;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
@@ -21,7 +22,8 @@ import org.apache.kafka.common.serialization.StringDeserializer;
  *
  * <p>A replica has THREADS of them. They read TOPICS, sleep for RECORD_COST_MS, and append each record's value and the
  * time when its handling began to the file HANDLED. CONSUMER_GROUP_ID sets group.id, and so on. Without automatic
- * commits, they commit after each poll, as Spring does.
+ * commits, they commit after each poll, as Spring does. With CHEAP_TOPIC, one more consumer of the same group reads
+ * that topic at no cost, as a second listener would.
  */
 final class PlainConsumer extends Thread {
   private static final String SETTING_PREFIX = "CONSUMER_";
@@ -38,6 +40,11 @@ final class PlainConsumer extends Thread {
     List<PlainConsumer> threads = new ArrayList<>();
     for (int i = 0; i < Integer.parseInt(environment.get("THREADS")); i++) {
       threads.add(new PlainConsumer(environment));
+    }
+    if (environment.containsKey("CHEAP_TOPIC")) {
+      Map<String, String> cheap = new HashMap<>(environment);
+      cheap.putAll(Map.of("TOPICS", environment.get("CHEAP_TOPIC"), "RECORD_COST_MS", "0", "HANDLED", "/dev/null"));
+      threads.add(new PlainConsumer(cheap));
     }
     threads.forEach(Thread::start);
     output.println("state RUNNING");

@@ -1,10 +1,11 @@
-"""Lets `gantry up` scale Kafka applications whose replicas share one JVM (ReplicaHost.java).
+"""Lets `gantry up` scale applications whose replicas share one JVM (ReplicaServer.java).
 
 Importing this module makes the helpers of the Kafka tests and of the Streams example importable.
 """
 
 import contextlib
 import json
+import math
 import subprocess
 import sys
 import tempfile
@@ -35,16 +36,23 @@ INSTANCE = [
 ]
 
 
-@contextlib.contextmanager
-def shared_jvm(directory: Path) -> Iterator[None]:
+def shared_jvm(directory: Path) -> contextlib.AbstractContextManager[None]:
+    """Hosts Kafka applications."""
     home = subprocess.check_output([WORD_COUNT, "setup"], text=True).strip()
-    classes = f"{directory}:{home}/classes:{home}/lib/*"
-    sources = [ROOT / "bench/autoscaling/ReplicaHost.java", ROOT / "bench/autoscaling/PlainConsumer.java"]
+    libraries = f"{home}/classes:{home}/lib/*"
+    return hosting(directory, libraries, "gantry.wordcount.ReplicaHost", ["ReplicaHost.java", "PlainConsumer.java"])
+
+
+@contextlib.contextmanager
+def hosting(directory: Path, libraries: str, main: str, files: list[str]) -> Iterator[None]:
+    classes = f"{directory}:{libraries}"
+    sources = [Path(__file__).with_name(name) for name in ("ReplicaServer.java", *files)]
     subprocess.run(["javac", "-cp", classes, "-d", directory, *sources], check=True)
     options = ["-Xmx3g", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1", f"-Djava.io.tmpdir={directory}"]
-    options += ["-Dorg.slf4j.simpleLogger.defaultLogLevel=warn"]
+    options += ["-Dorg.slf4j.simpleLogger.defaultLogLevel=warn", f"-Duser.home={directory}"]
+    options += ["-Drmq.logback.configurationFile=rmq.client.logback.xml"]  # The servers' jars have their own.
     log = directory / "host.log"
-    with background(["java", *options, "-cp", classes, "gantry.wordcount.ReplicaHost", str(HOST_PORT)], log) as host:
+    with background(["java", *options, "-cp", classes, main, str(HOST_PORT)], log) as host:
         wait_for_log(host, log, "listening")
         yield
 
@@ -55,6 +63,21 @@ def work_directory(keep: Path | None) -> Iterator[Path]:
         if keep:
             keep.mkdir(parents=True)
         yield keep.resolve() if keep else Path(temporary)
+
+
+def deployment(name: str, replicas: int, variables: dict[str, str], command: list[str] = INSTANCE) -> dict[str, Any]:
+    container = {"name": "app", "command": command, "env": [{"name": k, "value": v} for k, v in variables.items()]}
+    template = {"metadata": {"labels": {"app": name}}, "spec": {"containers": [container]}}
+    spec = {"replicas": replicas, "selector": {"matchLabels": {"app": name}}, "template": template}
+    return {"apiVersion": "apps/v1", "kind": "Deployment", "metadata": {"name": name}, "spec": spec}
+
+
+def waits_s(handled: Path, sent_at: list[float], start: float) -> tuple[list[float], int]:
+    """The wait of each message that was sent after `start`, and the number of repeated deliveries."""
+    deliveries = [line.split() for line in handled.read_text().splitlines()]
+    began_ms = {int(number): int(at_ms) for number, at_ms in reversed(deliveries)}  # The first delivery wins.
+    waits = [began_ms.get(number, math.inf) / 1000 - at for number, at in enumerate(sent_at) if at >= start]
+    return waits, len(deliveries) - len(began_ms)
 
 
 @contextlib.contextmanager
