@@ -36,6 +36,8 @@ void BottleneckDetector::compare(const Reading& reading, const Measurement& meas
     power = std::max(power, 1 - std::log(reading.handling_s / base_->handling_s) / growth);
   has_paid_ = power >= (limit_ ? kUndoingPower : kPayingPower);
   if (has_paid_) {
+    // No shared limit held the smaller size back, so the replicas themselves are this fast now.
+    best_ = std::max(base_->per_replica(), measured.rate / reading.replicas);
     limit_.reset();
     base_.reset();
   } else if (growth > 0 && reading.is_busy) {
@@ -69,13 +71,14 @@ void BottleneckDetector::measure(const Reading& reading, const Measurement& meas
 Bottleneck BottleneckDetector::limit_at(double now_s) {
   const int32_t before = calm_ ? std::min(calm_->replicas, limit_->tried.replicas) : 1;
   const int32_t useful = std::max(before, grown(last_->rate / best_, kSpareReplicas));
-  // A probe starts from the smaller size, or each one would be larger than the last. The interval starts there too,
-  // or the HPA's scale-down window would fill half of it.
-  const bool is_returning = !limit_->probe && last_->replicas > std::max(useful, limit_->tried.replicas - 1);
+  const bool has_returned = last_->replicas <= std::max(useful, limit_->tried.replicas - 1);
+  // The interval starts after the HPA's scale-down window, which would otherwise fill half of it.
+  const bool is_returning = !has_returned && !limit_->probe && now_s - resized_s_ < kLimitKeptSeconds;
   const bool was_ignored = now_s - limit_->found_s > probe_interval_s_ + kLimitKeptSeconds;
   if (is_returning || was_ignored) limit_ = {limit_->tried, now_s};
   const double probe_in_s = std::max(0.0, limit_->found_s + probe_interval_s_ - now_s);
-  if (probe_in_s == 0 && !limit_->probe) limit_->probe = grown(last_->replicas, kStep);
+  // A probe starts from the smaller size, or each one would be larger than the last.
+  if (probe_in_s == 0 && !limit_->probe && has_returned) limit_->probe = grown(last_->replicas, kStep);
   return {std::max(useful, limit_->probe.value_or(0)), limit_->tried, useful, probe_in_s};
 }
 
