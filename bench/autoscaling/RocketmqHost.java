@@ -54,8 +54,9 @@ public final class RocketmqHost {
       consumer.registerMessageListener((MessageListenerOrderly) (messages, context) -> replica.handle(messages.get(0))
           ? ConsumeOrderlyStatus.SUCCESS : ConsumeOrderlyStatus.SUSPEND_CURRENT_QUEUE_A_MOMENT);
     } else {
-      consumer.registerMessageListener((MessageListenerConcurrently) (messages, context) -> replica.handle(messages.get(0))
-          ? ConsumeConcurrentlyStatus.CONSUME_SUCCESS : ConsumeConcurrentlyStatus.RECONSUME_LATER);
+      consumer.registerMessageListener((MessageListenerConcurrently) (messages, context) ->
+          replica.handle(messages.get(0))
+              ? ConsumeConcurrentlyStatus.CONSUME_SUCCESS : ConsumeConcurrentlyStatus.RECONSUME_LATER);
     }
     consumer.start();
     output.println("state RUNNING");
