@@ -153,6 +153,7 @@ Measurements GroupWatch::measurements() const {
   // Another listener's cheap records would make a replica look faster than it is.
   measured.has_listeners = true;
   std::vector<Measurements> each;
+  each.reserve(listeners_.size());
   for (const auto& [name, listener] : listeners_)
     each.push_back(with_capacity(measured, listener.samples, listener.consumers_per_replica, commit_interval_s));
   return std::ranges::min(each, {},
