@@ -137,7 +137,7 @@ TEST(SerialPoller, ABacklogCountsAlthoughItsOffsetsMoveInTurns) {
     FlowSample sample{.at_ms = t * 1'000, .members = 2, .is_serial = true};
     // One member handles 5 a second, and stays with each of its four partitions for a minute.
     for (int i = 0; i < 4; ++i) {
-      const double served_s = t / 240 * 60 + std::clamp(t % 240 - 60 * i, 0, 60);
+      const int served_s = t / 240 * 60 + std::clamp(t % 240 - 60 * i, 0, 60);
       sample.partitions.push_back({1'000 + 2.0 * t, 1'000 + 2.0 * t - 5 * served_s});
     }
     sample.partitions.push_back({30.0 * t, 0});
