@@ -1,10 +1,12 @@
 """Stock load balancers in front of gRPC servers. Each takes the servers in turn."""
 
+import asyncio
 import contextlib
 import dataclasses
 import os
 import shutil
 import socket
+import threading
 
 from . import grpc_servers, wire
 from .process import Process
@@ -79,3 +81,27 @@ def haproxy(directory, *servers):
     with _running("haproxy", ("-db", "-f", config), admin) as process:
         process.reset = reset
         yield dataclasses.replace(servers[0], endpoint=listen, process=process)
+
+
+class Switch:
+    """A TCP relay on its own thread. New connections go to `target`, which may change."""
+
+    def __init__(self, address):
+        self.address, self.target = address, None
+        self._loop = asyncio.new_event_loop()
+        threading.Thread(target=self._loop.run_forever, daemon=True).start()
+        host, port = address.split(":")
+        asyncio.run_coroutine_threadsafe(asyncio.start_server(self._relay, host, int(port)), self._loop).result(10)
+
+    async def _relay(self, reader, writer):
+        host, port = self.target.split(":")
+        target_reader, target_writer = await asyncio.open_connection(host, int(port))
+
+        async def copy(source, sink):
+            with contextlib.suppress(ConnectionError):
+                while data := await source.read(65536):
+                    sink.write(data)
+                    await sink.drain()
+            sink.close()
+
+        await asyncio.gather(copy(reader, target_writer), copy(target_reader, writer))

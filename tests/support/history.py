@@ -37,6 +37,16 @@ class History:
         starts = self.of("start")
         return len(starts) - len({event.key for event in starts})
 
+    def longest_pause_s(self):
+        """The longest time between the first and the last event in which no handler ran."""
+        running, longest_us, last_us = 0, 0, None
+        for event in sorted(self.events, key=lambda event: event.time_us):
+            if running == 0 and last_us:
+                longest_us = max(longest_us, event.time_us - last_us)
+            running = max(0, running + (1 if event.kind == "start" else -1))
+            last_us = event.time_us
+        return longest_us / 1e6
+
     def order_violations(self, sent, dead_letters=()):
         """Lists the lost messages, and those that started before their predecessor was done or dead-lettered."""
         settled_us = {event.key: event.time_us for event in self.of("failed") if event.key in dead_letters}

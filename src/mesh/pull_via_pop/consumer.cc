@@ -33,7 +33,7 @@ constexpr std::int64_t kPullingMs = 1'000;  // A queue without a pull for longer
 constexpr std::int64_t kIdleClientReportMs = 10;
 constexpr std::int64_t kBusyClientReportMs = 100;
 constexpr std::int64_t kSlowestReportMs = 1'000;
-constexpr std::int64_t kSlowestOrderlyReportMs = 200;
+constexpr std::int64_t kSlowestAwaitedReportMs = 200;
 
 bool is_long_poll(const wire::PullMessageRequestHeader& pull) {
   return (pull.sys_flag & wire::pull_flag::kSuspend) != 0 && pull.suspend_timeout_ms > 0;
@@ -125,6 +125,7 @@ void Consumer::on_pull(PullId id, const wire::MessageQueue& name, wire::PullMess
 
 // While a commit is expected, the hold time backs off with the time since the queue last made progress.
 std::int64_t Consumer::hold_time_ms(const Queue& queue, std::int64_t now_ms) const {
+  if (is_stopping_) return kStoppingPullMs;
   if (!is_long_poll(queue.last_pull)) return kNonBlockingPullMs;
   const std::int64_t longest = std::min(queue.last_pull.suspend_timeout_ms, kPollMs);
   if (!profile_.commits_in_pulls || !queue.messages.has_uncommitted()) return longest;
@@ -260,11 +261,13 @@ void Consumer::on_report(const Result<wire::ConsumerRunningInfo>& report, std::i
     if (found == queues_.end()) continue;
     finished += found->second.messages.count_finished(found->second.received_before_report - info.cached_msg_count);
     cached += info.cached_msg_count;
+    // The client's timer would send this commit seconds later. An orderly queue or a hand-over waits for it.
+    if (is_stopping_ || (profile_.is_lite && profile_.is_orderly)) commit(found->second, info.commit_offset, now_ms);
     if (profile_.is_lite) watch_polling(found->second, info, now_ms);
   }
   window_.on_finished(finished, now_ms);
   if (finished == 0) {
-    const std::int64_t slowest = profile_.is_orderly ? kSlowestOrderlyReportMs : kSlowestReportMs;
+    const std::int64_t slowest = profile_.is_orderly || is_stopping_ ? kSlowestAwaitedReportMs : kSlowestReportMs;
     report_interval_ms_ = std::clamp(report_interval_ms_ * 2, kIdleClientReportMs, slowest);
   } else {
     report_interval_ms_ = cached == 0 ? kIdleClientReportMs : kBusyClientReportMs;
@@ -275,8 +278,6 @@ void Consumer::on_report(const Result<wire::ConsumerRunningInfo>& report, std::i
 // A lite pull consumer keeps pulling and committing when its application has stopped calling poll(). The messages that
 // the application has not seen go to other consumers. Those that it has polled stay, because it may just be slow.
 void Consumer::watch_polling(Queue& queue, const wire::ProcessQueueInfo& info, std::int64_t now_ms) {
-  // The client would send this commit seconds later, and an orderly queue stands still until then.
-  if (profile_.is_orderly) commit(queue, info.commit_offset, now_ms);
   const std::int64_t unpolled = info.cached_msg_count > 0 ? info.cached_msg_min_offset : 0;
   const std::int64_t waited_ms = now_ms - queue.unpolled_since_ms;
   if (unpolled != queue.unpolled_offset) {
@@ -290,14 +291,33 @@ void Consumer::watch_polling(Queue& queue, const wire::ProcessQueueInfo& info, s
   }
 }
 
-// Whether watch_polling() needs a report now.
+// Whether a hand-over or watch_polling() needs a report now.
 bool Consumer::needs_watching(const Queue& queue, std::int64_t now_ms) {
-  if (!profile_.is_lite || reports_ == Reports::unsupported || is_closed_) return false;
+  if (reports_ == Reports::unsupported || is_closed_) return false;
+  if (is_stopping_ && !profile_.commits_in_pulls && queue.messages.has_uncommitted()) return true;
+  if (!profile_.is_lite) return false;
   if (queue.is_stalled) return true;
   if (!queue.messages.has_uncommitted()) return false;
   const std::int64_t from_ms = profile_.is_orderly ? 0 : queue.progress_ms + patience_ms_ / 3;
   if (now_ms < from_ms) wake_at(from_ms);
   return now_ms >= from_ms;
+}
+
+void Consumer::on_client_id() {
+  if (reports_ != Reports::unsupported) return;
+  reports_ = Reports::pending;
+  if (next_report_ms_ != kNever) next_report_ms_ = 0;
+}
+
+void Consumer::stop_delivering(std::int64_t now_ms) {
+  is_stopping_ = true;
+  for (auto& [name, queue] : queues_) queue.respond_by_ms = std::min(queue.respond_by_ms, now_ms + kStoppingPullMs);
+}
+
+bool Consumer::holds_messages() const {
+  return leases_.size() > 0 || std::ranges::any_of(queues_, [](const auto& entry) {
+           return entry.second.popping > 0 || entry.second.messages.has_uncommitted();
+         });
 }
 
 void Consumer::close() {
@@ -323,7 +343,7 @@ Actions Consumer::advance(std::int64_t now_ms) {
   actions_.lease_requests = leases_.take_due(now_ms);
   wake_at(leases_.next_due_ms());
   if (!is_closed_) {
-    start_pops(now_ms);
+    if (!is_stopping_) start_pops(now_ms);
     drive_gates(now_ms);
   }
   return std::exchange(actions_, {});

@@ -57,6 +57,7 @@ class Consumer {
  public:
   static constexpr std::size_t kQueuesMax = 4'096;     // Pulls of further queues fail.
   static constexpr std::int64_t kLeasesMax = 100'000;  // No further POP starts until the client commits.
+  static constexpr std::int64_t kStoppingPullMs = 100;
 
   // `unique_id` must differ between all consumers of the group, across proxies.
   Consumer(std::shared_ptr<Group> group, std::string unique_id, Settings settings);
@@ -84,6 +85,13 @@ class Consumer {
   bool on_reset(const wire::MessageQueue& name, std::int64_t offset, std::int64_t now_ms);
   // Any error except a timeout means that the client cannot report its status.
   void on_report(const Result<wire::ConsumerRunningInfo>& report, std::int64_t now_ms);
+  // The client has a new ID, under which it may report its status although it did not before.
+  void on_client_id();
+  // Starts no further POP, so that the client can finish its messages and then move to another proxy. Pulls return
+  // within kStoppingPullMs from now on.
+  void stop_delivering(std::int64_t now_ms);
+  // Whether closing now could make a message repeat or wait.
+  bool holds_messages() const;
   // Releases all messages. No pull may follow.
   void close();
 
@@ -168,6 +176,7 @@ class Consumer {
   std::int64_t report_interval_ms_ = 0;
   std::int64_t patience_ms_;  // How long a lite pull consumer may leave a message unpolled.
   std::int64_t popped_ms_ = 0;
+  bool is_stopping_ = false;
   bool is_closed_ = false;
 };
 

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "base/invariant.h"
 #include "queueing/topic_names.h"
 #include "wire/codes.h"
 #include "wire/headers/pop.h"
@@ -89,6 +90,7 @@ void Leases::finish(LeaseId id, Operation operation) {
   const auto found = leases_.find(id);
   if (found == leases_.end()) return;  // It has expired.
   Lease& lease = found->second;
+  if (!invariant(lease.next == Operation::renew, "a message is acknowledged or released only once")) return;
   lease.next = operation;
   if (lease.in_flight != Operation::none) return;
   due_.erase({lease.due_ms, id});
@@ -134,6 +136,7 @@ void Leases::on_response(LeaseId id, const wire::Command& response, std::int64_t
   namespace code = wire::response_code;
   Lease& lease = leases_.at(id);
   const Operation operation = std::exchange(lease.in_flight, Operation::none);
+  if (!invariant(operation != Operation::none, "a lease gets a response only to its request in flight")) return;
   --in_flight_;
   if (response.code == code::kSuccess && operation == Operation::release) ++releases_;
   if (response.code == code::kSuccess && operation == Operation::renew) {

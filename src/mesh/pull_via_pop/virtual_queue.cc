@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "base/invariant.h"
 #include "wire/message.h"
 
 namespace gantry::pull_via_pop {
@@ -57,6 +58,7 @@ std::string VirtualQueue::deliver(std::int64_t offset, std::size_t count) {
 }
 
 void VirtualQueue::respond_with(std::int64_t offset, std::string records, const std::vector<LeaseId>& leases) {
+  invariant(delivered_.empty() || delivered_.back().offset < next_, "a virtual offset is used only once");
   last_response_ = std::move(records);
   last_response_offset_ = offset;
   renumber(last_response_, next_);
@@ -98,6 +100,7 @@ std::int64_t VirtualQueue::commit(std::int64_t offset) {
     leases_.acknowledge(delivered_.front().lease);
     acknowledged_ = std::max(acknowledged_, delivered_.front().offset + 1);
   }
+  invariant(acknowledged_ <= next_, "only delivered messages are acknowledged");
   return count_finished(offset);
 }
 

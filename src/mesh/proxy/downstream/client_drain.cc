@@ -1,5 +1,7 @@
 #include "proxy/downstream/client_drain.h"
 
+#include <spdlog/spdlog.h>
+
 #include <algorithm>
 #include <utility>
 
@@ -29,6 +31,18 @@ void close_if_listed_twice(const std::shared_ptr<remoting::Peer>& broker, std::s
 }
 
 }  // namespace
+
+void ClientDrain::continue_hand_over(bool is_out_of_time) {
+  if (handed_over_at_) return;
+  const HandOver state = filters_->hand_over();
+  is_handing_over_ = state == HandOver::waiting && !is_out_of_time;
+  if (is_handing_over_ || state == HandOver::not_needed) return;
+  handed_over_at_ = Clock::now();
+  if (state == HandOver::waiting) {
+    spdlog::warn("proxy: {} has not committed all of its messages within the drain time, so they will be repeated",
+                 session_->client()->address());
+  }
+}
 
 bool ClientDrain::supports_go_away() const {
   const auto& heartbeat = introduction().heartbeat();
@@ -97,7 +111,9 @@ void ClientDrain::close_now() {
 
 // An open POP would take messages from the other consumers. With ACL, the proxy cannot query the member list.
 bool ClientDrain::can_keep_membership() const {
-  if (!closed_by_proxy_ || session_->has_pops() || introduction().is_signed()) return false;
+  // After a hand-over, GO_AWAY does not wait for a heartbeat that would register the client again.
+  const bool was_moved = closed_by_proxy_ || (handed_over_at_ && go_away_sent_at_);
+  if (!was_moved || session_->has_pops() || introduction().is_signed()) return false;
   const auto client = introduction().client();
   return client && !client->consumer_data_set.empty();
 }

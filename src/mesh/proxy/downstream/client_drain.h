@@ -8,6 +8,7 @@
 #include <string_view>
 #include <vector>
 
+#include "proxy/filters/filter_chain.h"
 #include "proxy/upstream/upstream_session.h"
 
 namespace gantry::proxy {
@@ -18,7 +19,8 @@ class ClientDrain : public std::enable_shared_from_this<ClientDrain> {
  public:
   using Clock = std::chrono::steady_clock;
 
-  explicit ClientDrain(std::shared_ptr<UpstreamSession> session) : session_(std::move(session)) {}
+  ClientDrain(std::shared_ptr<UpstreamSession> session, std::shared_ptr<FilterChain> filters)
+      : session_(std::move(session)), filters_(std::move(filters)) {}
   ~ClientDrain() { session_->on_idle(nullptr); }
   ClientDrain(const ClientDrain&) = delete;
   ClientDrain& operator=(const ClientDrain&) = delete;
@@ -26,6 +28,12 @@ class ClientDrain : public std::enable_shared_from_this<ClientDrain> {
   UpstreamSession& session() const { return *session_; }
   void record_activity() { last_activity_ = Clock::now(); }
   Clock::time_point last_activity() const { return last_activity_; }
+
+  // Step 0, for a consumer that is served by POP: let it finish its messages. Call this about every 100 ms.
+  void continue_hand_over(bool is_out_of_time);
+  bool is_handing_over() const { return is_handing_over_; }
+  // Since when such a consumer has been idle, and waits to be moved.
+  std::optional<Clock::time_point> handed_over_at() const { return handed_over_at_; }
 
   // Step 1, for clients that support it: respond with GO_AWAY.
   bool supports_go_away() const;
@@ -55,9 +63,11 @@ class ClientDrain : public std::enable_shared_from_this<ClientDrain> {
   void finish_go_away();
 
   const std::shared_ptr<UpstreamSession> session_;
+  const std::shared_ptr<FilterChain> filters_;
   std::vector<remoting::Reply> delayed_;
   Clock::time_point last_activity_, delayed_since_;
-  std::optional<Clock::time_point> go_away_sent_at_;
+  std::optional<Clock::time_point> go_away_sent_at_, handed_over_at_;
+  bool is_handing_over_ = false;
   bool is_leaving_brokers_ = false;
   bool closed_by_proxy_ = false;
 };

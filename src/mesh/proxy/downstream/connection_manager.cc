@@ -61,7 +61,7 @@ ConnectionManager::ClientConnection& ConnectionManager::connection_of(const std:
   if (connection.session) return connection;
   connection.session = std::make_shared<UpstreamSession>(client, pool_);
   connection.filters = FilterChain::create(filters_, connection.session);
-  if (draining_.has_begun()) draining_.add(connection.session);
+  if (draining_.has_begun()) draining_.add(connection.session, connection.filters);
   // The server may already have reported the disconnect.
   if (!client->is_open()) boost::asio::post(io_, [this, id = client->id()] { on_disconnect(id); });
   return connection;
@@ -120,7 +120,7 @@ void ConnectionManager::on_broker_disconnect(std::uint64_t connection_id) {
 }
 
 void ConnectionManager::drain(std::chrono::milliseconds linger, std::function<void()> done) {
-  for (const auto& [id, connection] : connections_) draining_.add(connection.session);
+  for (const auto& [id, connection] : connections_) draining_.add(connection.session, connection.filters);
   draining_.begin(linger, std::move(done));
 }
 

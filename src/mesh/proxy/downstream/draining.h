@@ -4,6 +4,8 @@
 // client that supports GO_AWAY gets that in response to its next heartbeat, and registers through another proxy at once.
 // Other clients are disconnected, and take up to 30 s to register again. Their broker connections linger meanwhile, so
 // that they keep their queues.
+//
+// A consumer that is served by POP first finishes its messages, and is then moved without waiting for a heartbeat.
 #pragma once
 
 #include <boost/asio/io_context.hpp>
@@ -26,12 +28,14 @@ class Draining {
   static constexpr std::chrono::seconds kLongPatience{51};  // The deadline with --linger; it adds one long poll.
   static constexpr std::chrono::seconds kGone{3};           // The time that a client has to obey GO_AWAY.
   static constexpr std::chrono::seconds kQuiet{1};  // After this idle time, closing is unlikely to hit a request.
+  // After a hand-over, the time in which every pull comes back. Some clients wait 30 s for a pull that a close cuts off.
+  static constexpr std::chrono::milliseconds kLastPulls{500};
 
   Draining(boost::asio::io_context& io, const BrokerPool& pool, RequestRecorder& recorder)
       : pool_(pool), recorder_(recorder), alarm_(io, [this] { tick(); }) {}
 
   // Add the connected clients before begin(), and later ones as they appear. Idempotent.
-  void add(const std::shared_ptr<UpstreamSession>& session);
+  void add(const std::shared_ptr<UpstreamSession>& session, const std::shared_ptr<FilterChain>& filters);
   // `done` may be null. It runs once, when no connection is left or the deadline has passed.
   void begin(std::chrono::milliseconds linger, std::function<void()> done);
   bool has_begun() const { return has_begun_; }
@@ -50,6 +54,8 @@ class Draining {
     Clock::time_point until;
   };
   bool lingers() const { return linger_.count() > 0; }
+  Clock::time_point deadline() const { return began_ + (lingers() ? kLongPatience : kPatience); }
+  void reject(ActiveRequest& request);
   bool waits_for_heartbeat(const ClientDrain& client) const;
   void tick();
   void advance(ClientDrain& client, bool is_late) const;

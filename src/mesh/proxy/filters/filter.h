@@ -21,6 +21,13 @@ enum class FilterStatus {
   stop,  // The filter has responded, or has taken the request to respond or resume later.
 };
 
+// Whether a stopping proxy may move the client. The highest value of a connection's filters applies.
+enum class HandOver {
+  not_needed,  // The filter keeps nothing for this client.
+  ready,       // It has finished, and serves nothing more. The client should move now.
+  waiting,     // Moving the client now would repeat messages.
+};
+
 // A filter's handle to the rest of the pipeline. Copies are cheap, and stay usable after the client has disconnected.
 class FilterContext {
  public:
@@ -60,6 +67,8 @@ class Filter {
   virtual FilterStatus on_broker_request(remoting::Request& /*request*/, std::string_view /*broker*/) {
     return FilterStatus::next;
   }
+  // The proxy is stopping. From the first call on, the filter starts no work that ties the client to this proxy.
+  virtual HandOver hand_over() { return HandOver::not_needed; }
   // The client has disconnected and its long polls are being closed. The chain releases the filter afterwards, so
   // callbacks must hold a shared or weak pointer to it.
   virtual void on_close() {}

@@ -1,5 +1,6 @@
 #include "proxy/filters/filter_chain.h"
 
+#include <algorithm>
 #include <ranges>
 
 #include "proxy/protocol/named_broker.h"
@@ -29,6 +30,12 @@ FilterStatus FilterChain::on_broker_request(remoting::Request& request, std::str
     if (filter->on_broker_request(request, broker) == FilterStatus::stop) return FilterStatus::stop;
   }
   return FilterStatus::next;
+}
+
+HandOver FilterChain::hand_over() {
+  HandOver state = HandOver::not_needed;
+  for (const auto& filter : filters_) state = std::max(state, filter->hand_over());
+  return state;
 }
 
 void FilterChain::close() {

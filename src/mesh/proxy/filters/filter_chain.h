@@ -26,6 +26,7 @@ class FilterChain {
 
   void on_request(ActiveRequest&& request) { run_from(0, std::move(request)); }
   FilterStatus on_broker_request(remoting::Request& request, std::string_view broker);
+  HandOver hand_over();
   // Notifies and releases the filters. Later requests go straight to the router.
   void close();
 

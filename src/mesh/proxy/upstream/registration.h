@@ -28,6 +28,7 @@ class Registration {
   // Track request-reply messaging. Each takes the message's encoded properties.
   void on_request_message(std::string_view properties);
   void on_reply_message(std::string_view properties) { replies_.on_reply(properties); }
+  bool expects_replies() const { return expects_replies_; }
   bool waits_for_replies() { return replies_.is_waiting(steady_now_ms()); }
 
   // A client repeats each heartbeat once per broker, and all copies arrive here. Returns true for a copy, which gets

@@ -149,6 +149,71 @@ TEST_F(ConsumerFailoverTest, OnlyALeaseThatTheNewMasterLacksOutlastsItsExpiry) {
   }
 }
 
+TEST(Leases, SendOnlyAnAcknowledgementWithAnExpiredReceipt) {
+  const struct {
+    void (Leases::*finish)(LeaseId);  // Null for a renewal.
+    std::int64_t now_ms;
+    std::size_t requests;
+  } cases[] = {
+      {nullptr, 999, 1},
+      {nullptr, 1'000, 0},
+      {&Leases::release, 999, 1},
+      {&Leases::release, 1'000, 0},
+      {&Leases::acknowledge, 1'000, 1},
+  };
+  for (const auto& one : cases) {
+    Leases leases("g", 1'000);
+    Receipt receipt{.topic = "t", .handle = {}};
+    receipt.handle.queue_offset = 0;
+    const LeaseId id = leases.add(receipt, 0);
+    if (one.finish != nullptr) (leases.*one.finish)(id);
+    EXPECT_EQ(leases.take_due(one.now_ms).size(), one.requests) << &one - cases;
+    EXPECT_EQ(leases.size(), one.requests) << &one - cases;
+  }
+}
+
+class ConsumerResetTest : public ConsumerTest, public testing::WithParamInterface<bool> {};
+
+TEST_P(ConsumerResetTest, OnlyAnOrderlyAcknowledgementWouldUndoAReset) {
+  const bool orderly = GetParam();
+  const std::int64_t start = first_virtual_offset(1, orderly);
+  broker_.config = "brokerPermission=6";  // Apache's broker, which leaves the reset to its clients.
+  serve(pull(start));
+  ASSERT_TRUE(consumer_.on_reset(queue_, 0, now_));
+  settle(consumer_.advance(now_));
+  settle(commit(start + 1));
+  EXPECT_EQ(message(0).acknowledged, !orderly);
+}
+
+INSTANTIATE_TEST_SUITE_P(Orderly, ConsumerResetTest, testing::Bool());
+
+TEST_F(ConsumerTest, AHandOverDeliversThePopInFlightAndTakesCommitsFromReports) {
+  const Actions popping = pull(kStart);
+  consumer_.stop_delivering(now_);
+  EXPECT_TRUE(consumer_.holds_messages());
+  const Actions delivering = serve(popping);
+  EXPECT_EQ(delivering.responses.at(0).next_offset, kStart + 2);
+  EXPECT_TRUE(pull(kStart + 2).pops.empty());
+  EXPECT_EQ(consumer_.advance(now_ += Consumer::kStoppingPullMs).responses.size(), 1u);
+
+  wire::ConsumerRunningInfo info;
+  info.mq_table[queue_].commit_offset = kStart + 2;
+  consumer_.on_report(info, now_);
+  const Actions acknowledging = consumer_.advance(now_);
+  EXPECT_TRUE(consumer_.holds_messages());
+  settle(acknowledging);
+  EXPECT_FALSE(consumer_.holds_messages());
+  EXPECT_TRUE(message(0).acknowledged && message(1).acknowledged);
+}
+
+TEST_F(ConsumerTest, AsksForAReportAgainUnderANewClientId) {
+  consumer_.on_report(fail(Errc::unimplemented, "unknown client"), now_);
+  consumer_.on_client_id();
+  const Actions actions = pull(kStart);
+  EXPECT_TRUE(actions.request_report);
+  EXPECT_TRUE(actions.pops.empty());
+}
+
 TEST_F(ConsumerTest, ReplaysARepeatedPull) {
   const Actions first = serve(pull(kStart)), second = pull(kStart);
   EXPECT_EQ(second.responses.at(0).records, first.responses.at(0).records);

@@ -24,7 +24,11 @@ class FakeBroker {
 
   wire::Command handle(const wire::Command& request, std::int64_t now_ms) {
     if (request.code == wire::request_code::kPopMessage) return pop(request, now_ms);
-    if (request.code == wire::request_code::kGetBrokerConfig) return {};
+    if (request.code == wire::request_code::kGetBrokerConfig) {
+      wire::Command response;
+      response.body = config;
+      return response;
+    }
     const auto receipt = wire::decode_receipt(request.fields.get("extraInfo")).value();
     Message& message = queues.at(receipt.queue_id).at(*receipt.queue_offset);
     wire::Command response;
@@ -47,6 +51,7 @@ class FakeBroker {
   }
 
   std::vector<std::vector<Message>> queues;
+  std::string config;
 
  private:
   // A record's physical offset is its real queue offset, which identifies it after renumbering.

@@ -24,6 +24,20 @@ TEST(Conversion, LosesNothingUnderFaultsWithTimerCommits) {
 
 TEST(Conversion, KeepsOrderUnderFaults) { simulate({.messages = 20, .orderly = true, .faults_until_ms = 40'000}, 25); }
 
+TEST(Conversion, RepeatsNothingInHandOvers) {
+  const Scenario scenarios[] = {
+      {.threads = 3, .work_ms = 800, .first_message_ms = 8'000, .restarts_until_ms = 20'000},
+      {.work_ms = 400, .timer_commits = true, .restarts_until_ms = 20'000},
+      {.work_ms = 300, .orderly = true, .restarts_until_ms = 20'000},
+  };
+  for (const Scenario& scenario : scenarios) {
+    simulate(scenario, 25, [](const Simulation& run) {
+      EXPECT_GT(run.hand_overs, 0);
+      EXPECT_EQ(run.completed_ms.size(), 80u);
+    });
+  }
+}
+
 TEST(Conversion, KeepsEightConsumersOnTwoQueuesEquallyBusy) {
   for (const bool timer_commits : {false, true}) {
     simulate({.clients = 8, .messages = 400, .timer_commits = timer_commits}, 2, [](const Simulation& run) {

@@ -24,6 +24,7 @@ struct Scenario {
   bool orderly = false;
   bool timer_commits = false;  // Like the lite pull consumer.
   std::int64_t faults_until_ms = 0;
+  std::int64_t restarts_until_ms = 0;  // Until then, proxies hand their clients over at random times.
 };
 
 class Simulation {
@@ -37,9 +38,10 @@ class Simulation {
   void run() {
     for (int i = 0; i < scenario_.clients; ++i) clients_.push_back(start_client(i));
     inject_faults();
+    restart_proxies();
     while (!broker_.is_drained() && now_ < 300'000 && !events_.empty()) step();
     EXPECT_TRUE(broker_.is_drained());
-    scenario_.faults_until_ms = 0;
+    scenario_.faults_until_ms = scenario_.restarts_until_ms = 0;
     for (Client* client : clients_) kill(*client);
     while (!events_.empty()) step();
     for (const Link& link : links_) EXPECT_TRUE(link.crashed || (link.consumer.is_done() && link.pulls.empty()));
@@ -47,6 +49,7 @@ class Simulation {
 
   std::vector<int> shares;                 // Messages processed, by client.
   std::vector<std::int64_t> completed_ms;  // When each was.
+  int hand_overs = 0;
 
  private:
   struct Link;
@@ -109,6 +112,22 @@ class Simulation {
       default: disconnect(*client); connect(*client);
     }
     after(below(2'000), [this] { inject_faults(); });
+  }
+
+  void restart_proxies() {
+    if (now_ >= scenario_.restarts_until_ms) return;
+    Link& link = *clients_[below(scenario_.clients)]->link;
+    link.consumer.stop_delivering(now_);
+    advance(link);
+    move_when_finished(link);
+    after(below(2'000), [this] { restart_proxies(); });
+  }
+  void move_when_finished(Link& link) {
+    if (link.client.dead || link.client.link != &link) return;
+    if (link.consumer.holds_messages()) return after(100, [this, &link] { move_when_finished(link); });
+    ++hand_overs;
+    disconnect(link.client);
+    connect(link.client);
   }
 
   Client* start_client(int index) {
@@ -197,6 +216,7 @@ class Simulation {
       const Cursor& cursor = link.client.cursors[queue];
       info.mq_table[name(queue)].cached_msg_count = static_cast<int>(cursor.cached.size());
       info.mq_table[name(queue)].cached_msg_min_offset = cursor.committable();
+      info.mq_table[name(queue)].commit_offset = cursor.committable();
     }
     link.consumer.on_report(info, now_);
     advance(link);

@@ -8,7 +8,6 @@
 #include "proxy/protocol/responses.h"
 #include "rocketmq/identity.h"
 #include "wire/codes.h"
-#include "wire/headers/group.h"
 #include "wire/headers/offset.h"
 
 namespace gantry::proxy {
@@ -17,12 +16,6 @@ namespace {
 std::string random_consumer_id() {
   std::random_device random;
   return fmt::format("{:08x}{:08x}", random(), random());
-}
-
-Result<wire::ConsumerRunningInfo> decode_status_report(const Result<wire::Command>& response) {
-  if (!response) return std::unexpected(response.error());
-  if (response->code != wire::response_code::kSuccess) return fail(Errc::unimplemented, "{}", response->remark);
-  return wire::decode_body<wire::ConsumerRunningInfo>(response->body);
 }
 
 bool has_slaves(const Clusters& clusters, const pull_via_pop::PopGate::Target& target) {
@@ -89,8 +82,14 @@ void ConsumerDriver::adopt(const wire::MessageQueue& queue, std::int64_t start, 
   });
 }
 
-void ConsumerDriver::on_heartbeat(const std::string& client_id, const wire::ConsumerData& data) {
+void ConsumerDriver::use_client_id(const std::string& client_id) {
+  if (client_id.empty() || client_id == client_id_) return;
   client_id_ = client_id;
+  consumer_.on_client_id();
+}
+
+void ConsumerDriver::on_heartbeat(const std::string& client_id, const wire::ConsumerData& data) {
+  use_client_id(client_id);
   consumer_.profile().apply(data);
   schedule();
 }
@@ -116,6 +115,11 @@ void ConsumerDriver::on_reset(const wire::MessageQueue& queue, std::int64_t offs
 
 void ConsumerDriver::on_refusal(const std::string& reason) {
   identity_.group->on_refusal(reason, !std::exchange(was_refused_, true));
+}
+
+void ConsumerDriver::stop_delivering() {
+  consumer_.stop_delivering(alarm_clock_ms());
+  schedule();
 }
 
 void ConsumerDriver::close() {
@@ -188,14 +192,14 @@ void ConsumerDriver::call(wire::Command request, const std::string& broker, Filt
 
 void ConsumerDriver::request_report() {
   constexpr std::chrono::seconds kTimeout{3};
-  const wire::GetConsumerRunningInfoRequestHeader header{identity_.client_group, client_id_};
-  context_.client()->send_request(wire::make_request(wire::request_code::kGetConsumerRunningInfo, header), kTimeout,
-                                  [weak = weak_from_this()](Result<wire::Command>&& response) {
-                                    const auto self = weak.lock();
-                                    if (!self) return;
-                                    self->consumer_.on_report(decode_status_report(response), alarm_clock_ms());
-                                    self->schedule();
-                                  });
+  request_status_report(*context_.client(), identity_.client_group, client_id_, kTimeout,
+                        [weak = weak_from_this(), id = client_id_](const StatusReport& report) {
+                          const auto self = weak.lock();
+                          if (!self) return;
+                          self->consumer_.on_report(report, alarm_clock_ms());
+                          if (id != self->client_id_) self->consumer_.on_client_id();
+                          self->schedule();
+                        });
 }
 
 void ConsumerDriver::warn(std::string_view problem) {

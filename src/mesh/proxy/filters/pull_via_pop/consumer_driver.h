@@ -10,6 +10,7 @@
 #include "net/log_limit.h"
 #include "proxy/discovery/clusters.h"
 #include "proxy/filters/filter.h"
+#include "proxy/filters/pull_via_pop/status_report.h"
 #include "pull_via_pop/consumer.h"
 
 namespace gantry::proxy {
@@ -39,12 +40,15 @@ class ConsumerDriver : public std::enable_shared_from_this<ConsumerDriver> {
   // Responds to a pull at a real offset with a virtual one. If the broker has no start for the queue, it commits `start`
   // first.
   void adopt(const wire::MessageQueue& queue, std::int64_t start, remoting::Reply reply);
+  void use_client_id(const std::string& client_id);
   void on_heartbeat(const std::string& client_id, const wire::ConsumerData& data);
   void on_pull(const wire::MessageQueue& queue, wire::PullMessageRequestHeader header, remoting::Reply reply);
   // Counts this consumer as refused, once.
   void on_refusal(const std::string& reason);
   void on_commit(const wire::MessageQueue& queue, std::int64_t offset);
   void on_reset(const wire::MessageQueue& queue, std::int64_t offset);
+  void stop_delivering();
+  bool holds_messages() const { return consumer_.holds_messages(); }
   void close();
 
  private:
@@ -61,7 +65,7 @@ class ConsumerDriver : public std::enable_shared_from_this<ConsumerDriver> {
   const Clusters& clusters_;
   const FilterContext context_;
   const Identity identity_;
-  std::string client_id_ = "unknown";  // Until the first heartbeat. Java reports its status under any id.
+  std::string client_id_ = kAnyClientId;
   pull_via_pop::Consumer consumer_;
   std::unordered_map<pull_via_pop::PullId, remoting::Reply> pulls_;
   pull_via_pop::PullId last_pull_ = 0;

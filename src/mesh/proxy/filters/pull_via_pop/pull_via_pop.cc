@@ -11,7 +11,7 @@
 #include "proxy/filters/pull_via_pop/consumer_driver.h"
 #include "proxy/filters/registry.h"
 #include "proxy/protocol/responses.h"
-#include "proxy/upstream/introduction.h"
+#include "proxy/upstream/upstream_session.h"
 #include "pull_via_pop/virtual_offset.h"
 #include "wire/bodies/queue_lock.h"
 #include "wire/bodies/reset_offset.h"
@@ -41,6 +41,7 @@ class PullViaPopFilter final : public Filter, public std::enable_shared_from_thi
       : context_(std::move(context)), environment_(environment), config_(environment.config.pull_via_pop) {}
 
   FilterStatus on_request(ActiveRequest& request) override {
+    if (!has_heartbeat_ && waits_for_identity(request)) return FilterStatus::stop;
     switch (request.command.code) {
       case code::kPullMessage:
       case code::kLitePullMessage:
@@ -71,6 +72,17 @@ class PullViaPopFilter final : public Filter, public std::enable_shared_from_thi
     return FilterStatus::stop;
   }
 
+  HandOver hand_over() override {
+    const bool was_stopping = std::exchange(is_stopping_, true);
+    HandOver state = HandOver::not_needed;
+    for (const auto& [group, member] : members_) {
+      if (!member.driver) continue;
+      if (!was_stopping) member.driver->stop_delivering();
+      state = std::max(state, member.driver->holds_messages() ? HandOver::waiting : HandOver::ready);
+    }
+    return state;
+  }
+
   void on_close() override {
     for (auto& [group, member] : members_) leave(member);
   }
@@ -82,9 +94,14 @@ class PullViaPopFilter final : public Filter, public std::enable_shared_from_thi
     std::shared_ptr<ConsumerDriver> driver;
     // The queues for which the client has chosen a real offset, each with the offset of its first pull.
     std::map<std::string, std::optional<std::int64_t>> real_starts;
+    std::vector<ActiveRequest> unidentified;  // They wait for identify_client().
+    bool was_identified = false;
+    bool has_reconnected = false;  // It was converted on an earlier connection.
     bool locks_queues = false;
     bool has_left = false;
     bool was_refused = false;  // Before it had a driver.
+
+    bool is_converted() const { return heartbeat || driver || has_reconnected; }
   };
 
   // Null unless the group is converted.
@@ -95,6 +112,44 @@ class PullViaPopFilter final : public Filter, public std::enable_shared_from_thi
     Member& member = entry->second;
     if (is_new) member.group = group;
     return member.heartbeat && member.heartbeat->message_model == wire::kBroadcasting ? nullptr : &member;
+  }
+
+  // The member whose request needs what only a heartbeat would tell. Without that, a Go consumer would get no messages
+  // and drop its queues, and an orderly consumer would lose its locks.
+  Member* member_to_identify(const wire::Command& request) {
+    if (request.code == code::kLockBatchMq) {
+      const auto lock = wire::decode_body<wire::LockBatchRequestBody>(request.body);
+      return lock ? find_member(lock->consumer_group) : nullptr;
+    }
+    const bool is_pull = request.code == code::kPullMessage || request.code == code::kLitePullMessage;
+    const bool needs_identity =
+        request.code == code::kGetConsumerListByGroup || (is_pull && pull_via_pop::is_virtual(offset_of(request)));
+    return needs_identity ? find_member(request.fields.get("consumerGroup")) : nullptr;
+  }
+
+  bool waits_for_identity(ActiveRequest& request) {
+    Member* member = context_.is_gateway() ? nullptr : member_to_identify(request.command);
+    if (member == nullptr || member->was_identified) return false;
+    auto signer = config_.users.authenticate(request.command);
+    if (!signer || member->unidentified.size() >= pull_via_pop::Consumer::kQueuesMax) return false;
+    const auto busy = request.session->keep_busy();
+    member->unidentified.push_back(context_.take(request));
+    if (member->unidentified.size() > 1) return true;
+    identify_client(context_, {client_group_of(*member), member->group}, std::move(*signer),
+                    [self = shared_from_this(), member, busy](ReconnectedClient client) {
+                      self->on_identified(*member, std::move(client));
+                    });
+    return true;
+  }
+
+  void on_identified(Member& member, ReconnectedClient client) {
+    member.was_identified = true;
+    member.has_reconnected = client.is_converted && !member.has_left;
+    if (client_id_.empty()) client_id_ = std::move(client.client_id);
+    if (member.driver) member.driver->use_client_id(client_id_);
+    for (ActiveRequest& request : std::exchange(member.unidentified, {})) {
+      if (on_request(request) == FilterStatus::next) context_.resume(std::move(request));
+    }
   }
 
   // The lag reader asks for the messages that a consumer holds, which the brokers count as consumed.
@@ -111,6 +166,7 @@ class PullViaPopFilter final : public Filter, public std::enable_shared_from_thi
   void on_heartbeat(const wire::Command& request) {
     auto heartbeat = read_heartbeat(request.body);
     if (!heartbeat) return;
+    has_heartbeat_ = true;
     client_id_ = std::move(heartbeat->client_id);
     for (wire::ConsumerData& data : heartbeat->consumer_data_set) {
       Member* member = find_member(data.group_name);
@@ -128,7 +184,7 @@ class PullViaPopFilter final : public Filter, public std::enable_shared_from_thi
 
   static void leave(Member& member) {
     member.heartbeat.reset();
-    member.locks_queues = false;
+    member.locks_queues = member.has_reconnected = false;
     member.has_left = true;
     if (const auto driver = std::exchange(member.driver, nullptr)) driver->close();
   }
@@ -137,7 +193,7 @@ class PullViaPopFilter final : public Filter, public std::enable_shared_from_thi
     const Member* member = find_member(request.command.fields.get("consumerGroup"));
     if (member == nullptr) return FilterStatus::next;
     remoting::Reply reply = context_.take(request).reply;
-    if (member->heartbeat) {
+    if (member->heartbeat || (member->has_reconnected && !client_id_.empty())) {
       respond_with_body(reply, wire::encode_body(wire::GetConsumerListByGroupResponseBody{{client_id_}}));
     } else {
       reply.send(rc::kSystemError, fmt::format("group {} is served by POP; send a heartbeat first", member->group));
@@ -150,7 +206,7 @@ class PullViaPopFilter final : public Filter, public std::enable_shared_from_thi
   void on_lock(ActiveRequest& request) {
     auto lock = wire::decode_body<wire::LockBatchRequestBody>(request.command.body);
     Member* member = lock ? find_member(lock->consumer_group) : nullptr;
-    if (member == nullptr || (!member->heartbeat && !member->driver)) return;
+    if (member == nullptr || !member->is_converted()) return;
     member->locks_queues = true;
     on_response(request, [granted = wire::LockBatchResponseBody{std::move(lock->mq_set)}](wire::Command& response) {
       if (response.code == rc::kSuccess) response.body = wire::encode_body(granted);
@@ -205,7 +261,7 @@ class PullViaPopFilter final : public Filter, public std::enable_shared_from_thi
     Member* member = find_member(request.command.fields.get("consumerGroup"));
     if (member == nullptr) return FilterStatus::next;
     // After a reconnect, a consumer is recognised by its virtual offsets until it sends a heartbeat.
-    if (!member->heartbeat && !member->driver && !pull_via_pop::is_virtual(offset_of(request.command))) {
+    if (!member->is_converted() && !pull_via_pop::is_virtual(offset_of(request.command))) {
       if (request.command.code == code::kQueryConsumerOffset) expect_real_offset(*member, queue_key(request));
       return on_plain_request(*member, request);
     }
@@ -316,18 +372,25 @@ class PullViaPopFilter final : public Filter, public std::enable_shared_from_thi
     };
     if (member.driver && user(member.driver->signer()) != user(signer)) std::exchange(member.driver, nullptr)->close();
     if (!member.driver) {
-      ConsumerDriver::Identity identity{shared(member), member.group, std::move(signer)};
-      for (const auto& [client_group, broker_group] : environment_.config.consumer_groups) {
-        if (broker_group == member.group) identity.client_group = client_group;
-      }
+      ConsumerDriver::Identity identity{shared(member), client_group_of(member), std::move(signer)};
       pull_via_pop::Settings settings = config_.settings;
       settings.is_orderly = config_.orderly_groups.contains(member.group);
       member.driver = std::make_shared<ConsumerDriver>(environment_.io, environment_.clusters, context_,
                                                        std::move(identity), settings);
+      member.driver->use_client_id(client_id_);
       if (member.heartbeat) member.driver->on_heartbeat(client_id_, *member.heartbeat);
+      if (is_stopping_) member.driver->stop_delivering();
     }
     if (member.locks_queues) member.driver->profile().is_orderly = true;
     return *member.driver;
+  }
+
+  std::string client_group_of(const Member& member) const {
+    std::string name = member.group;
+    for (const auto& [client_group, broker_group] : environment_.config.consumer_groups) {
+      if (broker_group == member.group) name = client_group;
+    }
+    return name;
   }
 
   const std::shared_ptr<pull_via_pop::Group>& shared(const Member& member) const {
@@ -352,6 +415,8 @@ class PullViaPopFilter final : public Filter, public std::enable_shared_from_thi
   const FilterEnvironment environment_;
   const pull_via_pop::Config& config_;
   std::string client_id_;
+  bool has_heartbeat_ = false;
+  bool is_stopping_ = false;
   std::string min_offset_query_;                        // The queue of the last GET_MIN_OFFSET.
   std::map<std::string, Member, std::less<>> members_;  // By group. Entries are never removed.
   net::LogLimit log_limit_{std::chrono::seconds(10)};

@@ -1,0 +1,48 @@
+"""Proxies of a converted group behind one address, which can be replaced as in a rolling restart."""
+
+import signal
+
+from . import balancers, ports
+
+
+class RollingProxies:
+    """`group` is a workers.Group, which also stops the proxies. Clients use `address`."""
+
+    def __init__(self, group, *options):
+        self._group, self._options = group, options
+        self._balancer = balancers.Switch(f"localhost:{ports.free(1)}")
+        self.address = self._balancer.address
+        self.all = []
+        self._start()
+
+    @property
+    def current(self):
+        return self.all[-1]
+
+    def _start(self):
+        self.all.append(self._group.proxy("--linger", "35", "--advertise", self.address, *self._options))
+        self._balancer.target = self.current.address
+
+    def restart(self):
+        """Returns once the old proxy has no converted consumer left. It can linger for longer."""
+        old = self.current
+        self._start()
+        old.signal(signal.SIGTERM)
+
+        def has_moved_all():
+            try:
+                return old.converted_groups()[self._group.name]["consumers"] == 0
+            except OSError:
+                return not old.runs()
+
+        self._group.wait(has_moved_all, "end of the hand-over")
+
+    def kill(self):
+        old = self.current
+        self._start()
+        old.kill()
+
+    def wait_for_consumers(self, count):
+        self._group.wait(
+            lambda: self.current.converted_groups()[self._group.name]["consumers"] >= count, f"{count} consumers"
+        )
