@@ -18,7 +18,10 @@ constexpr std::int64_t kPopMessagesMax = 32;  // The brokers' limit.
 // Apache's broker does not wake a waiting POP for a redelivery, so this also bounds a redelivery's delay.
 constexpr std::int64_t kPollMs = 5'000;
 constexpr std::int64_t kNonBlockingPullMs = 2'000;  // How long a pull without long polling waits for its turn.
-constexpr std::int64_t kReservationMs = 50;         // A POP that takes longer is assumed to wait on an empty queue.
+constexpr std::int64_t kReservationMs = 50;  // A long poll that takes longer is assumed to wait on an empty queue.
+constexpr std::int64_t kHungPopMs = 1'000;   // Any other POP that takes longer no longer keeps other brokers waiting.
+constexpr std::int64_t kCommitChecksPerJob =
+    16;  // Bounds the share of its time that a handler waits for a slow commit.
 constexpr std::int64_t kStalledCommitMs = 500;
 constexpr std::int64_t kUnpulledMs = 5'000;  // How long popped messages wait for a pull.
 constexpr std::int64_t kGateWakeMs = 10;     // Consumers poll a closed gate, which another one may be opening.
@@ -131,7 +134,8 @@ std::int64_t Consumer::hold_time_ms(const Queue& queue, std::int64_t now_ms) con
   if (!profile_.commits_in_pulls || !queue.messages.has_uncommitted()) return longest;
   // An orderly queue stands still until the commit arrives.
   const std::int64_t shortest = profile_.is_orderly ? 1 : 25;
-  return std::min(longest, std::clamp<std::int64_t>((now_ms - queue.progress_ms) / 4, shortest, 250));
+  const std::int64_t checks = profile_.is_orderly ? 4 : kCommitChecksPerJob;
+  return std::min(longest, std::clamp<std::int64_t>((now_ms - queue.progress_ms) / checks, shortest, 250));
 }
 
 void Consumer::on_commit(const wire::MessageQueue& name, std::int64_t offset, std::int64_t now_ms) {
@@ -154,10 +158,12 @@ void Consumer::on_pop_response(const wire::MessageQueue& name, const wire::Comma
   queue.popping = 0;
   queue.pop_failed = !is_empty && response.code != status::kSuccess;
   queue.has_backlog = !is_empty && parse_number<std::int64_t>(response.fields.get("restNum")) > 0;
-  if (is_unavailable(response)) {
-    group_->history().on_unavailable(name.broker_name, now_ms);
-    if (queue.gate) queue.gate->recheck();
+  if (is_empty) {
+    queue.watch.on_empty_pop(now_ms);
+  } else {
+    queue.watch.on_pop(queue.has_backlog || queue.pop_failed, now_ms);
   }
+  note_outage(*queues_.find(name), response, now_ms);
   if (queue.pop_failed) return fail_pull(queue, response.code, pop_error(name, response), now_ms);
   if (is_empty && response.remark.contains("timeout too much")) {
     // Only a signed POP carries the proxy's time.
@@ -166,13 +172,30 @@ void Consumer::on_pop_response(const wire::MessageQueue& name, const wire::Comma
     return fail_pull(queue, status::kSystemError, pop_error(name, response) + cause, now_ms);
   }
   if (is_empty) {
-    group_->history().on_empty(name, now_ms);
-    queue.respond_by_ms = now_ms;
+    // A POP that does not wait is also empty when it finds the queue locked by another one.
+    const bool has_waited = !waits_by_notification(queue);
+    if (has_waited || queue.watch.is_quiet(now_ms)) group_->history().on_empty(name, now_ms);
+    if (has_waited) queue.respond_by_ms = now_ms;
     return;
   }
   auto batch = read_popped_batch(response, group_->name(), name);
   if (!batch) return fail_pull(queue, status::kSystemError, batch.error().message, now_ms);
   accept(*queues_.find(name), std::move(*batch), of_all_queues, now_ms);
+}
+
+void Consumer::on_notification_response(const wire::MessageQueue& name, const wire::Command& response,
+                                        std::int64_t now_ms) {
+  ArrivalWatch& watch = queues_.at(name).watch;
+  note_outage(*queues_.find(name), response, now_ms);
+  if (response.code != status::kSuccess) return watch.on_wait_failed();
+  if (response.fields.get("hasMsg") == "true") return watch.on_arrival();
+  watch.on_nothing();
+}
+
+void Consumer::note_outage(const Queues::value_type& entry, const wire::Command& response, std::int64_t now_ms) {
+  if (!is_unavailable(response)) return;
+  group_->history().on_unavailable(entry.first.broker_name, now_ms);
+  if (entry.second.gate) entry.second.gate->recheck();
 }
 
 void Consumer::accept(Queues::value_type& entry, PoppedBatch batch, bool of_all_queues, std::int64_t now_ms) {
@@ -267,7 +290,11 @@ void Consumer::on_report(const Result<wire::ConsumerRunningInfo>& report, std::i
   }
   window_.on_finished(finished, now_ms);
   if (finished == 0) {
-    const std::int64_t slowest = profile_.is_orderly || is_stopping_ ? kSlowestAwaitedReportMs : kSlowestReportMs;
+    const std::int64_t waited_ms = now_ms - std::max(window_.last_finished_ms(), popped_ms_);
+    const std::int64_t slowest =
+        profile_.is_orderly || is_stopping_
+            ? kSlowestAwaitedReportMs
+            : std::clamp(waited_ms / kCommitChecksPerJob, kBusyClientReportMs, kSlowestReportMs);
     report_interval_ms_ = std::clamp(report_interval_ms_ * 2, kIdleClientReportMs, slowest);
   } else {
     report_interval_ms_ = cached == 0 ? kIdleClientReportMs : kBusyClientReportMs;
@@ -340,6 +367,7 @@ Actions Consumer::advance(std::int64_t now_ms) {
     if (needs_watching(queue, now_ms)) request_report(now_ms);
     entry = !queue.waiting_pull && expire_if_idle(*entry, now_ms) ? queues_.erase(entry) : std::next(entry);
   }
+  window_.on_busy(std::min(unfinished(), concurrency()), now_ms);
   actions_.lease_requests = leases_.take_due(now_ms);
   wake_at(leases_.next_due_ms());
   if (!is_closed_) {
@@ -393,7 +421,7 @@ bool Consumer::expire_if_idle(Queues::value_type& entry, std::int64_t now_ms) {
     queue.is_recovering = true;
     start_pop(entry, 1, false, now_ms);
   }
-  return queue.popping == 0;
+  return queue.popping == 0 && !queue.watch.is_waiting();
 }
 
 PopGate& Consumer::gate_of(Queues::value_type& entry, std::int64_t now_ms) {
@@ -446,16 +474,47 @@ bool Consumer::pulls_on_demand() const {
   return reports_ == Reports::unsupported && !profile_.is_push && !profile_.is_lite && !profile_.commits_in_pulls;
 }
 
+std::int64_t Consumer::concurrency() const {
+  return settings_.concurrency > 0 ? settings_.concurrency : profile_.concurrency();
+}
+
+std::int64_t Consumer::unfinished() const {
+  std::int64_t sum = 0;
+  for (const auto& [name, queue] : queues_) sum += queue.messages.unfinished();
+  return sum;
+}
+
+// An orderly queue is handed over by waking a POP. In RocksDB mode, one POP waits for all queues of a topic.
+bool Consumer::waits_by_notification(const Queue& queue) const {
+  return is_long_poll(queue.last_pull) && !profile_.is_orderly && !pulls_on_demand() && queue.gate &&
+         !queue.gate->is_rocksdb();
+}
+
+void Consumer::wait_for_arrival(Queues::value_type& entry, std::int64_t now_ms) {
+  auto& [name, queue] = entry;
+  if (now_ms < queue.watch.next_wait_ms()) return wake_at(queue.watch.next_wait_ms());
+  wire::NotificationRequestHeader header;
+  header.consumer_group = group_->name();
+  header.topic = name.topic;
+  header.queue_id = name.queue_id;
+  header.broker_name = name.broker_name;
+  header.poll_time_ms = ArrivalWatch::wait_ms(queues_.size());
+  header.order = uses_orderly_pop(profile_, name);
+  queue.watch.on_wait(header.poll_time_ms, now_ms);
+  actions_.notifications.push_back({name, wire::make_request(wire::request_code::kNotification, header)});
+}
+
 void Consumer::start_pops(std::int64_t now_ms) {
-  const std::int64_t concurrency = settings_.concurrency > 0 ? settings_.concurrency : profile_.concurrency();
-  const std::int64_t window = window_.size(concurrency, now_ms);
-  std::int64_t room = window, reserved = 0;
+  // The Go client does not report its concurrency, which may be higher than assumed.
+  const bool is_assumed = settings_.concurrency <= 0 && !profile_.reported_concurrency && !profile_.is_lite;
+  const std::int64_t window = std::max(window_.size(concurrency()), is_assumed ? (3 * concurrency() + 1) / 2 : 0);
+  const std::int64_t room = window - unfinished();
+  std::int64_t reserved = 0;
   std::vector<Queues::value_type*> candidates;
   for (auto& entry : queues_) {
     const Queue& queue = entry.second;
     if (queue.is_stalled) return;
-    room -= queue.messages.unfinished();
-    if (queue.popping == 0 && queue.waiting_pull) candidates.push_back(&entry);
+    if (queue.popping == 0 && !queue.watch.is_waiting() && queue.waiting_pull) candidates.push_back(&entry);
     if (queue.popping > 0 && now_ms < queue.reserved_until_ms) reserved += queue.popping;
   }
   if (candidates.empty() || std::ssize(leases_) >= kLeasesMax) return;
@@ -463,13 +522,18 @@ void Consumer::start_pops(std::int64_t now_ms) {
   if (reports_ == Reports::pending) return request_report(now_ms);
   candidates = admit(std::move(candidates), now_ms);
 
-  // POPs on empty queues reserve nothing, so each asks only for its share of the window.
+  // A queue without a known backlog is asked only for its share of the window.
   const std::int64_t share = (window - 1) / std::ssize(queues_) + 1;
   Readers topics = readers(now_ms);
   std::ranges::sort(candidates, {}, [](const auto* entry) { return entry->second.pop_number; });
   for (auto* entry : candidates) {
     const Queue& queue = entry->second;
     if (queue.gate->target().is_orderly && queue.messages.holds_last_message()) continue;
+    if (waits_by_notification(queue) && !queue.watch.should_pop(now_ms)) {
+      // A full consumer does not wait, because it would take the wake-up from one that has room.
+      if (room > 0) wait_for_arrival(*entry, now_ms);
+      continue;
+    }
     const auto topic = topics.find(queue.gate.get());
     if (topic != topics.end() && topic->second.is_popping) continue;
     const bool of_all_queues = topic != topics.end() && queue.gate->is_open_for_all(topic->second.pulling);
@@ -482,18 +546,18 @@ void Consumer::start_pops(std::int64_t now_ms) {
       count = profile_.is_lite ? kPopMessagesMax : 1;  // Lite pull consumers commit rarely.
     } else if (count <= 0) {
       if (reserved > 0) wake_at(now_ms + kReservationMs);
-      if (room <= 0 && commits_hide_progress(now_ms)) request_report(now_ms);
-      return;
+      continue;
     }
     if (!start_pop(*entry, count, of_all_queues, now_ms)) request_report(now_ms);
     if (queue.pops_all_queues) topic->second.is_popping = true;
-    if (queue.has_backlog) reserved += queue.popping;
+    if (now_ms < queue.reserved_until_ms) reserved += queue.popping;
   }
+  if (room <= 0 && !pulls_on_demand() && !profile_.is_orderly && commits_hide_progress(now_ms)) request_report(now_ms);
 }
 
 std::int64_t Consumer::poll_time_ms(const Queues::value_type& entry, std::int64_t now_ms) const {
   const auto& [name, queue] = entry;
-  if (is_closed_ || !is_long_poll(queue.last_pull)) return 0;
+  if (is_closed_ || !is_long_poll(queue.last_pull) || waits_by_notification(queue)) return 0;
   if (queue.pops_all_queues || !queue.gate || !queue.gate->is_rocksdb()) return kPollMs;
   const bool is_busy = now_ms - popped_ms_ < kPollMs && !queueing::is_retry_topic(name.topic);
   return is_busy ? kBusyRocksdbPollMs : kIdleRocksdbPollMs;
@@ -506,7 +570,6 @@ bool Consumer::start_pop(Queues::value_type& entry, std::int64_t count, bool of_
   if (!subscription) return false;
   queue.popping = std::min(count, kPopMessagesMax);
   queue.pops_all_queues = of_all_queues;
-  queue.reserved_until_ms = queue.has_backlog ? now_ms + kReservationMs : 0;
   queue.pop_number = ++pops_;
   if (!queue.pop_failed) queue.attempt = queue.pop_number;
 
@@ -518,6 +581,7 @@ bool Consumer::start_pop(Queues::value_type& entry, std::int64_t count, bool of_
   header.max_messages = static_cast<std::int32_t>(queue.popping);
   header.invisible_time_ms = settings_.invisible_ms;
   header.poll_time_ms = poll_time_ms(entry, now_ms);
+  queue.reserved_until_ms = now_ms + (header.poll_time_ms == 0 ? kHungPopMs : queue.has_backlog ? kReservationMs : 0);
   header.init_mode = 0;  // The oldest message. A client's choice of a later start has been committed by now.
   header.exp_type = subscription->type.empty() ? "TAG" : std::move(subscription->type);
   header.exp = subscription->expression.empty() ? "*" : std::move(subscription->expression);

@@ -2,7 +2,7 @@
 // actions. Times are milliseconds on a monotonic clock.
 //
 // A queue's pull and its POP are independent. Push consumers report progress only in their next pull, so pulls return
-// early and empty while the POP keeps waiting on the broker.
+// early and empty while a NOTIFICATION or a POP keeps waiting on the broker.
 #pragma once
 
 #include <cstddef>
@@ -13,6 +13,7 @@
 #include <string>
 #include <vector>
 
+#include "pull_via_pop/arrival_watch.h"
 #include "pull_via_pop/client_profile.h"
 #include "pull_via_pop/config.h"
 #include "pull_via_pop/group.h"
@@ -46,6 +47,7 @@ struct GateRequest {
 struct Actions {
   std::vector<PullResponse> responses;
   std::vector<PopRequest> pops;              // Each needs one call of on_pop_response().
+  std::vector<PopRequest> notifications;     // Each needs one call of on_notification_response().
   std::vector<LeaseRequest> lease_requests;  // Each needs one call of on_lease_response().
   std::vector<GateRequest> gate_requests;    // Each needs one call of on_gate_response().
   std::vector<std::string> warnings;         // For the log. Each comes once per group.
@@ -77,6 +79,7 @@ class Consumer {
   void on_pull(PullId id, const wire::MessageQueue& name, wire::PullMessageRequestHeader header, std::int64_t now_ms);
   void on_commit(const wire::MessageQueue& name, std::int64_t offset, std::int64_t now_ms);
   void on_pop_response(const wire::MessageQueue& name, const wire::Command& response, std::int64_t now_ms);
+  void on_notification_response(const wire::MessageQueue& name, const wire::Command& response, std::int64_t now_ms);
   void on_lease_response(LeaseId id, const wire::Command& response, std::int64_t now_ms) {
     leases_.on_response(id, response, now_ms);
   }
@@ -120,6 +123,7 @@ class Consumer {
     bool is_stalled = false;  // That message has been released.
 
     std::shared_ptr<PopGate> gate;
+    ArrivalWatch watch;
 
     std::int64_t popping = 0;            // How many messages the POP in flight asks for. 0 without one.
     std::int64_t reserved_until_ms = 0;  // Until then, they count against the prefetch window.
@@ -154,6 +158,11 @@ class Consumer {
   Readers readers(std::int64_t now_ms) const;
   void start_pops(std::int64_t now_ms);
   bool start_pop(Queues::value_type& entry, std::int64_t count, bool of_all_queues, std::int64_t now_ms);
+  bool waits_by_notification(const Queue& queue) const;
+  void wait_for_arrival(Queues::value_type& entry, std::int64_t now_ms);
+  void note_outage(const Queues::value_type& entry, const wire::Command& response, std::int64_t now_ms);
+  std::int64_t concurrency() const;
+  std::int64_t unfinished() const;
   std::int64_t poll_time_ms(const Queues::value_type& entry, std::int64_t now_ms) const;
   bool pulls_on_demand() const;
   void warn_of_differences(const wire::MessageQueue& name);

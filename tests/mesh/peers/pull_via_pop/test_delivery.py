@@ -130,3 +130,20 @@ def test_seek_is_rejected_with_the_reason(new_group, client):
     group.send(10)
     group.start(client, proxy.address, mode="seek")
     group.wait(lambda: "cannot seek to offset 0" in proxy.tail(), "error in the log")
+
+
+@peers("embedded-go")
+def test_a_burst_of_long_jobs_goes_to_every_idle_consumer(new_group, client):
+    group = new_group(queues=8)
+    proxies = [group.proxy("--pull-via-pop-concurrency=1") for _ in range(2)]
+    for proxy in proxies:
+        for _ in range(4 if client == "go" else 1):
+            group.start(client, proxy.address, threads=1, work_ms=4_000, **({} if client == "go" else {"consumers": 4}))
+    for proxy in proxies:
+        group.wait(lambda proxy=proxy: proxy.converted_groups()[group.name]["consumers"] == 4, "consumers")
+    for burst in range(2):
+        group.history.events.clear()
+        group.drain(group.send(8, f"burst{burst}"))
+        print("last start in ms:", max(e.time_us // 1000 - e.sent_ms for e in group.history.of("start")))
+        assert sorted(group.history.shares().values()) == [1] * 8
+        group.wait(lambda: not any(p.converted_groups()[group.name]["held_messages"] for p in proxies), "commits")

@@ -26,6 +26,7 @@ class ConsumerTest : public testing::Test {
     header.max_messages = 2;
     header.sub_version = version;
     header.sys_flag = pull_flags_;
+    header.suspend_timeout_ms = 15'000;
     consumer_.on_pull(++pulls_, queue_, header, now_);
     return pass_gates();
   }
@@ -204,6 +205,16 @@ TEST_F(ConsumerTest, AHandOverDeliversThePopInFlightAndTakesCommitsFromReports) 
   settle(acknowledging);
   EXPECT_FALSE(consumer_.holds_messages());
   EXPECT_TRUE(message(0).acknowledged && message(1).acknowledged);
+}
+
+TEST_F(ConsumerTest, PollsABrokerThatRejectsNotifications) {
+  pull_flags_ = wire::pull_flag::kSuspend;
+  broker_ = FakeBroker(1, 0);
+  ASSERT_EQ(serve(pull(kStart)).notifications.size(), 1u);
+  consumer_.on_notification_response(queue_, wire::make_response({}, wire::response_code::kNoPermission), now_);
+  const Actions pausing = serve(consumer_.advance(now_));
+  EXPECT_TRUE(pausing.pops.empty() && pausing.notifications.empty());
+  EXPECT_EQ(pausing.wake_at_ms, now_ + 500);
 }
 
 TEST_F(ConsumerTest, AsksForAReportAgainUnderANewClientId) {

@@ -24,6 +24,7 @@ class FakeBroker {
 
   wire::Command handle(const wire::Command& request, std::int64_t now_ms) {
     if (request.code == wire::request_code::kPopMessage) return pop(request, now_ms);
+    if (request.code == wire::request_code::kNotification) return notification(request, now_ms);
     if (request.code == wire::request_code::kGetBrokerConfig) {
       wire::Command response;
       response.body = config;
@@ -54,6 +55,16 @@ class FakeBroker {
   std::string config;
 
  private:
+  wire::Command notification(const wire::Command& request, std::int64_t now_ms) const {
+    const auto wanted = wire::decode_header<wire::NotificationRequestHeader>(request.fields).value();
+    const bool has_message = std::ranges::any_of(queues.at(wanted.queue_id), [&](const Message& message) {
+      return !message.acknowledged && now_ms >= message.visible_at_ms;
+    });
+    wire::Command response;
+    response.fields.set("hasMsg", has_message ? "true" : "false");
+    return response;
+  }
+
   // A record's physical offset is its real queue offset, which identifies it after renumbering.
   wire::Command pop(const wire::Command& request, std::int64_t now_ms) {
     const auto wanted = wire::decode_header<wire::PopMessageRequestHeader>(request.fields).value();

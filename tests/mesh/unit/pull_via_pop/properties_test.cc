@@ -48,6 +48,36 @@ TEST(Conversion, KeepsEightConsumersOnTwoQueuesEquallyBusy) {
   }
 }
 
+TEST(Conversion, StartsABurstOnIdleHandlersWithinASecond) {
+  const sim::Seeds seeds = sim::seeds(25);
+  for (std::uint64_t seed = seeds.first; seed <= seeds.last && !HasFailure(); ++seed) {
+    SCOPED_TRACE(testing::Message() << "seed " << seed);
+    std::mt19937_64 random(seed);
+    const auto up_to = [&](int most) { return 1 + static_cast<int>(random() % most); };
+    Scenario scenario{.threads = up_to(4), .queues = up_to(16), .messages = up_to(3), .work_ms = 6'000};
+    scenario.clients = (scenario.queues * scenario.messages - 1) / scenario.threads + 1;
+    scenario.timer_commits = up_to(2) == 1;
+    scenario.arrival_ms = 1'000 + up_to(10'000);
+    Simulation run(scenario, seed);
+    run.run();
+    EXPECT_LE(run.most_held, static_cast<std::size_t>(scenario.threads));
+    EXPECT_LT(run.started_ms.back() - scenario.arrival_ms, 1'000);
+  }
+}
+
+TEST(Conversion, KeepsOneHandlerBusyWithoutPrefetchingLongJobs) {
+  for (const bool timer_commits : {false, true}) {
+    const Scenario scenario{.clients = 1, .messages = 20, .work_ms = 3'000, .timer_commits = timer_commits};
+    simulate(scenario, 10, [](const Simulation& run) {
+      EXPECT_EQ(run.most_held, 1u);
+      std::int64_t idle_ms = 0;
+      for (std::size_t job = 1; job < run.started_ms.size(); ++job)
+        idle_ms += run.started_ms[job] - run.completed_ms[job - 1];
+      EXPECT_LT(idle_ms, run.completed_ms.back() / 20);
+    });
+  }
+}
+
 TEST(Conversion, RenewsASlowMessageAndKeepsDeliveringBehindIt) {
   const Scenario scenario{.clients = 1, .threads = 4, .queues = 1, .messages = 200, .first_message_ms = 30'000};
   simulate(scenario, 2, [](const Simulation& run) {

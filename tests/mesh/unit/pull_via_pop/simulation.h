@@ -11,6 +11,7 @@
 #include <random>
 #include <set>
 
+#include "base/parse_number.h"
 #include "pull_via_pop/consumer.h"
 #include "pull_via_pop/virtual_offset.h"
 #include "unit/pull_via_pop/fake_broker.h"
@@ -22,7 +23,8 @@ struct Scenario {
   std::int64_t work_ms = 40;
   std::int64_t first_message_ms = 0;  // Extra work for message 0 of each queue.
   bool orderly = false;
-  bool timer_commits = false;  // Like the lite pull consumer.
+  bool timer_commits = false;   // Like the lite pull consumer.
+  std::int64_t arrival_ms = 0;  // When the messages become visible, all at once.
   std::int64_t faults_until_ms = 0;
   std::int64_t restarts_until_ms = 0;  // Until then, proxies hand their clients over at random times.
 };
@@ -37,6 +39,7 @@ class Simulation {
   // Runs until all messages are acknowledged, then checks that closing leaves nothing behind.
   void run() {
     for (int i = 0; i < scenario_.clients; ++i) clients_.push_back(start_client(i));
+    publish();
     inject_faults();
     restart_proxies();
     while (!broker_.is_drained() && now_ < 300'000 && !events_.empty()) step();
@@ -49,6 +52,8 @@ class Simulation {
 
   std::vector<int> shares;                 // Messages processed, by client.
   std::vector<std::int64_t> completed_ms;  // When each was.
+  std::vector<std::int64_t> started_ms;
+  std::size_t most_held = 0;  // Unfinished messages in one client.
   int hand_overs = 0;
 
  private:
@@ -97,6 +102,18 @@ class Simulation {
       if (now_ < client.paused_until_ms) return at_client(client, client.paused_until_ms - now_, event);
       if (!client.dead) event();
     });
+  }
+
+  // Like Apache's broker, it wakes only the latest waiting request of a queue for each message.
+  void publish() {
+    for (int queue = 0; queue < scenario_.queues; ++queue) {
+      for (FakeBroker::Message& message : broker_.queues[queue]) {
+        message.visible_at_ms = scenario_.arrival_ms;
+        after(scenario_.arrival_ms, [this, queue] {
+          if (!waiting_[queue].empty()) waiting_[queue].extract(std::prev(waiting_[queue].end())).mapped()();
+        });
+      }
+    }
   }
 
   void inject_faults() {
@@ -189,6 +206,7 @@ class Simulation {
       }).value();
       cursor.next = response.next_offset;
     }
+    most_held = std::max(most_held, client.tasks.size() + client.busy);
     work(client);
     pull(client, queue);
   }
@@ -197,6 +215,7 @@ class Simulation {
     for (; client.busy < scenario_.threads && !client.tasks.empty(); client.tasks.pop_front()) {
       const Task task = client.tasks.front();
       ++client.busy;
+      started_ms.push_back(now_);
       const std::int64_t extra_ms = task.real_offset == 0 ? scenario_.first_message_ms : 0;
       at_client(client, scenario_.work_ms / 2 + below(scenario_.work_ms) + extra_ms, [this, &client, task] {
         processed_.insert({task.queue, task.real_offset});
@@ -228,14 +247,26 @@ class Simulation {
       const auto header = wire::decode_header<wire::AckMessageRequestHeader>(request.fields).value();
       EXPECT_TRUE(processed_.contains({header.queue_id, header.offset})) << "acknowledged before it was processed";
     }
-    after(latency(), [=, this, &link] {
-      wire::Command lost;
-      lost.code = wire::response_code::kSystemError;
-      const wire::Command response = fault() ? lost : broker_.handle(request, now_);
-      after(response.code == wire::response_code::kPollingTimeout ? 500 : latency(), [=, this, &link] {
-        done(fault() ? lost : response);
-        advance(link);
+    const std::int64_t poll_ms = parse_number<std::int64_t>(request.fields.get("pollTime")).value_or(0);
+    after(latency(), [=, this, &link] { serve(link, request, done, now_ + poll_ms); });
+  }
+  void serve(Link& link, const wire::Command& request, const std::function<void(const wire::Command&)>& done,
+             std::int64_t deadline_ms) {
+    wire::Command lost;
+    lost.code = wire::response_code::kSystemError;
+    const wire::Command response = fault() ? lost : broker_.handle(request, now_);
+    const bool is_empty =
+        response.code == wire::response_code::kPollingTimeout || response.fields.get("hasMsg") == "false";
+    if (is_empty && now_ < deadline_ms) {
+      auto& waiting = waiting_[parse_number<int>(request.fields.get("queueId")).value()];
+      waiting[++waits_] = [=, this, &link] { serve(link, request, done, deadline_ms); };
+      return after(deadline_ms - now_, [&waiting, id = waits_] {
+        if (const auto entry = waiting.extract(id)) entry.mapped()();
       });
+    }
+    after(latency(), [=, this, &link] {
+      done(fault() ? lost : response);
+      advance(link);
     });
   }
 
@@ -250,6 +281,11 @@ class Simulation {
     for (const PopRequest& pop : actions.pops) {
       call(link, pop.command, [this, &link, queue = pop.queue](const wire::Command& response) {
         link.consumer.on_pop_response(queue, response, now_);
+      });
+    }
+    for (const PopRequest& wait : actions.notifications) {
+      call(link, wait.command, [this, &link, queue = wait.queue](const wire::Command& response) {
+        link.consumer.on_notification_response(queue, response, now_);
       });
     }
     for (const LeaseRequest& request : actions.lease_requests) {
@@ -279,6 +315,8 @@ class Simulation {
   std::int64_t now_ = 0;
   PullId pulls_ = 0;
   std::multimap<std::int64_t, Event> events_;
+  std::map<int, std::map<std::uint64_t, Event>> waiting_;  // Long polls, by queue and in order of arrival.
+  std::uint64_t waits_ = 0;
   std::deque<Client> all_clients_;
   std::deque<Link> links_;
   std::vector<Client*> clients_;

@@ -18,6 +18,14 @@ std::string random_consumer_id() {
   return fmt::format("{:08x}{:08x}", random(), random());
 }
 
+// With access control, Apache's broker reads bornTime before it has replaced a 0 with its own time. It rejects a POP
+// half a second after bornTime plus pollTime, so one that does not wait gets an allowance for the clocks' difference.
+void set_born_time(wire::Command& request) {
+  constexpr std::int64_t kClockAllowanceMs = 5'000;
+  const std::int64_t allowance_ms = request.fields.get("pollTime") == "0" ? kClockAllowanceMs : 0;
+  request.fields.set("bornTime", std::to_string(rocketmq::unix_now_ms() + allowance_ms));
+}
+
 bool has_slaves(const Clusters& clusters, const pull_via_pop::PopGate::Target& target) {
   return clusters.any_broker_of(target.topic, [&](const Cluster&, const wire::BrokerData& broker) {
     return broker.broker_name == target.broker && broker.broker_addrs.size() > 1;
@@ -140,10 +148,15 @@ void ConsumerDriver::advance() {
   pull_via_pop::Actions actions = consumer_.advance(alarm_clock_ms());
   for (auto& response : actions.responses) respond(std::move(response));
   for (auto& pop : actions.pops) {
-    // With access control, Apache's broker reads bornTime before it has replaced a 0 with its own time.
-    if (identity_.signer) pop.command.fields.set("bornTime", std::to_string(rocketmq::unix_now_ms()));
+    if (identity_.signer) set_born_time(pop.command);
     call(std::move(pop.command), pop.queue.broker_name, [this, queue = pop.queue](wire::Command&& response) {
       consumer_.on_pop_response(queue, response, alarm_clock_ms());
+    });
+  }
+  for (auto& wait : actions.notifications) {
+    if (identity_.signer) set_born_time(wait.command);
+    call(std::move(wait.command), wait.queue.broker_name, [this, queue = wait.queue](wire::Command&& response) {
+      consumer_.on_notification_response(queue, response, alarm_clock_ms());
     });
   }
   for (auto& request : actions.lease_requests) {
