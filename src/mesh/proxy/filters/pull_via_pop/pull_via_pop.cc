@@ -159,6 +159,9 @@ class PullViaPopFilter final : public Filter, public std::enable_shared_from_thi
     if (member == nullptr) return FilterStatus::next;
     wire::ConsumerRunningInfo info;
     info.properties[queueing::kHeldField] = member->driver ? queueing::encode_held(member->driver->held()) : "";
+    const bool is_orderly = member->locks_queues || config_.orderly_groups.contains(member->group) ||
+                            (member->driver && member->driver->profile().is_orderly);
+    if (is_orderly) info.properties["PROP_CONSUMEORDERLY"] = "true";
     respond_with_body(request.reply, wire::encode_body(info));
     return FilterStatus::stop;
   }
