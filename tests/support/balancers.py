@@ -95,7 +95,11 @@ class Switch:
 
     async def _relay(self, reader, writer):
         host, port = self.target.split(":")
-        target_reader, target_writer = await asyncio.open_connection(host, int(port))
+        try:
+            target_reader, target_writer = await asyncio.open_connection(host, int(port))
+        except OSError:
+            writer.close()
+            return
 
         async def copy(source, sink):
             with contextlib.suppress(ConnectionError):

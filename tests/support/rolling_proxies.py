@@ -10,7 +10,7 @@ class RollingProxies:
 
     def __init__(self, group, *options):
         self._group, self._options = group, options
-        self._balancer = balancers.Switch(f"localhost:{ports.free(1)}")
+        self._balancer = balancers.Switch(f"127.0.0.1:{ports.free(1)}")
         self.address = self._balancer.address
         self.all = []
         self._start()
@@ -20,7 +20,9 @@ class RollingProxies:
         return self.all[-1]
 
     def _start(self):
-        self.all.append(self._group.proxy("--linger", "35", "--advertise", self.address, *self._options))
+        # With a host name, as in Kubernetes, Java clients send no heartbeat when they reconnect.
+        advertised = self.address.replace("127.0.0.1", "localhost")
+        self.all.append(self._group.proxy("--linger", "35", "--advertise", advertised, *self._options))
         self._balancer.target = self.current.address
 
     def restart(self):

@@ -196,7 +196,7 @@ class PullViaPopFilter final : public Filter, public std::enable_shared_from_thi
     const Member* member = find_member(request.command.fields.get("consumerGroup"));
     if (member == nullptr) return FilterStatus::next;
     remoting::Reply reply = context_.take(request).reply;
-    if (member->heartbeat || (member->has_reconnected && !client_id_.empty())) {
+    if (member->heartbeat || (member->is_converted() && !client_id_.empty())) {
       respond_with_body(reply, wire::encode_body(wire::GetConsumerListByGroupResponseBody{{client_id_}}));
     } else {
       reply.send(rc::kSystemError, fmt::format("group {} is served by POP; send a heartbeat first", member->group));

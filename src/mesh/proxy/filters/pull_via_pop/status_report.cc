@@ -17,6 +17,8 @@ constexpr std::size_t kCandidateIdsMax = 1'024;  // A client of a larger group i
 StatusReport decode_status_report(const Result<wire::Command>& response) {
   if (!response) return std::unexpected(response.error());
   if (response->code != wire::response_code::kSuccess) return fail(Errc::unimplemented, "{}", response->remark);
+  // The Go client cannot encode its statistics for 10 s after their first sample, and then responds without a body.
+  if (response->body.empty()) return fail(Errc::timeout, "the report is not ready: {}", response->remark);
   return wire::decode_body<wire::ConsumerRunningInfo>(response->body);
 }
 
@@ -25,7 +27,8 @@ bool has_virtual_offsets(const wire::ConsumerRunningInfo& report) {
                              [](const auto& entry) { return pull_via_pop::is_virtual(entry.second.commit_offset); });
 }
 
-// A Go process also reports for its other client instances. If several IDs match, none is certain.
+// The client rejects every ID but its own and those of other client instances in its process. If several are left, none
+// is certain.
 void try_member_ids(remoting::Peer& client, const std::string& group, const std::set<std::string>& ids,
                     std::function<void(ReconnectedClient)> done) {
   if (ids.empty() || ids.size() > kCandidateIdsMax) return done({});
@@ -37,8 +40,10 @@ void try_member_ids(remoting::Peer& client, const std::string& group, const std:
   const auto search = std::make_shared<Search>(Search{ids.size(), 0, {}, std::move(done)});
   for (const std::string& id : ids) {
     request_status_report(client, group, id, kIdentifyTimeout, [search, id](const StatusReport& report) {
-      if (report || report.error().code != Errc::unimplemented) ++search->candidates;
-      if (report && has_virtual_offsets(*report)) search->found = {true, id};
+      if (report || report.error().code != Errc::unimplemented) {
+        ++search->candidates;
+        search->found = {report && has_virtual_offsets(*report), id};
+      }
       if (--search->pending == 0) search->done(search->candidates == 1 ? search->found : ReconnectedClient());
     });
   }

@@ -21,7 +21,7 @@ void request_status_report(remoting::Peer& client, const std::string& group, con
                            std::chrono::milliseconds timeout, std::function<void(const StatusReport&)> on_report);
 
 struct ReconnectedClient {
-  bool is_converted = false;  // It has virtual offsets.
+  bool is_converted = false;  // Its report has virtual offsets.
   std::string client_id;      // Empty if it is unknown.
 };
 
