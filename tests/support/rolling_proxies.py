@@ -1,5 +1,7 @@
 """Proxies of a converted group behind one address, which can be replaced as in a rolling restart."""
 
+import http.client
+import json
 import signal
 
 from . import balancers, ports
@@ -34,7 +36,7 @@ class RollingProxies:
         def has_moved_all():
             try:
                 return old.converted_groups()[self._group.name]["consumers"] == 0
-            except OSError:
+            except (OSError, http.client.HTTPException, json.JSONDecodeError):  # Its exit can cut off a response.
                 return not old.runs()
 
         self._group.wait(has_moved_all, "end of the hand-over")
