@@ -80,9 +80,10 @@ bool Consumer::reads(const wire::MessageQueue& name) const {
   return found != queues_.end() && is_virtual(found->second.messages.next_offset());
 }
 
-std::int64_t Consumer::committed_offset(const wire::MessageQueue& name, std::int64_t unix_ms) const {
-  return reads(name) ? queues_.at(name).messages.first_uncommitted()
-                     : first_virtual_offset(unix_ms, profile_.is_orderly);
+std::int64_t Consumer::committed_offset(const wire::MessageQueue& name, std::int64_t unix_ms) {
+  if (reads(name)) return queues_.at(name).messages.first_uncommitted();
+  if (starts_.size() >= kQueuesMax && !starts_.contains(name)) starts_.erase(starts_.begin());
+  return starts_.try_emplace(name, first_virtual_offset(unix_ms, profile_.is_orderly)).first->second;
 }
 
 std::optional<std::int64_t> Consumer::seek_limit(const wire::MessageQueue& name) const {
@@ -106,6 +107,7 @@ void Consumer::on_pull(PullId id, const wire::MessageQueue& name, wire::PullMess
   if ((header.sys_flag & wire::pull_flag::kLitePull) != 0) profile_.is_lite = true;
   if (is_orderly(offset)) profile_.is_orderly = true;
   Queue& queue = queues_.try_emplace(name, leases_, offset).first->second;
+  starts_.erase(name);
   const bool is_repeated = offset == queue.last_pull.queue_offset;
   if (!has_commit && !is_repeated && !queue.messages.can_rewind_to(offset)) {
     queue.messages.release_all();  // The client has discarded them, and its commits would keep them held.
@@ -116,6 +118,9 @@ void Consumer::on_pull(PullId id, const wire::MessageQueue& name, wire::PullMess
 
   queue.messages.on_pull(offset);
   if (has_commit) {
+    // A client never lowers its commit, so it could not show the progress of messages below it.
+    if (header.commit_offset > queue.messages.next_offset() && header.commit_offset < kVirtualOffsetMax)
+      queue.messages.on_pull(header.commit_offset);
     commit(queue, header.commit_offset, now_ms);
   } else if (reports_ == Reports::unsupported) {
     // An application that pulls by itself asks for more when it has finished the last batch.

@@ -70,8 +70,9 @@ class Consumer {
   ClientProfile& profile() { return profile_; }
   // Whether the client has recently pulled the queue at a virtual offset.
   bool reads(const wire::MessageQueue& name) const;
-  // The response to an offset query. The client may commit it, so it never covers an unfinished message.
-  std::int64_t committed_offset(const wire::MessageQueue& name, std::int64_t unix_ms) const;
+  // The response to an offset query. The client may commit it, so it never covers an unfinished message. Until the
+  // queue's first pull, every call returns the same offset: a client keeps the highest one as its commit.
+  std::int64_t committed_offset(const wire::MessageQueue& name, std::int64_t unix_ms);
   // The offset after the last delivered message, if this is a lite pull consumer that reads the queue.
   std::optional<std::int64_t> seek_limit(const wire::MessageQueue& name) const;
 
@@ -177,6 +178,7 @@ class Consumer {
   ClientProfile profile_;
   Leases leases_;
   Queues queues_;
+  std::map<wire::MessageQueue, std::int64_t> starts_;  // Returned by committed_offset(), and not pulled yet.
   PrefetchWindow window_;
   Actions actions_;
   std::uint64_t pops_ = 0;

@@ -26,6 +26,7 @@ class ConsumerTest : public testing::Test {
     header.max_messages = 2;
     header.sub_version = version;
     header.sys_flag = pull_flags_;
+    header.commit_offset = commit_in_pulls_;
     header.suspend_timeout_ms = 15'000;
     consumer_.on_pull(++pulls_, queue_, header, now_);
     return pass_gates();
@@ -71,6 +72,7 @@ class ConsumerTest : public testing::Test {
   std::shared_ptr<Group> group_ = std::make_shared<Group>("g");
   Consumer consumer_{group_, "id", {.concurrency = 10}};
   std::int32_t pull_flags_ = 0;
+  std::int64_t commit_in_pulls_ = 0;
   std::int64_t now_ = 100;
   PullId pulls_ = 0;
 };
@@ -256,6 +258,24 @@ TEST_F(ConsumerTest, ReleasesDiscardedMessagesAndDoesNotReuseTheirOffsets) {
   EXPECT_EQ(actions.lease_requests.size(), 4u);
   EXPECT_EQ(serve(actions).responses.at(0).next_offset, kStart + 6);
   EXPECT_TRUE(commit(kStart + 4).lease_requests.empty());
+}
+
+TEST_F(ConsumerTest, GivesAQueueOneStartUntilItIsPulled) {
+  EXPECT_EQ(consumer_.committed_offset(queue_, 1), kStart);
+  EXPECT_EQ(consumer_.committed_offset(queue_, 50), kStart);
+  serve(pull(kStart));
+  wait(5'000, kStart + 2);
+  now_ += 60'000;
+  consumer_.advance(now_);
+  EXPECT_EQ(consumer_.committed_offset(queue_, 70'000), first_virtual_offset(70'000, false));
+}
+
+TEST_F(ConsumerTest, NumbersMessagesAboveACommitThatIsAheadOfThePull) {
+  pull_flags_ = wire::pull_flag::kCommitOffset;
+  commit_in_pulls_ = kStart + 1'000;
+  EXPECT_EQ(serve(pull(kStart)).responses.at(0).next_offset, kStart + 1'002);
+  settle(pull(kStart + 1'002));
+  EXPECT_FALSE(message(0).acknowledged);
 }
 
 TEST_F(ConsumerTest, LeavesNoCheckpointForTheRetryTopic) {

@@ -49,7 +49,7 @@ ConsumerDriver::ConsumerDriver(boost::asio::io_context& io, const Clusters& clus
   consumer_.profile().signs = identity_.signer.has_value();
 }
 
-std::int64_t ConsumerDriver::committed_offset(const wire::MessageQueue& queue) const {
+std::int64_t ConsumerDriver::committed_offset(const wire::MessageQueue& queue) {
   return consumer_.committed_offset(queue, rocketmq::unix_now_ms());
 }
 

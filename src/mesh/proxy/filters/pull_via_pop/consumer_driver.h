@@ -52,7 +52,7 @@ class ConsumerDriver : public std::enable_shared_from_this<ConsumerDriver> {
   void close();
 
  private:
-  std::int64_t committed_offset(const wire::MessageQueue& queue) const;
+  std::int64_t committed_offset(const wire::MessageQueue& queue);
   void query_broker_offset(const wire::MessageQueue& queue, FilterContext::OnResponse on_response);
   void schedule();
   void advance();
