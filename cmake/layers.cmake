@@ -29,7 +29,7 @@ gantry_layer(broker EDGE base wire queueing sql92 net remoting store messaging_s
 gantry_group(failover common protocol)
 gantry_layer(replication PURE base)
 gantry_layer(raft EDGE base net)
-gantry_layer(controller EDGE base settings wire prometheus replication yaml net remoting http raft)
+gantry_layer(controller EDGE base settings wire queueing prometheus replication yaml net remoting http raft)
 gantry_parts(controller config storage heartbeats raft_log metadata elections forwarding membership status handlers admin)
 
 gantry_group(mesh common protocol)

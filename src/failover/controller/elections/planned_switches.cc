@@ -46,6 +46,14 @@ std::string essential_lack(const MetadataCopied& copied) {
   return keys.empty() ? std::string() : fmt::format("it lacks {}, and {}", describe_keys(keys), copied.refusal);
 }
 
+// A broker that stops being the master runs a last check of its transactions. If that has to create the topic of half
+// messages, it deadlocks with the change of role for 90 s. Slaves of RocketMQ 5.3.3 can drop that topic, and no request
+// creates it, but the master's next regular check does.
+bool would_hang_in_stop(const BrokerMetadata& master) {
+  return !master.unknown.contains(MetadataTable::topics) &&
+         !master.entries.contains({.table = MetadataTable::topics, .topic = "RMQ_SYS_TRANS_HALF_TOPIC"});
+}
+
 std::vector<std::string> warnings_of(const BrokerMetadata& source, const MetadataCopied& copied) {
   std::vector<std::string> warnings;
   for (const BrokerMetadata* side : {&source, copied.target.get()}) {
@@ -186,6 +194,11 @@ class PlannedSwitches::Switch : public std::enable_shared_from_this<Switch> {
     if (!awaited_) awaited_ = copied.left;
     std::erase_if(*awaited_, [&](const MetadataGap& gap) { return !is_old_offset(copied, gap); });
     if (std::string lack = essential_lack(copied); !lack.empty()) return retry(std::move(lack), kPrepareRetryMs);
+    if (would_hang_in_stop(*source_)) {
+      return retry("the master lacks the topic RMQ_SYS_TRANS_HALF_TOPIC, and would hang for 90 s in its stop; it "
+                   "creates the topic within its transactionCheckInterval",
+                   kPrepareRetryMs);
+    }
     const bool complete = awaited_->empty() && source_->unknown.empty() && copied.target->unknown.empty();
     if (!complete && request_.patient && replica_.now() - began_ < kSlaveCopyMs)
       return retry("it has not copied the master's offsets", kPrepareRetryMs);

@@ -9,6 +9,7 @@
 
 #include "base/words.h"
 #include "controller/metadata/broker_call.h"
+#include "queueing/topic_names.h"
 #include "wire/fastjson.h"
 
 namespace gantry::controller {
@@ -167,10 +168,7 @@ void add_metadata(BrokerMetadata& metadata, std::int32_t request_code, const wir
 }
 
 bool SystemTopics::contains(std::string_view topic) const {
-  constexpr std::array<std::string_view, 6> kFixed{"TBW102",          "SCHEDULE_TOPIC_XXXX", "BenchmarkTest",
-                                                   "SELF_TEST_TOPIC", "OFFSET_MOVED_EVENT",  "CHECKPOINT_TOPIC"};
-  return topic.starts_with("rmq_sys_") || topic.starts_with("RMQ_SYS_") || topic == "TRANS_CHECK_MAX_TIME_TOPIC" ||
-         std::ranges::find(kFixed, topic) != kFixed.end() || topic == cluster_name || topic == broker_name ||
+  return queueing::is_system_topic(topic) || topic == cluster_name || topic == broker_name ||
          topic == cluster_name + "_REPLY_TOPIC";
 }
 

@@ -148,7 +148,12 @@ wire::Command ApacheSet::respond(ModelBroker& broker, const wire::Command& reque
   const auto field = [&](std::string_view name) { return std::string(request.fields.get(name)); };
   const auto body = [&](const json::object& value) { response.body = json::serialize(value); };
   switch (request.code) {
-    case request_code::kGetAllTopicConfig: body({{"topicConfigTable", broker.topics}}); break;
+    case request_code::kGetAllTopicConfig: {
+      json::object topics = broker.topics;
+      topics["RMQ_SYS_TRANS_HALF_TOPIC"] = json::object();
+      body({{"topicConfigTable", topics}});
+      break;
+    }
     case request_code::kGetAllSubscriptiongroupConfig: body({{"subscriptionGroupTable", broker.groups}}); break;
     case request_code::kGetAllConsumerOffset: body({{"offsetTable", broker.offsets}}); break;
     case request_code::kGetAllDelayOffset: body({{"offsetTable", json::object()}}); break;

@@ -9,6 +9,8 @@
 namespace gantry::controller {
 namespace {
 
+constexpr char kHalfTopic[] = R"({"RMQ_SYS_TRANS_HALF_TOPIC":{}})";
+
 class PlannedSwitchTest : public testing::Test {
  protected:
   void SetUp() override {
@@ -56,7 +58,7 @@ class PlannedSwitchTest : public testing::Test {
   MonotonicMs now = 1'000;
   std::optional<Error> failure;
   bool stopped = false;
-  std::map<std::string, std::string> topics{{"a:1", "{}"}, {"a:2", "{}"}};
+  std::map<std::string, std::string> topics{{"a:1", kHalfTopic}, {"a:2", kHalfTopic}};
   std::map<std::string, int> delay_offsets;
   std::vector<std::function<void()>> responses;
   std::optional<PlannedSwitches::Switched> result;
@@ -85,7 +87,7 @@ TEST_F(PlannedSwitchTest, AMasterThatCannotBeReadIsReplacedAtOnceWithAWarning) {
 }
 
 TEST_F(PlannedSwitchTest, ASuccessorThatCannotBeGivenATopicIsRefusedAndTheMasterIsNeverStopped) {
-  topics["a:1"] = R"({"t":{}})";
+  topics["a:1"] = R"({"RMQ_SYS_TRANS_HALF_TOPIC":{},"t":{}})";
   begin(false);
   pass(PlannedSwitches::kPrepareMaxMs + 1'000);
   ASSERT_TRUE(result);
@@ -105,6 +107,16 @@ TEST_F(PlannedSwitchTest, WhatCannotBeWrittenIsAwaitedWhileTheMasterServes) {
   ASSERT_TRUE(result);
   EXPECT_EQ(set().master_id, 2);
   EXPECT_THAT(result->warnings, testing::ElementsAre(testing::HasSubstr("delivered twice")));
+}
+
+TEST_F(PlannedSwitchTest, AMasterWithoutTheTopicOfHalfMessagesServesUntilItHasCreatedIt) {
+  topics["a:1"] = "{}";
+  begin(false);
+  pass(30'000);
+  EXPECT_FALSE(stopped);
+  topics["a:1"] = kHalfTopic;
+  pass(2'000);
+  EXPECT_EQ(set().master_id, 2);
 }
 
 TEST_F(PlannedSwitchTest, MqadminDoesNotWaitForOffsetsThatCannotBeWritten) {
