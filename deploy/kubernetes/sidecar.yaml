@@ -64,6 +64,7 @@ spec:
           'port': {'form': 'port', 'default': '19876', 'required': 'true'},
           'pull-via-pop': {'form': 'groups', 'default': '', 'required': 'false'},
           'pull-via-pop-orderly': {'form': 'groups', 'default': '', 'required': 'false'},
+          'pull-via-pop-switchable': {'form': 'groups', 'default': '', 'required': 'false'},
           'run-as-user': {'form': 'user', 'default': '19876', 'required': 'false'},
           'upstream-ca-secret': {'form': 'secret', 'default': '', 'required': 'false'},
           'wait-for-routes': {'form': 'boolean', 'default': 'true', 'required': 'true'},
@@ -118,6 +119,10 @@ spec:
           !(('--listen=' + e.?value.orValue('')) in variables.earlierArgs))).map(c, string(c.name))
     - name: renames
       expression: variables.settings['consumer-groups'].split(',').filter(r, r != '').map(r, r.split('='))
+    - name: switchableGroups
+      expression: variables.settings['pull-via-pop-switchable'].split(',').filter(group, group != '')
+    - name: popGroups
+      expression: variables.settings['pull-via-pop'].split(',').filter(group, group != '') + variables.switchableGroups
     - name: orderlyGroups
       expression: variables.settings['pull-via-pop-orderly'].split(',').filter(group, group != '')
     - name: portSettings
@@ -143,7 +148,7 @@ spec:
           size(variables.renames) > 0 && size(variables.bypassing) > 0 ?
             'container ' + variables.bypassing[0] + ' has its own NAMESRV_ADDR, so its consumers would stay in their ' +
             'original groups; remove the variable or set gantry-sidecar/capture' : '',
-          variables.orderlyGroups.exists(group, !(group in variables.settings['pull-via-pop'].split(','))) ?
+          variables.orderlyGroups.exists(group, !(group in variables.popGroups)) ?
             'annotation gantry-sidecar/pull-via-pop-orderly: each group must also be in gantry-sidecar/pull-via-pop' : '',
           variables.captures && variables.settings['capture-grpc-port'] != '' && variables.settings['grpc-port'] == '' ?
             'annotation gantry-sidecar/capture-grpc-port needs gantry-sidecar/grpc-port' : '',
@@ -176,7 +181,7 @@ spec:
       expression: |-
         ['xds-tls', 'upstream-ca', 'credentials'].filter(name, variables.settings[name + '-secret'] != '' &&
           (name != 'xds-tls' || variables.settings.xds != '') &&
-          (name != 'credentials' || variables.settings['grpc-port'] + variables.settings['pull-via-pop'] != ''))
+          (name != 'credentials' || variables.settings['grpc-port'] != '' || size(variables.popGroups) > 0))
     - name: args
       expression: |-
         [
@@ -189,8 +194,9 @@ spec:
         (variables.settings['broker-ports'] == '' ? [] : ['--broker-ports=' + variables.settings['broker-ports']]) +
         variables.renames.map(r, '--consumer-group=' + r.join('=')) +
         variables.settings['pull-via-pop'].split(',').filter(group, group != '').map(group, '--pull-via-pop=' + group) +
+        variables.switchableGroups.map(group, '--pull-via-pop-switchable=' + group) +
         variables.orderlyGroups.map(group, '--pull-via-pop-orderly=' + group) +
-        (variables.settings['pull-via-pop'] != '' && 'credentials' in variables.secrets ?
+        (size(variables.popGroups) > 0 && 'credentials' in variables.secrets ?
           ['--pull-via-pop-credentials=/etc/gantry/credentials/credentials'] : []) +
         (variables.settings['grpc-port'] == '' ? [] :
           ['--grpc-listen=127.0.0.1:' + variables.settings['grpc-port']] +
@@ -400,6 +406,7 @@ spec:
           'port': {'form': 'port', 'default': '19876', 'required': 'true'},
           'pull-via-pop': {'form': 'groups', 'default': '', 'required': 'false'},
           'pull-via-pop-orderly': {'form': 'groups', 'default': '', 'required': 'false'},
+          'pull-via-pop-switchable': {'form': 'groups', 'default': '', 'required': 'false'},
           'run-as-user': {'form': 'user', 'default': '19876', 'required': 'false'},
           'upstream-ca-secret': {'form': 'secret', 'default': '', 'required': 'false'},
           'wait-for-routes': {'form': 'boolean', 'default': 'true', 'required': 'true'},
@@ -454,6 +461,10 @@ spec:
           !(('--listen=' + e.?value.orValue('')) in variables.earlierArgs))).map(c, string(c.name))
     - name: renames
       expression: variables.settings['consumer-groups'].split(',').filter(r, r != '').map(r, r.split('='))
+    - name: switchableGroups
+      expression: variables.settings['pull-via-pop-switchable'].split(',').filter(group, group != '')
+    - name: popGroups
+      expression: variables.settings['pull-via-pop'].split(',').filter(group, group != '') + variables.switchableGroups
     - name: orderlyGroups
       expression: variables.settings['pull-via-pop-orderly'].split(',').filter(group, group != '')
     - name: portSettings
@@ -479,7 +490,7 @@ spec:
           size(variables.renames) > 0 && size(variables.bypassing) > 0 ?
             'container ' + variables.bypassing[0] + ' has its own NAMESRV_ADDR, so its consumers would stay in their ' +
             'original groups; remove the variable or set gantry-sidecar/capture' : '',
-          variables.orderlyGroups.exists(group, !(group in variables.settings['pull-via-pop'].split(','))) ?
+          variables.orderlyGroups.exists(group, !(group in variables.popGroups)) ?
             'annotation gantry-sidecar/pull-via-pop-orderly: each group must also be in gantry-sidecar/pull-via-pop' : '',
           variables.captures && variables.settings['capture-grpc-port'] != '' && variables.settings['grpc-port'] == '' ?
             'annotation gantry-sidecar/capture-grpc-port needs gantry-sidecar/grpc-port' : '',
@@ -582,6 +593,7 @@ spec:
           'port': {'form': 'port', 'default': '19876', 'required': 'true'},
           'pull-via-pop': {'form': 'groups', 'default': '', 'required': 'false'},
           'pull-via-pop-orderly': {'form': 'groups', 'default': '', 'required': 'false'},
+          'pull-via-pop-switchable': {'form': 'groups', 'default': '', 'required': 'false'},
           'run-as-user': {'form': 'user', 'default': '19876', 'required': 'false'},
           'upstream-ca-secret': {'form': 'secret', 'default': '', 'required': 'false'},
           'wait-for-routes': {'form': 'boolean', 'default': 'true', 'required': 'true'},

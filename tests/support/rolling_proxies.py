@@ -10,8 +10,8 @@ from . import balancers, ports
 class RollingProxies:
     """`group` is a workers.Group, which also stops the proxies. Clients use `address`."""
 
-    def __init__(self, group, *options):
-        self._group, self._options = group, options
+    def __init__(self, group, *options, convert=True):
+        self._group, self._options, self._convert = group, options, convert
         self._balancer = balancers.Switch(f"127.0.0.1:{ports.free(1)}")
         self.address = self._balancer.address
         self.all = []
@@ -24,18 +24,20 @@ class RollingProxies:
     def _start(self):
         # With a host name, as in Kubernetes, Java clients send no heartbeat when they reconnect.
         advertised = self.address.replace("127.0.0.1", "localhost")
-        self.all.append(self._group.proxy("--linger", "35", "--advertise", advertised, *self._options))
+        options = ("--linger", "35", "--advertise", advertised, *self._options)
+        self.all.append(self._group.proxy(*options, convert=self._convert))
         self._balancer.target = self.current.address
 
-    def restart(self):
+    def restart(self, convert=None):
         """Returns once the old proxy has no converted consumer left. It can linger for longer."""
         old = self.current
+        self._convert = self._convert if convert is None else convert
         self._start()
         old.signal(signal.SIGTERM)
 
         def has_moved_all():
             try:
-                return old.converted_groups()[self._group.name]["consumers"] == 0
+                return old.converted_groups().get(self._group.name, {}).get("consumers", 0) == 0
             except (OSError, http.client.HTTPException, json.JSONDecodeError):  # Its exit can cut off a response.
                 return not old.runs()
 

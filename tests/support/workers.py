@@ -39,7 +39,7 @@ class Proxy(gantry.Proxy):
 
     def converted_groups(self):
         """The dashboard's rows, by group."""
-        return {row["group"]: row for row in json.loads(self.get("/api/proxy"))["pull_via_pop"]}
+        return {row["group"]: row for row in json.loads(self.get("/api/proxy")).get("pull_via_pop", [])}
 
     @property
     def pid(self):
@@ -56,7 +56,7 @@ class Group(contextlib.ExitStack):
         self.name, self.topic = (f"{stem}-{uuid.uuid4().hex[:8]}" for stem in ("group", "topic"))
         self.history = History()
         self.sent = set()
-        self._processes = []
+        self.processes = []
         # Clients would otherwise take up to 50 s to discover the retry topic.
         self._create_topic(f"%RETRY%{self.name}", 1)
         if topic:
@@ -88,8 +88,21 @@ class Group(contextlib.ExitStack):
         options += ("--pull-via-pop", self.name) if convert else ()
         proxy = Proxy(self.server.namesrv, options, address)
         self.callback(proxy.kill)
-        self._processes.append(proxy)
+        self.processes.append(proxy)
         return proxy
+
+    def switchable_proxy(self, *options, convert=False):
+        return self.proxy("--pull-via-pop-switchable", self.name, *options, convert=convert)
+
+    def switch(self, mode):
+        return json.loads(self.command("group", "switch", self.name, "--to", mode, "-o", "json", timeout_s=180).stdout)
+
+    def wait_for_members(self, count):
+        def listed():
+            response = self.request(38, consumerGroup=self.name)
+            return response.code == 0 and len(set(json.loads(response.body)["consumerIdList"])) == count
+
+        self.wait(listed, f"{count} members")
 
     def start(self, client, address, **options):
         """Starts consumers. `client` is go, java or a Java client's version.
@@ -101,7 +114,7 @@ class Group(contextlib.ExitStack):
         first_work_ms (of the first of those)."""
         options = {"namesrv": address, "topic": self.topic, "group": self.name, **options}
         arguments = [f"-{name}={value}" for name, value in options.items()]
-        home = self.directory / f"{self.name}-{len(self._processes)}"
+        home = self.directory / f"{self.name}-{len(self.processes)}"
         if client == "go":
             process = Process([go_program(), *arguments], env={"HOME": str(home)}, on_line=self.history.read)
         else:
@@ -110,7 +123,7 @@ class Group(contextlib.ExitStack):
                 JAVA_SOURCE, home, *arguments, version=version, stdin=True, on_line=self.history.read
             )
         self.callback(process.kill)
-        self._processes.append(process)
+        self.processes.append(process)
         process.wait_for(lambda _: "ready" in process.out, 90, "start of the consumers")
         return process
 
@@ -118,7 +131,7 @@ class Group(contextlib.ExitStack):
         try:
             return wire.wait_until(condition, timeout_s, what)
         except AssertionError as error:
-            logs = "\n".join(process.tail() for process in self._processes)
+            logs = "\n".join(process.tail() for process in self.processes)
             raise AssertionError(f"{error}; {len(self.history.done)} of {len(self.sent)} done\n{logs}") from None
 
     def drain(self, keys=None, timeout_s=70):

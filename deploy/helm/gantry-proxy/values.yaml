@@ -113,6 +113,7 @@ clientRate: 0
 # Groups whose pull and push consumers are served from POP. Read docs/mesh/pull-via-pop.md before changing the list.
 pullViaPop:
   groups: []
+  switchable: [] # Groups that `gantry group switch` can turn on and off while they run.
   orderly: [] # Those of the groups that keep the order within each queue, even without queue locks.
   secretName: "" # A Secret whose key `credentials` holds ACCESS_KEY:SECRET_KEY lines.
   invisible: "" # Default: 30s.

@@ -43,6 +43,7 @@ settings:
   name-servers: {form: addresses}
   port: {form: port, default: "19876", required: true}
   pull-via-pop: {form: groups}
+  pull-via-pop-switchable: {form: groups}
   pull-via-pop-orderly: {form: groups}
   run-as-user: {form: user, default: "19876"}
   upstream-ca-secret: {form: secret}

@@ -97,6 +97,10 @@ void advise_on_consumer(const wire::ConsumerConnection& group, const wire::Conne
   const std::string check = fmt::format("consumer {:?}", client.client_id);
   if (group.message_model == wire::kBroadcasting)
     return findings.add(warning, check, "broadcasts, so the proxy does not convert it");
+  if (!report && client.language == "GO") {
+    return findings.add(warning, check, "a Go client that cannot report its status now, as while no handler finishes",
+                        "set --pull-via-pop-concurrency to its ConsumeGoroutineNums times its batch size");
+  }
   if (!report) {
     return findings.add(failed, check, fmt::format("a {:?} client that does not report its kind", client.language),
                         "only the Java and Go clients are tested; if it is one of those, try again");
@@ -119,6 +123,9 @@ void advise_on_consumer(const wire::ConsumerConnection& group, const wire::Conne
     findings.add(warning, check, "push consumer that keeps the broker's queue assignment", "use native POP for it");
   } else if (property("PROP_CONSUMEORDERLY") == "true") {
     findings.add(ok, check, "orderly push consumer: it will get one message per queue at a time");
+  } else if (property("PROP_THREADPOOL_CORE_SIZE") == "-1") {
+    findings.add(warning, check, "push consumer that does not report its concurrency, so the proxy assumes 20",
+                 "set --pull-via-pop-concurrency to its ConsumeGoroutineNums times its batch size");
   } else {
     findings.add(ok, check, "push consumer");
   }

@@ -4,6 +4,8 @@
 
 #include "broker/setting_keys.h"
 #include "broker/stored_settings.h"
+#include "queueing/mode_record.h"
+#include "queueing/topic_names.h"
 #include "store/bytes.h"
 
 namespace gantry::broker {
@@ -45,6 +47,7 @@ void Offsets::forget_lost() {
   };
   std::vector<Lost> lost;
   for_each([&](std::string_view group, std::string_view topic, std::int32_t queue_id, std::int64_t offset) {
+    if (queue_id == queueing::kModeQueueId && queueing::is_retry_topic(topic)) return;
     const store::Queue* queue = store_.log().find(topic, queue_id);
     const std::int64_t end = queue == nullptr ? 0 : queue->max_offset();
     if (offset > end) lost.push_back({std::string(group), std::string(topic), queue_id, end});

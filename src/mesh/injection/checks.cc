@@ -45,7 +45,8 @@ Result<void> check_renames(const Settings& s, const std::vector<std::string>& by
 }
 
 Result<void> check_orderly_groups(const Settings& s) {
-  const std::vector<std::string> converted = s.list("pull-via-pop");
+  std::vector<std::string> converted = s.list("pull-via-pop");
+  std::ranges::copy(s.list("pull-via-pop-switchable"), std::back_inserter(converted));
   const auto is_converted = [&](const std::string& group) { return std::ranges::count(converted, group) > 0; };
   if (std::ranges::all_of(s.list("pull-via-pop-orderly"), is_converted)) return {};
   return fail(Errc::invalid_argument,

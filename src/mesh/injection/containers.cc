@@ -9,6 +9,8 @@
 namespace gantry::injection {
 namespace {
 
+bool may_convert(const Settings& s) { return s.has("pull-via-pop") || s.has("pull-via-pop-switchable"); }
+
 namespace json = boost::json;
 using Texts = std::vector<std::string>;
 
@@ -24,7 +26,7 @@ Texts mounted_secrets(const Settings& s) {
   Texts names;
   if (s.has("xds-tls-secret") && s.has("xds")) names.emplace_back("xds-tls");
   if (s.has("upstream-ca-secret")) names.emplace_back("upstream-ca");
-  if (s.has("credentials-secret") && (s.has("grpc-port") || s.has("pull-via-pop"))) names.emplace_back("credentials");
+  if (s.has("credentials-secret") && (s.has("grpc-port") || may_convert(s))) names.emplace_back("credentials");
   return names;
 }
 
@@ -36,8 +38,10 @@ Texts proxy_args(const Settings& s, const Options& options) {
   if (s.has("broker-ports")) args.push_back("--broker-ports=" + s["broker-ports"]);
   for (const std::string& rename : s.list("consumer-groups")) args.push_back("--consumer-group=" + rename);
   for (const std::string& group : s.list("pull-via-pop")) args.push_back("--pull-via-pop=" + group);
+  for (const std::string& group : s.list("pull-via-pop-switchable"))
+    args.push_back("--pull-via-pop-switchable=" + group);
   for (const std::string& group : s.list("pull-via-pop-orderly")) args.push_back("--pull-via-pop-orderly=" + group);
-  if (s.has("pull-via-pop") && s.has("credentials-secret"))
+  if (may_convert(s) && s.has("credentials-secret"))
     args.emplace_back("--pull-via-pop-credentials=/etc/gantry/credentials/credentials");
   if (s.has("grpc-port")) {
     args.push_back("--grpc-listen=127.0.0.1:" + s["grpc-port"]);

@@ -120,6 +120,8 @@ int check_proxy(const Config& config) {
   auto converted = config.pull_via_pop.groups;
   converted.insert(mesh.pull_via_pop.begin(), mesh.pull_via_pop.end());
   for (const std::string& group : converted) fmt::print("consumer group {}: pull via POP\n", group);
+  for (const std::string& group : config.pull_via_pop.switchable_groups)
+    fmt::print("consumer group {}: switchable\n", group);
   if (config.checks_access()) fmt::print("access control: {} clients\n", config.acl.is_required ? "all" : "gRPC");
   fmt::print("clients: {}\nok\n", net::to_string(config.listen));
   return kDone;

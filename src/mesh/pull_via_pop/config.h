@@ -18,10 +18,14 @@ struct Settings {
 };
 
 struct Config {
-  std::set<std::string, std::less<>> groups;          // As the brokers name them.
-  std::set<std::string, std::less<>> orderly_groups;  // Those of `groups` that always get orderly POP.
+  std::set<std::string, std::less<>> groups;  // As the brokers name them.
+  // Their mode follows `gantry group switch`. Until the first switch, those that are also in `groups` are converted.
+  std::set<std::string, std::less<>> switchable_groups;
+  std::set<std::string, std::less<>> orderly_groups;  // Those of the above that always get orderly POP.
   Settings settings;
   Users users;
+
+  bool has_groups() const { return !groups.empty() || !switchable_groups.empty(); }
 };
 
 }  // namespace gantry::pull_via_pop

@@ -94,6 +94,7 @@ class Consumer {
   // Starts no further POP, so that the client can finish its messages and then move to another proxy. Pulls return
   // within kStoppingPullMs from now on.
   void stop_delivering(std::int64_t now_ms);
+  void resume_delivering() { is_stopping_ = false; }
   // Whether closing now could make a message repeat or wait.
   bool holds_messages() const;
   // Releases all messages. No pull may follow.

@@ -78,6 +78,9 @@ routes:
 {{- range .groups }}
 - --pull-via-pop={{ . }}
 {{- end }}
+{{- range .switchable }}
+- --pull-via-pop-switchable={{ . }}
+{{- end }}
 {{- range .orderly }}
 - --pull-via-pop-orderly={{ . }}
 {{- end }}

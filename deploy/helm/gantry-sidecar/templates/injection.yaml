@@ -31,7 +31,7 @@ spec:
       expression: |-
         ['xds-tls', 'upstream-ca', 'credentials'].filter(name, variables.settings[name + '-secret'] != '' &&
           (name != 'xds-tls' || variables.settings.xds != '') &&
-          (name != 'credentials' || variables.settings['grpc-port'] + variables.settings['pull-via-pop'] != ''))
+          (name != 'credentials' || variables.settings['grpc-port'] != '' || size(variables.popGroups) > 0))
     - name: args
       expression: |-
         [
@@ -44,8 +44,9 @@ spec:
         (variables.settings['broker-ports'] == '' ? [] : ['--broker-ports=' + variables.settings['broker-ports']]) +
         variables.renames.map(r, '--consumer-group=' + r.join('=')) +
         variables.settings['pull-via-pop'].split(',').filter(group, group != '').map(group, '--pull-via-pop=' + group) +
+        variables.switchableGroups.map(group, '--pull-via-pop-switchable=' + group) +
         variables.orderlyGroups.map(group, '--pull-via-pop-orderly=' + group) +
-        (variables.settings['pull-via-pop'] != '' && 'credentials' in variables.secrets ?
+        (size(variables.popGroups) > 0 && 'credentials' in variables.secrets ?
           ['--pull-via-pop-credentials=/etc/gantry/credentials/credentials'] : []) +
         (variables.settings['grpc-port'] == '' ? [] :
           ['--grpc-listen=127.0.0.1:' + variables.settings['grpc-port']] +

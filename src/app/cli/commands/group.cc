@@ -3,6 +3,7 @@
 #include <cstdio>
 
 #include "cli/commands/declarations.h"
+#include "cli/commands/group_switch.h"
 #include "cli/connection.h"
 #include "cli/group_settings.h"
 #include "cli/output.h"
@@ -287,6 +288,7 @@ void declare_group(CLI::App& command, Invocation& invocation) {
       .add_option("--to", options->to,
                   "earliest, latest or now (skips the backlog), 2026-01-31T12:00:00Z, -10m, or Unix ms")
       ->required();
+  declare_group_switch(command, invocation);
   CLI::App& remove =
       declare_verb(command, "delete", "delete a group and its offsets", options, invocation, &delete_group);
   add_group(remove, "group,--group,-g", options->group, "consumer group")->required();

@@ -3,6 +3,8 @@
 #include "broker/handlers/handlers.h"
 #include "broker/offsets.h"
 #include "broker/topics.h"
+#include "queueing/mode_record.h"
+#include "queueing/topic_names.h"
 #include "wire/headers/offset.h"
 
 namespace gantry::broker {
@@ -20,7 +22,8 @@ void handle_update_consumer_offset(BrokerContext& broker, remoting::Request requ
   }
   if (header->queue_id < 0)
     return request.reply.send(code::kSystemError, fmt::format("QueueId {} is less than 0", header->queue_id));
-  if (header->queue_id >= topic->queue_count()) {
+  const bool is_mode = header->queue_id == queueing::kModeQueueId && queueing::is_retry_topic(header->topic);
+  if (header->queue_id >= topic->queue_count() && !is_mode) {
     return request.reply.send(code::kInvalidParameter,
                               fmt::format("topic {} has no queue {}", header->topic, header->queue_id));
   }

@@ -174,6 +174,8 @@ settings::Table pull_via_pop_settings(Config& config) {
   return {
       {"--pull-via-pop", "serve this group's pull and push consumers from POP; repeatable",
        List{store_parsed(c.groups, parse_group_names), "GROUP"}},
+      {"--pull-via-pop-switchable", "let `gantry group switch` turn POP on and off for this group; repeatable",
+       List{store_parsed(c.switchable_groups, parse_group_names), "GROUP"}},
       {"--pull-via-pop-orderly", "keep the order within each queue for this converted group; repeatable",
        List{store_parsed(c.orderly_groups, parse_group_names), "GROUP"}},
       {"--pull-via-pop-credentials", "file of ACCESS_KEY:SECRET_KEY lines, for converted consumers that sign requests",

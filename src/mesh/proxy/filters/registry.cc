@@ -5,7 +5,7 @@ namespace gantry::proxy {
 Result<std::vector<FilterFactory>> make_filters(const FilterEnvironment& environment) {
   const Config& config = environment.config;
   for (const std::string& group : config.pull_via_pop.orderly_groups) {
-    if (!config.pull_via_pop.groups.contains(group))
+    if (!config.pull_via_pop.groups.contains(group) && !config.pull_via_pop.switchable_groups.contains(group))
       return fail(Errc::invalid_argument, "--pull-via-pop-orderly {0} needs --pull-via-pop {0}", group);
   }
   std::vector<FilterFactory> filters;
@@ -15,11 +15,11 @@ Result<std::vector<FilterFactory>> make_filters(const FilterEnvironment& environ
   // The filters below see the group names that the brokers use.
   if (!config.consumer_groups.empty()) filters.push_back(group_rename_filter(config));
   if (config.checks_access()) filters.push_back(authorization_filter(environment));
-  if (!config.pull_via_pop.groups.empty()) {
+  if (config.pull_via_pop.has_groups()) {
     filters.push_back(orderly_takeover_filter(config));
     filters.push_back(pull_via_pop_filter(environment));
   }
-  filters.push_back(virtual_offset_guard_filter());
+  filters.push_back(virtual_offset_guard_filter(environment));
   filters.push_back(producer_registration_filter());
   filters.push_back(member_list_filter());
   filters.push_back(transaction_check_filter());

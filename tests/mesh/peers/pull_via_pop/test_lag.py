@@ -1,8 +1,11 @@
-"""A POP consumer's messages count as lag on an Apache broker, which has committed their offsets."""
+"""What the lag reader and the scaler see of a converted group."""
 
 import json
 
 import pytest
+from support.scaler_calls import Scaler
+
+from .matrix import peers
 
 
 @pytest.mark.parametrize("broker", ["apache"])
@@ -22,3 +25,45 @@ def test_messages_in_progress_are_lag(new_group, client, mode):
 
     group.wait(lambda: group.committed() == 6, "the POP of all messages")
     group.wait(is_counted, "lag of 6")
+
+
+def lag_of(group):
+    return json.loads(group.command("lag", "--topic", group.topic, "--group", group.name, "-o", "json").stdout)
+
+
+def wanted_replicas(scaler, group):
+    metadata = {"nameServers": group.server.namesrv, "topic": group.topic, "consumerGroup": group.name}
+    return scaler.value(group.name, metadata | {"lagThreshold": 10}) / 10
+
+
+@peers("embedded-go")
+@pytest.mark.parametrize(("mode", "replicas"), [("push", 10), ("orderly", 2)])
+@pytest.mark.seconds(150)
+def test_only_an_unordered_group_can_use_more_replicas_than_queues(new_group, client, mode, replicas):
+    group = new_group(queues=2)
+    group.send(100)
+    group.start(client, group.proxy().address, mode=mode, work_ms=600_000)
+    group.wait(lambda: len(group.history.of("start")) >= 2, "delivery")
+    assert lag_of(group)["mode"] == "pop"
+    with Scaler() as scaler:
+        group.wait(lambda: wanted_replicas(scaler, group) == replicas, f"a metric for {replicas} replicas")
+
+
+@peers("embedded-go")
+@pytest.mark.seconds(200)
+def test_a_group_that_was_switched_off_is_classic_again(new_group, client):
+    group = new_group(queues=2)
+    converted = group.start(client, group.proxy().address)
+    group.drain(group.send(10, "during"))
+    group.wait(lambda: group.committed() == 10 and lag_of(group)["mode"] == "pop", "commits by POP")
+    with Scaler() as scaler:
+        assert wanted_replicas(scaler, group) == 0
+        converted.stop()
+        plain = group.start(client, group.server.namesrv)
+        group.drain(group.send(50, "after"))
+        group.wait(lambda: lag_of(group)["lag"] == 0, "commits")
+        assert [lag_of(group)[field] for field in ("mode", "in_flight", "ready")] == ["classic", 0, 0]
+        plain.stop()
+        group.start(client, group.server.namesrv, work_ms=600_000)
+        group.send(100, "backlog")
+        group.wait(lambda: lag_of(group)["lag"] == 100 and wanted_replicas(scaler, group) == 2, "the queue cap")

@@ -33,7 +33,7 @@ def test_a_group_continues_from_its_offsets_when_switched_on_and_off(new_group, 
 def test_switching_under_a_running_consumer_skips_nothing(new_group, client):
     group = new_group()
     plain = group.proxy(convert=False)
-    consumer = group.start(client, plain.address)
+    group.start(client, plain.address)
     group.drain(group.send(20, "before"))
     plain.kill()
     converting = group.proxy(address=plain.address)
@@ -43,10 +43,8 @@ def test_switching_under_a_running_consumer_skips_nothing(new_group, client):
     plain.start()
     group.send(20, "after")
     group.wait(lambda: "sent a virtual offset" in plain.tail(), "rejection")
-    consumer.stop()
-    assert group.committed() <= 40
-    group.start(client, plain.address)
-    group.drain()
+    group.drain(timeout_s=120)
+    group.wait(lambda: group.committed() == 60, "real offsets on the broker")
 
 
 def test_no_proxy_forwards_a_virtual_offset(new_group):

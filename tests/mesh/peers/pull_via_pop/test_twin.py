@@ -24,6 +24,17 @@ def newest_server(tmp_path_factory):
         yield server
 
 
+def switch_off_and_on(group, count, name, is_orderly):
+    """A switch is refused while consumers that read no retry topic have redeliveries waiting."""
+    arguments = ("group", "switch", group.name, "--to", "pull")
+    refused = group.command(*arguments, check=False, timeout_s=180)
+    assert refused.returncode == 0 or "only through POP" in refused.stderr, refused.stderr
+    started = len(group.history.of("start"))
+    group.send(count, f"{name}pull", ordered=is_orderly)
+    group.wait(lambda: len(group.history.of("start")) > started, "delivery", 120)
+    group.switch("pop")
+
+
 @pytest.mark.parametrize("seed", range(int(FIRST), int(LAST or FIRST) + 1))
 @pytest.mark.parametrize("kind", ["embedded", "newest"])
 def test_a_converted_group_gets_what_its_twin_gets(request, new_group, kind, seed):
@@ -32,13 +43,13 @@ def test_a_converted_group_gets_what_its_twin_gets(request, new_group, kind, see
     is_planned, is_orderly = seed % 2 == 1, seed % 4 >= 2
     client, mode = draw.choice(ORDERLY if is_orderly else UNORDERED)
     work_ms = draw.choice([20, 100, 400])
-    events = draw.choices(["restart"] if is_planned else ["restart", "kill proxy", "kill consumer"], k=4)
+    events = draw.choices(["restart", "switch", *([] if is_planned else ["kill proxy", "kill consumer"])], k=4)
     print(f"seed {seed}: {client} {mode}, {work_ms} ms, {events}")
 
     server = request.getfixturevalue(f"{kind}_server")
     group = new_group(server, queues=QUEUES)
     twin = new_group(server, queues=QUEUES, topic=group.topic)
-    proxies = RollingProxies(group, "--pull-via-pop-invisible=10s")
+    proxies = RollingProxies(group, "--pull-via-pop-invisible=10s", "--pull-via-pop-switchable", group.name)
     options = {"mode": mode, "work_ms": work_ms, "start": "first"}
     consumers = [group.start(client, proxies.address, **options) for _ in range(2)]
     twin.start(client, server.namesrv, **options)
@@ -53,6 +64,8 @@ def test_a_converted_group_gets_what_its_twin_gets(request, new_group, kind, see
         time.sleep(draw.random())
         if event == "restart":
             proxies.restart()
+        elif event == "switch":
+            switch_off_and_on(group, count, f"e{number}", is_orderly)
         elif event == "kill proxy":
             proxies.kill()
         else:

@@ -18,7 +18,7 @@ class AuthenticationFilter final : public Filter, public std::enable_shared_from
         access_(access),
         caller_(std::move(caller)),
         renames_groups_(!config.consumer_groups.empty()),
-        frees_requests_(config.acl.identities || renames_groups_ || !config.pull_via_pop.groups.empty()) {
+        frees_requests_(config.acl.identities || renames_groups_ || config.pull_via_pop.has_groups()) {
     if (config.acl.identities) mapped_user_ = config.acl.identities->user_of(remoting::workload_of(*context_.client()));
   }
 

@@ -130,6 +130,11 @@ void ConsumerDriver::stop_delivering() {
   schedule();
 }
 
+void ConsumerDriver::resume_delivering() {
+  consumer_.resume_delivering();
+  schedule();
+}
+
 void ConsumerDriver::close() {
   consumer_.close();
   advance();

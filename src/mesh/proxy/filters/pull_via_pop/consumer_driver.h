@@ -48,6 +48,7 @@ class ConsumerDriver : public std::enable_shared_from_this<ConsumerDriver> {
   void on_commit(const wire::MessageQueue& queue, std::int64_t offset);
   void on_reset(const wire::MessageQueue& queue, std::int64_t offset);
   void stop_delivering();
+  void resume_delivering();
   bool holds_messages() const { return consumer_.holds_messages(); }
   void close();
 

@@ -1,6 +1,7 @@
 // Applies --pull-via-pop. Each consumer of a listed group sees itself as the only member, so it pulls every queue.
 // Its pulls and commits go to a ConsumerDriver. Heartbeats and send-backs reach the brokers unchanged, and so do the
-// requests of broadcasting consumers and of tools that are not members.
+// requests of broadcasting consumers and of tools that are not members. In a switchable group, a MemberSwitch decides
+// whether the consumer is converted at present.
 #include <spdlog/spdlog.h>
 
 #include <algorithm>
@@ -9,6 +10,7 @@
 #include "base/parse_number.h"
 #include "proxy/discovery/topic_brokers.h"
 #include "proxy/filters/pull_via_pop/consumer_driver.h"
+#include "proxy/filters/pull_via_pop/member_switch.h"
 #include "proxy/filters/registry.h"
 #include "proxy/protocol/responses.h"
 #include "proxy/upstream/upstream_session.h"
@@ -41,6 +43,7 @@ class PullViaPopFilter final : public Filter, public std::enable_shared_from_thi
       : context_(std::move(context)), environment_(environment), config_(environment.config.pull_via_pop) {}
 
   FilterStatus on_request(ActiveRequest& request) override {
+    if (!config_.switchable_groups.empty() && is_taken_by_switch(request)) return FilterStatus::stop;
     if (!has_heartbeat_ && waits_for_identity(request)) return FilterStatus::stop;
     switch (request.command.code) {
       case code::kPullMessage:
@@ -84,7 +87,10 @@ class PullViaPopFilter final : public Filter, public std::enable_shared_from_thi
   }
 
   void on_close() override {
-    for (auto& [group, member] : members_) leave(member);
+    for (auto& [group, member] : members_) {
+      leave(member);
+      if (member.mode) member.mode->close();
+    }
   }
 
  private:
@@ -92,6 +98,7 @@ class PullViaPopFilter final : public Filter, public std::enable_shared_from_thi
     std::string group;
     std::optional<wire::ConsumerData> heartbeat;
     std::shared_ptr<ConsumerDriver> driver;
+    std::shared_ptr<MemberSwitch> mode;  // Only in a switchable group.
     // The queues for which the client has chosen a real offset, each with the offset of its first pull.
     std::map<std::string, std::optional<std::int64_t>> real_starts;
     std::vector<ActiveRequest> unidentified;  // They wait for identify_client().
@@ -104,14 +111,55 @@ class PullViaPopFilter final : public Filter, public std::enable_shared_from_thi
     bool is_converted() const { return heartbeat || driver || has_reconnected; }
   };
 
-  // Null unless the group is converted.
-  Member* find_member(std::string_view group) {
-    const auto listed = config_.groups.find(group);
-    if (listed == config_.groups.end()) return nullptr;
-    const auto [entry, is_new] = members_.try_emplace(*listed);
+  // Null unless the group is converted or switchable.
+  Member* find_listed(std::string_view group) {
+    const bool is_switchable = config_.switchable_groups.contains(group);
+    if (!is_switchable && !config_.groups.contains(group)) return nullptr;
+    auto entry = members_.find(group);
+    if (entry == members_.end()) {
+      entry = members_.try_emplace(std::string(group)).first;
+      entry->second.group = group;
+      if (is_switchable && !context_.is_gateway()) entry->second.mode = new_switch(entry->second);
+    }
     Member& member = entry->second;
-    if (is_new) member.group = group;
     return member.heartbeat && member.heartbeat->message_model == wire::kBroadcasting ? nullptr : &member;
+  }
+
+  // Null unless the group is converted at present.
+  Member* find_member(std::string_view group) {
+    Member* member = find_listed(group);
+    return member != nullptr && (member->mode ? member->mode->is_pop() : config_.groups.contains(group)) ? member
+                                                                                                         : nullptr;
+  }
+
+  std::shared_ptr<MemberSwitch> new_switch(Member& member) {
+    MemberSwitch::Conversion conversion{
+        .is_default = config_.groups.contains(member.group),
+        .on_change = [this, &member] { follow_switch(member); },
+        .holds_messages = [&member] { return member.driver && member.driver->holds_messages(); },
+        .replay = [this](ActiveRequest& request) { replay(request); }};
+    return std::make_shared<MemberSwitch>(environment_, context_, member.group, std::move(conversion));
+  }
+
+  void replay(ActiveRequest& request) {
+    if (on_request(request) == FilterStatus::next) context_.resume(std::move(request));
+  }
+
+  bool is_taken_by_switch(ActiveRequest& request) {
+    const std::string group = MemberSwitch::group_of(request.command);
+    const Member* member = find_listed(group);
+    return member != nullptr && member->mode && member->mode->on_request(request) == FilterStatus::stop;
+  }
+
+  void follow_switch(Member& member) const {
+    if (!member.mode->is_pop() || member.mode->phase() == queueing::SwitchPhase::releasing) {
+      member.real_starts.clear();
+      if (const auto driver = std::exchange(member.driver, nullptr)) driver->close();
+    } else if (member.driver && member.mode->phase() == queueing::SwitchPhase::draining) {
+      member.driver->stop_delivering();
+    } else if (member.driver && !is_stopping_) {
+      member.driver->resume_delivering();
+    }
   }
 
   // The member whose request needs what only a heartbeat would tell. Without that, a Go consumer would get no messages
@@ -147,17 +195,21 @@ class PullViaPopFilter final : public Filter, public std::enable_shared_from_thi
     member.has_reconnected = client.is_converted && !member.has_left;
     if (client_id_.empty()) client_id_ = std::move(client.client_id);
     if (member.driver) member.driver->use_client_id(client_id_);
-    for (ActiveRequest& request : std::exchange(member.unidentified, {})) {
-      if (on_request(request) == FilterStatus::next) context_.resume(std::move(request));
-    }
+    for (ActiveRequest& request : std::exchange(member.unidentified, {})) replay(request);
   }
 
   // The lag reader asks for the messages that a consumer holds, which the brokers count as consumed.
   FilterStatus on_running_info(remoting::Request& request) {
     const wire::Fields& fields = request.command.fields;
+    wire::ConsumerRunningInfo info;
+    if (fields.find(queueing::kSwitchField)) {
+      const Member* listed = find_listed(fields.get("consumerGroup"));
+      if (listed != nullptr && listed->mode) info.properties[queueing::kSwitchField] = listed->mode->status();
+      respond_with_body(request.reply, wire::encode_body(info));
+      return FilterStatus::stop;
+    }
     const Member* member = fields.find(queueing::kHeldField) ? find_member(fields.get("consumerGroup")) : nullptr;
     if (member == nullptr) return FilterStatus::next;
-    wire::ConsumerRunningInfo info;
     info.properties[queueing::kHeldField] = member->driver ? queueing::encode_held(member->driver->held()) : "";
     const bool is_orderly = member->locks_queues || config_.orderly_groups.contains(member->group) ||
                             (member->driver && member->driver->profile().is_orderly);
@@ -172,7 +224,7 @@ class PullViaPopFilter final : public Filter, public std::enable_shared_from_thi
     has_heartbeat_ = true;
     client_id_ = std::move(heartbeat->client_id);
     for (wire::ConsumerData& data : heartbeat->consumer_data_set) {
-      Member* member = find_member(data.group_name);
+      Member* member = find_listed(data.group_name);
       if (member == nullptr) continue;
       if (member->driver) member->driver->on_heartbeat(client_id_, data);
       if (!member->heartbeat || !heartbeat->without_sub) member->heartbeat = std::move(data);
@@ -221,7 +273,7 @@ class PullViaPopFilter final : public Filter, public std::enable_shared_from_thi
   FilterStatus on_max_offset(ActiveRequest& request) {
     if (min_offset_query_ != queue_key(request)) return FilterStatus::next;
     min_offset_query_.clear();
-    const auto broker = request.broker ? request.broker : only_cached_broker(request.topic());
+    const auto broker = request.broker ? request.broker : only_cached_broker(environment_.clusters, request.topic());
     const auto queue_id = parse_number<std::int32_t>(request.command.fields.get("queueId"));
     if (!broker || !queue_id) return FilterStatus::next;
     for (const auto& [group, member] : members_) {
@@ -268,7 +320,7 @@ class PullViaPopFilter final : public Filter, public std::enable_shared_from_thi
       if (request.command.code == code::kQueryConsumerOffset) expect_real_offset(*member, queue_key(request));
       return on_plain_request(*member, request);
     }
-    if (!request.broker) request.broker = only_cached_broker(request.topic());
+    if (!request.broker) request.broker = only_cached_broker(environment_.clusters, request.topic());
     ActiveRequest taken = context_.take(request);
     if (taken.broker) {
       serve(*member, taken);
@@ -290,14 +342,6 @@ class PullViaPopFilter final : public Filter, public std::enable_shared_from_thi
                        "position; send a heartbeat first, or use another group",
                        member.group));
     return FilterStatus::stop;
-  }
-
-  // Receipts need the broker's name, which Go and old Java clients do not send.
-  std::optional<std::string> only_cached_broker(std::string_view topic) const {
-    std::optional<std::string> name;
-    const bool has_several = environment_.clusters.any_broker_of(
-        topic, [&](const Cluster&, const auto& broker) { return std::exchange(name, broker.broker_name).has_value(); });
-    return has_several ? std::nullopt : name;
   }
 
   static boost::asio::awaitable<void> look_up_and_serve(std::shared_ptr<PullViaPopFilter> self, Member* member,
@@ -382,7 +426,8 @@ class PullViaPopFilter final : public Filter, public std::enable_shared_from_thi
                                                        std::move(identity), settings);
       member.driver->use_client_id(client_id_);
       if (member.heartbeat) member.driver->on_heartbeat(client_id_, *member.heartbeat);
-      if (is_stopping_) member.driver->stop_delivering();
+      if (is_stopping_ || (member.mode && member.mode->phase() != queueing::SwitchPhase::serving))
+        member.driver->stop_delivering();
     }
     if (member.locks_queues) member.driver->profile().is_orderly = true;
     return *member.driver;
@@ -429,7 +474,10 @@ class PullViaPopFilter final : public Filter, public std::enable_shared_from_thi
 
 FilterFactory pull_via_pop_filter(const FilterEnvironment& environment) {
   // A group without consumers has metrics too.
-  for (const std::string& group : environment.config.pull_via_pop.groups) environment.converted_groups->at(group);
+  const pull_via_pop::Config& config = environment.config.pull_via_pop;
+  for (const auto* groups : {&config.groups, &config.switchable_groups}) {
+    for (const std::string& group : *groups) environment.converted_groups->at(group);
+  }
   return [environment](FilterContext context) {
     return std::make_shared<PullViaPopFilter>(std::move(context), environment);
   };

@@ -1,0 +1,300 @@
+#include "proxy/filters/pull_via_pop/member_switch.h"
+
+#include <spdlog/spdlog.h>
+
+#include "base/parse_number.h"
+#include "proxy/discovery/topic_brokers.h"
+#include "proxy/filters/pull_via_pop/consumer_driver.h"
+#include "proxy/protocol/responses.h"
+#include "pull_via_pop/virtual_offset.h"
+#include "queueing/topic_names.h"
+#include "rocketmq/identity.h"
+#include "wire/bodies/queue_lock.h"
+#include "wire/codes.h"
+#include "wire/headers/offset.h"
+#include "wire/message.h"
+
+namespace gantry::proxy {
+namespace {
+
+using queueing::SwitchPhase;
+
+constexpr std::chrono::milliseconds kSwitchTick{100};
+constexpr std::int64_t kSwitchingReadMs = 200, kServingReadMs = 5'000;
+constexpr char kStandInMember[] = "gantry-switch";  // The Java client keeps its queues if the member list is empty.
+
+std::int64_t number_in(const wire::Command& request, std::string_view field) {
+  return parse_number<std::int64_t>(request.fields.get(field)).value_or(-1);
+}
+
+std::string delivery_key(const ActiveRequest& request) {
+  return fmt::format("{:.10} {:.255} {:.255}", request.command.fields.get("queueId"), request.topic(),
+                     request.broker_name());
+}
+
+}  // namespace
+
+std::optional<std::string> only_cached_broker(const Clusters& clusters, std::string_view topic) {
+  std::optional<std::string> name;
+  const bool has_several = clusters.any_broker_of(
+      topic, [&](const Cluster&, const auto& broker) { return std::exchange(name, broker.broker_name).has_value(); });
+  return has_several ? std::nullopt : name;
+}
+
+MemberSwitch::MemberSwitch(const FilterEnvironment& environment, FilterContext context, std::string group,
+                           std::optional<Conversion> conversion)
+    : environment_(environment),
+      context_(std::move(context)),
+      group_(std::move(group)),
+      conversion_(std::move(conversion)),
+      follower_(conversion_ && conversion_->is_default),
+      retries_(std::make_shared<RetryReturn>(context_, group_)),
+      shown_pop_(follower_.is_pop()),
+      has_reading_(!conversion_),
+      alarm_(environment.io, [this] { update(); }) {}
+
+std::string MemberSwitch::group_of(const wire::Command& request) {
+  switch (request.code) {
+    case wire::request_code::kPullMessage:
+    case wire::request_code::kLitePullMessage:
+    case wire::request_code::kQueryConsumerOffset:
+    case wire::request_code::kUpdateConsumerOffset:
+    case wire::request_code::kGetConsumerListByGroup: return std::string(request.fields.get("consumerGroup"));
+    case wire::request_code::kLockBatchMq: {
+      auto lock = wire::decode_body<wire::LockBatchRequestBody>(request.body);
+      return lock ? std::move(lock->consumer_group) : std::string();
+    }
+    default: return {};
+  }
+}
+
+FilterStatus MemberSwitch::on_request(ActiveRequest& request) {
+  if (!signer_) signer_ = environment_.config.pull_via_pop.users.authenticate(request.command).value_or(std::nullopt);
+  if (!has_reading_ && waiting_.size() < pull_via_pop::Deliveries::kQueuesMax) {
+    waiting_.push_back(context_.take(request));
+    read();
+    return FilterStatus::stop;
+  }
+  switch (request.command.code) {
+    case wire::request_code::kPullMessage:
+    case wire::request_code::kLitePullMessage: return on_pull(request);
+    case wire::request_code::kUpdateConsumerOffset: return on_commit(request);
+    case wire::request_code::kLockBatchMq: note_locks(request.command); break;
+    case wire::request_code::kGetConsumerListByGroup: {
+      if (phase() != SwitchPhase::releasing) break;
+      remoting::Reply reply = context_.take(request).reply;
+      respond_with_body(reply, wire::encode_body(wire::GetConsumerListByGroupResponseBody{{kStandInMember}}));
+      return FilterStatus::stop;
+    }
+    default: break;
+  }
+  return FilterStatus::next;
+}
+
+FilterStatus MemberSwitch::on_pull(ActiveRequest& request) {
+  const std::int64_t now_ms = alarm_clock_ms();
+  const std::int64_t offset = number_in(request.command, "queueOffset");
+  const bool has_commit = (number_in(request.command, "sysFlag") & wire::pull_flag::kCommitOffset) != 0;
+  const std::int64_t committed = has_commit ? number_in(request.command, "commitOffset") : -1;
+  follower_.on_pull(now_ms);
+  const bool is_stray = !is_pop() && pull_via_pop::is_virtual(std::max(offset, committed));
+  if (is_stray) on_virtual_pull(request);
+  if (is_stray || phase() == SwitchPhase::releasing) {
+    hold(request, offset);
+    return FilterStatus::stop;
+  }
+  if (is_pop()) return FilterStatus::next;
+
+  std::string queue = delivery_key(request);
+  deliveries_.on_pull(queue, offset, has_commit ? std::optional(committed) : std::nullopt, now_ms);
+  if (phase() == SwitchPhase::draining) {
+    if (has_commit && deliveries_.on_commit(queue, committed, now_ms)) commit(request, std::move(queue), committed);
+    hold(request, offset);
+    return FilterStatus::stop;
+  }
+  // One member has queue 0. Clients that commit in their pulls also read the group's retry topic.
+  const bool returns_retries = was_converted_ || follower_.record().mode == queueing::GroupMode::pull;
+  if (returns_retries && has_commit && number_in(request.command, "queueId") == 0) {
+    const auto broker = request.broker ? request.broker : only_cached_broker(environment_.clusters, request.topic());
+    if (broker) retries_->check(std::string(request.topic()), *broker, signer_);
+  }
+  if (conversion_) watch_response(request, std::move(queue), offset);
+  return FilterStatus::next;
+}
+
+FilterStatus MemberSwitch::on_commit(ActiveRequest& request) {
+  const std::int64_t offset = number_in(request.command, "commitOffset");
+  if (pull_via_pop::is_virtual(offset) && (!is_pop() || phase() == SwitchPhase::releasing)) {
+    context_.take(request).reply.send(wire::response_code::kSuccess);
+    return FilterStatus::stop;
+  }
+  if (!is_pop()) deliveries_.on_commit(delivery_key(request), offset, alarm_clock_ms());
+  return FilterStatus::next;
+}
+
+// A switch ends the pull early. The broker's response is then dropped.
+void MemberSwitch::watch_response(ActiveRequest& request, std::string queue, std::int64_t offset) {
+  open_pulls_.emplace(++pulls_, OpenPull{std::move(request.reply), offset});
+  request.reply = remoting::Reply(
+      request.command, [self = shared_from_this(), id = pulls_, queue = std::move(queue)](wire::Command&& response) {
+        auto open = self->open_pulls_.extract(id);
+        if (open.empty()) return;
+        std::optional<std::int64_t> end;
+        (void)wire::for_each_message(response.body,
+                                     [&](const wire::MessageView& message) { end = message.queue_offset + 1; });
+        if (end) self->deliveries_.on_delivery(queue, *end);
+        open.mapped().reply.send(std::move(response));
+      });
+}
+
+void MemberSwitch::hold(ActiveRequest& request, std::int64_t offset) {
+  environment_.scope.after(kSwitchTick, [reply = context_.take(request).reply, offset]() mutable {
+    reply.send(empty_pull_response(offset, {}));
+  });
+}
+
+// The pull that has this commit does not reach the broker.
+void MemberSwitch::commit(const ActiveRequest& pull, std::string queue, std::int64_t offset) {
+  const wire::UpdateConsumerOffsetRequestHeader header{group_, std::string(pull.topic()),
+                                                       static_cast<std::int32_t>(number_in(pull.command, "queueId")),
+                                                       offset, pull.broker};
+  ++writes_;
+  call(wire::make_request(wire::request_code::kUpdateConsumerOffset, header), pull.broker,
+       [this, queue = std::move(queue)](wire::Command&& response) {
+         --writes_;
+         if (response.code != wire::response_code::kSuccess) deliveries_.on_commit_failed(queue);
+       });
+}
+
+void MemberSwitch::note_locks(const wire::Command& request) {
+  const auto lock = wire::decode_body<wire::LockBatchRequestBody>(request.body);
+  if (!lock) return;
+  lock_owner_ = lock->client_id;
+  for (const wire::MessageQueue& queue : lock->mq_set) {
+    if (locks_.size() < pull_via_pop::Deliveries::kQueuesMax) locks_.insert(queue);
+  }
+}
+
+// The Go client does not unlock a queue that it drops, so the next owner would wait a minute.
+void MemberSwitch::unlock() {
+  std::map<std::string, std::vector<wire::MessageQueue>> by_broker;
+  for (const wire::MessageQueue& queue : std::exchange(locks_, {})) by_broker[queue.broker_name].push_back(queue);
+  for (auto& [broker, queues] : by_broker) {
+    wire::Command request = wire::make_request(wire::request_code::kUnlockBatchMq);
+    request.body = wire::encode_body(wire::UnlockBatchRequestBody{lock_owner_, group_, std::move(queues)});
+    ++writes_;
+    call(std::move(request), broker, [this](wire::Command&&) { --writes_; });
+  }
+}
+
+// After an error, the Go client pulls once more for a queue that it has dropped and taken again since.
+void MemberSwitch::on_virtual_pull(const ActiveRequest& request) {
+  if (deliveries_.contains(delivery_key(request))) return;
+  was_converted_ = true;
+  follower_.evict(alarm_clock_ms());
+  update();
+}
+
+std::string MemberSwitch::status() {
+  read();
+  const std::int64_t now_ms = alarm_clock_ms();
+  bool is_settled = has_reading_ && follower_.follows_record() && writes_ == 0;
+  if (phase() == SwitchPhase::draining) {
+    is_settled = is_settled && deliveries_.is_drained(now_ms) && !(conversion_ && conversion_->holds_messages());
+  } else if (phase() == SwitchPhase::releasing) {
+    is_settled = is_settled && follower_.has_released(now_ms) && locks_.empty();
+  }
+  return fmt::format("{} {} {}", follower_.record().encode(), is_pop() ? "pop" : "pull",
+                     is_settled ? "settled" : "busy");
+}
+
+void MemberSwitch::close() {
+  is_closed_ = true;
+  conversion_.reset();
+  waiting_.clear();
+  alarm_.stop();
+}
+
+void MemberSwitch::read() {
+  if (queries_ > 0 || !conversion_) return;
+  queries_ = 1;
+  environment_.scope.spawn("a reading of a group's mode", query_brokers(shared_from_this()));
+}
+
+// A group without a retry topic has had no consumer, and so no switch.
+boost::asio::awaitable<void> MemberSwitch::query_brokers(std::shared_ptr<MemberSwitch> self) {
+  const std::string topic = queueing::retry_topic(self->group_);
+  const auto deadline = std::chrono::steady_clock::now() + kDiscoveryTimeout;
+  const TopicBrokers brokers = co_await brokers_of(topic, self->environment_.clusters.all(), true, deadline);
+  self->queries_ += brokers.all.size();
+  for (const BrokerAt& broker : brokers.all) {
+    const wire::QueryConsumerOffsetRequestHeader header{self->group_, topic, queueing::kModeQueueId, false,
+                                                        broker.name};
+    self->call(wire::make_request(wire::request_code::kQueryConsumerOffset, header), broker.name,
+               [member = self.get(), name = broker.name](wire::Command&& response) {
+                 if (response.code == wire::response_code::kSuccess) {
+                   member->follower_.on_record(queueing::ModeRecord::decode(number_in(response, "offset")),
+                                               alarm_clock_ms(), rocketmq::unix_now_ms());
+                 } else if (response.code != wire::response_code::kQueryNotFound && member->log_limit_.admit()) {
+                   spdlog::warn("proxy: group {}: cannot read its mode from broker {}: {:?}", member->group_, name,
+                                response.remark);
+                 }
+                 member->end_reading();
+               });
+  }
+  self->end_reading();
+}
+
+void MemberSwitch::end_reading() {
+  if (--queries_ == 0) {
+    has_reading_ = true;
+    next_reading_ms_ = alarm_clock_ms() + (phase() == SwitchPhase::serving ? kServingReadMs : kSwitchingReadMs);
+  }
+  update();
+  if (!has_reading_) return;
+  for (ActiveRequest& request : std::exchange(waiting_, {})) {
+    if (conversion_) conversion_->replay(request);
+  }
+}
+
+void MemberSwitch::update() {
+  if (is_closed_) return;
+  const std::int64_t now_ms = alarm_clock_ms();
+  if (!follower_.advance(now_ms) && log_limit_.admit()) {
+    spdlog::warn("proxy: {} in group {} keeps its queues although the group's mode has changed; restart this consumer",
+                 context_.client()->address(), group_);
+  }
+  const SwitchPhase before = std::exchange(shown_phase_, phase());
+  const bool is_new_mode = std::exchange(shown_pop_, is_pop()) != is_pop();
+  if (is_new_mode || before != phase()) {
+    if (phase() != SwitchPhase::serving) {
+      for (auto& [id, pull] : std::exchange(open_pulls_, {})) pull.reply.send(empty_pull_response(pull.offset, {}));
+    }
+    if (phase() == SwitchPhase::releasing) deliveries_.clear();
+    if (conversion_) conversion_->on_change();
+    if (is_new_mode || before == SwitchPhase::releasing || phase() == SwitchPhase::releasing) {
+      wire::Command notice = wire::make_request(wire::request_code::kNotifyConsumerIdsChanged);
+      notice.fields.add("consumerGroup", group_);
+      context_.client()->send_oneway(std::move(notice));
+    }
+  }
+  if (follower_.has_released(now_ms)) unlock();
+  if (now_ms >= next_reading_ms_) read();
+  if (phase() != SwitchPhase::serving) {
+    alarm_.ring_after(kSwitchTick);
+  } else if (conversion_ && queries_ == 0) {
+    alarm_.ring_after(std::chrono::milliseconds(next_reading_ms_ - now_ms));
+  }
+}
+
+// Keeps this object alive until `on_response` has run.
+void MemberSwitch::call(wire::Command request, std::optional<std::string> broker,
+                        FilterContext::OnResponse on_response) {
+  if (signer_) wire::sign(request, *signer_);
+  context_.call(std::move(request), std::move(broker),
+                [self = shared_from_this(), on_response = std::move(on_response)](wire::Command&& response) mutable {
+                  on_response(std::move(response));
+                });
+}
+
+}  // namespace gantry::proxy

@@ -1,0 +1,151 @@
+"""`gantry group switch`, and rolling --pull-via-pop out and back, under running consumers."""
+
+import signal
+import subprocess
+import time
+
+import pytest
+from support import gantry, wire
+from support.rolling_proxies import RollingProxies
+
+from .matrix import peers
+
+pytestmark = pytest.mark.seconds(300)
+QUICK = {"embedded-go-push", "embedded-go-orderly", "apache-java-push"}
+CLIENTS = {"go": ("push", "orderly", "pull"), "java": ("push", "orderly", "lite"), "4.9.8": ("push", "orderly")}
+CASES = [
+    pytest.param(broker, client, mode, marks=() if f"{broker}-{client}-{mode}" in QUICK else pytest.mark.long)
+    for broker in ("embedded", "apache")
+    for client, modes in CLIENTS.items()
+    for mode in modes
+]
+
+
+def converted(proxies, group):
+    return sum(proxy.converted_groups()[group.name]["consumers"] for proxy in proxies)
+
+
+def send_and_wait_for_delivery(group, mode, name):
+    before = len(group.history.of("start"))
+    for sequence in range(4):
+        group.send(40 if mode == "push" else 4, f"{name}s{sequence}", ordered=mode == "orderly")
+    group.wait(lambda: len(group.history.of("start")) > before, "delivery")
+
+
+@pytest.mark.parametrize(("broker", "client", "mode"), CASES)
+def test_a_switch_in_either_direction_loses_and_repeats_nothing(new_group, client, mode):
+    group = new_group(queues=4)
+    proxies = [group.switchable_proxy() for _ in range(2)]
+    for proxy in proxies:
+        group.start(client, proxy.address, mode=mode, work_ms=200, start="first")
+    group.wait_for_members(2)
+    group.switch("pop")  # A pull group repeats messages when its second member joins, so counting starts here.
+    for number, target in enumerate(("pull", "pop", "pull")):
+        send_and_wait_for_delivery(group, mode, f"r{number}")
+        assert group.switch(target) == {"group": group.name, "mode": target, "consumers": 2}
+        send_and_wait_for_delivery(group, mode, f"a{number}")
+        group.wait(lambda target=target: converted(proxies, group) == (2 if target == "pop" else 0), f"{target} mode")
+    group.drain()
+    print("longest pause in s:", group.history.longest_pause_s())
+    assert (group.history.repeats(), group.redeliveries()) == (0, 0)
+    if mode == "orderly":
+        assert group.history.order_violations(group.sent) == []
+
+
+def test_a_proxy_that_starts_later_follows_the_switch_and_not_its_flags(new_group, client):
+    group = new_group()
+    first = group.start(client, group.switchable_proxy(convert=True).address)
+    group.drain(group.send(10, "pop"))
+    group.switch("pull")
+    first.stop()
+    later = group.switchable_proxy(convert=True)
+    group.start(client, later.address)
+    group.drain(group.send(10, "pull"))
+    assert converted([later], group) == 0
+    assert group.history.repeats() == 0
+
+
+def test_a_switch_whose_command_is_killed_is_undone(new_group, client):
+    group = new_group()
+    proxy = group.switchable_proxy()
+    group.start(client, proxy.address, work_ms=3_000)
+    group.send(2, "held")
+    group.wait(lambda: len(group.history.of("start")) == 2, "delivery")
+    arguments = ["group", "switch", group.name, "--to", "pop", "--namesrv", group.server.namesrv]
+    with subprocess.Popen([gantry.path(), *arguments]) as command:
+        record = {"consumerGroup": group.name, "topic": f"%RETRY%{group.name}", "queueId": 1023}
+        group.wait(lambda: group.request(14, **record).code == 0, "start of the switch")
+        command.send_signal(signal.SIGKILL)
+    group.drain(group.send(2, "later"))
+    assert converted([proxy], group) == 0
+    group.switch("pop")
+    group.drain(group.send(2, "again"))
+    group.wait(lambda: converted([proxy], group) == 1, "the new mode on the dashboard")
+    assert group.history.repeats() == 0
+
+
+def test_a_switch_that_cannot_drain_or_reach_a_consumer_changes_nothing(new_group, client):
+    group = new_group()
+    proxy = group.switchable_proxy(convert=True)
+    group.start(client, proxy.address, work_ms=5_000)
+    group.send(1, "slow")
+    group.wait(lambda: group.history.of("start"), "delivery")
+    slow = group.command("group", "switch", group.name, "--to", "pull", "--timeout", "1s", check=False)
+    assert "has not committed its messages in time" in slow.stderr
+    assert "The group keeps its mode" in slow.stderr
+    sent_at = time.monotonic()
+    group.send(1, "next")
+    group.wait(lambda: len(group.history.of("start")) == 2, "delivery")
+    assert time.monotonic() - sent_at < 9  # Sooner than the record would expire.
+    group.wait(lambda: converted([proxy], group) == 1, "the old mode on the dashboard")
+
+    group.start(client, group.proxy().address)
+    group.wait_for_members(2)
+    unflagged = group.command("group", "switch", group.name, "--to", "pull", check=False)
+    assert unflagged.returncode != 0
+    assert "is not behind a proxy with --pull-via-pop-switchable" in unflagged.stderr
+
+
+@peers("embedded-go")
+@pytest.mark.parametrize("how", ["switch", "rollback"])
+def test_messages_left_in_the_pop_retry_topic_return_to_the_group(new_group, client, how):
+    group = new_group(queues=1)
+    flags = ("--pull-via-pop-switchable", group.name) if how == "switch" else ()
+    proxies = RollingProxies(group, *flags)
+    group.start(client, proxies.address)
+    group.drain(group.send(3, "before"))
+    # Stopped proxies and consumers leave such messages: they are popped, and return after the group has gone.
+    consumer = group.processes[-1]
+    consumer.signal(signal.SIGSTOP)
+    proxies.current.signal(signal.SIGSTOP)
+    left = group.send(3, "left")
+    pop = {"consumerGroup": group.name, "topic": group.topic, "queueId": 0, "maxMsgNums": 3, "pollTime": 1_000}
+    popped = group.request(200050, **pop, invisibleTime=15_000, bornTime=int(time.time() * 1000), initMode=0)
+    assert len(list(wire.records(popped.body))) == 3
+    proxies.current.signal(signal.SIGCONT)
+    consumer.signal(signal.SIGCONT)
+    if how == "switch":
+        group.switch("pull")
+    else:
+        proxies.restart(convert=False)
+    group.drain(group.send(3, "after"))
+    group.drain(left, timeout_s=90)
+    assert {event.topic for event in group.history.of("done")} == {group.topic}
+    assert group.history.repeats() == 0
+
+
+@peers("embedded-go")
+@pytest.mark.parametrize("mode", ["push", pytest.param("orderly", marks=pytest.mark.long)])
+def test_rolling_the_flag_out_and_back_loses_nothing(new_group, client, mode):
+    group = new_group(queues=4)
+    proxies = RollingProxies(group, convert=False)
+    for _ in range(2):
+        group.start(client, proxies.address, mode=mode, work_ms=100, start="first")
+    send_and_wait_for_delivery(group, mode, "before")
+    proxies.restart(convert=True)
+    proxies.wait_for_consumers(2)
+    send_and_wait_for_delivery(group, mode, "during")
+    proxies.restart(convert=False)
+    send_and_wait_for_delivery(group, mode, "after")
+    group.drain(timeout_s=120)
+    group.wait(lambda: group.committed() == len(group.sent), "real offsets on the broker")
