@@ -18,6 +18,7 @@
 #include "net/fatal_error.h"
 #include "net/io_thread.h"
 #include "net/shutdown.h"
+#include "net/spawn.h"
 #include "source_rocketmq/source.h"
 #include "up/page.h"
 #include "up/plan.h"
@@ -249,7 +250,8 @@ int run_show(const Options& options, Plan plan) {
   const auto stop = [&] {
     if (stopping) return;
     stopping = true;
-    boost::asio::co_spawn(io, show.stop(options.stop_timeout), [&](std::exception_ptr) {
+    boost::asio::co_spawn(io, show.stop(options.stop_timeout), [&](const std::exception_ptr& escaped) {
+      net::log_escaped("the stop of gantry up", escaped);
       page.stop();
       if (listening != nullptr) listening->finish();
       io.stop();

@@ -4,6 +4,8 @@
 #include <boost/asio/co_spawn.hpp>
 #include <boost/asio/io_context.hpp>
 
+#include "net/spawn.h"
+
 namespace gantry::kafka {
 
 Result<http::GetResult> blocking_request(std::string url, http::GetOptions options, Clock::time_point deadline) {
@@ -13,6 +15,7 @@ Result<http::GetResult> blocking_request(std::string url, http::GetOptions optio
   Result<http::GetResult> response = fail(Errc::internal, "the request ended without a result");
   boost::asio::co_spawn(io, http::get(std::move(url), std::move(options)),
                         [&](const std::exception_ptr& escaped, Result<http::GetResult> result) {
+                          net::log_escaped("an HTTP request", escaped);
                           if (!escaped) response = std::move(result);
                         });
   io.run();
