@@ -23,6 +23,7 @@ class Server:
     brokers: dict  # Addresses by name.
     process: object = None
     credentials: tuple = None
+    remoting: str = None  # Of Apache's proxy.
 
     def admin(self, code, fields=None, body=b""):
         for address in self.brokers.values():
@@ -97,12 +98,13 @@ def two_apache_brokers(directory, *settings, version=None):
 
 
 @contextlib.contextmanager
-def apache_proxy(directory, behind, version=None):
+def apache_proxy(directory, behind, version=None, settings=None, jvm=None):
     port = ports.free(2)
-    environment = {"ROCKETMQ_VERSION": version} if version else {}
-    proxy = Process([java.SCRIPT, "proxy", directory, port, behind.namesrv], env=environment)
+    environment = ({"ROCKETMQ_VERSION": version} if version else {}) | ({"PEER_JVM": jvm} if jvm else {})
+    members = [f"{json.dumps(name)}:{json.dumps(value)}" for name, value in (settings or {}).items()]
+    proxy = Process([java.SCRIPT, "proxy", directory, port, behind.namesrv, *members], env=environment)
     try:
         proxy.wait_for(lambda it: "startup successfully" in it.tail(), 300, "Apache's proxy")
-        yield dataclasses.replace(behind, endpoint=f"127.0.0.1:{port + 1}", process=proxy)
+        yield dataclasses.replace(behind, endpoint=f"127.0.0.1:{port + 1}", remoting=f"127.0.0.1:{port}", process=proxy)
     finally:
         proxy.kill()

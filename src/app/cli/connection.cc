@@ -55,6 +55,7 @@ void add_connection_options(CLI::App& command, ConnectionOptions& options) {
   if (const char* value = std::getenv("NAMESRV_ADDR"); value != nullptr && *value != '\0') options.name_servers = value;
   command.add_option("--namesrv,-n", options.name_servers, "name servers, host:port;host:port (env NAMESRV_ADDR)")
       ->default_str("127.0.0.1:9876");
+  command.add_option("--namespace-v2", options.namespace_v2, "instance of a hosted service, as in setNamespaceV2()");
   add_security_options(command, options);
 }
 
@@ -115,6 +116,7 @@ Result<std::shared_ptr<net::TlsContext>> tls_of(const ConnectionOptions& options
 Result<rocketmq::ClusterConfig> cluster_config(const ConnectionOptions& options) {
   rocketmq::ClusterConfig config;
   config.name_servers = options.name_servers;
+  config.namespace_v2 = options.namespace_v2;
   auto credentials = credentials_of(options);
   if (!credentials) return std::unexpected(credentials.error());
   config.credentials = std::move(*credentials);

@@ -27,6 +27,7 @@ struct ConnectionOptions {
   std::string certificate_file;  // of the client, with its key
   std::string key_file;
   bool insecure = false;
+  std::string namespace_v2;
 };
 
 // --access-key, --secret-key (GANTRY_ACCESS_KEY, GANTRY_SECRET_KEY), --tls (GANTRY_TLS=true), --tls-ca (GANTRY_TLS_CA),

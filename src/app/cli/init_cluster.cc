@@ -3,6 +3,7 @@
 #include "net/address_list.h"
 #include "net/endpoint.h"
 #include "queueing/topic_names.h"
+#include "rocketmq/client_endpoint.h"
 
 namespace gantry::cli {
 namespace {
@@ -21,6 +22,7 @@ Result<init::ClusterAccess> InitCluster::connect(const std::string& object_names
   const auto connected =
       options_.kafka.selected() ? connect_to_kafka(object_namespace) : connect_to_rocketmq(object_namespace);
   if (!connected) return std::unexpected(connected.error());
+  access_.namespace_v2 = options_.connection.namespace_v2;
   return access_;
 }
 
@@ -33,8 +35,8 @@ void InitCluster::close() {
 }
 
 Result<void> InitCluster::set_addresses(const std::string& used, char separator) {
-  auto addresses =
-      net::rejoin_address_list(options_.in_cluster_address.empty() ? used : options_.in_cluster_address, separator);
+  const std::string& given = options_.in_cluster_address.empty() ? used : options_.in_cluster_address;
+  auto addresses = net::rejoin_address_list(rocketmq::without_scheme(given), separator);
   if (!addresses) return std::unexpected(in_context("--in-cluster-address", addresses.error()));
   access_.addresses = std::move(*addresses);
   if (options_.connection.insecure) warnings_.emplace_back("the scaler verifies certificates, unlike --tls-insecure");

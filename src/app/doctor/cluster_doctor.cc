@@ -8,11 +8,13 @@
 #include "doctor/acl_doctor.h"
 #include "doctor/controller_alerts.h"
 #include "doctor/controller_group.h"
+#include "doctor/endpoint_doctor.h"
 #include "doctor/failover_advice.h"
 #include "doctor/held_messages_doctor.h"
 #include "doctor/pull_via_pop_doctor.h"
 #include "doctor/replica_doctor.h"
 #include "rocketmq/admin.h"
+#include "rocketmq/client_endpoint.h"
 #include "rocketmq/identity.h"
 #include "wire/codes.h"
 #include "wire/gantry_codes.h"
@@ -36,6 +38,10 @@ asio::awaitable<bool> check_name_servers(ClusterPtr cluster, Findings& findings)
       any = true;
       findings.add(FindingState::ok, "name server " + address, "answers");
     } else {
+      if (rocketmq::is_refusal(answer.error())) {
+        const bool is_endpoint = co_await check_client_endpoint(cluster, address, findings);
+        if (is_endpoint) continue;
+      }
       const std::string& why = answer.error().message;
       std::string advice = "is it running, and is the port open from here? start one with: gantry broker";
       if (why.find("TLS") != std::string::npos)

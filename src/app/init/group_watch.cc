@@ -86,6 +86,15 @@ Result<void> GroupWatch::add(const Readings& readings, std::chrono::milliseconds
   // The samples have the watch's own clock, and the reports were awaited.
   for (scaling::MemberReport& report : sample->reports) report.at_ms = sample->at_ms;
   sample->partition_name = nullptr;  // It refers to the readings.
+  const auto is_unlisted = [](const std::string& reason) { return reason.ends_with(lag::kMembersUnlisted); };
+  if (facts_.consumers && std::ranges::any_of(readings.front()->unknown, is_unlisted)) {
+    facts_.consumers.reset();
+    facts_.warnings.emplace_back(
+        "the brokers list no consumer, but the group's offsets advance, as they do behind Apache's proxy; the scaler "
+        "counts the workload's replicas instead, or the consumers if you give it the proxy's address");
+    for (scaling::FlowSample& earlier : samples_)
+      earlier.members = replicas_ ? std::optional(*replicas_ * consumers_per_replica_) : std::nullopt;
+  }
   if (!facts_.consumers && replicas_) sample->members = *replicas_ * consumers_per_replica_;
   for (const auto& reading : readings) track_topic(*reading, at);
   for (const auto& part : split_.split(readings, consumers_per_replica_, replicas_)) {

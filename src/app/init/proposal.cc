@@ -146,6 +146,7 @@ class Proposer {
     const ClusterAccess& access = request_.access;
     if (facts_.is_kafka) add("source", "kafka");
     add(facts_.is_kafka ? "bootstrapServers" : "nameServers", access.addresses, "the scaler's pods must reach these");
+    if (!access.namespace_v2.empty()) add("namespaceV2", access.namespace_v2, "as this command connected");
     if (access.tls) add("tls", "enable", "as this command connected");
     if (!access.credentials.empty())
       add("credentials", access.credentials, "a Secret that the scaler mounts; --values names it");

@@ -13,6 +13,7 @@ struct ClusterAccess {
   bool tls = false;
   std::string credentials;  // a name; empty: none are needed
   bool private_ca = false;  // RocketMQ only: for Kafka, the CA is part of the credentials
+  std::string namespace_v2{};
 };
 
 // The user's choices. What is empty is derived or assumed.

@@ -4,6 +4,7 @@
 #include "init/live_group.h"
 #include "lag/rocketmq_lag.h"
 #include "queueing/topic_names.h"
+#include "rocketmq/client_endpoint.h"
 #include "rocketmq/gather.h"
 
 namespace gantry::init {
@@ -22,6 +23,7 @@ boost::asio::awaitable<Result<BrokerView>> read_broker_view(rocketmq::AdminQueri
   if (!consumers && consumers.error().code != Errc::not_found)
     co_return std::unexpected(in_context(name, consumers.error()));
   if (consumers && !consumers->connection_set.empty()) view.consumers = std::move(*consumers);
+  if (rocketmq::split_endpoint(address)) co_return view;  // It does not list the topics in which a group has offsets.
   auto topics = co_await admin.topics_of_group(address, group);
   if (!topics) co_return std::unexpected(in_context(name, topics.error()));
   view.committed_topics = std::move(*topics);
@@ -114,8 +116,10 @@ class RocketmqGroup : public LiveGroup {
       if (topics.empty() && !facts.has_subscription) return std::unexpected(*subscriptions->failure);
       facts.warnings.push_back("a broker could not be read: " + subscriptions->failure->message);
     }
-    topics_ = topics.empty() ? facts.consumed : std::move(topics);
+    topics_ = topics.empty() ? facts.consumed : Topics();
+    for (const std::string& topic : topics) topics_.insert(cluster_->full_name(topic));
     if (topics_.empty()) {
+      if (is_at_endpoint_) return fail(Errc::not_found, "this endpoint lists no topics of the group; pass --topic");
       return fail(Errc::not_found,
                   "the group has no consumers and no committed offsets; check its name with `gantry group list`, or "
                   "start a consumer");
@@ -165,13 +169,21 @@ class RocketmqGroup : public LiveGroup {
   Result<Subscriptions> read_subscriptions() {
     rocketmq::AdminQueries admin(cluster_);
     const auto info = run_blocking(cluster_->io(), admin.cluster_info());
-    if (!info) return std::unexpected(info.error());
+    is_at_endpoint_ = !info && rocketmq::is_refusal(info.error());
+    if (!info && !is_at_endpoint_) return std::unexpected(info.error());
     Subscriptions subscriptions;
+    if (is_at_endpoint_) {  // It knows the consumers itself, so the request needs no broker's name.
+      const std::string& address = cluster_->name_servers().front();
+      const auto view = run_blocking(cluster_->io(), read_broker_view(admin, address, rocketmq::behind_endpoint(address, ""),
+                                                                      cluster_->full_name(group_)));
+      subscriptions.add(view);
+      return subscriptions;
+    }
     std::vector<boost::asio::awaitable<Result<BrokerView>>> reads;
     for (const auto& [name, broker] : info->broker_addr_table) {
       for (const auto& [id, address] : broker.broker_addrs) broker_addresses_.insert(address);
       if (const std::string* master = rocketmq::master_of(broker)) {
-        reads.push_back(read_broker_view(admin, name, *master, group_));
+        reads.push_back(read_broker_view(admin, name, *master, cluster_->full_name(group_)));
       } else {
         subscriptions.add(fail(Errc::unavailable, "{} has no master", name));
       }
@@ -208,7 +220,8 @@ class RocketmqGroup : public LiveGroup {
       facts.warnings.push_back(fmt::format("the brokers report different filters for {}", reading.topic));
     }
     for (const lag::QueueReading& queue : reading.queues) facts.brokers.insert(queue.broker);
-    facts.has_commits |= subscriptions.committed.contains(reading.topic);
+    facts.has_commits |= subscriptions.committed.contains(reading.topic) ||
+                         std::ranges::any_of(reading.queues, [](const auto& queue) { return queue.consumer_offset > 0; });
     if (reading.consumers) facts.consumers = std::max(facts.consumers.value_or(0), *reading.consumers);
     if (reading.pop && !reading.in_flight && !std::exchange(facts.hides_in_flight, true)) {
       facts.warnings.emplace_back(
@@ -224,6 +237,7 @@ class RocketmqGroup : public LiveGroup {
   std::string group_;
   lag::RocketmqLag lag_;
   Topics topics_;
+  bool is_at_endpoint_ = false;
   std::set<std::string> broker_addresses_;
 };
 

@@ -44,6 +44,7 @@ Result<PooledCluster> ClusterPool::get(const ClusterAddress& address) {
     return fail(Errc::invalid_argument, "tls: the scaler has no TLS settings for RocketMQ clusters");
   rocketmq::ClusterConfig config;
   config.name_servers = address.name_servers;
+  config.namespace_v2 = address.namespace_v2;
   if (address.tls) config.tls = config_.tls;
   if (!address.access_key.empty()) config.credentials = keys_of(address);
   config.connect_timeout = config_.connect_timeout;

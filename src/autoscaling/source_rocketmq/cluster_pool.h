@@ -27,6 +27,7 @@ struct ClusterAddress {
   std::string credentials;  // their name, if they have one: the keys of a name may be rotated, and the cluster stays
   std::string access_key;   // empty: no credentials
   std::string secret_key;
+  std::string namespace_v2{};
 
   auto operator<=>(const ClusterAddress&) const = default;
 };

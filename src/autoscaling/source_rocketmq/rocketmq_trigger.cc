@@ -7,6 +7,7 @@
 #include "kube/scalar.h"
 #include "net/address_list.h"
 #include "triggers/option_reader.h"
+#include "rocketmq/client_endpoint.h"
 
 namespace gantry::source_rocketmq {
 namespace {
@@ -53,7 +54,7 @@ bool is_address(std::string_view text) {
 }
 
 // Unlike the other options, these would change what is read if a blank value counted as none.
-constexpr std::array kNotBlank = {"namespace", "sqlFilter", "expectedBrokers", "credentials", "tls"};
+constexpr std::array kNotBlank = {"namespace", "namespaceV2", "sqlFilter", "expectedBrokers", "credentials", "tls"};
 
 class Parser {
  public:
@@ -94,7 +95,7 @@ class Parser {
   void read_names() {
     if (!definition_.unresolved.contains("nameServersFromEnv")) reader_.require("nameServers");
     if (const auto text = reader_.text("nameServers")) {
-      out_.name_servers = checked("nameServers", net::split_address_list(*text), is_address,
+      out_.name_servers = checked("nameServers", net::split_address_list(rocketmq::without_scheme(*text)), is_address,
                                   "addresses host:port, separated by ';'", kNameServersMax, "addresses");
     }
     reader_.require("consumerGroup");
@@ -118,7 +119,9 @@ class Parser {
         if (std::ranges::count(out_.topics, name) == 0) out_.topics.push_back(std::move(name));
       }
     }
-    out_.rocketmq_namespace = reader_.text("namespace").value_or("");
+    out_.rocketmq_namespace =
+        reader_.text("namespace").value_or(out_.name_servers.empty() ? "" : rocketmq::instance_of(out_.name_servers[0]));
+    out_.namespace_v2 = reader_.text("namespaceV2").value_or("");
     if (const auto text = reader_.text("expectedBrokers")) {
       const auto is_broker = [](const std::string& name) {
         return !name.empty() && name.find_first_of(":; \n") == std::string::npos;

@@ -25,6 +25,7 @@ struct RocketmqTriggerMetadata {
   std::vector<std::string> topics;        // at least one, from topic or topics
   std::string consumer_group;
   std::string rocketmq_namespace;             // empty: none
+  std::string namespace_v2;                   // empty: none
   std::int64_t lag_threshold = 10;            // messages a replica, as KEDA's Kafka scaler has it
   std::int64_t activation_lag_threshold = 0;  // active when the lag is strictly greater
   std::optional<std::int64_t> lag_seconds_threshold;

@@ -4,6 +4,7 @@
 #include <limits>
 #include <set>
 
+#include "backlog/consumer_reports.h"
 #include "base/words.h"
 #include "queueing/topic_names.h"
 
@@ -215,7 +216,8 @@ std::expected<Messages, std::string> messages_of(const RocketmqTriggerMetadata& 
                       lag, plural(queues, "queue")));
     }
   }
-  const bool classic = trigger.mode == ConsumeMode::classic || (trigger.mode == ConsumeMode::automatic && !reading.pop);
+  const bool shares = reading.pop && !lag::keeps_order(reading);
+  const bool classic = trigger.mode == ConsumeMode::classic || (trigger.mode == ConsumeMode::automatic && !shares);
   messages.before_limits = messages.counted;
   if (classic) limit_to_queues(trigger, reading, messages);
   return messages;

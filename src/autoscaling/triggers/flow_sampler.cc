@@ -8,6 +8,8 @@
 #include <ranges>
 #include <utility>
 
+#include "backlog/consumer_reports.h"
+
 namespace gantry::triggers {
 namespace {
 
@@ -173,7 +175,8 @@ std::optional<scaling::FlowSample> FlowSampler::sample(const Readings& readings,
   if (count == 0) return std::nullopt;
 
   scaling::FlowSample sample{.at_ms = now_ms};
-  sample.shared = shared_queues || std::ranges::any_of(readings, [](const auto& one) { return one->pop; });
+  sample.shared = shared_queues ||
+                  std::ranges::any_of(readings, [](const auto& one) { return one->pop && !lag::keeps_order(*one); });
   sample.partition_name = [&readings, shared = sample.shared](std::size_t i) {
     return partition_name(readings, shared, i);
   };

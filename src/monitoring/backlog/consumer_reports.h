@@ -1,11 +1,14 @@
 // What RocketMQ consumers say about their own work, in response to GET_CONSUMER_RUNNING_INFO.
 #pragma once
 
+#include <algorithm>
 #include <cstdint>
 #include <memory>
 #include <optional>
 #include <string>
 #include <vector>
+
+#include "backlog/reading.h"
 
 namespace gantry::lag {
 
@@ -39,5 +42,11 @@ struct ConsumerReports {
   std::vector<std::shared_ptr<const ConsumerReport>> members;
   std::string denied;  // the broker's response if the user may not request them
 };
+
+// Whether the consumers report that they keep the order. Only one of them then works on a queue, also with POP.
+inline bool keeps_order(const LagReading& reading) {
+  return reading.reports && !reading.reports->members.empty() &&
+         std::ranges::all_of(reading.reports->members, [](const auto& member) { return member->is_ordered; });
+}
 
 }  // namespace gantry::lag

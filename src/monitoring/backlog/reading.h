@@ -17,13 +17,17 @@ namespace gantry::lag {
 // Ends of reasons in LagReading::unknown that are a normal state of a group, and nothing that anybody has to mend.
 inline constexpr std::string_view kNeverCommitted = "the group has never committed an offset";
 inline constexpr std::string_view kPopNotTold = "this broker does not tell them of POP groups";
+inline constexpr std::string_view kNotAtEndpoint = "an endpoint for clients does not report them";
+inline constexpr std::string_view kMembersUnlisted =
+    "the brokers list none, but the group's offsets advance; give the address of Apache's proxy to count them";
 inline constexpr std::string_view kBroadcasts =
     "the group broadcasts: each consumer receives every message and keeps its own offsets, so there is no lag to "
     "scale on";
 
 // Whether a reason in LagReading::unknown is a normal state of a group, and not a failure.
 inline bool is_normal_state(std::string_view reason) {
-  return reason.ends_with(kNeverCommitted) || reason.ends_with(kPopNotTold) || reason == kBroadcasts;
+  return reason.ends_with(kNeverCommitted) || reason.ends_with(kPopNotTold) || reason.ends_with(kNotAtEndpoint) ||
+         reason.ends_with(kMembersUnlisted) || reason == kBroadcasts;
 }
 
 // In each reason why it is not known how many messages are held back.
@@ -85,6 +89,7 @@ struct LagReading {
   std::optional<double> own_share{};
   std::optional<std::int64_t> consumer_hosts{};  // RocketMQ: the distinct addresses in the consumers' client IDs
   std::shared_ptr<const ConsumerReports> reports{};  // RocketMQ: what a sample of the consumers last reported, or null
+  bool is_unattended = false;  // RocketMQ: the brokers that responded know of no consumer, although messages wait
 
   // Kafka
   bool internal = false;            // a repartition topic: a Streams application's own output

@@ -9,6 +9,7 @@
 #include "lag/topic_brokers.h"
 #include "queueing/lite_topics.h"
 #include "queueing/topic_names.h"
+#include "rocketmq/client_endpoint.h"
 #include "rocketmq/gather.h"
 #include "rocketmq/identity.h"
 #include "wire/bodies/consumer.h"
@@ -156,9 +157,15 @@ asio::awaitable<void> ClusterReader::read(ClusterFacts& facts) {
   facts.started_ms = rocketmq::unix_now_ms();
   Cycle cycle{facts, std::chrono::steady_clock::now() + stale_after(config_) / 2};
   const auto listed = co_await list_brokers(cycle);
+  if (!listed && rocketmq::is_refusal(listed.error()) && !config_.named_pairs.empty()) {
+    facts.is_at_endpoint = true;
+    for (NameServerFacts& server : facts.name_servers) server.responded = true;
+    co_return co_await pop_pairs_.read(facts);
+  }
   if (!listed) {
     cycle.failed("cluster_info");
     facts.failed = listed.error();
+    if (rocketmq::is_refusal(listed.error())) facts.failed->message += "; at a proxy, name each group with --group";
     co_return;
   }
   std::vector<asio::awaitable<bool>> brokers;
@@ -371,7 +378,10 @@ asio::awaitable<void> ClusterReader::read_committed(Cycle& cycle, BrokerFacts& b
 
 asio::awaitable<void> ClusterReader::read_runtime(Cycle& cycle, BrokerFacts& broker) {
   if (broker.is_slave) co_return;  // The runtime metrics describe the master.
-  auto body = co_await ask_for<wire::KVTable>(cycle, broker, "runtime", wire::make_request(code::kGetBrokerRuntimeInfo));
+  // A broker that is too slow for this request alone still reports its lag.
+  BrokerFacts alone;
+  alone.address = broker.address;
+  auto body = co_await ask_for<wire::KVTable>(cycle, alone, "runtime", wire::make_request(code::kGetBrokerRuntimeInfo));
   if (body) broker.runtime = std::move(body->entries);
   for (auto& [address, runtime] : broker.replicas) {
     ++cycle.facts.requests;

@@ -25,6 +25,8 @@ struct Config {
   // By topic and group. These replace the subscriptions that the brokers know.
   std::map<std::pair<std::string, std::string>, lag::MessageFilter> filters{};
   std::vector<std::string> expected_brokers{};
+  // Topic and group. These are read where the name server's admin requests are refused.
+  std::vector<std::pair<std::string, std::string>> named_pairs{};
 
   bool clean_names = true;       // gantry_rocketmq_*
   bool well_known_names = true;  // rocketmq_*, those of the Apache exporter

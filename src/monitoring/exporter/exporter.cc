@@ -105,7 +105,7 @@ class Exporter::Impl : public std::enable_shared_from_this<Impl> {
     dropped["names"] = readings.unusable_names();
     dropped["samples"] = out.dropped();
     for (const char* limit : {"topics", "groups", "clients"}) dropped[limit];
-    const bool complete = !facts.brokers.empty();
+    const bool complete = !facts.brokers.empty() || !readings.pairs().empty();
     if (complete) {
       last_cycle_s_ = static_cast<double>(facts.started_ms) / 1000.0;
       last_duration_s_ = std::chrono::duration<double>(Clock::now() - begin).count();
@@ -120,9 +120,9 @@ class Exporter::Impl : public std::enable_shared_from_this<Impl> {
   void note_health(const ClusterFacts& facts) {
     const auto silent =
         std::ranges::find_if(facts.brokers, [](const auto& broker) { return broker.failed.has_value(); });
-    const Health now = facts.brokers.empty()           ? Health::nothing_read
-                       : silent != facts.brokers.end() ? Health::broker_silent
-                                                       : Health::well;
+    const Health now = facts.brokers.empty() && !facts.is_at_endpoint ? Health::nothing_read
+                       : silent != facts.brokers.end()                ? Health::broker_silent
+                                                                      : Health::well;
     if (std::exchange(health_, now) == now) return;
     switch (now) {
       case Health::nothing_read:

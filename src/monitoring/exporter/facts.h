@@ -111,6 +111,7 @@ struct ClusterFacts {
   // Topics by broker, for brokers that could not be read: by the topics' routes, or the queues that consumers hold.
   std::map<std::string, std::set<std::string>> unread_topics;
   PopPairs pop_pairs;
+  bool is_at_endpoint = false;  // It lists no brokers, and `pop_pairs` are the named ones (rocketmq/client_endpoint.h).
   std::uint64_t requests = 0;  // without those for `pop_pairs`
   std::int64_t started_ms = 0;  // Unix time
 };

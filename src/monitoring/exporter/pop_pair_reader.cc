@@ -41,6 +41,9 @@ PopPairReader::PopPairReader(const std::shared_ptr<rocketmq::Cluster>& cluster, 
 boost::asio::awaitable<void> PopPairReader::read(ClusterFacts& facts) {
   constexpr std::size_t kPairsAtOnce = 3;  // Each occupies up to 4 of an Apache broker's 16 admin threads.
   facts.pop_pairs = find_pop_pairs(facts);
+  if (facts.is_at_endpoint) {
+    for (const auto& pair : config_.named_pairs) facts.pop_pairs.try_emplace(pair);
+  }
   auto next = facts.pop_pairs.begin();
   const rocketmq::Deadline deadline = std::chrono::steady_clock::now() + config_.request_timeout;
   std::vector<boost::asio::awaitable<bool>> workers;

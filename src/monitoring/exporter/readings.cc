@@ -198,6 +198,9 @@ void Readings::find_pairs() {
     }
   }
   std::erase_if(found, [&](const auto& pair) { return is_deleted(facts_, pair.second); });
+  for (const auto& [names, pair] : facts_.pop_pairs) {
+    if (facts_.is_at_endpoint && pair.reading) found.emplace(names.first, names.second);
+  }
   unusable_names_ = unusable.size();
   names_.assign(found.begin(), found.end());
   if (names_.size() > config_.pairs_max) {
@@ -272,7 +275,7 @@ void Readings::read_next_pair() {
       }
     }
   }
-  pair.offsets_known = complete;
+  pair.offsets_known = complete && !facts_.is_at_endpoint;
   lag::sum_up(pair.lag, complete);
   for (const BrokerShare& share : pair.shares) {
     if (share.broker->is_slave) lag::mark_read_from_slave(pair.lag, share.broker->name);
@@ -305,6 +308,16 @@ void Readings::use_pop_reading(PairReading& pair, const PopPair& pop) {
 }
 
 void Readings::finish() {
+  if (facts_.is_at_endpoint) {  // The retry topics are those of the group's first pair.
+    for (const PairReading& pair : pairs_) {
+      if (std::ranges::find(groups_, pair.group, &GroupReading::group) != groups_.end()) continue;
+      GroupReading& group = groups_.emplace_back();
+      group.group = pair.group;
+      group.retry = pair.lag.retry;
+      group.consumers = pair.lag.consumers;
+    }
+    return;
+  }
   std::set<std::string_view> all;
   for (const BrokerFacts& broker : facts_.brokers) {
     for (const auto& [group, group_facts] : broker.groups) all.insert(group);

@@ -5,6 +5,7 @@
 
 #include "lag/match_index.h"
 #include "queueing/subscription.h"
+#include "rocketmq/client_endpoint.h"
 #include "rocketmq/gather.h"
 #include "rocketmq/identity.h"
 
@@ -23,6 +24,17 @@ constexpr std::chrono::minutes kScanRetryAfterDenial{1};  // Brokers log every d
 // Beyond either limit, all scans start again.
 constexpr std::size_t kScannedQueuesMax = 100'000;
 constexpr std::size_t kScannedMatchesMax = 4'000'000;
+
+// Apache's proxy loses the responses to some pulls when it has hundreds in flight.
+asio::awaitable<void> run_scans(asio::io_context& io, std::string address, std::vector<asio::awaitable<bool>> scans) {
+  constexpr std::size_t kAtEndpointMax = 8;
+  const std::size_t width = rocketmq::split_endpoint(address) ? kAtEndpointMax : scans.size();
+  for (auto next = scans.begin(); next != scans.end();) {
+    std::vector<asio::awaitable<bool>> batch;
+    while (next != scans.end() && batch.size() < width) batch.push_back(std::move(*next++));
+    co_await rocketmq::gather(io, std::move(batch));
+  }
+}
 
 }  // namespace
 
@@ -57,6 +69,7 @@ class BacklogScanner::QueueScan {
   }
 
   std::int32_t queue_id() const { return queue_.queue_id; }
+  const std::string& address() const { return target_.address; }
 
   bool needs_validation() const { return steady_clock::now() >= state_->validate_after; }
 
@@ -169,6 +182,10 @@ class BacklogScanner::QueueScan {
 
   asio::awaitable<Result<Page>> read_index(std::int64_t from) {
     const auto index = co_await admin_.queue_index(target_.address, queue_, from, page_size(from));
+    if (!index && index.error().code == Errc::unimplemented) {
+      state_->index_lacks_tags = true;
+      co_return co_await pull_matches(from);
+    }
     if (!index) co_return std::unexpected(index.error());
     if (index->min_queue_index > from) co_return fail(Errc::unavailable, "messages expired during the scan");
     const auto subscription = queueing::subscribe(target_.topic, target_.filter.expression, 0);
@@ -260,7 +277,7 @@ asio::awaitable<std::map<std::int32_t, ScannedBacklog>> BacklogScanner::scan(roc
   for (QueueScan& scan : scans) {
     if (with_age && scan.needs_age() && ages.size() < kScansInFlightMax) ages.push_back(scan.read_age());
   }
-  co_await rocketmq::gather(io_, std::move(ages));
+  co_await run_scans(io_, target.address, std::move(ages));
   std::map<std::int32_t, ScannedBacklog> results;
   for (const QueueScan& scan : scans) results[scan.queue_id()] = scan.result(with_age);
   co_return results;
@@ -297,7 +314,7 @@ asio::awaitable<std::optional<FilterShare>> BacklogScanner::sample(rocketmq::Adm
   std::vector<asio::awaitable<bool>> pages;
   pages.reserve(scans.size());
   for (QueueScan& scan : scans) pages.push_back(scan.scan_next_page());
-  co_await rocketmq::gather(io_, std::move(pages));
+  co_await run_scans(io_, target.address, std::move(pages));
 
   SampleState& after = samples_[target];  // It may have been evicted meanwhile.
   FilterShare sampled;
@@ -327,7 +344,7 @@ asio::awaitable<void> BacklogScanner::find_matches(std::vector<QueueScan>& scans
     }
     if (pages.empty()) break;
     budget -= pages.size();
-    co_await rocketmq::gather(io_, std::move(pages));
+    co_await run_scans(io_, scans.front().address(), std::move(pages));
   } while (steady_clock::now() < until);
 }
 

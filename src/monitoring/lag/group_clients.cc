@@ -108,7 +108,7 @@ asio::awaitable<Result<GroupClients>> read_group_clients(std::shared_ptr<rocketm
   for (auto next = found.begin(); next != found.end();) {
     if (admin.out_of_time()) {
       GroupClient& client = result.clients.emplace_back(std::move(next->second.client));
-      client.why = fmt::format("consumer {} was not asked for its queues: no time was left", next->first);
+      client.why = fmt::format("consumer {} was not asked for its queues: the deadline had passed", next->first);
       ++next;
       continue;
     }

@@ -1,5 +1,9 @@
 #include "lag/group_profile.h"
 
+#include <algorithm>
+
+#include "queueing/topic_names.h"
+
 namespace gantry::lag {
 
 GroupProfile profile_of(const wire::ConsumerConnection& consumers, const std::string& topic) {
@@ -10,6 +14,16 @@ GroupProfile profile_of(const wire::ConsumerConnection& consumers, const std::st
   const auto found = consumers.subscription_table.find(topic);
   if (found != consumers.subscription_table.end()) profile.filter = filter_of(found->second);
   return profile;
+}
+
+bool has_grpc_members(const wire::ConsumerConnection& consumers) {
+  const auto is_retry = [](const auto& entry) { return queueing::is_retry_topic(entry.first); };
+  if (std::ranges::any_of(consumers.subscription_table, is_retry)) return false;
+  if (consumers.consume_type == wire::kConsumePassively && !consumers.subscription_table.empty())
+    return consumers.message_model != wire::kBroadcasting;
+  return std::ranges::any_of(consumers.connection_set, [](const wire::Connection& member) {
+    return std::ranges::count(member.client_id, '@') == 3 && !member.client_id.ends_with("@STREAM");
+  });
 }
 
 MessageFilter filter_of(const wire::SubscriptionData& subscription) {

@@ -21,6 +21,10 @@ struct GroupProfile {
 // What the consumers' heartbeats say.
 GroupProfile profile_of(const wire::ConsumerConnection& consumers, const std::string& topic);
 
+// Apache's proxy lists gRPC consumers, which use POP, like the others. Their IDs have the form HOST@PID@INDEX@TIME, and
+// unlike remoting push consumers they do not subscribe to a retry topic.
+bool has_grpc_members(const wire::ConsumerConnection& consumers);
+
 // A subscription that cannot be evaluated, such as a class filter, matches everything.
 MessageFilter filter_of(const wire::SubscriptionData& subscription);
 

@@ -94,7 +94,7 @@ boost::asio::awaitable<std::optional<LiteLag>> LiteGroups::read(rocketmq::AdminQ
       co_return unknown_lite_lag(
           broker.name, "the group reads all of them, but Apache's brokers count only those from which it has received");
   }
-  if (admin.out_of_time()) co_return unknown_lite_lag(broker.name, "no time was left");
+  if (admin.out_of_time()) co_return unknown_lite_lag(broker.name, "the deadline has passed");
   wire::Command request = wire::make_request(wire::request_code::kGetLiteGroupInfo);
   request.fields.add("group", query.group);
   request.fields.add("topK", std::to_string(query.needs.age ? kLiteTopicsListedMax : 1));

@@ -2,7 +2,10 @@
 
 #include <algorithm>
 
+#include "base/invariant.h"
+#include "lag/client_facts.h"
 #include "queueing/member_id.h"
+#include "rocketmq/client_endpoint.h"
 #include "rocketmq/gather.h"
 #include "wire/bodies/heartbeat.h"
 #include "wire/pop_receipt.h"
@@ -28,6 +31,10 @@ struct RocketmqLag::BrokerPart {
   bool stale_route = false;  // the broker has other queues than the route says
   bool lacks_topic = false;  // by the master's own response
   bool lacks_held = false;   // its figures leave out the messages that POP consumers hold
+  bool is_behind_endpoint = false;
+  bool is_unattended = false;
+  std::uint64_t progress = 0;
+  bool keeps_order = false;  // the group consumes by orderly POP
   std::vector<std::string> warnings;
   std::optional<FilterShare> sample;
 };
@@ -65,6 +72,7 @@ RocketmqLag::RocketmqLag(std::shared_ptr<rocketmq::Cluster> cluster, RocketmqLag
       brokers_(cluster, config.remember_broker),
       scanner_(cluster->io(), config.scan),
       held_(cluster),
+      member_modes_(cluster),
       reports_(cluster),
       lite_(cluster) {
   config_.timeout = std::max(config_.timeout, cluster_->config().request_timeout);
@@ -92,6 +100,7 @@ void RocketmqLag::remember_mode(const LagQuery& query, GroupProfile& profile) {
 asio::awaitable<Result<FactsByQueue>> RocketmqLag::read_facts(AdminQueries admin, TopicBroker broker, LagQuery query,
                                                               std::optional<Retries>* told, BrokerPart* part) {
   const std::string &name = broker.name, &address = broker.address;
+  if (part->is_behind_endpoint) co_return co_await read_client_facts(cluster_->io(), admin, broker, query);
   Result<wire::TopicStatsTable> topic_stats;
   Result<wire::ConsumeStats> consume_stats;
   Result<wire::QueryConsumeTimeSpanBody> spans = fail(Errc::cancelled, "not asked for");
@@ -205,6 +214,8 @@ asio::awaitable<Result<RocketmqLag::Retries>> RocketmqLag::retries_of(AdminQueri
       retries.messages += *answers[i];
       if (i == 0) retries.group = {*answers[i], *answers[i]};
       if (i > 0) retries.pop = true;
+    } else if (answers[i].error().code == Errc::permission_denied && i > 0 && rocketmq::split_endpoint(address)) {
+      continue;  // Only a user whose group uses POP has rights on these names.
     } else if (answers[i].error().code != Errc::not_found) {
       co_return std::unexpected(answers[i].error());
     }
@@ -222,6 +233,7 @@ asio::awaitable<Result<std::set<std::string>>> RocketmqLag::connected(AdminQueri
   }
   for (const wire::Connection& client : connection->connection_set) clients.insert(client.client_id);
   *profile = profile_of(*connection, query.topic);
+  if (rocketmq::split_endpoint(address)) profile->pop = profile->pop || has_grpc_members(*connection);
   co_return clients;
 }
 
@@ -243,18 +255,44 @@ asio::awaitable<void> RocketmqLag::read_queues(AdminQueries admin, std::string a
 
 asio::awaitable<std::vector<RocketmqLag::BrokerPart>> RocketmqLag::read_brokers(AdminQueries admin,
                                                                                 std::vector<TopicBroker> brokers,
-                                                                                LagQuery query) {
+                                                                                LagQuery query,
+                                                                                rocketmq::Deadline deadline) {
   std::vector<asio::awaitable<BrokerPart>> requests;
-  for (TopicBroker& broker : brokers) requests.push_back(read_broker(admin, std::move(broker), query));
+  requests.reserve(brokers.size());
+  for (TopicBroker& broker : brokers)
+    requests.push_back(read_broker_either_way(admin, std::move(broker), query, deadline));
   co_return co_await rocketmq::gather(cluster_->io(), std::move(requests));
 }
 
+asio::awaitable<RocketmqLag::BrokerPart> RocketmqLag::read_broker_either_way(AdminQueries admin, TopicBroker broker,
+                                                                             LagQuery query,
+                                                                             rocketmq::Deadline deadline) {
+  constexpr std::chrono::minutes kEndpointRememberedFor{5};
+  const auto now = std::chrono::steady_clock::now();
+  const std::string address = broker.address;
+  std::erase_if(client_endpoints_, [&](const auto& entry) { return now >= entry.second; });
+  std::optional<BrokerPart> direct;
+  if (!client_endpoints_.contains(address)) {
+    direct = co_await read_broker(admin, broker, query, deadline);
+    if (!direct->failed || !rocketmq::is_refusal(*direct->failed)) co_return std::move(*direct);
+  }
+  broker.address = rocketmq::behind_endpoint(address, broker.name);
+  BrokerPart part = co_await read_broker(admin, broker, query, deadline);
+  // A denial can be about this group alone, and it is the better explanation if neither way works.
+  const bool was_denied = direct && direct->failed->code == Errc::permission_denied;
+  if (part.failed && was_denied) co_return std::move(*direct);
+  if (direct && !was_denied && client_endpoints_.size() < kBrokersRememberedMax)
+    client_endpoints_[address] = now + kEndpointRememberedFor;
+  co_return part;
+}
+
 asio::awaitable<RocketmqLag::BrokerPart> RocketmqLag::read_broker(AdminQueries admin, TopicBroker broker,
-                                                                  LagQuery query) {
+                                                                  LagQuery query, rocketmq::Deadline deadline) {
   const std::string &name = broker.name, &address = broker.address;
   BrokerPart part;
   part.name = name;
   part.address = address;
+  part.is_behind_endpoint = rocketmq::split_endpoint(address).has_value();
   if (address.empty()) {
     part.failed = Error{Errc::unavailable, fmt::format("{}: {}", name, broker.why_missing)};
     co_return part;
@@ -319,7 +357,19 @@ asio::awaitable<RocketmqLag::BrokerPart> RocketmqLag::read_broker(AdminQueries a
   if (may_be_lite(*facts)) lite = co_await lite_.read(admin, broker, query, told.has_value());
   profile.pop = profile.pop || lite || tells_pop(*facts) || (retries && retries->pop);
   remember_mode(query, profile);
-  part.lacks_held = profile.pop && !lite && !told && !tells_pop(*facts) && needs.consumers;
+  part.progress = progress_of(*facts);
+  part.is_unattended = inspect && clients && clients->empty() && !profile.unlisted_consumers;
+  const bool can_reach_members = needs.consumers && !part.is_behind_endpoint;
+  if (profile.pop && !lite && can_reach_members && clients && !profile.unlisted_consumers) {
+    MemberModeReader::Target target{address, query.topic, query.group};
+    const MemberMode mode = co_await member_modes_.read(std::move(target), *clients, deadline);
+    part.keeps_order = mode == MemberMode::orderly_pop;
+    if (mode == MemberMode::classic) {
+      profile.pop = false;
+      for (auto& [id, queue] : *facts) queue.pop_in_flight = queue.pop_ready = std::nullopt;
+    }
+  }
+  part.lacks_held = profile.pop && !lite && !told && !tells_pop(*facts) && can_reach_members;
   if (query.filter) profile.filter = query.filter;
   if (profile.unlisted_consumers && clients) clients = fail(Errc::unavailable, "{}", kPopNotTold);
   const GroupState group{profile.pop, needs.consumers && clients && clients->empty(), needs.age, needs.consumers};
@@ -330,6 +380,7 @@ asio::awaitable<RocketmqLag::BrokerPart> RocketmqLag::read_broker(AdminQueries a
   } else {
     co_await read_queues(admin, address, query, std::move(*facts), group, part);
   }
+  if (part.is_behind_endpoint && !group.nobody) forget_in_flight(part.queues, part.unknown);
   auto take = [&](const char* what, const auto& result, auto& to) {
     if (result) {
       to = *result;
@@ -392,18 +443,20 @@ asio::awaitable<Result<LagReading>> RocketmqLag::read(LagQuery query) {
   LagReading reading;
   reading.topic = query.topic;
   reading.group = query.group;
+  query.topic = cluster_->full_name(query.topic);
+  query.group = cluster_->full_name(query.group);
 
   const auto deadline = std::chrono::steady_clock::now() + config_.timeout;
   const AdminQueries admin(cluster_, deadline);
   std::string disagreement;
   auto brokers = co_await brokers_.find(query, deadline, disagreement);
   if (!brokers) co_return std::unexpected(brokers.error());
-  auto parts = co_await read_brokers(admin, *brokers, query);
+  auto parts = co_await read_brokers(admin, *brokers, query, deadline);
   if (std::ranges::any_of(parts, &BrokerPart::stale_route)) {
     cluster_->forget_route(query.topic);
     auto current = co_await brokers_.find(query, deadline, disagreement);
     if (!current) co_return std::unexpected(current.error());
-    if (*current != *brokers) parts = co_await read_brokers(admin, *current, query);
+    if (*current != *brokers) parts = co_await read_brokers(admin, *current, query, deadline);
     brokers = std::move(current);
     // A name server that missed the topic's deletion from a broker keeps that entry until the broker stops.
     if (!std::ranges::all_of(parts, &BrokerPart::lacks_topic))
@@ -430,6 +483,7 @@ asio::awaitable<Result<LagReading>> RocketmqLag::read(LagQuery query) {
     sample.matching += part.sample.value_or(FilterShare{}).matching;
     sample.all += part.sample.value_or(FilterShare{}).all;
     reading.pop = reading.pop || part.profile.pop;
+    if (part.keeps_order && !query.needs.reports) reading.reports = orderly_reports();
     reading.broadcasting = reading.broadcasting || part.profile.broadcasting;
     if (part.profile.filter && !part.profile.filter->matches_everything()) reading.filter = part.profile.filter;
     std::ranges::copy(part.estimates, std::back_inserter(reading.estimates));
@@ -472,12 +526,25 @@ asio::awaitable<Result<LagReading>> RocketmqLag::read(LagQuery query) {
     reading.delayed_retry = delayed_retry;
   }
   if (sample.all > 0) reading.own_share = sample.matching / sample.all;
-  if (clients_known && complete) {
+  std::uint64_t progress = 0;
+  for (const BrokerPart& part : parts) progress += part.progress;
+  const bool is_unlisted = clients_known && complete && !reading.pop &&
+                           unlisted_.update(query.topic, query.group, !clients.empty(), progress,
+                                            std::chrono::steady_clock::now());
+  reading.is_unattended =
+      !is_unlisted && std::ranges::any_of(parts, &BrokerPart::is_unattended) &&
+      std::ranges::none_of(parts, [](const BrokerPart& part) { return part.profile.connected; });
+  if (is_unlisted) {
+    reading.unknown.push_back(fmt::format("consumers: {}", kMembersUnlisted));
+    reading.in_flight = reading.ready = std::nullopt;
+    for (QueueReading& queue : reading.queues) queue.in_flight = queue.ready = std::nullopt;
+  } else if (clients_known && complete) {
     reading.consumers = static_cast<std::int64_t>(clients.size());
     std::set<std::string_view> hosts;
     for (const std::string_view client : clients) hosts.insert(client.substr(0, client.find('@')));
     reading.consumer_hosts = static_cast<std::int64_t>(hosts.size());
-    if (query.needs.reports && !reading.broadcasting) co_await add_reports(parts, query.needs.waits_for_reports, reading);
+    const bool has_reports = !reading.broadcasting && std::ranges::none_of(parts, &BrokerPart::is_behind_endpoint);
+    if (query.needs.reports && has_reports) co_await add_reports(parts, query.needs.waits_for_reports, reading);
   }
   for (const TopicBroker& broker : *brokers) {
     if (broker.is_slave && complete) mark_read_from_slave(reading, broker.name);
@@ -485,6 +552,8 @@ asio::awaitable<Result<LagReading>> RocketmqLag::read(LagQuery query) {
   }
   if (reading.broadcasting) mark_broadcasting(reading);
   if (!disagreement.empty()) reading.warnings.push_back("the name servers disagree: " + disagreement);
+  invariant(!reading.lag || (answered == parts.size() && *reading.lag >= 0), "a lag counts every broker of the topic");
+  invariant(reading.lag || !reading.unknown.empty(), "an unknown lag has a reason");
   // Callers show the first reason, so failures come first.
   std::ranges::stable_partition(reading.unknown, [](const std::string& reason) { return !is_normal_state(reason); });
   co_return reading;

@@ -18,9 +18,11 @@
 #include "lag/group_probe.h"
 #include "lag/held_reader.h"
 #include "lag/lite_groups.h"
+#include "lag/member_mode.h"
 #include "lag/report_reader.h"
 #include "lag/source.h"
 #include "lag/topic_brokers.h"
+#include "lag/unlisted_members.h"
 #include "rocketmq/admin.h"
 #include "rocketmq/cluster.h"
 
@@ -50,8 +52,13 @@ class RocketmqLag : public LagSource {
   // Adds the mode that the group had lately: while its consumers restart, nothing else tells.
   void remember_mode(const LagQuery& query, GroupProfile& profile);
   boost::asio::awaitable<std::vector<BrokerPart>> read_brokers(rocketmq::AdminQueries admin,
-                                                               std::vector<TopicBroker> brokers, LagQuery query);
-  boost::asio::awaitable<BrokerPart> read_broker(rocketmq::AdminQueries admin, TopicBroker broker, LagQuery query);
+                                                               std::vector<TopicBroker> brokers, LagQuery query,
+                                                               rocketmq::Deadline deadline);
+  boost::asio::awaitable<BrokerPart> read_broker(rocketmq::AdminQueries admin, TopicBroker broker, LagQuery query,
+                                                 rocketmq::Deadline deadline);
+  // Turns to the requests of a consumer if the admin requests are refused.
+  boost::asio::awaitable<BrokerPart> read_broker_either_way(rocketmq::AdminQueries admin, TopicBroker broker,
+                                                            LagQuery query, rocketmq::Deadline deadline);
   // Adds the messages that POP consumers hold, where the broker's figures lack them.
   boost::asio::awaitable<void> add_held_messages(LagQuery query, std::vector<BrokerPart>& parts, rocketmq::Deadline deadline);
   boost::asio::awaitable<void> add_reports(const std::vector<BrokerPart>& parts, bool waits, LagReading& reading);
@@ -91,6 +98,7 @@ class RocketmqLag : public LagSource {
   DisabledGroups disabled_;
   BacklogScanner scanner_;
   HeldReader held_;
+  MemberModeReader member_modes_;
   ReportReader reports_;
   LiteGroups lite_;
   struct RecentMode {
@@ -98,6 +106,9 @@ class RocketmqLag : public LagSource {
     std::chrono::steady_clock::time_point until;
   };
   std::map<std::pair<std::string, std::string>, RecentMode> recent_modes_;  // by topic and group
+  UnlistedMembers unlisted_;
+  // The addresses that have refused the admin requests, with the time at which those are tried again.
+  std::map<std::string, std::chrono::steady_clock::time_point> client_endpoints_;
   std::set<std::string> tell_retries_;  // addresses of brokers that told them when last asked
 };
 

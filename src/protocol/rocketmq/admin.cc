@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <boost/json/object.hpp>
 
+#include "rocketmq/client_endpoint.h"
 #include "rocketmq/gather.h"
 #include "rocketmq/queue_client.h"
 #include "wire/bodies/kv_table.h"
@@ -35,16 +36,22 @@ Result<Body> body_of(const Result<wire::Command>& response, const std::string& f
 
 asio::awaitable<Result<wire::Command>> AdminQueries::call(std::string address, wire::Command request) {
   const auto time = cluster_->time_for_a_request(deadline_);
-  if (time == std::chrono::milliseconds::zero()) co_return fail(Errc::timeout, "broker {}: no time was left", address);
+  if (time == std::chrono::milliseconds::zero()) co_return fail(Errc::timeout, "broker {}: the deadline passed before the request could be sent", address);
+  if (auto endpoint = split_endpoint(address)) {
+    if (!is_client_request(request.code))
+      co_return fail(Errc::unimplemented, "{} serves only the requests of clients", endpoint->address);
+    request.fields.set("bname", endpoint->broker);
+    address = std::move(endpoint->address);
+  }
   if (requests_ != nullptr) ++*requests_;
   co_return co_await cluster_->call(address, std::move(request), time);
 }
 
 asio::awaitable<Result<wire::Command>> AdminQueries::call_ok(std::string address, wire::Command request) {
-  const auto time = cluster_->time_for_a_request(deadline_);
-  if (time == std::chrono::milliseconds::zero()) co_return fail(Errc::timeout, "broker {}: no time was left", address);
-  if (requests_ != nullptr) ++*requests_;
-  co_return co_await cluster_->call_ok(address, std::move(request), time);
+  auto response = co_await call(address, std::move(request));
+  if (response && response->code != rc::kSuccess)
+    co_return std::unexpected(error_of_response(*response, "broker " + address));
+  co_return response;
 }
 
 asio::awaitable<Result<std::vector<std::string>>> AdminQueries::topic_list() {
@@ -140,6 +147,7 @@ asio::awaitable<Result<wire::TopicConfig>> AdminQueries::topic_config(std::strin
 }
 
 asio::awaitable<Result<wire::TopicStatsTable>> AdminQueries::topic_stats(std::string address, std::string topic) {
+  if (split_endpoint(address)) co_return co_await topic_stats_of_client(std::move(address), std::move(topic));
   wire::GetTopicStatsInfoRequestHeader header;
   header.topic = std::move(topic);
   auto response = co_await call_ok(address, wire::make_request(code::kGetTopicStatsInfo, header));
@@ -206,8 +214,10 @@ asio::awaitable<Result<std::optional<std::int64_t>>> AdminQueries::committed(std
 asio::awaitable<Result<wire::ConsumerConnection>> AdminQueries::consumer_connection(std::string address,
                                                                                     std::string group) {
   wire::GetConsumerConnectionListRequestHeader header;
-  header.consumer_group = std::move(group);
+  header.consumer_group = group;
   auto response = co_await call_ok(address, wire::make_request(code::kGetConsumerConnectionList, header));
+  if (!response && is_refusal(response.error()) && split_endpoint(address))
+    co_return co_await members_of_client(std::move(address), std::move(group));
   co_return body_of<wire::ConsumerConnection>(response, address);
 }
 

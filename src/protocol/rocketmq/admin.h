@@ -1,5 +1,6 @@
 // The requests by which administrators look at and change a cluster. Each function is one request, or one request of
-// every broker that it concerns; addresses are those of brokers in a route or in cluster_info().
+// every broker that it concerns; addresses are those of brokers in a route or in cluster_info(), or have the form of
+// behind_endpoint() in client_endpoint.h.
 #pragma once
 
 #include <boost/asio/awaitable.hpp>
@@ -94,6 +95,7 @@ class AdminQueries {
   boost::asio::awaitable<Result<int>> protocol_version(std::string address, std::string topic);
   boost::asio::awaitable<Result<std::int64_t>> min_offset(std::string address, std::string topic,
                                                           std::int32_t queue_id);
+  boost::asio::awaitable<Result<std::int64_t>> max_offset(std::string address, MessageQueue queue);
   // QUERY_CONSUME_QUEUE: up to `count` index entries from `offset`.
   boost::asio::awaitable<Result<wire::QueryConsumeQueueResponseBody>> queue_index(std::string address,
                                                                                   MessageQueue queue,
@@ -112,6 +114,8 @@ class AdminQueries {
   boost::asio::awaitable<Result<std::set<std::pair<std::string, std::string>>>> pop_groups(std::string address);
 
  private:
+  boost::asio::awaitable<Result<wire::TopicStatsTable>> topic_stats_of_client(std::string address, std::string topic);
+  boost::asio::awaitable<Result<wire::ConsumerConnection>> members_of_client(std::string address, std::string group);
   boost::asio::awaitable<Result<wire::Command>> call(std::string address, wire::Command request);
   boost::asio::awaitable<Result<wire::Command>> call_ok(std::string address, wire::Command request);
 

@@ -1,5 +1,6 @@
 // The AdminQueries that look into queues and subscriptions without changing them.
 #include "rocketmq/admin.h"
+#include "rocketmq/client_endpoint.h"
 #include "wire/bodies/assignment.h"
 #include "wire/body_json.h"
 #include "wire/codes.h"
@@ -54,6 +55,53 @@ boost::asio::awaitable<Result<std::int64_t>> AdminQueries::min_offset(std::strin
   const auto header = wire::decode_header<wire::GetMinOffsetResponseHeader>(response->fields);
   if (!header) co_return std::unexpected(header.error());
   co_return std::max<std::int64_t>(0, header->offset);
+}
+
+boost::asio::awaitable<Result<std::int64_t>> AdminQueries::max_offset(std::string address, MessageQueue queue) {
+  wire::GetMaxOffsetRequestHeader request;
+  request.topic = std::move(queue.topic);
+  request.queue_id = queue.queue_id;
+  const auto response = co_await call_ok(address, wire::make_request(wire::request_code::kGetMaxOffset, request));
+  if (!response) co_return std::unexpected(response.error());
+  const auto header = wire::decode_header<wire::GetMaxOffsetResponseHeader>(response->fields);
+  if (!header) co_return std::unexpected(header.error());
+  co_return std::max<std::int64_t>(0, header->offset);
+}
+
+// For retry and dead-letter topics, which have few queues.
+boost::asio::awaitable<Result<wire::TopicStatsTable>> AdminQueries::topic_stats_of_client(std::string address,
+                                                                                          std::string topic) {
+  const std::string broker = split_endpoint(address).value_or(BrokerBehindEndpoint{}).broker;
+  const auto route = co_await cluster_->route(topic, Freshness::cached, deadline_);
+  if (!route) co_return std::unexpected(route.error());
+  const wire::QueueData* queues = route->find_queues(broker);
+  if (queues == nullptr) co_return fail(Errc::not_found, "broker {} does not have topic {}", broker, topic);
+  wire::TopicStatsTable stats;
+  for (std::int32_t id = 0; id < queues->read_queue_nums; ++id) {
+    const MessageQueue queue{broker, id, topic};
+    const auto begin = co_await min_offset(address, topic, id);
+    if (!begin) co_return std::unexpected(begin.error());
+    const auto end = co_await max_offset(address, queue);
+    if (!end) co_return std::unexpected(end.error());
+    stats.offset_table[queue].min_offset = *begin;
+    stats.offset_table[queue].max_offset = *end;
+  }
+  co_return stats;
+}
+
+// A consumer may list its group's members, but not their subscriptions. An empty group gets an error, not a list.
+boost::asio::awaitable<Result<wire::ConsumerConnection>> AdminQueries::members_of_client(std::string address,
+                                                                                         std::string group) {
+  wire::Command request = wire::make_request(wire::request_code::kGetConsumerListByGroup);
+  request.fields.add("consumerGroup", group);
+  const auto response = co_await call_ok(address, std::move(request));
+  if (!response) co_return std::unexpected(response.error());
+  const auto members = wire::decode_body<wire::GetConsumerListByGroupResponseBody>(response->body);
+  if (!members) co_return std::unexpected(members.error());
+  wire::ConsumerConnection connection;
+  connection.consume_type.clear();
+  for (const std::string& id : members->consumer_id_list) connection.connection_set.push_back({{}, id});
+  co_return connection;
 }
 
 boost::asio::awaitable<Result<wire::QueryConsumeQueueResponseBody>> AdminQueries::queue_index(std::string address,

@@ -6,6 +6,8 @@
 
 #include "base/sweep.h"
 #include "net/endpoint.h"
+#include "queueing/topic_names.h"
+#include "rocketmq/client_endpoint.h"
 #include "rocketmq/wakeup.h"
 #include "wire/bodies/route.h"
 #include "wire/body.h"
@@ -70,7 +72,7 @@ Error error_of_response(const wire::Command& response, std::string_view what) {
 Error error_of_name_server(const wire::Command& response, std::string_view address) {
   Error error = error_of_response(response, address.empty() ? "name server" : fmt::format("name server {}", address));
   if (error.code == Errc::unimplemented)
-    error.message += ": is this the address of a broker? name servers listen on 9876 as a rule";
+    error.message += ": is this the address of a broker or a proxy? name servers listen on 9876 as a rule";
   return error;
 }
 
@@ -79,9 +81,15 @@ Cluster::Cluster(asio::io_context& io, ClusterConfig config, std::vector<std::st
   remoting::ClientConfig client;
   client.connect_timeout = config_.connect_timeout;
   client.tls = config_.tls;
-  if (config_.credentials) {
-    signing_ = std::make_shared<wire::Credentials>(*config_.credentials);
-    client.sign = [credentials = signing_](wire::Command& request) { wire::sign(request, *credentials); };
+  if (config_.credentials) signing_ = std::make_shared<wire::Credentials>(*config_.credentials);
+  if (signing_ || !config_.namespace_v2.empty()) {
+    client.sign = [credentials = signing_, name_space = config_.namespace_v2](wire::Command& request) {
+      if (!name_space.empty()) {
+        request.fields.set("nsd", "true");
+        request.fields.set("ns", name_space);
+      }
+      if (credentials) wire::sign(request, *credentials);
+    };
   }
   client_ = std::make_unique<remoting::Client>(io_, std::move(client));
   queries_ = std::make_unique<NameServers>(io_, *client_, name_servers_,
@@ -90,11 +98,15 @@ Cluster::Cluster(asio::io_context& io, ClusterConfig config, std::vector<std::st
 }
 
 Result<std::shared_ptr<Cluster>> Cluster::create(asio::io_context& io, ClusterConfig config) {
-  auto endpoints = net::parse_endpoints(config.name_servers);
+  auto endpoints = net::parse_endpoints(without_scheme(config.name_servers));
   if (!endpoints) return std::unexpected(in_context("name servers", endpoints.error()));
   std::vector<std::string> addresses;
   for (const net::Endpoint& endpoint : *endpoints) addresses.push_back(net::to_string(endpoint));
   return std::shared_ptr<Cluster>(new Cluster(io, std::move(config), std::move(addresses)));
+}
+
+std::string Cluster::full_name(std::string_view name) const {
+  return queueing::with_namespace(instance_of(config_.name_servers), name);
 }
 
 std::chrono::milliseconds Cluster::time_for_a_request(Deadline deadline) const {
@@ -129,7 +141,7 @@ asio::awaitable<Result<MergedResponse>> Cluster::query_name_servers(wire::Comman
   };
   const auto pending = std::make_shared<Pending>(io_);
   if (const auto time = time_for_a_request(deadline); time == std::chrono::milliseconds::zero()) {
-    pending->result = fail(Errc::unavailable, "no time was left");
+    pending->result = fail(Errc::unavailable, "the deadline has passed");
   } else {
     queries_->query(request, time, [pending](Result<MergedResponse> result) {
       pending->result = std::move(result);

@@ -27,6 +27,7 @@ struct ClusterConfig {
   std::string name_servers = "127.0.0.1:9876";  // "host:port;host:port", names or addresses
   std::optional<wire::Credentials> credentials;
   std::shared_ptr<net::TlsContext> tls;
+  std::string namespace_v2{};  // Sent in the header of every request, as by the Java client's setNamespaceV2().
   std::chrono::milliseconds connect_timeout{3'000};
   std::chrono::milliseconds request_timeout{3'000};
   std::chrono::milliseconds route_max_age{30'000};  // Java's pollNameServerInterval
@@ -82,6 +83,8 @@ class Cluster {
   GroupRequests& group_requests() { return *group_requests_; }
   const ClusterConfig& config() const { return config_; }
   const std::vector<std::string>& name_servers() const { return name_servers_; }
+  // The name of a topic or group on the brokers: with the instance of a hosted endpoint as its namespace.
+  std::string full_name(std::string_view name) const;
   // Signs with these from the next request on. Only for a cluster that was made with credentials.
   void rotate(wire::Credentials credentials) {
     if (signing_) *signing_ = std::move(credentials);

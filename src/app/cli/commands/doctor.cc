@@ -84,6 +84,7 @@ Result<doctor::Findings> check_manifest(const DoctorOptions& options) {
     ConnectionOptions connection = options.connection;
     if (!manifest.name_servers) connection.name_servers = triggers::normal_addresses(trigger.name_servers);
     connection.tls = trigger.tls;
+    connection.namespace_v2 = trigger.namespace_v2;
     if (trigger.credentials.empty()) {
       connection.access_key = trigger.access_key;
       connection.secret_key = trigger.secret_key;

@@ -16,6 +16,7 @@
 #include "net/run_loop.h"
 #include "net/scope.h"
 #include "net/shutdown.h"
+#include "queueing/topic_names.h"
 
 namespace gantry::cli {
 namespace {
@@ -107,6 +108,20 @@ settings::List group_filters(lag::MessageFilter::Type type, exporter::Config& co
   return {set, "TOPIC@GROUP=EXPRESSION"};
 }
 
+settings::List named_pairs(exporter::Config& config) {
+  const auto set = [&config](const std::vector<std::string>& values) -> Result<void> {
+    for (const std::string& text : values) {
+      const std::size_t at = text.find('@');
+      if (at == std::string::npos || !queueing::is_valid_topic(text.substr(0, at)) ||
+          !queueing::is_valid_group(text.substr(at + 1)))
+        return fail(Errc::invalid_argument, "expected TOPIC@GROUP, got {}", text);
+      config.named_pairs.emplace_back(text.substr(0, at), text.substr(at + 1));
+    }
+    return {};
+  };
+  return {set, "TOPIC@GROUP"};
+}
+
 Result<std::chrono::milliseconds> to_milliseconds(std::int64_t ms) { return std::chrono::milliseconds(ms); }
 
 settings::Table exporter_settings(ExporterOptions& options) {
@@ -155,6 +170,7 @@ settings::Table rocketmq_exporter_settings(exporter::Config& c) {
       {"--tag-filter", "a group's tags, so that its lag is filtered also without consumers (repeatable)",
        group_filters(lag::MessageFilter::Type::tag, c)},
       {"--sql-filter", "the same for an SQL92 filter (repeatable)", group_filters(lag::MessageFilter::Type::sql, c)},
+      {"--group", "a group to read at a proxy or hosted endpoint, which lists none (repeatable)", named_pairs(c)},
       {"--expected-brokers", "omit lag that a missing one of these brokers might hold",
        List{store_parsed(c.expected_brokers, to_names), "NAME,NAME", true}},
   };

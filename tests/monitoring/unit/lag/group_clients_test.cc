@@ -34,7 +34,7 @@ TEST(GroupClients, GivenConsumersThatHangThenAllOfThemTogetherHaveOneDeadline) {
   ASSERT_EQ(clients->clients.size(), 5U);
   EXPECT_THAT(clients->clients.front().why, HasSubstr("c-1 does not tell its queues"));
   EXPECT_FALSE(clients->clients.back().queues);
-  EXPECT_THAT(clients->clients.back().why, HasSubstr("c-5 was not asked for its queues: no time was left"));
+  EXPECT_THAT(clients->clients.back().why, HasSubstr("c-5 was not asked for its queues: the deadline had passed"));
   cluster->stop();
 }
 

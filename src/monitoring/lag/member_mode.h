@@ -1,0 +1,55 @@
+// Asks a few members of a group how they consume now. A broker only shows that the group has used POP, which stays true
+// after the group has gone back to pulling, and does not show whether the POP is orderly.
+//
+// Use it on the thread of the cluster's io_context; it must outlive its calls.
+#pragma once
+
+#include <boost/asio/awaitable.hpp>
+#include <chrono>
+#include <map>
+#include <memory>
+#include <set>
+#include <string>
+#include <utility>
+
+#include "backlog/reading.h"
+#include "rocketmq/cluster.h"
+#include "wire/bodies/consumer.h"
+
+namespace gantry::lag {
+
+// In a group whose members differ, the highest value applies.
+enum class MemberMode { unknown, classic, orderly_pop, shared_pop };
+
+// Reads a member's response to GET_CONSUMER_RUNNING_INFO. Pure.
+MemberMode mode_in(const wire::ConsumerRunningInfo& info, const std::string& topic);
+
+// The reports of a group that is only known to be orderly.
+std::shared_ptr<const ConsumerReports> orderly_reports();
+
+class MemberModeReader {
+ public:
+  struct Target {
+    std::string address, topic, group;  // The address of a broker that lists the members.
+  };
+
+  explicit MemberModeReader(std::shared_ptr<rocketmq::Cluster> cluster) : cluster_(std::move(cluster)) {}
+
+  // The result is cached. A group without members keeps its last mode.
+  boost::asio::awaitable<MemberMode> read(Target target, std::set<std::string> members, rocketmq::Deadline deadline);
+
+ private:
+  struct Finding {
+    MemberMode mode = MemberMode::unknown;
+    std::string witness;     // The member that has reported the mode.
+    std::string last_asked;  // Members take turns, because those without a queue cannot tell.
+    std::chrono::steady_clock::time_point asked_at{};
+  };
+
+  boost::asio::awaitable<MemberMode> ask(Target target, std::string member, std::chrono::milliseconds timeout);
+
+  std::shared_ptr<rocketmq::Cluster> cluster_;
+  std::map<std::pair<std::string, std::string>, Finding> findings_;  // By topic and group.
+};
+
+}  // namespace gantry::lag

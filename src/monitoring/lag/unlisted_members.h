@@ -1,0 +1,47 @@
+// Notices consumers that no broker lists, such as those behind Apache's proxy: their group's offsets advance. Pure.
+#pragma once
+
+#include <chrono>
+#include <cstdint>
+#include <map>
+#include <string>
+#include <utility>
+
+namespace gantry::lag {
+
+class UnlistedMembers {
+ public:
+  using Time = std::chrono::steady_clock::time_point;
+
+  static constexpr std::chrono::minutes kKeptFor{10};  // After the last advance.
+  static constexpr std::size_t kGroupsMax = 50'000;    // Then all are forgotten.
+
+  // Takes a reading with the sum of the group's offsets, and returns whether the group has unlisted members. One advance
+  // is not enough: it can be an offset reset, or the last commit of a member that has left.
+  bool update(const std::string& topic, const std::string& group, bool is_listed, std::uint64_t progress, Time now) {
+    const std::pair key(topic, group);
+    if (is_listed) {
+      groups_.erase(key);
+      return false;
+    }
+    if (groups_.size() >= kGroupsMax) groups_.clear();
+    Group& seen = groups_.try_emplace(key, Group{progress, now}).first->second;
+    if (now - seen.advanced_at >= kKeptFor) seen.advances = 0;
+    if (std::exchange(seen.progress, progress) < progress) {
+      seen.advanced_at = now;
+      if (seen.advances < 2) ++seen.advances;
+    }
+    return seen.advances == 2;
+  }
+
+ private:
+  struct Group {
+    std::uint64_t progress = 0;
+    Time advanced_at;
+    int advances = 0;
+  };
+
+  std::map<std::pair<std::string, std::string>, Group> groups_;  // By topic and group.
+};
+
+}  // namespace gantry::lag
