@@ -5,6 +5,18 @@
 #include "triggers/definition.h"
 
 namespace gantry::scaler {
+namespace {
+
+// KEDA calls IsActive only after GetMetrics has succeeded. A value for one replica cannot shrink a workload that has none.
+bool awaits_first_worker(Questions& questions, const ScaledObjectRef& ref, const triggers::TriggerRead& read) {
+  if (read.value.active != true) return false;
+  const auto workload = questions.replicas ? questions.replicas->workload_of(ref.namespace_, ref.name) : std::nullopt;
+  if (workload) return workload->desired == 0;
+  return std::ranges::any_of(read.readings, [](const auto& one) { return one && one->is_unattended; }) &&
+         std::ranges::none_of(read.readings, [](const auto& one) { return one && one->consumers > 0; });
+}
+
+}  // namespace
 
 boost::asio::awaitable<Result<double>> get_metrics(Questions& questions, ScaledObjectRef ref, std::string metric_name) {
   auto trigger = parse_trigger(questions, ref);
@@ -20,10 +32,15 @@ boost::asio::awaitable<Result<double>> get_metrics(Questions& questions, ScaledO
   pass_workload(questions, ref, **trigger);
   const auto read = co_await (*trigger)->read(questions.reader->reading_max_age(**trigger));
   Result<double> value = fail(Errc::internal, "{} is not among what was read", metric_name);
+  std::string unknown;
   if (!read) {
     value = std::unexpected(read.error());
   } else if (const scaling::MetricReading* metric = read->value.find(metric_name)) {
-    if (!metric->value) {
+    if (!metric->value && awaits_first_worker(questions, ref, *read)) {
+      value = std::ranges::find(specs, metric_name, &scaling::MetricSpec::name)->target;
+      unknown = fmt::format("{} is unknown, but a known backlog starts one replica: {}", metric_name,
+                            metric->value.error());
+    } else if (!metric->value) {
       value = fail(Errc::unavailable, "{} of {}/{} is unknown: {}", metric_name, ref.namespace_, ref.name,
                    metric->value.error());
     } else if (!std::isfinite(*metric->value) || *metric->value < 0) {
@@ -33,7 +50,7 @@ boost::asio::awaitable<Result<double>> get_metrics(Questions& questions, ScaledO
       value = *metric->value;
     }
   }
-  record(questions, ref, &(*trigger)->info(), &read, value ? std::string() : value.error().message);
+  record(questions, ref, &(*trigger)->info(), &read, value ? unknown : value.error().message);
   co_return value;
 }
 
