@@ -49,7 +49,7 @@ const Schema<TriggerAuthentication>& authentication_spec_schema() {
                     list_of(target_ref_schema().reader()))
           .optional("env", &TriggerAuthentication::env, list_of(env_schema().reader()))
           .ignored({"podIdentity", "filePath", "hashiCorpVault", "azureKeyVault", "gcpSecretManager",
-                    "awsSecretManager", "boundServiceAccountToken", "oauth2"});
+                    "awsSecretManager", "boundServiceAccountToken", "oauth2", "azureServicePrincipal"});
   return schema;
 }
 

@@ -210,7 +210,11 @@ asio::awaitable<Result<void>> Client::watch(http::LineStream& stream, std::strin
   if (!status) co_return std::unexpected(status.error());
   if (*status == 200) co_return Result<void>{};
   const std::string body = co_await stream.rest();
-  co_return std::unexpected(on_failure(*status, body));
+  Error error = on_failure(*status, body);
+  // Only a new list helps if the server has never reached this version. One that is busy still has it.
+  if (body.contains("ResourceVersionTooLarge")) error.code = Errc::cancelled;
+  if (*status == 429) error.code = Errc::unavailable;
+  co_return std::unexpected(std::move(error));
 }
 
 }  // namespace gantry::kube_api

@@ -16,6 +16,7 @@ using Clock = std::chrono::steady_clock;
 
 // A shorter watch without events has failed, as in Kubernetes' own client.
 constexpr std::chrono::milliseconds kWatchTimeMin{1'000};
+constexpr std::chrono::seconds kRetryAfterMax{120};
 
 class Watch::Loop : public std::enable_shared_from_this<Loop> {
  public:
@@ -59,7 +60,7 @@ class Watch::Loop : public std::enable_shared_from_this<Loop> {
         spdlog::warn("watching {}: {}; trying again", config_.path, done.error().message);
       }
       error_ = logged_ = done.error().message;
-      co_await scope_.sleep(pause);
+      co_await scope_.sleep(std::max<std::chrono::milliseconds>(pause, std::exchange(retry_after_, {})));
       pause = std::min(pause * 2, config_.retry_max);
     }
   }
@@ -74,7 +75,10 @@ class Watch::Loop : public std::enable_shared_from_this<Loop> {
     if (scope_.is_cancelled()) co_return Result<void>{};
     ListOptions options = config_.list;
     auto opened = co_await client_->watch(stream_, config_.path, std::move(options), version_);
-    if (!opened) co_return opened;
+    if (!opened) {
+      retry_after_ = std::min(stream_.retry_after(), kRetryAfterMax);
+      co_return opened;
+    }
     const Clock::time_point opened_at = Clock::now();
     const std::string first_version = version_;
     fresh_at_ = opened_at;
@@ -128,7 +132,8 @@ class Watch::Loop : public std::enable_shared_from_this<Loop> {
       const json::value* code = object->if_contains("code");
       const int status = code != nullptr && code->is_int64() ? static_cast<int>(code->get_int64()) : 500;
       const std::string_view message = text_of(*object, "message");
-      return std::unexpected(Error{status == 410 ? Errc::cancelled : Errc::unavailable,
+      const bool needs_list = status == 410 || message.contains("Too large resource version");
+      return std::unexpected(Error{needs_list ? Errc::cancelled : Errc::unavailable,
                                    fmt::format("the API server ends the watch: {}", message)});
     }
     const json::object* metadata = object_of(*object, "metadata");
@@ -152,6 +157,7 @@ class Watch::Loop : public std::enable_shared_from_this<Loop> {
   std::string version_;  // empty: to be listed
   std::string error_ = "not listed yet";
   std::optional<Clock::time_point> fresh_at_;
+  std::chrono::seconds retry_after_{};  // As the API server has requested.
   std::string logged_;   // the last error in the log
   bool worked_ = false;  // The last watch delivered an event, or stayed open.
   bool started_ = false;

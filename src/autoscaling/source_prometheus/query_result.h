@@ -19,4 +19,8 @@ Result<std::optional<double>> parse_query_result(int status, std::string_view bo
 
 triggers::TriggerRead reading_of(const Options& options, const Result<std::optional<double>>& result);
 
+// Adds what a successful response says of its own completeness. Thanos reports a failed store as a warning, and
+// VictoriaMetrics as isPartial.
+void note_partial_response(const Options& options, std::string_view body, triggers::TriggerRead& read);
+
 }  // namespace gantry::source_prometheus

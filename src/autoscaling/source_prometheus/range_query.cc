@@ -28,6 +28,8 @@ class RangeParts {
       joined.insert(joined.end(), values->get_array().begin(), values->get_array().end());
     }
     add_warnings(document->get_object().if_contains("warnings"));
+    if (const auto* partial = document->get_object().if_contains("isPartial"); partial != nullptr && *partial == true)
+      warnings_.emplace("the response is partial, so values may be too low");
     return {};
   }
 

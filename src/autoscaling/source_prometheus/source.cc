@@ -71,7 +71,9 @@ class PrometheusSource : public triggers::Source, public std::enable_shared_from
     const auto response =
         co_await responses_->get(options.url, std::move(request), std::max(max_age, kQueryIntervalMin));
     if (!response) co_return reading_of(options, std::unexpected(response.error()));
-    co_return reading_of(options, parse_query_result((*response)->status, (*response)->body));
+    triggers::TriggerRead read = reading_of(options, parse_query_result((*response)->status, (*response)->body));
+    note_partial_response(options, (*response)->body, read);
+    co_return read;
   }
 
  private:

@@ -8,6 +8,7 @@
 #include <boost/beast/core/tcp_stream.hpp>
 #include <boost/beast/http.hpp>
 
+#include "base/parse_number.h"
 #include "base/redaction.h"
 #include "http/persistent_client.h"
 #include "http/request_secrets.h"
@@ -25,6 +26,8 @@ namespace bhttp = boost::beast::http;
 using boost::system::error_code;
 
 namespace {
+
+constexpr std::uint32_t kResponseHeaderBytesMax = 64 * 1024;  // A login proxy can set many cookies.
 
 constexpr std::size_t kErrorBodyBytesMax = 256 * 1024;  // The rest is dropped, which bounds the cost of redaction.
 
@@ -138,6 +141,7 @@ asio::awaitable<Result<GetResult>> round_trip(std::shared_ptr<Wire> wire, std::s
   error_code error;
   beast::flat_buffer buffer;
   bhttp::response_parser<bhttp::string_body> parser;
+  parser.header_limit(kResponseHeaderBytesMax);
   parser.body_limit(body_bytes_max);
   co_await bhttp::async_read(*wire->stream, buffer, parser, asio::redirect_error(asio::use_awaitable, error));
   if (error) co_return std::unexpected(failed(wire->url, "read from", error));
@@ -218,11 +222,18 @@ asio::awaitable<Result<int>> LineStream::open(std::string url, LineOptions optio
   auto asked = co_await ask(parts->wire, std::move(url), deadline);
   if (!asked) co_return std::unexpected(asked.error());
   error_code error;
+  parts->parser.header_limit(kResponseHeaderBytesMax);
   parts->parser.body_limit(boost::none);
   co_await bhttp::async_read_header(*parts->wire->stream, parts->buffer, parts->parser,
                                     asio::redirect_error(asio::use_awaitable, error));
   if (error) co_return std::unexpected(failed(parts->wire->url, "read from", error));
   co_return static_cast<int>(parts->parser.get().result_int());
+}
+
+std::chrono::seconds LineStream::retry_after() const {
+  if (!parts_) return {};
+  const std::string_view text = parts_->parser.get()[bhttp::field::retry_after];
+  return std::chrono::seconds(parse_number<std::uint16_t>(text).value_or(0));
 }
 
 asio::awaitable<Result<std::optional<std::string>>> LineStream::next() {

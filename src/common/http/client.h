@@ -60,6 +60,8 @@ class LineStream {
   boost::asio::awaitable<Result<std::optional<std::string>>> next();
   boost::asio::awaitable<std::string> rest();
   // Whatever waits ends with an error; may be called from anywhere on the io_context.
+  // The response's Retry-After in seconds, or zero.
+  std::chrono::seconds retry_after() const;
   void close();
 
  private:

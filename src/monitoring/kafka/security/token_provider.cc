@@ -115,7 +115,15 @@ Result<IssuedToken> TokenProvider::request_token(const ConnectionSettings& setti
       secret_in_body_ = secret_in_body;
       return parse_token_response(response->body, std::chrono::system_clock::now());
     }
+    if (response->status == 429 || response->status >= 500)
+      return fail(Errc::unavailable, "HTTP status {}; the token endpoint is unavailable or busy", response->status);
     if (status == 0) status = response->status;
+    // Only the codes of RFC 6749 are quoted, because a response can repeat the secret.
+    for (const std::string_view code : {"invalid_scope", "unauthorized_client", "unsupported_grant_type"}) {
+      if (response->body.contains(code))
+        return fail(Errc::unauthenticated, "HTTP status {} with the error {}; check the client's scopes and grants",
+                    response->status, code);
+    }
   }
   return fail(Errc::unauthenticated, "HTTP status {}; check the client id, secret and scopes", status);
 }
