@@ -2,6 +2,7 @@
 
 #include <spdlog/spdlog.h>
 
+#include "base/invariant.h"
 #include "store/log_files.h"
 
 namespace gantry::store {
@@ -46,6 +47,8 @@ rocksdb::IOStatus LogWriter::write(const LogWrite& write) {
     status = append(segment);
     if (!status.ok()) return status;
   }
+  if (!invariant(write.segments.empty() || base_ + size_ == write.end, "messages are written where the index expects"))
+    return rocksdb::IOStatus::IOError("the log and its index disagree");
   if (!sync_) return status;
   status = file_->Sync({}, nullptr);
   if (status.ok() && directory_changed_) {
@@ -111,7 +114,7 @@ void LogWriter::sync_in_background() {
     for (auto& [file, end] : files) {
       const auto status = file->Sync({}, nullptr);
       if (!status.ok() && !sync_failed_.exchange(true))
-        spdlog::error("store: the disk did not take what was written to the log: {}", status.ToString());
+        spdlog::error("store: syncing the log to disk failed: {}", status.ToString());
       if (!sync_failed_ && end > synced_to()) synced_to_.store(end, std::memory_order_release);
       file.reset();  // closes it, unless it is written on
     }

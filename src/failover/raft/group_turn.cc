@@ -1,5 +1,6 @@
 #include <utility>
 
+#include "base/invariant.h"
 #include "raft/group_impl.h"
 
 namespace gantry::raft {
@@ -105,7 +106,13 @@ Result<void> Group::Impl::handle_ready(Output& output, const SendEarly& send_ear
 }
 
 Result<void> Group::Impl::write(const Node::Ready& ready, Output& output) {
-  if (ready.hard_state) hard_state = *ready.hard_state;
+  if (const auto& next = ready.hard_state) {
+    invariant(next->term >= hard_state.term, "a node's term never decreases");
+    invariant(next->term > hard_state.term || hard_state.vote == 0 || next->vote == hard_state.vote,
+              "a node votes once in a term");
+    hard_state = *next;
+  }
+  invariant(ready.entries.empty() || ready.entries.front().index > handed_out, "a committed entry is never replaced");
   if (ready.snapshot) {
     if (auto installed = install(*ready.snapshot, output); !installed) return installed;
   }
