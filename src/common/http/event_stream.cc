@@ -39,7 +39,7 @@ bool EventStream::push(std::string_view event, std::string_view data) { return w
 bool EventStream::write(std::string_view text) {
   if (!open_ || closing_) return false;
   if (unsent_.size() + in_flight_.size() + text.size() > unsent_bytes_max_) {
-    spdlog::info("dropped a listener of events that does not keep up: {} bytes wait",
+    spdlog::info("closed an event stream whose client reads too slowly: {} bytes were waiting",
                  unsent_.size() + in_flight_.size());
     close();
     return false;

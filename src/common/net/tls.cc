@@ -136,7 +136,8 @@ Result<std::shared_ptr<TlsContext>> TlsContext::client(const TlsFiles& files) {
     context->set_verify_mode(ssl::verify_peer);
   } else {
     spdlog::warn(
-        "TLS: certificates of servers are not verified, as asked; anyone on the way can read and change messages");
+        "TLS: server certificates are not verified, as configured; anyone on the network path can read and change "
+        "messages");
     context->set_verify_mode(ssl::verify_none);
   }
   return std::shared_ptr<TlsContext>(new TlsContext(std::move(*context), files));

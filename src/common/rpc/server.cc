@@ -143,7 +143,7 @@ class Server::Impl final : public CallTable, public std::enable_shared_from_this
 
   void accepted(tcp::socket socket, const tcp::endpoint& remote) {
     if (const std::size_t open = connections_.size() + preambles_.size(); open >= config_.limits.connections_max) {
-      if (log_limit_.admit()) spdlog::warn("refused a gRPC connection of {}: {} are open", net::to_string(remote), open);
+      if (log_limit_.admit()) spdlog::warn("rejected a gRPC connection from {}: the limit of {} is reached", net::to_string(remote), open);
       return;
     }
     boost::system::error_code ignored;

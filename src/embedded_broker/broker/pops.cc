@@ -433,14 +433,14 @@ void Pops::finish_revival(const Key& key, std::uint64_t state, queueing::PopBatc
 
 void Pops::not_revived(const Key& key, std::int64_t offset, const Error& error) {
   if (error.code == Errc::corrupt) {  // said once for each: it is lost to the group
-    spdlog::error("broker: group {} does not get topic {} queue {} offset {} again: its record is damaged: {}",
+    spdlog::error("broker: group {} gets no redelivery of topic {} queue {} offset {}: its record is damaged: {}",
                   key.group, key.topic, key.queue_id, offset, error.message);
     return;
   }
   const auto left_out = not_revived_log_.admit();
   if (!left_out) return;
   spdlog::warn(
-      "broker: topic {} queue {} offset {} cannot come back to group {} yet: {} ({} more since the last such "
+      "broker: topic {} queue {} offset {} cannot be redelivered to group {} yet: {} ({} more since the last such "
       "line)",
       key.topic, key.queue_id, offset, key.group, error.message, *left_out);
 }

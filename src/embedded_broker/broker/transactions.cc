@@ -115,7 +115,8 @@ void Transactions::check() {
     if (half->second.next_check_ms > now_ms) continue;
     half->second.next_check_ms = now_ms + kCheckIntervalMs;
     if (half->second.checks >= config_.transaction_checks_max) {
-      spdlog::warn("broker: half message at offset {} is given up: its producers did not decide in {} checks",
+      spdlog::warn("broker: half message at offset {} is discarded: no producer committed or rolled it back in {} "
+                   "checks",
                    half->first, half->second.checks);
       forget(half->first);
     } else if (!ask(half->first, half->second)) {

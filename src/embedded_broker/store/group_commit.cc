@@ -86,7 +86,8 @@ void GroupCommit::keep_unsaved(std::string_view key, std::optional<std::string_v
     if (unsaved_.size() >= options_.unsaved_keys_max) {
       if (unsaved_left_out_++ == 0)
         spdlog::error(
-            "store: {} settings wait for the disk, further ones are lost when the broker stops: free some space",
+            "store: {} settings are waiting to be written, and further changes will be lost when the broker stops; "
+            "free disk space",
             unsaved_.size());
       return;
     }
@@ -224,7 +225,7 @@ void GroupCommit::fail_group(Group& group, const Error& error) {
 }
 
 void GroupCommit::enter_broken(Error error) {
-  spdlog::error("store: {}; messages are refused until it takes writes again, reads go on", error.message);
+  spdlog::error("store: {}; sends are rejected until the disk accepts writes again; reads continue", error.message);
   broken_ = std::move(error);
   owner_.rolled_back();
   retry_after(kRetryInterval);
@@ -256,7 +257,7 @@ rocksdb::Status GroupCommit::catch_up() {
 void GroupCommit::retry() {
   if (!broken_) return;
   if (catch_up().ok()) {
-    spdlog::info("store: the disk takes writes again, {} settings caught up", unsaved_.size());
+    spdlog::info("store: the disk accepts writes again; wrote {} pending settings", unsaved_.size());
     if (unsaved_left_out_ != 0)
       spdlog::error("store: {} changes of settings were beyond the limit and are not on the disk", unsaved_left_out_);
     unsaved_left_out_ = 0;

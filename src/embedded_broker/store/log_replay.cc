@@ -39,10 +39,10 @@ Result<void> LogReplay::run() {
   }
   if (auto written = write(); !written) return written;
   if (messages_ + without_queue_ != 0)
-    spdlog::info("store: {} messages of the log were indexed again, {} of queues that are gone left out", messages_,
+    spdlog::info("store: {} messages of the log were indexed again; skipped {} of deleted queues", messages_,
                  without_queue_);
   if (all > end_)
-    spdlog::warn("store: the last {} bytes of the log are no complete write, they are cut off", all - end_);
+    spdlog::warn("store: the last {} bytes of the log are an incomplete write, and were truncated", all - end_);
   return {};
 }
 
@@ -65,7 +65,7 @@ Result<void> LogReplay::replay_file(std::size_t file, std::uint64_t from) {
   const std::uint64_t base = state_.files.files()[file].base;
   const auto damaged = [&](std::uint64_t at, std::uint64_t bytes) {
     const std::uint64_t damaged_base = state_.files.files()[*state_.files.find(at)].base;
-    spdlog::error("store: {} is damaged: {} bytes at {} are no message; what lies behind is still read",
+    spdlog::error("store: {} is damaged: {} bytes at {} are not a message; the messages after them are still read",
                   state_.files.path(damaged_base), bytes, at - damaged_base);
   };
   // nobody was told of anything behind what is indexed that was not whole

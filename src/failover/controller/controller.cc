@@ -250,7 +250,8 @@ class Controller::Impl final : public ReplicatedLog {
     log_meter_.read();
     if (auto* raft = participation_.raft()) return raft->read(token);
     replica_.on_read(token,
-                     fail(Errc::unavailable, "this controller is of no group yet; its log says what it waits for"));
+                     fail(Errc::unavailable, "this controller has not joined a cluster yet; its log says what it is "
+                                             "waiting for"));
   }
   void applied(raft::Index index) override { participation_.raft()->applied(index); }
   void snapshot(raft::Index index, std::string bytes) override {

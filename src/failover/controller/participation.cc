@@ -147,7 +147,7 @@ void Participation::form(std::map<std::string, std::string> tokens) {
 void Participation::join(const Invitation& invitation) {
   spdlog::info("controller: taken into group {} as node {}", config_.group, invitation.node);
   if (identity_.node != 0 && identity_.node != invitation.node) {
-    spdlog::warn("controller: node {}, which it was to be before, was removed: its log is thrown away", identity_.node);
+    spdlog::warn("controller: node {}, this controller's earlier identity, was removed; discarding its log", identity_.node);
     twins_.stop();
     held_.reset();
     raft_.reset();

@@ -159,7 +159,7 @@ Result<void> FileLogStore::replay(std::vector<Found> segments) {
     }
   }
   if (replay.torn())
-    spdlog::info("raft: the last write to {} was not finished when this node ended; nobody was promised it",
+    spdlog::info("raft: the last write to {} was incomplete when this node stopped, and had not been acknowledged",
                  newest_->file().path());
   state_ = replay.content().state;
   places_ = std::move(replay.content().places);
@@ -247,7 +247,7 @@ std::uint64_t FileLogStore::first_needed() const {
 
 Result<std::uint64_t> FileLogStore::append(FrameKind kind, std::string_view content) {
   if (content.size() > LogSegment::content_bytes_max(options_.segment_bytes)) {
-    return fail(Errc::resource_exhausted, "a write of {} bytes to the log in {}: one has at most {}", content.size(),
+    return fail(Errc::resource_exhausted, "a write of {} bytes to the log in {} exceeds the limit of {}", content.size(),
                 options_.directory, LogSegment::content_bytes_max(options_.segment_bytes));
   }
   if (!newest_ || !newest_->fits(content.size())) {

@@ -14,7 +14,7 @@ std::string encode_preamble(bool tls, std::uint32_t version) {
 
 Result<std::uint8_t> decode_preamble(std::string_view bytes, std::uint32_t reads) {
   if (bytes.size() != kPreambleBytes || !bytes.starts_with(kMagic))
-    return fail(Errc::corrupt, "the connection does not begin as one of a Raft node");
+    return fail(Errc::corrupt, "the peer did not send a Raft handshake");
   ByteReader reader(bytes.substr(kMagic.size()));
   const auto version = reader.number<std::uint8_t>();
   if (version < kFirstVersion || version > reads) {

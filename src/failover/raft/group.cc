@@ -107,7 +107,7 @@ Result<void> Group::transfer(NodeId to) {
   if (g.failed) return std::unexpected(*g.failed);
   const auto* member = g.members.newest().find(to);
   if (member == nullptr || !member->voter || to == g.config.id) {
-    return fail(Errc::invalid_argument, "leadership can be given to another voter; node {} is none", to);
+    return fail(Errc::invalid_argument, "leadership can only go to another voter, and node {} is not one", to);
   }
   auto begun = g.checked(g.node->transfer(to));
   if (begun) {

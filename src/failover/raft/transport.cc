@@ -95,7 +95,7 @@ void Transport::accept(boost::asio::ip::tcp::socket socket, const boost::asio::i
   if (stopped_) return;
   if (intakes_.size() >= config_.intakes_max && !make_room()) {
     if (refused_log_.admit())
-      spdlog::warn("raft: refused a connection of {}: {} are open", net::to_string(remote), intakes_.size());
+      spdlog::warn("raft: rejected a connection from {}: the limit of {} is reached", net::to_string(remote), intakes_.size());
     return;
   }
   const std::uint64_t number = ++next_intake_;

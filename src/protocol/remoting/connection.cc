@@ -254,7 +254,7 @@ bool Connection::send_oneway(wire::Command request) {
   if (state_ == State::closed) return false;
   // a server's connection is closed at the limit, as one whose client reads nothing; behind a client's there are others' requests
   if (heard_ && slow(kOnewayPart)) {
-    if (dropped_log_.admit()) spdlog::warn("{} is slow to take requests: a one-way request is dropped", address_);
+    if (dropped_log_.admit()) spdlog::warn("{} reads too slowly, so a one-way request was dropped", address_);
     return false;
   }
   request.flag |= wire::Command::kOnewayFlag;

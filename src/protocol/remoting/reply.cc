@@ -54,7 +54,7 @@ wire::Command Reply::response(std::int32_t code, std::string_view remark) const 
 void Reply::send(wire::Command response) {
   if (ReplyObserver* observer = std::exchange(observer_, nullptr)) observer->answered(kind_, since_us_, response.code);
   if (!send_) {
-    if (answered_) spdlog::error("a request was answered twice; the second answer, code {}, is dropped", response.code);
+    if (answered_) spdlog::error("a request got two responses; the second, with code {}, was dropped", response.code);
     return;
   }
   response.opaque = opaque_;

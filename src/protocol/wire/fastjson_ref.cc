@@ -40,7 +40,7 @@ class Resolver {
     const json::value* target = path.is_string() ? find(path.get_string()) : nullptr;
     if (target == nullptr) return fail(Errc::corrupt, "JSON: a reference that leads nowhere");
     // what was seen before cannot contain this reference, unless it is circular
-    if (!take(*target)) return fail(Errc::resource_exhausted, "JSON: too much behind references");
+    if (!take(*target)) return fail(Errc::resource_exhausted, "JSON: the $ref references expand beyond the size limit");
     json::value copy = *target;
     value = std::move(copy);
     return resolve(value, depth + 1);

@@ -75,7 +75,7 @@ Result<std::optional<std::size_t>> frame_size(std::string_view bytes, const Fram
     if (bytes.starts_with("PRI "))
       return fail(Errc::corrupt, "a gRPC client has connected to the remoting port: give it the port of --grpc-listen");
     for (const std::string_view method : {"GET ", "POST", "PUT ", "HEAD", "HTTP"}) {
-      if (bytes.starts_with(method)) return fail(Errc::corrupt, "this is HTTP, and here RocketMQ's protocol is spoken");
+      if (bytes.starts_with(method)) return fail(Errc::corrupt, "expected RocketMQ remoting, but received HTTP");
     }
     return fail(Errc::resource_exhausted, "a frame of {} bytes is over the limit of {}", length,
                 limits.frame_bytes_max);

@@ -140,7 +140,7 @@ TEST_F(Controllers, GivenAMasterWhoseConnectionClosesThenAnotherInSyncIsMasterWi
     return info && info->master.master_broker_id == 2;
   }));
   // a node that has just stood still does not take the end of a connection for the end of its broker
-  const bool stood_still = (log(0) + log(1) + log(2)).find("nothing was done here") != std::string::npos;
+  const bool stood_still = (log(0) + log(1) + log(2)).find("this process was stalled") != std::string::npos;
   if (!stood_still) {
     EXPECT_THAT(log(0) + log(1) + log(2), HasSubstr("the connection of the master closed"));
   }

@@ -110,7 +110,7 @@ void Replica::notice_standstill() {
   if (at - std::exchange(active_at_, at) > kStoodStillMs) active_since_ = at;
   const MonotonicMs passed = ticked_ ? at - *ticked_ : 0;
   if (passed <= kStoodStillMs) return;
-  spdlog::warn("controller: nothing was done here for {} ms: is the machine overloaded, or was it suspended?", passed);
+  spdlog::warn("controller: this process was stalled for {} ms: is the machine overloaded, or was it suspended?", passed);
   liveness_.stood_still(passed, now());
   ticked_ = now();
   settled_at_ = std::max(settled_at_, now() + kSettledAfterMs);
@@ -211,9 +211,9 @@ void Replica::elsewhere(const Heartbeat& heartbeat) {
   }
   if (!elsewhere_log_.admit(net::LogLimit::Clock::time_point(std::chrono::milliseconds(now())))) return;
   spdlog::warn(
-      "controller: a broker at {} sends heartbeats as broker {} of {}, which is registered at {}: they do not count "
-      "while that one may live. Do two brokers use one id, as after copying a store? One that has moved registers "
-      "first, which ends this",
+      "controller: a broker at {} sends heartbeats as broker {} of {}, which is registered at {}: they are ignored "
+      "while the registered broker may be alive. Check whether two brokers use one ID, as after "
+      "copying a store. A broker that has moved registers again, which ends this warning",
       heartbeat.address, id, broker_name, state_.find(broker_name)->address_of(id));
 }
 
@@ -221,8 +221,8 @@ void Replica::refused(const Heartbeat& heartbeat) {
   ++heartbeats_refused_;
   if (!refused_log_.admit(net::LogLimit::Clock::time_point(std::chrono::milliseconds(now())))) return;
   spdlog::warn(
-      "controller: heartbeats of {} brokers are kept, so that one of broker {} of {} in {}, which is of no replica "
-      "set, is dropped; {} such heartbeats so far: who sends them?",
+      "controller: the limit of {} tracked brokers is reached, so a heartbeat of broker {} of {} in {}, which is in "
+      "no replica set, was dropped; {} dropped so far",
       liveness_.size(), heartbeat.broker_id, heartbeat.broker_name, heartbeat.cluster_name, heartbeats_refused_);
 }
 

@@ -43,7 +43,7 @@ MemberChanges::Operation* MemberChanges::start(std::string what, Done done) {
     return nullptr;
   }
   if (operation_) {
-    done(fail(Errc::resource_exhausted, "another change is under way ({}); one at a time", operation_->what));
+    done(fail(Errc::resource_exhausted, "another membership change is in progress ({}); wait until it ends", operation_->what));
     return nullptr;
   }
   ++number_;
@@ -77,7 +77,7 @@ void MemberChanges::plan(const raft::GroupStatus& status) {
   if (const auto to = operation_->plan.hand_over_to) {
     return env_.transfer(*to, of_this([this](const Result<void>& begun) {
       if (!begun) return finish(std::unexpected(begun.error()));
-      finish(fail(Errc::unavailable, "{} leads: the leadership is handed over first; try again",
+      finish(fail(Errc::unavailable, "{} is the leader, and is transferring the leadership first; try again",
                   operation_->request.name));
     }));
   }
@@ -108,7 +108,7 @@ void MemberChanges::remove() {
   change(
       {MemberChange::Kind::remove, id, ""}, [this, id] { return replica_.members().find(id) == nullptr; },
       [this, id] {
-        spdlog::info("controller: {} (node {}) is no member any more", operation_->result.name, id);
+        spdlog::info("controller: {} (node {}) is no longer a member", operation_->result.name, id);
         operation_->removed = fmt::format("node {} is removed, but ", id);
         if (operation_->plan.add) return add();
         finish(operation_->result);
@@ -124,7 +124,7 @@ void MemberChanges::add() {
   };
   change({MemberChange::Kind::add_learner, id, newcomer.address, newcomer.name, operation_->token}, is_it, [this, id] {
     const Member member = *replica_.members().find(id);
-    spdlog::info("controller: {} at {} is a member, node {}; a voter when it has caught up", member.name,
+    spdlog::info("controller: {} at {} is a member, node {}; it becomes a voter when it has caught up", member.name,
                  member.address, id);
     finish(member);
   });
@@ -203,7 +203,7 @@ void MemberChanges::promote_when_ready() {
   look_at_ = replica_.now() + kLookEveryMs;
   if (std::ranges::all_of(replica_.members().list, &Member::voter)) return;
   start("promote", [](const Result<Member>& done) {
-    if (!done) spdlog::warn("controller: a learner is not made a voter: {}", done.error().message);
+    if (!done) spdlog::warn("controller: cannot promote a learner to voter: {}", done.error().message);
   });
   status(of_this([this](const raft::GroupStatus& status) {
     const auto id = promotable(status);

@@ -43,12 +43,12 @@ Result<void> apply(Survivor& survivor, const raft::Entry& entry) {
 Result<Survivor> read_survivor(const std::string& directory) {
   std::error_code error;
   if (!std::filesystem::exists(directory + "/identity.json", error))
-    return fail(Errc::invalid_argument, "{} is no directory of a controller: it has no identity.json", directory);
+    return fail(Errc::invalid_argument, "{} is not a controller's data directory: it has no identity.json", directory);
   auto identity = load_identity(directory);
   if (!identity) return std::unexpected(identity.error());
   const raft::NodeId id = id_of(*identity);
   if (identity->stage != Identity::Stage::formed || id == 0) {
-    return fail(Errc::invalid_argument, "{} is of no member of a group: there is nothing to begin anew from",
+    return fail(Errc::invalid_argument, "{} does not belong to a cluster member, so it has no state to recover",
                 directory);
   }
   auto store = raft::FileLogStore::open({.directory = log_of(directory), .node = id});

@@ -78,7 +78,7 @@ asio::awaitable<void> BrokerDirectory::ask() {
       take(std::move(named), std::move(missing));
       co_return end_round(true);
     }
-    spdlog::warn("proxy: the name servers' answer cannot be read: {}", info.error().message);
+    spdlog::warn("proxy: the name servers' response cannot be decoded: {}", info.error().message);
   } else if (is_news) {
     spdlog::warn("proxy: {}; asked again every second",
                  answer ? fmt::format("the name server answers with code {}: {}", answer->code, answer->remark)
@@ -101,8 +101,8 @@ BrokerDirectory::Brokers BrokerDirectory::masters_missing_in(const Brokers& name
       for (const auto& [name, broker] : brokers_) {
         if (named.contains(name))
           spdlog::error(
-              "proxy: name server {} knows another broker {} than the one before: consumers that were not stopped take "
-              "their offsets along, and may miss messages: restart them, and set their offsets back",
+              "proxy: name server {} lists a different broker {} than before. Running consumers keep their old "
+              "offsets and may miss messages; restart them, and reset their offsets",
               cluster_->config().name_servers, name);
       }
       brokers_.clear();
@@ -152,8 +152,8 @@ void BrokerDirectory::take(Brokers brokers, Brokers unnamed) {
   const auto now = std::chrono::steady_clock::now();
   if (!unnamed.empty() && unnamed_.empty())
     spdlog::warn(
-        "proxy: the name servers do not name {} of the brokers that answer, as after a restart of theirs or of the "
-        "broker's: they stay in use",
+        "proxy: the name servers no longer list {} of the brokers that still respond, as happens after a restart; "
+        "they stay in use",
         unnamed.size());
   for (const auto& [name, broker] : brokers_) {
     if (!brokers.contains(name) && !unnamed.contains(name))

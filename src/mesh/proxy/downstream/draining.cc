@@ -27,8 +27,8 @@ void Draining::begin(std::chrono::milliseconds linger, std::function<void()> don
   if (done) done_ = std::move(done);
   if (!std::exchange(has_begun_, true)) {
     began_ = Clock::now();
-    spdlog::info("proxy: takes no new clients, and lets those that are here go {}",
-                 lingers() ? "to the others with their next heartbeat" : "when they have their answers");
+    spdlog::info("proxy: draining: accepting no connections, and {}",
+                 lingers() ? "moving each client to another proxy at its next heartbeat" : "closing each one after its last response");
   }
   tick();
 }

@@ -118,8 +118,8 @@ void HealthChecks::probed(const std::string& address, bool answered) {
     return on_back_(address);
   }
   spdlog::warn(
-      "proxy: broker {} gives no answers: until it does, what is for it is refused at once, so that clients take "
-      "others",
+      "proxy: broker {} is unresponsive; its requests are rejected at once until it responds, so that clients use "
+      "other brokers",
       address);
   on_gone_(address);
 }

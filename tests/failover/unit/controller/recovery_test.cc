@@ -98,7 +98,7 @@ TEST_F(RecoveryTest, GivenWhatMustNotBeThenNothingIsMade) {
   EXPECT_THAT(found_anew(*survivor, {at("new"), "old", "n1", "b:1"}).error().message, HasSubstr("must not be called"));
   EXPECT_FALSE(std::filesystem::exists(at("new")));
   EXPECT_EQ(found_anew(*survivor, {at("old"), "anew", "n1", "b:1"}).error().code, Errc::already_exists);
-  EXPECT_THAT(read_survivor(at("absent")).error().message, HasSubstr("no directory of a controller"));
+  EXPECT_THAT(read_survivor(at("absent")).error().message, HasSubstr("not a controller's data directory"));
   EXPECT_FALSE(std::filesystem::exists(at("absent")));
   ASSERT_TRUE(load_identity(at("empty")));
   EXPECT_THAT(read_survivor(at("empty")).error().message, HasSubstr("of no member of a group"));
