@@ -172,6 +172,7 @@ LONG = [
         "istio": _python("", "mesh/peers/istio", "proxy deploy"),
         "portable": _python("", "portable", ""),
         "coverage": Suite("", "command", ("tools/coverage",), targets=()),
+        "mutation": Suite("", "command", ("tools/mutate",), targets=()),
         "fuzz": Suite("", "command", ("tests/fuzz/run", "60"), targets=()),
     }.items()
 ]

@@ -4,6 +4,7 @@
 #include <random>
 
 #include "authorization/caller.h"
+#include "authorization/identities.h"
 #include "authorization/request_rules.h"
 #include "wire/codes.h"
 #include "wire/lite.h"
@@ -73,6 +74,9 @@ TEST(Policy, TheMostSpecificEntryDecidesAndOldBrokersMustAgree) {
       {{entry("Topic:o*", "Deny"), entry("Topic:orders")}, true, true},
       {{entry("Topic:orders"), entry("Topic:orders", "Deny")}, false, false},
       {{entry("Topic:orders", "Perhaps")}, false, false},
+      {{entry("Topic:pay*")}, false, false},
+      {{entry("Topic")}, false, false},
+      {{entry("Topic:*", "Deny"), entry("Topic:*x")}, true, true},
   };
   for (const auto& [entries, on_new, on_old] : cases) {
     for (const auto& [version, expected] : {std::pair(k5_5_0, on_new), std::pair(k5_3_3, on_old)}) {
@@ -86,7 +90,8 @@ TEST(Policy, SourceAddresses) {
   const std::tuple<std::string_view, std::string_view, bool> cases[] = {
       {"10.0.0.1", "10.0.0.1:1", true},      {"10.0.0.1", "10.0.0.2:1", false},   {"10.0.0.9/29", "10.0.0.15:1", true},
       {"10.0.0.9/29", "10.0.0.16:1", false}, {"0.0.0.0/0", "[fd00::1]:1", false}, {"fd00::/8", "[fd12::1]:1", true},
-      {"10.0.0.0/33", "10.0.0.1:1", false},  {"::/0", "10.0.0.1:1", true},        {"host/8", "10.0.0.1:1", false}};
+      {"10.0.0.0/33", "10.0.0.1:1", false},  {"::/0", "10.0.0.1:1", true},        {"host/8", "10.0.0.1:1", false},
+      {"10.0.0.1/x", "10.0.0.1:1", false}};
   for (const auto& [source, address, expected] : cases) {
     Caller caller = caller_with({entry("*", "Allow", source)}, address);
     EXPECT_EQ(may_publish(caller, "orders"), expected) << source << " " << address;
@@ -102,6 +107,58 @@ TEST(Caller, ForgetsItsDecisionsWhenItsAddressChanges) {
   EXPECT_TRUE(caller.is_known_to_publish("orders"));
   caller.set_address(wire::parse_host("10.0.0.2:1").value());
   EXPECT_FALSE(caller.is_known_to_publish("orders"));
+}
+
+TEST(Policy, AnEntryGrantsOnlyItsActionsAndNeverAdministration) {
+  const auto policy = stored({entry("*")}).policy;
+  EXPECT_EQ(decide(*policy, {}, {Resource::topic, "orders", kDelete}), Decision::no_match);
+  EXPECT_EQ(decide(*policy, {}, {Resource::administration, "*", kAll}), Decision::no_match);
+}
+
+TEST(Policy, ANeedOfOldBrokersAppliesOnlyToThem) {
+  const Need need{.resource = Resource::group, .name = "g", .actions = kSub, .is_legacy = true};
+  EXPECT_EQ(decide(*stored({entry("Topic:t")}).policy, {}, need), Decision::allow);
+  EXPECT_EQ(decide(*stored({entry("Topic:t")}, "", k5_3_3).policy, {}, need), Decision::no_match);
+}
+
+TEST(Policy, ConflictsTooManyToRankAsOldBrokersDoAreDenied) {
+  std::vector<std::string> entries(31, entry("Topic:orders"));
+  entries.push_back(entry("*", "Deny"));
+  Caller caller = caller_with(entries, "10.0.0.1:1", k5_3_3);
+  EXPECT_FALSE(may_publish(caller, "orders"));
+}
+
+TEST(Caller, KeepsItsDecisionsAndKnowsItsBarredBrokers) {
+  const auto account = std::make_shared<const Account>(Account{.barred_brokers = {"b"}});
+  Caller caller;
+  caller.use(account);
+  ASSERT_TRUE(may_publish(caller, "orders"));
+  caller.use(account);
+  caller.set_address(caller.address());
+  EXPECT_TRUE(caller.is_known_to_publish("orders"));
+  ASSERT_NE(caller.barred_brokers(), nullptr);
+  EXPECT_THAT(*caller.barred_brokers(), ElementsAre("b"));
+}
+
+TEST(Caller, AStoredMessageIsJudgedByItsOwnTopic) {
+  const auto may_get = [](const std::string& granted, std::string_view topic) {
+    const PolicyEntry grant{.pattern = PolicyEntry::Pattern::literal, .name = granted, .actions = kGet, .allows = true};
+    Caller caller = caller_of({.policies = {std::make_shared<const Policy>(Policy{.custom = {grant}})}});
+    return caller.authorize_stored({.topic = topic}, kGet).has_value();
+  };
+  EXPECT_TRUE(may_get("orders", "orders"));
+  EXPECT_TRUE(may_get("orders", "%LMQ%$orders$one"));
+  EXPECT_TRUE(may_get("%RETRY%g", "%RETRY%g"));
+  EXPECT_FALSE(may_get("orders", "payroll"));
+}
+
+TEST(Identities, EachLineMapsOneWholeIdentity) {
+  const auto identities = Identities::parse("# users\n\nspiffe://a/b alice\r\n").value();
+  EXPECT_EQ(identities.user_of("spiffe://a/b"), "alice");
+  EXPECT_EQ(identities.user_of("spiffe://a/bc"), "");
+  for (const auto* text : {"", "spiffe://a/* alice", "a alice", "spiffe://a/b alice\nspiffe://a/b bob"})
+    EXPECT_FALSE(Identities::parse(text)) << text;
+  EXPECT_THAT(Identities::without_user("").message, HasSubstr("no workload identity"));
 }
 
 TEST(Caller, RejectsNamesThatBrokersCouldReadDifferently) {
@@ -180,6 +237,23 @@ TEST_F(UserRecordsTest, OthersDecideForABrokerWithoutAnyPolicy) {
   EXPECT_EQ(reach(), "ab");
   brokers["b"].authenticates = true;
   EXPECT_EQ(reach(), "a");
+}
+
+TEST_F(UserRecordsTest, BrokersMustHaveTheUserAndAgreeOnItsPassword) {
+  EXPECT_FALSE(records.resolve("alice", brokers, true));
+  StoredUser other = allowed;
+  other.secret = "another";
+  read("a", allowed);
+  read("b", other);
+  EXPECT_EQ(reach(), "");
+}
+
+TEST_F(UserRecordsTest, ADeletionBarsTheBrokersOfItsClusterThatWereNeverRead) {
+  brokers["b"].users = std::make_shared<const UserNames>(UserNames{{"alice", false}});
+  read("c", allowed);
+  ASSERT_EQ(reach(), "bc");
+  records.add_deletion(brokers, "a", 0);
+  EXPECT_EQ(reach(), "c");
 }
 
 TEST_F(UserRecordsTest, EveryBrokerThatHasThePolicyMustAllow) {
@@ -373,6 +447,44 @@ TEST(RequestRules, ARequestWithoutNamesGetsAlmostNothing) {
   EXPECT_THAT(allowed, ElementsAre(code::kViewMessageById, code::kUnregisterClient, code::kEndTransaction,
                                    code::kGetBrokerClusterInfo, code::kGetSystemTopicListFromNs,
                                    code::kGetSystemTopicListFromBroker));
+}
+
+TEST(RequestRules, NamesThatApacheChecksTwiceNeedBothPermissions) {
+  const std::pair<std::vector<Need>, std::vector<std::string>> cases[] = {
+      {needs_to_consume("%LMQ%$t$one", "g"), {"Sub on Group:g", "Sub on Topic:t", "Sub on Topic:%LMQ%$t$one"}},
+      {needs_to_consume("t", "%RETRY%g"), {"Sub on Group:%RETRY%g", "Sub on Group:g", "Sub on Topic:t"}},
+      {needs_of_call(code::kGetRouteinfoByTopic, "t", ""), {"Pub or Sub or Get on Topic:t", "Pub or Sub on Topic:t"}},
+      {needs_of_call(code::kSendMessage, "t", ""), {"Pub on Topic:t"}},
+      {needs_of_call(code::kPopMessage, "", "g"), {"Sub on Group:g"}},
+      {needs_of_call(code::kPopMessage, "%RETRY%g", "g"),
+       {"Sub on Group:g", "Sub on Group:g", "Sub on Topic:%RETRY%g"}},
+      {needs_of(request(code::kSendMessage, {{"topic", "%RETRY%g"}, {"group", "h"}})).value().needs,
+       {"Sub on Group:g", "Sub on Group:h"}},
+      {{need_of_origin("%RETRY%h_t", kSub, "g")}, {"Sub on Group:h_t by name, without a wildcard"}},
+      {needs_of(request(code::kGetBrokerRuntimeInfo, {})).value().needs, {"Get on Cluster:*"}},
+      {needs_of(request(code::kGetAllTopicConfig, {})).value().needs, {"Get or List on Topic:*"}},
+      {needs_of(request(code::kGetAllConsumerOffset, {})).value().needs, {"Get or List on Group:*"}},
+  };
+  for (const auto& [needs, expected] : cases) {
+    std::vector<std::string> texts;
+    for (const Need& need : needs) texts.push_back(to_string(need));
+    EXPECT_EQ(texts, expected);
+  }
+}
+
+TEST(Listing, ReadsTheNamesAndOnlyThePolicyOfEachType) {
+  EXPECT_EQ(parse_user_names(R"([{"username":"alice"},{}])").value(), (UserNames{{"alice", false}}));
+  const std::string acl = fmt::format(R"({{"policies":[{{"policyType":"Default","entries":[{}]}}]}})", entry("*"));
+  const StoredUser user = parse_user({"{}", acl, "Main", k5_5_0}).value();
+  EXPECT_TRUE(user.policy->custom.empty());
+  EXPECT_EQ(user.policy->defaults.size(), 1U);
+  EXPECT_FALSE(parse_user({"{}", "[", "Main", k5_5_0}));
+}
+
+TEST(SignatureCheck, AnEmptySecretSignsNothing) {
+  wire::Command command = request(code::kQueryMessage, {});
+  wire::sign(command, {"alice", "", {}});
+  EXPECT_FALSE(SignatureCheck().is_signed_with(command, ""));
 }
 
 TEST(SignatureCheck, AgreesWithTheSigner) {

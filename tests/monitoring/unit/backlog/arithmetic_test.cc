@@ -312,5 +312,38 @@ TEST(MustAsk, GivenOffsetZeroThenOnlyWhenMessagesExist) {
   EXPECT_TRUE(must_ask_committed(left_out));
 }
 
+TEST(ReadQueue, AMissingOffsetMattersOnlyWhereMessagesMayWait) {
+  const struct {
+    std::optional<std::int64_t> broker, consumer, min, lag;
+  } cases[] = {{0, kUnknown, kUnknown, 0}, {7, 7, kUnknown, 0}, {7, 3, kUnknown, kUnknown}, {7, kUnknown, 0, kUnknown}};
+  for (const auto& [broker, consumer, min, lag] : cases) {
+    std::vector<std::string> unknown;
+    const QueueFacts read{.broker_offset = broker, .consumer_offset = consumer, .min_offset = min};
+    EXPECT_EQ(read_queue(read, OffsetResetPolicy::earliest, unknown).lag, lag);
+  }
+}
+
+TEST(ReadQueue, AScanGivesTheLagTheAgeAndTheSplit) {
+  QueueFacts read = facts(100, 10, 0, 9'000);
+  read.pull_offset = 40;
+  read.scanned = ScannedBacklog{.lag = 8, .ready = 5, .oldest_age_ms = 2'000};
+  std::vector<std::string> unknown;
+  const QueueReading queue = read_queue(read, OffsetResetPolicy::earliest, unknown);
+  EXPECT_EQ(std::tuple(queue.lag, queue.ready, queue.in_flight, queue.oldest_age_ms), std::tuple(8, 5, 3, 2'000));
+}
+
+TEST(DoubtfulSource, ALagOfZeroBecomesUnknownAndAnyOtherAnEstimate) {
+  for (const auto mark : {mark_read_from_slave, mark_disputed_master}) {
+    LagReading empty, waiting;
+    empty.lag = 0;
+    waiting.lag = 3;
+    mark(empty, "broker-a");
+    mark(waiting, "broker-a");
+    EXPECT_EQ(empty.lag, kUnknown);
+    EXPECT_EQ(waiting.lag, 3);
+    EXPECT_THAT(waiting.estimates, ElementsAre(HasSubstr("broker-a")));
+  }
+}
+
 }  // namespace
 }  // namespace gantry::lag

@@ -9,14 +9,14 @@ namespace gantry::lag {
 namespace {
 
 TEST(ClientEndpointTest, TakesTheInstanceFromTheHostAsTheJavaClientDoes) {
-  for (const auto& [address, instance] : std::vector<std::pair<std::string, std::string>>{
-           {"http://MQ_INST_1_a.example:8080", "MQ_INST_1_a"},
-           {"MQ_INST_12_ab_c.mq.example:80", "MQ_INST_12_ab_c"},
-           {"MQ_INST_1a.example:8080", ""},
-           {"MQ_INST_1_.example:8080", ""},
-           {"MQ_INST_1_a:8080", ""},
-           {"MQ_INST_1-x_a.example:8080", ""},
-           {"http://ns.example:9876", ""}})
+  for (const auto& [address, instance] :
+       std::vector<std::pair<std::string, std::string>>{{"http://MQ_INST_1_a.example:8080", "MQ_INST_1_a"},
+                                                        {"MQ_INST_12_ab_c.mq.example:80", "MQ_INST_12_ab_c"},
+                                                        {"MQ_INST_1a.example:8080", ""},
+                                                        {"MQ_INST_1_.example:8080", ""},
+                                                        {"MQ_INST_1_a:8080", ""},
+                                                        {"MQ_INST_1-x_a.example:8080", ""},
+                                                        {"http://ns.example:9876", ""}})
     EXPECT_EQ(rocketmq::instance_of(address), instance) << address;
 }
 

@@ -3,8 +3,6 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
-#include "net/client_address.h"
-
 namespace gantry::lag {
 namespace {
 
@@ -89,19 +87,6 @@ TEST(HeldLag, GivenAPopGroupThenNobodyHoldsAnything) {
   EXPECT_TRUE(hold({by_pop}, {.clients = {client("1", {{0, 1}})}}).pop);
   EXPECT_TRUE(hold({by_pop}, {.clients = {client("1", {{0, 1}})}}).clients.empty());
   EXPECT_TRUE(hold({reading({5})}, {.pop = true, .clients = {}}).pop);
-}
-
-TEST(HeldLag, GivenAddressesOfAllFormsThenTheyAreReadOrEmpty) {
-  EXPECT_EQ(net::address_of_remote("10.1.2.3:5151"), "10.1.2.3");
-  EXPECT_EQ(net::address_of_remote("/10.1.2.3:5151"), "10.1.2.3");
-  EXPECT_EQ(net::address_of_remote("[fd00::1]:80"), "fd00::1");
-  EXPECT_EQ(net::address_of_remote("[::ffff:10.1.2.3]:80"), "10.1.2.3");
-  EXPECT_EQ(net::address_of_remote("fd00:0:0:0:0:0:0:1:80"), "fd00::1");  // as Java writes it
-  EXPECT_EQ(net::address_of_remote("host:80"), "");
-  EXPECT_EQ(net::address_of_remote(""), "");
-  EXPECT_EQ(net::address_of_client_id("10.1.2.3@17#5"), "10.1.2.3");
-  EXPECT_EQ(net::address_of_client_id("pod-1@17#5"), "");
-  EXPECT_EQ(net::address_of_client_id("10.1.2.3"), "");
 }
 
 }  // namespace
