@@ -22,7 +22,9 @@ struct Measurements {
 };
 
 // What the scaler assumes when no commit interval is configured.
-inline std::int64_t default_commit_interval_s(const GroupFacts& facts) { return facts.is_kafka ? 30 : 5; }
+inline std::int64_t default_commit_interval_s(const GroupFacts& facts) {
+  return facts.is_connect ? 60 : facts.is_kafka ? 30 : 5;
+}
 
 class GroupWatch {
  public:

@@ -9,6 +9,21 @@
 namespace gantry::init {
 namespace {
 
+// Pods of one workload number their consumers alike, so a client ID that repeats at an address shows several pods behind
+// it. Members with different topics belong to different listeners, which are sized by themselves.
+std::int32_t count_even_hosts(const std::vector<kafka::GroupMember>& members) {
+  std::map<std::string, std::set<std::string>> clients;
+  std::set<Topics> listeners;
+  for (const kafka::GroupMember& member : members) {
+    if (!clients[member.host].insert(member.client_id).second) return 0;
+    Topics topics;
+    for (const kafka::TopicPartition& partition : member.assignment) topics.insert(partition.topic);
+    if (!topics.empty()) listeners.insert(std::move(topics));
+  }
+  const auto is_alike = [&](const auto& host) { return host.second == clients.begin()->second; };
+  return listeners.size() == 1 && std::ranges::all_of(clients, is_alike) ? static_cast<int>(clients.size()) : 0;
+}
+
 void add_kafka_members(const kafka::GroupLag& group, GroupFacts& facts) {
   for (const auto topic : group.by_topic()) facts.consumed.insert(topic.front().partition.topic);
   if (!group.description) return;
@@ -16,6 +31,8 @@ void add_kafka_members(const kafka::GroupLag& group, GroupFacts& facts) {
   facts.stream_threads = kafka::stream_threads_of(members);
   facts.has_static_members = std::ranges::any_of(members, &kafka::GroupMember::is_static);
   facts.may_poll_batches = std::ranges::any_of(members, [](const auto& one) { return one.client_id != "rdkafka"; });
+  const auto is_task = [](const auto& one) { return one.client_id.starts_with("connector-consumer-"); };
+  facts.is_connect = std::ranges::any_of(members, is_task);
   std::set<std::string> hosts;
   Topics assigned;
   for (const kafka::GroupMember& member : members) {
@@ -24,6 +41,7 @@ void add_kafka_members(const kafka::GroupLag& group, GroupFacts& facts) {
   }
   const auto main_members = kafka::count_main_members(group, kafka::find_background_topics(group));
   facts.members_share_a_host = main_members && std::ssize(hosts) < main_members->all;
+  if (!facts.is_connect) facts.even_hosts = count_even_hosts(members);
   if (group.description->rebalancing || assigned.empty()) return;
   facts.has_subscription = true;
   Topics abandoned;

@@ -38,8 +38,15 @@ std::vector<std::string> kafka_scaling_limits(const GroupFacts& facts, double ta
     limits.push_back(fmt::format(
         "the target of {} s may be missed for minutes at each scale-out, also after a trial with fewer replicas: with "
         "the cooperative sticky assignor, Java's consumer needs several polls for a rebalance, and under a backlog "
-        "each has 500 records by default; lower max.poll.records to about a second of work",
+        "each has 500 records by default; set group.protocol=consumer, or else lower max.poll.records to about a "
+        "second "
+        "of work",
         target_s));
+  }
+  if (facts.is_connect) {
+    limits.emplace_back(
+        "this is a Kafka Connect sink: tasks.max sets its consumers, and more workers add none; set --max-replicas to "
+        "at most tasks.max, and --target-delay well above offset.flush.interval.ms, which is 60 s by default");
   }
   if (facts.uses_streams_protocol &&
       std::ranges::any_of(facts.topics, [](const auto& one) { return one.second.internal; })) {

@@ -18,6 +18,14 @@ constexpr std::int32_t kAssumedPopReplicas = 10;
 constexpr std::int32_t kAssumedPopGrowth = 4;  // times today's replicas
 constexpr std::int64_t kCommitIntervalSecondsMax = 3'600;
 
+// Pods on their node's network share its address. So the addresses count as pods only if they match the replicas, or if
+// there are several and the replicas are unknown.
+int members_per_pod(const Request& request, const GroupFacts& facts) {
+  const bool are_pods = request.replicas ? facts.even_hosts == *request.replicas : facts.even_hosts > 1;
+  if (!are_pods || facts.even_hosts == 0 || facts.is_streams) return 1;
+  return std::max(1, static_cast<int>(facts.consumers.value_or(0) / facts.even_hosts));
+}
+
 std::int32_t replicas_of(std::int64_t consumers, int per_replica) {
   return static_cast<std::int32_t>((consumers + per_replica - 1) / per_replica);
 }
@@ -260,8 +268,9 @@ class Proposer {
       warn("the stream threads cannot be counted; with num.stream.threads above 1, set --consumers-per-replica");
       return add("consumersPerReplica", value, "ASSUMED: the default of num.stream.threads");
     }
+    if (per_replica_ > 1) return add("consumersPerReplica", value, "each pod's address has this many members");
     add("consumersPerReplica", value, "ASSUMED: one group member in each pod");
-    if (facts_.members_share_a_host)
+    if (facts_.members_share_a_host && !facts_.is_connect)
       warn(
           "several members share a host; if they run in one pod, set --consumers-per-replica, or the counts are too "
           "high");
@@ -345,7 +354,7 @@ class Proposer {
 }  // namespace
 
 int consumers_per_replica(const Request& request, const GroupFacts& facts) {
-  return request.consumers_per_replica.value_or(facts.stream_threads.value_or(1));
+  return request.consumers_per_replica.value_or(facts.stream_threads.value_or(members_per_pod(request, facts)));
 }
 
 Result<void> check_request(const Request& request, const GroupFacts& facts) {

@@ -174,8 +174,9 @@ class RocketmqGroup : public LiveGroup {
     Subscriptions subscriptions;
     if (is_at_endpoint_) {  // It knows the consumers itself, so the request needs no broker's name.
       const std::string& address = cluster_->name_servers().front();
-      const auto view = run_blocking(cluster_->io(), read_broker_view(admin, address, rocketmq::behind_endpoint(address, ""),
-                                                                      cluster_->full_name(group_)));
+      const auto view = run_blocking(
+          cluster_->io(),
+          read_broker_view(admin, address, rocketmq::behind_endpoint(address, ""), cluster_->full_name(group_)));
       subscriptions.add(view);
       return subscriptions;
     }
@@ -220,8 +221,9 @@ class RocketmqGroup : public LiveGroup {
       facts.warnings.push_back(fmt::format("the brokers report different filters for {}", reading.topic));
     }
     for (const lag::QueueReading& queue : reading.queues) facts.brokers.insert(queue.broker);
-    facts.has_commits |= subscriptions.committed.contains(reading.topic) ||
-                         std::ranges::any_of(reading.queues, [](const auto& queue) { return queue.consumer_offset > 0; });
+    facts.has_commits |=
+        subscriptions.committed.contains(reading.topic) ||
+        std::ranges::any_of(reading.queues, [](const auto& queue) { return queue.consumer_offset > 0; });
     if (reading.consumers) facts.consumers = std::max(facts.consumers.value_or(0), *reading.consumers);
     if (reading.pop && !reading.in_flight && !std::exchange(facts.hides_in_flight, true)) {
       facts.warnings.emplace_back(

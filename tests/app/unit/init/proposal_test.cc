@@ -1,0 +1,27 @@
+#include "init/proposal.h"
+
+#include <gtest/gtest.h>
+
+namespace gantry::init {
+namespace {
+
+TEST(ConsumersPerReplica, AddressesCountAsPodsOnlyWhereNothingContradictsIt) {
+  const struct {
+    std::int32_t even_hosts;
+    std::optional<std::int32_t> replicas, flag;
+    int expected;
+  } cases[] = {{2, {}, {}, 3}, {2, 2, {}, 3}, {1, 1, {}, 6}, {2, 6, {}, 1},
+               {1, {}, {}, 1}, {0, 2, {}, 1}, {0, 0, {}, 1}, {2, 2, 2, 2}};
+  for (const auto& [even_hosts, replicas, flag, expected] : cases) {
+    GroupFacts facts;
+    facts.consumers = 6;
+    facts.even_hosts = even_hosts;
+    Request request;
+    request.replicas = replicas;
+    request.consumers_per_replica = flag;
+    EXPECT_EQ(consumers_per_replica(request, facts), expected) << even_hosts << " " << replicas.value_or(-1);
+  }
+}
+
+}  // namespace
+}  // namespace gantry::init
