@@ -304,3 +304,29 @@ def test_GivenTwoBrokersWithLag_WhenOneIsReplacedDuringTraffic_ThenReplicasAreKe
     finally:
         stop.set()
         cluster.close()
+
+
+@pytest.mark.long
+@pytest.mark.seconds(240)
+def test_a_known_backlog_starts_a_worker_while_another_broker_is_silent(plane, keda, own_scaler, brokers, namespace, tmp_path):
+    brokers("java")
+    cluster = TwoBrokers(tmp_path)
+    try:
+        gantry.command("topic", "create", "split", "--queues", 4, "--namesrv", cluster.namesrv)
+        wire.wait_until(lambda: all(name.encode() in wire.call(cluster.namesrv, 105, {"topic": "split"}).body for name in cluster.brokers), 20,
+                        "route to both brokers")
+        on_a = rocketmq.Cluster("java", lambda: (cluster.namesrv, cluster.brokers["broker-a"], None))
+        deployments = []
+        for kind in ("external", "external-push"):
+            on_a.group(kind)
+            deployments.append(Deployment(plane, namespace, kind))
+            options = {"nameServers": cluster.namesrv, "topic": "split", "consumerGroup": kind, "lagThreshold": "10"}
+            ScaledObject(plane, namespace, kind, own_scaler.address, options, trigger=kind, cooldown_s=COOLDOWN_S).wait_until_ready()
+
+        os.kill(cluster._processes["broker-b"].pid, signal.SIGSTOP)
+        on_a.send("split", LAG, queues=4)
+
+        for deployment in deployments:
+            deployment.wait_for(1, 90)
+    finally:
+        cluster.close()

@@ -135,6 +135,28 @@ TEST_F(KubeApi, GivenAWatchThatIsTooOldOrBrokenWhenItEndsThenItIsListedAnewOrGon
   EXPECT_EQ(lists, 3);
 }
 
+TEST_F(KubeApi, ARefusedWatchListsAgainOnlyIfTheServerLacksItsVersion) {
+  for (const auto& [status, body, expected] :
+       {std::tuple(429, "{}", 1), std::tuple(504, "ResourceVersionTooLarge", 2)}) {
+    int listed = 0, opened = 0;
+    server.on_request = [&](const FakeApiServer::ConnectionPtr& connection) {
+      if (!connection->target.contains("watch=1")) {
+        ++listed;
+        connection->answer(200, list_of("", 10));
+      } else if (++opened == 1) {
+        connection->answer(status, body);
+      } else {
+        watches.push_back(connection);
+      }
+    };
+    start_pods();
+    ASSERT_TRUE(test::run_until(io, [&] { return opened == 2; }));
+    EXPECT_EQ(listed, expected) << status;
+    pods->stop();
+    server.on_request = nullptr;
+  }
+}
+
 TEST_F(KubeApi, WatchesThatEndAtOnceBackOff) {
   for (const std::string& body : {std::string(), event("BOOKMARK", R"({"metadata":{"resourceVersion":"10"}})"),
                                   event("ERROR", R"({"code":500,"message":"no leader"})")}) {

@@ -99,5 +99,20 @@ TEST(QueryResult, AnUnexpectedBodyIsAnErrorAndIsNotQuoted) {
   }
 }
 
+TEST(PrometheusReading, APartialResponseIsNeverPassedOnInSilence) {
+  const auto read = [](std::string_view body, const char* ignores_nulls) {
+    const Options options = parse_options(valid_with({{"ignoreNullValues", ignores_nulls}})).value();
+    triggers::TriggerRead result = reading_of(options, std::optional(0.0));
+    note_partial_response(options, body, result);
+    return result;
+  };
+  EXPECT_EQ(read(R"({"isPartial":false})", "false").notice, "");
+  EXPECT_THAT(read(R"({"warnings":["a store failed"]})", "true").notice, HasSubstr("a store failed"));
+  EXPECT_THAT(read(R"({"isPartial":true})", "true").notice, HasSubstr("partial"));
+  const auto strict = read(R"({"isPartial":true})", "false");
+  EXPECT_FALSE(strict.value.metrics.front().value);
+  EXPECT_FALSE(strict.value.active);
+}
+
 }  // namespace
 }  // namespace gantry::source_prometheus
