@@ -184,9 +184,15 @@ Result<std::optional<TemporaryDirectory>> prepare_directories(Plan& plan, const 
 
 // Fields of nearly every manifest, which nobody expects a local process to honour.
 bool is_routine_field(std::string_view ignored) {
-  constexpr std::string_view kEndings[] = {".automountServiceAccountToken", ".enableServiceLinks", ".image",
-                                           ".imagePullPolicy", ".imagePullSecrets", ".resources.limits",
-                                           ".securityContext", ".serviceName", ".volumeClaimTemplates[].spec"};
+  constexpr std::string_view kEndings[] = {".automountServiceAccountToken",
+                                           ".enableServiceLinks",
+                                           ".image",
+                                           ".imagePullPolicy",
+                                           ".imagePullSecrets",
+                                           ".resources.limits",
+                                           ".securityContext",
+                                           ".serviceName",
+                                           ".volumeClaimTemplates[].spec"};
   return std::ranges::any_of(kEndings, [&](std::string_view ending) { return ignored.ends_with(ending); });
 }
 
@@ -202,8 +208,7 @@ void print_notes(const Plan& plan, bool with_routine_fields) {
 void print_addresses(const std::string& url, const Plan& plan) {
   std::printf("page         %s\n", url.c_str());
   if (!plan.name_servers.empty()) {
-    std::printf("name server  %s%s\n", plan.name_servers.c_str(),
-                plan.embedded ? " (embedded, single node)" : "");
+    std::printf("name server  %s%s\n", plan.name_servers.c_str(), plan.embedded ? " (embedded, single node)" : "");
   }
   if (!plan.bootstrap_servers.empty()) std::printf("kafka        %s\n", plan.bootstrap_servers.c_str());
   if (!plan.volume_dir.empty()) std::printf("volumes      %s\n", plan.volume_dir.c_str());

@@ -4,8 +4,8 @@
 #include <fstream>
 
 #include "http/percent_encoding.h"
-#include "kube_api/exec_plugin.h"
 #include "kube/scalar.h"
+#include "kube_api/exec_plugin.h"
 
 namespace gantry::kube_api {
 

@@ -33,9 +33,7 @@ class Watch::Loop : public std::enable_shared_from_this<Loop> {
     stream_.close();
   }
 
-  std::optional<Clock::time_point> fresh_at() const {
-    return fresh_at_;
-  }
+  std::optional<Clock::time_point> fresh_at() const { return fresh_at_; }
   const std::string& last_error() const { return error_; }
 
  private:
@@ -158,8 +156,8 @@ class Watch::Loop : public std::enable_shared_from_this<Loop> {
   std::string error_ = "not listed yet";
   std::optional<Clock::time_point> fresh_at_;
   std::chrono::seconds retry_after_{};  // As the API server has requested.
-  std::string logged_;   // the last error in the log
-  bool worked_ = false;  // The last watch delivered an event, or stayed open.
+  std::string logged_;                  // the last error in the log
+  bool worked_ = false;                 // The last watch delivered an event, or stayed open.
   bool started_ = false;
   net::Scope scope_{client_->io()};
 };

@@ -95,9 +95,11 @@ void note_partial_response(const Options& options, std::string_view body, trigge
   const json::value* partial = document.find_pointer("/isPartial", invalid);
   if (partial == nullptr || *partial != true) {
     const std::string warning = string_at(document, "/warnings/0").substr(0, kQuotedErrorBytesMax);
-    if (!warning.empty()) read.notice = fmt::format("the value may be too low, because the server warns: {:?}", warning);
+    if (!warning.empty())
+      read.notice = fmt::format("the value may be too low, because the server warns: {:?}", warning);
   } else if (options.ignore_null_values) {
-    read.notice = "the response is partial, so the value may be too low (ignoreNullValues: \"false\" makes it an error)";
+    read.notice =
+        "the response is partial, so the value may be too low (ignoreNullValues: \"false\" makes it an error)";
   } else {
     read.value.metrics.front().value =
         std::unexpected(fmt::format("Prometheus at {}: the response is partial", options.address));

@@ -6,8 +6,8 @@
 #include "base/trim.h"
 #include "kube/scalar.h"
 #include "net/address_list.h"
-#include "triggers/option_reader.h"
 #include "rocketmq/client_endpoint.h"
+#include "triggers/option_reader.h"
 
 namespace gantry::source_rocketmq {
 namespace {
@@ -120,7 +120,8 @@ class Parser {
       }
     }
     out_.rocketmq_namespace =
-        reader_.text("namespace").value_or(out_.name_servers.empty() ? "" : rocketmq::instance_of(out_.name_servers[0]));
+        reader_.text("namespace")
+            .value_or(out_.name_servers.empty() ? "" : rocketmq::instance_of(out_.name_servers[0]));
     out_.namespace_v2 = reader_.text("namespaceV2").value_or("");
     if (const auto text = reader_.text("expectedBrokers")) {
       const auto is_broker = [](const std::string& name) {
@@ -164,7 +165,8 @@ class Parser {
     out_.tls = reader_.choice("tls", {"enable", "disable"}) == "enable";
     out_.acl = reader_.choice("authMode", {"acl", "none"}) == "acl";
     out_.credentials = reader_.text("credentials").value_or("");
-    for (const auto& [name, key] : {std::pair("accessKey", &out_.access_key), std::pair("secretKey", &out_.secret_key)}) {
+    for (const auto& [name, key] :
+         {std::pair("accessKey", &out_.access_key), std::pair("secretKey", &out_.secret_key)}) {
       *key = reader_.binary_secret(name).value_or("");
       if (key->empty() && definition_.metadata.contains(fmt::format("{}FromEnv", name)))
         reader_.expected(name, "a value that is not empty");
@@ -188,8 +190,9 @@ class Parser {
                       fmt::format("expected it with one topic, got {}", out_.topics.size()));
     }
     if (out_.mode == ConsumeMode::pop && (out_.ensure_even_distribution_of_queues || out_.limit_to_queues_with_lag)) {
-      reader_.problem(out_.ensure_even_distribution_of_queues ? "ensureEvenDistributionOfQueues" : "limitToQueuesWithLag",
-                      "expected mode classic or auto with it, because consumers that pop share every queue, got pop");
+      reader_.problem(
+          out_.ensure_even_distribution_of_queues ? "ensureEvenDistributionOfQueues" : "limitToQueuesWithLag",
+          "expected mode classic or auto with it, because consumers that pop share every queue, got pop");
     }
     const bool has_access_key = is_given("accessKey"), has_secret_key = is_given("secretKey");
     if (is_written("credentials") && (has_access_key || has_secret_key))
@@ -199,7 +202,8 @@ class Parser {
                       "expected a value beside the other one, got nothing; KEDA leaves out what it cannot resolve");
     }
     if (out_.acl && out_.credentials.empty() && !(has_access_key && has_secret_key))
-      reader_.problem("authMode", "expected credentials, or accessKeyFromEnv and secretKeyFromEnv, with acl, got neither");
+      reader_.problem("authMode",
+                      "expected credentials, or accessKeyFromEnv and secretKeyFromEnv, with acl, got neither");
   }
 
   const triggers::TriggerDefinition& definition_;

@@ -151,8 +151,12 @@ class PooledSource : public RocketmqSource {
         credentials_(context.credentials) {}
 
   Result<PooledCluster> cluster_of(const RocketmqTriggerMetadata& options) override {
-    ClusterAddress address{triggers::normal_addresses(options.name_servers), options.tls, options.credentials,
-                           options.access_key, options.secret_key, options.namespace_v2};
+    ClusterAddress address{triggers::normal_addresses(options.name_servers),
+                           options.tls,
+                           options.credentials,
+                           options.access_key,
+                           options.secret_key,
+                           options.namespace_v2};
     if (!options.credentials.empty()) {
       auto keys = credentials_->find(options.credentials, {options.object_namespace, options.name_servers});
       if (!keys) return std::unexpected(keys.error());

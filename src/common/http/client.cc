@@ -88,8 +88,7 @@ asio::awaitable<Result<void>> open_wire(std::shared_ptr<Wire> wire, GetOptions& 
   if (!found) co_return std::unexpected(found.error());
   std::vector<asio::ip::tcp::endpoint> addresses;
   for (const auto& address : *found) addresses.emplace_back(address, url.at.port);
-  wire->stream = std::make_unique<Stream>(asio::ip::tcp::socket(wire->executor),
-                                          url.secure ? options.tls : nullptr);
+  wire->stream = std::make_unique<Stream>(asio::ip::tcp::socket(wire->executor), url.secure ? options.tls : nullptr);
   Stream& stream = *wire->stream;
   stream.enable_cancellation();
   stream.tcp().expires_at(deadline);

@@ -128,7 +128,8 @@ class Server::Impl : public std::enable_shared_from_this<Impl> {
   void accepted(tcp::socket socket, const tcp::endpoint& remote) {
     if (sessions_.size() >= config_.limits.connections_max) {
       if (log_limit_.admit()) {
-        spdlog::warn("rejected an HTTP connection from {}: the limit of {} is reached", net::to_string(remote), sessions_.size());
+        spdlog::warn("rejected an HTTP connection from {}: the limit of {} is reached", net::to_string(remote),
+                     sessions_.size());
       }
       return;
     }

@@ -143,7 +143,8 @@ class Server::Impl final : public CallTable, public std::enable_shared_from_this
 
   void accepted(tcp::socket socket, const tcp::endpoint& remote) {
     if (const std::size_t open = connections_.size() + preambles_.size(); open >= config_.limits.connections_max) {
-      if (log_limit_.admit()) spdlog::warn("rejected a gRPC connection from {}: the limit of {} is reached", net::to_string(remote), open);
+      if (log_limit_.admit())
+        spdlog::warn("rejected a gRPC connection from {}: the limit of {} is reached", net::to_string(remote), open);
       return;
     }
     boost::system::error_code ignored;
@@ -151,13 +152,14 @@ class Server::Impl final : public CallTable, public std::enable_shared_from_this
     const bool is_balancer = net::is_in_subnets(remote.address(), config_.proxy_protocol_from);
     if (!config_.optional_tls && !is_balancer) return serve(std::move(socket), std::move(peer), false);
     const auto preamble = *preambles_.insert(std::make_shared<Preamble>(std::move(socket), std::move(peer))).first;
-    preamble->read(is_balancer, config_.limits.handshake_timeout, [weak = weak_from_this(), preamble](Result<bool> tls) {
-      const auto self = weak.lock();
-      if (!self || self->preambles_.erase(preamble) == 0) return;
-      if (tls) return self->serve(preamble->take_socket(), preamble->peer(), *tls);
-      if (tls.error().code == Errc::invalid_argument)
-        self->refused(net::to_string(preamble->peer().remote), tls.error().message);
-    });
+    preamble->read(is_balancer, config_.limits.handshake_timeout,
+                   [weak = weak_from_this(), preamble](Result<bool> tls) {
+                     const auto self = weak.lock();
+                     if (!self || self->preambles_.erase(preamble) == 0) return;
+                     if (tls) return self->serve(preamble->take_socket(), preamble->peer(), *tls);
+                     if (tls.error().code == Errc::invalid_argument)
+                       self->refused(net::to_string(preamble->peer().remote), tls.error().message);
+                   });
   }
 
   void serve(tcp::socket socket, Peer peer, bool speaks_tls) {

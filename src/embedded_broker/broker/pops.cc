@@ -138,11 +138,11 @@ void Pops::add_record(std::string_view record, const Key& key, const Wanted& wan
 std::int64_t Pops::scan(const store::Queue& queue, std::int64_t start, const Wanted& wanted, Found& found,
                         const std::function<void(std::int64_t offset, std::string_view record)>& take) {
   const ScanLimits limits{wanted.max_messages - found.messages, kBytesMax, found.body.size()};
-  auto scanned = scan_queue(store_.log(), queue, start, wanted.filter, limits,
-                            [&](std::int64_t offset, std::string_view record) {
-                              take(offset, record);
-                              ++found.messages;
-                            });
+  auto scanned =
+      scan_queue(store_.log(), queue, start, wanted.filter, limits, [&](std::int64_t offset, std::string_view record) {
+        take(offset, record);
+        ++found.messages;
+      });
   if (scanned.error && !found.error) found.error = std::move(scanned.error);
   found.interrupted |= scanned.interrupted;
   return scanned.next;

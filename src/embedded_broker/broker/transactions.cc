@@ -52,7 +52,8 @@ Result<Messages::Stored> Transactions::put_half(Topic& topic, std::int32_t queue
   std::string properties(message.properties);
   auto set = wire::set_property(properties, wire::property::kRealTopic, topic.config.topic_name);
   if (set) set = wire::set_property(properties, wire::property::kRealQueueId, std::to_string(queue_id));
-  if (const auto id = message.property(wire::property::kUniqueKey); id && set) set = wire::set_property(properties, "__transactionId__", *id);
+  if (const auto id = message.property(wire::property::kUniqueKey); id && set)
+    set = wire::set_property(properties, "__transactionId__", *id);
   if (!set) return std::unexpected(set.error());
   wire::MessageView half = message;
   half.properties = properties;
@@ -115,9 +116,10 @@ void Transactions::check() {
     if (half->second.next_check_ms > now_ms) continue;
     half->second.next_check_ms = now_ms + kCheckIntervalMs;
     if (half->second.checks >= config_.transaction_checks_max) {
-      spdlog::warn("broker: half message at offset {} is discarded: no producer committed or rolled it back in {} "
-                   "checks",
-                   half->first, half->second.checks);
+      spdlog::warn(
+          "broker: half message at offset {} is discarded: no producer committed or rolled it back in {} "
+          "checks",
+          half->first, half->second.checks);
       forget(half->first);
     } else if (!ask(half->first, half->second)) {
       forget(half->first);

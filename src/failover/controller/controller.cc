@@ -9,31 +9,31 @@
 #include <fstream>
 #include <optional>
 
+#include "controller/admin/http_listener.h"
 #include "controller/config/certificates.h"
-#include "controller/forwarding/directory.h"
-#include "controller/storage/disk_usage.h"
-#include "controller/forwarding/doors.h"
+#include "controller/config/guard.h"
+#include "controller/config/listen_address.h"
+#include "controller/config/live_settings.h"
 #include "controller/elections/broker_requests.h"
 #include "controller/elections/broker_watch.h"
 #include "controller/elections/drain_claims.h"
 #include "controller/elections/durability_check.h"
 #include "controller/elections/failover_monitor.h"
-#include "controller/forwarding/forwarder.h"
-#include "controller/config/guard.h"
 #include "controller/elections/handovers.h"
 #include "controller/elections/heartbeat_relay.h"
 #include "controller/elections/planned_switches.h"
-#include "controller/admin/http_listener.h"
-#include "controller/config/listen_address.h"
-#include "controller/config/live_settings.h"
-#include "controller/membership/member_changes.h"
-#include "controller/status/member_watch.h"
-#include "controller/participation.h"
-#include "controller/preflight.h"
 #include "controller/elections/replica.h"
+#include "controller/forwarding/directory.h"
+#include "controller/forwarding/doors.h"
+#include "controller/forwarding/forwarder.h"
 #include "controller/handlers/table.h"
 #include "controller/heartbeats/usual_heartbeat.h"
+#include "controller/membership/member_changes.h"
+#include "controller/participation.h"
+#include "controller/preflight.h"
+#include "controller/status/member_watch.h"
 #include "controller/status/view.h"
+#include "controller/storage/disk_usage.h"
 #include "net/alarm.h"
 #include "net/open_files.h"
 #include "net/scope.h"
@@ -249,9 +249,9 @@ class Controller::Impl final : public ReplicatedLog {
   void read(Token token) override {
     log_meter_.read();
     if (auto* raft = participation_.raft()) return raft->read(token);
-    replica_.on_read(token,
-                     fail(Errc::unavailable, "this controller has not joined a cluster yet; its log says what it is "
-                                             "waiting for"));
+    replica_.on_read(token, fail(Errc::unavailable,
+                                 "this controller has not joined a cluster yet; its log says what it is "
+                                 "waiting for"));
   }
   void applied(raft::Index index) override { participation_.raft()->applied(index); }
   void snapshot(raft::Index index, std::string bytes) override {
@@ -282,8 +282,9 @@ class Controller::Impl final : public ReplicatedLog {
   }
 
   void call_broker(const std::string& address, wire::Command request, MonotonicMs timeout_ms, BrokerResponse done) {
-    broker_client_.call(address, std::move(request), std::chrono::milliseconds(timeout_ms),
-                        scope_.guard([done = std::move(done)](const Result<wire::Command>& response) { done(response); }));
+    broker_client_.call(
+        address, std::move(request), std::chrono::milliseconds(timeout_ms),
+        scope_.guard([done = std::move(done)](const Result<wire::Command>& response) { done(response); }));
   }
 
   // The end of the log is read last, so that it is as recent as possible.
@@ -337,13 +338,12 @@ class Controller::Impl final : public ReplicatedLog {
       wire::Command request = wire::make_request(wire::request_code::kGantryControllerHeartbeats);
       request.body = std::move(query);
       const auto timeout = replica_.settled() ? kHeartbeatReportTimeout : kOverloadedReportTimeout;
-      client_.call(peer.address, std::move(request), timeout,
-                   [done = std::move(done)](Result<wire::Command> response) {
-                     if (!response) return done(std::unexpected(response.error()));
-                     if (response->code != wire::response_code::kSuccess)
-                       return done(fail(Errc::unavailable, "response code {}", response->code));
-                     done(std::move(response->body));
-                   });
+      client_.call(peer.address, std::move(request), timeout, [done = std::move(done)](Result<wire::Command> response) {
+        if (!response) return done(std::unexpected(response.error()));
+        if (response->code != wire::response_code::kSuccess)
+          return done(fail(Errc::unavailable, "response code {}", response->code));
+        done(std::move(response->body));
+      });
     };
   }
 

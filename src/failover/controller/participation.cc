@@ -126,8 +126,7 @@ void Participation::take_part(raft::NodeId self) {
 
 // Each step is on the disk before the next: a crash in between leaves a node that asks again, or one that is a member.
 void Participation::form(std::map<std::string, std::string> tokens) {
-  spdlog::info("controller: all peers are empty; creating cluster {} with {}", config_.group,
-               peers_text(config_));
+  spdlog::info("controller: all peers are empty; creating cluster {} with {}", config_.group, peers_text(config_));
   identity_.stage = Identity::Stage::forming;
   identity_.founding = std::move(tokens);
   identity_.node = raft_config().id;
@@ -147,7 +146,8 @@ void Participation::form(std::map<std::string, std::string> tokens) {
 void Participation::join(const Invitation& invitation) {
   spdlog::info("controller: taken into group {} as node {}", config_.group, invitation.node);
   if (identity_.node != 0 && identity_.node != invitation.node) {
-    spdlog::warn("controller: node {}, this controller's earlier identity, was removed; discarding its log", identity_.node);
+    spdlog::warn("controller: node {}, this controller's earlier identity, was removed; discarding its log",
+                 identity_.node);
     twins_.stop();
     held_.reset();
     raft_.reset();

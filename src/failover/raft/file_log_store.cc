@@ -247,8 +247,8 @@ std::uint64_t FileLogStore::first_needed() const {
 
 Result<std::uint64_t> FileLogStore::append(FrameKind kind, std::string_view content) {
   if (content.size() > LogSegment::content_bytes_max(options_.segment_bytes)) {
-    return fail(Errc::resource_exhausted, "a write of {} bytes to the log in {} exceeds the limit of {}", content.size(),
-                options_.directory, LogSegment::content_bytes_max(options_.segment_bytes));
+    return fail(Errc::resource_exhausted, "a write of {} bytes to the log in {} exceeds the limit of {}",
+                content.size(), options_.directory, LogSegment::content_bytes_max(options_.segment_bytes));
   }
   if (!newest_ || !newest_->fits(content.size())) {
     if (auto begun = begin_segment(); !begun) return std::unexpected(begun.error());

@@ -27,7 +27,8 @@ Result<void> LogReplay::begin(const SegmentHeader& header) {
   } else {
     if (header.sequence != *sequence_ + 1) return fail(Errc::corrupt, "segment {} is missing", *sequence_ + 1);
     if (header.previous_end != end_ || header.state != content_.state)
-      return fail(Errc::corrupt, "segment {} does not end where this one begins, so one of the two is damaged", *sequence_);
+      return fail(Errc::corrupt, "segment {} does not end where this one begins, so one of the two is damaged",
+                  *sequence_);
   }
   sequence_ = header.sequence;
   return {};
@@ -41,8 +42,7 @@ Result<void> LogReplay::add(const SegmentHeader& header, std::string_view bytes,
     end_ = frame->end;
   }
   if (const auto behind = frame_after(bytes, header.salt, end_)) {
-    return fail(Errc::corrupt, "the data at byte {} is corrupt, and valid entries follow at {}", end_,
-                *behind);
+    return fail(Errc::corrupt, "the data at byte {} is corrupt, and valid entries follow at {}", end_, *behind);
   }
   torn_ = newest && begins_at(bytes, header.salt, end_);
   return {};

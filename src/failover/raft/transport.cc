@@ -41,7 +41,8 @@ void Transport::set_peers(const std::map<std::uint64_t, net::Endpoint>& peers) {
 
 std::string Transport::name_of(std::uint64_t node) const {
   const auto name = names_.find(node);
-  return name == names_.end() || name->second.empty() ? fmt::format("Raft node {}", node) : "controller " + name->second;
+  return name == names_.end() || name->second.empty() ? fmt::format("Raft node {}", node)
+                                                      : "controller " + name->second;
 }
 
 void Transport::use_tls(std::shared_ptr<net::TlsContext> client, std::shared_ptr<net::TlsContext> server) {
@@ -95,7 +96,8 @@ void Transport::accept(boost::asio::ip::tcp::socket socket, const boost::asio::i
   if (stopped_) return;
   if (intakes_.size() >= config_.intakes_max && !make_room()) {
     if (refused_log_.admit())
-      spdlog::warn("raft: rejected a connection from {}: the limit of {} is reached", net::to_string(remote), intakes_.size());
+      spdlog::warn("raft: rejected a connection from {}: the limit of {} is reached", net::to_string(remote),
+                   intakes_.size());
     return;
   }
   const std::uint64_t number = ++next_intake_;

@@ -18,9 +18,9 @@
 #include "net/tls.h"
 #include "net/unused_memory.h"
 #include "proxy/admin/admin_access.h"
-#include "proxy/telemetry/access_log.h"
 #include "proxy/downstream/draining.h"
 #include "proxy/proxy.h"
+#include "proxy/telemetry/access_log.h"
 #include "route_config/watched_mesh.h"
 
 namespace gantry::proxy {

@@ -20,7 +20,7 @@ class ModeFollower {
   // A client whose pulls all return within 100 ms has dropped its queues when it sends none for this long.
   static constexpr std::int64_t kQuietMs = 700;
   static constexpr std::int64_t kEvictionMaxMs = 10'000;  // A client that assigns its own queues never drops them.
-  static constexpr std::int64_t kAbandonedMs = 60'000;    // The age of a record that is not worth the wait for its lease.
+  static constexpr std::int64_t kAbandonedMs = 60'000;  // The age of a record that is not worth the wait for its lease.
 
   explicit ModeFollower(bool is_pop) : is_pop_(is_pop) {}
 

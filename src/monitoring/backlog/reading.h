@@ -87,7 +87,7 @@ struct LagReading {
   std::vector<std::string> warnings{};
   // With a filter: the share of recent messages that it accepts, from a sample. Empty if none was taken.
   std::optional<double> own_share{};
-  std::optional<std::int64_t> consumer_hosts{};  // RocketMQ: the distinct addresses in the consumers' client IDs
+  std::optional<std::int64_t> consumer_hosts{};      // RocketMQ: the distinct addresses in the consumers' client IDs
   std::shared_ptr<const ConsumerReports> reports{};  // RocketMQ: what a sample of the consumers last reported, or null
   bool is_unattended = false;  // RocketMQ: the brokers that responded know of no consumer, although messages wait
 

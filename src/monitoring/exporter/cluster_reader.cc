@@ -3,9 +3,9 @@
 #include <algorithm>
 #include <set>
 
+#include "backlog/arithmetic.h"
 #include "exporter/member_names.h"
 #include "exporter/readings.h"
-#include "backlog/arithmetic.h"
 #include "lag/topic_brokers.h"
 #include "queueing/lite_topics.h"
 #include "queueing/topic_names.h"
@@ -41,8 +41,8 @@ struct ClusterReader::Cycle {
   ClusterFacts& facts;
   rocketmq::Deadline slow_at;  // then brokers that are still being read are given up, if another has finished
   bool any_finished = false;
-  std::size_t width = 1;               // requests in flight to one broker
-  std::set<std::string> own_topics{};  // brokers' and clusters' own, by their names
+  std::size_t width = 1;                                    // requests in flight to one broker
+  std::set<std::string> own_topics{};                       // brokers' and clusters' own, by their names
   std::set<std::pair<std::string, std::string>> clients{};  // group and client: most are known to every broker
 
   void failed(const char* request) { ++facts.errors[request]; }
@@ -83,7 +83,11 @@ bool races(const GroupQueue& queue) {
 }  // namespace
 
 ClusterReader::ClusterReader(std::shared_ptr<rocketmq::Cluster> cluster, Config config)
-    : cluster_(cluster), config_(config), admin_(cluster), details_(cluster->io(), config_), pop_pairs_(cluster, config_) {}
+    : cluster_(cluster),
+      config_(config),
+      admin_(cluster),
+      details_(cluster->io(), config_),
+      pop_pairs_(cluster, config_) {}
 
 // Once a broker does not answer, it is asked nothing more in this cycle: each request would wait for its timeout.
 asio::awaitable<Result<wire::Command>> ClusterReader::ask(Cycle& cycle, BrokerFacts& broker, const char* name,
@@ -219,7 +223,8 @@ std::vector<ClusterReader::Job> ClusterReader::delay_and_client_jobs(Cycle& cycl
   for (auto& [group, group_facts] : broker.groups) {
     for (auto& [topic, queues] : group_facts.stats) {
       if (config_.message_sizes) jobs.push_back({&ClusterReader::read_pair_sizes, &broker, topic, group, nullptr});
-      if (std::ranges::any_of(queues, lags)) jobs.push_back({&ClusterReader::read_delays, &broker, topic, group, nullptr});
+      if (std::ranges::any_of(queues, lags))
+        jobs.push_back({&ClusterReader::read_delays, &broker, topic, group, nullptr});
     }
     if (!config_.client_details || !group_facts.clients) continue;
     for (ClientFacts& client : *group_facts.clients) {
@@ -280,7 +285,8 @@ asio::awaitable<void> ClusterReader::read_broker(Cycle& cycle, BrokerFacts& brok
 
 asio::awaitable<void> ClusterReader::run(Cycle& cycle, std::vector<Job> jobs) {
   std::size_t next = 0;
-  auto work = [](ClusterReader& self, Cycle& cycle, std::vector<Job>& jobs, std::size_t& next) -> asio::awaitable<bool> {
+  auto work = [](ClusterReader& self, Cycle& cycle, std::vector<Job>& jobs,
+                 std::size_t& next) -> asio::awaitable<bool> {
     while (next < jobs.size()) {
       Job job = std::move(jobs[next++]);
       // Otherwise the series of all brokers would go stale.

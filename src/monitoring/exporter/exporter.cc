@@ -170,7 +170,8 @@ class Exporter::Impl : public std::enable_shared_from_this<Impl> {
       one("gantry_exporter_last_cycle_timestamp_seconds", SeriesType::gauge,
           "When the last complete cycle began; its numbers are so old.", last_cycle_s_);
       one("gantry_exporter_last_cycle_duration_seconds", SeriesType::gauge, "How long it took.", last_duration_s_);
-      one("gantry_exporter_last_cycle_requests", SeriesType::gauge, "Its requests, apart from those for POP and lite groups.", last_requests_);
+      one("gantry_exporter_last_cycle_requests", SeriesType::gauge,
+          "Its requests, apart from those for POP and lite groups.", last_requests_);
     }
     one("gantry_exporter_pairs", SeriesType::gauge, "Pairs of topic and group that are exposed.", pairs);
     one("gantry_exporter_samples", SeriesType::gauge, "Samples of the last cycle, these here apart.", samples);

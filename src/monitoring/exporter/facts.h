@@ -60,8 +60,8 @@ struct PairDetails {
 };
 
 struct GroupFacts {
-  bool is_listed = false;  // 201; offsets can outlive their group
-  std::string lite_parent;  // 201; empty unless the group reads lite topics
+  bool is_listed = false;                           // 201; offsets can outlive their group
+  std::string lite_parent;                          // 201; empty unless the group reads lite topics
   std::optional<std::vector<ClientFacts>> clients;  // 203; nobody: an empty list
   std::string consume_type;                         // of the clients
   std::string message_model;
@@ -75,10 +75,10 @@ struct GroupFacts {
 struct BrokerFacts {
   std::string cluster;
   std::string name;
-  std::string address;                                        // of the master, or else of a slave
+  std::string address;  // of the master, or else of a slave
   bool is_slave = false;
-  bool is_disputed = false;  // the name servers list different masters
-  bool lists_all_groups = false;  // 201 was read in full
+  bool is_disputed = false;                                   // the name servers list different masters
+  bool lists_all_groups = false;                              // 201 was read in full
   std::optional<Error> failed;                                // nothing of it is known
   std::optional<std::map<std::string, std::string>> runtime;  // 28
   std::map<std::string, std::optional<std::map<std::string, std::string>>> replicas;  // 28 of slaves, by address
@@ -112,7 +112,7 @@ struct ClusterFacts {
   std::map<std::string, std::set<std::string>> unread_topics;
   PopPairs pop_pairs;
   bool is_at_endpoint = false;  // It lists no brokers, and `pop_pairs` are the named ones (rocketmq/client_endpoint.h).
-  std::uint64_t requests = 0;  // without those for `pop_pairs`
+  std::uint64_t requests = 0;   // without those for `pop_pairs`
   std::int64_t started_ms = 0;  // Unix time
 };
 

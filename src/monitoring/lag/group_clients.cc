@@ -53,7 +53,8 @@ asio::awaitable<GroupClient> ask(std::shared_ptr<rocketmq::Cluster> cluster, std
 
 std::vector<std::string> addresses_of(const wire::Connection& connection) {
   std::vector<std::string> addresses;
-  for (std::string address : {net::address_of_remote(connection.client_addr), net::address_of_client_id(connection.client_id)}) {
+  for (std::string address :
+       {net::address_of_remote(connection.client_addr), net::address_of_client_id(connection.client_id)}) {
     if (!address.empty() && std::ranges::find(addresses, address) == addresses.end()) {
       addresses.push_back(std::move(address));
     }

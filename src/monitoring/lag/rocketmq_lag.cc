@@ -400,7 +400,8 @@ asio::awaitable<RocketmqLag::BrokerPart> RocketmqLag::read_broker(AdminQueries a
   co_return part;
 }
 
-asio::awaitable<void> RocketmqLag::add_held_messages(LagQuery query, std::vector<BrokerPart>& parts, rocketmq::Deadline deadline) {
+asio::awaitable<void> RocketmqLag::add_held_messages(LagQuery query, std::vector<BrokerPart>& parts,
+                                                     rocketmq::Deadline deadline) {
   HeldReader::Members members;
   bool is_listed = true;
   for (const BrokerPart& part : parts) {
@@ -416,13 +417,15 @@ asio::awaitable<void> RocketmqLag::add_held_messages(LagQuery query, std::vector
   for (BrokerPart& part : parts) {
     if (!part.lacks_held || part.queues.empty()) continue;
     if (guessed > 0)
-      part.estimates.insert(fmt::format("the messages in flight at {} of the consumers are extrapolated", held.missing));
+      part.estimates.insert(
+          fmt::format("the messages in flight at {} of the consumers are extrapolated", held.missing));
     const std::int64_t retried = add_held(held, std::exchange(guessed, 0), is_complete, part.queues);
     if (part.retry) {
       part.retry->ready = part.retry->messages;
       part.retry->messages += retried;
     }
-    if (is_complete) std::erase_if(part.unknown, [](const std::string& reason) { return reason.ends_with(kPopNotTold); });
+    if (is_complete)
+      std::erase_if(part.unknown, [](const std::string& reason) { return reason.ends_with(kPopNotTold); });
   }
 }
 
@@ -436,7 +439,8 @@ asio::awaitable<void> RocketmqLag::add_reports(const std::vector<BrokerPart>& pa
   } else {
     reading.reports = reports_.poll(reading, members);
   }
-  if (!reading.reports->denied.empty()) reading.warnings.push_back(denied_reports_warning(reading.group, *reading.reports));
+  if (!reading.reports->denied.empty())
+    reading.warnings.push_back(denied_reports_warning(reading.group, *reading.reports));
 }
 
 asio::awaitable<Result<LagReading>> RocketmqLag::read(LagQuery query) {
@@ -528,12 +532,11 @@ asio::awaitable<Result<LagReading>> RocketmqLag::read(LagQuery query) {
   if (sample.all > 0) reading.own_share = sample.matching / sample.all;
   std::uint64_t progress = 0;
   for (const BrokerPart& part : parts) progress += part.progress;
-  const bool is_unlisted = clients_known && complete && !reading.pop &&
-                           unlisted_.update(query.topic, query.group, !clients.empty(), progress,
-                                            std::chrono::steady_clock::now());
-  reading.is_unattended =
-      !is_unlisted && std::ranges::any_of(parts, &BrokerPart::is_unattended) &&
-      std::ranges::none_of(parts, [](const BrokerPart& part) { return part.profile.connected; });
+  const bool is_unlisted =
+      clients_known && complete && !reading.pop &&
+      unlisted_.update(query.topic, query.group, !clients.empty(), progress, std::chrono::steady_clock::now());
+  reading.is_unattended = !is_unlisted && std::ranges::any_of(parts, &BrokerPart::is_unattended) &&
+                          std::ranges::none_of(parts, [](const BrokerPart& part) { return part.profile.connected; });
   if (is_unlisted) {
     reading.unknown.push_back(fmt::format("consumers: {}", kMembersUnlisted));
     reading.in_flight = reading.ready = std::nullopt;

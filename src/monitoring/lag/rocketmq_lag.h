@@ -60,7 +60,8 @@ class RocketmqLag : public LagSource {
   boost::asio::awaitable<BrokerPart> read_broker_either_way(rocketmq::AdminQueries admin, TopicBroker broker,
                                                             LagQuery query, rocketmq::Deadline deadline);
   // Adds the messages that POP consumers hold, where the broker's figures lack them.
-  boost::asio::awaitable<void> add_held_messages(LagQuery query, std::vector<BrokerPart>& parts, rocketmq::Deadline deadline);
+  boost::asio::awaitable<void> add_held_messages(LagQuery query, std::vector<BrokerPart>& parts,
+                                                 rocketmq::Deadline deadline);
   boost::asio::awaitable<void> add_reports(const std::vector<BrokerPart>& parts, bool waits, LagReading& reading);
   // Fills the queues of `part`, with the group's filter applied.
   boost::asio::awaitable<void> read_queues(rocketmq::AdminQueries admin, std::string address, LagQuery query,

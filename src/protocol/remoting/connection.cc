@@ -1,10 +1,10 @@
 #include "remoting/connection.h"
 
-#include <boost/asio/ssl/error.hpp>
 #include <spdlog/spdlog.h>
 
 #include <algorithm>
 #include <boost/asio/post.hpp>
+#include <boost/asio/ssl/error.hpp>
 
 #include "base/invariant.h"
 #include "net/endpoint.h"

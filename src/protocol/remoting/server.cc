@@ -79,8 +79,8 @@ class Server::Impl final : public Hub {
   void refuse(const tcp::endpoint& remote) {
     ++refused_;
     if (refused_log_.admit()) {
-      spdlog::warn("rejected a connection from {}: the limit of {} is reached; {} rejected so far", net::to_string(remote), open(),
-                   refused_);
+      spdlog::warn("rejected a connection from {}: the limit of {} is reached; {} rejected so far",
+                   net::to_string(remote), open(), refused_);
     }
   }
 

@@ -36,7 +36,8 @@ Result<Body> body_of(const Result<wire::Command>& response, const std::string& f
 
 asio::awaitable<Result<wire::Command>> AdminQueries::call(std::string address, wire::Command request) {
   const auto time = cluster_->time_for_a_request(deadline_);
-  if (time == std::chrono::milliseconds::zero()) co_return fail(Errc::timeout, "broker {}: the deadline passed before the request could be sent", address);
+  if (time == std::chrono::milliseconds::zero())
+    co_return fail(Errc::timeout, "broker {}: the deadline passed before the request could be sent", address);
   if (auto endpoint = split_endpoint(address)) {
     if (!is_client_request(request.code))
       co_return fail(Errc::unimplemented, "{} serves only the requests of clients", endpoint->address);

@@ -599,8 +599,7 @@ TEST_F(Controllers, GivenANodeWhoseDirectoryWasReplacedThenItDoesNotVoteAndSaysW
   kill_node(lost);
   std::filesystem::rename(directory / name, directory / "kept");
   start(lost);
-  ASSERT_TRUE(eventually([&] { return log(lost).find("was replaced or removed") != std::string::npos; }))
-      << log(lost);
+  ASSERT_TRUE(eventually([&] { return log(lost).find("was replaced or removed") != std::string::npos; })) << log(lost);
 
   // with one of the two others gone there is no majority, and the node without memory does not make one
   const std::size_t dead = leader() == other ? other : 3 - lost - other;

@@ -84,7 +84,9 @@ asio::awaitable<int> list_groups(const GroupOptions& options, ClusterPtr cluster
 }
 
 // Empty if the broker does not have the group.
-asio::awaitable<Result<std::optional<wire::SubscriptionGroupConfig>>> stored_group(AdminQueries& admin, std::string address, const std::string& group) {
+asio::awaitable<Result<std::optional<wire::SubscriptionGroupConfig>>> stored_group(AdminQueries& admin,
+                                                                                   std::string address,
+                                                                                   const std::string& group) {
   auto known = co_await admin.groups(std::move(address));
   if (!known) co_return std::unexpected(known.error());
   const auto found = known->subscription_group_table.find(group);
@@ -120,7 +122,9 @@ asio::awaitable<int> create_group(const GroupOptions& options, ClusterPtr cluste
     auto stored = co_await stored_group(admin, address, options.group);
     if (!stored) co_return report(stored.error());
     if (!*stored || !is_applied(*config, **stored))
-      co_return report(Error{Errc::unavailable, fmt::format("broker {} has ignored some settings: they need RocketMQ 5, and lite groups 5.5", name)});
+      co_return report(
+          Error{Errc::unavailable,
+                fmt::format("broker {} has ignored some settings: they need RocketMQ 5, and lite groups 5.5", name)});
     for (auto& [key, value] : group_settings_json(**stored)) result[key] = value;
   }
   print_object(result, options.format);
@@ -131,7 +135,8 @@ asio::awaitable<void> warn_of_write_only(ClusterPtr cluster, std::string topic, 
   const auto route = co_await cluster->route(topic);
   if (!route) co_return;
   for (const wire::QueueData& queues : route->queues) {
-    if ((queues.perm & wire::perm::kRead) == 0) warnings.emplace_back(lag::write_only_warning(queues.broker_name, topic));
+    if ((queues.perm & wire::perm::kRead) == 0)
+      warnings.emplace_back(lag::write_only_warning(queues.broker_name, topic));
   }
 }
 
@@ -225,7 +230,8 @@ asio::awaitable<bool> is_lite_group(AdminQueries& admin, const GroupOptions& opt
   const auto masters = co_await admin.masters();
   if (!masters || masters->empty()) co_return false;
   const auto group = co_await stored_group(admin, masters->begin()->second, options.group);
-  co_return group && *group && queueing::attribute_of((*group)->attributes, queueing::attribute::kLiteParent) == options.topic;
+  co_return group &&
+      *group&& queueing::attribute_of((*group)->attributes, queueing::attribute::kLiteParent) == options.topic;
 }
 
 asio::awaitable<int> reset_group(const GroupOptions& options, ClusterPtr cluster) {
@@ -233,8 +239,9 @@ asio::awaitable<int> reset_group(const GroupOptions& options, ClusterPtr cluster
   if (!time) co_return report(in_context("--to", time.error()));
   AdminQueries admin(cluster);
   if (const bool is_lite = co_await is_lite_group(admin, options); is_lite) {
-    co_return report(Error{Errc::invalid_argument,
-                           fmt::format("{} is a lite group: its consumers choose an offset when they subscribe", options.group)});
+    co_return report(
+        Error{Errc::invalid_argument,
+              fmt::format("{} is a lite group: its consumers choose an offset when they subscribe", options.group)});
   }
   auto before = co_await committed_offsets(admin, options);
   if (!before) co_return report(before.error());
@@ -275,7 +282,8 @@ void declare_group(CLI::App& command, Invocation& invocation) {
   command.require_subcommand(1);
   auto options = std::make_shared<GroupOptions>();
   declare_verb(command, "list", "list consumer groups", options, invocation, &list_groups);
-  CLI::App& create = declare_verb(command, "create", "create a group, or change the given settings of one", options, invocation, &create_group);
+  CLI::App& create = declare_verb(command, "create", "create a group, or change the given settings of one", options,
+                                  invocation, &create_group);
   add_group(create, "group,--group,-g", options->group, "consumer group")->required();
   add_group_settings(create, options->settings);
   CLI::App& describe = declare_verb(command, "describe", "show clients and subscriptions of a group", options,

@@ -54,7 +54,8 @@ class GroupSwitch {
       }
     }
     auto done = co_await enter(target, SwitchPhase::serving, kSettleTime);
-    if (!done) co_return fail(done.error().code, "{}. Run the command again to finish the switch", done.error().message);
+    if (!done)
+      co_return fail(done.error().code, "{}. Run the command again to finish the switch", done.error().message);
     co_return consumers_;
   }
 
@@ -222,8 +223,10 @@ class GroupSwitch {
       const auto committed = co_await admin_.committed(address, group_, queue);
       if (!committed) co_return std::unexpected(committed.error());
       if (*end > committed->value_or(0)) {
-        co_return fail(Errc::unavailable, "{} messages wait in {}, and these consumers read them only through POP; "
-                                          "try again when they are consumed", *end - committed->value_or(0), topic);
+        co_return fail(Errc::unavailable,
+                       "{} messages wait in {}, and these consumers read them only through POP; "
+                       "try again when they are consumed",
+                       *end - committed->value_or(0), topic);
       }
     }
     co_return Result<void>();

@@ -38,8 +38,8 @@ boost::asio::awaitable<Result<double>> get_metrics(Questions& questions, ScaledO
   } else if (const scaling::MetricReading* metric = read->value.find(metric_name)) {
     if (!metric->value && awaits_first_worker(questions, ref, *read)) {
       value = std::ranges::find(specs, metric_name, &scaling::MetricSpec::name)->target;
-      unknown = fmt::format("{} is unknown, but a known backlog starts one replica: {}", metric_name,
-                            metric->value.error());
+      unknown =
+          fmt::format("{} is unknown, but a known backlog starts one replica: {}", metric_name, metric->value.error());
     } else if (!metric->value) {
       value = fail(Errc::unavailable, "{} of {}/{} is unknown: {}", metric_name, ref.namespace_, ref.name,
                    metric->value.error());

@@ -20,9 +20,10 @@ Result<Certificates> load_certificates(net::TlsFiles files) {
   }
   if (absent == 3) return Certificates{};
   if (absent > 0) {
-    return fail(Errc::invalid_argument,
-                "TLS needs three files: the certificate, its key, and the CA certificate of the controllers; missing: {}",
-                missing);
+    return fail(
+        Errc::invalid_argument,
+        "TLS needs three files: the certificate, its key, and the CA certificate of the controllers; missing: {}",
+        missing);
   }
   auto peers_in = net::TlsContext::server(files);
   if (!peers_in) return std::unexpected(peers_in.error());

@@ -195,9 +195,10 @@ class PlannedSwitches::Switch : public std::enable_shared_from_this<Switch> {
     std::erase_if(*awaited_, [&](const MetadataGap& gap) { return !is_old_offset(copied, gap); });
     if (std::string lack = essential_lack(copied); !lack.empty()) return retry(std::move(lack), kPrepareRetryMs);
     if (would_hang_in_stop(*source_)) {
-      return retry("the master lacks the topic RMQ_SYS_TRANS_HALF_TOPIC, and would hang for 90 s in its stop; it "
-                   "creates the topic within its transactionCheckInterval",
-                   kPrepareRetryMs);
+      return retry(
+          "the master lacks the topic RMQ_SYS_TRANS_HALF_TOPIC, and would hang for 90 s in its stop; it "
+          "creates the topic within its transactionCheckInterval",
+          kPrepareRetryMs);
     }
     const bool complete = awaited_->empty() && source_->unknown.empty() && copied.target->unknown.empty();
     if (!complete && request_.patient && replica_.now() - began_ < kSlaveCopyMs)

@@ -31,8 +31,8 @@ class PlannedSwitches {
  public:
   static constexpr MonotonicMs kInspectMaxMs = 10'000;  // A master that is unresponsive for longer is replaced.
   static constexpr MonotonicMs kPrepareMaxMs = 35'000;  // A master checks its transactions every 30 s.
-  static constexpr MonotonicMs kSlaveCopyMs = 15'000;  // A slave copies its master's metadata about every 12 s.
-  static constexpr MonotonicMs kStopMaxMs = 10'000;    // A slave that reconnects is silent for 5 s.
+  static constexpr MonotonicMs kSlaveCopyMs = 15'000;   // A slave copies its master's metadata about every 12 s.
+  static constexpr MonotonicMs kStopMaxMs = 10'000;     // A slave that reconnects is silent for 5 s.
   // A send that was queued before the stop is still stored and acknowledged. Brokers reject those that waited 200 ms.
   static constexpr MonotonicMs kQuietMs = 250;
   static constexpr MonotonicMs kLongestMs = 70'000;  // All steps, the rollback and two writes take less.

@@ -34,7 +34,8 @@ constexpr MonotonicMs kSettledAfterMs = 3'000;
 constexpr MonotonicMs kOverloadedRoundMs = 500;
 constexpr std::size_t kOverloadedHeartbeats = 1'000;
 constexpr MonotonicMs kSettledAfterOverloadMs = 30'000;
-constexpr std::size_t kTicksPerSweep = 2'000, kSweptPerTickMin = 16;  // All brokers are looked at in less than a minute.
+constexpr std::size_t kTicksPerSweep = 2'000,
+                      kSweptPerTickMin = 16;  // All brokers are looked at in less than a minute.
 
 const Error kNotLeader{Errc::unavailable, "this controller does not lead"};
 const Error kNotYet{Errc::unavailable, "this controller has only just begun to lead; try again"};
@@ -110,7 +111,8 @@ void Replica::notice_standstill() {
   if (at - std::exchange(active_at_, at) > kStoodStillMs) active_since_ = at;
   const MonotonicMs passed = ticked_ ? at - *ticked_ : 0;
   if (passed <= kStoodStillMs) return;
-  spdlog::warn("controller: this process was stalled for {} ms: is the machine overloaded, or was it suspended?", passed);
+  spdlog::warn("controller: this process was stalled for {} ms: is the machine overloaded, or was it suspended?",
+               passed);
   liveness_.stood_still(passed, now());
   ticked_ = now();
   settled_at_ = std::max(settled_at_, now() + kSettledAfterMs);
@@ -131,9 +133,9 @@ void Replica::tick(MonotonicMs relayed_until) {
   std::vector<LostBroker> silent;
   liveness_.expire(now(), silent);
   lost(silent);
-  liveness_.forget_silent(now(), liveness_.size() / kTicksPerSweep + kSweptPerTickMin, [this](auto cluster, auto broker, auto id) {
-    return member(cluster, broker, id) != nullptr;
-  });
+  liveness_.forget_silent(
+      now(), liveness_.size() / kTicksPerSweep + kSweptPerTickMin,
+      [this](auto cluster, auto broker, auto id) { return member(cluster, broker, id) != nullptr; });
   writes_.expire(now());
   reads_.expire(now());
   if (leading_) {

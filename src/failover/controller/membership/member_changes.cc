@@ -43,7 +43,8 @@ MemberChanges::Operation* MemberChanges::start(std::string what, Done done) {
     return nullptr;
   }
   if (operation_) {
-    done(fail(Errc::resource_exhausted, "another membership change is in progress ({}); wait until it ends", operation_->what));
+    done(fail(Errc::resource_exhausted, "another membership change is in progress ({}); wait until it ends",
+              operation_->what));
     return nullptr;
   }
   ++number_;

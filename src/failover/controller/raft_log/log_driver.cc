@@ -99,7 +99,8 @@ void LogDriver::tell(LogListener& listener, Output& output) {
   if (output.leadership) listener.on_leadership(*output.leadership);
   for (const auto& answer : output.reads) tell_read(listener, answer.round, answer.index);
   for (const auto round : output.failed_reads) {
-    tell_read(listener, round, gantry::fail(Errc::unavailable, "no controller is confirmed as the leader now; try again"));
+    tell_read(listener, round,
+              gantry::fail(Errc::unavailable, "no controller is confirmed as the leader now; try again"));
   }
 }
 

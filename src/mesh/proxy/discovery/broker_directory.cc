@@ -70,7 +70,7 @@ asio::awaitable<void> BrokerDirectory::ask() {
       std::vector<asio::awaitable<Result<wire::Command>>> questions;
       for (const auto& [name, broker] : missing)
         questions.push_back(cluster_->call(*rocketmq::master_of(broker), probe(),
-                                          missed_.contains(name) ? kMissedPatience : kBrokerPatience));
+                                           missed_.contains(name) ? kMissedPatience : kBrokerPatience));
       const auto answers = co_await rocketmq::gather(cluster_->io(), std::move(questions));
       if (scope_.is_cancelled()) co_return;
       auto its = answers.begin();

@@ -28,7 +28,8 @@ void Draining::begin(std::chrono::milliseconds linger, std::function<void()> don
   if (!std::exchange(has_begun_, true)) {
     began_ = Clock::now();
     spdlog::info("proxy: draining: accepting no connections, and {}",
-                 lingers() ? "moving each client to another proxy at its next heartbeat" : "closing each one after its last response");
+                 lingers() ? "moving each client to another proxy at its next heartbeat"
+                           : "closing each one after its last response");
   }
   tick();
 }

@@ -38,9 +38,8 @@ void HealthChecks::look() {
   for (const std::string& address : endpoints_.hanging(now)) {
     if (endpoints_.at(address).health.is_ejected()) continue;  // nobody waits for it
     if (hanging_log_.admit())
-      spdlog::warn(
-          "proxy: broker {} has not responded to any send for {} ms: directing producers to other brokers",
-          address, routing::StoringHealth::kSilenceMs);
+      spdlog::warn("proxy: broker {} has not responded to any send for {} ms: directing producers to other brokers",
+                   address, routing::StoringHealth::kSilenceMs);
     on_hanging_(address);
   }
   for (const std::string& address : endpoints_.in_doubt(now)) {
@@ -104,10 +103,11 @@ void HealthChecks::probe_older_connection(const std::string& address, Verdict ot
                                           std::function<void(Verdict)> done) {
   const std::shared_ptr<remoting::Peer> older = find_connection_(address);
   if (!older) return done(otherwise);
-  older->send_request(probe(), kHealthProbeTimeout, [otherwise, done = std::move(done)](Result<wire::Command>&& result) {
-    if (result) return done(Verdict::responds);
-    done(result.error().code == Errc::resource_exhausted ? Verdict::unknown : otherwise);
-  });
+  older->send_request(probe(), kHealthProbeTimeout,
+                      [otherwise, done = std::move(done)](Result<wire::Command>&& result) {
+                        if (result) return done(Verdict::responds);
+                        done(result.error().code == Errc::resource_exhausted ? Verdict::unknown : otherwise);
+                      });
 }
 
 void HealthChecks::probed(const std::string& address, bool answered) {
