@@ -63,6 +63,7 @@ class ReplicaCluster(contextlib.ExitStack):
     """`kind` is gantry, dledger or jraft. `settings` are lines of broker.conf, added to the manual's safe ones.
 
     `flags` are those of Gantry's controllers. `released` is another binary for all of them but the first.
+    `with_acl="cluster"` gives the controllers' user no rights on topics and groups.
     """
 
     def __init__(self, directory, *settings, version="5.3.3", kind="gantry", with_acl=False, flags=(), released=None):
@@ -71,6 +72,7 @@ class ReplicaCluster(contextlib.ExitStack):
         self.released = released
         self.directory, self.kind, self.events = pathlib.Path(directory), kind, []
         self.credentials = acl.ADMIN if with_acl else None
+        self._copied_resources = () if with_acl == "cluster" else ("Topic:*", "Group:*")
         java.setup(version=version)
         try:
             self._start((*settings, *(ACL_SETTINGS if with_acl else ())), {"ROCKETMQ_VERSION": version})
@@ -151,7 +153,7 @@ class ReplicaCluster(contextlib.ExitStack):
     def _create_controller_user(self):
         """With the permissions that the manual names."""
         entries = [acl.entry(f"Cluster:{replicas.CLUSTER}", "Get,Update")]
-        entries += [acl.entry(resource, "Get,List,Create,Update") for resource in ("Topic:*", "Group:*")]
+        entries += [acl.entry(resource, "Get,List,Create,Update") for resource in self._copied_resources]
         policy = acl.acl_info("controller", entries)
         for broker in self.brokers:
             for code, fields, body in (

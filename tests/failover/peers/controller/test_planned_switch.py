@@ -104,6 +104,19 @@ def test_topics_that_slaves_of_533_drop_are_reported_and_carried_over(peer, tmp_
         assert_nothing_lost(cluster)
 
 
+def test_a_user_without_rights_on_topics_and_groups_still_switches(peer, tmp_path):
+    with start_cluster(tmp_path, version=replica_cluster.NEWEST, with_acl="cluster") as cluster:
+        cluster.start_producers()
+        master = cluster.master()
+        with cluster.event("drain"):
+            replica_metadata.add(cluster, master, 0)
+            topics = {key: value for key, value in replica_metadata.read(cluster, master).items() if key[0] == "topic"}
+            print(cluster.command("drain", "--broker", master.address).stderr)
+        assert cluster.master() is not master
+        assert not replica_metadata.lost(topics, replica_metadata.read(cluster, cluster.master()))
+        assert_nothing_lost(cluster)
+
+
 def test_a_learner_another_drain_and_a_master_that_shuts_down(peer, tmp_path):
     with start_cluster(tmp_path, version=replica_cluster.NEWEST, flags=["--tune-brokers"]) as cluster:
         cluster.add_learner()
