@@ -3,6 +3,7 @@
 import contextlib
 import dataclasses
 import json
+import socket
 import subprocess
 import time
 import types
@@ -11,7 +12,7 @@ import pytest
 import yaml
 from lag_brokers import Broker
 from lag_readers import Readers, settles
-from support import acl, gantry, grpc_calls, grpc_servers, wire
+from support import acl, gantry, grpc_calls, grpc_servers, java, ports, wire
 from support.workers import Group
 
 pytestmark = pytest.mark.seconds(600)
@@ -90,6 +91,17 @@ def test_a_topic_with_256_queues_is_read_whole(server):
         assert (reading["lag"], reading["unknown"]) == (256, [])
 
 
+def test_the_namespace_is_sent_in_the_java_clients_header_fields():
+    with socket.create_server(("127.0.0.1", 0)) as endpoint:
+        endpoint.settimeout(30)
+        address = f"http://127.0.0.1:{endpoint.getsockname()[1]}"
+        gantry.command("lag", "-n", address, "-t", "orders", "-g", "billing", "--namespace-v2", "rmq-1", check=False)
+        with endpoint.accept()[0] as connection, connection.makefile("rb") as stream:
+            prefix = stream.read(4)
+            fields = wire.parse(prefix + stream.read(int.from_bytes(prefix, "big"))).fields
+    assert (fields["nsd"], fields["ns"]) == ("true", "rmq-1")
+
+
 def test_doctor_recognizes_the_proxy(server):
     done = gantry.command("doctor", "--namesrv", server.remoting, "-o", "json")
     (finding,) = json.loads(done.stdout)
@@ -117,20 +129,47 @@ def test_remoting_consumers_are_counted_at_the_proxy_and_unknown_at_the_brokers(
         assert "counts the workload's replicas instead" in direct.stderr
 
 
-def test_what_grpc_consumers_hold_is_unknown_and_init_says_so(server):
-    topic, group = server.topic(message_type="NORMAL"), server.group()
+@contextlib.contextmanager
+def grpc_consumer_that_holds_four(server, broker, topic, group):
     with contextlib.closing(grpc_calls.Client(server.endpoint)) as client:
         subscription = {"topic": {"name": topic}, "expression": {"type": "TAG", "expression": "*"}}
         stream = client.telemetry(
             client_type="PUSH_CONSUMER", subscription={"group": {"name": group}, "subscriptions": [subscription]}
         )
         next(stream)
-        broker_of(server, "broker-a").send(topic, 4)
-        client.collect(topic, group, 4, acknowledge=False, push_from=("broker-a", -1), wait_s=5)
+        broker_of(server, broker).send(topic, 4)
+        client.collect(topic, group, 4, acknowledge=False, push_from=(broker, -1), wait_s=5)
+        yield
+
+
+def test_what_grpc_consumers_hold_is_unknown_and_init_says_so(server):
+    topic, group = server.topic(message_type="NORMAL"), server.group()
+    with grpc_consumer_that_holds_four(server, "broker-a", topic, group):
         expected = {"lag": 0, "in_flight": None, "consumers": 1, "mode": "pop"}
         settles(lambda: {name: lag(server.remoting, topic, group)[name] for name in expected}, expected)
         init = ["init", "--group", group, "--deployment", "workers", "--namesrv", server.remoting, "--watch", "1s"]
         assert "a delay target cannot be held" in gantry.command(*init, timeout_s=60).stderr
+
+
+@pytest.mark.long
+@pytest.mark.parametrize("version", ["5.3.3", "5.5.1"])
+def test_in_local_mode_the_broker_gives_the_lag(stack, tmp_path, version):
+    namesrv_port, port = ports.free(1), ports.free(4) + 2
+    stack.callback(java.namesrv(tmp_path / "namesrv", namesrv_port, version=version).kill)
+    behind = grpc_servers.Server(None, f"127.0.0.1:{namesrv_port}", {"broker-a": f"127.0.0.1:{port}"})
+    java.broker(tmp_path / "broker", port, behind.namesrv, version=version).kill()  # It leaves its configuration.
+    settings = {"proxyMode": "LOCAL", "brokerConfigPath": str(tmp_path / "broker" / "broker.conf")}
+    server = stack.enter_context(grpc_servers.apache_proxy(tmp_path / "proxy", behind, version, settings))
+    topic, group = server.topic(message_type="NORMAL"), server.group()
+    with grpc_consumer_that_holds_four(server, "broker-a", topic, group):
+        broker_of(server, "broker-a").send(topic, 3)
+        reading = lag(server.namesrv, topic, group)
+        print(reading)
+        assert (reading["mode"], reading["consumers"], reading["in_flight"]) == ("pop", 1, None)
+        assert 3 <= reading["lag"] <= 7
+        at_proxy = gantry.command("lag", "-n", server.remoting, "-t", topic, "-g", group, "-o", "json", check=False)
+        print(at_proxy.stdout, at_proxy.stderr)
+        assert at_proxy.returncode != 0 or json.loads(at_proxy.stdout)["lag"] in (None, reading["lag"])
 
 
 @pytest.mark.long
