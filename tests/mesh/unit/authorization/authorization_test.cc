@@ -76,7 +76,7 @@ TEST(Policy, TheMostSpecificEntryDecidesAndOldBrokersMustAgree) {
       {{entry("Topic:orders", "Perhaps")}, false, false},
       {{entry("Topic:pay*")}, false, false},
       {{entry("Topic")}, false, false},
-      {{entry("Topic:*", "Deny"), entry("Topic:*x")}, true, true},
+      {{entry("Topic:*", "Deny"), entry("Topic:**")}, true, true},
   };
   for (const auto& [entries, on_new, on_old] : cases) {
     for (const auto& [version, expected] : {std::pair(k5_5_0, on_new), std::pair(k5_3_3, on_old)}) {
