@@ -47,6 +47,7 @@ class GroupSwitch {
     if (!members) co_return std::unexpected(members.error());
     const GroupMode target = options_.to == "pop" ? GroupMode::pop : GroupMode::pull;
     if (std::ranges::any_of(*members, [&](const Member& member) { return member.mode != options_.to; })) {
+      if (auto safe = co_await check_pop_mode(); !safe) co_return std::unexpected(safe.error());
       if (const auto left = co_await leave_old_mode(); !left) {
         const bool is_undone = (co_await write(record_.mode, SwitchPhase::serving)).has_value();
         co_return fail(left.error().code, "{}. The group keeps its mode{}", left.error().message,
@@ -71,6 +72,23 @@ class GroupSwitch {
     std::int64_t record = 0;
     std::string mode{}, state{};  // Empty if it has not responded.
   };
+
+  // In RocksDB mode, pulls and POPs share one position. A long poll that ends after the switch would move it past messages.
+  Async<void> check_pop_mode() {
+    for (const auto& [name, address] : masters_) {
+      const auto config = co_await cluster_->call_ok(address, wire::make_request(wire::request_code::kGetBrokerConfig));
+      if (!config && config.error().code == Errc::unimplemented) continue;
+      if (!config)
+        co_return fail(config.error().code, "cannot read the POP mode of broker {}: {}", name, config.error().message);
+      if (config->body.contains("popConsumerKVServiceEnable=true")) {
+        co_return fail(Errc::invalid_argument,
+                       "broker {} has popConsumerKVServiceEnable=true, where a switch under running consumers can lose "
+                       "messages; stop the consumers, and run the command again",
+                       name);
+      }
+    }
+    co_return Result<void>();
+  }
 
   Async<void> leave_old_mode() {
     if (auto drained = co_await enter(record_.mode, SwitchPhase::draining, options_.timeout); !drained)
@@ -219,7 +237,9 @@ class GroupSwitch {
     for (const auto& [name, address] : masters_) {
       const wire::MessageQueue queue{name, 0, topic};
       const auto end = co_await admin_.max_offset(address, queue);
+      if (!end && end.error().code == Errc::not_found) continue;
       if (!end) co_return std::unexpected(end.error());
+      if (*end <= 0) continue;
       const auto committed = co_await admin_.committed(address, group_, queue);
       if (!committed) co_return std::unexpected(committed.error());
       if (*end > committed->value_or(0)) {

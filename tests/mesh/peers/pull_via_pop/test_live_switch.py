@@ -3,9 +3,10 @@
 import signal
 import subprocess
 import time
+import types
 
 import pytest
-from support import gantry, wire
+from support import acl, gantry, grpc_servers, ports, servers, wire
 from support.rolling_proxies import RollingProxies
 
 from .matrix import peers
@@ -32,24 +33,64 @@ def send_and_wait_for_delivery(group, mode, name):
     group.wait(lambda: len(group.history.of("start")) > before, "delivery")
 
 
-@pytest.mark.parametrize(("broker", "client", "mode"), CASES)
-def test_a_switch_in_either_direction_loses_and_repeats_nothing(new_group, client, mode):
-    group = new_group(queues=4)
-    proxies = [group.switchable_proxy() for _ in range(2)]
+def switch_back_and_forth(group, proxies, client, mode="push", **options):
     for proxy in proxies:
-        group.start(client, proxy.address, mode=mode, work_ms=200, start="first")
+        group.start(client, proxy.address, mode=mode, work_ms=200, start="first", **options)
     group.wait_for_members(2)
     group.switch("pop")  # A pull group repeats messages when its second member joins, so counting starts here.
     for number, target in enumerate(("pull", "pop", "pull")):
         send_and_wait_for_delivery(group, mode, f"r{number}")
         assert group.switch(target) == {"group": group.name, "mode": target, "consumers": 2}
         send_and_wait_for_delivery(group, mode, f"a{number}")
-        group.wait(lambda target=target: converted(proxies, group) == (2 if target == "pop" else 0), f"{target} mode")
+        group.wait(lambda pop=target == "pop": all(bool(converted([one], group)) == pop for one in proxies), target)
     group.drain()
     print("longest pause in s:", group.history.longest_pause_s())
     assert (group.history.repeats(), group.redeliveries()) == (0, 0)
     if mode == "orderly":
         assert group.history.order_violations(group.sent) == []
+
+
+@pytest.mark.parametrize(("broker", "client", "mode"), CASES)
+def test_a_switch_in_either_direction_loses_and_repeats_nothing(new_group, client, mode):
+    group = new_group(queues=4)
+    switch_back_and_forth(group, [group.switchable_proxy() for _ in range(2)], client, mode)
+
+
+@pytest.mark.long
+def test_a_switch_with_two_brokers_on_ports_of_their_own(new_group, client, tmp_path):
+    with grpc_servers.two_apache_brokers(tmp_path / "brokers") as two:
+        group = new_group(types.SimpleNamespace(namesrv=two.namesrv, broker=two.brokers["broker-a"]))
+        firsts = [ports.free(4) for _ in range(2)]
+        proxies = [group.switchable_proxy(f"--broker-ports={first}-{first + 3}") for first in firsts]
+        switch_back_and_forth(group, proxies, client)
+
+
+@pytest.mark.long
+def test_in_rocksdb_mode_only_a_stopped_group_is_switched(new_group, client, tmp_path):
+    settings = ("popConsumerKVServiceInit=true", "popConsumerKVServiceEnable=true")
+    with servers.java_running(None, tmp_path / "rocksdb", *settings, version="5.5.1") as server:
+        group = new_group(server, queues=4)
+        proxy = group.switchable_proxy()
+        consumer = group.start(client, proxy.address, start="first")
+        group.drain(group.send(100, "pulled"))
+        refused = group.command("group", "switch", group.name, "--to", "pop", check=False)
+        assert "stop the consumers" in refused.stderr
+        consumer.stop()
+        group.wait(lambda: group.request(38, consumerGroup=group.name).code != 0, "an empty group")
+        group.switch("pop")
+        group.start(client, proxy.address)
+        group.drain(group.send(100, "popped"))
+        assert converted([proxy], group) == 1
+
+
+@pytest.mark.long
+@pytest.mark.parametrize("client", ["java"])
+def test_a_switch_of_consumers_that_sign_their_requests(new_group, java_acl_server, client, tmp_path):
+    group = new_group(java_acl_server, queues=4, admin=acl.ADMIN)
+    user = ":".join(acl.ADMIN)
+    (tmp_path / "users").write_text(user)
+    proxies = [group.switchable_proxy("--pull-via-pop-credentials", tmp_path / "users") for _ in range(2)]
+    switch_back_and_forth(group, proxies, client, user=user)
 
 
 def test_a_proxy_that_starts_later_follows_the_switch_and_not_its_flags(new_group, client):

@@ -148,7 +148,12 @@ class PullViaPopFilter final : public Filter, public std::enable_shared_from_thi
   bool is_taken_by_switch(ActiveRequest& request) {
     const std::string group = MemberSwitch::group_of(request.command);
     const Member* member = find_listed(group);
-    return member != nullptr && member->mode && member->mode->on_request(request) == FilterStatus::stop;
+    if (member == nullptr || !member->mode) return false;
+    if (member->mode->on_request(request) == FilterStatus::stop) return true;
+    // The next POP must wait for the long polls of this consumer too.
+    if (!member->mode->is_pop())
+      shared(*member)->admit_plain_pull(request.topic(), request.broker_name(), alarm_clock_ms());
+    return false;
   }
 
   void follow_switch(Member& member) const {
