@@ -104,9 +104,9 @@ def signed(fields, body, access_key, secret_key):
     return {**fields, "Signature": signature}
 
 
-def request(code, fields=None, body=b"", flag=0, language="PYTHON"):
+def request(code, fields=None, body=b"", flag=0, language="PYTHON", opaque=1):
     """The bytes of a request with a JSON header, to send on any connection."""
-    header = json.dumps({"code": code, "flag": flag, "language": language, "opaque": 1, "version": 477,
+    header = json.dumps({"code": code, "flag": flag, "language": language, "opaque": opaque, "version": 477,
                          "serializeTypeCurrentRPC": "JSON", "extFields": fields or {}}).encode()
     return struct.pack(">ii", 4 + len(header) + len(body), len(header)) + header + body
 

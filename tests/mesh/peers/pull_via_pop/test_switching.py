@@ -80,6 +80,19 @@ def test_a_consumer_that_read_its_offset_before_its_first_heartbeat_is_converted
         assert "cannot seek" in connection.call(361, pull).remark
 
 
+@pytest.mark.parametrize(("model", "is_converted"), [("CLUSTERING", True), ("BROADCASTING", False)])
+def test_a_consumer_that_was_moved_before_its_first_pull_is_known_by_its_report(new_group, model, is_converted):
+    group = new_group(queues=1)
+    group.send(1)
+    pull = {"consumerGroup": group.name, "topic": group.topic, "queueId": "0", "queueOffset": "0", "maxMsgNums": "1"}
+    pull |= {"sysFlag": "4", "subscription": "*", "subVersion": "0", "commitOffset": "0", "suspendTimeoutMillis": "0"}
+    report = json.dumps({"properties": {"PROP_CONSUME_TYPE": "CONSUME_PASSIVELY", "messageModel": model}}).encode()
+    with wire.Connection(group.proxy().address) as connection:
+        connection.socket.sendall(wire.request(11, pull))
+        connection.socket.sendall(wire.request(0, body=report, flag=1, opaque=connection.next_frame().opaque))
+        assert (int(connection.receive().fields["nextBeginOffset"]) >= int(VIRTUAL)) == is_converted
+
+
 @peers("embedded-go")
 def test_doctor_reports_a_half_converted_group(new_group, client, tmp_path):
     group = new_group()

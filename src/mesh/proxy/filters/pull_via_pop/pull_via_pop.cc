@@ -104,6 +104,7 @@ class PullViaPopFilter final : public Filter, public std::enable_shared_from_thi
     std::vector<ActiveRequest> unidentified;  // They wait for identify_client().
     bool was_identified = false;
     bool has_reconnected = false;  // It was converted on an earlier connection.
+    bool can_adopt = false;        // As its report says, before a heartbeat does.
     bool locks_queues = false;
     bool has_left = false;
     bool was_refused = false;  // Before it had a driver.
@@ -168,15 +169,15 @@ class PullViaPopFilter final : public Filter, public std::enable_shared_from_thi
   }
 
   // The member whose request needs what only a heartbeat would tell. Without that, a Go consumer would get no messages
-  // and drop its queues, and an orderly consumer would lose its locks.
+  // and drop its queues, an orderly consumer would lose its locks, and one that was moved before its first pull would
+  // pull beside the converted ones.
   Member* member_to_identify(const wire::Command& request) {
     if (request.code == code::kLockBatchMq) {
       const auto lock = wire::decode_body<wire::LockBatchRequestBody>(request.body);
       return lock ? find_member(lock->consumer_group) : nullptr;
     }
     const bool is_pull = request.code == code::kPullMessage || request.code == code::kLitePullMessage;
-    const bool needs_identity =
-        request.code == code::kGetConsumerListByGroup || (is_pull && pull_via_pop::is_virtual(offset_of(request)));
+    const bool needs_identity = request.code == code::kGetConsumerListByGroup || is_pull;
     return needs_identity ? find_member(request.fields.get("consumerGroup")) : nullptr;
   }
 
@@ -197,7 +198,8 @@ class PullViaPopFilter final : public Filter, public std::enable_shared_from_thi
 
   void on_identified(Member& member, ReconnectedClient client) {
     member.was_identified = true;
-    member.has_reconnected = client.is_converted && !member.has_left;
+    member.can_adopt = client.can_adopt;
+    member.has_reconnected = (client.is_converted || client.can_adopt) && !member.has_left;
     if (client_id_.empty()) client_id_ = std::move(client.client_id);
     if (member.driver) member.driver->use_client_id(client_id_);
     for (ActiveRequest& request : std::exchange(member.unidentified, {})) replay(request);
@@ -406,7 +408,7 @@ class PullViaPopFilter final : public Filter, public std::enable_shared_from_thi
     // The Go client commits the -1 that stands for QUERY_NOT_FOUND.
     if (!is_pull && offset < 0) return request.reply.send(rc::kSuccess);
     const auto start = is_pull ? note_real_pull(member, request) : std::nullopt;
-    if (start || (is_pull && member.driver->profile().is_push)) {
+    if (start || (is_pull && (member.can_adopt || member.driver->profile().is_push))) {
       on_response(request, [self = shared_from_this(), &member, key = queue_key(request)](wire::Command& response) {
         if (response.code == rc::kPullNotFound) member.real_starts.erase(key);
       });

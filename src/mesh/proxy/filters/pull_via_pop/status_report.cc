@@ -27,6 +27,14 @@ bool has_virtual_offsets(const wire::ConsumerRunningInfo& report) {
                              [](const auto& entry) { return pull_via_pop::is_virtual(entry.second.commit_offset); });
 }
 
+bool is_clustering_push(const wire::ConsumerRunningInfo& report) {
+  const auto has = [&](const std::string& name, std::string_view value) {
+    const auto found = report.properties.find(name);
+    return found != report.properties.end() && found->second == value;
+  };
+  return has("PROP_CONSUME_TYPE", wire::kConsumePassively) && has("messageModel", "CLUSTERING");
+}
+
 // The client rejects every ID but its own and those of other client instances in its process. If several are left, none
 // is certain.
 void try_member_ids(remoting::Peer& client, const std::string& group, const std::set<std::string>& ids,
@@ -80,7 +88,7 @@ void identify_client(const FilterContext& context, RenamedGroup group, pull_via_
   request_status_report(*context.client(), name, kAnyClientId, kIdentifyTimeout,
                         [context, group = std::move(group), signer = std::move(signer),
                          done = std::move(done)](const StatusReport& report) {
-                          if (report) return done({has_virtual_offsets(*report), {}});
+                          if (report) return done({has_virtual_offsets(*report), {}, is_clustering_push(*report)});
                           if (report.error().code != Errc::unimplemented) return done({});
                           search_members(context, group, signer, done);
                         });

@@ -23,6 +23,7 @@ void request_status_report(remoting::Peer& client, const std::string& group, con
 struct ReconnectedClient {
   bool is_converted = false;  // Its report has virtual offsets.
   std::string client_id;      // Empty if it is unknown.
+  bool can_adopt = false;     // It is a push consumer that does not broadcast, so it can be converted at any pull.
 };
 
 struct RenamedGroup {
