@@ -533,7 +533,7 @@ asio::awaitable<Result<LagReading>> RocketmqLag::read(LagQuery query) {
   std::uint64_t progress = 0;
   for (const BrokerPart& part : parts) progress += part.progress;
   const bool is_unlisted =
-      clients_known && complete && !reading.pop &&
+      clients_known && reading.lag && !reading.pop &&  // An offset that becomes known has not advanced.
       unlisted_.update(query.topic, query.group, !clients.empty(), progress, std::chrono::steady_clock::now());
   reading.is_unattended = !is_unlisted && std::ranges::any_of(parts, &BrokerPart::is_unattended) &&
                           std::ranges::none_of(parts, [](const BrokerPart& part) { return part.profile.connected; });

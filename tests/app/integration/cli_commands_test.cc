@@ -72,7 +72,7 @@ TEST_F(Commands, GivenWrongUsageThenExitCode2) {
         {"bench", "broker", "--target", "nonsense"},
         {"send", "--topic", "t", "--count", "0"},
         {"send", "--topic", "t", "--count", "1k"},
-        {"lag", "--topic", "t", "--group", "g", "--namesrv", "http://127.0.0.1:9876"},
+        {"lag", "--topic", "t", "--group", "g", "--namesrv", "ftp://127.0.0.1:9876"},
         {"group", "reset", "--group", "g", "--topic", "t"},
         {"group", "reset", "--group", "g", "--topic", "t", "--to", "1767225600"},
         {"group", "reset", "--group", "g", "--topic", "t", "--to", "yesterday"}}) {

@@ -149,7 +149,7 @@ TEST_F(Secured, GivenTlsFilesThatAreNotAllNamedThenBrokerAndControllerSayWhatIsM
       {broker, {"--tls-cert", "c"}, "--tls-cert requires --tls-key"},
       {broker, {"--tls-ca", "a"}, "--tls-ca requires --tls-cert"},
       {broker, {"--tls-cert", "", "--tls-key", "k"}, "--tls-cert: the name of a file is expected, got nothing"},
-      {controller, {"--tls-key", "k"}, "not given: --tls-cert (tls.certificate), --tls-ca (tls.ca)"},
+      {controller, {"--tls-key", "k"}, "missing: --tls-cert (tls.certificate), --tls-ca (tls.ca)"},
       {controller, {"--tls-cert", "", "--tls-key", "", "--tls-ca", ""}, "the name of a file is expected, got nothing"},
   };
   for (const auto& c : cases) {

@@ -10,6 +10,10 @@ namespace {
 // KEDA calls IsActive only after GetMetrics has succeeded. A value for one replica cannot shrink a workload that has none.
 bool awaits_first_worker(Questions& questions, const ScaledObjectRef& ref, const triggers::TriggerRead& read) {
   if (read.value.active != true) return false;
+  // A broker that is down lists no queues. A queue whose own lag is unknown may need an operator before any consumer.
+  const auto is_doubtful = [](const lag::QueueReading& queue) { return !queue.lag; };
+  if (std::ranges::any_of(read.readings, [&](const auto& one) { return one && std::ranges::any_of(one->queues, is_doubtful); }))
+    return false;
   const auto workload = questions.replicas ? questions.replicas->workload_of(ref.namespace_, ref.name) : std::nullopt;
   if (workload) return workload->desired == 0;
   return std::ranges::any_of(read.readings, [](const auto& one) { return one && one->is_unattended; }) &&
