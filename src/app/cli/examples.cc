@@ -62,6 +62,7 @@ constexpr auto kUsageExamples = std::to_array<UsageExample>({
     {"group create", "gantry group create billing --ordered --retries 5 --retry-backoff 1s,10m"},
     {"group describe", "gantry group describe billing"},
     {"group reset", "gantry group reset billing --topic orders --to earliest"},
+    {"group switch", "gantry group switch billing --to pop"},
     {"group delete", "gantry group delete billing --keep-offsets"},
     {"explain", "gantry explain orders"},
     {"explain route", "gantry explain route --topic orders --code SEND_MESSAGE_V2 --admin 127.0.0.1:9901"},

@@ -70,7 +70,7 @@ const Row kRows[] = {
     {"port 0", {{"nameServers", "ns:0"}}, "got \"ns:0\""},
     {"port too large", {{"nameServers", "ns:65536"}}, "got \"ns:65536\""},
     {"port no number", {{"nameServers", "ns:rmq"}}, "got \"ns:rmq\""},
-    {"a URL", {{"nameServers", "http://ns:9876"}}, "got \"http://ns:9876\""},
+    {"a URL", {{"nameServers", "ftp://ns:9876"}}, "got \"ftp://ns:9876\""},
     {"an empty one between", {{"nameServers", "a:1;;b:2"}}, ""},
     {"no topic", {{"topic", kGone}}, "topic: expected topic or topics, got neither"},
     {"topic and topics", {{"topics", "a"}}, "topics: expected either topic or topics, got both"},

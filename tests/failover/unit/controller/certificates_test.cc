@@ -17,7 +17,7 @@ TEST(ControllerCertificates, GivenOnlySomeOfTheFilesThenTheErrorNamesThoseThatAr
   files.ca_file = "/ca.crt";
   const auto alone = load_certificates(files);
   ASSERT_FALSE(alone);
-  EXPECT_NE(alone.error().message.find("not given: --tls-cert (tls.certificate), --tls-key (tls.key)"),
+  EXPECT_NE(alone.error().message.find("missing: --tls-cert (tls.certificate), --tls-key (tls.key)"),
             std::string::npos)
       << alone.error().message;
 }

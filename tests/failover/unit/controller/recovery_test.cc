@@ -101,7 +101,7 @@ TEST_F(RecoveryTest, GivenWhatMustNotBeThenNothingIsMade) {
   EXPECT_THAT(read_survivor(at("absent")).error().message, HasSubstr("not a controller's data directory"));
   EXPECT_FALSE(std::filesystem::exists(at("absent")));
   ASSERT_TRUE(load_identity(at("empty")));
-  EXPECT_THAT(read_survivor(at("empty")).error().message, HasSubstr("of no member of a group"));
+  EXPECT_THAT(read_survivor(at("empty")).error().message, HasSubstr("does not belong to a cluster member"));
 }
 
 }  // namespace
