@@ -120,7 +120,7 @@ QueueReading read_queue(const QueueFacts& facts, OffsetResetPolicy policy, std::
   if (!facts.in_flight_asked) return reading;
   if (facts.pop_in_flight && facts.pop_ready) {
     reading.in_flight = facts.pop_in_flight;
-    reading.ready = facts.pop_ready;
+    reading.ready = std::min(*facts.pop_ready, lag);  // A group that pulls again leaves its POP position behind.
   } else if (facts.pop) {
     add_reason(unknown, fmt::format("{}: in flight and ready: {}", facts.broker, kPopNotTold));
   } else {

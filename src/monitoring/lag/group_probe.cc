@@ -31,7 +31,7 @@ asio::awaitable<GroupProfile> GroupProbe::complete(rocketmq::AdminQueries admin,
   const auto now = steady_clock::now();
   if (now >= brokers_[address].expires_at) co_await refresh_modes(admin, address, topic);
   if (!brokers_[address].supports_pop) co_return profile;
-  if (brokers_[address].pop_groups.contains({topic, group})) profile.pop = true;
+  if (brokers_[address].pop_groups.contains({topic, group})) profile.pop = profile.is_set_to_pop = true;
   if (profile.pop && profile.filter) co_return profile;
 
   const auto key = std::tuple(address, topic, group);

@@ -16,6 +16,7 @@ struct GroupProfile {
   // The broker has served POP requests lately and lists no consumer: they are behind Apache's proxy, or have just left.
   bool unlisted_consumers = false;
   std::optional<MessageFilter> filter;  // Empty if the broker knows no subscription.
+  bool is_set_to_pop = false;           // By an administrator, so the members need not be asked for their mode.
 };
 
 // What the consumers' heartbeats say.

@@ -2,11 +2,11 @@
 
 #include <algorithm>
 
+#include "lag/member_request.h"
 #include "queueing/member_id.h"
 #include "rocketmq/gather.h"
 #include "wire/bodies/consumer.h"
 #include "wire/codes.h"
-#include "wire/headers/group.h"
 
 namespace gantry::lag {
 namespace {
@@ -92,12 +92,9 @@ boost::asio::awaitable<bool> HeldReader::ask(std::string topic, std::string grou
     ++held.missing;
     co_return false;
   }
-  const wire::GetConsumerRunningInfoRequestHeader header{group, member, false};
-  wire::Command request = wire::make_request(wire::request_code::kGetConsumerRunningInfo, header);
-  request.fields.add(queueing::kHeldField, "true");
   const auto left = std::chrono::ceil<std::chrono::milliseconds>(deadline - std::chrono::steady_clock::now());
   const std::chrono::milliseconds timeout = std::clamp(left, std::chrono::milliseconds(1), kTimeout);
-  const auto response = co_await cluster_->call(address, std::move(request), timeout);
+  const auto response = co_await request_member_report(cluster_, address, group, member, timeout);
   if (!response || response->code == rc::kConsumeMsgTimeout || response->code == rc::kSystemBusy) {
     skipped_until_[responder_of(member)] = std::chrono::steady_clock::now() + kSkipFor;
     ++held.missing;

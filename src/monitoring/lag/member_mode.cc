@@ -4,11 +4,11 @@
 #include <vector>
 
 #include "backlog/consumer_reports.h"
+#include "lag/member_request.h"
 #include "queueing/held_messages.h"
 #include "queueing/member_id.h"
 #include "rocketmq/gather.h"
 #include "wire/codes.h"
-#include "wire/headers/group.h"
 
 namespace gantry::lag {
 
@@ -74,10 +74,7 @@ boost::asio::awaitable<MemberMode> MemberModeReader::read(Target target, std::se
 
 boost::asio::awaitable<MemberMode> MemberModeReader::ask(Target target, std::string member,
                                                          std::chrono::milliseconds timeout) {
-  const wire::GetConsumerRunningInfoRequestHeader header{target.group, member, false};
-  wire::Command request = wire::make_request(wire::request_code::kGetConsumerRunningInfo, header);
-  request.fields.add(queueing::kHeldField, "true");
-  const auto response = co_await cluster_->call(target.address, std::move(request), timeout);
+  const auto response = co_await request_member_report(cluster_, target.address, target.group, member, timeout);
   if (!response || response->code != wire::response_code::kSuccess) co_return MemberMode::unknown;
   const auto info = wire::decode_body<wire::ConsumerRunningInfo>(response->body);
   co_return info ? mode_in(*info, target.topic) : MemberMode::unknown;

@@ -360,7 +360,7 @@ asio::awaitable<RocketmqLag::BrokerPart> RocketmqLag::read_broker(AdminQueries a
   part.progress = progress_of(*facts);
   part.is_unattended = inspect && clients && clients->empty() && !profile.unlisted_consumers;
   const bool can_reach_members = needs.consumers && !part.is_behind_endpoint;
-  if (profile.pop && !lite && can_reach_members && clients && !profile.unlisted_consumers) {
+  if (profile.pop && !profile.is_set_to_pop && !lite && can_reach_members && clients && !profile.unlisted_consumers) {
     MemberModeReader::Target target{address, query.topic, query.group};
     const MemberMode mode = co_await member_modes_.read(std::move(target), *clients, deadline);
     part.keeps_order = mode == MemberMode::orderly_pop;

@@ -62,7 +62,9 @@ def test_a_group_that_was_switched_off_is_classic_again(new_group, client):
         plain = group.start(client, group.server.namesrv)
         group.drain(group.send(50, "after"))
         group.wait(lambda: lag_of(group)["lag"] == 0, "commits")
-        assert [lag_of(group)[field] for field in ("mode", "in_flight", "ready")] == ["classic", 0, 0]
+        assert [lag_of(group)[field] for field in ("in_flight", "ready")] == [0, 0]
+        # The Go client cannot report its mode from 10 to 20 s after its start, which is when it first commits.
+        group.wait(lambda: lag_of(group)["mode"] == "classic", "the classic mode")
         plain.stop()
         group.start(client, group.server.namesrv, work_ms=600_000)
         group.send(100, "backlog")

@@ -235,6 +235,8 @@ TEST(ReadQueue, GivenPopCountsThenTheyAreTaken) {
   EXPECT_EQ(reading.in_flight, 12);
   EXPECT_EQ(reading.ready, 48);
   EXPECT_THAT(unknown, IsEmpty());
+  f.consumer_offset = 100;
+  EXPECT_EQ(read_queue(f, kEarliest, unknown).ready, 0) << "pull consumers have read the rest";
 }
 
 TEST(ReadQueue, GivenManyQueuesWithOneReasonThenItIsSaidOnce) {
