@@ -32,6 +32,8 @@ class Clients:
         logging.write_text('<configuration><root level="OFF"/></configuration>')
         options = [f"-Duser.home={directory}", f"-Dlogback.configurationFile={logging}", "-Xmx512m"]
         options.append("-Drocketmq.client.rebalance.waitInterval=3000")  # Finds new retry topics sooner than in 20 s.
+        # The client has a callback thread for each processor, and each of three readers can block one with a report.
+        options.append("-XX:ActiveProcessorCount=8")
         command = ["java", *QUICK_START, *options, "-cp", class_path(), "Clients", namesrv]
         self._process = Process(command, env={"OMS_RMQ_DIRECT_NAME_SRV": "true"}, stdin=True)
         stack.callback(self._process.kill)
