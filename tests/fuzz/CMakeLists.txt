@@ -53,6 +53,7 @@ set(patterns base/* kube/* replication/* routing/* sql92/* timeseries/* wire/* x
     pull_via_pop/popped_batch pull_via_pop/users
     queueing/*
     raft/log_format raft/log_replay
+    rocketmq/client_endpoint
     route_config/envoy_* route_config/mesh_file
     rpc/call rpc/call_counts rpc/connection rpc/framing rpc/metadata rpc/status
     source_rocketmq/rocketmq_trigger triggers/option_reader)
