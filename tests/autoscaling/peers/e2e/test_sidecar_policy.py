@@ -40,6 +40,7 @@ EVERYTHING = {
     "port": "1024",
     "pull-via-pop": "a-canary,--check",
     "pull-via-pop-orderly": "a-canary",
+    "pull-via-pop-switchable": "a-live",
     "run-as-user": "1000680000",
     "upstream-ca-secret": "mq.ca",
     "wait-for-routes": "false",
