@@ -50,6 +50,8 @@ Errc errc_of(std::int32_t code, std::string_view remark) {
     case rc::kInvalidParameter: return Errc::invalid_argument;
     default: break;
   }
+  // Apache's proxy reports a denial as a system error.
+  if (remark.contains("has no permission to access")) return Errc::permission_denied;
   // ACL refusals have no code of their own in 4.x and the first 5.x: the remark names the exception
   if (remark.find("AclException") != std::string_view::npos || remark.find("uthentication") != std::string_view::npos) {
     return Errc::unauthenticated;

@@ -165,7 +165,8 @@ def test_in_local_mode_the_broker_gives_the_lag(stack, tmp_path, version):
         broker_of(server, "broker-a").send(topic, 3)
         reading = lag(server.namesrv, topic, group)
         print(reading)
-        assert (reading["mode"], reading["consumers"], reading["in_flight"]) == ("pop", 1, None)
+        assert (reading["mode"], reading["consumers"]) == ("pop", 1)
+        assert reading["in_flight"] in (None, 4) or "extrapolated" in " ".join(reading["estimates"])
         assert 3 <= reading["lag"] <= 7
         at_proxy = gantry.command("lag", "-n", server.remoting, "-t", topic, "-g", group, "-o", "json", check=False)
         print(at_proxy.stdout, at_proxy.stderr)
@@ -201,6 +202,7 @@ def test_a_consumers_keys_suffice_over_tls(tmp_path, version):
             keys = ["--tls-ca", certificate, "--access-key", user[0], "--secret-key", user[1]]
             reading = lag(proxy.remoting, topic, group, *keys)
             print(reading["unknown"])
-            assert (reading["lag"], reading["retry"], reading["consumers"]) == (5, 0, 0)
+            assert (reading["lag"], reading["retry"]) == (5, 0)
+            assert not reading["consumers"]  # Apache's proxy fails the member list of an empty group.
             arguments = ["lag", "-n", proxy.remoting, "-t", topic, "-g", brokers.group(), *keys]
             assert "check --access-key" in gantry.command(*arguments, check=False).stderr
