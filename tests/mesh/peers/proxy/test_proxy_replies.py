@@ -26,7 +26,7 @@ def requester(binary, server):
         assert connection.receive().code == 0
         assert connection.call(SEND, message(topic), b"ping").code == 0
         proxy.signal(signal.SIGTERM)
-        wire.wait_until(lambda: "no new clients" in proxy.tail(), 10, "drain")
+        wire.wait_until(lambda: "accepting no connections" in proxy.tail(), 10, "drain")
         connection.socket.sendall(heartbeat)
         yield connection, topic
 
