@@ -105,7 +105,7 @@ def test_a_deleted_name_fails_new_clients_but_does_not_eject_a_broker_that_respo
             assert "(DNS)" in send_on(newcomer)
         time.sleep(0.05)  # Health checks run four times a second.
     assert [send_on(producer) for _ in range(20)] == ["sent"] * 20
-    assert "gives no answers" not in proxy.tail()
+    assert "gives no answers" not in proxy.tail() and "is unresponsive" not in proxy.tail()
 
 
 def test_a_silent_first_dns_server_is_named_and_ejects_no_broker(stack, dns, tmp_path):
@@ -122,7 +122,7 @@ def test_a_silent_first_dns_server_is_named_and_ejects_no_broker(stack, dns, tmp
     assert "DNS" in gantry.command("lag", "-n", f"ns1:{port}", "-t", "orders", "-g", "g", check=False).stderr
     wire.wait_until(lambda: sends(proxy), 60, "a send")
     assert [sends(proxy) for _ in range(8)] == [True] * 8
-    assert "gives no answers" not in proxy.tail()
+    assert "gives no answers" not in proxy.tail() and "is unresponsive" not in proxy.tail()
 
 
 def test_a_refusal_is_reported_although_the_names_ipv6_address_is_unusable(dns, tmp_path):
