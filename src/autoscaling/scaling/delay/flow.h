@@ -129,6 +129,7 @@ struct Flow {
   bool average_known = false;   // the history spans about a minute; until then average_rate can be much too low
   bool shared = false;
   bool assigns_ranges = false;
+  bool steps_wait = false;  // a scale-out must wait until the rebalance of the previous one has ended
   bool waits_known = true;  // otherwise messages can wait unseen, and the backlog and the waits are lower bounds
   std::vector<PartitionFlow> partitions;
   int32_t slots = 0;

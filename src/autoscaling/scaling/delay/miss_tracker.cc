@@ -67,7 +67,8 @@ void MissTracker::count_late(const OffsetHistory& history, const Flow& flow) {
   late_ *= kept;
   waits_s_.resize(flow.partitions.size());
   for (size_t i = 0; i < flow.partitions.size(); ++i) {
-    const double wait_s = counted_wait_s(flow.partitions[i]);
+    // The time of a commit is an estimate, so a wait counts as late only beyond that error.
+    const double wait_s = counted_wait_s(flow.partitions[i]) - flow.scales.commit / 2;
     const double due = history.produced_at(i, flow.scales.target) - history.produced_at(i, flow.scales.target + step_s);
     due_ += due;
     late_ += due * part_above(waits_s_[i], wait_s, flow.scales.target);

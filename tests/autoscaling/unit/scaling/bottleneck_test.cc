@@ -18,6 +18,7 @@ struct WatchedGroup {
     for (int t = 15; t <= seconds; t += 15) {
       BottleneckDetector::Reading reading{now_s += 15, replicas, is_busy, is_busy && now_s > 300, 400};
       if (t >= 30 || replicas == last_replicas) reading.measured = {rate, rate, t >= 60};
+      reading.has_slow_handlers = has_slow_handlers;
       found = detector.update(reading);
     }
     last_replicas = replicas;
@@ -35,6 +36,7 @@ struct WatchedGroup {
   std::optional<Bottleneck> found;
   double now_s = 0;
   int last_replicas = 0;
+  bool has_slow_handlers = false;
 };
 
 TEST(Bottleneck, AGroupThatOnlyHasMoreArrivalsGrowsAtOnce) {
@@ -110,6 +112,28 @@ TEST(Bottleneck, ANewScalerThatFindsTheGroupLateGrowsItStepByStep) {
   BottleneckDetector on_time(600);
   on_time.update({0, 3, false, std::nullopt});
   EXPECT_FALSE(on_time.update({30, 3, false, false, 400}));
+}
+
+TEST(Bottleneck, SlowHandlersNeedALongMeasurementToShowThatAStepPaid) {
+  WatchedGroup group;
+  group.has_slow_handlers = true;
+  EXPECT_EQ(group.run(45, 4, 200), 8);
+  EXPECT_EQ(group.run(30, 8, 400), 8) << "the rebalance may have committed what was finished earlier";
+  EXPECT_EQ(group.run(30, 8, 400), 8);
+  EXPECT_EQ(group.run(60, 8, 200), 4);
+}
+
+TEST(Bottleneck, AFallThatContentionCannotExplainIsNoVerdict) {
+  WatchedGroup group;
+  group.run(45, 3, 300);
+  EXPECT_GT(group.run(60, 4, 130), 4);
+  EXPECT_FALSE(group.found->tried);
+}
+
+TEST(Bottleneck, AGroupThatGrewWithoutAVerdictStillReturns) {
+  WatchedGroup group;
+  EXPECT_GT(group.run(90, 16, 300), 16);
+  EXPECT_EQ(group.run(120, 16, 300), 4);
 }
 
 }  // namespace

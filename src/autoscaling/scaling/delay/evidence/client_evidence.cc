@@ -107,7 +107,7 @@ bool ClientEvidence::measure(const FlowSample& sample, const OffsetHistory& hist
     const bool is_left_behind = partition.stalled && partition.oldest_s > std::max(common_s + flow.scales.behind(),
                                                                                    common_s * kLeftBehindFactor);
     // Without a reported capacity, the offsets are the only measure of speed, and a slow message distorts that.
-    if (!sample.is_serial && !(reported[i] && flow.handling_s > 0))
+    if (!sample.is_serial && !(reported[i] && reporting_.bounds_capacity()))
       SilentPool::find_slow_message(history, flow, i, common_s, is_left_behind, partition);
     if (!sample.is_serial && !reported[i]) continue;
     const bool is_blocked =

@@ -88,16 +88,22 @@ void ReportingPool::weigh(const FlowSample& sample, Flow& flow) {
     threads_ = threads / members;
     reported_s_ = now_s_;
   }
-  for (const auto& [topic, handled] : topics)
-    handling_s_[topic].add(handled.busy_threads / handled.rate, handled.rate * TimeScales::kMinute, step_s);
   if (!unit_topic_ && !topics.empty())
     unit_topic_ = std::ranges::max_element(topics, {}, [](const auto& one) { return one.second.busy_threads; })->first;
-  if (const auto unit = topics.find(unit_topic_.value_or(-1)); unit != topics.end() && pool_.batch_max == 1)
-    flow.handling_s = unit->second.busy_threads / unit->second.rate;
-  for (size_t i = 0; i < flow.partitions.size() && handling_s_.size() > 1; ++i) {
-    const auto found = handling_s_.find(sample.partitions[i].topic);
-    if (found != handling_s_.end())
-      flow.partitions[i].weight = found->second.value() / handling_s_[*unit_topic_].value();
+  if (const auto unit = topics.find(unit_topic_.value_or(-1)); unit != topics.end()) {
+    const double unit_s = unit->second.busy_threads / unit->second.rate;
+    unit_s_.add(unit_s, unit->second.rate * TimeScales::kMinute, step_s);
+    // With more members, a batch listener's calls get smaller, and an orderly one runs no more of them at once.
+    if (pool_.batch_max == 1 && !pool_.is_ordered) flow.handling_s = unit_s;
+    // The ratios are smoothed, and not the times, so that a slowdown of all topics changes no weight.
+    for (const auto& [topic, handled] : topics) {
+      weights_[topic].add(handled.busy_threads / handled.rate / unit_s,
+                          std::min(handled.rate, unit->second.rate) * TimeScales::kMinute, step_s);
+    }
+  }
+  for (size_t i = 0; i < flow.partitions.size(); ++i) {
+    const auto found = weights_.find(sample.partitions[i].topic);
+    if (found != weights_.end()) flow.partitions[i].weight = found->second.value();
   }
 }
 
@@ -144,7 +150,7 @@ void ReportingPool::bound_capacity(const FlowSample& sample, Flow& flow) {
   if (!unit_topic_ || now_s_ - reported_s_ > TimeScales::kReportKeptSeconds) return;
   // A pod can hold more members than the trigger declares.
   const int32_t members = std::max(consumers_per_replica_, sample.members.value_or(0) / std::max(1, flow.size.joined));
-  const double handling_s = handling_s_[*unit_topic_].value();
+  const double handling_s = unit_s_.value();
   // A call gets anything from one message to a full batch, and the report does not say which.
   (pool_.batch_max > 1 ? flow.unbatched_capacity : flow.reported_capacity) = members * threads_ / handling_s;
   if (!flow.is_mostly_behind())

@@ -24,14 +24,17 @@ class ReportingPool {
   // Sets the members of `flow` that come from threads and handling times.
   void bound_capacity(const FlowSample& sample, Flow& flow);
 
+  // Whether the reports bound the capacity, so that it need not be measured from offsets that slow messages distort.
+  bool bounds_capacity() const { return pool_.threads > 0 && pool_.batch_max == 1; }
   // A busy member's queues also stand still at times, but only briefly compared with their wait.
   static bool is_blocked(const PartitionFlow& partition) { return 2 * partition.idle_s > partition.oldest_s; }
 
  private:
   int32_t consumers_per_replica_;
-  std::map<int32_t, NoisyMean> handling_s_;  // by topic
+  std::map<int32_t, NoisyMean> weights_;  // by topic
   // Its messages have the weight 1. It never changes, so that rates from different times can be compared.
   std::optional<int32_t> unit_topic_;
+  NoisyMean unit_s_;            // its handling time
   MemberReport pool_;           // the settings of the last report that stated its threads
   double threads_ = 0;          // of one member, without those that are busy with other topics
   double calm_handling_s_ = 0;  // while the group kept up

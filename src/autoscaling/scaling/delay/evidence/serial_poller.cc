@@ -11,6 +11,7 @@ void SerialPoller::read(const OffsetHistory& history, Flow& flow) {
   for (const OffsetHistory::Offsets& one : partitions) lag = std::max(lag, one.produced - one.consumed);
   const double rate = std::max(flow.capacity.best * std::max(1, flow.size.joined), flow.arrival_rate);
   const double turn_s = flow.scales.commit_gap() + 2 * lag * static_cast<double>(partitions.size()) / rate;
+  flow.steps_wait = true;
   turns_s_.resize(partitions.size());
   for (size_t i = 0; i < partitions.size(); ++i) {
     if (!flow.partitions[i].stalled)

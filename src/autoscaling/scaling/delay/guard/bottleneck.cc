@@ -11,13 +11,15 @@ namespace {
 constexpr double kComparableGrowth = 1.3;  // The noise of a measurement hides the effect of a smaller change.
 // A change of size pays if the throughput changes by this power of it: doubling must bring a third more.
 constexpr double kPayingPower = 0.4;
-constexpr double kUndoingPower = 0.7;    // the same, to end a limit
-constexpr double kVerdictSeconds = 120;  // New pods may be slow for this long. A later change is one of the limit.
+constexpr double kUndoingPower = 0.7;         // the same, to end a limit
+constexpr double kContentionPowerMin = -1.5;  // A steeper fall is a slowdown that coincided with the scale-out.
+constexpr double kVerdictSeconds = 120;       // New pods may be slow for this long. A later change is one of the limit.
 constexpr double kLimitKeptSeconds = 300;
 constexpr double kSpareReplicas = 1.1;  // lets the throughput rise when the limit does
 constexpr double kBestKept = 0.995;     // at each reading without a backlog, because a release can be slower
 constexpr double kStep = 1.5;
 constexpr double kPaidStep = 2;
+constexpr double kOvergrown = 3;  // times the size before the backlog
 constexpr double kStepMax = 4;
 
 int32_t grown(double replicas, double factor) {
@@ -34,10 +36,17 @@ void BottleneckDetector::compare(const Reading& reading, const Measurement& meas
   // Offsets are noisy if handlers are slow. A shared limit would also have changed the handling time with the size.
   if (measured.is_long && reading.handling_s > 0 && base_->handling_s > 0)
     power = std::max(power, 1 - std::log(reading.handling_s / base_->handling_s) / growth);
+  // A rebalance commits what slow handlers had finished, so their first window is often too high.
+  awaits_verdict_ = is_testing_ && reading.has_slow_handlers && !measured.is_long && power >= kPayingPower;
+  if (awaits_verdict_) return;
   has_paid_ = power >= (limit_ ? kUndoingPower : kPayingPower);
   if (has_paid_) {
-    // No shared limit held the smaller size back, so the replicas themselves are this fast now.
-    best_ = std::max(base_->per_replica(), measured.rate / reading.replicas);
+    // The replicas themselves are this fast now. But a scale-out can seem to pay by chance, and a lower value would
+    // then justify the larger size for good, so it must also have brought more than the group consumed before.
+    if (growth < 0 || !calm_ || measured.rate > kComparableGrowth * calm_->rate)
+      best_ = std::max(base_->per_replica(), measured.rate / reading.replicas);
+  }
+  if (has_paid_ || (growth > 0 && power < kContentionPowerMin)) {
     limit_.reset();
     base_.reset();
   } else if (growth > 0 && reading.is_busy) {
@@ -56,8 +65,9 @@ void BottleneckDetector::measure(const Reading& reading, const Measurement& meas
   }
   last_ = limit_ ? Throughput{reading.replicas, measured.rate} : lower;
   measured_s_ = reading.at_s;
+  awaits_verdict_ = false;
   if (measured.is_long || best_ == 0) best_ = std::max(best_, lower.per_replica());
-  if (reading.at_s - busy_s_ > TimeScales::kMinute) {
+  if (reading.at_s - busy_s_ > TimeScales::kMinute && !limit_) {
     calm_ = {reading.replicas, measured.rate};
     best_ = std::lerp(calm_->per_replica(), best_, kBestKept);
   }
@@ -65,6 +75,10 @@ void BottleneckDetector::measure(const Reading& reading, const Measurement& meas
   if (base_ && (reading.is_busy || reading.replicas > base_->replicas)) compare(reading, measured);
   if (!reading.is_busy) return;
   settled_ = lower;
+  // No verdict will come any more, as at the maximum. If the replicas share no limit, the scale-in will show that.
+  if (!limit_ && calm_ && reading.at_s - resized_s_ > kVerdictSeconds &&
+      reading.replicas >= kOvergrown * calm_->replicas && measured.rate < calm_->rate)
+    limit_ = {{reading.replicas, measured.rate}, reading.at_s};
   is_testing_ = is_testing_ || limit_ || (calm_ && lower.per_replica() < kSlowShare * calm_->per_replica());
 }
 
@@ -99,6 +113,7 @@ std::optional<Bottleneck> BottleneckDetector::update(const Reading& reading) {
   if (!last_ && !was_on_time_ && first_->replicas > 0 && reading.at_s - first_->at_s < kVerdictSeconds)
     return Bottleneck{grown(std::max(2, first_->replicas), kPaidStep)};
   if (!is_testing_ || !last_ || reading.at_s - measured_s_ > kLimitKeptSeconds) return std::nullopt;
+  if (awaits_verdict_) return Bottleneck{last_->replicas};
   // If each replica is slow by itself, one step can cover the arrivals.
   const bool may_cover = has_paid_ || !settled_ || (calm_ && settled_->replicas <= calm_->replicas);
   const double needed = may_cover ? reading.arrival_rate / last_->rate : 0;

@@ -48,6 +48,7 @@ class BottleneckDetector {
     double arrival_rate = 0;
     std::optional<Measurement> measured{};
     double handling_s = 0;
+    bool has_slow_handlers = false;  // a message takes a good part of a window
   };
 
   explicit BottleneckDetector(double probe_interval_s) : probe_interval_s_(probe_interval_s) {}
@@ -77,6 +78,7 @@ class BottleneckDetector {
   bool was_on_time_ = false;
   bool is_testing_ = false;
   bool has_paid_ = false;
+  bool awaits_verdict_ = false;
   double busy_s_ = 0;  // these three are the times of the last such reading
   double resized_s_ = 0;
   double measured_s_ = 0;

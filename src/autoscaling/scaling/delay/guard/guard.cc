@@ -12,6 +12,7 @@ namespace gantry::scaling {
 namespace {
 
 constexpr double kBusyWaitSeconds = 5;  // A slow group must count as busy long before its backlog uses the budget.
+constexpr double kReportRenewedSeconds = 75;  // A report covers a minute, and is read one poll later.
 constexpr double kTrialKeptSeconds = 900;
 constexpr double kSameArrivals = 1.15;
 
@@ -55,11 +56,12 @@ BottleneckDetector::Reading Guard::observe(const FlowSample& sample, const Offse
   BottleneckDetector::Reading reading{now.at_s, std::min(flow.size.joined, useful), is_busy_};
   if (!flow.rates_known) return reading;
   reading.is_late = has_late_message(flow);
-  reading.handling_s = flow.handling_s;
   reading.arrival_rate = flow.arrival_rate;
 
   const double window_s = flow.scales.throughput_window();
   const double changed_s = static_cast<double>(flow.size.changed_ms) / 1'000 + flow.scales.pause;
+  reading.has_slow_handlers = std::max(flow.usual_age_s, flow.handling_s) > window_s / 10;
+  if (now.at_s - changed_s >= kReportRenewedSeconds) reading.handling_s = flow.handling_s;
   const OffsetHistory::Point* from = history.before(now, window_s);
   if (from == nullptr || from->at_s < changed_s || reading.replicas == 0 || sample.counts_gaps) return reading;
   const double recent_rate = OffsetHistory::work_rate(*from, now, flow);

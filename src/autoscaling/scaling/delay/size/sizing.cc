@@ -199,6 +199,7 @@ class GroupSizer {
 
   int32_t scale_out() {
     int32_t size = new_size(scales_.pause, current_ + 1);
+    if (flow_.steps_wait) size = replicas_for({flow_.arrival_rate, 0}, size);
     if (scales_.rebalances_slowly()) size = replicas_for(clearing_after_pause(), size);
     say("sizing for {}, to cover a rebalance and the average of {}", plural(size, "replica"),
         rate_text(flow_.average_rate));
