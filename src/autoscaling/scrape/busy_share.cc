@@ -1,6 +1,7 @@
 #include "scrape/busy_share.h"
 
 #include <algorithm>
+#include <array>
 #include <cmath>
 #include <ranges>
 
@@ -13,6 +14,10 @@ namespace {
 constexpr std::string_view kProcessRatioSeries = "kafka_streams_stream_thread_metrics_process_ratio";
 constexpr std::string_view kBlockedTimeSeries = "kafka_streams_stream_thread_metrics_blocked_time_ns_total";
 constexpr std::string_view kStreamsVersionSeries = "kafka_streams_stream_metrics_version";
+constexpr std::string_view kListenerTimeSeries = "spring_kafka_listener_seconds_sum";
+// As Micrometer and the JMX exporter name it.
+constexpr std::array<std::string_view, 2> kIoWaitSeries = {"kafka_consumer_io_wait_time_ns_total",
+                                                           "kafka_consumer_consumer_metrics_io_wait_time_ns_total"};
 constexpr std::size_t kStreamThreadsMax = 256;  // of one instance; then resource_exhausted
 constexpr std::size_t kThreadIdBytesMax = 512;
 // A KIP-1071 thread reports 99 % blocked time at every load, so a smaller share says nothing.
@@ -31,33 +36,78 @@ std::optional<bool> is_streams_4_3_or_newer(std::string_view exposition) {
   return std::pair(*major_version, *minor_version) >= std::pair(4, 3);
 }
 
+// Calls `add` with the thread and the value of each sample that has one of `labels`. The value is empty if it is invalid.
+template <class Function>
+Result<void> read_series(std::string_view exposition, std::string_view series,
+                         std::initializer_list<std::string> labels, Function add) {
+  const auto samples = prometheus::read_samples(exposition, series);
+  if (!samples) return std::unexpected(samples.error());
+  for (const prometheus::ScrapedSample& sample : *samples) {
+    const auto* label = std::ranges::find_if(labels, [&](const auto& name) { return sample.labels.contains(name); });
+    if (label == labels.end() || sample.labels.at(*label).size() > kThreadIdBytesMax) continue;
+    const bool is_valid = std::isfinite(sample.value) && sample.value >= 0;
+    add(sample.labels.at(*label), is_valid ? std::optional(sample.value) : std::nullopt);
+  }
+  return {};
+}
+
+// Returns whether any thread has the prefix.
+bool keep_if_any_starts_with(StreamThreads& threads, const std::string& prefix) {
+  const auto is_foreign = [&](const auto& thread) { return !thread.first.starts_with(prefix); };
+  if (std::ranges::all_of(threads, is_foreign)) return false;
+  std::erase_if(threads, is_foreign);
+  return true;
+}
+
+Result<StreamThreads> read_streams_metrics(std::string_view exposition, std::string_view application_id,
+                                           std::chrono::steady_clock::time_point at) {
+  const ThreadMetrics common{.at = at, .has_windowed_ratio = is_streams_4_3_or_newer(exposition)};
+  StreamThreads threads;
+  for (const std::string_view series : {kProcessRatioSeries, kBlockedTimeSeries}) {
+    const auto read = read_series(exposition, series, {"thread_id"}, [&](const auto& id, std::optional<double> value) {
+      ThreadMetrics& thread = threads.try_emplace(id, common).first->second;
+      if (value && series == kBlockedTimeSeries) thread.blocked_s = *value / 1e9;
+      if (value && series == kProcessRatioSeries && *value <= 1) thread.process_ratio = value;
+    });
+    if (!read) return std::unexpected(read.error());
+  }
+  keep_if_any_starts_with(threads, fmt::format("{}-", application_id));
+  return threads;
+}
+
+// Spring's timer is exact, but does not name the group. The I/O wait also counts a wait for the processor as work.
+Result<StreamThreads> read_consumer_metrics(std::string_view exposition, std::string_view group,
+                                            std::chrono::steady_clock::time_point at) {
+  const ThreadMetrics common{.at = at, .is_of_group = false};
+  StreamThreads listeners, consumers;
+  // A listener has a series for each result and exception.
+  auto read = read_series(exposition, kListenerTimeSeries, {"name", "spring_kafka_listener_id"},
+                          [&](const auto& id, std::optional<double> value) {
+                            auto& seconds = listeners.try_emplace(id, common).first->second.listening_s;
+                            seconds = seconds.value_or(0) + value.value_or(0);
+                          });
+  for (const std::string_view series : kIoWaitSeries) {
+    if (!read) break;
+    read = read_series(exposition, series, {"client_id"}, [&](const auto& id, std::optional<double> value) {
+      if (value) consumers.try_emplace(id, common).first->second.blocked_s = *value / 1e9;
+    });
+  }
+  if (!read) return std::unexpected(read.error());
+  const bool knows_group = keep_if_any_starts_with(consumers, fmt::format("consumer-{}-", group));
+  return listeners.empty() || (knows_group && consumers.size() != listeners.size()) ? consumers : listeners;
+}
+
 }  // namespace
 
 Result<StreamThreads> read_stream_threads(std::string_view exposition, std::string_view application_id,
                                           std::chrono::steady_clock::time_point at) {
-  const ThreadMetrics common{.at = at, .has_windowed_ratio = is_streams_4_3_or_newer(exposition)};
-  StreamThreads threads;
-  for (const std::string_view series : {kProcessRatioSeries, kBlockedTimeSeries}) {
-    const auto samples = prometheus::read_samples(exposition, series);
-    if (!samples) return std::unexpected(samples.error());
-    for (const prometheus::ScrapedSample& sample : *samples) {
-      const auto id = sample.labels.find("thread_id");
-      if (id == sample.labels.end() || id->second.size() > kThreadIdBytesMax) continue;
-      ThreadMetrics& thread = threads.try_emplace(id->second, common).first->second;
-      if (!std::isfinite(sample.value) || sample.value < 0) continue;
-      if (series == kBlockedTimeSeries) {
-        thread.blocked_s = sample.value / 1e9;
-      } else if (sample.value <= 1) {
-        thread.process_ratio = sample.value;
-      }
-    }
+  auto threads = read_streams_metrics(exposition, application_id, at);
+  if (threads && threads->empty()) threads = read_consumer_metrics(exposition, application_id, at);
+  if (threads && threads->empty()) {
+    return fail(Errc::not_found, "the endpoint exports neither {} nor {}, and neither {} nor {}", kProcessRatioSeries,
+                kBlockedTimeSeries, kListenerTimeSeries, kIoWaitSeries.front());
   }
-  const std::string prefix = std::string(application_id) + "-";
-  const auto is_foreign = [&](const auto& thread) { return !thread.first.starts_with(prefix); };
-  if (!std::ranges::all_of(threads, is_foreign)) std::erase_if(threads, is_foreign);
-  if (threads.empty())
-    return fail(Errc::not_found, "the endpoint exports neither {} nor {}", kProcessRatioSeries, kBlockedTimeSeries);
-  if (threads.size() > kStreamThreadsMax)
+  if (threads && threads->size() > kStreamThreadsMax)
     return fail(Errc::resource_exhausted, "the endpoint exports more than {} stream threads", kStreamThreadsMax);
   return threads;
 }
@@ -85,16 +135,21 @@ std::optional<double> BusyShareMeter::by_process_ratio() const {
   return sum / count;
 }
 
-std::optional<double> BusyShareMeter::by_blocked_time() const {
+// The share of the window that a counter of seconds covers, as a mean over the threads.
+std::optional<double> BusyShareMeter::mean_growth_of(std::optional<double> ThreadMetrics::* seconds) const {
   double sum = 0;
   for (const auto& [name, last] : rounds_.back().threads) {
     const ThreadMetrics& first = rounds_.front().threads.at(name);
-    if (!first.blocked_s || last.blocked_s < first.blocked_s || last.at <= first.at) return std::nullopt;
+    if (!(first.*seconds) || last.*seconds < first.*seconds || last.at <= first.at) return std::nullopt;
     const std::chrono::duration<double> elapsed = last.at - first.at;
-    sum += std::max(0.0, 1 - (*last.blocked_s - *first.blocked_s) / elapsed.count());
+    sum += std::min(1.0, (*(last.*seconds) - *(first.*seconds)) / elapsed.count());
   }
-  const double share = sum / static_cast<double>(rounds_.back().threads.size());
-  return share >= kTrustedUnblockedShare ? std::optional(share) : std::nullopt;
+  return sum / static_cast<double>(rounds_.back().threads.size());
+}
+
+std::optional<double> BusyShareMeter::by_blocked_time() const {
+  const auto blocked = mean_growth_of(&ThreadMetrics::blocked_s);
+  return blocked && 1 - *blocked >= kTrustedUnblockedShare ? std::optional(1 - *blocked) : std::nullopt;
 }
 
 std::optional<BusyShare> BusyShareMeter::value(std::chrono::steady_clock::time_point now) const {
@@ -104,9 +159,10 @@ std::optional<BusyShare> BusyShareMeter::value(std::chrono::steady_clock::time_p
   const bool is_windowed =
       std::ranges::all_of(threads, [](const auto& thread) { return thread.second.has_windowed_ratio == true; });
   const auto ratio = by_process_ratio(), unblocked = by_blocked_time();
-  const auto share = ratio && (is_windowed || !unblocked) ? ratio : unblocked;
+  auto share = ratio && (is_windowed || !unblocked) ? ratio : unblocked;
+  if (!share) share = mean_growth_of(&ThreadMetrics::listening_s);
   if (!share) return std::nullopt;
-  return BusyShare{*share, threads.size()};
+  return BusyShare{*share, threads.size(), threads.begin()->second.is_of_group};
 }
 
 }  // namespace gantry::scrape

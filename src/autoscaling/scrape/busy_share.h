@@ -1,4 +1,7 @@
-// Derives how busy a Kafka Streams application is from its stream threads' JMX metrics. Pure: time is an argument.
+// Derives how busy a Kafka application is from the metrics of its threads. Pure: time is an argument.
+//
+// A thread is a stream thread, a Spring listener's consumer, or a plain Java consumer. `poll-idle-ratio-avg` is not
+// read, because it is about a half for an idle consumer.
 #pragma once
 
 #include <chrono>
@@ -12,24 +15,27 @@
 
 namespace gantry::scrape {
 
-// What one scrape says about one stream thread.
+// What one scrape says about one thread.
 struct ThreadMetrics {
   std::chrono::steady_clock::time_point at;
   std::optional<double> process_ratio{};     // 0 to 1; before Streams 4.3, it describes only the last iteration
   std::optional<double> blocked_s{};         // in total; with KIP-1071, it grows even while the thread works
   std::optional<bool> has_windowed_ratio{};  // Streams 4.3 or newer; empty: the version is not exported
+  std::optional<double> listening_s{};       // in total, inside a Spring listener
+  bool is_of_group = true;                   // otherwise its name does not show which consumer group it serves
 };
 
 using StreamThreads = std::map<std::string, ThreadMetrics>;  // by a name that is unique in the application
 
 // The threads of one instance, by thread id. If some are named after `application_id`, the others are left out.
-// Errors: not_found (neither metric is exported), corrupt, resource_exhausted.
+// Errors: not_found (no such metric is exported), corrupt, resource_exhausted.
 Result<StreamThreads> read_stream_threads(std::string_view exposition, std::string_view application_id,
                                           std::chrono::steady_clock::time_point at);
 
 struct BusyShare {
   double share = 0;         // the mean over the threads, from 0 to 1
   std::size_t threads = 0;  // that it covers
+  bool is_of_group = true;  // as in ThreadMetrics
 };
 
 class BusyShareMeter {
@@ -50,6 +56,7 @@ class BusyShareMeter {
   };
 
   std::optional<double> by_process_ratio() const;
+  std::optional<double> mean_growth_of(std::optional<double> ThreadMetrics::* seconds) const;
   std::optional<double> by_blocked_time() const;
 
   std::deque<Round> rounds_;

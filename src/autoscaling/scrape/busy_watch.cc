@@ -21,6 +21,8 @@ void BusyWatch::poll(const std::vector<std::string>& urls) {
 std::optional<double> BusyWatch::busy_share(std::int64_t threads) const {
   const auto busy = meter_.value(Clock::now());
   if (!busy || (std::cmp_less(busy->threads, threads) && instances_ < kInstancesMax)) return std::nullopt;
+  // The further threads serve another group.
+  if (!busy->is_of_group && std::cmp_greater(busy->threads, threads)) return std::nullopt;
   return busy->share;
 }
 

@@ -1,5 +1,5 @@
-// Scrapes the instances of one Kafka Streams application in the background, so that no reading waits for them. Lives on
-// the thread of its io_context; create it with std::make_shared.
+// Scrapes the instances of one Kafka application in the background, so that no reading waits for them. Lives on the
+// thread of its io_context; create it with std::make_shared.
 #pragma once
 
 #include <memory>

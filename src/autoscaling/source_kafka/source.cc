@@ -132,8 +132,8 @@ class KafkaTrigger : public triggers::Trigger {
   }
 
   void add_busy_share(const kafka::GroupLag& group, triggers::TriggerRead& read) const {
-    // `gantry up` knows its replicas' addresses. A stateless KIP-1071 application shows only as a group without members.
-    const bool is_local = workload_ && !workload_->metrics_urls.empty() && (group.is_streams || !group.description);
+    // `gantry up` knows its replicas' addresses.
+    const bool is_local = workload_ && !workload_->metrics_urls.empty();
     std::vector<std::string> urls = is_local ? workload_->metrics_urls : std::vector<std::string>();
     for (const http::Url& url : options_.metrics_urls) {
       if (!is_local) urls.push_back("http://" + net::to_string(url.at) + url.target);

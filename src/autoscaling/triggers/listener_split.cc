@@ -38,6 +38,7 @@ std::vector<ListenerSplit::Part> ListenerSplit::split(const FlowSampler::Reading
     Part& part = parts.emplace_back(name, per_replica);
     for (const lag::LagReading* topic : topics) {
       lag::LagReading& reading = *part.readings.emplace_back(*topic);
+      reading.busy_share.reset();  // It is the mean of all listeners.
       if (!reading.consumers) continue;
       reading.consumers = std::min(counted, replicas.value_or(counted)) * per_replica;
       reading.idle_consumers = std::max<std::int64_t>(0, *reading.consumers - working);

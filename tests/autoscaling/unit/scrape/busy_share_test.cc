@@ -76,5 +76,37 @@ TEST(BusyShare, ARestartedCounterOrAnotherExporterGivesNone) {
   EXPECT_EQ(read_stream_threads("jvm_threads 3\n", "app", at_second(0)).error().code, Errc::not_found);
 }
 
+TEST(BusyShare, ReadsSpringListenersAndPlainConsumers) {
+  constexpr double kUnknown = -1;
+  // Each series grows by its factor in a second.
+  using Series = std::vector<std::pair<std::string, double>>;
+  const std::string timer = "spring_kafka_listener_seconds_sum", wait = "kafka_consumer_io_wait_time_ns_total";
+  const std::string own = R"({client_id="consumer-app-1"})", foreign = R"({client_id="consumer-audit-2"})";
+  const std::vector<std::tuple<const char*, Series, double>> cases{
+      {"failed calls are work too",
+       {{timer + R"({name="a-0",result="success"})", 0.3}, {timer + R"({name="a-0",result="failure"})", 0.1}},
+       0.4},
+      {"an idle thread counts", {{timer + R"({name="a-0"})", 0.8}, {timer + R"({name="a-1"})", 0}}, 0.4},
+      {"observations", {{timer + R"({spring_kafka_listener_id="a-0"})", 0.7}}, 0.7},
+      {"the timer is more exact", {{timer + R"({name="a-0"})", 0.4}, {wait + own, 0.5e9}}, 0.4},
+      {"only the wait names the group",
+       {{timer + R"({name="a-0"})", 0.4}, {timer + R"({name="b-0"})", 0}, {wait + own, 0.5e9}, {wait + foreign, 1e9}},
+       0.5},
+      {"the JMX exporter", {{"kafka_consumer_consumer_metrics_io_wait_time_ns_total" + own, 0.25e9}}, 0.75},
+      {"KIP-848 waits on another thread", {{wait + own, 0.99e9}}, kUnknown},
+      {"a restart", {{timer + R"({name="a-0"})", -1e-3}}, kUnknown},
+  };
+  for (const auto& [about, series, expected] : cases) {
+    BusyShareMeter meter;
+    for (int second = 100; second <= 200; second += 10) {
+      std::string text;
+      for (const auto& [name, factor] : series) text += fmt::format("{} {}\n", name, 1 + factor * second);
+      add_scrape(meter, text, second);
+    }
+    EXPECT_NEAR(meter.value(at_second(200)).value_or(BusyShare{kUnknown}).share, expected, 1e-6) << about;
+  }
+  EXPECT_FALSE(read_stream_threads("kafka_consumer_poll_idle_ratio_avg" + own + " 0.5\n", "app", at_second(0)));
+}
+
 }  // namespace
 }  // namespace gantry::scrape
