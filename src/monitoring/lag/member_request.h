@@ -10,9 +10,6 @@
 
 namespace gantry::lag {
 
-// A client gets one request at a time, whatever its groups are. The Java client can query an offset while it writes the
-// report, on the threads that also receive the response. With two cores, two reports block both threads, and the client
-// then closes its connection. The wait counts towards `timeout`.
 boost::asio::awaitable<Result<wire::Command>> request_member_report(std::shared_ptr<rocketmq::Cluster> cluster,
                                                                     std::string address, std::string group,
                                                                     std::string member,

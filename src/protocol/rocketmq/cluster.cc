@@ -8,6 +8,7 @@
 #include "net/endpoint.h"
 #include "queueing/topic_names.h"
 #include "rocketmq/client_endpoint.h"
+#include "rocketmq/report_turns.h"
 #include "rocketmq/wakeup.h"
 #include "wire/bodies/route.h"
 #include "wire/body.h"
@@ -243,6 +244,15 @@ asio::awaitable<Result<Route>> Cluster::route(std::string topic, Freshness fresh
 
 asio::awaitable<Result<wire::Command>> Cluster::call(std::string address, wire::Command request,
                                                      std::optional<std::chrono::milliseconds> timeout) {
+  ReportTurn turn;
+  if (request.code == wire::request_code::kGetConsumerRunningInfo) {
+    const auto deadline = std::chrono::steady_clock::now() + timeout.value_or(config_.request_timeout);
+    const std::string client_id(request.fields.find("clientId").value_or(""));
+    turn = co_await await_report_turn(io(), client_id, deadline);
+    if (!turn) co_return fail(Errc::timeout, "consumer {:?} is busy with another report", client_id);
+    timeout = std::max(std::chrono::milliseconds(1),
+                       std::chrono::ceil<std::chrono::milliseconds>(deadline - std::chrono::steady_clock::now()));
+  }
   auto response = co_await client_->call(address, std::move(request), timeout.value_or(config_.request_timeout));
   if (!response && response.error().message.find(address) == std::string::npos) {
     co_return std::unexpected(in_context("broker " + address, response.error()));
