@@ -412,7 +412,8 @@ asio::awaitable<void> RocketmqLag::add_held_messages(LagQuery query, std::vector
   }
   if (members.empty()) co_return;
   const Held held = co_await held_.read(query.topic, query.group, std::move(members), deadline);
-  const bool is_complete = is_listed && held.uncounted == 0;
+  // Without any response, there is nothing to extrapolate from.
+  const bool is_complete = is_listed && held.uncounted == 0 && (held.counted > 0 || held.missing == 0);
   std::int64_t guessed = guess_missing(held);
   for (BrokerPart& part : parts) {
     if (!part.lacks_held || part.queues.empty()) continue;

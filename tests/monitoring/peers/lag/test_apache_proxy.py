@@ -166,7 +166,7 @@ def test_in_local_mode_the_broker_gives_the_lag(stack, tmp_path, version):
         reading = lag(server.namesrv, topic, group)
         print(reading)
         assert (reading["mode"], reading["consumers"]) == ("pop", 1)
-        assert reading["in_flight"] in (None, 4) or "extrapolated" in " ".join(reading["estimates"])
+        assert reading["in_flight"] in (None, 4)
         assert 3 <= reading["lag"] <= 7
         at_proxy = gantry.command("lag", "-n", server.remoting, "-t", topic, "-g", group, "-o", "json", check=False)
         print(at_proxy.stdout, at_proxy.stderr)
