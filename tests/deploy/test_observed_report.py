@@ -1,6 +1,7 @@
 """`gantry simulate --observed` on a real Prometheus, whose data comes from scaler pods that were replaced."""
 
 import json
+import re
 import subprocess
 import time
 
@@ -73,7 +74,11 @@ def test_the_page_leads_with_the_saving(prometheus, tmp_path):
 
     page = (tmp_path / "report.html").read_text()
     assert "(75 %). 5.0 % of the messages would have been late, instead of 0.0 %" in page
-    assert page.count("<svg") == 6
+    assert "<h1>shop/billing</h1>" in page
+    # The arrivals have one line. The replicas and the waits each have the real and the predicted one.
+    assert [chart.count("<path") for chart in page.split("<svg")[1:]] == [1, 2, 2]
+    assert len(re.findall(r">\d\d:\d\d</text>", page)) == 15
+    assert "FLOOR" not in page
     assert "without samples are filled" in done.stderr
 
 

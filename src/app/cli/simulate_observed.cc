@@ -82,9 +82,10 @@ Result<simulator::Observation> read_observation(const PrometheusOptions& options
                 "scrapes the scaler",
                 object, observation.error().message);
   }
-  const std::int64_t start_ms =
-      grid->start_ms + static_cast<std::int64_t>(observation->first_point) * options.step_ms();
-  observation->load.notes.push_back(fmt::format("time 0 is {:%Y-%m-%d %H:%M} UTC", fmt::gmtime(start_ms / 1'000)));
+  for (std::int64_t& at_ms : observation->times_ms) at_ms += grid->start_ms;
+  const std::int64_t start_ms = observation->times_ms.front();
+  observation->load.notes.push_back(
+      fmt::format("the samples begin at {:%Y-%m-%d %H:%M} UTC", fmt::gmtime(start_ms / 1'000)));
   return observation;
 }
 

@@ -346,7 +346,9 @@ class SimulateRun {
     std::ranges::move(misses(), std::back_inserter(paragraphs));
     for (const std::string& note : notes_) paragraphs.push_back("Note: " + note);
     std::ofstream file(options_.report_file);
-    file << simulator::report_html(outcomes_, paragraphs, headline_);
+    file << (observation_ && !options_.suggest ? simulator::observation_html(options_.observed, observation_->times_ms,
+                                                                             outcomes_, paragraphs, headline_)
+                                               : simulator::report_html(outcomes_, paragraphs, headline_));
     file.close();
     if (file) return {};
     return fail(Errc::unavailable, "cannot write {}: {}", options_.report_file, std::generic_category().message(errno));

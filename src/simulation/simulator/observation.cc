@@ -63,9 +63,11 @@ Result<Observation> assemble_observation(const std::vector<ObservedPoint>& point
       ++gap;
       continue;
     }
+    const std::int64_t at_ms = (&point - points.data()) * step_ms;
     if (kept.empty()) {
-      observation.first_point = gap;
+      gap = 0;
     } else if (gap * step_ms <= kFilledGapMaxMs) {
+      for (std::int64_t before = gap; before > 0; --before) observation.times_ms.push_back(at_ms - before * step_ms);
       kept.insert(kept.end(), gap, ObservedPoint(kept.back()));
       filled += gap;
     } else {
@@ -73,6 +75,7 @@ Result<Observation> assemble_observation(const std::vector<ObservedPoint>& point
     }
     gap = 0;
     kept.push_back(point);
+    observation.times_ms.push_back(at_ms);
   }
   if (kept.size() < 2) return fail(Errc::not_found, "there are no samples of its real and chosen replicas");
   const auto note = [&](std::int64_t steps, std::string_view what) {

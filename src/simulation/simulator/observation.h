@@ -17,8 +17,8 @@ struct ObservedPoint {
 };
 
 struct Observation {
-  std::size_t first_point = 0;  // The earlier ones had no data.
-  timeseries::Series load;      // with notes on gaps
+  std::vector<std::int64_t> times_ms;  // of each sample, from the first point; long gaps are cut out
+  timeseries::Series load;             // with notes on gaps
   Outcome real, predicted;
   bool is_bound = false;      // The capacity was mostly unknown, so `predicted` is an upper bound, without waits.
   bool has_capacity = false;  // at some time

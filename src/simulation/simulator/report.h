@@ -22,6 +22,12 @@ boost::json::object report_json(const std::vector<Outcome>& outcomes, bool with_
 std::string report_html(const std::vector<Outcome>& outcomes, const std::vector<std::string>& paragraphs,
                         const std::string& headline = {});
 
+// The same for an observed workload, with all outcomes in each chart. The first outcome is the real one, and
+// `times_ms` has the Unix time of each of its samples.
+std::string observation_html(const std::string& workload, const std::vector<std::int64_t>& times_ms,
+                             const std::vector<Outcome>& outcomes, const std::vector<std::string>& paragraphs,
+                             const std::string& headline);
+
 // "90 s", "30 min", "1.5 h", "7 d"
 std::string duration_text(double seconds);
 

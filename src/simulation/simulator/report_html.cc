@@ -1,9 +1,11 @@
-// The HTML report: one column of SVG charts for each policy, with the same scales in all columns.
-#include <fmt/format.h>
+// The HTML reports. A simulation has a column of SVG charts for each policy, with the same scales in all columns. An
+// observation has one set of charts, with a line for the real workload and for each prediction.
+#include <fmt/chrono.h>
 
 #include <algorithm>
 #include <array>
 #include <cmath>
+#include <functional>
 #include <span>
 
 #include "simulator/report.h"
@@ -13,7 +15,6 @@ namespace {
 
 constexpr std::string_view kPageStart = R"(<!doctype html>
 <html lang="en"><head><meta charset="utf-8"><meta name="viewport" content="width=device-width, initial-scale=1">
-<title>Gantry policy simulation</title>
 <style>
 :root { color-scheme: light dark; font: 15px/1.5 system-ui, sans-serif; }
 body { max-width: 1400px; margin: 24px auto; padding: 0 20px; }
@@ -29,7 +30,9 @@ section { border: 1px solid #8884; border-radius: 8px; padding: 14px; max-width:
 svg { display: block; width: 100%; } text { font-size: 11px; fill: currentColor; opacity: .75; }
 path { fill: none; stroke-width: 1.5; stroke-linejoin: round; } line { stroke: #8884; }
 line.target { stroke: #e5484d; stroke-dasharray: 5 4; } text.target { fill: #e5484d; opacity: 1; }
-</style></head><body><h1>Policy simulation</h1>
+main.observed { grid-template-columns: repeat(auto-fit, minmax(min(520px, 100%), 1fr)); }
+p.legend { margin-bottom: 8px; font-weight: 600; opacity: 1; } p.legend span { margin-right: 20px; }
+</style>
 )";
 
 // The plot area within a view box of 520 x 130.
@@ -100,7 +103,9 @@ std::string line_path(const Chart& chart, std::span<const Sample> samples, doubl
   return path;
 }
 
-std::string chart_svg(const Chart& chart, const Outcome& outcome, double top) {
+// Without the lines and the closing tag. `time_at` labels a part of the time axis, from 0 to 1.
+std::string chart_axes(const Chart& chart, const Outcome& outcome, double top,
+                       const std::function<std::string(double)>& time_at) {
   std::string svg = fmt::format(R"(<h3>{0}</h3><svg viewBox="0 0 520 130" role="img" aria-label="{0}">)", chart.title);
   for (const double part : {0.0, 0.5, 1.0}) {
     svg += fmt::format(R"(<line x1="{0}" x2="{1}" y1="{2}" y2="{2}"/>)"
@@ -108,8 +113,8 @@ std::string chart_svg(const Chart& chart, const Outcome& outcome, double top) {
                        kPlotLeft, kPlotLeft + kPlotWidth, kPlotBottom - part * kPlotHeight, axis_label(part * top));
   }
   for (const double part : {0.0, 0.25, 0.5, 0.75, 1.0}) {
-    svg += fmt::format(R"(<text x="{}" y="125" text-anchor="middle">{}</text>)", kPlotLeft + part * kPlotWidth,
-                       duration_text(part * static_cast<double>(outcome.samples.back().at_ms) / 1'000));
+    svg += fmt::format(R"(<text x="{}" y="125" text-anchor="{}">{}</text>)", kPlotLeft + part * kPlotWidth,
+                       part == 1 ? "end" : "middle", time_at(part));
   }
   if (chart.shows_target && outcome.target_ms) {
     const double target_s = *outcome.target_ms / 1'000;
@@ -117,35 +122,90 @@ std::string chart_svg(const Chart& chart, const Outcome& outcome, double top) {
                        R"(<text class="target" x="{1}" y="{2:.1f}" dy="-4" text-anchor="end">target {3:g} s</text>)",
                        kPlotLeft, kPlotLeft + kPlotWidth, kPlotBottom - target_s / top * kPlotHeight, target_s);
   }
-  return svg +
-         fmt::format("<path stroke=\"{}\" d=\"{}\"/></svg>\n", chart.color, line_path(chart, outcome.samples, top));
+  return svg;
+}
+
+std::string chart_line(const Chart& chart, const Outcome& outcome, double top, std::string_view color) {
+  return fmt::format(R"(<path stroke="{}" d="{}"/>)", color, line_path(chart, outcome.samples, top));
+}
+
+bool has_values(const Chart& chart, const Outcome& outcome) {
+  return std::ranges::any_of(outcome.samples, [&](const Sample& sample) { return chart.value(sample).has_value(); });
+}
+
+// Leaves out the columns without any value.
+std::string summary_table(const std::vector<Outcome>& outcomes) {
+  const auto rows = summary_rows(outcomes);
+  std::string table = "<div class=\"summary\"><table>\n";
+  for (const auto& row : rows) {
+    table += "<tr>";
+    for (std::size_t i = 0; i < row.size(); ++i) {
+      if (std::all_of(rows.begin() + 1, rows.end(), [i](const auto& one) { return one[i] == "-"; })) continue;
+      table += fmt::format("<{0}>{1}</{0}>", &row == rows.data() ? "th" : "td", escape_html(row[i]));
+    }
+    table += "</tr>\n";
+  }
+  return table + "</table></div>";
+}
+
+std::string page_head(std::string_view title, std::string_view heading, const std::vector<std::string>& paragraphs,
+                      const std::string& headline) {
+  std::string page = fmt::format("{}<title>{}</title></head><body><h1>{}</h1>\n", kPageStart, escape_html(title),
+                                 escape_html(heading));
+  if (!headline.empty()) page += fmt::format("<p class=\"headline\">{}</p>\n", escape_html(headline));
+  for (const std::string& paragraph : paragraphs) page += fmt::format("<p>{}</p>\n", escape_html(paragraph));
+  return page;
 }
 
 }  // namespace
 
 std::string report_html(const std::vector<Outcome>& outcomes, const std::vector<std::string>& paragraphs,
                         const std::string& headline) {
-  std::string page(kPageStart);
-  if (!headline.empty()) page += fmt::format("<p class=\"headline\">{}</p>\n", escape_html(headline));
-  for (const std::string& paragraph : paragraphs) page += fmt::format("<p>{}</p>\n", escape_html(paragraph));
-  page += "<div class=\"summary\"><table>\n";
-  std::string_view tag = "th";
-  for (const auto& row : summary_rows(outcomes)) {
-    page += "<tr>";
-    for (const std::string& cell : row) page += fmt::format("<{0}>{1}</{0}>", tag, escape_html(cell));
-    page += "</tr>\n";
-    tag = "td";
-  }
-  page += "</table></div><main>\n";
+  std::string page = page_head("Gantry policy simulation", "Policy simulation", paragraphs, headline);
+  page += summary_table(outcomes) + "<main>\n";
   std::array<std::optional<double>, kCharts.size()> tops;
   std::ranges::transform(kCharts, tops.begin(), [&](const Chart& chart) { return axis_top(chart, outcomes); });
   for (const Outcome& outcome : outcomes) {
     page += fmt::format("<section><h2>{}</h2>\n", escape_html(outcome.name));
+    const auto elapsed = [&](double part) {
+      return duration_text(part * static_cast<double>(outcome.samples.back().at_ms) / 1'000);
+    };
     for (std::size_t i = 0; i < kCharts.size(); ++i) {
-      const auto has_value = [&](const Sample& sample) { return kCharts[i].value(sample).has_value(); };
-      if (std::ranges::any_of(outcome.samples, has_value)) page += chart_svg(kCharts[i], outcome, *tops[i]);
+      if (!has_values(kCharts[i], outcome)) continue;
+      page += chart_axes(kCharts[i], outcome, *tops[i], elapsed);
+      page += chart_line(kCharts[i], outcome, *tops[i], kCharts[i].color) + "</svg>\n";
     }
     page += "</section>\n";
+  }
+  return page + "</main></body></html>\n";
+}
+
+std::string observation_html(const std::string& workload, const std::vector<std::int64_t>& times_ms,
+                             const std::vector<Outcome>& outcomes, const std::vector<std::string>& paragraphs,
+                             const std::string& headline) {
+  constexpr std::array kColors = {"#7d8590", "#2f81f7", "#d9730d", "#a371f7", "#2da44e"};
+  constexpr std::int64_t kDayMs = 86'400'000;
+  const auto color_of = [&](const Outcome& one) { return kColors.at((&one - outcomes.data()) % kColors.size()); };
+  const auto time_of_day = [&](double part) {
+    const auto time = fmt::gmtime(times_ms[std::llround(part * static_cast<double>(times_ms.size() - 1))] / 1'000);
+    return times_ms.back() - times_ms.front() < kDayMs ? fmt::format("{:%H:%M}", time)
+                                                       : fmt::format("{:%b %d %H:%M}", time);
+  };
+  std::string page = page_head(workload, workload, paragraphs, headline) + summary_table(outcomes);
+  page += "<p class=\"legend\">";
+  for (const Outcome& one : outcomes)
+    page += fmt::format(R"(<span style="color: {}">&#9644; {}</span>)", color_of(one), escape_html(one.name));
+  page += "Times are in UTC.</p>\n<main class=\"observed\">\n";
+  for (const Chart& chart : kCharts) {
+    const auto top = axis_top(chart, outcomes);
+    if (!top) continue;
+    page += "<section>" + chart_axes(chart, outcomes.back(), *top, time_of_day);
+    for (const Outcome& outcome : outcomes) {
+      // The arrivals are the same for all.
+      const bool repeats = &chart == kCharts.data() && &outcome != outcomes.data();
+      if (!repeats && has_values(chart, outcome)) page += chart_line(chart, outcome, *top, color_of(outcome));
+    }
+    page += "</svg></section>\n";
   }
   return page + "</main></body></html>\n";
 }
