@@ -29,15 +29,21 @@ std::string rate_text(double rate) {
   return rate < 100 ? fmt::format("{:.3g}/s", rate) : grouped(std::llround(std::min(rate, 1e18))) + "/s";
 }
 
-std::string summary_of(const DelayStatus& status, const Flow& flow, int32_t requested) {
-  if (status.missed) return fmt::format("The target of {} s is missed: {}.", status.target_s, status.cause_text);
+std::string summary_of(const DelayStatus& status, const Flow& flow, int32_t requested, bool is_limited) {
+  if (status.missed && status.wait_s.value_or(status.target_s) >= status.target_s)
+    return fmt::format("The target of {} s is missed: {}.", status.target_s, status.cause_text);
   const std::string replicas = plural(requested, "replica");
   if (!flow.rates_known) return fmt::format("Gantry is still measuring the arrivals, and asks for {}.", replicas);
-  const char* verdict = status.wait_s > status.target_s ? "at risk" : "met";
-  return fmt::format("{}, and Gantry asks for {} because messages arrive at {} and {}.",
-                     status.wait_s ? fmt::format("The target of {} s is {}", status.target_s, verdict)
+  const char* verdict = status.wait_s > status.target_s ? "is at risk" : "is met";
+  if (status.missed) verdict = "was missed until recently";
+  const std::string reason =
+      is_limited ? "more did not raise the throughput"
+                 : fmt::format("messages arrive at {} and {}", rate_text(flow.arrival_rate / flow.mean_weight),
+                               capacity_evidence(flow));
+  return fmt::format("{}, and Gantry asks for {} because {}.",
+                     status.wait_s ? fmt::format("The target of {} s {}", status.target_s, verdict)
                                    : "The wait is unknown, as nobody counts the messages that the consumers hold",
-                     replicas, rate_text(flow.arrival_rate / flow.mean_weight), capacity_evidence(flow));
+                     replicas, reason);
 }
 
 }  // namespace gantry::scaling

@@ -20,6 +20,9 @@ constexpr double kHpaTolerance = 0.1;      // the default of Kubernetes
 constexpr double kBusyRate = 4;            // A replica that handles fewer messages a second is likely to be idle.
 constexpr double kSerialBusyRate = 1;      // the same without a thread pool
 constexpr int64_t kTrialAfterMs = 60'000;  // without a change of the members
+constexpr int64_t kMeasuredAfterMs = 75'000;
+constexpr double kLargeStep = 1.5;
+constexpr double kNearlyEnough = 0.85;
 constexpr double kHotBacklogShare = 0.9;
 constexpr double kWorthwhileRelief = 0.25;
 
@@ -201,6 +204,13 @@ class GroupSizer {
     int32_t size = new_size(scales_.pause, current_ + 1);
     if (flow_.steps_wait) size = replicas_for({flow_.arrival_rate, 0}, size);
     if (scales_.rebalances_slowly()) size = replicas_for(clearing_after_pause(), size);
+    // With few partitions, the next useful size can be twice as large, and the capacity may be measured too low.
+    if (size >= kLargeStep * current_ && current_ > 2 && sample_.at_ms - flow_.size.changed_ms < kMeasuredAfterMs &&
+        replicas_for(within_budget(0) * kNearlyEnough, current_) == current_ &&
+        std::ranges::max(flow_.partitions, {}, &PartitionFlow::wait_s).wait_s < scales_.deadline()) {
+      say("keeping {}, which are nearly enough, until they have been measured", plural(current_, "replica"));
+      return current_;
+    }
     say("sizing for {}, to cover a rebalance and the average of {}", plural(size, "replica"),
         rate_text(flow_.average_rate));
     return size;
