@@ -16,6 +16,17 @@ bool names_this_machine(const std::string& address) {
   return is_a_name ? endpoint->host == "localhost" : ip.is_loopback();
 }
 
+// A Service's short name resolves only in its own namespace, which is not the scaler's.
+std::string qualified_name_advice(const std::string& addresses, const std::string& workload_namespace) {
+  for (const std::string& address : net::split_address_list(addresses)) {
+    const auto endpoint = net::parse_endpoint(address);
+    if (!endpoint || endpoint->host.find_first_of(".:") != std::string::npos || endpoint->host == "localhost") continue;
+    return fmt::format("the scaler runs in another namespace, so give the Service's, as in {}.{}:{}", endpoint->host,
+                       workload_namespace.empty() ? "NAMESPACE" : workload_namespace, endpoint->port);
+  }
+  return {};
+}
+
 }  // namespace
 
 Result<init::ClusterAccess> InitCluster::connect(const std::string& object_namespace) {
@@ -108,6 +119,7 @@ Error InitCluster::with_remedy(Error error, const std::set<std::string>& brokers
   const bool is_denied = error.code == Errc::unauthenticated || error.code == Errc::permission_denied;
   if (scaler_ && is_unreachable) {
     remedy = closed_ports(brokers);
+    if (remedy.empty()) remedy = qualified_name_advice(access_.addresses, options_.request.namespace_);
   } else if (scaler_ && is_denied && options_.credentials.empty()) {
     remedy = "pass --credentials with a name from the chart value `credentials`";
   } else if (is_unreachable) {

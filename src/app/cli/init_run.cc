@@ -25,8 +25,10 @@ constexpr std::size_t kGroupsMax = 32;
 
 class InitRun {
  public:
-  InitRun(const InitOptions& options, std::optional<InstalledScaler> scaler)
+  InitRun(const InitOptions& options, std::optional<InstalledScaler> scaler,
+          std::optional<init::ExistingScaledObject> replaced)
       : options_(options), request_(options.request), scaler_(std::move(scaler)) {
+    workload_.scaled_object = std::move(replaced);
     request_.names_topics = !options.topics.empty();
   }
   ~InitRun() { cluster_.close(); }
@@ -35,10 +37,12 @@ class InitRun {
 
   Result<void> run() {
     if (auto read = options_.hpa_file.empty() ? find_hpa() : read_hpa(); !read) return read;
-    if (scaler_) workload_.replicas = init::find_cluster_replicas(request_);
+    find_replicas();
     auto access = cluster_.connect(object_namespace());
     if (!access) return std::unexpected(access.error());
     request_.access = std::move(*access);
+    if (workload_.scaled_object && workload_.scaled_object->needs_credentials && request_.access.credentials.empty())
+      request_.access.credentials = "kafka";
     if (auto inspected = inspect_named_groups(); !inspected) return inspected;
     add_found_groups();
     // A first proposal shows the user's mistakes before the watch.
@@ -81,10 +85,12 @@ class InitRun {
 
   // Two autoscalers of one workload would undo each other's decisions.
   Result<void> find_hpa() {
-    if (!scaler_) return {};
+    if (!scaler_ || workload_.scaled_object) return {};
     auto hpas = init::find_cluster_hpas(request_);
     if (!hpas) {
       warn("if the workload has an HPA, pass it to --from-hpa; it could not be looked up: " + hpas.error().message);
+      if (hpas.error().code == Errc::timeout || hpas.error().code == Errc::unavailable)
+        warn(InstalledScaler::closed_api_port());
     } else if (request_.namespace_.empty()) {
       for (const init::ExistingHpa& hpa : *hpas) {
         warn(fmt::format("the HPA {} scales a workload of this name; to take it over, pass --namespace {}", hpa.name,
@@ -97,6 +103,21 @@ class InitRun {
       workload_.hpa = std::move(hpas->front());
     }
     return {};
+  }
+
+  void find_replicas() {
+    if (!scaler_ || request_.namespace_.empty()) return;
+    const auto replicas = init::find_cluster_replicas(request_);
+    if (replicas) {
+      workload_.replicas = *replicas;
+    } else if (replicas.error().code == Errc::not_found) {
+      warn(fmt::format("the {} {} was not found in the namespace {}; check its name: {}", request_.kind, request_.name,
+                       request_.namespace_, replicas.error().message));
+    } else if (!request_.replicas) {
+      warn(
+          "the workload's replicas could not be read, so a group that it shares would go unnoticed; pass --replicas: " +
+          replicas.error().message);
+    }
   }
 
   Result<void> inspect_named_groups() {
@@ -314,12 +335,47 @@ class InitRun {
   std::vector<std::string> load_notes_;
 };
 
+// Fills the options that the user has left out from the object's Kafka triggers.
+Result<init::ExistingScaledObject> take_over_scaled_object(InitOptions& options) {
+  const auto text = read_file_or_input(options.scaled_object_file);
+  auto object =
+      text ? init::read_existing_scaled_object(*text, options.scaled_object_file) : std::unexpected(text.error());
+  if (!object) return object;
+  init::Request& request = options.request;
+  request.name = object->target.name;
+  request.kind = object->target.kind;
+  request.api_version = object->target.api_version;
+  if (request.namespace_.empty()) request.namespace_ = object->namespace_name;
+  if (request.offset_reset_policy.empty()) request.offset_reset_policy = object->offset_reset_policy;
+  options.connection.tls = options.connection.tls || object->tls;
+  if (options.kafka.bootstrap_servers.empty() && options.kafka.command_config.empty()) {
+    if (object->bootstrap_servers.empty())
+      return fail(Errc::invalid_argument, "its servers come from the pod's environment; pass --bootstrap-server");
+    options.kafka.bootstrap_servers = object->bootstrap_servers;
+  }
+  if (options.in_cluster_address.empty()) options.in_cluster_address = object->bootstrap_servers;
+  if (object->has_unnamed_group && options.groups.empty())
+    return fail(Errc::invalid_argument, "its group comes from the pod's environment; pass --group");
+  for (const auto& [name, group] : object->groups) {
+    if (!name.empty() && std::ranges::count(options.groups, name) == 0) options.groups.push_back(name);
+  }
+  if (options.groups.size() > 1 && !options.topics.empty())
+    return fail(Errc::invalid_argument, "it has several groups, and --topic applies to one");
+  if (options.groups.size() == 1 && options.topics.empty())
+    std::ranges::copy(object->groups.begin()->second.topics, std::back_inserter(options.topics));
+  return object;
+}
+
 }  // namespace
 
 Result<void> run_init(const InitOptions& options) {
   auto scaler = InstalledScaler::find();
   if (!scaler) return std::unexpected(scaler.error());
-  return InitRun(options, std::move(*scaler)).run();
+  if (options.scaled_object_file.empty()) return InitRun(options, std::move(*scaler), std::nullopt).run();
+  InitOptions completed = options;
+  auto replaced = take_over_scaled_object(completed);
+  if (!replaced) return std::unexpected(in_context("--from-scaled-object", replaced.error()));
+  return InitRun(completed, std::move(*scaler), std::move(*replaced)).run();
 }
 
 }  // namespace gantry::cli

@@ -13,6 +13,7 @@ struct InitOptions {
   std::vector<std::string> groups;
   std::vector<std::string> excluded_groups;
   std::string hpa_file;
+  std::string scaled_object_file;
   std::vector<std::string> topics;
   std::chrono::microseconds watch = std::chrono::seconds(30);
   std::string in_cluster_address;

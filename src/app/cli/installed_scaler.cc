@@ -1,14 +1,48 @@
 #include "cli/installed_scaler.h"
 
 #include <cstdlib>
+#include <thread>
 
 #include "cli/sources.h"
+#include "http/client.h"
+#include "init/blocking.h"
+#include "kube_api/client.h"
 #include "net/address_list.h"
 #include "net/text_file.h"
 #include "source_kafka/trigger_options.h"
 #include "triggers/group_share.h"
 
 namespace gantry::cli {
+namespace {
+
+std::string chart_variable(const char* name) {
+  const char* value = std::getenv(name);
+  return value == nullptr ? "" : value;
+}
+
+doctor::ScalerProblem read_problem(const std::string& url) {
+  boost::asio::io_context io(1);
+  const auto response = init::run_blocking(io, http::get(url));
+  const auto body = response ? kube_api::parse_object(response->body) : std::unexpected(response.error());
+  if (!body) return {"the running scaler could not be queried: " + body.error().message};
+  doctor::ScalerProblem problem;
+  const boost::json::value* objects = body->if_contains("scaled_objects");
+  if (objects == nullptr || !objects->is_array()) return problem;  // It has not been applied yet.
+  for (const boost::json::value& object : objects->get_array()) {
+    const boost::json::value* lines = object.is_object() ? object.get_object().if_contains("explanation") : nullptr;
+    if (lines == nullptr || !lines->is_array()) continue;
+    for (const boost::json::value& line : lines->get_array()) {
+      if (!line.is_object()) continue;
+      const std::string_view key = kube_api::text_of(line.get_object(), "key");
+      const std::string_view text = kube_api::text_of(line.get_object(), "text");
+      if (text.starts_with("KEDA does not poll")) return {std::string(text), true};
+      if (key == "invalid" || key == "unknown" || key == "problem") problem.text = text;
+    }
+  }
+  return problem;
+}
+
+}  // namespace
 
 Result<std::optional<InstalledScaler>> InstalledScaler::find() {
   const char* file = std::getenv("GANTRY_SCALER_CONFIG");
@@ -79,6 +113,39 @@ std::string InstalledScaler::closed_ports(const std::set<std::string>& addresses
       "'networkPolicy.{}={{{}}}'",
       fmt::join(std::span(ports).subspan(open), ", "), is_kafka ? "sourcePorts" : "rocketmqPorts",
       fmt::join(ports, ","));
+}
+
+std::string InstalledScaler::closed_api_port() {
+  const std::string ports = chart_variable("GANTRY_SCALER_API_PORTS");
+  if (ports.empty()) return {};
+  return fmt::format(
+      "the scaler's network policy allows the API server only on port {}; add the port that `kubectl get "
+      "endpointslice kubernetes -n default` shows to the chart value networkPolicy.apiServerPorts",
+      ports);
+}
+
+std::string InstalledScaler::exposure_to_lost_node() {
+  if (chart_variable("GANTRY_SCALER_NODE_LOCAL") != "false") return {};
+  return "if the node of the scaler that KEDA polls is lost, all scaling stops for about 16 minutes";
+}
+
+doctor::ScalerProblem InstalledScaler::problem_of(const std::string& namespace_name, const std::string& name) {
+  constexpr int kTries = 10;  // KEDA needs a moment for an object that has just been applied.
+  const std::string page = chart_variable("GANTRY_SCALER_PAGE");
+  if (page.empty()) return {};
+  const std::string url = fmt::format("http://{}/api/explanations?name={}%2F{}", page, namespace_name, name);
+  doctor::ScalerProblem problem = read_problem(url);
+  for (int tries = 1; problem.stops_scaling && tries < kTries; ++tries) {
+    std::this_thread::sleep_for(std::chrono::seconds(1));
+    problem = read_problem(url);
+  }
+  const std::string admitted = chart_variable("GANTRY_SCALER_KEDA_NAMESPACE");
+  if (problem.stops_scaling && !admitted.empty()) {
+    problem.advice = fmt::format(
+        "the network policy admits only the namespace {}; if KEDA runs in another, set networkPolicy.kedaNamespace",
+        admitted);
+  }
+  return problem;
 }
 
 std::string exec_in_scaler(const std::string& scaler_address) {

@@ -8,6 +8,7 @@
 #include <string>
 
 #include "cli/connection.h"
+#include "doctor/manifest_doctor.h"
 #include "kafka/config/connection_settings.h"
 #include "scaler/config.h"
 
@@ -28,6 +29,10 @@ class InstalledScaler {
   std::string refusal_of(const triggers::TriggerInfo& trigger) const;
   std::string need_of_certificates() const;  // for a trigger without an authenticationRef
   static std::string closed_ports(const std::set<std::string>& addresses, bool is_kafka);
+  static std::string closed_api_port();  // for an API server that does not respond
+  static std::string exposure_to_lost_node();
+  // What the running scaler knows about the ScaledObject: its errors, or that KEDA does not poll it. Blocks.
+  static doctor::ScalerProblem problem_of(const std::string& namespace_name, const std::string& name);
 
   bool requires_client_certificate() const { return !settings_.grpc_tls.client_ca_file.empty(); }
 

@@ -4,6 +4,7 @@
 #include <cstdlib>
 
 #include "base/words.h"
+#include "cli/installed_scaler.h"
 #include "cli/values.h"
 #include "init/blocking.h"
 #include "simulator/report.h"
@@ -55,7 +56,10 @@ Result<source_prometheus::TimeRange> range_until_now(const PrometheusOptions& op
 }
 
 Error with_prometheus_advice(Error error, const source_prometheus::Options& request) {
-  if (error.code == Errc::timeout) {
+  const bool is_unreachable = error.code == Errc::timeout || error.code == Errc::unavailable;
+  if (std::string closed = InstalledScaler::closed_ports({request.address}, true); is_unreachable && !closed.empty()) {
+    error.message = std::move(closed);
+  } else if (error.code == Errc::timeout) {
     const auto timeout = request.timeout.value_or(source_prometheus::kRangeTimeout);
     error.message = fmt::format("no response within {}; raise --step, or pass --prometheus-option timeout=60s",
                                 span_text(timeout.count()));

@@ -64,7 +64,7 @@ class ManifestDoctor {
   explicit ManifestDoctor(const ManifestDoctorOptions& options) : options_(options) {}
 
   const Findings& check(const policy_file::Objects& objects) {
-    const kube::Manifest& manifest = objects.manifest;
+    const kube::Manifest& manifest = *(manifest_ = &objects.manifest);
     for (const std::string& note : manifest.notes) findings_.add(State::warning, "manifest", note);
     for (const auto* problems : {&objects.problems, &objects.job_problems}) {
       for (const kube::Problem& problem : *problems) {
@@ -114,10 +114,25 @@ class ManifestDoctor {
     for (const kube::HpaMetric& metric : object.hpa_metrics) check_hpa_metric(object, metric);
     check_triggers(autoscaler);
     const auto is_ours = [](const kube::Trigger& trigger) { return !gantry_source_of(trigger, false).empty(); };
+    if (options_.scaler && std::ranges::any_of(object.triggers, is_ours)) check_running_scaler(object.metadata);
     if (!autoscaler.has_formula && std::ranges::any_of(object.triggers, is_ours) &&
         std::ranges::any_of(object.triggers, is_resource_trigger)) {
       findings_.add(State::warning, object.metadata.name + " outage", std::string(init::kResourceTriggerRisk),
                     std::string(init::kResourceTriggerRemedy));
+    }
+  }
+
+  void check_running_scaler(const kube::ObjectMeta& object) {
+    const ScalerChecks& scaler = *options_.scaler;
+    const ScalerProblem problem =
+        scaler.problem_of ? scaler.problem_of(object.namespace_, object.name) : ScalerProblem();
+    if (!problem.text.empty()) {
+      findings_.add(problem.stops_scaling ? State::failed : State::warning, object.name + " scaler", problem.text,
+                    problem.advice);
+    }
+    if (!scaler.exposure_to_lost_node.empty()) {
+      findings_.add(State::warning, object.name + " lost node", scaler.exposure_to_lost_node,
+                    "set the chart value nodeLocal=true");
     }
   }
 
@@ -162,7 +177,7 @@ class ManifestDoctor {
           autoscaler.min_replicas, autoscaler.max_replicas,
           !autoscaler.is_job && !autoscaler.has_formula && trigger.metric_type != kube::Trigger::MetricType::value &&
               (!autoscaler.is_hpa || trigger.metadata.contains("lagThreshold"))};
-      if (!gantry_source_of(trigger, autoscaler.is_hpa).empty()) {
+      if (!gantry_source_of(trigger, autoscaler.is_hpa).empty() || trigger.source == "kafka") {
         check_trigger(autoscaler, i, place);
       } else if (trigger.type == triggers::kDefaultSource) {
         findings_.add(State::failed, place.name + " options", "KEDA has no trigger of type rocketmq",
@@ -233,10 +248,32 @@ class ManifestDoctor {
     if (std::erase_if(definition.unresolved, is_credential) > 0) definition.metadata.emplace("credentials", "flags");
   }
 
+  // Returns false if neither the file nor the flags have the parameters of the trigger's TriggerAuthentication.
+  bool add_authentication(const Autoscaler& autoscaler, const kube::Trigger& trigger, const TriggerPlace& place,
+                          triggers::TriggerDefinition& definition) {
+    if (options_.kafka) return definition.metadata.emplace("credentials", "flags").second;
+    const kube::StringMap environment = autoscaler.environment.value_or(kube::StringMap());
+    const auto* found = manifest_->trigger_authentication(autoscaler.metadata.namespace_, *trigger.authentication_ref);
+    if (found != nullptr) {
+      if (auto parameters = kube::resolve_authentication(*manifest_, *found, environment)) {
+        definition = triggers::definition_of(trigger, environment, std::move(*parameters));
+        return true;
+      }
+    }
+    findings_.add(
+        State::warning, place.name + " options",
+        fmt::format("not checked: the parameters of {} are not in the file", trigger.authentication_ref->name),
+        "add it and its Secret to the file, or pass the same with --command-config");
+    return false;
+  }
+
   void check_trigger(const Autoscaler& autoscaler, std::size_t index, const TriggerPlace& place) {
     const kube::Trigger& trigger = autoscaler.triggers[index];
     auto definition = triggers::definition_of(trigger, autoscaler.environment.value_or(kube::StringMap()), {});
-    definition.source = gantry_source_of(trigger, autoscaler.is_hpa);
+    // KEDA reads its own trigger, so the scaler's credentials and limits do not apply.
+    const bool is_of_keda = gantry_source_of(trigger, autoscaler.is_hpa).empty();
+    definition.source = is_of_keda ? "kafka" : gantry_source_of(trigger, autoscaler.is_hpa);
+    if (is_of_keda && trigger.authentication_ref && !add_authentication(autoscaler, trigger, place, definition)) return;
     definition.object_namespace = autoscaler.metadata.namespace_;
     definition.target_in_hpa = autoscaler.is_hpa;
     definition.with_details = true;
@@ -260,12 +297,16 @@ class ManifestDoctor {
     }
     findings_.add(State::ok, check, "valid");
     if (autoscaler.has_formula) check_formula_input(place, definition, *info);
-    if (options_.scaler) check_scaler_limits(autoscaler, trigger, place, *info);
+    if (is_of_keda && !autoscaler.is_job) {
+      findings_.add(State::ok, place.name + " scaler",
+                    "KEDA reads this trigger; gantry init --from-scaled-object replaces it with a delay target");
+    }
+    if (options_.scaler && !is_of_keda) check_scaler_limits(autoscaler, trigger, place, *info);
     Result<void> done;
     if (definition.source == triggers::kDefaultSource) {
       done = check_rocketmq(place, definition, *info);
     } else if (definition.source == "kafka") {
-      done = check_kafka(place, definition, *info);
+      done = check_kafka(place, definition, *info, is_of_keda);
     } else {
       read_trigger(place, definition, *options_.sources.find(definition.source));
     }
@@ -342,10 +383,10 @@ class ManifestDoctor {
   }
 
   Result<void> check_kafka(const TriggerPlace& place, const triggers::TriggerDefinition& definition,
-                           const triggers::TriggerInfo& info) {
+                           const triggers::TriggerInfo& info, bool is_of_keda) {
     const auto options = source_kafka::parse_trigger_options(triggers::source_definition(definition));
     kafka::ConnectionSettings settings = options->connection.settings;
-    if (options_.scaler && !options_.kafka) {
+    if (options_.scaler && !options_.kafka && !is_of_keda) {
       auto resolved = options_.scaler->kafka(definition);
       if (!resolved) return std::unexpected(resolved.error());
       settings = std::move(*resolved);
@@ -368,6 +409,7 @@ class ManifestDoctor {
   }
 
   const ManifestDoctorOptions& options_;
+  const kube::Manifest* manifest_ = nullptr;
   boost::asio::io_context io_{1};
   std::set<int> formula_lines_;  // where scalingModifiers stand
   // These three are of the current object.

@@ -13,6 +13,12 @@
 
 namespace gantry::doctor {
 
+struct ScalerProblem {
+  std::string text{};  // empty: there is none
+  bool stops_scaling = false;
+  std::string advice{};
+};
+
 // The scaler in whose pod the check runs. Its functions that return text describe a problem, or return nothing.
 struct ScalerChecks {
   std::function<Result<kafka::ConnectionSettings>(const triggers::TriggerDefinition&)> kafka;
@@ -20,6 +26,8 @@ struct ScalerChecks {
   std::function<std::string(const std::set<std::string>& addresses, bool is_kafka)> closed_ports;
   std::string need_of_certificates;
   bool requires_client_certificate = false;
+  std::function<ScalerProblem(const std::string& namespace_name, const std::string& name)> problem_of{};
+  std::string exposure_to_lost_node{};
 };
 
 struct ManifestDoctorOptions {

@@ -44,14 +44,13 @@ Result<std::vector<ExistingHpa>> find_cluster_hpas(const Request& request) {
   return hpas;
 }
 
-std::optional<std::int32_t> find_cluster_replicas(const Request& request) {
+Result<std::int32_t> find_cluster_replicas(const Request& request) {
   auto access = kube_api::in_cluster();
-  if (!access || request.namespace_.empty()) return std::nullopt;
+  if (!access) return fail(Errc::unavailable, "{}", access.error().message);
   boost::asio::io_context io(1);
   kube_api::ScaleReader scale(std::make_shared<kube_api::Client>(io, std::move(*access)), request.namespace_,
                               {.name = request.name, .api_version = request.api_version, .kind = request.kind});
-  const auto replicas = run_blocking(io, scale.read());
-  return replicas ? std::optional(*replicas) : std::nullopt;
+  return run_blocking(io, scale.read());
 }
 
 }  // namespace gantry::init

@@ -10,7 +10,7 @@ namespace gantry::init {
 // those of all namespaces. Errors: not_found outside a pod, and those of the API server.
 Result<std::vector<ExistingHpa>> find_cluster_hpas(const Request& request);
 
-// The replicas of the request's target. Empty outside a pod, without a namespace, or without the permission to read it.
-std::optional<std::int32_t> find_cluster_replicas(const Request& request);
+// The replicas of the target in the request's namespace. Errors: unavailable outside a pod, and those of the API server.
+Result<std::int32_t> find_cluster_replicas(const Request& request);
 
 }  // namespace gantry::init

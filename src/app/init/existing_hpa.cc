@@ -8,16 +8,11 @@
 namespace gantry::init {
 namespace {
 
-const yaml::Node* node_at(const yaml::Node* node, std::initializer_list<std::string_view> path) {
-  for (const std::string_view key : path) node = node == nullptr ? nullptr : node->find(key);
-  return node == nullptr || node->kind == yaml::Node::Kind::null ? nullptr : node;
-}
-
-void collect_hpas(const yaml::Node& node, std::vector<const yaml::Node*>& hpas) {
-  const yaml::Node* kind = node.find("kind");
-  if (kind != nullptr && kind->text == "HorizontalPodAutoscaler") hpas.push_back(&node);
+void collect_objects(const yaml::Node& node, std::string_view kind, std::vector<const yaml::Node*>& objects) {
+  const yaml::Node* own = node.find("kind");
+  if (own != nullptr && own->text == kind) objects.push_back(&node);
   if (const yaml::Node* items = node.find("items")) {
-    for (const yaml::Node& item : items->items) collect_hpas(item, hpas);
+    for (const yaml::Node& item : items->items) collect_objects(item, kind, objects);
   }
 }
 
@@ -27,18 +22,27 @@ bool is_of_keda(const yaml::Node& metric) {
 
 }  // namespace
 
-Result<ExistingHpa> read_existing_hpa(std::string_view text, const std::string& file) {
+const yaml::Node* node_at(const yaml::Node* node, std::initializer_list<std::string_view> path) {
+  for (const std::string_view key : path) node = node == nullptr ? nullptr : node->find(key);
+  return node == nullptr || node->kind == yaml::Node::Kind::null ? nullptr : node;
+}
+
+Result<yaml::Node> read_only_object(std::string_view text, const std::string& file, std::string_view kind,
+                                    std::string_view resource) {
   std::vector<yaml::Problem> warnings;
   const yaml::Documents read = yaml::read_kubectl_documents(text, file, {}, warnings);
   if (!read.problems.empty()) return std::unexpected(yaml::to_error(read.problems));
-  std::vector<const yaml::Node*> hpas;
-  for (const yaml::Node& document : read.documents) collect_hpas(document, hpas);
-  if (hpas.size() != 1) {
-    return fail(Errc::invalid_argument,
-                "{}: expected one HorizontalPodAutoscaler, got {}; pass the output of `kubectl get hpa NAME -o yaml`",
-                file, hpas.size());
-  }
-  const yaml::Node& node = *hpas.front();
+  std::vector<const yaml::Node*> objects;
+  for (const yaml::Node& document : read.documents) collect_objects(document, kind, objects);
+  if (objects.size() == 1) return *objects.front();
+  return fail(Errc::invalid_argument, "{}: expected one {}, got {}; pass the output of `kubectl get {} NAME -o yaml`",
+              file, kind, objects.size(), resource);
+}
+
+Result<ExistingHpa> read_existing_hpa(std::string_view text, const std::string& file) {
+  const auto found = read_only_object(text, file, "HorizontalPodAutoscaler", "hpa");
+  if (!found) return std::unexpected(found.error());
+  const yaml::Node& node = *found;
   const yaml::Node* version = node.find("apiVersion");
   const std::string api_version = version == nullptr ? "" : version->text;
   yaml::Reading reading(file);

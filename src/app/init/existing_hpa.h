@@ -21,6 +21,13 @@ struct ExistingHpa {
   std::optional<yaml::Node> behavior;
 };
 
+// Null if the path is missing or holds null.
+const yaml::Node* node_at(const yaml::Node* node, std::initializer_list<std::string_view> path);
+
+// The one object of `kind` in a manifest or a list. `resource` is its name for kubectl. Errors: invalid_argument.
+Result<yaml::Node> read_only_object(std::string_view text, const std::string& file, std::string_view kind,
+                                    std::string_view resource);
+
 // Reads one HPA, or a list with one, as `kubectl get -o yaml` or `-o json` prints it. Errors: invalid_argument.
 Result<ExistingHpa> read_existing_hpa(std::string_view text, const std::string& file);
 

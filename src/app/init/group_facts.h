@@ -54,6 +54,7 @@ struct GroupFacts {
   bool has_static_members = false;
   bool may_poll_batches = false;  // Kafka: a member may be Java's consumer, which handles many records between polls
   bool members_share_a_host = false;
+  std::int32_t hosts = 1;       // Kafka: the members' addresses; at least 1
   std::int32_t even_hosts = 0;  // Kafka: the members' addresses, if each has the same client IDs; otherwise 0
   bool is_connect = false;      // Kafka: the members are the tasks of a Kafka Connect sink
   // Kafka: partitions, as topic and id, that have records but no commit, although their member commits in others.

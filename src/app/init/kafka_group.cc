@@ -41,6 +41,7 @@ void add_kafka_members(const kafka::GroupLag& group, GroupFacts& facts) {
   }
   const auto main_members = kafka::count_main_members(group, kafka::find_background_topics(group));
   facts.members_share_a_host = main_members && std::ssize(hosts) < main_members->all;
+  facts.hosts = std::max(1, static_cast<std::int32_t>(hosts.size()));
   if (!facts.is_connect) facts.even_hosts = count_even_hosts(members);
   if (group.description->rebalancing || assigned.empty()) return;
   facts.has_subscription = true;

@@ -87,6 +87,10 @@ class Proposer {
       }
       return {*request_.min_replicas, "from --min-replicas"};
     }
+    if (facts_.is_connect) {
+      return {request_.replicas.value_or(facts_.hosts),
+              "today's workers: the tasks of a removed one stop for scheduled.rebalance.max.delay.ms"};
+    }
     if (request_.hpa) return {1, "an HPA needs a feature gate to scale to zero"};
     if (facts_.is_streams) return {1, "a stopped Streams application runs no punctuators and serves no queries"};
     if (facts_.is_kafka && !starts_at_first)
@@ -297,6 +301,10 @@ class Proposer {
       add("rebalanceCostSeconds", std::nullopt, "the scaler measures the pause at each change of size");
       add("metricsUrls", std::nullopt,
           "with the pods' JMX exporters here, the scaler needs no backlog to measure them");
+    }
+    if (facts_.is_kafka && !facts_.is_streams && !facts_.is_connect && facts_.may_poll_batches) {
+      add("metricsUrls", std::nullopt,
+          "with the metrics of Spring or Java consumers here, the scaler needs no backlog to measure them");
     }
     const std::string doubt = why_offsets_overstate_records(facts_);
     out_.capacity = request_.capacity || !doubt.empty() ? request_.capacity : measured_.capacity;

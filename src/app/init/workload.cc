@@ -49,6 +49,12 @@ void choose_bounds(const Request& request, const Workload& workload, WorkloadPro
   const std::string uncovered = warn_of_left_out(workload, out.warnings);
   if (!request.min_replicas && out.min_replicas.value == 0 && !uncovered.empty()) out.min_replicas = {1, uncovered};
   if (!workload.hpa && !widest->maximum_warning.empty()) out.warnings.push_back(widest->maximum_warning);
+  if (const auto& object = workload.scaled_object) {
+    const std::string reason = "from the ScaledObject " + object->name;
+    if (!request.min_replicas) out.min_replicas = {object->min_replicas, reason};
+    if (!request.max_replicas && object->max_replicas) out.max_replicas = {*object->max_replicas, reason};
+    if (!request.max_replicas && out.max_replicas.value < out.min_replicas.value) out.max_replicas = out.min_replicas;
+  }
   if (!workload.hpa) return;
 
   const std::string reason = "from the HPA " + workload.hpa->name;
@@ -80,6 +86,20 @@ void warn_of_operations(const Request& request, const Workload& workload, std::v
     warnings.push_back(fmt::format("{}; {}", kResourceTriggerRisk, kResourceTriggerRemedy));
 }
 
+// The options of a group whose name comes from the environment apply to each named group.
+void keep_options(const ExistingScaledObject& object, const WatchedGroup& group, Proposal& proposal) {
+  auto kept = object.groups.find(group.facts.group);
+  if (kept == object.groups.end() && group.is_named) kept = object.groups.find("");
+  if (kept == object.groups.end()) return;
+  for (TriggerOptions& trigger : proposal.triggers) {
+    for (TriggerOption& option : trigger) {
+      if (option.name == "offsetResetPolicy" && option.value == object.offset_reset_policy)
+        option.reason = "as for KEDA's trigger";
+    }
+    for (const auto& [name, value] : kept->second.options) trigger.push_back({name, value, "from KEDA's trigger"});
+  }
+}
+
 }  // namespace
 
 Request request_for_found_groups(Request request) {
@@ -100,8 +120,10 @@ Result<WorkloadProposal> propose_workload(const Request& request, const Workload
       return std::unexpected(is_alone ? proposal.error() : in_context("group " + group.facts.group, proposal.error()));
     for (const std::string& warning : proposal->warnings)
       out.warnings.push_back(is_alone ? warning : fmt::format("group {}: {}", group.facts.group, warning));
+    if (workload.scaled_object) keep_options(*workload.scaled_object, group, *proposal);
     out.groups.push_back(std::move(*proposal));
   }
+  if (workload.scaled_object) std::ranges::copy(workload.scaled_object->warnings, std::back_inserter(out.warnings));
   choose_bounds(request, workload, out);
   warn_of_operations(request, workload, out.warnings);
   if (out.min_replicas.value > out.max_replicas.value) {

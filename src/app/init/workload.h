@@ -2,6 +2,7 @@
 #pragma once
 
 #include "init/existing_hpa.h"
+#include "init/existing_scaled_object.h"
 #include "init/proposal.h"
 
 namespace gantry::init {
@@ -18,6 +19,7 @@ struct Workload {
   std::string unchecked;                        // why its other groups are unknown; empty: they are known
   std::optional<ExistingHpa> hpa;
   std::optional<std::int32_t> replicas{};  // by the API server
+  std::optional<ExistingScaledObject> scaled_object{};
 };
 
 struct WorkloadProposal {

@@ -135,6 +135,21 @@ void write_scaled_object(YamlLines& out, const Request& request, const std::opti
   for (const kube::HpaMetric& metric : hpa->resource_metrics) write_resource_trigger(out, metric);
 }
 
+// Everything but the bounds and the Kafka triggers stays as it was, so that applying this replaces the object in place.
+void write_replacement(YamlLines& out, const Request& request, const ExistingScaledObject& object,
+                       const WorkloadProposal& proposal) {
+  write_object_head(out, "keda.sh/v1alpha1", "ScaledObject", object.name, request);
+  for (const yaml::Entry& entry : object.metadata) out.entry(2, entry);
+  out.add(0, "spec:");
+  for (const yaml::Entry& entry : object.spec) out.entry(2, entry);
+  out.number(2, "minReplicaCount", proposal.min_replicas);
+  out.number(2, "maxReplicaCount", proposal.max_replicas);
+  out.add(2, "triggers:");
+  for (const LagMetric& metric : lag_metrics(request, proposal))
+    write_lag_trigger(out, request, proposal.trigger_type, metric.options);
+  for (const yaml::Node& trigger : object.other_triggers) out.item(4, trigger);
+}
+
 void write_existing_metrics(YamlLines& out, const ExistingHpa& hpa, const std::vector<LagMetric>& own) {
   for (const kube::HpaMetric& metric : hpa.resource_metrics) {
     out.add(4, "- type: " + metric.type, "from the HPA");
@@ -245,6 +260,8 @@ std::string manifest_yaml(const Request& request, const Workload& workload, cons
   for (const std::string& note : notes) out.comment(0, note);
   if (request.hpa) {
     write_hpa(out, request, workload, proposal);
+  } else if (workload.scaled_object) {
+    write_replacement(out, request, *workload.scaled_object, proposal);
   } else {
     write_scaled_object(out, request, workload.hpa, proposal);
   }

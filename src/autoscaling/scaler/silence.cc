@@ -57,7 +57,8 @@ TriggerRecord unpolled_record(const NamingObject& object) {
   if (!object.paused) {
     record.notice =
         "KEDA does not poll this object. Check scalerAddress, the certificates and the network policy; KEDA's operator "
-        "logs the cause";
+        "logs the cause. If a scaler's node was lost, KEDA still waits for it: restart KEDA's operator, and set the "
+        "chart value nodeLocal";
   }
   return record;
 }

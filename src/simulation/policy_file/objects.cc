@@ -49,6 +49,8 @@ class ObjectCollector {
     if (kind == "StatefulSet") read(own, node, kube::stateful_set_schema(), manifest.deployments);
     if (kind == "ConfigMap") read(own, node, kube::config_map_schema(), manifest.config_maps);
     if (kind == "Secret") read(own, node, kube::secret_schema(), manifest.secrets);
+    if (kind == "TriggerAuthentication")
+      read(own, node, kube::trigger_authentication_schema(), manifest.trigger_authentications);
     if (kind != "ScaledJob") return;
     read(own, node, kube::scaled_job_schema(), manifest.scaled_jobs);
     for (yaml::Problem& problem : own.problems()) {

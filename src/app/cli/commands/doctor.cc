@@ -98,8 +98,12 @@ Result<doctor::Findings> check_manifest(const DoctorOptions& options) {
   };
   if (scaler) {
     manifest.scaler = {std::bind_front(&InstalledScaler::kafka_connection, &*scaler),
-                       std::bind_front(&InstalledScaler::refusal_of, &*scaler), &InstalledScaler::closed_ports,
-                       scaler->need_of_certificates(), scaler->requires_client_certificate()};
+                       std::bind_front(&InstalledScaler::refusal_of, &*scaler),
+                       &InstalledScaler::closed_ports,
+                       scaler->need_of_certificates(),
+                       scaler->requires_client_certificate(),
+                       &InstalledScaler::problem_of,
+                       InstalledScaler::exposure_to_lost_node()};
   }
   if (options.kafka.cluster.selected()) {
     auto settings = kafka_settings(options.kafka.cluster, options.connection);

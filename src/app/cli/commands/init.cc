@@ -41,8 +41,7 @@ void declare_init_target(CLI::App& command, InitOptions& options) {
   command
       .add_option("--group,-g", options.groups,
                   "consumer group, or Streams application.id; may be repeated. Other groups of its processes are added")
-      ->allow_extra_args(false)
-      ->required();
+      ->allow_extra_args(false);
   command.add_option("--exclude-group", options.excluded_groups, "do not add this group; may be repeated")
       ->allow_extra_args(false);
   command.add_option("--deployment", request.name, "the Deployment to scale")->type_name("NAME")->check(is_workload);
@@ -113,7 +112,9 @@ void declare_init_sizing(CLI::App& command, InitOptions& options) {
 
 void check_init_options(InitOptions& options) {
   init::Request& request = options.request;
-  if (request.name.empty() && options.hpa_file.empty())
+  const bool replaces = !options.scaled_object_file.empty();
+  if (options.groups.empty() && !replaces) throw CLI::RequiredError("--group");
+  if (request.name.empty() && options.hpa_file.empty() && !replaces)
     throw CLI::RequiredError("--deployment or --statefulset, or --scale-target or --from-hpa,");
   if (options.watch > std::chrono::minutes(10)) throw CLI::ValidationError("--watch", "expected at most 10m");
   if (options.groups.size() > 1 && !options.topics.empty())
@@ -137,6 +138,11 @@ void declare_init(CLI::App& command, Invocation& invocation) {
   declare_init_sizing(command, *options);
   add_connection_options(command, options->connection);
   add_kafka_options(command, options->kafka);
+  selects_kafka(add_file(command, "--from-scaled-object", options->scaled_object_file,
+                         "replace the kafka triggers of this ScaledObject, and keep the rest; - is standard input"),
+                options->kafka)
+      ->group("Kafka")
+      ->excludes("--deployment", "--statefulset", "--scale-target", "--from-hpa", "--hpa");
   command.add_option("--offset-reset-policy", options->request.offset_reset_policy, "the consumers' auto.offset.reset")
       ->check(CLI::IsMember({"earliest", "latest"}))
       ->group("Kafka")

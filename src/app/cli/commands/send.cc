@@ -38,6 +38,7 @@ struct SendOptions {
   std::string run = rocketmq::next_message_id().substr(8, 20);  // begins the keys of this run
   std::size_t in_flight = 16;
   std::size_t batch = 1;
+  double rate = 0;  // messages a second; 0: no limit
   std::chrono::microseconds delay{0};
   std::chrono::microseconds give_up{10'000'000};
 };
@@ -45,6 +46,7 @@ struct SendOptions {
 // What all senders share; they run on one thread.
 struct Progress {
   std::uint64_t next = 0;
+  std::chrono::steady_clock::time_point next_at{};  // with a rate
   std::uint64_t acknowledged = 0;
   std::optional<Error> failed;
   std::set<std::string> unanswered;  // ids of what is being sent, of which a try got no answer
@@ -125,11 +127,26 @@ void report_doubts(const Progress& progress, std::uint64_t count) {
   }
 }
 
+// Returns once the next request is due. Time that was lost is not made up for, so an outage causes no burst.
+asio::awaitable<void> wait_for_turn(const SendOptions& options, asio::io_context& io, Progress& progress) {
+  using Clock = std::chrono::steady_clock;
+  constexpr std::chrono::milliseconds kPauseMax{100};  // so that a signal is noticed
+  while (!progress.stopping && progress.next < options.count && Clock::now() < progress.next_at) {
+    asio::steady_timer pause(io, std::min(progress.next_at, Clock::now() + kPauseMax));
+    co_await pause.async_wait(asio::as_tuple(asio::use_awaitable));
+  }
+  const std::chrono::duration<double> interval(static_cast<double>(options.batch) / options.rate);
+  const auto earliest = progress.next == 0 ? Clock::now() : Clock::now() - kPauseMax;
+  progress.next_at = std::max(progress.next_at, earliest) + std::chrono::duration_cast<Clock::duration>(interval);
+}
+
 // Sends message after message until all are sent. A broker that is away is waited for, so that a restart in the middle
 // loses nothing; messages keep their ids over that.
 asio::awaitable<bool> sender(const SendOptions& options, rocketmq::Producer& producer, asio::io_context& io,
                              Progress& progress) {
   while (progress.next < options.count && !progress.failed && !progress.stopping) {
+    if (options.rate > 0) co_await wait_for_turn(options, io, progress);
+    if (progress.next == options.count || progress.stopping) break;
     std::vector<Message> messages;
     while (messages.size() < options.batch && progress.next < options.count) {
       Message message = make_message(options, progress.next++);
@@ -212,6 +229,8 @@ void declare_send(CLI::App& command, Invocation& invocation) {
   command.add_option("--in-flight", options->in_flight, "maximum messages in flight")
       ->check(CLI::Range(1, 4096))
       ->capture_default_str();
+  command.add_option("--rate", options->rate, "maximum messages a second (default: no limit)")
+      ->check(CLI::Range(0.001, 1e9));
   auto* batch = command.add_option("--batch", options->batch, "messages per request")->check(CLI::Range(1, 1024));
   add_duration(command, "--delay", options->delay, "delivery delay (timer messages)")->excludes(batch);
   add_duration(command, "--give-up", options->give_up, "how long to retry an unavailable broker (default: 10s)");

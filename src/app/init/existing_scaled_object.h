@@ -1,0 +1,46 @@
+// A ScaledObject with KEDA's own Kafka triggers, which the generated object replaces under the same name. Pure.
+#pragma once
+
+#include <map>
+#include <optional>
+#include <set>
+#include <string>
+#include <vector>
+
+#include "base/error.h"
+#include "kube/scaled_object.h"
+
+namespace gantry::init {
+
+struct ExistingScaledObject {
+  struct Group {
+    std::set<std::string> topics;  // empty: all of the group's
+    kube::StringMap options;       // that mean the same in Gantry's trigger, and that `init` does not choose
+  };
+
+  std::string name;
+  std::string namespace_name;  // empty: the file names none
+  kube::ScaleTargetRef target;
+  std::int32_t min_replicas = 0;
+  std::optional<std::int32_t> max_replicas;
+
+  // What the Kafka triggers state. A value that comes from the pod's environment is missing.
+  std::map<std::string, Group> groups;
+  bool has_unnamed_group = false;
+  std::string bootstrap_servers;
+  std::string offset_reset_policy;
+  bool tls = false;
+  bool needs_credentials = false;
+
+  // These are written again as they are.
+  std::vector<yaml::Entry> metadata;  // labels and annotations
+  std::vector<yaml::Entry> spec;      // without the bounds and the triggers
+  std::vector<yaml::Node> other_triggers;
+
+  std::vector<std::string> warnings;  // what must be moved by hand, and what is dropped
+};
+
+// Reads one ScaledObject from a manifest, or from the output of `kubectl get`. Errors: invalid_argument.
+Result<ExistingScaledObject> read_existing_scaled_object(std::string_view text, const std::string& file);
+
+}  // namespace gantry::init
