@@ -96,6 +96,31 @@ subcharts share, so the claims are kept there.
     {{- end }}
 {{- end -}}
 
+{{- /* Takes any values. The ports of the servers that they name at any depth, as a JSON list. */ -}}
+{{- define "CHART.namedPorts" -}}
+{{- $keys := "nameServers|bootstrapServers|serverAddress|metricsUrls|oauthTokenEndpointUri|allowedAddresses" -}}
+{{- $ports := list -}}
+{{- range regexFindAll (printf `"(%s)":("[^"]*"|\[("[^"]*",?)*\])` $keys) (toJson .) -1 -}}
+  {{- range regexFindAll `:[0-9]{1,5}["/;, ]` . -1 -}}
+    {{- $port := regexFind "[0-9]+" . | atoi -}}
+    {{- if and (gt $port 0) (lt $port 65536) }}{{ $ports = append $ports $port }}{{ end -}}
+  {{- end -}}
+  {{- if regexMatch `http://[^:/",]+["/,]` . }}{{ $ports = append $ports 80 }}{{ end -}}
+  {{- if regexMatch `https://[^:/",]+["/,]` . }}{{ $ports = append $ports 443 }}{{ end -}}
+{{- end -}}
+{{- uniq $ports | toJson -}}
+{{- end -}}
+
+{{- /* Takes any values. An item of a NetworkPolicy's `egress`, or nothing. */ -}}
+{{- define "CHART.egressToNamed" -}}
+{{- with include "CHART.namedPorts" . | fromJsonArray }}
+    - ports: # servers that the values name
+        {{- range . }}
+        - {port: {{ . }}, protocol: TCP}
+        {{- end }}
+{{- end -}}
+{{- end -}}
+
 {{- define "CHART.containerSecurity" -}}
 {{- $restricted := dict "allowPrivilegeEscalation" false "readOnlyRootFilesystem" true "capabilities" (dict "drop" (list "ALL")) -}}
 {{- toYaml (.Values.securityContext | default $restricted) -}}

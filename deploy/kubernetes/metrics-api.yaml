@@ -49,6 +49,8 @@ spec:
         - {port: 9876, protocol: TCP}
         - {port: 10909, protocol: TCP}
         - {port: 10911, protocol: TCP}
+    - ports: # servers that the values name
+        - {port: 9876, protocol: TCP}
     - ports: # the API server
         - {port: 443, protocol: TCP}
         - {port: 6443, protocol: TCP}
@@ -280,10 +282,16 @@ spec:
               value: /etc/gantry/scaler.yaml
             - name: GANTRY_SCALER_ADDRESS
               value: gantry-scaler.gantry-system:6000
+            - name: GANTRY_SCALER_NODE_LOCAL
+              value: "false"
+            - name: GANTRY_SCALER_KEDA_NAMESPACE
+              value: "keda"
             - name: GANTRY_SCALER_ROCKETMQ_PORTS
-              value: "9876,10909,10911"
+              value: "9876,10909,10911,9876"
             - name: GANTRY_SCALER_SOURCE_PORTS
-              value: ""
+              value: "9876"
+            - name: GANTRY_SCALER_API_PORTS
+              value: "443,6443"
           ports:
             - name: grpc
               containerPort: 6000

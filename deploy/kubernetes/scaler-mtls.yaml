@@ -44,6 +44,8 @@ spec:
         - {port: 9876, protocol: TCP}
         - {port: 10909, protocol: TCP}
         - {port: 10911, protocol: TCP}
+    - ports: # servers that the values name
+        - {port: 9876, protocol: TCP}
 ---
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
@@ -175,6 +177,10 @@ rules:
   - apiGroups: [autoscaling]
     resources: [horizontalpodautoscalers]
     verbs: [get, list, watch]
+  # `gantry init` compares a workload's replicas with its group's members.
+  - apiGroups: [apps]
+    resources: [deployments/scale, statefulsets/scale]
+    verbs: [get]
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRoleBinding
@@ -323,10 +329,18 @@ spec:
               value: /etc/gantry/scaler.yaml
             - name: GANTRY_SCALER_ADDRESS
               value: gantry-scaler.gantry-system:6000
+            - name: GANTRY_SCALER_NODE_LOCAL
+              value: "false"
+            - name: GANTRY_SCALER_PAGE
+              value: 127.0.0.1:8090
+            - name: GANTRY_SCALER_KEDA_NAMESPACE
+              value: "keda"
             - name: GANTRY_SCALER_ROCKETMQ_PORTS
               value: "9876,10909,10911"
             - name: GANTRY_SCALER_SOURCE_PORTS
               value: ""
+            - name: GANTRY_SCALER_API_PORTS
+              value: "443,6443"
             - name: GANTRY_SCALER_PEERS
               value: gantry-scaler-peers.gantry-system.svc:8090
           ports:

@@ -43,6 +43,8 @@ spec:
     - ports: # name servers and brokers
         - {port: 9876, protocol: TCP}
         - {port: 10911, protocol: TCP}
+    - ports: # servers that the values name
+        - {port: 9876, protocol: TCP}
 ---
 apiVersion: policy/v1
 kind: PodDisruptionBudget

@@ -44,8 +44,9 @@ groups:
         annotations:
           summary: KEDA does not poll {{ or $labels.exported_namespace $labels.namespace }}/{{ $labels.name }}
           description: >-
-            The ScaledObject names this scaler, but no replica gets requests for it. Check scalerAddress, the
-            certificates and the network policy. KEDA's operator logs the cause.
+            The ScaledObject names this scaler, but no replica gets requests for it. If a scaler's node was lost, KEDA
+            still waits for it, so restart KEDA's operator, and set the chart value nodeLocal. Otherwise check
+            scalerAddress, the certificates and the network policy. KEDA's operator logs the cause.
       - alert: GantryScalerMetricMissing
         expr: max by (namespace, exported_namespace, name) (gantry_scaler_object_metric_missing{job="gantry"}) == 1
         for: 1m

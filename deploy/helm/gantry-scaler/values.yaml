@@ -14,8 +14,16 @@ image:
   pullPolicy: IfNotPresent
 imagePullSecrets: []
 
-# Copies share nothing: each reads for itself, KEDA talks to one of them. Two let a node go without a gap.
+# Replicas share nothing, and KEDA polls one of them. With two, a restart or a drain causes no gap.
 replicas: 2
+
+# Also runs a scaler on each node, and connects KEDA to the one on its own node. Otherwise KEDA waits for about 16 minutes
+# if the node of its scaler is lost. A nodeSelector, tolerations or affinity must cover every node that KEDA may run on.
+nodeLocal: false
+
+# Runs a broker, workers with a delay target, and a load, all from Gantry's image. KEDA must be installed first.
+demo:
+  enabled: false
 
 # The external scaler that KEDA calls (scalerAddress: gantry-scaler.NAMESPACE:6000).
 grpc:
@@ -126,15 +134,17 @@ istio: ""
 
 networkPolicy:
   enabled: true
-  # Who may call the scaler: pods of KEDA's operator.
+  # Who may call the scaler: pods of KEDA's operator. "": Helm looks up where KEDA runs, and assumes keda if it cannot.
   kedaNamespace: keda
   # Namespaces that may scrape metrics; empty: all.
   metricsNamespaces: []
+  # false: the pods may connect to any port. true: only to the ports below, and those of the servers in these values.
+  restrictEgress: true
   # Ports of name servers and brokers, anywhere.
   rocketmqPorts: [9876, 10909, 10911]
   # Ports of other trigger sources: Kafka brokers, OAuth token endpoints, Prometheus, and pods that are scraped.
   sourcePorts: []
-  # Ports of the API server, for page, events and metricsApi.
+  # Ports of the API server behind its Service, for page, events and metricsApi. On minikube it is 8443.
   apiServerPorts: [443, 6443]
 
 serviceMonitor:

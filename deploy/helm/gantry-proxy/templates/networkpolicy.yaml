@@ -47,4 +47,5 @@ spec:
         {{- range .Values.networkPolicy.rocketmqPorts }}
         - {port: {{ . }}, protocol: TCP}
         {{- end }}
+    {{- include "gantry-proxy.egressToNamed" .Values }}
 {{- end }}

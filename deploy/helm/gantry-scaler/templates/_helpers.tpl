@@ -32,11 +32,24 @@
 - name: GANTRY_SCALER_AUTHENTICATION
   value: {{ include "gantry-scaler.authenticationName" . }}
 {{- end }}
+- name: GANTRY_SCALER_NODE_LOCAL
+  value: {{ .Values.nodeLocal | default false | quote }}
+{{- if .Values.page.enabled }}
+- name: GANTRY_SCALER_PAGE
+  value: 127.0.0.1:{{ .Values.page.port }}
+{{- end }}
 {{- if .Values.networkPolicy.enabled }}
+- name: GANTRY_SCALER_KEDA_NAMESPACE
+  value: {{ include "gantry-scaler.kedaNamespace" . | quote }}
+{{- end }}
+{{- if and .Values.networkPolicy.enabled (include "gantry-scaler.restrictsEgress" .) }}
+{{- $named := include "gantry-scaler.serverPorts" . | fromJsonArray }}
 - name: GANTRY_SCALER_ROCKETMQ_PORTS
-  value: {{ join "," .Values.networkPolicy.rocketmqPorts | quote }}
+  value: {{ concat .Values.networkPolicy.rocketmqPorts $named | join "," | quote }}
 - name: GANTRY_SCALER_SOURCE_PORTS
-  value: {{ join "," .Values.networkPolicy.sourcePorts | quote }}
+  value: {{ concat .Values.networkPolicy.sourcePorts $named | join "," | quote }}
+- name: GANTRY_SCALER_API_PORTS
+  value: {{ join "," .Values.networkPolicy.apiServerPorts | quote }}
 {{- end }}
 {{- end -}}
 
@@ -110,5 +123,5 @@ affinity:
 
 {{- /* whether the pods query each other for `gantry explain` */ -}}
 {{- define "gantry-scaler.hasPeers" -}}
-{{- if and .Values.page.enabled (gt (int .Values.replicas) 1) -}}true{{- end -}}
+{{- if and .Values.page.enabled (or .Values.nodeLocal (gt (int .Values.replicas) 1)) -}}true{{- end -}}
 {{- end -}}

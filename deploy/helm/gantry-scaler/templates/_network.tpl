@@ -17,3 +17,22 @@ from:
     - {port: {{ . }}, protocol: TCP}
     {{- end }}
 {{- end -}}
+
+{{- define "gantry-scaler.restrictsEgress" -}}
+{{- if ne (toString .Values.networkPolicy.restrictEgress) "false" -}}true{{- end -}}
+{{- end -}}
+
+{{- /* The ports of the servers in the scaler's configuration, as a JSON list. */ -}}
+{{- define "gantry-scaler.serverPorts" -}}
+{{- include "gantry-scaler.namedPorts" (include "gantry-scaler.config" . | fromYaml) -}}
+{{- end -}}
+
+{{- /* The value, or else the namespace from which KEDA serves external metrics. */ -}}
+{{- define "gantry-scaler.kedaNamespace" -}}
+{{- if .Values.networkPolicy.kedaNamespace -}}
+  {{- .Values.networkPolicy.kedaNamespace -}}
+{{- else -}}
+  {{- $service := lookup "apiregistration.k8s.io/v1" "APIService" "" "v1beta1.external.metrics.k8s.io" | dig "spec" "service" dict -}}
+  {{- contains "keda" ($service.name | default "") | ternary $service.namespace "keda" -}}
+{{- end -}}
+{{- end -}}

@@ -8,3 +8,8 @@ metadata:
 data:
   scaler.yaml: |
     {{- include "gantry-scaler.config" . | nindent 4 }}
+  {{- if .Values.nodeLocal }}
+  {{- /* Each observer reads the brokers, so only the Deployment's replicas observe. */}}
+  node.yaml: |
+    {{- omit (include "gantry-scaler.config" . | fromYaml) "observe" | toYaml | nindent 4 }}
+  {{- end }}

@@ -136,7 +136,12 @@ spec:
         - {port: metrics, protocol: TCP}
       {{- include "gantry-scaler.fromMetricsNamespaces" . | nindent 6 }}
   egress:
+    {{- if include "gantry-scaler.restrictsEgress" . }}
     {{- include "gantry-scaler.egressToRocketmq" . | nindent 4 }}
+    {{- include "gantry-scaler.egressToNamed" .Values.exporter }}
+    {{- else }}
+    - {}
+    {{- end }}
 {{- end }}
 {{- if .Values.serviceMonitor.enabled }}
 ---

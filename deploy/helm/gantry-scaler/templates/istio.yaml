@@ -1,5 +1,5 @@
 {{- $policy := .Values.networkPolicy }}
-{{- $restricted := list (dict "port" .Values.grpc.port "namespaces" (list $policy.kedaNamespace)) }}
+{{- $restricted := list (dict "port" .Values.grpc.port "namespaces" (list (include "gantry-scaler.kedaNamespace" .))) }}
 {{- if and .Values.metrics.enabled $policy.metricsNamespaces }}
   {{- $restricted = append $restricted (dict "port" .Values.metrics.port "namespaces" $policy.metricsNamespaces) }}
 {{- end }}

@@ -1,5 +1,5 @@
 {{- if (.Values.kedaAuthentication).enabled }}
-{{- $keda := .Values.networkPolicy.kedaNamespace }}
+{{- $keda := include "gantry-scaler.kedaNamespace" . }}
 {{- $server := include "gantry-scaler.tlsSecret" . }}
 {{- $client := printf "%s-client-tls" (include "gantry-scaler.name" .) }}
 # KEDA reads the Secrets of a ClusterTriggerAuthentication from its own namespace.

@@ -16,7 +16,7 @@ spec:
     - from:
         - namespaceSelector:
             matchLabels:
-              kubernetes.io/metadata.name: {{ .Values.networkPolicy.kedaNamespace }}
+              kubernetes.io/metadata.name: {{ include "gantry-scaler.kedaNamespace" . }}
       ports:
         - {port: grpc, protocol: TCP}
     {{- if .Values.metrics.enabled }}
@@ -37,6 +37,9 @@ spec:
         - {port: metrics-api, protocol: TCP}
     {{- end }}
   egress:
+    {{- if not (include "gantry-scaler.restrictsEgress" .) }}
+    - {}
+    {{- else }}
     {{- include "gantry-scaler.egressToRocketmq" . | nindent 4 }}
     {{- with .Values.networkPolicy.sourcePorts }}
     - ports: # Kafka, Prometheus and scraped pods
@@ -44,6 +47,7 @@ spec:
         - {port: {{ . }}, protocol: TCP}
         {{- end }}
     {{- end }}
+    {{- include "gantry-scaler.egressToNamed" (include "gantry-scaler.config" . | fromYaml) }}
     {{- if include "gantry-scaler.hasPeers" . }}
     - to: # the other replicas
         - podSelector:
@@ -57,5 +61,6 @@ spec:
         {{- range .Values.networkPolicy.apiServerPorts }}
         - {port: {{ . }}, protocol: TCP}
         {{- end }}
+    {{- end }}
     {{- end }}
 {{- end }}

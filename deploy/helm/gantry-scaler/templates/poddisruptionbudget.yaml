@@ -11,4 +11,8 @@ spec:
   selector:
     matchLabels:
       {{- include "gantry-scaler.selector" . | nindent 6 }}
+    {{- if .Values.nodeLocal }}
+    matchExpressions:
+      - {key: gantry/node-local, operator: DoesNotExist}
+    {{- end }}
 {{- end }}

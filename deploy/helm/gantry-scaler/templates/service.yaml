@@ -6,6 +6,9 @@ metadata:
   labels:
     {{- include "gantry-scaler.labels" . | nindent 4 }}
 spec:
+  {{- if .Values.nodeLocal }}
+  internalTrafficPolicy: Local
+  {{- end }}
   selector:
     {{- include "gantry-scaler.selector" . | nindent 4 }}
   ports:

@@ -35,4 +35,5 @@ spec:
         {{- range .Values.networkPolicy.rocketmqPorts }}
         - {port: {{ . }}, protocol: TCP}
         {{- end }}
+    {{- include "gantry-xds.egressToNamed" .Values }}
 {{- end }}
