@@ -31,6 +31,12 @@ def istio():
     return (directory, reason) if reason else _setup("istio")
 
 
+def node():
+    """As locate(), with the programs of a real node in its folder `node`."""
+    directory, reason = locate()
+    return (directory, reason) if reason else _setup("node")
+
+
 def _setup(*arguments):
     done = subprocess.run([SETUP, *arguments], stdout=subprocess.PIPE, stderr=subprocess.PIPE, text=True)
     if done.returncode == LACKING:

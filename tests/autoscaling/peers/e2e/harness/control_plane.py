@@ -26,8 +26,12 @@ class ControlPlane:
     """Up when the constructor returns (about 5 s on an idle machine); `stop` ends all of it."""
 
     def __init__(self, binaries, directory, first_port, *, hpa_sync_s=1, feature_gates="", hpa_downscale="0s",
-                 service_range="10.96.0.0/16"):
-        """`hpa_downscale`: the HPA's default stabilization window for scaling down, five minutes in production."""
+                 service_range="10.96.0.0/16", address_for_nodes=None):
+        """`hpa_downscale`: the HPA's default stabilization window for scaling down, five minutes in production.
+
+        With `address_for_nodes`, the API server also listens there, and real nodes take the place of kwok."""
+        self._address = address_for_nodes or IP
+        self._has_real_nodes = bool(address_for_nodes)
         self.directory = directory
         self._binaries = binaries
         self._service_range = service_range
@@ -50,7 +54,8 @@ class ControlPlane:
         pki = directory = self.directory / "pki"
         self.ca = certificates.Authority(pki, "ca")
         self.front_proxy_ca = certificates.Authority(pki, "front-proxy-ca")
-        self._server = self.ca.issue("apiserver", "/CN=kube-apiserver", f"IP:{IP}", "DNS:localhost", "DNS:kubernetes.default.svc")
+        self._server = self.ca.issue("apiserver", "/CN=kube-apiserver", f"IP:{IP}", "DNS:localhost", "DNS:kubernetes.default.svc",
+                                     f"IP:{self._address}", "IP:10.96.0.1")
         self._front_proxy = self.front_proxy_ca.issue("front-proxy-client", "/CN=front-proxy-client")
         self._service_account_keys = certificates.rsa_pair(directory, "service-accounts")
         self._users = {"admin": self.ca.issue("admin", "/O=system:masters/CN=admin"),
@@ -62,7 +67,7 @@ class ControlPlane:
         path = self.directory / f"{user}.kubeconfig"
         path.write_text(json.dumps({
             "apiVersion": "v1", "kind": "Config", "current-context": "e2e",
-            "clusters": [{"name": "e2e", "cluster": {"server": f"https://{IP}:{self.port}",
+            "clusters": [{"name": "e2e", "cluster": {"server": f"https://{self._address}:{self.port}",
                                                      "certificate-authority": str(self.ca.certificate)}}],
             "users": [{"name": user, "user": {"client-certificate": str(certificate), "client-key": str(key)}}],
             "contexts": [{"name": "e2e", "context": {"cluster": "e2e", "user": user}}]}))
@@ -82,11 +87,17 @@ class ControlPlane:
                  "--listen-peer-urls", peer_url, "--initial-advertise-peer-urls", peer_url,
                  "--initial-cluster", f"e2e={peer_url}")
         private, public = self._service_account_keys
+        # it would write an Endpoints with a loopback address, which is refused
+        network = ["--bind-address", IP, "--endpoint-reconciler-type", "none"]
+        controllers_off = _CONTROLLERS_OFF
+        if self._has_real_nodes:
+            certificate, key = self._users["admin"]
+            network = ["--enable-aggregator-routing", "--kubelet-preferred-address-types", "InternalIP",
+                       "--kubelet-client-certificate", certificate, "--kubelet-client-key", key]
+            controllers_off = ("nodeipam",)
         self.api_server = self.run(
-                 "kube-apiserver", "--etcd-servers", etcd_url, "--bind-address", IP, "--advertise-address", IP,
+                 "kube-apiserver", "--etcd-servers", etcd_url, *network, "--advertise-address", self._address,
                  "--secure-port", self.port, "--service-cluster-ip-range", self._service_range,
-                 # it would write an Endpoints with a loopback address, which is refused
-                 "--endpoint-reconciler-type", "none",
                  "--tls-cert-file", self._server[0], "--tls-private-key-file", self._server[1],
                  "--client-ca-file", self.ca.certificate, "--authorization-mode", "RBAC",
                  "--disable-admission-plugins", "TaintNodesByCondition",
@@ -103,16 +114,18 @@ class ControlPlane:
         self._run_with_kubeconfig("controller-manager", self._manager_port,
                                   "--use-service-account-credentials", "--service-account-private-key-file", private,
                                   "--root-ca-file", self.ca.certificate,
-                                  "--controllers", ",".join(["*", *(f"-{name}" for name in _CONTROLLERS_OFF)]),
+                                  "--controllers", ",".join(["*", *(f"-{name}" for name in controllers_off)]),
                                   "--horizontal-pod-autoscaler-sync-period", f"{hpa_sync_s}s",
                                   "--horizontal-pod-autoscaler-initial-readiness-delay", "1s",
                                   "--horizontal-pod-autoscaler-downscale-stabilization", hpa_downscale, *self._gates)
         self._run_with_kubeconfig("scheduler", self._scheduler_port)
+        self.api.apply(MANIFESTS / "hpa-reads-metrics.yaml")
+        if self._has_real_nodes:
+            return
         self.run("kwok", "--kubeconfig", self.kubeconfig, "--config", self._binaries / "kwok-stages.yaml",
                  "--manage-all-nodes=false", "--manage-nodes-with-label-selector", "e2e/pods=fake",
                  "--cidr", "10.0.0.1/16", "--node-ip", IP, "--server-address", f"{IP}:{self._kwok_port}",
                  "--node-lease-duration-seconds", "40")
-        self.api.apply(MANIFESTS / "hpa-reads-metrics.yaml")
         self.api.apply(MANIFESTS / "node.yaml")
         self.api.request("PATCH", "/api/v1/nodes/local/status", _LOCAL_NODE_STATUS, "application/merge-patch+json")
         wait_until(self._node_is_ready, 60, "ready node", watch=self._daemons)

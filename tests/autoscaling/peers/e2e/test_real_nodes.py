@@ -1,0 +1,208 @@
+"""The manual's commands as printed, and the charts' promises, on two nodes with a real kubelet."""
+
+import contextlib
+import json
+import os
+import re
+import shutil
+import subprocess
+from pathlib import Path
+
+import pytest
+import yaml
+from harness import binaries as peers
+from harness.daemon import Daemon, wait_until
+from harness.real_cluster import KEDA_NAMESPACE, REGISTRY_IMAGE, VERSION, RealCluster
+from harness.real_node import GATEWAY
+from harness.real_workloads import CHART, NAME_SERVER, add_idle, apply, deployment, lose, send, start_broker
+from support import gantry, java
+
+pytestmark = [pytest.mark.long, pytest.mark.seconds(900)]
+INSTALL = f"helm install gantry-scaler {CHART} -n gantry-system --create-namespace --wait"
+IN_SCALER = "kubectl -n gantry-system exec -i deploy/gantry-scaler -- gantry"
+RELEASE_0_5_0 = "661a977e"
+
+
+def printed(page, containing):
+    """The page's first block of code with that text."""
+    blocks = re.findall(r"^```\w+\n(.*?)^```", (gantry.ROOT / page).read_text(), re.DOTALL | re.MULTILINE)
+    return next(block for block in blocks if containing in block)
+
+
+@pytest.fixture(scope="module")
+def nodes(binary, helm, image_root, tmp_path_factory):
+    programs, reason = peers.node() if os.geteuid() == 0 else (None, "real nodes need root")
+    if reason:
+        pytest.skip(reason)
+    image = Path(os.environ.get("GANTRY_IMAGE", image_root.with_name("gantry.tar")))
+    with contextlib.ExitStack() as stack:
+        cluster = RealCluster(stack, programs, helm, image, tmp_path_factory.mktemp("nodes"))
+        stack.callback(start_broker(cluster, binary).stop)
+        cluster.plane.namespace("shop")
+        yield cluster
+
+
+@pytest.fixture
+def cluster(nodes):
+    """Without a scaler or workloads."""
+    yield nodes
+    nodes.shell("kubectl delete -n shop scaledobject,deployment --all")
+    nodes.shell("helm uninstall gantry-scaler -n gantry-system --ignore-not-found --wait")
+
+
+def start_consumers(cluster, group, *names):
+    send(group, 10)
+    apply(cluster, "shop", *(deployment(name, 1, group) for name in names))
+    cluster.kubectl(
+        "wait", "-n", "shop", "--for=condition=Available", "--timeout=120s", "deployment", *names, timeout_s=150
+    )
+
+
+def wait_for_replicas(cluster, namespace, name, least):
+    wait_until(lambda: cluster.replicas(namespace, name) >= least, 300, f"{least} replicas of {name}", every_s=1)
+
+
+def test_the_readme_scales_a_consumer_and_the_other_pages_follow_on(cluster):
+    start_consumers(cluster, "billing", "billing")
+    cluster.shell(printed("README.md", "helm install"))
+    assert printed("README.zh-CN.md", "helm install") == printed("README.md", "helm install")
+    assert "WARNING" not in (cluster.home / "scaledobject.yaml").read_text()
+    checked = cluster.shell(printed("docs/autoscaling/keda.md", "gantry doctor").splitlines()[0])
+    assert "lost node" not in checked.stdout
+    send("billing", 2_000)
+    wait_for_replicas(cluster, "shop", "billing", 3)
+
+    cluster.kubectl("label", "namespace", "gantry-system", "pod-security.kubernetes.io/enforce=restricted")
+    cluster.shell(printed("docs/upgrade.md", "run check").replace("NEW", VERSION))
+    cluster.shell("kubectl delete -f scaledobject.yaml")
+    assert "observed" in cluster.shell(printed("docs/autoscaling/observe.md", "--set-file")).stdout
+    cluster.shell(printed("docs/autoscaling/observe.md", "observe.billing=\n"))
+
+
+def test_the_keda_page_notices_a_shared_group_and_mistyped_names(cluster):
+    start_consumers(cluster, "orders-workers", "orders-worker", "other")
+    cluster.shell(printed("docs/autoscaling/keda.md", "gantry init"))
+    assert 'groupShare: "0.5"' in (cluster.home / "scaledobject.yaml").read_text()
+    init = f"{IN_SCALER} init -g orders-workers --namespace shop --watch 0s"
+    assert "ordres was not found" in cluster.shell(f"{init} -n {NAME_SERVER} --deployment ordres").stderr
+    assert "ns1.shop:9876" in cluster.shell(f"{init} -n ns1:9876 --deployment other", check=False).stderr
+    # The profile blocks no port, so the closed port refuses the connection.
+    kafka = cluster.shell(f"{init} --bootstrap-server {GATEWAY}:9092 --deployment other", check=False)
+    assert "refused" in kafka.stderr
+    assert "networkPolicy" not in kafka.stderr
+
+
+def test_the_demo_scales(cluster):
+    cluster.shell(printed("docs/autoscaling/keda.md", "demo.enabled"))
+    wait_for_replicas(cluster, "gantry-system", "demo-worker", 4)
+    explained = cluster.shell(f"{IN_SCALER} explain --http 127.0.0.1:8090").stdout
+    assert "target of 60 s" in explained, explained
+
+
+@pytest.mark.parametrize("kind", ["external", "external-push"])
+def test_a_known_backlog_starts_a_worker_while_a_broker_is_down(cluster, kind):
+    cluster.shell(f"{INSTALL} -f {CHART}/profiles/recommended.yaml")
+    add_idle(cluster, "shop", {kind: 0}, kind=kind, expectedBrokers="broker-a")
+    patch = [{"op": "add", "path": "/spec/triggers/0/metadata/expectedBrokers", "value": "broker-a,broker-b"}]
+    cluster.kubectl("patch", "-n", "shop", "scaledobject", kind, "--type=json", "-p", json.dumps(patch))
+    send(kind, 100)
+    wait_for_replicas(cluster, "shop", kind, 1)
+
+
+def test_an_upgraded_install_stays_restricted_and_each_error_names_its_value(cluster):
+    old = cluster.home / "0.5.0"
+    old.mkdir()
+    archive = subprocess.run(["git", "archive", RELEASE_0_5_0, CHART], cwd=gantry.ROOT, capture_output=True, check=True)
+    subprocess.run(["tar", "-x", "-C", old], input=archive.stdout, check=True)
+    cluster.shell(f"{INSTALL.replace(CHART, f'0.5.0/{CHART}')} --set image.tag={VERSION}")
+    upgrade = f"helm upgrade gantry-scaler {CHART} -n gantry-system --reuse-values --wait"
+    cluster.shell(upgrade)
+    assert cluster.kubectl("get", "daemonset", "-n", "gantry-system", "-o", "name") == ""
+
+    start_consumers(cluster, "upgraded", "upgraded")
+    init = f"{IN_SCALER} init -g upgraded --deployment upgraded --namespace shop --watch 0s"
+    assert "networkPolicy.apiServerPorts" in cluster.shell(f"{init} -n {NAME_SERVER} > so.yaml").stderr
+    cluster.shell(f"{upgrade} --set 'networkPolicy.apiServerPorts={{8443}}'")
+    for flags in (f"--bootstrap-server {GATEWAY}:9092", f"-n {NAME_SERVER} --prometheus http://{GATEWAY}:9090"):
+        assert "networkPolicy.sourcePorts" in cluster.shell(f"{init} {flags}", check=False).stderr
+    cluster.shell("kubectl apply -f so.yaml")
+    checked = cluster.shell(f"{IN_SCALER} doctor -f - < so.yaml", check=False)
+    assert checked.returncode == 1
+    assert "networkPolicy.kedaNamespace" in checked.stdout
+    assert "nodeLocal=true" in checked.stdout
+
+    cluster.shell(f"{upgrade} -f {CHART}/profiles/recommended.yaml")
+    send("upgraded", 2_000)
+    wait_for_replicas(cluster, "shop", "upgraded", 2)
+
+
+def test_scaling_survives_the_loss_of_either_node(cluster):
+    cluster.shell(f"{INSTALL} -f {CHART}/profiles/recommended.yaml")
+    other = next(node for node in cluster.nodes if node is not cluster.keda_leader())
+    for label, node in (("other", other), ("leader", cluster.keda_leader())):
+        # Without the profile, scaling stops for 16 minutes. bench/autoscaling/lost_node measures the times.
+        seconds = lose(cluster, node, "shop", label, 300)
+        print(label, seconds)
+        assert None not in seconds
+
+
+def test_the_scaler_runs_in_kedas_pod(cluster):
+    patch = printed("docs/autoscaling/keda.md", "patch deployment").replace("-n keda ", f"-n {KEDA_NAMESPACE} ")
+    cluster.shell(patch)
+    try:
+        cluster.wait_for_keda()
+        add_idle(cluster, "shop", {"beside": 0}, scalerAddress="127.0.0.1:6000")
+        send("beside", 100)
+        wait_for_replicas(cluster, "shop", "beside", 1)
+    finally:
+        cluster.kubectl("rollout", "undo", "-n", KEDA_NAMESPACE, "deploy/keda-operator")
+        cluster.wait_for_keda()
+
+
+def start_apache_brokers(cluster, binary, directory):
+    """With the manual's preStop hook, and a controller from its chart."""
+    assert java.setup(version="5.5.1") is None
+    (directory / "bin").mkdir()
+    shutil.copy(binary, directory / "bin/gantry")
+    cache = Path(os.environ.get("XDG_CACHE_HOME", Path.home() / ".cache")) / "gantry/peers"
+    for source, name in ((java.SCRIPT.parent, "launcher"), (directory / "bin", "gantry"), (cache, "peers")):
+        cluster.nodes[0].share(source, f"/run/{name}")
+    cluster.nodes[1].run("mkdir", "/run/node/controller")
+    brokers, volume = yaml.safe_load_all((peers.MANIFESTS / "apache-brokers.yaml").read_text())
+    hook = yaml.safe_load(printed("docs/failover/controller-maintenance.md", "preStop"))["lifecycle"]
+    brokers["spec"]["template"]["spec"]["containers"][0]["lifecycle"] = hook
+    apply(cluster, cluster.plane.namespace("failover"), volume)
+    values = f"replicas=1,image.repository={REGISTRY_IMAGE},networkPolicy.nameServerPorts={{19876}}"
+    cluster.shell(f"helm install gantry-controller deploy/helm/gantry-controller -n failover --wait --set '{values}'")
+    apply(cluster, "failover", brokers)
+    cluster.kubectl("rollout", "status", "-n", "failover", "statefulset/broker", timeout_s=400)
+
+
+def test_a_rolling_restart_of_brokers_with_the_prestop_hook_loses_nothing(nodes, binary, tmp_path):
+    name_server = java.namesrv(tmp_path / "namesrv", 19876, f"bindAddress={GATEWAY}", version="5.5.1")
+    with contextlib.ExitStack() as stack:
+        stack.callback(name_server.kill)
+        stack.callback(nodes.kubectl, "delete", "namespace", "failover", "--wait=false")
+        start_apache_brokers(nodes, binary, tmp_path)
+        client = ["-n", f"{GATEWAY}:19876", "-t", "orders"]
+        create = ["topic", "create", "orders", *client[:2]]
+        wait_until(lambda: gantry.command(*create, check=False).returncode == 0, 120, "a master")
+        wait_until(lambda: gantry.command("send", *client, check=False).returncode == 0, 120, "a replica in sync")
+        load = ["send", *client, "--rate=50", "--count=1000000", "--give-up=120s", "-o", "json"]
+        producer = Daemon("send", [binary, *load], tmp_path / "sent")
+        stack.callback(producer.kill)
+        wait_until(lambda: producer.log.read_text(), 60, "messages", watch=[producer])
+        nodes.kubectl("rollout", "restart", "-n", "failover", "statefulset/broker")
+        nodes.kubectl("rollout", "status", "-n", "failover", "statefulset/broker", timeout_s=600)
+        assert producer.code is None, producer.tail()
+        producer.kill()
+        assert "FailedPreStopHook" not in nodes.kubectl("get", "events", "-n", "failover")
+
+        def keys(lines):
+            return {json.loads(line)["key"] for line in lines.splitlines() if re.fullmatch("{.*}", line)}
+
+        sent = keys(producer.log.read_text())
+        consumer = Daemon("consume", [binary, "consume", *client, "-g", "audit", "-o", "json"], tmp_path / "got")
+        stack.callback(consumer.kill)
+        wait_until(lambda: sent <= keys(consumer.log.read_text()), 120, f"all {len(sent)} messages", every_s=1)
+        print(len(sent), "acknowledged, none lost")
