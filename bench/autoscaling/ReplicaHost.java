@@ -5,14 +5,14 @@ import java.io.IOException;
 import java.io.PrintStream;
 import org.apache.kafka.streams.KafkaStreams;
 
-/** Hosts Kafka replicas. One with TOPICS is a {@link PlainConsumer}, and any other runs the word-count example. */
+/** Hosts instances of the word-count example. */
 public final class ReplicaHost {
   private ReplicaHost() {}
 
   /** Listens on the given loopback port. */
   public static void main(String[] args) throws IOException {
-    ReplicaServer.listen(Integer.parseInt(args[0]), (environment, output) -> environment.containsKey("TOPICS")
-        ? PlainConsumer.start(environment, output) : startStreams(new Settings(environment), output));
+    ReplicaServer.listen(Integer.parseInt(args[0]),
+        (environment, output) -> startStreams(new Settings(environment), output));
   }
 
   /** Returns what stops the instance. */

@@ -37,16 +37,16 @@ INSTANCE = [
 
 
 def shared_jvm(directory: Path) -> contextlib.AbstractContextManager[None]:
-    """Hosts Kafka applications."""
+    """Hosts Kafka Streams applications."""
     home = subprocess.check_output([WORD_COUNT, "setup"], text=True).strip()
     libraries = f"{home}/classes:{home}/lib/*"
-    return hosting(directory, libraries, "gantry.wordcount.ReplicaHost", ["ReplicaHost.java", "PlainConsumer.java"])
+    return hosting(directory, libraries, "gantry.wordcount.ReplicaHost", ["ReplicaHost.java"])
 
 
 @contextlib.contextmanager
 def hosting(directory: Path, libraries: str, main: str, files: list[str]) -> Iterator[None]:
     classes = f"{directory}:{libraries}"
-    sources = [Path(__file__).with_name(name) for name in ("ReplicaServer.java", *files)]
+    sources = [Path(__file__).parent / name for name in ("ReplicaServer.java", *files)]
     subprocess.run(["javac", "-cp", classes, "-d", directory, *sources], check=True)
     options = ["-Xmx3g", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1", f"-Djava.io.tmpdir={directory}"]
     options += ["-Dorg.slf4j.simpleLogger.defaultLogLevel=warn", f"-Duser.home={directory}"]

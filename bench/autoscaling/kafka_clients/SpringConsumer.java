@@ -1,0 +1,77 @@
+package gantry.wordcount;
+
+import com.sun.net.httpserver.HttpServer;
+import io.micrometer.prometheusmetrics.PrometheusConfig;
+import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
+import java.io.IOException;
+import java.io.PrintStream;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.util.Map;
+import org.apache.kafka.common.serialization.StringDeserializer;
+import org.springframework.context.support.GenericApplicationContext;
+import org.springframework.kafka.core.DefaultKafkaConsumerFactory;
+import org.springframework.kafka.core.MicrometerConsumerListener;
+import org.springframework.kafka.listener.ConcurrentMessageListenerContainer;
+import org.springframework.kafka.listener.ContainerProperties;
+import org.springframework.kafka.listener.MessageListener;
+
+/**
+ * A Spring Kafka application at its defaults, with the environment of {@link PlainConsumer}.
+ *
+ * <p>THREADS is the first listener's concurrency, and CHEAP_TOPIC adds a second listener to the group. With
+ * METRICS_PORT, it serves Micrometer's metrics on loopback, as Spring Boot's actuator does.
+ */
+final class SpringConsumer {
+  private SpringConsumer() {}
+
+  /** Starts a replica, and returns what stops it. */
+  static Runnable start(Map<String, String> environment, PrintStream output) throws IOException {
+    GenericApplicationContext context = new GenericApplicationContext();
+    PrometheusMeterRegistry metrics = new PrometheusMeterRegistry(PrometheusConfig.DEFAULT);
+    context.registerBean(PrometheusMeterRegistry.class, () -> metrics);
+    DefaultKafkaConsumerFactory<String, String> consumers = new DefaultKafkaConsumerFactory<>(
+        Map.of("bootstrap.servers", environment.get("CONSUMER_BOOTSTRAP_SERVERS"),
+            "group.id", environment.get("CONSUMER_GROUP_ID"),
+            "auto.offset.reset", environment.get("CONSUMER_AUTO_OFFSET_RESET")),
+        StringDeserializer::new, StringDeserializer::new);
+    consumers.addListener(new MicrometerConsumerListener<>(metrics));
+    Handler handler = new Handler(environment);
+    context.registerBean("first", ConcurrentMessageListenerContainer.class, () -> container(consumers,
+        environment.get("TOPICS"), Integer.parseInt(environment.get("THREADS")), one -> handler.handle(one.value())));
+    if (environment.containsKey("CHEAP_TOPIC")) {
+      context.registerBean("second", ConcurrentMessageListenerContainer.class,
+          () -> container(consumers, environment.get("CHEAP_TOPIC"), 1, one -> { }));
+    }
+    context.refresh();
+    HttpServer server = serve(metrics, Integer.parseInt(environment.getOrDefault("METRICS_PORT", "0")));
+    output.println("state RUNNING");
+    return () -> {
+      context.close();
+      server.stop(0);
+      handler.close();
+    };
+  }
+
+  private static ConcurrentMessageListenerContainer<String, String> container(
+      DefaultKafkaConsumerFactory<String, String> consumers, String topics, int concurrency,
+      MessageListener<String, String> listener) {
+    ContainerProperties properties = new ContainerProperties(topics.split(","));
+    properties.setMessageListener(listener);
+    var container = new ConcurrentMessageListenerContainer<>(consumers, properties);
+    container.setConcurrency(concurrency);
+    return container;
+  }
+
+  private static HttpServer serve(PrometheusMeterRegistry metrics, int port) throws IOException {
+    HttpServer server = HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), port), 0);
+    server.createContext("/", exchange -> {
+      byte[] body = metrics.scrape().getBytes();
+      exchange.sendResponseHeaders(200, body.length);
+      exchange.getResponseBody().write(body);
+      exchange.close();
+    });
+    server.start();
+    return server;
+  }
+}
