@@ -9,7 +9,8 @@ from doc_pages import ROOT
 
 
 def report(waits_s):
-    return json.dumps({"samples": [{"t_s": t, "replicas": 1, "waits_s": [wait]} for t, wait in enumerate(waits_s)]})
+    ours = [{"t_s": t, "replicas": 1, "wait_s": wait} for t, wait in enumerate(waits_s)]
+    return json.dumps({"results": [{"timeline": ours}, {"timeline": [one | {"wait_s": None} for one in ours]}]})
 
 
 def chart(tmp_path, content):
@@ -22,7 +23,7 @@ def test_a_miss_is_above_the_target_and_an_unknown_wait_is_a_gap(tmp_path):
     result = chart(tmp_path, report([1] * 50 + [None] * 10 + [900] * 600))
 
     lines = ElementTree.fromstring(result.stdout).findall("{*}polyline")
-    replicas, target, before, after = ({int(p.split(",")[1]) for p in line.get("points").split()} for line in lines)
+    _, replicas, target, before, after = ({int(p.split(",")[1]) for p in line.get("points").split()} for line in lines)
     assert max(replicas) < min(after) < min(target) < min(before)  # The y axis of an SVG points down.
 
 

@@ -46,6 +46,8 @@ export interface State {
   scaled_jobs: ScaledJob[];
   /** One for each trigger with targetDelaySeconds. */
   delay_targets: DelayTarget[];
+  /** One for each scaled object that reads a group, if any has a delay target. */
+  results: Result[];
   workers: Worker[];
   /** The newest sample; the page appends it to what /api/history gave. */
   sample: Sample;
@@ -279,6 +281,17 @@ export interface Sample {
   instances: Instance[];
   /** The wait of each of State.delay_targets, in that order. */
   waits_s: Maybe[];
+}
+
+export interface Result {
+  name: string;
+  target_s: number;
+  replicas: number;
+  wait_s: Maybe;
+  longest_wait_s: Maybe;
+  /** From 0 to 1. */
+  late_ratio: Maybe;
+  replica_seconds: number;
 }
 
 export interface Instance {

@@ -8,6 +8,7 @@ import { Commands } from './views/commands';
 import { Figures } from './views/figures';
 import { Groups } from './views/groups';
 import { Header } from './views/header';
+import { Results } from './views/results';
 import { Scaling } from './views/scaling';
 import { Connection, Status } from './views/status';
 import { Workers } from './views/workers';
@@ -36,6 +37,7 @@ export function App({ feed }: { feed: Feed }) {
           <>
             <Status state={state} verdict={verdictOf(state)} live={live} />
             {state.lag_watched && <Figures state={state} />}
+            {state.results.length > 0 && <Results results={state.results} />}
             <Charts state={state} samples={view.samples} />
             <div class="columns">
               <Scaling state={state} />

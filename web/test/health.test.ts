@@ -20,7 +20,7 @@ const worker: Worker = { name: 'w-1', deployment: 'orders', state: 'running', pi
 function stateWith(change: Partial<State>, lag: number | null = 0): State {
   return {
     version: '0', command: 'gantry', now_ms: 0, mode: 'embedded', name_servers: ['127.0.0.1:9876'], uptime_s: 1, phase: '',
-    generator: null, bootstrap_servers: '', lag_watched: true, load_error: '', delay_targets: [],
+    generator: null, bootstrap_servers: '', lag_watched: true, load_error: '', delay_targets: [], results: [],
     totals: { incoming: 0, sent: 0, consumed: 0, lag, in_flight: 0, ready: 0, oldest_age_ms: 0, replicas: 0, incoming_rate: 0, consume_rate: 0 },
     groups: [group], topics: [], scaled_objects: [object], scaled_jobs: [job], workers: [], ...change,
     sample: { t_s: 0, lag, in_flight: 0, oldest_age_ms: 0, replicas: 0, incoming: 0, sent: 0, consumed: 0, records_lag: null, rebalance: false, instances: [], waits_s: [] },

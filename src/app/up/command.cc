@@ -99,7 +99,9 @@ Result<std::shared_ptr<rocketmq::Cluster>> make_cluster(boost::asio::io_context&
 
 Result<void> write_report(const std::string& file, const Show& show, const Verdict& verdict) {
   std::ofstream out(file, std::ios::trunc);
-  out << json_text(to_json(show.history(), verdict)) << "\n";
+  boost::json::object report = to_json(show.history(), verdict);
+  report["results"] = show.scoreboard().to_json(true);
+  out << json_text(report) << "\n";
   out.close();
   if (!out)
     return fail(Errc::unavailable, "{}: the report cannot be written: {}", file,
@@ -114,6 +116,7 @@ int conclude(const Options& options, const Show& show) {
     if (auto written = write_report(options.report_file, show, verdict); !written)
       exit_code = report_error(written.error());
   }
+  for (const auto& [index, card] : show.scoreboard().cards()) std::printf("%s\n", card.summary().c_str());
   if (options.duration) {
     std::printf("%s: %s\n", verdict.ok ? "ok" : "not ok", escape_line(verdict.reason).c_str());
     if (!verdict.ok) exit_code = kFailed;

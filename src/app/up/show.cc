@@ -297,6 +297,7 @@ awaitable<void> Show::sample() {
   burst_over_ |= burst_consumed_ && sample.lag.value_or(0) > 0;
   burst_consumed_ |= sent_all && sample.lag == 0 && sample.retry.value_or(0) == 0;
   last_ = sample;
+  scoreboard_.update(sample.t_s, plan_, targets_, group_monitor_, delay_targets());
   history_.add(sample);
   history_.saw_replicas(most);
   if (on_sample) on_sample();

@@ -28,6 +28,7 @@
 #include "up/replica_monitor.h"
 #include "up/report.h"
 #include "up/scaled_job.h"
+#include "up/scoreboard.h"
 #include "up/witness.h"
 #include "workload/deployment.h"
 
@@ -57,6 +58,7 @@ class Show {
   const std::vector<lag::LagQuery>& watched() const { return group_monitor_.watched(); }
   const std::vector<TopicView>& topics() const { return group_monitor_.topics(); }
   std::vector<DelayTarget> delay_targets() const;  // as of the last sample
+  const Scoreboard& scoreboard() const { return scoreboard_; }
   std::string load_error() const;  // of the first load command that failed; else empty
   const std::vector<std::shared_ptr<autoscaler::ScaledObjectRunner>>& runners() const { return runners_; }
   const std::vector<std::unique_ptr<workload::Deployment>>& deployments() const { return deployments_; }
@@ -120,6 +122,7 @@ class Show {
   bool burst_consumed_ = false;  // all of it was sent and nothing waited any more
   bool burst_over_ = false;      // ... and then others came
   History history_;
+  Scoreboard scoreboard_;
   Sample last_;
   std::chrono::steady_clock::time_point began_ = std::chrono::steady_clock::now();
   bool replicas_at_work_ = false;  // at the last sample more replicas existed than at rest

@@ -302,6 +302,7 @@ json::object state_json(const Show& show, const Program& program) {
           {"scaled_objects", std::move(objects)},
           {"scaled_jobs", std::move(jobs)},
           {"delay_targets", to_json(delay_targets)},
+          {"results", show.scoreboard().to_json(false)},
           {"workers", std::move(workers)},
           {"sample", to_json(show.last_sample())}};
 }

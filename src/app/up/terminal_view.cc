@@ -38,6 +38,8 @@ std::string cut(const std::string& text, std::size_t columns) {
 }  // namespace
 
 std::string to_text(const StatusLine& line, std::size_t columns) {
+  if (!line.waits.empty())
+    return cut(fmt::format("{:3.0f} s  {}{}{}", line.uptime_s, line.waits, line.phase.empty() ? "" : "  ", line.phase), columns);
   const std::string head = fmt::format("{:3.0f} s  lag {}  replicas {}  ", line.uptime_s,
                                        line.lag ? grouped(*line.lag) : "unknown", line.replicas);
   const std::string news = (line.rebalanced ? "the group rebalanced; " : "") + line.phase;
@@ -54,6 +56,14 @@ StatusLine status_line(const Show& show) {
   line.uptime_s = show.uptime_s();
   line.lag = now.lag;
   line.replicas = now.replicas;
+  for (const auto& [index, card] : show.scoreboard().cards())
+    line.waits += (line.waits.empty() ? "" : "  |  ") + card.status();
+  // Beside the waits, only the changes of size and problems matter.
+  if (!line.waits.empty()) {
+    if (!now.lag || !show.evidence().failing_workers.empty()) line.phase = escape_line(show.phase());
+    line.replicas = 0;
+    return line;
+  }
   line.phase = escape_line(show.phase());
   line.rebalanced = now.rebalance;
   if (now.lag && now.consumed) {
@@ -79,6 +89,9 @@ bool LineGate::passes(const StatusLine& line) {
 TerminalView::TerminalView() : terminal_(::isatty(STDOUT_FILENO) == 1) {}
 
 void TerminalView::update(const Show& show) {
+  for (const std::string& news : show.scoreboard().news())
+    std::printf("%s%3.0f s  %s\n", terminal_ ? "\r\033[K" : "", show.uptime_s(), escape_line(news).c_str());
+  std::fflush(stdout);
   if (terminal_) {
     winsize size{};
     const bool known = ::ioctl(STDOUT_FILENO, TIOCGWINSZ, &size) == 0 && size.ws_col > 1;

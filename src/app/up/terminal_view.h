@@ -16,6 +16,7 @@ struct StatusLine {
   std::optional<double> consumed_fraction;
   std::string phase;
   bool rebalanced = false;  // since the previous sample
+  std::string waits{};      // of a run with a delay target; they replace the lag, the replicas and the bar
 };
 
 // " 12 s  lag 1,234  replicas 4  [#####.....]  57 % consumed  the burst of 3,000 is sent; ...", at most `columns` wide:

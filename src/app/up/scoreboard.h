@@ -1,0 +1,28 @@
+// The scorecards of a run. They exist only if an object has a delay target, and the first one judges those without.
+#pragma once
+
+#include <boost/json/array.hpp>
+
+#include "up/delay_targets.h"
+#include "up/group_monitor.h"
+#include "up/plan.h"
+#include "up/scorecard.h"
+
+namespace gantry::up {
+
+class Scoreboard {
+ public:
+  // Call after each reading of `groups`. `workloads` has the scale target of each of the plan's objects.
+  void update(double t_s, const Plan& plan, const std::vector<const workload::Deployment*>& workloads,
+              const GroupMonitor& groups, const std::vector<DelayTarget>& targets);
+
+  const std::map<std::size_t, Scorecard>& cards() const { return cards_; }  // by the object's index in the plan
+  const std::vector<std::string>& news() const { return news_; }            // of the last update
+  boost::json::array to_json(bool with_timelines) const;
+
+ private:
+  std::map<std::size_t, Scorecard> cards_;
+  std::vector<std::string> news_;
+};
+
+}  // namespace gantry::up

@@ -1,0 +1,66 @@
+// How one scaled object has fared against a delay target: its waits, its late messages and its cost. It uses only the
+// groups' offsets, so objects with and without a target of their own are judged alike. Pure.
+#pragma once
+
+#include <boost/json/object.hpp>
+#include <deque>
+#include <map>
+#include <optional>
+#include <string>
+#include <vector>
+
+namespace gantry::up {
+
+class Scorecard {
+ public:
+  struct Queue {
+    std::string key;
+    std::int64_t produced = 0;
+    std::int64_t consumed = 0;  // committed
+  };
+  struct Reading {
+    double t_s = 0;
+    std::int32_t replicas = 0;                   // that are wanted
+    std::optional<std::vector<Queue>> queues{};  // empty: unknown
+    std::string reason{};                        // for the size
+    std::optional<double> pause_s{};             // of the last changes of size
+  };
+
+  Scorecard(std::string name, double target_s) : name_(std::move(name)), target_s_(target_s) {}
+
+  // Times must not decrease. Returns a sentence if the size or its measured pause has changed.
+  std::optional<std::string> add(const Reading& reading);
+
+  std::string status() const;   // "orders: wait 3 of 20 s, 2 replicas"
+  std::string summary() const;  // of the whole run
+  // `with_timeline` adds the replicas and the wait of each reading in the first hour.
+  boost::json::object to_json(bool with_timeline) const;
+
+ private:
+  struct Arrivals {
+    std::deque<std::pair<double, std::int64_t>> unjudged;  // times and end offsets, until they reach the target's age
+    std::deque<std::pair<double, std::int64_t>> waiting;   // the same, until they are consumed
+    std::int64_t judged = 0;                               // the messages before this offset are counted
+  };
+  struct Moment {
+    double t_s = 0;
+    std::int32_t replicas = 0;
+    std::optional<double> wait_s;
+  };
+
+  double follow(double t_s, const Queue& queue);
+  std::optional<double> late_share() const;
+
+  std::string name_;
+  double target_s_;
+  std::map<std::string, Arrivals> queues_;
+  std::optional<Moment> last_;
+  std::vector<Moment> timeline_;
+  std::optional<double> longest_wait_s_;
+  std::optional<double> pause_s_;
+  double replica_seconds_ = 0;
+  std::int64_t counted_ = 0;
+  std::int64_t late_ = 0;
+};
+
+}  // namespace gantry::up
