@@ -227,6 +227,40 @@ def test_the_controller_can_reach_brokers_with_acl_and_their_name_servers(helm):
     assert [one["port"] for one in policy["spec"]["egress"][-1]["ports"]] == [10911, 9876]
 
 
+def observing(**metadata):
+    return {"observe": {"one": {"kind": "ScaledObject", "spec": {"triggers": [{"metadata": metadata}]}}}}
+
+
+@pytest.mark.parametrize(
+    ("role", "values", "ports"),
+    [
+        ("proxy", {"nameServers": "a:19876;b:19877"}, {19876, 19877}),
+        ("proxy", {"nameServers": "", "clusters": [{"name": "blue", "nameServers": "[::1]:19876"}]}, {19876}),
+        ("xds", {"nameServers": "a:19876"}, {19876}),
+        ("scaler", {"exporter": {"enabled": True, "nameServers": "a:19876"}}, {19876}),
+        ("scaler", {"config": {"sources": {"kafka": {"allowedAddresses": ["k:9092", "k:9093"]}}}}, {9092, 9093}),
+        ("scaler", observing(bootstrapServers="k:9092,k:9094", start="10:30"), {9092, 9094}),
+        ("scaler", observing(serverAddress="http://prometheus/api", metricsUrls="http://a:9404/metrics"), {80, 9404}),
+    ],
+)
+def test_the_network_policy_opens_just_the_servers_that_the_values_name(helm, role, values, ports):
+    def open_ports(objects):
+        rules = [rule for policy in of_kind(objects, "NetworkPolicy") for rule in policy["spec"]["egress"]]
+        return {port["port"] for rule in rules for port in rule["ports"]}
+
+    assert open_ports(render_role(helm, role, values)) - open_ports(render_role(helm, role)) == ports
+
+
+def test_only_the_deployment_observes_and_has_a_disruption_budget(helm):
+    objects = render_role(helm, "scaler", observing(nameServers="ns:9876") | {"nodeLocal": True})
+    files = of_kind(objects, "ConfigMap")[0]["data"]
+    assert ["observe" in yaml.safe_load(files[name]) for name in ("scaler.yaml", "node.yaml")] == [True, False]
+    (node_pod,) = [one["spec"]["template"] for one in of_kind(objects, "DaemonSet")]
+    assert node_pod["spec"]["containers"][0]["volumeMounts"][0]["subPath"] == "node.yaml"
+    (left_out,) = of_kind(objects, "PodDisruptionBudget")[0]["spec"]["selector"]["matchExpressions"]
+    assert (left_out["key"] in node_pod["metadata"]["labels"], left_out["operator"]) == (True, "DoesNotExist")
+
+
 def test_a_pinned_old_controller_image_still_gets_its_key(helm):
     objects = render_role(helm, "controller", {"image": {"tag": "0.1.0"}, "operator": {"secretName": "ops"}})
 

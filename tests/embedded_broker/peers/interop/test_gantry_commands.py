@@ -1,5 +1,6 @@
 """Our commands against both servers: what they send the Java client reads, what it sends they read, and lag is what mqadmin says."""
 import json
+import time
 
 import pytest
 
@@ -22,6 +23,14 @@ def test_given_gantry_send_when_java_consumes_then_each_message_comes_once(serve
     assert {m["msg_id"] for m in got["messages"]} == {line["msg_id"] for line in lines}
     assert {(m["key"], m["queue"], m["offset"]) for m in got["messages"]} == {(l["key"], l["queue_id"], l["queue_offset"]) for l in lines}
     assert {m["size"] for m in got["messages"]} == {300}
+
+
+@pytest.mark.parametrize("batch", [1, 5])
+def test_a_rate_spreads_the_messages_over_time(server, batch):
+    topic, began = server.topic(), time.monotonic()
+    lines = gantry.lines("send", "--namesrv", server.namesrv, "--topic", topic, "--count", 25, "--rate", 20, "--batch", batch)
+    assert len(lines) == 25
+    assert time.monotonic() - began >= 1
 
 
 @pytest.mark.parametrize("mode", ["push", "pull", "pop"])
