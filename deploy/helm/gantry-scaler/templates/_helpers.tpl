@@ -45,9 +45,9 @@
 {{- if and .Values.networkPolicy.enabled (include "gantry-scaler.restrictsEgress" .) }}
 {{- $named := include "gantry-scaler.serverPorts" . | fromJsonArray }}
 - name: GANTRY_SCALER_ROCKETMQ_PORTS
-  value: {{ concat .Values.networkPolicy.rocketmqPorts $named | join "," | quote }}
+  value: {{ concat (.Values.networkPolicy.rocketmqPorts | default list) $named | join "," | quote }}
 - name: GANTRY_SCALER_SOURCE_PORTS
-  value: {{ concat .Values.networkPolicy.sourcePorts $named | join "," | quote }}
+  value: {{ concat (.Values.networkPolicy.sourcePorts | default list) $named | join "," | quote }}
 - name: GANTRY_SCALER_API_PORTS
   value: {{ join "," .Values.networkPolicy.apiServerPorts | quote }}
 {{- end }}

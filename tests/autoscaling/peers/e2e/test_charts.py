@@ -235,7 +235,7 @@ def observing(**metadata):
     ("role", "values", "ports"),
     [
         ("proxy", {"nameServers": "a:19876;b:19877"}, {19876, 19877}),
-        ("proxy", {"nameServers": "", "clusters": [{"name": "blue", "nameServers": "[::1]:19876"}]}, {19876}),
+        ("proxy", {"nameServers": "", "clusters": [{"name": "blue", "nameServers": "10.0.0.1:19876"}]}, {19876}),
         ("xds", {"nameServers": "a:19876"}, {19876}),
         ("scaler", {"exporter": {"enabled": True, "nameServers": "a:19876"}}, {19876}),
         ("scaler", {"config": {"sources": {"kafka": {"allowedAddresses": ["k:9092", "k:9093"]}}}}, {9092, 9093}),

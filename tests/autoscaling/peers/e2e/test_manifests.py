@@ -56,6 +56,10 @@ def apply_and_wait(plane, text):
     wanted = {d["metadata"]["name"]: d["spec"]["replicas"] for d in documents(text) if d["kind"] == "Deployment"}
     path = f"/apis/apps/v1/namespaces/{NAMESPACE}/deployments"
     wait_until(lambda: {d["metadata"]["name"]: d["status"].get("readyReplicas") for d in plane.api.get(path)["items"]} == wanted, 60, f"ready pods: {wanted}")
+    for daemons in (d["metadata"]["name"] for d in documents(text) if d["kind"] == "DaemonSet"):
+        path = f"/apis/apps/v1/namespaces/{NAMESPACE}/daemonsets/{daemons}"
+        wait_until(lambda: plane.api.get(path)["status"]["numberReady"] == 1, 60, f"a ready pod of {daemons}")
+        wanted[daemons.removesuffix("-node")] += 1
     for kind in ("services", "poddisruptionbudgets"):  # what they choose by must choose somebody, and only whom it should
         for item in plane.api.get(f"/{'api/v1' if kind == 'services' else 'apis/policy/v1'}/namespaces/{NAMESPACE}/{kind}")["items"]:
             selector = item["spec"]["selector"].get("matchLabels", item["spec"]["selector"])
@@ -89,7 +93,10 @@ def test_GivenAProfile_WhenInstalled_ThenTheApiServerTakesItAndPodsOfTheRestrict
     scaler_namespace.api.apply(peers.MANIFESTS / "service-monitor-crd.yaml")
     scaler_namespace.api.wait_for_definitions("servicemonitors.monitoring.coreos.com")
     needs_cluster = profile.stem == "hardened" and profile.parents[1] in (PROXY_CHART, XDS_CHART)
-    text = render(helm, "-f", profile, *(["--set", "nameServers=ns:9876"] if needs_cluster else []), chart=profile.parents[1])
+    values = ["--set", "nameServers=ns:9876"] if needs_cluster else []
+    if profile.stem == "recommended":  # Nothing runs pods on the other node.
+        values = ["--set", "nodeSelector.e2e/pods=fake"]
+    text = render(helm, "-f", profile, *values, chart=profile.parents[1])
 
     apply_and_wait(scaler_namespace, text)
 
