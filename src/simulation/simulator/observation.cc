@@ -64,9 +64,8 @@ Result<Observation> assemble_observation(const std::vector<ObservedPoint>& point
       continue;
     }
     const std::int64_t at_ms = (&point - points.data()) * step_ms;
-    if (kept.empty()) {
-      gap = 0;
-    } else if (gap * step_ms <= kFilledGapMaxMs) {
+    if (kept.empty()) gap = 0;
+    if (gap > 0 && gap * step_ms <= kFilledGapMaxMs) {
       for (std::int64_t before = gap; before > 0; --before) observation.times_ms.push_back(at_ms - before * step_ms);
       kept.insert(kept.end(), gap, ObservedPoint(kept.back()));
       filled += gap;
