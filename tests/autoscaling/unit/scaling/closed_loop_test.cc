@@ -85,6 +85,27 @@ TEST(ClosedLoopStatus, EstimatesTheLateShareOfABlockedQueue) {
   EXPECT_NEAR(late_share, 1.0 / 24, 0.01);
 }
 
+TEST(ClosedLoopStatus, RarelyTakesTheCommitOfALongPollForSpeed) {
+  int too_high = 0;
+  for (int seed = 1; seed <= 30; ++seed) {
+    const int rise = 300 + 7 * seed;
+    const Scenario scenario{.queues = 12,
+                            .capacity = 5,
+                            .commit = 1,
+                            .initial = 3,
+                            .rate = [rise](int t) { return t < rise || t > rise + 700 ? 9.5 : 24.0; },
+                            .handling = log_normal(0.2, 0.05),
+                            .in_turns = true,
+                            .commit_after = 500};
+    double best = 0;
+    Loop(scenario, Policy::learned, static_cast<unsigned>(seed), [&](int, int, const Flow& flow, const MetricReading&) {
+      best = flow.capacity.best;
+    }).run();
+    too_high += best > 1.1 * scenario.capacity ? 1 : 0;
+  }
+  EXPECT_LE(too_high, 6);
+}
+
 TEST(ClosedLoopStatus, WarnsOfSeveralMembersInAPod) {
   for (const bool knows_workload : {false, true}) {
     EXPECT_THAT(Loop({.members_per_pod = 3, .knows_workload = knows_workload}, Policy::learned, 1).run().warnings,

@@ -106,6 +106,16 @@ class ThroughputMeter {
     return false;
   }
 
+  // A serial poller commits after a whole poll, so a commit also covers the work from before the window.
+  double lead_s(const Point& from) const {
+    double longest_s = 0;
+    for (size_t i = 0; flow_.steps_wait && i < flow_.partitions.size(); ++i) {
+      if (now_.partitions[i].consumed > from.partitions[i].consumed)
+        longest_s = std::max<double>(longest_s, from.partitions[i].idle_s);
+    }
+    return std::max(0.0, longest_s - scales_.commit);
+  }
+
   // An offset also jumps when a slow message ends. So only the window's own arrivals can show
   // more than the best throughput so far.
   double shown_since(const Point& from) const {
@@ -120,7 +130,7 @@ class ThroughputMeter {
     }
     // While the group keeps up, each replica consumes its share of the messages. Otherwise only the mean is certain.
     const double per_replica = (evidence_.keeps_up ? busiest_share_ : mean_share()) /
-                               (now_.at_s - from.at_s + scales_.commit + kReadingAgeSeconds);
+                               (now_.at_s - from.at_s + lead_s(from) + scales_.commit + kReadingAgeSeconds);
     return std::max(arrivals * per_replica, std::min(consumed * per_replica, flow_.capacity.best));
   }
 
@@ -153,8 +163,8 @@ class ThroughputMeter {
     if (progress.has_constant_lag()) capacity = std::max(capacity, configured_ / 2);
     const double chance = 2 / std::sqrt(progress.consumed);
     // Messages that are handled, but not yet committed, are missing from the window.
-    const double uncommitted =
-        2 * flow_.usual_age_s * std::max(capacity, flow_.capacity.rate) / (now_.at_s - from.at_s);
+    const double error_s = 2 * flow_.usual_age_s + lead_s(from);
+    const double uncommitted = error_s * std::max(capacity, flow_.capacity.rate) / (now_.at_s - from.at_s);
     const ThroughputEvidence::Measurement measured{capacity, capacity * (1 + chance) + uncommitted, progress.is_most()};
     if (!evidence_.worst || measured.at_most < evidence_.worst->at_most) evidence_.worst = measured;
   }
