@@ -1,12 +1,12 @@
 #include "cli/installed_scaler.h"
 
+#include <boost/json/parse.hpp>
 #include <cstdlib>
 #include <thread>
 
 #include "cli/sources.h"
 #include "http/client.h"
 #include "init/blocking.h"
-#include "kube_api/client.h"
 #include "net/address_list.h"
 #include "net/text_file.h"
 #include "source_kafka/trigger_options.h"
@@ -20,21 +20,31 @@ std::string chart_variable(const char* name) {
   return value == nullptr ? "" : value;
 }
 
+std::span<const boost::json::value> items_of(const boost::json::value& parent, std::string_view pointer) {
+  boost::system::error_code missing;
+  const boost::json::value* found = parent.find_pointer(pointer, missing);
+  if (found == nullptr || !found->is_array()) return {};
+  return {found->get_array().data(), found->get_array().size()};
+}
+
+std::string_view text_of(const boost::json::value& parent, std::string_view pointer) {
+  boost::system::error_code missing;
+  const boost::json::value* found = parent.find_pointer(pointer, missing);
+  return found != nullptr && found->is_string() ? std::string_view(found->get_string()) : std::string_view();
+}
+
 doctor::ScalerProblem read_problem(const std::string& url) {
   boost::asio::io_context io(1);
   const auto response = init::run_blocking(io, http::get(url));
-  const auto body = response ? kube_api::parse_object(response->body) : std::unexpected(response.error());
-  if (!body) return {"the running scaler could not be queried: " + body.error().message};
+  if (!response) return {"the running scaler could not be queried: " + response.error().message};
+  boost::system::error_code error;
+  const boost::json::value body = boost::json::parse(response->body, error);
+  if (error) return {"the running scaler could not be queried: its response is not JSON"};
   doctor::ScalerProblem problem;
-  const boost::json::value* objects = body->if_contains("scaled_objects");
-  if (objects == nullptr || !objects->is_array()) return problem;  // It has not been applied yet.
-  for (const boost::json::value& object : objects->get_array()) {
-    const boost::json::value* lines = object.is_object() ? object.get_object().if_contains("explanation") : nullptr;
-    if (lines == nullptr || !lines->is_array()) continue;
-    for (const boost::json::value& line : lines->get_array()) {
-      if (!line.is_object()) continue;
-      const std::string_view key = kube_api::text_of(line.get_object(), "key");
-      const std::string_view text = kube_api::text_of(line.get_object(), "text");
+  for (const boost::json::value& object : items_of(body, "/scaled_objects")) {  // None if it has not been applied yet.
+    for (const boost::json::value& line : items_of(object, "/explanation")) {
+      const std::string_view key = text_of(line, "/key");
+      const std::string_view text = text_of(line, "/text");
       if (text.starts_with("KEDA does not poll")) return {std::string(text), true};
       if (key == "invalid" || key == "unknown" || key == "problem") problem.text = text;
     }
