@@ -354,7 +354,7 @@ Result<init::ExistingScaledObject> take_over_scaled_object(InitOptions& options)
     options.kafka.bootstrap_servers = object->bootstrap_servers;
   }
   if (options.in_cluster_address.empty()) options.in_cluster_address = object->bootstrap_servers;
-  if (object->has_unnamed_group && options.groups.empty())
+  if (object->groups.contains("") && options.groups.empty())
     return fail(Errc::invalid_argument, "its group comes from the pod's environment; pass --group");
   for (const auto& [name, group] : object->groups) {
     if (!name.empty() && std::ranges::count(options.groups, name) == 0) options.groups.push_back(name);

@@ -40,9 +40,7 @@ Result<void> merge_option(const kube::Trigger& trigger, const std::string& name,
 }
 
 void add_group(const kube::Trigger& trigger, ExistingScaledObject& out) {
-  const std::string name = option_of(trigger, "consumerGroup");
-  out.has_unnamed_group = out.has_unnamed_group || name.empty();
-  const auto [entry, is_new] = out.groups.try_emplace(name);
+  const auto [entry, is_new] = out.groups.try_emplace(option_of(trigger, "consumerGroup"));
   ExistingScaledObject::Group& group = entry->second;
   const std::vector<std::string> topics = net::split_address_list(option_of(trigger, "topic"));
   if (topics.empty()) group.topics.clear();

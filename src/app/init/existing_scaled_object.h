@@ -25,8 +25,7 @@ struct ExistingScaledObject {
   std::optional<std::int32_t> max_replicas;
 
   // What the Kafka triggers state. A value that comes from the pod's environment is missing.
-  std::map<std::string, Group> groups;
-  bool has_unnamed_group = false;
+  std::map<std::string, Group> groups;  // The name is empty if it comes from there.
   std::string bootstrap_servers;
   std::string offset_reset_policy;
   bool tls = false;
