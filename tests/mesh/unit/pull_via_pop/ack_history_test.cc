@@ -107,5 +107,17 @@ TEST_F(AckHistoryTest, IsLimitedInTimeAndSize) {
   EXPECT_TRUE(history_.is_replayed(receipt_at(1), AckHistory::kKeepMs));
 }
 
+TEST_F(AckHistoryTest, KeepsOneEntryForAnOffset) { EXPECT_EQ(history_.size(), 3U); }
+
+// The producer has sent the message again, so it has the ID of an acknowledged one.
+TEST_F(AckHistoryTest, DeliversAKnownMessageThatIsNoRedelivery) {
+  history_.on_unavailable("b", 10);
+  Receipt receipt = receipt_at(20);
+  receipt.identity = 7;
+  history_.add(receipt, 20);
+  receipt.handle.queue_offset = 21;
+  EXPECT_FALSE(history_.is_replayed(receipt, 30));
+}
+
 }  // namespace
 }  // namespace gantry::pull_via_pop

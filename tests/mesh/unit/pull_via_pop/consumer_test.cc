@@ -2,80 +2,10 @@
 
 #include <gmock/gmock.h>
 
-#include "pull_via_pop/virtual_offset.h"
-#include "unit/pull_via_pop/fake_broker.h"
+#include "unit/pull_via_pop/consumer_fixture.h"
 
 namespace gantry::pull_via_pop {
 namespace {
-
-class ConsumerTest : public testing::Test {
- protected:
-  static constexpr std::int64_t kStart = first_virtual_offset(1, false);
-
-  ConsumerTest() {
-    wire::ConsumerRunningInfo report;
-    report.mq_table[queue_] = {};
-    consumer_.on_report(report, 0);
-    consumer_.profile().subscriptions["t"] = {"TAG", "a || b", 7};
-  }
-
-  Actions pull(std::int64_t offset, std::int64_t version = 7) {
-    wire::PullMessageRequestHeader header;
-    header.topic = "t";
-    header.queue_offset = offset;
-    header.max_messages = 2;
-    header.sub_version = version;
-    header.sys_flag = pull_flags_;
-    header.commit_offset = commit_in_pulls_;
-    header.suspend_timeout_ms = 15'000;
-    consumer_.on_pull(++pulls_, queue_, header, now_);
-    return pass_gates();
-  }
-  Actions pass_gates() {
-    Actions actions = consumer_.advance(now_);
-    if (actions.gate_requests.empty()) return actions;
-    for (const GateRequest& request : actions.gate_requests)
-      consumer_.on_gate_response(*request.gate, broker_.handle(request.command, now_), now_);
-    return consumer_.advance(now_);
-  }
-  // The report of a lite pull consumer that has not polled the messages from `unpolled` up to `end`.
-  Actions report(std::int64_t unpolled, std::int64_t end) {
-    wire::ConsumerRunningInfo info;
-    info.properties["autoCommit"] = "false";
-    info.mq_table[queue_].cached_msg_min_offset = unpolled;
-    info.mq_table[queue_].cached_msg_count = static_cast<int>(end - unpolled);
-    consumer_.on_report(info, now_);
-    return consumer_.advance(now_);
-  }
-  // Lets time pass for a client that keeps committing `offset`.
-  void wait(std::int64_t duration_ms, std::int64_t offset) {
-    for (const std::int64_t end_ms = now_ + duration_ms; now_ < end_ms; now_ += 1'000) settle(commit(offset));
-  }
-  GroupStats stats() const { return group_->stats(now_); }
-  Actions serve(const Actions& actions) {
-    consumer_.on_pop_response(queue_, broker_.handle(actions.pops.at(0).command, now_), now_);
-    return consumer_.advance(now_);
-  }
-  Actions commit(std::int64_t offset) {
-    consumer_.on_commit(queue_, offset, now_);
-    return consumer_.advance(now_);
-  }
-  Actions settle(const Actions& actions) {
-    for (const LeaseRequest& request : actions.lease_requests)
-      consumer_.on_lease_response(request.id, broker_.handle(request.command, now_), now_);
-    return consumer_.advance(now_);
-  }
-  const FakeBroker::Message& message(int offset) const { return broker_.queues[0][offset]; }
-
-  const wire::MessageQueue queue_{"b", 0, "t"};
-  FakeBroker broker_{1, 10};
-  std::shared_ptr<Group> group_ = std::make_shared<Group>("g");
-  Consumer consumer_{group_, "id", {.concurrency = 10}};
-  std::int32_t pull_flags_ = 0;
-  std::int64_t commit_in_pulls_ = 0;
-  std::int64_t now_ = 100;
-  PullId pulls_ = 0;
-};
 
 class ConsumerFailoverTest : public ConsumerTest {
  protected:
@@ -89,11 +19,7 @@ class ConsumerFailoverTest : public ConsumerTest {
     consumer_.on_pop_response(queue_, unavailable(), now_);
     consumer_.advance(now_);
   }
-  static wire::Command unavailable() {
-    wire::Command response;
-    response.code = wire::response_code::kServiceNotAvailable;
-    return response;
-  }
+  static wire::Command unavailable() { return failure(wire::response_code::kServiceNotAvailable); }
   static std::vector<std::int64_t> delivered(const Actions& actions) {
     std::vector<std::int64_t> offsets;
     wire::for_each_message(actions.responses.at(0).records, [&](const wire::MessageView& record) {
@@ -393,6 +319,69 @@ TEST_F(ConsumerTest, UnlocksAQueueWhosePopResponseWasLostInTheDisconnect) {
   settle(serve(consumer_.advance(now_)));
   EXPECT_EQ(message(0).visible_at_ms, now_);
   EXPECT_TRUE(consumer_.is_done());
+}
+
+TEST_F(ConsumerTest, PopsAnOrderlyQueueAgainOnlyWhenItsLastMessageIsAcknowledged) {
+  wire::ConsumerRunningInfo orderly;
+  orderly.properties["PROP_CONSUMEORDERLY"] = "true";
+  consumer_.profile().apply(orderly);
+  const Actions first = pull(kStart);
+  EXPECT_EQ(first.pops.at(0).command.fields.get("order"), "true");
+  serve(first);
+  EXPECT_TRUE(pull(kStart + 1).pops.empty());
+  const Actions acknowledging = commit(kStart + 1);
+  EXPECT_TRUE(acknowledging.pops.empty());
+  const Actions second = settle(acknowledging);
+  // The broker would return the same message to the same attempt.
+  EXPECT_NE(second.pops.at(0).command.fields.get("attemptId"), first.pops.at(0).command.fields.get("attemptId"));
+}
+
+TEST_F(ConsumerTest, ReturnsAPullSoonWhileItWaitsForACommit) {
+  pull_flags_ = wire::pull_flag::kSuspend | wire::pull_flag::kCommitOffset;
+  commit_in_pulls_ = kStart;
+  now_ = 10'000;
+  serve(pull(kStart));
+  EXPECT_EQ(pull(kStart + 2).wake_at_ms, now_ + 25);
+  now_ += 8'000;
+  EXPECT_EQ(pull(kStart + 2).wake_at_ms, now_ + 250);
+  commit_in_pulls_ = kStart + 1;
+  EXPECT_EQ(pull(kStart + 2).wake_at_ms, now_ + 25);
+}
+
+TEST_F(ConsumerTest, AsksOnlyALitePullConsumerWhetherItStillPolls) {
+  serve(pull(kStart));
+  now_ += 15'000;
+  EXPECT_FALSE(commit(kStart).request_report);
+  consumer_.profile().is_lite = true;
+  EXPECT_TRUE(consumer_.advance(now_).request_report);
+  report(0, 0);
+  now_ += 1'000;
+  EXPECT_FALSE(commit(kStart + 2).request_report);
+}
+
+TEST_F(ConsumerTest, AHandOverAsksForTheCommitOfAClientThatCanReport) {
+  serve(pull(kStart));
+  now_ += 1'000;
+  consumer_.stop_delivering(now_);
+  EXPECT_TRUE(consumer_.advance(now_).request_report);
+  consumer_.on_report(wire::ConsumerRunningInfo(), now_);
+  now_ += 1'000;
+  EXPECT_FALSE(consumer_.advance(now_).request_report);
+}
+
+TEST_F(ConsumerTest, ANewClientIdDoesNotDelayAClientThatHasReported) {
+  consumer_.on_client_id();
+  EXPECT_EQ(pull(kStart).pops.size(), 1U);
+}
+
+TEST_F(ConsumerTest, GivesBufferedMessagesTheirFullTimeToBePulled) {
+  const Actions popping = pull(kStart);
+  now_ += 4'000;
+  consumer_.advance(now_);  // The pull returns empty.
+  now_ += 4'000;
+  serve(popping);
+  now_ += 4'000;
+  EXPECT_TRUE(consumer_.advance(now_).lease_requests.empty());
 }
 
 }  // namespace

@@ -5,6 +5,7 @@
 #include <string>
 #include <vector>
 
+#include "wire/bodies/stats.h"
 #include "wire/codes.h"
 #include "wire/headers/pop.h"
 #include "wire/message.h"
@@ -25,6 +26,7 @@ class FakeBroker {
   wire::Command handle(const wire::Command& request, std::int64_t now_ms) {
     if (request.code == wire::request_code::kPopMessage) return pop(request, now_ms);
     if (request.code == wire::request_code::kNotification) return notification(request, now_ms);
+    if (request.code == wire::request_code::kGetConsumeStats) return consume_stats();
     if (request.code == wire::request_code::kGetBrokerConfig) {
       wire::Command response;
       response.body = config;
@@ -65,15 +67,42 @@ class FakeBroker {
     return response;
   }
 
+  // Of a group that has never pulled.
+  wire::Command consume_stats() const {
+    wire::ConsumeStats stats;
+    for (int id = 0; id < std::ssize(queues); ++id)
+      stats.offset_table[{"b", id, "t"}].broker_offset = std::ssize(queues[id]);
+    wire::Command response;
+    response.body = wire::encode_body(stats);
+    return response;
+  }
+
   // A record's physical offset is its real queue offset, which identifies it after renumbering.
   wire::Command pop(const wire::Command& request, std::int64_t now_ms) {
     const auto wanted = wire::decode_header<wire::PopMessageRequestHeader>(request.fields).value();
-    auto& queue = queues.at(wanted.queue_id);
     wire::Command response;
     wire::PopMessageResponseHeader header;
     header.pop_time_ms = ++receipts_;
     header.revive_queue_id = *wanted.order ? wire::kPopOrderReviveQueue : 0;
-    header.start_offset_info = wire::encode_start_offsets({{wire::RetryKind::normal, wanted.queue_id, 0}});
+    std::vector<wire::PopStartOffset> starts;
+    for (int id = 0; id < std::ssize(queues); ++id) {
+      if (wanted.queue_id == id || wanted.queue_id == -1) starts.push_back({wire::RetryKind::normal, id, 0});
+    }
+    header.start_offset_info = wire::encode_start_offsets(starts);
+    auto of_queue = wanted;
+    of_queue.max_messages /= static_cast<std::int32_t>(starts.size());
+    for (const wire::PopStartOffset& start : starts) {
+      of_queue.queue_id = start.queue_id;
+      pop_queue(of_queue, now_ms, header, response);
+    }
+    if (response.body.empty()) response.code = wire::response_code::kPollingTimeout;
+    wire::encode_header(header, response.fields);
+    return response;
+  }
+
+  void pop_queue(const wire::PopMessageRequestHeader& wanted, std::int64_t now_ms,
+                 wire::PopMessageResponseHeader& header, wire::Command& response) {
+    auto& queue = queues.at(wanted.queue_id);
     for (int offset = 0, count = 0; offset < std::ssize(queue) && count < wanted.max_messages; ++offset) {
       Message& message = queue[offset];
       if (message.acknowledged) continue;
@@ -90,9 +119,6 @@ class FakeBroker {
       header.rest_num = std::ssize(queue) - offset - 1;
       ++count;
     }
-    if (response.body.empty()) response.code = wire::response_code::kPollingTimeout;
-    wire::encode_header(header, response.fields);
-    return response;
   }
 
   std::int64_t receipts_ = 0;

@@ -157,5 +157,62 @@ TEST(Group, RefusesPlainPullsOnlyWhereTheyWouldMovePops) {
   EXPECT_TRUE(group.admit_plain_pull("t", "b", 0));
 }
 
+TEST_F(PopGateTest, OpensFurtherQueuesAtOnceInTheDefaultMode) {
+  config_ = "brokerPermission=6\n";
+  gate_.admit(0, reader_, now_);
+  ASSERT_TRUE(gate_.on_response(handle(gate_.take_request(now_).value()), now_));
+  EXPECT_FALSE(gate_.has_work());
+  EXPECT_TRUE(gate_.admit(1, reader_, now_));
+}
+
+TEST_F(PopGateTest, LeavesAResetToABrokerThatCarriesItOut) {
+  failures_[wire::request_code::kGetBrokerConfig] = wire::response_code::kNoPermission;
+  gate_.admit(0, reader_, now_);
+  ASSERT_TRUE(gate_.on_response(handle(gate_.take_request(now_).value()), now_));
+  ASSERT_TRUE(gate_.take_request(now_));
+  wire::ConsumeStats stats;
+  stats.retry_messages = 0;  // Only `gantry broker` has this field.
+  wire::Command response;
+  response.body = wire::encode_body(stats);
+  ASSERT_TRUE(gate_.on_response(response, now_));
+  gate_.reset(0, 3, now_);
+  EXPECT_TRUE(gate_.admit(0, reader_, now_));
+}
+
+TEST_F(PopGateTest, CarriesOutAResetOnceWhateverHappensMeanwhile) {
+  use_offsets(10, 50, 90);
+  ASSERT_TRUE(run_until(200));
+  now_ = 1'000;
+  gate_.reset(0, 3, now_);
+  gate_.reset(0, 3, now_ + 5'000);  // Another consumer passes it on.
+  gate_.recheck();
+  EXPECT_FALSE(run_until(1'000 + PopGate::kResetDelayMs + 900));
+  EXPECT_EQ(std::pair(offsets_.consumer_offset, offsets_.pull_offset), (std::pair<std::int64_t, std::int64_t>(3, 3)));
+  EXPECT_TRUE(run_until(now_ + 200));
+  EXPECT_FALSE(gate_.is_resetting());
+}
+
+TEST_F(PopGateTest, TheResponseToAnEarlierResetDoesNotEndTheNextOne) {
+  config_ = "brokerPermission=6\n";
+  ASSERT_TRUE(run_until(200));
+  gate_.reset(0, 7, now_);
+  now_ += PopGate::kResetDelayMs;
+  const wire::Command earlier = gate_.take_request(now_).value();
+  gate_.reset(0, 3, now_);
+  ASSERT_TRUE(gate_.on_response(handle(earlier), now_));
+  EXPECT_TRUE(run_until(20'000));
+  EXPECT_EQ(offsets_.consumer_offset, 3);
+}
+
+TEST_F(PopGateTest, DoesNotRewindAnOpenQueueForAnotherOne) {
+  use_offsets(10, 50, 90);
+  ASSERT_TRUE(run_until(200));
+  use_offsets(10, 50, 90);
+  now_ = 40'000;
+  gate_.admit(1, reader_, now_);
+  ASSERT_TRUE(gate_.on_response(handle(gate_.take_request(now_).value()), now_));
+  EXPECT_TRUE(gate_.admit(0, reader_, now_));
+}
+
 }  // namespace
 }  // namespace gantry::pull_via_pop

@@ -27,5 +27,10 @@ TEST(Users, ErrorsNameTheLineButNoSecret) {
   EXPECT_FALSE(Users::parse("# Nobody\n"));
 }
 
+TEST(Users, SaysThatASignedRequestNeedsKeys) {
+  EXPECT_THAT(Users().authenticate(signed_by({"billing", "secret", ""})).error().message,
+              testing::HasSubstr("start it with"));
+}
+
 }  // namespace
 }  // namespace gantry::pull_via_pop
