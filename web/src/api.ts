@@ -292,6 +292,8 @@ export interface Result {
   /** From 0 to 1. */
   late_ratio: Maybe;
   replica_seconds: number;
+  change_count: number;
+  longest_pause_s: Maybe;
 }
 
 export interface Instance {

@@ -48,9 +48,8 @@ void Scoreboard::update(double t_s, const Plan& plan, const std::vector<const wo
     const scaling::DelayStatus& status = (own == targets.end() ? targets.front() : *own).status;
     Scorecard::Reading reading{t_s, workloads[i]->desired(), queues_of(plan.inputs[i], groups)};
     reading.reason = own == targets.end() ? lag_sentence(reading.queues) : status.summary;
-    if (own != targets.end()) reading.pause_s = status.pause_s;
     Scorecard& card = cards_.try_emplace(i, object.metadata.name, status.target_s).first->second;
-    if (auto sentence = card.add(reading)) news_.push_back(std::move(*sentence));
+    std::ranges::move(card.add(reading), std::back_inserter(news_));
   }
 }
 

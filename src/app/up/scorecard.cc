@@ -11,7 +11,11 @@
 namespace gantry::up {
 namespace {
 
-constexpr std::size_t kMomentsMax = 3'600;  // of the timeline, and of a queue's arrivals
+constexpr std::size_t kMomentsMax = 3'600;  // of the timeline, the changes, and a queue's arrivals
+constexpr double kRebalanceWithinS = 45;  // A new replica has started by then, and the group has noticed a stopped one.
+constexpr double kSlowShare = 0.8;        // of the rate before a change
+constexpr std::size_t kRateReadings = 10;
+constexpr double kPauseMinS = 1.5;  // A shorter one is only the time between two readings.
 
 std::string seconds_text(std::optional<double> seconds) {
   return seconds ? fmt::format("{:.0f}", *seconds) : "unknown";
@@ -24,6 +28,7 @@ double Scorecard::follow(double t_s, const Queue& queue) {
   const auto [entry, is_new] = queues_.try_emplace(queue.key);
   Arrivals& arrivals = entry->second;
   if (is_new) arrivals.judged = queue.consumed;
+  arrivals.is_stalled = std::exchange(arrivals.consumed, queue.consumed) == queue.consumed && !arrivals.waiting.empty();
   for (auto* moments : {&arrivals.unjudged, &arrivals.waiting}) {
     if (moments->size() < kMomentsMax && (moments->empty() || moments->back().second < queue.produced))
       moments->emplace_back(t_s, queue.produced);
@@ -41,7 +46,40 @@ double Scorecard::follow(double t_s, const Queue& queue) {
   return arrivals.waiting.empty() ? 0 : t_s - arrivals.waiting.front().first;
 }
 
-std::optional<std::string> Scorecard::add(const Reading& reading) {
+void Scorecard::count_consumed(double t_s) {
+  std::int64_t total = 0;
+  for (const auto& [key, arrivals] : queues_) total += arrivals.consumed;
+  consumed_.emplace_back(t_s, total);
+  if (consumed_.size() > kRateReadings) consumed_.pop_front();
+}
+
+std::optional<double> Scorecard::rate_since(std::size_t index) const {
+  if (index >= consumed_.size() || consumed_[index].first == consumed_.back().first) return std::nullopt;
+  return static_cast<double>(consumed_.back().second - consumed_[index].second) /
+         (consumed_.back().first - consumed_[index].first);
+}
+
+// Returns a sentence when the measurement of the last change ends, if that change had a pause.
+std::optional<std::string> Scorecard::measure_pause(const Reading& reading, bool is_superseded) {
+  if (!measured_) return std::nullopt;
+  if (reading.queues && measured_->rate_before) {
+    const bool is_stalled = std::ranges::any_of(queues_, [](const auto& entry) { return entry.second.is_stalled; });
+    if (!is_stalled || rate_since(consumed_.size() - 2) >= kSlowShare * *measured_->rate_before)
+      measured_->working_s = reading.t_s;
+    measured_->pause_s = std::max(measured_->pause_s.value_or(0), reading.t_s - measured_->working_s);
+  }
+  longest_pause_s_ = std::max(longest_pause_s_, measured_->pause_s);
+  const bool is_settled = measured_->working_s - measured_->t_s >= kRebalanceWithinS;
+  if (!is_settled && !is_superseded) return std::nullopt;
+  const Change change = *measured_;
+  measured_.reset();
+  if (changes_.size() < kMomentsMax) changes_.push_back(change);
+  if (change.pause_s.value_or(0) < kPauseMinS) return std::nullopt;
+  return fmt::format("{}: the change from {} to {} paused it for {} s.", name_, change.from,
+                     plural(change.to, "replica"), seconds_text(change.pause_s));
+}
+
+std::vector<std::string> Scorecard::add(const Reading& reading) {
   Moment now{reading.t_s, reading.replicas, std::nullopt};
   for (const Queue& queue : reading.queues.value_or(std::vector<Queue>()))
     now.wait_s = std::max(now.wait_s.value_or(0), follow(reading.t_s, queue));
@@ -50,11 +88,15 @@ std::optional<std::string> Scorecard::add(const Reading& reading) {
   replica_seconds_ += before.replicas * (now.t_s - before.t_s);
   last_ = now;
   if (timeline_.size() < kMomentsMax) timeline_.push_back(now);
-  if (before.replicas != now.replicas)
-    return fmt::format("{} goes from {} to {}. {}", name_, before.replicas, plural(now.replicas, "replica"),
-                       reading.reason);
-  if (!reading.pause_s || std::exchange(pause_s_, reading.pause_s) == reading.pause_s) return std::nullopt;
-  return fmt::format("{}: a change of size pauses its partitions for {:.0f} s", name_, *pause_s_);
+  if (reading.queues) count_consumed(reading.t_s);
+  std::vector<std::string> news;
+  if (auto pause = measure_pause(reading, before.replicas != now.replicas)) news.push_back(std::move(*pause));
+  if (before.replicas == now.replicas) return news;
+  ++change_count_;
+  measured_ = Change{now.t_s, before.replicas, now.replicas, rate_since(0), now.t_s};
+  news.push_back(fmt::format("{} goes from {} to {}. {}", name_, before.replicas, plural(now.replicas, "replica"),
+                             reading.reason));
+  return news;
 }
 
 std::optional<double> Scorecard::late_share() const {
@@ -70,10 +112,14 @@ std::string Scorecard::status() const {
 
 std::string Scorecard::summary() const {
   const auto share = late_share();
-  return fmt::format("{}: longest wait {}{}, {}, {:.0f} replica-seconds", name_, seconds_text(longest_wait_s_),
-                     longest_wait_s_ ? " s" : "",
-                     share ? fmt::format("{:.1f} % over {:g} s", 100 * *share, target_s_) : "no message was counted",
-                     replica_seconds_);
+  std::string text =
+      fmt::format("{}: longest wait {}{}, {}, {:.0f} replica-seconds", name_, seconds_text(longest_wait_s_),
+                  longest_wait_s_ ? " s" : "",
+                  share ? fmt::format("{:.1f} % over {:g} s", 100 * *share, target_s_) : "no message was counted",
+                  replica_seconds_);
+  if (change_count_ > 0) text += fmt::format(", {} of size", plural(change_count_, "change"));
+  if (longest_pause_s_ >= kPauseMinS) text += fmt::format(", longest pause {} s", seconds_text(longest_pause_s_));
+  return text;
 }
 
 boost::json::object Scorecard::to_json(bool with_timeline) const {
@@ -84,12 +130,21 @@ boost::json::object Scorecard::to_json(bool with_timeline) const {
                            {"wait_s", nullable(now.wait_s)},
                            {"longest_wait_s", nullable(longest_wait_s_)},
                            {"late_ratio", nullable(late_share())},
-                           {"replica_seconds", replica_seconds_}};
+                           {"replica_seconds", replica_seconds_},
+                           {"change_count", change_count_},
+                           {"longest_pause_s", nullable(longest_pause_s_)}};
   if (!with_timeline) return card;
   boost::json::array timeline;
   for (const Moment& one : timeline_)
     timeline.push_back({{"t_s", one.t_s}, {"replicas", one.replicas}, {"wait_s", nullable(one.wait_s)}});
   card["timeline"] = std::move(timeline);
+  boost::json::array changes;
+  const auto add_change = [&](const Change& one) {
+    changes.push_back({{"t_s", one.t_s}, {"from", one.from}, {"to", one.to}, {"pause_s", nullable(one.pause_s)}});
+  };
+  std::ranges::for_each(changes_, add_change);
+  if (measured_) add_change(*measured_);
+  card["changes"] = std::move(changes);
   return card;
 }
 

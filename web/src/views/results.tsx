@@ -19,6 +19,8 @@ export function Results({ results }: { results: Result[] }) {
             <div><dt>Longest wait</dt><dd><Value value={one.longest_wait_s} show={seconds} /></dd></div>
             <div><dt>Late</dt><dd><Value value={one.late_ratio} show={percent} /></dd></div>
             <div><dt>Replica-seconds</dt><dd>{count(Math.round(one.replica_seconds))}</dd></div>
+            <div><dt>Changes of size</dt><dd>{count(one.change_count)}</dd></div>
+            {one.change_count > 0 && <div><dt>Longest pause</dt><dd><Value value={one.longest_pause_s} show={seconds} /></dd></div>}
           </dl>
         </article>
       ))}

@@ -32,7 +32,7 @@ std::string rate_text(double rate) {
 std::string summary_of(const DelayStatus& status, const Flow& flow, int32_t requested, bool is_limited) {
   if (status.missed && status.wait_s.value_or(status.target_s) >= status.target_s)
     return fmt::format("The target of {} s is missed: {}.", status.target_s, status.cause_text);
-  const std::string replicas = plural(requested, "replica");
+  const std::string replicas = requested == 0 ? "only the minimum" : plural(requested, "replica");
   if (!flow.rates_known) return fmt::format("Gantry is still measuring the arrivals, and asks for {}.", replicas);
   const char* verdict = status.wait_s > status.target_s ? "is at risk" : "is met";
   if (status.missed) verdict = "was missed until recently";
