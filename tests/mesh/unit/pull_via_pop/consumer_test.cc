@@ -52,6 +52,15 @@ TEST_F(ConsumerFailoverTest, DeliversAnOffsetReset) {
   EXPECT_THAT(delivered(serve(pull(kStart + 2))), testing::ElementsAre(0, 1));
 }
 
+TEST_F(ConsumerFailoverTest, DeliversAnOffsetResetOnceTheQueueHasBeenEmptyAfterAnOutage) {
+  lose_offsets(2, true);
+  ASSERT_EQ(pull(kStart + 2).pops.size(), 1U);
+  consumer_.on_pop_response(queue_, failure(wire::response_code::kPollingTimeout), now_);
+  consumer_.advance(now_);
+  now_ += 2'000;
+  EXPECT_THAT(delivered(serve(pull(kStart + 2))), testing::ElementsAre(0, 1));
+}
+
 TEST_F(ConsumerFailoverTest, SkipsNothingOfAnOrderlyConsumer) {
   consumer_.profile().is_orderly = consumer_.profile().is_lite = true;
   serve(pull(kStart));

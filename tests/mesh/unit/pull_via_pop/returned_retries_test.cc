@@ -42,5 +42,9 @@ TEST(ReturnedRetriesTest, LeavesOutAnotherGroupsRetriesAndRejectsDamagedRecords)
   EXPECT_FALSE(returned_retries(records.substr(0, records.size() - 1), "g", "t"));
 }
 
+TEST(ReturnedRetriesTest, FailsInsteadOfLeavingOutAMessage) {
+  EXPECT_FALSE(returned_retries(record_with("1ST_POP_TIME=5;"), "g", std::string(1, wire::kPropertySeparator)));
+}
+
 }  // namespace
 }  // namespace gantry::pull_via_pop
