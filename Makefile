@@ -8,7 +8,7 @@ PREFIX ?= /usr/local
 PRESETS := release debug asan asan-ubsan tsan
 
 .PHONY: help run run-kafka run-mesh test test-changed test-full test-unit e2e istio check-all build $(PRESETS) portable bench soak fuzz chaos sim coverage format \
-        run-delay run-pop lint docs dist image deb artifacts test-artifacts install setup clean
+        run-delay run-kafka-delay run-pop lint docs dist image deb artifacts test-artifacts install setup clean
 
 help:  ## this list
 	@sed -nE 's/^([a-z][a-z0-9 -]*):.*## (.*)/  make \1\t\2/p' $(MAKEFILE_LIST) | expand -t 20
@@ -26,6 +26,10 @@ run-pop: build  ## build and run the demo that scales a pull consumer past its q
 run-kafka: build  ## build and run the Kafka Streams demo
 	@tools/setup kafka
 	@GANTRY=$(CURDIR)/build/$(PRESET)/gantry exec examples/kafka-streams/run $(ARGS)
+
+run-kafka-delay: build  ## build and run the Kafka Streams demo with a delay target, beside a twin with a threshold
+	@tools/setup kafka
+	@GANTRY=$(CURDIR)/build/$(PRESET)/gantry exec examples/kafka-streams/run --autoscaler delay $(ARGS)
 
 run-mesh: build  ## build and run the xDS demo: two brokers, the control plane and a proxy
 	@GANTRY=$(CURDIR)/build/$(PRESET)/gantry exec examples/mesh/run $(ARGS)

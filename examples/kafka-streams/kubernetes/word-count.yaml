@@ -13,8 +13,9 @@ data:
   # Lag is measured from committed offsets. Keep commitIntervalSeconds of the trigger equal to this.
   STREAMS_COMMIT_INTERVAL_MS: "1000"
   # An instance learns of a rebalance from a heartbeat, and joins it after finishing the records it has polled.
+  # With 50 records in a poll, a busy instance can miss every round of a rebalance until its backlog is gone.
   STREAMS_HEARTBEAT_INTERVAL_MS: "1000"
-  STREAMS_MAX_POLL_RECORDS: "50"
+  STREAMS_MAX_POLL_RECORDS: "10"
   # The state is small, so move tasks at once. By default a task with over 10,000 changelog records waits 10 minutes.
   STREAMS_ACCEPTABLE_RECOVERY_LAG: "1000000"
   STREAMS_PROBING_REBALANCE_INTERVAL_MS: "60000"
