@@ -70,6 +70,7 @@ function(gantry_layer folder kind)
   endforeach()
   set_property(GLOBAL APPEND PROPERTY GANTRY_LAYERS ${folder})
   set_property(GLOBAL PROPERTY GANTRY_GROUP_OF_${folder} ${GANTRY_GROUP})
+  set_property(GLOBAL PROPERTY GANTRY_KIND_OF_${folder} ${kind})
 endfunction()
 
 # The files of one library and one optimization tier. They are compiled as one unit, because every unit instantiates

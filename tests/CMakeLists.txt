@@ -9,19 +9,27 @@ set(GANTRY_TEST_OPTIONS)
 if(NOT GANTRY_SANITIZE AND NOT GANTRY_COVERAGE AND CMAKE_BUILD_TYPE STREQUAL "Release")
   set(GANTRY_TEST_OPTIONS -Og -g0)  # -O1 takes half as much again, -O0 makes the simulations slow
 endif()
+# Every unit instantiates the templates of its precompiled header again, so the tests of pure folders get one without Asio.
 file(WRITE ${PROJECT_BINARY_DIR}/gantry_pch_tests.cc "// carries the precompiled header\n")
-add_library(gantry_pch_tests OBJECT ${PROJECT_BINARY_DIR}/gantry_pch_tests.cc)
-target_link_libraries(gantry_pch_tests PUBLIC gantry_flags spdlog::spdlog Boost::json GTest::gmock)
-target_compile_options(gantry_pch_tests PRIVATE ${GANTRY_TEST_OPTIONS})
-target_precompile_headers(gantry_pch_tests PRIVATE ${GANTRY_PCH_EDGE} <gmock/gmock.h> <gtest/gtest.h>)
+foreach(kind PURE EDGE)
+  add_library(gantry_pch_tests_${kind} OBJECT ${PROJECT_BINARY_DIR}/gantry_pch_tests.cc)
+  target_link_libraries(gantry_pch_tests_${kind} PUBLIC gantry_flags spdlog::spdlog Boost::json GTest::gmock)
+  target_compile_options(gantry_pch_tests_${kind} PRIVATE ${GANTRY_TEST_OPTIONS})
+  target_precompile_headers(gantry_pch_tests_${kind} PRIVATE ${GANTRY_PCH_${kind}} <boost/json.hpp> <random>
+                            <gmock/gmock.h> <gtest/gtest.h>)
+endforeach()
 add_library(gantry_test_paths STATIC paths.cc)
 target_compile_definitions(gantry_test_paths PRIVATE GANTRY_SOURCE_DIR="${PROJECT_SOURCE_DIR}"
                            GANTRY_BINARY="$<TARGET_FILE:gantry>")
-function(gantry_test_pch target)
+function(gantry_test_pch target name)
+  get_property(kind GLOBAL PROPERTY GANTRY_KIND_OF_${name})
+  if(NOT target MATCHES "^unit_")
+    set(kind EDGE)
+  endif()
   target_link_libraries(${target} PRIVATE gantry_test_paths gantry_asio)
   target_link_libraries(${target} PRIVATE spdlog::spdlog Boost::json)  # or what they define does not fit the header
   target_compile_options(${target} PRIVATE ${GANTRY_TEST_OPTIONS})
-  target_precompile_headers(${target} REUSE_FROM gantry_pch_tests)
+  target_precompile_headers(${target} REUSE_FROM gantry_pch_tests_${kind})
 endfunction()
 
 # `make test-full` runs each unit test once. Folders that read what others send run under the address sanitizer (kind
@@ -48,7 +56,7 @@ function(gantry_test_program prefix name label library timeout_s)
   add_executable(${program} ${ARGN})
   gantry_separate_edited(${ARGN})
   target_link_libraries(${program} PRIVATE ${library} GTest::gmock GTest::gtest_main)
-  gantry_test_pch(${program})
+  gantry_test_pch(${program} ${name})
   target_include_directories(${program} PRIVATE ${CMAKE_CURRENT_SOURCE_DIR} ${test_roots})
   gtest_discover_tests(${program} TEST_PREFIX ${prefix}. DISCOVERY_MODE PRE_TEST
                        PROPERTIES LABELS ${label}/${name} TIMEOUT ${timeout_s}
@@ -73,7 +81,9 @@ foreach(folder ${layers})
     gantry_test_program(sim ${folder} unit-${group} gantry_${folder} 300 ${sources})
   endif()
 endforeach()
-set_target_properties(unit_scaling PROPERTIES UNITY_BUILD OFF)  # its tests repeat small names on purpose
+foreach(name hpa policies stabilization)  # They repeat the names of other tests' constants.
+  set_property(SOURCE autoscaling/unit/scaling/${name}_test.cc PROPERTY SKIP_UNITY_BUILD_INCLUSION ON)
+endforeach()
 foreach(folder scaler metrics_api autoscaler)  # their tests need a real trigger source
   target_link_libraries(unit_${folder} PRIVATE gantry_source_rocketmq)
 endforeach()

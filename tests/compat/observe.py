@@ -1,15 +1,21 @@
 """What is recorded from a release and later compared, observed on the binary that GANTRY names."""
 
 import contextlib
+import functools
 import json
 import re
 
 from support import gantry, wire
+from support.codes import (
+    CONTROLLER_GET_NEXT_BROKER_ID,
+    CONTROLLER_GET_REPLICA_INFO,
+    PULL_MESSAGE,
+    QUERY_CONSUMER_OFFSET,
+)
 from support.process import Process
 
 CONTROLLER = "127.0.0.1:19559"  # Fixed, because the directory stores its members' addresses.
 SETS = ("in-snapshot", "in-log")
-PULL_MESSAGE, QUERY_CONSUMER_OFFSET, GET_REPLICA_INFO, GET_NEXT_BROKER_ID = 11, 14, 1004, 1012
 
 
 @contextlib.contextmanager
@@ -25,7 +31,7 @@ def broker(directory):
 def controller(directory):
     process = Process([gantry.path(), "controller", "--peers", f"n0-{CONTROLLER}", "--data", directory])
     try:
-        wire.wait_until(lambda: controller_call(GET_NEXT_BROKER_ID, "none").code == 0, 30, "controller")
+        wire.wait_until(lambda: controller_call(CONTROLLER_GET_NEXT_BROKER_ID, "none").code == 0, 30, "controller")
         yield
     finally:
         process.stop()
@@ -38,8 +44,12 @@ def controller_call(code, name, **fields):
 def controller_state():
     state = {}
     for name in SETS:
-        info = controller_call(GET_REPLICA_INFO, name)
-        state[name] = {**info.fields, **json.loads(info.body), **controller_call(GET_NEXT_BROKER_ID, name).fields}
+        info = controller_call(CONTROLLER_GET_REPLICA_INFO, name)
+        state[name] = {
+            **info.fields,
+            **json.loads(info.body),
+            **controller_call(CONTROLLER_GET_NEXT_BROKER_ID, name).fields,
+        }
     return state
 
 
@@ -57,17 +67,22 @@ def broker_state(running):
     return queues
 
 
+@functools.cache
+def _help(command):
+    return gantry.command(*command.split(), "--help").stdout
+
+
 def flags(command):
     """{flag: its default, or ""} from a command's help."""
     found = {}
-    text = gantry.command(*command.split(), "--help").stdout
+    text = _help(command)
     for names, default in re.findall(r"^  (-[-,\w]+)(?: [A-Z](?:[^ =\n]| (?=[-\[\d]|in \[))*=(\S+))?", text, re.M):
         found.update(dict.fromkeys(names.split(","), default))
     return found
 
 
 def subcommands(command):
-    text = gantry.command(*command.split(), "--help").stdout
+    text = _help(command)
     sections = re.findall(r"^(?:Subcommands|Commands|Servers|Tools):\n((?: .*\n)+)", text, re.M)
     return [f"{command} {name}".strip() for name in re.findall(r"^  ([a-z][-a-z]*)", "".join(sections), re.M)]
 

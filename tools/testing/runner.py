@@ -1,6 +1,7 @@
 """Builds and runs test suites."""
 
 import concurrent.futures
+import functools
 import math
 import os
 import pathlib
@@ -8,12 +9,14 @@ import re
 import shutil
 import subprocess
 import time
+from collections.abc import Sequence
 
 from .architecture import ROOT
 from .results import Result, SuiteResult, may_retry, merge_retry, parse_junit
 from .suites import SUITES_AT_ONCE, Suite
 
 REPORTS = ROOT / "build" / "test-reports"
+VENV = ROOT / "tools" / "venv"
 ENVIRONMENT = {
     "ASAN_OPTIONS": "detect_leaks=1:abort_on_error=1",
     "LSAN_OPTIONS": f"suppressions={ROOT}/tests/lsan.supp:print_suppressions=0",
@@ -31,11 +34,17 @@ def _limited(command: list[str], seconds: float) -> list[str]:
     return ["timeout", "--foreground", "--signal=INT", "--kill-after=30", f"{max(seconds, 0.1):.1f}", *command]
 
 
-def _build(suites: list[Suite], deadline: float) -> int:
+@functools.cache
+def _path() -> str:
+    """PATH with the tests' Python packages first. The first call on a machine installs them."""
+    return subprocess.check_output([VENV], text=True).strip() + os.pathsep + os.environ["PATH"]
+
+
+def _build(suites: Sequence[Suite], deadline: float, *, niceness: int = 0) -> int:
     for preset in dict.fromkeys(suite.preset for suite in suites):
         if targets := sorted({target for suite in suites if suite.preset == preset for target in suite.targets}):
-            command = _limited([f"{ROOT}/tools/build", preset, *targets], min(deadline - time.time(), BUILD_TIMEOUT_S))
-            if code := subprocess.call(command):
+            command = ["nice", f"-n{niceness}", f"{ROOT}/tools/build", preset, *targets]
+            if code := subprocess.call(_limited(command, min(deadline - time.time(), BUILD_TIMEOUT_S))):
                 return code
     return 0
 
@@ -56,13 +65,14 @@ def _run(suite: Suite, retry: list[str], deadline: float) -> SuiteResult:
     """Runs the whole suite, or the tests named in `retry`. Prints the log if something fails."""
     if time.time() > deadline - START_MARGIN_S:
         return SuiteResult(suite.name, [], 0, deferred=True)
+    path = _path()
     started = time.monotonic()
     REPORTS.mkdir(parents=True, exist_ok=True)
     log = REPORTS / f"{suite.name}{'-retry' if retry else ''}.log"
     report = log.with_suffix(".xml")
     report.unlink(missing_ok=True)
     print(f"=== {log.stem}: running, log in {log.relative_to(ROOT)}\n", end="", flush=True)
-    environment = {**os.environ, **ENVIRONMENT, "GANTRY_LONG": "1" if suite.long else ""}
+    environment = {**os.environ, **ENVIRONMENT, "PATH": path, "GANTRY_LONG": "1" if suite.long else ""}
     built = f"{ROOT}/build/{suite.preset if suite.runner == 'pytest' else 'release'}/gantry"
     environment["GANTRY"] = suite.binary or built
     # A test need not notice that a server has ended with a finding.
@@ -109,11 +119,18 @@ def _retry(suite: Suite, first: SuiteResult) -> SuiteResult:
     return SuiteResult(suite.name, results, first.seconds + second.seconds, first.deferred)
 
 
-def run_stage(suites: list[Suite], deadline: float = math.inf) -> list[SuiteResult]:
-    """Builds the suites, runs them in parallel, then their retries one at a time. `deadline` is a Unix time."""
+def run_stage(suites: list[Suite], deadline: float = math.inf, build_ahead: Sequence[Suite] = ()) -> list[SuiteResult]:
+    """Builds the suites, runs them in parallel, then their retries one at a time. `deadline` is a Unix time.
+
+    The programs of `build_ahead` are compiled with the processor time that these suites leave. Their own stage reports
+    any errors."""
     code = _build(suites, deadline) if time.time() < deadline - START_MARGIN_S else 0
     if code != 0 and time.time() < deadline - 1:
         return [SuiteResult(suite.name, [Result("build", "failed", "see the errors above")], 0) for suite in suites]
-    with concurrent.futures.ThreadPoolExecutor(SUITES_AT_ONCE) as pool:
+    with (
+        concurrent.futures.ThreadPoolExecutor(1) as compiler,
+        concurrent.futures.ThreadPoolExecutor(SUITES_AT_ONCE) as pool,
+    ):
+        compiler.submit(_build, build_ahead, deadline, niceness=19)
         results = list(pool.map(lambda suite: _run(suite, [], deadline), suites))
     return [_retry(suite, result) for suite, result in zip(suites, results, strict=True)]

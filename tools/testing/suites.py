@@ -30,34 +30,33 @@ PROXY_FAULTS = tuple(f"tests/mesh/peers/proxy/test_proxy_{name}.py" for name in 
 PURE_FOLDERS = tuple(
     name for name, folder in FOLDERS.items() if folder.pure and (ROOT / "tests" / folder.group / "unit" / name).is_dir()
 )
-# One test of each product against its real peer.
-SMOKE_TESTS = (
-    "tests/embedded_broker/peers/interop/test_java_client.py::"
-    "test_given_300_messages_when_pushed_concurrently_then_each_comes_once[gantry]",
-    "tests/embedded_broker/peers/interop/test_java_client.py::"
-    "test_given_the_pop_consumer_when_sent_then_each_message_comes_once[gantry]",
-    "tests/mesh/peers/proxy/test_two_brokers.py::"
-    "test_given_two_brokers_then_messages_of_both_come_once_and_in_order[behind_one_port-push]",
-    "tests/mesh/peers/pull_via_pop/test_delivery.py::"
-    "test_eight_consumers_share_two_queues_through_two_proxies[push-apache-java]",
-    "tests/monitoring/peers/exporter/test_exporter.py::"
-    "test_given_lag_then_the_series_are_what_gantry_lag_and_mqadmin_say[java]",
-)
-# These start peers of their own.
-SMOKE_TESTS_APART = {
-    "xds": ("tests/mesh/peers/xds/test_proxy_java.py::test_messages_of_both_brokers_arrive_once[push]",),
-    "controller": (
-        "tests/failover/peers/controller/test_controller_peers.py::test_given_two_replicas_when_the_master_is_killed"
-        "_then_the_other_is_elected_and_the_old_one_comes_back_as_a_slave[gantry-3]",
+# One test of each product against its real peer. The tests of one entry share their peers.
+SMOKE_TESTS = {
+    "keda": (
+        "tests/autoscaling/peers/e2e/test_keda_scaling.py::"
+        "test_GivenLagThatComesAndGoes_WhenKedaAsksTheScaler_ThenReplicasGoFromZeroToOneToManyAndBack[java]",
+        "tests/autoscaling/peers/e2e/test_simulate_parity.py",
+    ),
+    "rocketmq": (
+        "tests/embedded_broker/peers/interop/test_java_client.py::"
+        "test_given_300_messages_when_pushed_concurrently_then_each_comes_once[gantry]",
+        "tests/embedded_broker/peers/interop/test_java_client.py::"
+        "test_given_the_pop_consumer_when_sent_then_each_message_comes_once[gantry]",
+        "tests/mesh/peers/proxy/test_two_brokers.py::"
+        "test_given_two_brokers_then_messages_of_both_come_once_and_in_order[behind_one_port-push]",
+        "tests/mesh/peers/pull_via_pop/test_delivery.py::"
+        "test_eight_consumers_share_two_queues_through_two_proxies[push-apache-java]",
+        "tests/monitoring/peers/exporter/test_exporter.py::"
+        "test_given_lag_then_the_series_are_what_gantry_lag_and_mqadmin_say[java]",
     ),
     "scaler": (
         "tests/monitoring/peers/lag/test_truth_table.py::test_filter_of_connected_consumers_needs_no_option[5.3.3-tag]",
     ),
+    "xds": ("tests/mesh/peers/xds/test_proxy_java.py::test_messages_of_both_brokers_arrive_once[push]",),
     "kafka": ("tests/monitoring/peers/kafka/test_up.py::test_scales_out_and_back[kafka trigger without a topic]",),
-    "keda": (
-        "tests/autoscaling/peers/e2e/test_keda_scaling.py::test_GivenLagThatComesAndGoes_WhenKedaAsksTheScaler"
-        "_ThenReplicasGoFromZeroToOneToManyAndBack[java]",
-        "tests/autoscaling/peers/e2e/test_simulate_parity.py",
+    "controller": (
+        "tests/failover/peers/controller/test_controller_peers.py::test_given_two_replicas_when_the_master_is_killed"
+        "_then_the_other_is_elected_and_the_old_one_comes_back_as_a_slave[gantry-3]",
     ),
 }
 
@@ -87,23 +86,22 @@ def _cpp(name: str, kind: str, preset: str = "release", workers: int = 2) -> lis
 LINT_TARGETS = ("gantry_messages", "gantry_rocketmq_v2", "gantry_version")  # They generate headers.
 LINT = Suite("lint", "command", ("tools/lint",), timeout_minutes=30, targets=LINT_TARGETS)
 CHECKS = [
-    _python("tools", "architecture tools", "tools"),
+    _python("tools", "architecture tools bench", "tools"),
     _python("compat", "compat", "compat cli broker store controller raft"),
     _python("docs", "docs", "docs cli examples", "--ignore=tests/docs/test_site.py"),
 ]
 
-# `make test`
+# `make test`. The longest suites start first, and the unit tests are compiled while they run.
 QUICK = [
+    *(Suite(f"smoke-{name}", "pytest", tests, alone=False) for name, tests in SMOKE_TESTS.items()),
+    *CHECKS,
     Suite(
         "unit-pure",
         "ctest",
-        ("-L", f"/({'|'.join(PURE_FOLDERS)})$"),
+        ("-L", f"/({'|'.join(PURE_FOLDERS)})$", "-E", r"^unit\.(ScenariosLong/|Drawn)"),
         targets=tuple(f"unit_{folder}" for folder in PURE_FOLDERS),
         timeout_minutes=10,
     ),
-    *CHECKS,
-    Suite("smoke-rocketmq", "pytest", SMOKE_TESTS, alone=False),
-    *(Suite(f"smoke-{name}", "pytest", tests, alone=False) for name, tests in SMOKE_TESTS_APART.items()),
 ]
 
 PROXY = "proxy routing route_config settings authorization"
@@ -170,6 +168,7 @@ LONG = [
         "ubsan": Suite("", "ctest", ALL_CPP, preset="asan-ubsan", targets=("all",)),
         **{f"long-{suite.name}": suite for suite in PEERS if suite.name not in ("chaos", "deploy")},
         "istio": _python("", "mesh/peers/istio", "proxy deploy"),
+        "bench": dataclasses.replace(_python("", "bench", ""), targets=("gantry", "scaler_bench")),
         "portable": _python("", "portable", ""),
         "coverage": Suite("", "command", ("tools/coverage",), targets=()),
         "mutation": Suite("", "command", ("tools/mutate",), targets=()),

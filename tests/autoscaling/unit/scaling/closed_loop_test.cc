@@ -34,8 +34,11 @@ TEST_P(ClosedLoop, MeetsTheTargetAtAboutTheCostOfAThreshold) {
   }
 }
 
-INSTANTIATE_TEST_SUITE_P(Scenarios, ClosedLoop, testing::Range<size_t>(0, kCases.size()),
-                         [](const auto& info) { return kCases[info.param].name; });
+// `make test` leaves ScenariosLong and the drawn workloads to `make test-full`.
+constexpr size_t kQuickCases = 5;
+std::string case_name(const testing::TestParamInfo<size_t>& info) { return kCases[info.param].name; }
+INSTANTIATE_TEST_SUITE_P(Scenarios, ClosedLoop, testing::Range<size_t>(0, kQuickCases), case_name);
+INSTANTIATE_TEST_SUITE_P(ScenariosLong, ClosedLoop, testing::Range<size_t>(kQuickCases, kCases.size()), case_name);
 
 TEST(ClosedLoopSize, ReturnsWithinMinutesOfASlowdown) {
   const Scenario scenario{.duration = 2'100 + 900, .handling = slow_between(1'800, 2'100, 0.5)};
