@@ -24,6 +24,9 @@ if(GANTRY_RUST_TARGET)  # A toolchain file sets it to cross-compile.
   set(raft_core_library ${raft_core_out}/${GANTRY_RUST_TARGET}/release/libgantry_raft_core.a)
   set(raft_core_options --target ${GANTRY_RUST_TARGET})
 endif()
+if(NOT GANTRY_PROFILE)  # Link-time optimization takes much of Cargo's time, so only the tuned release has it, as for C++.
+  list(APPEND raft_core_options --config profile.release.lto=false)
+endif()
 
 # A build event, because Ninja starts those in the order of their targets, and custom commands last. Cargo does nothing
 # when no file changed. It looks for protoc on the PATH.
