@@ -8,9 +8,14 @@ import tempfile
 
 import observe
 from support import gantry, wire
+from support.codes import (
+    CONTROLLER_APPLY_BROKER_ID,
+    CONTROLLER_ELECT_MASTER,
+    CONTROLLER_REGISTER_BROKER,
+    UPDATE_CONSUMER_OFFSET,
+)
 
 HERE = pathlib.Path(__file__).resolve().parent
-UPDATE_CONSUMER_OFFSET, ELECT_MASTER, REGISTER_BROKER, APPLY_BROKER_ID = 15, 1002, 1003, 1013
 
 
 def write_broker(directory):
@@ -35,11 +40,13 @@ def write_controller(directory):
             for number in "12":
                 address = f"127.0.0.1:{number}"
                 applied = observe.controller_call(
-                    APPLY_BROKER_ID, name, appliedBrokerId=number, registerCheckCode=f"{address};1"
+                    CONTROLLER_APPLY_BROKER_ID, name, appliedBrokerId=number, registerCheckCode=f"{address};1"
                 )
-                registered = observe.controller_call(REGISTER_BROKER, name, brokerId=number, brokerAddress=address)
+                registered = observe.controller_call(
+                    CONTROLLER_REGISTER_BROKER, name, brokerId=number, brokerAddress=address
+                )
                 assert (applied.code, registered.code) == (0, 0)
-            assert observe.controller_call(ELECT_MASTER, name, brokerId="1").code == 0
+            assert observe.controller_call(CONTROLLER_ELECT_MASTER, name, brokerId="1").code == 0
             if name == "in-snapshot":
                 gantry.command("controller", "snapshot", "--endpoints", observe.CONTROLLER)
         return observe.controller_state()

@@ -2,19 +2,18 @@
 
 import contextlib
 import json
-import subprocess
 import urllib.request
 
-import grpc
 import pytest
 import yaml
 from support import gantry, ports, wire
+from support.codes import GET_CONTROLLER_CONFIG, GET_MAX_OFFSET, HEART_BEAT, NO_PERMISSION
 from support.process import Process
+from support.scaler_calls import Scaler
 
 ROOT = gantry.ROOT
 FORGED = "x\n[info] forged\x1b[2J\x9b"
 ESCAPED = r"x\n[info] forged\u001b[2J\u009b"
-HEARTBEAT, MAX_OFFSET, CONTROLLER_CONFIG, NO_PERMISSION = 34, 30, 1010, 16
 
 
 @contextlib.contextmanager
@@ -143,7 +142,7 @@ def test_a_controller_takes_operators_from_a_file_or_a_mounted_secret(binary, tm
         binary, *controller_arguments(tmp_path, port, "127.0.0.1"), "--user-file", path, until="controller: page"
     ):
         codes = [
-            wire.call(f"127.0.0.1:{port}", CONTROLLER_CONFIG, credentials=keys).code
+            wire.call(f"127.0.0.1:{port}", GET_CONTROLLER_CONFIG, credentials=keys).code
             for keys in (None, ("ops", "wrong"), ("ops", "se:cret"))
         ]
 
@@ -156,7 +155,7 @@ def test_a_broker_takes_users_from_a_file(binary, tmp_path):
     started = gantry.Broker(binary, tmp_path / "data", "--user-file", path, credentials=keys)
     try:
         query = {"topic": "TBW102", "queueId": "0"}
-        assert [wire.call(started.broker, MAX_OFFSET, query, credentials=one).code for one in (None, keys)] == [
+        assert [wire.call(started.broker, GET_MAX_OFFSET, query, credentials=one).code for one in (None, keys)] == [
             NO_PERMISSION,
             0,
         ]
@@ -176,18 +175,10 @@ def test_a_bad_user_file_stops_the_start_and_is_not_quoted(tmp_path, files, prob
     assert "hunter2" not in done.stderr
 
 
-def test_a_caller_cannot_forge_a_line_in_the_scalers_log(binary):
-    address = f"127.0.0.1:{ports.free(1)}"
-    name = json.dumps(FORGED, ensure_ascii=False).replace("\\u001b", "\\033")
-    text = f'scaledObjectRef {{name: {name} namespace: "shop" scalerMetadata {{key: {name} value: "1"}}}}'
-    protoc = ["protoc", "--encode=externalscaler.GetMetricsRequest", "externalscaler.proto"]
-    request = subprocess.run(protoc, cwd=ROOT / "proto", input=text.encode(), capture_output=True, check=True).stdout
-    with (
-        running(binary, "scaler", "--grpc-listen", address, until="scaler on") as process,
-        grpc.insecure_channel(address, [("grpc.enable_http_proxy", 0)]) as channel,
-    ):
-        with pytest.raises(grpc.RpcError):
-            channel.unary_unary("/externalscaler.ExternalScaler/GetMetrics")(request, timeout=30)
+def test_a_caller_cannot_forge_a_line_in_the_scalers_log():
+    with Scaler() as scaler:
+        assert isinstance(scaler.value(FORGED, {FORGED: "1"}), str)
+        process = scaler.process
         logged = warnings(process, ESCAPED)
 
     assert logged
@@ -209,7 +200,7 @@ def test_a_consumer_cannot_write_to_the_terminal(broker, command, output):
     consumer |= {"consumeFromWhere": "CONSUME_FROM_FIRST_OFFSET", "subscriptionDataSet": [subscription]}
     body = json.dumps({"clientID": FORGED, "consumerDataSet": [consumer], "producerDataSet": []}).encode()
     with wire.Connection(broker.broker) as connection:
-        assert connection.call(HEARTBEAT, {}, body).code == 0
+        assert connection.call(HEART_BEAT, {}, body).code == 0
         done = gantry.command(*command, "--namesrv", broker.namesrv, "-o", output, check=False)
 
     assert "forged" in done.stdout

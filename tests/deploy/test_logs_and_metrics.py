@@ -14,6 +14,7 @@ import grpc
 import pytest
 from prometheus_client.parser import text_string_to_metric_families
 from support import gantry, grpc_calls, mock_prometheus, ports, wire
+from support.codes import GET_BROKER_CLUSTER_INFO
 from support.process import Process
 from support.scaler_calls import Scaler
 from test_chart_names import helm  # noqa: F401
@@ -51,7 +52,9 @@ def running(role, directory, *flags, env=None):
     address = f"127.0.0.1:{ports.free(1)}"
     process = Process([gantry.path(), role, *arguments(role, directory, address), *flags], env=env)
     try:
-        wire.wait_until(lambda: wire.call(address, 106) if role == "broker" else get(address), 60, role)
+        wire.wait_until(
+            lambda: wire.call(address, GET_BROKER_CLUSTER_INFO) if role == "broker" else get(address), 60, role
+        )
         yield process, address
     finally:
         process.stop(30)

@@ -3,15 +3,17 @@
 import contextlib
 import json
 import re
+import socket
 import subprocess
 import urllib.parse
 import urllib.request
 
-import grpc
 import pytest
 import yaml
 from support import api_server, gantry, ports, wire
 from support.process import Process
+from support.scaler_calls import ScalerClient
+from support.waiting import eventually
 
 ROOT = gantry.ROOT
 ROLES = ["scaler", "proxy", "xds", "controller"]
@@ -139,12 +141,10 @@ def test_each_alert_fires_for_its_fault_and_not_otherwise(role, tmp_path):
 def read_trigger(scaler, namesrv, **changes):
     options = {"nameServers": namesrv, "topic": "orders", "consumerGroup": "workers", "lagThreshold": "2"}
     options |= {"lagSecondsThreshold": "30", "offsetResetPolicy": "earliest"} | changes
-    entries = " ".join(f'scalerMetadata {{key: "{key}" value: "{value}"}}' for key, value in options.items())
-    protoc = ["protoc", "--encode=externalscaler.ScaledObjectRef", "externalscaler.proto"]
-    text = f'name: "orders" namespace: "shop" {entries}'.encode()
-    request = subprocess.run(protoc, cwd=ROOT / "proto", input=text, capture_output=True, check=True).stdout
-    with grpc.insecure_channel(scaler, [("grpc.enable_http_proxy", 0)]) as channel:
-        channel.unary_unary("/externalscaler.ExternalScaler/IsActive")(request, timeout=60, wait_for_ready=True)
+    eventually(lambda: socket.create_connection(scaler.rsplit(":", 1)).close() is None, "a listening scaler")
+    with ScalerClient(scaler, "shop") as client:
+        result = client.active("orders", options)
+    assert isinstance(result, bool), result
 
 
 def scaled_object(name, namesrv, interval_s=30):

@@ -9,10 +9,10 @@ import os
 import re
 import socket
 import subprocess
-import time
 
 import pytest
 from doc_pages import GANTRY, PAGES, code_blocks, page_name, shell_lines
+from support.waiting import eventually
 
 TIMEOUT_S = 60
 ADDRESS = re.compile(r"127\.0\.0\.1:(\d+)")
@@ -29,13 +29,6 @@ EXPECTED_OUTPUT = {
     "docs/autoscaling/up.md": r"orders",
     "docs/mesh/xds.md": r"sent 1 of 1",
 }
-
-
-def wait_until(condition, describe_failure):
-    deadline = time.monotonic() + TIMEOUT_S
-    while not condition():
-        assert time.monotonic() < deadline, describe_failure()
-        time.sleep(0.05)
 
 
 def is_listening(port):
@@ -88,7 +81,7 @@ class Terminal:
             )
         self.cleanup.callback(stop, server)
         self.servers.append(server)
-        wait_until(lambda: server.poll() is not None or all(map(is_listening, ADDRESS.findall(line))), log.read_text)
+        eventually(lambda: server.poll() is not None or all(map(is_listening, ADDRESS.findall(line))), log.read_text)
         assert server.poll() is None, log.read_text()
 
     def succeeds(self, line):
@@ -108,7 +101,7 @@ class Terminal:
         if line.endswith("&"):
             self.start(line.removesuffix("&"))
         elif line.startswith(STATUS_COMMANDS):
-            wait_until(lambda: self.succeeds(line), lambda: self.output)
+            eventually(lambda: self.succeeds(line), lambda: self.output)
         else:
             assert self.succeeds(line), self.output
 

@@ -9,14 +9,18 @@ import threading
 import urllib.request
 
 from . import gantry, grpc_servers, wire
+from .codes import (
+    AUTH_CREATE_ACL,
+    AUTH_CREATE_USER,
+    AUTH_GET_ACL,
+    AUTH_GET_USER,
+    AUTH_LIST_ACL,
+    AUTH_LIST_USER,
+    SEND_MESSAGE_V2,
+)
 from .process import Process
 
 ADMIN = ("rocketmq", "12345678")
-CREATE_USER, UPDATE_USER, DELETE_USER, LIST_USER, CREATE_ACL, DELETE_ACL, LIST_ACL = (
-    3001, 3002, 3003, 3005, 3006, 3008, 3010,
-)  # fmt: skip
-GET_USER, GET_ACL = 3004, 3009
-NO_PERMISSION = 16
 _PACKAGE = "org.apache.rocketmq.auth"
 # Settings of an Apache broker that stores users and policies.
 STORE = (
@@ -46,9 +50,11 @@ def acl_info(name, entries, defaults=()):
 
 def create_user(server, name, *entries, defaults=(), **changes):
     """On the brokers of a grpc_servers.Server. Returns the user's key."""
-    server.admin(CREATE_USER, {"username": name}, json.dumps(user_info(name, **changes)).encode())
+    server.admin(AUTH_CREATE_USER, {"username": name}, json.dumps(user_info(name, **changes)).encode())
     if entries or defaults:
-        server.admin(CREATE_ACL, {"subject": f"User:{name}"}, json.dumps(acl_info(name, entries, defaults)).encode())
+        server.admin(
+            AUTH_CREATE_ACL, {"subject": f"User:{name}"}, json.dumps(acl_info(name, entries, defaults)).encode()
+        )
     return key(name)
 
 
@@ -96,7 +102,7 @@ class Proxy:
         return wire.call(self.address, code, fields, body, 30, user)
 
     def send(self, user, topic):
-        return self.call(user, 310, send_fields(topic), b"x")
+        return self.call(user, SEND_MESSAGE_V2, send_fields(topic), b"x")
 
 
 def proxy_header(*identities, source="192.0.2.7"):
@@ -191,13 +197,15 @@ class FakeBroker(contextlib.ExitStack):
 
     def _respond(self, request):
         fields, body = {}, None
-        if request.code == 310:
+        if request.code == SEND_MESSAGE_V2:
             self.sends += 1
             fields = {"msgId": "7F00000100002A9F0000000000000000", "queueId": "0", "queueOffset": "0"}
         else:
             self.requests.append(request)
             body = self._body(request)
-        if request.is_oneway or (self.ignores_lists and request.code in (LIST_USER, LIST_ACL, GET_USER, GET_ACL)):
+        if request.is_oneway or (
+            self.ignores_lists and request.code in (AUTH_LIST_USER, AUTH_LIST_ACL, AUTH_GET_USER, AUTH_GET_ACL)
+        ):
             return b""
         header = {"code": 0, "flag": 1, "language": "JAVA", "opaque": request.opaque, "version": 513}
         header = json.dumps(header | {"extFields": fields}, separators=(",", ":")).encode()
@@ -215,10 +223,10 @@ class FakeBroker(contextlib.ExitStack):
             return {"brokerDatas": brokers, "queueDatas": [{"brokerName": it.name, **queues} for it in self.peers]}
         if code == 26:
             return "\n".join(STORE).encode()
-        if code == GET_USER:
+        if code == AUTH_GET_USER:
             return self.users.get(request.fields["username"])
-        if code == GET_ACL:
+        if code == AUTH_GET_ACL:
             return self.policies.get(request.fields["subject"].removeprefix("User:"))
-        if code == LIST_USER:
+        if code == AUTH_LIST_USER:
             return [user | ({} if self.lists_passwords else {"password": None}) for user in list(self.users.values())]
-        return (list(self.policies.values()) or None) if code == LIST_ACL else None
+        return (list(self.policies.values()) or None) if code == AUTH_LIST_ACL else None

@@ -6,9 +6,14 @@ import json
 import uuid
 
 from . import gantry, java, ports, wire
+from .codes import (
+    GET_BROKER_CLUSTER_INFO,
+    GET_ROUTEINFO_BY_TOPIC,
+    UPDATE_AND_CREATE_SUBSCRIPTIONGROUP,
+    UPDATE_AND_CREATE_TOPIC,
+)
 from .process import Process
 
-CREATE_TOPIC, CREATE_GROUP, TOPIC_ROUTE = 17, 200, 105
 LITE_SETTINGS = "enableLmq=true", "enableMultiDispatch=true"  # Of Apache's brokers.
 
 
@@ -40,10 +45,12 @@ class Server:
             "order": "false",
         }
         fields |= {"readQueueNums": str(queues), "writeQueueNums": str(queues)}
-        self.admin(CREATE_TOPIC, fields | ({"attributes": f"+message.type={message_type}"} if message_type else {}))
+        self.admin(
+            UPDATE_AND_CREATE_TOPIC, fields | ({"attributes": f"+message.type={message_type}"} if message_type else {})
+        )
 
         def is_routed():
-            route = wire.call(self.namesrv, TOPIC_ROUTE, {"topic": name}).body
+            route = wire.call(self.namesrv, GET_ROUTEINFO_BY_TOPIC, {"topic": name}).body
             return all(broker.encode() in route for broker in self.brokers)
 
         wire.wait_until(is_routed, 60, f"route of {name}")
@@ -51,7 +58,7 @@ class Server:
 
     def group(self, name=None, **settings):
         name = name or f"g{uuid.uuid4().hex[:10]}"
-        self.admin(CREATE_GROUP, body=json.dumps({"groupName": name, **settings}).encode())
+        self.admin(UPDATE_AND_CREATE_SUBSCRIPTIONGROUP, body=json.dumps({"groupName": name, **settings}).encode())
         return name
 
 
@@ -93,7 +100,7 @@ def two_apache_brokers(directory, *settings, version=None):
             directory / "b", port_b, namesrv, "brokerName=broker-b", *settings, env=env, version=version
         )
         stack.callback(second.kill)
-        wire.wait_until(lambda: b"broker-b" in wire.call(namesrv, 106).body, 60, "broker-b")
+        wire.wait_until(lambda: b"broker-b" in wire.call(namesrv, GET_BROKER_CLUSTER_INFO).body, 60, "broker-b")
         yield Server(None, namesrv, {"broker-a": f"127.0.0.1:{port_a}", "broker-b": f"127.0.0.1:{port_b}"}, second)
 
 

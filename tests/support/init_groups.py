@@ -8,8 +8,7 @@ import uuid
 import yaml
 
 from . import gantry, wire
-
-HEARTBEAT, UPDATE_OFFSET = 34, 15
+from .codes import GET_ROUTEINFO_BY_TOPIC, HEART_BEAT, UPDATE_CONSUMER_OFFSET
 
 
 class Group(contextlib.ExitStack):
@@ -26,7 +25,9 @@ class Group(contextlib.ExitStack):
     def topic(self, queues=4, name=None):
         name = name or f"topic-{uuid.uuid4().hex[:8]}"
         self.run("topic", "create", name, "--queues", queues)
-        wire.wait_until(lambda: wire.call(self.server.namesrv, 105, {"topic": name}).code == 0, 30, "route")
+        wire.wait_until(
+            lambda: wire.call(self.server.namesrv, GET_ROUTEINFO_BY_TOPIC, {"topic": name}).code == 0, 30, "route"
+        )
         return name
 
     def join(self, subscriptions, kind="TAG", client_id=None, **settings):
@@ -45,12 +46,12 @@ class Group(contextlib.ExitStack):
         }
         body = {"clientID": client_id or f"10.0.0.1@{version}", "producerDataSet": [], "consumerDataSet": [consumer]}
         connection = self.enter_context(wire.Connection(self.server.broker))
-        assert connection.call(HEARTBEAT, body=json.dumps(body).encode()).code == 0
+        assert connection.call(HEART_BEAT, body=json.dumps(body).encode()).code == 0
         return connection
 
     def commit(self, topic, offset=0):
         fields = {"consumerGroup": self.name, "topic": topic, "queueId": "0", "commitOffset": str(offset)}
-        assert wire.call(self.server.broker, UPDATE_OFFSET, fields).code == 0
+        assert wire.call(self.server.broker, UPDATE_CONSUMER_OFFSET, fields).code == 0
 
     def init(self, *arguments, watch="0s", **options):
         return self.run("init", "-g", self.name, "--deployment", "worker", "--watch", watch, *arguments, **options)

@@ -14,8 +14,15 @@ import subprocess
 import time
 
 from . import acl, gantry, java, netns, ports, replica_metadata, replicas, wire
+from .codes import (
+    AUTH_CREATE_ACL,
+    AUTH_CREATE_USER,
+    CONTROLLER_ELECT_MASTER,
+    GET_ALL_TOPIC_CONFIG,
+    GET_MAX_OFFSET,
+    PULL_MESSAGE,
+)
 
-PULL, GET_ALL_TOPIC_CONFIG, GET_MAX_OFFSET, ELECT = 11, 21, 30, 1002
 TOPIC, QUEUES = "counted", 4
 CONTROLLER_PORT = 9878
 NEWEST = "5.5.1"
@@ -157,8 +164,8 @@ class ReplicaCluster(contextlib.ExitStack):
         policy = acl.acl_info("controller", entries)
         for broker in self.brokers:
             for code, fields, body in (
-                (acl.CREATE_USER, {"username": "controller"}, acl.user_info("controller")),
-                (acl.CREATE_ACL, {"subject": "User:controller"}, policy),
+                (AUTH_CREATE_USER, {"username": "controller"}, acl.user_info("controller")),
+                (AUTH_CREATE_ACL, {"subject": "User:controller"}, policy),
             ):
                 response = self.call(broker, code, fields, json.dumps(body).encode())
                 assert response.code == 0, response.remark
@@ -205,7 +212,9 @@ class ReplicaCluster(contextlib.ExitStack):
         """The request of `mqadmin electMaster`, for any kind of controller."""
         fields = {"clusterName": replicas.CLUSTER, "brokerName": replicas.SET, "designateElect": "true"}
         leader = self.addresses[self.controllers.index(self.leader())]
-        response = wire.call(leader, ELECT, {**fields, "brokerId": str(self.id_of(broker))}, timeout_s=30)
+        response = wire.call(
+            leader, CONTROLLER_ELECT_MASTER, {**fields, "brokerId": str(self.id_of(broker))}, timeout_s=30
+        )
         assert response.code == 0, response.remark
 
     @contextlib.contextmanager
@@ -284,7 +293,7 @@ class ReplicaCluster(contextlib.ExitStack):
             fields |= {"consumerGroup": "TOOLS_CONSUMER", "maxMsgNums": "32", "sysFlag": "4", "commitOffset": "0"}
             fields |= {"suspendTimeoutMillis": "0", "subscription": "*", "subVersion": "0", "expressionType": "TAG"}
             while offset < end:
-                response = self.call(master, PULL, {**fields, "queueOffset": str(offset)})
+                response = self.call(master, PULL_MESSAGE, {**fields, "queueOffset": str(offset)})
                 assert response.code == 0, f"pull at {offset} of {end}: {response.code} {response.remark}"
                 for record in wire.records(response.body):
                     pairs = (pair.partition(b"\x01") for pair in wire.properties(record).split(b"\x02"))

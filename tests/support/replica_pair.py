@@ -3,8 +3,7 @@
 import pathlib
 
 from . import java, ports, replicas, wire
-
-QUERY_CONSUMER_OFFSET, GET_ALL_TOPIC_CONFIG = 14, 21
+from .codes import GET_ALL_TOPIC_CONFIG, QUERY_CONSUMER_OFFSET
 
 
 class ReplicaPair:

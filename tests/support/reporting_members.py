@@ -9,8 +9,8 @@ import threading
 import time
 
 from . import gantry, wire
+from .codes import GET_CONSUMER_RUNNING_INFO, HEART_BEAT
 
-HEARTBEAT, RUNNING_INFO = 34, 307
 THREADS, HANDLING_MS = 20, 2000
 _RESPONSE_HEADER = b'{"code":%d,"flag":1,"language":"JAVA","opaque":%d,"version":477}'
 # A recorded response of the Java client supplies the properties, which are most of a report's size.
@@ -39,7 +39,7 @@ class Member:
         settings |= {"consumeFromWhere": "CONSUME_FROM_FIRST_OFFSET", "subscriptionDataSet": [_subscription(topic)]}
         consumers = [settings | {"groupName": group} for group in groups]
         client = {"clientID": f"192.0.2.{number + 1}@{groups[0]}", "producerDataSet": [], "consumerDataSet": consumers}
-        self._heartbeat = wire.request(HEARTBEAT, body=_compact(client).encode(), language="JAVA")
+        self._heartbeat = wire.request(HEART_BEAT, body=_compact(client).encode(), language="JAVA")
         self._connection = wire.Connection(broker.broker, timeout_s=None)
         self._connection.socket.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
         self._sending = threading.Lock()
@@ -81,7 +81,7 @@ class Member:
     def _serve(self) -> None:
         with contextlib.suppress(OSError):
             while frame := self._connection.next_frame():
-                if frame.code == RUNNING_INFO and not frame.is_response:
+                if frame.code == GET_CONSUMER_RUNNING_INFO and not frame.is_response:
                     header = _RESPONSE_HEADER % (self.response_code, frame.opaque)
                     frame_data = header + self._report
                     self._send(struct.pack(">ii", 4 + len(frame_data), len(header)) + frame_data)

@@ -4,6 +4,7 @@ import json
 import os
 
 from . import ports, wire
+from .codes import GET_ROUTEINFO_BY_TOPIC
 from .process import Process
 
 CONTROLLER = os.environ.get("ROCKETMQ_RUST_CONTROLLER")
@@ -37,7 +38,9 @@ def proxy(directory, namesrv):
     process = Process(command, env={"HOME": str(directory)})
     process.address, process.endpoint = address, endpoint
     try:
-        wire.wait_until(lambda: wire.call(address, 105, {"topic": "TBW102"}), 60, "rocketmq-rust's proxy")
+        wire.wait_until(
+            lambda: wire.call(address, GET_ROUTEINFO_BY_TOPIC, {"topic": "TBW102"}), 60, "rocketmq-rust's proxy"
+        )
     except AssertionError as error:
         process.kill()
         raise AssertionError(f"{error}: {process.tail()}") from None

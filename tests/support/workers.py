@@ -8,6 +8,7 @@ import urllib.request
 import uuid
 
 from . import gantry, golang, java, ports, wire
+from .codes import GET_CONSUMER_LIST_BY_GROUP, GET_MAX_OFFSET, GET_ROUTEINFO_BY_TOPIC, QUERY_CONSUMER_OFFSET
 from .history import History
 from .process import Process
 
@@ -66,7 +67,10 @@ class Group(contextlib.ExitStack):
 
     def _create_topic(self, topic, queues):
         self.command("topic", "create", topic, "--queues", queues)
-        self.wait(lambda: wire.call(self.server.namesrv, 105, {"topic": topic}).code == 0, f"route of {topic}")
+        self.wait(
+            lambda: wire.call(self.server.namesrv, GET_ROUTEINFO_BY_TOPIC, {"topic": topic}).code == 0,
+            f"route of {topic}",
+        )
 
     def command(self, *arguments, **options):
         keys = ["--access-key", self.admin[0], "--secret-key", self.admin[1]] if self.admin else []
@@ -99,7 +103,7 @@ class Group(contextlib.ExitStack):
 
     def wait_for_members(self, count):
         def listed():
-            response = self.request(38, consumerGroup=self.name)
+            response = self.request(GET_CONSUMER_LIST_BY_GROUP, consumerGroup=self.name)
             return response.code == 0 and len(set(json.loads(response.body)["consumerIdList"])) == count
 
         self.wait(listed, f"{count} members")
@@ -149,11 +153,16 @@ class Group(contextlib.ExitStack):
 
     def committed(self):
         """The sum of the group's offsets on the broker."""
-        responses = (self.request(14, consumerGroup=self.name, topic=self.topic, queueId=q) for q in range(self.queues))
+        responses = (
+            self.request(QUERY_CONSUMER_OFFSET, consumerGroup=self.name, topic=self.topic, queueId=q)
+            for q in range(self.queues)
+        )
         return sum(int(response.fields.get("offset", 0)) for response in responses)
 
     def dead_letters(self):
-        return int(self.request(30, topic=f"%DLQ%{self.name}", queueId=0).fields.get("offset", 0))
+        return int(self.request(GET_MAX_OFFSET, topic=f"%DLQ%{self.name}", queueId=0).fields.get("offset", 0))
 
     def redeliveries(self):
-        return int(self.request(30, topic=f"%RETRY%{self.name}_{self.topic}", queueId=0).fields.get("offset", 0))
+        return int(
+            self.request(GET_MAX_OFFSET, topic=f"%RETRY%{self.name}_{self.topic}", queueId=0).fields.get("offset", 0)
+        )

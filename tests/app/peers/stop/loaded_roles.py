@@ -8,10 +8,18 @@ import urllib.request
 from collections.abc import Callable
 
 from support import gantry, grpc_calls, ports, wire
+from support.codes import (
+    CONTROLLER_APPLY_BROKER_ID,
+    CONTROLLER_GET_NEXT_BROKER_ID,
+    GET_ROUTEINFO_BY_TOPIC,
+    HEART_BEAT,
+    POP_MESSAGE,
+    PULL_MESSAGE,
+    SEND_MESSAGE,
+)
 from support.process import Process
 from support.scaler_calls import Scaler
 
-SEND, PULL, HEARTBEAT, GET_ROUTE, POP, APPLY_BROKER_ID, GET_NEXT_BROKER_ID = 10, 11, 34, 105, 200050, 1013, 1012
 TOPIC = "orders"
 _numbers = itertools.count()
 
@@ -60,19 +68,21 @@ def remoting_load(namesrv, broker):
 
     def consume():
         with wire.Connection(broker, 30) as connection:
-            joined = connection.call(HEARTBEAT, body=heartbeat("pullers", TOPIC)).code == 0
-            connection.socket.sendall(wire.request(PULL, pull_fields(TOPIC, "pullers", 600_000)))
-            return connection.call(PULL, pull_fields(TOPIC, "pullers", 50)) and joined
+            joined = connection.call(HEART_BEAT, body=heartbeat("pullers", TOPIC)).code == 0
+            connection.socket.sendall(wire.request(PULL_MESSAGE, pull_fields(TOPIC, "pullers", 600_000)))
+            return connection.call(PULL_MESSAGE, pull_fields(TOPIC, "pullers", 50)) and joined
 
     def pop():
         fields = {"consumerGroup": "poppers", "topic": TOPIC, "queueId": "-1", "maxMsgNums": "4", "initMode": "0"}
         fields |= {"invisibleTime": "60000", "pollTime": "100", "bornTime": str(int(time.time() * 1000))}
-        return wire.call(broker, POP, fields, timeout_s=30).code == 0
+        return wire.call(broker, POP_MESSAGE, fields, timeout_s=30).code == 0
 
     return [
-        lambda: wire.call(broker, SEND, message, b"body", timeout_s=30).code == 0,
-        lambda: wire.call(namesrv, GET_ROUTE, {"topic": TOPIC}, timeout_s=30).code == 0,
-        lambda: wire.call(namesrv, GET_ROUTE, {"topic": f"missing-{next(_numbers)}"}, timeout_s=30).code != 0,
+        lambda: wire.call(broker, SEND_MESSAGE, message, b"body", timeout_s=30).code == 0,
+        lambda: wire.call(namesrv, GET_ROUTEINFO_BY_TOPIC, {"topic": TOPIC}, timeout_s=30).code == 0,
+        lambda: (
+            wire.call(namesrv, GET_ROUTEINFO_BY_TOPIC, {"topic": f"missing-{next(_numbers)}"}, timeout_s=30).code != 0
+        ),
         consume,
         pop,
     ]
@@ -161,8 +171,8 @@ def controller(stack, _upstream, directory):
         replica_set = {"clusterName": "c", "brokerName": f"set-{next(_numbers)}"}
         return wire.call(listen, code, replica_set | fields, timeout_s=30).code == 0
 
-    write = lambda: call(APPLY_BROKER_ID, appliedBrokerId="1", registerCheckCode="127.0.0.1:1;1")  # noqa: E731
-    return Role(process, [write, write, lambda: call(GET_NEXT_BROKER_ID), get(http, "/metrics")])
+    write = lambda: call(CONTROLLER_APPLY_BROKER_ID, appliedBrokerId="1", registerCheckCode="127.0.0.1:1;1")  # noqa: E731
+    return Role(process, [write, write, lambda: call(CONTROLLER_GET_NEXT_BROKER_ID), get(http, "/metrics")])
 
 
 def up(stack, _upstream, _directory):

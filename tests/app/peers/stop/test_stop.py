@@ -13,14 +13,13 @@ import time
 import grpc
 import loaded_roles
 import pytest
-from loaded_roles import HEARTBEAT, PULL
 from support import gantry, wire
+from support.codes import GET_BROKER_CLUSTER_INFO, HEART_BEAT, PULL_MESSAGE, QUERY_CONSUMER_OFFSET
 from support.scaler_calls import Scaler
 
 ROUNDS = int(os.environ.get("STOP_ROUNDS", "2"))
 SEED = int(os.environ.get("STOP_SEED", random.randrange(1 << 32)))
 FORCED = 130
-QUERY_CONSUMER_OFFSET = 14
 
 
 @contextlib.contextmanager
@@ -104,15 +103,15 @@ def test_the_proxy_ends_a_long_poll_that_it_holds_itself(stack, upstream, tmp_pa
     routes, listen = tmp_path / "routes.yaml", loaded_roles.free_address()
     routes.write_text(json.dumps({"clusters": {"blue": upstream.namesrv, "green": green.namesrv}}))
     proxy = loaded_roles.start(stack, "proxy", "--config", routes, "--listen", listen, "--access-log", tmp_path / "log")
-    wire.wait_until(lambda: b"green-a" in wire.call(listen, 106).body, 60, "both clusters")
+    wire.wait_until(lambda: b"green-a" in wire.call(listen, GET_BROKER_CLUSTER_INFO).body, 60, "both clusters")
     consumer = stack.enter_context(wire.Connection(listen, 60))
-    assert consumer.call(HEARTBEAT, body=loaded_roles.heartbeat("billing", "orders", "%RETRY%billing")).code == 0
+    assert consumer.call(HEART_BEAT, body=loaded_roles.heartbeat("billing", "orders", "%RETRY%billing")).code == 0
 
     def pull(wait_ms):
         return loaded_roles.pull_fields("%RETRY%billing", "billing", wait_ms) | {"bname": "green-a"}
 
-    consumer.socket.sendall(wire.request(PULL, pull(600_000)))
-    assert "another application" in consumer.call(PULL, pull(1)).remark
+    consumer.socket.sendall(wire.request(PULL_MESSAGE, pull(600_000)))
+    assert "another application" in consumer.call(PULL_MESSAGE, pull(1)).remark
     assert "another application" not in (consumer.call(QUERY_CONSUMER_OFFSET, pull(0)).remark or "")
     for number in signals:
         proxy.signal(number)

@@ -10,12 +10,12 @@ import subprocess
 import pytest
 from harness.sidecar import Release, container, pod
 from support import gantry, grpc_clients, java, netns, ports, wire
+from support.codes import GET_MAX_OFFSET, GET_ROUTEINFO_BY_TOPIC, QUERY_CONSUMER_OFFSET, UPDATE_AND_CREATE_TOPIC
 from support.containers import Pod
 from support.process import Process
 
 pytestmark = pytest.mark.seconds(240)
 CLIENT = java.SCRIPT.parent / "SidecarClient.java"
-QUERY_OFFSET, CREATE_TOPIC, MAX_OFFSET, ROUTE = 14, 17, 30, 105
 COUNT = 20
 SIDECAR = "gantry-sidecar"
 GRPC_CLIENT = """import sys
@@ -64,15 +64,17 @@ class Mesh:
         fields |= {"topicFilterType": "SINGLE_TAG", "order": "false"}
         with self._hub:
             for namesrv, broker in self._clusters.values():
-                assert wire.call(broker, CREATE_TOPIC, fields, timeout_s=30).code == 0
-                wire.wait_until(lambda at=namesrv: wire.call(at, ROUTE, fields).code == 0, 30, "a route")
+                assert wire.call(broker, UPDATE_AND_CREATE_TOPIC, fields, timeout_s=30).code == 0
+                wire.wait_until(
+                    lambda at=namesrv: wire.call(at, GET_ROUTEINFO_BY_TOPIC, fields).code == 0, 30, "a route"
+                )
         return topic
 
     def stored(self, topic):
-        return self._offsets(MAX_OFFSET, topic=topic)
+        return self._offsets(GET_MAX_OFFSET, topic=topic)
 
     def committed(self, topic, group):
-        return self._offsets(QUERY_OFFSET, topic=topic, consumerGroup=group, setZeroIfNotFound="false")
+        return self._offsets(QUERY_CONSUMER_OFFSET, topic=topic, consumerGroup=group, setZeroIfNotFound="false")
 
     def _offsets(self, code, **fields):
         """By cluster, leaving out those with none."""

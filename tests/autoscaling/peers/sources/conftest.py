@@ -11,28 +11,17 @@ import socket
 import ssl
 import subprocess
 import threading
-import time
 import urllib.error
 import urllib.parse
 import urllib.request
 
-import grpc
 import pytest
-from support import exits
+from support import exits, waiting
+from support.scaler_calls import ScalerClient
 
 ROOT = pathlib.Path(__file__).resolve().parents[4]
 GANTRY = os.environ.get("GANTRY", str(ROOT / "build/release/gantry"))
 PASSWORD_BCRYPT = "$2b$04$Z6IpOW5TcP.zD1MQalXt/eTdSTqdGtbQkZoX4gMWgVSzSvItVFhDG"  # of "hunter2"
-
-
-def wait_until(condition):
-    deadline = time.monotonic() + 90
-    while time.monotonic() < deadline:
-        with contextlib.suppress(OSError):
-            if result := condition():
-                return result
-        time.sleep(0.1)
-    pytest.fail("the condition did not hold within 90 s")
 
 
 def http_get(url, context=None, headers=None):
@@ -128,7 +117,7 @@ class Prometheus:
     def start(self):
         self._process.enter_context(running(self._command, self._log))
         login = {"Authorization": "Basic " + base64.b64encode(b"reader:hunter2").decode()}
-        wait_until(lambda: http_get(f"{self.url}/-/ready", self._context, login)[0] == 200)
+        waiting.eventually(lambda: http_get(f"{self.url}/-/ready", self._context, login)[0] == 200)
 
     def close(self):
         self._process.close()
@@ -137,50 +126,26 @@ class Prometheus:
         return {"source": "prometheus", "serverAddress": self.url, "query": query, "threshold": "10", **options}
 
 
-def protoc(action, message, data):
-    command = ["protoc", f"--{action}=externalscaler.{message}", "externalscaler.proto"]
-    return subprocess.run(command, cwd=ROOT / "proto", input=data, stdout=subprocess.PIPE, check=True).stdout
-
-
-def object_ref(metadata, namespace="shop"):
-    entries = (
-        f"scalerMetadata {{key: {json.dumps(key)} value: {json.dumps(value)}}}" for key, value in metadata.items()
-    )
-    return f'name: "orders" namespace: "{namespace}" {" ".join(entries)}'
-
-
 class Scaler:
-    """Calls a running scaler as KEDA and the HPA do. A failed call returns its error message."""
+    """Calls a running scaler about the ScaledObject shop/orders, as KEDA and the HPA do."""
 
-    def __init__(self, log, certificate):
-        self.channel = grpc.insecure_channel(re.search(r"scaler on (\S+)", log)[1], [("grpc.enable_http_proxy", 0)])
+    def __init__(self, client, log, certificate):
+        self._client = client
         self._api = "https://127.0.0.1:" + re.search(r"API on port (\d+)", log)[1]
         self._metrics, self._dashboard = re.findall(r"scaler: \w+ (http://\S+)", log)
         self._context = certificate.context
 
-    def _call(self, method, request_type, request, field):
-        call = self.channel.unary_unary(f"/externalscaler.ExternalScaler/{method}")
-        try:
-            response = call(protoc("encode", request_type, request.encode()), timeout=60)
-        except grpc.RpcError as error:
-            return error.details()
-        found = re.search(rf"{field}: (\S+)", protoc("decode", f"{method}Response", response).decode())
-        return json.loads(found[1]) if found else 0  # Protobuf omits zero and false.
-
-    def value(self, metadata, metric="value", namespace="shop"):
-        request = f'scaledObjectRef {{{object_ref(metadata, namespace)}}} metricName: "{metric}"'
-        return self._call("GetMetrics", "GetMetricsRequest", request, "metricValueFloat")
+    def value(self, metadata, metric="value", namespace=None):
+        return self._client.value("orders", metadata, metric, namespace)
 
     def target(self, metadata):
-        return self._call("GetMetricSpec", "ScaledObjectRef", object_ref(metadata), "targetSizeFloat")
+        return self._client.target("orders", metadata)
 
     def active(self, metadata):
-        return self._call("IsActive", "ScaledObjectRef", object_ref(metadata), "result")
+        return self._client.active("orders", metadata)
 
     def activity(self, metadata):
-        call = self.channel.unary_stream("/externalscaler.ExternalScaler/StreamIsActive")
-        for response in call(protoc("encode", "ScaledObjectRef", object_ref(metadata).encode()), timeout=90):
-            yield b"true" in protoc("decode", "IsActiveResponse", response)
+        return (response.result for response in self._client.watch("orders", metadata, timeout_s=90))
 
     def api(self, path, **query):
         url = f"{self._api}/apis/{path}?{urllib.parse.urlencode(query)}"
@@ -195,7 +160,7 @@ class Scaler:
 
 @pytest.fixture
 def eventually():
-    return wait_until
+    return waiting.eventually
 
 
 @pytest.fixture
@@ -265,9 +230,9 @@ def start_scaler(request, tmp_path, spawn_gantry, pages, certificate):
             f"--kubeconfig={write_json(tmp_path / 'kubeconfig', kubeconfig)}",
             *(f"--{flag}=127.0.0.1:0" for flag in ("grpc-listen", "api-listen", "metrics-listen", "http")),
         )
-        wait_until(lambda: re.search(r"scaler: \w+ http://\S+/\n", log.read_text()))
-        scaler = Scaler(log.read_text(), certificate)
-        request.addfinalizer(scaler.channel.close)
-        return scaler
+        waiting.eventually(lambda: re.search(r"scaler: \w+ http://\S+/\n", log.read_text()))
+        client = ScalerClient(re.search(r"scaler on (\S+)", log.read_text())[1], "shop")
+        request.addfinalizer(client.close)
+        return Scaler(client, log.read_text(), certificate)
 
     return start

@@ -8,11 +8,11 @@ import time
 import pytest
 from support import gantry as commands
 from support import java, wire
+from support.codes import SEND_MESSAGE_V2, SET_MESSAGE_REQUEST_MODE
 from support.init_groups import Group, comment_on, trigger_of
 from support.process import Process
 
 POOL_CONSUMER = commands.ROOT / "tests/autoscaling/peers/e2e/consumers/PoolConsumer.java"
-SEND, SET_REQUEST_MODE = 310, 401
 QUEUES = 4
 
 
@@ -35,7 +35,7 @@ def group(broker):
                 number = 0
                 while not stopped.wait(0.125):
                     fields = dict(a="p", b=created.name, c="TBW102", d="1", e=str(number % QUEUES), f="0", g="1", h="0")
-                    connection.call(SEND, fields, f"{number} 500".encode())
+                    connection.call(SEND_MESSAGE_V2, fields, f"{number} 500".encode())
                     number += 1
 
         sender = threading.Thread(target=send)
@@ -85,7 +85,7 @@ def test_a_java_consumer_reports_its_capacity(start_scaler, group, eventually, t
         pytest.skip(reason)
     if kind == "pop":
         body = f'{{"topic":"{group.name}","consumerGroup":"{group.name}","mode":"POP","popShareQueueNum":0}}'
-        assert wire.call(group.server.broker, SET_REQUEST_MODE, {}, body.encode()).code == 0
+        assert wire.call(group.server.broker, SET_MESSAGE_REQUEST_MODE, {}, body.encode()).code == 0
     group.callback(java.program(POOL_CONSUMER, tmp_path, group.server.namesrv, group.name, tmp_path, 20, kind).kill)
     assert is_about(reported_capacity(start_scaler(), group, eventually), capacity)
 

@@ -5,8 +5,8 @@ import json
 import time
 
 import pytest
-from support import acl
 from support import gantry as commands
+from support.codes import NO_PERMISSION
 from support.reporting_members import HANDLING_MS, THREADS, Member
 
 NOTICE = "the consumers' reports are denied"
@@ -21,7 +21,7 @@ def test_the_scaler_and_doctor_name_a_denial(binary, tmp_path, start_scaler, gan
         commands.command("send", "-t", "orders", "-c", 5, "-n", broker.namesrv)
         member = stack.enter_context(contextlib.closing(Member(broker, 0, "orders", ["workers"], queue=0)))
         member.set_progress(committed=0, fetched=5, rate=1)
-        member.response_code = acl.NO_PERMISSION if is_denied else 0
+        member.response_code = NO_PERMISSION if is_denied else 0
         options = {"nameServers": broker.namesrv, "topic": "orders", "consumerGroup": "workers"}
         options |= {"targetDelaySeconds": "60", "lagThreshold": "100"}
         reported = f"{THREADS * 1000 // HANDLING_MS}/s per replica (reported by the consumers)"

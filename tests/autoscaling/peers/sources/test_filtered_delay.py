@@ -7,10 +7,10 @@ import time
 import pytest
 from support import gantry as commands
 from support import wire
+from support.codes import SEND_MESSAGE_V2
 from support.init_groups import Group
 from support.scaler_calls import Scaler
 
-SEND = 310
 THRESHOLD = 1000
 FILTERS = {"tag": ("TAG", "paid"), "sql": ("SQL92", "TAGS = 'paid'")}
 
@@ -36,7 +36,7 @@ class Traffic(threading.Thread):
                 for index in range(20):
                     tag = "paid" if index < self.own else "other"
                     fields = dict(a="p", b=self.topic, c="TBW102", d="1", e="0", f="0", g="1", h="0")
-                    assert connection.call(SEND, fields | {"i": f"TAGS\x01{tag}\x02"}, b"x").code == 0
+                    assert connection.call(SEND_MESSAGE_V2, fields | {"i": f"TAGS\x01{tag}\x02"}, b"x").code == 0
                 self.sent += 20
                 self.group.commit(self.topic, self.sent)
 

@@ -7,10 +7,20 @@ import uuid
 
 import pytest
 from support import gantry, java, ports, wire
+from support.codes import (
+    CHECK_CLIENT_CONFIG,
+    GET_CONSUMER_CONNECTION_LIST,
+    GET_MAX_OFFSET,
+    GET_ROUTEINFO_BY_TOPIC,
+    HEART_BEAT,
+    PULL_MESSAGE,
+    SEND_MESSAGE,
+    SEND_REPLY_MESSAGE,
+    UPDATE_AND_CREATE_TOPIC,
+    VIEW_BROKER_STATS_DATA,
+)
 from support.servers import gantry_running, java_running
 
-SEND, PULL, CREATE_TOPIC, MAX_OFFSET, HEARTBEAT = 10, 11, 17, 30, 34
-CHECK_FILTER, ROUTE, CONNECTIONS, STATS, REPLY = 46, 105, 203, 315, 324
 PARSE_FAILED = 23
 RESULTS = {"request": "pong", "sql": "[m3, m5]", "invalid-sql": "23", "light-queue": "boxed at 0", "recall": "[kept]"}
 LONG = pytest.mark.long
@@ -37,12 +47,14 @@ def either(request):
 def new_topic(server):
     topic = server.name("features")
     fields = {"topic": topic, "defaultTopic": "TBW102", "readQueueNums": "1", "writeQueueNums": "1", "perm": "6"}
-    assert server.request(CREATE_TOPIC, {**fields, "topicFilterType": "SINGLE_TAG", "order": "false"}).code == 0
-    wire.wait_until(lambda: wire.call(server.namesrv, ROUTE, {"topic": topic}).code == 0, 30, "route")
+    assert (
+        server.request(UPDATE_AND_CREATE_TOPIC, {**fields, "topicFilterType": "SINGLE_TAG", "order": "false"}).code == 0
+    )
+    wire.wait_until(lambda: wire.call(server.namesrv, GET_ROUTEINFO_BY_TOPIC, {"topic": topic}).code == 0, 30, "route")
     return topic
 
 
-def send(server, topic, properties, code=SEND):
+def send(server, topic, properties, code=SEND_MESSAGE):
     """Writes booleans as the C++ client does."""
     properties = {**properties, "UNIQ_KEY": uuid.uuid4().hex}
     fields = dict.fromkeys(["queueId", "sysFlag", "bornTimestamp", "flag", "unitMode", "batch"], "0")
@@ -55,7 +67,7 @@ def topic_with(server, messages):
     topic = new_topic(server)
     for properties in messages:
         assert send(server, topic, properties).code == 0
-    wire.wait_until(lambda: server.queue_sum(MAX_OFFSET, topic, queues=1) == len(messages), 30, "indexed messages")
+    wire.wait_until(lambda: server.queue_sum(GET_MAX_OFFSET, topic, queues=1) == len(messages), 30, "indexed messages")
     return topic
 
 
@@ -63,11 +75,11 @@ def select(connection, topic, expression):
     """The offsets that pass the filter, or None if it is rejected."""
     subscription = {"topic": topic, "expressionType": "SQL92", "subString": expression}
     check = json.dumps({"clientId": "c", "group": "g", "subscriptionData": subscription}).encode()
-    if connection.call(CHECK_FILTER, {}, check).code == PARSE_FAILED:
+    if connection.call(CHECK_CLIENT_CONFIG, {}, check).code == PARSE_FAILED:
         return None
     fields = dict.fromkeys(["queueId", "queueOffset", "commitOffset", "suspendTimeoutMillis", "subVersion"], "0")
     fields |= {"consumerGroup": "g", "topic": topic, "maxMsgNums": "32", "sysFlag": "4"}
-    response = connection.call(PULL, {**fields, "expressionType": "SQL92", "subscription": expression})
+    response = connection.call(PULL_MESSAGE, {**fields, "expressionType": "SQL92", "subscription": expression})
     return [struct.unpack_from(">q", record, 20)[0] for record in wire.records(response.body)]
 
 
@@ -124,15 +136,15 @@ def test_random_filters_select_what_apache_selects(embedded, apache):
 
 def test_a_reply_without_a_connected_requester_fails(either):
     for properties in [{}, {"REPLY_TO_CLIENT": "nobody"}]:
-        assert send(either, "DefaultCluster_REPLY_TOPIC", properties, REPLY).code == 1
+        assert send(either, "DefaultCluster_REPLY_TOPIC", properties, SEND_REPLY_MESSAGE).code == 1
 
 
 def test_heartbeats_can_give_enums_by_ordinal(either):
     consumer = {"groupName": "cpp", "consumeType": 1, "messageModel": 1, "consumeFromWhere": 4}
     with wire.Connection(either.broker) as connection:
         heartbeat = json.dumps({"clientID": "c", "consumerDataSet": [consumer]}).encode()
-        assert connection.call(HEARTBEAT, {}, heartbeat).code == 0
-        group = json.loads(connection.call(CONNECTIONS, {"consumerGroup": "cpp"}).body)
+        assert connection.call(HEART_BEAT, {}, heartbeat).code == 0
+        group = json.loads(connection.call(GET_CONSUMER_CONNECTION_LIST, {"consumerGroup": "cpp"}).body)
     assert group["consumeType"] == "CONSUME_PASSIVELY"
     assert group["messageModel"] == "CLUSTERING"
     assert group["consumeFromWhere"] == "CONSUME_FROM_FIRST_OFFSET"
@@ -144,7 +156,10 @@ def test_statistics_count_stored_and_delivered_messages(embedded):
         assert select(connection, topic, "n >= 3") == [3, 4]
     for name, key, count in [("TOPIC_PUT_NUMS", topic, 5), ("GROUP_GET_NUMS", f"{topic}@g", 2)]:
         assert (
-            json.loads(embedded.request(STATS, {"statsName": name, "statsKey": key}).body)["statsDay"]["sum"] == count
+            json.loads(embedded.request(VIEW_BROKER_STATS_DATA, {"statsName": name, "statsKey": key}).body)["statsDay"][
+                "sum"
+            ]
+            == count
         )
 
 
@@ -152,6 +167,6 @@ def test_routes_have_the_advertised_port(binary, tmp_path):
     address = f"localhost:{ports.free(1)}"
     broker = gantry.Broker(binary, tmp_path, "--advertise", address)
     try:
-        assert f'"{address}"' in wire.call(broker.namesrv, ROUTE, {"topic": "TBW102"}).body.decode()
+        assert f'"{address}"' in wire.call(broker.namesrv, GET_ROUTEINFO_BY_TOPIC, {"topic": "TBW102"}).body.decode()
     finally:
         broker.stop()

@@ -3,8 +3,7 @@
 import struct
 
 from support import grpc_servers, wire
-
-SEND = 10
+from support.codes import PULL_MESSAGE, SEND_MESSAGE
 
 
 def test_each_message_is_stored_and_the_broker_warns(tmp_path):
@@ -16,10 +15,10 @@ def test_each_message_is_stored_and_the_broker_warns(tmp_path):
     fields = {"producerGroup": "g", "topic": "t", "defaultTopic": "TBW102", "defaultTopicQueueNums": "4"}
     fields |= {"queueId": "0", "sysFlag": "0", "flag": "0", "bornTimestamp": "1", "batch": "1", "unitMode": "0"}
     with grpc_servers.embedded(tmp_path) as server:
-        assert wire.call(server.brokers["broker-a"], SEND, fields, b"".join(entries)).code == 0
+        assert wire.call(server.brokers["broker-a"], SEND_MESSAGE, fields, b"".join(entries)).code == 0
         pull = {"consumerGroup": "g", "topic": "t", "queueId": "0", "queueOffset": "0", "maxMsgNums": "32"}
         pull |= {"sysFlag": "4", "commitOffset": "0", "suspendTimeoutMillis": "0", "subscription": "*"}
-        pulled = wire.call(server.brokers["broker-a"], 11, pull | {"subVersion": "0"})
+        pulled = wire.call(server.brokers["broker-a"], PULL_MESSAGE, pull | {"subVersion": "0"})
     assert pulled.fields["nextBeginOffset"] == "2"
     assert [pulled.body.count(b"\0\0\0\5" + body + b"\1t") for body in (b"body0", b"body1")] == [1, 1]
     assert "send its messages one by one" in server.process.tail()

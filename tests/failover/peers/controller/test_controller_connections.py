@@ -8,6 +8,7 @@ from pathlib import Path
 
 import pytest
 from support import gantry, ports, replicas, wire
+from support.codes import GANTRY_CONTROLLER_SNAPSHOT
 from support.controller_node import ControllerNode
 
 FILES_MAX = resource.getrlimit(resource.RLIMIT_NOFILE)[1]
@@ -56,4 +57,4 @@ def test_brokers_leave_descriptors_for_the_log(tmp_path: Path) -> None:
         operator = stack.enter_context(wire.Connection(node.address, 30))
         assert operator.call(replicas.METADATA).code == 0
         assert 950 < admitted(stack, node, 1_100) < 960  # A few connections were open before.
-        assert operator.call(19_013).code == 0, "a snapshot needs new files"
+        assert operator.call(GANTRY_CONTROLLER_SNAPSHOT).code == 0, "a snapshot needs new files"

@@ -8,10 +8,21 @@ import urllib.request
 
 import pytest
 from support import gantry, ports, wire
+from support.codes import (
+    BROKER_HEARTBEAT,
+    CLEAN_BROKER_DATA,
+    CONTROLLER_APPLY_BROKER_ID,
+    CONTROLLER_BROKER_NEED_TO_BE_REGISTERED,
+    CONTROLLER_INVALID_REQUEST,
+    CONTROLLER_REGISTER_BROKER,
+    GANTRY_CONTROLLER_IMPORT,
+    GET_CONTROLLER_CONFIG,
+    NO_PERMISSION,
+    UPDATE_CONTROLLER_CONFIG,
+)
 from support.controller_node import ControllerNode
 from support.process import Process
 
-HEARTBEAT, REGISTER, UPDATE_CONFIG, GET_CONFIG, CLEAN, APPLY_ID, IMPORT = 904, 1003, 1009, 1010, 1011, 1013, 19020
 SET = {"clusterName": "Shop", "brokerName": "broker-a"}
 
 
@@ -46,7 +57,7 @@ def get(http, path):
 
 def apply_for_id(node, broker_id, names=SET):
     fields = {**names, "appliedBrokerId": str(broker_id), "registerCheckCode": f"127.0.0.1:1;{broker_id}"}
-    return wire.call(node.address, APPLY_ID, fields)
+    return wire.call(node.address, CONTROLLER_APPLY_BROKER_ID, fields)
 
 
 @pytest.mark.parametrize("folder, kind", [("dledger-a", "DLedger"), ("raft_meta", "JRaft")])
@@ -63,7 +74,12 @@ def test_java_data_is_reported_until_it_is_imported(tmp_path, folder, kind):
         assert node.doctor()[0] == 1
 
         # A restarted broker is refused and sends no heartbeats. A new one must not take over its set.
-        assert wire.call(node.address, REGISTER, {**SET, "brokerId": "1", "brokerAddress": "127.0.0.1:1"}).code == 2010
+        assert (
+            wire.call(
+                node.address, CONTROLLER_REGISTER_BROKER, {**SET, "brokerId": "1", "brokerAddress": "127.0.0.1:1"}
+            ).code
+            == CONTROLLER_BROKER_NEED_TO_BE_REGISTERED
+        )
         node.wait_for_status(lambda status: status["unknown_brokers"] == 1, "the refused broker")
         assert "second master" in apply_for_id(node, 1).remark
 
@@ -77,7 +93,7 @@ def test_java_data_is_reported_until_it_is_imported(tmp_path, folder, kind):
             "in_sync": [1],
             "replicas": [{"id": 1, "address": "127.0.0.1:1"}],
         }
-        wire.call(node.address, IMPORT, body=json.dumps({"sets": [imported]}).encode())
+        wire.call(node.address, GANTRY_CONTROLLER_IMPORT, body=json.dumps({"sets": [imported]}).encode())
         node.wait_for_status(lambda status: not status["alerts"], "no alert")
         assert apply_for_id(node, 2).code == 0
 
@@ -86,7 +102,7 @@ def test_live_broker_of_an_unknown_set_shows_everywhere(tmp_path):
     with running(tmp_path) as (node, http):
         with wire.Connection(node.address) as broker:
             broker.call(
-                HEARTBEAT,
+                BROKER_HEARTBEAT,
                 {
                     "clusterName": "Shop",
                     "brokerName": "two\nlines",
@@ -120,14 +136,18 @@ def test_broker_id_limit_is_announced_before_it_is_reached(tmp_path):
         assert "gantry_controller_sets_near_id_limit 1" in get(http, "/metrics")
         assert [apply_for_id(node, n, names).code for n in range(25, 34)] == [0] * 8 + [2005]
         node.wait_for_log("the limit of broker ids")
-        wire.call(node.address, CLEAN, {**names, "brokerControllerIdsToClean": "1;2", "isCleanLivingBroker": "true"})
+        wire.call(
+            node.address,
+            CLEAN_BROKER_DATA,
+            {**names, "brokerControllerIdsToClean": "1;2", "isCleanLivingBroker": "true"},
+        )
         assert apply_for_id(node, 33, names).code == 0
 
 
 def test_old_broker_is_told_the_minimum_version(tmp_path):
     with running(tmp_path) as (node, _):
-        response = wire.call(node.address, REGISTER, {**SET, "brokerAddress": "127.0.0.1:1"})
-        assert response.code == 2005 and "5.1.1 or later" in response.remark
+        response = wire.call(node.address, CONTROLLER_REGISTER_BROKER, {**SET, "brokerAddress": "127.0.0.1:1"})
+        assert response.code == CONTROLLER_INVALID_REQUEST and "5.1.1 or later" in response.remark
         assert "broker-a" in node.wait_for_log("5.1.1 or later")
 
 
@@ -142,14 +162,17 @@ def test_tls_on_a_plain_port_is_named(tmp_path):
 
 def test_first_name_of_the_black_list_cannot_be_changed(tmp_path):
     with running(tmp_path, "configBlackList=enableElectUncleanMaster") as (node, _):
-        assert wire.call(node.address, UPDATE_CONFIG, body=b"enableElectUncleanMaster=true").code == 16
-        assert b"enableElectUncleanMaster=false" in wire.call(node.address, GET_CONFIG).body
+        assert (
+            wire.call(node.address, UPDATE_CONTROLLER_CONFIG, body=b"enableElectUncleanMaster=true").code
+            == NO_PERMISSION
+        )
+        assert b"enableElectUncleanMaster=false" in wire.call(node.address, GET_CONTROLLER_CONFIG).body
 
 
 def test_wildcard_bind_address_listens_on_all_interfaces(tmp_path):
     with running(tmp_path, "bindAddress=0.0.0.0") as (node, _):
         node.wait_for_log("listening on all interfaces")
-        assert wire.call(node.address.replace("127.0.0.1", "127.0.0.2"), GET_CONFIG).code == 0
+        assert wire.call(node.address.replace("127.0.0.1", "127.0.0.2"), GET_CONTROLLER_CONFIG).code == 0
 
 
 def test_import_keeps_sets_that_a_restarted_name_server_has_forgotten(tmp_path):

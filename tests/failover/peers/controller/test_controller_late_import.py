@@ -5,6 +5,7 @@ import shlex
 
 import pytest
 from support import gantry, replicas, wire
+from support.codes import GET_ALL_TOPIC_CONFIG
 from support.controller_node import ControllerNode
 from support.process import Process
 
@@ -17,7 +18,11 @@ def send_messages(namesrv, brokers):
     """Stores 50 messages and returns the options that name their topic."""
     topic = ["--namesrv", namesrv, "--topic", "kept"]
     wire.wait_until(lambda: succeeds("topic", "create", *topic, "--queues", "1"), 60, "the topic")
-    wire.wait_until(lambda: all(b'"kept"' in wire.call(b.address, 21).body for b in brokers), 60, "its replication")
+    wire.wait_until(
+        lambda: all(b'"kept"' in wire.call(b.address, GET_ALL_TOPIC_CONFIG).body for b in brokers),
+        60,
+        "its replication",
+    )
     gantry.command("send", *topic, "--count", "50")
     return topic
 
@@ -84,7 +89,9 @@ def test_registering_brokers_again_keeps_the_messages(peer, tmp_path):
             (slave.directory / "store").rename(slave.directory / "old-store")
             slave.start()
             replicas.wait_for_state(old.list, lambda state: len(state["in_sync"]) == 2, 180, "both in sync")
-            wire.wait_until(lambda: b'"kept"' in wire.call(slave.address, 21).body, 60, "the topic on the slave")
+            wire.wait_until(
+                lambda: b'"kept"' in wire.call(slave.address, GET_ALL_TOPIC_CONFIG).body, 60, "the topic on the slave"
+            )
             master.kill()
             replicas.wait_for_state(old.list, lambda state: state["address"] == slave.address, 60, "a new master")
             messages = gantry.lines("consume", *topic, "--group", "g", "--mode", "pull", "--count", "50", timeout_s=120)

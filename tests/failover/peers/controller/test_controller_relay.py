@@ -6,6 +6,7 @@ import time
 
 import pytest
 from support import gantry, java, ports, replicas, wire
+from support.codes import GET_BROKER_CONFIG
 from support.controller_node import ControllerNode
 
 HEARTBEAT_TIMEOUT_S = 10
@@ -64,7 +65,9 @@ def fail_over(leader, brokers, fault):
     slave = next(broker for broker in brokers if broker is not master)
     fault(master)
     replicas.wait_for_state([leader.address], lambda state: state["address"] == slave.address, 60, "a new master")
-    wire.wait_until(lambda: b"brokerRole=SYNC_MASTER" in wire.call(slave.address, 26).body, 60, "the role change")
+    wire.wait_until(
+        lambda: b"brokerRole=SYNC_MASTER" in wire.call(slave.address, GET_BROKER_CONFIG).body, 60, "the role change"
+    )
     return master
 
 

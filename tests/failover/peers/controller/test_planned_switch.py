@@ -6,9 +6,9 @@ import time
 
 import pytest
 from support import gantry, netns, replica_cluster, replica_faults, replica_metadata, replicas, wire
+from support.codes import GET_BROKER_CONFIG
 
 pytestmark = [pytest.mark.long, pytest.mark.seconds(900)]
-GET_BROKER_CONFIG = 26
 
 
 def start_cluster(directory, **options):

@@ -8,21 +8,20 @@ import pytest
 import yaml
 from istio_mesh import GATEWAYS, NAMESRV, identity
 from support import acl, gantry, grpc_calls, grpc_clients, java, netns, wire
-from support.acl import NO_PERMISSION
+from support.codes import GET_ROUTEINFO_BY_TOPIC, NO_PERMISSION, SEND_MESSAGE_V2
 from support.process import Process
 
 pytestmark = pytest.mark.long
-SEND, ROUTE = 310, 105
 GATEWAY, CANARY = (f"{name}.{GATEWAYS}.svc" for name in ("gateway", "canary"))
 GRPC_SNIFFED, GRPC_DECLARED = "proxy.rocketmq.svc:8081", "proxy.rocketmq.svc:8082"
 
 
 def send(pod, address, topic="orders"):
-    return pod.call(address, SEND, acl.send_fields(topic), b"x")
+    return pod.call(address, SEND_MESSAGE_V2, acl.send_fields(topic), b"x")
 
 
 def broker_address(pod, namesrv):
-    response = pod.call(namesrv, ROUTE, {"topic": "orders"})
+    response = pod.call(namesrv, GET_ROUTEINFO_BY_TOPIC, {"topic": "orders"})
     assert response.code == 0, response.remark
     return re.search(r'"brokerAddrs":\{"?0"?:"([^"]+)"', response.body.decode())[1]
 
@@ -77,7 +76,7 @@ def forge(pod, address):
     """Sends with a PROXY header that claims an allowed identity. The connection must close without a response."""
     with pod.machine, pytest.raises(ConnectionError), wire.Connection(address) as connection:
         connection.socket.sendall(
-            acl.proxy_header(identity("billing")) + wire.request(SEND, acl.send_fields("orders"), b"x")
+            acl.proxy_header(identity("billing")) + wire.request(SEND_MESSAGE_V2, acl.send_fields("orders"), b"x")
         )
         connection.receive()
 

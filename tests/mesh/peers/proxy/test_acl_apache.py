@@ -8,7 +8,20 @@ import uuid
 import pytest
 from acl_layouts import *  # noqa: F403
 from support import acl, gantry, grpc_calls, grpc_clients, grpc_servers, wire
-from support.acl import ADMIN, NO_PERMISSION, entry
+from support.acl import ADMIN, entry
+from support.codes import (
+    AUTH_DELETE_ACL,
+    CONSUMER_SEND_MSG_BACK,
+    END_TRANSACTION,
+    GET_BROKER_CLUSTER_INFO,
+    GET_MAX_OFFSET,
+    GET_ROUTEINFO_BY_TOPIC,
+    HEART_BEAT,
+    NO_PERMISSION,
+    PULL_MESSAGE,
+    SEND_MESSAGE_V2,
+    VIEW_MESSAGE_BY_ID,
+)
 from support.grpc_calls import OK
 from support.process import Process
 
@@ -45,7 +58,7 @@ def test_source_addresses_are_the_clients(layout):
             acl.relay(layout.proxy.address, "127.0.0.9") as address,
             acl.relay(layout.proxy.endpoint, "127.0.0.9") as endpoint,
         ):
-            remoting = wire.call(address, 310, acl.send_fields(topic), b"x", 30, user)
+            remoting = wire.call(address, SEND_MESSAGE_V2, acl.send_fields(topic), b"x", 30, user)
             with contextlib.closing(grpc_calls.Client(endpoint, user=user)) as client:
                 assert (remoting.code, client.try_send(topic, b"x").status.code) == codes
 
@@ -60,7 +73,7 @@ def hold_messages(layout, proxy):
     for topic in topics:
         other.send(topic, b"x")
         held += consumer.collect(topic, group, 1, acknowledge=False, push_from=("broker-a", 0))
-    layout.server.admin(acl.DELETE_ACL, {"subject": f"User:{user[0]}", "resource": f"Topic:{topics[0]}"})
+    layout.server.admin(AUTH_DELETE_ACL, {"subject": f"User:{user[0]}", "resource": f"Topic:{topics[0]}"})
     return topics, group, consumer, other, held
 
 
@@ -83,7 +96,7 @@ def test_a_long_poll_returns_nothing_after_its_permission_has_ended(stores):
         consumer, other = (grpc_calls.Client(proxy.endpoint, user=key) for key in (user, ADMIN))
         assert consumer.receive(topic, group) == []
         poll = consumer.start_receive(topic, group, wait_s=20)
-        stores.server.admin(acl.DELETE_ACL, {"subject": f"User:{user[0]}"})
+        stores.server.admin(AUTH_DELETE_ACL, {"subject": f"User:{user[0]}"})
         wire.wait_until(lambda: consumer.route(topic).status.code == 40300, 60, "the revocation")
         other.send(topic, b"x")
         assert [response for response in poll if response.HasField("message")] == []
@@ -97,7 +110,7 @@ def test_a_wildcard_reads_no_denied_topic_through_a_system_topic(stores):
     client = grpc_calls.Client(stores.proxy.endpoint, user=user)
     for topic in "payroll", "SCHEDULE_TOPIC_XXXX", "rmq_sys_wheel_timer", "RMQ_SYS_TRANS_HALF_TOPIC", "%RETRY%hr":
         pull = {"topic": topic, "consumerGroup": group, "queueId": "0", "bname": "broker-a"}
-        codes = next(client.start_receive(topic, group)).status.code, stores.proxy.call(user, 11, pull).code
+        codes = next(client.start_receive(topic, group)).status.code, stores.proxy.call(user, PULL_MESSAGE, pull).code
         assert codes == (40300, NO_PERMISSION), topic
 
 
@@ -120,15 +133,17 @@ def test_an_offset_gives_no_access_to_another_topics_message(layout):
             "receipt_handle": f"0 1 1 0 0 broker-a 0 0 {offset}",
         }
         return (
-            proxy.call(user, 33, {"topic": topic, "offset": str(offset)}).code,
-            proxy.call(user, 36, back).code,
+            proxy.call(user, VIEW_MESSAGE_BY_ID, {"topic": topic, "offset": str(offset)}).code,
+            proxy.call(user, CONSUMER_SEND_MSG_BACK, back).code,
             client.call("ForwardMessageToDeadLetterQueue", **names).status.code,
         )
 
     assert codes(foreign) == (NO_PERMISSION, NO_PERMISSION, 40300)
     assert codes(own) == (0, 0, OK)
     dead_letters = {"topic": f"%DLQ%{group}", "queueId": "0", "bname": "broker-a"}
-    assert wire.wait_until(lambda: int(proxy.call(ADMIN, 30, dead_letters).fields["offset"]) == 2, 30, "2 dead letters")
+    assert wire.wait_until(
+        lambda: int(proxy.call(ADMIN, GET_MAX_OFFSET, dead_letters).fields["offset"]) == 2, 30, "2 dead letters"
+    )
 
 
 @pytest.mark.long
@@ -137,22 +152,26 @@ def test_a_transaction_belongs_to_the_publishers_of_its_topic(layout):
     properties = f"TRAN_MSG\x01true\x02PGROUP\x01{topic}\x02UNIQ_KEY\x01{uuid.uuid4().hex}\x02"
     heartbeat = json.dumps({"clientID": "c", "producerDataSet": [{"groupName": topic}]}).encode()
     with wire.Connection(layout.proxy.address, 30) as bystander:
-        assert bystander.call(310, wire.signed(acl.send_fields(other_topic), b"x", *other), b"x").code == 0
-        assert bystander.call(34, wire.signed({}, heartbeat, *other), heartbeat).code == 0
+        assert bystander.call(SEND_MESSAGE_V2, wire.signed(acl.send_fields(other_topic), b"x", *other), b"x").code == 0
+        assert bystander.call(HEART_BEAT, wire.signed({}, heartbeat, *other), heartbeat).code == 0
         denials = layout.proxy.get("/metrics").split('denied_total{reason="forbidden"}')[1].split()[0]
         half = layout.proxy.call(
             owner,
-            310,
+            SEND_MESSAGE_V2,
             acl.send_fields(topic, topic, properties) | {"f": "4", "g": str(int(time.time() * 1000))},
             b"private",
         )
         wire.wait_until(lambda: f'"forbidden"}} {denials}\n' not in layout.proxy.get("/metrics"), 60, "a check")
-        bystander.socket.sendall(wire.request(106, wire.signed({}, b"", *other)))
+        bystander.socket.sendall(wire.request(GET_BROKER_CLUSTER_INFO, wire.signed({}, b"", *other)))
         assert bystander.next_frame().is_response
     end = {"producerGroup": topic, "tranStateTableOffset": half.fields["queueOffset"], "commitOrRollback": "8"}
     end |= {"commitLogOffset": str(stored_offset(half)), "msgId": "0", "bname": "broker-a"}
     ends = (other, end), (other, end | {"topic": other_topic}), (owner, end)
-    assert [layout.proxy.call(user, 37, fields).code for user, fields in ends] == [NO_PERMISSION, NO_PERMISSION, 0]
+    assert [layout.proxy.call(user, END_TRANSACTION, fields).code for user, fields in ends] == [
+        NO_PERMISSION,
+        NO_PERMISSION,
+        0,
+    ]
 
 
 def test_doctor_reports_the_layout(stores, checks):
@@ -195,7 +214,7 @@ def test_a_workload_needs_no_key(layout, driver):
             driver.run("send", n=6, **where)
             got = driver.run("consume", group=group, mode="push", n=6, fail="once", delay_level=1, **where)
             assert len(got["messages"]) == 12
-            assert wire.call(address, 310, acl.send_fields("payroll"), b"x").code == NO_PERMISSION
+            assert wire.call(address, SEND_MESSAGE_V2, acl.send_fields("payroll"), b"x").code == NO_PERMISSION
             with acl.relay(proxy.endpoint, "127.0.0.6", acl.proxy_header(identity)) as endpoint:
                 with contextlib.closing(grpc_calls.Client(endpoint)) as client:
                     assert [client.try_send(it, b"x").status.code for it in (topic, "payroll")] == [OK, 40300]
@@ -241,7 +260,9 @@ def test_a_stock_grpc_client_retries_and_dead_letters_without_a_denial(layout, t
         try:
             client.wait_for(lambda it: "attempt 2" in it.out, 200, "the retry")
             route = {"topic": f"%DLQ%{group}"}
-            wire.wait_until(lambda: wire.call(layout.server.namesrv, 105, route).code == 0, 200, "a dead letter")
+            wire.wait_until(
+                lambda: wire.call(layout.server.namesrv, GET_ROUTEINFO_BY_TOPIC, route).code == 0, 200, "a dead letter"
+            )
         finally:
             client.kill()
         assert "denied" not in proxy.log()

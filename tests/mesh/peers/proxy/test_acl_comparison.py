@@ -12,7 +12,15 @@ import grpc
 import pytest
 from acl_layouts import *  # noqa: F403
 from support import acl, grpc_calls, java, ports, wire
-from support.acl import ADMIN, NO_PERMISSION, entry
+from support.acl import ADMIN, entry
+from support.codes import (
+    AUTH_DELETE_ACL,
+    AUTH_DELETE_USER,
+    AUTH_LIST_USER,
+    AUTH_UPDATE_USER,
+    GET_ROUTEINFO_BY_TOPIC,
+    NO_PERMISSION,
+)
 from support.process import Process
 
 pytestmark = pytest.mark.seconds(600)
@@ -237,10 +245,10 @@ def test_grpc_calls_get_apaches_decisions(populated, apache_proxy):
 @pytest.mark.long
 def test_a_revocation_reaches_both_proxies(populated, apache_proxy):
     changes = {
-        "policy-deleted": lambda name: (acl.DELETE_ACL, {"subject": f"User:{name}"}),
-        "user-deleted": lambda name: (acl.DELETE_USER, {"username": name}),
+        "policy-deleted": lambda name: (AUTH_DELETE_ACL, {"subject": f"User:{name}"}),
+        "user-deleted": lambda name: (AUTH_DELETE_USER, {"username": name}),
         "user-disabled": lambda name: (
-            acl.UPDATE_USER,
+            AUTH_UPDATE_USER,
             {"username": name},
             json.dumps(acl.user_info(name, userStatus="disable")).encode(),
         ),
@@ -251,7 +259,7 @@ def test_a_revocation_reaches_both_proxies(populated, apache_proxy):
         found = set()
         for address, endpoint in apache_proxy, (populated.proxy.address, populated.proxy.endpoint):
             for user in users:
-                found.add(wire.call(address, 105, {"topic": "orders"}, b"", 60, user).code == 0)
+                found.add(wire.call(address, GET_ROUTEINFO_BY_TOPIC, {"topic": "orders"}, b"", 60, user).code == 0)
                 with contextlib.closing(grpc_calls.Client(endpoint, user=user)) as client:
                     status = first_status(client.start_receive("orders", "billing", wait_s=0.01, broker="broker-a"))
                     found.add(status not in (40100, 40300))
@@ -324,14 +332,14 @@ def test_conflicting_entries_are_ranked_as_by_apache(populated, apache_proxy):
 
     def verdicts(address):
         routes = {
-            (user[0], topic): wire.call(address, 105, {"topic": topic}, b"", 60, user)
+            (user[0], topic): wire.call(address, GET_ROUTEINFO_BY_TOPIC, {"topic": topic}, b"", 60, user)
             for user in users
             for topic in TOPICS
         }
         return {case: response.code == 0 for case, response in routes.items()}
 
     # Until it has listed them, the proxy looks up only a few new names in a second.
-    count = len(json.loads(wire.call(populated.server.brokers["broker-a"], acl.LIST_USER).body))
+    count = len(json.loads(wire.call(populated.server.brokers["broker-a"], AUTH_LIST_USER).body))
     wire.wait_until(lambda: f"gantry_proxy_acl_users {count}\n" in populated.proxy.get("/metrics"), 60, "the list")
     # Before 5.4.0, Apache can let an Allow win over a more specific Deny.
     compare(verdicts(apache_proxy[0]), verdicts(populated.proxy.address), lambda *_: populated.version == "5.3.3")

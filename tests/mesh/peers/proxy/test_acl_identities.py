@@ -5,7 +5,8 @@ import json
 
 import pytest
 from support import acl, gantry, grpc_calls, wire
-from support.acl import NO_PERMISSION, entry
+from support.acl import entry
+from support.codes import NO_PERMISSION, SEND_MESSAGE_V2
 
 ENVOY = "127.0.0.6"
 BILLING, AUDIT, STRANGER = (f"spiffe://cluster.local/ns/shop/sa/{name}" for name in ("billing", "audit", "stranger"))
@@ -31,7 +32,7 @@ def codes(proxy, header, topic, user=None, client_id="c"):
     with acl.relay(proxy.address, ENVOY, header) as address, acl.relay(proxy.endpoint, ENVOY, header) as endpoint:
         with contextlib.closing(grpc_calls.Client(endpoint, user=user)) as client:
             client.metadata[0] = "x-mq-client-id", client_id
-            remoting = wire.call(address, 310, acl.send_fields(topic), b"x", 30, user)
+            remoting = wire.call(address, SEND_MESSAGE_V2, acl.send_fields(topic), b"x", 30, user)
             return remoting.code, client.try_send(topic, b"x").status.code
 
 
@@ -57,7 +58,7 @@ def test_a_connection_without_a_known_identity_is_denied(proxy, broker, identiti
 def test_a_clients_own_header_does_not_count(proxy, broker, source, first):
     header = first + acl.proxy_header(BILLING)
     with acl.relay(proxy.address, source, header) as address, pytest.raises(ConnectionError):
-        wire.call(address, 310, acl.send_fields("orders"), b"x")
+        wire.call(address, SEND_MESSAGE_V2, acl.send_fields("orders"), b"x")
     with acl.relay(proxy.endpoint, source, header) as endpoint, pytest.raises(grpc_calls.grpc.RpcError):
         grpc_calls.Client(endpoint).try_send("orders", b"x")
     assert broker.sends == 0
@@ -74,7 +75,7 @@ def test_routes_match_the_identity(broker, tmp_path):
         with acl.Proxy("--namesrv", broker.address, *options) as proxy:
             for identity, sends in (BILLING, (1, 0)), (AUDIT, (1, 1)):
                 with acl.relay(proxy.address, ENVOY, acl.proxy_header(identity)) as address:
-                    assert wire.call(address, 310, acl.send_fields("orders"), b"x").code == 0
+                    assert wire.call(address, SEND_MESSAGE_V2, acl.send_fields("orders"), b"x").code == 0
                 assert (broker.sends, canary.sends) == sends
 
 

@@ -6,7 +6,19 @@ import urllib.error
 
 import pytest
 from support import acl, gantry, grpc_calls, wire
-from support.acl import NO_PERMISSION, entry
+from support.acl import entry
+from support.codes import (
+    AUTH_GET_USER,
+    AUTH_LIST_USER,
+    GET_BROKER_CLUSTER_INFO,
+    GET_ROUTEINFO_BY_TOPIC,
+    LOCK_BATCH_MQ,
+    NO_PERMISSION,
+    NOTIFY_BROKER_ROLE_CHANGED,
+    PULL_MESSAGE,
+    QUERY_CONSUMER_OFFSET,
+    SEND_MESSAGE_V2,
+)
 
 UNAVAILABLE = 14
 QUICK = "--acl-refresh", "1s"
@@ -32,8 +44,8 @@ def checking(broker, *options):
 
 
 def wait_for_readings(broker, count):
-    target = broker.count(acl.LIST_USER) + count
-    wire.wait_until(lambda: broker.count(acl.LIST_USER) >= target, 60, f"{count} more readings")
+    target = broker.count(AUTH_LIST_USER) + count
+    wire.wait_until(lambda: broker.count(AUTH_LIST_USER) >= target, 60, f"{count} more readings")
 
 
 class Sender:
@@ -45,7 +57,7 @@ class Sender:
 
     def codes(self, topic="orders"):
         fields = wire.signed(acl.send_fields(topic), b"x", *self.user)
-        return self.connection.call(310, fields, b"x").code, self.grpc.try_send(topic, b"x").status.code
+        return self.connection.call(SEND_MESSAGE_V2, fields, b"x").code, self.grpc.try_send(topic, b"x").status.code
 
     def wait_for(self, codes):
         wire.wait_until(lambda: self.codes() == codes, 30, f"responses {codes}")
@@ -82,8 +94,8 @@ def test_a_new_user_works_at_once_and_each_name_is_looked_up_once(broker):
         assert Sender(proxy, broker.add("alice", entry("Topic:orders"))).codes() == SENT
         stranger = Sender(proxy, ("stranger", "guess"))
         assert {stranger.codes() for _ in range(50)} == {UNKNOWN}
-        asked = [request.fields["username"] for request in broker.requests if request.code == acl.GET_USER]
-        assert (asked, broker.count(acl.LIST_USER)) == ([acl.ADMIN[0], "alice", "stranger"], 1)
+        asked = [request.fields["username"] for request in broker.requests if request.code == AUTH_GET_USER]
+        assert (asked, broker.count(AUTH_LIST_USER)) == ([acl.ADMIN[0], "alice", "stranger"], 1)
 
 
 def test_unknown_names_cause_few_lookups_and_keep_no_user_out(broker):
@@ -93,10 +105,10 @@ def test_unknown_names_cause_few_lookups_and_keep_no_user_out(broker):
         for user in users:
             for n in range(100):
                 fields = wire.signed(acl.send_fields("orders"), b"x", f"{user[0]}-{n}", "guess")
-                assert flood.call(310, fields, b"x").code == NO_PERMISSION
+                assert flood.call(SEND_MESSAGE_V2, fields, b"x").code == NO_PERMISSION
             assert proxy.send(user, "orders").code == 0
         allowed = UNLISTED_PER_SECOND * (time.monotonic() - started + 1)
-    assert broker.count(acl.GET_USER) <= len(users) + allowed
+    assert broker.count(AUTH_GET_USER) <= len(users) + allowed
 
 
 def test_an_idle_user_is_not_refreshed_but_read_before_its_next_request(broker):
@@ -104,15 +116,17 @@ def test_an_idle_user_is_not_refreshed_but_read_before_its_next_request(broker):
     with checking(broker, *QUICK) as proxy:
         assert proxy.send(alice, "orders").code == 0
         wait_for_readings(broker, 4)
-        lookups = broker.count(acl.GET_USER)
+        lookups = broker.count(AUTH_GET_USER)
         broker.add("alice", entry("Topic:orders", decision="Deny"))
         wait_for_readings(broker, 2)
-        assert (broker.count(acl.GET_USER), proxy.send(alice, "orders").code) == (lookups, NO_PERMISSION)
+        assert (broker.count(AUTH_GET_USER), proxy.send(alice, "orders").code) == (lookups, NO_PERMISSION)
 
 
 def test_users_can_share_a_connection(broker):
     users = [broker.add(f"user-{n}", entry("Topic:orders")) for n in range(5)]
-    requests = (wire.request(310, wire.signed(acl.send_fields("orders"), b"x", *user), b"x") for user in users)
+    requests = (
+        wire.request(SEND_MESSAGE_V2, wire.signed(acl.send_fields("orders"), b"x", *user), b"x") for user in users
+    )
     with checking(broker) as proxy, wire.Connection(proxy.address, 30) as connection:
         connection.socket.sendall(b"".join(requests))
         assert [connection.receive().code for _ in users] == [0] * len(users)
@@ -124,11 +138,11 @@ def test_a_remoting_consumer_that_loses_its_permission_is_disconnected(broker, r
     pull = {"topic": "orders", "consumerGroup": "billing", "queueId": "0", "queueOffset": "0", "bname": "broker-a"}
     with checking(broker, *QUICK) as proxy, wire.Connection(proxy.address, 30) as consumer:
         producer = Sender(proxy, bob)
-        assert (consumer.call(11, wire.signed(pull, b"", *alice)).code, producer.codes()) == (0, SENT)
+        assert (consumer.call(PULL_MESSAGE, wire.signed(pull, b"", *alice)).code, producer.codes()) == (0, SENT)
         revoke(broker)
         with pytest.raises(ConnectionError):
             consumer.receive()
-        assert producer.connection.call(106, wire.signed({}, b"", *bob)).code == 0
+        assert producer.connection.call(GET_BROKER_CLUSTER_INFO, wire.signed({}, b"", *bob)).code == 0
 
 
 def test_every_request_needs_its_own_signature(broker):
@@ -136,7 +150,7 @@ def test_every_request_needs_its_own_signature(broker):
     with checking(broker) as proxy, wire.Connection(proxy.address) as connection:
         signed = wire.signed(acl.send_fields("orders"), b"x", *alice)
         requests = (signed, b"x"), (signed, b"y"), (signed | {"e": "1"}, b"x"), (acl.send_fields("orders"), b"x")
-        assert [connection.call(310, *request).code for request in requests] == [0] + [NO_PERMISSION] * 3
+        assert [connection.call(SEND_MESSAGE_V2, *request).code for request in requests] == [0] + [NO_PERMISSION] * 3
         assert broker.sends == 1
 
 
@@ -172,7 +186,7 @@ def test_brokers_that_disagree_must_all_allow(broker, second):
 
 
 def send_to(proxy, user, name):
-    return proxy.call(user, 310, acl.send_fields("orders") | {"n": name}, b"x").code
+    return proxy.call(user, SEND_MESSAGE_V2, acl.send_fields("orders") | {"n": name}, b"x").code
 
 
 def test_a_brokers_gaps_affect_only_requests_to_that_broker(broker, second):
@@ -183,7 +197,7 @@ def test_a_brokers_gaps_affect_only_requests_to_that_broker(broker, second):
         assert [send_to(proxy, older, name) for name in ("broker-a", "broker-b")] == [0, NO_PERMISSION]
         sender = Sender(proxy, older)
         assert ({sender.codes() for _ in range(4)}, second.sends) == ({SENT}, 0)
-        routes = [proxy.call(user, 105, {"topic": "orders"}).body for user in (older, newer)]
+        routes = [proxy.call(user, GET_ROUTEINFO_BY_TOPIC, {"topic": "orders"}).body for user in (older, newer)]
         assert [b"broker-b" in route for route in routes] == [False, True]
         second.add("older", entry("Topic:orders"))
         wire.wait_until(lambda: send_to(proxy, older, "broker-b") == 0, 30, "a send to broker-b")
@@ -267,8 +281,10 @@ def test_a_policy_applies_to_the_renamed_group(broker):
     old, canary = allow("old", "billing"), allow("canary", "billing-canary")
     with checking(broker, "--consumer-group", "billing=billing-canary") as proxy:
         fields = {"topic": "orders", "consumerGroup": "billing", "queueId": "0", "bname": "broker-a"}
-        assert [proxy.call(user, 14, fields).code for user in (old, canary)] == [NO_PERMISSION, 0]
-        assert [it.fields["consumerGroup"] for it in broker.requests if it.code == 14] == ["billing-canary"]
+        assert [proxy.call(user, QUERY_CONSUMER_OFFSET, fields).code for user in (old, canary)] == [NO_PERMISSION, 0]
+        assert [it.fields["consumerGroup"] for it in broker.requests if it.code == QUERY_CONSUMER_OFFSET] == [
+            "billing-canary"
+        ]
         heartbeat = {"group": {"name": "billing"}, "client_type": "SIMPLE_CONSUMER"}
         clients = [grpc_calls.Client(proxy.endpoint, user=user) for user in (old, canary)]
         assert [client.call("Heartbeat", **heartbeat).status.code for client in clients] == [40300, 20000]
@@ -278,8 +294,8 @@ def test_brokers_get_only_the_names_that_were_checked(broker):
     alice = broker.add("alice", entry("Topic:orders"), entry("Group:billing"))
     body = {"clientId": "c", "consumerGroup": "billing", "consumer_group": "payroll", "mqSet": []}
     with checking(broker) as proxy:
-        assert proxy.call(alice, 41, {"bname": "broker-a"}, json.dumps(body).encode()).code == 0
-    (lock,) = (request for request in broker.requests if request.code == 41)
+        assert proxy.call(alice, LOCK_BATCH_MQ, {"bname": "broker-a"}, json.dumps(body).encode()).code == 0
+    (lock,) = (request for request in broker.requests if request.code == LOCK_BATCH_MQ)
     assert (b"billing" in lock.body, b"payroll" in lock.body) == (True, False)
 
 
@@ -289,8 +305,13 @@ def test_denials_are_logged_and_counted(broker, tmp_path):
         assert Sender(proxy, alice).codes("payroll") == FORBIDDEN
         assert Sender(proxy, (alice[0], "mistyped")).codes() == UNKNOWN
         assert proxy.send(alice, "orders").code == 0
-        assert "no access rule for request code 1008" in proxy.call(acl.ADMIN, 1008, {"bname": "broker-a"}).remark
-        assert proxy.call(alice, 105, {"topic": "TBW102"}).code == NO_PERMISSION  # It is not counted.
+        assert (
+            "no access rule for request code 1008"
+            in proxy.call(acl.ADMIN, NOTIFY_BROKER_ROLE_CHANGED, {"bname": "broker-a"}).remark
+        )
+        assert (
+            proxy.call(alice, GET_ROUTEINFO_BY_TOPIC, {"topic": "TBW102"}).code == NO_PERMISSION
+        )  # It is not counted.
         metrics = proxy.get("/metrics")
     assert 'gantry_proxy_acl_denied_total{reason="forbidden"} 3\n' in metrics
     assert 'gantry_proxy_acl_denied_total{reason="unauthenticated"} 2\n' in metrics

@@ -8,6 +8,7 @@ import uuid
 
 import pytest
 from support import gantry, grpc_servers, java, ports, wire
+from support.codes import GET_BROKER_CLUSTER_INFO
 from support.process import Process
 
 pytestmark = pytest.mark.seconds(400)
@@ -156,7 +157,7 @@ def test_a_broker_takes_the_vip_port_unasked_only_below_its_default_port(tmp_pat
 def test_a_taken_vip_port_stops_only_a_broker_that_asks_for_it(tmp_path, host):
     with socket.create_server((host, 10909)):
         with grpc_servers.embedded(tmp_path, broker_port=10911, host=host) as server:
-            assert wire.call(server.brokers["broker-a"], 106).code == 0
+            assert wire.call(server.brokers["broker-a"], GET_BROKER_CLUSTER_INFO).code == 0
         options = "--listen", f"{host}:10911", "--namesrv-listen", f"{host}:0", "--grpc-listen", "off", "--vip-channel"
         broker = Process([gantry.path(), "broker", "--data", tmp_path, *options])
         broker.wait(60)

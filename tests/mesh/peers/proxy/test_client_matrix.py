@@ -8,12 +8,12 @@ import sys
 
 import pytest
 from support import java, wire
+from support.codes import GET_ROUTEINFO_BY_TOPIC, UPDATE_CONSUMER_OFFSET
 from support.process import Process
 from test_two_brokers import BROKERS, behind_a_port_each, behind_one_port, two_brokers  # noqa: F401
 
 pytestmark = [pytest.mark.long, pytest.mark.seconds(600)]
 
-UPDATE_OFFSET = 15
 PEERS = java.SCRIPT.parents[1]
 SERVERS = ["two_brokers", "behind_one_port", "behind_a_port_each", "gantry_server", "gantry_behind_proxy_server"]
 COMMON = ["send and push", "one-way send", "delay level", "retry"]
@@ -78,13 +78,13 @@ def create_topic(cluster):
     cluster.admin("updateSubGroup", "-c", cluster.cluster, "-g", topic)
     for name, queues in ((f"%RETRY%{topic}", 1), (topic, 4)):
         cluster.admin("updateTopic", "-c", cluster.cluster, "-t", name, "-r", queues, "-w", queues)
-    route = functools.partial(wire.call, cluster.namesrv, 105, {"topic": topic})
+    route = functools.partial(wire.call, cluster.namesrv, GET_ROUTEINFO_BY_TOPIC, {"topic": topic})
     wire.wait_until(lambda: all(name.encode() in route().body for name in brokers), 30, f"a route of {topic}")
     # Without offsets, a group looks up the end of each empty queue, and skips a message that is sent just then.
     for broker in json.loads(wire.quote_keys(route().body.decode()))["brokerDatas"]:
         for queue in range(4):
             offset = {"consumerGroup": topic, "topic": topic, "queueId": str(queue), "commitOffset": "0"}
-            assert wire.call(broker["brokerAddrs"]["0"], UPDATE_OFFSET, offset).code == 0
+            assert wire.call(broker["brokerAddrs"]["0"], UPDATE_CONSUMER_OFFSET, offset).code == 0
     return topic
 
 

@@ -6,8 +6,8 @@ import socket
 
 import pytest
 from support import gantry, wire
+from support.codes import QUERY_CONSUMER_OFFSET, UPDATE_CONSUMER_OFFSET
 
-QUERY_OFFSET, COMMIT, CLUSTER_INFO = 14, 15, 106
 QUEUES = range(8)
 
 
@@ -20,12 +20,12 @@ def test_commits_behind_unread_responses_arrive(binary, tmp_path, request, throu
     queues = [{"topic": "orders", "consumerGroup": "billing", "queueId": str(queue)} for queue in QUEUES]
     # The server responds to these at once, and its writes fail before it has come to the commits.
     frames = [wire.request(9999, body=bytes(1000))] * 40
-    frames += [wire.request(COMMIT, {**queue, "commitOffset": "1"}, flag=2) for queue in queues]
+    frames += [wire.request(UPDATE_CONSUMER_OFFSET, {**queue, "commitOffset": "1"}, flag=2) for queue in queues]
 
     with gantry.Proxy(binary, broker.namesrv) as proxy:
         send_signal = proxy.signal if through_proxy else lambda number: os.kill(broker.pid, number)
         if through_proxy:  # The proxy itself rejects a request for an unknown broker.
-            frames[:40] = [wire.request(QUERY_OFFSET, {**queues[0], "bname": "none"})] * 40
+            frames[:40] = [wire.request(QUERY_CONSUMER_OFFSET, {**queues[0], "bname": "none"})] * 40
         host, port = (proxy.address if through_proxy else broker.broker).split(":")
         send_signal(signal.SIGSTOP)
         try:
@@ -35,6 +35,6 @@ def test_commits_behind_unread_responses_arrive(binary, tmp_path, request, throu
             send_signal(signal.SIGCONT)
 
         def committed():
-            return [wire.call(broker.broker, QUERY_OFFSET, queue).fields.get("offset") for queue in queues]
+            return [wire.call(broker.broker, QUERY_CONSUMER_OFFSET, queue).fields.get("offset") for queue in queues]
 
         wire.wait_until(lambda: committed() == ["1"] * len(QUEUES), 10, "commit of every queue")

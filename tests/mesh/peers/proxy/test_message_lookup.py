@@ -5,9 +5,16 @@ import itertools
 
 import pytest
 from support import gantry, java, ports, wire
+from support.codes import (
+    GET_ROUTEINFO_BY_TOPIC,
+    NO_PERMISSION,
+    SEND_MESSAGE_V2,
+    SYSTEM_ERROR,
+    UPDATE_AND_CREATE_TOPIC,
+    VIEW_MESSAGE_BY_ID,
+)
 
-CREATE_TOPIC, VIEW_MESSAGE, ROUTE, SEND = 17, 33, 105, 310
-SYSTEM_ERROR, AMBIGUOUS, NO_PERMISSION = 1, 15, 16
+AMBIGUOUS = 15
 NAMES = ("broker-a", "broker-b")
 KEYS = ("admin", "secret")
 
@@ -15,24 +22,26 @@ KEYS = ("admin", "secret")
 def create_topic(broker, namesrv, topic, count, **options):
     fields = {"topic": topic, "defaultTopic": "TBW102", "readQueueNums": "1", "writeQueueNums": "1", "perm": "6"}
     fields |= {"topicFilterType": "SINGLE_TAG", "order": "false"}
-    assert wire.call(broker, CREATE_TOPIC, fields, timeout_s=30, **options).code == 0
+    assert wire.call(broker, UPDATE_AND_CREATE_TOPIC, fields, timeout_s=30, **options).code == 0
     route = {"topic": topic}
     wire.wait_until(
-        lambda: wire.call(namesrv, ROUTE, route, **options).body.count(b"brokerAddrs") >= count, 30, "route"
+        lambda: wire.call(namesrv, GET_ROUTEINFO_BY_TOPIC, route, **options).body.count(b"brokerAddrs") >= count,
+        30,
+        "route",
     )
 
 
 def send(address, broker, body, topic="orders", properties="", **options):
     """The offset in the stored message's ID."""
     fields = {"a": "p", "b": topic, "c": "TBW102", "d": "1", "e": "0", "f": "0", "g": "0", "h": "0", "i": properties}
-    response = wire.call(address, SEND, fields | {"n": broker}, body, timeout_s=30, **options)
+    response = wire.call(address, SEND_MESSAGE_V2, fields | {"n": broker}, body, timeout_s=30, **options)
     assert response.code == 0, response.remark
     return int(response.fields["msgId"][16:], 16)
 
 
 def view(proxy, offset, topic="orders", **options):
     return wire.call(
-        proxy.address, VIEW_MESSAGE, {"offset": str(offset)} | ({"topic": topic} if topic else {}), **options
+        proxy.address, VIEW_MESSAGE_BY_ID, {"offset": str(offset)} | ({"topic": topic} if topic else {}), **options
     )
 
 
@@ -99,7 +108,7 @@ def test_the_id_of_an_expired_message_never_finds_another_brokers(start):
     for _ in range(36):  # More than one log file. The broker deletes old files once a minute.
         send(expiring, "broker-a", bytes(4_000_000))
     request = {"offset": str(offset), "topic": "orders"}
-    wire.wait_until(lambda: wire.call(expiring, VIEW_MESSAGE, request).code == SYSTEM_ERROR, 90, "expiry")
+    wire.wait_until(lambda: wire.call(expiring, VIEW_MESSAGE_BY_ID, request).code == SYSTEM_ERROR, 90, "expiry")
 
     response = view(proxy, offset)
 
@@ -130,7 +139,7 @@ def test_a_stopped_broker_fails_the_lookup(start):
 
 def response_size(broker, offset):
     with wire.Connection(broker, 30) as connection:
-        connection.socket.sendall(wire.request(VIEW_MESSAGE, {"offset": str(offset), "topic": "orders"}))
+        connection.socket.sendall(wire.request(VIEW_MESSAGE_BY_ID, {"offset": str(offset), "topic": "orders"}))
         return int.from_bytes(connection.socket.recv(4), "big")
 
 

@@ -12,6 +12,7 @@ import subprocess
 
 import pytest
 from support import gantry, ports, wire
+from support.codes import GET_BROKER_CLUSTER_INFO, GET_PRODUCER_CONNECTION_LIST, HEART_BEAT
 from support.process import Process
 
 CLIENT = "127.0.0.9"
@@ -80,7 +81,7 @@ def test_the_proxy_sees_a_tls_client_behind_haproxy(proxy, folder, option):
         through_haproxy(folder, proxy.address, option) as plain,
         context.wrap_socket(plain, server_hostname="proxy") as tls,
     ):
-        assert call(tls, 106).code == 0
+        assert call(tls, GET_BROKER_CLUSTER_INFO).code == 0
         wait_for_client(folder, f"{CLIENT}:{tls.getsockname()[1]}")
 
 
@@ -88,8 +89,8 @@ def test_the_proxy_sees_a_tls_client_behind_haproxy(proxy, folder, option):
 def test_the_broker_sees_a_client_behind_haproxy(broker, folder, option):
     with through_haproxy(folder, broker.broker, option) as connection:
         heartbeat = {"clientID": option, "producerDataSet": [{"groupName": option}], "consumerDataSet": []}
-        assert call(connection, 34, {}, json.dumps(heartbeat).encode()).code == 0
-        assert CLIENT.encode() in call(connection, 204, {"producerGroup": option}).body
+        assert call(connection, HEART_BEAT, {}, json.dumps(heartbeat).encode()).code == 0
+        assert CLIENT.encode() in call(connection, GET_PRODUCER_CONNECTION_LIST, {"producerGroup": option}).body
 
 
 @pytest.mark.parametrize(
@@ -108,7 +109,7 @@ def test_a_header_may_arrive_in_pieces(proxy, folder, header, client):
         connection.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
         for byte in header:
             connection.sendall(bytes([byte]))
-        assert call(connection, 106).code == 0
+        assert call(connection, GET_BROKER_CLUSTER_INFO).code == 0
         wait_for_client(folder, client or f"127.0.0.1:{connection.getsockname()[1]}")
 
 
@@ -128,14 +129,14 @@ def test_an_invalid_or_second_header_closes_the_connection(proxy, header):
     with connect(proxy.address) as connection:
         connection.sendall(header)
         with pytest.raises(ConnectionError):
-            call(connection, 106)
+            call(connection, GET_BROKER_CLUSTER_INFO)
 
 
 def test_a_header_from_an_untrusted_address_is_refused_with_advice(binary, broker):
     with gantry.Proxy(binary, broker.namesrv, *TRUST) as server, connect(server.address, CLIENT) as connection:
         connection.sendall(V1)
         with pytest.raises(ConnectionError):
-            call(connection, 106)
+            call(connection, GET_BROKER_CLUSTER_INFO)
         wire.wait_until(lambda: "unexpected PROXY protocol header" in server.tail(), 20, "the advice")
 
 

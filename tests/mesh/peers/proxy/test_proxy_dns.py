@@ -9,10 +9,9 @@ import time
 
 import pytest
 from support import gantry, ports, wire
+from support.codes import GET_BROKER_CLUSTER_INFO, GET_MAX_OFFSET, SEND_MESSAGE
 from support.dns_fixture import dns_fixture  # noqa: F401
 from support.process import Process
-
-SEND, GET_MAX_OFFSET, GET_CLUSTER = 10, 30, 106
 
 
 @pytest.fixture
@@ -72,7 +71,9 @@ def test_names_move_to_another_address(stack, dns, tmp_path, old_server):
 
 def send_on(connection):
     fields = {"producerGroup": "p", "topic": "orders", "defaultTopic": "TBW102", "defaultTopicQueueNums": "4"}
-    response = connection.call(SEND, fields | {"queueId": "0", "sysFlag": "0", "bornTimestamp": "1", "flag": "0"}, b"x")
+    response = connection.call(
+        SEND_MESSAGE, fields | {"queueId": "0", "sysFlag": "0", "bornTimestamp": "1", "flag": "0"}, b"x"
+    )
     return response.remark if response.code else "sent"
 
 
@@ -146,4 +147,4 @@ def test_a_port_without_a_host_serves_ipv4_and_ipv6(stack, tmp_path):
     for host in ("127.0.0.1", "[::1]", "[::ffff:127.0.0.1]"):
         gantry.command("send", "-n", f"{host}:{port}", "-t", "orders", "--body=hello")
     assert stored(broker) == 3
-    assert f'"127.0.0.1:{port}"' in wire.call(f"127.0.0.1:{port}", GET_CLUSTER).body.decode()
+    assert f'"127.0.0.1:{port}"' in wire.call(f"127.0.0.1:{port}", GET_BROKER_CLUSTER_INFO).body.decode()

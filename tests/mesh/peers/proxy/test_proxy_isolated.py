@@ -5,10 +5,10 @@ import contextlib
 
 import pytest
 from support import gantry, java, netns, ports, wire
+from support.codes import GET_MAX_OFFSET, GET_ROUTEINFO_BY_TOPIC, UPDATE_AND_CREATE_TOPIC
 
 pytestmark = pytest.mark.long
 CLIENT = java.SCRIPT.parent / "IsolatedClient.java"
-CREATE_TOPIC, MAX_OFFSET, ROUTE = 17, 30, 105
 
 
 class Cluster:
@@ -22,13 +22,16 @@ class Cluster:
         fields |= {"topicFilterType": "SINGLE_TAG", "order": "false"}
         with self.network.hub:
             for broker in self.brokers:
-                assert wire.call(broker, CREATE_TOPIC, fields, timeout_s=20).code == 0
-            wire.wait_until(lambda: wire.call(self.namesrv, ROUTE, fields).body.count(b"perm") == 2, 20, "a route")
+                assert wire.call(broker, UPDATE_AND_CREATE_TOPIC, fields, timeout_s=20).code == 0
+            wire.wait_until(
+                lambda: wire.call(self.namesrv, GET_ROUTEINFO_BY_TOPIC, fields).body.count(b"perm") == 2, 20, "a route"
+            )
 
     def stored(self, topic):
         with self.network.hub:
             return [
-                int(wire.call(b, MAX_OFFSET, {"topic": topic, "queueId": "0"}).fields["offset"]) for b in self.brokers
+                int(wire.call(b, GET_MAX_OFFSET, {"topic": topic, "queueId": "0"}).fields["offset"])
+                for b in self.brokers
             ]
 
 

@@ -7,8 +7,8 @@ import urllib.request
 
 import pytest
 from support import gantry, ports, wire
+from support.codes import GET_BROKER_CLUSTER_INFO, GET_MAX_OFFSET, SEND_MESSAGE_V2, VIEW_MESSAGE_BY_ID
 
-SEND, MAX_OFFSET, VIEW_MESSAGE, CLUSTER_INFO = 310, 30, 33, 106
 MESSAGE = {"a": "p", "b": "orders", "c": "TBW102", "d": "4", "e": "0", "f": "0", "g": "0", "h": "0"}
 
 
@@ -48,13 +48,13 @@ def mesh(binary, brokers, tmp_path):
 
 
 def advertised(proxy):
-    table = json.loads(wire.call(proxy.address, CLUSTER_INFO).body)["brokerAddrTable"]
+    table = json.loads(wire.call(proxy.address, GET_BROKER_CLUSTER_INFO).body)["brokerAddrTable"]
     return {name: broker["brokerAddrs"]["0"] for name, broker in table.items()}
 
 
 def send(address, body=b"x", **fields):
     """The address and the offset in the stored message's ID."""
-    response = wire.call(address, SEND, MESSAGE | fields, body)
+    response = wire.call(address, SEND_MESSAGE_V2, MESSAGE | fields, body)
     assert response.code == 0, response.remark
     text = response.fields["msgId"]
     return f"{socket.inet_ntoa(bytes.fromhex(text[:8]))}:{int(text[8:16], 16)}", str(int(text[16:], 16))
@@ -74,7 +74,7 @@ def test_a_port_does_not_depend_on_the_other_brokers(mesh, brokers):
         wire.wait_until(lambda: advertised(proxy) == before, 20, "the added broker's port")
         for name, address in before.items():
             _, offset = send(address, name.encode())
-            assert name.encode() in wire.call(brokers[name].broker, VIEW_MESSAGE, {"offset": offset}).body
+            assert name.encode() in wire.call(brokers[name].broker, VIEW_MESSAGE_BY_ID, {"offset": offset}).body
 
 
 def test_a_collision_is_reported_and_neither_broker_gets_the_port(mesh):
@@ -108,7 +108,7 @@ def test_the_id_of_a_redirected_message_leads_to_the_broker_that_stored_it(mesh)
     with mesh.proxy() as proxy:
         address, offset = send(proxy.address, b"redirected", n="broker-a")
         assert address == advertised(proxy)["broker-b"]
-        assert b"redirected" in wire.call(address, VIEW_MESSAGE, {"offset": offset}).body
+        assert b"redirected" in wire.call(address, VIEW_MESSAGE_BY_ID, {"offset": offset}).body
 
 
 def test_ids_carry_the_advertised_address_unless_store_hosts_are_kept(binary, brokers):
@@ -121,7 +121,7 @@ def test_ids_carry_the_advertised_address_unless_store_hosts_are_kept(binary, br
 
 def test_client_text_cannot_start_a_log_line(binary, brokers):
     with gantry.Proxy(binary, brokers["broker-a"].namesrv) as proxy:
-        wire.call(proxy.address, MAX_OFFSET, {"bname": "x\nforged\x1b[2J" + "y" * 10_000})
+        wire.call(proxy.address, GET_MAX_OFFSET, {"bname": "x\nforged\x1b[2J" + "y" * 10_000})
         wire.wait_until(lambda: "forged" in proxy.tail(), 10, "the log line")
         assert r"x\nforged\u001b[2J" in proxy.tail()
         assert "y" * 5_000 not in proxy.tail()

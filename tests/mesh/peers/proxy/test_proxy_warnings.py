@@ -5,8 +5,7 @@ import json
 
 import pytest
 from support import gantry, grpc_calls, grpc_servers, wire
-
-HEARTBEAT, MEMBERS = 34, 38
+from support.codes import GET_CONSUMER_LIST_BY_GROUP, HEART_BEAT
 
 
 @pytest.mark.parametrize(("second_name", "warnings"), [("broker-a", 1), ("broker-b", 0)])
@@ -31,10 +30,12 @@ def test_grpc_and_push_consumers_in_one_group(tmp_path, is_mixed):
         consumer = {"groupName": "billing", "consumeType": "CONSUME_PASSIVELY", "messageModel": "CLUSTERING"}
         heartbeat = {"clientID": "push", "consumerDataSet": [consumer | {"subscriptionDataSet": [subscription]}]}
         with wire.Connection(server.process.address) as push:
-            assert push.call(HEARTBEAT, body=json.dumps(heartbeat).encode()).code == 0
+            assert push.call(HEART_BEAT, body=json.dumps(heartbeat).encode()).code == 0
 
             def members():
-                return json.loads(push.call(MEMBERS, {"consumerGroup": "billing"}).body)["consumerIdList"]
+                return json.loads(push.call(GET_CONSUMER_LIST_BY_GROUP, {"consumerGroup": "billing"}).body)[
+                    "consumerIdList"
+                ]
 
             wire.wait_until(lambda: len(members()) == 1 + is_mixed, 30, "all members")
         client.close()

@@ -6,9 +6,9 @@ import time
 
 import pytest
 from support import servers, wire
+from support.codes import GET_CONSUME_STATS, UPDATE_BROKER_CONFIG
 
 pytestmark = [pytest.mark.long, pytest.mark.seconds(400)]
-UPDATE_BROKER_CONFIG, GET_CONSUME_STATS = 25, 208
 DEFAULTS = {"popConsumerKVServiceEnable": False, "enableRetryTopicV2": False, "useServerSideResetOffset": True}
 pop_modes = pytest.mark.parametrize("rocksdb", [False, True], ids=["default", "rocksdb"])
 

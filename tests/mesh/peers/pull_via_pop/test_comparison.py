@@ -11,13 +11,13 @@ import time
 
 import pytest
 from support import java, wire
+from support.codes import GET_ROUTEINFO_BY_TOPIC, SEND_MESSAGE_V2, UPDATE_AND_CREATE_TOPIC
 from support.history import History
 from support.process import Process
 from support.workers import JAVA_SOURCE, Proxy, go_program
 
 pytestmark = [pytest.mark.long, pytest.mark.seconds(1200)]
 SOURCE = JAVA_SOURCE.parent / "comparison" / "Comparison.java"
-SEND, UPDATE_TOPIC, ROUTE = 310, 17, 105
 QUEUES, BACKLOG, TOTAL = 2, 10, 20  # Messages per queue: before the consumers start, and in all.
 FAILING = "q0-3"
 
@@ -95,8 +95,12 @@ def create_topics(server):
     for topic, queues in topics.items():
         fields = {"topic": topic, "defaultTopic": "TBW102", "topicFilterType": "SINGLE_TAG", "order": "false"}
         fields |= {"readQueueNums": str(queues), "writeQueueNums": str(queues), "perm": "6"}
-        assert wire.call(server.broker, UPDATE_TOPIC, fields, timeout_s=60).code == 0
-    wire.wait_until(lambda: all(wire.call(server.namesrv, ROUTE, {"topic": t}).code == 0 for t in topics), 90, "routes")
+        assert wire.call(server.broker, UPDATE_AND_CREATE_TOPIC, fields, timeout_s=60).code == 0
+    wire.wait_until(
+        lambda: all(wire.call(server.namesrv, GET_ROUTEINFO_BY_TOPIC, {"topic": t}).code == 0 for t in topics),
+        90,
+        "routes",
+    )
 
 
 def send(server, numbers):
@@ -104,7 +108,7 @@ def send(server, numbers):
         key = f"q{queue}-{number}"
         fields = {"a": "p", "b": f"t-{case.name}", "c": "TBW102", "d": "4", "e": str(queue), "f": "0", "h": "0"}
         fields |= {"g": str(time.time_ns() // 10**6), "i": f"KEYS\1{key}\2TAGS\1{'odd' if number % 2 else 'even'}\2"}
-        return connection.call(SEND, fields, key.encode()).code == 0
+        return connection.call(SEND_MESSAGE_V2, fields, key.encode()).code == 0
 
     with wire.Connection(server.broker, 60) as connection:
         for message in ((case, queue, number) for case in CASES for number in numbers for queue in range(QUEUES)):

@@ -3,6 +3,7 @@
 import json
 
 import pytest
+from support.codes import SET_MESSAGE_REQUEST_MODE
 from support.scaler_calls import Scaler
 
 from .matrix import peers
@@ -15,7 +16,7 @@ from .matrix import peers
 def test_messages_in_progress_are_lag(new_group, client, mode):
     group = new_group()
     if mode == "pop":
-        group.request(401, {"topic": group.topic, "consumerGroup": group.name, "mode": "POP"})
+        group.request(SET_MESSAGE_REQUEST_MODE, {"topic": group.topic, "consumerGroup": group.name, "mode": "POP"})
     group.send(6)
     group.start(client, group.proxy().address if mode == "push" else group.server.namesrv, mode=mode, work_ms=600_000)
 

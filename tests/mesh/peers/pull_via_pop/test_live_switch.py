@@ -7,6 +7,7 @@ import types
 
 import pytest
 from support import acl, gantry, grpc_servers, ports, servers, wire
+from support.codes import GET_CONSUMER_LIST_BY_GROUP, POP_MESSAGE, QUERY_CONSUMER_OFFSET
 from support.rolling_proxies import RollingProxies
 
 from .matrix import peers
@@ -76,7 +77,9 @@ def test_in_rocksdb_mode_only_a_stopped_group_is_switched(new_group, client, tmp
         refused = group.command("group", "switch", group.name, "--to", "pop", check=False)
         assert "stop the consumers" in refused.stderr
         consumer.stop()
-        group.wait(lambda: group.request(38, consumerGroup=group.name).code != 0, "an empty group")
+        group.wait(
+            lambda: group.request(GET_CONSUMER_LIST_BY_GROUP, consumerGroup=group.name).code != 0, "an empty group"
+        )
         group.switch("pop")
         group.start(client, proxy.address)
         group.drain(group.send(100, "popped"))
@@ -115,7 +118,7 @@ def test_a_switch_whose_command_is_killed_is_undone(new_group, client):
     arguments = ["group", "switch", group.name, "--to", "pop", "--namesrv", group.server.namesrv]
     with subprocess.Popen([gantry.path(), *arguments]) as command:
         record = {"consumerGroup": group.name, "topic": f"%RETRY%{group.name}", "queueId": 1023}
-        group.wait(lambda: group.request(14, **record).code == 0, "start of the switch")
+        group.wait(lambda: group.request(QUERY_CONSUMER_OFFSET, **record).code == 0, "start of the switch")
         command.send_signal(signal.SIGKILL)
     group.drain(group.send(2, "later"))
     assert converted([proxy], group) == 0
@@ -161,7 +164,7 @@ def test_messages_left_in_the_pop_retry_topic_return_to_the_group(new_group, cli
     proxies.current.signal(signal.SIGSTOP)
     left = group.send(3, "left")
     pop = {"consumerGroup": group.name, "topic": group.topic, "queueId": 0, "maxMsgNums": 3, "pollTime": 1_000}
-    popped = group.request(200050, **pop, invisibleTime=15_000, bornTime=int(time.time() * 1000), initMode=0)
+    popped = group.request(POP_MESSAGE, **pop, invisibleTime=15_000, bornTime=int(time.time() * 1000), initMode=0)
     assert len(list(wire.records(popped.body))) == 3
     proxies.current.signal(signal.SIGCONT)
     consumer.signal(signal.SIGCONT)

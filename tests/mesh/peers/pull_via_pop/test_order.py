@@ -6,6 +6,7 @@ import time
 
 import pytest
 from support import wire
+from support.codes import ACK_MESSAGE, GET_MAX_OFFSET, GET_ROUTEINFO_BY_TOPIC, POLLING_TIMEOUT, POP_MESSAGE
 from support.faulty_link import FaultyLink
 
 from .matrix import peers
@@ -109,19 +110,21 @@ def test_a_native_orderly_pop_consumer_is_replaced_and_its_late_ack_skips_nothin
     group = new_group(queues=1)
     proxy = group.proxy()
     group.send(4, ordered=True)
-    group.wait(lambda: group.request(30, topic=group.topic, queueId=0).fields["offset"] == "4", "stored messages")
+    group.wait(
+        lambda: group.request(GET_MAX_OFFSET, topic=group.topic, queueId=0).fields["offset"] == "4", "stored messages"
+    )
     queue = {"consumerGroup": group.name, "topic": group.topic, "queueId": "0"}
-    name = re.search(r'"brokerName":"(.*?)"', wire.call(proxy.address, 105, queue).body.decode())[1]
+    name = re.search(r'"brokerName":"(.*?)"', wire.call(proxy.address, GET_ROUTEINFO_BY_TOPIC, queue).body.decode())[1]
     pop = {**queue, "bname": name, "order": "true", "maxMsgNums": "2", "invisibleTime": "600000", "initMode": "0"}
     pop |= {"bornTime": "0", "pollTime": "60000"}  # Longer than the timeout below: the release must wake the poll.
     with wire.Connection(proxy.address, timeout_s=15) as successor:
         with wire.Connection(proxy.address) as holder:
-            held = holder.call(200050, pop)
-            assert successor.call(200050, pop | {"pollTime": "200"}).code == 210
-            successor.socket.sendall(wire.request(200050, pop))
+            held = holder.call(POP_MESSAGE, pop)
+            assert successor.call(POP_MESSAGE, pop | {"pollTime": "200"}).code == POLLING_TIMEOUT
+            successor.socket.sendall(wire.request(POP_MESSAGE, pop))
         disconnected = time.monotonic()
         assert successor.receive().fields["msgOffsetInfo"] == held.fields["msgOffsetInfo"] == "0 0 0,1"
         print(f"takeover: {(time.monotonic() - disconnected) * 1000:.0f} ms")
         receipt = f"0 {held.fields['popTime']} 600000 999 0 {name} 0 0"
-        assert wire.call(proxy.address, 200051, {**queue, "extraInfo": receipt, "offset": "0"}).code == 0
+        assert wire.call(proxy.address, ACK_MESSAGE, {**queue, "extraInfo": receipt, "offset": "0"}).code == 0
         assert group.committed() == 0

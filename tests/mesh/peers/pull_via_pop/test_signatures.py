@@ -2,6 +2,7 @@
 
 import pytest
 from support import wire
+from support.codes import AUTH_CREATE_ACL, AUTH_CREATE_USER, PULL_MESSAGE
 
 from .matrix import peers
 
@@ -24,7 +25,9 @@ def proxy_with_users(group, *users):
 def pull(group, proxy, user):
     fields = {"consumerGroup": group.name, "topic": group.topic, "queueId": "0", "queueOffset": str(2**60)}
     fields |= {"maxMsgNums": "1", "sysFlag": "6", "subscription": "*", "subVersion": "0", "commitOffset": "0"}
-    return wire.call(proxy.address, 11, {**fields, "suspendTimeoutMillis": "15000"}, timeout_s=20, credentials=user)
+    return wire.call(
+        proxy.address, PULL_MESSAGE, {**fields, "suspendTimeoutMillis": "15000"}, timeout_s=20, credentials=user
+    )
 
 
 def redeliver_and_dead_letter(group, client, proxy, user):
@@ -60,11 +63,14 @@ def test_the_broker_still_applies_each_users_permissions(group, client):
     allowed, denied = (f"allowed-{group.name}", "secret-1"), (f"denied-{group.name}", "secret-2")
     for name, password in (allowed, denied):
         user = {"username": name, "password": password, "userType": "Normal"}
-        assert group.request(3001, user, username=name).code == 0
+        assert group.request(AUTH_CREATE_USER, user, username=name).code == 0
     resources = (f"Topic:{group.topic}", f"Group:{group.name}", f"Group:{group.name}_{group.topic}")
     entries = [{"resource": resource, "actions": ["Sub"], "decision": "Allow"} for resource in resources]
     subject = f"User:{allowed[0]}"
-    assert group.request(3006, {"subject": subject, "policies": [{"entries": entries}]}, subject=subject).code == 0
+    assert (
+        group.request(AUTH_CREATE_ACL, {"subject": subject, "policies": [{"entries": entries}]}, subject=subject).code
+        == 0
+    )
 
     proxy = proxy_with_users(group, allowed, denied)
     assert "no permission" in pull(group, proxy, denied).remark

@@ -1,6 +1,7 @@
 """Consumers that stop taking messages while they stay connected, orderly groups, and what the proxy shows of them."""
 
 import pytest
+from support.codes import UPDATE_AND_CREATE_SUBSCRIPTIONGROUP
 
 from .matrix import peers
 
@@ -76,6 +77,6 @@ def test_doctor_checks_a_group_before_its_conversion(new_group, client):
     group.start(client, group.server.namesrv)
     group.drain(group.send(3))
     assert "push consumer" in group.command("doctor", "--pull-via-pop", group.name).stdout
-    group.request(200, {"groupName": f"{group.name}_{group.topic}"})
+    group.request(UPDATE_AND_CREATE_SUBSCRIPTIONGROUP, {"groupName": f"{group.name}_{group.topic}"})
     colliding = group.command("doctor", "--pull-via-pop", group.name, check=False)
     assert colliding.returncode == 1 and "enableRetryTopicV2" in colliding.stdout

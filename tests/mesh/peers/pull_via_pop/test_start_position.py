@@ -6,11 +6,11 @@ import types
 
 import pytest
 from support import servers, wire
+from support.codes import GET_MIN_OFFSET
 from support.workers import Group
 
 pytestmark = pytest.mark.seconds(300)
 QUEUES = 4
-GET_MIN_OFFSET = 31
 CLIENTS = [("go", "push"), ("go", "orderly"), ("go", "pull"), ("java", "push"), ("java", "orderly"), ("java", "lite")]
 QUICK = {"embedded-go-pull-first", "embedded-go-push-last", "embedded-go-push-time", "embedded-java-lite-first"}
 CASES = [

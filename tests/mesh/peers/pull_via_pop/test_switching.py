@@ -5,6 +5,7 @@ import subprocess
 
 import pytest
 from support import gantry, wire
+from support.codes import HEART_BEAT, LITE_PULL_MESSAGE, PULL_MESSAGE, QUERY_CONSUMER_OFFSET, UPDATE_CONSUMER_OFFSET
 
 from .matrix import peers
 
@@ -61,10 +62,12 @@ def test_no_proxy_forwards_a_virtual_offset(new_group):
         (converting, 11, {**pull, "commitOffset": VIRTUAL}),
     ]:
         assert "sent a virtual offset" in wire.call(proxy.address, code, fields).remark
-    assert wire.call(converting.address, 15, {**queue, "commitOffset": VIRTUAL}).code == 0
-    assert wire.call(converting.address, 14, queue).fields["offset"] == "0"  # Tools see the real offset.
+    assert wire.call(converting.address, UPDATE_CONSUMER_OFFSET, {**queue, "commitOffset": VIRTUAL}).code == 0
+    assert (
+        wire.call(converting.address, QUERY_CONSUMER_OFFSET, queue).fields["offset"] == "0"
+    )  # Tools see the real offset.
 
-    group.request(15, **queue, commitOffset=VIRTUAL)
+    group.request(UPDATE_CONSUMER_OFFSET, **queue, commitOffset=VIRTUAL)
     assert "has stored a virtual offset" in diagnosis(group)
 
 
@@ -74,10 +77,10 @@ def test_a_consumer_that_read_its_offset_before_its_first_heartbeat_is_converted
     queue = {"consumerGroup": group.name, "topic": group.topic, "queueId": "0"}
     heartbeat = {"clientID": "c", "consumerDataSet": [{"groupName": group.name, "consumeType": "CONSUME_ACTIVELY"}]}
     with wire.Connection(group.proxy().address) as connection:
-        pull = {**queue, "queueOffset": connection.call(14, queue).fields["offset"]}
-        assert connection.call(34, {}, json.dumps(heartbeat).encode()).code == 0
-        assert int(connection.call(361, pull).fields["nextBeginOffset"]) >= int(VIRTUAL)
-        assert "cannot seek" in connection.call(361, pull).remark
+        pull = {**queue, "queueOffset": connection.call(QUERY_CONSUMER_OFFSET, queue).fields["offset"]}
+        assert connection.call(HEART_BEAT, {}, json.dumps(heartbeat).encode()).code == 0
+        assert int(connection.call(LITE_PULL_MESSAGE, pull).fields["nextBeginOffset"]) >= int(VIRTUAL)
+        assert "cannot seek" in connection.call(LITE_PULL_MESSAGE, pull).remark
 
 
 @pytest.mark.parametrize(("model", "is_converted"), [("CLUSTERING", True), ("BROADCASTING", False)])
@@ -88,7 +91,7 @@ def test_a_consumer_that_was_moved_before_its_first_pull_is_known_by_its_report(
     pull |= {"sysFlag": "4", "subscription": "*", "subVersion": "0", "commitOffset": "0", "suspendTimeoutMillis": "0"}
     report = json.dumps({"properties": {"PROP_CONSUME_TYPE": "CONSUME_PASSIVELY", "messageModel": model}}).encode()
     with wire.Connection(group.proxy().address) as connection:
-        connection.socket.sendall(wire.request(11, pull))
+        connection.socket.sendall(wire.request(PULL_MESSAGE, pull))
         connection.socket.sendall(wire.request(0, body=report, flag=1, opaque=connection.next_frame().opaque))
         assert (int(connection.receive().fields["nextBeginOffset"]) >= int(VIRTUAL)) == is_converted
 

@@ -12,6 +12,7 @@ import urllib.error
 import urllib.request
 
 from support import gantry, ports, wire
+from support.codes import GET_BROKER_CLUSTER_INFO
 from support.process import Process
 
 TIMEOUT_S = 60
@@ -126,7 +127,7 @@ class FakeNameServer(socketserver.ThreadingTCPServer):
             name: {"brokerName": name, "cluster": "c", "brokerAddrs": addresses}
             for name, addresses in self.brokers.copy().items()
         }
-        if request.code == 106:
+        if request.code == GET_BROKER_CLUSTER_INFO:
             self.polls += 1
             return 0, {"brokerAddrTable": brokers}
         topic = request.fields.get("topic")

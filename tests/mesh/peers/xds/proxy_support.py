@@ -4,9 +4,9 @@ import json
 
 from control_plane import free_address, http_get, wait_until
 from support import gantry, wire
+from support.codes import GET_MAX_OFFSET, GET_ROUTEINFO_BY_TOPIC, SEND_MESSAGE_V2, UPDATE_AND_CREATE_TOPIC
 from support.process import Process
 
-SEND, UPDATE_TOPIC, MAX_OFFSET, ROUTE_LOOKUP = 310, 17, 30, 105
 OK, SYSTEM_BUSY, UNAVAILABLE, TOPIC_NOT_EXIST = 0, 2, 14, 17
 READ_ONLY, READ_WRITE = 4, 6
 QUEUES = 4
@@ -20,12 +20,14 @@ def send_fields(topic, broker, queue=0, key="key"):
 def create_topic(address, topic, perm=READ_WRITE):
     queues = {"readQueueNums": str(QUEUES), "writeQueueNums": str(QUEUES), "perm": str(perm)}
     fields = {"topic": topic, "defaultTopic": "TBW102", "topicFilterType": "SINGLE_TAG", "order": "false"}
-    assert wire.call(address, UPDATE_TOPIC, fields | queues, timeout_s=30).code == OK
+    assert wire.call(address, UPDATE_AND_CREATE_TOPIC, fields | queues, timeout_s=30).code == OK
 
 
 def stored_messages(address, topic):
     requests = ({"topic": topic, "queueId": str(queue)} for queue in range(QUEUES))
-    return sum(int(wire.call(address, MAX_OFFSET, fields, timeout_s=30).fields.get("offset", 0)) for fields in requests)
+    return sum(
+        int(wire.call(address, GET_MAX_OFFSET, fields, timeout_s=30).fields.get("offset", 0)) for fields in requests
+    )
 
 
 class Broker(gantry.Broker):
@@ -74,7 +76,7 @@ class XdsProxy:
         return next((topic for topic in self.dump()["topics"] if topic["topic"] == name), {})
 
     def lookup(self, topic):
-        return wire.call(self.address, ROUTE_LOOKUP, {"topic": topic}, timeout_s=30)
+        return wire.call(self.address, GET_ROUTEINFO_BY_TOPIC, {"topic": topic}, timeout_s=30)
 
     def queues(self, topic):
         """Broker name to (read queues, write queues), as clients see them."""
@@ -85,7 +87,7 @@ class XdsProxy:
         wait_until(lambda: self.queues(topic) == expected, f"queues {expected} of {topic}")
 
     def send(self, topic, broker):
-        return wire.call(self.address, SEND, send_fields(topic, broker), b"body", timeout_s=30)
+        return wire.call(self.address, SEND_MESSAGE_V2, send_fields(topic, broker), b"body", timeout_s=30)
 
 
 def restart(plane):

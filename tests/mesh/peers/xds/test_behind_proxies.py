@@ -12,8 +12,9 @@ import time
 
 import pytest
 from control_plane import ControlPlane, FakeNameServer, free_address, http_get, wait_until
-from proxy_support import OK, QUEUES, SEND, Broker, XdsProxy, create_topic, send_fields, stored_messages
+from proxy_support import OK, QUEUES, Broker, XdsProxy, create_topic, send_fields, stored_messages
 from support import gantry, netns, wire
+from support.codes import SEND_MESSAGE_V2
 from support.faulty_link import FaultyLink
 from support.process import Process
 
@@ -61,7 +62,9 @@ def start_http2_proxy(cleanup, envoy, servers):
 def send_to_both(address, count):
     """Returns how often each response code came."""
     sends = (send_fields("orders", broker, number % QUEUES) for number in range(count) for broker in "ab")
-    return collections.Counter(wire.call(address, SEND, fields, b"body", timeout_s=30).code for fields in sends)
+    return collections.Counter(
+        wire.call(address, SEND_MESSAGE_V2, fields, b"body", timeout_s=30).code for fields in sends
+    )
 
 
 @pytest.mark.long

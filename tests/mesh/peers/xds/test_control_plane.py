@@ -9,6 +9,7 @@ from ads_client import CLUSTER, ENDPOINTS, ROUTE, AdsClient
 from control_plane import ControlPlane, FakeNameServer, free_address, wait_until
 from prometheus_client.parser import text_string_to_metric_families
 from support import gantry, wire
+from support.codes import DELETE_TOPIC_IN_BROKER, GET_ROUTEINFO_BY_TOPIC, WIPE_WRITE_PERM_OF_BROKER
 
 both_protocols = pytest.mark.parametrize("protocol", ["delta", "sotw"])
 
@@ -48,9 +49,9 @@ def test_a_topic_is_followed_from_creation_to_deletion(cleanup, start, tmp_path,
         identity | {"read_queue_num": 3, "write_queue_num": 3, "perm": 6, "weight": 0}
     ]
 
-    wire.call(broker.namesrv, 205, {"brokerName": "broker-a"})
+    wire.call(broker.namesrv, WIPE_WRITE_PERM_OF_BROKER, {"brokerName": "broker-a"})
     client.expect("orders", "perm", [4])
-    wire.call(broker.broker, 215, {"topic": "orders"})
+    wire.call(broker.broker, DELETE_TOPIC_IN_BROKER, {"topic": "orders"})
     client.expect("orders", "perm", [])
 
 
@@ -121,7 +122,7 @@ def test_name_servers_that_disagree_give_the_union_of_their_brokers(start, names
     assert plane.metric('gantry_xds_name_server_disagreements{cluster="default"}') == 2
     assert f"{namesrv.address} does not list c" in plane.json("/clusters")["clusters"][0]["disagreement"]
     with gantry.Proxy(gantry.path(), addresses) as proxy:
-        route = wire.call(proxy.address, 105, {"topic": "orders"}).body.decode()
+        route = wire.call(proxy.address, GET_ROUTEINFO_BY_TOPIC, {"topic": "orders"}).body.decode()
     assert set(re.findall(r'"brokerName":"(\w)"', route)) == {"a", "b", "c"}
 
 

@@ -6,6 +6,7 @@ import pytest
 from ads_client import CLUSTER, AdsClient
 from control_plane import ControlPlane, free_address, http_get, wait_until
 from support import gantry, wire
+from support.codes import SEND_MESSAGE_V2
 from support.process import Process
 
 pytestmark = pytest.mark.long
@@ -17,7 +18,7 @@ def port_of(address):
 
 def send(address):
     fields = {"a": "test", "b": "orders", "c": "TBW102", "d": "4", "e": "0", "f": "0", "g": "0", "h": "0"}
-    return wire.call(address, 310, fields, b"through Envoy")
+    return wire.call(address, SEND_MESSAGE_V2, fields, b"through Envoy")
 
 
 @pytest.mark.parametrize("api_type", ["DELTA_GRPC", "GRPC"])

@@ -2,6 +2,7 @@
 
 from control_plane import ControlPlane
 from support import acl, grpc_calls
+from support.codes import NO_PERMISSION
 
 
 def test_the_first_requests_are_checked():
@@ -10,4 +11,4 @@ def test_the_first_requests_are_checked():
         with acl.Proxy("--xds", plane.address, "--acl") as proxy:
             client = grpc_calls.Client(proxy.endpoint, user=alice)
             assert [client.try_send(topic, b"x").status.code for topic in ("orders", "payroll")] == [20000, 40300]
-            assert [proxy.send(alice, topic).code for topic in ("orders", "payroll")] == [0, acl.NO_PERMISSION]
+            assert [proxy.send(alice, topic).code for topic in ("orders", "payroll")] == [0, NO_PERMISSION]

@@ -5,11 +5,11 @@ import signal
 
 import pytest
 from control_plane import ControlPlane, wait_until
-from proxy_support import READ_ONLY, ROUTE_LOOKUP, XdsProxy, create_topic, restart, stored_messages
+from proxy_support import READ_ONLY, XdsProxy, create_topic, restart, stored_messages
 from support import java, ports, wire
+from support.codes import GET_ROUTEINFO_BY_TOPIC, UPDATE_BROKER_CONFIG
 
 BROKERS = {"broker-a", "broker-b"}
-UPDATE_BROKER_CONFIG = 25
 
 
 class Mesh:
@@ -38,7 +38,9 @@ class Mesh:
     def create(self, topic):
         for address in self.addresses.values():
             create_topic(address, topic)
-        wait_until(lambda: wire.call(self.namesrv, ROUTE_LOOKUP, {"topic": topic}).body.count(b"readQueueNums") == 2)
+        wait_until(
+            lambda: wire.call(self.namesrv, GET_ROUTEINFO_BY_TOPIC, {"topic": topic}).body.count(b"readQueueNums") == 2
+        )
         wait_until(lambda: set(self.proxy.queues(topic)) == BROKERS)
         return topic
 

@@ -4,8 +4,9 @@ import json
 
 import pytest
 from control_plane import ControlPlane, FakeNameServer, wait_until
-from proxy_support import OK, ROUTE_LOOKUP, Broker, XdsProxy
+from proxy_support import OK, Broker, XdsProxy
 from support import wire
+from support.codes import GET_ROUTEINFO_BY_TOPIC
 
 
 class ZonedNameServer(FakeNameServer):
@@ -29,7 +30,7 @@ def test_a_client_in_zone_mode_sees_its_zone_and_brokers_without_master(cleanup,
     plane = cleanup.enter_context(ControlPlane("--namesrv", names.address))
     proxy = XdsProxy(cleanup, "--xds", plane.address)
     fields = {"topic": "t", "__ZONE_MODE": mode, "__ZONE_NAME": zone}
-    route = json.loads(wire.call(proxy.address, ROUTE_LOOKUP, fields, timeout_s=30).body)
+    route = json.loads(wire.call(proxy.address, GET_ROUTEINFO_BY_TOPIC, fields, timeout_s=30).body)
     for table in ("brokerDatas", "queueDatas"):
         assert sorted(entry["brokerName"] for entry in route[table]) == expected
 

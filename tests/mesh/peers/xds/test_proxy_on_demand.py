@@ -13,7 +13,6 @@ from proxy_support import (
     OK,
     QUEUES,
     READ_ONLY,
-    SEND,
     SYSTEM_BUSY,
     TOPIC_NOT_EXIST,
     UNAVAILABLE,
@@ -23,6 +22,7 @@ from proxy_support import (
     send_fields,
 )
 from support import gantry, wire
+from support.codes import LOCK_BATCH_MQ, SEND_MESSAGE_V2
 
 
 @pytest.fixture
@@ -69,7 +69,9 @@ class Load:
     def _run(self, address):
         with wire.Connection(address, 30) as connection:
             for n in itertools.takewhile(lambda _: not self._stopping.wait(0.005), itertools.count()):
-                response = connection.call(SEND, send_fields("orders", "ab"[n % 2], n // 2 % QUEUES, n), b"body")
+                response = connection.call(
+                    SEND_MESSAGE_V2, send_fields("orders", "ab"[n % 2], n // 2 % QUEUES, n), b"body"
+                )
                 if response.code == OK:
                     self.acknowledged.append(str(n))
                 else:
@@ -91,7 +93,9 @@ def test_parked_sends_keep_their_order(proxy, brokers):
     assert proxy.dump()["topics"] == []
     keys = [str(n) for n in range(50)]
     with wire.Connection(proxy.address, 30) as connection:
-        connection.socket.sendall(b"".join(wire.request(SEND, send_fields("orders", "b", 0, k), b"x") for k in keys))
+        connection.socket.sendall(
+            b"".join(wire.request(SEND_MESSAGE_V2, send_fields("orders", "b", 0, k), b"x") for k in keys)
+        )
         assert {connection.receive().code for _ in keys} == {OK}
     assert brokers[1].keys("orders") == keys
 
@@ -126,7 +130,7 @@ def test_idle_topic_is_unsubscribed_and_fetched_again(cleanup, plane, tmp_path):
 
 def test_sends_for_a_queue_that_is_read_in_order_are_not_moved(proxy, brokers):
     lock = {"consumerGroup": "g", "clientId": "c", "mqSet": [{"topic": "orders", "brokerName": "b", "queueId": 0}]}
-    assert wire.call(proxy.address, 41, {"bname": "b"}, json.dumps(lock).encode()).code == OK
+    assert wire.call(proxy.address, LOCK_BATCH_MQ, {"bname": "b"}, json.dumps(lock).encode()).code == OK
     brokers[1].create("orders", READ_ONLY)
     proxy.wait_for_queues("orders", a=(4, 4), b=(4, 0))
     assert proxy.send("orders", "b").code == TOPIC_NOT_EXIST
@@ -136,7 +140,9 @@ def test_sends_for_a_queue_that_is_read_in_order_are_not_moved(proxy, brokers):
 @pytest.mark.long
 def test_parking_is_bounded_in_bytes(proxy, plane):
     def send(n):
-        return wire.call(proxy.address, SEND, send_fields(f"new-{n}", "a"), bytes(12 << 20), timeout_s=30).code
+        return wire.call(
+            proxy.address, SEND_MESSAGE_V2, send_fields(f"new-{n}", "a"), bytes(12 << 20), timeout_s=30
+        ).code
 
     with paused(plane.process), concurrent.futures.ThreadPoolExecutor(6) as pool:
         assert set(pool.map(send, range(6))) == {SYSTEM_BUSY, UNAVAILABLE}

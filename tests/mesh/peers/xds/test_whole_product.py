@@ -8,15 +8,16 @@ import threading
 
 import pytest
 from control_plane import ControlPlane, free_address, http_get
-from monitoring.peers.lag.lag_readers import Readers, settles
+from monitoring.peers.lag.lag_readers import Readers
 from proxy_support import XdsProxy
 from support import grpc_clients
+from support.codes import UPDATE_AND_CREATE_SUBSCRIPTIONGROUP
 from support.history import History
 from support.process import Process
 from support.replica_pair import ReplicaPair
+from support.waiting import settles
 from support.workers import Group
 
-CREATE_GROUP = 200
 REPLAY_MIN = 200  # The slave's offsets of the converted group are this far behind when the master dies.
 
 
@@ -58,7 +59,7 @@ def test_a_failover_under_load_loses_nothing(binary, driver, cleanup, tmp_path, 
     converted = cleanup.enter_context(Group(pair, tmp_path, queues=4))
     plain, topic, wait = group_beside(converted, "plain"), converted.topic, converted.wait
     for name in "grpc", "stopped":
-        assert converted.request(CREATE_GROUP, {"groupName": name}).code == 0
+        assert converted.request(UPDATE_AND_CREATE_SUBSCRIPTIONGROUP, {"groupName": name}).code == 0
     plane = cleanup.enter_context(ControlPlane("--namesrv", pair.namesrv, poll_interval="1s"))
     endpoint = free_address()
     options = "--xds", plane.address, "--pull-via-pop", converted.name

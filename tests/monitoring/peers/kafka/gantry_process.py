@@ -4,17 +4,16 @@ import contextlib
 import json
 import os
 import socket
-import struct
 import subprocess
 import time
 import urllib.request
 from pathlib import Path
 
 import confluent_kafka
-import grpc
-from kafka_broker import eventually
 from local_kafka import background, free_ports
 from prometheus_client.parser import text_string_to_metric_families
+from support.scaler_calls import ScalerClient
+from support.waiting import eventually
 
 BINARY = os.environ.get("GANTRY", Path(__file__).resolve().parents[4] / "build/release/gantry")
 UNCACHED = {"readingMaxAge": "100ms", "requestTimeout": "10s", "readingTimeout": "60s"}
@@ -62,11 +61,8 @@ class Gantry:
         file.write_text(json.dumps({"sources": {"kafka": kafka}, **config}))
         address = f"127.0.0.1:{port}"
         listeners = ["--grpc-listen", address, "--metrics-listen", f"127.0.0.1:{metrics_port}"]
-        with (
-            self.server(port, "scaler", "--config", file, *listeners) as process,
-            grpc.insecure_channel(address, [("grpc.enable_http_proxy", 0)]) as channel,
-        ):
-            yield Scaler(process.pid, address, metrics_port, channel)
+        with self.server(port, "scaler", "--config", file, *listeners) as process, ScalerClient(address) as client:
+            yield KafkaTriggers(client, process.pid, metrics_port)
 
 
 def scrape(port):
@@ -77,26 +73,17 @@ def scrape(port):
     return {(s.name, *(value for _, value in sorted(s.labels.items()))): s.value for s in samples}
 
 
-def field(number, payload):
-    """A length-delimited protobuf field; the requests of proto/externalscaler.proto have no other kind."""
-    header, size = [number << 3 | 2], len(payload)
-    while size > 0x7F:
-        header.append(size & 0x7F | 0x80)
-        size >>= 7
-    return bytes([*header, size]) + payload
+class KafkaTriggers:
+    """The triggers of a running scaler."""
 
-
-class Scaler:
-    def __init__(self, pid, address, metrics_port, channel):
-        self.pid = pid
-        self.address = address
-        self.metrics_port = metrics_port
-        self._channel = channel
+    def __init__(self, client, pid, metrics_port):
+        self._client = client
+        self.address, self.pid, self.metrics_port = client.address, pid, metrics_port
 
     def trigger(self, bootstrap, name, **options):
         """A trigger on the topic and group `name`, with a threshold so high that no cap applies."""
         defaults = {"source": "kafka", "bootstrapServers": bootstrap, "topic": name, "consumerGroup": name}
-        return Trigger(self._channel, name, defaults | {"lagThreshold": "100000"} | options)
+        return Trigger(self._client, name, defaults | {"lagThreshold": "100000"} | options)
 
 
 class Trigger:
@@ -104,24 +91,13 @@ class Trigger:
 
     pause_s = 0.11  # before each call, so that the last reading is older than UNCACHED allows
 
-    def __init__(self, channel, name, metadata):
-        self._channel = channel
-        entries = [field(3, field(1, key.encode()) + field(2, value.encode())) for key, value in metadata.items()]
-        self._reference = field(1, name.encode()) + field(2, b"tests") + b"".join(entries)
-
-    def _call(self, method, request, decode):
-        time.sleep(self.pause_s)
-        try:
-            return decode(self._channel.unary_unary(f"/externalscaler.ExternalScaler/{method}")(request, timeout=90))
-        except grpc.RpcError as error:
-            return error.details()
+    def __init__(self, client, name, metadata):
+        self._client, self._name, self._metadata = client, name, metadata
 
     def active(self):
-        return self._call("IsActive", self._reference, lambda response: response == b"\x08\x01")
+        time.sleep(self.pause_s)
+        return self._client.active(self._name, self._metadata)
 
     def value(self, metric="lag"):
-        def decode(response):
-            # The double is the last field, and protobuf omits it when it is zero.
-            return 0 if response.endswith(metric.encode()) else struct.unpack("<d", response[-8:])[0]
-
-        return self._call("GetMetrics", field(1, self._reference) + field(2, metric.encode()), decode)
+        time.sleep(self.pause_s)
+        return self._client.value(self._name, self._metadata, metric)

@@ -5,16 +5,12 @@ import re
 
 from confluent_kafka import Consumer, ConsumerGroupTopicPartitions, KafkaException, Producer, TopicPartition
 from confluent_kafka.admin import AdminClient, NewTopic, OffsetSpec
-from harness.daemon import wait_until
 from local_kafka import KAFKA, background, free_ports, wait_for_log
+from support.waiting import eventually
 
 
 def results(futures):
     return [future.result() for future in futures.values()]
-
-
-def eventually(condition, what="expected state"):
-    return wait_until(condition, 120, what, every_s=0.2)
 
 
 def until_accepted(request):

@@ -9,9 +9,10 @@ import threading
 
 from confluent_kafka import ElectionType, TopicPartition
 from confluent_kafka.admin import AdminClient
-from kafka_broker import Broker, eventually
+from kafka_broker import Broker
 from local_kafka import KAFKA
 from support import ports
+from support.waiting import eventually
 
 CONTROLLER_ID = 9
 SLOW_RESPONSE_S = 0.7

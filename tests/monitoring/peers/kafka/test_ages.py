@@ -5,8 +5,8 @@ import time
 
 import pytest
 from gantry_process import scrape
-from kafka_broker import eventually
 from local_kafka import free_ports
+from support.waiting import eventually
 
 GROUPS = 30
 SECONDS_APART = 300

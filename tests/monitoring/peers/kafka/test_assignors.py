@@ -6,8 +6,8 @@ import pytest
 import yaml
 from confluent_kafka import Consumer
 from gantry_process import Gantry
-from kafka_broker import eventually
 from support.init_groups import comment_on, doctor, spec_of
+from support.waiting import eventually
 
 THRESHOLD = 1000
 # With three members, every one of these gives each member one partition of each topic, or could do so.

@@ -1,6 +1,6 @@
 """The delay-target options on a Kafka trigger."""
 
-from kafka_broker import eventually
+from support.waiting import eventually
 
 
 def test_sizes_the_backlog_once_rates_are_known(broker, scaler, name):

@@ -5,10 +5,10 @@ import json
 import os
 import signal
 import subprocess
-import time
 from pathlib import Path
 
 import pytest
+from support.waiting import eventually
 
 RUN = Path(__file__).resolve().parents[4] / "examples" / "kafka-streams" / "run"
 pytestmark = pytest.mark.seconds(600)
@@ -45,10 +45,7 @@ class Demo:
         return found
 
     def wait_until(self, condition):
-        deadline = time.monotonic() + 300
-        while not condition():
-            assert time.monotonic() < deadline, self.output()
-            time.sleep(0.2)
+        eventually(condition, self.output, timeout_s=300)
 
     def has_logged(self, name, text):
         assert self.process.poll() is None, self.output()

@@ -1,10 +1,10 @@
 """The DNS rows of docs/monitoring/faults.md, for Kafka. librdkafka resolves each name on a thread of its own."""
 
 import pytest
-from kafka_broker import eventually
 from support import gantry
 from support.dns_fixture import dns_fixture  # noqa: F401
 from support.scaler_calls import Scaler
+from support.waiting import eventually
 
 pytestmark = pytest.mark.long
 

@@ -11,9 +11,10 @@ import pytest
 from confluent_kafka import TopicPartition
 from confluent_kafka.admin import NewPartitions, OffsetSpec
 from gantry_process import scrape
-from kafka_broker import eventually, results, until_accepted
+from kafka_broker import results, until_accepted
 from kafka_cluster import group_at
 from support import ports
+from support.waiting import eventually
 
 pytestmark = [pytest.mark.long, pytest.mark.seconds(600)]
 DEFAULT_TIMEOUTS = {"readingMaxAge": "100ms"}

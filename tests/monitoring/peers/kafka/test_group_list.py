@@ -11,8 +11,8 @@ import time
 
 import pytest
 from gantry_process import scrape
-from kafka_broker import eventually
 from local_kafka import free_ports
+from support.waiting import eventually
 
 METADATA, DESCRIBE_GROUPS, LIST_GROUPS, API_VERSIONS = 3, 15, 16, 18
 COORDINATOR_LOAD_IN_PROGRESS, UNSUPPORTED_VERSION = 14, 35

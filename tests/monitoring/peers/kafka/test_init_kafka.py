@@ -5,10 +5,11 @@ import contextlib
 
 import yaml
 from gantry_process import UNCACHED, scrape
-from kafka_broker import Broker, eventually
+from kafka_broker import Broker
 from local_kafka import background, free_ports
 from support import ports
 from support.init_groups import comment_on, doctor, spec_of, trigger_of
+from support.waiting import eventually
 
 
 def init(gantry, broker, group, *arguments, watch="0s"):

@@ -9,8 +9,9 @@ import pytest
 from confluent_kafka import ShareConsumer, TopicPartition
 from confluent_kafka.admin import NewPartitions
 from gantry_process import scrape
-from kafka_broker import eventually, results
+from kafka_broker import results
 from local_kafka import free_ports
+from support.waiting import eventually
 
 EARLIEST = {"offsetResetPolicy": "earliest"}
 

@@ -5,7 +5,7 @@ import threading
 
 import pytest
 from gantry_process import UNCACHED
-from kafka_broker import eventually
+from support.waiting import eventually
 
 
 @pytest.fixture

@@ -11,9 +11,10 @@ from pathlib import Path
 import pytest
 from confluent_kafka import Producer
 from confluent_kafka.admin import NewPartitions
-from kafka_broker import eventually, results
+from kafka_broker import results
 from kafka_cluster import group_at
 from support import ports
+from support.waiting import eventually
 
 CONSUMER = Path(__file__).with_name("recording_consumer.py")
 

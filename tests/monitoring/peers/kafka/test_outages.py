@@ -4,7 +4,8 @@ import signal
 
 import pytest
 from gantry_process import UNCACHED, scrape
-from kafka_broker import Broker, eventually
+from kafka_broker import Broker
+from support.waiting import eventually
 
 IMPATIENT = UNCACHED | {"requestTimeout": "2s", "readingTimeout": "10s"}
 

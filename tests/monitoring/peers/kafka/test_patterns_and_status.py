@@ -3,8 +3,8 @@
 import json
 
 from gantry_process import scrape
-from kafka_broker import eventually
 from support import ports
+from support.waiting import eventually
 
 
 def test_lists_and_patterns_select_topics(broker, gantry, scaler, name):

@@ -19,10 +19,11 @@ from aws_mocks import STATIC_KEY_ID, STATIC_SECRET, Aws, MskGateway, serving
 from confluent_kafka import admin
 from gantry_process import Gantry, scrape
 from harness.certificates import Authority
-from kafka_broker import Broker, eventually, results
+from kafka_broker import Broker, results
 from kdc import REALM, Realm
 from local_kafka import free_ports
 from support import ports as reserved
+from support.waiting import eventually
 
 PASSWORD = "correct-horse"
 PROTOCOLS = {

@@ -6,8 +6,8 @@ import time
 
 import pytest
 from gantry_process import UNCACHED, scrape
-from kafka_broker import eventually
 from local_kafka import WORD_COUNT, background, wait_for_log
+from support.waiting import eventually
 
 pytestmark = [pytest.mark.long, pytest.mark.seconds(600)]
 THRESHOLD = 200

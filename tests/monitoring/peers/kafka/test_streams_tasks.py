@@ -4,9 +4,9 @@ import contextlib
 import os
 
 import pytest
-from kafka_broker import eventually
 from local_kafka import WORD_COUNT, background, wait_for_log
 from support.init_groups import spec_of, trigger_of
+from support.waiting import eventually
 
 
 @pytest.fixture

@@ -4,8 +4,8 @@ import json
 import urllib.request
 
 import pytest
-from kafka_broker import eventually
 from local_kafka import free_ports
+from support.waiting import eventually
 
 WORKLOAD = """
 apiVersion: apps/v1

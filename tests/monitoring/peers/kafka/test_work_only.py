@@ -2,8 +2,8 @@
 
 import concurrent.futures
 
-from kafka_broker import eventually
 from support.init_groups import spec_of, trigger_of
+from support.waiting import eventually
 
 
 def init(gantry, broker, group, watch="0s"):

@@ -5,11 +5,11 @@ import signal
 import threading
 
 import lag_brokers
-from lag_readers import settles
 from support import java, ports, wire
+from support.codes import DELETE_TOPIC_IN_BROKER, DELETE_TOPIC_IN_NAMESRV, UNREGISTER_BROKER
 from support.faulty_link import FaultyLink
+from support.waiting import settles
 
-UNREGISTER_BROKER = 104
 SETTINGS = (*lag_brokers.PATIENT, "registerNameServerPeriod=10000", "flushConsumerOffsetInterval=500")
 
 
@@ -93,9 +93,9 @@ class Cluster:
 
     def delete(self, topic, *brokers, name_servers=None):
         for broker in brokers:
-            broker.request(lag_brokers.DELETE_TOPIC, topic=topic)
+            broker.request(DELETE_TOPIC_IN_BROKER, topic=topic)
         for server in name_servers or self.name_servers:
-            wire.call(server.address, lag_brokers.DELETE_ROUTE, {"topic": topic}, timeout_s=60)
+            wire.call(server.address, DELETE_TOPIC_IN_NAMESRV, {"topic": topic}, timeout_s=60)
 
     @contextlib.contextmanager
     def _first_name_server_lacks_b(self):

@@ -5,11 +5,19 @@ import json
 import re
 import time
 
-from lag_readers import settles
 from support import gantry, java, ports, wire
+from support.codes import (
+    GET_BROKER_CLUSTER_INFO,
+    GET_ROUTEINFO_BY_TOPIC,
+    POP_MESSAGE,
+    SEND_MESSAGE,
+    SET_MESSAGE_REQUEST_MODE,
+    UPDATE_AND_CREATE_SUBSCRIPTIONGROUP,
+    UPDATE_AND_CREATE_TOPIC,
+    UPDATE_CONSUMER_OFFSET,
+)
+from support.waiting import settles
 
-SEND, COMMIT_OFFSET, UPDATE_TOPIC, GET_ROUTE, GET_CLUSTER = 10, 15, 17, 105, 106
-UPDATE_GROUP, DELETE_TOPIC, DELETE_ROUTE, SET_REQUEST_MODE, POP = 200, 215, 216, 401, 200050
 NAME = "room@a"  # The machine room strategy allocates only the queues of brokers named like this.
 # A busy machine must not make the broker drop sends: one-way producers would not notice.
 PATIENT = ("brokerFastFailureEnable=false", "osPageCacheBusyTimeOutMills=60000")
@@ -29,38 +37,42 @@ class Broker:
     def update_topic(self, topic, read=2, write=None, perm=6):
         write = write or read
         defaults = {"defaultTopic": "TBW102", "perm": perm, "topicFilterType": "SINGLE_TAG", "order": "false"}
-        self.request(UPDATE_TOPIC, topic=topic, readQueueNums=read, writeQueueNums=write, **defaults)
+        self.request(UPDATE_AND_CREATE_TOPIC, topic=topic, readQueueNums=read, writeQueueNums=write, **defaults)
 
         def routed():
-            route = wire.call(self.namesrv, GET_ROUTE, {"topic": topic}).body.decode()
+            route = wire.call(self.namesrv, GET_ROUTEINFO_BY_TOPIC, {"topic": topic}).body.decode()
             return self.address in route and f'"writeQueueNums":{write}' in route
 
         wire.wait_until(routed, 60, f"the route of {topic}")
 
     def commit(self, topic, group, offsets=(0, 0)):
-        self.request(UPDATE_GROUP, json.dumps({"groupName": group}).encode())
+        self.request(UPDATE_AND_CREATE_SUBSCRIPTIONGROUP, json.dumps({"groupName": group}).encode())
         for queue, offset in enumerate(offsets):
-            self.request(COMMIT_OFFSET, topic=topic, consumerGroup=group, queueId=queue, commitOffset=offset)
+            self.request(UPDATE_CONSUMER_OFFSET, topic=topic, consumerGroup=group, queueId=queue, commitOffset=offset)
 
     def switch_to_pop(self, topic, group):
-        self.request(SET_REQUEST_MODE, json.dumps({"topic": topic, "consumerGroup": group, "mode": "POP"}).encode())
+        self.request(
+            SET_MESSAGE_REQUEST_MODE, json.dumps({"topic": topic, "consumerGroup": group, "mode": "POP"}).encode()
+        )
 
     def send(self, topic, count, queues=2, first_queue=0, **properties):
         fields = {"producerGroup": "test", "defaultTopic": "TBW102", "defaultTopicQueueNums": 2, "flag": 0}
         fields["properties"] = "".join(f"{key}\1{value}\2" for key, value in properties.items())
         for number in range(count):
             queue = first_queue + number % queues
-            self.request(SEND, b"body", topic=topic, queueId=queue, sysFlag=0, bornTimestamp=1, **fields)
+            self.request(SEND_MESSAGE, b"body", topic=topic, queueId=queue, sysFlag=0, bornTimestamp=1, **fields)
 
     def pop(self, topic, group, count, invisible_ms, tags="*"):
         """Receives without a heartbeat, as Apache's proxy does for gRPC consumers."""
         fields = {"queueId": -1, "pollTime": 20_000, "bornTime": int(time.time() * 1000), "initMode": 0, "exp": tags}
-        self.request(POP, topic=topic, consumerGroup=group, maxMsgNums=count, invisibleTime=invisible_ms, **fields)
+        self.request(
+            POP_MESSAGE, topic=topic, consumerGroup=group, maxMsgNums=count, invisibleTime=invisible_ms, **fields
+        )
 
 
 def registered(namesrv):
     """Broker ids by address."""
-    text = wire.quote_keys(wire.call(namesrv, GET_CLUSTER, timeout_s=60).body.decode())
+    text = wire.quote_keys(wire.call(namesrv, GET_BROKER_CLUSTER_INFO, timeout_s=60).body.decode())
     return {address: int(number) for number, address in re.findall(r'"(\d+)":"([\d.:]+)"', text)}
 
 

@@ -2,38 +2,27 @@
 
 import json
 import re
-import subprocess
 import time
 import urllib.request
 
-import grpc
 from support import gantry
 from support.process import Process
+from support.scaler_calls import Scaler
+from support.waiting import settles
 
 FLAGS = {"tagFilter": "--tag-filter", "sqlFilter": "--sql-filter", "expectedBrokers": "--expected-brokers"}
-SETTLE_TIMEOUT_S = 120
 
 
-def settles(read, expected):
-    deadline = time.monotonic() + SETTLE_TIMEOUT_S
-    while (actual := read()) != expected and time.monotonic() < deadline:
-        time.sleep(0.5)
-    assert actual == expected, f"expected {expected}, got {actual}"
-
-
-def _serve(stack, pattern, *arguments):
-    process = Process([gantry.path(), *arguments])
+def _start_exporter(stack, *flags):
+    """Returns the address of its metrics."""
+    process = Process([gantry.path(), "exporter", *flags])
     stack.callback(process.stop)
 
     def address(process):
-        return re.search(pattern, "\n".join(process.out + process.err))
+        return re.search(r"http://(\S+)/metrics", "\n".join(process.out + process.err))
 
     process.wait_for(address, 60, "the listen address")
     return address(process)[1]
-
-
-def _protoc(option, data):
-    return subprocess.check_output(["protoc", option, "externalscaler.proto"], cwd=gantry.ROOT / "proto", input=data)
 
 
 class Readers:
@@ -41,10 +30,10 @@ class Readers:
 
     def __init__(self, stack, namesrv, *exporter_flags):
         self._namesrv = namesrv
-        scaler = _serve(stack, r"scaler on ([\d.:]+)", "scaler", "--grpc-listen=127.0.0.1:0")
-        self._channel = stack.enter_context(grpc.insecure_channel(scaler, [("grpc.enable_http_proxy", 0)]))
+        self._scaler = stack.enter_context(Scaler())
+        stack.callback(self._scaler.process.stop)
         flags = ["--namesrv", namesrv, "--listen=127.0.0.1:0", "--interval=2s", *exporter_flags]
-        self._metrics = _serve(stack, r"http://(\S+)/metrics", "exporter", *flags)
+        self._metrics = _start_exporter(stack, *flags)
         self.scaler_error = None
         self.last_call_s = 0
 
@@ -53,31 +42,20 @@ class Readers:
         done = gantry.command("lag", "-n", self._namesrv, "-t", topic, "-g", group, "-o", "json", *flags, check=False)
         return json.loads(done.stdout) if done.returncode == 0 else {"error": done.stderr}
 
-    def _reference(self, topic, group, options):
+    def _call(self, method, topic, group, options, *arguments):
         metadata = {"nameServers": self._namesrv, "topics": topic, "consumerGroup": group, "lagThreshold": 100_000}
-        entries = (f'scalerMetadata {{key: "{key}" value: "{value}"}}' for key, value in (metadata | options).items())
-        return f'name: "workers" namespace: "test" {" ".join(entries)}'
-
-    def _call(self, method, request_type, request):
-        encoded = _protoc(f"--encode=externalscaler.{request_type}", request.encode())
         began = time.monotonic()
-        try:
-            response = self._channel.unary_unary(f"/externalscaler.ExternalScaler/{method}")(encoded, timeout=60)
-        except grpc.RpcError as error:
-            self.scaler_error = error.details()
-            return None
-        finally:
-            self.last_call_s = time.monotonic() - began
-        text = _protoc(f"--decode=externalscaler.{method}Response", response).decode()
-        found = re.search(r"(?:metricValueFloat|result): (\S+)", text)
-        return json.loads(found[1]) if found else 0  # Protobuf omits zero and false.
+        result = method("workers", metadata | options, *arguments)
+        self.last_call_s = time.monotonic() - began
+        if isinstance(result, str):
+            self.scaler_error, result = result, None
+        return result
 
     def scaler(self, topic, group, metric="lag", **options):
-        request = f'scaledObjectRef {{{self._reference(topic, group, options)}}} metricName: "{metric}"'
-        return self._call("GetMetrics", "GetMetricsRequest", request)
+        return self._call(self._scaler.value, topic, group, options, metric)
 
     def active(self, topic, group, **options):
-        return self._call("IsActive", "ScaledObjectRef", self._reference(topic, group, options))
+        return self._call(self._scaler.active, topic, group, options)
 
     def series(self, name, **labels):
         opener = urllib.request.build_opener(urllib.request.ProxyHandler({}))

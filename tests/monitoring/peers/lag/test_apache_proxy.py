@@ -11,8 +11,10 @@ import types
 import pytest
 import yaml
 from lag_brokers import Broker
-from lag_readers import Readers, settles
+from lag_readers import Readers
 from support import acl, gantry, grpc_calls, grpc_servers, java, ports, wire
+from support.codes import CONSUMER_NOT_ONLINE, GET_CONSUME_STATS, GET_CONSUMER_CONNECTION_LIST
+from support.waiting import settles
 from support.workers import Group
 
 pytestmark = pytest.mark.seconds(600)
@@ -61,7 +63,7 @@ def test_every_reader_sees_what_a_direct_one_sees_and_changes_nothing(server, st
     first.update_topic(f"%RETRY%{group}", read=1)
     first.send(f"%RETRY%{group}", 2, queues=1)
     settles(lambda: lag(server.namesrv, topic, group)["lag"], 9)
-    before = first.request(208, consumerGroup=group, topic=topic).body
+    before = first.request(GET_CONSUME_STATS, consumerGroup=group, topic=topic).body
 
     settles(lambda: compared(lag(server.remoting, topic, group)), compared(lag(server.namesrv, topic, group)))
     through = lag(f"http://{server.remoting}", topic, group)
@@ -75,8 +77,10 @@ def test_every_reader_sees_what_a_direct_one_sees_and_changes_nothing(server, st
     readers.expect(9, topic, group, includeRetry="false")
     assert readers.scaler(topic, group) == 11
     assert readers.exporter("retry_messages", group=group) == 2
-    assert first.request(208, consumerGroup=group, topic=topic).body == before
-    assert wire.call(server.remoting, 203, {"consumerGroup": group}).code == 206  # Nobody has joined.
+    assert first.request(GET_CONSUME_STATS, consumerGroup=group, topic=topic).body == before
+    assert (
+        wire.call(server.remoting, GET_CONSUMER_CONNECTION_LIST, {"consumerGroup": group}).code == CONSUMER_NOT_ONLINE
+    )  # Nobody has joined.
 
 
 def test_a_topic_with_256_queues_is_read_whole(server):

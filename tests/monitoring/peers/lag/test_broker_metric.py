@@ -12,14 +12,15 @@ import urllib.request
 
 import lag_brokers
 import pytest
-from lag_readers import Readers, settles
+from lag_readers import Readers
 from stock_clients import Clients
 from support import gantry, ports
+from support.codes import UPDATE_AND_CREATE_SUBSCRIPTIONGROUP, UPDATE_BROKER_CONFIG
 from support.process import Process
+from support.waiting import settles
 from test_truth_table import KINDS, PARTLY_MATCHING, SENT
 
 pytestmark = pytest.mark.long
-UPDATE_BROKER_CONFIG = 25
 PAGE = gantry.ROOT / "docs/monitoring/broker-metric.md"
 PLAIN_QUERY = 'sum(rocketmq_consumer_lag_messages{topic="orders", consumer_group="billing"})'
 
@@ -86,7 +87,7 @@ class Prometheus:
 def declare_subscription(broker, group, topic, tagFilter="*", sqlFilter=None):
     expression = {"expressionType": "SQL92" if sqlFilter else "TAG", "expression": sqlFilter or tagFilter}
     config = {"groupName": group, "subscriptionDataSet": [{"topic": topic, "version": 1, **expression}]}
-    broker.request(lag_brokers.UPDATE_GROUP, json.dumps(config).encode())
+    broker.request(UPDATE_AND_CREATE_SUBSCRIPTIONGROUP, json.dumps(config).encode())
 
 
 def build_backlogs(broker, clients):

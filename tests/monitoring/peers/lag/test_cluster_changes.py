@@ -2,10 +2,12 @@
 
 import lag_brokers
 import pytest
-from lag_readers import Readers, settles
+from lag_readers import Readers
 from stock_clients import Clients
 from support import java, ports, wire
+from support.codes import DELETE_TOPIC_IN_BROKER, DELETE_TOPIC_IN_NAMESRV
 from support.process import Process
+from support.waiting import settles
 
 pytestmark = pytest.mark.long
 GROUP = "mailers"
@@ -42,8 +44,8 @@ def test_a_broker_loses_a_topic_then_its_master_then_its_slave(stack, tmp_path):
     readers.expect(0, "moved", GROUP)
 
     for broker in (first, master):
-        broker.request(lag_brokers.DELETE_TOPIC, topic="moved")
-    wire.call(namesrv, lag_brokers.DELETE_ROUTE, {"topic": "moved"})
+        broker.request(DELETE_TOPIC_IN_BROKER, topic="moved")
+    wire.call(namesrv, DELETE_TOPIC_IN_NAMESRV, {"topic": "moved"})
     create("moved", first)
     first.send("moved", 24)
     readers.expect(24, "moved", GROUP)

@@ -8,15 +8,15 @@ import time
 import urllib.request
 
 import fault_cluster
-import lag_brokers
 import pytest
-from lag_readers import Readers, settles
+from lag_readers import Readers
 from support import gantry, java, ports, wire, workers
+from support.codes import DELETE_SUBSCRIPTIONGROUP, QUERY_CONSUMER_OFFSET, UPDATE_AND_CREATE_SUBSCRIPTIONGROUP
 from support.process import Process
+from support.waiting import settles
 
 pytestmark = pytest.mark.long
 GROUP = "mailers"
-QUERY_OFFSET, DELETE_GROUP = 14, 207
 BOTH = "broker-a,broker-b"
 ROUTE_MAX_AGE_S = 30
 # What readers may report for 40 messages that are all on broker-b. None is unknown.
@@ -182,7 +182,9 @@ def test_switched_off_and_deleted_group(stack, cluster):
     cluster.create(topic, broker)
     broker.commit(topic, group)
     broker.send(topic, 40)
-    broker.request(lag_brokers.UPDATE_GROUP, json.dumps({"groupName": group, "consumeEnable": False}).encode())
+    broker.request(
+        UPDATE_AND_CREATE_SUBSCRIPTIONGROUP, json.dumps({"groupName": group, "consumeEnable": False}).encode()
+    )
     broker.update_topic(topic, perm=2)
     expected = [
         "broker-a: consumption is switched off: group pausers has consumeEnable=false",
@@ -194,7 +196,7 @@ def test_switched_off_and_deleted_group(stack, cluster):
     assert gantry.document("group", "describe", group, "-n", cluster.namesrv)["warnings"] == expected
 
     for one in (cluster.a, cluster.b):
-        one.request(DELETE_GROUP, groupName=group, cleanOffset="false")
+        one.request(DELETE_SUBSCRIPTIONGROUP, groupName=group, cleanOffset="false")
     assert readers.cli(topic, group)["lag"] == 40
     settles(lambda: readers.exporter("lag_messages", group=group), None)
     assert readers.exporter("consumers", group=group) is None
@@ -286,7 +288,7 @@ def test_under_latest_a_consumer_commits_in_new_queues_before_their_first_messag
         for queue in queues:
             fields = {"topic": topic, "consumerGroup": workload.group, "queueId": str(queue)}
             fields["setZeroIfNotFound"] = "false"
-            settles(lambda b=broker, f=fields: wire.call(b.address, QUERY_OFFSET, f, timeout_s=60).code, 0)
+            settles(lambda b=broker, f=fields: wire.call(b.address, QUERY_CONSUMER_OFFSET, f, timeout_s=60).code, 0)
         workload.wait_for_replicas(False)
         workload.send(broker, queues)
         workload.drain(change.__name__ if change else "new group")

@@ -5,6 +5,7 @@ import types
 
 import pytest
 from support import init_groups, java, ports, wire, workers
+from support.codes import AUTH_CREATE_ACL, AUTH_CREATE_USER, GET_BROKER_CLUSTER_INFO, GET_ROUTEINFO_BY_TOPIC
 from support.init_groups import doctor, spec_of, trigger_of
 
 
@@ -50,13 +51,15 @@ def test_the_documented_permissions_suffice(java_acl_server, tmp_path):
         group.send(5)
         group.command("consume", "-t", group.topic, "-g", group.name, "-c", 5)
         user = f"reader{group.name[-8:]}"
-        created = group.request(3001, {"username": user, "password": "secret", "userType": "Normal"}, username=user)
+        created = group.request(
+            AUTH_CREATE_USER, {"username": user, "password": "secret", "userType": "Normal"}, username=user
+        )
         assert created.code == 0, created
 
         def grant(resource):
             entry = {"resource": resource, "actions": ["Get"], "decision": "Allow"}
             policy = {"subject": f"User:{user}", "policies": [{"entries": [entry]}]}
-            assert group.request(3006, policy, subject=f"User:{user}").code == 0
+            assert group.request(AUTH_CREATE_ACL, policy, subject=f"User:{user}").code == 0
 
         keys = ["--access-key", user, "--secret-key", "secret"]
         manifest, path = init(group).stdout, tmp_path / "object.yaml"
@@ -77,9 +80,15 @@ def test_lists_every_broker_and_refuses_while_one_is_silent(peer, tmp_path):
         group.callback(java.cluster(tmp_path / "a", namesrv_port, first_port).kill)
         second = java.broker(tmp_path / "b", second_port, server.namesrv, "brokerName=broker-b")
         group.callback(second.kill)
-        wire.wait_until(lambda: wire.call(server.namesrv, 106).body.count(b'"brokerName"') == 2, 60, "both brokers")
+        wire.wait_until(
+            lambda: wire.call(server.namesrv, GET_BROKER_CLUSTER_INFO).body.count(b'"brokerName"') == 2,
+            60,
+            "both brokers",
+        )
         topic = group.topic(queues=3)
-        wire.wait_until(lambda: b"broker-b" in wire.call(server.namesrv, 105, {"topic": topic}).body, 60, "route")
+        wire.wait_until(
+            lambda: b"broker-b" in wire.call(server.namesrv, GET_ROUTEINFO_BY_TOPIC, {"topic": topic}).body, 60, "route"
+        )
         group.join({topic: "*"})
         done = group.init()
         assert (trigger_of(done)["expectedBrokers"], spec_of(done)["maxReplicaCount"]) == ("broker-a,broker-b", 6)

@@ -8,9 +8,11 @@ import time
 
 import lag_brokers
 import pytest
-from lag_readers import FLAGS, Readers, settles
+from lag_readers import FLAGS, Readers
 from stock_clients import Clients
 from support import java
+from support.codes import DELETE_TOPIC_IN_BROKER
+from support.waiting import settles
 
 SENT = 12
 IDLE = "idle"  # A group at zero replicas, with offset 0 in every topic.
@@ -201,7 +203,7 @@ def test_recreated_topic_is_scanned_again(table):
         settles(lambda: table.readers.cli("recreated", IDLE).get("lag"), SENT)
         settles(lambda: table.readers.scaler("recreated", IDLE, tagFilter="A"), lag)
         settles(lambda: table.readers.scaler("recreated", IDLE, sqlFilter="TAGS = 'A'"), lag)
-        table.broker.request(lag_brokers.DELETE_TOPIC, topic="recreated")
+        table.broker.request(DELETE_TOPIC_IN_BROKER, topic="recreated")
 
 
 def test_topic_listed_twice_counts_once(table):

@@ -5,6 +5,7 @@ import time
 
 import pytest
 from support import gantry, grpc_clients, grpc_servers, java, ports, wire
+from support.codes import GET_BROKER_CLUSTER_INFO
 from support.grpc_calls import OK
 from support.process import Process
 
@@ -57,7 +58,9 @@ def test_a_proxy_on_xds_loads_a_topic_for_a_grpc_client(embedded, connect):
     xds = Process([gantry.path(), "xds", "--namesrv", embedded.namesrv, "--listen", plane])
     proxy = Process([gantry.path(), "proxy", "--xds", plane, "--listen", listen, "--grpc-listen", endpoint])
     try:
-        wire.wait_until(lambda: b"broker-a" in wire.call(listen, 106).body, 60, "the proxy's brokers")
+        wire.wait_until(
+            lambda: b"broker-a" in wire.call(listen, GET_BROKER_CLUSTER_INFO).body, 60, "the proxy's brokers"
+        )
         client = connect(grpc_servers.Server(endpoint, listen, {}))
         assert len(client.route(topic).message_queues) == 2
         client.send(topic, b"steered")

@@ -13,6 +13,7 @@ import uuid
 import grpc
 import pytest
 from support import gantry, grpc_servers, java, wire
+from support.codes import GET_ROUTEINFO_BY_TOPIC
 from support.grpc_calls import NO_MESSAGE, OK
 
 
@@ -144,7 +145,7 @@ def test_traffic_survives_a_killed_apache_broker(peer, tmp_path, connect):
             try:
                 traffic.advance()
                 traffic.check()
-                route = wire.call(server.namesrv, grpc_servers.TOPIC_ROUTE, {"topic": topic})
+                route = wire.call(server.namesrv, GET_ROUTEINFO_BY_TOPIC, {"topic": topic})
                 assert b"broker-a" not in route.body, "the topic was created again on the other broker"
             finally:
                 restarted.kill()

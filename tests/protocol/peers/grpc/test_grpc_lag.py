@@ -3,10 +3,9 @@
 import signal
 
 import pytest
-from support import gantry, grpc_servers, wire
+from support import gantry, grpc_servers, waiting
+from support.codes import POP_MESSAGE
 from support.grpc_calls import OK, duration
-
-POP = 200050
 
 
 def lag(server, topic, group):
@@ -15,17 +14,9 @@ def lag(server, topic, group):
 
 def settles(server, topic, group, **expected):
     """Brokers commit an offset a moment after the POP."""
-    seen = {}
-
-    def matches():
-        reading = lag(server, topic, group)
-        seen.update({name: reading[name] for name in expected})
-        return seen == expected
-
-    try:
-        wire.wait_until(matches, 30, "expected reading")
-    except AssertionError:
-        assert seen == expected
+    waiting.settles(
+        lambda: {key: value for key, value in lag(server, topic, group).items() if key in expected}, expected
+    )
 
 
 def hold(server, client, topic, group, count, **options):
@@ -86,7 +77,9 @@ def test_init_and_doctor_warn_only_where_nobody_counts(apache_proxied, connect, 
         client.send(topic, b"x")
     hold(server, client, topic, counted, 4)
     pop = {"topic": topic, "consumerGroup": uncounted, "queueId": "-1", "maxMsgNums": "32", "invisibleTime": "600000"}
-    server.admin(POP, pop | {"pollTime": "0", "bornTime": str(2**62), "initMode": "0"})  # As Apache's proxy does.
+    server.admin(
+        POP_MESSAGE, pop | {"pollTime": "0", "bornTime": str(2**62), "initMode": "0"}
+    )  # As Apache's proxy does.
     settles(server, topic, uncounted, lag=0, in_flight=None)
     findings = gantry.command("doctor", "--namesrv", server.namesrv, timeout_s=120).stdout
     assert (f"{uncounted} in flight" in findings, f"{counted} in flight" in findings) == (True, False)

@@ -5,10 +5,10 @@ import time
 
 import pytest
 from support import acl, gantry, grpc_clients, grpc_servers, java, ports, wire
+from support.codes import GET_ROUTEINFO_BY_TOPIC, UPDATE_BROKER_CONFIG
 from support.grpc_calls import OK, duration
 from support.process import Process
 
-UPDATE_BROKER_CONFIG = 25
 OURS = ["embedded", "embedded_proxied", pytest.param("apache55_proxied", marks=pytest.mark.long)]
 ALL = [*OURS, pytest.param("apache55", marks=pytest.mark.long)]
 
@@ -136,7 +136,9 @@ def test_a_failed_message_blocks_only_its_lite_topic_and_ends_as_a_dead_letter(s
     assert bodies(consumer.take(1) + consumer.poll()) == ["a2"]
     assert run(server, "lag", "--topic", name, "--group", name)["dlq"] == 1
     dead_letters = f"%DLQ%{name}"
-    wire.wait_until(lambda: wire.call(server.namesrv, 105, {"topic": dead_letters}).code == 0, 60, "its route")
+    wire.wait_until(
+        lambda: wire.call(server.namesrv, GET_ROUTEINFO_BY_TOPIC, {"topic": dead_letters}).code == 0, 60, "its route"
+    )
     (dead,) = connect(server).collect(dead_letters, server.group(), 1)
     assert (dead.body, dead.system_properties.dead_letter_queue.topic) == (b"a0", name)
     assert (dead.system_properties.lite_topic, dict(dead.user_properties)) == ("a", {"colour": "blue"})

@@ -7,6 +7,7 @@ import zlib
 
 import pytest
 from support import gantry, wire
+from support.codes import GET_CONSUMER_CONNECTION_LIST, GET_ROUTEINFO_BY_TOPIC, PULL_MESSAGE, SEND_MESSAGE_V2
 from support.grpc_calls import OK, SERVICE, duration
 
 MIB = 1024 * 1024
@@ -19,7 +20,7 @@ def bodies(messages):
 def remoting_send(address, topic, body, properties, sys_flag=0):
     text = "".join(f"{name}\x01{value}\x02" for name, value in properties.items())
     fields = {"a": "producer", "b": topic, "c": "TBW102", "d": "4", "e": "0", "f": str(sys_flag), "g": "1700000000123"}
-    response = wire.call(address, 310, {**fields, "h": "0", "i": text}, body, 30)
+    response = wire.call(address, SEND_MESSAGE_V2, {**fields, "h": "0", "i": text}, body, 30)
     assert response.code == 0, response.remark
 
 
@@ -82,7 +83,10 @@ def test_consumers_are_registered_until_they_stop_9567(server, client, connect):
     wire.wait_until(lambda: consumers() == (1, "pop"), 30, "one consumer")
 
     def is_listed():
-        return any(b"clientId" in wire.call(at, 203, {"consumerGroup": "seen"}).body for at in server.brokers.values())
+        return any(
+            b"clientId" in wire.call(at, GET_CONSUMER_CONNECTION_LIST, {"consumerGroup": "seen"}).body
+            for at in server.brokers.values()
+        )
 
     assert first.call("Heartbeat").status.code == OK
     assert is_listed()
@@ -109,7 +113,9 @@ def test_a_grpc_message_keeps_its_properties_for_remoting(server, client):
     pull |= {"sysFlag": "4", "commitOffset": "0", "suspendTimeoutMillis": "0", "subscription": "*", "subVersion": "0"}
 
     def records():
-        return [record for at in server.brokers.values() for record in wire.records(wire.call(at, 11, pull).body)]
+        return [
+            record for at in server.brokers.values() for record in wire.records(wire.call(at, PULL_MESSAGE, pull).body)
+        ]
 
     (record,) = wire.wait_until(records, 30, "record")
     stored = dict(pair.split("\x01") for pair in wire.properties(record).decode().split("\x02") if pair)
@@ -156,7 +162,7 @@ def test_a_message_is_retried_and_then_a_dead_letter(server, client, fifo):
 
     def has_dead_letters():
         assert client.receive(topic, group) == []
-        return wire.call(server.namesrv, 105, {"topic": f"%DLQ%{group}"}).code == 0
+        return wire.call(server.namesrv, GET_ROUTEINFO_BY_TOPIC, {"topic": f"%DLQ%{group}"}).code == 0
 
     wire.wait_until(has_dead_letters, 60, "dead-letter topic")
     (dead,) = client.collect(f"%DLQ%{group}", "undertaker", 1)

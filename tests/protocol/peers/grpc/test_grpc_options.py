@@ -10,6 +10,7 @@ import urllib.request
 import pytest
 from google.protobuf import descriptor_pb2
 from support import gantry, grpc_calls, grpc_servers, java, ports
+from support.codes import AUTH_CREATE_ACL, AUTH_CREATE_USER
 from support.grpc_calls import OK
 from support.process import Process
 
@@ -122,7 +123,7 @@ def test_acl_on_an_apache_broker(peer, embedded, tmp_path, users, connect):
     try:
         processes.append(java.broker(tmp_path / "broker", port, behind.namesrv, acl=True))
         behind.admin(
-            3001,
+            AUTH_CREATE_USER,
             {"username": "alice"},
             json.dumps({"username": "alice", "password": ALICE[1], "userType": "Normal"}).encode(),
         )
@@ -131,7 +132,7 @@ def test_acl_on_an_apache_broker(peer, embedded, tmp_path, users, connect):
             for kind in ("Topic", "Group")
         ]
         behind.admin(
-            3006,
+            AUTH_CREATE_ACL,
             {"subject": "User:alice"},
             json.dumps({"subject": "User:alice", "policies": [{"entries": entries}]}).encode(),
         )

@@ -9,12 +9,20 @@ import time
 import pytest
 from google.protobuf import json_format
 from support import grpc_calls, grpc_servers, java, ports, wire
+from support.codes import (
+    CONSUMER_SEND_MSG_BACK,
+    END_TRANSACTION,
+    GET_MAX_OFFSET,
+    PULL_MESSAGE,
+    SEND_BATCH_MESSAGE,
+    SEND_MESSAGE,
+    UPDATE_CONSUMER_OFFSET,
+)
 from support.grpc_calls import OK
 from support.process import Process
 
 pytestmark = pytest.mark.long
 
-SEND, PULL, COMMIT, SEND_BACK, END_TRANSACTION, SEND_BATCH = 10, 11, 15, 36, 37, 320
 BORN_MS, PAST_MS = 1_700_000_000_000, 1_700_000_001_000
 # Only the presence of these is compared.
 VARYING = {
@@ -46,12 +54,12 @@ class Case:
     def request(self, code, body=b"", **fields):
         return wire.call(self.broker, code, {name: str(value) for name, value in fields.items()}, body, 30)
 
-    def send(self, extra=None, sys_flag=0, code=SEND, body=b"body", properties=None):
+    def send(self, extra=None, sys_flag=0, code=SEND_MESSAGE, body=b"body", properties=None):
         properties = properties or {"UNIQ_KEY": "ID1", "TAGS": "tag", "KEYS": "k1 k2", "colour": "blue", "WAIT": "true"}
         fields = {"producerGroup": "p", "topic": self.topic, "defaultTopic": "TBW102", "defaultTopicQueueNums": 4}
         fields |= {"queueId": 0, "sysFlag": sys_flag, "bornTimestamp": BORN_MS, "flag": 7}
         fields |= {"properties": encoded(properties | (extra or {})), "reconsumeTimes": 0}
-        if code == SEND_BATCH:
+        if code == SEND_BATCH_MESSAGE:
             fields = dict(zip("abcdefghij", fields.values(), strict=True)) | {"m": "true"}
         response = self.request(code, body, **fields)
         assert response.code == 0, response.remark
@@ -60,7 +68,7 @@ class Case:
     def send_batch(self):
         properties = encoded({"UNIQ_KEY": "ID1", "TAGS": "tag", "WAIT": "true"}).encode()
         entry = struct.pack(">iiiii4sh", 26 + len(properties), 0, 0, 7, 4, b"body", len(properties)) + properties
-        self.send(code=SEND_BATCH, body=entry * 2, properties={"WAIT": "true"})
+        self.send(code=SEND_BATCH_MESSAGE, body=entry * 2, properties={"WAIT": "true"})
 
     def send_transaction(self):
         half = self.send({"TRAN_MSG": "true", "PGROUP": "p"}, sys_flag=4)
@@ -84,7 +92,7 @@ class Case:
     def pull(self, how="pull", topic=None, offset=0):
         fields = {"consumerGroup": "reader", "topic": topic or self.topic, "queueId": 0, "queueOffset": offset}
         fields |= {"maxMsgNums": 1, "sysFlag": 4, "commitOffset": 0, "suspendTimeoutMillis": 0, "subVersion": 0}
-        record = wire.wait_until(lambda: self.request(PULL, subscription="*", **fields).body, 90, self.name)
+        record = wire.wait_until(lambda: self.request(PULL_MESSAGE, subscription="*", **fields).body, 90, self.name)
         flag, _, physical_offset, sys_flag, born_ms = struct.unpack_from(">iqqiq", record, 16)
         pairs = (pair.split("\x01") for pair in wire.properties(record).decode().split("\x02") if pair)
         properties = dict(pairs)
@@ -95,7 +103,7 @@ class Case:
     def receive(self, how="receive", topic=None, group=None):
         topic, group = topic or self.topic, group or self.group
         if how != "retried":
-            self.request(COMMIT, consumerGroup=group, topic=topic, queueId=0, commitOffset=0)
+            self.request(UPDATE_CONSUMER_OFFSET, consumerGroup=group, topic=topic, queueId=0, commitOffset=0)
         subscription = {"group": {"name": group}, "subscriptions": [{"topic": {"name": topic}}]}
         stream = self.client.telemetry(
             client_type="SIMPLE_CONSUMER", subscription=subscription, request_timeout={"seconds": 3}
@@ -116,7 +124,7 @@ class Case:
         offset, _ = self.pull()
         for how, level, topic in ("sent back", 1, "%RETRY%"), ("dead letter", -1, "%DLQ%"):
             fields = {"offset": offset, "group": self.group, "delayLevel": level, "originTopic": self.topic}
-            assert self.request(SEND_BACK, maxReconsumeTimes=16, unitMode="false", **fields).code == 0
+            assert self.request(CONSUMER_SEND_MSG_BACK, maxReconsumeTimes=16, unitMode="false", **fields).code == 0
             offset, _ = self.pull(how, topic + self.group)
         self.receive("received dead letter", f"%DLQ%{self.group}", self.server.group())
 
@@ -143,7 +151,7 @@ class Case:
 
     def has(self, offset):
         time.sleep(0.5)
-        return int(self.request(30, topic=self.topic, queueId=0).fields["offset"]) > offset
+        return int(self.request(GET_MAX_OFFSET, topic=self.topic, queueId=0).fields["offset"]) > offset
 
 
 def soon_ms():

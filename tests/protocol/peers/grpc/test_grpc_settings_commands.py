@@ -2,6 +2,7 @@
 
 import pytest
 from support import gantry, wire
+from support.codes import GET_SUBSCRIPTIONGROUP_CONFIG, SUBSCRIPTION_GROUP_NOT_EXIST
 
 
 def run(server, *arguments):
@@ -40,7 +41,9 @@ def test_a_groups_settings_reach_its_consumers_and_survive_other_changes(server,
     }
     run(server, "group", "create", topic, "--unordered")
     for address in server.brokers.values():
-        assert b'"consumeMessageOrderly":false' in wire.call(address, 352, {"group": topic}).body
+        assert (
+            b'"consumeMessageOrderly":false' in wire.call(address, GET_SUBSCRIPTIONGROUP_CONFIG, {"group": topic}).body
+        )
 
 
 @pytest.mark.parametrize(
@@ -57,7 +60,10 @@ def test_a_groups_settings_reach_its_consumers_and_survive_other_changes(server,
 def test_a_bad_setting_creates_nothing(embedded, options, text):
     done = gantry.command("group", "create", "unmade", *options.split(), "--namesrv", embedded.namesrv, check=False)
     assert (done.returncode, text in done.stderr) == (2, True), done.stderr
-    assert wire.call(embedded.brokers["broker-a"], 352, {"group": "unmade"}).code == 26
+    assert (
+        wire.call(embedded.brokers["broker-a"], GET_SUBSCRIPTIONGROUP_CONFIG, {"group": "unmade"}).code
+        == SUBSCRIPTION_GROUP_NOT_EXIST
+    )
 
 
 def test_a_broker_without_lite_topics_says_so(apache_proxied):
