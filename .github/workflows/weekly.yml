@@ -1,4 +1,4 @@
-# Runs what is too slow for every change: the thread sanitizer, the fuzzers and the tests marked `long`.
+# Runs what is too slow for every change: sanitizers, fuzzers, mutation testing, short benchmarks and the tests marked `long`.
 name: Weekly
 
 "on":

@@ -23,8 +23,8 @@ sys.path += [
 ]
 
 from gantry_process import BINARY  # noqa: E402
-from kafka_broker import eventually  # noqa: E402
 from local_kafka import WORD_COUNT, background, free_ports, wait_for_log  # noqa: E402
+from support.waiting import eventually  # noqa: E402
 
 [HOST_PORT] = free_ports(1)
 # A replica: it runs an instance in the shared JVM, and ends when that has closed.

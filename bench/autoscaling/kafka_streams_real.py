@@ -23,8 +23,9 @@ from hosted_replicas import INSTANCE, gantry_up, shared_jvm, work_directory
 
 # isort: split
 from gantry_process import BINARY
-from kafka_broker import Broker, eventually
+from kafka_broker import Broker
 from local_kafka import background, wait_for_log
+from support.waiting import eventually
 
 INPUT = "lines"
 PARTITIONS = 6

@@ -15,12 +15,20 @@ from pathlib import Path
 from typing import Any
 
 from support import wire
+from support.codes import (
+    BROKER_HEARTBEAT,
+    CONTROLLER_ALTER_SYNC_STATE_SET,
+    CONTROLLER_APPLY_BROKER_ID,
+    CONTROLLER_ELECT_MASTER,
+    CONTROLLER_GET_NEXT_BROKER_ID,
+    CONTROLLER_GET_REPLICA_INFO,
+    CONTROLLER_REGISTER_BROKER,
+    GANTRY_CONTROLLER_SETS,
+)
 
 from .benchmark import raise_open_files_max
 from .load import GENERATOR
 
-HEARTBEAT, ALTER, ELECT, REGISTER, REPLICA_INFO, NEXT_ID, APPLY_ID = 904, 1001, 1002, 1003, 1004, 1012, 1013
-LIST_SETS = 19_002
 CLUSTER = "bench"
 CONNECTIONS_PER_NODE = 20
 
@@ -35,7 +43,9 @@ def call(connection: Any, code: int, fields: dict[str, Any], body: object = None
 
 def replica_sets(connection: Any) -> list[dict[str, Any]]:
     sets: list[dict[str, Any]] = []
-    while page := json.loads(call(connection, LIST_SETS, {}, {"after": sets[-1]["set"]} if sets else {}).body):
+    while page := json.loads(
+        call(connection, GANTRY_CONTROLLER_SETS, {}, {"after": sets[-1]["set"]} if sets else {}).body
+    ):
         sets += page
         if len(page) < 1_000:
             break
@@ -64,7 +74,7 @@ def _send_heartbeats(nodes: Sequence[str], names: Sequence[str], broker_ids: Seq
                 fields |= {"brokerName": name, "brokerAddr": address_of(broker_id)}
                 fields |= {"brokerId": str(broker_id), "electionPriority": str(broker_id)}
                 for connection in connections[index % CONNECTIONS_PER_NODE]:
-                    connection.socket.sendall(wire.request(HEARTBEAT, fields, b"", wire.ONEWAY_FLAG))
+                    connection.socket.sendall(wire.request(BROKER_HEARTBEAT, fields, b"", wire.ONEWAY_FLAG))
         time.sleep(1)
 
 
@@ -90,17 +100,25 @@ def _register(connection: Any, name: str) -> None:
     of_set = {"clusterName": CLUSTER, "brokerName": name}
     for broker_id in 1, 2, 3:
         address = address_of(broker_id)
-        call(connection, NEXT_ID, of_set)
-        call(connection, APPLY_ID, of_set | {"appliedBrokerId": broker_id, "registerCheckCode": f"{address};1"})
-        call(connection, REGISTER, of_set | {"brokerId": broker_id, "brokerAddress": address})
+        call(connection, CONTROLLER_GET_NEXT_BROKER_ID, of_set)
+        call(
+            connection,
+            CONTROLLER_APPLY_BROKER_ID,
+            of_set | {"appliedBrokerId": broker_id, "registerCheckCode": f"{address};1"},
+        )
+        call(connection, CONTROLLER_REGISTER_BROKER, of_set | {"brokerId": broker_id, "brokerAddress": address})
 
 
 def _elect_first(connection: Any, name: str) -> None:
-    call(connection, ELECT, {"clusterName": CLUSTER, "brokerName": name, "brokerId": 1, "designateElect": "false"})
-    info = call(connection, REPLICA_INFO, {"brokerName": name})
+    call(
+        connection,
+        CONTROLLER_ELECT_MASTER,
+        {"clusterName": CLUSTER, "brokerName": name, "brokerId": 1, "designateElect": "false"},
+    )
+    info = call(connection, CONTROLLER_GET_REPLICA_INFO, {"brokerName": name})
     master = {"brokerName": name, "masterBrokerId": 1, "masterEpoch": info.fields["masterEpoch"]}
     epoch = json.loads(info.body)["syncStateSetEpoch"]
-    call(connection, ALTER, master, {"syncStateSet": [1, 2, 3], "syncStateSetEpoch": epoch})
+    call(connection, CONTROLLER_ALTER_SYNC_STATE_SET, master, {"syncStateSet": [1, 2, 3], "syncStateSetEpoch": epoch})
 
 
 def _for_each(action: Callable[[Any, str], None], address: str, names: Sequence[str], threads: int = 8) -> None:

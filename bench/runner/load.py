@@ -9,6 +9,7 @@ import uuid
 from typing import Any
 
 from support import java, ports, wire
+from support.codes import GET_ROUTEINFO_BY_TOPIC
 from support.usage import cpu_seconds
 
 from .benchmark import Run, current_build
@@ -94,7 +95,9 @@ def create_topic(namesrv: str) -> str:
     topic = f"load-{uuid.uuid4().hex[:8]}"
     command = [str(GENERATOR), "topic", "create", topic, "--queues", "8", "--namesrv", namesrv]
     subprocess.run(command, stdout=subprocess.DEVNULL, check=True, timeout=60)
-    wire.wait_until(lambda: wire.call(namesrv, 105, {"topic": topic}).code == 0, 60, f"route of {topic}")
+    wire.wait_until(
+        lambda: wire.call(namesrv, GET_ROUTEINFO_BY_TOPIC, {"topic": topic}).code == 0, 60, f"route of {topic}"
+    )
     return topic
 
 
