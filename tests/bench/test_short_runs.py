@@ -38,7 +38,7 @@ def run(command, prints=TABLE, *needs):
 
 RUNS = [
     run("app/soak --minutes 1", r"memory_kib"),
-    run("autoscaling/activation 2", r"activation by push.*\d", kubernetes),
+    run("autoscaling/activation 9", r"activation by push.*\d", kubernetes),
     run("autoscaling/apache_proxy --minutes 0.5"),
     run("autoscaling/delay_targets --targets 20 --period 1"),
     run("autoscaling/init --queues 16 --groups 10 --runs 1", r"median \d"),

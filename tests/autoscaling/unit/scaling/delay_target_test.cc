@@ -298,7 +298,7 @@ TEST(DelayTarget, LeadsWithOneSentenceThatNamesItsEvidence) {
             "replicaCapacity says that one handles 100/s.");
   Group idle(kConfigured);
   EXPECT_EQ(idle.at_rate(0, 0, 3), 0);
-  EXPECT_THAT(idle.status().summary, HasSubstr("asks for 0 replicas"));
+  EXPECT_THAT(idle.status().summary, HasSubstr("asks for only the minimum"));
 }
 
 TEST(DelayTarget, AnOrderlyConsumerUsesOneThreadForEachQueue) {

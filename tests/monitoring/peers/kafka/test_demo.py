@@ -91,6 +91,26 @@ def test_a_burst_scales_to_the_partition_count_and_back_with_exact_counts(demo, 
     assert demo.processes() == []
 
 
+@pytest.mark.long
+def test_the_delay_target_and_its_twin_report_their_waits_and_count_exactly(demo, tmp_path):
+    kept, report_file = tmp_path / "kept", tmp_path / "report.json"
+
+    demo.start(
+        "--autoscaler=delay", "--load=40x20s,250x40s", "--keep", kept, "--duration=500s", "--report", report_file
+    )
+
+    assert demo.process.wait() == 0, demo.output()
+    results = json.loads(report_file.read_text())["results"]
+    assert [result["name"] for result in results] == ["word-count", "threshold"]
+    for result in results:
+        assert f"{result['name']}: longest wait {result['longest_wait_s']:.0f} s" in demo.output()
+        assert f"{result['name']} goes from 1 to" in demo.output()
+        assert len(result["changes"]) == result["change_count"] >= 2
+        assert result["changes"][0]["pause_s"] is not None
+    for name in ("counts", "twin-counts"):
+        assert sum(json.loads((kept / f"{name}.json").read_text())["counted"].values()) == 10_800
+
+
 @pytest.mark.parametrize(
     ("log", "text"), [("broker", ""), pytest.param("word-count-0", "processing partition", marks=pytest.mark.long)]
 )
