@@ -1,4 +1,4 @@
-"""Nodes of release 0.4.0 and of this build reach the same state from one log, whichever of them wrote it."""
+"""Nodes of a release and of this build reach the same state from one log, whichever of them wrote it."""
 
 import contextlib
 import json
@@ -85,8 +85,9 @@ def catch_up(nodes: list[ControllerNode], name: str) -> None:
 
 @pytest.mark.long
 @pytest.mark.seconds(3600)  # The released binary may have to be built first.
-def test_both_releases_apply_and_replay_the_log_alike(binary: pathlib.Path, tmp_path: pathlib.Path) -> None:
-    released = subprocess.check_output([gantry.ROOT / "tools/released-binary", "282f2cd2"], text=True).strip()
+@pytest.mark.parametrize("release", ["282f2cd2", "661a977e"], ids=["0.4.0", "0.5.0"])
+def test_both_releases_apply_and_replay_the_log_alike(binary: pathlib.Path, tmp_path: pathlib.Path, release: str) -> None:
+    released = subprocess.check_output([gantry.ROOT / "tools/released-binary", release], text=True).strip()
     with contextlib.ExitStack() as stack:
         nodes = new, old, last = start_controllers(stack, tmp_path, released)
         new.upgrade()
@@ -105,6 +106,6 @@ def test_both_releases_apply_and_replay_the_log_alike(binary: pathlib.Path, tmp_
         state = wire.wait_until(agreed, 90, "the same state on all nodes")
         assert len(state) == 4
         old.upgrade()
-        last.kill()  # Without a snapshot at exit, 0.4.0 replays the new leader's entries.
+        last.kill()  # Without a snapshot at exit, the release replays the new leader's entries.
         last.start().wait_until_ready()
         assert [stored_state(node) for node in nodes] == [state] * 3
