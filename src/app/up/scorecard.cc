@@ -118,7 +118,7 @@ std::string Scorecard::summary() const {
                   share ? fmt::format("{:.1f} % over {:g} s", 100 * *share, target_s_) : "no message was counted",
                   replica_seconds_);
   if (change_count_ > 0) text += fmt::format(", {} of size", plural(change_count_, "change"));
-  if (longest_pause_s_ >= kPauseMinS) text += fmt::format(", longest pause {} s", seconds_text(longest_pause_s_));
+  if (longest_pause_s_) text += fmt::format(", longest pause {} s", seconds_text(longest_pause_s_));
   return text;
 }
 

@@ -20,7 +20,8 @@ TEST(Scorecard, CountsEachMessageOnceAsLateOrOnTime) {
   EXPECT_EQ(card.status(), "orders: wait 25 of 20 s, 1 replica");
   EXPECT_THAT(card.add(queue_at(28, 3, 1'200, 1'150)), ElementsAre("orders goes from 1 to 3 replicas. Why."));
   EXPECT_THAT(card.add(queue_at(30, 3, 1'200, 1'200)), IsEmpty());
-  EXPECT_EQ(card.summary(), "orders: longest wait 25 s, 20.0 % over 20 s, 34 replica-seconds, 1 change of size");
+  EXPECT_EQ(card.summary(),
+            "orders: longest wait 25 s, 20.0 % over 20 s, 34 replica-seconds, 1 change of size, longest pause 0 s");
 }
 
 TEST(Scorecard, AnUnknownReadingIsNoWaitOfZero) {
