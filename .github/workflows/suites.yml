@@ -70,15 +70,18 @@ jobs:
         if: matrix.kubernetes
         with:
           path: ~/.cache/gantry/e2e
-          key: kubernetes-${{ matrix.name == 'istio' }}-${{ hashFiles('tests/autoscaling/peers/e2e/cluster/**') }}
+          key: kubernetes-${{ matrix.name == 'istio' }}-${{ matrix.name == 'bench' }}-${{ hashFiles('tests/autoscaling/peers/e2e/cluster/**') }}
       - name: Build Kubernetes and KEDA
         if: matrix.kubernetes
         run: |
           tests/autoscaling/peers/e2e/cluster/setup
           echo GANTRY_E2E_BUILD=1 >>"$GITHUB_ENV"
       - name: Build Istio
-        if: matrix.name == 'istio'
+        if: matrix.name == 'istio' || matrix.name == 'bench'
         run: tests/autoscaling/peers/e2e/cluster/setup istio
+      - name: Build the programs of a real node
+        if: matrix.name == 'bench'
+        run: tests/autoscaling/peers/e2e/cluster/setup node
       - name: Test
         env:
           SUITES: ${{ matrix.suites }}
