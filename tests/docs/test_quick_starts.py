@@ -81,7 +81,11 @@ class Terminal:
             )
         self.cleanup.callback(stop, server)
         self.servers.append(server)
-        eventually(lambda: server.poll() is not None or all(map(is_listening, ADDRESS.findall(line))), log.read_text)
+        eventually(
+            lambda: server.poll() is not None or all(map(is_listening, ADDRESS.findall(line))),
+            log.read_text,
+            timeout_s=TIMEOUT_S,
+        )
         assert server.poll() is None, log.read_text()
 
     def succeeds(self, line):
@@ -101,7 +105,7 @@ class Terminal:
         if line.endswith("&"):
             self.start(line.removesuffix("&"))
         elif line.startswith(STATUS_COMMANDS):
-            eventually(lambda: self.succeeds(line), lambda: self.output)
+            eventually(lambda: self.succeeds(line), lambda: self.output, timeout_s=TIMEOUT_S)
         else:
             assert self.succeeds(line), self.output
 

@@ -22,8 +22,8 @@ def _messages():
 class ScalerClient:
     """Calls a scaler about the trigger `metadata` of the ScaledObject `name`. A failed call returns its error."""
 
-    def __init__(self, address, namespace="tests"):
-        self.address, self.namespace = address, namespace
+    def __init__(self, address, namespace="tests", timeout_s=60):
+        self.address, self.namespace, self._timeout_s = address, namespace, timeout_s
         self._messages = _messages()
         self._channel = grpc.insecure_channel(address, [("grpc.enable_http_proxy", 0)])
 
@@ -43,7 +43,7 @@ class ScalerClient:
     def _call(self, method, request, read):
         call = self._channel.unary_unary(f"{SERVICE}/{method}")
         try:
-            response = call(request.SerializeToString(), timeout=90)
+            response = call(request.SerializeToString(), timeout=self._timeout_s)
         except grpc.RpcError as error:
             return error.details()
         return read(self._messages[f"{method}Response"].FromString(response))

@@ -5,7 +5,7 @@ import time
 TIMEOUT_S = 120
 
 
-def eventually(condition, what="expected state", *, timeout_s=TIMEOUT_S, every_s=0.1):
+def eventually(condition, what="expected state", *, timeout_s=TIMEOUT_S):
     """Returns the first true result of `condition`. An OSError means that a server is not ready yet.
 
     `what` names the state in the failure. It may be a function, such as one that reads a log."""
@@ -18,7 +18,7 @@ def eventually(condition, what="expected state", *, timeout_s=TIMEOUT_S, every_s
             last = error
         if time.monotonic() > deadline:
             raise AssertionError(f"after {timeout_s} s, got {last!r} instead of: {what() if callable(what) else what}")
-        time.sleep(every_s)
+        time.sleep(0.1)
 
 
 def settles(read, expected, *, timeout_s=TIMEOUT_S):

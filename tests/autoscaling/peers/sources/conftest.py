@@ -2,6 +2,7 @@
 
 import base64
 import contextlib
+import functools
 import http.server
 import json
 import os
@@ -22,6 +23,7 @@ from support.scaler_calls import ScalerClient
 ROOT = pathlib.Path(__file__).resolve().parents[4]
 GANTRY = os.environ.get("GANTRY", str(ROOT / "build/release/gantry"))
 PASSWORD_BCRYPT = "$2b$04$Z6IpOW5TcP.zD1MQalXt/eTdSTqdGtbQkZoX4gMWgVSzSvItVFhDG"  # of "hunter2"
+wait_until = functools.partial(waiting.eventually, timeout_s=90)
 
 
 def http_get(url, context=None, headers=None):
@@ -117,7 +119,7 @@ class Prometheus:
     def start(self):
         self._process.enter_context(running(self._command, self._log))
         login = {"Authorization": "Basic " + base64.b64encode(b"reader:hunter2").decode()}
-        waiting.eventually(lambda: http_get(f"{self.url}/-/ready", self._context, login)[0] == 200)
+        wait_until(lambda: http_get(f"{self.url}/-/ready", self._context, login)[0] == 200)
 
     def close(self):
         self._process.close()
@@ -160,7 +162,7 @@ class Scaler:
 
 @pytest.fixture
 def eventually():
-    return waiting.eventually
+    return wait_until
 
 
 @pytest.fixture
@@ -230,7 +232,7 @@ def start_scaler(request, tmp_path, spawn_gantry, pages, certificate):
             f"--kubeconfig={write_json(tmp_path / 'kubeconfig', kubeconfig)}",
             *(f"--{flag}=127.0.0.1:0" for flag in ("grpc-listen", "api-listen", "metrics-listen", "http")),
         )
-        waiting.eventually(lambda: re.search(r"scaler: \w+ http://\S+/\n", log.read_text()))
+        wait_until(lambda: re.search(r"scaler: \w+ http://\S+/\n", log.read_text()))
         client = ScalerClient(re.search(r"scaler on (\S+)", log.read_text())[1], "shop")
         request.addfinalizer(client.close)
         return Scaler(client, log.read_text(), certificate)

@@ -61,7 +61,10 @@ class Gantry:
         file.write_text(json.dumps({"sources": {"kafka": kafka}, **config}))
         address = f"127.0.0.1:{port}"
         listeners = ["--grpc-listen", address, "--metrics-listen", f"127.0.0.1:{metrics_port}"]
-        with self.server(port, "scaler", "--config", file, *listeners) as process, ScalerClient(address) as client:
+        with (
+            self.server(port, "scaler", "--config", file, *listeners) as process,
+            ScalerClient(address, timeout_s=90) as client,
+        ):
             yield KafkaTriggers(client, process.pid, metrics_port)
 
 

@@ -15,7 +15,9 @@ def lag(server, topic, group):
 def settles(server, topic, group, **expected):
     """Brokers commit an offset a moment after the POP."""
     waiting.settles(
-        lambda: {key: value for key, value in lag(server, topic, group).items() if key in expected}, expected
+        lambda: {key: value for key, value in lag(server, topic, group).items() if key in expected},
+        expected,
+        timeout_s=30,
     )
 
 
