@@ -89,7 +89,6 @@ struct LagReading {
   std::optional<double> own_share{};
   std::optional<std::int64_t> consumer_hosts{};      // RocketMQ: the distinct addresses in the consumers' client IDs
   std::shared_ptr<const ConsumerReports> reports{};  // RocketMQ: what a sample of the consumers last reported, or null
-  bool is_unattended = false;  // RocketMQ: the brokers that responded know of no consumer, although messages wait
 
   // Kafka
   bool internal = false;            // a repartition topic: a Streams application's own output

@@ -32,7 +32,6 @@ struct RocketmqLag::BrokerPart {
   bool lacks_topic = false;  // by the master's own response
   bool lacks_held = false;   // its figures leave out the messages that POP consumers hold
   bool is_behind_endpoint = false;
-  bool is_unattended = false;
   std::uint64_t progress = 0;
   bool keeps_order = false;  // the group consumes by orderly POP
   std::vector<std::string> warnings;
@@ -358,7 +357,6 @@ asio::awaitable<RocketmqLag::BrokerPart> RocketmqLag::read_broker(AdminQueries a
   profile.pop = profile.pop || lite || tells_pop(*facts) || (retries && retries->pop);
   remember_mode(query, profile);
   part.progress = progress_of(*facts);
-  part.is_unattended = inspect && clients && clients->empty() && !profile.unlisted_consumers;
   const bool can_reach_members = needs.consumers && !part.is_behind_endpoint;
   if (profile.pop && !profile.is_set_to_pop && !lite && can_reach_members && clients && !profile.unlisted_consumers) {
     MemberModeReader::Target target{address, query.topic, query.group};
@@ -536,8 +534,6 @@ asio::awaitable<Result<LagReading>> RocketmqLag::read(LagQuery query) {
   const bool is_unlisted =
       clients_known && reading.lag && !reading.pop &&  // An offset that becomes known has not advanced.
       unlisted_.update(query.topic, query.group, !clients.empty(), progress, std::chrono::steady_clock::now());
-  reading.is_unattended = !is_unlisted && std::ranges::any_of(parts, &BrokerPart::is_unattended) &&
-                          std::ranges::none_of(parts, [](const BrokerPart& part) { return part.profile.connected; });
   if (is_unlisted) {
     reading.unknown.push_back(fmt::format("consumers: {}", kMembersUnlisted));
     reading.in_flight = reading.ready = std::nullopt;

@@ -8,6 +8,7 @@ namespace gantry::scaler {
 namespace {
 
 // KEDA calls IsActive only after GetMetrics has succeeded. A value for one replica cannot shrink a workload that has none.
+// Only Kubernetes knows that: a group also has no consumers while its pods start or crash.
 bool awaits_first_worker(Questions& questions, const ScaledObjectRef& ref, const triggers::TriggerRead& read) {
   if (read.value.active != true) return false;
   // A broker that is down lists no queues. A queue whose own lag is unknown may need an operator before any consumer.
@@ -15,9 +16,7 @@ bool awaits_first_worker(Questions& questions, const ScaledObjectRef& ref, const
   if (std::ranges::any_of(read.readings, [&](const auto& one) { return one && std::ranges::any_of(one->queues, is_doubtful); }))
     return false;
   const auto workload = questions.replicas ? questions.replicas->workload_of(ref.namespace_, ref.name) : std::nullopt;
-  if (workload) return workload->desired == 0;
-  return std::ranges::any_of(read.readings, [](const auto& one) { return one && one->is_unattended; }) &&
-         std::ranges::none_of(read.readings, [](const auto& one) { return one && one->consumers > 0; });
+  return workload && workload->desired == 0;
 }
 
 }  // namespace

@@ -1,6 +1,7 @@
 """What fails must not look like no lag: under each fault the HPA keeps its replicas, KEDA falls back where it was told to,
 nothing goes to zero, and afterwards scaling goes on."""
 import itertools
+import json
 import os
 import signal
 import threading
@@ -29,6 +30,14 @@ def own_scaler(binary, names, service_names, tmp_path):
     yield scaler
     assert scaler.daemon.code is None, scaler.tail()
     scaler.kill()
+
+
+@pytest.fixture
+def scaler_with_access(binary, names, service_names, plane, tmp_path):
+    """It reads the HPAs, as the chart's scaler does."""
+    scaler = Scaler(binary, tmp_path / "informed", names, *next(service_names), kubeconfig=plane.kubeconfig).start()
+    yield scaler
+    assert scaler.stop() == 0, scaler.tail()
 
 
 @pytest.fixture
@@ -308,7 +317,7 @@ def test_GivenTwoBrokersWithLag_WhenOneIsReplacedDuringTraffic_ThenReplicasAreKe
 
 @pytest.mark.long
 @pytest.mark.seconds(240)
-def test_a_known_backlog_starts_a_worker_while_another_broker_is_silent(plane, keda, own_scaler, brokers, namespace, tmp_path):
+def test_a_known_backlog_starts_a_worker_while_another_broker_is_silent(plane, keda, scaler_with_access, brokers, namespace, tmp_path):
     brokers("java")
     cluster = TwoBrokers(tmp_path)
     try:
@@ -321,7 +330,7 @@ def test_a_known_backlog_starts_a_worker_while_another_broker_is_silent(plane, k
             on_a.group(kind)
             deployments.append(Deployment(plane, namespace, kind))
             options = {"nameServers": cluster.namesrv, "topic": "split", "consumerGroup": kind, "lagThreshold": "10"}
-            ScaledObject(plane, namespace, kind, own_scaler.address, options, trigger=kind, cooldown_s=COOLDOWN_S).wait_until_ready()
+            ScaledObject(plane, namespace, kind, scaler_with_access.address, options, trigger=kind, cooldown_s=COOLDOWN_S).wait_until_ready()
 
         os.kill(cluster._processes["broker-b"].pid, signal.SIGSTOP)
         on_a.send("split", LAG, queues=4)
@@ -330,3 +339,16 @@ def test_a_known_backlog_starts_a_worker_while_another_broker_is_silent(plane, k
             deployment.wait_for(1, 90)
     finally:
         cluster.close()
+
+
+@pytest.mark.parametrize("fixture", ["own_scaler", "scaler_with_access"])
+def test_a_known_backlog_does_not_shrink_pods_that_are_not_connected(request, fixture, plane, keda, brokers, namespace):
+    scaler = request.getfixturevalue(fixture)
+    workload = Workload(plane, namespace, f"unconnected-{next(_numbers)}", scaler, brokers("gantry"))
+    workload.wait_until_scaled()
+
+    missing = [{"op": "add", "path": "/spec/triggers/0/metadata/expectedBrokers", "value": "broker-a,broker-b"}]
+    plane.api.kubectl("patch", "-n", namespace, "scaledobject", workload.name, "--type=json", "-p", json.dumps(missing))
+
+    wait_until(lambda: "broker-b" in json.dumps(scaler.page()), 30, "a reading without broker-b")
+    assert not workload.recorder.falls_below(3, SILENCE_S), workload.recorder.replicas()
