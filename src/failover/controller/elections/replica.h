@@ -59,6 +59,7 @@ class Replica final : public LogListener {
   // gets unavailable.
   void request(replication::Command command, Writes::Done done) {
     notice_standstill();  // whose heartbeats are among the facts
+    if (const auto* registers = std::get_if<replication::RegisterBroker>(&command)) notice_restart(*registers);
     write(with_facts(std::move(command)), std::move(done));
   }
   void write(replication::Command command, Writes::Done done);  // of one that has its facts: for simulations and tests
@@ -200,6 +201,7 @@ class Replica final : public LogListener {
   void judge(const replication::ReplicaSet& set,
              replication::ElectionReason reason = replication::ElectionReason::expired);
   void judge_vacancies();
+  void notice_restart(const replication::RegisterBroker& broker);
   std::vector<replication::BrokerFacts> election_facts(const replication::ReplicaSet& set) const;
   void elect_if_awaited(const Heartbeat& returned);
   void begin_round(const replication::ReplicaSet& set, Vacancy& vacancy);

@@ -344,6 +344,26 @@ void Replica::master_shut_down(std::string_view broker_name, std::int32_t master
   judge(*set, ElectionReason::connection_closed);
 }
 
+// A broker registers before its first heartbeat, so this master has restarted unseen, as when the controllers were down.
+// If it kept its epoch, it would record a new start for that epoch, and its slaves could never match its log again.
+void Replica::notice_restart(const replication::RegisterBroker& broker) {
+  const ReplicaSet* set = leading_ && !failed_ ? state_.find(broker.broker_name) : nullptr;
+  if (!set || set->cluster_name != broker.cluster_name || set->master_id != broker.broker_id) return;
+  if (set->address_of(broker.broker_id) != broker.address || state_age(*set) == StateAge::old) return;
+  if (liveness_.heard(set->cluster_name, set->broker_name, broker.broker_id) &&
+      liveness_.heard_lately(set->cluster_name, set->broker_name, broker.broker_id, now()))
+    return;
+  spdlog::info("controller: the master of {} has restarted", set->broker_name);
+  // Without facts nobody is elected yet. The entry precedes the registration, whose response then names no master.
+  writes_.submit(
+      ElectMaster{.broker_name = set->broker_name,
+                  .reason = ElectionReason::connection_closed,
+                  .broker_id = set->master_id,
+                  .expected_master_epoch = set->master_epoch,
+                  .proposed_at_ms = wall_ms()},
+      [](const Result<replication::Applied>&) {}, now());
+}
+
 void Replica::set_learner(const std::string& broker_name, std::int64_t broker_id, bool learner) {
   const ReplicaSet* set = state_.find(broker_name);
   if (learner && set && set->member(broker_id)) {

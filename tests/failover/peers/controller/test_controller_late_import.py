@@ -70,6 +70,30 @@ def test_import_after_gantry_was_started_without_one(peer, tmp_path, kind):
 
 
 @pytest.mark.long
+@pytest.mark.seconds(400)
+def test_replication_resumes_after_the_master_restarted_without_a_controller(peer, tmp_path):
+    with replicas.two_in_sync(tmp_path, "gantry", 1) as (controllers, namesrv, brokers):
+        topic = send_messages(namesrv, brokers)
+        before = replicas.state(controllers.leader_address)
+        master = replicas.by_address(brokers, before["address"])
+
+        controllers.close()
+        master.kill()
+        master.start().up()
+        controllers.nodes[0].start().up()
+
+        after, _ = replicas.wait_for_state(
+            controllers.list,
+            lambda state: state["in_sync_epoch"] > before["in_sync_epoch"] and len(state["in_sync"]) == 2,
+            90,
+            "both in sync again",
+        )
+        assert after["epoch"] > before["epoch"]
+        messages = gantry.lines("consume", *topic, "--group", "g", "--mode", "pull", "--count", "50", timeout_s=120)
+        assert len(messages) == 50
+
+
+@pytest.mark.long
 @pytest.mark.seconds(900)
 def test_registering_brokers_again_keeps_the_messages(peer, tmp_path):
     with replicas.two_in_sync(tmp_path, "dledger", 1) as (old, namesrv, brokers):

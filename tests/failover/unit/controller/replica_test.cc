@@ -457,6 +457,27 @@ TEST_F(ReplicaTest, GivenANewLeaderThenNobodyIsCleanedForSilenceBeforeABrokersTi
   EXPECT_FALSE(replica.state().find("set"));
 }
 
+TEST_F(ReplicaTest, AMasterThatRegistersBeforeItIsHeardLosesItsEpoch) {
+  elect_first();
+  std::optional<replication::Outcome> response;
+  replica.request(registration(1, "a:1"), [&](const auto& applied) { response = applied->outcome; });
+  turn();
+  ASSERT_TRUE(response);
+  EXPECT_EQ(response->verdict, replication::Verdict::success);
+  EXPECT_FALSE(response->master_id);
+  EXPECT_EQ(replica.state().find("set")->master_epoch, 2);
+}
+
+TEST_F(ReplicaTest, ARegistrationOfARunningMasterOrOfASlaveChangesNothing) {
+  three_in_sync();
+  replica.connection_closed(13, true);
+  for (const std::int64_t id : {1, 2, 3})
+    replica.request(registration(id, "a:" + std::to_string(id)), [](const auto& applied) { ASSERT_TRUE(applied); });
+  turn();
+  EXPECT_EQ(replica.state().find("set")->master_id, 1);
+  EXPECT_EQ(replica.state().find("set")->master_epoch, 1);
+}
+
 TEST_F(ReplicaTest, GivenItStopsThenWhoWaitsIsToldAndNothingMoreIsDone) {
   std::vector<Errc> told;
   replica.write(replication::ApplyBrokerId{"c", "set", 1, "a:1;2"},
