@@ -11,15 +11,24 @@
 namespace gantry::lag {
 namespace {
 
-std::optional<queueing::HeldMessages> held_in(const wire::Command& response) {
+struct Statement {
+  queueing::HeldMessages queues;
+  std::string only_broker{};  // Empty if it covers all brokers.
+};
+
+std::optional<Statement> held_in(const wire::Command& response) {
   if (response.code != wire::response_code::kSuccess) return std::nullopt;
-  const auto info = wire::decode_body<wire::ConsumerRunningInfo>(response.body);
+  auto info = wire::decode_body<wire::ConsumerRunningInfo>(response.body);
   if (!info) return std::nullopt;
-  if (const auto text = info->properties.find(queueing::kHeldField); text != info->properties.end())
-    return queueing::decode_held(text->second);
+  if (const auto text = info->properties.find(queueing::kHeldField); text != info->properties.end()) {
+    auto queues = queueing::decode_held(text->second);
+    if (!queues) return std::nullopt;
+    return Statement{std::move(*queues), info->properties[queueing::kHeldBrokerField]};
+  }
   if (info->mq_pop_table.empty()) return std::nullopt;
-  queueing::HeldMessages held;
-  for (const auto& [queue, state] : info->mq_pop_table) held[queue].unordered = std::max(state.wait_ack_count, 0);
+  Statement held;
+  for (const auto& [queue, state] : info->mq_pop_table)
+    held.queues[queue].unordered = std::max(state.wait_ack_count, 0);
   return held;
 }
 
@@ -85,28 +94,33 @@ boost::asio::awaitable<Held> HeldReader::read(std::string topic, std::string gro
 }
 
 boost::asio::awaitable<bool> HeldReader::ask(std::string topic, std::string group, std::string member,
-                                             std::string address, rocketmq::Deadline deadline, Held& held) {
+                                             std::vector<Broker> brokers, rocketmq::Deadline deadline, Held& held) {
   namespace rc = wire::response_code;
   constexpr std::chrono::milliseconds kTimeout{2'000}, kSkipFor{20'000};
   if (skipped_until_.contains(responder_of(member))) {
     ++held.missing;
     co_return false;
   }
-  const auto left = std::chrono::ceil<std::chrono::milliseconds>(deadline - std::chrono::steady_clock::now());
-  const std::chrono::milliseconds timeout = std::clamp(left, std::chrono::milliseconds(1), kTimeout);
-  const auto response = co_await request_member_report(cluster_, address, group, member, timeout);
-  if (!response || response->code == rc::kConsumeMsgTimeout || response->code == rc::kSystemBusy) {
-    skipped_until_[responder_of(member)] = std::chrono::steady_clock::now() + kSkipFor;
-    ++held.missing;
-    co_return false;
-  }
-  const auto stated = held_in(*response);
-  if (!stated) {
-    if (!response->remark.ends_with("not online")) ++held.uncounted;
-    co_return false;
+  queueing::HeldMessages of_member;
+  for (const Broker& broker : brokers) {
+    const auto left = std::chrono::ceil<std::chrono::milliseconds>(deadline - std::chrono::steady_clock::now());
+    const std::chrono::milliseconds timeout = std::clamp(left, std::chrono::milliseconds(1), kTimeout);
+    const auto response = co_await request_member_report(cluster_, broker.address, group, member, timeout);
+    if (!response || response->code == rc::kConsumeMsgTimeout || response->code == rc::kSystemBusy) {
+      skipped_until_[responder_of(member)] = std::chrono::steady_clock::now() + kSkipFor;
+      ++held.missing;
+      co_return false;
+    }
+    auto stated = held_in(*response);
+    if (!stated || (!stated->only_broker.empty() && stated->only_broker != broker.name)) {
+      if (!response->remark.ends_with("not online")) ++held.uncounted;
+      co_return false;
+    }
+    of_member.merge(stated->queues);
+    if (stated->only_broker.empty()) break;
   }
   ++held.counted;
-  for (const auto& [queue, in] : *stated) {
+  for (const auto& [queue, in] : of_member) {
     if (queue.topic == topic) held.queues[queue].add(in);
   }
   co_return true;

@@ -37,15 +37,18 @@ std::int64_t guess_missing(const Held& held);
 
 class HeldReader {
  public:
-  using Members = std::map<std::string, std::string>;  // For each member ID, the address of a broker that lists it.
+  struct Broker {
+    std::string name, address;
+  };
+  using Members = std::map<std::string, std::vector<Broker>>;  // For each member ID, the brokers that list it.
 
   explicit HeldReader(std::shared_ptr<rocketmq::Cluster> cluster) : cluster_(std::move(cluster)) {}
 
   boost::asio::awaitable<Held> read(std::string topic, std::string group, Members members, rocketmq::Deadline deadline);
 
  private:
-  boost::asio::awaitable<bool> ask(std::string topic, std::string group, std::string member, std::string address,
-                                   rocketmq::Deadline deadline, Held& held);
+  boost::asio::awaitable<bool> ask(std::string topic, std::string group, std::string member,
+                                   std::vector<Broker> brokers, rocketmq::Deadline deadline, Held& held);
 
   std::shared_ptr<rocketmq::Cluster> cluster_;
   // By consumer or proxy. A request for an unresponsive one occupies one of a broker's 16 admin threads for 10 s.

@@ -406,7 +406,7 @@ asio::awaitable<void> RocketmqLag::add_held_messages(LagQuery query, std::vector
     if (!part.lacks_held) continue;
     is_listed = is_listed && part.clients;
     if (!part.clients) continue;
-    for (const std::string& member : *part.clients) members.emplace(member, part.address);
+    for (const std::string& member : *part.clients) members[member].push_back({part.name, part.address});
   }
   if (members.empty()) co_return;
   const Held held = co_await held_.read(query.topic, query.group, std::move(members), deadline);

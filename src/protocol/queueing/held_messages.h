@@ -15,6 +15,8 @@ namespace gantry::queueing {
 
 // As a field of the request, it asks for nothing else. As a property of the response, it holds encode_held().
 inline constexpr const char* kHeldField = "gantryHeld";
+// A property of the response if it covers only the broker that it names. The consumer has a connection for each broker.
+inline constexpr const char* kHeldBrokerField = "gantryHeldBroker";
 
 struct HeldInQueue {
   std::int64_t unordered = 0;  // The group's committed offset has passed them.

@@ -50,7 +50,10 @@ class FilterContext {
   // or a shared one after the client has disconnected. Without `broker`, the router chooses as it does for clients.
   // `on_response` runs exactly once, possibly before call() returns or after the filter was destroyed. Transport
   // failures arrive as error responses; SYSTEM_ERROR means that the broker may have executed the request.
-  void call(wire::Command request, std::optional<std::string> broker, OnResponse on_response) const;
+  // Use Via::shared for a broker that the client may not be using here: its own connection would register it there.
+  enum class Via { client, shared };
+  void call(wire::Command request, std::optional<std::string> broker, OnResponse on_response,
+            Via via = Via::client) const;
 
  private:
   std::shared_ptr<FilterChain> chain_;

@@ -60,7 +60,8 @@ ActiveRequest FilterContext::take(ActiveRequest& request) const {
 
 void FilterContext::resume(ActiveRequest&& request) const { chain_->run_from(position_ + 1, std::move(request)); }
 
-void FilterContext::call(wire::Command request, std::optional<std::string> broker, OnResponse on_response) const {
+void FilterContext::call(wire::Command request, std::optional<std::string> broker, OnResponse on_response,
+                         Via via) const {
   ActiveRequest active;
   active.reply = remoting::Reply(request, std::move(on_response));
   active.broker = broker ? std::move(broker) : named_broker(request);
@@ -68,6 +69,7 @@ void FilterContext::call(wire::Command request, std::optional<std::string> broke
   active.from = client();
   active.session = chain_->session_;
   active.is_internal = true;
+  active.is_shared = via == Via::shared;
   resume(std::move(active));
 }
 

@@ -30,6 +30,7 @@ struct ActiveRequest : remoting::Request {
   bool is_on_broker_port = false;  // Arrived on a port dedicated to one broker.
   bool is_recorded = false;        // Already counted in the metrics and the access log.
   bool is_internal = false;        // Issued by a filter, not by the client.
+  bool is_shared = false;          // Sent over the proxy's own connection, which does not register the client.
 
   const RequestKind& kind() const { return kind_of(command.code); }
   // The topic in the header, or empty. Valid until the header changes.

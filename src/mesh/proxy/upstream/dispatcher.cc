@@ -47,7 +47,7 @@ Dispatcher::Dispatcher(boost::asio::io_context& io, net::Scope& scope, BrokerPoo
 
 void Dispatcher::forward(const std::string& address, ActiveRequest&& request) {
   UpstreamSession& session = *request.session;
-  if (!session.has_client()) return forward_without_client(address, std::move(request));
+  if (!session.has_client() || request.is_shared) return forward_without_client(address, std::move(request));
   const bool is_send = routing::routed_as(request.command.code) == routing::kSends;
   const auto wait = is_send ? std::chrono::milliseconds(0) : long_poll_time(request);
   if (is_foreign_retry_topic(address, request)) return hide_foreign_retries(std::move(request), wait);

@@ -32,6 +32,10 @@ def lag_of(group):
     return json.loads(group.command("lag", "--topic", group.topic, "--group", group.name, "-o", "json").stdout)
 
 
+def held_and_ready(reading):
+    return reading["in_flight"], reading["ready"]
+
+
 def wanted_replicas(scaler, group):
     metadata = {"nameServers": group.server.namesrv, "topic": group.topic, "consumerGroup": group.name}
     return scaler.value(group.name, metadata | {"lagThreshold": 10}) / 10
@@ -63,9 +67,11 @@ def test_a_group_that_was_switched_off_is_classic_again(new_group, client):
         plain = group.start(client, group.server.namesrv)
         group.drain(group.send(50, "after"))
         group.wait(lambda: lag_of(group)["lag"] == 0, "commits")
-        assert [lag_of(group)[field] for field in ("in_flight", "ready")] == [0, 0]
-        # The Go client cannot report its mode from 10 to 20 s after its start, which is when it first commits.
-        group.wait(lambda: lag_of(group)["mode"] == "classic", "the classic mode")
+        # The Go client cannot report from 10 to 20 s after its start, which is when it first commits. Until it does,
+        # the group may still use POP, and hold any number of messages.
+        assert held_and_ready(lag_of(group)) in ((0, 0), (None, None))
+        classic = group.wait(lambda: (now := lag_of(group))["mode"] == "classic" and now, "the classic mode")
+        assert held_and_ready(classic) == (0, 0)
         plain.stop()
         group.start(client, group.server.namesrv, work_ms=600_000)
         group.send(100, "backlog")

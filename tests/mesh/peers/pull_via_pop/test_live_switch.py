@@ -1,5 +1,6 @@
 """`gantry group switch`, and rolling --pull-via-pop out and back, under running consumers."""
 
+import json
 import signal
 import subprocess
 import time
@@ -7,7 +8,7 @@ import types
 
 import pytest
 from support import acl, gantry, grpc_servers, ports, servers, wire
-from support.codes import GET_CONSUMER_LIST_BY_GROUP, POP_MESSAGE, QUERY_CONSUMER_OFFSET
+from support.codes import GET_CONSUMER_LIST_BY_GROUP, POP_MESSAGE, QUERY_CONSUMER_OFFSET, SEND_MESSAGE
 from support.rolling_proxies import RollingProxies
 
 from .matrix import peers
@@ -57,13 +58,40 @@ def test_a_switch_in_either_direction_loses_and_repeats_nothing(new_group, clien
     switch_back_and_forth(group, [group.switchable_proxy() for _ in range(2)], client, mode)
 
 
+@pytest.fixture(scope="module")
+def two_brokers(tmp_path_factory):
+    with grpc_servers.two_apache_brokers(tmp_path_factory.mktemp("brokers")) as two:
+        yield types.SimpleNamespace(namesrv=two.namesrv, broker=two.brokers["broker-a"], brokers=two.brokers)
+
+
+def proxy_with_broker_ports(group, **options):
+    first = ports.free(6)  # The range must end below the VIP channel of the next port.
+    return group.switchable_proxy(f"--broker-ports={first}-{first + 3}", **options)
+
+
 @pytest.mark.long
-def test_a_switch_with_two_brokers_on_ports_of_their_own(new_group, client, tmp_path):
-    with grpc_servers.two_apache_brokers(tmp_path / "brokers") as two:
-        group = new_group(types.SimpleNamespace(namesrv=two.namesrv, broker=two.brokers["broker-a"]))
-        firsts = [ports.free(4) for _ in range(2)]
-        proxies = [group.switchable_proxy(f"--broker-ports={first}-{first + 3}") for first in firsts]
-        switch_back_and_forth(group, proxies, client)
+@pytest.mark.parametrize("client", ["go", "java"])
+def test_a_switch_with_two_brokers_on_ports_of_their_own(new_group, client, two_brokers):
+    group = new_group(two_brokers)
+    proxies = [proxy_with_broker_ports(group) for _ in range(2)]
+    switch_back_and_forth(group, proxies, client)
+    assert not [line for proxy in proxies for line in proxy.tail().splitlines() if "keeps its queues" in line]
+
+
+@pytest.mark.long
+@pytest.mark.parametrize("broker_name", ["broker-a", "broker-b"])
+def test_messages_held_on_any_brokers_port_are_lag_and_stop_a_switch(new_group, two_brokers, broker_name):
+    group = new_group(two_brokers)
+    group.start("go", proxy_with_broker_ports(group, convert=True).address, work_ms=600_000, start="first")
+    fields = {"topic": group.topic, "queueId": "0", "producerGroup": "p", "defaultTopic": "TBW102", "flag": "0"}
+    fields |= {"defaultTopicQueueNums": "1", "sysFlag": "0", "bornTimestamp": "0", "properties": "KEYS\x01m-0\x02"}
+    assert wire.call(two_brokers.brokers[broker_name], SEND_MESSAGE, fields, b"body").code == 0
+    group.wait(lambda: group.history.of("start"), "delivery")
+
+    reading = json.loads(group.command("lag", "--topic", group.topic, "--group", group.name, "-o", "json").stdout)
+    assert (reading["lag"], reading["in_flight"]) == (1, 1)
+    refused = group.command("group", "switch", group.name, "--to", "pull", "--timeout", "3s", check=False)
+    assert "has not committed its messages in time" in refused.stderr
 
 
 @pytest.mark.long

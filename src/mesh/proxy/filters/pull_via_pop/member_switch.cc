@@ -68,10 +68,20 @@ std::string MemberSwitch::group_of(const wire::Command& request) {
   }
 }
 
+// Another connection of this client may have seen the end of the release. The client then takes its queues again, and
+// must get neither an offset of the old mode nor the stand-in member from this one.
+bool MemberSwitch::needs_reading(const ActiveRequest& request) const {
+  if (is_replaying_ || waiting_.size() + waiting_for_next_.size() >= pull_via_pop::Deliveries::kQueuesMax) return false;
+  if (!has_reading_) return true;
+  const bool is_rebalancing = request.command.code == wire::request_code::kGetConsumerListByGroup ||
+                              request.command.code == wire::request_code::kQueryConsumerOffset;
+  return is_rebalancing && conversion_ && phase() == SwitchPhase::releasing && follower_.follows_record();
+}
+
 FilterStatus MemberSwitch::on_request(ActiveRequest& request) {
   if (!signer_) signer_ = environment_.config.pull_via_pop.users.authenticate(request.command).value_or(std::nullopt);
-  if (!has_reading_ && waiting_.size() < pull_via_pop::Deliveries::kQueuesMax) {
-    waiting_.push_back(context_.take(request));
+  if (needs_reading(request)) {
+    (has_reading_ && queries_ > 0 ? waiting_for_next_ : waiting_).push_back(context_.take(request));
     read();
     return FilterStatus::stop;
   }
@@ -212,6 +222,7 @@ void MemberSwitch::close() {
   is_closed_ = true;
   conversion_.reset();
   waiting_.clear();
+  waiting_for_next_.clear();
   alarm_.stop();
 }
 
@@ -230,31 +241,35 @@ boost::asio::awaitable<void> MemberSwitch::query_brokers(std::shared_ptr<MemberS
   for (const BrokerAt& broker : brokers.all) {
     const wire::QueryConsumerOffsetRequestHeader header{self->group_, topic, queueing::kModeQueueId, false,
                                                         broker.name};
-    self->call(wire::make_request(wire::request_code::kQueryConsumerOffset, header), broker.name,
-               [member = self.get(), name = broker.name](wire::Command&& response) {
-                 if (response.code == wire::response_code::kSuccess) {
-                   member->follower_.on_record(queueing::ModeRecord::decode(number_in(response, "offset")),
-                                               alarm_clock_ms(), rocketmq::unix_now_ms());
-                 } else if (response.code != wire::response_code::kQueryNotFound && member->log_limit_.admit()) {
-                   spdlog::warn("proxy: group {}: cannot read its mode from broker {}: {:?}", member->group_, name,
-                                response.remark);
-                 }
-                 member->end_reading();
-               });
+    self->call(
+        wire::make_request(wire::request_code::kQueryConsumerOffset, header), broker.name,
+        [member = self.get(), name = broker.name](wire::Command&& response) {
+          if (response.code == wire::response_code::kSuccess) {
+            member->follower_.on_record(queueing::ModeRecord::decode(number_in(response, "offset")), alarm_clock_ms(),
+                                        rocketmq::unix_now_ms());
+          } else if (response.code != wire::response_code::kQueryNotFound && member->log_limit_.admit()) {
+            spdlog::warn("proxy: group {}: cannot read its mode from broker {}: {:?}", member->group_, name,
+                         response.remark);
+          }
+          member->end_reading();
+        },
+        FilterContext::Via::shared);
   }
   self->end_reading();
 }
 
 void MemberSwitch::end_reading() {
-  if (--queries_ == 0) {
-    has_reading_ = true;
-    next_reading_ms_ = alarm_clock_ms() + (phase() == SwitchPhase::serving ? kServingReadMs : kSwitchingReadMs);
-  }
+  if (--queries_ > 0) return update();
+  has_reading_ = true;
+  next_reading_ms_ = alarm_clock_ms() + (phase() == SwitchPhase::serving ? kServingReadMs : kSwitchingReadMs);
+  std::vector<ActiveRequest> ready = std::exchange(waiting_, std::exchange(waiting_for_next_, {}));
   update();
-  if (!has_reading_) return;
-  for (ActiveRequest& request : std::exchange(waiting_, {})) {
+  is_replaying_ = true;
+  for (ActiveRequest& request : ready) {
     if (conversion_) conversion_->replay(request);
   }
+  is_replaying_ = false;
+  if (!waiting_.empty()) read();
 }
 
 void MemberSwitch::update() {
@@ -288,13 +303,15 @@ void MemberSwitch::update() {
 }
 
 // Keeps this object alive until `on_response` has run.
-void MemberSwitch::call(wire::Command request, std::optional<std::string> broker,
-                        FilterContext::OnResponse on_response) {
+void MemberSwitch::call(wire::Command request, std::optional<std::string> broker, FilterContext::OnResponse on_response,
+                        FilterContext::Via via) {
   if (signer_) wire::sign(request, *signer_);
-  context_.call(std::move(request), std::move(broker),
-                [self = shared_from_this(), on_response = std::move(on_response)](wire::Command&& response) mutable {
-                  on_response(std::move(response));
-                });
+  context_.call(
+      std::move(request), std::move(broker),
+      [self = shared_from_this(), on_response = std::move(on_response)](wire::Command&& response) mutable {
+        on_response(std::move(response));
+      },
+      via);
 }
 
 }  // namespace gantry::proxy

@@ -1,5 +1,6 @@
 // Takes one consumer through a switch between pull and POP (queueing/mode_record.h). It sees the group's requests before
-// the conversion does. Each connection has its own, which reads the record by itself.
+// the conversion does. Each connection has its own, which reads the record by itself. With a port per broker, a consumer
+// therefore has several, and each broker's status request reaches the one for its port.
 #pragma once
 
 #include <cstdint>
@@ -30,7 +31,7 @@ class MemberSwitch : public std::enable_shared_from_this<MemberSwitch> {
     bool is_default = false;                     // The group is converted until its first switch.
     std::function<void()> on_change;             // Of is_pop() or phase().
     std::function<bool()> holds_messages;        // Of POP.
-    std::function<void(ActiveRequest&)> replay;  // A request that has waited for the first reading.
+    std::function<void(ActiveRequest&)> replay;  // A request that has waited for a reading.
   };
 
   // Without `conversion`, the consumer pulls, and no record is read.
@@ -56,6 +57,7 @@ class MemberSwitch : public std::enable_shared_from_this<MemberSwitch> {
     std::int64_t offset = 0;
   };
 
+  bool needs_reading(const ActiveRequest& request) const;
   FilterStatus on_pull(ActiveRequest& request);
   FilterStatus on_commit(ActiveRequest& request);
   void note_locks(const wire::Command& request);
@@ -68,7 +70,8 @@ class MemberSwitch : public std::enable_shared_from_this<MemberSwitch> {
   static boost::asio::awaitable<void> query_brokers(std::shared_ptr<MemberSwitch> self);
   void end_reading();
   void update();
-  void call(wire::Command request, std::optional<std::string> broker, FilterContext::OnResponse on_response);
+  void call(wire::Command request, std::optional<std::string> broker, FilterContext::OnResponse on_response,
+            FilterContext::Via via = FilterContext::Via::client);
 
   const FilterEnvironment environment_;
   const FilterContext context_;
@@ -81,7 +84,8 @@ class MemberSwitch : public std::enable_shared_from_this<MemberSwitch> {
 
   bool shown_pop_;  // What the client and the conversion were last told.
   queueing::SwitchPhase shown_phase_ = queueing::SwitchPhase::serving;
-  std::vector<ActiveRequest> waiting_;
+  std::vector<ActiveRequest> waiting_;  // For the reading in flight.
+  std::vector<ActiveRequest> waiting_for_next_;
   std::map<std::uint64_t, OpenPull> open_pulls_;  // At the brokers.
   std::uint64_t pulls_ = 0;
   std::string lock_owner_;
@@ -90,6 +94,7 @@ class MemberSwitch : public std::enable_shared_from_this<MemberSwitch> {
   std::size_t queries_ = 0;  // Of the reading in flight.
   std::int64_t next_reading_ms_ = 0;
   bool has_reading_ = false;
+  bool is_replaying_ = false;
   bool was_converted_ = false;
   bool is_closed_ = false;
   net::LogLimit log_limit_{std::chrono::seconds(30)};

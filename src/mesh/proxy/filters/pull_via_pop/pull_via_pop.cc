@@ -54,7 +54,7 @@ class PullViaPopFilter final : public Filter, public std::enable_shared_from_thi
       case code::kGetMinOffset: min_offset_query_ = queue_key(request); break;
       case code::kGetMaxOffset: return on_max_offset(request);
       case code::kLockBatchMq: on_lock(request); break;
-      case code::kHeartBeat: on_heartbeat(request.command); break;
+      case code::kHeartBeat: on_heartbeat(request); break;
       case code::kUnregisterClient: on_unregister(request.command); break;
       default: break;
     }
@@ -62,8 +62,8 @@ class PullViaPopFilter final : public Filter, public std::enable_shared_from_thi
   }
 
   // The client must keep its virtual offsets, so the proxy applies an offset reset for it.
-  FilterStatus on_broker_request(remoting::Request& request, std::string_view /*broker*/) override {
-    if (request.command.code == code::kGetConsumerRunningInfo) return on_running_info(request);
+  FilterStatus on_broker_request(remoting::Request& request, std::string_view broker) override {
+    if (request.command.code == code::kGetConsumerRunningInfo) return on_running_info(request, broker);
     if (request.command.code != code::kResetConsumerClientOffset) return FilterStatus::next;
     const Member* member = find_member(request.command.fields.get("group"));
     if (member == nullptr || !member->driver) return FilterStatus::next;
@@ -206,10 +206,14 @@ class PullViaPopFilter final : public Filter, public std::enable_shared_from_thi
   }
 
   // The lag reader asks for the messages that a consumer holds, which the brokers count as consumed.
-  FilterStatus on_running_info(remoting::Request& request) {
+  FilterStatus on_running_info(remoting::Request& request, std::string_view broker) {
     const wire::Fields& fields = request.command.fields;
     wire::ConsumerRunningInfo info;
     if (fields.find(queueing::kSwitchField)) {
+      if (!port_broker_.empty() && broker != port_broker_) {  // The switch must wait for that broker's connection.
+        request.reply.send(rc::kSystemError, fmt::format("this connection serves only broker {}", port_broker_));
+        return FilterStatus::stop;
+      }
       const Member* listed = find_listed(fields.get("consumerGroup"));
       if (listed != nullptr && listed->mode) info.properties[queueing::kSwitchField] = listed->mode->status();
       respond_with_body(request.reply, wire::encode_body(info));
@@ -218,6 +222,7 @@ class PullViaPopFilter final : public Filter, public std::enable_shared_from_thi
     const Member* member = fields.find(queueing::kHeldField) ? find_member(fields.get("consumerGroup")) : nullptr;
     if (member == nullptr) return FilterStatus::next;
     info.properties[queueing::kHeldField] = member->driver ? queueing::encode_held(member->driver->held()) : "";
+    if (!port_broker_.empty()) info.properties[queueing::kHeldBrokerField] = port_broker_;
     const bool is_orderly = member->locks_queues || config_.orderly_groups.contains(member->group) ||
                             (member->driver && member->driver->profile().is_orderly);
     if (is_orderly) info.properties["PROP_CONSUMEORDERLY"] = "true";
@@ -225,9 +230,10 @@ class PullViaPopFilter final : public Filter, public std::enable_shared_from_thi
     return FilterStatus::stop;
   }
 
-  void on_heartbeat(const wire::Command& request) {
-    auto heartbeat = read_heartbeat(request.body);
+  void on_heartbeat(const ActiveRequest& request) {
+    auto heartbeat = read_heartbeat(request.command.body);
     if (!heartbeat) return;
+    if (request.is_on_broker_port) port_broker_ = request.broker_name();
     has_heartbeat_ = true;
     client_id_ = std::move(heartbeat->client_id);
     for (wire::ConsumerData& data : heartbeat->consumer_data_set) {
@@ -470,6 +476,7 @@ class PullViaPopFilter final : public Filter, public std::enable_shared_from_thi
   const FilterEnvironment environment_;
   const pull_via_pop::Config& config_;
   std::string client_id_;
+  std::string port_broker_;  // Empty unless the connection is on a port of one broker.
   bool has_heartbeat_ = false;
   bool is_stopping_ = false;
   std::string min_offset_query_;                        // The queue of the last GET_MIN_OFFSET.
