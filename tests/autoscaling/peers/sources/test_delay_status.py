@@ -109,11 +109,15 @@ def test_the_demo_scales_out_for_the_slow_handler_and_back(binary, tmp_path):
     report = tmp_path / "report.json"
     subprocess.run([DEMO / "run", "--duration", "400s", "--report", report], check=True, timeout=450)
 
-    samples = json.loads(report.read_text())["samples"]
-    peak = max(sample["replicas"] for sample in samples)
-    assert peak >= 4
-    assert min(sample["replicas"] for sample in samples if 120 < sample["t_s"] < 180) < peak
-    assert 2 < max(sample["waits_s"][0] or 0 for sample in samples) < 30
+    orders, twin = json.loads(report.read_text())["results"]
+    # From 120 to 195 s, the database is the limit.
+    before = [point for point in orders["timeline"] if point["t_s"] < 120]
+    limited = [point["replicas"] for point in orders["timeline"] if 120 <= point["t_s"] < 195]
+    assert max(point["replicas"] for point in before) >= 4
+    assert 2 < max(point["wait_s"] or 0 for point in before) < 30
+    assert limited[-1] <= limited[0], "replicas that did not help are taken back"
+    assert orders["late_ratio"] < twin["late_ratio"]
+    assert orders["replicas"] == 1
 
 
 @pytest.mark.parametrize("content", [None, "", "20", "fast"])
