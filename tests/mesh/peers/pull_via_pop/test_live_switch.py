@@ -58,7 +58,7 @@ def test_a_switch_in_either_direction_loses_and_repeats_nothing(new_group, clien
     switch_back_and_forth(group, [group.switchable_proxy() for _ in range(2)], client, mode)
 
 
-@pytest.fixture(scope="module")
+@pytest.fixture(scope="class")
 def two_brokers(tmp_path_factory):
     with grpc_servers.two_apache_brokers(tmp_path_factory.mktemp("brokers")) as two:
         yield types.SimpleNamespace(namesrv=two.namesrv, broker=two.brokers["broker-a"], brokers=two.brokers)
@@ -70,28 +70,27 @@ def proxy_with_broker_ports(group, **options):
 
 
 @pytest.mark.long
-@pytest.mark.parametrize("client", ["go", "java"])
-def test_a_switch_with_two_brokers_on_ports_of_their_own(new_group, client, two_brokers):
-    group = new_group(two_brokers)
-    proxies = [proxy_with_broker_ports(group) for _ in range(2)]
-    switch_back_and_forth(group, proxies, client)
-    assert not [line for proxy in proxies for line in proxy.tail().splitlines() if "keeps its queues" in line]
+class TestBrokerPorts:
+    @pytest.mark.parametrize("client", ["go", "java"])
+    def test_a_switch_with_two_brokers_on_ports_of_their_own(self, new_group, client, two_brokers):
+        group = new_group(two_brokers)
+        proxies = [proxy_with_broker_ports(group) for _ in range(2)]
+        switch_back_and_forth(group, proxies, client)
+        assert not [line for proxy in proxies for line in proxy.tail().splitlines() if "keeps its queues" in line]
 
+    @pytest.mark.parametrize("broker_name", ["broker-a", "broker-b"])
+    def test_messages_held_on_any_brokers_port_are_lag_and_stop_a_switch(self, new_group, two_brokers, broker_name):
+        group = new_group(two_brokers)
+        group.start("go", proxy_with_broker_ports(group, convert=True).address, work_ms=600_000, start="first")
+        fields = {"topic": group.topic, "queueId": "0", "producerGroup": "p", "defaultTopic": "TBW102", "flag": "0"}
+        fields |= {"defaultTopicQueueNums": "1", "sysFlag": "0", "bornTimestamp": "0", "properties": "KEYS\x01m-0\x02"}
+        assert wire.call(two_brokers.brokers[broker_name], SEND_MESSAGE, fields, b"body").code == 0
+        group.wait(lambda: group.history.of("start"), "delivery")
 
-@pytest.mark.long
-@pytest.mark.parametrize("broker_name", ["broker-a", "broker-b"])
-def test_messages_held_on_any_brokers_port_are_lag_and_stop_a_switch(new_group, two_brokers, broker_name):
-    group = new_group(two_brokers)
-    group.start("go", proxy_with_broker_ports(group, convert=True).address, work_ms=600_000, start="first")
-    fields = {"topic": group.topic, "queueId": "0", "producerGroup": "p", "defaultTopic": "TBW102", "flag": "0"}
-    fields |= {"defaultTopicQueueNums": "1", "sysFlag": "0", "bornTimestamp": "0", "properties": "KEYS\x01m-0\x02"}
-    assert wire.call(two_brokers.brokers[broker_name], SEND_MESSAGE, fields, b"body").code == 0
-    group.wait(lambda: group.history.of("start"), "delivery")
-
-    reading = json.loads(group.command("lag", "--topic", group.topic, "--group", group.name, "-o", "json").stdout)
-    assert (reading["lag"], reading["in_flight"]) == (1, 1)
-    refused = group.command("group", "switch", group.name, "--to", "pull", "--timeout", "3s", check=False)
-    assert "has not committed its messages in time" in refused.stderr
+        reading = json.loads(group.command("lag", "--topic", group.topic, "--group", group.name, "-o", "json").stdout)
+        assert (reading["lag"], reading["in_flight"]) == (1, 1)
+        refused = group.command("group", "switch", group.name, "--to", "pull", "--timeout", "3s", check=False)
+        assert "has not committed its messages in time" in refused.stderr
 
 
 @pytest.mark.long
