@@ -1,6 +1,5 @@
 """Controllers under real brokers in controller mode: ours, and the real ones, which prove that these fixtures show what they should.
 Ours with three nodes and one DLedger node always; the other groups only with --long."""
-import contextlib
 
 import pytest
 
@@ -85,8 +84,10 @@ def test_given_the_real_jraft_controller_when_the_master_hangs_then_it_is_not_re
 def test_given_apaches_default_settings_then_the_leader_warns_of_lost_messages(peer, tmp_path, is_default):
     settings = ["allAckInSyncStateSet=false", "minInSyncReplicas=1"] if is_default else []
     with replicas.two_in_sync(tmp_path, "gantry", 1, *settings) as (controllers, _, _):
-        def warned():
-            return 'a failover of "broker-a" can lose acknowledged messages' in "".join(controllers.nodes[0].lines)
+        def warnings():
+            return [line for line in controllers.nodes[0].lines if 'a failover of "broker-a" can lose acknowledged messages' in line]
 
-        with contextlib.nullcontext() if is_default else pytest.raises(AssertionError):
-            wire.wait_until(warned, 15, "the warning")
+        # The warning about the brokers' version does not depend on their settings, and comes last.
+        wire.wait_until(lambda: any("5.3.2 and 5.3.3" in line for line in warnings()), 15, "the warning")
+        causes = {line.split("messages: ")[1].split(":")[0] for line in warnings() if "5.3.2 and 5.3.3" not in line}
+        assert causes == set(settings)
