@@ -1,5 +1,6 @@
 #include "controller/elections/replica_survey.h"
 
+#include <algorithm>
 #include <utility>
 
 namespace gantry::controller {
@@ -9,6 +10,7 @@ struct ReplicaSurvey::Visit {
   Reading reading;
   BrokerCall call{};
   MetadataPtr master{};
+  bool has_read_all = false;  // The set has slaves, and each of them responded.
 };
 
 void ReplicaSurvey::tick() {
@@ -28,9 +30,10 @@ void ReplicaSurvey::tick() {
   }
   const replication::ReplicaSet& set = next->second;
   last_set_ = set.broker_name;
-  if (!set.master_id || set.sync_state_set.size() < 2) return;
+  const bool has_slaves = set.sync_state_set.size() > 1;
+  if (!set.master_id || (!has_slaves && !readings_.contains(last_set_))) return;
 
-  visit_ = std::make_shared<Visit>(Visit{.reading = {*set.master_id}});
+  visit_ = std::make_shared<Visit>(Visit{.reading = {*set.master_id}, .has_read_all = has_slaves});
   visit_->call = while_alive(call_, visit_);
   for (const std::int64_t id : set.sync_state_set) {
     if (id != set.master_id) visit_->slaves.emplace_back(id, set.address_of(id));
@@ -45,11 +48,7 @@ void ReplicaSurvey::tick() {
 
 void ReplicaSurvey::read_next_slave(Visit& visit) {
   if (visit.slaves.empty()) {
-    if (visit.reading.slaves.empty()) {
-      readings_.erase(last_set_);
-    } else if (readings_.size() < kSetsMax || readings_.contains(last_set_)) {
-      readings_[last_set_] = std::move(visit.reading);
-    }
+    record(visit);
     return end_visit();
   }
   read_metadata(visit.call, visit.slaves.back().second, kDefinitionRequests,
@@ -60,6 +59,7 @@ void ReplicaSurvey::read_next_slave(Visit& visit) {
                   const Slave* before = earlier != readings_.end() && earlier->second.slaves.contains(id)
                                             ? &earlier->second.slaves.at(id)
                                             : nullptr;
+                  visit.has_read_all &= slave.has_value();
                   if (!slave) return read_next_slave(visit);
                   for (const MetadataKey& key : missing_definitions(*visit.master, **slave)) {
                     Slave& now = visit.reading.slaves[id];
@@ -68,6 +68,24 @@ void ReplicaSurvey::read_next_slave(Visit& visit) {
                   }
                   read_next_slave(visit);
                 });
+}
+
+void ReplicaSurvey::record(Visit& visit) {
+  Reading& reading = visit.reading;
+  const auto earlier = readings_.find(last_set_);
+  const bool was_distrusted = earlier != readings_.end() && earlier->second.definitions;
+  if (was_distrusted && visit.has_read_all && reading.slaves.empty())
+    reading.complete_readings = earlier->second.complete_readings + 1;
+  const bool keeps_lacking =
+      std::ranges::any_of(reading.slaves, [](const auto& slave) { return !slave.second.lasting.empty(); });
+  if (keeps_lacking || (was_distrusted && reading.complete_readings < kCompleteReadings))
+    reading.definitions = visit.master;
+
+  if (reading.slaves.empty() && !reading.definitions) {
+    readings_.erase(last_set_);
+  } else if (readings_.size() < kSetsMax || earlier != readings_.end()) {
+    readings_[last_set_] = std::move(reading);
+  }
 }
 
 void ReplicaSurvey::end_visit() {
@@ -87,7 +105,9 @@ std::vector<ReplicaSurvey::Lack> ReplicaSurvey::lacks(const replication::Replica
 
 MetadataPtr ReplicaSurvey::inheritance(const replication::ReplicaSet& set) const {
   const auto found = readings_.find(set.broker_name);
-  if (found == readings_.end() || found->second.master_id != set.previous_master_id || !set.master_id) return nullptr;
+  if (found == readings_.end() || !set.master_id) return nullptr;
+  if (found->second.definitions) return found->second.definitions;
+  if (found->second.master_id != set.previous_master_id) return nullptr;
   const auto slave = found->second.slaves.find(*set.master_id);
   return slave == found->second.slaves.end() ? nullptr : std::make_shared<const BrokerMetadata>(slave->second.missing);
 }

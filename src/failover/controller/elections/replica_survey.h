@@ -1,5 +1,6 @@
 // The leader compares the topics and subscription groups of each master with those of its in-sync slaves, one broker at
 // a time. It reports what a slave keeps lacking, and remembers those entries for the case that the master is lost.
+// Once a slave keeps lacking some, any slave of that set can drop any entry, so it remembers all of the master's.
 // Runs on the service thread, with no socket or clock of its own.
 #pragma once
 
@@ -23,6 +24,8 @@ class ReplicaSurvey {
   static constexpr MonotonicMs kPassPauseMs = 15'000;
   static constexpr MonotonicMs kSetPauseMs = 100;
   static constexpr std::size_t kSetsMax = 256;  // With missing entries. Further ones are not reported.
+  // In a row, until a set's slaves are trusted again. A former master is complete only until its first copy.
+  static constexpr int kCompleteReadings = 2;
 
   struct Lack {
     std::int64_t broker_id = 0;
@@ -36,7 +39,7 @@ class ReplicaSurvey {
 
   // What slaves lacked in both of the last two readings under the set's present master.
   std::vector<Lack> lacks(const replication::ReplicaSet& set) const;
-  // The entries of the previous master that the set's new master lacked at the last reading, or null.
+  // The entries of an earlier master that the set's new master may lack, or null.
   MetadataPtr inheritance(const replication::ReplicaSet& set) const;
 
  private:
@@ -47,10 +50,13 @@ class ReplicaSurvey {
   struct Reading {
     std::int64_t master_id = 0;
     std::map<std::int64_t, Slave> slaves{};  // Only those that lack something.
+    MetadataPtr definitions{};               // The master's, while the slaves are not trusted.
+    int complete_readings = 0;
   };
   struct Visit;
 
   void read_next_slave(Visit& visit);
+  void record(Visit& visit);
   void end_visit();
 
   const Replica& replica_;

@@ -205,6 +205,53 @@ TEST_F(SuccessionTest, SurveyReportsOnlyWhatASlaveKeepsLackingAndRemembersIt) {
   EXPECT_TRUE(survey.inheritance(set())->entries.contains({.topic = "t"}));
 }
 
+class DroppedTopicsTest : public SuccessionTest {
+ protected:
+  void SetUp() override {
+    SuccessionTest::SetUp();
+    also_ticked.emplace_back([&] { survey.tick(); });
+    brokers[1].topics = brokers[3].topics = R"({"t":{}})";
+    pass(17'000);
+    ASSERT_EQ(survey.lacks(set()).size(), 1U);
+  }
+
+  bool inherits(const std::string& topic) const {
+    const MetadataPtr inheritance = survey.inheritance(set());
+    return inheritance && inheritance->entries.contains({.topic = topic});
+  }
+
+  ReplicaSurvey survey{replica, reader()};
+};
+
+TEST_F(DroppedTopicsTest, ASlaveThatWasCompleteAtTheLastReadingInheritsToo) {
+  designate(3);
+  EXPECT_TRUE(inherits("t"));
+}
+
+TEST_F(DroppedTopicsTest, ASecondChangeOfMasterBeforeTheNextReadingInheritsToo) {
+  designate(2);
+  replica.request(replication::AlterSyncStateSet{"set", 2, set().master_epoch, set().sync_state_set_epoch, {1, 2}},
+                  [](const auto&) {});
+  pass(20);
+  designate(1);
+  ASSERT_EQ(set().master_id, 1);
+  EXPECT_TRUE(inherits("t"));
+}
+
+TEST_F(DroppedTopicsTest, SlavesAreTrustedAgainAfterTwoCompleteReadings) {
+  for (auto& [id, broker] : brokers) broker.topics = R"({"u":{}})";
+  pass(15'000);
+  EXPECT_THAT(survey.lacks(set()), testing::IsEmpty());
+  EXPECT_TRUE(inherits("u"));
+  EXPECT_FALSE(inherits("t")) << "it was deleted";
+  brokers[3].listens = false;
+  pass(31'000);
+  EXPECT_TRUE(inherits("u")) << "a slave that does not respond is not complete";
+  brokers[3].listens = true;
+  pass(31'000);
+  EXPECT_FALSE(survey.inheritance(set()));
+}
+
 TEST_F(SuccessionTest, ADrainClaimLastsUntilItsBrokerStopsOrItIsReleasedOrExpires) {
   DrainClaims claims(replica);
   also_ticked.emplace_back([&] { claims.tick(); });
