@@ -32,6 +32,7 @@ struct RocketmqLag::BrokerPart {
   bool lacks_topic = false;  // by the master's own response
   bool lacks_held = false;   // its figures leave out the messages that POP consumers hold
   bool is_behind_endpoint = false;
+  bool has_stale_retries = false;  // The group committed after the response that counted its retries.
   std::uint64_t progress = 0;
   bool keeps_order = false;  // the group consumes by orderly POP
   std::vector<std::string> warnings;
@@ -139,7 +140,9 @@ asio::awaitable<Result<FactsByQueue>> RocketmqLag::read_facts(AdminQueries admin
       add_delay(facts, span.message_queue.queue_id, span.delay_time_ms, span.min_timestamp_ms);
     }
   }
+  const std::uint64_t progress = progress_of(facts);
   co_await ask_committed(admin, name, address, query, facts);
+  part->has_stale_retries = told->has_value() && progress_of(facts) != progress;
   co_return facts;
 }
 
@@ -321,8 +324,8 @@ asio::awaitable<RocketmqLag::BrokerPart> RocketmqLag::read_broker(AdminQueries a
     requests.push_back(into(stored_in(admin, address, rocketmq::dead_letter_topic(query.group)), dead_letters));
   if (needs.consumers) requests.push_back(into(connected(admin, address, query, &profile), clients));
   co_await rocketmq::gather(cluster_->io(), std::move(requests));
-  for (int attempt = 1; facts && attempt < config_.attempts && any_racing(*facts); ++attempt) {
-    if (admin.out_of_time()) break;
+  for (int attempt = 1; facts && attempt < config_.attempts; ++attempt) {
+    if (!(any_racing(*facts) || part.has_stale_retries) || admin.out_of_time()) break;
     const FactsByQueue before = std::move(*facts);
     facts = co_await read_facts(admin, broker, query, &told, &part);
     if (facts) add_before(*facts, before);

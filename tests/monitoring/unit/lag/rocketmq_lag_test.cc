@@ -326,6 +326,18 @@ TEST_F(LagTest, GivenABrokerThatTellsRetriesThenTheyAreTakenAndNotAskedForAgain)
   EXPECT_EQ(reading.retry_ready, std::nullopt);
 }
 
+TEST_F(LagTest, AMessageThatBecomesARetryDuringAReadingCountsOnce) {
+  a->offsets[{"g", "t", 0}] = 0;
+  b->edit_consume_stats = [](wire::ConsumeStats& stats) { stats.retry_messages = 0; };
+  // The queue's first message moves to the retry topic right after the first response.
+  a->edit_consume_stats = [&](wire::ConsumeStats& stats) {
+    stats.retry_messages = std::exchange(a->offsets[{"g", "t", 0}], 1);
+  };
+  const LagReading reading = read();
+  ASSERT_TRUE(reading.lag && reading.retry);
+  EXPECT_EQ(*reading.lag + *reading.retry, 5 + 2 + 2 + 2);
+}
+
 TEST_F(LagTest, GivenABrokerThatTellsPopCountsThenTheyAreTaken) {
   for (Broker* broker : {a, b}) {
     broker->edit_consume_stats_text = [](std::string text) {
