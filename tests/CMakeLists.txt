@@ -38,7 +38,7 @@ set(GANTRY_INPUT_FOLDERS authorization backlog base controller http kafka kube k
                          messaging replication rocketmq routing rpc scaler scrape source_cron source_kafka source_prometheus
                          source_rocketmq pull_via_pop sql92 route_config timeseries triggers wire xds xds_client xds_server)
 set(GANTRY_UNIT_SECONDS_MAX 60)
-if(GANTRY_SANITIZE)
+if(GANTRY_SANITIZE OR GANTRY_COVERAGE)
   set(GANTRY_UNIT_SECONDS_MAX 600)  # not optimised either
 endif()
 
