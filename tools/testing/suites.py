@@ -24,6 +24,7 @@ class Suite:
 # A peer suite uses about half a core. On two cores, more than two overload the Java brokers, which then reject sends.
 SUITES_AT_ONCE = 2
 ALL_CPP = ("-L", "^(unit|input|integration)-")
+WITHOUT_LONG_SIMULATIONS = ("-E", r"^unit\.(ScenariosLong/|Drawn)")
 # These start clusters of their own. They run apart from the shared Java brokers, which use CPU even when idle.
 PROXY_FAULTS = tuple(f"tests/mesh/peers/proxy/test_proxy_{name}.py" for name in ("faults", "replaced"))
 
@@ -98,7 +99,7 @@ QUICK = [
     Suite(
         "unit-pure",
         "ctest",
-        ("-L", f"/({'|'.join(PURE_FOLDERS)})$", "-E", r"^unit\.(ScenariosLong/|Drawn)"),
+        ("-L", f"/({'|'.join(PURE_FOLDERS)})$", *WITHOUT_LONG_SIMULATIONS),
         targets=tuple(f"unit_{folder}" for folder in PURE_FOLDERS),
         timeout_minutes=10,
     ),
