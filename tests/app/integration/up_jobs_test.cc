@@ -69,7 +69,9 @@ TEST_F(UpJobs, GivenAJobThatIsKilledThenItsMessageComesAgainAndTheOthersAreNotTo
 
 TEST_F(UpJobs, GivenWorkThatFailsThenItIsTriedAgainAndTheFailureIsShownUntilItSucceeds) {
   // the first job fails for good after two retries, each of which gives its message back
-  start_up(yaml(1, "echo no photo in $GANTRY_MESSAGE_ID; test $GANTRY_RECONSUME_TIMES -ge 4"));
+  const std::string text = yaml(1, "echo no photo in $GANTRY_MESSAGE_ID; test $GANTRY_RECONSUME_TIMES -ge 4");
+  // When jobs start slowly, several are created for the message. They would share its failures, and none would fail.
+  start_up(replaced(text, "maxReplicaCount: 8", "maxReplicaCount: 1"));
   ASSERT_TRUE(state_comes([&](const json::object& state) { return job_of(state).at("failed").as_int64() >= 1; },
                           std::chrono::seconds(40)));
   const json::object failed = state();
@@ -101,16 +103,18 @@ TEST_F(UpJobs, GivenMessagesInTheirSecondTryThenNoMoreJobsThanMessagesRunAndTheE
 }
 
 TEST_F(UpJobs, GivenCtrlCThenJobsAreToldToEndAndNoneIsLeft) {
-  const std::string told = (directory / "told").string();
-  start_up(yaml(2, "trap \\\"mktemp " + told + ".XXXXXX; exit 1\\\" TERM; while :; do sleep 0.05; done"));
-  ASSERT_TRUE(state_comes([&](const json::object&) { return begun().size() == 2; }));
+  const auto touch = [&](const std::string& name) { return "mktemp " + (directory / name).string() + ".XXXXXX"; };
+  const auto count = [&](const std::string& name) {
+    return std::ranges::count(std::filesystem::directory_iterator(directory), name,
+                              [](const auto& file) { return file.path().stem().string(); });
+  };
+  // The signal must not come before the shell has set its trap.
+  start_up(yaml(2, "trap \\\"" + touch("told") + "; exit 1\\\" TERM; " + touch("ready") +
+                       "; while :; do sleep 0.05; done"));
+  ASSERT_TRUE(state_comes([&](const json::object&) { return count("ready") == 2; }));
   up->signal(SIGINT);
   EXPECT_EQ(up->wait().code, 0) << up->err();
-  int files = 0;
-  for (const auto& file : std::filesystem::directory_iterator(directory)) {
-    files += file.path().filename().string().starts_with("told.") ? 1 : 0;
-  }
-  EXPECT_EQ(files, 2);
+  EXPECT_EQ(count("told"), 2);
 }
 
 TEST_F(UpJobs, GivenExplainThenTheCountOfJobsIsExplained) {
