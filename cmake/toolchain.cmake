@@ -72,7 +72,8 @@ endif()
 if(GANTRY_COVERAGE)
   # an archive, so that it is linked once into every program; -u takes it also where only a later archive needs it
   add_library(gantry_coverage_exit STATIC cmake/coverage_exit.cc)
-  target_compile_options(gantry_flags INTERFACE --coverage -fprofile-update=atomic)
+  # Counters in the libraries' templates would slow down every process, most of all when it writes them at its exit.
+  target_compile_options(gantry_flags INTERFACE --coverage -fprofile-update=atomic -fprofile-filter-files=/src/)
   target_link_options(gantry_flags INTERFACE --coverage -Wl,--wrap=_exit,-u,__wrap__exit)
   target_link_libraries(gantry_flags INTERFACE gantry_coverage_exit)
 endif()
