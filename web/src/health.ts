@@ -1,5 +1,5 @@
 // The one-glance verdict: is it healthy, what is unknown, what needs a person. Pure.
-import type { State, Worker } from './api';
+import type { DelayTarget, State, Worker } from './api';
 import { delayProblems } from './delay';
 import { count, isKnown, plural } from './format';
 
@@ -72,12 +72,17 @@ export function problemsOf(state: State): Problem[] {
   return problems;
 }
 
+/** A miss is reported only after it has lasted for a while, so the current wait counts too. */
+function isWithinTarget(delay: DelayTarget): boolean {
+  return delay.missed === false && isKnown(delay.wait_s) && delay.wait_s <= delay.target_s;
+}
+
 export function verdictOf(state: State): Verdict {
   const problems = problemsOf(state);
   if (problems.some((p) => p.level === 'error')) return { level: 'error', title: 'Needs attention', problems };
   if (problems.length === 0 && !state.lag_watched) return { level: 'idle', title: 'Healthy', problems };
   if (problems.length > 0 || !isKnown(state.totals.lag)) return { level: 'unknown', title: 'Partly unknown', problems };
-  if (state.totals.lag > 0 && state.delay_targets.length > 0 && state.delay_targets.every((delay) => delay.missed === false)) {
+  if (state.totals.lag > 0 && state.delay_targets.length > 0 && state.delay_targets.every(isWithinTarget)) {
     return { level: 'busy', title: 'Within the delay target', problems };
   }
   if (state.totals.lag > 0) return { level: 'busy', title: 'Working off a backlog', problems };

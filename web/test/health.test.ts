@@ -108,6 +108,8 @@ test('a delay target decides whether a backlog needs attention', () => {
   const met = { namespace: 'default', name: 'orders', trigger: 'lag', group: 'workers', target_s: 20, wait_s: 5, late_ratio: 0, missed: false, cause: 'none', summary: 'met', warning: '' };
   const verdict = (change: Partial<DelayTarget>) => verdictOf(stateWith({ delay_targets: [{ ...met, ...change }] }, 5));
   assert.equal(verdict({}).title, 'Within the delay target');
-  assert.equal(verdict({ missed: null }).title, 'Working off a backlog');
+  for (const change of [{ missed: null }, { wait_s: 32 }, { wait_s: null }]) {
+    assert.equal(verdict(change).title, 'Working off a backlog');
+  }
   assert.deepEqual(verdict({ missed: true, summary: 'missed', warning: '6 members' }).problems.map((p) => p.text), ['orders: missed', 'orders: 6 members']);
 });
