@@ -128,6 +128,31 @@ TEST(Policy, ConflictsTooManyToRankAsOldBrokersDoAreDenied) {
   EXPECT_FALSE(may_publish(caller, "orders"));
 }
 
+TEST(RequestRules, NamesInABodyNeedPermissionForBothTheGroupAndTheTopic) {
+  const char* lock = R"({"clientId":"c","consumerGroup":"g","mqSet":[{"topic":"t","brokerName":"a","queueId":0}]})";
+  const std::pair<std::int32_t, const char*> cases[] = {
+      {code::kHeartBeat,
+       R"({"clientID":"c","consumerDataSet":[{"groupName":"g","subscriptionDataSet":[{"topic":"t"}]}]})"},
+      {code::kLockBatchMq, lock},
+      {code::kUnlockBatchMq, lock},
+      {code::kQueryAssignment, R"({"clientId":"c","consumerGroup":"g","topic":"t"})"},
+      {code::kCheckClientConfig, R"({"clientId":"c","group":"g","subscriptionData":{"topic":"t"}})"},
+  };
+  for (const auto& [request_code, body] : cases) {
+    SCOPED_TRACE(request_code);
+    wire::Command command = wire::make_request(request_code);
+    command.body = body;
+    const auto found = needs_of(command);
+    ASSERT_TRUE(found) << found.error().message;
+    const std::vector<Need>& needs = found->needs;
+    EXPECT_TRUE(caller_with({entry("Group:g"), entry("Topic:t")}).authorize(needs));
+    EXPECT_FALSE(caller_with({entry("Group:g"), entry("Topic:other")}).authorize(needs));
+    EXPECT_FALSE(caller_with({entry("Group:other"), entry("Topic:t")}).authorize(needs));
+    command.body = "{";
+    EXPECT_FALSE(needs_of(command));
+  }
+}
+
 TEST(Caller, KeepsItsDecisionsAndKnowsItsBarredBrokers) {
   const auto account = std::make_shared<const Account>(Account{.barred_brokers = {"b"}});
   Caller caller;

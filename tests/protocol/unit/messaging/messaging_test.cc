@@ -6,6 +6,7 @@
 #include "messaging/handles.h"
 #include "messaging/publication.h"
 #include "messaging/topic_route.h"
+#include "wire/codes.h"
 #include "wire/headers/pop.h"
 
 namespace gantry::messaging {
@@ -22,6 +23,18 @@ TEST(Authentication, AcceptsOnlyTheUsersOwnSignature) {
   for (const std::string& bad : {header("Jefe", "effcdf6ae5eb2fa2d27416d5f184df9c259a7c78"), header("Jefe", ""),
                                  header("other", ""), header("", ""), std::string()}) {
     EXPECT_FALSE(authenticate(bad, date, users)) << bad;
+  }
+}
+
+TEST(Status, ASendThatWasStoredButNotSafelyKeepsItsCause) {
+  namespace rc = wire::response_code;
+  const std::pair<std::int32_t, v2::Code> cases[] = {{rc::kFlushDiskTimeout, v2::MASTER_PERSISTENCE_TIMEOUT},
+                                                     {rc::kFlushSlaveTimeout, v2::SLAVE_PERSISTENCE_TIMEOUT},
+                                                     {rc::kSlaveNotAvailable, v2::HA_NOT_AVAILABLE}};
+  for (const auto& [remoting_code, expected] : cases) {
+    wire::Command response;
+    response.code = remoting_code;
+    EXPECT_EQ(failure_of(response).code, expected) << remoting_code;
   }
 }
 

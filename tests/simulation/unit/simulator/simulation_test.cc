@@ -194,7 +194,22 @@ TEST(Simulation, ReportsTheLateShareTheFloorAndTheCause) {
   EXPECT_THAT(cause(delay_policy(30), {.partitions = 4}), testing::HasSubstr("add partitions"));
   EXPECT_THAT(cause(delay_policy(30), {.shared_limit = 500}), testing::HasSubstr("shared limit"));
   EXPECT_THAT(cause(policy_between(1, 48, 20'000), {}), testing::HasSubstr("too late"));
+  EXPECT_THAT(cause(policy_between(10, 10), {.incident = {.slowdown = 3}}), testing::HasSubstr("messages are slow"));
+  EXPECT_THAT(cause(policy_between(10, 10), {.partitions = 10, .incident = {.partition_blocked = true}}),
+              testing::HasSubstr("a partition is blocked"));
   EXPECT_EQ(cause(policy_between(10, 10), {}), "");
+}
+
+TEST(Patterns, RiseFromAFifthOfThePeak) {
+  const auto rate_at = [](std::string_view name, std::int64_t minute) {
+    const std::vector<timeseries::Point> points = load_pattern(name, 100, std::nullopt).value().points;
+    return *std::prev(std::ranges::upper_bound(points, minute * 60'000, {}, &timeseries::Point::at_ms))->value;
+  };
+  const std::tuple<const char*, std::int64_t, double> cases[] = {
+      {"step", 29, 20},   {"step", 30, 100}, {"burst", 4, 20},   {"burst", 5, 100},   {"burst", 10, 20},
+      {"burst", 35, 100}, {"daily", 0, 20},  {"daily", 360, 60}, {"daily", 720, 100}, {"daily", 1'080, 60}};
+  for (const auto& [name, minute, rate] : cases)
+    EXPECT_NEAR(rate_at(name, minute), rate, 1e-9) << name << " at minute " << minute;
 }
 
 TEST(Simulation, ThinsTheSamplesOfALongRunButNotItsTotals) {

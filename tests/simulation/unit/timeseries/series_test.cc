@@ -39,8 +39,22 @@ TEST(Series, ReadsOneLoadInManySpellings) {
   }
 }
 
+TEST(Series, ReadsUtf16InBothByteOrders) {
+  std::string little = "\xFF\xFE";
+  std::string big = "\xFE\xFF";
+  for (const char letter : std::string_view("t_s\trate\r\n0\t1.5\r\n60\t1200\r\n")) {
+    little += {letter, '\0'};
+    big += {'\0', letter};
+  }
+  EXPECT_EQ(read_as_text(little), "0=1.5 60000=1200 ");
+  EXPECT_EQ(read_as_text(big), "0=1.5 60000=1200 ");
+}
+
 TEST(Series, NamesTheLineAndCause) {
   const std::vector<std::pair<std::string, std::string>> cases = {
+      {"PK\x03\x04", "save it as CSV"},
+      {R"({"status":"error","error":"parse error"})", "the query failed"},
+      {R"([{"values":[[0,"1"],[60]]}])", "sample 2: expected [time, value]"},
       {R"({"MetricDataResults":[{"Id":"m","Timestamps":[1],"Values":[]}]})", "as many Timestamps as Values"},
       {R"({"MetricDataResults":[{"Id":"m","Timestamps":[],"Values":[]}]})", "no values"},
       {R"({"MetricDataResults":[{"Id":"m","StatusCode":"Forbidden"}]})", R"(the query "m" failed)"},
