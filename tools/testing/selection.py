@@ -76,7 +76,7 @@ def parallel_jobs(suites: list[Suite]) -> list[dict[str, str | bool]]:
             "name": name,
             "suites": ",".join(suite.name for suite in members),
             "compiles": members[0].runner == "ctest" or members[0].preset != "release",
-            "kubernetes": name.endswith(("e2e", "istio", "bench")),
+            "kubernetes": name.endswith(("e2e", "istio", "bench", "coverage")),
         }
         for name, members in by_job.items()
     ]

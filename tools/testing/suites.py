@@ -160,6 +160,25 @@ FULL = [
 ]
 FUZZ_BUILD = Suite("fuzz-build", "command", ("tests/fuzz/run", "0"), ("fuzz",), timeout_minutes=30, targets=())
 
+# What tools/coverage runs on its binary after the C++ tests. Without optimization, `gantry init` cannot simulate two
+# weeks of load within the tests' timeout.
+WITHOUT_TWO_WEEKS = "--deselect=tests/autoscaling/peers/sources/test_prometheus_load.py::test_init_"
+COVERED = [
+    dataclasses.replace(
+        suite,
+        name=f"coverage-{suite.name}",
+        arguments=(*suite.arguments, WITHOUT_TWO_WEEKS),
+        preset="coverage",
+        targets=(),
+        timeout_minutes=40,
+    )
+    for suite in (
+        *(suite for suite in PEERS if suite.name in ("proxy", "lag", "pull-via-pop", "grpc", "xds", "sources")),
+        _python("sidecar", "deploy/test_inject.py autoscaling/peers/e2e/test_sidecar_policy.py", "injection"),
+        _python("deploy", "deploy/test_observed_report.py deploy/test_proxy_acl.py", "simulator authorization"),
+    )
+]
+
 # What `make check-all` adds
 LONG = [
     dataclasses.replace(suite, name=name, long=True, alone=True, timeout_minutes=120)
