@@ -103,13 +103,13 @@ TEST_F(UpJobs, GivenMessagesInTheirSecondTryThenNoMoreJobsThanMessagesRunAndTheE
 }
 
 TEST_F(UpJobs, GivenCtrlCThenJobsAreToldToEndAndNoneIsLeft) {
-  const auto touch = [&](const std::string& name) { return "mktemp " + (directory / name).string() + ".XXXXXX"; };
+  const auto mktemp = [&](const std::string& name) { return "mktemp " + (directory / name).string() + ".XXXXXX"; };
   const auto count = [&](const std::string& name) {
     return std::ranges::count(std::filesystem::directory_iterator(directory), name,
                               [](const auto& file) { return file.path().stem().string(); });
   };
   // The signal must not come before the shell has set its trap.
-  start_up(yaml(2, "trap \\\"" + touch("told") + "; exit 1\\\" TERM; " + touch("ready") +
+  start_up(yaml(2, "trap \\\"" + mktemp("told") + "; exit 1\\\" TERM; " + mktemp("ready") +
                        "; while :; do sleep 0.05; done"));
   ASSERT_TRUE(state_comes([&](const json::object&) { return count("ready") == 2; }));
   up->signal(SIGINT);
