@@ -4,7 +4,17 @@ import subprocess
 import pytest
 import yaml
 from testing.architecture import FOLDERS, ROOT
-from testing.selection import AFFECTED, AREAS, CHANGED, UNAFFECTED, History, in_ci_order, relevance, stages
+from testing.selection import (
+    AFFECTED,
+    AREAS,
+    CHANGED,
+    UNAFFECTED,
+    History,
+    built_during,
+    in_ci_order,
+    relevance,
+    stages,
+)
 from testing.suites import FULL, Suite
 
 
@@ -65,6 +75,11 @@ def test_without_a_record_the_order_rotates():
 
 def test_suites_that_share_the_machine_form_one_stage():
     assert names(stages([suite("a"), suite("b", alone=False), suite("c"), suite("d", alone=False)])) == ["a", "bd", "c"]
+
+
+def test_later_suites_are_compiled_only_beside_suites_that_share_the_machine():
+    plan = stages([suite("a"), suite("b", alone=False), suite("c"), suite("d")])
+    assert names(built_during(plan, index) for index in range(len(plan))) == ["", "cd", "", ""]
 
 
 def test_the_github_workflows_run_every_suite_once():

@@ -27,6 +27,9 @@ ENVIRONMENT = {
 TIMED_OUT = (124, 137, -9)  # Exit codes of timeout(1).
 BUILD_TIMEOUT_S = 3600
 START_MARGIN_S = 60  # Nothing starts this close to the deadline.
+# Linux can share the processors among sessions first (autogroup), and each test server has its own. So the build gets
+# one too, with the lowest priority. The timeout command forwards Ctrl-C to it.
+LOW_PRIORITY = ("setsid", "--wait", "sh", "-c", 'echo 19 2>/dev/null >/proc/self/autogroup; exec nice -n19 "$@"', "sh")
 
 
 def _limited(command: list[str], seconds: float) -> list[str]:
@@ -40,10 +43,10 @@ def _path() -> str:
     return subprocess.check_output([VENV], text=True).strip() + os.pathsep + os.environ["PATH"]
 
 
-def _build(suites: Sequence[Suite], deadline: float, *, niceness: int = 0) -> int:
+def _build(suites: Sequence[Suite], deadline: float, *, prefix: Sequence[str] = ()) -> int:
     for preset in dict.fromkeys(suite.preset for suite in suites):
         if targets := sorted({target for suite in suites if suite.preset == preset for target in suite.targets}):
-            command = ["nice", f"-n{niceness}", f"{ROOT}/tools/build", preset, *targets]
+            command = [*prefix, f"{ROOT}/tools/build", preset, *targets]
             if code := subprocess.call(_limited(command, min(deadline - time.time(), BUILD_TIMEOUT_S))):
                 return code
     return 0
@@ -131,6 +134,6 @@ def run_stage(suites: list[Suite], deadline: float = math.inf, build_ahead: Sequ
         concurrent.futures.ThreadPoolExecutor(1) as compiler,
         concurrent.futures.ThreadPoolExecutor(SUITES_AT_ONCE) as pool,
     ):
-        compiler.submit(_build, build_ahead, deadline, niceness=19)
+        compiler.submit(_build, build_ahead, deadline, prefix=LOW_PRIORITY)
         results = list(pool.map(lambda suite: _run(suite, [], deadline), suites))
     return [_retry(suite, result) for suite, result in zip(suites, results, strict=True)]

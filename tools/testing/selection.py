@@ -66,6 +66,11 @@ def stages(suites: list[Suite]) -> list[list[Suite]]:
     return [[suite] if suite.alone else shared for suite in suites if suite.alone or suite is shared[0]]
 
 
+def built_during(plan: list[list[Suite]], index: int) -> list[Suite]:
+    """The later suites to compile while a stage of `plan` runs. A suite that must run alone gets the whole machine."""
+    return [] if plan[index][0].alone else [suite for stage in plan[index + 1 :] for suite in stage]
+
+
 def parallel_jobs(suites: list[Suite]) -> list[dict[str, str | bool]]:
     """The matrix of .github/workflows/suites.yml. C++ suites of one kind share a job, because they share objects."""
     by_job: dict[str, list[Suite]] = {}
