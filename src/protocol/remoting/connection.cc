@@ -36,6 +36,18 @@ std::size_t buffered_waits_max(const ServerLimits& limits) {
   return std::min(kConnections, limits.memory_bytes_max / kPartOfMemory / BufferPool::kBytes);
 }
 
+// A broker passes these requests on to one of its clients, and responds only when that client has.
+bool is_relayed_to_a_client(std::int32_t code) {
+  switch (code) {
+    case wire::request_code::kGetConsumerRunningInfo:
+    case wire::request_code::kConsumeMessageDirectly:
+    case wire::request_code::kInvokeBrokerToGetConsumerStatus:
+    case wire::request_code::kSendReplyMessage:
+    case wire::request_code::kSendReplyMessageV2: return true;
+    default: return false;
+  }
+}
+
 // The connections that the frames of one read have written to. They are flushed as soon as those frames are handled:
 // Asio would poll for events before it ran a posted flush.
 struct ReadTurn {
@@ -282,7 +294,9 @@ void Connection::send_request(wire::Command request, std::chrono::milliseconds t
   }
   const auto now = Clock::now();
   const auto deadline = now + timeout;
-  const std::int32_t opaque = pending_.add(deadline, std::move(done), now);
+  // The timeout of a relayed request does not show that the server is unresponsive, so peer_is_silent() must skip it.
+  const auto sent = is_relayed_to_a_client(request.code) ? Clock::time_point::min() : now;
+  const std::int32_t opaque = pending_.add(deadline, std::move(done), sent);
   hub_->wake_by(deadline);
   request.flag &= ~(wire::Command::kOnewayFlag | wire::Command::kResponseFlag);
   request.opaque = opaque;

@@ -564,6 +564,33 @@ TEST_F(Faults, GivenAServerThatAcceptsAndSaysNothingWhenACallHasExpiredThenTheNe
   (*acceptor)->stop();
 }
 
+TEST_F(Faults, GivenAnUnresponsiveClientWhenARequestRelayedToItExpiresThenOtherRequestsToTheBrokerSucceed) {
+  namespace code = wire::request_code;
+  start();
+  std::vector<Reply> held;
+  const auto hold = [&](Request request) { held.push_back(std::move(request.reply)); };
+  server->handle(code::kGetMaxOffset, hold);
+  for (const std::int32_t relayed :
+       {code::kGetConsumerRunningInfo, code::kConsumeMessageDirectly, code::kInvokeBrokerToGetConsumerStatus,
+        code::kSendReplyMessage, code::kSendReplyMessageV2}) {
+    SCOPED_TRACE(relayed);
+    server->handle(relayed, hold);
+    held.clear();
+    Client client(io, {});
+    std::optional<Result<wire::Command>> other;
+    client.call(address, wire::make_request(code::kGetMaxOffset), 60s,
+                [&](Result<wire::Command> result) { other = std::move(result); });
+    ASSERT_TRUE(until([&] { return held.size() == 1; }));
+    const auto expired = call(client, wire::make_request(relayed), 1ms);
+    ASSERT_FALSE(expired);
+    EXPECT_EQ(expired.error().code, Errc::timeout);
+    held.front().send(rc::kSuccess, "");
+    ASSERT_TRUE(until([&] { return other.has_value(); }));
+    ASSERT_TRUE(*other) << other->error().message;
+    ASSERT_TRUE(until([&] { return held.size() == 2; }));
+  }
+}
+
 TEST_F(Faults, GivenNobodyListeningWhenCalledThenItIsUnavailableWithTheReason) {
   start();
   server->stop();
