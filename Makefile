@@ -106,7 +106,7 @@ sim:  ## SEEDS=10000 of the simulations of Raft and of the whole controller
 	@tools/build release sim_raft sim_controller
 	@JOBS=$(JOBS) tests/failover/sim/run $(or $(SEEDS),10000)
 
-coverage:  ## line coverage of src/ by the C++ tests and some Python suites; needs make e2e once
+coverage:  ## line coverage of src/ by the C++ tests and some Python suites; needs make e2e once, and GANTRY_E2E_BUILD=1
 	@tools/setup all
 	@tools/coverage
 
