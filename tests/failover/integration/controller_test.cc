@@ -139,10 +139,13 @@ TEST_F(Controllers, GivenAMasterWhoseConnectionClosesThenAnotherInSyncIsMasterWi
     const auto info = ask(client->replica_info("a", addresses[0]));
     return info && info->master.master_broker_id == 2;
   }));
+  // Only the leader logs the election, and a follower can apply it and respond first.
+  const auto logs = [&] { return log(0) + log(1) + log(2); };
+  ASSERT_TRUE(eventually([&] { return logs().contains("master 2 (epoch 2)"); })) << logs();
   // a node that has just stood still does not take the end of a connection for the end of its broker
-  const bool stood_still = (log(0) + log(1) + log(2)).find("this process was stalled") != std::string::npos;
+  const bool stood_still = logs().find("this process was stalled") != std::string::npos;
   if (!stood_still) {
-    EXPECT_THAT(log(0) + log(1) + log(2), HasSubstr("the connection of the master closed"));
+    EXPECT_THAT(logs(), HasSubstr("the connection of the master closed"));
   }
   const auto info = ask(client->replica_info("a"));
   EXPECT_EQ(info->master.master_epoch, 2);
