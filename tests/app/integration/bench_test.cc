@@ -21,9 +21,9 @@ class Bench : public WithBroker {
 TEST_F(Bench, GivenEachCaseThenItsRowHasThroughputLatencyAndTheServersCost) {
   // large bodies where the case fills its topic by bytes, small ones where it does so by messages
   const std::vector<std::string> runs[] = {
-      {"--case", "send,batch,lag", "--size", "128", "--in-flight", "1,8", "--seconds", "0.1"},
-      {"--case", "pull", "--size", "65536", "--in-flight", "2", "--seconds", "0.1"},
-      {"--case", "pop", "--size", "16", "--in-flight", "1", "--seconds", "0.01"}};
+      {"--case", "send,batch,lag", "--size", "128", "--in-flight", "1,8", "--seconds", "0.5"},
+      {"--case", "pull", "--size", "65536", "--in-flight", "2", "--seconds", "0.5"},
+      {"--case", "pop", "--size", "16", "--in-flight", "1", "--seconds", "0.5"}};
   std::map<std::string, int> rows;
   for (std::vector<std::string> arguments : runs) {
     arguments.insert(arguments.end(), {"-o", "json"});
