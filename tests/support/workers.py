@@ -114,7 +114,7 @@ class Group(contextlib.ExitStack):
         Both take mode (push, orderly), tag, work_ms, threads, retries, user, fail (the key of a message that always
         fails) and start (first, last, or a time in Unix seconds).
         Go adds the option batch and the modes broadcast, pull and suspend (for 8 s). Java adds the modes lite, seek,
-        pop and suspend (after a line on its input), and the options sql, consumers (in one JVM) and
+        assign, pop and suspend (after a line on its input), and the options sql, consumers (in one JVM) and
         first_work_ms (of the first of those)."""
         options = {"namesrv": address, "topic": self.topic, "group": self.name, **options}
         arguments = [f"-{name}={value}" for name, value in options.items()]

@@ -387,7 +387,7 @@ void Consumer::respond(Queue& queue, std::int64_t now_ms) {
   if (queue.messages.has_records()) {
     if (!queue.messages.has_uncommitted()) queue.progress_ms = now_ms;
     response.code = status::kSuccess;
-    if (profile_.is_lite && profile_.commits_by_itself) queue.messages.keep_history();
+    if (profile_.is_lite && (profile_.commits_by_itself || reports_ == Reports::unknown)) queue.messages.keep_history();
     const auto count = static_cast<std::size_t>(std::max(queue.last_pull.max_messages, 1));
     response.records = queue.messages.deliver(queue.last_pull.queue_offset, count);
   }

@@ -70,6 +70,8 @@ class Consumer {
   ClientProfile& profile() { return profile_; }
   // Whether the client has recently pulled the queue at a virtual offset.
   bool reads(const wire::MessageQueue& name) const;
+  // Whether the queue has a virtual offset already, so that a query need not go to the broker.
+  bool has_offset(const wire::MessageQueue& name) const { return reads(name) || starts_.contains(name); }
   // The response to an offset query. The client may commit it, so it never covers an unfinished message. Until the
   // queue's first pull, every call returns the same offset: a client keeps the highest one as its commit.
   std::int64_t committed_offset(const wire::MessageQueue& name, std::int64_t unix_ms);

@@ -31,7 +31,7 @@ public final class Workers {
         }
         List<Runnable> shutdowns = new ArrayList<>();
         for (int i = 0; i < number("consumers", 1); i++) {
-            shutdowns.add(isMode("lite") || isMode("seek") ? startLite(i) : startPush(i));
+            shutdowns.add(isMode("lite") || isMode("assign") || isMode("seek") ? startLite(i) : startPush(i));
         }
         shutdowns.forEach(shutdown -> Runtime.getRuntime().addShutdownHook(new Thread(shutdown)));
         System.out.println("ready");
@@ -77,8 +77,13 @@ public final class Workers {
         consumer.setNamesrvAddr(OPTIONS.get("namesrv"));
         consumer.setConsumeFromWhere(startPosition());
         consumer.setConsumeTimestamp(startTime());
-        consumer.subscribe(OPTIONS.get("topic"), selector());
-        consumer.start();
+        if (isMode("assign")) {
+            consumer.start();
+            consumer.assign(consumer.fetchMessageQueues(OPTIONS.get("topic")));
+        } else {
+            consumer.subscribe(OPTIONS.get("topic"), selector());
+            consumer.start();
+        }
         while (isMode("seek") && consumer.poll().isEmpty()) {
             System.out.println("waiting for the first message");
         }

@@ -13,6 +13,8 @@
 namespace gantry::proxy {
 namespace {
 
+constexpr std::chrono::milliseconds kStatusReportTimeout{3'000};
+
 std::string random_consumer_id() {
   std::random_device random;
   return fmt::format("{:08x}{:08x}", random(), random());
@@ -39,12 +41,14 @@ std::int64_t alarm_clock_ms() {
 }
 
 ConsumerDriver::ConsumerDriver(boost::asio::io_context& io, const Clusters& clusters, FilterContext context,
-                               Identity identity, pull_via_pop::Settings settings)
+                               Identity identity, pull_via_pop::Settings settings,
+                               std::shared_ptr<const pull_via_pop::QueueStarts> starts)
     : io_(io),
       clusters_(clusters),
       context_(std::move(context)),
       identity_(std::move(identity)),
       consumer_(identity_.group, random_consumer_id(), settings),
+      starts_(std::move(starts)),
       alarm_(io, [this] { schedule(); }) {
   consumer_.profile().signs = identity_.signer.has_value();
 }
@@ -61,13 +65,14 @@ void ConsumerDriver::query_broker_offset(const wire::MessageQueue& queue, Filter
 }
 
 void ConsumerDriver::on_offset_query(const wire::MessageQueue& queue, remoting::Reply reply) {
+  schedule();
   auto respond = [this, queue, reply = std::move(reply)](wire::Command&& response) mutable {
     if (response.code != wire::response_code::kSuccess) return reply.send(response.code, response.remark);
     wire::Command offset = reply.response(wire::response_code::kSuccess);
     wire::encode_header(wire::QueryConsumerOffsetResponseHeader{committed_offset(queue)}, offset.fields);
     reply.send(std::move(offset));
   };
-  if (consumer_.reads(queue)) return respond(wire::make_response({}, wire::response_code::kSuccess));
+  if (consumer_.has_offset(queue)) return respond(wire::make_response({}, wire::response_code::kSuccess));
   query_broker_offset(queue, std::move(respond));
 }
 
@@ -180,7 +185,8 @@ void ConsumerDriver::advance() {
   }
   for (const std::string& warning : actions.warnings)
     spdlog::warn("proxy: group {}: {:?}", identity_.group->name(), warning);
-  if (actions.request_report) request_report();
+  if (actions.request_report) report_deadline_ms_ = alarm_clock_ms() + kStatusReportTimeout.count();
+  actions.wake_at_ms = std::min(actions.wake_at_ms, advance_report());
   if (actions.wake_at_ms != pull_via_pop::kNever)
     alarm_.ring_at(net::Alarm::Clock::time_point(std::chrono::milliseconds(actions.wake_at_ms)));
 }
@@ -208,9 +214,28 @@ void ConsumerDriver::call(wire::Command request, const std::string& broker, Filt
                 });
 }
 
+// An application that calls pull() itself need not pull the queues that it has queried, and reports no offsets.
+std::int64_t ConsumerDriver::offsets_settled_at_ms() {
+  return profile().is_push || profile().commits_in_pulls || profile().is_lite ? starts_->settled_at_ms() : 0;
+}
+
+// Sends the waiting status request once the client has all offsets, or lets it time out. Returns when to check again.
+std::int64_t ConsumerDriver::advance_report() {
+  if (!report_deadline_ms_) return pull_via_pop::kNever;
+  const std::int64_t now_ms = alarm_clock_ms();
+  const std::int64_t settled_at_ms = offsets_settled_at_ms();
+  if (const std::int64_t due_ms = std::min(settled_at_ms, *report_deadline_ms_); now_ms < due_ms) return due_ms;
+  report_deadline_ms_.reset();
+  if (now_ms >= settled_at_ms) {
+    request_report();
+    return pull_via_pop::kNever;
+  }
+  consumer_.on_report(fail(Errc::timeout, "the client has not started all of its queues"), now_ms);
+  return now_ms;
+}
+
 void ConsumerDriver::request_report() {
-  constexpr std::chrono::seconds kTimeout{3};
-  request_status_report(*context_.client(), identity_.client_group, client_id_, kTimeout,
+  request_status_report(*context_.client(), identity_.client_group, client_id_, kStatusReportTimeout,
                         [weak = weak_from_this(), id = client_id_](const StatusReport& report) {
                           const auto self = weak.lock();
                           if (!self) return;

@@ -12,6 +12,7 @@
 #include "proxy/filters/filter.h"
 #include "proxy/filters/pull_via_pop/status_report.h"
 #include "pull_via_pop/consumer.h"
+#include "pull_via_pop/queue_starts.h"
 
 namespace gantry::proxy {
 
@@ -26,7 +27,7 @@ class ConsumerDriver : public std::enable_shared_from_this<ConsumerDriver> {
     pull_via_pop::Signer signer;
   };
   ConsumerDriver(boost::asio::io_context& io, const Clusters& clusters, FilterContext context, Identity identity,
-                 pull_via_pop::Settings settings);
+                 pull_via_pop::Settings settings, std::shared_ptr<const pull_via_pop::QueueStarts> starts);
 
   const pull_via_pop::Signer& signer() const { return identity_.signer; }
   pull_via_pop::ClientProfile& profile() { return consumer_.profile(); }
@@ -50,6 +51,8 @@ class ConsumerDriver : public std::enable_shared_from_this<ConsumerDriver> {
   void stop_delivering();
   void resume_delivering();
   bool holds_messages() const { return consumer_.holds_messages(); }
+  // Whether the client has finished its messages, and has the virtual offsets by which the next proxy recognises it.
+  bool can_move() { return !holds_messages() && alarm_clock_ms() >= offsets_settled_at_ms(); }
   void close();
 
  private:
@@ -59,6 +62,8 @@ class ConsumerDriver : public std::enable_shared_from_this<ConsumerDriver> {
   void advance();
   void respond(pull_via_pop::PullResponse&& response);
   void call(wire::Command request, const std::string& broker, FilterContext::OnResponse on_response);
+  std::int64_t offsets_settled_at_ms();
+  std::int64_t advance_report();
   void request_report();
   void warn(std::string_view problem);
 
@@ -68,6 +73,8 @@ class ConsumerDriver : public std::enable_shared_from_this<ConsumerDriver> {
   const Identity identity_;
   std::string client_id_ = kAnyClientId;
   pull_via_pop::Consumer consumer_;
+  const std::shared_ptr<const pull_via_pop::QueueStarts> starts_;
+  std::optional<std::int64_t> report_deadline_ms_;  // Of a status request that has not been sent yet.
   std::unordered_map<pull_via_pop::PullId, remoting::Reply> pulls_;
   pull_via_pop::PullId last_pull_ = 0;
   net::Alarm alarm_;

@@ -12,6 +12,7 @@
 #include "proxy/filters/pull_via_pop/consumer_driver.h"
 #include "proxy/filters/pull_via_pop/member_switch.h"
 #include "proxy/filters/registry.h"
+#include "proxy/protocol/client_version.h"
 #include "proxy/protocol/responses.h"
 #include "proxy/upstream/upstream_session.h"
 #include "pull_via_pop/virtual_offset.h"
@@ -35,6 +36,11 @@ std::map<wire::MessageQueue, std::int64_t> reset_offsets_of(const wire::Command&
       offsets[{entry.broker_name, entry.queue_id, entry.topic}] = entry.offset;
   }
   return offsets;
+}
+
+bool is_java_lite_pull(const wire::Command& request) {
+  const std::int32_t flags = parse_number<std::int32_t>(request.fields.get("sysFlag")).value_or(0);
+  return is_java(request) && (flags & wire::pull_flag::kLitePull) != 0;
 }
 
 class PullViaPopFilter final : public Filter, public std::enable_shared_from_this<PullViaPopFilter> {
@@ -81,7 +87,7 @@ class PullViaPopFilter final : public Filter, public std::enable_shared_from_thi
     for (const auto& [group, member] : members_) {
       if (!member.driver) continue;
       if (!was_stopping) member.driver->stop_delivering();
-      state = std::max(state, member.driver->holds_messages() ? HandOver::waiting : HandOver::ready);
+      state = std::max(state, member.driver->can_move() ? HandOver::ready : HandOver::waiting);
     }
     return state;
   }
@@ -99,8 +105,7 @@ class PullViaPopFilter final : public Filter, public std::enable_shared_from_thi
     std::optional<wire::ConsumerData> heartbeat;
     std::shared_ptr<ConsumerDriver> driver;
     std::shared_ptr<MemberSwitch> mode;  // Only in a switchable group.
-    // The queues for which the client has chosen a real offset, each with the offset of its first pull.
-    std::map<std::string, std::optional<std::int64_t>> real_starts;
+    std::shared_ptr<pull_via_pop::QueueStarts> starts = std::make_shared<pull_via_pop::QueueStarts>();
     std::vector<ActiveRequest> unidentified;  // They wait for identify_client().
     bool was_identified = false;
     bool has_reconnected = false;  // It was converted on an earlier connection.
@@ -159,7 +164,7 @@ class PullViaPopFilter final : public Filter, public std::enable_shared_from_thi
 
   void follow_switch(Member& member) const {
     if (!member.mode->is_pop() || member.mode->phase() == queueing::SwitchPhase::releasing) {
-      member.real_starts.clear();
+      member.starts->clear();
       if (const auto driver = std::exchange(member.driver, nullptr)) driver->close();
     } else if (member.driver && member.mode->phase() == queueing::SwitchPhase::draining) {
       member.driver->stop_delivering();
@@ -184,6 +189,7 @@ class PullViaPopFilter final : public Filter, public std::enable_shared_from_thi
   bool waits_for_identity(ActiveRequest& request) {
     Member* member = context_.is_gateway() ? nullptr : member_to_identify(request.command);
     if (member == nullptr || member->was_identified) return false;
+    if (!member->starts->empty() && is_java_lite_pull(request.command)) return false;  // A report could block it.
     auto signer = config_.users.authenticate(request.command);
     if (!signer || member->unidentified.size() >= pull_via_pop::Consumer::kQueuesMax) return false;
     const auto busy = request.session->keep_busy();
@@ -313,26 +319,23 @@ class PullViaPopFilter final : public Filter, public std::enable_shared_from_thi
     return fmt::format("{:.10} {:.255} {:.255}", fields.get("queueId"), request.topic(), fields.get("bname"));
   }
 
-  static void expect_real_offset(Member& member, const std::string& key) {
-    if (member.real_starts.size() < pull_via_pop::Consumer::kQueuesMax) member.real_starts.try_emplace(key);
-  }
-
-  // Returns the offset of the queue's first pull, if the client was expected to choose a real one.
-  static std::optional<std::int64_t> note_real_pull(Member& member, const ActiveRequest& request) {
-    const auto found = member.real_starts.find(queue_key(request));
-    if (found == member.real_starts.end()) return std::nullopt;
-    if (!found->second) found->second = offset_of(request.command);
-    return found->second;
+  static void watch_offset_query(const Member& member, ActiveRequest& request) {
+    const std::string key = queue_key(request);
+    member.starts->on_query(key, alarm_clock_ms());
+    if (!member.is_converted()) member.starts->expect_real_offset(key);
+    on_response(request, [starts = member.starts, key](wire::Command& response) {
+      if (response.code == rc::kSuccess) starts->on_offset_found(key, alarm_clock_ms());
+      if (response.code == rc::kQueryNotFound) starts->expect_real_offset(key);
+    });
   }
 
   FilterStatus on_queue_request(ActiveRequest& request) {
     Member* member = find_member(request.command.fields.get("consumerGroup"));
     if (member == nullptr) return FilterStatus::next;
+    if (request.command.code == code::kQueryConsumerOffset) watch_offset_query(*member, request);
     // After a reconnect, a consumer is recognised by its virtual offsets until it sends a heartbeat.
-    if (!member->is_converted() && !pull_via_pop::is_virtual(offset_of(request.command))) {
-      if (request.command.code == code::kQueryConsumerOffset) expect_real_offset(*member, queue_key(request));
+    if (!member->is_converted() && !pull_via_pop::is_virtual(offset_of(request.command)))
       return on_plain_request(*member, request);
-    }
     if (!request.broker) request.broker = only_cached_broker(environment_.clusters, request.topic());
     ActiveRequest taken = context_.take(request);
     if (taken.broker) {
@@ -346,7 +349,7 @@ class PullViaPopFilter final : public Filter, public std::enable_shared_from_thi
   FilterStatus on_plain_request(Member& member, ActiveRequest& request) {
     if (request.command.code != code::kPullMessage && request.command.code != code::kLitePullMessage)
       return FilterStatus::next;
-    note_real_pull(member, request);
+    member.starts->on_real_pull(queue_key(request), offset_of(request.command), alarm_clock_ms());
     if (shared(member)->admit_plain_pull(request.topic(), request.broker_name(), alarm_clock_ms()))
       return FilterStatus::next;
     ActiveRequest taken = context_.take(request);
@@ -389,9 +392,6 @@ class PullViaPopFilter final : public Filter, public std::enable_shared_from_thi
     ConsumerDriver& driver = driver_of(member, std::move(*signer));
     const std::int64_t offset = offset_of(request.command);
     if (request.command.code == code::kQueryConsumerOffset) {
-      on_response(request, [self = shared_from_this(), &member, key = queue_key(request)](wire::Command& response) {
-        if (response.code == rc::kQueryNotFound) expect_real_offset(member, key);
-      });
       driver.on_offset_query(queue, std::move(request.reply));
     } else if (!pull_via_pop::is_virtual(offset)) {
       serve_real_offset(member, queue, request);
@@ -399,7 +399,7 @@ class PullViaPopFilter final : public Filter, public std::enable_shared_from_thi
       driver.on_commit(queue, offset);
       request.reply.send(rc::kSuccess);
     } else if (auto header = wire::decode_header<wire::PullMessageRequestHeader>(request.command.fields)) {
-      if (!member.real_starts.empty()) member.real_starts.erase(queue_key(request));
+      if (!member.starts->empty()) member.starts->on_virtual_pull(queue_key(request));
       driver.on_pull(queue, std::move(*header), std::move(request.reply));
     } else {
       request.reply.fail(header.error());
@@ -413,10 +413,15 @@ class PullViaPopFilter final : public Filter, public std::enable_shared_from_thi
     const bool is_pull = request.command.code != code::kUpdateConsumerOffset;
     // The Go client commits the -1 that stands for QUERY_NOT_FOUND.
     if (!is_pull && offset < 0) return request.reply.send(rc::kSuccess);
-    const auto start = is_pull ? note_real_pull(member, request) : std::nullopt;
+    const std::string key = queue_key(request);
+    const auto start = is_pull ? member.starts->on_real_pull(key, offset, alarm_clock_ms()) : std::nullopt;
     if (start || (is_pull && (member.can_adopt || member.driver->profile().is_push))) {
-      on_response(request, [self = shared_from_this(), &member, key = queue_key(request)](wire::Command& response) {
-        if (response.code == rc::kPullNotFound) member.real_starts.erase(key);
+      const bool is_lite = is_java_lite_pull(request.command);
+      on_response(request, [starts = member.starts, key, is_lite](wire::Command& response) {
+        if (response.code != rc::kPullNotFound) return;
+        // A lite pull consumer stores the offset of a query, but not that of an empty pull. -1 makes it query again.
+        if (is_lite && starts->take_second_query(key)) return response.fields.set("nextBeginOffset", "-1");
+        starts->on_adopted(key);
       });
       return member.driver->adopt(queue, start.value_or(offset), std::move(request.reply));
     }
@@ -436,7 +441,7 @@ class PullViaPopFilter final : public Filter, public std::enable_shared_from_thi
       pull_via_pop::Settings settings = config_.settings;
       settings.is_orderly = config_.orderly_groups.contains(member.group);
       member.driver = std::make_shared<ConsumerDriver>(environment_.io, environment_.clusters, context_,
-                                                       std::move(identity), settings);
+                                                       std::move(identity), settings, member.starts);
       member.driver->use_client_id(client_id_);
       if (member.heartbeat) member.driver->on_heartbeat(client_id_, *member.heartbeat);
       if (is_stopping_ || (member.mode && member.mode->phase() != queueing::SwitchPhase::serving))
