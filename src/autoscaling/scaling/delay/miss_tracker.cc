@@ -170,7 +170,7 @@ DelayStatus MissTracker::update(const FlowSample& sample, const OffsetHistory& h
   if (flow.capacity.is_known()) status.capacity = capacity / flow.mean_weight;
   status.startup_s = flow.startup_s;
   status.pause_s = sample.pause_s;
-  status.summary = summary_of(status, flow, requested, sizing.limited_by == MissCause::bottleneck);
+  status.summary = summary_of(status, flow, requested, sizing);
   return status;
 }
 

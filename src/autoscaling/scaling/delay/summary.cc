@@ -23,27 +23,30 @@ std::string capacity_evidence(const Flow& flow) {
   return "the capacity of one is not known yet";
 }
 
+std::string reason_for_size(const Flow& flow, const Sizing& sizing) {
+  if (sizing.limited_by == MissCause::bottleneck)
+    return sizing.is_probe ? "it is checking whether a bottleneck is gone" : "more did not raise the throughput";
+  return fmt::format("messages arrive at {} and {}", rate_text(flow.arrival_rate / flow.mean_weight),
+                     capacity_evidence(flow));
+}
+
 }  // namespace
 
 std::string rate_text(double rate) {
   return rate < 100 ? fmt::format("{:.3g}/s", rate) : grouped(std::llround(std::min(rate, 1e18))) + "/s";
 }
 
-std::string summary_of(const DelayStatus& status, const Flow& flow, int32_t requested, bool is_limited) {
+std::string summary_of(const DelayStatus& status, const Flow& flow, int32_t requested, const Sizing& sizing) {
   if (status.missed && status.wait_s.value_or(status.target_s) >= status.target_s)
     return fmt::format("The target of {} s is missed: {}.", status.target_s, status.cause_text);
   const std::string replicas = requested == 0 ? "only the minimum" : plural(requested, "replica");
   if (!flow.rates_known) return fmt::format("Gantry is still measuring the arrivals, and asks for {}.", replicas);
   const char* verdict = status.wait_s > status.target_s ? "is at risk" : "is met";
   if (status.missed) verdict = "was missed until recently";
-  const std::string reason =
-      is_limited ? "more did not raise the throughput"
-                 : fmt::format("messages arrive at {} and {}", rate_text(flow.arrival_rate / flow.mean_weight),
-                               capacity_evidence(flow));
   return fmt::format("{}, and Gantry asks for {} because {}.",
                      status.wait_s ? fmt::format("The target of {} s {}", status.target_s, verdict)
                                    : "The wait is unknown, as nobody counts the messages that the consumers hold",
-                     replicas, reason);
+                     replicas, reason_for_size(flow, sizing));
 }
 
 }  // namespace gantry::scaling

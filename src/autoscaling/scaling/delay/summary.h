@@ -4,14 +4,14 @@
 #include <string>
 
 #include "scaling/delay/flow.h"
+#include "scaling/delay/size/sizing.h"
 
 namespace gantry::scaling {
 
 // "12.5/s" or "1,200/s".
 std::string rate_text(double rate);
 
-// `status` must have its wait and its miss. `requested` is the replica count that was reported, and
-// `is_limited` says that a bottleneck decided it.
-std::string summary_of(const DelayStatus& status, const Flow& flow, int32_t requested, bool is_limited);
+// `status` must have its wait and its miss. `requested` is the replica count that was reported.
+std::string summary_of(const DelayStatus& status, const Flow& flow, int32_t requested, const Sizing& sizing);
 
 }  // namespace gantry::scaling

@@ -33,14 +33,14 @@ void hold_back(const Bottleneck& found, int32_t proposed, Sizing& sizing) {
     return change(sizing, found.replicas_max,
                   fmt::format("asking for {}, until this step has raised the throughput", instead));
   sizing.limited_by = MissCause::bottleneck;
+  sizing.is_probe = found.replicas_max > found.useful_replicas;
   sizing.lines.push_back(
       fmt::format("bottleneck outside the consumers: {} consumed only {}, so more than {} do not help",
                   plural(found.tried->replicas, "replica"), rate_text(found.tried->rate), found.useful_replicas));
-  change(
-      sizing, found.replicas_max,
-      found.replicas_max > found.useful_replicas
-          ? fmt::format("probing with {}, to see whether the bottleneck is gone", instead)
-          : fmt::format("asking for {}; the next probe with more replicas is in {:.0f} s", instead, found.probe_in_s));
+  change(sizing, found.replicas_max,
+         sizing.is_probe ? fmt::format("probing with {}, to see whether the bottleneck is gone", instead)
+                         : fmt::format("asking for {}; the next probe with more replicas is in {:.0f} s", instead,
+                                       found.probe_in_s));
 }
 
 }  // namespace

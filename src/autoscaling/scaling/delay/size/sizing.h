@@ -16,6 +16,7 @@ struct Sizing {
   std::optional<int32_t> replicas;         // empty: the lag threshold's value stands
   MissCause limited_by = MissCause::none;  // set by the guard
   std::vector<std::string> lines;          // the arithmetic, one step per line
+  bool is_probe = false;                   // it tests whether a bottleneck is gone
 };
 
 // Rounds up, to at most kSizedReplicasMax.
