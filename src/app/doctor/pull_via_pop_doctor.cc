@@ -81,7 +81,8 @@ boost::asio::awaitable<bool> check_member_offsets(rocketmq::Cluster& cluster, ro
   std::size_t converted = 0;
   std::vector<std::string> native;
   for (const wire::Connection& member : members->connection_set) {
-    const auto info = co_await admin.consumer_running_info(address, group, member.client_id, kTimeout);
+    const auto info = co_await admin.consumer_running_info(address, group, member.client_id, kTimeout,
+                                                           rocketmq::ReportNeed::essential);
     // The Go client cannot report while one of its statistics is NaN.
     if (!info && !admin.out_of_time()) {
       const bool is_converted = co_await proxy_converts(cluster, address, group, member.client_id, kTimeout);
@@ -194,7 +195,8 @@ class ConversionCheck {
       if (seen_clients_.size() == kClientsMax + 1)
         findings_.add(Findings::State::warning, "consumers", fmt::format("only {} were examined", kClientsMax));
       if (seen_clients_.size() > kClientsMax) continue;
-      auto info = co_await admin_.consumer_running_info(address, group_, client.client_id, kTimeout);
+      auto info = co_await admin_.consumer_running_info(address, group_, client.client_id, kTimeout,
+                                                        rocketmq::ReportNeed::essential);
       std::optional<wire::ConsumerRunningInfo> report;
       if (info) report = std::move(*info);
       advise_on_consumer(members, client, report, findings_);

@@ -551,9 +551,11 @@ asio::awaitable<void> ClusterReader::read_client(Cycle& cycle, Job job) {
   header.client_id = job.client->client_id;
   ++cycle.facts.requests;
   // not through ask(): a client that does not answer says nothing about its broker
-  auto response = co_await cluster_->call_ok(
-      job.broker->address, wire::make_request(code::kGetConsumerRunningInfo, header), config_.client_timeout);
-  if (!response) {
+  auto response = co_await cluster_->call_for_report(job.broker->address,
+                                                     wire::make_request(code::kGetConsumerRunningInfo, header),
+                                                     config_.client_timeout, rocketmq::ReportNeed::optional);
+  if (!response && response.error().code == Errc::cancelled) co_return;
+  if (!response || response->code != wire::response_code::kSuccess) {
     cycle.failed("client_details");
     co_return;
   }

@@ -36,7 +36,12 @@ boost::asio::awaitable<bool> request_report(std::shared_ptr<rocketmq::Cluster> c
   const std::int64_t sent_ms = report_clock_ms();
   const wire::GetConsumerRunningInfoRequestHeader header{request.group, request.member, false};
   wire::Command command = wire::make_request(wire::request_code::kGetConsumerRunningInfo, header);
-  const auto response = co_await cluster->call(std::move(address), std::move(command), timeout);
+  const auto response = co_await cluster->call_for_report(std::move(address), std::move(command), timeout,
+                                                          rocketmq::ReportNeed::optional);
+  if (!response && response.error().code == Errc::cancelled) {
+    request.schedule->on_withheld(request.member);
+    co_return false;
+  }
   if (response && response->code == wire::response_code::kNoPermission) {
     request.schedule->on_denied(request.member, response->remark.empty() ? "no permission" : response->remark, sent_ms);
     co_return false;

@@ -63,6 +63,10 @@ void ReportSchedule::on_response(const std::string& member, std::shared_ptr<cons
   found->second.report = std::move(report);
 }
 
+void ReportSchedule::on_withheld(const std::string& member) {
+  if (const auto found = members_.find(member); found != members_.end()) found->second.is_in_flight = false;
+}
+
 void ReportSchedule::on_denied(const std::string& member, std::string reason, std::int64_t now_ms) {
   on_response(member, nullptr, now_ms);
   denied_ = std::move(reason);

@@ -37,12 +37,14 @@ class ReportSchedule {
   static constexpr std::int64_t kRetryMs = 120'000;    // for a member that gave no report, and after a denial
   using Members = std::map<std::string, std::string>;  // For each member ID, the address of a broker that lists it.
 
-  // Call with each reading. Returns the members that are due; each needs a call of on_response() or on_denied(). They are
+  // Call with each reading. Returns the members that are due; each needs a call of one of the functions below. They are
   // `count` if that is given, and otherwise one, or what `budget` allows while an offset trails.
   std::vector<std::string> take_due(const LagReading& reading, const Members& members, std::int64_t now_ms,
                                     ReportBudget& budget, std::optional<std::size_t> count = {});
   // `report` is null if the member gave none.
   void on_response(const std::string& member, std::shared_ptr<const ConsumerReport> report, std::int64_t now_ms);
+  // The request was not sent. The member keeps its report, and is due again after the usual interval.
+  void on_withheld(const std::string& member);
   void on_denied(const std::string& member, std::string reason, std::int64_t now_ms);
 
   std::shared_ptr<const ConsumerReports> reports() const;

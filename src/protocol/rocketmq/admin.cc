@@ -223,12 +223,14 @@ asio::awaitable<Result<wire::ConsumerConnection>> AdminQueries::consumer_connect
 }
 
 asio::awaitable<Result<wire::ConsumerRunningInfo>> AdminQueries::consumer_running_info(
-    std::string address, std::string group, std::string client_id, std::chrono::milliseconds timeout) {
+    std::string address, std::string group, std::string client_id, std::chrono::milliseconds timeout, ReportNeed need) {
   wire::GetConsumerRunningInfoRequestHeader header;
   header.consumer_group = std::move(group);
   header.client_id = std::move(client_id);
-  auto response =
-      co_await cluster_->call_ok(address, wire::make_request(code::kGetConsumerRunningInfo, header), timeout);
+  wire::Command request = wire::make_request(code::kGetConsumerRunningInfo, header);
+  auto response = co_await cluster_->call_for_report(address, std::move(request), timeout, need);
+  if (response && response->code != rc::kSuccess)
+    co_return std::unexpected(error_of_response(*response, "broker " + address));
   co_return body_of<wire::ConsumerRunningInfo>(response, address);
 }
 

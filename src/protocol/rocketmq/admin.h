@@ -77,10 +77,9 @@ class AdminQueries {
   boost::asio::awaitable<Result<wire::ConsumerConnection>> consumer_connection(std::string address, std::string group);
 
   // 307, which the broker passes on to the client: what it holds and does. `timeout`: the broker itself waits for 10 s.
-  boost::asio::awaitable<Result<wire::ConsumerRunningInfo>> consumer_running_info(std::string address,
-                                                                                  std::string group,
-                                                                                  std::string client_id,
-                                                                                  std::chrono::milliseconds timeout);
+  boost::asio::awaitable<Result<wire::ConsumerRunningInfo>> consumer_running_info(
+      std::string address, std::string group, std::string client_id, std::chrono::milliseconds timeout,
+      ReportNeed need = ReportNeed::optional);
 
   boost::asio::awaitable<Result<wire::SubscriptionGroupWrapper>> groups(std::string address);  // 201
   boost::asio::awaitable<Result<std::vector<std::string>>> groups_of_topic(std::string address,

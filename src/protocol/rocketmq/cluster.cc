@@ -6,6 +6,7 @@
 
 #include "base/sweep.h"
 #include "net/endpoint.h"
+#include "queueing/mode_record.h"
 #include "queueing/topic_names.h"
 #include "rocketmq/client_endpoint.h"
 #include "rocketmq/report_turns.h"
@@ -244,16 +245,37 @@ asio::awaitable<Result<Route>> Cluster::route(std::string topic, Freshness fresh
 
 asio::awaitable<Result<wire::Command>> Cluster::call(std::string address, wire::Command request,
                                                      std::optional<std::chrono::milliseconds> timeout) {
-  ReportTurn turn;
-  if (request.code == wire::request_code::kGetConsumerRunningInfo) {
-    const auto deadline = std::chrono::steady_clock::now() + timeout.value_or(config_.request_timeout);
-    const std::string client_id(request.fields.find("clientId").value_or(""));
-    turn = co_await await_report_turn(io(), client_id, deadline);
-    if (!turn) co_return fail(Errc::timeout, "consumer {:?} is busy with another report", client_id);
-    timeout = std::max(std::chrono::milliseconds(1),
-                       std::chrono::ceil<std::chrono::milliseconds>(deadline - std::chrono::steady_clock::now()));
+  const std::chrono::milliseconds limit = timeout.value_or(config_.request_timeout);
+  if (request.code == wire::request_code::kGetConsumerRunningInfo)
+    return call_for_report(std::move(address), std::move(request), limit, ReportNeed::essential);
+  return call_broker(std::move(address), std::move(request), limit);
+}
+
+asio::awaitable<Result<wire::Command>> Cluster::call_for_report(std::string address, wire::Command request,
+                                                                std::chrono::milliseconds timeout, ReportNeed need) {
+  const ReportGuard::Target target{address, std::string(request.fields.get("consumerGroup")),
+                                   std::string(request.fields.get("clientId"))};
+  bool may_block = false;
+  // The client's proxy responds to a request for the status of a switch.
+  if (!request.fields.find(queueing::kSwitchField)) may_block = co_await report_guard_.may_block(*this, target, need);
+  if (may_block) {
+    co_return fail(Errc::cancelled, "a queue of group {} has no offset yet, so a report could block consumer {:?}",
+                   target.group, target.client_id);
   }
-  auto response = co_await client_->call(address, std::move(request), timeout.value_or(config_.request_timeout));
+  const auto deadline = std::chrono::steady_clock::now() + timeout;
+  const ReportTurn turn = co_await await_report_turn(io(), target.client_id, deadline);
+  if (!turn) co_return fail(Errc::timeout, "consumer {:?} is busy with another report", target.client_id);
+  timeout = std::max(std::chrono::milliseconds(1),
+                     std::chrono::ceil<std::chrono::milliseconds>(deadline - std::chrono::steady_clock::now()));
+  auto response = co_await call_broker(std::move(address), std::move(request), timeout);
+  if (response ? response->code == wire::response_code::kConsumeMsgTimeout : response.error().code == Errc::timeout)
+    report_guard_.on_timeout(target);
+  co_return response;
+}
+
+asio::awaitable<Result<wire::Command>> Cluster::call_broker(std::string address, wire::Command request,
+                                                            std::chrono::milliseconds timeout) {
+  auto response = co_await client_->call(address, std::move(request), timeout);
   if (!response && response.error().message.find(address) == std::string::npos) {
     co_return std::unexpected(in_context("broker " + address, response.error()));
   }

@@ -17,6 +17,7 @@
 #include "remoting/client.h"
 #include "rocketmq/group_requests.h"
 #include "rocketmq/name_servers.h"
+#include "rocketmq/report_guard.h"
 #include "rocketmq/route.h"
 #include "wire/command.h"
 #include "wire/signature.h"
@@ -39,7 +40,7 @@ enum class Freshness { cached, now };
 using Deadline = std::chrono::steady_clock::time_point;
 inline constexpr Deadline kNoDeadline = Deadline::max();
 
-class Cluster {
+class Cluster : public std::enable_shared_from_this<Cluster> {
  public:
   // Fails with invalid_argument when the addresses cannot be read.
   static Result<std::shared_ptr<Cluster>> create(boost::asio::io_context& io, ClusterConfig config);
@@ -70,6 +71,10 @@ class Cluster {
   // As call, but a response other than SUCCESS is an error too, in the broker's words.
   boost::asio::awaitable<Result<wire::Command>> call_ok(std::string address, wire::Command request,
                                                         std::optional<std::chrono::milliseconds> timeout = {});
+  // As call, for GET_CONSUMER_RUNNING_INFO, which call() treats as essential. The error is Errc::cancelled if the request
+  // was withheld because it could block the client. That check can add half a request timeout.
+  boost::asio::awaitable<Result<wire::Command>> call_for_report(std::string address, wire::Command request,
+                                                                std::chrono::milliseconds timeout, ReportNeed need);
   // As call_ok, of one name server.
   boost::asio::awaitable<Result<wire::Command>> call_name_server(std::string address, wire::Command request);
 
@@ -93,6 +98,8 @@ class Cluster {
 
  private:
   Cluster(boost::asio::io_context& io, ClusterConfig config, std::vector<std::string> name_servers);
+  boost::asio::awaitable<Result<wire::Command>> call_broker(std::string address, wire::Command request,
+                                                            std::chrono::milliseconds timeout);
   // By name. Errors: none answers.
   boost::asio::awaitable<Result<std::set<std::string>>> named_brokers(Deadline deadline);
 
@@ -110,6 +117,7 @@ class Cluster {
   std::unique_ptr<NameServers> queries_;
   std::unique_ptr<GroupRequests> group_requests_;
   std::map<std::string, CachedRoute> routes_;
+  ReportGuard report_guard_;
 };
 
 // What to do when none of them answers: a broker is started by hand on one's own machine only.
