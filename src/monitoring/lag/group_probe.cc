@@ -1,6 +1,7 @@
 #include "lag/group_probe.h"
 
 #include "base/sweep.h"
+#include "wire/codes.h"
 #include "wire/pop_receipt.h"
 
 namespace gantry::lag {
@@ -10,7 +11,6 @@ using std::chrono::steady_clock;
 
 namespace {
 
-constexpr int kFirstVersionWithPop = 412;  // MQVersion.V5_0_0_SNAPSHOT
 constexpr std::chrono::seconds kModesKeptFor{30};
 constexpr std::chrono::seconds kProbeBusyGroupAfter{2};
 constexpr std::chrono::seconds kProbeIdleGroupAfter{60};
@@ -64,7 +64,7 @@ asio::awaitable<void> GroupProbe::refresh_modes(rocketmq::AdminQueries admin, st
   // Older brokers never respond to a request that they do not know, so the version comes first.
   const auto version = co_await admin.protocol_version(address, topic);
   if (!version) co_return;
-  modes.supports_pop = *version >= kFirstVersionWithPop;
+  modes.supports_pop = *version >= wire::kVersion5_0_0;
   if (modes.supports_pop) {
     auto groups = co_await admin.pop_groups(address);
     if (!groups && is_transient(groups.error())) co_return;

@@ -18,8 +18,8 @@ namespace gantry::rocketmq {
 namespace {
 
 bool queries_offsets_for_reports(const wire::Connection& client) {
-  constexpr std::int32_t kVersion5 = 412;  // The ordinal in MQVersion.
-  return client.language == "JAVA" && client.version >= kVersion5 && !queueing::is_proxy_member(client.client_id);
+  return client.language == "JAVA" && client.version >= wire::kVersion5_0_0 &&
+         !queueing::is_proxy_member(client.client_id);
 }
 
 // The statistics show a missing offset as 0, so those queues are queried as a client queries them. Apache's broker

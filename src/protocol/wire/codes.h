@@ -8,6 +8,9 @@ namespace gantry::wire {
 
 // What we announce as our client version: MQVersion.V5_3_3, whose features we speak.
 inline constexpr std::int16_t kVersion = 479;
+// The first ordinal of each release in org.apache.rocketmq.common.MQVersion.
+inline constexpr std::int16_t kVersion5_0_0 = 412;
+inline constexpr std::int16_t kVersion5_3_2 = 477;
 
 namespace request_code {
 inline constexpr std::int32_t kSendMessage = 10;

@@ -14,7 +14,7 @@ namespace {
 class OffsetQueryFilter final : public Filter {
  public:
   FilterStatus on_request(ActiveRequest& request) override {
-    if (request.command.code == code::kQueryConsumerOffset && is_java_before(request.command, kJava5_0_0)) {
+    if (request.command.code == code::kQueryConsumerOffset && is_java_before(request.command, wire::kVersion5_0_0)) {
       on_response(request, [](wire::Command& response) {
         if (response.code != rc::kSuccess && response.code != rc::kQueryNotFound)
           response = wire::make_response({}, rc::kSuccess, response.remark);

@@ -30,7 +30,8 @@ class SendBackFilter final : public Filter {
 
  private:
   bool needs_tracking(const ActiveRequest& pull) const {
-    if (!is_java_before(pull.command, kJava5_3_2) || is_java_before(pull.command, kJava5_0_0)) return false;
+    if (!is_java_before(pull.command, wire::kVersion5_3_2) || is_java_before(pull.command, wire::kVersion5_0_0))
+      return false;
     const bool has_one_broker =
         clusters_.all().size() == 1 && clusters_.all().front()->discovery->brokers().size() == 1;
     return pull.broker && !pull.is_on_broker_port && !has_one_broker;

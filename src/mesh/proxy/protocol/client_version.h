@@ -3,13 +3,10 @@
 
 #include <cstdint>
 
+#include "wire/codes.h"
 #include "wire/command.h"
 
 namespace gantry::proxy {
-
-// The first ordinal of each release in org.apache.rocketmq.common.MQVersion.
-inline constexpr std::int16_t kJava5_0_0 = 412;
-inline constexpr std::int16_t kJava5_3_2 = 477;
 
 inline bool is_java(const wire::Command& request) { return request.language.code == 0; }
 inline bool is_java_before(const wire::Command& request, std::int16_t version) {
@@ -17,6 +14,8 @@ inline bool is_java_before(const wire::Command& request, std::int16_t version) {
 }
 
 // Such a client reconnects after GO_AWAY and repeats the request.
-inline bool supports_go_away(const wire::Command& request) { return is_java(request) && request.version >= kJava5_3_2; }
+inline bool supports_go_away(const wire::Command& request) {
+  return is_java(request) && request.version >= wire::kVersion5_3_2;
+}
 
 }  // namespace gantry::proxy
