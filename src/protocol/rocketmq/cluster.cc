@@ -255,6 +255,12 @@ asio::awaitable<Result<wire::Command>> Cluster::call_for_report(std::string addr
                                                                 std::chrono::milliseconds timeout, ReportNeed need) {
   const ReportGuard::Target target{address, std::string(request.fields.get("consumerGroup")),
                                    std::string(request.fields.get("clientId"))};
+  const auto deadline = std::chrono::steady_clock::now() + timeout;
+  const ReportTurn turn = co_await await_report_turn(io(), target.client_id, deadline);
+  if (!turn) co_return fail(Errc::timeout, "consumer {:?} is busy with another report", target.client_id);
+  timeout = std::max(std::chrono::milliseconds(1),
+                     std::chrono::ceil<std::chrono::milliseconds>(deadline - std::chrono::steady_clock::now()));
+  // The check follows the wait, because the request ahead of this one may time out.
   bool may_block = false;
   // The client's proxy responds to a request for the status of a switch.
   if (!request.fields.find(queueing::kSwitchField)) may_block = co_await report_guard_.may_block(*this, target, need);
@@ -262,11 +268,6 @@ asio::awaitable<Result<wire::Command>> Cluster::call_for_report(std::string addr
     co_return fail(Errc::cancelled, "a queue of group {} has no offset yet, so a report could block consumer {:?}",
                    target.group, target.client_id);
   }
-  const auto deadline = std::chrono::steady_clock::now() + timeout;
-  const ReportTurn turn = co_await await_report_turn(io(), target.client_id, deadline);
-  if (!turn) co_return fail(Errc::timeout, "consumer {:?} is busy with another report", target.client_id);
-  timeout = std::max(std::chrono::milliseconds(1),
-                     std::chrono::ceil<std::chrono::milliseconds>(deadline - std::chrono::steady_clock::now()));
   auto response = co_await call_broker(std::move(address), std::move(request), timeout);
   if (response ? response->code == wire::response_code::kConsumeMsgTimeout : response.error().code == Errc::timeout)
     report_guard_.on_timeout(target);

@@ -23,13 +23,14 @@ bool queries_offsets_for_reports(const wire::Connection& client) {
 }
 
 // The statistics show a missing offset as 0, so those queues are queried as a client queries them. Apache's broker
-// commits an offset at the first POP, and Gantry's marks the queue instead.
-boost::asio::awaitable<bool> topic_lacks_offsets(Cluster& cluster, ReportGuard::Target target, std::string topic,
-                                                 Deadline deadline) {
+// commits an offset at the first POP, and Gantry's marks the queue instead. Empty if a request fails.
+boost::asio::awaitable<std::optional<bool>> topic_lacks_offsets(Cluster& cluster, ReportGuard::Target target,
+                                                                std::string topic, Deadline deadline) {
   constexpr std::size_t kQueriesMax = 64;
   AdminQueries admin(cluster.shared_from_this(), deadline);
   const auto stats = co_await admin.consume_stats(target.address, target.group, topic);
-  if (!stats || admin.out_of_time()) co_return false;
+  if (!stats && stats.error().code == Errc::not_found) co_return false;
+  if (!stats || admin.out_of_time()) co_return std::nullopt;
   std::vector<boost::asio::awaitable<Result<wire::Command>>> queries;
   for (const auto& [queue, offsets] : stats->offset_table) {
     if (offsets.consumer_offset > 0 || offsets.pop_in_flight || queries.size() == kQueriesMax) continue;
@@ -39,13 +40,16 @@ boost::asio::awaitable<bool> topic_lacks_offsets(Cluster& cluster, ReportGuard::
                                    cluster.time_for_a_request(deadline)));
   }
   const auto responses = co_await gather(cluster.io(), std::move(queries));
-  co_return std::ranges::any_of(responses, [](const auto& response) {
-    return response && response->code == wire::response_code::kQueryNotFound;
-  });
+  std::optional<bool> result = false;
+  for (const auto& response : responses) {
+    if (response && response->code == wire::response_code::kQueryNotFound) co_return true;
+    if (!response || response->code != wire::response_code::kSuccess) result.reset();
+  }
+  co_return result;
 }
 
-// Empty if the broker does not list the members. A new group's retry queue has no offset for about a minute, so it counts
-// only for a suspected client.
+// Empty if a request fails. A new group's retry queue has no offset for about a minute, so it counts only for a
+// suspected client.
 boost::asio::awaitable<std::optional<bool>> group_lacks_offsets(Cluster& cluster, ReportGuard::Target target,
                                                                 bool is_suspected, Deadline deadline) {
   AdminQueries admin(cluster.shared_from_this(), deadline);
@@ -53,14 +57,16 @@ boost::asio::awaitable<std::optional<bool>> group_lacks_offsets(Cluster& cluster
   if (!members) co_return std::nullopt;
   if (members->message_model == wire::kBroadcasting) co_return false;
   if (std::ranges::none_of(members->connection_set, queries_offsets_for_reports)) co_return false;
+  std::optional<bool> result = false;
   for (const auto& entry : members->subscription_table) {
     const std::string& topic = entry.first;
     const bool is_own_retry = is_suspected && topic == queueing::retry_topic(target.group);
     if (queueing::is_retry_topic(topic) && !is_own_retry) continue;
-    const bool lacks_offsets = co_await topic_lacks_offsets(cluster, target, topic, deadline);
-    if (lacks_offsets) co_return true;
+    const auto lacks_offsets = co_await topic_lacks_offsets(cluster, target, topic, deadline);
+    if (lacks_offsets.value_or(false)) co_return true;
+    if (!lacks_offsets.has_value()) result.reset();
   }
-  co_return false;
+  co_return result;
 }
 
 }  // namespace

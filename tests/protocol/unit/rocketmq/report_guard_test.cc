@@ -2,7 +2,11 @@
 
 #include <gtest/gtest.h>
 
+#include <thread>
+#include <vector>
+
 #include "rocketmq/admin.h"
+#include "rocketmq/gather.h"
 #include "unit/rocketmq/fake_cluster.h"
 
 namespace gantry::rocketmq::fake {
@@ -16,14 +20,17 @@ class ReportGuardTest : public testing::Test {
     members_.subscription_table["%RETRY%g"].topic = "%RETRY%g";
     broker_.server.handle(code::kGetConsumerConnectionList, [this](remoting::Request request) {
       ++checks_;
+      if (fails(request)) return;
       respond(request, wire::encode_body(members_));
     });
-    broker_.server.handle(code::kGetConsumeStats, [](remoting::Request request) {
+    broker_.server.handle(code::kGetConsumeStats, [this](remoting::Request request) {
+      if (fails(request)) return;
       wire::ConsumeStats stats;
       stats.offset_table[{"b", 0, std::string(request.command.fields.get("topic"))}] = {};
       respond(request, wire::encode_body(stats));
     });
     broker_.server.handle(code::kQueryConsumerOffset, [this](remoting::Request request) {
+      if (fails(request)) return;
       const bool is_missing = request.command.fields.get("topic") == topic_without_offset_;
       request.reply.send(is_missing ? wire::response_code::kQueryNotFound : wire::response_code::kSuccess);
     });
@@ -38,6 +45,11 @@ class ReportGuardTest : public testing::Test {
     wire::Command response = request.reply.response(wire::response_code::kSuccess);
     response.body = std::move(body);
     request.reply.send(std::move(response));
+  }
+  bool fails(remoting::Request& request) const {
+    if (request.command.code != failing_request_) return false;
+    request.reply.send(wire::response_code::kSystemError);
+    return true;
   }
   bool is_sent(ReportNeed need, const std::string& client_id = "c") {
     const int before = reports_;
@@ -54,6 +66,7 @@ class ReportGuardTest : public testing::Test {
   wire::ConsumerConnection members_;
   std::string topic_without_offset_ = "t";
   std::int32_t report_code_ = wire::response_code::kSuccess;
+  std::int32_t failing_request_ = 0;
   int checks_ = 0, reports_ = 0;
 };
 
@@ -87,6 +100,30 @@ TEST_F(ReportGuardTest, AClientThatTimedOutIsNotAskedUntilItsRetryQueueHasAnOffs
   topic_without_offset_.clear();
   EXPECT_TRUE(is_sent(ReportNeed::essential));
 }
+
+TEST_F(ReportGuardTest, AWaitingRequestSeesTheTimeoutOfTheOneAhead) {
+  report_code_ = wire::response_code::kConsumeMsgTimeout;
+  AdminQueries admin(cluster_);
+  std::vector<asio::awaitable<Result<wire::ConsumerRunningInfo>>> requests(3);
+  for (auto& request : requests)
+    request = admin.consumer_running_info(broker_.address(), "g", "c", 5s, ReportNeed::essential);
+  await(io_, gather(io_, std::move(requests)));
+  EXPECT_EQ(reports_, 1);
+}
+
+class FailedOffsetCheckTest : public ReportGuardTest, public testing::WithParamInterface<std::int32_t> {};
+
+TEST_P(FailedOffsetCheckTest, IsRepeatedAfterASecond) {
+  failing_request_ = GetParam();
+  EXPECT_TRUE(is_sent(ReportNeed::optional));
+  failing_request_ = 0;
+  std::this_thread::sleep_for(1100ms);
+  EXPECT_FALSE(is_sent(ReportNeed::optional));
+}
+
+INSTANTIATE_TEST_SUITE_P(EachRequest, FailedOffsetCheckTest,
+                         testing::Values(code::kGetConsumerConnectionList, code::kGetConsumeStats,
+                                         code::kQueryConsumerOffset));
 
 }  // namespace
 }  // namespace gantry::rocketmq::fake
