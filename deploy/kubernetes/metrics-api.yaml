@@ -17,7 +17,7 @@ metadata:
     app.kubernetes.io/component: scaler
     app.kubernetes.io/instance: gantry-scaler
     app.kubernetes.io/name: gantry-scaler
-    app.kubernetes.io/version: "0.6.0"
+    app.kubernetes.io/version: "0.7.0-dev"
 spec:
   podSelector:
     matchLabels:
@@ -64,7 +64,7 @@ metadata:
     app.kubernetes.io/component: scaler
     app.kubernetes.io/instance: gantry-scaler
     app.kubernetes.io/name: gantry-scaler
-    app.kubernetes.io/version: "0.6.0"
+    app.kubernetes.io/version: "0.7.0-dev"
 spec:
   maxUnavailable: 1
   selector:
@@ -82,7 +82,7 @@ metadata:
     app.kubernetes.io/component: scaler
     app.kubernetes.io/instance: gantry-scaler
     app.kubernetes.io/name: gantry-scaler
-    app.kubernetes.io/version: "0.6.0"
+    app.kubernetes.io/version: "0.7.0-dev"
 # the pods that need a token say so
 automountServiceAccountToken: false
 ---
@@ -95,7 +95,7 @@ metadata:
     app.kubernetes.io/component: scaler
     app.kubernetes.io/instance: gantry-scaler
     app.kubernetes.io/name: gantry-scaler
-    app.kubernetes.io/version: "0.6.0"
+    app.kubernetes.io/version: "0.7.0-dev"
 data:
   scaler.yaml: |
     metricsApi:
@@ -116,7 +116,7 @@ metadata:
     app.kubernetes.io/component: scaler
     app.kubernetes.io/instance: gantry-scaler
     app.kubernetes.io/name: gantry-scaler
-    app.kubernetes.io/version: "0.6.0"
+    app.kubernetes.io/version: "0.7.0-dev"
 rules:
   - apiGroups: [""]
     resources: [pods]
@@ -131,7 +131,7 @@ metadata:
     app.kubernetes.io/component: scaler
     app.kubernetes.io/instance: gantry-scaler
     app.kubernetes.io/name: gantry-scaler
-    app.kubernetes.io/version: "0.6.0"
+    app.kubernetes.io/version: "0.7.0-dev"
 rules:
   - apiGroups:
       - custom.metrics.k8s.io
@@ -147,7 +147,7 @@ metadata:
     app.kubernetes.io/component: scaler
     app.kubernetes.io/instance: gantry-scaler
     app.kubernetes.io/name: gantry-scaler
-    app.kubernetes.io/version: "0.6.0"
+    app.kubernetes.io/version: "0.7.0-dev"
 roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: ClusterRole
@@ -165,7 +165,7 @@ metadata:
     app.kubernetes.io/component: scaler
     app.kubernetes.io/instance: gantry-scaler
     app.kubernetes.io/name: gantry-scaler
-    app.kubernetes.io/version: "0.6.0"
+    app.kubernetes.io/version: "0.7.0-dev"
 roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: ClusterRole
@@ -185,7 +185,7 @@ metadata:
     app.kubernetes.io/component: scaler
     app.kubernetes.io/instance: gantry-scaler
     app.kubernetes.io/name: gantry-scaler
-    app.kubernetes.io/version: "0.6.0"
+    app.kubernetes.io/version: "0.7.0-dev"
 roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: Role
@@ -204,7 +204,7 @@ metadata:
     app.kubernetes.io/component: scaler
     app.kubernetes.io/instance: gantry-scaler
     app.kubernetes.io/name: gantry-scaler
-    app.kubernetes.io/version: "0.6.0"
+    app.kubernetes.io/version: "0.7.0-dev"
 spec:
   selector:
     app.kubernetes.io/name: gantry-scaler
@@ -231,7 +231,7 @@ metadata:
     app.kubernetes.io/component: scaler
     app.kubernetes.io/instance: gantry-scaler
     app.kubernetes.io/name: gantry-scaler
-    app.kubernetes.io/version: "0.6.0"
+    app.kubernetes.io/version: "0.7.0-dev"
 spec:
   replicas: 2
   selector:
@@ -250,7 +250,7 @@ spec:
         app.kubernetes.io/component: scaler
         app.kubernetes.io/instance: gantry-scaler
         app.kubernetes.io/name: gantry-scaler
-        app.kubernetes.io/version: "0.6.0"
+        app.kubernetes.io/version: "0.7.0-dev"
       annotations:
         # a changed configuration is a new pod
         gantry/config-sha256: 294f912b15a7b8c24f75d45e9e5aae87358ce8ae7ca652ad3b1162a41a3c5ec1
@@ -269,7 +269,7 @@ spec:
           type: RuntimeDefault
       containers:
         - name: scaler
-          image: "gantry:0.6.0"
+          image: "gantry:0.7.0-dev"
           imagePullPolicy: IfNotPresent
           args:
             - scaler
@@ -359,7 +359,7 @@ metadata:
     app.kubernetes.io/component: scaler
     app.kubernetes.io/instance: gantry-scaler
     app.kubernetes.io/name: gantry-scaler
-    app.kubernetes.io/version: "0.6.0"
+    app.kubernetes.io/version: "0.7.0-dev"
 spec:
   group: external.metrics.k8s.io
   version: v1beta1
@@ -379,7 +379,7 @@ metadata:
     app.kubernetes.io/component: scaler
     app.kubernetes.io/instance: gantry-scaler
     app.kubernetes.io/name: gantry-scaler
-    app.kubernetes.io/version: "0.6.0"
+    app.kubernetes.io/version: "0.7.0-dev"
 spec:
   group: custom.metrics.k8s.io
   version: v1beta2

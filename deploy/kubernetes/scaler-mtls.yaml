@@ -18,7 +18,7 @@ metadata:
     app.kubernetes.io/component: exporter
     app.kubernetes.io/instance: gantry-scaler
     app.kubernetes.io/name: gantry-scaler
-    app.kubernetes.io/version: "0.6.0"
+    app.kubernetes.io/version: "0.7.0-dev"
 spec:
   podSelector:
     matchLabels:
@@ -56,7 +56,7 @@ metadata:
     app.kubernetes.io/component: scaler
     app.kubernetes.io/instance: gantry-scaler
     app.kubernetes.io/name: gantry-scaler
-    app.kubernetes.io/version: "0.6.0"
+    app.kubernetes.io/version: "0.7.0-dev"
 spec:
   podSelector:
     matchLabels:
@@ -115,7 +115,7 @@ metadata:
     app.kubernetes.io/component: scaler
     app.kubernetes.io/instance: gantry-scaler
     app.kubernetes.io/name: gantry-scaler
-    app.kubernetes.io/version: "0.6.0"
+    app.kubernetes.io/version: "0.7.0-dev"
 spec:
   maxUnavailable: 1
   selector:
@@ -133,7 +133,7 @@ metadata:
     app.kubernetes.io/component: scaler
     app.kubernetes.io/instance: gantry-scaler
     app.kubernetes.io/name: gantry-scaler
-    app.kubernetes.io/version: "0.6.0"
+    app.kubernetes.io/version: "0.7.0-dev"
 # the pods that need a token say so
 automountServiceAccountToken: false
 ---
@@ -146,7 +146,7 @@ metadata:
     app.kubernetes.io/component: scaler
     app.kubernetes.io/instance: gantry-scaler
     app.kubernetes.io/name: gantry-scaler
-    app.kubernetes.io/version: "0.6.0"
+    app.kubernetes.io/version: "0.7.0-dev"
 data:
   scaler.yaml: |
     credentials:
@@ -169,7 +169,7 @@ metadata:
     app.kubernetes.io/component: scaler
     app.kubernetes.io/instance: gantry-scaler
     app.kubernetes.io/name: gantry-scaler
-    app.kubernetes.io/version: "0.6.0"
+    app.kubernetes.io/version: "0.7.0-dev"
 rules:
   - apiGroups: [keda.sh]
     resources: [scaledobjects]
@@ -190,7 +190,7 @@ metadata:
     app.kubernetes.io/component: scaler
     app.kubernetes.io/instance: gantry-scaler
     app.kubernetes.io/name: gantry-scaler
-    app.kubernetes.io/version: "0.6.0"
+    app.kubernetes.io/version: "0.7.0-dev"
 roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: ClusterRole
@@ -209,7 +209,7 @@ metadata:
     app.kubernetes.io/component: exporter
     app.kubernetes.io/instance: gantry-scaler
     app.kubernetes.io/name: gantry-scaler
-    app.kubernetes.io/version: "0.6.0"
+    app.kubernetes.io/version: "0.7.0-dev"
 spec:
   selector:
     app.kubernetes.io/name: gantry-scaler
@@ -229,7 +229,7 @@ metadata:
     app.kubernetes.io/component: scaler
     app.kubernetes.io/instance: gantry-scaler
     app.kubernetes.io/name: gantry-scaler
-    app.kubernetes.io/version: "0.6.0"
+    app.kubernetes.io/version: "0.7.0-dev"
 spec:
   selector:
     app.kubernetes.io/name: gantry-scaler
@@ -257,7 +257,7 @@ metadata:
     app.kubernetes.io/component: scaler
     app.kubernetes.io/instance: gantry-scaler
     app.kubernetes.io/name: gantry-scaler
-    app.kubernetes.io/version: "0.6.0"
+    app.kubernetes.io/version: "0.7.0-dev"
 spec:
   clusterIP: None
   selector:
@@ -278,7 +278,7 @@ metadata:
     app.kubernetes.io/component: scaler
     app.kubernetes.io/instance: gantry-scaler
     app.kubernetes.io/name: gantry-scaler
-    app.kubernetes.io/version: "0.6.0"
+    app.kubernetes.io/version: "0.7.0-dev"
 spec:
   replicas: 2
   selector:
@@ -297,7 +297,7 @@ spec:
         app.kubernetes.io/component: scaler
         app.kubernetes.io/instance: gantry-scaler
         app.kubernetes.io/name: gantry-scaler
-        app.kubernetes.io/version: "0.6.0"
+        app.kubernetes.io/version: "0.7.0-dev"
       annotations:
         # a changed configuration is a new pod
         gantry/config-sha256: dec5b5dfc4e3933152f8283a53e4f5638e2867ab3224be1963124a36af14eb9f
@@ -316,7 +316,7 @@ spec:
           type: RuntimeDefault
       containers:
         - name: scaler
-          image: "gantry:0.6.0"
+          image: "gantry:0.7.0-dev"
           imagePullPolicy: IfNotPresent
           args:
             - scaler
@@ -425,7 +425,7 @@ metadata:
     app.kubernetes.io/component: exporter
     app.kubernetes.io/instance: gantry-scaler
     app.kubernetes.io/name: gantry-scaler
-    app.kubernetes.io/version: "0.6.0"
+    app.kubernetes.io/version: "0.7.0-dev"
 spec:
   replicas: 1
   selector:
@@ -439,7 +439,7 @@ spec:
         app.kubernetes.io/component: exporter
         app.kubernetes.io/instance: gantry-scaler
         app.kubernetes.io/name: gantry-scaler
-        app.kubernetes.io/version: "0.6.0"
+        app.kubernetes.io/version: "0.7.0-dev"
     spec:
       serviceAccountName: gantry-scaler
       automountServiceAccountToken: false
@@ -454,7 +454,7 @@ spec:
           type: RuntimeDefault
       containers:
         - name: exporter
-          image: "gantry:0.6.0"
+          image: "gantry:0.7.0-dev"
           imagePullPolicy: IfNotPresent
           args:
             - exporter

@@ -17,7 +17,7 @@ metadata:
     app.kubernetes.io/component: scaler
     app.kubernetes.io/instance: gantry-scaler
     app.kubernetes.io/name: gantry-scaler
-    app.kubernetes.io/version: "0.6.0"
+    app.kubernetes.io/version: "0.7.0-dev"
 spec:
   podSelector:
     matchLabels:
@@ -72,7 +72,7 @@ metadata:
     app.kubernetes.io/component: scaler
     app.kubernetes.io/instance: gantry-scaler
     app.kubernetes.io/name: gantry-scaler
-    app.kubernetes.io/version: "0.6.0"
+    app.kubernetes.io/version: "0.7.0-dev"
 spec:
   maxUnavailable: 1
   selector:
@@ -90,7 +90,7 @@ metadata:
     app.kubernetes.io/component: scaler
     app.kubernetes.io/instance: gantry-scaler
     app.kubernetes.io/name: gantry-scaler
-    app.kubernetes.io/version: "0.6.0"
+    app.kubernetes.io/version: "0.7.0-dev"
 # the pods that need a token say so
 automountServiceAccountToken: false
 ---
@@ -103,7 +103,7 @@ metadata:
     app.kubernetes.io/component: scaler
     app.kubernetes.io/instance: gantry-scaler
     app.kubernetes.io/name: gantry-scaler
-    app.kubernetes.io/version: "0.6.0"
+    app.kubernetes.io/version: "0.7.0-dev"
 data:
   scaler.yaml: |
     {}
@@ -117,7 +117,7 @@ metadata:
     app.kubernetes.io/component: scaler
     app.kubernetes.io/instance: gantry-scaler
     app.kubernetes.io/name: gantry-scaler
-    app.kubernetes.io/version: "0.6.0"
+    app.kubernetes.io/version: "0.7.0-dev"
 rules:
   - apiGroups: [keda.sh]
     resources: [scaledobjects]
@@ -138,7 +138,7 @@ metadata:
     app.kubernetes.io/component: scaler
     app.kubernetes.io/instance: gantry-scaler
     app.kubernetes.io/name: gantry-scaler
-    app.kubernetes.io/version: "0.6.0"
+    app.kubernetes.io/version: "0.7.0-dev"
 roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: ClusterRole
@@ -157,7 +157,7 @@ metadata:
     app.kubernetes.io/component: scaler
     app.kubernetes.io/instance: gantry-scaler
     app.kubernetes.io/name: gantry-scaler
-    app.kubernetes.io/version: "0.6.0"
+    app.kubernetes.io/version: "0.7.0-dev"
 spec:
   selector:
     app.kubernetes.io/name: gantry-scaler
@@ -185,7 +185,7 @@ metadata:
     app.kubernetes.io/component: scaler
     app.kubernetes.io/instance: gantry-scaler
     app.kubernetes.io/name: gantry-scaler
-    app.kubernetes.io/version: "0.6.0"
+    app.kubernetes.io/version: "0.7.0-dev"
 spec:
   clusterIP: None
   selector:
@@ -206,7 +206,7 @@ metadata:
     app.kubernetes.io/component: scaler
     app.kubernetes.io/instance: gantry-scaler
     app.kubernetes.io/name: gantry-scaler
-    app.kubernetes.io/version: "0.6.0"
+    app.kubernetes.io/version: "0.7.0-dev"
 spec:
   replicas: 2
   selector:
@@ -225,7 +225,7 @@ spec:
         app.kubernetes.io/component: scaler
         app.kubernetes.io/instance: gantry-scaler
         app.kubernetes.io/name: gantry-scaler
-        app.kubernetes.io/version: "0.6.0"
+        app.kubernetes.io/version: "0.7.0-dev"
       annotations:
         # a changed configuration is a new pod
         gantry/config-sha256: 44136fa355b3678a1146ad16f7e8649e94fb4fc21fe77e8310c060f61caaff8a
@@ -244,7 +244,7 @@ spec:
           type: RuntimeDefault
       containers:
         - name: scaler
-          image: "gantry:0.6.0"
+          image: "gantry:0.7.0-dev"
           imagePullPolicy: IfNotPresent
           args:
             - scaler

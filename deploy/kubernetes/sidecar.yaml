@@ -9,7 +9,7 @@ metadata:
     app.kubernetes.io/component: sidecar
     app.kubernetes.io/instance: gantry-sidecar
     app.kubernetes.io/name: gantry-sidecar
-    app.kubernetes.io/version: "0.6.0"
+    app.kubernetes.io/version: "0.7.0-dev"
 spec:
   failurePolicy: Fail
   # A second run would undo what webhooks have changed in the sidecar, such as its image.
@@ -176,7 +176,7 @@ spec:
         variables.conflicts.filter(problem, problem != '')[?0].orValue('')
     - name: image
       expression: |-
-        "gantry:0.6.0"
+        "gantry:0.7.0-dev"
     - name: secrets
       expression: |-
         ['xds-tls', 'upstream-ca', 'credentials'].filter(name, variables.settings[name + '-secret'] != '' &&
@@ -331,7 +331,7 @@ metadata:
     app.kubernetes.io/component: sidecar
     app.kubernetes.io/instance: gantry-sidecar
     app.kubernetes.io/name: gantry-sidecar
-    app.kubernetes.io/version: "0.6.0"
+    app.kubernetes.io/version: "0.7.0-dev"
 spec:
   policyName: gantry-sidecar
 ---
@@ -343,7 +343,7 @@ metadata:
     app.kubernetes.io/component: sidecar
     app.kubernetes.io/instance: gantry-sidecar
     app.kubernetes.io/name: gantry-sidecar
-    app.kubernetes.io/version: "0.6.0"
+    app.kubernetes.io/version: "0.7.0-dev"
 spec:
   failurePolicy: Fail
   matchConstraints:
@@ -532,7 +532,7 @@ metadata:
     app.kubernetes.io/component: sidecar
     app.kubernetes.io/instance: gantry-sidecar
     app.kubernetes.io/name: gantry-sidecar
-    app.kubernetes.io/version: "0.6.0"
+    app.kubernetes.io/version: "0.7.0-dev"
 spec:
   failurePolicy: Ignore
   matchConstraints:
@@ -676,7 +676,7 @@ metadata:
     app.kubernetes.io/component: sidecar
     app.kubernetes.io/instance: gantry-sidecar
     app.kubernetes.io/name: gantry-sidecar
-    app.kubernetes.io/version: "0.6.0"
+    app.kubernetes.io/version: "0.7.0-dev"
 spec:
   policyName: gantry-sidecar
   validationActions: [Deny]
@@ -689,7 +689,7 @@ metadata:
     app.kubernetes.io/component: sidecar
     app.kubernetes.io/instance: gantry-sidecar
     app.kubernetes.io/name: gantry-sidecar
-    app.kubernetes.io/version: "0.6.0"
+    app.kubernetes.io/version: "0.7.0-dev"
 spec:
   policyName: gantry-sidecar-warnings
   validationActions: [Warn]

@@ -12,7 +12,14 @@ ROOT = pathlib.Path(__file__).resolve().parents[4]
 CHARTS = ROOT / "deploy/helm"
 ROLES = ["scaler", "proxy", "xds", "controller"]
 REQUIRED = {"proxy": {"nameServers": "ns:9876"}, "xds": {"nameServers": "ns:9876"}}
-RELEASES = {"0.1.0": "57c3d50", "0.2.0": "36f0af8", "0.3.0": "1c845aaa", "0.4.0": "282f2cd2", "0.5.0": "661a977e"}
+RELEASES = {
+    "0.1.0": "57c3d50",
+    "0.2.0": "36f0af8",
+    "0.3.0": "1c845aaa",
+    "0.4.0": "282f2cd2",
+    "0.5.0": "661a977e",
+    "0.6.0": "dbab2ff8",
+}
 WORKLOADS = ("Deployment", "StatefulSet")
 EXPORTER = {"exporter": {"enabled": True, "nameServers": "ns:9876"}}
 DIGEST = "sha256:" + "a" * 64
