@@ -79,7 +79,7 @@ gantry_group(app common protocol embedded_broker failover mesh monitoring autosc
 gantry_layer(up EDGE base wire net http kube scaling backlog lag rocketmq workload triggers autoscaler broker scrape
              source_rocketmq prometheus)
 gantry_layer(init EDGE base yaml wire queueing net rocketmq backlog lag kafka kube kube_api scaling triggers
-             timeseries simulator)
+             autoscaler timeseries simulator)
 gantry_layer(doctor EDGE base wire queueing pull_via_pop net http remoting rocketmq controller backlog lag kafka kube
              scaling triggers source_rocketmq source_kafka policy_file init)
 gantry_layer(bench EDGE base wire net remoting rocketmq)

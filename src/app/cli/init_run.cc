@@ -120,10 +120,18 @@ class InitRun {
     }
   }
 
+  // Empty: all that the group consumes.
+  init::Topics topics_of(const std::string& group) const {
+    const auto& replaced = workload_.scaled_object;
+    if (options_.topics.empty() && replaced && replaced->groups.contains(group))
+      return replaced->groups.at(group).topics;
+    return {options_.topics.begin(), options_.topics.end()};
+  }
+
   Result<void> inspect_named_groups() {
     for (const std::string& name : options_.groups) {
       init::LiveGroup& group = *groups_.emplace_back(cluster_.open(name));
-      auto facts = group.inspect({options_.topics.begin(), options_.topics.end()});
+      auto facts = group.inspect(topics_of(name));
       if (!facts)
         return std::unexpected(
             cluster_.with_remedy(in_context("group " + name, facts.error()), group.broker_addresses()));
@@ -163,11 +171,7 @@ class InitRun {
   // Validates the options as the scaler will.
   Result<void> check_triggers(const init::Proposal& proposal) {
     for (const init::TriggerOptions& options : proposal.triggers) {
-      triggers::Parameters metadata;
-      for (const init::TriggerOption& option : options) {
-        if (option.value) metadata[option.name] = *option.value;
-      }
-      triggers::TriggerDefinition definition = triggers::external_definition(std::move(metadata));
+      triggers::TriggerDefinition definition = init::trigger_definition(options);
       definition.object_namespace = request_.namespace_;
       const auto info = sources_.describe(definition);
       if (!info)
@@ -346,7 +350,6 @@ Result<init::ExistingScaledObject> take_over_scaled_object(InitOptions& options)
   request.kind = object->target.kind;
   request.api_version = object->target.api_version;
   if (request.namespace_.empty()) request.namespace_ = object->namespace_name;
-  if (request.offset_reset_policy.empty()) request.offset_reset_policy = object->offset_reset_policy;
   options.connection.tls = options.connection.tls || object->tls;
   if (options.kafka.bootstrap_servers.empty() && options.kafka.command_config.empty()) {
     if (object->bootstrap_servers.empty())

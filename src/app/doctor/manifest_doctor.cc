@@ -5,6 +5,7 @@
 #include "doctor/manifest_advice.h"
 #include "init/blocking.h"
 #include "init/live_group.h"
+#include "init/setting_risks.h"
 #include "init/workload.h"
 #include "kube/candidates.h"
 #include "kube/environment.h"
@@ -31,6 +32,7 @@ struct Autoscaler {
   bool is_job = false;
   std::optional<kube::StringMap> environment{};  // of the scale target; empty: the file does not have all of it
   bool has_formula = false;
+  const kube::ScaledObject* object = nullptr;  // null for a ScaledJob
 };
 
 std::optional<kube::StringMap> pod_environment(const kube::Manifest& manifest, const kube::ObjectMeta& owner,
@@ -99,8 +101,8 @@ class ManifestDoctor {
 
   void check_scaled_object(const kube::Manifest& manifest, const kube::ScaledObject& object) {
     Autoscaler autoscaler{object.metadata, object.is_hpa() ? object.gantry.metrics : object.triggers,
-                          object.idle_replica_count.value_or(object.min_replica_count.value_or(0)),
-                          object.max_replica_count, object.is_hpa()};
+                          init::idle_replicas(object), object.max_replica_count, object.is_hpa()};
+    autoscaler.object = &object;
     for (const kube::Deployment& target : manifest.deployments) {
       if (!kube::is_target_of(target, object)) continue;
       autoscaler.environment =
@@ -170,6 +172,7 @@ class ManifestDoctor {
     coverage_.clear();
     processes_.clear();
     widest_.reset();
+    named_risks_.clear();
     for (std::size_t i = 0; i < autoscaler.triggers.size(); ++i) {
       const kube::Trigger& trigger = autoscaler.triggers[i];
       const TriggerPlace place{
@@ -296,6 +299,8 @@ class ManifestDoctor {
       return;
     }
     findings_.add(State::ok, check, "valid");
+    if (autoscaler.object != nullptr) warn_of(place, init::risks_to_target(*autoscaler.object, trigger, definition));
+    if (place.min_replicas == 0) warn_of(place, init::risks_of_skipping(definition));
     if (autoscaler.has_formula) check_formula_input(place, definition, *info);
     if (is_of_keda && !autoscaler.is_job) {
       findings_.add(State::ok, place.name + " scaler",
@@ -339,6 +344,7 @@ class ManifestDoctor {
       return std::nullopt;
     }
     advise_on_trigger_group(place, *facts, findings_);
+    if (place.min_replicas == 0) warn_of(place, init::risks_of_expired_offsets(*facts));
     TriggerWidth width = width_of(place, info, *facts);
     const std::int32_t joined = std::max(width.joined_replicas, widest_ ? widest_->joined_replicas : 0);
     if (!widest_ || width.useful_replicas > widest_->useful_replicas) widest_ = std::move(width);
@@ -351,11 +357,12 @@ class ManifestDoctor {
     return std::move(*facts);
   }
 
-  void warn_of_skipping(const TriggerPlace& place, bool ignores_invalid_offsets) {
-    if (!ignores_invalid_offsets || place.min_replicas > 0) return;
-    findings_.add(State::warning, place.name + " scaleToZeroOnInvalidOffset",
-                  "messages in a queue without a committed offset start no replica",
-                  "consumers that start at the end skip them; remove the option");
+  // The triggers of an object share most settings, so each risk is named once.
+  void warn_of(const TriggerPlace& place, const init::SettingRisks& risks) {
+    for (const init::SettingRisk& risk : risks) {
+      if (named_risks_.emplace(risk.setting, risk.consequence).second)
+        findings_.add(State::warning, fmt::format("{} {}", place.name, risk.setting), risk.consequence, risk.remedy);
+    }
   }
 
   // The trigger decides whether TLS and keys are used, so that what it lacks fails here as it would in the scaler.
@@ -377,7 +384,6 @@ class ManifestDoctor {
         advise_on_rocketmq_trigger(place, *options, *facts, findings_);
     }
     check_ports(place, info, *group);
-    warn_of_skipping(place, options->scale_to_zero_on_invalid_offset);
     init::close(**cluster);
     return {};
   }
@@ -404,7 +410,6 @@ class ManifestDoctor {
     if (const auto topics = read_trigger(place, definition, source_kafka::source_type_on(settings)))
       inspect_group(place, info, *group, *topics);
     check_ports(place, info, *group);
-    warn_of_skipping(place, options->scale_to_zero_on_invalid_offset);
     return {};
   }
 
@@ -412,10 +417,11 @@ class ManifestDoctor {
   const kube::Manifest* manifest_ = nullptr;
   boost::asio::io_context io_{1};
   std::set<int> formula_lines_;  // where scalingModifiers stand
-  // These three are of the current object.
+  // These four are of the current object.
   std::map<std::string, Coverage> coverage_;                       // by group
   std::map<std::string, Result<init::GroupProcesses>> processes_;  // by cluster
   std::optional<TriggerWidth> widest_;
+  std::set<std::pair<std::string, std::string>> named_risks_;
   Findings findings_;
 };
 

@@ -56,6 +56,7 @@ Result<ExistingHpa> read_existing_hpa(std::string_view text, const std::string& 
                   .max_replicas = object.max_replica_count};
   if (node_at(&node, {"metadata", "namespace"}) != nullptr) hpa.namespace_name = object.metadata.namespace_;
   if (const yaml::Node* behavior = node_at(&node, {"spec", "behavior"})) hpa.behavior = *behavior;
+  hpa.parsed_behavior = object.behavior;
   const yaml::Node* metrics = node_at(&node, {"spec", "metrics"});
   for (std::size_t i = 0; i < object.hpa_metrics.size(); ++i) {
     if (object.hpa_metrics[i].is_resource()) {

@@ -18,7 +18,8 @@ struct ExistingHpa {
   std::int32_t max_replicas = 1;
   std::vector<kube::HpaMetric> resource_metrics;  // cpu and memory
   std::vector<yaml::Node> other_metrics;          // as written, without those that KEDA has added
-  std::optional<yaml::Node> behavior;
+  std::optional<yaml::Node> behavior;             // as written
+  kube::HpaBehavior parsed_behavior{};
 };
 
 // Null if the path is missing or holds null.

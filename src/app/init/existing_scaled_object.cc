@@ -1,75 +1,57 @@
 #include "init/existing_scaled_object.h"
 
 #include <algorithm>
-#include <array>
 
 #include "init/existing_hpa.h"
-#include "init/group_facts.h"
+#include "init/keda_options.h"
 #include "net/address_list.h"
 
 namespace gantry::init {
 namespace {
 
-constexpr std::array<std::string_view, 4> kKeptOptions = {"activationLagThreshold", "excludePersistentLag",
-                                                          "partitionLimitation", "scaleToZeroOnInvalidOffset"};
-// `init` writes these itself, or they only tune KEDA's client.
-constexpr std::array<std::string_view, 11> kReplacedOptions = {"bootstrapServers",
-                                                               "bootstrapServersFromEnv",
-                                                               "consumerGroup",
-                                                               "consumerGroupFromEnv",
-                                                               "fullMetadata",
-                                                               "lagThreshold",
-                                                               "offsetResetPolicy",
-                                                               "sasl",
-                                                               "tls",
-                                                               "topic",
-                                                               "version"};
-
-std::string option_of(const kube::Trigger& trigger, const std::string& name) {
-  const auto found = trigger.metadata.find(name);
-  return found == trigger.metadata.end() ? "" : found->second;
+// Two triggers of a group become one. Where they differ, it gets KEDA's default, which leaves no record waiting.
+void merge_group(const ExistingScaledObject::Group& other, int line, ExistingScaledObject::Group& group,
+                 std::vector<std::string>& warnings) {
+  if (other.topics.empty()) group.topics.clear();
+  if (!group.topics.empty()) group.topics.insert(other.topics.begin(), other.topics.end());
+  kube::StringMap differing;
+  std::ranges::set_symmetric_difference(group.options, other.options, std::inserter(differing, differing.end()));
+  std::string warning = fmt::format("the trigger in line {} is merged into the first one of its group", line);
+  for (const auto& [name, value] : differing) {
+    group.options.erase(name);
+    warning += fmt::format("; they differ in {}, so its default applies", name);
+  }
+  if (group.offset_reset_policy != other.offset_reset_policy) {
+    group.offset_reset_policy = "latest";
+    warning += "; they differ in offsetResetPolicy, so latest applies";
+  }
+  warnings.push_back(std::move(warning));
 }
 
-// The triggers must agree, because the generated ones share these options.
-Result<void> merge_option(const kube::Trigger& trigger, const std::string& name, std::string& value) {
-  const std::string own = option_of(trigger, name);
-  if (value.empty()) value = own;
-  if (own.empty() || own == value) return {};
-  return fail(Errc::invalid_argument, "line {}: the Kafka triggers differ in {}; pass a copy with only one of them",
-              trigger.line, name);
-}
-
-void add_group(const kube::Trigger& trigger, ExistingScaledObject& out) {
-  const auto [entry, is_new] = out.groups.try_emplace(option_of(trigger, "consumerGroup"));
-  ExistingScaledObject::Group& group = entry->second;
+Result<void> add_group(const kube::Trigger& trigger, ExistingScaledObject& out) {
+  const auto converted = convert_keda_options(trigger);
+  if (!converted) return std::unexpected(converted.error());
+  std::ranges::copy(converted->warnings, std::back_inserter(out.warnings));
   const std::vector<std::string> topics = net::split_address_list(option_of(trigger, "topic"));
-  if (topics.empty()) group.topics.clear();
-  if (is_new || !group.topics.empty()) group.topics.insert(topics.begin(), topics.end());
-  std::set<std::string> dropped;
-  for (const auto& [option, value] : trigger.metadata) {
-    // Two triggers of a group become one, to which the options of only one of them need not apply.
-    if (is_new && std::ranges::count(kKeptOptions, option) > 0) {
-      group.options.emplace(option, value);
-    } else if (std::ranges::count(kReplacedOptions, option) == 0 &&
-               !(group.options.contains(option) && group.options.at(option) == value)) {
-      dropped.insert(option);
-    }
-  }
-  for (auto kept = group.options.begin(); kept != group.options.end();) {
-    const bool is_shared = option_of(trigger, kept->first) == kept->second;
-    if (!is_shared) dropped.insert(kept->first);
-    kept = is_shared ? std::next(kept) : group.options.erase(kept);
-  }
-  if (!dropped.empty()) {
-    out.warnings.push_back(fmt::format("the trigger in line {} loses {}; add what you still need by hand", trigger.line,
-                                       list_text(dropped)));
-  }
+  const std::string policy = option_of(trigger, "offsetResetPolicy");
+  const ExistingScaledObject::Group group{.topics = std::set<std::string>(topics.begin(), topics.end()),
+                                          .options = converted->kept,
+                                          .offset_reset_policy = policy.empty() ? "latest" : policy,
+                                          .trigger_name = trigger.name};
+  const auto [entry, is_new] = out.groups.try_emplace(option_of(trigger, "consumerGroup"), group);
+  if (!is_new) merge_group(group, trigger.line, entry->second, out.warnings);
+  return {};
 }
 
 Result<void> add_kafka_trigger(const kube::Trigger& trigger, ExistingScaledObject& out) {
-  if (auto merged = merge_option(trigger, "bootstrapServers", out.bootstrap_servers); !merged) return merged;
-  if (auto merged = merge_option(trigger, "offsetResetPolicy", out.offset_reset_policy); !merged) return merged;
-  add_group(trigger, out);
+  const std::string servers = option_of(trigger, "bootstrapServers");
+  if (out.bootstrap_servers.empty()) out.bootstrap_servers = servers;
+  if (!servers.empty() && servers != out.bootstrap_servers) {
+    return fail(Errc::invalid_argument,
+                "line {}: the Kafka triggers differ in bootstrapServers; pass a copy with only one of them",
+                trigger.line);
+  }
+  if (auto added = add_group(trigger, out); !added) return added;
   out.tls = out.tls || option_of(trigger, "tls") == "enable";
   const std::string sasl = option_of(trigger, "sasl");
   out.needs_credentials = out.needs_credentials || trigger.authentication_ref || (!sasl.empty() && sasl != "none");
@@ -79,7 +61,6 @@ Result<void> add_kafka_trigger(const kube::Trigger& trigger, ExistingScaledObjec
                     "into the Secret of the scaler's credentials, which --values names",
                     trigger.authentication_ref->kind, trigger.authentication_ref->name));
   }
-  if (!sasl.empty() && sasl != "none") out.groups.at(option_of(trigger, "consumerGroup")).options["sasl"] = sasl;
   return {};
 }
 
@@ -124,7 +105,6 @@ Result<ExistingScaledObject> read_existing_scaled_object(std::string_view text, 
   out.name = object.metadata.name;
   out.target = object.scale_target_ref;
   out.min_replicas = object.min_replica_count.value_or(0);
-  if (node_at(&*node, {"spec", "maxReplicaCount"}) != nullptr) out.max_replicas = object.max_replica_count;
   keep_the_rest(checked, out);
   for (std::size_t i = 0; i < object.triggers.size(); ++i) {
     if (object.triggers[i].source != "kafka" || object.triggers[i].type.starts_with("external")) {
@@ -135,8 +115,11 @@ Result<ExistingScaledObject> read_existing_scaled_object(std::string_view text, 
   }
   if (out.groups.empty())
     return fail(Errc::invalid_argument, "{}: expected a trigger of type kafka or apache-kafka in {}", file, out.name);
-  // KEDA's default, which decides whether a new partition starts a replica.
-  if (out.offset_reset_policy.empty() && out.min_replicas == 0) out.offset_reset_policy = "latest";
+  // Another trigger can ask for more replicas than there are partitions, up to KEDA's default maximum.
+  if (node_at(&*node, {"spec", "maxReplicaCount"}) != nullptr || !out.other_triggers.empty())
+    out.max_replicas = object.max_replica_count;
+  if (object.fallback) out.warnings.emplace_back("fallback now also applies while Gantry's scaler is unreachable");
+  out.parsed = std::move(object);
   return out;
 }
 

@@ -14,20 +14,22 @@ namespace gantry::init {
 
 struct ExistingScaledObject {
   struct Group {
-    std::set<std::string> topics;  // empty: all of the group's
-    kube::StringMap options;       // that mean the same in Gantry's trigger, and that `init` does not choose
+    std::set<std::string> topics;     // empty: all of the group's
+    kube::StringMap options;          // that mean the same in Gantry's trigger, and that `init` does not choose
+    std::string offset_reset_policy;  // with KEDA's default resolved
+    std::string trigger_name;
   };
 
   std::string name;
   std::string namespace_name;  // empty: the file names none
   kube::ScaleTargetRef target;
   std::int32_t min_replicas = 0;
-  std::optional<std::int32_t> max_replicas;
+  std::optional<std::int32_t> max_replicas;  // empty: only the partitions limited it
+  kube::ScaledObject parsed;
 
   // What the Kafka triggers state. A value that comes from the pod's environment is missing.
   std::map<std::string, Group> groups;  // The name is empty if it comes from there.
   std::string bootstrap_servers;
-  std::string offset_reset_policy;
   bool tls = false;
   bool needs_credentials = false;
 

@@ -26,6 +26,7 @@ struct TopicFacts {
   std::int32_t task_group = 0;
   bool background = false;
   std::optional<bool> compacted = false;  // empty: the topic's settings could not be read
+  std::optional<double> retention_s{};    // infinite if records never expire; empty: as above
 };
 
 struct GroupFacts {
@@ -59,6 +60,7 @@ struct GroupFacts {
   bool is_connect = false;      // Kafka: the members are the tasks of a Kafka Connect sink
   // Kafka: partitions, as topic and id, that have records but no commit, although their member commits in others.
   std::set<std::pair<std::string, std::int32_t>> passed_over;
+  std::optional<double> offsets_retention_s{};  // Kafka: for a group without members; empty: it could not be read
 
   std::int32_t most_queues() const;  // of one topic
   std::int32_t all_queues() const;

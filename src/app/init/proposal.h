@@ -62,6 +62,7 @@ struct Proposal {
   std::optional<double> capacity;
   std::optional<std::int32_t> replicas_today;
   std::vector<TriggerOptions> triggers;  // one for each filter
+  std::string trigger_name;              // of the trigger that a takeover replaces; may be empty
   std::vector<std::string> warnings;
 };
 

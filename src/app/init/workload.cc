@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "base/words.h"
+#include "init/setting_risks.h"
 
 namespace gantry::init {
 namespace {
@@ -54,6 +55,11 @@ void choose_bounds(const Request& request, const Workload& workload, WorkloadPro
     if (!request.min_replicas) out.min_replicas = {object->min_replicas, reason};
     if (!request.max_replicas && object->max_replicas) out.max_replicas = {*object->max_replicas, reason};
     if (!request.max_replicas && out.max_replicas.value < out.min_replicas.value) out.max_replicas = out.min_replicas;
+    if (!request.max_replicas && !object->max_replicas) {
+      out.warnings.push_back(
+          fmt::format("the object had no maxReplicaCount, and now has {}; raise it when you add partitions",
+                      out.max_replicas.value));
+    }
   }
   if (!workload.hpa) return;
 
@@ -73,6 +79,12 @@ void warn_of_other_members(const Request& request, std::int32_t replicas, const 
       facts.group, plural(*facts.consumers, "consumer"), plural(replicas, "replica"), share));
 }
 
+bool keeps_resource_trigger(const Workload& workload) {
+  const auto is_resource = [](const kube::Trigger& one) { return one.type == "cpu" || one.type == "memory"; };
+  if (workload.scaled_object) return std::ranges::any_of(workload.scaled_object->parsed.triggers, is_resource);
+  return workload.hpa && !workload.hpa->resource_metrics.empty();
+}
+
 void warn_of_operations(const Request& request, const Workload& workload, std::vector<std::string>& warnings) {
   if (const auto replicas = request.replicas ? request.replicas : workload.replicas) {
     for (const WatchedGroup& group : workload.groups)
@@ -82,25 +94,78 @@ void warn_of_operations(const Request& request, const Workload& workload, std::v
       warnings.emplace_back(
           "the workload has 0 replicas, which deleting the ScaledObject restores; scale it to 1 first");
   }
-  if (!request.hpa && workload.hpa && !workload.hpa->resource_metrics.empty())
+  if (!request.hpa && keeps_resource_trigger(workload))
     warnings.push_back(fmt::format("{}; {}", kResourceTriggerRisk, kResourceTriggerRemedy));
 }
 
-// The options of a group whose name comes from the environment apply to each named group.
-void keep_options(const ExistingScaledObject& object, const WatchedGroup& group, Proposal& proposal) {
-  auto kept = object.groups.find(group.facts.group);
-  if (kept == object.groups.end() && group.is_named) kept = object.groups.find("");
-  if (kept == object.groups.end()) return;
-  for (TriggerOptions& trigger : proposal.triggers) {
-    for (TriggerOption& option : trigger) {
-      if (option.name == "offsetResetPolicy" && option.value == object.offset_reset_policy)
-        option.reason = "as for KEDA's trigger";
+// The settings of the generated object, without its triggers.
+kube::ScaledObject resulting_object(const Workload& workload, const WorkloadProposal& proposal) {
+  kube::ScaledObject object;
+  if (workload.scaled_object) object = workload.scaled_object->parsed;
+  if (workload.hpa) object.behavior = workload.hpa->parsed_behavior;
+  object.min_replica_count = proposal.min_replicas.value;
+  object.max_replica_count = proposal.max_replicas.value;
+  return object;
+}
+
+void warn_of_settings(const Workload& workload, WorkloadProposal& out) {
+  const auto warn = [&](const SettingRisks& risks) {
+    for (const SettingRisk& risk : risks) {
+      std::string text = fmt::format("{}: {}; {}", risk.setting, risk.consequence, risk.remedy);
+      if (std::ranges::count(out.warnings, text) == 0) out.warnings.push_back(std::move(text));
     }
-    for (const auto& [name, value] : kept->second.options) trigger.push_back({name, value, "from KEDA's trigger"});
+  };
+  const kube::ScaledObject object = resulting_object(workload, out);
+  kube::Trigger trigger;
+  trigger.type = out.trigger_type.value;
+  for (std::size_t i = 0; i < out.groups.size(); ++i) {
+    for (const TriggerOptions& options : out.groups[i].triggers) {
+      const triggers::TriggerDefinition definition = trigger_definition(options);
+      warn(risks_to_target(object, trigger, definition));
+      if (idle_replicas(object) == 0) warn(risks_of_skipping(definition));
+    }
+    if (idle_replicas(object) == 0) warn(risks_of_expired_offsets(workload.groups[i].facts));
   }
 }
 
+// What KEDA's triggers state about a group. One whose name comes from the environment stands for each named group.
+ExistingScaledObject::Group replaced_group(const Workload& workload, const WatchedGroup& group) {
+  const auto& groups = workload.scaled_object->groups;
+  if (groups.contains(group.facts.group)) return groups.at(group.facts.group);
+  ExistingScaledObject::Group replaced;
+  replaced.offset_reset_policy = "latest";  // It skips nothing, whatever the consumers use.
+  if (group.is_named && groups.contains("")) replaced = groups.at("");
+  if (workload.groups.size() > 1) replaced.trigger_name.clear();  // Names must be unique.
+  return replaced;
+}
+
+Result<Proposal> propose_replacement(Request request, const WatchedGroup& group,
+                                     const ExistingScaledObject::Group& replaced) {
+  const bool keeps_policy = request.offset_reset_policy.empty();
+  if (keeps_policy) request.offset_reset_policy = replaced.offset_reset_policy;
+  auto proposal = propose(request, group.facts, group.measured);
+  if (!proposal) return proposal;
+  proposal->trigger_name = replaced.trigger_name;
+  const std::string topics = fmt::format("{}", fmt::join(replaced.topics, ","));
+  for (TriggerOptions& trigger : proposal->triggers) {
+    for (TriggerOption& option : trigger) {
+      if ((option.name == "offsetResetPolicy" && keeps_policy) || (option.name == "topic" && option.value == topics))
+        option.reason = "as for KEDA's trigger";
+    }
+    for (const auto& [name, value] : replaced.options) trigger.push_back({name, value, "from KEDA's trigger"});
+  }
+  return proposal;
+}
+
 }  // namespace
+
+triggers::TriggerDefinition trigger_definition(const TriggerOptions& options) {
+  triggers::Parameters metadata;
+  for (const TriggerOption& option : options) {
+    if (option.value) metadata[option.name] = *option.value;
+  }
+  return triggers::external_definition(std::move(metadata));
+}
 
 Request request_for_found_groups(Request request) {
   request.names_topics = false;
@@ -114,13 +179,14 @@ Result<WorkloadProposal> propose_workload(const Request& request, const Workload
     return std::unexpected(valid.error());
   WorkloadProposal out;
   for (const WatchedGroup& group : workload.groups) {
-    auto proposal = propose(group.is_named ? request : request_for_found_groups(request), group.facts, group.measured);
+    const Request own = group.is_named ? request : request_for_found_groups(request);
+    auto proposal = workload.scaled_object ? propose_replacement(own, group, replaced_group(workload, group))
+                                           : propose(own, group.facts, group.measured);
     const bool is_alone = workload.groups.size() == 1;
     if (!proposal)
       return std::unexpected(is_alone ? proposal.error() : in_context("group " + group.facts.group, proposal.error()));
     for (const std::string& warning : proposal->warnings)
       out.warnings.push_back(is_alone ? warning : fmt::format("group {}: {}", group.facts.group, warning));
-    if (workload.scaled_object) keep_options(*workload.scaled_object, group, *proposal);
     out.groups.push_back(std::move(*proposal));
   }
   if (workload.scaled_object) std::ranges::copy(workload.scaled_object->warnings, std::back_inserter(out.warnings));
@@ -133,6 +199,7 @@ Result<WorkloadProposal> propose_workload(const Request& request, const Workload
   out.trigger_type = {"external", ""};
   if (!workload.groups.front().facts.is_kafka && out.min_replicas.value == 0)
     out.trigger_type = {"external-push", "starts the first replica as soon as a message arrives"};
+  warn_of_settings(workload, out);
   return out;
 }
 

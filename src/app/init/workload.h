@@ -4,6 +4,7 @@
 #include "init/existing_hpa.h"
 #include "init/existing_scaled_object.h"
 #include "init/proposal.h"
+#include "triggers/source.h"
 
 namespace gantry::init {
 
@@ -37,6 +38,9 @@ inline constexpr std::string_view kResourceTriggerRisk =
 inline constexpr std::string_view kResourceTriggerRemedy =
     "remove the cpu and memory triggers, pass the lag trigger through a scalingModifiers formula, or set "
     "minReplicaCount to a size that carries the usual load";
+
+// The trigger as the scaler will get it.
+triggers::TriggerDefinition trigger_definition(const TriggerOptions& options);
 
 // `request` without the flags that describe only the named groups.
 Request request_for_found_groups(Request request);

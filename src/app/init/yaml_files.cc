@@ -53,6 +53,7 @@ struct LagMetric {
   std::string name;
   const TriggerOptions& options;
   std::int64_t lag_threshold;
+  std::string trigger_name;
 };
 
 std::vector<LagMetric> lag_metrics(const Request& request, const WorkloadProposal& proposal) {
@@ -61,8 +62,8 @@ std::vector<LagMetric> lag_metrics(const Request& request, const WorkloadProposa
   std::vector<LagMetric> metrics;
   for (const Proposal& group : proposal.groups) {
     for (const TriggerOptions& options : group.triggers) {
-      metrics.push_back(
-          {metrics.empty() ? name : fmt::format("{}-{}", name, metrics.size() + 1), options, group.lag_threshold});
+      metrics.push_back({metrics.empty() ? name : fmt::format("{}-{}", name, metrics.size() + 1), options,
+                         group.lag_threshold, group.trigger_name});
     }
   }
   return metrics;
@@ -94,8 +95,9 @@ void write_resource_trigger(YamlLines& out, const kube::HpaMetric& metric) {
 }
 
 void write_lag_trigger(YamlLines& out, const Request& request, const Reasoned<std::string>& type,
-                       const TriggerOptions& options) {
+                       const LagMetric& metric) {
   out.add(4, "- type: " + type.value, type.reason);
+  if (!metric.trigger_name.empty()) out.string(6, "name", metric.trigger_name);
   if (!request.authentication.empty()) {
     out.add(6, "authenticationRef:", "KEDA's certificates for the scaler");
     if (request.is_cluster_authentication) out.add(8, "kind: ClusterTriggerAuthentication");
@@ -103,7 +105,7 @@ void write_lag_trigger(YamlLines& out, const Request& request, const Reasoned<st
   }
   out.add(6, "metadata:");
   out.string(8, "scalerAddress", request.scaler_address, "the chart's Service; see --scaler-address");
-  out.options(8, options);
+  out.options(8, metric.options);
 }
 
 void write_scaled_object(YamlLines& out, const Request& request, const std::optional<ExistingHpa>& hpa,
@@ -130,7 +132,7 @@ void write_scaled_object(YamlLines& out, const Request& request, const std::opti
   }
   out.add(2, "triggers:");
   for (const LagMetric& metric : lag_metrics(request, proposal))
-    write_lag_trigger(out, request, proposal.trigger_type, metric.options);
+    write_lag_trigger(out, request, proposal.trigger_type, metric);
   if (!hpa) return;
   for (const kube::HpaMetric& metric : hpa->resource_metrics) write_resource_trigger(out, metric);
 }
@@ -146,7 +148,7 @@ void write_replacement(YamlLines& out, const Request& request, const ExistingSca
   out.number(2, "maxReplicaCount", proposal.max_replicas);
   out.add(2, "triggers:");
   for (const LagMetric& metric : lag_metrics(request, proposal))
-    write_lag_trigger(out, request, proposal.trigger_type, metric.options);
+    write_lag_trigger(out, request, proposal.trigger_type, metric);
   for (const yaml::Node& trigger : object.other_triggers) out.item(4, trigger);
 }
 

@@ -271,16 +271,24 @@ Result<std::set<std::string>> AdminClient::list_consumer_groups() {
 }
 
 std::vector<Result<Properties>> AdminClient::topic_configs(const std::vector<std::string>& topics) {
+  return describe_configs(RD_KAFKA_RESOURCE_TOPIC, topics);
+}
+
+Result<Properties> AdminClient::broker_config(std::int32_t id) {
+  return describe_configs(RD_KAFKA_RESOURCE_BROKER, {std::to_string(id)}).front();
+}
+
+std::vector<Result<Properties>> AdminClient::describe_configs(int type, const std::vector<std::string>& names) {
   const auto send = [&](std::size_t i, rd_kafka_AdminOptions_t* options) {
-    auto* resource = rd_kafka_ConfigResource_new(RD_KAFKA_RESOURCE_TOPIC, topics[i].c_str());
+    auto* resource = rd_kafka_ConfigResource_new(static_cast<rd_kafka_ResourceType_t>(type), names[i].c_str());
     rd_kafka_DescribeConfigs(handle().client(), &resource, 1, options, handle().queue());
     rd_kafka_ConfigResource_destroy(resource);
   };
-  std::vector<Result<Properties>> configs(topics.size());
-  const auto outcomes = run_requests(topics.size(), send, [&](std::size_t i, rd_kafka_event_t* response) {
-    return store_in(configs[i], to_topic_config(handle(), response));
+  std::vector<Result<Properties>> configs(names.size());
+  const auto outcomes = run_requests(names.size(), send, [&](std::size_t i, rd_kafka_event_t* response) {
+    return store_in(configs[i], to_resource_config(handle(), response));
   });
-  for (std::size_t i = 0; i < topics.size(); ++i) {
+  for (std::size_t i = 0; i < names.size(); ++i) {
     if (!outcomes[i]) configs[i] = std::unexpected(outcomes[i].error());
   }
   return configs;

@@ -60,6 +60,7 @@ class AdminClient {
   Result<GroupNames> list_groups();                      // of every protocol
   Result<std::set<std::string>> list_consumer_groups();  // classic and KIP-848; fails unless all brokers respond
   std::vector<Result<Properties>> topic_configs(const std::vector<std::string>& topics);  // one result for each
+  Result<Properties> broker_config(std::int32_t id);
 
   void maintain_login() { connection_.maintain_login(); }
   Clock::time_point connected_at() const { return connection_.connected_at(); }
@@ -83,6 +84,8 @@ class AdminClient {
   std::unexpected<Error> failed(int code);
   // Pipelines `count` admin requests and returns the outcome of each.
   std::vector<Result<void>> run_requests(std::size_t count, const Send& send, const Receive& receive);
+  // `type` is an rd_kafka_ResourceType_t.
+  std::vector<Result<Properties>> describe_configs(int type, const std::vector<std::string>& names);
   Result<void> read_offsets(std::span<const TopicPartition> partitions, LogEdge edge, Offsets& offsets);
   void read_offsets_by_leader(std::span<const TopicPartition> partitions, LogEdge edge, Offsets& offsets);
 

@@ -93,16 +93,16 @@ Result<GroupDescription> to_group_description(const Handle& handle, rd_kafka_eve
   return group;
 }
 
-Result<Properties> to_topic_config(const Handle& handle, rd_kafka_event_t* response) {
+Result<Properties> to_resource_config(const Handle& handle, rd_kafka_event_t* response) {
   std::size_t count = 0;
-  const auto** topics =
+  const auto** resources =
       rd_kafka_DescribeConfigs_result_resources(rd_kafka_event_DescribeConfigs_result(response), &count);
-  if (count != 1) return fail(Errc::corrupt, "the DescribeConfigs response has {} topics instead of one", count);
-  const auto code = rd_kafka_ConfigResource_error(topics[0]);
+  if (count != 1) return fail(Errc::corrupt, "the DescribeConfigs response has {} resources instead of one", count);
+  const auto code = rd_kafka_ConfigResource_error(resources[0]);
   if (code == RD_KAFKA_RESP_ERR_TOPIC_AUTHORIZATION_FAILED)
     return fail(Errc::permission_denied, "not authorized: grant DescribeConfigs on the topic");
   if (code != RD_KAFKA_RESP_ERR_NO_ERROR) return std::unexpected(handle.error_of(code));
-  const auto** entries = rd_kafka_ConfigResource_configs(topics[0], &count);
+  const auto** entries = rd_kafka_ConfigResource_configs(resources[0], &count);
   Properties config;
   for (const auto* entry : items(entries, count))
     config[rd_kafka_ConfigEntry_name(entry)] = text_or_empty(rd_kafka_ConfigEntry_value(entry));

@@ -10,7 +10,7 @@ namespace gantry::kafka {
 ClusterMetadata to_cluster_metadata(const Handle& handle, const rd_kafka_metadata_t& response);
 Result<Offsets> to_committed_offsets(const Handle& handle, rd_kafka_event_t* response);
 Result<GroupDescription> to_group_description(const Handle& handle, rd_kafka_event_t* response);
-Result<Properties> to_topic_config(const Handle& handle, rd_kafka_event_t* response);
+Result<Properties> to_resource_config(const Handle& handle, rd_kafka_event_t* response);
 Result<std::set<std::string>> to_group_names(const Handle& handle, rd_kafka_event_t* response);
 
 // Sends ListOffsets to each leader and waits. `which` is RD_KAFKA_OFFSET_BEGINNING or RD_KAFKA_OFFSET_END.

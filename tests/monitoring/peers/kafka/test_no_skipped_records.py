@@ -38,6 +38,16 @@ class Workload:
         (directory / "app.yaml").write_text("\n---\n".join(map(json.dumps, documents)))
         (directory / "consumed").touch()
 
+    def take_over(self, **spec):
+        """Adds `spec` to the ScaledObject, and replaces that with the output of `gantry init`."""
+        path = self.directory / "app.yaml"
+        deployment, scaled = map(json.loads, path.read_text().split("\n---\n"))
+        scaled["spec"] |= spec
+        path.write_text(json.dumps(scaled))
+        done = self.gantry.run("init", "--watch=0s", "--from-scaled-object", path)
+        assert done.returncode == 0, done.stderr
+        path.write_text(f"{json.dumps(deployment)}\n---\n{done.stdout}")
+
     def running(self):
         self.port = ports.free(1)
         addresses = ["--bootstrap-server", self.bootstrap, "--http", f"127.0.0.1:{self.port}"]
@@ -115,6 +125,16 @@ def test_a_consumer_runs_while_its_restart_would_skip_records(broker, gantry, na
         workload.wait_until_consumed(workload.write([partition]))
         assert len(workload.acknowledged) == 40
         workload.wait_for_zero()
+
+
+def test_a_takeover_of_an_idle_workload_skips_no_record(broker, gantry, name, tmp_path):
+    partition = add_an_empty_partition(broker, name)
+    workload = Workload(gantry, broker.bootstrap, name, tmp_path)
+    workload.take_over(idleReplicaCount=0, minReplicaCount=1)
+    with workload.running():
+        workload.wait_for_consumer(partition)
+        workload.wait_until_consumed(workload.write([partition]))
+        assert len(workload.acknowledged) == 40
 
 
 @pytest.mark.long
