@@ -152,7 +152,7 @@ lag::LagReading to_reading(const GroupLag& group, std::span<const PartitionLag> 
     queue.never_committed = one.never_committed;
     add_to_totals(reading, one);
   }
-  reading.unknown = unknown_reasons(partitions);
+  std::ranges::move(unknown_reasons(partitions), std::back_inserter(reading.unknown));
   return reading;
 }
 
