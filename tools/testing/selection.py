@@ -9,6 +9,7 @@ CHANGED, AFFECTED, UNAFFECTED = range(3)
 # Top-level folders, and folders of tests/, that are not part of a group.
 AREAS = {
     **{name: name for name in ("docs", "deploy", "examples", "web", "tools", "fuzz")},
+    "application": "tools",
     "architecture": "tools",
     "browser": "web",
     "compat": "compat",

@@ -1,0 +1,128 @@
+"""Apache's name server and one replica set of three brokers. The test administers them without Gantry."""
+
+import json
+import pathlib
+
+from support import codes, gantry, ports, replicas, wire
+from support.waiting import eventually
+
+from .controllers import Controllers
+
+VERSION = "5.5.1"
+QUICK_START = "-XX:+UnlockDiagnosticVMOptions -XX:-BytecodeVerificationRemote"
+JAVA = {"ROCKETMQ_VERSION": VERSION, "PEER_JVM": QUICK_START}
+RECOMMENDED = gantry.ROOT / "deploy" / "rocketmq" / "broker.conf"
+# The launcher departs from Apache's defaults in these settings, and otherwise only in the sizes of files.
+DEFAULTS = ("timerFlushIntervalMs=1000", "enablePropertyFilter=false")
+# Each flush of the timer compares 38 MB byte by byte, so only that code gets the JVM's optimizing compiler.
+DIRECTIVES = pathlib.Path(__file__).parent / "java" / "compiler-directives.json"
+BROKER_JVM = f"{QUICK_START} -XX:TieredStopAtLevel=4 -XX:CompilerDirectivesFile={DIRECTIVES}"
+INVOKE_BROKER_TO_RESET_OFFSET = 222
+PULL_HAS_SUBSCRIPTION = 4
+
+
+def _call(address, code, fields=None, body=None):
+    texts = {name: str(value) for name, value in (fields or {}).items()}
+    response = wire.call(address, code, texts, json.dumps(body).encode() if body else b"", timeout_s=30)
+    assert response.code == 0, f"request {code} {texts} to {address}: {response.code} {response.remark}"
+    return response
+
+
+class Cluster:
+    def __init__(self, directory, stack, has_gantry_controller):
+        self._directory, self._stack = directory, stack
+        port = ports.free(1)
+        self.namesrv = f"127.0.0.1:{port}"
+        self.name_server = self._own(replicas.Server("namesrv", directory / "namesrv", port, env=JAVA, ready="success"))
+        self.controllers = Controllers(directory, stack, has_gantry_controller, JAVA)
+        self.controllers.leader()
+        settings = [line for line in RECOMMENDED.read_text().splitlines() if line and not line.startswith("#")]
+        arguments = self.namesrv, self.controllers.endpoints, *DEFAULTS, *settings
+        self.brokers = [
+            self._own(replicas.Replica(directory / f"broker-{number}", *arguments, env=JAVA | {"PEER_JVM": BROKER_JVM}))
+            for number in range(3)
+        ]
+        for broker in self.brokers:
+            broker.up()
+        self.wait_until_in_sync()
+
+    def _own(self, server):
+        self._stack.callback(server.kill)
+        return server
+
+    def start_apache_proxy(self):
+        """Returns its gRPC address."""
+        port = ports.free(2)
+        arguments = "proxy", self._directory / "apache-proxy", port, self.namesrv
+        self._own(replicas.Server(*arguments, env=JAVA, ready="startup successfully")).up()
+        return f"127.0.0.1:{port + 1}"
+
+    def _state_when(self, condition, what):
+        def read():
+            states = filter(None, map(replicas.state, self.controllers.addresses))
+            return next((state for state in states if state["address"] and condition(state)), None)
+
+        return eventually(read, what)
+
+    def master(self, other_than=None):
+        excluded = other_than.address if other_than else None
+        state = self._state_when(lambda state: state["address"] != excluded, "a master")
+        return replicas.by_address(self.brokers, state["address"])
+
+    def slaves(self):
+        master = self.master()
+        return [broker for broker in self.brokers if broker is not master]
+
+    def wait_until_in_sync(self):
+        self._state_when(lambda state: len(state["in_sync"]) == 3, "three brokers in sync")
+
+    def elect(self, broker):
+        broker_id = (broker.directory / "store" / "brokerIdentity").read_text().split("#")[2]
+        if self.controllers.is_gantry:
+            self.controllers.command("elect", replicas.SET, "--broker-id", broker_id, "--wait")
+            return
+        leader = self.controllers.addresses[self.controllers.leader_number()]
+        fields = {"clusterName": replicas.CLUSTER, "brokerName": replicas.SET, "brokerId": broker_id}
+        _call(leader, codes.CONTROLLER_ELECT_MASTER, fields | {"designateElect": "true"})
+
+    def create_topics(self, queues_by_topic):
+        master = self.master().address
+        for topic, queues in queues_by_topic.items():
+            fields = {"topic": topic, "readQueueNums": queues, "writeQueueNums": queues, "perm": 6, "order": "false"}
+            fields |= {"defaultTopic": "TBW102", "topicFilterType": "SINGLE_TAG"}
+            _call(master, codes.UPDATE_AND_CREATE_TOPIC, fields)
+        for topic in queues_by_topic:
+            self.wait_for_route(topic)
+
+    def wait_for_route(self, topic):
+        fields = {"topic": topic}
+        eventually(lambda: wire.call(self.namesrv, codes.GET_ROUTEINFO_BY_TOPIC, fields).code == 0, f"route of {topic}")
+
+    def create_groups(self, groups):
+        """They have the topics for retries and dead letters, like groups that have run for a while."""
+        master = self.master().address
+        for group in groups:
+            settings = {"groupName": group.name, "consumeMessageOrderly": group.client == "fifo"}
+            _call(master, codes.UPDATE_AND_CREATE_SUBSCRIPTIONGROUP, body=settings)
+            if group.client == "pop":
+                mode = {"topic": group.topic, "consumerGroup": group.name, "mode": "POP"}
+                _call(master, codes.SET_MESSAGE_REQUEST_MODE, body=mode)
+        pushed = [group for group in groups if group.client in ("push", "orderly")]
+        self.create_topics({f"%{kind}%{group.name}": 1 for group in pushed for kind in ("RETRY", "DLQ")})
+
+    def reset_offsets(self, group, to_ms):
+        fields = {"group": group.name, "topic": group.topic, "timestamp": to_ms, "isForce": "true", "queueId": -1}
+        _call(self.master().address, INVOKE_BROKER_TO_RESET_OFFSET, fields)
+
+    def dead_letters(self, group):
+        """The keys in the group's dead-letter topic."""
+        master, keys = self.master().address, []
+        queue = {"topic": f"%DLQ%{group.name}", "queueId": 0}
+        pull = {"consumerGroup": "TOOLS_CONSUMER", "maxMsgNums": 32, "commitOffset": 0, "suspendTimeoutMillis": 0}
+        pull |= {"sysFlag": PULL_HAS_SUBSCRIPTION, "subscription": "*", "subVersion": 0, "expressionType": "TAG"}
+        while len(keys) < int(_call(master, codes.GET_MAX_OFFSET, queue).fields["offset"]):
+            response = _call(master, codes.PULL_MESSAGE, queue | pull | {"queueOffset": len(keys)})
+            for record in wire.records(response.body):
+                pairs = (pair.split("\1", 1) for pair in wire.properties(record).decode().split("\2") if pair)
+                keys.append(dict(pairs)["KEYS"])
+        return keys

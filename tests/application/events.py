@@ -1,0 +1,341 @@
+"""Faults and procedures. Each function carries one out, and returns its costs by group or producer.
+
+Whoever is not named in those costs must notice nothing. Without its role, a procedure of Gantry does what an operator of
+Apache's servers would do instead, or nothing.
+"""
+
+import contextlib
+import dataclasses
+import signal
+import time
+from collections.abc import Callable
+
+from support import gantry
+
+from . import promises, workload
+from .promises import Cost
+
+CONSUMERS = tuple(workload.PODS)
+MESHED = ("meshed", "go")
+PROXIED = ("direct", *MESHED, "shop")
+POD_FREEZE_S = 60
+SERVER_FREEZE_S = 15
+
+
+@dataclasses.dataclass(frozen=True)
+class Event:
+    run: Callable
+    seconds: int  # About how long it takes, and its groups to recover.
+    targets: tuple = ()
+    role: str = ""  # It is drawn only with this role.
+    rollback: str = ""  # The event that undoes it.
+    weight: int = 2
+
+
+EVENTS = {}
+
+
+def event(seconds, **options):
+    def register(function):
+        EVENTS[function.__name__.replace("_", "-")] = Event(function, seconds, **options)
+        return function
+
+    return register
+
+
+@contextlib.contextmanager
+def _frozen(process):
+    process.signal(signal.SIGSTOP)
+    try:
+        yield
+    finally:
+        process.signal(signal.SIGCONT)
+
+
+def _busy_pod(system, deployment):
+    """A fault does the most harm just after a slow ordered handler has started, so this waits for one if it can."""
+    pods = {pod.name: pod for pod in system.pods[deployment]}
+    fallback = system.random.choice(system.pods[deployment])
+    has_such_handlers = any(group.topic == "payments" for group in system.groups_of(deployment))
+    deadline = time.time() + (20 if has_such_handlers else 0)
+    while (now := time.time()) < deadline:
+        for call in system.ledger.running_calls():
+            if call.topic == "payments" and call.pod in pods and 0.3 < now - call.start < 1:
+                return pods[call.pod]
+        time.sleep(0.1)
+    return fallback
+
+
+def _start_successor(system, old, deployment):
+    pods = system.pods[deployment]
+    pods[pods.index(old)] = new = system.start_pod(deployment)
+    new.wait_for_commands()
+
+
+@event(0, weight=0)
+def wait(system, seconds):
+    time.sleep(float(seconds))
+
+
+# The application's own life
+
+
+@event(30, targets=CONSUMERS, weight=4)
+def roll(system, deployment):
+    for old in list(system.pods[deployment]):
+        _start_successor(system, old, deployment)
+        time.sleep(3)  # The readiness probe.
+        old.stop()
+    # By default, a consumer's shutdown unlocks its queues without waiting for its handlers.
+    return promises.members_change(system.groups_of(deployment), overlaps=True)
+
+
+@event(20, targets=CONSUMERS)
+def kill_pod(system, deployment):
+    pod = _busy_pod(system, deployment)
+    pod.kill()
+    killed_at = time.time()
+    _start_successor(system, pod, deployment)
+    return promises.members_change(system.groups_of(deployment), time.time() - killed_at)
+
+
+@event(POD_FREEZE_S, targets=CONSUMERS, weight=4)
+def freeze_pod(system, deployment):
+    with _frozen(_busy_pod(system, deployment).process):
+        time.sleep(POD_FREEZE_S)
+    return promises.members_change(system.groups_of(deployment), POD_FREEZE_S, overlaps=True)
+
+
+@event(15, targets=CONSUMERS, weight=4)
+def reset_connections(system, deployment):
+    _busy_pod(system, deployment).reset_connections()
+    return promises.members_change(system.groups_of(deployment), promises.HEARTBEAT_S)
+
+
+@event(15, targets=("direct", "meshed"), weight=4)
+def new_group(system, deployment):
+    group = workload.Group(f"new-{len(system.groups)}", deployment, "push", "pings")
+    system.add_group(group)
+    return {group.name: Cost(replay_s=promises.UNCOMMITTED_S)}
+
+
+@event(15, targets=("orders", "renders", "notices"))
+def more_queues(system, topic):
+    system.queues[topic] += 2
+    if "commands" in system.roles:
+        gantry.command("topic", "create", topic, "--queues", system.queues[topic], "-n", system.cluster.namesrv)
+    else:
+        system.cluster.create_topics({topic: system.queues[topic]})
+    time.sleep(promises.SLAVE_COPY_S)  # The manual says that a crash within this time loses the change.
+    groups = [group for group in system.groups if group.topic == topic]
+    return promises.members_change(groups, promises.ROUTE_REFRESH_S)
+
+
+@event(10, targets=("push", "orderly", "pop", "meshed-push", "meshed-flag", "go-push"))
+def reset_offsets(system, name):
+    group, back_s = system.ledger.groups[name], 10
+    if "commands" in system.roles:
+        gantry.command("group", "reset", name, "-t", group.topic, f"--to=-{back_s}s", "-n", system.cluster.namesrv)
+    else:
+        system.cluster.reset_offsets(group, int((time.time() - back_s) * 1000))
+    return {name: Cost(promises.takeover_s(group), back_s + promises.UNCOMMITTED_S)}
+
+
+@event(5, role="scaler")
+def restart_watchers(system):
+    system.watchers.restart()
+
+
+# Proxies
+
+
+def _proxy_outage(system, deployment, outage_s):
+    if deployment == "shop":  # A send that the producer retries can be stored twice.
+        copies = {group.name: Cost(replay_s=1) for group in system.groups}
+        return copies | {workload.SHOP: Cost(outage_s + 1)}
+    groups = [group for group in system.groups_of(deployment) if deployment in MESHED or group.uses_grpc]
+    return promises.members_change(groups, outage_s + promises.HEARTBEAT_S)
+
+
+@event(35, targets=PROXIED, role="proxy", weight=4)
+def restart_proxies(system, deployment):
+    for old in [pod.proxy.replace() for pod in system.pods[deployment] if pod.proxy]:
+        old.signal(signal.SIGTERM)
+    time.sleep(promises.HEARTBEAT_S)
+    # A converted consumer pauses for its running handlers and a few seconds, and a Go consumer for up to 12 s more.
+    pause_s = workload.SLOW_MS / 1000 + 5 + (12 if deployment == "go" else 0)
+    return {group.name: Cost(pause_s) for group in system.groups_of(deployment) if group.conversion}
+
+
+@event(15, targets=PROXIED, role="proxy")
+def kill_proxy(system, deployment):
+    if proxy := _busy_pod(system, deployment).proxy:
+        proxy.replace().kill()
+    return _proxy_outage(system, deployment, 0)
+
+
+@event(25, targets=PROXIED, role="proxy")
+def freeze_proxy(system, deployment):
+    proxy = _busy_pod(system, deployment).proxy
+    with _frozen(proxy.process) if proxy else contextlib.nullcontext():
+        time.sleep(SERVER_FREEZE_S)
+    return _proxy_outage(system, deployment, SERVER_FREEZE_S)
+
+
+def _switch_group(system, deployment, mode):
+    (group,) = (group for group in system.groups_of(deployment) if group.conversion == "switch")
+    if "conversion" in system.roles:
+        gantry.command("group", "switch", group.name, "--to", mode, "-n", system.cluster.namesrv, timeout_s=180)
+    return {group.name: Cost(workload.SLOW_MS / 1000 + promises.GROUP_SWITCH_S)}
+
+
+@event(15, targets=MESHED, role="conversion", rollback="switch-to-pull", weight=6)
+def switch_to_pop(system, deployment):
+    return _switch_group(system, deployment, "pop")
+
+
+@event(15, targets=MESHED, weight=0)
+def switch_to_pull(system, deployment):
+    return _switch_group(system, deployment, "pull")
+
+
+@event(30, targets=MESHED, role="conversion", rollback="add-flag", weight=4)
+def remove_flag(system, deployment):
+    system.without_flag.add(deployment)
+    return roll(system, deployment)
+
+
+@event(30, targets=MESHED, weight=0)
+def add_flag(system, deployment):
+    system.without_flag.discard(deployment)
+    return roll(system, deployment)
+
+
+# Brokers and name servers
+
+
+def _recovered(system, outage_s, changes_master=True):
+    system.cluster.wait_until_in_sync()
+    return promises.broker_outage(system.groups, outage_s, changes_master)
+
+
+def _drain_master(cluster):
+    master = cluster.master()
+    if cluster.controllers.is_gantry:
+        cluster.controllers.command("drain", "--broker", master.address)
+    else:
+        cluster.elect(cluster.slaves()[0])
+        cluster.wait_until_in_sync()
+    return master
+
+
+@event(40, weight=4)
+def drain(system):
+    drained = _drain_master(system.cluster)
+    if system.cluster.controllers.is_gantry:
+        system.cluster.controllers.command("drain", "--broker", drained.address, "--cancel")
+    return _recovered(system, promises.PLANNED_SWITCH_S)
+
+
+@event(40)
+def elect(system):
+    system.cluster.elect(system.random.choice(system.cluster.slaves()))
+    return _recovered(system, promises.PLANNED_SWITCH_S)
+
+
+@event(60)
+def restart_master(system):
+    drained = _drain_master(system.cluster)
+    drained.terminate(60)
+    drained.start().up()
+    return _recovered(system, promises.PLANNED_SWITCH_S)
+
+
+@event(50)
+def kill_master(system):
+    master = system.cluster.master()
+    master.kill()
+    system.cluster.master(other_than=master)
+    master.start().up()
+    return _recovered(system, promises.FAILOVER_S)
+
+
+@event(50)
+def freeze_master(system):
+    master = system.cluster.master()
+    master.suspend()
+    try:
+        system.cluster.master(other_than=master)
+        time.sleep(promises.PLANNED_SWITCH_S)
+    finally:
+        master.resume()
+    return _recovered(system, promises.FAILOVER_S)
+
+
+@event(30)
+def kill_slave(system):
+    slave = system.random.choice(system.cluster.slaves())
+    slave.kill()
+    slave.start().up()
+    return _recovered(system, promises.SLAVE_REMOVAL_S, changes_master=False)
+
+
+@event(30, weight=1)
+def restart_name_server(system):
+    stopped_at = time.time()
+    system.cluster.name_server.kill()
+    system.cluster.name_server.start().up()
+    system.cluster.wait_for_route("orders")
+    # Only a client that starts meanwhile has no routes.
+    return promises.members_change([it for it in system.groups if it.client == "job"], time.time() - stopped_at)
+
+
+# Controllers
+
+
+@event(10)
+def kill_controller(system):
+    leader = system.cluster.controllers.leader()
+    leader.kill()
+    system.cluster.controllers.leader()
+    leader.start().up()
+
+
+@event(SERVER_FREEZE_S)
+def freeze_controller(system):
+    leader = system.cluster.controllers.leader()
+    leader.suspend()
+    time.sleep(SERVER_FREEZE_S)
+    leader.resume()
+
+
+@event(10, role="controller")
+def restart_controllers(system):
+    system.cluster.controllers.restart_in_turn()
+
+
+@event(10, targets=("replace", "remove-and-add", "transfer"), role="controller")
+def change_controllers(system, procedure):
+    controllers = system.cluster.controllers
+    match procedure if controllers.is_gantry else None:
+        case "replace":
+            controllers.replace_leader()
+        case "remove-and-add":
+            controllers.remove_and_add_follower()
+        case "transfer":
+            controllers.command("transfer")
+
+
+@event(20, targets=("backup", "survivor"), role="controller")
+def rebuild_controllers(system, source):
+    if system.cluster.controllers.is_gantry:
+        system.cluster.controllers.rebuild(from_backup=source == "backup")
+    return _recovered(system, promises.PLANNED_SWITCH_S, changes_master=False)
+
+
+@event(45, role="migration", weight=10)
+def migrate_and_roll_back(system):
+    if "migration" in system.roles:
+        system.cluster.controllers.migrate_to_gantry(system.cluster.namesrv)
+        time.sleep(15)
+        system.cluster.controllers.roll_back_to_apache()

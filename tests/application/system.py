@@ -1,0 +1,131 @@
+"""The running application with its cluster and Gantry's roles."""
+
+import dataclasses
+import functools
+import itertools
+import random
+import threading
+import time
+import traceback
+
+from . import watchers, workload
+from .cluster import Cluster
+from .pods import Pod, Proxy
+
+
+class Periodic:
+    """Calls `action` on its own thread until `stop`. An exception becomes a problem in the ledger."""
+
+    def __init__(self, action, interval_s, ledger):
+        self._stopping = threading.Event()
+        self._thread = threading.Thread(target=self._run, args=(action, interval_s, ledger), daemon=True)
+        self._thread.start()
+
+    def _run(self, action, interval_s, ledger):
+        try:
+            while not self._stopping.wait(interval_s):
+                action()
+        except Exception:
+            ledger.add("problem", subject="background", text=traceback.format_exc(limit=-1))
+
+    def stop(self):
+        self._stopping.set()
+        self._thread.join()
+
+
+class System:
+    def __init__(self, seed, roles, directory, stack, ledger):
+        self.roles, self.ledger = roles, ledger
+        self._seed, self._directory, self._stack = seed, directory, stack
+        self._pod_numbers = itertools.count()
+        self._streams = {topic: self._messages(topic) for topic in workload.QUEUES}
+        self._sending = threading.Lock()
+        self.random = random.Random(f"{seed} targets")
+        self.groups, self.queues = list(workload.GROUPS), dict(workload.QUEUES)
+        self.without_flag = set()  # The deployments whose new proxies lack --pull-via-pop.
+        (directory / "failures").mkdir()
+
+        self.cluster = Cluster(directory, stack, "controller" in roles)
+        self.cluster.create_topics(self.queues)
+        self.cluster.create_groups(self.groups)
+        self._apache_grpc = None if "proxy" in roles else self.cluster.start_apache_proxy()
+        self.pods = {name: [self.start_pod(name) for _ in range(count)] for name, count in workload.PODS.items()}
+        self.pods["shop"] = [self._start_producers()]
+        for pod in self.all_pods():
+            pod.wait_for_commands()
+        for group in self.groups:
+            ledger.add("group", **dataclasses.asdict(group))
+        self._start_watchers()
+        self._traffic = [
+            self._every(interval_s, functools.partial(self.send, topic))
+            for topic, interval_s in workload.INTERVALS_S.items()
+        ]
+
+    def _every(self, interval_s, action):
+        periodic = Periodic(action, interval_s, self.ledger)
+        self._stack.callback(periodic.stop)
+        return periodic
+
+    def _start_watchers(self):
+        self.watchers = watchers.Watchers(self.roles, self.cluster.namesrv, self._directory, self._stack)
+        self._every(watchers.HPA_INTERVAL_S, lambda: self.watchers.poll_scalers(self.groups))
+        if "commands" in self.roles:
+            choices = random.Random(f"{self._seed} commands")
+            self._every(watchers.COMMAND_INTERVAL_S, lambda: self.watchers.run_a_command(choices, self.groups))
+
+    def all_pods(self):
+        return [pod for pods in self.pods.values() for pod in pods]
+
+    def groups_of(self, deployment):
+        return [group for group in self.groups if group.deployment == deployment]
+
+    def _conversion_options(self, deployment):
+        for group in self.groups_of(deployment) if "conversion" in self.roles else ():
+            if group.conversion == "switch":
+                yield from ("--pull-via-pop-switchable", group.name)
+            elif group.conversion == "flag" and deployment not in self.without_flag:
+                yield from ("--pull-via-pop", group.name)
+
+    def start_pod(self, deployment):
+        """Returns before its consumers have started."""
+        name, proxy = f"{deployment}-{next(self._pod_numbers)}", None
+        if "proxy" in self.roles and deployment != "monolith":
+            options = list(self._conversion_options(deployment))
+            proxy = Proxy(self.cluster.namesrv, options, self._directory / f"{name}-proxy", self._stack)
+        pod = Pod(name, self._directory, self._stack, self.ledger, proxy)
+        for group in self.groups_of(deployment):
+            self._consume(pod, group)
+        return pod
+
+    def _consume(self, pod, group):
+        namesrv = pod.proxy.address if pod.proxy and group.deployment != "direct" else self.cluster.namesrv
+        addresses = {"namesrv": namesrv, "grpc": pod.proxy.grpc if pod.proxy else self._apache_grpc}
+        pod.command("consume", group=group.name, client=group.client, topic=group.topic, tag=group.tag, **addresses)
+
+    def add_group(self, group):
+        self.groups = [*self.groups, group]
+        for pod in self.pods[group.deployment]:
+            self._consume(pod, group)
+            pod.wait_for_commands()
+        # A new group starts at the end of each queue, which it looks up just after its start.
+        self.ledger.add("group", at=time.time() + 2, **dataclasses.asdict(group))
+
+    def _start_producers(self):
+        pod = self.start_pod("shop")
+        pod.command("produce", producer=workload.SHOP, namesrv=pod.proxy.address if pod.proxy else self.cluster.namesrv)
+        pod.command("produce", producer=workload.PROMPT, namesrv=self.cluster.namesrv, route_interval_ms=200)
+        return pod
+
+    def _messages(self, topic):
+        choices = random.Random(f"{self._seed} {topic}")
+        return (workload.draw_message(choices, topic, number) for number in itertools.count())
+
+    def send(self, topic):
+        with self._sending:
+            message = next(self._streams[topic])
+            self.pods["shop"][0].command("send", **message)
+            return message["key"]
+
+    def stop_traffic(self):
+        for periodic in self._traffic:
+            periodic.stop()

@@ -1,0 +1,87 @@
+"""What the application consists of: its topics, its messages and its consumer groups."""
+
+import dataclasses
+
+QUEUES = {"orders": 8, "accounts": 4, "payments": 1, "renders": 4, "notices": 4, "pings": 1}
+INTERVALS_S = {"orders": 0.25, "accounts": 0.5, "payments": 1.5, "renders": 1, "notices": 2, "pings": 0.2}
+# The second one refreshes its routes promptly, so its pauses are the broker's and not the client's.
+SHOP, PROMPT = "shop", "prompt"
+PRODUCERS = (SHOP, PROMPT)
+SLOW_MS = 5000
+
+
+@dataclasses.dataclass(frozen=True)
+class Group:
+    name: str
+    deployment: str
+    client: str  # push, orderly, pop, lite, job, grpc or fifo (gRPC with an ordered group)
+    topic: str
+    tag: str = "*"
+    conversion: str = ""  # "flag" or "switch": how the group is served by POP, if the run has that role.
+
+    @property
+    def is_ordered(self):
+        return self.client in ("orderly", "fifo")
+
+    @property
+    def uses_grpc(self):
+        return self.client in ("grpc", "fifo")
+
+    @property
+    def uses_pop(self):
+        return self.client == "pop" or self.uses_grpc
+
+    def subscribes_to(self, message):
+        return message.topic == self.topic and self.tag in ("*", message.tag)
+
+
+# With the role `proxy`, the pods of `meshed` and `go` use a proxy for everything, and those of `direct` for gRPC.
+PODS = {"direct": 2, "meshed": 2, "go": 2, "monolith": 1}
+GROUPS = (
+    Group("push", "direct", "push", "orders"),
+    Group("filtered", "direct", "push", "orders", tag="express"),
+    Group("orderly", "direct", "orderly", "accounts"),
+    Group("pop", "direct", "pop", "orders"),
+    Group("lite", "direct", "lite", "orders"),
+    Group("grpc", "direct", "grpc", "orders"),
+    Group("fifo", "direct", "fifo", "payments"),
+    Group("meshed-push", "meshed", "push", "orders"),
+    Group("meshed-orderly", "meshed", "orderly", "payments", conversion="flag"),
+    Group("meshed-flag", "meshed", "push", "renders", conversion="flag"),
+    Group("meshed-switch", "meshed", "push", "renders", conversion="switch"),
+    Group("go-push", "go", "push", "orders"),
+    Group("go-flag", "go", "push", "renders", conversion="flag"),
+    Group("go-switch", "go", "push", "renders", conversion="switch"),
+    Group("jobs", "monolith", "job", "notices"),
+    *(Group(f"module-{number}", "monolith", "push", "notices") for number in range(20)),
+)
+
+# The last four are transactions. An open one stays undecided at every check.
+ORDER_STYLES = {"plain": 70, "level": 6, "timer": 6, "commit": 9, "commit-at-check": 3, "rollback": 3, "open": 3}
+
+
+def _pick(random, weights):
+    return random.choices(list(weights), list(weights.values()))[0]
+
+
+def draw_message(random, topic, number):
+    """The fields of a pod's `send` command."""
+    message = {"producer": SHOP, "topic": topic, "key": f"{topic}-{number}", "tag": "standard", "style": "plain"}
+    message |= {"size": 100, "delay_s": 0, "work_ms": 0, "fails": "never"}
+    match topic:
+        case "orders":
+            message["style"] = _pick(random, ORDER_STYLES)
+            message["delay_s"] = {"level": 5, "timer": random.randint(2, 12)}.get(message["style"], 0)
+            message["tag"] = _pick(random, {"standard": 3, "express": 1})
+            message["size"] = _pick(random, {100: 90, 20_000: 9, 2_000_000: 1})
+            message["fails"] = _pick(random, {"never": 58, "once": 40, "always": 2})
+        case "accounts":
+            message |= {"style": "ordered", "shard": random.randrange(100)}
+            message["fails"] = _pick(random, {"never": 19, "once": 1})
+        case "payments":
+            message |= {"style": "ordered", "shard": 0, "work_ms": SLOW_MS if number % 8 == 7 else 0}
+        case "renders":
+            message |= {"work_ms": SLOW_MS, "fails": _pick(random, {"never": 3, "once": 1})}
+        case "pings":
+            message["producer"] = PROMPT
+    return message
