@@ -15,7 +15,7 @@ set(GANTRY_COLD_SOURCES
     "(policy_file|metrics_api|source_cron|source_prometheus|injection|capture)/"
     "broker/handlers/(get_|put_|delete_|set_|clean_|clone_|reset_|query_topic|query_message)"
     "broker/handlers/query_(subscription|consume_)"
-    "proxy/(admin/admin_|admin/page_json|admin/stats|command|config/)"
+    "proxy/(admin/admin_|admin/group_switch|admin/page_json|admin/stats|command|config/)"
     "proxy/(admin/xds_view|startup_checks|discovery/xds_connection|discovery/xds_responses)"
     "controller/(command|participation|preflight|admin/|membership/|storage/|forwarding/directory|status/member_)"
     "controller/config/(certificates|config_file|java_|listen_address|live_settings|peer_list|properties)"

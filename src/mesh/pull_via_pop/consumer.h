@@ -108,6 +108,11 @@ class Consumer {
   bool is_done() const { return is_closed_ && queues_.empty() && leases_.size() == 0; }
 
  private:
+  // Apache's broker does not wake a waiting POP for a redelivery, so this also bounds a redelivery's delay.
+  static constexpr std::int64_t kPollMs = 5'000;
+  // Bounds the share of its time that a handler waits for a slow commit.
+  static constexpr std::int64_t kCommitChecksPerJob = 16;
+
   struct Queue {
     Queue(Leases& leases, std::int64_t offset) : messages(leases, offset) {}
 
@@ -146,16 +151,22 @@ class Consumer {
   };
   using Readers = std::map<const PopGate*, TopicReaders>;  // Of brokers in RocksDB mode.
 
+  // consumer.cc
   void commit(Queue& queue, std::int64_t offset, std::int64_t now_ms);
   void respond(Queue& queue, std::int64_t now_ms);
   void fail_pull(Queue& queue, std::int32_t code, const std::string& error, std::int64_t now_ms);
   std::int64_t hold_time_ms(const Queue& queue, std::int64_t now_ms) const;
   bool expire_if_idle(Queues::value_type& entry, std::int64_t now_ms);
   void release_if_not_pulled(Queue& queue, std::int64_t now_ms);
-  void watch_polling(Queue& queue, const wire::ProcessQueueInfo& info, std::int64_t now_ms);
-  bool needs_watching(const Queue& queue, std::int64_t now_ms);
-  void accept(Queues::value_type& entry, PoppedBatch batch, bool of_all_queues, std::int64_t now_ms);
-  void skip_replayed(PoppedBatch& batch, std::int64_t now_ms);
+  std::int64_t concurrency() const;
+  std::int64_t unfinished() const;
+  bool pulls_on_demand() const;
+  void warn_of_differences(const wire::MessageQueue& name);
+  void warn(const std::string& text);
+  void wake_at(std::int64_t time_ms);
+  static bool is_long_poll(const wire::PullMessageRequestHeader& pull);
+
+  // consumer_pops.cc
   PopGate& gate_of(Queues::value_type& entry, std::int64_t now_ms);
   void drive_gates(std::int64_t now_ms);
   std::vector<Queues::value_type*> admit(std::vector<Queues::value_type*> candidates, std::int64_t now_ms);
@@ -164,16 +175,19 @@ class Consumer {
   bool start_pop(Queues::value_type& entry, std::int64_t count, bool of_all_queues, std::int64_t now_ms);
   bool waits_by_notification(const Queue& queue) const;
   void wait_for_arrival(Queues::value_type& entry, std::int64_t now_ms);
-  void note_outage(const Queues::value_type& entry, const wire::Command& response, std::int64_t now_ms);
-  std::int64_t concurrency() const;
-  std::int64_t unfinished() const;
   std::int64_t poll_time_ms(const Queues::value_type& entry, std::int64_t now_ms) const;
-  bool pulls_on_demand() const;
-  void warn_of_differences(const wire::MessageQueue& name);
-  void warn(const std::string& text);
+  bool uses_orderly_pop(const wire::MessageQueue& name) const;
+
+  // consumer_responses.cc
+  void accept(Queues::value_type& entry, PoppedBatch batch, bool of_all_queues, std::int64_t now_ms);
+  void skip_replayed(PoppedBatch& batch, std::int64_t now_ms);
+  void note_outage(const Queues::value_type& entry, const wire::Command& response, std::int64_t now_ms);
+
+  // consumer_reports.cc
+  void watch_polling(Queue& queue, const wire::ProcessQueueInfo& info, std::int64_t now_ms);
+  bool needs_watching(const Queue& queue, std::int64_t now_ms);
   bool commits_hide_progress(std::int64_t now_ms) const;
   void request_report(std::int64_t now_ms);
-  void wake_at(std::int64_t time_ms);
 
   std::shared_ptr<Group> group_;
   std::string unique_id_;

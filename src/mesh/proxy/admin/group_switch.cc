@@ -1,0 +1,267 @@
+#include "proxy/admin/group_switch.h"
+
+#include <set>
+#include <sstream>
+
+#include "queueing/member_id.h"
+#include "queueing/mode_record.h"
+#include "queueing/topic_names.h"
+#include "rocketmq/admin.h"
+#include "rocketmq/gather.h"
+#include "rocketmq/identity.h"
+#include "wire/codes.h"
+#include "wire/headers/group.h"
+#include "wire/headers/offset.h"
+#include "wire/pop_receipt.h"
+
+namespace gantry::proxy {
+namespace {
+
+// Writes each phase to the brokers, and waits until the proxy of every consumer has settled in it.
+class GroupSwitch {
+ public:
+  template <class T>
+  using Async = boost::asio::awaitable<Result<T>>;
+
+  GroupSwitch(const SwitchRequest& options, std::shared_ptr<rocketmq::Cluster> cluster)
+      : options_(options), cluster_(std::move(cluster)), admin_(cluster_) {}
+
+  // Returns the number of consumers.
+  Async<std::size_t> run() {
+    if (auto found = co_await find_masters(); !found) co_return std::unexpected(found.error());
+    if (auto idle = co_await await_other_switch(); !idle) co_return std::unexpected(idle.error());
+    auto members = co_await survey();
+    if (!members) co_return std::unexpected(members.error());
+    const GroupMode target = options_.to == "pop" ? GroupMode::pop : GroupMode::pull;
+    if (std::ranges::any_of(*members, [&](const Member& member) { return member.mode != options_.to; })) {
+      if (auto safe = co_await check_pop_mode(); !safe) co_return std::unexpected(safe.error());
+      if (const auto left = co_await leave_old_mode(); !left) {
+        const bool is_undone = (co_await write(record_.mode, SwitchPhase::serving)).has_value();
+        co_return fail(left.error().code, "{}. The group keeps its mode{}", left.error().message,
+                       is_undone ? "" : ", and continues within 10 s");
+      }
+    }
+    auto done = co_await enter(target, SwitchPhase::serving, kSettleTime);
+    if (!done)
+      co_return fail(done.error().code, "{}. Run the command again to finish the switch", done.error().message);
+    co_return consumers_;
+  }
+
+ private:
+  using Clock = std::chrono::steady_clock;
+  using GroupMode = queueing::GroupMode;
+  using SwitchPhase = queueing::SwitchPhase;
+
+  static constexpr std::chrono::milliseconds kPoll{100}, kRenewal{1'000}, kStatusTimeout{2'000}, kSettleTime{20'000};
+
+  struct Member {
+    std::string id;
+    std::int64_t record = 0;
+    std::string mode{}, state{};  // Empty if it has not responded.
+  };
+
+  // In RocksDB mode, pulls and POPs share one position. A long poll that ends after the switch would move it past messages.
+  Async<void> check_pop_mode() {
+    for (const auto& [name, address] : masters_) {
+      const auto config = co_await cluster_->call_ok(address, wire::make_request(wire::request_code::kGetBrokerConfig));
+      if (!config && config.error().code == Errc::unimplemented) continue;
+      if (!config)
+        co_return fail(config.error().code, "cannot read the POP mode of broker {}: {}", name, config.error().message);
+      if (config->body.contains("popConsumerKVServiceEnable=true")) {
+        co_return fail(Errc::invalid_argument,
+                       "broker {} has popConsumerKVServiceEnable=true, where a switch under running consumers can lose "
+                       "messages; stop the consumers, and run the command again",
+                       name);
+      }
+    }
+    co_return Result<void>();
+  }
+
+  Async<void> leave_old_mode() {
+    if (auto drained = co_await enter(record_.mode, SwitchPhase::draining, options_.timeout); !drained)
+      co_return drained;
+    if (auto empty = co_await check_retries(); !empty) co_return empty;
+    co_return co_await enter(record_.mode, SwitchPhase::releasing, kSettleTime);
+  }
+
+  Async<void> find_masters() {
+    const auto route = co_await cluster_->route(retry_topic_, rocketmq::Freshness::now);
+    if (!route && route.error().code == Errc::not_found)
+      co_return fail(Errc::not_found, "group {} has had no consumer; see the groups with: gantry group list", group_);
+    if (!route) co_return std::unexpected(route.error());
+    for (const wire::BrokerData& broker : route->brokers) {
+      const std::string* master = rocketmq::master_of(broker);
+      if (master == nullptr)
+        co_return fail(Errc::unavailable, "broker {} has no master; switch when it has one", broker.broker_name);
+      masters_[broker.broker_name] = *master;
+    }
+    co_return Result<void>();
+  }
+
+  Async<queueing::ModeRecord> read() {
+    std::int64_t highest = 0;
+    for (const auto& [name, address] : masters_) {
+      const wire::MessageQueue queue{name, queueing::kModeQueueId, retry_topic_};
+      const auto stored = co_await admin_.committed(address, group_, queue);
+      if (!stored) co_return std::unexpected(stored.error());
+      highest = std::max(highest, stored->value_or(0));
+    }
+    co_return queueing::ModeRecord::decode(highest);
+  }
+
+  // A command that is alive renews its record every second.
+  Async<void> await_other_switch() {
+    auto found = co_await read();
+    if (!found) co_return std::unexpected(found.error());
+    record_ = *found;
+    if (record_.phase != SwitchPhase::serving) co_await pause(kRenewal + 2 * kStatusTimeout);
+    co_return Result<void>();
+  }
+
+  Async<void> write(GroupMode mode, SwitchPhase phase) {
+    const auto stored = co_await read();
+    if (!stored) co_return std::unexpected(stored.error());
+    if (stored->encode() > record_.encode())
+      co_return fail(Errc::unavailable, "another command is switching group {}; wait until it ends", group_);
+    record_ = {std::max<std::int64_t>(rocketmq::unix_now_ms(), record_.written_ms + 1), mode, phase};
+    written_at_ = Clock::now();
+    for (const auto& [name, address] : masters_) {
+      const wire::UpdateConsumerOffsetRequestHeader header{group_, retry_topic_, queueing::kModeQueueId,
+                                                           record_.encode(), name};
+      wire::Command request = wire::make_request(wire::request_code::kUpdateConsumerOffset, header);
+      if (auto written = co_await cluster_->call_ok(address, std::move(request)); !written)
+        co_return std::unexpected(written.error());
+    }
+    co_return Result<void>();
+  }
+
+  Async<void> enter(GroupMode mode, SwitchPhase phase, std::chrono::microseconds limit) {
+    const auto deadline = Clock::now() + limit;
+    if (auto written = co_await write(mode, phase); !written) co_return written;
+    const std::int64_t first = record_.encode();
+    const auto is_busy = [&](const Member& member) { return member.record < first || member.state != "settled"; };
+    for (;;) {
+      const auto members = co_await survey();
+      if (!members) co_return std::unexpected(members.error());
+      const auto busy = std::ranges::find_if(*members, is_busy);
+      if (busy == members->end()) co_return Result<void>();
+      if (Clock::now() >= deadline) co_return fail(Errc::timeout, "consumer {:?} {}", busy->id, problem_of(*busy));
+      co_await pause(kPoll);
+      if (phase == SwitchPhase::serving || Clock::now() - written_at_ < kRenewal) continue;
+      if (auto renewed = co_await write(mode, phase); !renewed) co_return renewed;
+    }
+  }
+
+  std::string_view problem_of(const Member& member) const {
+    if (member.state.empty()) return "does not respond";
+    if (queueing::ModeRecord::decode(member.record).phase != record_.phase)
+      return "has a proxy that cannot read the group's mode; see that proxy's log";
+    if (record_.phase == SwitchPhase::draining) return "has not committed its messages in time; raise --timeout";
+    return "keeps its queues, as it does with assign() or setClientRebalance(false); stop it for the switch";
+  }
+
+  // Each broker lists the members, because a client can reach each broker through another proxy.
+  Async<std::vector<Member>> survey() {
+    std::vector<Async<Member>> requests;
+    std::set<std::string> ids;
+    for (const auto& [name, address] : masters_) {
+      const auto group = co_await admin_.consumer_connection(address, group_);
+      if (!group && group.error().code == Errc::not_found) continue;
+      if (!group) co_return std::unexpected(group.error());
+      if (group->message_model == wire::kBroadcasting)
+        co_return fail(Errc::invalid_argument, "group {} broadcasts, and cannot be served by POP", group_);
+      for (const auto& [topic, subscription] : group->subscription_table) topics_.insert(topic);
+      for (const wire::Connection& client : group->connection_set) {
+        if (queueing::is_proxy_member(client.client_id)) continue;  // gRPC consumers always use POP.
+        ids.insert(client.client_id);
+        requests.push_back(status_of(address, client.client_id));
+      }
+    }
+    consumers_ = ids.size();
+    auto responses = co_await rocketmq::gather(cluster_->io(), std::move(requests));
+    std::vector<Member> members;
+    for (Result<Member>& member : responses) {
+      if (!member) co_return std::unexpected(member.error());
+      members.push_back(std::move(*member));
+    }
+    co_return members;
+  }
+
+  Async<Member> status_of(std::string address, std::string id) {
+    const wire::GetConsumerRunningInfoRequestHeader header{group_, id, false};
+    wire::Command request = wire::make_request(wire::request_code::kGetConsumerRunningInfo, header);
+    request.fields.add(queueing::kSwitchField, "true");
+    const auto response = co_await cluster_->call(address, std::move(request), kStatusTimeout);
+    Member member{id};
+    if (response && response->code == wire::response_code::kNoPermission)
+      co_return std::unexpected(rocketmq::error_of_response(*response, "broker " + address));
+    if (!response || response->code != wire::response_code::kSuccess) co_return member;
+    auto info = wire::decode_body<wire::ConsumerRunningInfo>(response->body);
+    if (!info || !info->properties.contains(queueing::kSwitchField)) {
+      co_return fail(Errc::invalid_argument,
+                     "consumer {:?} is not behind a proxy with --pull-via-pop-switchable {}; add that flag to every "
+                     "proxy of the group",
+                     id, group_);
+    }
+    std::istringstream(info->properties[queueing::kSwitchField]) >> member.record >> member.mode >> member.state;
+    co_return member;
+  }
+
+  // The proxies return POP retries through the group's retry topic, which lite pull consumers do not read.
+  Async<void> check_retries() {
+    if (options_.to == "pop" || topics_.contains(retry_topic_)) co_return Result<void>();
+    for (const std::string& topic : topics_) {
+      const std::vector<std::string> names{wire::pop_retry_topic_v1(topic, group_),
+                                           wire::pop_retry_topic_v2(topic, group_)};
+      for (const std::string& name : names) {
+        if (auto empty = co_await check_consumed(name); !empty) co_return empty;
+      }
+    }
+    co_return Result<void>();
+  }
+
+  Async<void> check_consumed(std::string topic) {
+    for (const auto& [name, address] : masters_) {
+      const wire::MessageQueue queue{name, 0, topic};
+      const auto end = co_await admin_.max_offset(address, queue);
+      if (!end && end.error().code == Errc::not_found) continue;
+      if (!end) co_return std::unexpected(end.error());
+      if (*end <= 0) continue;
+      const auto committed = co_await admin_.committed(address, group_, queue);
+      if (!committed) co_return std::unexpected(committed.error());
+      if (*end > committed->value_or(0)) {
+        co_return fail(Errc::unavailable,
+                       "{} messages wait in {}, and these consumers read them only through POP; "
+                       "try again when they are consumed",
+                       *end - committed->value_or(0), topic);
+      }
+    }
+    co_return Result<void>();
+  }
+
+  boost::asio::awaitable<void> pause(std::chrono::milliseconds time) {
+    rocketmq::Wakeup never(cluster_->io());
+    co_await never.wait(time);
+  }
+
+  const SwitchRequest& options_;
+  const std::string& group_ = options_.group;
+  const std::string retry_topic_ = queueing::retry_topic(group_);
+  std::shared_ptr<rocketmq::Cluster> cluster_;
+  rocketmq::AdminQueries admin_;
+  std::map<std::string, std::string> masters_;  // The addresses, by broker name.
+  std::set<std::string> topics_;                // That the consumers subscribe to.
+  queueing::ModeRecord record_;                 // The newest that this command has read or written.
+  Clock::time_point written_at_;
+  std::size_t consumers_ = 0;
+};
+
+}  // namespace
+
+boost::asio::awaitable<Result<std::size_t>> run_group_switch(const SwitchRequest& request,
+                                                             std::shared_ptr<rocketmq::Cluster> cluster) {
+  GroupSwitch change(request, std::move(cluster));
+  co_return co_await change.run();
+}
+
+}  // namespace gantry::proxy

@@ -1,0 +1,25 @@
+// Moves a running group between pull and POP (queueing/mode_record.h). It runs in the operator's command, and reaches the
+// proxies through the brokers. filters/pull_via_pop/member_switch.h is the proxies' side.
+#pragma once
+
+#include <boost/asio/awaitable.hpp>
+#include <chrono>
+#include <cstddef>
+#include <memory>
+#include <string>
+
+#include "rocketmq/cluster.h"
+
+namespace gantry::proxy {
+
+struct SwitchRequest {
+  std::string group;
+  std::string to;  // "pop" or "pull".
+  std::chrono::microseconds timeout = std::chrono::minutes(2);
+};
+
+// Returns the number of consumers. `request` must outlive the call.
+boost::asio::awaitable<Result<std::size_t>> run_group_switch(const SwitchRequest& request,
+                                                             std::shared_ptr<rocketmq::Cluster> cluster);
+
+}  // namespace gantry::proxy

@@ -1,0 +1,67 @@
+// Responds to the brokers' requests in place of a converted consumer.
+#include <spdlog/spdlog.h>
+
+#include "proxy/filters/pull_via_pop/pull_via_pop.h"
+#include "proxy/protocol/responses.h"
+#include "wire/bodies/reset_offset.h"
+#include "wire/codes.h"
+
+namespace gantry::proxy {
+
+namespace code = wire::request_code;
+namespace rc = wire::response_code;
+
+namespace {
+
+std::map<wire::MessageQueue, std::int64_t> reset_offsets_of(const wire::Command& request) {
+  if (auto java = wire::decode_body<wire::ResetOffsetBody>(request.body)) return std::move(java->offset_table);
+  std::map<wire::MessageQueue, std::int64_t> offsets;
+  if (const auto other = wire::decode_body<wire::ResetOffsetBodyForC>(request.body)) {
+    for (const auto& entry : other->offset_table)
+      offsets[{entry.broker_name, entry.queue_id, entry.topic}] = entry.offset;
+  }
+  return offsets;
+}
+
+}  // namespace
+
+// The client must keep its virtual offsets, so the proxy applies an offset reset for it.
+FilterStatus PullViaPopFilter::on_broker_request(remoting::Request& request, std::string_view broker) {
+  if (request.command.code == code::kGetConsumerRunningInfo) return on_running_info(request, broker);
+  if (request.command.code != code::kResetConsumerClientOffset) return FilterStatus::next;
+  const Member* member = find_member(request.command.fields.get("group"));
+  if (member == nullptr || !member->driver) return FilterStatus::next;
+  const auto offsets = reset_offsets_of(request.command);
+  if (offsets.empty())
+    spdlog::warn("proxy: group {}: an offset reset names no queue, and has no effect", member->group);
+  for (const auto& [queue, offset] : offsets) member->driver->on_reset(queue, offset);
+  request.reply.send(rc::kSuccess);
+  return FilterStatus::stop;
+}
+
+// The lag reader asks for the messages that a consumer holds, which the brokers count as consumed.
+FilterStatus PullViaPopFilter::on_running_info(remoting::Request& request, std::string_view broker) {
+  const wire::Fields& fields = request.command.fields;
+  wire::ConsumerRunningInfo info;
+  if (fields.find(queueing::kSwitchField)) {
+    if (!port_broker_.empty() && broker != port_broker_) {  // The switch must wait for that broker's connection.
+      request.reply.send(rc::kSystemError, fmt::format("this connection serves only broker {}", port_broker_));
+      return FilterStatus::stop;
+    }
+    const Member* listed = find_listed(fields.get("consumerGroup"));
+    if (listed != nullptr && listed->mode) info.properties[queueing::kSwitchField] = listed->mode->status();
+    respond_with_body(request.reply, wire::encode_body(info));
+    return FilterStatus::stop;
+  }
+  const Member* member = fields.find(queueing::kHeldField) ? find_member(fields.get("consumerGroup")) : nullptr;
+  if (member == nullptr) return FilterStatus::next;
+  info.properties[queueing::kHeldField] = member->driver ? queueing::encode_held(member->driver->held()) : "";
+  if (!port_broker_.empty()) info.properties[queueing::kHeldBrokerField] = port_broker_;
+  const bool is_orderly = member->locks_queues || config_.orderly_groups.contains(member->group) ||
+                          (member->driver && member->driver->profile().is_orderly);
+  if (is_orderly) info.properties["PROP_CONSUMEORDERLY"] = "true";
+  respond_with_body(request.reply, wire::encode_body(info));
+  return FilterStatus::stop;
+}
+
+}  // namespace gantry::proxy

@@ -1,0 +1,185 @@
+// Decides which POP and NOTIFICATION requests a Consumer sends.
+#include <algorithm>
+#include <set>
+
+#include "pull_via_pop/consumer.h"
+#include "queueing/topic_names.h"
+#include "wire/codes.h"
+#include "wire/headers/pop.h"
+
+namespace gantry::pull_via_pop {
+namespace {
+
+constexpr std::int64_t kPopMessagesMax = 32;  // The brokers' limit.
+constexpr std::int64_t kReservationMs = 50;   // A long poll that takes longer is assumed to wait on an empty queue.
+constexpr std::int64_t kHungPopMs = 1'000;    // Any other POP that takes longer no longer keeps other brokers waiting.
+constexpr std::int64_t kGateWakeMs = 10;      // Consumers poll a closed gate, which another one may be opening.
+
+// In RocksDB mode a POP locks its whole topic, and one that finds the lock taken sleeps although messages are waiting.
+// A POP for all queues also takes those messages. A POP for one queue must instead be repeated soon.
+constexpr std::int64_t kBusyRocksdbPollMs = 120;
+constexpr std::int64_t kIdleRocksdbPollMs = 1'000;
+constexpr std::int64_t kPullingMs = 1'000;  // A queue without a pull for longer is paused, or not assigned.
+
+}  // namespace
+
+// Retry topics always use orderly POP, which writes no checkpoint. Apache's broker cannot parse the topic name in a
+// checkpoint of %RETRY%group, and then stops redelivering for every group that shares the revive queue.
+bool Consumer::uses_orderly_pop(const wire::MessageQueue& name) const {
+  return profile_.is_orderly || queueing::is_retry_topic(name.topic);
+}
+
+PopGate& Consumer::gate_of(Queues::value_type& entry, std::int64_t now_ms) {
+  auto& [name, queue] = entry;
+  const bool orderly = uses_orderly_pop(name);
+  if (!queue.gate || queue.gate->target().is_orderly != orderly) {
+    queue.gate = group_->gate(name, orderly, now_ms);
+    warn_of_differences(name);
+  }
+  return *queue.gate;
+}
+
+void Consumer::drive_gates(std::int64_t now_ms) {
+  std::set<const PopGate*> seen;
+  for (const auto& [name, queue] : queues_) {
+    if (!queue.gate || !seen.insert(queue.gate.get()).second || !queue.gate->has_work()) continue;
+    if (auto request = queue.gate->take_request(now_ms))
+      actions_.gate_requests.push_back({queue.gate, std::move(*request)});
+    wake_at(now_ms + kGateWakeMs);
+  }
+}
+
+// Returns the candidates whose gates are open.
+std::vector<Consumer::Queues::value_type*> Consumer::admit(std::vector<Queues::value_type*> candidates,
+                                                           std::int64_t now_ms) {
+  std::erase_if(candidates, [&](Queues::value_type* entry) {
+    const auto subscription = profile_.subscription_for(entry->second.last_pull);
+    const bool has_filter = !subscription || (!subscription->expression.empty() && subscription->expression != "*");
+    if (gate_of(*entry, now_ms).admit(entry->first.queue_id, {has_filter}, now_ms)) return false;
+    wake_at(now_ms + kGateWakeMs);
+    return true;
+  });
+  return candidates;
+}
+
+Consumer::Readers Consumer::readers(std::int64_t now_ms) const {
+  Readers all;
+  for (const auto& [name, queue] : queues_) {
+    if (!queue.gate || !queue.gate->is_rocksdb() || queue.gate->target().is_orderly) continue;
+    TopicReaders& topic = all[queue.gate.get()];
+    if (is_long_poll(queue.last_pull) && (queue.waiting_pull || now_ms - queue.responded_ms < kPullingMs))
+      ++topic.pulling;
+    if (queue.pops_all_queues) topic.is_popping = true;
+  }
+  return all;
+}
+
+// An orderly queue is handed over by waking a POP. In RocksDB mode, one POP waits for all queues of a topic.
+bool Consumer::waits_by_notification(const Queue& queue) const {
+  return is_long_poll(queue.last_pull) && !profile_.is_orderly && !pulls_on_demand() && queue.gate &&
+         !queue.gate->is_rocksdb();
+}
+
+void Consumer::wait_for_arrival(Queues::value_type& entry, std::int64_t now_ms) {
+  auto& [name, queue] = entry;
+  if (now_ms < queue.watch.next_wait_ms()) return wake_at(queue.watch.next_wait_ms());
+  wire::NotificationRequestHeader header;
+  header.consumer_group = group_->name();
+  header.topic = name.topic;
+  header.queue_id = name.queue_id;
+  header.broker_name = name.broker_name;
+  header.poll_time_ms = ArrivalWatch::wait_ms(queues_.size());
+  header.order = uses_orderly_pop(name);
+  queue.watch.on_wait(header.poll_time_ms, now_ms);
+  actions_.notifications.push_back({name, wire::make_request(wire::request_code::kNotification, header)});
+}
+
+void Consumer::start_pops(std::int64_t now_ms) {
+  // The Go client does not report its concurrency, which may be higher than assumed.
+  const bool is_assumed = settings_.concurrency <= 0 && !profile_.reported_concurrency && !profile_.is_lite;
+  const std::int64_t window = std::max(window_.size(concurrency()), is_assumed ? (3 * concurrency() + 1) / 2 : 0);
+  const std::int64_t room = window - unfinished();
+  std::int64_t reserved = 0;
+  std::vector<Queues::value_type*> candidates;
+  for (auto& entry : queues_) {
+    const Queue& queue = entry.second;
+    if (queue.is_stalled) return;
+    if (queue.popping == 0 && !queue.watch.is_waiting() && queue.waiting_pull) candidates.push_back(&entry);
+    if (queue.popping > 0 && now_ms < queue.reserved_until_ms) reserved += queue.popping;
+  }
+  if (candidates.empty() || std::ssize(leases_) >= kLeasesMax) return;
+  // The first report shows whether the client is orderly, even if its lock request went over an earlier connection.
+  if (reports_ == Reports::pending) return request_report(now_ms);
+  candidates = admit(std::move(candidates), now_ms);
+
+  // A queue without a known backlog is asked only for its share of the window.
+  const std::int64_t share = (window - 1) / std::ssize(queues_) + 1;
+  Readers topics = readers(now_ms);
+  std::ranges::sort(candidates, {}, [](const auto* entry) { return entry->second.pop_number; });
+  for (auto* entry : candidates) {
+    const Queue& queue = entry->second;
+    if (queue.gate->target().is_orderly && queue.messages.holds_last_message()) continue;
+    if (waits_by_notification(queue) && !queue.watch.should_pop(now_ms)) {
+      // A full consumer does not wait, because it would take the wake-up from one that has room.
+      if (room > 0) wait_for_arrival(*entry, now_ms);
+      continue;
+    }
+    const auto topic = topics.find(queue.gate.get());
+    if (topic != topics.end() && topic->second.is_popping) continue;
+    const bool of_all_queues = topic != topics.end() && queue.gate->is_open_for_all(topic->second.pulling);
+    const auto shares = static_cast<std::int64_t>(of_all_queues ? topic->second.pulling : 1);
+    const std::int64_t wanted = std::max<std::int64_t>(queue.last_pull.max_messages, 1) * shares;
+    std::int64_t count = std::min({queue.has_backlog ? wanted : share * shares, wanted, room - reserved});
+    if (pulls_on_demand()) {
+      count = wanted;
+    } else if (profile_.is_orderly) {
+      count = profile_.is_lite ? kPopMessagesMax : 1;  // Lite pull consumers commit rarely.
+    } else if (count <= 0) {
+      if (reserved > 0) wake_at(now_ms + kReservationMs);
+      continue;
+    }
+    if (!start_pop(*entry, count, of_all_queues, now_ms)) request_report(now_ms);
+    if (queue.pops_all_queues) topic->second.is_popping = true;
+    if (now_ms < queue.reserved_until_ms) reserved += queue.popping;
+  }
+  if (room <= 0 && !pulls_on_demand() && !profile_.is_orderly && commits_hide_progress(now_ms)) request_report(now_ms);
+}
+
+std::int64_t Consumer::poll_time_ms(const Queues::value_type& entry, std::int64_t now_ms) const {
+  const auto& [name, queue] = entry;
+  if (is_closed_ || !is_long_poll(queue.last_pull) || waits_by_notification(queue)) return 0;
+  if (queue.pops_all_queues || !queue.gate || !queue.gate->is_rocksdb()) return kPollMs;
+  const bool is_busy = now_ms - popped_ms_ < kPollMs && !queueing::is_retry_topic(name.topic);
+  return is_busy ? kBusyRocksdbPollMs : kIdleRocksdbPollMs;
+}
+
+// Returns false if the subscription is not known yet.
+bool Consumer::start_pop(Queues::value_type& entry, std::int64_t count, bool of_all_queues, std::int64_t now_ms) {
+  auto& [name, queue] = entry;
+  auto subscription = profile_.subscription_for(queue.last_pull);
+  if (!subscription) return false;
+  queue.popping = std::min(count, kPopMessagesMax);
+  queue.pops_all_queues = of_all_queues;
+  queue.pop_number = ++pops_;
+  if (!queue.pop_failed) queue.attempt = queue.pop_number;
+
+  wire::PopMessageRequestHeader header;  // bornTime stays 0, which makes the broker use its own clock.
+  header.consumer_group = group_->name();
+  header.topic = name.topic;
+  header.queue_id = of_all_queues ? -1 : name.queue_id;
+  header.broker_name = name.broker_name;
+  header.max_messages = static_cast<std::int32_t>(queue.popping);
+  header.invisible_time_ms = settings_.invisible_ms;
+  header.poll_time_ms = poll_time_ms(entry, now_ms);
+  queue.reserved_until_ms = now_ms + (header.poll_time_ms == 0 ? kHungPopMs : queue.has_backlog ? kReservationMs : 0);
+  header.init_mode = 0;  // The oldest message. A client's choice of a later start has been committed by now.
+  header.exp_type = subscription->type.empty() ? "TAG" : std::move(subscription->type);
+  header.exp = subscription->expression.empty() ? "*" : std::move(subscription->expression);
+  const bool orderly = uses_orderly_pop(name);
+  header.order = orderly;
+  if (orderly) header.attempt_id = fmt::format("{}-{}", unique_id_, queue.attempt);
+  actions_.pops.push_back({name, wire::make_request(wire::request_code::kPopMessage, header)});
+  return true;
+}
+
+}  // namespace gantry::pull_via_pop
