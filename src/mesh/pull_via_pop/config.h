@@ -5,6 +5,7 @@
 #include <functional>
 #include <set>
 #include <string>
+#include <string_view>
 
 #include "pull_via_pop/users.h"
 
@@ -13,8 +14,9 @@ namespace gantry::pull_via_pop {
 struct Settings {
   // The POP invisible time. A queue without pulls or commits for two thirds of it gives up its messages.
   std::int64_t invisible_ms = 30'000;
-  std::int64_t concurrency = 0;  // If positive, replaces ClientProfile::concurrency().
-  bool is_orderly = false;       // Also for consumers that do not lock their queues.
+  std::int64_t concurrency = 0;     // If positive, replaces ClientProfile::concurrency().
+  bool is_orderly = false;          // Also for consumers that do not lock their queues.
+  bool has_quick_takeover = false;  // A closed connection releases ordered queues, although a handler may still run.
 };
 
 struct Config {
@@ -22,9 +24,11 @@ struct Config {
   // Their mode follows `gantry group switch`. Until the first switch, those that are also in `groups` are converted.
   std::set<std::string, std::less<>> switchable_groups;
   std::set<std::string, std::less<>> orderly_groups;  // Those of the above that always get orderly POP.
+  std::set<std::string, std::less<>> quick_takeover_groups;
   Settings settings;
   Users users;
 
+  bool lists(std::string_view group) const { return groups.contains(group) || switchable_groups.contains(group); }
   bool has_groups() const { return !groups.empty() || !switchable_groups.empty(); }
 };
 

@@ -11,8 +11,7 @@ namespace {
 namespace status = wire::response_code;
 
 constexpr std::int64_t kNonBlockingPullMs = 2'000;  // How long a pull without long polling waits for its turn.
-
-constexpr std::int64_t kUnpulledMs = 5'000;  // How long popped messages wait for a pull.
+constexpr std::int64_t kUnpulledMs = 5'000;         // How long popped messages wait for a pull.
 
 }  // namespace
 
@@ -107,7 +106,7 @@ std::int64_t Consumer::hold_time_ms(const Queue& queue, std::int64_t now_ms) con
 
 void Consumer::on_commit(const wire::MessageQueue& name, std::int64_t offset, std::int64_t now_ms) {
   const auto found = queues_.find(name);
-  if (found == queues_.end()) return;  // The messages came over an earlier connection, which has released them.
+  if (found == queues_.end()) return;  // The messages came over an earlier connection.
   found->second.active_ms = now_ms;
   commit(found->second, offset, now_ms);
 }
@@ -154,6 +153,7 @@ Actions Consumer::advance(std::int64_t now_ms) {
     if (queue.waiting_pull && (queue.messages.has_records() || now_ms >= queue.respond_by_ms)) respond(queue, now_ms);
     if (queue.waiting_pull) wake_at(queue.respond_by_ms);
     release_if_not_pulled(queue, now_ms);
+    relock_if_due(*entry, now_ms);
     if (needs_watching(queue, now_ms)) request_report(now_ms);
     entry = !queue.waiting_pull && expire_if_idle(*entry, now_ms) ? queues_.erase(entry) : std::next(entry);
   }
@@ -174,7 +174,9 @@ void Consumer::respond(Queue& queue, std::int64_t now_ms) {
     response.code = status::kSuccess;
     if (profile_.is_lite && (profile_.commits_by_itself || reports_ == Reports::unknown)) queue.messages.keep_history();
     const auto count = static_cast<std::size_t>(std::max(queue.last_pull.max_messages, 1));
-    response.records = queue.messages.deliver(queue.last_pull.queue_offset, count);
+    const std::int64_t offset = queue.last_pull.queue_offset;
+    response.records =
+        carries_receipts() ? queue.messages.deliver_with_receipt(offset) : queue.messages.deliver(offset, count);
   }
   response.next_offset = queue.messages.next_offset();
   queue.active_ms = queue.offered_ms = queue.responded_ms = now_ms;
@@ -204,7 +206,7 @@ bool Consumer::expire_if_idle(Queues::value_type& entry, std::int64_t now_ms) {
     wake_at(idle_at_ms);
     return false;
   }
-  queue.messages.release_all();
+  queue.release_after(keep_ms() / 2);  // The client may have moved to another connection.
   // A response lost in the disconnect may have locked the queue. Repeating the attempt yields a receipt to release.
   const bool may_be_locked = uses_orderly_pop(entry.first) && queue.pop_failed;
   if (is_closed_ && may_be_locked && queue.popping == 0 && !queue.is_recovering) {

@@ -55,6 +55,13 @@ struct Actions {
   std::int64_t wake_at_ms = kNever;          // When to call advance() if nothing else happens.
 };
 
+// What a pull or a commit states about a queue, in virtual offsets.
+struct Position {
+  std::int64_t next = 0, committed = 0;
+
+  bool is_finished() const { return committed >= next; }
+};
+
 class Consumer {
  public:
   static constexpr std::size_t kQueuesMax = 4'096;     // Pulls of further queues fail.
@@ -77,6 +84,13 @@ class Consumer {
   std::int64_t committed_offset(const wire::MessageQueue& name, std::int64_t unix_ms);
   // The offset after the last delivered message, if this is a lite pull consumer that reads the queue.
   std::optional<std::int64_t> seek_limit(const wire::MessageQueue& name) const;
+
+  // Whether the client may have an orderly message from an earlier connection. If so, query the group's offset on the
+  // broker, and call reclaim() before on_pull(). That renews the message, or acknowledges it if it is finished.
+  bool can_reclaim(const wire::MessageQueue& name, Position position, std::int64_t unix_ms) const;
+  void reclaim(const wire::MessageQueue& name, Position position, std::int64_t broker_offset, std::int64_t now_ms);
+  // A client unlocks its queues when it shuts down. The Go client gives no other notice.
+  void on_lock(const wire::MessageQueue& name, bool is_locked);
 
   // The pull's offset must be virtual. Every pull gets exactly one response.
   void on_pull(PullId id, const wire::MessageQueue& name, wire::PullMessageRequestHeader header, std::int64_t now_ms);
@@ -101,6 +115,9 @@ class Consumer {
   bool holds_messages() const;
   // Releases all messages. No pull may follow.
   void close();
+  // Like close(), but the client may still be running, so its ordered queues stay locked for a while.
+  void on_disconnect();
+  bool is_closed() const { return is_closed_; }
 
   Actions advance(std::int64_t now_ms);
   // Whether it is closed and has nothing left to send or to wait for.
@@ -115,6 +132,7 @@ class Consumer {
 
   struct Queue {
     Queue(Leases& leases, std::int64_t offset) : messages(leases, offset) {}
+    void release_after(std::int64_t delay_ms) { messages.release_all(is_unlocked ? 0 : delay_ms); }
 
     VirtualQueue messages;
     wire::PullMessageRequestHeader last_pull;
@@ -130,6 +148,11 @@ class Consumer {
     std::int64_t unpolled_offset = 0;
     std::int64_t unpolled_since_ms = 0;
     bool is_stalled = false;  // That message has been released.
+
+    bool is_unlocked = false;
+    bool yields_to_holder = false;  // Since an outage of the broker.
+    std::int64_t yields_until_ms = 0;
+    std::int64_t relock_at_ms = kNever;
 
     std::shared_ptr<PopGate> gate;
     ArrivalWatch watch;
@@ -182,6 +205,14 @@ class Consumer {
   void accept(Queues::value_type& entry, PoppedBatch batch, bool of_all_queues, std::int64_t now_ms);
   void skip_replayed(PoppedBatch& batch, std::int64_t now_ms);
   void note_outage(const Queues::value_type& entry, const wire::Command& response, std::int64_t now_ms);
+
+  // consumer_order.cc
+  std::int64_t keep_ms() const;
+  Leases::Term lease_term() const;
+  bool carries_receipts() const;
+  void doubt_locks(const std::string& broker, std::int64_t now_ms);
+  void relock_if_due(Queues::value_type& entry, std::int64_t now_ms);
+  bool waits_for_holder(Queue& queue, std::int64_t now_ms);
 
   // consumer_reports.cc
   void watch_polling(Queue& queue, const wire::ProcessQueueInfo& info, std::int64_t now_ms);

@@ -119,6 +119,7 @@ void Consumer::start_pops(std::int64_t now_ms) {
   for (auto* entry : candidates) {
     const Queue& queue = entry->second;
     if (queue.gate->target().is_orderly && queue.messages.holds_last_message()) continue;
+    if (waits_for_holder(entry->second, now_ms)) continue;
     if (waits_by_notification(queue) && !queue.watch.should_pop(now_ms)) {
       // A full consumer does not wait, because it would take the wake-up from one that has room.
       if (room > 0) wait_for_arrival(*entry, now_ms);
@@ -148,6 +149,7 @@ void Consumer::start_pops(std::int64_t now_ms) {
 std::int64_t Consumer::poll_time_ms(const Queues::value_type& entry, std::int64_t now_ms) const {
   const auto& [name, queue] = entry;
   if (is_closed_ || !is_long_poll(queue.last_pull) || waits_by_notification(queue)) return 0;
+  if (queue.relock_at_ms != kNever) return 0;
   if (queue.pops_all_queues || !queue.gate || !queue.gate->is_rocksdb()) return kPollMs;
   const bool is_busy = now_ms - popped_ms_ < kPollMs && !queueing::is_retry_topic(name.topic);
   return is_busy ? kBusyRocksdbPollMs : kIdleRocksdbPollMs;
@@ -161,6 +163,7 @@ bool Consumer::start_pop(Queues::value_type& entry, std::int64_t count, bool of_
   queue.popping = std::min(count, kPopMessagesMax);
   queue.pops_all_queues = of_all_queues;
   queue.pop_number = ++pops_;
+  leases_.use(lease_term());
   if (!queue.pop_failed) queue.attempt = queue.pop_number;
 
   wire::PopMessageRequestHeader header;  // bornTime stays 0, which makes the broker use its own clock.
@@ -169,7 +172,7 @@ bool Consumer::start_pop(Queues::value_type& entry, std::int64_t count, bool of_
   header.queue_id = of_all_queues ? -1 : name.queue_id;
   header.broker_name = name.broker_name;
   header.max_messages = static_cast<std::int32_t>(queue.popping);
-  header.invisible_time_ms = settings_.invisible_ms;
+  header.invisible_time_ms = lease_term().invisible_ms;
   header.poll_time_ms = poll_time_ms(entry, now_ms);
   queue.reserved_until_ms = now_ms + (header.poll_time_ms == 0 ? kHungPopMs : queue.has_backlog ? kReservationMs : 0);
   header.init_mode = 0;  // The oldest message. A client's choice of a later start has been committed by now.

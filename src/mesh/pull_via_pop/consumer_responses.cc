@@ -63,10 +63,12 @@ void Consumer::note_outage(const Queues::value_type& entry, const wire::Command&
   if (!is_unavailable(response)) return;
   group_->history().on_unavailable(entry.first.broker_name, now_ms);
   if (entry.second.gate) entry.second.gate->recheck();
+  doubt_locks(entry.first.broker_name, now_ms);
 }
 
 void Consumer::accept(Queues::value_type& entry, PoppedBatch batch, bool of_all_queues, std::int64_t now_ms) {
   const auto& [name, source] = entry;
+  if (batch.receipts.size() == 1 && entry.second.messages.relock(batch.receipts.front())) return;
   popped_ms_ = now_ms;
   group_->on_popped(batch.receipts.size(), batch.redeliveries);
   // The other group has its own offsets, so it still receives these messages.

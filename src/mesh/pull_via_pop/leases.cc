@@ -59,9 +59,25 @@ LeaseId Leases::add(Receipt receipt, std::int64_t now_ms) {
   Lease& lease = leases_[id];
   lease.receipt = std::move(receipt);
   lease.began_ms = now_ms;
-  lease.expires_ms = now_ms + invisible_ms_;
-  schedule(id, lease, now_ms + invisible_ms_ / 2);
+  lease.expires_ms = now_ms + term_.invisible_ms;
+  schedule(id, lease, now_ms + term_.renewal_ms);
   return id;
+}
+
+LeaseId Leases::take_over(Receipt receipt, std::int64_t now_ms) {
+  const LeaseId id = add(std::move(receipt), now_ms);
+  schedule(id, leases_.at(id), 0);
+  return id;
+}
+
+Receipt* Leases::receipt_of(LeaseId id) {
+  const auto found = leases_.find(id);
+  return found == leases_.end() ? nullptr : &found->second.receipt;
+}
+
+void Leases::release_after(LeaseId id, std::int64_t delay_ms) {
+  if (const auto found = leases_.find(id); found != leases_.end()) found->second.release_delay_ms = delay_ms;
+  release(id);
 }
 
 queueing::HeldMessages Leases::held(std::int64_t now_ms) const {
@@ -93,11 +109,11 @@ void Leases::finish(LeaseId id, Operation operation) {
   if (!invariant(lease.next == Operation::renew, "a message is acknowledged or released only once")) return;
   lease.next = operation;
   if (lease.in_flight != Operation::none) return;
-  due_.erase({lease.due_ms, id});
   schedule(id, lease, 0);
 }
 
 void Leases::schedule(LeaseId id, Lease& lease, std::int64_t due_ms) {
+  due_.erase({lease.due_ms, id});
   lease.due_ms = due_ms;
   due_.emplace(due_ms, id);
 }
@@ -126,7 +142,8 @@ std::vector<LeaseRequest> Leases::take_due(std::int64_t now_ms) {
 }
 
 wire::Command Leases::request_for(const Lease& lease) const {
-  if (lease.next == Operation::renew) return invisible_time_request(group_, lease.receipt, invisible_ms_);
+  if (lease.next == Operation::renew) return invisible_time_request(group_, lease.receipt, term_.invisible_ms);
+  if (lease.release_delay_ms > 0) return invisible_time_request(group_, lease.receipt, lease.release_delay_ms);
   if (lease.next == Operation::release) return release_request(group_, lease.receipt);
   return wire::make_request(wire::request_code::kAckMessage,
                             header_for<wire::AckMessageRequestHeader>(group_, lease.receipt));
@@ -142,8 +159,8 @@ void Leases::on_response(LeaseId id, const wire::Command& response, std::int64_t
   if (response.code == code::kSuccess && operation == Operation::renew) {
     ++renewals_;
     apply_renewal(response, lease.receipt);
-    lease.expires_ms = now_ms + invisible_ms_;
-    return schedule(id, lease, lease.next == Operation::renew ? now_ms + invisible_ms_ / 2 : 0);
+    lease.expires_ms = now_ms + term_.invisible_ms;
+    return schedule(id, lease, lease.next == Operation::renew ? now_ms + term_.renewal_ms : 0);
   }
   const bool is_invalid = response.code == code::kNoMessage || response.code == code::kMessageIllegal;
   const bool is_temporary = is_unavailable(response) || response.code == code::kSystemBusy;

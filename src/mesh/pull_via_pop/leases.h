@@ -40,14 +40,25 @@ class Leases {
   // How long an expired lease waits for an unavailable broker, if a new master would not redeliver its message.
   static constexpr std::int64_t kOutageMsMax = 600'000;
 
+  struct Term {
+    std::int64_t invisible_ms = 0;
+    std::int64_t renewal_ms = 0;  // The interval between renewals.
+  };
+
   // Unordered acknowledgements are added to `history`, if there is one. It outlives the leases.
   Leases(std::string group, std::int64_t invisible_ms, AckHistory* history = nullptr)
-      : group_(std::move(group)), invisible_ms_(invisible_ms), history_(history) {}
+      : group_(std::move(group)), term_{invisible_ms, invisible_ms / 2}, history_(history) {}
 
+  void use(Term term) { term_ = term; }
   LeaseId add(Receipt receipt, std::int64_t now_ms);
+  // For a lease that began elsewhere, and may end soon. It is renewed at once.
+  LeaseId take_over(Receipt receipt, std::int64_t now_ms);
+  // Null once the lease has ended.
+  Receipt* receipt_of(LeaseId id);
   // Call one of these once per lease. A failed request is retried until the broker redelivers the message anyway.
   void acknowledge(LeaseId id) { finish(id, Operation::acknowledge); }
   void release(LeaseId id) { finish(id, Operation::release); }
+  void release_after(LeaseId id, std::int64_t delay_ms);
 
   // The requests to send now. Each needs one call of on_response().
   std::vector<LeaseRequest> take_due(std::int64_t now_ms);
@@ -69,6 +80,7 @@ class Leases {
     std::int64_t began_ms = 0;
     std::int64_t expires_ms = 0;
     std::int64_t due_ms = 0;
+    std::int64_t release_delay_ms = 0;
     Operation next = Operation::renew;
     Operation in_flight = Operation::none;
   };
@@ -79,7 +91,7 @@ class Leases {
   wire::Command request_for(const Lease& lease) const;
 
   std::string group_;
-  std::int64_t invisible_ms_;
+  Term term_;
   AckHistory* history_;
   std::unordered_map<LeaseId, Lease> leases_;
   std::set<std::pair<std::int64_t, LeaseId>> due_;  // The leases without a request in flight.

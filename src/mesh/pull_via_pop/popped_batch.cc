@@ -52,7 +52,7 @@ class BatchReader {
       batch.foreign.push_back(std::move(*receipt));
       return {};
     }
-    if (!receipt->is_orderly()) identify(message, queue_.topic, *receipt);
+    identify(message, queue_.topic, *receipt);
     if (is_retry) ++batch.redeliveries;
     batch.receipts.push_back(std::move(*receipt));
     if (is_retry) return append_retry(message, batch.records);

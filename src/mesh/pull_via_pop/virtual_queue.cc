@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "base/invariant.h"
+#include "pull_via_pop/receipt_offset.h"
 #include "wire/message.h"
 
 namespace gantry::pull_via_pop {
@@ -55,6 +56,28 @@ std::string VirtualQueue::deliver(std::int64_t offset, std::size_t count) {
   buffered_records_.erase(0, bytes);
   buffered_.erase(buffered_.begin(), end);
   return last_response_;
+}
+
+std::string VirtualQueue::deliver_with_receipt(std::int64_t offset) {
+  const Receipt* receipt = last_response_.empty() ? leases_.receipt_of(buffered_.front()) : nullptr;
+  if (receipt != nullptr && receipt->is_orderly())
+    next_ = finished_ = receipt_offset(receipt->handle.pop_time_ms, *receipt->handle.queue_offset, next_);
+  return deliver(offset, 1);
+}
+
+void VirtualQueue::reclaim(std::int64_t offset, Receipt receipt, std::int64_t now_ms) {
+  if (offset < next_) return;  // A repeated pull has reclaimed it.
+  on_pull(offset);
+  is_orderly_ = true;
+  last_lease_ = leases_.take_over(std::move(receipt), now_ms);
+  delivered_.push_back({next_++, last_lease_});
+}
+
+bool VirtualQueue::relock(const Receipt& receipt) {
+  Receipt* held = receipt.is_orderly() && has_uncommitted() ? leases_.receipt_of(delivered_.back().lease) : nullptr;
+  if (held == nullptr || held->fingerprint != receipt.fingerprint) return false;
+  *held = receipt;
+  return true;
 }
 
 void VirtualQueue::respond_with(std::int64_t offset, std::string records, const std::vector<LeaseId>& leases) {
@@ -121,9 +144,9 @@ void VirtualQueue::release_buffered() {
   buffered_records_.clear();
 }
 
-void VirtualQueue::release_all() {
-  release_from(0);
+void VirtualQueue::release_all(std::int64_t delay_ms) {
   release_buffered();
+  for (; !delivered_.empty(); delivered_.pop_back()) leases_.release_after(delivered_.back().lease, delay_ms);
   last_response_.clear();
   finished_ = next_;
 }

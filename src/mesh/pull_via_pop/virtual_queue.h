@@ -36,6 +36,12 @@ class VirtualQueue {
   // The records for the pull at `offset`: up to `count` buffered ones, or the last response if the client did not
   // receive it.
   std::string deliver(std::int64_t offset, std::size_t count);
+  // Likewise for one message, whose offset is its receipt (receipt_offset.h).
+  std::string deliver_with_receipt(std::int64_t offset);
+  // The client has received this orderly message at `offset` over an earlier connection.
+  void reclaim(std::int64_t offset, Receipt receipt, std::int64_t now_ms);
+  // Returns whether this is a new receipt of the orderly message in progress. If so, it replaces the old one.
+  bool relock(const Receipt& receipt);
 
   // Acknowledges the delivered messages below `offset`. Returns how many more messages are now known to be finished.
   std::int64_t commit(std::int64_t offset);
@@ -43,7 +49,7 @@ class VirtualQueue {
   std::int64_t count_finished(std::int64_t offset);
   void release_from(std::int64_t offset);  // Of the delivered messages.
   void release_buffered();
-  void release_all();
+  void release_all(std::int64_t delay_ms = 0);  // The delay applies to the delivered messages.
 
   std::int64_t next_offset() const { return next_; }
   // The client has received everything below this offset.

@@ -5,6 +5,7 @@
 #include <boost/asio/post.hpp>
 #include <random>
 
+#include "base/parse_number.h"
 #include "proxy/protocol/responses.h"
 #include "rocketmq/identity.h"
 #include "wire/codes.h"
@@ -107,14 +108,40 @@ void ConsumerDriver::on_heartbeat(const std::string& client_id, const wire::Cons
   schedule();
 }
 
+void ConsumerDriver::reclaim(const wire::MessageQueue& queue, pull_via_pop::Position position,
+                             FilterContext::OnResponse done) {
+  query_broker_offset(queue, [this, queue, position, done = std::move(done)](wire::Command&& response) mutable {
+    const auto offset = parse_number<std::int64_t>(response.fields.get("offset"));
+    if (response.code == wire::response_code::kSuccess && offset)
+      consumer_.reclaim(queue, position, *offset, alarm_clock_ms());
+    done(std::move(response));
+  });
+}
+
 void ConsumerDriver::on_pull(const wire::MessageQueue& queue, wire::PullMessageRequestHeader header,
                              remoting::Reply reply) {
+  const pull_via_pop::Position position{header.queue_offset, header.commit_offset};
+  if (!consumer_.can_reclaim(queue, position, rocketmq::unix_now_ms()))
+    return serve_pull(queue, std::move(header), std::move(reply));
+  reclaim(queue, position,
+          [this, queue, header = std::move(header), reply = std::move(reply)](wire::Command&& response) mutable {
+            if (response.code != wire::response_code::kSuccess && response.code != wire::response_code::kQueryNotFound)
+              return reply.send(response.code, response.remark);
+            if (consumer_.is_closed()) return reply.send(empty_pull_response(header.queue_offset, {}));
+            serve_pull(queue, std::move(header), std::move(reply));
+          });
+}
+
+void ConsumerDriver::serve_pull(const wire::MessageQueue& queue, wire::PullMessageRequestHeader header,
+                                remoting::Reply reply) {
   pulls_.emplace(++last_pull_, std::move(reply));
   consumer_.on_pull(last_pull_, queue, std::move(header), alarm_clock_ms());
   schedule();
 }
 
 void ConsumerDriver::on_commit(const wire::MessageQueue& queue, std::int64_t offset) {
+  const pull_via_pop::Position position{offset, offset};
+  if (consumer_.can_reclaim(queue, position, rocketmq::unix_now_ms())) reclaim(queue, position, [](wire::Command&&) {});
   consumer_.on_commit(queue, offset, alarm_clock_ms());
   schedule();
 }
@@ -142,6 +169,11 @@ void ConsumerDriver::resume_delivering() {
 
 void ConsumerDriver::close() {
   consumer_.close();
+  advance();
+}
+
+void ConsumerDriver::on_disconnect() {
+  consumer_.on_disconnect();
   advance();
 }
 

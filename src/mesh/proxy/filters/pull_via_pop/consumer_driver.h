@@ -53,11 +53,15 @@ class ConsumerDriver : public std::enable_shared_from_this<ConsumerDriver> {
   bool holds_messages() const { return consumer_.holds_messages(); }
   // Whether the client has finished its messages, and has the virtual offsets by which the next proxy recognises it.
   bool can_move() { return !holds_messages() && alarm_clock_ms() >= offsets_settled_at_ms(); }
+  void on_lock(const wire::MessageQueue& queue, bool is_locked) { consumer_.on_lock(queue, is_locked); }
   void close();
+  void on_disconnect();
 
  private:
   std::int64_t committed_offset(const wire::MessageQueue& queue);
   void query_broker_offset(const wire::MessageQueue& queue, FilterContext::OnResponse on_response);
+  void reclaim(const wire::MessageQueue& queue, pull_via_pop::Position position, FilterContext::OnResponse done);
+  void serve_pull(const wire::MessageQueue& queue, wire::PullMessageRequestHeader header, remoting::Reply reply);
   void schedule();
   void advance();
   void respond(pull_via_pop::PullResponse&& response);

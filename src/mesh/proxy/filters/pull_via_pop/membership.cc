@@ -94,9 +94,19 @@ void PullViaPopFilter::on_lock(ActiveRequest& request) {
   Member* member = lock ? find_member(lock->consumer_group) : nullptr;
   if (member == nullptr || !member->is_converted()) return;
   member->locks_queues = true;
+  if (member->driver) {
+    for (const wire::MessageQueue& queue : lock->mq_set) member->driver->on_lock(queue, true);
+  }
   on_response(request, [granted = wire::LockBatchResponseBody{std::move(lock->mq_set)}](wire::Command& response) {
     if (response.code == rc::kSuccess) response.body = wire::encode_body(granted);
   });
+}
+
+void PullViaPopFilter::on_unlock(const wire::Command& request) {
+  const auto unlock = wire::decode_body<wire::UnlockBatchRequestBody>(request.body);
+  const Member* member = unlock ? find_member(unlock->consumer_group) : nullptr;
+  if (member == nullptr || !member->driver) return;
+  for (const wire::MessageQueue& queue : unlock->mq_set) member->driver->on_lock(queue, false);
 }
 
 }  // namespace gantry::proxy

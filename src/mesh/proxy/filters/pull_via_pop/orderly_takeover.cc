@@ -1,6 +1,7 @@
-// Unlocks the queues of a native orderly POP consumer when it disconnects, so that another member of a --pull-via-pop
-// group need not wait for the invisible time. Acknowledgements need no tracking: brokers ignore the release of a
-// message that is acknowledged, or that has been delivered again since.
+// Unlocks the queues of a native orderly POP consumer when it unregisters, so that another member of a --pull-via-pop
+// group need not wait for the invisible time. With --pull-via-pop-quick-takeover, a closed connection is enough.
+// Acknowledgements need no tracking: brokers ignore the release of a message that is acknowledged, or that has been
+// delivered again since.
 #include <map>
 
 #include "proxy/filters/registry.h"
@@ -17,6 +18,7 @@ class OrderlyTakeoverFilter final : public Filter, public std::enable_shared_fro
 
   FilterStatus on_request(ActiveRequest& request) override {
     const wire::Fields& fields = request.command.fields;
+    if (request.command.code == wire::request_code::kUnregisterClient) release(fields.get("consumerGroup"));
     if (request.command.code != wire::request_code::kPopMessage || fields.get("order") != "true")
       return FilterStatus::next;
     const auto group = config_.groups.find(fields.get("consumerGroup"));
@@ -33,13 +35,7 @@ class OrderlyTakeoverFilter final : public Filter, public std::enable_shared_fro
 
   void on_close() override {
     is_closed_ = true;
-    for (const auto& [key, batch] : std::exchange(batches_, {})) {
-      for (const pull_via_pop::Receipt& receipt : batch.receipts) {
-        wire::Command request = pull_via_pop::release_request(key.first, receipt);
-        if (batch.signer) wire::sign(request, *batch.signer);
-        context_.call(std::move(request), key.second.broker_name, [](wire::Command&&) {});
-      }
-    }
+    for (const std::string& group : config_.quick_takeover_groups) release(group);
   }
 
  private:
@@ -47,6 +43,17 @@ class OrderlyTakeoverFilter final : public Filter, public std::enable_shared_fro
     pull_via_pop::Signer signer;
     std::vector<pull_via_pop::Receipt> receipts;
   };
+
+  void release(std::string_view group) {
+    for (auto& [key, batch] : batches_) {
+      if (key.first != group) continue;
+      for (const pull_via_pop::Receipt& receipt : std::exchange(batch.receipts, {})) {
+        wire::Command request = pull_via_pop::release_request(key.first, receipt);
+        if (batch.signer) wire::sign(request, *batch.signer);
+        context_.call(std::move(request), key.second.broker_name, [](wire::Command&&) {}, FilterContext::Via::shared);
+      }
+    }
+  }
 
   void remember(const wire::Command& response, const std::string& group, wire::MessageQueue queue,
                 const pull_via_pop::Signer& signer) {
@@ -72,7 +79,8 @@ class OrderlyTakeoverFilter final : public Filter, public std::enable_shared_fro
 }  // namespace
 
 FilterFactory orderly_takeover_filter(const Config& config) {
-  return [&config](FilterContext context) {
+  return [&config](FilterContext context) -> std::shared_ptr<Filter> {
+    if (context.is_gateway()) return nullptr;  // messaging_server/leases.h decides when a gRPC consumer is gone.
     return std::make_shared<OrderlyTakeoverFilter>(std::move(context), config.pull_via_pop);
   };
 }

@@ -20,6 +20,7 @@ FilterStatus PullViaPopFilter::on_request(ActiveRequest& request) {
     case code::kGetMinOffset: min_offset_query_ = queue_key(request); break;
     case code::kGetMaxOffset: return on_max_offset(request);
     case code::kLockBatchMq: on_lock(request); break;
+    case code::kUnlockBatchMq: on_unlock(request.command); break;
     case code::kHeartBeat: on_heartbeat(request); break;
     case code::kUnregisterClient: on_unregister(request.command); break;
     default: break;
@@ -40,6 +41,7 @@ HandOver PullViaPopFilter::hand_over() {
 
 void PullViaPopFilter::on_close() {
   for (auto& [group, member] : members_) {
+    if (const auto driver = std::exchange(member.driver, nullptr)) driver->on_disconnect();
     leave(member);
     if (member.mode) member.mode->close();
   }

@@ -63,6 +63,7 @@ class PullViaPopFilter final : public Filter, public std::enable_shared_from_thi
   static void leave(Member& member);
   FilterStatus on_member_list(ActiveRequest& request);
   void on_lock(ActiveRequest& request);
+  void on_unlock(const wire::Command& request);
 
   // queue_requests.cc
   static bool is_java_lite_pull(const wire::Command& request);

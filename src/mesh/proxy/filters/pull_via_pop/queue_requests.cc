@@ -168,11 +168,13 @@ ConsumerDriver& PullViaPopFilter::driver_of(Member& member, pull_via_pop::Signer
   const auto user = [](const pull_via_pop::Signer& keys) {
     return keys ? std::pair(keys->access_key, keys->security_token) : std::pair<std::string, std::string>();
   };
-  if (member.driver && user(member.driver->signer()) != user(signer)) std::exchange(member.driver, nullptr)->close();
+  if (member.driver && user(member.driver->signer()) != user(signer))
+    std::exchange(member.driver, nullptr)->on_disconnect();
   if (!member.driver) {
     ConsumerDriver::Identity identity{shared(member), client_group_of(member), std::move(signer)};
     pull_via_pop::Settings settings = config_.settings;
     settings.is_orderly = config_.orderly_groups.contains(member.group);
+    settings.has_quick_takeover = config_.quick_takeover_groups.contains(member.group);
     member.driver = std::make_shared<ConsumerDriver>(environment_.io, environment_.clusters, context_,
                                                      std::move(identity), settings, member.starts);
     member.driver->use_client_id(client_id_);
