@@ -4,20 +4,13 @@
 #include <utility>
 
 #include "base/parse_number.h"
+#include "pull_via_pop/returned_retries.h"
 #include "queueing/topic_names.h"
 #include "wire/headers/pop.h"
 #include "wire/message.h"
 
 namespace gantry::pull_via_pop {
 namespace {
-
-// The topic behind a POP retry topic of either naming scheme. Other names are returned unchanged.
-std::string_view without_pop_retry_prefix(std::string_view topic, std::string_view group) {
-  for (const std::string& prefix : {wire::pop_retry_topic_v1("", group), wire::pop_retry_topic_v2("", group)}) {
-    if (topic.starts_with(prefix)) return topic.substr(prefix.size());
-  }
-  return topic;
-}
 
 template <class... Parts>
 std::uint64_t hash_of(const Parts&... parts) {
@@ -91,11 +84,7 @@ class BatchReader {
   Result<void> append_retry(wire::MessageView message, std::string& records) const {
     std::string properties(message.properties);
     wire::erase_property(properties, wire::property::kPopCk);
-    // When a redelivered message is sent back, the broker records the POP retry topic as its original topic.
-    if (const auto origin = message.property(wire::property::kRetryTopic)) {
-      auto set = wire::set_property(properties, wire::property::kRetryTopic, without_pop_retry_prefix(*origin, group_));
-      if (!set) return set;
-    }
+    correct_origin(properties, group_);
     message.properties = properties;
     message.topic = queue_.topic;
     message.queue_id = queue_.queue_id;

@@ -3,6 +3,7 @@
 #include <set>
 #include <sstream>
 
+#include "pull_via_pop/switch_status.h"
 #include "queueing/member_id.h"
 #include "queueing/mode_record.h"
 #include "queueing/topic_names.h"
@@ -202,6 +203,15 @@ class GroupSwitch {
                      "consumer {:?} is not behind a proxy with --pull-via-pop-switchable {}; add that flag to every "
                      "proxy of the group",
                      id, group_);
+    }
+    // With a port for each broker, only that broker reaches the consumer's connection.
+    std::istringstream brokers(info->properties[pull_via_pop::kSwitchBrokersProperty]);
+    for (std::string broker; std::getline(brokers, broker);) {
+      if (masters_.contains(broker)) continue;
+      co_return fail(Errc::invalid_argument,
+                     "consumer {:?} also reads from broker {:?}, where these name servers do not list the group; "
+                     "give --namesrv the name servers of all its clusters",
+                     id, broker);
     }
     std::istringstream(info->properties[queueing::kSwitchField]) >> member.record >> member.mode >> member.state;
     co_return member;

@@ -22,8 +22,10 @@ Result<std::vector<FilterFactory>> make_filters(const FilterEnvironment& environ
   if (config.pull_via_pop.has_groups()) {
     filters.push_back(orderly_takeover_filter(config));
     filters.push_back(pull_via_pop_filter(environment));
+    filters.push_back(retry_origin_filter(environment));
   }
   filters.push_back(virtual_offset_guard_filter(environment));
+  filters.push_back(pop_leftovers_filter(environment));
   filters.push_back(producer_registration_filter());
   filters.push_back(member_list_filter());
   filters.push_back(transaction_check_filter());

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "proxy/protocol/responses.h"
+#include "queueing/topic_names.h"
 #include "wire/codes.h"
 
 namespace gantry::proxy {
@@ -15,7 +16,9 @@ namespace rc = wire::response_code;
 void Router::route(ActiveRequest&& request) {
   if (OnDemandTopics* topics = context_.clusters.on_demand()) {
     const std::string_view topic = request.topic();
-    if (!topic.empty() && topics->is_pending(topic, request.command))
+    // Filters probe a broker for retry topics that rarely exist, which must not fill the cache.
+    const bool is_probe = request.is_internal && request.broker && queueing::is_retry_topic(topic);
+    if (!topic.empty() && !is_probe && topics->is_pending(topic, request.command))
       return park_until_loaded(*topics, std::move(request));
   }
   route_loaded(std::move(request));
@@ -35,7 +38,9 @@ void Router::route_loaded(ActiveRequest&& request) {
   const std::int32_t request_code = request.command.code;
   if (request.broker && request.is_barred_from(*request.broker)) [[unlikely]]
     return request.reply.fail(barred_from(*request.broker));
-  if (routing::routed_as(request_code) == routing::kSends) return route_send(std::move(request), true);
+  // A filter sends only retries, which stay on their broker whatever the routes say.
+  if (routing::routed_as(request_code) == routing::kSends && !request.is_internal)
+    return route_send(std::move(request), true);
 
   const AnsweredBy answered_by = request.kind().answered_by;
   if (answered_by == AnsweredBy::name_server) {

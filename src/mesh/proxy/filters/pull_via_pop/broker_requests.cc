@@ -1,8 +1,12 @@
 // Responds to the brokers' requests in place of a converted consumer.
+#include <fmt/ranges.h>
 #include <spdlog/spdlog.h>
 
+#include "proxy/filters/pull_via_pop/cached_brokers.h"
 #include "proxy/filters/pull_via_pop/pull_via_pop.h"
 #include "proxy/protocol/responses.h"
+#include "pull_via_pop/switch_status.h"
+#include "queueing/topic_names.h"
 #include "wire/bodies/reset_offset.h"
 #include "wire/codes.h"
 
@@ -21,6 +25,14 @@ std::map<wire::MessageQueue, std::int64_t> reset_offsets_of(const wire::Command&
       offsets[{entry.broker_name, entry.queue_id, entry.topic}] = entry.offset;
   }
   return offsets;
+}
+
+std::string subscribed_brokers(const Clusters& clusters, const wire::ConsumerData& consumer) {
+  std::set<std::string> names;
+  for (const wire::SubscriptionData& subscription : consumer.subscription_data_set) {
+    if (!queueing::is_retry_topic(subscription.topic)) names.merge(cached_brokers(clusters, subscription.topic));
+  }
+  return fmt::format("{}", fmt::join(names, "\n"));
 }
 
 }  // namespace
@@ -50,6 +62,9 @@ FilterStatus PullViaPopFilter::on_running_info(remoting::Request& request, std::
     }
     const Member* listed = find_listed(fields.get("consumerGroup"));
     if (listed != nullptr && listed->mode) info.properties[queueing::kSwitchField] = listed->mode->status();
+    if (listed != nullptr && listed->heartbeat && !port_broker_.empty())
+      info.properties[pull_via_pop::kSwitchBrokersProperty] =
+          subscribed_brokers(environment_.clusters, *listed->heartbeat);
     respond_with_body(request.reply, wire::encode_body(info));
     return FilterStatus::stop;
   }

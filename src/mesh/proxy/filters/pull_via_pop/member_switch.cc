@@ -2,8 +2,11 @@
 
 #include <spdlog/spdlog.h>
 
+#include <ranges>
+
 #include "base/parse_number.h"
 #include "proxy/discovery/topic_brokers.h"
+#include "proxy/filters/pull_via_pop/cached_brokers.h"
 #include "proxy/filters/pull_via_pop/consumer_driver.h"
 #include "proxy/protocol/responses.h"
 #include "pull_via_pop/virtual_offset.h"
@@ -34,13 +37,6 @@ std::string delivery_key(const ActiveRequest& request) {
 
 }  // namespace
 
-std::optional<std::string> only_cached_broker(const Clusters& clusters, std::string_view topic) {
-  std::optional<std::string> name;
-  const bool has_several = clusters.any_broker_of(
-      topic, [&](const Cluster&, const auto& broker) { return std::exchange(name, broker.broker_name).has_value(); });
-  return has_several ? std::nullopt : name;
-}
-
 MemberSwitch::MemberSwitch(const FilterEnvironment& environment, FilterContext context, std::string group,
                            std::optional<Conversion> conversion)
     : environment_(environment),
@@ -48,7 +44,6 @@ MemberSwitch::MemberSwitch(const FilterEnvironment& environment, FilterContext c
       group_(std::move(group)),
       conversion_(std::move(conversion)),
       follower_(conversion_ && conversion_->is_default),
-      retries_(std::make_shared<RetryReturn>(context_, group_)),
       shown_pop_(follower_.is_pop()),
       has_reading_(!conversion_),
       alarm_(environment.io, [this] { update(); }) {}
@@ -107,6 +102,7 @@ FilterStatus MemberSwitch::on_pull(ActiveRequest& request) {
   const bool has_commit = (number_in(request.command, "sysFlag") & wire::pull_flag::kCommitOffset) != 0;
   const std::int64_t committed = has_commit ? number_in(request.command, "commitOffset") : -1;
   follower_.on_pull(now_ms);
+  note_broker(request);
   const bool is_stray = !is_pop() && pull_via_pop::is_virtual(std::max(offset, committed));
   if (is_stray) on_virtual_pull(request);
   if (is_stray || phase() == SwitchPhase::releasing) {
@@ -121,12 +117,6 @@ FilterStatus MemberSwitch::on_pull(ActiveRequest& request) {
     if (has_commit && deliveries_.on_commit(queue, committed, now_ms)) commit(request, std::move(queue), committed);
     hold(request, offset);
     return FilterStatus::stop;
-  }
-  // One member has queue 0. Clients that commit in their pulls also read the group's retry topic.
-  const bool returns_retries = was_converted_ || follower_.record().mode == queueing::GroupMode::pull;
-  if (returns_retries && has_commit && number_in(request.command, "queueId") == 0) {
-    const auto broker = request.broker ? request.broker : only_cached_broker(environment_.clusters, request.topic());
-    if (broker) retries_->check(std::string(request.topic()), *broker, signer_);
   }
   if (conversion_) watch_response(request, std::move(queue), offset);
   return FilterStatus::next;
@@ -176,6 +166,28 @@ void MemberSwitch::commit(const ActiveRequest& pull, std::string queue, std::int
        });
 }
 
+// The route of the retry topic can also name the cluster of another application's group with this name.
+void MemberSwitch::note_broker(const ActiveRequest& pull) {
+  if (queueing::is_retry_topic(pull.topic())) return;
+  const auto broker = known_broker(environment_.clusters, pull);
+  if (broker && environment_.clusters.owner(*broker) != nullptr) pulled_brokers_.insert(*broker);
+}
+
+// The mode must outlast the brokers that the switch wrote it to, as when a topic moves to another cluster.
+void MemberSwitch::spread_record() {
+  const std::map<std::string, std::int64_t> stored = std::exchange(stored_records_, {});
+  const queueing::ModeRecord record = follower_.record();
+  const bool is_stored = std::ranges::count(stored | std::views::values, record.encode()) > 0;
+  if (!is_stored || record.phase != SwitchPhase::serving || record.mode == queueing::GroupMode::unset) return;
+  for (const auto& [broker, value] : stored) {
+    if (value >= record.encode() || !pulled_brokers_.contains(broker)) continue;
+    const wire::UpdateConsumerOffsetRequestHeader header{group_, queueing::retry_topic(group_), queueing::kModeQueueId,
+                                                         record.encode(), broker};
+    // The next reading repeats a write that has failed.
+    call(wire::make_request(wire::request_code::kUpdateConsumerOffset, header), broker, [](wire::Command&&) {});
+  }
+}
+
 void MemberSwitch::note_locks(const wire::Command& request) {
   const auto lock = wire::decode_body<wire::LockBatchRequestBody>(request.body);
   if (!lock) return;
@@ -200,7 +212,6 @@ void MemberSwitch::unlock() {
 // After an error, the Go client pulls once more for a queue that it has dropped and taken again since.
 void MemberSwitch::on_virtual_pull(const ActiveRequest& request) {
   if (deliveries_.contains(delivery_key(request))) return;
-  was_converted_ = true;
   follower_.evict(alarm_clock_ms());
   update();
 }
@@ -245,9 +256,12 @@ boost::asio::awaitable<void> MemberSwitch::query_brokers(std::shared_ptr<MemberS
         wire::make_request(wire::request_code::kQueryConsumerOffset, header), broker.name,
         [member = self.get(), name = broker.name](wire::Command&& response) {
           if (response.code == wire::response_code::kSuccess) {
+            member->stored_records_[name] = number_in(response, "offset");
             member->follower_.on_record(queueing::ModeRecord::decode(number_in(response, "offset")), alarm_clock_ms(),
                                         rocketmq::unix_now_ms());
-          } else if (response.code != wire::response_code::kQueryNotFound && member->log_limit_.admit()) {
+          } else if (response.code == wire::response_code::kQueryNotFound) {
+            member->stored_records_[name] = 0;
+          } else if (member->log_limit_.admit()) {
             spdlog::warn("proxy: group {}: cannot read its mode from broker {}: {:?}", member->group_, name,
                          response.remark);
           }
@@ -261,6 +275,7 @@ boost::asio::awaitable<void> MemberSwitch::query_brokers(std::shared_ptr<MemberS
 void MemberSwitch::end_reading() {
   if (--queries_ > 0) return update();
   has_reading_ = true;
+  spread_record();
   next_reading_ms_ = alarm_clock_ms() + (phase() == SwitchPhase::serving ? kServingReadMs : kSwitchingReadMs);
   std::vector<ActiveRequest> ready = std::exchange(waiting_, std::exchange(waiting_for_next_, {}));
   update();

@@ -14,15 +14,11 @@
 
 #include "net/alarm.h"
 #include "net/log_limit.h"
-#include "proxy/filters/pull_via_pop/retry_return.h"
 #include "proxy/filters/registry.h"
 #include "pull_via_pop/mode_follower.h"
 #include "wire/bodies/message_queue.h"
 
 namespace gantry::proxy {
-
-// The topic's broker, if the cached routes name only one. Go and old Java clients send no broker name.
-std::optional<std::string> only_cached_broker(const Clusters& clusters, std::string_view topic);
 
 class MemberSwitch : public std::enable_shared_from_this<MemberSwitch> {
  public:
@@ -60,6 +56,7 @@ class MemberSwitch : public std::enable_shared_from_this<MemberSwitch> {
   bool needs_reading(const ActiveRequest& request) const;
   FilterStatus on_pull(ActiveRequest& request);
   FilterStatus on_commit(ActiveRequest& request);
+  void note_broker(const ActiveRequest& pull);
   void note_locks(const wire::Command& request);
   void watch_response(ActiveRequest& request, std::string queue, std::int64_t offset);
   void hold(ActiveRequest& request, std::int64_t offset);
@@ -69,6 +66,7 @@ class MemberSwitch : public std::enable_shared_from_this<MemberSwitch> {
   void read();
   static boost::asio::awaitable<void> query_brokers(std::shared_ptr<MemberSwitch> self);
   void end_reading();
+  void spread_record();
   void update();
   void call(wire::Command request, std::optional<std::string> broker, FilterContext::OnResponse on_response,
             FilterContext::Via via = FilterContext::Via::client);
@@ -80,7 +78,8 @@ class MemberSwitch : public std::enable_shared_from_this<MemberSwitch> {
   pull_via_pop::Signer signer_;
   pull_via_pop::ModeFollower follower_;
   pull_via_pop::Deliveries deliveries_;
-  std::shared_ptr<RetryReturn> retries_;
+  std::set<std::string> pulled_brokers_;
+  std::map<std::string, std::int64_t> stored_records_;  // By broker, from the reading in flight.
 
   bool shown_pop_;  // What the client and the conversion were last told.
   queueing::SwitchPhase shown_phase_ = queueing::SwitchPhase::serving;
@@ -95,7 +94,6 @@ class MemberSwitch : public std::enable_shared_from_this<MemberSwitch> {
   std::int64_t next_reading_ms_ = 0;
   bool has_reading_ = false;
   bool is_replaying_ = false;
-  bool was_converted_ = false;
   bool is_closed_ = false;
   net::LogLimit log_limit_{std::chrono::seconds(30)};
   net::Alarm alarm_;

@@ -1,5 +1,5 @@
 // Applies --pull-via-pop. Each consumer of a listed group sees itself as the only member, so it pulls every queue.
-// Its pulls and commits go to a ConsumerDriver. Heartbeats and send-backs reach the brokers unchanged, and so do the
+// Its pulls and commits go to a ConsumerDriver. Heartbeats and send-backs pass this filter unchanged, and so do the
 // requests of broadcasting consumers and of tools that are not members. In a switchable group, a MemberSwitch decides
 // whether the consumer is converted at present.
 #pragma once

@@ -3,6 +3,7 @@
 
 #include "base/parse_number.h"
 #include "proxy/discovery/topic_brokers.h"
+#include "proxy/filters/pull_via_pop/cached_brokers.h"
 #include "proxy/filters/pull_via_pop/pull_via_pop.h"
 #include "proxy/protocol/client_version.h"
 #include "proxy/protocol/responses.h"
@@ -25,7 +26,7 @@ bool PullViaPopFilter::is_java_lite_pull(const wire::Command& request) {
 FilterStatus PullViaPopFilter::on_max_offset(ActiveRequest& request) {
   if (min_offset_query_ != queue_key(request)) return FilterStatus::next;
   min_offset_query_.clear();
-  const auto broker = request.broker ? request.broker : only_cached_broker(environment_.clusters, request.topic());
+  const auto broker = known_broker(environment_.clusters, request);
   const auto queue_id = parse_number<std::int32_t>(request.command.fields.get("queueId"));
   if (!broker || !queue_id) return FilterStatus::next;
   for (const auto& [group, member] : members_) {
@@ -69,7 +70,7 @@ FilterStatus PullViaPopFilter::on_queue_request(ActiveRequest& request) {
   // After a reconnect, a consumer is recognised by its virtual offsets until it sends a heartbeat.
   if (!member->is_converted() && !pull_via_pop::is_virtual(offset_of(request.command)))
     return on_plain_request(*member, request);
-  if (!request.broker) request.broker = only_cached_broker(environment_.clusters, request.topic());
+  if (!request.broker) request.broker = known_broker(environment_.clusters, request);
   ActiveRequest taken = context_.take(request);
   if (taken.broker) {
     serve(*member, taken);

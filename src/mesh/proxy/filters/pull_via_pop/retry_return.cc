@@ -7,34 +7,83 @@
 #include "base/parse_number.h"
 #include "proxy/filters/pull_via_pop/consumer_driver.h"
 #include "pull_via_pop/returned_retries.h"
-#include "queueing/topic_names.h"
+#include "queueing/member_id.h"
 #include "wire/codes.h"
 #include "wire/headers/offset.h"
 #include "wire/pop_receipt.h"
 
 namespace gantry::proxy {
+namespace {
 
-void RetryReturn::check(const std::string& topic, const std::string& broker, const pull_via_pop::Signer& signer) {
-  constexpr std::int64_t kShortestIntervalMs = 1'000, kLongestIntervalMs = 15'000;
-  if (queueing::is_retry_topic(topic) || sources_.size() >= pull_via_pop::Consumer::kQueuesMax) return;
-  signer_ = signer;
+constexpr std::int64_t kLeftoverCheckMs = 10'000;
+constexpr std::int64_t kDeniedLeftoverCheckMs = 600'000;  // Brokers log each denial.
+constexpr std::chrono::seconds kUnreadTime{10};
+
+}  // namespace
+
+void RetryReturn::check(const ActiveRequest& request, const std::string& broker) {
+  const std::string topic(request.topic());
   const std::int64_t now_ms = alarm_clock_ms();
   for (const std::string& name : {wire::pop_retry_topic_v1(topic, group_), wire::pop_retry_topic_v2(topic, group_)}) {
-    Entry& entry = *sources_.try_emplace({broker, 0, name}, Source{topic}).first;
+    const wire::MessageQueue queue{broker, 0, name};
+    if (sources_.size() >= pull_via_pop::Consumer::kQueuesMax && !sources_.contains(queue)) return;
+    Entry& entry = *sources_.try_emplace(queue, Source{topic}).first;
     Source& source = entry.second;
     if (source.is_busy || now_ms < source.next_check_ms) continue;
+    source.next_check_ms = now_ms + kLeftoverCheckMs;
+    // With --acl, the filter chain signs. Brokers that check signatures deny a request that the proxy has no key for.
+    signer_ = environment_.config.pull_via_pop.users.authenticate(request.command).value_or(std::nullopt);
     source.is_busy = true;
-    source.interval_ms = std::clamp(2 * source.interval_ms, kShortestIntervalMs, kLongestIntervalMs);
-    source.next_check_ms = now_ms + source.interval_ms;
-    // POP commits an offset whenever it reads the topic. Without one, the broker responds with 0 if there are messages.
-    const wire::QueryConsumerOffsetRequestHeader header{group_, name, 0, std::nullopt, broker};
-    call(entry, wire::make_request(wire::request_code::kQueryConsumerOffset, header),
-         [this, &entry](wire::Command&& response) {
-           const auto offset = parse_number<std::int64_t>(response.fields.get("offset"));
-           if (response.code == wire::response_code::kSuccess && offset) return pull(entry, *offset);
-           end(entry, response);
-         });
+    query_committed(entry, [this, &entry](std::int64_t offset) { check_backlog(entry, offset); });
   }
+}
+
+// A broker commits an offset when it creates the topic. Without one, a topic of this name belongs to another group.
+void RetryReturn::query_committed(Entry& entry, OnOffset on_offset) {
+  const wire::QueryConsumerOffsetRequestHeader header{group_, entry.first.topic, 0, false, entry.first.broker_name};
+  query(entry, wire::make_request(wire::request_code::kQueryConsumerOffset, header), std::move(on_offset));
+}
+
+void RetryReturn::query(Entry& entry, wire::Command request, OnOffset on_offset) {
+  call(entry, std::move(request), [this, &entry, on_offset = std::move(on_offset)](wire::Command&& response) mutable {
+    const auto offset = parse_number<std::int64_t>(response.fields.get("offset"));
+    if (response.code == wire::response_code::kSuccess && offset) return on_offset(*offset);
+    end(entry, response);
+  });
+}
+
+void RetryReturn::check_backlog(Entry& entry, std::int64_t offset) {
+  const wire::GetMaxOffsetRequestHeader header{entry.first.topic, 0, true, entry.first.broker_name};
+  query(entry, wire::make_request(wire::request_code::kGetMaxOffset, header), [this, &entry, offset](std::int64_t max) {
+    entry.second.is_busy = entry.second.has_messages = max > offset;
+    if (!entry.second.has_messages) return;
+    environment_.scope.after(kUnreadTime, [weak = weak_from_this(), &entry, offset] {
+      if (const auto self = weak.lock()) self->check_unread(entry, offset);
+    });
+  });
+}
+
+void RetryReturn::check_unread(Entry& entry, std::int64_t offset) {
+  query_committed(entry, [this, &entry, offset](std::int64_t current) {
+    if (current == offset) return check_members(entry, offset);
+    entry.second.is_busy = false;
+  });
+}
+
+void RetryReturn::check_members(Entry& entry, std::int64_t offset) {
+  if (!reads_retries_)
+    return give_up(entry, "its consumers read no retry topic, so convert the group until they are consumed");
+  // Apache's broker would dead-letter them.
+  if (locks_queues_)
+    return give_up(entry, "its consumers are orderly, so run a concurrent one until they are consumed");
+  wire::Command request = wire::make_request(wire::request_code::kGetConsumerListByGroup);
+  request.fields.add("consumerGroup", group_);
+  call(entry, std::move(request), [this, &entry, offset](wire::Command&& response) {
+    const auto members = wire::decode_body<wire::GetConsumerListByGroupResponseBody>(response.body);
+    if (!members) return end(entry, response);
+    if (std::ranges::none_of(members->consumer_id_list, queueing::is_proxy_member)) return pull(entry, offset);
+    entry.second.is_busy = false;
+  });
 }
 
 void RetryReturn::pull(Entry& entry, std::int64_t offset) {
@@ -52,8 +101,7 @@ void RetryReturn::pull(Entry& entry, std::int64_t offset) {
          const std::int64_t next = parse_number<std::int64_t>(response.fields.get("nextBeginOffset")).value_or(0);
          if (next <= offset) return end(entry, response);
          auto messages = pull_via_pop::returned_retries(response.body, group_, entry.second.origin);
-         if (!messages)
-           return end(entry, wire::make_response({}, wire::response_code::kSystemError, messages.error().message));
+         if (!messages) return give_up(entry, messages.error().message);
          if (!messages->empty()) {
            spdlog::info("proxy: group {}: returning {} messages from {} to its retry topic", group_, messages->size(),
                         entry.first.topic);
@@ -85,9 +133,15 @@ void RetryReturn::end(Entry& entry, const wire::Command& response) {
                                    status::kQueryNotFound, status::kTopicNotExist}) {
     if (response.code == usual) return;
   }
+  if (response.code == status::kNoPermission) entry.second.next_check_ms = alarm_clock_ms() + kDeniedLeftoverCheckMs;
+  if (entry.second.has_messages) give_up(entry, response.remark);
+}
+
+void RetryReturn::give_up(Entry& entry, std::string_view reason) {
+  entry.second.is_busy = false;
   if (context_.is_open() && log_limit_.admit()) {
     spdlog::warn("proxy: group {}: cannot return the messages of {}: {:?}; see gantry doctor --pull-via-pop {}", group_,
-                 entry.first.topic, response.remark, group_);
+                 entry.first.topic, reason, group_);
   }
 }
 

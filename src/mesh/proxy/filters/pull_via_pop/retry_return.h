@@ -1,16 +1,19 @@
 // Moves the messages of a group's POP retry topics to its ordinary retry topic, once the group pulls again. Brokers keep
 // messages there that POP delivered and nobody acknowledged, and only POP reads them.
+//
+// They stay if the group still uses POP: if it has gRPC members, or if its offset in that topic moves within 10 s.
 #pragma once
 
 #include <cstdint>
 #include <deque>
+#include <functional>
 #include <map>
 #include <memory>
 #include <string>
 #include <utility>
 
 #include "net/log_limit.h"
-#include "proxy/filters/filter.h"
+#include "proxy/filters/registry.h"
 #include "pull_via_pop/users.h"
 #include "wire/bodies/message_queue.h"
 
@@ -18,28 +21,42 @@ namespace gantry::proxy {
 
 class RetryReturn : public std::enable_shared_from_this<RetryReturn> {
  public:
-  RetryReturn(FilterContext context, std::string group) : context_(std::move(context)), group_(std::move(group)) {}
+  RetryReturn(const FilterEnvironment& environment, FilterContext context, std::string group)
+      : environment_(environment), context_(std::move(context)), group_(std::move(group)) {}
 
-  // Empties the POP retry topics of `topic` on the broker, unless that was done recently. A message can arrive there
+  void on_retry_subscription() { reads_retries_ = true; }
+  void on_lock() { locks_queues_ = true; }
+  // Empties the POP retry topics of the pull's topic, unless that was done recently. A message can arrive there
   // until its invisible time has ended, so keep calling it. Only one consumer of the group may do so.
-  void check(const std::string& topic, const std::string& broker, const pull_via_pop::Signer& signer);
+  void check(const ActiveRequest& request, const std::string& broker);
 
  private:
   struct Source {
     std::string origin;  // The topic that the messages were sent to.
-    std::int64_t next_check_ms = 0, interval_ms = 0;
+    std::int64_t next_check_ms = 0;
+    bool has_messages = false;
     bool is_busy = false;
   };
   using Entry = std::pair<const wire::MessageQueue, Source>;
 
+  using OnOffset = std::move_only_function<void(std::int64_t)>;
+
+  void query_committed(Entry& entry, OnOffset on_offset);
+  void query(Entry& entry, wire::Command request, OnOffset on_offset);
+  void check_backlog(Entry& entry, std::int64_t offset);
+  void check_unread(Entry& entry, std::int64_t offset);
+  void check_members(Entry& entry, std::int64_t offset);
   void pull(Entry& entry, std::int64_t offset);
   void send(Entry& entry, std::deque<wire::Command> messages, std::int64_t next_offset);
   void end(Entry& entry, const wire::Command& response);
+  void give_up(Entry& entry, std::string_view reason);
   void call(Entry& entry, wire::Command request, FilterContext::OnResponse on_response);
 
+  const FilterEnvironment environment_;
   const FilterContext context_;
   const std::string group_;
   pull_via_pop::Signer signer_;
+  bool reads_retries_ = false, locks_queues_ = false;
   std::map<wire::MessageQueue, Source> sources_;  // By the retry topic's queue. Entries are never removed.
   net::LogLimit log_limit_{std::chrono::minutes(1)};
 };
