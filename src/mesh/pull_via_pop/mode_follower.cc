@@ -31,6 +31,7 @@ void ModeFollower::evict(std::int64_t now_ms) {
 }
 
 bool ModeFollower::advance(std::int64_t now_ms) {
+  if (held_ms_ && now_ms - *held_ms_ >= queueing::kSwitchLeaseMs) held_ms_.reset();
   if (!evicted_ms_) return true;
   const bool is_released = has_released(now_ms);
   if (!is_released && now_ms - *evicted_ms_ < kEvictionMaxMs) return true;
@@ -40,7 +41,7 @@ bool ModeFollower::advance(std::int64_t now_ms) {
 
 SwitchPhase ModeFollower::phase() const {
   if (evicted_ms_) return SwitchPhase::releasing;
-  return is_undone_ ? SwitchPhase::serving : record_.phase;
+  return held_ms_ && group_phase() == SwitchPhase::serving ? SwitchPhase::draining : group_phase();
 }
 
 void Deliveries::on_pull(const std::string& queue, std::int64_t offset, std::optional<std::int64_t> commit,
@@ -68,10 +69,15 @@ void Deliveries::on_commit_failed(const std::string& queue) {
   if (const auto found = queues_.find(queue); found != queues_.end()) found->second.committed = -1;
 }
 
-bool Deliveries::is_drained(std::int64_t now_ms) const {
-  return std::ranges::all_of(queues_ | std::views::values, [&](const Queue& queue) {
-    return queue.committed >= queue.delivered || now_ms - queue.active_ms >= kAssignedMs;
-  });
+std::int64_t Deliveries::uncommitted(std::int64_t now_ms) const {
+  constexpr std::int64_t kCountMax = std::int64_t{1}
+                                     << 48;  // Clients choose the offsets, and the sum must not overflow.
+  std::int64_t sum = 0;
+  for (const Queue& queue : queues_ | std::views::values) {
+    if (queue.committed >= queue.delivered || now_ms - queue.active_ms >= kAssignedMs) continue;
+    sum += std::clamp<std::int64_t>(queue.delivered - std::max<std::int64_t>(queue.committed, 0), 1, kCountMax);
+  }
+  return sum;
 }
 
 }  // namespace gantry::pull_via_pop

@@ -30,24 +30,28 @@ class ModeFollower {
     active_ms_ = now_ms;
     has_pulled_ = true;
   }
+  // Makes this consumer drain while the rest of the group is served. It lasts as long as a record that is not renewed.
+  void hold(bool is_held, std::int64_t now_ms) { held_ms_ = is_held ? std::optional(now_ms) : std::nullopt; }
   void evict(std::int64_t now_ms);
-  // Ends an eviction when it is due. Returns false if the client has kept its queues all the while.
+  // Ends a hold or an eviction when it is due. Returns false if the client has kept its queues all the while.
   bool advance(std::int64_t now_ms);
 
   const queueing::ModeRecord& record() const { return record_; }
   bool is_pop() const { return is_pop_; }
   queueing::SwitchPhase phase() const;
-  // Whether the phase is that of the record.
-  bool follows_record() const { return phase() == record_.phase && !evicted_ms_; }
+  // Whether the phase is that of the record, apart from a hold.
+  bool follows_record() const { return group_phase() == record_.phase && !evicted_ms_; }
   bool has_released(std::int64_t now_ms) const {
     return phase() == queueing::SwitchPhase::releasing && now_ms - active_ms_ >= kQuietMs;
   }
 
  private:
+  queueing::SwitchPhase group_phase() const { return is_undone_ ? queueing::SwitchPhase::serving : record_.phase; }
+
   queueing::ModeRecord record_;
   std::int64_t changed_ms_ = 0;  // Of the record.
   std::int64_t active_ms_ = 0;   // The last pull, or the start of the release if that is later.
-  std::optional<std::int64_t> evicted_ms_;
+  std::optional<std::int64_t> evicted_ms_, held_ms_;
   bool is_pop_;
   bool has_pulled_ = false;
   bool is_undone_ = false;
@@ -70,7 +74,8 @@ class Deliveries {
   void clear() { queues_.clear(); }
 
   bool contains(const std::string& queue) const { return queues_.contains(queue); }
-  bool is_drained(std::int64_t now_ms) const;
+  std::int64_t uncommitted(std::int64_t now_ms) const;
+  bool is_drained(std::int64_t now_ms) const { return uncommitted(now_ms) == 0; }
 
  private:
   struct Queue {

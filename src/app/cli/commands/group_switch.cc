@@ -33,7 +33,9 @@ void declare_group_switch(CLI::App& group, Invocation& invocation) {
   command.add_option("--to", options->to, "how the proxies serve the group")
       ->required()
       ->check(CLI::IsMember({"pop", "pull"}));
-  add_duration(command, "--timeout", options->timeout, "time for the consumers to finish their messages (default: 2m)");
+  add_duration(command, "--timeout", options->timeout,
+               "time for the consumers to finish their messages (default: 2m without progress)")
+      ->each([options](const std::string&) { options->extends_timeout = false; });
 }
 
 }  // namespace gantry::cli

@@ -3,6 +3,7 @@
 #include <set>
 #include <sstream>
 
+#include "base/parse_number.h"
 #include "pull_via_pop/switch_status.h"
 #include "queueing/member_id.h"
 #include "queueing/mode_record.h"
@@ -38,10 +39,13 @@ class GroupSwitch {
       if (auto safe = co_await check_pop_mode(); !safe) co_return std::unexpected(safe.error());
       if (const auto left = co_await leave_old_mode(); !left) {
         const bool is_undone = (co_await write(record_.mode, SwitchPhase::serving)).has_value();
+        held_.clear();
+        (void)co_await survey();  // Tells the proxies.
         co_return fail(left.error().code, "{}. The group keeps its mode{}", left.error().message,
                        is_undone ? "" : ", and continues within 10 s");
       }
     }
+    held_.clear();
     auto done = co_await enter(target, SwitchPhase::serving, kSettleTime);
     if (!done)
       co_return fail(done.error().code, "{}. Run the command again to finish the switch", done.error().message);
@@ -54,11 +58,15 @@ class GroupSwitch {
   using SwitchPhase = queueing::SwitchPhase;
 
   static constexpr std::chrono::milliseconds kPoll{100}, kRenewal{1'000}, kStatusTimeout{2'000}, kSettleTime{20'000};
+  static constexpr std::chrono::seconds kGroupPause{4};   // The longest time for which the whole group drains.
+  static constexpr std::chrono::seconds kGroupResume{2};  // The shortest time for which it is then served.
+  static constexpr std::chrono::seconds kShortDrain{30};
 
   struct Member {
     std::string id;
     std::int64_t record = 0;
     std::string mode{}, state{};  // Empty if it has not responded.
+    std::optional<std::int64_t> uncommitted{};
   };
 
   // In RocksDB mode, pulls and POPs share one position. A long poll that ends after the switch would move it past messages.
@@ -79,10 +87,52 @@ class GroupSwitch {
   }
 
   Async<void> leave_old_mode() {
-    if (auto drained = co_await enter(record_.mode, SwitchPhase::draining, options_.timeout); !drained)
-      co_return drained;
+    if (auto drained = co_await drain(); !drained) co_return drained;
     if (auto empty = co_await check_retries(); !empty) co_return empty;
     co_return co_await enter(record_.mode, SwitchPhase::releasing, kSettleTime);
+  }
+
+  // The group pauses only briefly. Consumers that need longer drain by themselves, and then the group tries again.
+  Async<void> drain() {
+    drain_deadline_ = Clock::now() + options_.timeout;
+    for (bool is_first = true;; is_first = false) {
+      Clock::duration limit = drain_deadline_ - Clock::now();
+      if (can_hold_) limit = std::min<Clock::duration>(limit, kGroupPause);
+      auto drained = co_await enter(record_.mode, SwitchPhase::draining, limit);
+      if (drained || busy_.empty() || Clock::now() >= drain_deadline_) co_return drained;
+      held_.merge(busy_);
+      if (auto told = co_await survey(); !told) co_return std::unexpected(told.error());
+      if (auto resumed = co_await write(record_.mode, SwitchPhase::serving); !resumed) co_return resumed;
+      if (auto finished = co_await await_held(is_first); !finished) co_return finished;
+    }
+  }
+
+  // In the first round, a consumer that drains soon is served again, so that it does not wait for a much slower one.
+  // Later rounds only add to the held consumers, so they come to an end.
+  Async<void> await_held(bool is_first) {
+    const auto began = Clock::now();
+    std::int64_t previous = 0;
+    for (;;) {
+      const auto members = co_await survey();
+      if (!members) co_return std::unexpected(members.error());
+      std::set<std::string> slow;
+      std::int64_t uncommitted = 0;
+      bool is_known = true;
+      for (const Member& member : *members) {
+        if (!held_.contains(member.id) || member.state == "settled") continue;
+        if (Clock::now() >= drain_deadline_)
+          co_return fail(Errc::timeout, "consumer {:?} {}", member.id, problem_of(member));
+        slow.insert(member.id);
+        uncommitted += member.uncommitted.value_or(0);
+        is_known = is_known && member.uncommitted;
+      }
+      const auto now = Clock::now();
+      if (slow.empty() && now - began >= kGroupResume) co_return Result<void>();
+      if (is_first && now - began >= kGroupPause && now - began < kShortDrain) held_ = slow;
+      if (options_.extends_timeout && is_known && uncommitted < previous) drain_deadline_ = now + options_.timeout;
+      if (is_known) previous = uncommitted;
+      co_await pause(3 * kPoll);
+    }
   }
 
   Async<void> find_masters() {
@@ -136,7 +186,8 @@ class GroupSwitch {
     co_return Result<void>();
   }
 
-  Async<void> enter(GroupMode mode, SwitchPhase phase, std::chrono::microseconds limit) {
+  Async<void> enter(GroupMode mode, SwitchPhase phase, Clock::duration limit) {
+    busy_.clear();
     const auto deadline = Clock::now() + limit;
     if (auto written = co_await write(mode, phase); !written) co_return written;
     const std::int64_t first = record_.encode();
@@ -146,7 +197,12 @@ class GroupSwitch {
       if (!members) co_return std::unexpected(members.error());
       const auto busy = std::ranges::find_if(*members, is_busy);
       if (busy == members->end()) co_return Result<void>();
-      if (Clock::now() >= deadline) co_return fail(Errc::timeout, "consumer {:?} {}", busy->id, problem_of(*busy));
+      if (Clock::now() >= deadline) {
+        for (const Member& member : *members) {
+          if (is_busy(member)) busy_.insert(member.id);
+        }
+        co_return fail(Errc::timeout, "consumer {:?} {}", busy->id, problem_of(*busy));
+      }
       co_await pause(kPoll);
       if (phase == SwitchPhase::serving || Clock::now() - written_at_ < kRenewal) continue;
       if (auto renewed = co_await write(mode, phase); !renewed) co_return renewed;
@@ -155,9 +211,11 @@ class GroupSwitch {
 
   std::string_view problem_of(const Member& member) const {
     if (member.state.empty()) return "does not respond";
-    if (queueing::ModeRecord::decode(member.record).phase != record_.phase)
+    const bool drains_alone = record_.phase == SwitchPhase::serving && held_.contains(member.id);
+    if (!drains_alone && queueing::ModeRecord::decode(member.record).phase != record_.phase)
       return "has a proxy that cannot read the group's mode; see that proxy's log";
-    if (record_.phase == SwitchPhase::draining) return "has not committed its messages in time; raise --timeout";
+    if (drains_alone || record_.phase == SwitchPhase::draining)
+      return "has not committed its messages in time; raise --timeout";
     return "keeps its queues, as it does with assign() or setClientRebalance(false); stop it for the switch";
   }
 
@@ -192,6 +250,7 @@ class GroupSwitch {
     const wire::GetConsumerRunningInfoRequestHeader header{group_, id, false};
     wire::Command request = wire::make_request(wire::request_code::kGetConsumerRunningInfo, header);
     request.fields.add(queueing::kSwitchField, "true");
+    if (held_.contains(id)) request.fields.add(pull_via_pop::kSwitchHoldField, "true");
     const auto response = co_await cluster_->call(address, std::move(request), kStatusTimeout);
     Member member{id};
     if (response && response->code == wire::response_code::kNoPermission)
@@ -204,6 +263,7 @@ class GroupSwitch {
                      "proxy of the group",
                      id, group_);
     }
+    if (!info->properties.contains(pull_via_pop::kSwitchUncommittedProperty)) can_hold_ = false;
     // With a port for each broker, only that broker reaches the consumer's connection.
     std::istringstream brokers(info->properties[pull_via_pop::kSwitchBrokersProperty]);
     for (std::string broker; std::getline(brokers, broker);) {
@@ -214,6 +274,7 @@ class GroupSwitch {
                      id, broker);
     }
     std::istringstream(info->properties[queueing::kSwitchField]) >> member.record >> member.mode >> member.state;
+    member.uncommitted = parse_number<std::uint32_t>(info->properties[pull_via_pop::kSwitchUncommittedProperty]);
     co_return member;
   }
 
@@ -262,7 +323,10 @@ class GroupSwitch {
   std::map<std::string, std::string> masters_;  // The addresses, by broker name.
   std::set<std::string> topics_;                // That the consumers subscribe to.
   queueing::ModeRecord record_;                 // The newest that this command has read or written.
-  Clock::time_point written_at_;
+  std::set<std::string> busy_;                  // The consumers that made the last phase time out.
+  std::set<std::string> held_;                  // The consumers that drain while the others are served.
+  bool can_hold_ = true;                        // No proxy is too old for that.
+  Clock::time_point written_at_, drain_deadline_;
   std::size_t consumers_ = 0;
 };
 

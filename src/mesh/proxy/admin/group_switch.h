@@ -14,8 +14,9 @@ namespace gantry::proxy {
 
 struct SwitchRequest {
   std::string group;
-  std::string to;  // "pop" or "pull".
-  std::chrono::microseconds timeout = std::chrono::minutes(2);
+  std::string to;                                               // "pop" or "pull".
+  std::chrono::microseconds timeout = std::chrono::minutes(2);  // For the consumers to finish their messages.
+  bool extends_timeout = true;  // It starts again whenever the slow consumers make progress.
 };
 
 // Returns the number of consumers. `request` must outlive the call.

@@ -61,7 +61,11 @@ FilterStatus PullViaPopFilter::on_running_info(remoting::Request& request, std::
       return FilterStatus::stop;
     }
     const Member* listed = find_listed(fields.get("consumerGroup"));
-    if (listed != nullptr && listed->mode) info.properties[queueing::kSwitchField] = listed->mode->status();
+    if (listed != nullptr && listed->mode) {
+      listed->mode->set_hold(fields.get(pull_via_pop::kSwitchHoldField) == "true");
+      info.properties[queueing::kSwitchField] = listed->mode->status();
+      info.properties[pull_via_pop::kSwitchUncommittedProperty] = std::to_string(listed->mode->uncommitted());
+    }
     if (listed != nullptr && listed->heartbeat && !port_broker_.empty())
       info.properties[pull_via_pop::kSwitchBrokersProperty] =
           subscribed_brokers(environment_.clusters, *listed->heartbeat);

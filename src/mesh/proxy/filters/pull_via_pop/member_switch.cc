@@ -216,6 +216,13 @@ void MemberSwitch::on_virtual_pull(const ActiveRequest& request) {
   update();
 }
 
+void MemberSwitch::set_hold(bool is_held) {
+  follower_.hold(is_held, alarm_clock_ms());
+  update();
+}
+
+std::int64_t MemberSwitch::uncommitted() const { return deliveries_.uncommitted(alarm_clock_ms()); }
+
 std::string MemberSwitch::status() {
   read();
   const std::int64_t now_ms = alarm_clock_ms();
