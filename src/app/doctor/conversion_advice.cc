@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 
+#include "pull_via_pop/client_profile.h"
 #include "wire/pop_receipt.h"
 
 namespace gantry::doctor {
@@ -106,6 +107,10 @@ void advise_on_consumer(const wire::ConsumerConnection& group, const wire::Conne
                         "only the Java and Go clients are tested; if it is one of those, try again");
   }
   const auto property = [&](const char* name) { return value_or_empty(report->properties, name); };
+  if (pull_via_pop::has_custom_allocation(*report)) {
+    findings.add(warning, check, "custom allocation strategy: it will see no other member of the group",
+                 "leave the group unconverted if the strategy reserves queues, as for a canary or a zone");
+  }
   const bool is_lite = !property("pullThreadNums").empty();
   if (is_lite && report->subscription_set.empty()) {
     findings.add(failed, check,

@@ -1,6 +1,6 @@
-// Decides when an empty queue is worth a POP. A long-polling POP cannot be cancelled, so a consumer with one on each
-// queue would take a message from all of them at once. It waits with NOTIFICATION instead, which takes nothing, and then
-// pops as many messages as it has room for.
+// Decides when an empty queue or topic is worth a POP. A long-polling POP cannot be cancelled, so a consumer with one on
+// each queue would take a message from all of them at once. It waits with NOTIFICATION instead, which takes nothing, and
+// then pops as many messages as it has room for.
 #pragma once
 
 #include <algorithm>
@@ -21,6 +21,7 @@ class ArrivalWatch {
   }
 
   bool is_waiting() const { return is_waiting_; }
+  bool may_have_messages() const { return may_have_messages_; }
   bool should_pop(std::int64_t now_ms) const { return may_have_messages_ || now_ms - popped_ms_ >= kQuietMs; }
   // Whether the queue has shown neither a message nor a failure for kQuietMs.
   bool is_quiet(std::int64_t now_ms) const { return now_ms - eventful_ms_ >= kQuietMs; }
@@ -32,6 +33,7 @@ class ArrivalWatch {
     began_ms_ = now_ms;
     next_wait_ms_ = now_ms + wait_ms * 2 / 3;  // In case the broker fails, or does not wait.
   }
+  void on_backlog() { may_have_messages_ = true; }
   void on_nothing() { is_waiting_ = false; }
   void on_arrival() {
     is_waiting_ = false;

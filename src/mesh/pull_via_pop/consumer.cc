@@ -213,7 +213,7 @@ bool Consumer::expire_if_idle(Queues::value_type& entry, std::int64_t now_ms) {
     queue.is_recovering = true;
     start_pop(entry, 1, false, now_ms);
   }
-  return queue.popping == 0 && !queue.watch.is_waiting();
+  return !queue.has_request();
 }
 
 // An application that calls pull() itself does not prefetch, so it needs no window.

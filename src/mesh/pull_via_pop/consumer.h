@@ -46,13 +46,14 @@ struct GateRequest {
 
 struct Actions {
   std::vector<PullResponse> responses;
-  std::vector<PopRequest> pops;              // Each needs one call of on_pop_response().
-  std::vector<PopRequest> notifications;     // Each needs one call of on_notification_response().
-  std::vector<LeaseRequest> lease_requests;  // Each needs one call of on_lease_response().
-  std::vector<GateRequest> gate_requests;    // Each needs one call of on_gate_response().
-  std::vector<std::string> warnings;         // For the log. Each comes once per group.
-  bool request_report = false;               // Needs one call of on_report().
-  std::int64_t wake_at_ms = kNever;          // When to call advance() if nothing else happens.
+  std::vector<PopRequest> pops;                          // Each needs one call of on_pop_response().
+  std::vector<PopRequest> notifications;                 // Each needs one call of on_notification_response().
+  std::vector<LeaseRequest> lease_requests;              // Each needs one call of on_lease_response().
+  std::vector<GateRequest> gate_requests;                // Each needs one call of on_gate_response().
+  std::vector<std::shared_ptr<PopGate>> count_requests;  // See PopGate::take_count_request().
+  std::vector<std::string> warnings;                     // For the log. Each comes once per group.
+  bool request_report = false;                           // Needs one call of on_report().
+  std::int64_t wake_at_ms = kNever;                      // When to call advance() if nothing else happens.
 };
 
 // What a pull or a commit states about a queue, in virtual offsets.
@@ -127,11 +128,14 @@ class Consumer {
  private:
   // Apache's broker does not wake a waiting POP for a redelivery, so this also bounds a redelivery's delay.
   static constexpr std::int64_t kPollMs = 5'000;
+  static constexpr std::int64_t kPopMessagesMax = 32;  // The brokers' limit.
   // Bounds the share of its time that a handler waits for a slow commit.
   static constexpr std::int64_t kCommitChecksPerJob = 16;
 
   struct Queue {
     Queue(Leases& leases, std::int64_t offset) : messages(leases, offset) {}
+    ArrivalWatch& watch_of(bool all_queues) { return all_queues ? *topic_watch : watch; }
+    bool has_request() const { return popping > 0 || waits_for_all_queues || watch.is_waiting(); }
     void release_after(std::int64_t delay_ms) { messages.release_all(is_unlocked ? 0 : delay_ms); }
 
     VirtualQueue messages;
@@ -156,6 +160,9 @@ class Consumer {
 
     std::shared_ptr<PopGate> gate;
     ArrivalWatch watch;
+    // Shared by the topic's queues on this broker. Any of them sends the requests for all, one at a time.
+    std::shared_ptr<ArrivalWatch> topic_watch;
+    bool waits_for_all_queues = false;
 
     std::int64_t popping = 0;            // How many messages the POP in flight asks for. 0 without one.
     std::int64_t reserved_until_ms = 0;  // Until then, they count against the prefetch window.
@@ -169,10 +176,11 @@ class Consumer {
   using Queues = std::map<wire::MessageQueue, Queue>;
   enum class Reports { pending, unknown, supported, unsupported };
   struct TopicReaders {
-    std::size_t pulling = 0;  // How many of the topic's queues the client is pulling.
-    bool is_popping = false;  // A POP for all of them is in flight.
+    std::size_t pulling = 0;   // How many of the topic's queues the client is pulling.
+    bool is_complete = false;  // These are all that the broker has.
+    bool is_popping = false;   // A POP for all of them is in flight.
   };
-  using Readers = std::map<const PopGate*, TopicReaders>;  // Of brokers in RocksDB mode.
+  using Readers = std::map<const PopGate*, TopicReaders>;  // Of unordered topics.
 
   // consumer.cc
   void commit(Queue& queue, std::int64_t offset, std::int64_t now_ms);
@@ -191,18 +199,21 @@ class Consumer {
 
   // consumer_pops.cc
   PopGate& gate_of(Queues::value_type& entry, std::int64_t now_ms);
+  std::shared_ptr<ArrivalWatch> topic_watch_of(const PopGate& gate) const;
+  bool reads_all_queues(const Queue& queue, const TopicReaders& topic) const;
   void drive_gates(std::int64_t now_ms);
   std::vector<Queues::value_type*> admit(std::vector<Queues::value_type*> candidates, std::int64_t now_ms);
   Readers readers(std::int64_t now_ms) const;
   void start_pops(std::int64_t now_ms);
   bool start_pop(Queues::value_type& entry, std::int64_t count, bool of_all_queues, std::int64_t now_ms);
   bool waits_by_notification(const Queue& queue) const;
-  void wait_for_arrival(Queues::value_type& entry, std::int64_t now_ms);
+  void wait_for_arrival(Queues::value_type& entry, bool of_all_queues, std::int64_t now_ms);
   std::int64_t poll_time_ms(const Queues::value_type& entry, std::int64_t now_ms) const;
   bool uses_orderly_pop(const wire::MessageQueue& name) const;
 
   // consumer_responses.cc
   void accept(Queues::value_type& entry, PoppedBatch batch, bool of_all_queues, std::int64_t now_ms);
+  void note_empty(const Queues::value_type& entry, bool of_all_queues, std::int64_t now_ms);
   void skip_replayed(PoppedBatch& batch, std::int64_t now_ms);
   void note_outage(const Queues::value_type& entry, const wire::Command& response, std::int64_t now_ms);
 

@@ -10,10 +10,9 @@
 namespace gantry::pull_via_pop {
 namespace {
 
-constexpr std::int64_t kPopMessagesMax = 32;  // The brokers' limit.
-constexpr std::int64_t kReservationMs = 50;   // A long poll that takes longer is assumed to wait on an empty queue.
-constexpr std::int64_t kHungPopMs = 1'000;    // Any other POP that takes longer no longer keeps other brokers waiting.
-constexpr std::int64_t kGateWakeMs = 10;      // Consumers poll a closed gate, which another one may be opening.
+constexpr std::int64_t kReservationMs = 50;  // A long poll that takes longer is assumed to wait on an empty queue.
+constexpr std::int64_t kHungPopMs = 1'000;   // Any other POP that takes longer no longer keeps other brokers waiting.
+constexpr std::int64_t kGateWakeMs = 10;     // Consumers poll a closed gate, which another one may be opening.
 
 // In RocksDB mode a POP locks its whole topic, and one that finds the lock taken sleeps although messages are waiting.
 // A POP for all queues also takes those messages. A POP for one queue must instead be repeated soon.
@@ -34,9 +33,24 @@ PopGate& Consumer::gate_of(Queues::value_type& entry, std::int64_t now_ms) {
   const bool orderly = uses_orderly_pop(name);
   if (!queue.gate || queue.gate->target().is_orderly != orderly) {
     queue.gate = group_->gate(name, orderly, now_ms);
+    queue.topic_watch = topic_watch_of(*queue.gate);
     warn_of_differences(name);
   }
   return *queue.gate;
+}
+
+std::shared_ptr<ArrivalWatch> Consumer::topic_watch_of(const PopGate& gate) const {
+  for (const auto& [name, queue] : queues_) {
+    if (queue.gate.get() == &gate && queue.topic_watch) return queue.topic_watch;
+  }
+  return std::make_shared<ArrivalWatch>();
+}
+
+// One request serves all queues of a topic, if the client pulls them all. Except in RocksDB mode, a queue with a backlog
+// also has POPs of its own, which run in parallel.
+bool Consumer::reads_all_queues(const Queue& queue, const TopicReaders& topic) const {
+  const bool is_idle = waits_by_notification(queue) && !queue.watch.may_have_messages();
+  return topic.is_complete && (is_idle || queue.gate->is_rocksdb());
 }
 
 void Consumer::drive_gates(std::int64_t now_ms) {
@@ -65,12 +79,13 @@ std::vector<Consumer::Queues::value_type*> Consumer::admit(std::vector<Queues::v
 Consumer::Readers Consumer::readers(std::int64_t now_ms) const {
   Readers all;
   for (const auto& [name, queue] : queues_) {
-    if (!queue.gate || !queue.gate->is_rocksdb() || queue.gate->target().is_orderly) continue;
+    if (!queue.gate || queue.gate->target().is_orderly) continue;
     TopicReaders& topic = all[queue.gate.get()];
     if (is_long_poll(queue.last_pull) && (queue.waiting_pull || now_ms - queue.responded_ms < kPullingMs))
       ++topic.pulling;
     if (queue.pops_all_queues) topic.is_popping = true;
   }
+  for (auto& [gate, topic] : all) topic.is_complete = topic.pulling > 0 && gate->is_open_for_all(topic.pulling);
   return all;
 }
 
@@ -80,17 +95,20 @@ bool Consumer::waits_by_notification(const Queue& queue) const {
          !queue.gate->is_rocksdb();
 }
 
-void Consumer::wait_for_arrival(Queues::value_type& entry, std::int64_t now_ms) {
+void Consumer::wait_for_arrival(Queues::value_type& entry, bool of_all_queues, std::int64_t now_ms) {
   auto& [name, queue] = entry;
-  if (now_ms < queue.watch.next_wait_ms()) return wake_at(queue.watch.next_wait_ms());
+  ArrivalWatch& watch = queue.watch_of(of_all_queues);
+  if (now_ms < watch.next_wait_ms()) return wake_at(watch.next_wait_ms());
+  if (!uses_orderly_pop(name) && queue.gate->take_count_request(now_ms)) actions_.count_requests.push_back(queue.gate);
+  queue.waits_for_all_queues = of_all_queues;
   wire::NotificationRequestHeader header;
   header.consumer_group = group_->name();
   header.topic = name.topic;
-  header.queue_id = name.queue_id;
+  header.queue_id = of_all_queues ? -1 : name.queue_id;
   header.broker_name = name.broker_name;
   header.poll_time_ms = ArrivalWatch::wait_ms(queues_.size());
   header.order = uses_orderly_pop(name);
-  queue.watch.on_wait(header.poll_time_ms, now_ms);
+  watch.on_wait(header.poll_time_ms, now_ms);
   actions_.notifications.push_back({name, wire::make_request(wire::request_code::kNotification, header)});
 }
 
@@ -104,7 +122,7 @@ void Consumer::start_pops(std::int64_t now_ms) {
   for (auto& entry : queues_) {
     const Queue& queue = entry.second;
     if (queue.is_stalled) return;
-    if (queue.popping == 0 && !queue.watch.is_waiting() && queue.waiting_pull) candidates.push_back(&entry);
+    if (!queue.has_request() && queue.waiting_pull) candidates.push_back(&entry);
     if (queue.popping > 0 && now_ms < queue.reserved_until_ms) reserved += queue.popping;
   }
   if (candidates.empty() || std::ssize(leases_) >= kLeasesMax) return;
@@ -120,15 +138,17 @@ void Consumer::start_pops(std::int64_t now_ms) {
     const Queue& queue = entry->second;
     if (queue.gate->target().is_orderly && queue.messages.holds_last_message()) continue;
     if (waits_for_holder(entry->second, now_ms)) continue;
-    if (waits_by_notification(queue) && !queue.watch.should_pop(now_ms)) {
+    TopicReaders& topic = topics[queue.gate.get()];
+    const bool of_all_queues = reads_all_queues(queue, topic);
+    if (topic.is_popping && (of_all_queues || queue.gate->is_rocksdb())) continue;
+    const ArrivalWatch& watch = entry->second.watch_of(of_all_queues);
+    if (watch.is_waiting()) continue;
+    if (waits_by_notification(queue) && !watch.should_pop(now_ms)) {
       // A full consumer does not wait, because it would take the wake-up from one that has room.
-      if (room > 0) wait_for_arrival(*entry, now_ms);
+      if (room > 0) wait_for_arrival(*entry, of_all_queues, now_ms);
       continue;
     }
-    const auto topic = topics.find(queue.gate.get());
-    if (topic != topics.end() && topic->second.is_popping) continue;
-    const bool of_all_queues = topic != topics.end() && queue.gate->is_open_for_all(topic->second.pulling);
-    const auto shares = static_cast<std::int64_t>(of_all_queues ? topic->second.pulling : 1);
+    const auto shares = static_cast<std::int64_t>(of_all_queues ? topic.pulling : 1);
     const std::int64_t wanted = std::max<std::int64_t>(queue.last_pull.max_messages, 1) * shares;
     std::int64_t count = std::min({queue.has_backlog ? wanted : share * shares, wanted, room - reserved});
     if (pulls_on_demand()) {
@@ -140,7 +160,7 @@ void Consumer::start_pops(std::int64_t now_ms) {
       continue;
     }
     if (!start_pop(*entry, count, of_all_queues, now_ms)) request_report(now_ms);
-    if (queue.pops_all_queues) topic->second.is_popping = true;
+    if (queue.pops_all_queues) topic.is_popping = true;
     if (now_ms < queue.reserved_until_ms) reserved += queue.popping;
   }
   if (room <= 0 && !pulls_on_demand() && !profile_.is_orderly && commits_hide_progress(now_ms)) request_report(now_ms);

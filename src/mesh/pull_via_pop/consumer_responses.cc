@@ -22,13 +22,20 @@ void Consumer::on_pop_response(const wire::MessageQueue& name, const wire::Comma
   Queue& queue = queues_.at(name);
   const bool is_empty = response.code == status::kPollingTimeout || response.code == status::kPullNotFound;
   const bool of_all_queues = std::exchange(queue.pops_all_queues, false);
+  ArrivalWatch& watch = queue.watch_of(of_all_queues);
   queue.popping = 0;
   queue.pop_failed = !is_empty && response.code != status::kSuccess;
-  queue.has_backlog = !is_empty && parse_number<std::int64_t>(response.fields.get("restNum")) > 0;
+  const std::int64_t rest = is_empty ? 0 : parse_number<std::int64_t>(response.fields.get("restNum")).value_or(0);
+  queue.has_backlog = rest > 0;
+  if (of_all_queues && rest > kPopMessagesMax) {
+    for (auto& [other, sibling] : queues_) {
+      if (sibling.gate == queue.gate) sibling.watch.on_backlog();
+    }
+  }
   if (is_empty) {
-    queue.watch.on_empty_pop(now_ms);
+    watch.on_empty_pop(now_ms);
   } else {
-    queue.watch.on_pop(queue.has_backlog || queue.pop_failed, now_ms);
+    watch.on_pop(queue.has_backlog || queue.pop_failed, now_ms);
   }
   note_outage(*queues_.find(name), response, now_ms);
   if (queue.pop_failed) return fail_pull(queue, response.code, pop_error(name, response), now_ms);
@@ -41,7 +48,7 @@ void Consumer::on_pop_response(const wire::MessageQueue& name, const wire::Comma
   if (is_empty) {
     // A POP that does not wait is also empty when it finds the queue locked by another one.
     const bool has_waited = !waits_by_notification(queue);
-    if (has_waited || queue.watch.is_quiet(now_ms)) group_->history().on_empty(name, now_ms);
+    if (has_waited || watch.is_quiet(now_ms)) note_empty(*queues_.find(name), of_all_queues, now_ms);
     if (has_waited) queue.respond_by_ms = now_ms;
     return;
   }
@@ -52,11 +59,19 @@ void Consumer::on_pop_response(const wire::MessageQueue& name, const wire::Comma
 
 void Consumer::on_notification_response(const wire::MessageQueue& name, const wire::Command& response,
                                         std::int64_t now_ms) {
-  ArrivalWatch& watch = queues_.at(name).watch;
+  Queue& queue = queues_.at(name);
+  ArrivalWatch& watch = queue.watch_of(std::exchange(queue.waits_for_all_queues, false));
   note_outage(*queues_.find(name), response, now_ms);
   if (response.code != status::kSuccess) return watch.on_wait_failed();
   if (response.fields.get("hasMsg") == "true") return watch.on_arrival();
   watch.on_nothing();
+}
+
+void Consumer::note_empty(const Queues::value_type& entry, bool of_all_queues, std::int64_t now_ms) {
+  if (!of_all_queues) return group_->history().on_empty(entry.first, now_ms);
+  for (const auto& [name, queue] : queues_) {
+    if (queue.gate == entry.second.gate) group_->history().on_empty(name, now_ms);
+  }
 }
 
 void Consumer::note_outage(const Queues::value_type& entry, const wire::Command& response, std::int64_t now_ms) {

@@ -55,6 +55,13 @@ bool PopGate::is_open_for_all(std::size_t count) const {
   return count == queue_count_ && queues_.size() >= count && !has_work();
 }
 
+bool PopGate::take_count_request(std::int64_t now_ms) {
+  constexpr std::int64_t kCountIntervalMs = 10'000;
+  if (now_ms < next_count_ms_) return false;
+  next_count_ms_ = now_ms + kCountIntervalMs;
+  return true;
+}
+
 void PopGate::reset(std::int32_t queue_id, std::int64_t offset, std::int64_t now_ms) {
   if (resets_by_itself_) return;
   Queue& queue = queues_[queue_id];

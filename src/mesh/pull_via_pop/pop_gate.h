@@ -49,6 +49,9 @@ class PopGate {
   void recheck();
   // From the topic's route. A master's settings do not always show that it has slaves.
   void on_slaves_seen() { has_replicas_ = true; }
+  // True every 10 s. The caller then looks up how many queues the topic has on the broker.
+  bool take_count_request(std::int64_t now_ms);
+  void on_queue_count(std::size_t count) { queue_count_ = count; }
 
   const Target& target() const { return target_; }
   bool has_work() const;
@@ -91,7 +94,7 @@ class PopGate {
   std::size_t queue_count_ = 0;               // 0 if unknown.
   std::optional<std::int32_t> request_code_;  // Of the request in flight.
   std::int32_t request_queue_ = 0;
-  std::int64_t next_request_ms_ = 0, next_stats_ms_ = 0, opens_at_ms_ = 0;
+  std::int64_t next_request_ms_ = 0, next_stats_ms_ = 0, next_count_ms_ = 0, opens_at_ms_ = 0;
 };
 
 }  // namespace gantry::pull_via_pop

@@ -8,6 +8,7 @@
 #include "base/parse_number.h"
 #include "proxy/protocol/responses.h"
 #include "rocketmq/identity.h"
+#include "rocketmq/route.h"
 #include "wire/codes.h"
 #include "wire/headers/offset.h"
 
@@ -215,12 +216,23 @@ void ConsumerDriver::advance() {
            consumer_.on_gate_response(*gate, response, alarm_clock_ms());
          });
   }
+  for (const auto& gate : actions.count_requests) count_queues(gate);
   for (const std::string& warning : actions.warnings)
     spdlog::warn("proxy: group {}: {:?}", identity_.group->name(), warning);
   if (actions.request_report) report_deadline_ms_ = alarm_clock_ms() + kStatusReportTimeout.count();
   actions.wake_at_ms = std::min(actions.wake_at_ms, advance_report());
   if (actions.wake_at_ms != pull_via_pop::kNever)
     alarm_.ring_at(net::Alarm::Clock::time_point(std::chrono::milliseconds(actions.wake_at_ms)));
+}
+
+void ConsumerDriver::count_queues(const std::shared_ptr<pull_via_pop::PopGate>& gate) {
+  wire::Command request = wire::make_request(wire::request_code::kGetRouteinfoByTopic);
+  request.fields.add("topic", gate->target().topic);
+  context_.call(std::move(request), std::nullopt, [gate](wire::Command&& response) {
+    const auto route = rocketmq::decode_route(gate->target().topic, response.body);
+    const wire::QueueData* queues = route ? route->find_queues(gate->target().broker) : nullptr;
+    if (queues != nullptr) gate->on_queue_count(static_cast<std::size_t>(queues->read_queue_nums));
+  });
 }
 
 void ConsumerDriver::respond(pull_via_pop::PullResponse&& response) {

@@ -62,6 +62,7 @@ class ConsumerDriver : public std::enable_shared_from_this<ConsumerDriver> {
   void query_broker_offset(const wire::MessageQueue& queue, FilterContext::OnResponse on_response);
   void reclaim(const wire::MessageQueue& queue, pull_via_pop::Position position, FilterContext::OnResponse done);
   void serve_pull(const wire::MessageQueue& queue, wire::PullMessageRequestHeader header, remoting::Reply reply);
+  void count_queues(const std::shared_ptr<pull_via_pop::PopGate>& gate);
   void schedule();
   void advance();
   void respond(pull_via_pop::PullResponse&& response);
