@@ -1,4 +1,4 @@
-"""A TCP relay that can stall its connections, like a cut cable, or rewrite what clients send."""
+"""A TCP relay that can stall its connections, like a cut cable, close them, or rewrite what clients send."""
 
 import contextlib
 import socket
@@ -11,6 +11,7 @@ class FaultyLink:
         self.is_up = threading.Event()
         self.is_up.set()
         self._rewrite = rewrite
+        self._clients = []
         self._listener = socket.create_server(("127.0.0.1", 0))
         self.address = f"127.0.0.1:{self._listener.getsockname()[1]}"
         threading.Thread(target=self._accept, daemon=True).start()
@@ -20,12 +21,20 @@ class FaultyLink:
         self._listener.shutdown(socket.SHUT_RDWR)
         self._listener.close()
 
+    def disconnect(self):
+        """Closes the present connections. New ones are still accepted."""
+        clients, self._clients = self._clients, []
+        for client in clients:
+            with contextlib.suppress(OSError):
+                client.shutdown(socket.SHUT_RDWR)
+
     def _accept(self):
         with contextlib.suppress(OSError):
             while True:
                 threading.Thread(target=self._serve, args=(self._listener.accept()[0],), daemon=True).start()
 
     def _serve(self, client):
+        self._clients.append(client)
         with contextlib.suppress(OSError), client, socket.create_connection(tuple(self.target.split(":"))) as server:
             responses = threading.Thread(target=self._copy, args=(server, client, bytes), daemon=True)
             responses.start()

@@ -1,13 +1,20 @@
-"""Fixtures for `gantry proxy --pull-via-pop`. A test's `broker` parameter is embedded (the default) or apache."""
+"""Fixtures for `gantry proxy --pull-via-pop`. A test's `broker` parameter is one of SERVERS."""
 
 import contextlib
 import shutil
 
 import pytest
-from support import gantry, session
+from support import gantry, servers, session
 from support.workers import Group
 
 bounded = session.bounded(75)
+SERVERS = {"embedded": "embedded_server", "apache": "java_server", "newest": "newest_server"}
+
+
+@pytest.fixture(scope="module")
+def newest_server(tmp_path_factory):
+    with servers.java_running(None, tmp_path_factory.mktemp("newest"), version="5.5.1") as server:
+        yield server
 
 
 @pytest.fixture(scope="package")
@@ -33,7 +40,7 @@ def new_group(request, broker, client, tmp_path):
         pytest.skip("no Go")
 
     def create(server=None, **options):
-        server = server or request.getfixturevalue("java_server" if broker == "apache" else "embedded_server")
+        server = server or request.getfixturevalue(SERVERS[broker])
         return groups.enter_context(Group(server, tmp_path, **options))
 
     with contextlib.ExitStack() as groups:

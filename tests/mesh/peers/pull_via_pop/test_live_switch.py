@@ -1,5 +1,6 @@
 """`gantry group switch`, and rolling --pull-via-pop out and back, under running consumers."""
 
+import concurrent.futures
 import json
 import signal
 import subprocess
@@ -121,6 +122,31 @@ def test_a_switch_of_consumers_that_sign_their_requests(new_group, java_acl_serv
     (tmp_path / "users").write_text(user)
     proxies = [group.switchable_proxy("--pull-via-pop-credentials", tmp_path / "users") for _ in range(2)]
     switch_back_and_forth(group, proxies, client, user=user)
+
+
+@peers("embedded-go", brokers=("embedded", "newest"))
+def test_the_others_are_served_while_a_slow_consumer_drains(new_group, client):
+    group = new_group(queues=2)
+    proxy = group.switchable_proxy()
+    slow, healthy = (group.start(client, proxy.address, work_ms=ms, start="first") for ms in (5_000, 20))
+    group.warm_up(2)
+    backlog = group.send(240, "backlog")  # 30 s of work for the slow one.
+
+    def done_by(process):
+        return [event for event in group.history.of("done") if event.consumer.split("/")[0] == str(process.pid)]
+
+    group.wait(lambda: done_by(slow), "prefetching")
+    with concurrent.futures.ThreadPoolExecutor() as pool:
+        switch = pool.submit(group.switch, "pop")
+        while not concurrent.futures.wait([switch], timeout=1).done:
+            group.send(4, f"during{len(group.sent)}")
+        assert switch.result()["mode"] == "pop"
+    group.drain()
+    drained_us = max(event.time_us for event in done_by(slow) if event.key in backlog)
+    served = [event for event in done_by(healthy) if event.key not in backlog and event.time_us < drained_us]
+    print("longest wait in ms:", max((event.time_us // 1000 - event.sent_ms for event in served), default=None))
+    assert len(served) >= 8
+    assert group.history.repeats() == 0
 
 
 def test_a_proxy_that_starts_later_follows_the_switch_and_not_its_flags(new_group, client):

@@ -5,8 +5,15 @@ import signal
 import time
 
 import pytest
-from support import wire
-from support.codes import ACK_MESSAGE, GET_MAX_OFFSET, GET_ROUTEINFO_BY_TOPIC, POLLING_TIMEOUT, POP_MESSAGE
+from support import gantry, ports, wire
+from support.codes import (
+    ACK_MESSAGE,
+    GET_MAX_OFFSET,
+    GET_ROUTEINFO_BY_TOPIC,
+    POLLING_TIMEOUT,
+    POP_MESSAGE,
+    UNREGISTER_CLIENT,
+)
 from support.faulty_link import FaultyLink
 
 from .matrix import peers
@@ -34,18 +41,71 @@ def wait_until_working(group, process):
 
 
 @peers("apache-go")
-def test_another_consumer_takes_over_after_a_kill(new_group, client):
+@pytest.mark.parametrize("end", ["stop", "quick", pytest.param("kill", marks=pytest.mark.long)])
+def test_another_consumer_takes_over(new_group, client, end):
     group = new_group(queues=1)
-    first, second = (group.proxy("--pull-via-pop-invisible=10m") for _ in range(2))
+    options = ("--pull-via-pop-quick-takeover", group.name) if end == "quick" else ()
+    first, second = (group.proxy("--pull-via-pop-invisible=10m", *options) for _ in range(2))
     group.send(50, ordered=True)
     stuck = group.start(client, first.address, mode="orderly", work_ms=600_000)
     group.wait(lambda: group.history.events, "delivery")
     for _ in range(2):
         group.start(client, second.address, mode="orderly", work_ms=5)
-    stuck.kill()
+    stuck.signal(signal.SIGTERM if end == "stop" else signal.SIGKILL)
+    # A queue that is kept for its consumer moves after 40 s.
+    group.wait(lambda: group.history.done, "takeover", 70 if end == "kill" else 35)
     group.drain()
     assert group.history.order_violations(group.sent) == []
     assert group.history.repeats() == 1
+
+
+def assert_each_ran_once_in_order(group):
+    group.drain(timeout_s=150)
+    events = sorted(group.history.events, key=lambda event: event.time_us)
+    assert [(e.kind, e.key) for e in events] == [
+        (kind, key) for key in sorted(group.sent) for kind in ("start", "done")
+    ]
+
+
+@peers("apache-java", brokers=("apache", "newest", "embedded"))
+@pytest.mark.parametrize(
+    ("fault", "work_s"),
+    [("reset", 8), *(pytest.param(fault, 55, marks=pytest.mark.long) for fault in ("other_proxy", "killed_proxy"))],
+)
+def test_a_consumer_that_reconnects_keeps_its_queue(new_group, client, fault, work_s):
+    """The longer handlers outlast the lock, so the next proxy must renew it."""
+    group = new_group(queues=1)
+    link = FaultyLink()
+    proxy = proxy_behind(group, link)
+    group.send(2, ordered=True)
+    other = group.proxy()
+    group.start(client, link.address, mode="orderly", work_ms=work_s * 1000)
+    group.wait(lambda: group.history.events, "delivery")
+    if fault != "reset":
+        link.target = group.proxy("--advertise", link.address).address
+    if fault == "killed_proxy":
+        proxy.kill()
+    link.disconnect()
+    group.start("go", other.address, mode="orderly")
+    assert_each_ran_once_in_order(group)
+
+
+@pytest.mark.long
+def test_a_consumer_keeps_its_queue_when_the_broker_restarts(new_group, client, binary, tmp_path):
+    addresses = {"namesrv_port": ports.free(1), "broker_port": ports.free(1)}
+    server = gantry.Broker(binary, tmp_path / "broker", **addresses)
+    try:
+        group = new_group(server, queues=1)
+        group.send(2, ordered=True)
+        group.start(client, group.proxy().address, mode="orderly", work_ms=25_000)
+        group.wait(lambda: group.history.events, "delivery")
+        group.start(client, group.proxy().address, mode="orderly")
+        time.sleep(6)  # Orderly consumers start to pull after 3 s.
+        server.stop()
+        server = gantry.Broker(binary, tmp_path / "broker", **addresses)
+        assert_each_ran_once_in_order(group)
+    finally:
+        server.stop()
 
 
 @peers()
@@ -106,9 +166,10 @@ def test_a_failing_message_blocks_its_queue_until_it_is_dead_lettered(new_group,
 
 
 @peers("apache-raw", "embedded-raw", clients=["raw"])
-def test_a_native_orderly_pop_consumer_is_replaced_and_its_late_ack_skips_nothing(new_group):
+@pytest.mark.parametrize("end", ["unregister", "quick", "disconnect"])
+def test_a_native_orderly_pop_consumer_is_replaced_only_if_it_has_left(new_group, end):
     group = new_group(queues=1)
-    proxy = group.proxy()
+    proxy = group.proxy(*(("--pull-via-pop-quick-takeover", group.name) if end == "quick" else ()))
     group.send(4, ordered=True)
     group.wait(
         lambda: group.request(GET_MAX_OFFSET, topic=group.topic, queueId=0).fields["offset"] == "4", "stored messages"
@@ -121,7 +182,13 @@ def test_a_native_orderly_pop_consumer_is_replaced_and_its_late_ack_skips_nothin
         with wire.Connection(proxy.address) as holder:
             held = holder.call(POP_MESSAGE, pop)
             assert successor.call(POP_MESSAGE, pop | {"pollTime": "200"}).code == POLLING_TIMEOUT
-            successor.socket.sendall(wire.request(POP_MESSAGE, pop))
+            if end != "disconnect":
+                successor.socket.sendall(wire.request(POP_MESSAGE, pop))
+            if end == "unregister":
+                holder.call(UNREGISTER_CLIENT, {"clientID": "holder", "consumerGroup": group.name})
+        if end == "disconnect":
+            assert successor.call(POP_MESSAGE, pop | {"pollTime": "2000"}).code == POLLING_TIMEOUT
+            return
         disconnected = time.monotonic()
         assert successor.receive().fields["msgOffsetInfo"] == held.fields["msgOffsetInfo"] == "0 0 0,1"
         print(f"takeover: {(time.monotonic() - disconnected) * 1000:.0f} ms")

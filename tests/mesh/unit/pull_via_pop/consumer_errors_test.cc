@@ -60,5 +60,20 @@ TEST_F(ConsumerTest, WarnsOfWhatAPullConsumerLoses) {
                                                                      testing::HasSubstr("assign() the same queue")));
 }
 
+TEST(ConsumerWarnings, NameACustomAllocationStrategy) {
+  const std::pair<const char*, std::size_t> cases[] = {
+      {"", 0},
+      {"org.apache.rocketmq.client.consumer.rebalance.AllocateMessageQueueAveragely@1f", 0},
+      {"com.example.CanaryAllocation@1f", 1},
+  };
+  for (const auto& [strategy, warnings] : cases) {
+    Consumer consumer(std::make_shared<Group>("g"), "id", {});
+    wire::ConsumerRunningInfo report;
+    report.properties["allocateMessageQueueStrategy"] = strategy;
+    consumer.on_report(report, 0);
+    EXPECT_EQ(consumer.advance(0).warnings.size(), warnings) << strategy;
+  }
+}
+
 }  // namespace
 }  // namespace gantry::pull_via_pop

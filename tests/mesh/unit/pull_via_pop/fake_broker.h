@@ -48,6 +48,10 @@ class FakeBroker {
     return response;
   }
 
+  std::int64_t committed(int queue) const {
+    return std::ranges::find(queues[queue], false, &Message::acknowledged) - queues[queue].begin();
+  }
+
   bool is_drained() const {
     return std::ranges::all_of(queues,
                                [](const auto& queue) { return std::ranges::all_of(queue, &Message::acknowledged); });
@@ -59,9 +63,12 @@ class FakeBroker {
  private:
   wire::Command notification(const wire::Command& request, std::int64_t now_ms) const {
     const auto wanted = wire::decode_header<wire::NotificationRequestHeader>(request.fields).value();
-    const bool has_message = std::ranges::any_of(queues.at(wanted.queue_id), [&](const Message& message) {
+    const auto is_ready = [&](const Message& message) {
       return !message.acknowledged && now_ms >= message.visible_at_ms;
-    });
+    };
+    const auto has_ready = [&](const std::vector<Message>& queue) { return std::ranges::any_of(queue, is_ready); };
+    const bool has_message =
+        wanted.queue_id < 0 ? std::ranges::any_of(queues, has_ready) : has_ready(queues.at(wanted.queue_id));
     wire::Command response;
     response.fields.set("hasMsg", has_message ? "true" : "false");
     return response;
@@ -90,20 +97,23 @@ class FakeBroker {
     }
     header.start_offset_info = wire::encode_start_offsets(starts);
     auto of_queue = wanted;
-    of_queue.max_messages /= static_cast<std::int32_t>(starts.size());
+    const std::int32_t share = std::max(wanted.max_messages / static_cast<std::int32_t>(starts.size()), 1);
+    std::int32_t left = wanted.max_messages;
     for (const wire::PopStartOffset& start : starts) {
       of_queue.queue_id = start.queue_id;
-      pop_queue(of_queue, now_ms, header, response);
+      of_queue.max_messages = std::min(share, left);
+      left -= pop_queue(of_queue, now_ms, header, response);
     }
     if (response.body.empty()) response.code = wire::response_code::kPollingTimeout;
     wire::encode_header(header, response.fields);
     return response;
   }
 
-  void pop_queue(const wire::PopMessageRequestHeader& wanted, std::int64_t now_ms,
-                 wire::PopMessageResponseHeader& header, wire::Command& response) {
+  int pop_queue(const wire::PopMessageRequestHeader& wanted, std::int64_t now_ms,
+                wire::PopMessageResponseHeader& header, wire::Command& response) {
     auto& queue = queues.at(wanted.queue_id);
-    for (int offset = 0, count = 0; offset < std::ssize(queue) && count < wanted.max_messages; ++offset) {
+    int count = 0;
+    for (int offset = 0; offset < std::ssize(queue) && count < wanted.max_messages; ++offset) {
       Message& message = queue[offset];
       if (message.acknowledged) continue;
       if (now_ms < message.visible_at_ms && wanted.attempt_id != message.attempt) {
@@ -119,6 +129,7 @@ class FakeBroker {
       header.rest_num = std::ssize(queue) - offset - 1;
       ++count;
     }
+    return count;
   }
 
   std::int64_t receipts_ = 0;

@@ -108,5 +108,18 @@ TEST(DeliveriesTest, TracksALimitedNumberOfQueues) {
   EXPECT_FALSE(deliveries.on_commit(std::to_string(Deliveries::kQueuesMax), 1, 0));
 }
 
+TEST(ModeFollowerTest, DrainsAloneUntilItsHoldEndsOrExpires) {
+  ModeFollower follower(false);
+  follower.hold(true, 0);
+  follower.advance(queueing::kSwitchLeaseMs - 1);
+  EXPECT_EQ(follower.phase(), SwitchPhase::draining);
+  EXPECT_TRUE(follower.follows_record());
+  follower.advance(queueing::kSwitchLeaseMs);
+  EXPECT_EQ(follower.phase(), SwitchPhase::serving);
+  follower.hold(true, 20'000);
+  follower.hold(false, 20'000);
+  EXPECT_EQ(follower.phase(), SwitchPhase::serving);
+}
+
 }  // namespace
 }  // namespace gantry::pull_via_pop

@@ -24,6 +24,20 @@ TEST(Conversion, LosesNothingUnderFaultsWithTimerCommits) {
 
 TEST(Conversion, KeepsOrderUnderFaults) { simulate({.messages = 20, .orderly = true, .faults_until_ms = 40'000}, 25); }
 
+TEST(Conversion, RepeatsNoOrderedMessageWhenConnectionsAndProxiesFail) {
+  const Scenario scenario{
+      .messages = 20, .work_ms = 1'000, .first_message_ms = 30'000, .orderly = true, .resets_until_ms = 60'000};
+  simulate(scenario, 25, [](const Simulation& run) { EXPECT_EQ(run.started_ms.size(), 40u); });
+}
+
+TEST(Conversion, AnIdleConsumerWaitsOnceForAllQueues) {
+  simulate({.clients = 1, .threads = 20, .queues = 64, .messages = 3, .arrival_ms = 100'000}, 2,
+           [](const Simulation& run) {
+             EXPECT_LT(run.idle_requests, 2 * 64 + 2 * 100);  // Each queue's start, and then two a second.
+             EXPECT_EQ(run.completed_ms.size(), 192u);
+           });
+}
+
 TEST(Conversion, RepeatsNothingInHandOvers) {
   const Scenario scenarios[] = {
       {.threads = 3, .work_ms = 800, .first_message_ms = 8'000, .restarts_until_ms = 20'000},

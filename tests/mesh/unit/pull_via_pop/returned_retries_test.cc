@@ -46,5 +46,40 @@ TEST(ReturnedRetriesTest, FailsInsteadOfLeavingOutAMessage) {
   EXPECT_FALSE(returned_retries(record_with("1ST_POP_TIME=5;"), "g", std::string(1, wire::kPropertySeparator)));
 }
 
+TEST(ReturnedRetriesTest, SendsARedeliveryBackUnderItsOwnTopic) {
+  const struct {
+    std::int32_t delay_level;
+    const char *delay, *limit;
+  } cases[] = {{0, "5", "7"}, {1, "1", "7"}, {-1, "5", "0"}};
+  wire::ConsumerSendMsgBackRequestHeader send_back;
+  send_back.group = "g";
+  send_back.origin_msg_id = "id";
+  send_back.max_reconsume_times = 7;
+  for (const auto& one : cases) {
+    send_back.delay_level = one.delay_level;
+    const wire::Command send = corrected_send_back(record_with("1ST_POP_TIME=5;"), send_back).value();
+    EXPECT_EQ(send.fields.get("reconsumeTimes"), "3");
+    EXPECT_EQ(send.fields.get("maxReconsumeTimes"), one.limit);
+    const std::string_view properties = send.fields.get("properties");
+    EXPECT_EQ(wire::find_property(properties, "DELAY"), one.delay);
+    EXPECT_EQ(wire::find_property(properties, "RETRY_TOPIC"), "t");
+    EXPECT_EQ(wire::find_property(properties, "ORIGIN_MESSAGE_ID"), "id");
+  }
+  EXPECT_FALSE(corrected_send_back("damaged", send_back));
+  EXPECT_FALSE(corrected_send_back(record_with("RETRY_TOPIC=other;"), send_back));
+  send_back.group = "h";
+  EXPECT_FALSE(corrected_send_back(record_with("1ST_POP_TIME=5;"), send_back));
+}
+
+TEST(ReturnedRetriesTest, CorrectsAStoredOrigin) {
+  const std::string other = record_with("RETRY_TOPIC=other;");
+  for (const std::string name : {"%RETRY%g_t", "%RETRY%g+t"}) {
+    std::string records = record_with("1ST_POP_TIME=5;RETRY_TOPIC=" + name + ";");
+    records += other;
+    correct_origins(records, "g");
+    EXPECT_EQ(records, record_with("1ST_POP_TIME=5;RETRY_TOPIC=t;") + other);
+  }
+}
+
 }  // namespace
 }  // namespace gantry::pull_via_pop

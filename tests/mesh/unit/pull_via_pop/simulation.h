@@ -27,6 +27,7 @@ struct Scenario {
   std::int64_t arrival_ms = 0;  // When the messages become visible, all at once.
   std::int64_t faults_until_ms = 0;
   std::int64_t restarts_until_ms = 0;  // Until then, proxies hand their clients over at random times.
+  std::int64_t resets_until_ms = 0;    // Until then, connections are reset and proxies killed. The clients live on.
 };
 
 class Simulation {
@@ -42,10 +43,15 @@ class Simulation {
     publish();
     inject_faults();
     restart_proxies();
+    reset_connections();
     while (!broker_.is_drained() && now_ < 300'000 && !events_.empty()) step();
     EXPECT_TRUE(broker_.is_drained());
-    scenario_.faults_until_ms = scenario_.restarts_until_ms = 0;
+    scenario_.faults_until_ms = scenario_.restarts_until_ms = scenario_.resets_until_ms = 0;
     for (Client* client : clients_) kill(*client);
+    for (Link& link : links_) {
+      link.consumer.close();
+      advance(link);
+    }
     while (!events_.empty()) step();
     for (const Link& link : links_) EXPECT_TRUE(link.crashed || (link.consumer.is_done() && link.pulls.empty()));
   }
@@ -55,6 +61,7 @@ class Simulation {
   std::vector<std::int64_t> started_ms;
   std::size_t most_held = 0;  // Unfinished messages in one client.
   int hand_overs = 0;
+  int idle_requests = 0;  // To the broker, before the messages arrive.
 
  private:
   struct Link;
@@ -110,7 +117,9 @@ class Simulation {
       for (FakeBroker::Message& message : broker_.queues[queue]) {
         message.visible_at_ms = scenario_.arrival_ms;
         after(scenario_.arrival_ms, [this, queue] {
-          if (!waiting_[queue].empty()) waiting_[queue].extract(std::prev(waiting_[queue].end())).mapped()();
+          for (const int id : {-1, queue}) {
+            if (!waiting_[id].empty()) waiting_[id].extract(std::prev(waiting_[id].end())).mapped()();
+          }
         });
       }
     }
@@ -129,6 +138,15 @@ class Simulation {
       default: disconnect(*client); connect(*client);
     }
     after(below(2'000), [this] { inject_faults(); });
+  }
+
+  void reset_connections() {
+    if (now_ >= scenario_.resets_until_ms) return;
+    Client& client = *clients_[below(scenario_.clients)];
+    client.link->crashed = below(3) == 0;
+    if (below(3) != 0) disconnect(client);  // Otherwise the proxy does not notice.
+    connect(client);
+    after(below(4'000), [this] { reset_connections(); });
   }
 
   void restart_proxies() {
@@ -161,7 +179,7 @@ class Simulation {
     for (int queue = 0; queue < scenario_.queues; ++queue) pull(client, queue);
   }
   void disconnect(Client& client) {
-    client.link->consumer.close();
+    client.link->consumer.on_disconnect();
     advance(*client.link);
   }
   void kill(Client& client) {
@@ -187,6 +205,9 @@ class Simulation {
                       (scenario_.timer_commits ? wire::pull_flag::kLitePull : wire::pull_flag::kCommitOffset);
     cursor.pull = ++pulls_;
     client.link->pulls[cursor.pull] = queue;
+    const Position position{cursor.next, cursor.committable()};
+    if (client.link->consumer.can_reclaim(name(queue), position, now_))
+      client.link->consumer.reclaim(name(queue), position, broker_.committed(queue), now_);
     client.link->consumer.on_pull(cursor.pull, name(queue), header, now_);
     advance(*client.link);
   }
@@ -247,6 +268,7 @@ class Simulation {
       const auto header = wire::decode_header<wire::AckMessageRequestHeader>(request.fields).value();
       EXPECT_TRUE(processed_.contains({header.queue_id, header.offset})) << "acknowledged before it was processed";
     }
+    if (now_ < scenario_.arrival_ms) ++idle_requests;
     const std::int64_t poll_ms = parse_number<std::int64_t>(request.fields.get("pollTime")).value_or(0);
     after(latency(), [=, this, &link] { serve(link, request, done, now_ + poll_ms); });
   }
@@ -298,6 +320,7 @@ class Simulation {
         link.consumer.on_gate_response(*gate, response, now_);
       });
     }
+    for (const auto& gate : actions.count_requests) gate->on_queue_count(scenario_.queues);
     if (actions.request_report) at_client(link.client, 2, [this, &link] { report(link); });
     ASSERT_GT(actions.wake_at_ms, now_);
     if (actions.wake_at_ms >= link.wake_at_ms) return;

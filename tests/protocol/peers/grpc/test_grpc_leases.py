@@ -86,6 +86,21 @@ def test_messages_outlive_connections_and_return_after_silence(short, connect):
     assert consumer.redelivered(2, is_alive=False) == []
 
 
+def test_a_fifo_consumer_in_a_converted_group_keeps_its_queue_without_a_connection(cluster, connect):
+    topic, group = cluster.topic(queues=1), cluster.group(consumeMessageOrderly=True)
+    with grpc_servers.proxied(cluster, "--pull-via-pop", group) as server:
+        holder, other = connect(server), connect(server)
+        other.send(topic, b"held", message_group="g")
+        wire.wait_until(
+            lambda: any(holder.receive(topic, group, push_from=(name, 0)) for name in server.brokers), 30, "delivery"
+        )
+        waiting = holder.start_receive(topic, group, push_from=("broker-a", 0), wait_s=20)
+        holder.route(topic)  # So the receive has arrived.
+        holder.close()
+        wire.wait_until(waiting.done, 15, "the end of the receive")
+        assert other.receive(topic, group, wait_s=3) == []
+
+
 def test_termination_releases_at_once(server, connect):
     consumer = Consumer(server, connect, [b"done", b"held"])
     assert consumer.ack(b"done") == [OK, OK]

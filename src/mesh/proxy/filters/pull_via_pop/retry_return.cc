@@ -31,8 +31,9 @@ void RetryReturn::check(const ActiveRequest& request, const std::string& broker)
     Source& source = entry.second;
     if (source.is_busy || now_ms < source.next_check_ms) continue;
     source.next_check_ms = now_ms + kLeftoverCheckMs;
-    // With --acl, the filter chain signs. Brokers that check signatures deny a request that the proxy has no key for.
-    signer_ = environment_.config.pull_via_pop.users.authenticate(request.command).value_or(std::nullopt);
+    const auto signer = environment_.config.pull_via_pop.users.authenticate(request.command);
+    if (!signer && !environment_.config.acl.is_required) continue;  // The proxy has no key for this consumer.
+    signer_ = signer.value_or(std::nullopt);                        // With --acl, the filter chain signs.
     source.is_busy = true;
     query_committed(entry, [this, &entry](std::int64_t offset) { check_backlog(entry, offset); });
   }
