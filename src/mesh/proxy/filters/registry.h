@@ -41,6 +41,7 @@ FilterFactory pop_leftovers_filter(const FilterEnvironment& environment);
 FilterFactory pull_via_pop_filter(const FilterEnvironment& environment);
 FilterFactory producer_registration_filter();
 FilterFactory retry_origin_filter(const FilterEnvironment& environment);
+FilterFactory send_back_failure_filter(net::Scope& scope);
 FilterFactory send_back_filter(const Clusters& clusters);
 FilterFactory store_host_filter(const AdvertisedAddresses& addresses);
 FilterFactory topic_deletion_filter(const FilterEnvironment& environment);

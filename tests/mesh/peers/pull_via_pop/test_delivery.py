@@ -105,6 +105,20 @@ def test_two_brokers_with_ports_of_their_own(new_group, client, tmp_path):
     assert group.history.repeats() == 0
 
 
+def test_a_go_consumer_retries_a_message_that_it_cannot_send_back(new_group, client, binary, tmp_path):
+    server = gantry.Broker(binary, tmp_path / "broker")
+    try:
+        group = new_group(server)
+        group.send(1)
+        proxy = group.proxy(convert=False)
+        group.start(client, proxy.address, work_ms=2_000, fail="m-0")
+        group.wait(lambda: group.history.events, "delivery")
+    finally:
+        server.stop()
+    with proxy:  # It stops while it holds an error back.
+        group.wait(lambda: len(group.history.of("failed")) >= 2, "second attempt")
+
+
 def test_broadcasting_consumers_each_get_every_message(new_group, client):
     group = new_group()
     proxy = group.proxy()

@@ -1,5 +1,6 @@
 // Follows a converted consumer's membership: its identity, heartbeats, member list, queue locks and departure.
 #include "proxy/filters/pull_via_pop/pull_via_pop.h"
+#include "proxy/filters/withheld_errors.h"
 #include "proxy/protocol/responses.h"
 #include "proxy/upstream/upstream_session.h"
 #include "wire/bodies/queue_lock.h"
@@ -78,6 +79,8 @@ void PullViaPopFilter::leave(Member& member) {
 FilterStatus PullViaPopFilter::on_member_list(ActiveRequest& request) {
   const Member* member = find_member(request.command.fields.get("consumerGroup"));
   if (member == nullptr) return FilterStatus::next;
+  // After an error, the Go client drops its queues, and with them the receipts of its orderly messages.
+  if (member->may_be_orderly) withhold_errors_from_go(environment_.scope, request);
   remoting::Reply reply = context_.take(request).reply;
   if (member->heartbeat || (member->is_converted() && !client_id_.empty())) {
     respond_with_body(reply, wire::encode_body(wire::GetConsumerListByGroupResponseBody{{client_id_}}));

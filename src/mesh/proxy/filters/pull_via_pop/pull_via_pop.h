@@ -38,6 +38,7 @@ class PullViaPopFilter final : public Filter, public std::enable_shared_from_thi
     bool has_reconnected = false;  // It was converted on an earlier connection.
     bool can_adopt = false;        // As its report says, before a heartbeat does.
     bool locks_queues = false;
+    bool may_be_orderly = true;  // Until its offsets show otherwise.
     bool has_left = false;
     bool was_refused = false;  // Before it had a driver.
 

@@ -8,6 +8,7 @@
 #include "proxy/protocol/client_version.h"
 #include "proxy/protocol/responses.h"
 #include "pull_via_pop/virtual_offset.h"
+#include "queueing/topic_names.h"
 #include "wire/codes.h"
 #include "wire/headers/offset.h"
 
@@ -125,6 +126,8 @@ void PullViaPopFilter::serve(Member& member, ActiveRequest& request) {
   const wire::MessageQueue queue{*request.broker, *queue_id, std::string(request.topic())};
   ConsumerDriver& driver = driver_of(member, std::move(*signer));
   const std::int64_t offset = offset_of(request.command);
+  if (pull_via_pop::is_virtual(offset) && !queueing::is_retry_topic(queue.topic))
+    member.may_be_orderly = pull_via_pop::is_orderly(offset) || driver.profile().is_orderly;
   if (request.command.code == code::kQueryConsumerOffset) {
     driver.on_offset_query(queue, std::move(request.reply));
   } else if (!pull_via_pop::is_virtual(offset)) {

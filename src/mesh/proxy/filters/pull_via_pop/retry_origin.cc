@@ -1,11 +1,11 @@
 // Makes a converted group's retries and dead letters name their real topic, so that they can be read without a proxy
-// (pull_via_pop/returned_retries.h). If any step fails, the consumer's own send-back goes to the broker: the Go client
-// ignores an error response, and would lose the message.
+// (pull_via_pop/returned_retries.h). If any step fails, the consumer's own send-back goes to the broker.
 #include "proxy/filters/pull_via_pop/cached_brokers.h"
 #include "proxy/filters/registry.h"
 #include "proxy/upstream/upstream_session.h"
 #include "pull_via_pop/returned_retries.h"
 #include "wire/codes.h"
+#include "wire/pop_receipt.h"
 
 namespace gantry::proxy {
 namespace {
@@ -20,30 +20,41 @@ class SendBackCorrection : public std::enable_shared_from_this<SendBackCorrectio
         signer_(std::move(signer)),
         busy_(request_.session->keep_busy()) {}
 
+  // Newer brokers return a message only under the name of its topic, which depends on enableRetryTopicV2.
   void start() {
-    wire::Command lookup = wire::make_request(wire::request_code::kViewMessageById);
-    lookup.fields.add("offset", std::to_string(header_.offset));
-    lookup.fields.add("topic", request_.topic());
-    call(std::move(lookup), &SendBackCorrection::on_found);
+    look_up(wire::pop_retry_topic_v1(request_.topic(), header_.group), &SendBackCorrection::on_first_lookup);
   }
 
  private:
-  void on_found(const wire::Command& response) {
+  using Step = void (SendBackCorrection::*)(const wire::Command& response);
+
+  void look_up(const std::string& topic, Step next) {
+    wire::Command lookup = wire::make_request(wire::request_code::kViewMessageById);
+    lookup.fields.add("offset", std::to_string(header_.offset));
+    lookup.fields.add("topic", topic);
+    call(std::move(lookup), next);
+  }
+
+  void on_first_lookup(const wire::Command& response) {
+    if (response.code != wire::response_code::kNoPermission) return on_lookup(response);
+    look_up(wire::pop_retry_topic_v2(request_.topic(), header_.group), &SendBackCorrection::on_lookup);
+  }
+
+  void on_lookup(const wire::Command& response) {
     auto send = pull_via_pop::corrected_send_back(response.body, header_);
     if (!send) return context_.resume(std::move(request_));
     call(std::move(*send), &SendBackCorrection::on_sent);
   }
 
-  void on_sent(const wire::Command& /*response*/) { request_.reply.send(wire::response_code::kSuccess); }
+  void on_sent(const wire::Command& response) {
+    if (response.code != wire::response_code::kSuccess) return context_.resume(std::move(request_));
+    request_.reply.send(wire::response_code::kSuccess);
+  }
 
-  void call(wire::Command command, void (SendBackCorrection::*on_success)(const wire::Command&)) {
+  void call(wire::Command command, Step next) {
     if (signer_) wire::sign(command, *signer_);
     context_.call(std::move(command), request_.broker,
-                  [self = shared_from_this(), on_success](wire::Command&& response) {
-                    if (response.code != wire::response_code::kSuccess)
-                      return self->context_.resume(std::move(self->request_));
-                    std::invoke(on_success, *self, response);
-                  });
+                  [self = shared_from_this(), next](wire::Command&& response) { std::invoke(next, *self, response); });
   }
 
   const FilterContext context_;

@@ -42,26 +42,26 @@ void RetryReturn::check(const ActiveRequest& request, const std::string& broker)
 // A broker commits an offset when it creates the topic. Without one, a topic of this name belongs to another group.
 void RetryReturn::query_committed(Entry& entry, OnOffset on_offset) {
   const wire::QueryConsumerOffsetRequestHeader header{group_, entry.first.topic, 0, false, entry.first.broker_name};
-  query(entry, wire::make_request(wire::request_code::kQueryConsumerOffset, header), std::move(on_offset));
-}
-
-void RetryReturn::query(Entry& entry, wire::Command request, OnOffset on_offset) {
-  call(entry, std::move(request), [this, &entry, on_offset = std::move(on_offset)](wire::Command&& response) mutable {
-    const auto offset = parse_number<std::int64_t>(response.fields.get("offset"));
-    if (response.code == wire::response_code::kSuccess && offset) return on_offset(*offset);
-    end(entry, response);
-  });
+  call(entry, wire::make_request(wire::request_code::kQueryConsumerOffset, header),
+       [this, &entry, on_offset = std::move(on_offset)](wire::Command&& response) mutable {
+         const auto offset = parse_number<std::int64_t>(response.fields.get("offset"));
+         if (response.code == wire::response_code::kSuccess && offset) return on_offset(*offset);
+         end(entry, response);
+       });
 }
 
 void RetryReturn::check_backlog(Entry& entry, std::int64_t offset) {
   const wire::GetMaxOffsetRequestHeader header{entry.first.topic, 0, true, entry.first.broker_name};
-  query(entry, wire::make_request(wire::request_code::kGetMaxOffset, header), [this, &entry, offset](std::int64_t max) {
-    entry.second.is_busy = entry.second.has_messages = max > offset;
-    if (!entry.second.has_messages) return;
-    environment_.scope.after(kUnreadTime, [weak = weak_from_this(), &entry, offset] {
-      if (const auto self = weak.lock()) self->check_unread(entry, offset);
-    });
-  });
+  call(entry, wire::make_request(wire::request_code::kGetMaxOffset, header),
+       [this, &entry, offset](wire::Command&& response) {
+         entry.second.has_messages = parse_number<std::int64_t>(response.fields.get("offset")) > offset;
+         // A user who may not read the offset may still pull.
+         if (!entry.second.has_messages && response.code != wire::response_code::kNoPermission)
+           return end(entry, response);
+         environment_.scope.after(kUnreadTime, [weak = weak_from_this(), &entry, offset] {
+           if (const auto self = weak.lock()) self->check_unread(entry, offset);
+         });
+       });
 }
 
 void RetryReturn::check_unread(Entry& entry, std::int64_t offset) {
@@ -101,6 +101,7 @@ void RetryReturn::pull(Entry& entry, std::int64_t offset) {
        [this, &entry, offset](wire::Command&& response) {
          const std::int64_t next = parse_number<std::int64_t>(response.fields.get("nextBeginOffset")).value_or(0);
          if (next <= offset) return end(entry, response);
+         entry.second.has_messages = true;
          auto messages = pull_via_pop::returned_retries(response.body, group_, entry.second.origin);
          if (!messages) return give_up(entry, messages.error().message);
          if (!messages->empty()) {
@@ -135,12 +136,12 @@ void RetryReturn::end(Entry& entry, const wire::Command& response) {
     if (response.code == usual) return;
   }
   if (response.code == status::kNoPermission) entry.second.next_check_ms = alarm_clock_ms() + kDeniedLeftoverCheckMs;
-  if (entry.second.has_messages) give_up(entry, response.remark);
+  give_up(entry, response.remark);
 }
 
 void RetryReturn::give_up(Entry& entry, std::string_view reason) {
   entry.second.is_busy = false;
-  if (context_.is_open() && log_limit_.admit()) {
+  if (entry.second.has_messages && context_.is_open() && log_limit_.admit()) {
     spdlog::warn("proxy: group {}: cannot return the messages of {}: {:?}; see gantry doctor --pull-via-pop {}", group_,
                  entry.first.topic, reason, group_);
   }

@@ -42,7 +42,6 @@ class RetryReturn : public std::enable_shared_from_this<RetryReturn> {
   using OnOffset = std::move_only_function<void(std::int64_t)>;
 
   void query_committed(Entry& entry, OnOffset on_offset);
-  void query(Entry& entry, wire::Command request, OnOffset on_offset);
   void check_backlog(Entry& entry, std::int64_t offset);
   void check_unread(Entry& entry, std::int64_t offset);
   void check_members(Entry& entry, std::int64_t offset);
