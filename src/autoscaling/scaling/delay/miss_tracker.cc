@@ -4,6 +4,7 @@
 
 #include <algorithm>
 #include <cmath>
+#include <utility>
 
 #include "base/words.h"
 #include "scaling/delay/summary.h"
@@ -26,11 +27,25 @@ double counted_wait_s(const PartitionFlow& partition) {
   return partition.hold == Hold::slow_message ? partition.wait_s : partition.oldest_s;
 }
 
-// The part of a step in which a wait that changed evenly was above `limit`.
-double part_above(double from, double to, double limit) {
-  const auto [low, high] = std::minmax(from, to);
-  if (high <= limit) return 0;
-  return low >= limit ? 1 : (high - limit) / (high - low);
+// The age at which a message is judged. The time of a commit is an estimate, so a wait counts as late only beyond that
+// error. The history must still have the message's arrival.
+double due_age_s(const TimeScales& scales) {
+  return std::min(scales.target + scales.commit / 2, scales.history() - TimeScales::kDecisionSeconds);
+}
+
+// When a wait that changed evenly was above `limit`: the start and the end, as parts of the step.
+std::pair<double, double> span_above(double from, double to, double limit) {
+  if (from <= limit && to <= limit) return {0, 0};
+  if (from > limit && to > limit) return {0, 1};
+  const double crossing = (limit - from) / (to - from);
+  return to > from ? std::pair(crossing, 1.0) : std::pair(0.0, crossing);
+}
+
+// Whether nothing waits, and nothing has arrived for as long as the history reaches.
+bool has_been_quiet(const OffsetHistory& history, const Flow& flow) {
+  const OffsetHistory::Point& first = history.points().front();
+  return history.now().at_s - first.at_s >= flow.scales.history() && history.now().produced == first.produced &&
+         std::ranges::all_of(flow.partitions, [](const PartitionFlow& one) { return one.oldest_s == 0; });
 }
 
 // Timestamps can be wrong, so they count only for messages that are older than the history.
@@ -62,16 +77,22 @@ std::string blocked_names(const FlowSample& sample, const Flow& flow) {
 void MissTracker::count_late(const OffsetHistory& history, const Flow& flow) {
   const bool continues = history.points().size() > 1 && waits_s_.size() == flow.partitions.size();
   const double step_s = continues ? history.now().at_s - (&history.now() - 1)->at_s : 0;
-  const double kept = std::exp(-step_s / kLateShareSeconds);
+  // Decay alone would keep the share of an old burst, because no newer messages outweigh it.
+  const double kept = !missed_ && has_been_quiet(history, flow) ? 0 : std::exp(-step_s / kLateShareSeconds);
   due_ *= kept;
   late_ *= kept;
   waits_s_.resize(flow.partitions.size());
+  const double age_s = due_age_s(flow.scales);
   for (size_t i = 0; i < flow.partitions.size(); ++i) {
-    // The time of a commit is an estimate, so a wait counts as late only beyond that error.
-    const double wait_s = counted_wait_s(flow.partitions[i]) - flow.scales.commit / 2;
-    const double due = history.produced_at(i, flow.scales.target) - history.produced_at(i, flow.scales.target + step_s);
-    due_ += due;
-    late_ += due * part_above(waits_s_[i], wait_s, flow.scales.target);
+    // The messages before this offset were due after that part of the step.
+    const auto due_until = [&](double part) { return history.produced_at(i, age_s + (1 - part) * step_s); };
+    const double first = due_until(0), end = due_until(1);
+    const double wait_s = counted_wait_s(flow.partitions[i]);
+    const auto [from, to] = span_above(waits_s_[i], wait_s, age_s);
+    // The wait is too coarse for a few messages, but those that still wait are certainly late.
+    const double first_waiting = history.now().partitions[i].produced - flow.partitions[i].backlog;
+    due_ += end - first;
+    late_ += std::max(from < to ? due_until(to) - due_until(from) : 0, end - std::max(first, first_waiting));
     waits_s_[i] = static_cast<float>(wait_s);
   }
 }
@@ -155,7 +176,8 @@ DelayStatus MissTracker::update(const FlowSample& sample, const OffsetHistory& h
   if (!flow.waits_known && status.wait_s <= flow.scales.target) status.wait_s.reset();
   if (flow.rates_known && (flow.waits_known || status.wait_s)) {
     // Without recent messages, only those that still wait can be late.
-    status.late_share = due_ > 0.5 ? std::clamp(late_ / due_, 0.0, 1.0) : (status.wait_s > flow.scales.target ? 1 : 0);
+    status.late_share =
+        due_ > 0.5 ? std::clamp(late_ / due_, 0.0, 1.0) : (status.wait_s > due_age_s(flow.scales) ? 1 : 0);
   }
   const bool is_late = status.wait_s > flow.scales.target && status.late_share.value_or(1) > kLateShareMax;
   if ((!status.wait_s && flow.waits_known) || is_late == missed_) confirmed_ms_ = sample.at_ms;

@@ -2,7 +2,10 @@
 
 #include <gmock/gmock.h>
 
+#include <algorithm>
 #include <cmath>
+
+#include "loop_scenario.h"
 
 namespace gantry::scaling {
 namespace {
@@ -288,6 +291,61 @@ TEST(DelayTarget, AMissStartsAndEndsOnlyAfterSeveralReadings) {
   EXPECT_THAT(*group.status().late_share, testing::AllOf(testing::Gt(0.15), testing::Lt(0.35)));
   EXPECT_TRUE(missed_at(165, 28));
   EXPECT_FALSE(missed_at(210, 0));
+}
+
+// Messages arrive at once at a quiet topic. One consumer needs `work_s` for them all, and commits at intervals.
+struct Burst {
+  int target_s, commit_s, step_s, partitions, at_s;
+  double messages, work_s;
+  bool is_serial;
+
+  DelayStatus status_after(int seconds) const {
+    Group group({.target_s = target_s, .commit_interval_s = static_cast<double>(commit_s)});
+    group.partitions = partitions;
+    group.is_serial = is_serial;
+    for (int t = 0; t < at_s + seconds + step_s; t += step_s) {
+      const double produced = t >= at_s ? messages : 0;
+      const double done = std::clamp((t - t % commit_s - at_s) / work_s, 0.0, 1.0);
+      group.read(t, produced, produced * (1 - done), 1);
+    }
+    return group.status();
+  }
+};
+
+TEST(DelayTarget, CountsTheLateMessagesOfABurst) {
+  for (unsigned seed = 1; seed <= 200; ++seed) {
+    SCOPED_TRACE(seed);
+    loop::Random random(seed);
+    Burst burst{.target_s = random.one_of({60, 120, 600}),
+                .commit_s = random.one_of({1, 5, 30}),
+                .step_s = random.one_of({2, 5, 15}),
+                .partitions = random.one_of({1, 6, 24}),
+                .at_s = 300 + random.below(60),
+                .messages = random.one_of({24.0, 1'000.0, 1e6}),
+                .work_s = 0,
+                .is_serial = random.chance(0.5)};
+    // A history that is younger than the target assumes earlier arrivals, which were on time.
+    const double error_max = burst.at_s < burst.target_s ? 0.05 : 1e-3;
+    for (const auto& [targets, late_share] : {std::pair{1e12, 1.0}, {8.33, 0.88}, {0.4, 0.0}}) {
+      burst.work_s = targets * burst.target_s;
+      const DelayStatus status = burst.status_after(2 * burst.target_s);
+      EXPECT_EQ(status.missed, late_share > 0) << targets;
+      EXPECT_NEAR(status.late_share.value_or(-1), late_share, late_share == 0.88 ? 0.12 : error_max) << targets;
+    }
+  }
+}
+
+TEST(DelayTarget, ForgetsALateBurstOnceItIsConsumed) {
+  const Burst burst{.target_s = 60,
+                    .commit_s = 30,
+                    .step_s = 15,
+                    .partitions = 6,
+                    .at_s = 310,
+                    .messages = 1'000,
+                    .work_s = 500,
+                    .is_serial = true};
+  EXPECT_NEAR(*burst.status_after(400).late_share, 0.88, 0.03);
+  EXPECT_EQ(burst.status_after(660).late_share, 0);
 }
 
 TEST(DelayTarget, LeadsWithOneSentenceThatNamesItsEvidence) {
