@@ -1,7 +1,7 @@
 """Faults and procedures. Each function carries one out, and returns its costs by group or producer.
 
-Whoever is not named in those costs must notice nothing. Without its role, a procedure of Gantry does what an operator of
-Apache's servers would do instead, or nothing.
+Whoever is not named in those costs must notice nothing. Without its role, a procedure of Gantry does what an operator
+of Apache's servers would do instead, or nothing.
 """
 
 import contextlib

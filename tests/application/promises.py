@@ -1,4 +1,4 @@
-"""What an event may cost the groups and producers that it concerns. Each figure is RocketMQ's default or the manual's."""
+"""What an event may cost the groups and producers that it concerns, by RocketMQ's defaults and the manual."""
 
 import dataclasses
 
