@@ -25,10 +25,11 @@ struct MasterOptions {
   std::chrono::microseconds timeout = std::chrono::seconds(60);
 };
 
-// A learner, or a broker that is down, cannot catch up, so it does not count. But a master alone may accept no sends.
+// A learner, or a broker that is down or blocked, cannot catch up. But a master alone may accept no sends.
 bool is_serving(const SetStatus& set) {
   const auto in_sync = std::ranges::count_if(set.replicas, [](const auto& one) { return one.alive && one.in_sync; });
-  const auto expected = std::ranges::count_if(set.replicas, [](const auto& one) { return one.alive && !one.learner; });
+  const auto expected =
+      std::ranges::count_if(set.replicas, [](const auto& one) { return one.alive && !one.learner && !one.blocked; });
   const auto possible = std::ranges::count(set.replicas, false, &ReplicaStatus::learner);
   return set.master() && set.master()->alive && set.masters_notified() && in_sync == expected &&
          in_sync >= std::min<std::int64_t>(set.min_in_sync.value_or(2), possible);

@@ -72,6 +72,8 @@ std::string what_is_stuck(const SetStatus& set) {
     const auto problem = set.problems.find(replica.id);
     if (!replica.alive) {
       parts.push_back(broker + " sends no heartbeats");
+    } else if (replica.blocked) {
+      parts.push_back(broker + " has not finished becoming a slave, which takes a minute if a transaction is open");
     } else if (problem != set.problems.end()) {
       parts.push_back(fmt::format("the controller's request to {} failed: {}", broker, problem->second));
     } else if (!replica.in_sync && !replica.learner) {
@@ -104,6 +106,10 @@ asio::awaitable<Result<SetStatus>> LeaderRequests::read_set(std::string name) {
   status.step = handover->at("step").as_string();
   for (const json::value& one : handover->at("problems").as_array())
     status.problems[one.at("broker_id").to_number<std::int64_t>()] = one.at("problem").as_string();
+  if (const json::value* blocked = handover->as_object().if_contains("blocked")) {
+    for (ReplicaStatus& replica : status.replicas)
+      replica.blocked = std::ranges::count(blocked->as_array(), json::value(replica.id)) > 0;
+  }
   if (const json::value* minimum = handover->as_object().if_contains("min_in_sync"))
     status.min_in_sync = minimum->to_number<std::int64_t>();
   if (const json::value* lack = handover->as_object().if_contains("not_restored"))

@@ -22,6 +22,7 @@ struct ReplicaStatus {
   bool alive = false, in_sync = false, master = false;
   bool learner = false;  // It never joins the sync-state set.
   std::int64_t priority = 0;
+  bool blocked = false;  // It is stuck in a change of role, which ends by itself.
 };
 
 struct SetStatus {

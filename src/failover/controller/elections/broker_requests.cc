@@ -69,12 +69,16 @@ bool names_master(std::string_view member_group_body, std::string_view address) 
   return brokers.contains(0) && brokers.at(0) == address;
 }
 
+std::optional<BrokerSettings> settings_in(const Result<wire::Command>& response) {
+  return response ? broker_profile_of(*response).settings : std::nullopt;
+}
+
 std::optional<LogEnd> log_end_of(const Result<wire::Command>& response) {
   if (!succeeded(response)) return std::nullopt;
   const auto body = wire::parse_fastjson(response->body);
   const auto offset = body ? integer_member(*body, "maxOffset") : std::nullopt;
   if (!offset) return std::nullopt;
-  LogEnd end{.acts_as_master = integer_member(*body, "brokerId") == 0, .offset = *offset};
+  LogEnd end{.has_master_id = integer_member(*body, "brokerId") == 0, .offset = *offset};
   const boost::json::object& cache = body->get_object();
   if (const auto* name = cache.if_contains("brokerName"); name != nullptr && name->is_string())
     end.broker_name = name->get_string();

@@ -7,6 +7,7 @@
 #include <string_view>
 
 #include "base/error.h"
+#include "controller/elections/broker_settings.h"
 #include "replication/replica_set.h"
 #include "wire/command.h"
 
@@ -30,11 +31,14 @@ wire::Command follow_request(std::string_view replication_address, std::string_v
 wire::Command member_group_request(const replication::ReplicaSet& set);
 bool names_master(std::string_view member_group_body, std::string_view address);
 
+// Empty unless the broker responded to GET_BROKER_CONFIG with its settings.
+std::optional<BrokerSettings> settings_in(const Result<wire::Command>& response);
+
 // The response to GET_BROKER_EPOCH_CACHE.
 struct LogEnd {
   std::string broker_name;
-  bool acts_as_master = false;
-  std::int32_t epoch = -1;  // Of its newest data.
+  bool has_master_id = false;  // It is the master, or has not finished becoming a slave.
+  std::int32_t epoch = -1;     // Of its newest data.
   std::int64_t offset = 0;
 };
 // Empty unless the broker responded with its log's end.

@@ -56,6 +56,7 @@ BrokerSettings broker_settings_of(const Properties& properties) {
   settings.broker_name = broker_property(properties, "brokerName");
   settings.async_learner = parse_boolean(broker_property(properties, "asyncLearner")).value_or(false);
   settings.ha_heartbeat_ms = number("haSendHeartbeatInterval", settings.ha_heartbeat_ms);
+  settings.blocked = broker_property(properties, "brokerRole") == "SLAVE" && number("brokerId", -1) == 0;
   return settings;
 }
 

@@ -26,6 +26,9 @@ struct BrokerSettings {
   std::string broker_name{};                // brokerName
   bool async_learner = false;               // asyncLearner
   std::int64_t ha_heartbeat_ms = 5'000;     // haSendHeartbeatInterval
+  // It has stopped being the master and rejects sends, but has not finished that change of role, and can make no other.
+  // Apache's last check of transactions holds it there for 60 s if one is open.
+  bool blocked = false;
 };
 BrokerSettings broker_settings_of(const Properties& properties);
 

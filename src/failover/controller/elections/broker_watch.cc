@@ -64,7 +64,7 @@ void BrokerWatch::read_settings(const Key& key, const std::string& address) {
           watched.in_flight = false;
           // A broker that is starting sends a heartbeat before it listens, so a failed request is repeated sooner.
           watched.read_at = replica_.now() - (response ? 0 : kSettingsKeptMs - kWatchRequestMs);
-          const auto settings = response ? broker_profile_of(*response).settings : std::nullopt;
+          const auto settings = settings_in(response);
           if (!settings || settings->broker_name != key.first) return;
           watched.name_servers = settings->name_servers;
           watched.name_servers.resize(std::min(watched.name_servers.size(), kWatchedNameServersMax));

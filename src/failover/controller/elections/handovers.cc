@@ -23,6 +23,7 @@ constexpr MonotonicMs kDemoteTimeoutMs = 1'500;
 constexpr MonotonicMs kAfterDemoteMs = 100;      // For the slaves to see their connections end.
 constexpr MonotonicMs kNoticeTimeoutMs = 7'000;  // A broker can sleep for 5 s while it changes its role.
 constexpr MonotonicMs kRouteTimeoutMs = 300;     // Of one request, and the wait if no name server can be asked.
+constexpr MonotonicMs kObserveAfterMs = 500;
 constexpr MonotonicMs kRouteWaitMaxMs = 1'500;
 constexpr MonotonicMs kRoutePollMs = 20;
 constexpr MonotonicMs kRestoreMaxMs = 5'000;
@@ -39,6 +40,8 @@ struct Handovers::Handover : std::enable_shared_from_this<Handover> {
     bool notified = false;
     bool in_flight = false;
     bool refuses = false;  // It would refuse again.
+    bool observing = false;
+    std::optional<MonotonicMs> observe_at;  // Set while a notice has had no response.
     std::uint32_t wakeups = 0;
   };
 
@@ -51,6 +54,7 @@ struct Handovers::Handover : std::enable_shared_from_this<Handover> {
   std::size_t awaited = 0;  // Responses that the current step waits for.
   std::map<std::int64_t, Broker> brokers;
   bool old_master_identified = false;
+  bool reads_stopped_master = false;
   MetadataPtr inheritance;
   std::shared_ptr<bool> restoring;  // The copy ends when this is reset.
   int restores = 0;
@@ -82,9 +86,11 @@ void Handovers::begin(const ReplicaSet& set, MetadataPtr inheritance) {
   handover->inheritance = std::move(inheritance);
   if (const auto replaced = std::exchange(handovers_[set.broker_name], handover)) release_readers(*replaced, false);
   const auto& history = set.elections;
-  const bool stopped = history.size() > 1 && history[history.size() - 2].is_planned_stop() &&
-                       history.back().reason == replication::ElectionReason::operator_designated &&
-                       handover->inheritance;
+  const bool after_stop = history.size() > 1 && history[history.size() - 2].is_planned_stop();
+  const bool stopped =
+      after_stop && history.back().reason == replication::ElectionReason::operator_designated && handover->inheritance;
+  handover->reads_stopped_master =
+      after_stop && !stopped && history.back().reason != replication::ElectionReason::operator_designated;
   enter(*handover, stopped ? Step::promote : Step::demote, 0);
   if (!tune_brokers_) return;
   for (const auto& member : set.members) {
@@ -96,7 +102,7 @@ void Handovers::begin(const ReplicaSet& set, MetadataPtr inheritance) {
 void Handovers::tune(Handover& handover, const std::string& address) {
   ask(handover, address, wire::make_request(wire::request_code::kGetBrokerConfig), kNoticeTimeoutMs,
       [this, address](Handover& same, const Result<wire::Command>& config) {
-        const auto settings = config ? broker_profile_of(*config).settings : std::nullopt;
+        const auto settings = settings_in(config);
         if (!settings || settings->broker_name != same.name || settings->ha_heartbeat_ms <= kAdvisedHaHeartbeatMs)
           return;
         wire::Command update = wire::make_request(wire::request_code::kUpdateBrokerConfig);
@@ -138,6 +144,7 @@ bool Handovers::advance(Handover& handover) {
   if (!invariant(set->master_id.has_value(), "a set keeps its master within an epoch")) return false;
   if (replica_.state_age(*set) == StateAge::old) return false;
   if (replica_.now() - handover.began > kGiveUpAfterMs) return false;
+  for (const auto& member : set->members) observe(handover, *set, member.broker_id);
   if (handover.progress.step == Step::restore) restore(handover, *set);
   if (handover.awaited > 0) return true;
   switch (handover.progress.step) {
@@ -161,18 +168,53 @@ void Handovers::demote(Handover& handover, const ReplicaSet& set) {
   const auto old = set.previous_master_id;
   if (!old || old == set.master_id || !set.member(*old)) return enter(handover, Step::promote, 0);
   handover.awaited = 1;
+  if (std::exchange(handover.reads_stopped_master, false) && alive(set, *old))
+    return read_stopped_master(handover, set);
   if (alive(set, *old) || handover.old_master_identified) {
     return notify(handover, set, *old, kDemoteTimeoutMs, [this](Handover& same, const Result<wire::Command>& response) {
-      enter(same, Step::promote, succeeded(response) ? kAfterDemoteMs : 0);
+      if (same.progress.step == Step::demote) enter(same, Step::promote, succeeded(response) ? kAfterDemoteMs : 0);
     });
   }
   // A master without heartbeats may still be taking sends. But a notice does not name its set, and by now the address
   // may belong to a broker of another one.
   ask(handover, std::string(set.address_of(*old)), wire::make_request(wire::request_code::kGetBrokerConfig),
       kIdentifyTimeoutMs, [this](Handover& same, const Result<wire::Command>& response) {
-        const auto settings = response ? broker_profile_of(*response).settings : std::nullopt;
+        const auto settings = settings_in(response);
         same.old_master_identified = settings && settings->broker_name == same.name;
         enter(same, same.old_master_identified ? Step::demote : Step::promote, 0);
+      });
+}
+
+// A switch was given up, and another broker stands in for the stopped master, whose metadata it may lack. Once that
+// broker has been the master, its own metadata is newer.
+void Handovers::read_stopped_master(Handover& handover, const ReplicaSet& set) {
+  if (replication::facts_of(replica_.facts(set.broker_name), *set.master_id).epoch >= set.master_epoch)
+    return enter(handover, Step::demote, 0);
+  read_metadata(while_alive(call_, handover.weak_from_this()), std::string(set.address_of(*set.previous_master_id)),
+                kMetadataRequests, [this, &handover](const Result<MetadataPtr>& metadata) {
+                  if (metadata) handover.inheritance = *metadata;
+                  enter(handover, Step::demote, 0);
+                });
+}
+
+// Reads the role of a broker that has not responded to its notice.
+void Handovers::observe(Handover& handover, const ReplicaSet& set, std::int64_t broker_id) {
+  Handover::Broker& broker = handover.brokers[broker_id];
+  if (!broker.observe_at || replica_.now() < *broker.observe_at || broker.observing) return;
+  broker.observing = true;
+  broker.observe_at = replica_.now() + kRepeatMs;
+  ask(handover, std::string(set.address_of(broker_id)), wire::make_request(wire::request_code::kGetBrokerConfig),
+      kDemoteTimeoutMs, [this, broker_id](Handover& same, const Result<wire::Command>& response) {
+        Handover::Broker& observed = same.brokers[broker_id];
+        observed.observing = false;
+        const auto settings = settings_in(response);
+        if (settings && settings->blocked && !observed.notified) {
+          same.progress.blocked.insert(broker_id);
+        } else {
+          same.progress.blocked.erase(broker_id);
+          if (!observed.in_flight) observed.observe_at.reset();
+        }
+        if (same.progress.step == Step::demote && settings && !settings->acts_as_master) enter(same, Step::promote, 0);
       });
 }
 
@@ -185,7 +227,7 @@ void Handovers::promote(Handover& handover, const ReplicaSet& set) {
            if (!succeeded(response)) return enter(same, same.inheritance ? Step::restore : Step::replicate, 0);
            ask(same, address, wire::make_request(wire::request_code::kGetBrokerConfig), kDemoteTimeoutMs,
                [this](Handover& again, const Result<wire::Command>& config) {
-                 if (auto settings = config ? broker_profile_of(*config).settings : std::nullopt) {
+                 if (auto settings = settings_in(config)) {
                    settings->name_servers.resize(std::min(settings->name_servers.size(), kNameServersMax));
                    again.name_servers.insert(settings->name_servers.begin(), settings->name_servers.end());
                    again.progress.min_in_sync = settings->min_in_sync;
@@ -271,6 +313,7 @@ void Handovers::instruct(Handover& handover, const ReplicaSet& set, std::int64_t
   Handover::Broker& broker = handover.brokers[broker_id];
   const bool is_master = broker_id == set.master_id;
   if (broker.in_flight || broker.refuses || !alive(set, broker_id) || (!is_master && set.in_sync(broker_id))) return;
+  if (handover.progress.blocked.contains(broker_id)) return;  // Each notice would occupy one more of its threads.
   const auto go_on = [](Handover& same, const Result<wire::Command>& response) {
     if (succeeded(response)) same.due = 0;
   };
@@ -290,9 +333,14 @@ void Handovers::instruct(Handover& handover, const ReplicaSet& set, std::int64_t
 
 void Handovers::notify(Handover& handover, const ReplicaSet& set, std::int64_t broker_id, MonotonicMs timeout_ms,
                        Answered then) {
+  handover.brokers[broker_id].observe_at = replica_.now() + kObserveAfterMs;
   ask_broker(handover, set, broker_id, role_notice(set), timeout_ms,
              [broker_id, then = std::move(then)](Handover& same, const Result<wire::Command>& response) {
                same.brokers[broker_id].notified = succeeded(response);
+               if (response || response.error().code != Errc::timeout) {
+                 same.brokers[broker_id].observe_at.reset();
+                 same.progress.blocked.erase(broker_id);
+               }
                then(same, response);
              });
 }

@@ -17,6 +17,7 @@
 #include <map>
 #include <memory>
 #include <optional>
+#include <set>
 #include <string>
 #include <string_view>
 
@@ -39,6 +40,7 @@ class Handovers {
     std::map<std::int64_t, std::string> problems;  // The latest failed request, by broker id.
     std::optional<std::int64_t> min_in_sync;       // The new master's minInSyncReplicas, once it is known.
     std::string not_restored;                      // What the new master may lack, and why.
+    std::set<std::int64_t> blocked;                // See BrokerSettings::blocked. Nothing waits for these brokers.
   };
 
   // `replica` must outlive this object. `tune_brokers`: haSendHeartbeatInterval may be lowered on the brokers.
@@ -68,6 +70,8 @@ class Handovers {
   bool advance(Handover& handover);
   void enter(Handover& handover, Step step, MonotonicMs delay_ms);
   void demote(Handover& handover, const replication::ReplicaSet& set);
+  void read_stopped_master(Handover& handover, const replication::ReplicaSet& set);
+  void observe(Handover& handover, const replication::ReplicaSet& set, std::int64_t broker_id);
   void promote(Handover& handover, const replication::ReplicaSet& set);
   void restore(Handover& handover, const replication::ReplicaSet& set);
   void tune(Handover& handover, const std::string& address);

@@ -46,14 +46,6 @@ std::string essential_lack(const MetadataCopied& copied) {
   return keys.empty() ? std::string() : fmt::format("it lacks {}, and {}", describe_keys(keys), copied.refusal);
 }
 
-// A broker that stops being the master runs a last check of its transactions. If that has to create the topic of half
-// messages, it deadlocks with the change of role for 90 s. Slaves of RocketMQ 5.3.3 can drop that topic, and no request
-// creates it, but the master's next regular check does.
-bool would_hang_in_stop(const BrokerMetadata& master) {
-  return !master.unknown.contains(MetadataTable::topics) &&
-         !master.entries.contains({.table = MetadataTable::topics, .topic = "RMQ_SYS_TRANS_HALF_TOPIC"});
-}
-
 std::vector<std::string> warnings_of(const BrokerMetadata& source, const MetadataCopied& copied) {
   std::vector<std::string> warnings;
   for (const BrokerMetadata* side : {&source, copied.target.get()}) {
@@ -110,6 +102,7 @@ class PlannedSwitches::Switch : public std::enable_shared_from_this<Switch> {
     busy_ = true;
     switch (step_) {
       case Step::inspect: return inspect();
+      case Step::roles: return check_roles();
       case Step::prepare: return copy(&Switch::prepared);
       case Step::keep_up: return compare_logs(&Switch::kept_up);
       case Step::stop: return stop_master(*set);
@@ -131,7 +124,7 @@ class PlannedSwitches::Switch : public std::enable_shared_from_this<Switch> {
   }
 
  private:
-  enum class Step : std::uint8_t { inspect, prepare, keep_up, stop, drain, freeze, final_copy, elect, rollback };
+  enum class Step : std::uint8_t { inspect, roles, prepare, keep_up, stop, drain, freeze, final_copy, elect, rollback };
 
   // Drops the responses of the step before, and sets the time by which this step and those after it must end.
   void enter(Step step, MonotonicMs limit_ms) {
@@ -168,13 +161,32 @@ class PlannedSwitches::Switch : public std::enable_shared_from_this<Switch> {
               problem_ = succeeded(response) ? "it is not an Apache broker of this set" : problem_of(response);
               return elect_unchecked();
             }
-            enter(Step::prepare, kPrepareMaxMs);
+            enter(Step::roles, kPrepareMaxMs);
             call_(master_address_, wire::make_request(wire::request_code::kExchangeBrokerHaInfo), kSwitchRequestMs,
                   [this](const Result<wire::Command>& info) {
                     if (succeeded(info)) replication_address_ = info->fields.get("masterHaAddress");
                   });
             advance();
           });
+  }
+
+  void read_settings(const std::string& address, std::function<void(const BrokerSettings&)> then) {
+    call_(address, wire::make_request(wire::request_code::kGetBrokerConfig), kSwitchRequestMs,
+          [this, address, then = std::move(then)](const Result<wire::Command>& response) {
+            if (const auto settings = settings_in(response)) return then(*settings);
+            retry(fmt::format("the role of {} cannot be read: {}", address, problem_of(response)), 5 * kLogPollMs);
+          });
+  }
+
+  // Both must have finished their last change of role, or what is seen later could be left over from that one.
+  void check_roles() {
+    read_settings(master_address_, [this](const BrokerSettings& master) {
+      if (!master.acts_as_master) return retry("the master has not taken up its role yet", kPrepareRetryMs);
+      read_settings(successor_address_, [this](const BrokerSettings& successor) {
+        if (successor.blocked) return retry("it has not finished becoming a slave", kPrepareRetryMs);
+        next(Step::prepare);
+      });
+    });
   }
 
   void copy(void (Switch::*then)(const MetadataCopied&)) {
@@ -194,12 +206,6 @@ class PlannedSwitches::Switch : public std::enable_shared_from_this<Switch> {
     if (!awaited_) awaited_ = copied.left;
     std::erase_if(*awaited_, [&](const MetadataGap& gap) { return !is_old_offset(copied, gap); });
     if (std::string lack = essential_lack(copied); !lack.empty()) return retry(std::move(lack), kPrepareRetryMs);
-    if (would_hang_in_stop(*source_)) {
-      return retry(
-          "the master lacks the topic RMQ_SYS_TRANS_HALF_TOPIC, and would hang for 90 s in its stop; it "
-          "creates the topic within its transactionCheckInterval",
-          kPrepareRetryMs);
-    }
     const bool complete = awaited_->empty() && source_->unknown.empty() && copied.target->unknown.empty();
     if (!complete && request_.patient && replica_.now() - began_ < kSlaveCopyMs)
       return retry("it has not copied the master's offsets", kPrepareRetryMs);
@@ -243,7 +249,16 @@ class PlannedSwitches::Switch : public std::enable_shared_from_this<Switch> {
   }
 
   void stop_master(const replication::ReplicaSet& set) {
-    problem_ = "the master did not confirm that it has stopped";
+    problem_ = "the master did not stop";
+    if (!std::exchange(stop_sent_, true)) send_stop(set);
+    read_settings(master_address_, [this](const BrokerSettings& master) {
+      if (master.acts_as_master) return next(Step::stop, kLogPollMs);
+      master_offset_.reset();
+      next(Step::drain);
+    });
+  }
+
+  void send_stop(const replication::ReplicaSet& set) {
     // A slave that has reconnected to the stopped master takes up to a second longer to change its role.
     for (const std::int64_t id : set.sync_state_set) {
       if (id == master_) continue;
@@ -252,14 +267,13 @@ class PlannedSwitches::Switch : public std::enable_shared_from_this<Switch> {
     }
     call_(master_address_, stop_notice(set, master_address_), kStopMaxMs,
           [this](const Result<wire::Command>& response) {
-            if (response && !succeeded(response)) return give_up("the master did not stop: " + problem_of(response));
-            master_offset_.reset();
-            next(response ? Step::drain : Step::stop, response ? 0 : kLogPollMs);
+            stop_sent_ = response.has_value();
+            if (step_ == Step::stop && response && !succeeded(response))
+              give_up("the master did not stop: " + problem_of(response));
           });
   }
 
   void drained(const LogEnd& master, std::int64_t successor_offset, MonotonicMs asked_at) {
-    if (master.acts_as_master) return give_up("the master ignored the notice to stop");
     if (successor_offset < master.offset) {
       // The stop closed its connection.
       if (!replication_address_.empty()) {
@@ -370,6 +384,7 @@ class PlannedSwitches::Switch : public std::enable_shared_from_this<Switch> {
   std::uint32_t wakeups_ = 0;
   int closed_ = 0;
   int final_copies_ = 0;
+  bool stop_sent_ = false;
   bool metadata_complete_ = false;
   std::vector<std::string> warnings_;
 };

@@ -4,13 +4,14 @@
 //    once, with a warning.
 // 2. prepare: the master's metadata is copied to the successor, which must also keep up with the log. The master still
 //    serves, and a switch that fails here changes no role.
-// 3. stop: an epoch without a master is committed, and the master is notified that it is a slave.
+// 3. stop: an epoch without a master is committed, and the master is notified that it is a slave. The step ends when
+//    it is seen in that role, because its response can take a minute (BrokerSettings::blocked).
 // 4. drain: the successor fetches the rest of the log from the stopped master. Its own copying of metadata is then
 //    stopped, and the metadata is copied again.
 // 5. elect: the successor is elected, and Handovers does the rest.
 //
 // The epoch of step 3 is the replicated record of the intent. Whenever no switch is in progress for it, as after a
-// timeout or a change of leader, the ordinary election gives mastership back (succession.h). No setting of a broker is
+// timeout or a change of leader, the ordinary election ends the stop (succession.h). No setting of a broker is
 // changed, and the log has no new kind of entry. Runs on the service thread, with no socket or clock of its own.
 #pragma once
 
@@ -30,7 +31,7 @@ namespace gantry::controller {
 class PlannedSwitches {
  public:
   static constexpr MonotonicMs kInspectMaxMs = 10'000;  // A master that is unresponsive for longer is replaced.
-  static constexpr MonotonicMs kPrepareMaxMs = 35'000;  // A master checks its transactions every 30 s.
+  static constexpr MonotonicMs kPrepareMaxMs = 35'000;  // Two of the successor's own copies fit in.
   static constexpr MonotonicMs kSlaveCopyMs = 15'000;   // A slave copies its master's metadata about every 12 s.
   static constexpr MonotonicMs kStopMaxMs = 10'000;     // A slave that reconnects is silent for 5 s.
   // A send that was queued before the stop is still stored and acknowledged. Brokers reject those that waited 200 ms.

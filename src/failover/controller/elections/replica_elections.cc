@@ -22,6 +22,13 @@ bool lacks_master(const ReplicaSet& set, std::span<const replication::BrokerFact
   return !set.sync_state_set.empty() && !(set.master_id && replication::is_alive(facts, *set.master_id));
 }
 
+// Just after a planned stop, the master can still store queued sends, and the slaves can still fetch them. So a slave's
+// log counts as complete only when a second reading agrees.
+bool may_still_grow(const BrokerProfile& reading, const std::optional<BrokerProfile>& earlier) {
+  const auto is_slave = [](const BrokerProfile& one) { return one.settings && !one.settings->acts_as_master; };
+  return is_slave(reading) && !(earlier && is_slave(*earlier) && earlier->log_end == reading.log_end);
+}
+
 }  // namespace
 
 std::vector<replication::BrokerFacts> Replica::election_facts(const ReplicaSet& set) const {
@@ -53,7 +60,8 @@ std::vector<Contender> Replica::contenders(const ReplicaSet& set) const {
       one.probing &= !(done && (asked->second.answered || asked->second.failed));
       one.profile = asked->second.profile;
       one.measuring &= !(asked->second.round == open.round && asked->second.ended);
-      if (done && asked->second.answered && one.profile->log_end) {
+      one.measured = done && asked->second.answered && one.profile->log_end;
+      if (one.measured) {
         std::tie(one.facts.epoch, one.facts.max_offset) =
             std::max(*one.profile->log_end, LogPosition(facts.epoch, facts.max_offset));
       }
@@ -235,18 +243,24 @@ void Replica::send_probes(const ReplicaSet& set, Vacancy& vacancy, const std::ve
              .ended = asked.ended && asked.round == vacancy.round,
              .sent_at = now(),
              .profile = std::move(asked.profile)};
-    probe(broker.address, [this, name = set.broker_name, id = broker.facts.broker_id, was_heard = broker.heard,
-                           round = vacancy.round](std::optional<BrokerProfile> profile) {
-      const auto open = vacancies_.find(name);
-      if (open == vacancies_.end() || open->second.round != round) return;
-      Probe& answered = open->second.probes[id];
-      answered.in_flight = false;
-      answered.ended = true;
-      answered.answered = profile && profile->may_belong_to(name);
-      answered.failed = !answered.answered && was_heard;
-      if (answered.answered && profile->settings) set_learner(name, id, profile->settings->async_learner);
-      if (answered.answered) answered.profile = std::move(profile);
-    });
+    probe(broker.address,
+          [this, name = set.broker_name, id = broker.facts.broker_id, was_heard = broker.heard, round = vacancy.round,
+           stopped = set.stopped_for_switch()](std::optional<BrokerProfile> profile) {
+            const auto open = vacancies_.find(name);
+            if (open == vacancies_.end() || open->second.round != round) return;
+            Probe& answered = open->second.probes[id];
+            answered.in_flight = false;
+            if (stopped && profile && profile->may_belong_to(name) && may_still_grow(*profile, answered.profile)) {
+              answered.sent_at = now();
+              answered.profile = std::move(profile);
+              return;
+            }
+            answered.ended = true;
+            answered.answered = profile && profile->may_belong_to(name);
+            answered.failed = !answered.answered && was_heard;
+            if (answered.answered && profile->settings) set_learner(name, id, profile->settings->async_learner);
+            if (answered.answered) answered.profile = std::move(profile);
+          });
   }
 }
 

@@ -22,6 +22,10 @@ bool acts_as_master(const Contender& broker) {
   return broker.profile && broker.profile->settings && broker.profile->settings->acts_as_master;
 }
 
+bool is_blocked(const Contender& broker) {
+  return broker.profile && broker.profile->settings && broker.profile->settings->blocked;
+}
+
 std::vector<replication::BrokerFacts> facts_with_alive(std::span<const Contender> brokers,
                                                        const auto& counts_as_alive) {
   std::vector<replication::BrokerFacts> facts;
@@ -42,6 +46,17 @@ bool is_learner(const replication::ReplicaSet& set, const Contender& broker) {
   return broker.learner && !set.in_sync(broker.facts.broker_id);
 }
 
+// A broker that can take up the role at once with all that the blocked `candidate` has, or else the candidate.
+const Contender& stand_in_for(const replication::ReplicaSet& set, std::span<const Contender> members,
+                              const Contender& candidate) {
+  if (!is_blocked(candidate) || !candidate.measured) return candidate;
+  const auto found = std::ranges::find_if(members, [&](const Contender& one) {
+    return one.heard && one.measured && !is_blocked(one) && set.in_sync(one.facts.broker_id) &&
+           position_of(one) >= position_of(candidate);
+  });
+  return found == members.end() ? candidate : *found;
+}
+
 // Empty if the stopped master is gone, or has restarted with less than another replica has.
 std::optional<Succession> plan_rollback(const replication::ReplicaSet& set, std::span<const Contender> members,
                                         bool patient) {
@@ -56,6 +71,9 @@ std::optional<Succession> plan_rollback(const replication::ReplicaSet& set, std:
   const bool is_slave =
       !stopped.measuring && stopped.profile && stopped.profile->settings && !stopped.profile->settings->acts_as_master;
   if (is_slave && position_of(stopped) < newest_position(members)) return std::nullopt;
+  const auto is_awaited = [&](const Contender& one) { return one.measuring && set.in_sync(one.facts.broker_id); };
+  if (is_slave && patient && std::ranges::any_of(members, is_awaited)) return plan;
+  if (is_blocked(stopped) && stopped.measuring) return plan;
   if (stopped.heard) plan.action = Succession::Action::elect;
   return plan;
 }
@@ -92,10 +110,8 @@ std::optional<Succession::Action> action_for_working_master(const replication::R
                                                                 : std::nullopt;
 }
 
-}  // namespace
-
-Succession plan_succession(const replication::ReplicaSet& set, std::span<const Contender> members, bool unclean_allowed,
-                           bool patient) {
+Succession choose_successor(const replication::ReplicaSet& set, std::span<const Contender> members,
+                            bool unclean_allowed, bool patient) {
   if (auto rollback = set.stopped_for_switch() ? plan_rollback(set, members, patient) : std::nullopt)
     return *std::move(rollback);
   Succession plan{.facts = facts_with_alive(members, [&](const Contender& one) { return !is_learner(set, one); }),
@@ -123,6 +139,18 @@ Succession plan_succession(const replication::ReplicaSet& set, std::span<const C
   plan.action = action_for(set, members, contender_of(members, plan.candidate), patient);
   if (plan.action == Succession::Action::withhold)
     plan.facts = facts_with_alive(members, [](const Contender&) { return false; });
+  return plan;
+}
+
+}  // namespace
+
+Succession plan_succession(const replication::ReplicaSet& set, std::span<const Contender> members, bool unclean_allowed,
+                           bool patient) {
+  Succession plan = choose_successor(set, members, unclean_allowed, patient);
+  if (plan.action != Succession::Action::elect) return plan;
+  const Contender& elected = stand_in_for(set, members, contender_of(members, plan.candidate));
+  if (std::exchange(plan.candidate, elected.facts.broker_id) != elected.facts.broker_id)
+    plan.facts = facts_with_alive(members, [&](const Contender& one) { return &one == &elected; });
   return plan;
 }
 

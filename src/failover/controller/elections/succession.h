@@ -28,6 +28,7 @@ struct Contender {
   bool receiving = false;  // Its log still grows, seconds after the master was last heard.
   bool measuring = false;  // Its first probe has not ended, so its offset may be a second old.
   bool learner = false;    // It has asyncLearner=true, and never joins the sync-state set as a slave.
+  bool measured = false;   // It has told this round of probes the end of its log.
 };
 
 struct Succession {
@@ -47,7 +48,7 @@ struct Succession {
 
 // `members`: one for each member of `set`, whose master is lost or absent. `patient`: the best candidate may still be
 // heard, so a worse one has to wait. A master that was stopped for a planned switch gets its role back, because only it
-// is known to hold everything.
+// is known to hold everything, unless it is blocked and another broker has its whole log.
 Succession plan_succession(const replication::ReplicaSet& set, std::span<const Contender> members, bool unclean_allowed,
                            bool patient);
 

@@ -24,6 +24,7 @@ void handle_get_handover(ControllerContext& controller, remoting::Request&& requ
   json::array problems;
   if (const auto progress = controller.handovers.progress(broker_name)) {
     result["step"] = to_string(progress->step);
+    result["blocked"] = json::array(progress->blocked.begin(), progress->blocked.end());
     if (progress->min_in_sync) result["min_in_sync"] = *progress->min_in_sync;
     if (progress->step > Handovers::Step::restore && !progress->not_restored.empty())
       result["not_restored"] = progress->not_restored;

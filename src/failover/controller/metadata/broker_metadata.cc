@@ -96,7 +96,8 @@ void classify(MetadataGap& gap, const BrokerMetadata& master, const SystemTopics
     case MetadataTable::read_bans: gap.writable = gap.essential = true; break;
     case MetadataTable::request_modes: gap.writable = gap.essential = has_owners; break;
     case MetadataTable::consumer_offsets:
-      gap.writable = has_owners;
+      // A stopped master can move past POP checkpoints whose retries it could not store.
+      gap.writable = has_owners && !key.topic.starts_with("rmq_sys_REVIVE_LOG_");
       // A group without an offset may start at the end of the queue.
       gap.essential = has_owners && gap.present.is_null() && !system.contains(key.topic);
       break;

@@ -9,8 +9,6 @@
 namespace gantry::controller {
 namespace {
 
-constexpr char kHalfTopic[] = R"({"RMQ_SYS_TRANS_HALF_TOPIC":{}})";
-
 class PlannedSwitchTest : public testing::Test {
  protected:
   void SetUp() override {
@@ -37,8 +35,12 @@ class PlannedSwitchTest : public testing::Test {
     wire::Command response;
     response.code = wire::response_code::kSuccess;
     stopped = stopped || code == wire::request_code::kNotifyBrokerRoleChanged;
+    const bool is_master = address == "a:1" && !stopped;
+    const int id = is_master || address == blocked ? 0 : 1;
     if (code == wire::request_code::kGetBrokerEpochCache) {
-      response.body = fmt::format(R"({{"brokerName":"set","brokerId":{},"maxOffset":5}})", stopped ? 1 : 0);
+      response.body = fmt::format(R"({{"brokerName":"set","brokerId":{},"maxOffset":5}})", id);
+    } else if (code == wire::request_code::kGetBrokerConfig) {
+      response.body = fmt::format("brokerId={}\nbrokerRole={}\n", id, is_master ? "SYNC_MASTER" : "SLAVE");
     } else if (code == wire::request_code::kUpdateAndCreateTopic) {
       response.code = wire::response_code::kNoPermission;
     } else {
@@ -58,7 +60,8 @@ class PlannedSwitchTest : public testing::Test {
   MonotonicMs now = 1'000;
   std::optional<Error> failure;
   bool stopped = false;
-  std::map<std::string, std::string> topics{{"a:1", kHalfTopic}, {"a:2", kHalfTopic}};
+  std::string blocked;  // The broker that never finishes becoming a slave.
+  std::map<std::string, std::string> topics{{"a:1", "{}"}, {"a:2", "{}"}};
   std::map<std::string, int> delay_offsets;
   std::vector<std::function<void()>> responses;
   std::optional<PlannedSwitches::Switched> result;
@@ -68,6 +71,7 @@ class PlannedSwitchTest : public testing::Test {
       replica,
       [this](const std::string& address, const wire::Command& request, MonotonicMs, const BrokerResponse& done) {
         responses.emplace_back([done, response = respond(address, request.code)] { done(response); });
+        if (address == blocked && request.code == wire::request_code::kNotifyBrokerRoleChanged) responses.pop_back();
       }};
 };
 
@@ -87,7 +91,7 @@ TEST_F(PlannedSwitchTest, AMasterThatCannotBeReadIsReplacedAtOnceWithAWarning) {
 }
 
 TEST_F(PlannedSwitchTest, ASuccessorThatCannotBeGivenATopicIsRefusedAndTheMasterIsNeverStopped) {
-  topics["a:1"] = R"({"RMQ_SYS_TRANS_HALF_TOPIC":{},"t":{}})";
+  topics["a:1"] = R"({"t":{}})";
   begin(false);
   pass(PlannedSwitches::kPrepareMaxMs + 1'000);
   ASSERT_TRUE(result);
@@ -109,12 +113,19 @@ TEST_F(PlannedSwitchTest, WhatCannotBeWrittenIsAwaitedWhileTheMasterServes) {
   EXPECT_THAT(result->warnings, testing::ElementsAre(testing::HasSubstr("delivered twice")));
 }
 
-TEST_F(PlannedSwitchTest, AMasterWithoutTheTopicOfHalfMessagesServesUntilItHasCreatedIt) {
-  topics["a:1"] = "{}";
+TEST_F(PlannedSwitchTest, AMasterThatBlocksInItsStopIsNotAwaited) {
+  blocked = "a:1";
+  begin(false);
+  pass(1'000);
+  EXPECT_EQ(set().master_id, 2);
+}
+
+TEST_F(PlannedSwitchTest, TheMasterServesWhileItsSuccessorIsBlocked) {
+  blocked = "a:2";
   begin(false);
   pass(30'000);
   EXPECT_FALSE(stopped);
-  topics["a:1"] = kHalfTopic;
+  blocked.clear();
   pass(2'000);
   EXPECT_EQ(set().master_id, 2);
 }

@@ -29,6 +29,7 @@ class SuccessionTest : public testing::Test {
     bool listens = true;
     std::int64_t unreported = 0;  // Bytes that it has received since its last heartbeat.
     std::string topics = "{}";
+    bool blocked = false;
   };
 
   void SetUp() override {
@@ -38,7 +39,8 @@ class SuccessionTest : public testing::Test {
       const BrokerSettings settings{.min_in_sync = 2,
                                     .acts_as_master = broker.acts_as_master,
                                     .broker_name = "set",
-                                    .async_learner = broker.learner};
+                                    .async_learner = broker.learner,
+                                    .blocked = broker.blocked};
       const BrokerProfile profile{version, settings, LogPosition(broker.epoch, broker.offset + broker.unreported)};
       if (broker.running) responses.emplace_back([done, profile] { done(profile); });
     };
@@ -282,6 +284,26 @@ TEST_F(SuccessionTest, StoppedMasterGetsItsRoleBackAlthoughASlaveSeemsAhead) {
   replica.on_leadership({raft::Role::follower, 2, 3});
   log.lead(replica, 3);
   pass(300);
+  EXPECT_EQ(set().master_id, 1);
+}
+
+TEST_F(SuccessionTest, StoppedMasterThatIsBlockedYieldsToABrokerWithItsWholeLog) {
+  replica.stop_for_switch("set", 1, [](const auto&) {});
+  pass(20);
+  brokers[1].blocked = true;
+  brokers[1].unreported = brokers[3].unreported = 50;
+  replica.end_switch("set");
+  pass(1'000);
+  EXPECT_EQ(set().master_id, 3);
+}
+
+TEST_F(SuccessionTest, StoppedMasterThatIsBlockedStaysIfOnlyItHasItsWholeLog) {
+  replica.stop_for_switch("set", 1, [](const auto&) {});
+  pass(20);
+  brokers[1].blocked = true;
+  brokers[1].unreported = 50;
+  replica.end_switch("set");
+  pass(1'000);
   EXPECT_EQ(set().master_id, 1);
 }
 
