@@ -60,10 +60,12 @@ SetStatus set_status_of(const json::value& set) {
 }
 
 std::string what_is_stuck(const SetStatus& set) {
-  static const std::map<std::string, std::string> kSteps{{"demote", "the old master has not responded to its notice"},
-                                                         {"promote", "the new master has not responded to its notice"},
-                                                         {"restore", "the new master is being given topics and groups"},
-                                                         {"route", "the name servers do not name the new master yet"}};
+  static const std::map<std::string, std::string> kSteps{
+      {"demote", "the old master has not responded to its notice"},
+      {"promote", "the new master has not responded to its notice"},
+      {"restore", "the new master is being given topics and groups"},
+      {"route", "the name servers do not name the new master yet"},
+      {"reconnect", "the slaves have not connected to the new master yet"}};
   std::vector<std::string> parts;
   if (!set.master()) parts.emplace_back("it has no master");
   if (const auto step = kSteps.find(set.step); step != kSteps.end()) parts.push_back(step->second);

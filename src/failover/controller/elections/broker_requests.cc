@@ -32,6 +32,11 @@ std::optional<std::int64_t> integer_member(const boost::json::value& object, std
   return value != nullptr && value->is_int64() ? std::optional(value->get_int64()) : std::nullopt;
 }
 
+bool is_member_true(const boost::json::value& object, std::string_view name) {
+  const boost::json::value* value = object.is_object() ? object.get_object().if_contains(name) : nullptr;
+  return value != nullptr && value->is_bool() && value->get_bool();
+}
+
 }  // namespace
 
 wire::Command role_notice(const replication::ReplicaSet& set) {
@@ -89,6 +94,21 @@ std::optional<LogEnd> log_end_of(const Result<wire::Command>& response) {
     }
   }
   return end;
+}
+
+std::optional<ReplicationStatus> replication_status_of(const Result<wire::Command>& response) {
+  if (!succeeded(response)) return std::nullopt;
+  const auto body = wire::parse_fastjson(response->body);
+  if (!body || !is_member_true(*body, "master")) return std::nullopt;
+  const auto slaves = integer_member(*body, "inSyncSlaveNums");
+  if (!slaves || !std::in_range<std::int32_t>(*slaves)) return std::nullopt;
+  ReplicationStatus status{.awaited = *slaves + 1, .connected = 1};
+  if (const auto* list = body->get_object().if_contains("haConnectionInfo"); list != nullptr && list->is_array()) {
+    status.connected += std::ranges::count_if(list->get_array(), [](const boost::json::value& connection) {
+      return is_member_true(connection, "inSync") && integer_member(connection, "slaveAckOffset").value_or(-1) >= 0;
+    });
+  }
+  return status;
 }
 
 }  // namespace gantry::controller

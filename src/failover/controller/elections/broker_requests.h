@@ -44,4 +44,12 @@ struct LogEnd {
 // Empty unless the broker responded with its log's end.
 std::optional<LogEnd> log_end_of(const Result<wire::Command>& response);
 
+// A master's response to GET_BROKER_HA_STATUS. Both counts include the master.
+struct ReplicationStatus {
+  std::int64_t awaited = 0;    // The size of its own sync-state set.
+  std::int64_t connected = 0;  // The members of that set that have reported an offset to it.
+};
+// Empty unless the broker responded as a master.
+std::optional<ReplicationStatus> replication_status_of(const Result<wire::Command>& response);
+
 }  // namespace gantry::controller

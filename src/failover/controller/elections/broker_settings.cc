@@ -10,8 +10,6 @@ namespace gantry::controller {
 
 namespace {
 
-constexpr std::int64_t kAdvisedHousekeepingMs = 3'600'000;
-
 std::string broker_property(const Properties& properties, std::string_view name) {
   const auto found = properties.find(name);
   return found == properties.end() ? std::string() : found->second;

@@ -55,6 +55,8 @@ inline bool slaves_drop_topics(std::int32_t version) { return version >= kRocket
 
 // After a change of master, a slave stays silent for haSendHeartbeatInterval, and is in sync only after that.
 inline constexpr std::int64_t kAdvisedHaHeartbeatMs = 200;
+// A master closes the connection of a slave that is silent for haHousekeepingInterval.
+inline constexpr std::int64_t kAdvisedHousekeepingMs = 3'600'000;
 
 struct DurabilityRisk {
   std::string found;

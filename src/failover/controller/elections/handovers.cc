@@ -24,6 +24,7 @@ constexpr MonotonicMs kAfterDemoteMs = 100;      // For the slaves to see their 
 constexpr MonotonicMs kNoticeTimeoutMs = 7'000;  // A broker can sleep for 5 s while it changes its role.
 constexpr MonotonicMs kRouteTimeoutMs = 300;     // Of one request, and the wait if no name server can be asked.
 constexpr MonotonicMs kObserveAfterMs = 500;
+constexpr MonotonicMs kStatusTimeoutMs = 2'500;  // A master waits 3 s for the response that depends on it.
 constexpr MonotonicMs kRouteWaitMaxMs = 1'500;
 constexpr MonotonicMs kRoutePollMs = 20;
 constexpr MonotonicMs kRestoreMaxMs = 5'000;
@@ -61,6 +62,8 @@ struct Handovers::Handover : std::enable_shared_from_this<Handover> {
   std::set<std::string> name_servers;  // Those that have yet to name the new master.
   bool routed = false;                 // One of them does.
   std::string replication_address;
+  bool members_connected = false;  // Until then, being in the sync-state set does not show that a slave follows.
+  bool checking_connections = false;
   bool holding = false;
   std::vector<Reader> readers;
 };
@@ -71,6 +74,7 @@ std::string_view to_string(Handovers::Step step) {
     case Handovers::Step::promote: return "promote";
     case Handovers::Step::restore: return "restore";
     case Handovers::Step::route: return "route";
+    case Handovers::Step::reconnect: return "reconnect";
     case Handovers::Step::replicate: break;
   }
   return "replicate";
@@ -126,7 +130,7 @@ void Handovers::tick(bool enabled) {
   }
   if (std::exchange(resumed_in_, replica_.leadership().term) != replica_.leadership().term) {
     for (const auto& [name, set] : replica_.state().sets()) {
-      if (set.sync_state_set.size() < set.members.size() && !handovers_.contains(name)) begin(set);
+      if (set.master_id && !handovers_.contains(name)) resume(set);
     }
   }
   const MonotonicMs now = replica_.now();
@@ -138,12 +142,24 @@ void Handovers::tick(bool enabled) {
   }
 }
 
+void Handovers::resume(const ReplicaSet& set) {
+  const bool recent =
+      set.elections.size() > 1 && set.elections.back().proposed_at_ms > replica_.wall_ms() - kGiveUpAfterMs;
+  const bool reconnecting = recent && std::ranges::any_of(replica_.facts(set.broker_name), [&](const auto& broker) {
+                              return set.in_sync(broker.broker_id) && broker.epoch < set.master_epoch;
+                            });
+  if (!reconnecting && set.sync_state_set.size() == set.members.size()) return;
+  begin(set);
+  handovers_.at(set.broker_name)->members_connected = !reconnecting;
+}
+
 bool Handovers::advance(Handover& handover) {
   const ReplicaSet* set = replica_.state().find(handover.name);
   if (!set || set->master_epoch != handover.master_epoch) return false;
   if (!invariant(set->master_id.has_value(), "a set keeps its master within an epoch")) return false;
   if (replica_.state_age(*set) == StateAge::old) return false;
   if (replica_.now() - handover.began > kGiveUpAfterMs) return false;
+  handover.members_connected |= set->sync_state_set.size() == 1;
   for (const auto& member : set->members) observe(handover, *set, member.broker_id);
   if (handover.progress.step == Step::restore) restore(handover, *set);
   if (handover.awaited > 0) return true;
@@ -152,6 +168,7 @@ bool Handovers::advance(Handover& handover) {
     case Step::promote: promote(handover, *set); break;
     case Step::restore: break;
     case Step::route: await_route(handover, *set); break;
+    case Step::reconnect:
     case Step::replicate: return replicate(handover, *set);
   }
   return true;
@@ -301,10 +318,46 @@ bool Handovers::replicate(Handover& handover, const ReplicaSet& set) {
     return set.in_sync(member.broker_id) ||
            (replica_.is_learner(set, member.broker_id) && broker.wakeups > 0 && !broker.in_flight);
   });
-  if (promoted && all_follow) return false;
+  if (handover.members_connected && promoted && all_follow) return false;
+  if (!handover.members_connected) check_connections(handover, set);
   for (const auto& member : set.members) instruct(handover, set, member.broker_id);
   release_readers(handover, true);
   return true;
+}
+
+// If the master cannot be asked, its requests to drop slaves are granted, and the sync-state set tells who follows.
+void Handovers::check_connections(Handover& handover, const ReplicaSet& set) {
+  if (std::exchange(handover.checking_connections, true)) return;
+  ask(handover, std::string(set.master_address()), wire::make_request(wire::request_code::kGetBrokerHaStatus),
+      kStatusTimeoutMs,
+      [members = std::ssize(set.sync_state_set), master = *set.master_id](Handover& same,
+                                                                          const Result<wire::Command>& response) {
+        same.checking_connections = false;
+        const auto status = replication_status_of(response);
+        const Handover::Broker& broker = same.brokers[master];
+        const bool cannot_tell =
+            response ? broker.notified || broker.refuses : response.error().code == Errc::unavailable;
+        same.members_connected |= status ? status->connected >= members : cannot_tell;
+      });
+}
+
+bool Handovers::drops_kept_slaves(const replication::AlterSyncStateSet& change) const {
+  const auto found = handovers_.find(change.broker_name);
+  if (found == handovers_.end() || found->second->members_connected) return false;
+  const ReplicaSet* set = replica_.state().find(change.broker_name);
+  if (!set || set->master_id != change.master_id || set->master_epoch != change.master_epoch) return false;
+  const std::int64_t minimum = found->second->progress.min_in_sync.value_or(2);
+  return std::ssize(change.sync_state_set) < minimum &&
+         std::ranges::count_if(set->sync_state_set, [&](std::int64_t id) { return alive(*set, id); }) >= minimum;
+}
+
+void Handovers::check_master_waits(std::string_view broker_name, std::function<void(bool waits)> done) {
+  const ReplicaSet& set = *replica_.state().find(broker_name);
+  call_(std::string(set.master_address()), wire::make_request(wire::request_code::kGetBrokerHaStatus), kStatusTimeoutMs,
+        [members = std::ssize(set.sync_state_set), done = std::move(done)](const Result<wire::Command>& response) {
+          const auto status = replication_status_of(response);
+          done(status && status->awaited >= members);
+        });
 }
 
 // Sends the broker the next request that it lacks. A slave is given the address until it is in sync, because a response
@@ -312,7 +365,8 @@ bool Handovers::replicate(Handover& handover, const ReplicaSet& set) {
 void Handovers::instruct(Handover& handover, const ReplicaSet& set, std::int64_t broker_id) {
   Handover::Broker& broker = handover.brokers[broker_id];
   const bool is_master = broker_id == set.master_id;
-  if (broker.in_flight || broker.refuses || !alive(set, broker_id) || (!is_master && set.in_sync(broker_id))) return;
+  if (broker.in_flight || broker.refuses || !alive(set, broker_id)) return;
+  if (!is_master && set.in_sync(broker_id) && handover.members_connected) return;
   if (handover.progress.blocked.contains(broker_id)) return;  // Each notice would occupy one more of its threads.
   const auto go_on = [](Handover& same, const Result<wire::Command>& response) {
     if (succeeded(response)) same.due = 0;
@@ -402,7 +456,10 @@ void Handovers::release_readers(Handover& handover, bool in_turn) {
 
 std::optional<Handovers::Progress> Handovers::progress(std::string_view broker_name) const {
   const auto found = handovers_.find(broker_name);
-  return found == handovers_.end() ? std::nullopt : std::optional(found->second->progress);
+  if (found == handovers_.end()) return std::nullopt;
+  Progress progress = found->second->progress;
+  if (progress.step == Step::replicate && !found->second->members_connected) progress.step = Step::reconnect;
+  return progress;
 }
 
 }  // namespace gantry::controller

@@ -6,7 +6,8 @@
 // 3. restore: it is given what it lacks of the old master's metadata, before the slaves copy that from it.
 // 4. route: the name servers are polled until they name it, because a notified slave asks them for its master.
 // 5. replicate: each slave is notified and given the master's replication address (EXCHANGE_BROKER_HA_INFO). A slave
-//    that misses it asks the name servers again only after 30 s.
+//    that misses it asks the name servers again only after 30 s. This step is reported as `reconnect` until the slaves
+//    that the election kept in the sync-state set have connected.
 //
 // Every step has a time limit, after which the next one begins. Brokers ignore repeated requests, so a new leader
 // simply starts again for every set that is not in sync. Runs on the service thread, with no socket or clock of its own.
@@ -34,7 +35,7 @@ class Handovers {
 
   using Reader = std::move_only_function<void(bool in_turn)>;
 
-  enum class Step { demote, promote, restore, route, replicate };
+  enum class Step { demote, promote, restore, route, reconnect, replicate };
   struct Progress {
     Step step = Step::demote;
     std::map<std::int64_t, std::string> problems;  // The latest failed request, by broker id.
@@ -59,6 +60,13 @@ class Handovers {
   // Calls `reader` once the slaves are being notified, or else out of turn after kHoldMaxMs. Requires holds().
   void hold(std::string_view broker_name, Reader reader);
 
+  // A new master requests at once to drop the slaves that have not connected yet. Returns whether `change` would leave it
+  // unable to write while kept slaves are still on their way.
+  bool drops_kept_slaves(const replication::AlterSyncStateSet& change) const;
+  // Finds out whether the master still waits for the whole stored sync-state set. Only then is it safe to refuse such a
+  // change: from RocketMQ 5.4.0 on, a master drops a disconnected slave before it asks. Requires drops_kept_slaves().
+  void check_master_waits(std::string_view broker_name, std::function<void(bool waits)> done);
+
   // Empty if the latest handover is complete or was given up.
   std::optional<Progress> progress(std::string_view broker_name) const;
 
@@ -66,6 +74,7 @@ class Handovers {
   struct Handover;
   using Answered = std::function<void(Handover&, const Result<wire::Command>&)>;
 
+  void resume(const replication::ReplicaSet& set);
   // Returns false when the handover has ended.
   bool advance(Handover& handover);
   void enter(Handover& handover, Step step, MonotonicMs delay_ms);
@@ -77,6 +86,7 @@ class Handovers {
   void tune(Handover& handover, const std::string& address);
   void await_route(Handover& handover, const replication::ReplicaSet& set);
   bool replicate(Handover& handover, const replication::ReplicaSet& set);
+  void check_connections(Handover& handover, const replication::ReplicaSet& set);
   void instruct(Handover& handover, const replication::ReplicaSet& set, std::int64_t broker_id);
   void notify(Handover& handover, const replication::ReplicaSet& set, std::int64_t broker_id, MonotonicMs timeout_ms,
               Answered then);

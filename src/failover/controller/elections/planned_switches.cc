@@ -106,7 +106,7 @@ class PlannedSwitches::Switch : public std::enable_shared_from_this<Switch> {
       case Step::prepare: return copy(&Switch::prepared);
       case Step::keep_up: return compare_logs(&Switch::kept_up);
       case Step::stop: return stop_master(*set);
-      case Step::drain: return compare_logs(&Switch::drained);
+      case Step::drain: read_other_slaves(*set); return compare_logs(&Switch::drained);
       case Step::freeze: return freeze_successor(*set);
       case Step::final_copy: return copy(&Switch::copied_finally);
       case Step::elect:
@@ -125,6 +125,11 @@ class PlannedSwitches::Switch : public std::enable_shared_from_this<Switch> {
 
  private:
   enum class Step : std::uint8_t { inspect, roles, prepare, keep_up, stop, drain, freeze, final_copy, elect, rollback };
+
+  struct OtherSlave {
+    bool in_flight = false;
+    std::optional<LogEnd> end{};
+  };
 
   // Drops the responses of the step before, and sets the time by which this step and those after it must end.
   void enter(Step step, MonotonicMs limit_ms) {
@@ -184,6 +189,7 @@ class PlannedSwitches::Switch : public std::enable_shared_from_this<Switch> {
       if (!master.acts_as_master) return retry("the master has not taken up its role yet", kPrepareRetryMs);
       read_settings(successor_address_, [this](const BrokerSettings& successor) {
         if (successor.blocked) return retry("it has not finished becoming a slave", kPrepareRetryMs);
+        successor_settings_ = successor;
         next(Step::prepare);
       });
     });
@@ -273,6 +279,28 @@ class PlannedSwitches::Switch : public std::enable_shared_from_this<Switch> {
           });
   }
 
+  // The switch does not wait for these responses.
+  void read_other_slaves(const replication::ReplicaSet& set) {
+    for (const std::int64_t id : set.sync_state_set) {
+      if (id == master_ || id == request_.successor || std::exchange(other_slaves_[id].in_flight, true)) continue;
+      call_(std::string(set.address_of(id)), wire::make_request(wire::request_code::kGetBrokerEpochCache),
+            kSwitchRequestMs,
+            [this, id](const Result<wire::Command>& response) { other_slaves_[id] = {.end = log_end_of(response)}; });
+    }
+  }
+
+  // A stopped master can acknowledge its pending sends alone, so a slave stays only if it has the whole log.
+  KeptReplicas kept_replicas(const LogEnd& master) const {
+    std::vector<CompleteReplica> complete{{master_, master.has_master_id}};
+    for (const auto& [id, slave] : other_slaves_) {
+      if (slave.end && slave.end->epoch == master.epoch && slave.end->offset >= master.offset)
+        complete.push_back({id, slave.end->has_master_id});
+    }
+    const auto facts = replica_.facts(request_.broker_name);
+    std::erase_if(complete, [&](const CompleteReplica& one) { return !replication::is_alive(facts, one.id); });
+    return replicas_to_keep(request_.successor, successor_settings_, complete);
+  }
+
   void drained(const LogEnd& master, std::int64_t successor_offset, MonotonicMs asked_at) {
     if (successor_offset < master.offset) {
       // The stop closed its connection.
@@ -284,7 +312,7 @@ class PlannedSwitches::Switch : public std::enable_shared_from_this<Switch> {
     }
     if (!metadata_complete_) return next(Step::freeze);
     if (asked_at - unchanged_since_ < kQuietMs) return retry("the master's log still grows", kLogPollMs);
-    elect();
+    elect(kept_replicas(master));
   }
 
   // Otherwise the successor's own copy could undo ours, as it does with topics in RocketMQ 5.3.3.
@@ -309,15 +337,15 @@ class PlannedSwitches::Switch : public std::enable_shared_from_this<Switch> {
         fmt::format("whether the new master has all messages, topics and offsets is unknown, because the "
                     "leader cannot read the old master at {}: {}",
                     master_address_, problem_)};
-    elect();
+    elect({});
   }
 
-  void elect() {
+  void elect(const KeptReplicas& kept) {
     enter(Step::elect, 0);
     replication::ElectMaster election = designation(request_);
     if (stopped_) election.expected_master_epoch = epoch_;
     writing_ = true;
-    replica_.request(std::move(election), [self = shared_from_this()](const Result<replication::Applied>& applied) {
+    auto done = [self = shared_from_this()](const Result<replication::Applied>& applied) {
       self->writing_ = false;
       if (self->finished()) return;
       if (self->stopped_ && applied && !applied->role_changed) return self->give_up(applied->outcome.remark);
@@ -326,7 +354,8 @@ class PlannedSwitches::Switch : public std::enable_shared_from_this<Switch> {
       if (!applied) return self->finish(std::unexpected(applied.error()));
       if (!applied->role_changed) self->warnings_.clear();
       self->finish(Switched{applied->outcome, self->warnings_});
-    });
+    };
+    replica_.write(replica_.with_facts(std::move(election)), std::move(done), kept);
   }
 
   void give_up(const std::string& reason) {
@@ -376,6 +405,8 @@ class PlannedSwitches::Switch : public std::enable_shared_from_this<Switch> {
   std::string problem_;   // What to report at the deadline.
 
   std::string replication_address_;
+  BrokerSettings successor_settings_;
+  std::map<std::int64_t, OtherSlave> other_slaves_;
   MetadataPtr source_;
   std::optional<std::vector<MetadataGap>> awaited_;
   std::optional<std::int64_t> earlier_offset_;

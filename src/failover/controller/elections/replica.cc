@@ -82,12 +82,17 @@ std::optional<Error> Replica::too_early(const replication::Command& command) con
   return std::nullopt;
 }
 
-void Replica::write(replication::Command command, Writes::Done done) {
+void Replica::write(replication::Command command, Writes::Done done, const KeptReplicas& kept) {
   if (failed_) return done(std::unexpected(*failed_));
   if (!leads()) return done(std::unexpected(kNotLeader));
   if (auto early = too_early(command)) return done(std::unexpected(*std::move(early)));
   if (auto refused = replication::refuse_malformed(command)) return done(replication::Applied{std::move(*refused), {}});
-  writes_.submit(std::move(command), std::move(done), now());
+  if (auto* election = std::get_if<ElectMaster>(&command)) {
+    const auto plan = succession_for(*election);
+    submit_election(std::move(*election), plan ? plan->kept : kept, std::move(done));
+  } else {
+    writes_.submit(std::move(command), std::move(done), now());
+  }
   wake();
 }
 
@@ -430,6 +435,7 @@ void Replica::on_leadership(const raft::Output::Leadership& leadership) {
     electing_.clear();
     moving_.clear();
     switching_.clear();
+    lone_elections_.clear();
     vacancies_.clear();
   }
   begin_to_lead_when_ready();

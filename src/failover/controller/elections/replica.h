@@ -62,7 +62,8 @@ class Replica final : public LogListener {
     if (const auto* registers = std::get_if<replication::RegisterBroker>(&command)) notice_restart(*registers);
     write(with_facts(std::move(command)), std::move(done));
   }
-  void write(replication::Command command, Writes::Done done);  // of one that has its facts: for simulations and tests
+  // For a command that has its facts. `kept` applies to the election of a designated broker.
+  void write(replication::Command command, Writes::Done done, const KeptReplicas& kept = {});
   // Elects the broker although it is out of sync, if no in-sync broker is alive. If brokers of the set are at a higher
   // epoch than the state, it catches up with them, with this broker as the master.
   void force_master(std::string_view cluster_name, std::string_view broker_name, std::int64_t broker_id,
@@ -214,6 +215,7 @@ class Replica final : public LogListener {
   void add_facts(replication::ElectMaster& election) const;
   std::optional<Error> why_not_now(const replication::ElectMaster& election) const;
   void propose_election(const replication::ReplicaSet& set, const Vacancy& vacancy, Succession plan);
+  void submit_election(replication::ElectMaster election, const KeptReplicas& kept, Writes::Done done);
   void catch_up_when_ready(const replication::ReplicaSet& set, Vacancy& vacancy);
   void catch_up(const replication::ReplicaSet& set, const std::vector<Contender>& brokers, std::int64_t master,
                 Writes::Done done);
@@ -246,6 +248,8 @@ class Replica final : public LogListener {
   std::set<std::string, std::less<>> electing_;  // sets with an election of ours on its way
   std::set<std::string, std::less<>> moving_;    // sets with a registration of ours on its way
   std::set<std::string, std::less<>> switching_;  // Sets whose master is stopped for a planned switch of ours.
+  // By set, the number of the latest election that keeps no slaves, until it is known to be applied.
+  std::map<std::string, std::uint64_t, std::less<>> lone_elections_;
   std::set<std::pair<std::string, std::int64_t>> learners_;  // Members only.
   std::string audited_;                          // the last set that was
   std::map<std::string, Vacancy, std::less<>> vacancies_;

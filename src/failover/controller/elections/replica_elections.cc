@@ -2,6 +2,7 @@
 #include <spdlog/spdlog.h>
 
 #include <algorithm>
+#include <memory>
 #include <tuple>
 
 #include "base/invariant.h"
@@ -274,20 +275,50 @@ void Replica::propose_election(const ReplicaSet& set, const Vacancy& vacancy, Su
                       .proposed_at_ms = wall_ms()};
   electing_.insert(set.broker_name);
   // If it is refused or lost on the way, the vacancy is still there at the next tick.
+  submit_election(std::move(command), plan.kept,
+                  [this, name = set.broker_name](const Result<replication::Applied>& applied) {
+                    electing_.erase(name);
+                    const ReplicaSet* after = state_.find(name);
+                    if (!leading_ || !after) return;
+                    // Signs of life are old by the time that a write fails.
+                    const auto open = vacancies_.find(name);
+                    if (!applied && open != vacancies_.end()) begin_round(*after, open->second);
+                    // The new master may have been lost while its election was in flight.
+                    if (applied && applied->role_changed) judge(*after);
+                  });
+  wake();
+}
+
+// Slaves are kept only if no other election can come first. Otherwise the command that keeps them could apply to a
+// master that has already begun alone.
+void Replica::submit_election(ElectMaster election, const KeptReplicas& kept, Writes::Done done) {
+  const ReplicaSet* set = state_.find(election.broker_name);
+  if (!set) return writes_.submit(std::move(election), std::move(done), now());
+  if (kept.slaves.empty() || lone_elections_.contains(set->broker_name)) {
+    const std::uint64_t number = lone_elections_[set->broker_name] = ++rounds_;
+    return writes_.submit(
+        std::move(election),
+        [this, number, name = set->broker_name,
+         done = std::move(done)](const Result<replication::Applied>& applied) mutable {
+          const auto latest = lone_elections_.find(name);
+          if (applied && latest != lone_elections_.end() && latest->second == number) lone_elections_.erase(latest);
+          done(applied);
+        },
+        now());
+  }
+  const auto elected = std::make_shared<Result<replication::Applied>>(fail(Errc::timeout, "the outcome is unknown"));
   writes_.submit(
-      std::move(command),
-      [this, name = set.broker_name](const Result<replication::Applied>& applied) {
-        electing_.erase(name);
-        const ReplicaSet* after = state_.find(name);
-        if (!leading_ || !after) return;
-        // Signs of life are old by the time that a write fails.
-        const auto open = vacancies_.find(name);
-        if (!applied && open != vacancies_.end()) begin_round(*after, open->second);
-        // The new master may have been lost while its election was in flight.
-        if (applied && applied->role_changed) judge(*after);
+      std::move(election), [elected](const Result<replication::Applied>& applied) { *elected = applied; }, now());
+  writes_.submit(
+      command_to_keep(*set, kept),
+      [elected, done = std::move(done)](const Result<replication::Applied>& altered) mutable {
+        if (*elected && altered && altered->outcome.changed) {
+          (*elected)->outcome.sync_state_set = altered->outcome.sync_state_set;
+          (*elected)->outcome.sync_state_set_epoch = altered->outcome.sync_state_set_epoch;
+        }
+        done(*elected);
       },
       now());
-  wake();
 }
 
 void Replica::catch_up_when_ready(const ReplicaSet& set, Vacancy& vacancy) {

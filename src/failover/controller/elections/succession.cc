@@ -110,6 +110,33 @@ std::optional<Succession::Action> action_for_working_master(const replication::R
                                                                 : std::nullopt;
 }
 
+// How far a member's log must reach for it to stay in the sync-state set. A master that failed had waited for every
+// member, so the tail that only the successor has was not acknowledged. That does not hold for a master that was
+// stopped, or that may have dropped a slave unreported, as it may have one that is behind its last heartbeat.
+LogPosition position_to_stay(const replication::ReplicaSet& set, std::span<const Contender> members,
+                             const Contender& elected) {
+  const bool drops_silent_slaves = shrinks_without_controller(elected.profile->version) &&
+                                   elected.profile->settings->housekeeping_ms < kAdvisedHousekeepingMs;
+  if (!set.master_id || drops_silent_slaves) return position_of(elected);
+  const Contender& lost = contender_of(members, *set.master_id);
+  if (lost.facts.epoch != elected.facts.epoch) return position_of(elected);
+  return std::min(position_of(lost), position_of(elected));
+}
+
+KeptReplicas kept_after(const replication::ReplicaSet& set, std::span<const Contender> members,
+                        const Contender& elected) {
+  // While a broker takes sends, no reading shows what has been acknowledged.
+  const auto takes_sends = [](const Contender& one) { return one.facts.alive && acts_as_master(one); };
+  if (!elected.measured || !elected.profile->settings || std::ranges::any_of(members, takes_sends)) return {};
+  const LogPosition needed = position_to_stay(set, members, elected);
+  std::vector<CompleteReplica> complete;
+  for (const Contender& one : members) {
+    if (&one != &elected && one.heard && one.measured && set.in_sync(one.facts.broker_id) && position_of(one) >= needed)
+      complete.push_back({one.facts.broker_id, is_blocked(one)});
+  }
+  return replicas_to_keep(elected.facts.broker_id, *elected.profile->settings, complete);
+}
+
 Succession choose_successor(const replication::ReplicaSet& set, std::span<const Contender> members,
                             bool unclean_allowed, bool patient) {
   if (auto rollback = set.stopped_for_switch() ? plan_rollback(set, members, patient) : std::nullopt)
@@ -151,6 +178,7 @@ Succession plan_succession(const replication::ReplicaSet& set, std::span<const C
   const Contender& elected = stand_in_for(set, members, contender_of(members, plan.candidate));
   if (std::exchange(plan.candidate, elected.facts.broker_id) != elected.facts.broker_id)
     plan.facts = facts_with_alive(members, [&](const Contender& one) { return &one == &elected; });
+  plan.kept = kept_after(set, members, elected);
   return plan;
 }
 

@@ -13,6 +13,7 @@
 #include <vector>
 
 #include "controller/elections/broker_settings.h"
+#include "controller/elections/kept_replicas.h"
 #include "replication/command.h"
 #include "replication/replica_set.h"
 
@@ -44,6 +45,7 @@ struct Succession {
   // For the ElectMaster command. Brokers that must not be elected appear as not alive.
   std::vector<replication::BrokerFacts> facts{};
   bool unclean_allowed = false;
+  KeptReplicas kept{};
 };
 
 // `members`: one for each member of `set`, whose master is lost or absent. `patient`: the best candidate may still be

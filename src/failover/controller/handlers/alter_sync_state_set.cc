@@ -1,10 +1,27 @@
 // CONTROLLER_ALTER_SYNC_STATE_SET (1001): a master reports which replicas have all that it acknowledges.
+#include "controller/elections/handovers.h"
 #include "controller/forwarding/answers.h"
 #include "controller/forwarding/forwarder.h"
 #include "controller/handlers/handlers.h"
 #include "wire/headers/controller.h"
 
 namespace gantry::controller {
+
+namespace {
+
+void write_sync_state_set(Replica& replica, replication::AlterSyncStateSet command, remoting::Reply to_master) {
+  replica.request(
+      std::move(command), [reply = std::move(to_master)](const Result<replication::Applied>& applied) mutable {
+        if (!applied) return refuse(reply, applied.error());
+        const auto& outcome = applied->outcome;
+        auto response = response_with(reply, wire::AlterSyncStateSetResponseHeader{outcome.sync_state_set_epoch},
+                                      code_of(outcome.verdict), outcome.remark);
+        if (outcome.verdict == replication::Verdict::success) response.body = sync_state_set_body(outcome);
+        reply.send(std::move(response));
+      });
+}
+
+}  // namespace
 
 void handle_alter_sync_state_set(ControllerContext& controller, remoting::Request&& request) {
   if (!controller.replica.leads()) return controller.forwarder.forward(std::move(request));
@@ -18,14 +35,14 @@ void handle_alter_sync_state_set(ControllerContext& controller, remoting::Reques
   command.master_epoch = header->master_epoch;
   command.sync_state_set_epoch = body->sync_state_set_epoch;
   command.sync_state_set = std::move(body->sync_state_set);
-  controller.replica.request(
-      std::move(command), [reply = std::move(request.reply)](const Result<replication::Applied>& applied) mutable {
-        if (!applied) return refuse(reply, applied.error());
-        const auto& outcome = applied->outcome;
-        auto response = response_with(reply, wire::AlterSyncStateSetResponseHeader{outcome.sync_state_set_epoch},
-                                      code_of(outcome.verdict), outcome.remark);
-        if (outcome.verdict == replication::Verdict::success) response.body = sync_state_set_body(outcome);
-        reply.send(std::move(response));
+  if (!controller.handovers.drops_kept_slaves(command))
+    return write_sync_state_set(controller.replica, std::move(command), std::move(request.reply));
+  controller.handovers.check_master_waits(
+      command.broker_name, [&replica = controller.replica, command,
+                            reply = std::make_shared<remoting::Reply>(std::move(request.reply))](bool waits) {
+        if (!waits) return write_sync_state_set(replica, command, std::move(*reply));
+        reply->send(code_of(replication::Verdict::alter_sync_state_set_failed),
+                    "the slaves stay in the sync-state set while they connect to their new master");
       });
 }
 

@@ -60,6 +60,10 @@ Writes::Entry Writes::next_entry(Batch& batch, std::size_t& at) const {
        ++end) {
     bytes += replication::size_hint(commands[end]);
   }
+  // No broker may see an election without the command that keeps its slaves in the sync-state set.
+  if (end < commands.size() && std::holds_alternative<replication::ElectMaster>(commands[end - 1]) &&
+      std::holds_alternative<replication::AlterSyncStateSet>(commands[end]))
+    ++end;
   if (at == 0 && end == commands.size()) {
     at = end;
     entry.writes = std::move(batch);

@@ -4,6 +4,7 @@
 #include <boost/json/parse.hpp>
 #include <boost/json/serialize.hpp>
 
+#include "wire/bodies/controller.h"
 #include "wire/codes.h"
 
 namespace gantry::sim {
@@ -21,10 +22,17 @@ void commit_offset(ModelBroker& broker, const std::string& key, std::int64_t off
   broker.offsets[key] = json::object{{"0", offset}};
 }
 
+void adopt_set(ModelBroker& master, const std::vector<std::int64_t>& in_sync, std::int32_t sync_epoch) {
+  if (sync_epoch <= master.sync_epoch) return;
+  master.sync_epoch = sync_epoch;
+  master.in_sync = {in_sync.begin(), in_sync.end()};
+}
+
 }  // namespace
 
-ApacheSet::ApacheSet(controller::Replica& replica, std::mt19937_64& random, bool with_learner, bool drops_topics)
-    : replica_(replica), random_(random), drops_topics_(drops_topics) {
+ApacheSet::ApacheSet(controller::Replica& replica, controller::Handovers& handovers, std::mt19937_64& random,
+                     bool with_learner, bool drops_topics)
+    : replica_(replica), handovers_(handovers), random_(random), drops_topics_(drops_topics) {
   for (std::int64_t id = 1; id <= (with_learner ? 4 : 3); ++id) {
     brokers[id] = {.id = id, .learner = id == 4, .master = id == 1, .in_sync = {1, 2, 3}};
     brokers[id].next_copy = static_cast<std::int64_t>(random() % 12'000);
@@ -42,18 +50,24 @@ void ApacheSet::tick() {
                           .broker_name = "set",
                           .broker_id = id,
                           .address = address,
-                          .epoch = 1,
+                          .epoch = broker.log_epoch,
                           .max_offset = std::ssize(broker.log),
                           .connection = static_cast<std::uint64_t>(id)});
     }
-    if (now >= broker.next_poll) poll(broker);
+    if (broker.blocked_until != 0 && now >= broker.blocked_until) finish_role_change(broker);
+    if (broker.blocked_until == 0 && now >= broker.next_poll) poll(broker);
     if (broker.master) {
       serve(broker);
       continue;
     }
     if (now < broker.queue_open_until && random_() % 8 == 0) {
       broker.log.push_back(next_message_);
+      acknowledged_alone.insert(next_message_);
       acknowledged.push_back(next_message_++);
+    }
+    if (broker.blocked_until != 0) {
+      acknowledge(broker);
+      continue;
     }
     replicate(broker);
     if (now >= broker.next_copy) copy_metadata(broker);
@@ -63,46 +77,108 @@ void ApacheSet::tick() {
 void ApacheSet::poll(ModelBroker& broker) {
   broker.next_poll = replica_.now() + 5'000;
   const replication::ReplicaSet& set = *replica_.state().find("set");
-  if (set.master_id) return change_role(broker, *set.master_id, set.master_epoch);
+  if (handovers_.holds("set", broker.id)) return;
+  if (broker.master && broker.epoch == set.master_epoch)
+    adopt_set(broker, set.sync_state_set, set.sync_state_set_epoch);
+  if (set.master_id)
+    return change_role(broker, *set.master_id, set.master_epoch, set.sync_state_set, set.sync_state_set_epoch);
   if (set.master_epoch > broker.epoch)
     replica_.request(replication::ElectMaster{.broker_name = "set", .broker_id = broker.id}, [](const auto&) {});
 }
 
-void ApacheSet::change_role(ModelBroker& broker, std::int64_t master_id, std::int32_t epoch) {
-  if (epoch <= broker.epoch) return;
-  broker.epoch = epoch;
-  broker.in_sync = {broker.id};
-  if (std::exchange(broker.master_id, master_id) == master_id) return;
+void ApacheSet::change_role(ModelBroker& broker, std::int64_t master_id, std::int32_t epoch,
+                            const std::vector<std::int64_t>& in_sync, std::int32_t sync_epoch) {
+  if (epoch <= broker.epoch || broker.blocked_until != 0) return;
   const auto now = replica_.now();
-  if (broker.master) {
-    while (broker.confirmed < broker.log.size()) acknowledged.push_back(broker.log[broker.confirmed++]);
+  broker.epoch = epoch;
+  if (master_id == broker.id) {
+    adopt_set(broker, in_sync, sync_epoch);
+    broker.log_epoch = epoch;
+    broker.next_check = now;
+  }
+  if (std::exchange(broker.master_id, master_id) == master_id) return;
+  if (std::exchange(broker.master, master_id == broker.id)) {
     broker.queue_open_until = random_() % 4 == 0 ? now + 200 : 0;
+    broker.blocked_until = now + 60'000;
+    if (open_transaction) return;
   }
+  finish_role_change(broker);
+}
+
+void ApacheSet::finish_role_change(ModelBroker& broker) {
   for (auto& [id, other] : brokers) {
-    if (id != broker.id && !(other.connected && other.source == broker.id)) continue;
-    other.connected = false;
-    other.resumes_at = now + 5'000;
+    if (id == broker.id || (other.connected && other.source == broker.id)) disconnect(other);
   }
-  broker.master = master_id == broker.id;
+  if (std::exchange(broker.blocked_until, 0) != 0) acknowledge(broker);
   broker.confirmed = broker.log.size();
+  broker.caught_up = {broker.id};
   broker.follows.clear();
-  broker.copies_from = master_id;
-  broker.next_copy = std::max(broker.next_copy, now + 3'000);
+  broker.copies_from = broker.master_id;
+  broker.next_copy = std::max(broker.next_copy, replica_.now() + 3'000);
+}
+
+void ApacheSet::disconnect(ModelBroker& slave) {
+  slave.resumes_at = replica_.now() + 5'000;
+  ModelBroker& source = brokers[slave.source];
+  if (!std::exchange(slave.connected, false) || &source == &slave) return;
+  if (source.in_sync.erase(slave.id) > 0 && source.master) report(source, source.in_sync);
+}
+
+void ApacheSet::kill(ModelBroker& broker) {
+  broker.dead = true;
+  broker.master = false;
+  broker.master_id = broker.epoch = broker.sync_epoch = 0;
+  broker.blocked_until = broker.queue_open_until = 0;
+  finish_role_change(broker);
+  replica_.connection_closed(static_cast<std::uint64_t>(broker.id), true);
+}
+
+void ApacheSet::restart(ModelBroker& broker) {
+  broker.dead = false;
+  broker.next_poll = 0;
+}
+
+bool ApacheSet::reports_to(const ModelBroker& slave, const ModelBroker& master) const {
+  return &slave != &master && slave.connected && slave.source == master.id && replica_.now() >= slave.resumes_at;
+}
+
+void ApacheSet::acknowledge(ModelBroker& master) {
+  std::size_t everywhere = master.log.size();
+  for (const std::int64_t id : master.in_sync) {
+    if (id != master.id)
+      everywhere = std::min(everywhere, reports_to(brokers[id], master) ? brokers[id].log.size() : 0);
+  }
+  for (; master.confirmed < everywhere; ++master.confirmed) {
+    acknowledged.push_back(master.log[master.confirmed]);
+    if (master.in_sync.size() == 1 || !master.master) acknowledged_alone.insert(acknowledged.back());
+  }
 }
 
 void ApacheSet::serve(ModelBroker& master) {
-  for (auto count = master.in_sync.size() > 1 ? random_() % 3 : 0; count > 0; --count)
+  dropped_retries += master.in_sync.size() < 2;
+  const bool producers_wait = master.log.size() - master.confirmed >= 64;
+  for (auto count = master.in_sync.size() > 1 && !producers_wait ? random_() % 3 : 0; count > 0; --count)
     master.log.push_back(next_message_++);
-  std::size_t everywhere = master.log.size();
-  for (const std::int64_t id : master.in_sync) everywhere = std::min(everywhere, brokers[id].log.size());
-  while (master.confirmed < everywhere) acknowledged.push_back(master.log[master.confirmed++]);
+  acknowledge(master);
+  if (replica_.now() < master.next_check) return;
+  master.next_check = replica_.now() + 5'000;
+  std::set<std::int64_t> following = master.in_sync;
+  std::erase_if(following, [&](std::int64_t id) { return !master.caught_up.contains(id); });
+  report(master, following);
+}
 
-  const replication::ReplicaSet& set = *replica_.state().find("set");
-  if (set.master_epoch != master.epoch || set.sync_state_set.size() >= master.in_sync.size()) return;
-  replica_.request(
-      replication::AlterSyncStateSet{
-          "set", master.id, master.epoch, set.sync_state_set_epoch, {master.in_sync.begin(), master.in_sync.end()}},
-      [](const auto&) {});
+void ApacheSet::report(ModelBroker& master, const std::set<std::int64_t>& in_sync) {
+  const replication::AlterSyncStateSet change{
+      "set", master.id, master.epoch, master.sync_epoch, {in_sync.begin(), in_sync.end()}};
+  const auto write = [this, &master, change](bool refused) {
+    if (refused) return;
+    replica_.request(change, [&master](const Result<replication::Applied>& applied) {
+      if (applied && applied->outcome.changed)
+        adopt_set(master, applied->outcome.sync_state_set, applied->outcome.sync_state_set_epoch);
+    });
+  };
+  if (!handovers_.drops_kept_slaves(change)) return write(false);
+  handovers_.check_master_waits("set", write);
 }
 
 void ApacheSet::replicate(ModelBroker& slave) {
@@ -118,13 +194,19 @@ void ApacheSet::replicate(ModelBroker& slave) {
   }
   for (auto count = random_() % 12; count > 0 && slave.log.size() < source.log.size(); --count)
     slave.log.push_back(source.log[slave.log.size()]);
-  if (source.master && !slave.learner && slave.log.size() >= source.confirmed) source.in_sync.insert(slave.id);
+  if (slave.log.size() < source.confirmed) return;
+  slave.log_epoch = source.log_epoch;
+  if (!source.master || slave.learner) return;
+  source.caught_up.insert(slave.id);
+  if (source.in_sync.insert(slave.id).second) report(source, source.in_sync);
 }
 
 void ApacheSet::copy_metadata(ModelBroker& slave) {
   slave.next_copy = replica_.now() + 12'000;
   if (!brokers.contains(slave.copies_from)) return;
   const ModelBroker& source = brokers[slave.copies_from];
+  if (source.dead) return;
+  if (source.master && !slave.connected) slave.follows = fmt::format("ha:{}", source.id);  // From a name server.
   slave.groups = source.groups;
   for (const auto& offset : source.offsets) slave.offsets[offset.key()] = offset.value();
   slave.topics.clear();
@@ -147,11 +229,18 @@ wire::Command ApacheSet::respond(ModelBroker& broker, const wire::Command& reque
   response.version = controller::kRocketMq540;
   const auto field = [&](std::string_view name) { return std::string(request.fields.get(name)); };
   const auto body = [&](const json::object& value) { response.body = json::serialize(value); };
+  const std::int64_t role_id = broker.master || broker.blocked_until != 0 ? 0 : broker.id;
   switch (request.code) {
-    case request_code::kGetAllTopicConfig: {
-      json::object topics = broker.topics;
-      topics["RMQ_SYS_TRANS_HALF_TOPIC"] = json::object();
-      body({{"topicConfigTable", topics}});
+    case request_code::kGetAllTopicConfig: body({{"topicConfigTable", broker.topics}}); break;
+    case request_code::kGetBrokerHaStatus: {
+      json::array connections;
+      for (const auto& [id, slave] : brokers) {
+        if (reports_to(slave, broker))
+          connections.push_back({{"inSync", broker.in_sync.contains(id)}, {"slaveAckOffset", slave.log.size()}});
+      }
+      body({{"master", broker.master},
+            {"inSyncSlaveNums", std::ssize(broker.in_sync) - 1},
+            {"haConnectionInfo", connections}});
       break;
     }
     case request_code::kGetAllSubscriptiongroupConfig: body({{"subscriptionGroupTable", broker.groups}}); break;
@@ -160,20 +249,23 @@ wire::Command ApacheSet::respond(ModelBroker& broker, const wire::Command& reque
     case request_code::kGetAllMessageRequestMode: body({{"messageRequestModeMap", json::object()}}); break;
     case request_code::kGetBrokerEpochCache:
       body({{"brokerName", "set"},
-            {"brokerId", broker.master ? 0 : broker.id},
+            {"brokerId", role_id},
             {"maxOffset", broker.log.size()},
-            {"epochList", json::array{json::object{{"epoch", 1}}}}});
+            {"epochList", json::array{json::object{{"epoch", broker.log_epoch}}}}});
       break;
     case request_code::kGetBrokerConfig:
       response.body = fmt::format(
-          "brokerName=set\nbrokerRole={}\nminInSyncReplicas=2\nasyncLearner={}\nhaSendHeartbeatInterval={}\n",
-          broker.master ? "SYNC_MASTER" : "SLAVE", broker.learner, broker.ha_heartbeat_ms);
+          "brokerName=set\nbrokerRole={}\nminInSyncReplicas=2\nasyncLearner={}\nhaSendHeartbeatInterval={}\n"
+          "brokerId={}\nallAckInSyncStateSet=true\nhaHousekeepingInterval=3600000\n",
+          broker.master ? "SYNC_MASTER" : "SLAVE", broker.learner, broker.ha_heartbeat_ms, role_id);
       break;
     case request_code::kUpdateBrokerConfig:
       broker.ha_heartbeat_ms = std::stoi(request.body.substr(request.body.find('=') + 1));
       break;
     case request_code::kNotifyBrokerRoleChanged:
-      change_role(broker, std::stoi(field("masterBrokerId")), std::stoi(field("masterEpoch")));
+      change_role(broker, std::stoi(field("masterBrokerId")), std::stoi(field("masterEpoch")),
+                  wire::decode_body<wire::SyncStateSet>(request.body)->sync_state_set,
+                  std::stoi(field("syncStateSetEpoch")));
       break;
     case request_code::kExchangeBrokerHaInfo:
       if (!request.fields.find("masterHaAddress")) {

@@ -4,6 +4,10 @@
 // - A master that is demoted acknowledges its pending sends, and for 200 ms also those that were queued.
 // - A slave copies metadata every 12 s. With `drops_topics`, it then loses the topics that follow one with an attribute.
 // - A slave whose connection closed sleeps for 5 s, and after its handshake it is silent for haSendHeartbeatInterval.
+// - A master drops a slave whose connection closed from its own sync-state set before it asks the controller. It also
+//   requests, at once and then every 5 s, to drop the slaves that have not connected.
+// - With an open transaction, a demoted master rejects sends at once, but finishes its change of role after 60 s.
+// - A master that is alone in its sync-state set drops the POP retries that fall due.
 #pragma once
 
 #include <boost/json/object.hpp>
@@ -14,7 +18,7 @@
 #include <string>
 #include <vector>
 
-#include "controller/elections/replica.h"
+#include "controller/elections/handovers.h"
 #include "wire/command.h"
 
 namespace gantry::sim {
@@ -25,12 +29,18 @@ struct ModelBroker {
   std::int64_t id = 0;
   bool learner = false;
   Ms stalled_until = 0;
+  bool dead = false;
+  Ms blocked_until = 0;  // 0 unless it is blocked.
   Ms ha_heartbeat_ms = 5'000;
 
   bool master = false;
   std::int32_t epoch = 1;
   std::int64_t master_id = 1;
   std::set<std::int64_t> in_sync{};
+  std::int32_t sync_epoch = 1;
+  std::int32_t log_epoch = 1;
+  std::set<std::int64_t> caught_up{1, 2, 3};  // Since it became the master.
+  Ms next_check = 0;
   Ms queue_open_until = 0;
 
   std::vector<int> log{};     // The messages, by number.
@@ -49,27 +59,40 @@ struct ModelBroker {
 class ApacheSet {
  public:
   // Broker 1 is the master, and broker 4, if there is one, is an async learner.
-  ApacheSet(controller::Replica& replica, std::mt19937_64& random, bool with_learner, bool drops_topics);
+  ApacheSet(controller::Replica& replica, controller::Handovers& handovers, std::mt19937_64& random, bool with_learner,
+            bool drops_topics);
 
   void tick();
   wire::Command respond(ModelBroker& broker, const wire::Command& request);
+  void kill(ModelBroker& broker);
+  void restart(ModelBroker& broker);
   // Adds a topic, a group and an offset to the master, as an operator and a consumer would.
   void add_metadata(ModelBroker& master, int number);
 
   ModelBroker& at(const std::string& address) { return brokers.at(std::stoi(address.substr(address.find(':') + 1))); }
-  bool stalled(const ModelBroker& broker) const { return replica_.now() < broker.stalled_until; }
+  bool stalled(const ModelBroker& broker) const { return broker.dead || replica_.now() < broker.stalled_until; }
 
   std::map<std::int64_t, ModelBroker> brokers;
   std::vector<int> acknowledged;
+  std::set<int> acknowledged_alone;  // By a master that had just lost its slaves.
+  bool open_transaction = false;
+  int dropped_retries = 0;
 
  private:
-  void change_role(ModelBroker& broker, std::int64_t master_id, std::int32_t epoch);
+  void change_role(ModelBroker& broker, std::int64_t master_id, std::int32_t epoch,
+                   const std::vector<std::int64_t>& in_sync, std::int32_t sync_epoch);
+  void finish_role_change(ModelBroker& broker);
+  void disconnect(ModelBroker& slave);
+  void acknowledge(ModelBroker& master);
+  void report(ModelBroker& master, const std::set<std::int64_t>& in_sync);
+  bool reports_to(const ModelBroker& slave, const ModelBroker& master) const;
   void serve(ModelBroker& master);
   void replicate(ModelBroker& slave);
   void copy_metadata(ModelBroker& slave);
   void poll(ModelBroker& broker);
 
   controller::Replica& replica_;
+  controller::Handovers& handovers_;
   std::mt19937_64& random_;
   bool drops_topics_;
   int next_message_ = 0;

@@ -1,4 +1,4 @@
-// Planned switches of modelled Apache brokers under load, while brokers stall and the controllers' leader changes.
+// Changes of master among modelled Apache brokers under load, while brokers stall or die and the controllers' leader changes.
 #include <gtest/gtest.h>
 #include <spdlog/spdlog.h>
 
@@ -22,8 +22,14 @@ using controller::MonotonicMs;
 struct SwitchTally {
   int switched = 0, given_up = 0, interrupted = 0;
   int lost_messages = 0, lost_metadata = 0;
+  int kept_slaves = 0;
+  int incomplete_members = 0;  // Live members of the sync-state set that lacked an acknowledged message.
+  int dropped_retries = 0;
+  MonotonicMs longest_pause_ms = 0;
   int not_serving = 0;  // Rounds after which the set did not recover, or the operator got no response.
 };
+
+enum class Faults : std::uint8_t { none, stalls, death_in_switch, master_dies, two_die };
 
 class SwitchWorld {
  public:
@@ -40,8 +46,10 @@ class SwitchWorld {
     pass(11'000);
   }
 
-  void round() {
+  void round(Faults faults) {
+    brokers_.open_transaction = draw(3) == 0;
     pass(draw(13'000));
+    if (faults == Faults::master_dies || faults == Faults::two_die) return crash(faults);
     ModelBroker& old_master = brokers_.brokers.at(*set().master_id);
     for (auto count = 1 + draw(12); count > 0; --count) brokers_.add_metadata(old_master, ++number_);
     const ModelBroker before = old_master;
@@ -53,15 +61,12 @@ class SwitchWorld {
       ++(switched ? tally_.switched : result ? tally_.given_up : tally_.interrupted);
       EXPECT_TRUE(!switched || set().master_id == successor);
     });
-    inject_faults(successor);
-    for (const MonotonicMs until = now_ + 60'000; now_ < until && !(responded && serving());) pass(20);
-    const std::size_t acknowledged = brokers_.acknowledged.size();
-    pass(4'000);
-    if (!responded || !serving() || brokers_.acknowledged.size() == acknowledged) {
-      ++tally_.not_serving;
-      return;
-    }
-    check(before, brokers_.brokers.at(*set().master_id));
+    if (faults == Faults::stalls) inject_faults(successor);
+    if (faults == Faults::death_in_switch) kill_any();
+    if (!recovers(responded)) return;
+    const ModelBroker& master = brokers_.brokers.at(*set().master_id);
+    tally_.lost_metadata +=
+        before.topics != master.topics || before.groups != master.groups || before.offsets != master.offsets;
   }
 
  private:
@@ -99,12 +104,61 @@ class SwitchWorld {
     }
   }
 
-  void check(const ModelBroker& before, const ModelBroker& master) {
-    const std::set<int> stored(master.log.begin(), master.log.end());
-    for (const int message : std::exchange(brokers_.acknowledged, {}))
-      tally_.lost_messages += !stored.contains(message);
-    tally_.lost_metadata +=
-        before.topics != master.topics || before.groups != master.groups || before.offsets != master.offsets;
+  void kill_any() {
+    pass(draw(2) == 0 ? draw(1'500) : draw(7'000));
+    ModelBroker& victim = brokers_.brokers.at(1 + draw(3));
+    // No controller can save what Apache's broker acknowledges alone and then takes with it.
+    forgives_lone_acknowledgements_ = set().stopped_for_switch() && set().previous_master_id == victim.id;
+    brokers_.kill(victim);
+    pass(20'000);
+  }
+
+  void crash(Faults faults) {
+    brokers_.kill(brokers_.brokers.at(*set().master_id));
+    if (faults == Faults::two_die) kill_any();
+    pass(15'000);
+    recovers(true);
+  }
+
+  bool recovers(const bool& responded) {
+    for (auto& [id, broker] : brokers_.brokers) {
+      if (broker.dead) brokers_.restart(broker);
+    }
+    for (const MonotonicMs until = now_ + 150'000; now_ < until && !(responded && serving());) pass(20);
+    const std::size_t acknowledged = brokers_.acknowledged.size();
+    pass(4'000);
+    if (!responded || !serving() || brokers_.acknowledged.size() == acknowledged) {
+      ++tally_.not_serving;
+      return false;
+    }
+    tally_.lost_messages += lacked_by(brokers_.brokers.at(*set().master_id), 0);
+    tally_.dropped_retries += std::exchange(brokers_.dropped_retries, 0);
+    brokers_.acknowledged.clear();
+    checked_messages_ = 0;
+    forgives_lone_acknowledgements_ = false;
+    return true;
+  }
+
+  // Messages are numbered in the order in which they were stored.
+  int lacked_by(const ModelBroker& broker, std::size_t first) const {
+    return static_cast<int>(std::ranges::count_if(std::span(brokers_.acknowledged).subspan(first), [&](int message) {
+      return !std::ranges::binary_search(broker.log, message) &&
+             !(forgives_lone_acknowledgements_ && brokers_.acknowledged_alone.contains(message));
+    }));
+  }
+
+  // Runs after every tick in which the set has a master.
+  void check_members() {
+    if (std::exchange(checked_epoch_, set().master_epoch) != set().master_epoch)
+      tally_.kept_slaves += static_cast<int>(set().sync_state_set.size()) - 1;
+    if (brokers_.acknowledged.size() > checked_messages_) acknowledged_at_ = now_;
+    tally_.longest_pause_ms = std::max(tally_.longest_pause_ms, now_ - acknowledged_at_);
+    const bool changed = std::exchange(checked_sync_epoch_, set().sync_state_set_epoch) != set().sync_state_set_epoch;
+    for (const std::int64_t id : set().sync_state_set) {
+      const ModelBroker& member = brokers_.brokers.at(id);
+      tally_.incomplete_members += !member.dead && lacked_by(member, changed ? 0 : checked_messages_) > 0;
+    }
+    checked_messages_ = brokers_.acknowledged.size();
   }
 
   void probe(const std::string& address, const std::function<void(std::optional<controller::BrokerProfile>)>& done) {
@@ -112,7 +166,7 @@ class SwitchWorld {
           [this, address, done](const Result<wire::Command>& config) {
             if (!config) return done(std::nullopt);
             auto profile = controller::broker_profile_of(*config);
-            profile.log_end.emplace(1, std::ssize(brokers_.at(address).log));
+            profile.log_end.emplace(brokers_.at(address).log_epoch, std::ssize(brokers_.at(address).log));
             done(profile);
           });
   }
@@ -121,11 +175,15 @@ class SwitchWorld {
   void deliver() {
     for (auto next = exchanges_.begin(); next != exchanges_.end();) {
       ModelBroker& broker = brokers_.at(next->address);
-      if (now_ >= next->arrives && !brokers_.stalled(broker)) {
-        const wire::Command response = brokers_.respond(broker, next->request);
-        if (next->done) next->done(response);
-        next = exchanges_.erase(next);
-        continue;
+      if (now_ >= next->arrives && (broker.dead || !brokers_.stalled(broker))) {
+        Result<wire::Command> response = fail(Errc::unavailable, "Connection refused");
+        if (!broker.dead) response = brokers_.respond(broker, next->request);
+        if (broker.blocked_until == 0 || next->request.code != wire::request_code::kNotifyBrokerRoleChanged) {
+          if (next->done) next->done(response);
+          next = exchanges_.erase(next);
+          continue;
+        }
+        next->arrives = now_ + 1'000;
       }
       if (next->done && now_ >= next->expires) std::exchange(next->done, nullptr)(fail(Errc::timeout, "no response"));
       ++next;
@@ -143,6 +201,7 @@ class SwitchWorld {
       watch_.tick();
       replica_.flush();
       log_.commit(replica_);
+      if (set().master_id) check_members();
     }
   }
 
@@ -152,6 +211,10 @@ class SwitchWorld {
   MonotonicMs now_ = 1'000;
   raft::Term term_ = 1;
   int number_ = 0;
+  std::int32_t checked_epoch_ = 1, checked_sync_epoch_ = 1;
+  std::size_t checked_messages_ = 0;
+  MonotonicMs acknowledged_at_ = now_;
+  bool forgives_lone_acknowledgements_ = false;
   std::list<Exchange> exchanges_;
   controller::BrokerCall call_ = [this](const std::string& address, wire::Command request, MonotonicMs timeout_ms,
                                         controller::BrokerResponse done) {
@@ -159,16 +222,16 @@ class SwitchWorld {
   };
   controller::LogOfOne log_;
   controller::Replica replica_{{}, log_, {[this] { return now_; }, [] { return std::int64_t{1}; }, [] {}}};
-  ApacheSet brokers_{replica_, random_, draw(2) == 0, draw(2) == 0};
   controller::Handovers handovers_{replica_, call_, draw(2) == 0};
+  ApacheSet brokers_{replica_, handovers_, random_, draw(2) == 0, draw(2) == 0};
   controller::PlannedSwitches switches_{replica_, call_};
   controller::BrokerWatch watch_{replica_, call_};
 };
 
-void run_switches(std::uint64_t seed, bool checked, SwitchTally& tally) {
+void run_switches(std::uint64_t seed, bool checked, SwitchTally& tally, Faults faults = Faults::stalls) {
   spdlog::set_level(spdlog::level::off);
   SwitchWorld world(seed, checked, tally);
-  for (int round = 0; round < 4 && tally.not_serving == 0; ++round) world.round();
+  for (int round = 0; round < 4 && tally.not_serving == 0; ++round) world.round(faults);
 }
 
 TEST(PlannedSwitchSimulation, GivenAnyFaultsThenNothingIsLostAndAMasterServes) {
@@ -176,6 +239,7 @@ TEST(PlannedSwitchSimulation, GivenAnyFaultsThenNothingIsLostAndAMasterServes) {
   const Seeds range = seeds(150);
   for (std::uint64_t seed = range.first; seed <= range.last; ++seed) {
     run_switches(seed, true, tally);
+    ASSERT_EQ(tally.incomplete_members, 0) << "SEEDS=" << seed << "-" << seed;
     ASSERT_EQ(std::tuple(tally.lost_messages, tally.lost_metadata, tally.not_serving), std::tuple(0, 0, 0))
         << "lost messages, lost metadata and rounds without recovery, with SEEDS=" << seed << "-" << seed;
   }
@@ -185,11 +249,41 @@ TEST(PlannedSwitchSimulation, GivenAnyFaultsThenNothingIsLostAndAMasterServes) {
   }
 }
 
+SwitchTally expect_complete_members(Faults faults) {
+  SwitchTally tally;
+  const Seeds range = seeds(60);
+  for (std::uint64_t seed = range.first; seed <= range.last && !testing::Test::HasFailure(); ++seed) {
+    run_switches(seed, true, tally, faults);
+    EXPECT_EQ(std::tuple(tally.incomplete_members, tally.lost_messages, tally.not_serving), std::tuple(0, 0, 0))
+        << "incomplete members, lost messages and rounds without recovery, with SEEDS=" << seed << "-" << seed;
+  }
+  EXPECT_GT(tally.kept_slaves, 0);
+  return tally;
+}
+
+TEST(PlannedSwitchSimulation, ASwitchDropsNoRetryAndWaitsForNoBlockedMaster) {
+  const SwitchTally tally = expect_complete_members(Faults::none);
+  EXPECT_EQ(std::tuple(tally.dropped_retries, tally.given_up, tally.lost_metadata), std::tuple(0, 0, 0));
+  EXPECT_LT(tally.longest_pause_ms, 13'000)
+      << "at Apache's defaults, a slave is silent for 5 s after each of two handshakes";
+}
+
+TEST(PlannedSwitchSimulation, EveryMemberHasEveryMessageWhicheverBrokerDiesInASwitch) {
+  expect_complete_members(Faults::death_in_switch);
+}
+
+TEST(CrashSimulation, TheLossOfTheMasterDropsNoRetry) {
+  EXPECT_EQ(expect_complete_members(Faults::master_dies).dropped_retries, 0);
+}
+
+TEST(CrashSimulation, EveryMemberHasEveryMessageWhicheverBrokerDiesNext) { expect_complete_members(Faults::two_die); }
+
 TEST(PlannedSwitchSimulation, WithoutTheChecksMessagesAndMetadataAreLost) {
   SwitchTally tally;
   for (std::uint64_t seed = 1; seed <= 10; ++seed) run_switches(seed, false, tally);
   EXPECT_GT(tally.lost_messages, 0);
   EXPECT_GT(tally.lost_metadata, 0);
+  EXPECT_GT(tally.dropped_retries, 0);
 }
 
 }  // namespace
