@@ -1,5 +1,6 @@
 #include "doctor/replica_doctor.h"
 
+#include <boost/asio/redirect_error.hpp>
 #include <boost/asio/steady_timer.hpp>
 #include <boost/asio/this_coro.hpp>
 #include <boost/asio/use_awaitable.hpp>
@@ -7,6 +8,7 @@
 
 #include "controller/elections/alerts.h"
 #include "controller/elections/replica_survey.h"
+#include "controller/metadata/queue_comparison.h"
 
 namespace gantry::doctor {
 
@@ -14,62 +16,132 @@ namespace {
 
 namespace asio = boost::asio;
 
-using MissingBySlave = std::map<std::string, Result<std::set<controller::MetadataKey>>>;
+struct SlaveDifference {
+  std::set<controller::MetadataKey> missing;
+  std::set<controller::MetadataKey> surplus_topics{};
+  controller::QueueComparison queues{};
 
-asio::awaitable<Result<controller::BrokerMetadata>> read_definitions(rocketmq::Cluster& cluster, std::string address) {
-  controller::BrokerMetadata metadata;
-  for (const std::int32_t code : controller::kDefinitionRequests) {
-    const auto response = co_await cluster.call_ok(address, wire::make_request(code));
-    if (!response) co_return std::unexpected(response.error());
-    controller::add_metadata(metadata, code, *response);
+  bool empty() const { return missing.empty() && surplus_topics.empty() && queues.differing.empty(); }
+
+  void keep_only_those_in(const SlaveDifference& other) {
+    std::erase_if(missing, [&](const auto& key) { return !other.missing.contains(key); });
+    std::erase_if(surplus_topics, [&](const auto& key) { return !other.surplus_topics.contains(key); });
+    std::erase_if(queues.differing, [&](const auto& key) { return !other.queues.differing.contains(key); });
   }
-  if (!metadata.unknown.empty()) co_return fail(Errc::corrupt, "{}: {}", address, metadata.unknown.begin()->second);
+};
+using DifferenceBySlave = std::map<std::string, Result<SlaveDifference>>;
+
+// Lets a coroutine wait for one of the controller's readers, which report to a callback.
+template <typename T>
+class AwaitedReading {
+ public:
+  explicit AwaitedReading(asio::io_context& io) : state_(std::make_shared<State>(io)) {}
+
+  std::function<void(const Result<T>&)> callback() const {
+    return [state = state_](const Result<T>& result) {
+      state->result = result;
+      state->arrived.expires_after(std::chrono::seconds(0));
+    };
+  }
+
+  asio::awaitable<Result<T>> result() const {
+    boost::system::error_code woken;
+    co_await state_->arrived.async_wait(asio::redirect_error(asio::use_awaitable, woken));
+    co_return state_->result;
+  }
+
+ private:
+  struct State {
+    explicit State(asio::io_context& io) : arrived(io, std::chrono::minutes(5)) {}
+    asio::steady_timer arrived;
+    Result<T> result = fail(Errc::timeout, "the reading did not finish");
+  };
+  std::shared_ptr<State> state_;
+};
+
+controller::BrokerCall broker_call_of(rocketmq::Cluster& cluster) {
+  return [&cluster](const std::string& address, wire::Command request, std::int64_t timeout_ms,
+                    controller::BrokerResponse done) {
+    cluster.remoting().call(address, std::move(request), std::chrono::milliseconds(timeout_ms), std::move(done));
+  };
+}
+
+asio::awaitable<Result<controller::MetadataPtr>> read_definitions(rocketmq::Cluster& cluster, std::string address) {
+  const AwaitedReading<controller::MetadataPtr> reading(cluster.io());
+  controller::read_metadata(broker_call_of(cluster), address, controller::kDefinitionRequests, reading.callback());
+  auto metadata = co_await reading.result();
+  if (metadata && !(*metadata)->unknown.empty())
+    co_return fail(Errc::corrupt, "{}: {}", address, (*metadata)->unknown.begin()->second);
   co_return metadata;
 }
 
-asio::awaitable<MissingBySlave> compare_replicas(rocketmq::Cluster& cluster, const Replicas& replicas) {
-  MissingBySlave missing;
+asio::awaitable<DifferenceBySlave> compare_replicas(rocketmq::Cluster& cluster, const std::string& set,
+                                                    const Replicas& replicas) {
+  DifferenceBySlave differences;
+  const controller::SystemTopics system{.cluster_name = {}, .broker_name = set};
   const auto master = co_await read_definitions(cluster, replicas.master);
   for (const std::string& address : replicas.slaves) {
     const auto slave = co_await read_definitions(cluster, address);
-    if (master && slave) {
-      missing.emplace(address, controller::missing_definitions(*master, *slave));
-    } else {
-      missing.emplace(address, std::unexpected(master ? slave.error() : master.error()));
+    if (!master || !slave) {
+      differences.emplace(address, std::unexpected(master ? slave.error() : master.error()));
+      continue;
     }
+    SlaveDifference difference{controller::missing_definitions(**master, **slave)};
+    for (const controller::MetadataGap& gap : controller::metadata_surplus(**master, **slave, system)) {
+      if (!gap.writable) difference.surplus_topics.insert(gap.key);
+    }
+    const AwaitedReading<controller::QueueComparison> reading(cluster.io());
+    controller::compare_queues(broker_call_of(cluster), replicas.master, address,
+                               controller::application_topics(**master, system), reading.callback());
+    const auto queues = co_await reading.result();
+    difference.queues = queues ? *queues : controller::QueueComparison{{}, queues.error().message};
+    differences.emplace(address, std::move(difference));
   }
-  co_return missing;
+  co_return differences;
 }
 
-void advise_on_replicas(const std::string& set, const MissingBySlave& missing, Findings& findings) {
+void advise_on_replicas(const std::string& set, const DifferenceBySlave& differences, Findings& findings) {
   const std::string check = fmt::format("set {} replicas", set);
-  bool complete = true;
-  for (const auto& [slave, keys] : missing) {
-    complete = complete && keys && keys->empty();
-    if (!keys) {
-      findings.add(
-          Findings::State::warning, check,
-          fmt::format("whether {} has its master's topics and groups is unknown: {}", slave, keys.error().message));
-    } else if (!keys->empty()) {
-      const controller::Alert alert = controller::metadata_missing_alert(set, slave, controller::describe_keys(*keys));
+  const std::size_t findings_before = findings.list().size();
+  for (const auto& [slave, difference] : differences) {
+    if (const std::string& why = difference ? difference->queues.unknown : difference.error().message; !why.empty())
+      findings.add(Findings::State::warning, check,
+                   fmt::format("whether {} matches its master is unknown: {}", slave, why));
+    if (!difference) continue;
+    if (const auto& keys = difference->missing; !keys.empty()) {
+      const controller::Alert alert = controller::metadata_missing_alert(set, slave, controller::describe_keys(keys));
       findings.add(Findings::State::failed, check, alert.message, alert.advice);
     }
+    if (const auto& keys = difference->surplus_topics; !keys.empty()) {
+      findings.add(Findings::State::failed, check,
+                   fmt::format("the slave {} has {} that its master lacks", slave, controller::describe_keys(keys)),
+                   std::string(controller::kSurplusTopicRemedy));
+    }
+    if (const auto& keys = difference->queues.differing; !keys.empty()) {
+      findings.add(
+          Findings::State::failed, check,
+          fmt::format(
+              "the slave {} holds deleted messages in {}, and as the master would serve them in place of the new ones",
+              slave, controller::describe_keys(keys)),
+          std::string(controller::kStaleTopicRemedy));
+    }
   }
-  if (complete) findings.add(Findings::State::ok, check, "every slave has its master's topics and groups");
+  if (findings.list().size() == findings_before)
+    findings.add(Findings::State::ok, check, "every slave has its master's topics, groups and queues");
 }
 
 }  // namespace
 
 asio::awaitable<void> check_replicas(std::shared_ptr<rocketmq::Cluster> cluster, std::map<std::string, Replicas> sets,
                                      Findings& findings) {
-  std::map<std::string, MissingBySlave> suspects;
+  std::map<std::string, DifferenceBySlave> suspects;
   for (const auto& set : sets) {
     if (set.second.master.empty() || set.second.slaves.empty()) continue;
-    MissingBySlave missing = co_await compare_replicas(*cluster, set.second);
-    if (std::ranges::any_of(missing, [](const auto& slave) { return slave.second && !slave.second->empty(); })) {
-      suspects[set.first] = std::move(missing);
+    DifferenceBySlave differences = co_await compare_replicas(*cluster, set.first, set.second);
+    if (std::ranges::any_of(differences, [](const auto& slave) { return slave.second && !slave.second->empty(); })) {
+      suspects[set.first] = std::move(differences);
     } else {
-      advise_on_replicas(set.first, missing, findings);
+      advise_on_replicas(set.first, differences, findings);
     }
   }
   if (suspects.empty()) co_return;
@@ -77,12 +149,12 @@ asio::awaitable<void> check_replicas(std::shared_ptr<rocketmq::Cluster> cluster,
   timer.expires_after(std::chrono::milliseconds(controller::ReplicaSurvey::kPassPauseMs));
   co_await timer.async_wait(asio::use_awaitable);
   for (const auto& suspect : suspects) {
-    MissingBySlave missing = co_await compare_replicas(*cluster, sets.at(suspect.first));
-    for (auto& [slave, keys] : missing) {
+    DifferenceBySlave differences = co_await compare_replicas(*cluster, suspect.first, sets.at(suspect.first));
+    for (auto& [slave, difference] : differences) {
       const auto& before = suspect.second.at(slave);
-      if (keys && before) std::erase_if(*keys, [&](const auto& key) { return !before->contains(key); });
+      if (difference && before) difference->keep_only_those_in(*before);
     }
-    advise_on_replicas(suspect.first, missing, findings);
+    advise_on_replicas(suspect.first, differences, findings);
   }
 }
 

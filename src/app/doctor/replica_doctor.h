@@ -1,4 +1,4 @@
-// Compares the topics and subscription groups of each master in controller mode with those of its slaves.
+// Compares the topics, subscription groups and queues of each master in controller mode with those of its slaves.
 #pragma once
 
 #include <boost/asio/awaitable.hpp>
@@ -19,8 +19,8 @@ struct Replicas {
   void add(const std::string& address, bool is_master) { (is_master ? master : slaves.emplace_back()) = address; }
 };
 
-// `sets`: by broker name. Fails for a slave that lacks an entry in two readings, 15 s apart. It waits for the second
-// only if the first finds something missing.
+// `sets`: by broker name. Fails for a slave that differs alike in two readings, 15 s apart. It waits for the second
+// only if the first finds a difference.
 boost::asio::awaitable<void> check_replicas(std::shared_ptr<rocketmq::Cluster> cluster,
                                             std::map<std::string, Replicas> sets, Findings& findings);
 

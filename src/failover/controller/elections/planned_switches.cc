@@ -8,6 +8,7 @@
 #include <utility>
 
 #include "controller/elections/broker_requests.h"
+#include "controller/metadata/queue_comparison.h"
 #include "wire/codes.h"
 
 namespace gantry::controller {
@@ -40,10 +41,16 @@ bool is_old_offset(const MetadataCopied& copied, const MetadataGap& gap) {
   return gap.wanted.is_int64() && !gap.essential && !has_reached(*copied.target, gap);
 }
 
-// Empty if the successor has everything essential.
+// Empty if the successor equals the master in everything essential.
 std::string essential_lack(const MetadataCopied& copied) {
-  const auto keys = keys_where(copied.left, [](const MetadataGap& gap) { return gap.essential; });
-  return keys.empty() ? std::string() : fmt::format("it lacks {}, and {}", describe_keys(keys), copied.refusal);
+  const auto lacked =
+      keys_where(copied.left, [](const MetadataGap& gap) { return gap.essential && !gap.wanted.is_null(); });
+  if (!lacked.empty()) return fmt::format("it lacks {}, and {}", describe_keys(lacked), copied.refusal);
+  const auto surplus = keys_where(copied.left, [](const MetadataGap& gap) { return gap.essential; });
+  if (surplus.empty()) return {};
+  const bool has_topic = surplus.begin()->table == MetadataTable::topics;
+  return fmt::format("it still has {} that the master has dropped: {}", describe_keys(surplus),
+                     has_topic ? kSurplusTopicRemedy : std::string_view(copied.refusal));
 }
 
 std::vector<std::string> warnings_of(const BrokerMetadata& source, const MetadataCopied& copied) {
@@ -104,6 +111,7 @@ class PlannedSwitches::Switch : public std::enable_shared_from_this<Switch> {
       case Step::inspect: return inspect();
       case Step::roles: return check_roles();
       case Step::prepare: return copy(&Switch::prepared);
+      case Step::queues: return check_queues();
       case Step::keep_up: return compare_logs(&Switch::kept_up);
       case Step::stop: return stop_master(*set);
       case Step::drain: read_other_slaves(*set); return compare_logs(&Switch::drained);
@@ -124,7 +132,19 @@ class PlannedSwitches::Switch : public std::enable_shared_from_this<Switch> {
   }
 
  private:
-  enum class Step : std::uint8_t { inspect, roles, prepare, keep_up, stop, drain, freeze, final_copy, elect, rollback };
+  enum class Step : std::uint8_t {
+    inspect,
+    roles,
+    prepare,
+    queues,
+    keep_up,
+    stop,
+    drain,
+    freeze,
+    final_copy,
+    elect,
+    rollback
+  };
 
   struct OtherSlave {
     bool in_flight = false;
@@ -200,10 +220,11 @@ class PlannedSwitches::Switch : public std::enable_shared_from_this<Switch> {
     read_metadata(call_, master_address_, kMetadataRequests, [this, then](const Result<MetadataPtr>& source) {
       if (!source) return retry("the master does not respond: " + source.error().message, kPrepareRetryMs);
       source_ = *source;
-      copy_metadata(call_, {source_, successor_address_, system_}, [this, then](const Result<MetadataCopied>& copied) {
-        if (!copied) return retry("it does not respond: " + copied.error().message, kPrepareRetryMs);
-        (this->*then)(*copied);
-      });
+      copy_metadata(call_, {source_, successor_address_, system_, false, !resets_cleared_},
+                    [this, then](const Result<MetadataCopied>& copied) {
+                      if (!copied) return retry("it does not respond: " + copied.error().message, kPrepareRetryMs);
+                      (this->*then)(*copied);
+                    });
     });
   }
 
@@ -212,10 +233,28 @@ class PlannedSwitches::Switch : public std::enable_shared_from_this<Switch> {
     if (!awaited_) awaited_ = copied.left;
     std::erase_if(*awaited_, [&](const MetadataGap& gap) { return !is_old_offset(copied, gap); });
     if (std::string lack = essential_lack(copied); !lack.empty()) return retry(std::move(lack), kPrepareRetryMs);
+    resets_cleared_ = true;
     const bool complete = awaited_->empty() && source_->unknown.empty() && copied.target->unknown.empty();
     if (!complete && request_.patient && replica_.now() - began_ < kSlaveCopyMs)
       return retry("it has not copied the master's offsets", kPrepareRetryMs);
-    next(Step::keep_up);
+    enter(Step::queues, kCompareMaxMs);
+  }
+
+  void check_queues() {
+    problem_ = "the comparison of its queues with the master's did not finish";
+    compare_queues(call_, master_address_, successor_address_,
+                   suspect_topics_.empty() ? application_topics(*source_, system_) : suspect_topics_,
+                   [this](const Result<QueueComparison>& queues) {
+                     if (!queues)
+                       return retry("its queues cannot be compared: " + queues.error().message, kPrepareRetryMs);
+                     if (!queues->unknown.empty())
+                       warnings_ = {"whether the new master's queues match is unknown: " + queues->unknown};
+                     if (queues->differing.empty()) return next(Step::keep_up);
+                     if (std::exchange(suspect_topics_, queues->differing).empty())
+                       return next(Step::queues, kPrepareRetryMs);
+                     give_up(fmt::format("it holds deleted messages in {}: {}", describe_keys(suspect_topics_),
+                                         kStaleTopicRemedy));
+                   });
   }
 
   // The master is read first, so a successor that is not behind has all that the master had at `asked_at`.
@@ -327,7 +366,7 @@ class PlannedSwitches::Switch : public std::enable_shared_from_this<Switch> {
   void copied_finally(const MetadataCopied& copied) {
     if (const std::string lack = essential_lack(copied); !lack.empty())
       return ++final_copies_ < kFinalCopiesMax ? retry(lack, kLogPollMs) : give_up(lack);
-    warnings_ = warnings_of(*source_, copied);
+    for (std::string& warning : warnings_of(*source_, copied)) warnings_.push_back(std::move(warning));
     metadata_complete_ = true;
     next(Step::drain);
   }
@@ -415,6 +454,8 @@ class PlannedSwitches::Switch : public std::enable_shared_from_this<Switch> {
   std::uint32_t wakeups_ = 0;
   int closed_ = 0;
   int final_copies_ = 0;
+  std::set<MetadataKey> suspect_topics_;
+  bool resets_cleared_ = false;
   bool stop_sent_ = false;
   bool metadata_complete_ = false;
   std::vector<std::string> warnings_;

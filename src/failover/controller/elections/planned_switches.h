@@ -2,8 +2,8 @@
 //
 // 1. inspect: the master is asked for the end of its log. If the leader cannot read it, the successor is elected at
 //    once, with a warning.
-// 2. prepare: the master's metadata is copied to the successor, which must also keep up with the log. The master still
-//    serves, and a switch that fails here changes no role.
+// 2. prepare: the successor's metadata is made equal to the master's. Its queues must match, and it must keep up
+//    with the log. The master still serves, and a switch that fails here changes no role.
 // 3. stop: an epoch without a master is committed, and the master is notified that it is a slave. The step ends when
 //    it is seen in that role, because its response can take a minute (BrokerSettings::blocked).
 // 4. drain: the successor fetches the rest of the log from the stopped master. Its own copying of metadata is then
@@ -33,11 +33,12 @@ class PlannedSwitches {
  public:
   static constexpr MonotonicMs kInspectMaxMs = 10'000;  // A master that is unresponsive for longer is replaced.
   static constexpr MonotonicMs kPrepareMaxMs = 35'000;  // Two of the successor's own copies fit in.
+  static constexpr MonotonicMs kCompareMaxMs = 30'000;  // For the queues and the log.
   static constexpr MonotonicMs kSlaveCopyMs = 15'000;   // A slave copies its master's metadata about every 12 s.
   static constexpr MonotonicMs kStopMaxMs = 10'000;     // A slave that reconnects is silent for 5 s.
   // A send that was queued before the stop is still stored and acknowledged. Brokers reject those that waited 200 ms.
   static constexpr MonotonicMs kQuietMs = 250;
-  static constexpr MonotonicMs kLongestMs = 70'000;  // All steps, the rollback and two writes take less.
+  static constexpr MonotonicMs kLongestMs = 100'000;  // All steps, the rollback and two writes take less.
 
   struct Request {
     std::string cluster_name;  // May be empty.

@@ -86,10 +86,20 @@ bool same_entry(const json::value& one, const json::value& other) {
   });
 }
 
+bool has_topic_and_group(const BrokerMetadata& broker, const MetadataKey& key) {
+  return broker.entries.contains({.table = MetadataTable::topics, .topic = key.topic}) &&
+         broker.entries.contains({.table = MetadataTable::groups, .group = key.group});
+}
+
+// A broker keeps the offsets of broadcasting consumers under GROUP@broadcast.
+bool is_internal(const MetadataKey& key, const SystemTopics& system) {
+  return (!key.topic.empty() && system.contains(key.topic)) || key.group.starts_with("CID_RMQ_SYS_") ||
+         key.group.contains('@');
+}
+
 void classify(MetadataGap& gap, const BrokerMetadata& master, const SystemTopics& system) {
   const MetadataKey& key = gap.key;
-  const bool has_owners = master.entries.contains({.table = MetadataTable::topics, .topic = key.topic}) &&
-                          master.entries.contains({.table = MetadataTable::groups, .group = key.group});
+  const bool has_owners = has_topic_and_group(master, key);
   switch (key.table) {
     case MetadataTable::topics: gap.writable = gap.essential = !system.contains(key.topic); break;
     case MetadataTable::groups:
@@ -177,7 +187,7 @@ std::vector<MetadataGap> metadata_gaps(const BrokerMetadata& master, const Broke
                                        const SystemTopics& system) {
   std::vector<MetadataGap> gaps;
   for (const auto& [key, wanted] : master.entries) {
-    if (replica.unknown.contains(key.table)) continue;
+    if (wanted.is_null() || replica.unknown.contains(key.table)) continue;
     const auto found = replica.entries.find(key);
     if (found != replica.entries.end() && same_entry(wanted, found->second)) continue;
     gaps.push_back({.key = key, .wanted = wanted});
@@ -185,6 +195,27 @@ std::vector<MetadataGap> metadata_gaps(const BrokerMetadata& master, const Broke
     classify(gaps.back(), master, system);
   }
   return gaps;
+}
+
+bool is_used_by_application(const MetadataKey& key, const BrokerMetadata& broker, const SystemTopics& system) {
+  return !is_internal(key, system) && has_topic_and_group(broker, key);
+}
+
+std::vector<MetadataGap> metadata_surplus(const BrokerMetadata& master, const BrokerMetadata& replica,
+                                          const SystemTopics& system) {
+  std::vector<MetadataGap> surplus;
+  if (!master.unknown.empty() || !replica.unknown.empty()) return surplus;
+  for (const auto& [key, present] : replica.entries) {
+    if (master.entries.contains(key) || is_internal(key, system)) continue;
+    if (key.table == MetadataTable::topics) {
+      // A consumer's heartbeat creates its retry topic on slaves too.
+      if (!queueing::is_retry_topic(key.topic)) surplus.push_back({.key = key, .present = present, .essential = true});
+    } else if (key.table <= MetadataTable::read_bans || key.table == MetadataTable::consumer_offsets) {
+      const bool essential = key.table == MetadataTable::groups || has_topic_and_group(master, key);
+      surplus.push_back({.key = key, .present = present, .writable = true, .essential = essential});
+    }
+  }
+  return surplus;
 }
 
 std::set<MetadataKey> missing_definitions(const BrokerMetadata& master, const BrokerMetadata& replica) {
@@ -208,7 +239,11 @@ wire::Command request_to_close(const MetadataGap& gap) {
   const MetadataKey& key = gap.key;
   if (key.table == MetadataTable::topics) return topic_request(gap);
   wire::Command request;
-  if (key.table == MetadataTable::groups) {
+  if (gap.wanted.is_null() && key.table != MetadataTable::read_bans) {
+    request = wire::make_request(request_code::kDeleteSubscriptiongroup);
+    request.fields.add("groupName", key.group);
+    request.fields.add("cleanOffset", key.table == MetadataTable::consumer_offsets ? "true" : "false");
+  } else if (key.table == MetadataTable::groups) {
     request = wire::make_request(request_code::kUpdateAndCreateSubscriptiongroup);
     request.body = json::serialize(with_attribute_changes(gap));
   } else if (key.table == MetadataTable::request_modes) {
@@ -218,7 +253,7 @@ wire::Command request_to_close(const MetadataGap& gap) {
     request = wire::make_request(request_code::kUpdateAndGetGroupForbidden);
     request.fields.add("group", key.group);
     request.fields.add("topic", key.topic);
-    request.fields.add("readable", "false");
+    request.fields.add("readable", gap.wanted.is_null() ? "true" : "false");
   } else {
     request = wire::make_request(request_code::kUpdateConsumerOffset);
     request.fields.add("consumerGroup", key.group);

@@ -59,7 +59,7 @@ void add_metadata(BrokerMetadata& metadata, std::int32_t request_code, const wir
 
 struct MetadataGap {
   MetadataKey key;
-  boost::json::value wanted;
+  boost::json::value wanted{};   // Null if only the replica has the entry.
   boost::json::value present{};  // Null if the replica lacks the entry.
   bool writable = false;         // A request can set it.
   // Without it, messages or settings are lost. Otherwise messages are at most delivered again, or only a restart of the
@@ -80,13 +80,25 @@ struct SystemTopics {
 std::vector<MetadataGap> metadata_gaps(const BrokerMetadata& master, const BrokerMetadata& replica,
                                        const SystemTopics& system);
 
+inline constexpr std::string_view kSurplusTopicRemedy =
+    "a slave removes such a topic when the master's topics next change; create it again, and delete it on every "
+    "replica with `gantry topic delete`";
+
+// The entries that only `replica` has, and that would take effect again if it became the master. A topic is not
+// writable, because the request that removes it also deletes its messages. Empty if any table is unknown.
+std::vector<MetadataGap> metadata_surplus(const BrokerMetadata& master, const BrokerMetadata& replica,
+                                          const SystemTopics& system);
+
+// Whether the key's topic and group both exist, and are not the broker's own.
+bool is_used_by_application(const MetadataKey& key, const BrokerMetadata& broker, const SystemTopics& system);
+
 // The keys of the topics and groups that `replica` lacks altogether.
 std::set<MetadataKey> missing_definitions(const BrokerMetadata& master, const BrokerMetadata& replica);
 
 // Whether `replica` has an offset of at least the wanted one. False for entries that are not offsets.
 bool has_reached(const BrokerMetadata& replica, const MetadataGap& gap);
 
-// Requires `gap.writable`.
+// Requires `gap.writable`. No request removes one offset, so that request removes its group with all offsets and bans.
 wire::Command request_to_close(const MetadataGap& gap);
 // One UPDATE_AND_CREATE_TOPIC_LIST for topics that the replica lacks.
 wire::Command request_to_create_topics(std::span<const MetadataGap> gaps);

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <iterator>
+#include <map>
 #include <optional>
 #include <set>
 #include <utility>
@@ -15,6 +16,14 @@ constexpr std::size_t kWritesInFlightMax = 32;
 // A broker saves its table and registers with the name servers for each request, so many topics go in lists.
 constexpr std::size_t kTopicListMin = 8;
 constexpr std::size_t kTopicListMax = 500;
+
+constexpr std::size_t kResetChecksMax = 50'000;
+constexpr int kRemovalRoundsMax = 3;
+
+// One request removes all surplus entries that have this key.
+MetadataKey removal_key(const MetadataKey& key) {
+  return key.table == MetadataTable::consumer_offsets ? MetadataKey{.table = key.table, .group = key.group} : key;
+}
 
 class MetadataCopier : public std::enable_shared_from_this<MetadataCopier> {
  public:
@@ -34,8 +43,80 @@ class MetadataCopier : public std::enable_shared_from_this<MetadataCopier> {
  private:
   void plan(const MetadataPtr& target) {
     result_.target = target;
+    result_.left.clear();
+    gaps_.clear();
+    next_ = 0;
+    std::vector<MetadataGap> surplus;
+    if (!copy_.target_serves) surplus = metadata_surplus(*copy_.source, *target, copy_.system);
+    for (const MetadataKey& key : resets_) surplus.push_back({.key = key, .writable = true, .essential = true});
+    std::vector<MetadataGap> removals;
+    for (MetadataGap& gap : surplus) {
+      const MetadataKey key = removal_key(gap.key);
+      if (gap.writable && removal_rounds_ < kRemovalRoundsMax && removed_.try_emplace(key, false).second) {
+        removals.push_back(std::move(gap));
+      } else if (!removed_.contains(key) || !removed_.at(key)) {
+        result_.left.push_back(std::move(gap));
+      }
+    }
+    if (removals.empty()) return plan_writes(target);
+    remove(std::move(removals));
+  }
+
+  // A removal takes other entries with it, so the target is read again.
+  void remove(std::vector<MetadataGap> removals) {
+    ++removal_rounds_;
+    send_each(
+        std::move(removals),
+        [this](const MetadataKey& key, const wire::Command& response) {
+          removed_[removal_key(key)] = succeeded(response);
+          if (!succeeded(response) && result_.refusal.empty()) result_.refusal = problem_of(response);
+        },
+        [this] { start(); });
+  }
+
+  // A reset usually covers all queues of a topic, so the first queues are checked first.
+  void find_resets() {
+    std::vector<MetadataGap> offsets;
+    for (const auto& [key, offset] : copy_.source->entries) {
+      if (key.table == MetadataTable::consumer_offsets && offset.is_int64() &&
+          is_used_by_application(key, *copy_.source, copy_.system))
+        offsets.push_back({.key = key, .wanted = offset});
+    }
+    std::ranges::partition(offsets, [](const MetadataGap& gap) { return gap.key.index == "0"; });
+    offsets.resize(std::min(offsets.size(), kResetChecksMax));
+    send_each(
+        std::move(offsets),
+        [this](const MetadataKey& key, const wire::Command& response) {
+          if (succeeded(response) && response.remark.contains("previously reset")) resets_.push_back(key);
+        },
+        [this] { resets_.empty() ? done_(result_) : start(); });
+  }
+
+  void send_each(std::vector<MetadataGap> gaps,
+                 std::function<void(const MetadataKey&, const wire::Command&)> on_response, TaskDone then) {
+    const std::size_t count = gaps.size();
+    auto send = [this, gaps = std::move(gaps), on_response = std::move(on_response)](std::size_t index,
+                                                                                     const TaskDone& sent) {
+      if (error_) return sent();
+      call_(copy_.target_address, request_to_close(gaps[index]), kMetadataTimeoutMs,
+            [this, on_response, sent, key = gaps[index].key](const Result<wire::Command>& response) {
+              if (response) {
+                on_response(key, *response);
+              } else {
+                error_ = response.error();
+              }
+              sent();
+            });
+    };
+    for_each_index(count, kWritesInFlightMax, std::move(send), [self = shared_from_this(), then = std::move(then)] {
+      if (self->error_) return self->done_(std::unexpected(*self->error_));
+      then();
+    });
+  }
+
+  void plan_writes(const MetadataPtr& target) {
     for (MetadataGap& gap : metadata_gaps(*copy_.source, *target, copy_.system)) {
-      if (copy_.offsets_only_rise && has_reached(*target, gap)) continue;
+      if (copy_.target_serves && has_reached(*target, gap)) continue;
       (gap.writable ? gaps_ : result_.left).push_back(std::move(gap));
     }
     const auto is_new_topic = [](const MetadataGap& gap) {
@@ -77,6 +158,7 @@ class MetadataCopier : public std::enable_shared_from_this<MetadataCopier> {
     }
     if (in_flight_ > 0) return;
     if (error_) return done_(std::unexpected(*error_));
+    if (std::exchange(copy_.finds_resets, false)) return find_resets();
     done_(result_);
   }
 
@@ -100,6 +182,9 @@ class MetadataCopier : public std::enable_shared_from_this<MetadataCopier> {
   std::size_t next_ = 0;
   std::size_t in_flight_ = 0;
   std::set<MetadataTable> denied_;
+  std::vector<MetadataKey> resets_;
+  std::map<MetadataKey, bool> removed_;  // By removal key, whether the request succeeded. None is sent twice.
+  int removal_rounds_ = 0;
   std::optional<Error> error_;
   MetadataCopied result_;
 };

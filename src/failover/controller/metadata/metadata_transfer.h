@@ -23,7 +23,10 @@ struct MetadataCopy {
   MetadataPtr source;
   std::string target_address;
   SystemTopics system;
-  bool offsets_only_rise = false;  // For a target that consumers already commit to.
+  bool target_serves = false;  // Clients already change it, so nothing is removed, and offsets only rise.
+  // A former master remembers an offset reset until a consumer pulls from it. No table shows that, so the offsets that
+  // are equal are written too, up to 50,000 of them.
+  bool finds_resets = false;
 };
 
 struct MetadataCopied {
@@ -32,8 +35,8 @@ struct MetadataCopied {
   std::string refusal;            // The target's first refusal, if there was one.
 };
 
-// Reads the target, and writes every gap that a request can close. Nothing is deleted. Fails if the target does not
-// respond.
+// Reads the target, removes its surplus, and writes every gap that a request can close. No message is deleted. Fails
+// if the target does not respond.
 void copy_metadata(const BrokerCall& call, MetadataCopy copy, std::function<void(const Result<MetadataCopied>&)> done);
 
 }  // namespace gantry::controller

@@ -3,6 +3,7 @@
 #include <gtest/gtest.h>
 
 #include "controller/metadata/metadata_transfer.h"
+#include "controller/metadata/queue_comparison.h"
 
 namespace gantry::controller {
 namespace {
@@ -82,21 +83,109 @@ TEST(BrokerMetadata, ATableThatCannotBeReadIsUnknownAndNotEmpty) {
   }
 }
 
-// Returns the codes of the writes. The target denies those that are not in `target`.
-std::pair<std::vector<std::int32_t>, MetadataCopied> copy_to(const Bodies& target, bool offsets_only_rise) {
-  std::vector<std::function<void()>> responses;
-  std::pair<std::vector<std::int32_t>, MetadataCopied> result;
-  const BrokerCall call = [&](const std::string&, const wire::Command& request, std::int64_t,
-                              const BrokerResponse& done) {
-    if (std::ranges::count(kMetadataRequests, request.code) == 0) result.first.push_back(request.code);
-    responses.emplace_back([&target, code = request.code, done] { done(response_from(target, code)); });
-  };
-  copy_metadata(call, {std::make_shared<BrokerMetadata>(metadata_from(kMasterBodies)), "a:2", {}, offsets_only_rise},
-                [&](const Result<MetadataCopied>& copied) { result.second = copied.value(); });
-  while (!responses.empty()) {
-    for (const auto& respond : std::exchange(responses, {})) respond();
+// Brokers whose responses arrive in run().
+struct ScriptedBrokers {
+  std::function<wire::Command(const std::string& address, const wire::Command& request)> respond;
+  std::vector<std::function<void()>> responses{};
+
+  BrokerCall call() {
+    return [this](const std::string& address, const wire::Command& request, std::int64_t, const BrokerResponse& done) {
+      responses.emplace_back([done, response = respond(address, request)] { done(response); });
+    };
   }
+  void run() {
+    while (!responses.empty()) {
+      for (const auto& send : std::exchange(responses, {})) send();
+    }
+  }
+};
+
+// Returns the codes of the writes. The target denies those that are not in `target`.
+std::pair<std::vector<std::int32_t>, MetadataCopied> copy_to(Bodies target, bool target_serves,
+                                                             bool has_reset = false) {
+  std::pair<std::vector<std::int32_t>, MetadataCopied> result;
+  ScriptedBrokers brokers{[&](const std::string&, const wire::Command& request) {
+    if (std::ranges::count(kMetadataRequests, request.code) == 0) result.first.push_back(request.code);
+    if (request.fields.get("cleanOffset") == "true" && target.contains(request.code)) {
+      for (const std::int32_t code :
+           {request_code::kGetAllSubscriptiongroupConfig, request_code::kGetAllConsumerOffset})
+        target[code] = kEmptyBodies.at(code);
+    }
+    wire::Command response = response_from(target, request.code);
+    if (has_reset) response.remark = "Offset has been previously reset";
+    return response;
+  }};
+  copy_metadata(brokers.call(),
+                {std::make_shared<BrokerMetadata>(metadata_from(kMasterBodies)), "a:2", {}, target_serves, has_reset},
+                [&](const Result<MetadataCopied>& copied) { result.second = copied.value(); });
+  brokers.run();
   return result;
+}
+
+Bodies writable_copy() {
+  Bodies target = kMasterBodies;
+  for (const std::int32_t code : {207, 200, 353, 15}) target[code] = "";
+  return target;
+}
+
+TEST(BrokerMetadata, WhatOnlyTheTargetHasIsRemovedExceptForTopics) {
+  const struct {
+    std::int32_t table;
+    std::string after, added;
+    std::vector<std::int32_t> writes;
+    int essential_left;
+  } cases[] = {
+      {request_code::kGetAllTopicConfig, R"("topicConfigTable":{)", R"("old":{},)", {}, 1},
+      {request_code::kGetAllTopicConfig, R"("topicConfigTable":{)", R"("%RETRY%h":{},"rmq_sys_x":{},)", {}, 0},
+      {request_code::kGetAllSubscriptiongroupConfig, R"("subscriptionGroupTable":{)", R"("old":{},)", {207}, 0},
+      {request_code::kGetAllSubscriptiongroupConfig, R"("forbiddenTable":{"g":{)", R"("u":4,)", {353}, 0},
+      {request_code::kGetAllConsumerOffset, R"("t@g":{)", "2:9,3:9,", {207, 200, 353, 15, 15}, 0},
+  };
+  for (const auto& one : cases) {
+    Bodies target = writable_copy();
+    target[one.table].insert(target[one.table].find(one.after) + one.after.size(), one.added);
+    const auto [writes, copied] = copy_to(target, false);
+    EXPECT_EQ(writes, one.writes) << one.added;
+    EXPECT_EQ(std::ranges::count(copied.left, true, &MetadataGap::essential), one.essential_left) << one.added;
+    EXPECT_THAT(copy_to(target, true).first, testing::IsEmpty()) << "nothing is removed from a master";
+  }
+}
+
+TEST(BrokerMetadata, AGroupWithAPendingResetIsCreatedAgainOrStaysAGap) {
+  Bodies target = writable_copy();
+  EXPECT_THAT(copy_to(target, false, true).first, testing::ElementsAre(15, 15, 207, 200, 353, 15, 15));
+  target.erase(207);
+  EXPECT_EQ(std::ranges::count(copy_to(target, false, true).second.left, true, &MetadataGap::essential), 2);
+}
+
+TEST(QueueComparisonTest, OnlyDeletedMessagesMakeADifference) {
+  struct Queue {
+    int first, end, first_stored_ms;
+  };
+  const struct {
+    const char* name;
+    Queue master, slave;
+    bool differs;
+  } cases[] = {{"equal", {0, 30, 9}, {0, 30, 9}, false},
+               {"behind", {0, 30, 9}, {0, 20, 9}, false},
+               {"expired only on the master", {10, 30, 9}, {0, 30, 5}, false},
+               {"created again", {0, 30, 9}, {0, 101, 5}, true},
+               {"created again, and longer by now", {0, 130, 9}, {0, 130, 5}, true}};
+  for (const auto& one : cases) {
+    ScriptedBrokers brokers{[&](const std::string& address, const wire::Command&) {
+      const Queue& queue = address == "master" ? one.master : one.slave;
+      wire::Command response;
+      response.fields.add("timestamp", std::to_string(queue.first_stored_ms));
+      response.body = R"({"offsetTable":{{"brokerName":"b","queueId":0,"topic":"t"}:{)" +
+                      fmt::format(R"("minOffset":{},"maxOffset":{})", queue.first, queue.end) + "}}}";
+      return response;
+    }};
+    std::optional<bool> differs;
+    compare_queues(brokers.call(), "master", "slave", {MetadataKey{.topic = "t"}},
+                   [&](const Result<QueueComparison>& queues) { differs = !queues.value().differing.empty(); });
+    brokers.run();
+    EXPECT_EQ(differs, one.differs) << one.name;
+  }
 }
 
 TEST(BrokerMetadata, ARefusedWriteStaysAGap) {
