@@ -75,7 +75,7 @@ Alert state_behind_alert(const replication::ReplicaSet& set, const std::vector<r
   return {"state_behind_brokers", is_old,
           fmt::format("broker {} of {} is at epoch {}, but the controllers have epoch {}", newest.broker_id,
                       set.broker_name, newest.epoch, set.master_epoch),
-          is_old ? "their state is out of date, and the set cannot fail over. They catch up once all but one of its "
+          is_old ? "their state is out of date, and the set cannot fail over. They catch up once all of its "
                    "brokers send heartbeats; if that cannot happen, choose the master with " +
                        force
                  : "if that broker has the store of another set, stop it and empty its store; if the controllers were "
@@ -87,7 +87,7 @@ Alert state_unconfirmed_alert(const replication::ReplicaSet& set) {
   return {
       "state_behind_brokers", true,
       fmt::format("the state of {} was restored, and names no master until its brokers confirm it", set.broker_name),
-      fmt::format("start all but one of its brokers; if that cannot happen, choose the master with `gantry "
+      fmt::format("start all of its brokers; if that cannot happen, choose the master with `gantry "
                   "controller elect {} --broker-id N --force`",
                   shell_quoted(set.broker_name))};
 }

@@ -328,12 +328,8 @@ void Replica::catch_up_when_ready(const ReplicaSet& set, Vacancy& vacancy) {
                  vacancy.since + settings_.candidate_delay_ms;
   }
   send_probes(set, vacancy, brokers);
-  // An acknowledged message is on two brokers, so one may be missing. It first gets the time to be heard, also at a
-  // new address.
-  const auto missing = std::ranges::count(brokers, false, &Contender::heard);
-  const MonotonicMs wait_ms =
-      missing == 0 ? settings_.candidate_wait_ms : settings_.heartbeat_timeout_ms + 2 * settings_.candidate_wait_ms;
-  if (missing > 1 || now() - vacancy.since < wait_ms) return;
+  // The state does not say who is in sync now, so any missing broker may be the only one with all messages.
+  if (!std::ranges::all_of(brokers, &Contender::heard) || now() - vacancy.since < settings_.candidate_wait_ms) return;
   const auto master = newest_broker(brokers, vacancy.newest_at_start);
   begin_round(set, vacancy);  // In case this attempt fails.
   if (master) catch_up(set, brokers, *master, [](const Result<replication::Applied>&) {});

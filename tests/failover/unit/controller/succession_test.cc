@@ -318,13 +318,16 @@ TEST_F(SuccessionTest, StoppedMasterThatIsLostIsReplacedByTheLongestLog) {
   EXPECT_EQ(set().master_id, 3);
 }
 
-TEST_F(SuccessionTest, RestoredStateNamesNoMasterUntilAllBrokersButOneAreHeard) {
+TEST_F(SuccessionTest, RestoredStateNamesNoMasterUntilAllBrokersAreHeard) {
   brokers[2].running = brokers[3].running = false;
   pass(15'000);
   restore();
   replica.request(replication::ElectMaster{.broker_name = "set", .broker_id = 1}, [](const auto&) {});
   pass(60'000);
   EXPECT_EQ(set().master_id, std::nullopt);
+  brokers[3] = {};
+  pass(60'000);
+  EXPECT_EQ(set().master_id, std::nullopt) << "the missing broker may have acknowledged messages alone";
   brokers[2] = {.epoch = 2};
   pass(15'000);
   EXPECT_EQ(set().master_id, 2);
