@@ -14,3 +14,5 @@ endfunction()
 gantry_embed(gantry_example gantry::up::example_yaml up/example.h examples/orders.yaml)
 gantry_embed(gantry_annotations gantry::injection::annotations_yaml injection/settings.h
              deploy/helm/gantry-sidecar/annotations.yaml)
+gantry_embed(gantry_broker_conf gantry::controller::recommended_broker_conf
+             controller/elections/recommended_broker.h deploy/rocketmq/broker.conf)

@@ -26,7 +26,9 @@ from .codes import (
 TOPIC, QUEUES = "counted", 4
 CONTROLLER_PORT = 9878
 NEWEST = "5.5.1"
-RECOMMENDED = ("haSendHeartbeatInterval=200", "haHousekeepingInterval=3600000")
+RECOMMENDED = tuple(
+    line for line in (gantry.ROOT / "deploy/rocketmq/broker.conf").read_text().splitlines() if line[:1].isalpha()
+)
 _AUTH = "org.apache.rocketmq.auth"
 ACL_SETTINGS = (
     "authenticationEnabled=true",

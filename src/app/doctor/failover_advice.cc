@@ -43,7 +43,7 @@ std::vector<std::string> advise_on_broker(std::string_view what, const controlle
                  fmt::format("haSendHeartbeatInterval={}: every change of master pauses sends for that many ms",
                              parsed.ha_heartbeat_ms),
                  fmt::format("set haSendHeartbeatInterval={}, or start the controllers with --tune-brokers",
-                             controller::kAdvisedHaHeartbeatMs));
+                             controller::recommended_settings().ha_heartbeat_ms));
   }
   if (parsed.async_learner && parsed.acts_as_master) {
     findings.add(Findings::State::warning, check, "it is the master although it has asyncLearner=true",

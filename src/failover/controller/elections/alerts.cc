@@ -8,6 +8,7 @@
 #include <string_view>
 
 #include "base/words.h"
+#include "controller/elections/recommended_broker.h"
 
 namespace gantry::controller {
 
@@ -95,8 +96,9 @@ Alert state_unconfirmed_alert(const replication::ReplicaSet& set) {
 Alert metadata_missing_alert(std::string_view set, std::string_view slave_address, std::string_view lacked) {
   return {"metadata_missing", true,
           fmt::format("the slave {} of {} lacks {} of its master", slave_address, set, lacked),
-          "a failover to it can lose them; upgrade RocketMQ 5.3.2 and 5.3.3 brokers to 5.3.4, or else look for "
-          "\"Sync\" errors in the slave's broker.log. `gantry controller drain` copies them before it switches"};
+          fmt::format("a failover to it can lose them; use {}, or else look for \"Sync\" errors in the slave's "
+                      "broker.log. `gantry controller drain` copies them before it switches",
+                      kRecommendedBroker)};
 }
 
 Alert caught_up_alert(const replication::ReplicaSet& set, std::int32_t stored_epoch) {

@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include "base/parse_number.h"
+#include "controller/elections/recommended_broker.h"
 #include "wire/codes.h"
 #include "wire/command.h"
 
@@ -20,11 +21,11 @@ DurabilityRisk version_risk(const BrokerProfile& broker) {
                                           : "from RocketMQ 5.4.0 on (seen up to 5.5.1), a master",
                       {}};
   risk.found += " that loses a slave's connection acknowledges messages without that slave, which can then be elected";
-  if (broker.settings && broker.settings->housekeeping_ms >= kAdvisedHousekeepingMs) {
+  if (broker.settings && broker.settings->housekeeping_ms >= recommended_settings().housekeeping_ms) {
     risk.advice = "haHousekeepingInterval limits the loss to about the sends in flight";
   } else {
     risk.advice = fmt::format("a network partition can lose them; set haHousekeepingInterval={} to limit the loss",
-                              kAdvisedHousekeepingMs);
+                              recommended_settings().housekeeping_ms);
   }
   return risk;
 }
@@ -55,7 +56,13 @@ BrokerSettings broker_settings_of(const Properties& properties) {
   settings.async_learner = parse_boolean(broker_property(properties, "asyncLearner")).value_or(false);
   settings.ha_heartbeat_ms = number("haSendHeartbeatInterval", settings.ha_heartbeat_ms);
   settings.blocked = broker_property(properties, "brokerRole") == "SLAVE" && number("brokerId", -1) == 0;
+  settings.timer_retries = parse_boolean(broker_property(properties, "timerEnableRetryUntilSuccess"));
   return settings;
+}
+
+const BrokerSettings& recommended_settings() {
+  static const BrokerSettings kSettings = broker_settings_of(parse_properties(recommended_broker_conf()));
+  return kSettings;
 }
 
 BrokerProfile broker_profile_of(const wire::Command& response) {
@@ -75,18 +82,23 @@ std::vector<DurabilityRisk> durability_risks(const BrokerProfile& broker) {
       risks.push_back({"allAckInSyncStateSet=false: messages are acknowledged that a member in sync does not have yet",
                        "it may become master and they are lost; set allAckInSyncStateSet=true"});
     }
-    if (broker.settings->min_in_sync < 2) {
-      risks.push_back({fmt::format("minInSyncReplicas={}: messages are acknowledged that the master alone has",
-                                   broker.settings->min_in_sync),
-                       "they are lost with its disk; set minInSyncReplicas=2"});
+    if (broker.settings->min_in_sync < recommended_settings().min_in_sync) {
+      risks.push_back(
+          {fmt::format("minInSyncReplicas={}: messages are acknowledged that the master alone has",
+                       broker.settings->min_in_sync),
+           fmt::format("they are lost with its disk; set minInSyncReplicas={}", recommended_settings().min_in_sync)});
+    }
+    if (!broker.settings->timer_retries.value_or(true)) {
+      risks.push_back({"timerEnableRetryUntilSuccess=false: a timer message is discarded after three failed writes",
+                       "writes fail while too few brokers are in sync; set timerEnableRetryUntilSuccess=true"});
     }
   }
   if (broker.version == 0 || shrinks_without_controller(broker.version)) risks.push_back(version_risk(broker));
   if (slaves_drop_topics(broker.version)) {
     risks.push_back(
-        {"in RocketMQ 5.3.2 and 5.3.3, one topic with an attribute, such as message.type, makes slaves drop "
-         "other topics",
-         "a new master then lacks them, and their messages cannot be read; upgrade to RocketMQ 5.3.4"});
+        {"in RocketMQ 5.3.2 to 5.3.4, slaves remove their topics at each copy; before 5.3.4, one topic with an "
+         "attribute, such as message.type, makes them drop other topics for good",
+         fmt::format("a new master then lacks them, and their messages cannot be read; use {}", kRecommendedBroker)});
   }
   return risks;
 }

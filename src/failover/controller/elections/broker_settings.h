@@ -29,6 +29,7 @@ struct BrokerSettings {
   // It has stopped being the master and rejects sends, but has not finished that change of role, and can make no other.
   // Apache's last check of transactions holds it there for 60 s if one is open.
   bool blocked = false;
+  std::optional<bool> timer_retries{};  // timerEnableRetryUntilSuccess, which older versions lack.
 };
 BrokerSettings broker_settings_of(const Properties& properties);
 
@@ -43,20 +44,18 @@ struct BrokerProfile {
 };
 BrokerProfile broker_profile_of(const wire::Command& response);
 
-inline constexpr std::int32_t kRocketMq532 = 477, kRocketMq533 = 479, kRocketMq540 = 493;
+inline constexpr std::int32_t kRocketMq532 = 477, kRocketMq533 = 479, kRocketMq534 = 481, kRocketMq540 = 493;
 
 // From 5.4.0 on, a master removes a disconnected slave from its sync-state set before the controller agrees
 // (AutoSwitchHAService.removeConnection). A deposed master then acknowledges messages that its successor lacks.
 inline bool shrinks_without_controller(std::int32_t version) { return version >= kRocketMq540; }
 
-// A slave of these versions removes all its topics at each copy from its master, and adds them again until one with an
-// attribute throws (SlaveSynchronize.syncTopicConfig). The same holds for subscription groups.
-inline bool slaves_drop_topics(std::int32_t version) { return version >= kRocketMq532 && version <= kRocketMq533; }
+// A slave of these versions removes all its topics at each copy from its master, and adds them again
+// (SlaveSynchronize.syncTopicConfig). Before 5.3.4, that ends at the first with an attribute. The same holds for groups.
+inline bool slaves_drop_topics(std::int32_t version) { return version >= kRocketMq532 && version <= kRocketMq534; }
 
-// After a change of master, a slave stays silent for haSendHeartbeatInterval, and is in sync only after that.
-inline constexpr std::int64_t kAdvisedHaHeartbeatMs = 200;
-// A master closes the connection of a slave that is silent for haHousekeepingInterval.
-inline constexpr std::int64_t kAdvisedHousekeepingMs = 3'600'000;
+// The settings in deploy/rocketmq/broker.conf, which gives the reason for each.
+const BrokerSettings& recommended_settings();
 
 struct DurabilityRisk {
   std::string found;

@@ -107,14 +107,16 @@ void Handovers::tune(Handover& handover, const std::string& address) {
   ask(handover, address, wire::make_request(wire::request_code::kGetBrokerConfig), kNoticeTimeoutMs,
       [this, address](Handover& same, const Result<wire::Command>& config) {
         const auto settings = settings_in(config);
-        if (!settings || settings->broker_name != same.name || settings->ha_heartbeat_ms <= kAdvisedHaHeartbeatMs)
+        if (!settings || settings->broker_name != same.name ||
+            settings->ha_heartbeat_ms <= recommended_settings().ha_heartbeat_ms)
           return;
         wire::Command update = wire::make_request(wire::request_code::kUpdateBrokerConfig);
-        update.body = fmt::format("haSendHeartbeatInterval={}\n", kAdvisedHaHeartbeatMs);
+        update.body = fmt::format("haSendHeartbeatInterval={}\n", recommended_settings().ha_heartbeat_ms);
         ask(same, address, std::move(update), kNoticeTimeoutMs,
             [address](Handover& /*handover*/, const Result<wire::Command>& response) {
               if (succeeded(response)) {
-                spdlog::info("controller: set haSendHeartbeatInterval={} on {}", kAdvisedHaHeartbeatMs, address);
+                spdlog::info("controller: set haSendHeartbeatInterval={} on {}", recommended_settings().ha_heartbeat_ms,
+                             address);
               } else {
                 spdlog::warn("controller: cannot set haSendHeartbeatInterval on {}: {}", address, problem_of(response));
               }

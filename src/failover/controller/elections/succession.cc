@@ -116,7 +116,7 @@ std::optional<Succession::Action> action_for_working_master(const replication::R
 LogPosition position_to_stay(const replication::ReplicaSet& set, std::span<const Contender> members,
                              const Contender& elected) {
   const bool drops_silent_slaves = shrinks_without_controller(elected.profile->version) &&
-                                   elected.profile->settings->housekeeping_ms < kAdvisedHousekeepingMs;
+                                   elected.profile->settings->housekeeping_ms < recommended_settings().housekeeping_ms;
   if (!set.master_id || drops_silent_slaves) return position_of(elected);
   const Contender& lost = contender_of(members, *set.master_id);
   if (lost.facts.epoch != elected.facts.epoch) return position_of(elected);

@@ -5,6 +5,8 @@
 
 #include <boost/json/serialize.hpp>
 
+#include "controller/elections/recommended_broker.h"
+
 namespace gantry::doctor {
 namespace {
 
@@ -12,7 +14,7 @@ using testing::ElementsAre;
 using testing::HasSubstr;
 using testing::IsEmpty;
 
-constexpr std::int32_t kV533 = 479, kV534 = 481, kV540 = 493, kV551 = 515;
+constexpr std::int32_t kV531 = 475, kV533 = 479, kV534 = 481, kV540 = 493, kV551 = 515;
 
 std::string told(const Findings& findings) { return boost::json::serialize(findings.list()); }
 
@@ -28,7 +30,7 @@ TEST(FailoverAdvice, GivenTheDefaultsThenEachThatLosesMessagesIsWarnedOfWithWhat
   Findings findings;
   const auto controllers = advise_on_broker(
       "broker a", {{"enableControllerMode", "true"}, {"minInSyncReplicas", "1"}, {"controllerAddr", "c:1;d:2;"}},
-      kV534, findings);
+      kV531, findings);
   EXPECT_THAT(controllers, ElementsAre("c:1", "d:2"));
   ASSERT_EQ(findings.list().size(), 2u);
   EXPECT_THAT(told(findings), HasSubstr("set allAckInSyncStateSet=true"));
@@ -40,12 +42,12 @@ TEST(FailoverAdvice, GivenSafeSettingsThenSo) {
   Findings findings;
   advise_on_broker("broker a",
                    {{"enableControllerMode", "true"}, {"allAckInSyncStateSet", "true"}, {"minInSyncReplicas", "2"}},
-                   kV534, findings);
+                   kV531, findings);
   ASSERT_EQ(findings.list().size(), 1u);
   EXPECT_THAT(told(findings), HasSubstr("\"state\":\"ok\""));
 }
 
-TEST(FailoverAdvice, SurvivalIsPromisedOnlyBefore540) {
+TEST(FailoverAdvice, SurvivalIsPromisedOnlyBefore532) {
   controller::Properties safe{
       {"enableControllerMode", "true"}, {"allAckInSyncStateSet", "true"}, {"minInSyncReplicas", "2"}};
   const auto advice = [&](std::int32_t version) {
@@ -53,8 +55,9 @@ TEST(FailoverAdvice, SurvivalIsPromisedOnlyBefore540) {
     advise_on_broker("b", safe, version, findings);
     return told(findings);
   };
-  EXPECT_THAT(advice(kV534), HasSubstr("messages survive"));
+  EXPECT_THAT(advice(kV531), HasSubstr("messages survive"));
   EXPECT_THAT(advice(kV533), testing::AllOf(HasSubstr("drop other topics"), testing::Not(HasSubstr("survive"))));
+  EXPECT_THAT(advice(kV534), testing::AllOf(HasSubstr("use RocketMQ 5.5.1"), testing::Not(HasSubstr("survive"))));
   EXPECT_THAT(advice(kV551), testing::Not(HasSubstr("RocketMQ 5.3")));
   for (const std::int32_t version : {0, kV540, kV551}) {
     EXPECT_THAT(advice(version), testing::Not(HasSubstr("messages survive")));
@@ -62,6 +65,26 @@ TEST(FailoverAdvice, SurvivalIsPromisedOnlyBefore540) {
   }
   safe["haHousekeepingInterval"] = "3600000";
   EXPECT_THAT(advice(kV551), testing::AllOf(HasSubstr("\"warning\""), HasSubstr("the sends in flight")));
+}
+
+TEST(FailoverAdvice, EveryRecommendedSettingIsAdvisedUnlessItIsSet) {
+  const controller::Properties recommended = controller::parse_properties(controller::recommended_broker_conf());
+  const controller::Properties defaults{{"allAckInSyncStateSet", "false"},
+                                        {"minInSyncReplicas", "1"},
+                                        {"haSendHeartbeatInterval", "5000"},
+                                        {"haHousekeepingInterval", "20000"},
+                                        {"timerEnableRetryUntilSuccess", "false"}};
+  Findings as_recommended;
+  advise_on_broker("b", recommended, kV551, as_recommended);
+  for (const auto& [name, value] : recommended) {
+    if (name == "enableControllerMode") continue;
+    controller::Properties settings = recommended;
+    settings[name] = defaults.at(name);
+    Findings findings;
+    advise_on_broker("b", settings, kV551, findings);
+    EXPECT_THAT(told(findings), HasSubstr(fmt::format("set {}={}", name, value)));
+    EXPECT_THAT(told(as_recommended), testing::Not(HasSubstr("set " + name)));
+  }
 }
 
 TEST(FailoverAdvice, OnlyAMastersFullDiskFails) {
