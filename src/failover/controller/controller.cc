@@ -57,7 +57,7 @@ constexpr std::chrono::milliseconds kRetireMax{1'000};
 constexpr std::chrono::milliseconds kHeartbeatReportTimeout{3'000};
 constexpr std::chrono::milliseconds kOverloadedReportTimeout{30'000};
 constexpr std::chrono::milliseconds kIdentityTimeout{1'500};  // to ask a node that is to be taken in who it is
-// Beyond this many, brokers are neither probed nor notified until connections are free. They then find out by polling.
+// Beyond this many, an idle one is closed. Probes and handovers take turns, so that they need fewer.
 constexpr std::size_t kBrokerConnectionsMax = 4'096;
 constexpr std::chrono::milliseconds kBrokerIdleTimeout{15'000};
 // Shorter than the timeouts of requests, so that an unreachable broker can be told from an unresponsive one.
@@ -274,6 +274,7 @@ class Controller::Impl final : public ReplicatedLog {
   remoting::ClientConfig broker_client() const {
     remoting::ClientConfig client;
     client.connections_max = kBrokerConnectionsMax;
+    client.frame.frame_bytes_max = kMetadataBytesMax;
     client.idle_timeout = kBrokerIdleTimeout;
     client.connect_timeout = kBrokerConnectTimeout;
     if (config_.broker_user)
@@ -468,8 +469,10 @@ class Controller::Impl final : public ReplicatedLog {
     if (relay_) relay_->tick();
     switches_.tick(settings_.notify_role_changed());
     handovers_.tick(settings_.notify_role_changed());
-    survey_.tick();
-    broker_watch_.tick();
+    if (!replica_.probes_queued() && !handovers_.queued()) {  // Sets that cannot serve come first.
+      survey_.tick();
+      broker_watch_.tick();
+    }
     drains_.tick();
     monitor_.tick();
     durability_.tick();

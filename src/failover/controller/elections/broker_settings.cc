@@ -2,6 +2,8 @@
 
 #include <fmt/format.h>
 
+#include <functional>
+
 #include "base/parse_number.h"
 #include "controller/elections/recommended_broker.h"
 #include "wire/codes.h"
@@ -11,9 +13,36 @@ namespace gantry::controller {
 
 namespace {
 
-std::string broker_property(const Properties& properties, std::string_view name) {
-  const auto found = properties.find(name);
-  return found == properties.end() ? std::string() : found->second;
+// A broker lists some 600 settings, each as a line NAME=VALUE without escapes. Parsing them all would be most of the
+// work of a failover.
+std::string_view listed_value(std::string_view list, std::string_view name) {
+  const std::string line_start = fmt::format("\n{}=", name);
+  if (list.starts_with(std::string_view(line_start).substr(1))) {
+    list.remove_prefix(line_start.size() - 1);
+  } else if (const std::size_t at = list.find(line_start); at != std::string_view::npos) {
+    list.remove_prefix(at + line_start.size());
+  } else {
+    return {};
+  }
+  return list.substr(0, list.find_first_of("\r\n"));
+}
+
+BrokerSettings settings_from(const std::function<std::string_view(std::string_view name)>& value_of) {
+  BrokerSettings settings;
+  const auto number = [&](std::string_view name, std::int64_t otherwise) {
+    return parse_number<std::int64_t>(value_of(name)).value_or(otherwise);
+  };
+  settings.all_ack = parse_boolean(value_of("allAckInSyncStateSet")).value_or(settings.all_ack);
+  settings.min_in_sync = number("minInSyncReplicas", settings.min_in_sync);
+  settings.housekeeping_ms = number("haHousekeepingInterval", settings.housekeeping_ms);
+  settings.acts_as_master = value_of("brokerRole").ends_with("MASTER");
+  settings.name_servers = split_addresses(value_of("namesrvAddr"));
+  settings.broker_name = value_of("brokerName");
+  settings.async_learner = parse_boolean(value_of("asyncLearner")).value_or(false);
+  settings.ha_heartbeat_ms = number("haSendHeartbeatInterval", settings.ha_heartbeat_ms);
+  settings.blocked = value_of("brokerRole") == "SLAVE" && number("brokerId", -1) == 0;
+  settings.timer_retries = parse_boolean(value_of("timerEnableRetryUntilSuccess"));
+  return settings;
 }
 
 DurabilityRisk version_risk(const BrokerProfile& broker) {
@@ -43,21 +72,10 @@ std::vector<std::string> split_addresses(std::string_view list) {
 }
 
 BrokerSettings broker_settings_of(const Properties& properties) {
-  BrokerSettings settings;
-  const auto number = [&](std::string_view name, std::int64_t otherwise) {
-    return parse_number<std::int64_t>(broker_property(properties, name)).value_or(otherwise);
-  };
-  settings.all_ack = parse_boolean(broker_property(properties, "allAckInSyncStateSet")).value_or(settings.all_ack);
-  settings.min_in_sync = number("minInSyncReplicas", settings.min_in_sync);
-  settings.housekeeping_ms = number("haHousekeepingInterval", settings.housekeeping_ms);
-  settings.acts_as_master = broker_property(properties, "brokerRole").ends_with("MASTER");
-  settings.name_servers = split_addresses(broker_property(properties, "namesrvAddr"));
-  settings.broker_name = broker_property(properties, "brokerName");
-  settings.async_learner = parse_boolean(broker_property(properties, "asyncLearner")).value_or(false);
-  settings.ha_heartbeat_ms = number("haSendHeartbeatInterval", settings.ha_heartbeat_ms);
-  settings.blocked = broker_property(properties, "brokerRole") == "SLAVE" && number("brokerId", -1) == 0;
-  settings.timer_retries = parse_boolean(broker_property(properties, "timerEnableRetryUntilSuccess"));
-  return settings;
+  return settings_from([&](std::string_view name) {
+    const auto found = properties.find(name);
+    return found == properties.end() ? std::string_view() : std::string_view(found->second);
+  });
 }
 
 const BrokerSettings& recommended_settings() {
@@ -68,7 +86,7 @@ const BrokerSettings& recommended_settings() {
 BrokerProfile broker_profile_of(const wire::Command& response) {
   BrokerProfile profile{.version = response.version};
   if (response.code == wire::response_code::kSuccess)
-    profile.settings = broker_settings_of(parse_properties(response.body));
+    profile.settings = settings_from([&](std::string_view name) { return listed_value(response.body, name); });
   return profile;
 }
 

@@ -11,6 +11,8 @@ namespace {
 
 constexpr MonotonicMs kWatchRequestMs = 3'000;
 constexpr std::size_t kWatchedNameServersMax = 8;
+// A master's settings age by passes, because a pass over many sets can outlast any fixed time.
+constexpr int kChecksPerReading = BrokerWatch::kSettingsKeptMs / BrokerWatch::kPassMs;
 
 // A connection that times out says nothing about the broker.
 bool refuses_connections(const Result<wire::Command>& response) {
@@ -33,7 +35,8 @@ void BrokerWatch::tick() {
       return !entry.second.in_flight && (set == nullptr || set->member(entry.first.second) == nullptr);
     });
   }
-  for (std::size_t visited = 0; visited < kSetsPerTick && next != sets.end(); ++visited, ++next) {
+  const std::size_t share = std::clamp((sets.size() / kTicksPerPass) + 1, kSetsPerTickMin, kSetsPerTickMax);
+  for (std::size_t visited = 0; visited < share && next != sets.end(); ++visited, ++next) {
     last_set_ = next->first;
     visit(next->second);
   }
@@ -48,10 +51,12 @@ void BrokerWatch::visit(const replication::ReplicaSet& set) {
     if (found != watched_.end() && found->second.in_flight) continue;
     if (!wanted || !replica_.liveness().alive(set.cluster_name, set.broker_name, member.broker_id, replica_.now())) {
       if (found != watched_.end()) watched_.erase(found);
+    } else if (found != watched_.end() && is_master && !found->second.name_servers.empty() &&
+               found->second.checks < kChecksPerReading) {
+      ++found->second.checks;
+      check_master(key, set);
     } else if (found == watched_.end() || replica_.now() - found->second.read_at >= kSettingsKeptMs) {
       read_settings(key, member.address);
-    } else if (is_master && !found->second.name_servers.empty()) {
-      check_master(key, set);
     }
   }
 }
@@ -62,6 +67,7 @@ void BrokerWatch::read_settings(const Key& key, const std::string& address) {
         [this, key](const Result<wire::Command>& response) {
           Watched& watched = watched_[key];
           watched.in_flight = false;
+          watched.checks = 0;
           // A broker that is starting sends a heartbeat before it listens, so a failed request is repeated sooner.
           watched.read_at = replica_.now() - (response ? 0 : kSettingsKeptMs - kWatchRequestMs);
           const auto settings = settings_in(response);

@@ -22,7 +22,8 @@ class BrokerWatch {
  public:
   static constexpr MonotonicMs kPassMs = 500;  // With many sets, a pass takes longer.
   static constexpr MonotonicMs kSettingsKeptMs = 30'000;
-  static constexpr std::size_t kSetsPerTick = 2;
+  // Up to 2,500 sets, a pass takes at most 5 s.
+  static constexpr std::size_t kTicksPerPass = 250, kSetsPerTickMin = 2, kSetsPerTickMax = 10;
 
   // `replica` must outlive this object, and `call` must not respond after it is destroyed.
   BrokerWatch(Replica& replica, BrokerCall call) : replica_(replica), call_(std::move(call)) {}
@@ -33,6 +34,7 @@ class BrokerWatch {
   struct Watched {
     MonotonicMs read_at = 0;
     bool in_flight = false;
+    int checks = 0;                           // Of a master, since its settings were read.
     std::vector<std::string> name_servers{};  // Empty unless it has responded as a broker of its set.
   };
   using Key = std::pair<std::string, std::int64_t>;  // Set and broker ID.

@@ -49,6 +49,9 @@ struct Handovers::Handover : std::enable_shared_from_this<Handover> {
   std::string name;
   std::int32_t master_epoch = 0;
   MonotonicMs began = 0;
+  bool resumed = false;  // From an earlier leader.
+  bool admitted = false;
+  Turns::Turn turn;
   Progress progress;
   MonotonicMs step_began = 0;
   MonotonicMs due = 0;
@@ -96,9 +99,21 @@ void Handovers::begin(const ReplicaSet& set, MetadataPtr inheritance) {
   handover->reads_stopped_master =
       after_stop && !stopped && history.back().reason != replication::ElectionReason::operator_designated;
   enter(*handover, stopped ? Step::promote : Step::demote, 0);
-  if (!tune_brokers_) return;
-  for (const auto& member : set.members) {
-    if (alive(set, member.broker_id)) tune(*handover, member.address);
+}
+
+void Handovers::admit() {
+  for (const bool resumed : {false, true}) {
+    for (const auto& [name, handover] : handovers_) {
+      if (turns_.full()) return;
+      if (handover->admitted || handover->resumed != resumed) continue;
+      handover->admitted = true;
+      handover->turn = turns_.take(replica_.now());
+      const ReplicaSet* set = replica_.state().find(name);
+      if (!tune_brokers_ || !set) continue;
+      for (const auto& member : set->members) {
+        if (alive(*set, member.broker_id)) tune(*handover, member.address);
+      }
+    }
   }
 }
 
@@ -125,6 +140,7 @@ void Handovers::tune(Handover& handover, const std::string& address) {
 }
 
 void Handovers::tick(bool enabled) {
+  turns_.tick(replica_.now());
   if (!enabled || !replica_.judges()) {
     resumed_in_ = 0;
     for (const auto& [name, handover] : std::exchange(handovers_, {})) release_readers(*handover, true);
@@ -135,10 +151,11 @@ void Handovers::tick(bool enabled) {
       if (set.master_id && !handovers_.contains(name)) resume(set);
     }
   }
+  admit();
   const MonotonicMs now = replica_.now();
   for (auto next = handovers_.begin(); next != handovers_.end();) {
     Handover& handover = *next->second;
-    const bool goes_on = now < handover.due || advance(handover);
+    const bool goes_on = !handover.admitted || now < handover.due || advance(handover);
     if (!goes_on || now - handover.began >= kHoldMaxMs) release_readers(handover, !goes_on);
     next = goes_on ? std::next(next) : handovers_.erase(next);
   }
@@ -152,6 +169,7 @@ void Handovers::resume(const ReplicaSet& set) {
                             });
   if (!reconnecting && set.sync_state_set.size() == set.members.size()) return;
   begin(set);
+  handovers_.at(set.broker_name)->resumed = true;
   handovers_.at(set.broker_name)->members_connected = !reconnecting;
 }
 
@@ -323,6 +341,7 @@ bool Handovers::replicate(Handover& handover, const ReplicaSet& set) {
   if (handover.members_connected && promoted && all_follow) return false;
   if (!handover.members_connected) check_connections(handover, set);
   for (const auto& member : set.members) instruct(handover, set, member.broker_id);
+  handover.turn.reset();  // It ends with the requests that are in flight.
   release_readers(handover, true);
   return true;
 }
@@ -427,7 +446,8 @@ void Handovers::ask_broker(Handover& handover, const ReplicaSet& set, std::int64
 void Handovers::ask(Handover& handover, const std::string& address, wire::Command request, MonotonicMs timeout_ms,
                     Answered then) {
   call_(address, std::move(request), timeout_ms,
-        [weak = handover.weak_from_this(), then = std::move(then)](const Result<wire::Command>& response) {
+        [weak = handover.weak_from_this(), turn = handover.turn,
+         then = std::move(then)](const Result<wire::Command>& response) {
           if (const auto same = weak.lock()) then(*same, response);
         });
 }

@@ -33,6 +33,9 @@ class Handovers {
   static constexpr MonotonicMs kGiveUpAfterMs = 120'000;  // Brokers then rely on their own polling.
   static constexpr MonotonicMs kHoldMaxMs = 2'000;        // Brokers wait 3 s for a response.
 
+  // Further sets wait until these have notified their slaves. Those whose master has just been elected go first.
+  static constexpr std::size_t kSetsAtOnce = 256;
+
   using Reader = std::move_only_function<void(bool in_turn)>;
 
   enum class Step { demote, promote, restore, route, reconnect, replicate };
@@ -53,6 +56,7 @@ class Handovers {
   void begin(const replication::ReplicaSet& set, MetadataPtr inheritance = nullptr);
   // Resumes handovers when this node has become the leader, and drops them when it no longer is or `enabled` is false.
   void tick(bool enabled);
+  bool queued() const { return turns_.full(); }
 
   // Whether a broker's poll for its master should wait. It would change its role out of turn, and from RocketMQ 5.4.0
   // on the old master would then acknowledge its pending sends alone.
@@ -74,6 +78,7 @@ class Handovers {
   struct Handover;
   using Answered = std::function<void(Handover&, const Result<wire::Command>&)>;
 
+  void admit();
   void resume(const replication::ReplicaSet& set);
   // Returns false when the handover has ended.
   bool advance(Handover& handover);
@@ -102,6 +107,7 @@ class Handovers {
   BrokerCall call_;
   bool tune_brokers_;
   std::map<std::string, std::shared_ptr<Handover>, std::less<>> handovers_;
+  Turns turns_{kSetsAtOnce};
   raft::Term resumed_in_ = 0;
   net::LogLimit refusal_log_{std::chrono::minutes(1)};
 };

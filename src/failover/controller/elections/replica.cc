@@ -143,6 +143,7 @@ void Replica::tick(MonotonicMs relayed_until) {
       [this](auto cluster, auto broker, auto id) { return member(cluster, broker, id) != nullptr; });
   writes_.expire(now());
   reads_.expire(now());
+  probe_turns_.tick(now());
   if (leading_) {
     judge_vacancies();
     audit();

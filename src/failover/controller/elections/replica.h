@@ -18,6 +18,7 @@
 #include "controller/raft_log/reads.h"
 #include "controller/raft_log/replicated_log.h"
 #include "controller/elections/succession.h"
+#include "controller/elections/turns.h"
 #include "controller/raft_log/writes.h"
 #include "net/log_limit.h"
 #include "replication/formats.h"
@@ -40,6 +41,7 @@ struct ReplicaSettings {
   std::size_t snapshot_after_entries = 200'000;
   std::size_t brokers_max = Liveness::kBrokersMax;
   std::size_t audited_per_tick = 50;  // sets: what no event tells is found by looking at all of them in turn
+  std::size_t probed_sets_max = 128;  // At once. Further sets that have lost their master wait.
   replication::Formats formats;
   WriteLimits writes;
   ReadLimits reads;
@@ -113,6 +115,7 @@ class Replica final : public LogListener {
   StateAge state_age(const replication::ReplicaSet& set) const;
   // The lone candidate that this leader does not elect: see Succession::Action::withhold.
   std::optional<std::int64_t> withheld_candidate(std::string_view broker_name) const;
+  bool probes_queued() const { return probe_turns_.full(); }
   MonotonicMs now() const { return env_.now(); }
   // False during and shortly after a standstill or overload.
   bool settled() const { return now() >= settled_at_; }
@@ -174,6 +177,8 @@ class Replica final : public LogListener {
     bool master_shut_down = false;
     MonotonicMs since = 0;  // The start of the round. Earlier signs of life do not count.
     std::uint64_t round = 0;
+    bool queued = false;       // The round's probes wait for their turn.
+    std::optional<MonotonicMs> probed_at;  // When that turn came.
     LogPosition newest_at_start;
     std::optional<std::int64_t> withheld;
     std::map<std::int64_t, Probe> probes;
@@ -206,6 +211,7 @@ class Replica final : public LogListener {
   std::vector<replication::BrokerFacts> election_facts(const replication::ReplicaSet& set) const;
   void elect_if_awaited(const Heartbeat& returned);
   void begin_round(const replication::ReplicaSet& set, Vacancy& vacancy);
+  bool is_patient(const Vacancy& vacancy) const;
   void send_probes(const replication::ReplicaSet& set, Vacancy& vacancy, const std::vector<Contender>& brokers);
   std::vector<Contender> contenders(const replication::ReplicaSet& set) const;
   std::vector<Contender> contenders_of_old_state(const replication::ReplicaSet& set) const;
@@ -254,6 +260,7 @@ class Replica final : public LogListener {
   std::string audited_;                          // the last set that was
   std::map<std::string, Vacancy, std::less<>> vacancies_;
   std::uint64_t rounds_ = 0;
+  Turns probe_turns_{settings_.probed_sets_max};
   std::uint64_t heartbeats_refused_ = 0;
   net::LogLimit refused_log_{std::chrono::minutes(1)};
   net::LogLimit elsewhere_log_{std::chrono::minutes(1)};

@@ -92,11 +92,18 @@ std::vector<Contender> Replica::contenders_of_old_state(const ReplicaSet& set) c
   return all;
 }
 
+// The time that a set waits for its turn does not count against its brokers.
+bool Replica::is_patient(const Vacancy& vacancy) const {
+  if (probe && !vacancy.probed_at) return true;
+  const MonotonicMs began = vacancy.probed_at ? *vacancy.probed_at - settings_.candidate_delay_ms : vacancy.since;
+  return now() - began < settings_.candidate_wait_ms;
+}
+
 Succession Replica::succession(const ReplicaSet& set, std::optional<std::int64_t> asking) const {
   std::vector<Contender> members = contenders(set);
   for (Contender& one : members) one.heard |= one.facts.broker_id == asking && one.facts.alive;
   const auto vacancy = vacancies_.find(set.broker_name);
-  const bool patient = vacancy == vacancies_.end() || now() - vacancy->second.since < settings_.candidate_wait_ms;
+  const bool patient = vacancy == vacancies_.end() || is_patient(vacancy->second);
   return plan_succession(set, members, unclean_allowed(), patient);
 }
 
@@ -183,11 +190,16 @@ void Replica::begin_round(const ReplicaSet& set, Vacancy& vacancy) {
   vacancy.since = now();
   vacancy.round = ++rounds_;
   vacancy.withheld.reset();
+  vacancy.probed_at.reset();
   if (vacancy.old_state) vacancy.newest_at_start = newest_position(contenders_of_old_state(set));
 }
 
 void Replica::judge_vacancies() {
   for (auto next = vacancies_.begin(); next != vacancies_.end();) {
+    if (next->second.queued && probe_turns_.full()) {
+      ++next;
+      continue;
+    }
     const std::string name = next->first;
     if (const ReplicaSet* set = state_.find(name)) {
       judge(*set);
@@ -234,6 +246,13 @@ void Replica::judge(const ReplicaSet& set, ElectionReason reason) {
 
 void Replica::send_probes(const ReplicaSet& set, Vacancy& vacancy, const std::vector<Contender>& brokers) {
   if (!probe || now() - vacancy.since < settings_.candidate_delay_ms) return;
+  Turns::Turn turn;
+  if (!vacancy.probed_at) {
+    turn = probe_turns_.take(now());
+    vacancy.queued = !turn;
+    if (!turn) return;
+    vacancy.probed_at = now();
+  }
   for (const Contender& broker : brokers) {
     if (!broker.facts.alive) continue;
     Probe& asked = vacancy.probes[broker.facts.broker_id];
@@ -245,8 +264,8 @@ void Replica::send_probes(const ReplicaSet& set, Vacancy& vacancy, const std::ve
              .sent_at = now(),
              .profile = std::move(asked.profile)};
     probe(broker.address,
-          [this, name = set.broker_name, id = broker.facts.broker_id, was_heard = broker.heard, round = vacancy.round,
-           stopped = set.stopped_for_switch()](std::optional<BrokerProfile> profile) {
+          [this, turn, name = set.broker_name, id = broker.facts.broker_id, was_heard = broker.heard,
+           round = vacancy.round, stopped = set.stopped_for_switch()](std::optional<BrokerProfile> profile) {
             const auto open = vacancies_.find(name);
             if (open == vacancies_.end() || open->second.round != round) return;
             Probe& answered = open->second.probes[id];
@@ -329,7 +348,7 @@ void Replica::catch_up_when_ready(const ReplicaSet& set, Vacancy& vacancy) {
   }
   send_probes(set, vacancy, brokers);
   // The state does not say who is in sync now, so any missing broker may be the only one with all messages.
-  if (!std::ranges::all_of(brokers, &Contender::heard) || now() - vacancy.since < settings_.candidate_wait_ms) return;
+  if (!std::ranges::all_of(brokers, &Contender::heard) || is_patient(vacancy)) return;
   const auto master = newest_broker(brokers, vacancy.newest_at_start);
   begin_round(set, vacancy);  // In case this attempt fails.
   if (master) catch_up(set, brokers, *master, [](const Result<replication::Applied>&) {});

@@ -6,6 +6,7 @@
 namespace gantry::controller {
 
 struct ReplicaSurvey::Visit {
+  std::string set;
   std::vector<std::pair<std::int64_t, std::string>> slaves;  // Yet to be read.
   Reading reading;
   BrokerCall call{};
@@ -15,14 +16,15 @@ struct ReplicaSurvey::Visit {
 
 void ReplicaSurvey::tick() {
   if (!replica_.judges()) {
-    visit_.reset();
+    visits_.clear();
     readings_.clear();
     return;
   }
-  if (visit_ || replica_.now() < due_) return;
+  if (visits_.size() >= kSetsAtOnce || replica_.now() < due_) return;
   const auto& sets = replica_.state().sets();
   const auto next = sets.upper_bound(last_set_);
   if (next == sets.end()) {
+    if (!visits_.empty()) return;
     last_set_.clear();
     due_ = replica_.now() + kPassPauseMs;
     std::erase_if(readings_, [&](const auto& entry) { return replica_.state().find(entry.first) == nullptr; });
@@ -33,29 +35,31 @@ void ReplicaSurvey::tick() {
   const bool has_slaves = set.sync_state_set.size() > 1;
   if (!set.master_id || (!has_slaves && !readings_.contains(last_set_))) return;
 
-  visit_ = std::make_shared<Visit>(Visit{.reading = {*set.master_id}, .has_read_all = has_slaves});
-  visit_->call = while_alive(call_, visit_);
+  const auto owner = visits_[last_set_] =
+      std::make_shared<Visit>(Visit{.set = last_set_, .reading = {*set.master_id}, .has_read_all = has_slaves});
+  Visit& visit = *owner;
+  visit.call = while_alive(call_, owner);
   for (const std::int64_t id : set.sync_state_set) {
-    if (id != set.master_id) visit_->slaves.emplace_back(id, set.address_of(id));
+    if (id != set.master_id) visit.slaves.emplace_back(id, set.address_of(id));
   }
-  read_metadata(visit_->call, std::string(set.master_address()), kDefinitionRequests,
-                [this](const Result<MetadataPtr>& master) {
-                  if (!master) return end_visit();  // The last reading stays.
-                  visit_->master = *master;
-                  read_next_slave(*visit_);
+  read_metadata(visit.call, std::string(set.master_address()), kDefinitionRequests,
+                [this, &visit](const Result<MetadataPtr>& master) {
+                  if (!master) return end_visit(visit);  // The last reading stays.
+                  visit.master = *master;
+                  read_next_slave(visit);
                 });
 }
 
 void ReplicaSurvey::read_next_slave(Visit& visit) {
   if (visit.slaves.empty()) {
     record(visit);
-    return end_visit();
+    return end_visit(visit);
   }
   read_metadata(visit.call, visit.slaves.back().second, kDefinitionRequests,
                 [this, &visit](const Result<MetadataPtr>& slave) {
                   const std::int64_t id = visit.slaves.back().first;
                   visit.slaves.pop_back();
-                  const auto earlier = readings_.find(last_set_);
+                  const auto earlier = readings_.find(visit.set);
                   const Slave* before = earlier != readings_.end() && earlier->second.slaves.contains(id)
                                             ? &earlier->second.slaves.at(id)
                                             : nullptr;
@@ -72,7 +76,7 @@ void ReplicaSurvey::read_next_slave(Visit& visit) {
 
 void ReplicaSurvey::record(Visit& visit) {
   Reading& reading = visit.reading;
-  const auto earlier = readings_.find(last_set_);
+  const auto earlier = readings_.find(visit.set);
   const bool was_distrusted = earlier != readings_.end() && earlier->second.definitions;
   if (was_distrusted && visit.has_read_all && reading.slaves.empty())
     reading.complete_readings = earlier->second.complete_readings + 1;
@@ -82,16 +86,13 @@ void ReplicaSurvey::record(Visit& visit) {
     reading.definitions = visit.master;
 
   if (reading.slaves.empty() && !reading.definitions) {
-    readings_.erase(last_set_);
+    readings_.erase(visit.set);
   } else if (readings_.size() < kSetsMax || earlier != readings_.end()) {
-    readings_[last_set_] = std::move(reading);
+    readings_[visit.set] = std::move(reading);
   }
 }
 
-void ReplicaSurvey::end_visit() {
-  visit_.reset();
-  due_ = replica_.now() + kSetPauseMs;
-}
+void ReplicaSurvey::end_visit(const Visit& visit) { visits_.erase(visits_.find(visit.set)); }
 
 std::vector<ReplicaSurvey::Lack> ReplicaSurvey::lacks(const replication::ReplicaSet& set) const {
   std::vector<Lack> all;

@@ -1,4 +1,4 @@
-// The leader compares the topics and subscription groups of each master with those of its in-sync slaves, one broker at
+// The leader compares the topics and subscription groups of each master with those of its in-sync slaves, a few sets at
 // a time. It reports what a slave keeps lacking, and remembers those entries for the case that the master is lost.
 // Once a slave keeps lacking some, any slave of that set can drop any entry, so it remembers all of the master's.
 // Runs on the service thread, with no socket or clock of its own.
@@ -22,8 +22,8 @@ class ReplicaSurvey {
   // Between two readings of one set. It is longer than the period of a slave's own copy, so an entry that is missing in
   // both will not arrive by itself.
   static constexpr MonotonicMs kPassPauseMs = 15'000;
-  static constexpr MonotonicMs kSetPauseMs = 100;
-  static constexpr std::size_t kSetsMax = 256;  // With missing entries. Further ones are not reported.
+  static constexpr std::size_t kSetsAtOnce = 8;  // Each tick begins at most one.
+  static constexpr std::size_t kSetsMax = 256;   // With missing entries. Further ones are not reported.
   // In a row, until a set's slaves are trusted again. A former master is complete only until its first copy.
   static constexpr int kCompleteReadings = 2;
 
@@ -57,11 +57,11 @@ class ReplicaSurvey {
 
   void read_next_slave(Visit& visit);
   void record(Visit& visit);
-  void end_visit();
+  void end_visit(const Visit& visit);
 
   const Replica& replica_;
   BrokerCall call_;
-  std::shared_ptr<Visit> visit_;
+  std::map<std::string, std::shared_ptr<Visit>> visits_;
   std::string last_set_;
   MonotonicMs due_ = 0;
   std::map<std::string, Reading, std::less<>> readings_;

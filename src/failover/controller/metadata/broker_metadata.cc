@@ -161,14 +161,17 @@ std::string key_text(const MetadataKey& key) {
 
 }  // namespace
 
-void add_metadata(BrokerMetadata& metadata, std::int32_t request_code, const wire::Command& response) {
+MetadataPage add_metadata(BrokerMetadata& metadata, std::int32_t request_code, const wire::Command& response) {
+  constexpr wire::JsonLimits kLimits{.bytes_max = kMetadataBytesMax, .values_max = kMetadataBytesMax / 16};
   const Result<json::value> body = response.code == wire::response_code::kSuccess
-                                       ? wire::parse_fastjson(response.body)
+                                       ? wire::parse_fastjson(response.body, kLimits)
                                        : fail(Errc::permission_denied, "{}", problem_of(response));
+  MetadataPage page{.version = field_text(body ? member_or_null(*body, "dataVersion") : nullptr)};
   bool first = true;  // The other tables of a response are optional.
   for (const TableSource& source : kTableSources) {
     if (source.request != request_code) continue;
     const json::value* table = body ? member_or_null(*body, source.member) : nullptr;
+    if (first) page.rows = object_or_empty(table).size();
     if (!body) {
       metadata.unknown[source.table] = body.error().message;
     } else if (std::exchange(first, false) && (table == nullptr || !table->is_object())) {
@@ -176,6 +179,7 @@ void add_metadata(BrokerMetadata& metadata, std::int32_t request_code, const wir
     }
     for (const auto& row : object_or_empty(table)) add_row(metadata, source.table, row.key(), row.value());
   }
+  return page;
 }
 
 bool SystemTopics::contains(std::string_view topic) const {

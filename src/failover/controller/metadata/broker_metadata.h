@@ -46,7 +46,7 @@ struct BrokerMetadata {
   std::map<MetadataTable, std::string> unknown;  // The tables that could not be read, with the reason.
 };
 
-// The requests whose responses hold the topics and groups, and those that hold all tables. None has fields or a body.
+// The requests whose responses hold the topics and groups, and those that hold all tables.
 inline constexpr std::array kDefinitionRequests{wire::request_code::kGetAllTopicConfig,
                                                 wire::request_code::kGetAllSubscriptiongroupConfig};
 inline constexpr std::array kMetadataRequests{
@@ -54,8 +54,15 @@ inline constexpr std::array kMetadataRequests{
     wire::request_code::kGetAllMessageRequestMode, wire::request_code::kGetAllConsumerOffset,
     wire::request_code::kGetAllDelayOffset};
 
+// Of one response. No broker pages its consumer offsets, and older ones page nothing.
+inline constexpr std::size_t kMetadataBytesMax = std::size_t{64} << 20;
+
+struct MetadataPage {
+  std::size_t rows = 0;
+  std::string version;  // The table's dataVersion.
+};
 // Adds the tables in the response to one of kMetadataRequests. A refusal or a malformed body makes them unknown.
-void add_metadata(BrokerMetadata& metadata, std::int32_t request_code, const wire::Command& response);
+MetadataPage add_metadata(BrokerMetadata& metadata, std::int32_t request_code, const wire::Command& response);
 
 struct MetadataGap {
   MetadataKey key;

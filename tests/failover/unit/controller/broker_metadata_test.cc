@@ -158,6 +158,26 @@ TEST(BrokerMetadata, AGroupWithAPendingResetIsCreatedAgainOrStaysAGap) {
   EXPECT_EQ(std::ranges::count(copy_to(target, false, true).second.left, true, &MetadataGap::essential), 2);
 }
 
+TEST(BrokerMetadata, APagedTableIsReadAgainIfItChanges) {
+  std::string topics = "abcd";
+  int requests = 0;
+  ScriptedBrokers brokers{[&](const std::string&, const wire::Command& request) {
+    if (++requests == 3) topics = "bcd";
+    wire::Command response;
+    response.fields.add("totalTopicNum", std::to_string(topics.size()));
+    response.body = fmt::format(R"({{"dataVersion":{},"topicConfigTable":{{"{}":{{}}}}}})", topics.size(),
+                                topics.at(std::stoul(std::string(request.fields.get("topicSeq")))));
+    return response;
+  }};
+  std::string read;
+  read_metadata(brokers.call(), "a:1", std::span(kDefinitionRequests).first(1),
+                [&](const Result<MetadataPtr>& metadata) {
+                  for (const auto& [key, config] : metadata.value()->entries) read += key.topic;
+                });
+  brokers.run();
+  EXPECT_EQ(read, "bcd");
+}
+
 TEST(QueueComparisonTest, OnlyDeletedMessagesMakeADifference) {
   struct Queue {
     int first, end, first_stored_ms;
