@@ -30,7 +30,8 @@ gantry_group(failover common protocol)
 gantry_layer(replication PURE base)
 gantry_layer(raft EDGE base net)
 gantry_layer(controller EDGE base settings wire queueing prometheus replication yaml net remoting http raft)
-gantry_parts(controller config storage heartbeats raft_log metadata elections forwarding membership status handlers admin)
+gantry_parts(controller config storage heartbeats raft_log metadata elections forwarding membership status handlers admin
+             maintenance)
 
 gantry_group(mesh common protocol)
 gantry_layer(pull_via_pop PURE base wire queueing)

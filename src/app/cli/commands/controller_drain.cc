@@ -1,18 +1,9 @@
 #include "cli/commands/controller_drain.h"
 
-#include <fmt/ranges.h>
-
-#include <algorithm>
-#include <boost/json/array.hpp>
-#include <boost/json/serialize.hpp>
-#include <map>
-#include <tuple>
-
 #include "base/exit_code.h"
-#include "base/words.h"
 #include "cli/commands/controller_switch.h"
 #include "cli/values.h"
-#include "net/endpoint.h"
+#include "controller/maintenance/drain.h"
 #include "wire/gantry_codes.h"
 
 namespace gantry::cli {
@@ -21,258 +12,47 @@ namespace {
 namespace asio = boost::asio;
 namespace json = boost::json;
 
-struct DrainOptions {
+struct DrainOptions : controller::DrainRequest {
   ControllersOptions controllers;
-  std::string broker, host;
-  std::size_t min_in_sync = 2;
-  std::chrono::microseconds timeout = std::chrono::seconds(60);
-  bool cancel = false;
 };
 
-std::string host_of_broker(const std::string& address) {
-  const auto endpoint = net::parse_endpoint(address);
-  return endpoint ? endpoint->host : address;
-}
-
-// Switches one set at a time. A set that is not ready is tried again after the others, until its timeout.
-class MasterDrain {
+class LiveDrainEnvironment final : public controller::DrainEnvironment {
  public:
-  MasterDrain(const DrainOptions& options, ClientPtr client)
-      : options_(options), client_(std::move(client)), leader_(client_) {}
+  LiveDrainEnvironment(ClientPtr client, Format format) : leader_(std::move(client)), format_(format) {}
 
-  asio::awaitable<int> run() {
-    const auto found = co_await find_sets();
-    if (!found) co_return report(found.error());
-    if (options_.cancel) {
-      const auto released = co_await send_claim(true);
-      co_return released ? kDone : report(released.error());
-    }
-    Result<void> result = co_await drain_sets();
-    json::array rows;
-    std::size_t left = 0;
-    for (const Task& task : tasks_) {
-      if (task.row) rows.push_back(*task.row);
-      if (task.row || !result) continue;
-      print_error(fmt::format("{} is not ready to lose the broker: {}", task.set, task.problem));
-      ++left;
-    }
-    print_list(rows, {"set", "changed", "master_id", "master_address"}, options_.controllers.format);
-    if (left > 0) {
-      result = fail(Errc::timeout, "do not stop the broker: {} of {} could not be drained", left,
-                    plural(std::ssize(tasks_), "replica set"));
-    }
-    if (result) result = co_await claim();  // The time to stop the broker starts now.
-    if (!result && claimed_) co_await send_claim(true);
-    co_return result ? kDone : report(result.error());
+  asio::awaitable<Result<controller::SetStatus>> read_set(std::string name) override {
+    return leader_.read_set(std::move(name));
+  }
+  asio::awaitable<Result<json::value>> switch_master(std::string set, std::int64_t broker_id) override {
+    return leader_.elect(std::string(), std::move(set), broker_id);
+  }
+  asio::awaitable<Result<json::value>> claim(std::string body) override {
+    return leader_.call(wire::request_code::kGantryControllerClaimDrain, std::move(body), kAnswerWithin);
+  }
+  asio::awaitable<void> sleep(std::chrono::milliseconds time) override { return wait_for(time); }
+  std::chrono::steady_clock::time_point now() const override { return std::chrono::steady_clock::now(); }
+  void show(const std::string& progress) override { print_error(progress); }
+  void show_drained(const json::array& rows) override {
+    print_list(rows, {"set", "changed", "master_id", "master_address"}, format_);
   }
 
  private:
-  using Clock = std::chrono::steady_clock;
-  struct Task {
-    std::string set;
-    std::optional<Clock::time_point> deadline{};  // Counted from the first attempt.
-    std::optional<json::object> row{};
-    bool given_up = false;
-    bool changed = false;
-    bool settling = false;  // Its master has just changed, so no other set is touched.
-    std::size_t refusals = 0;
-    Clock::time_point next_switch{};
-    std::string problem{};
-    std::string printed{};
-  };
-
-  bool leaves(const ReplicaStatus& replica) const {
-    return options_.host.empty() ? replica.address == options_.broker
-                                 : host_of_broker(replica.address) == options_.host;
-  }
-
-  asio::awaitable<Result<void>> find_sets() {
-    const auto sets = co_await list_replica_sets(client_);
-    if (!sets) co_return std::unexpected(sets.error());
-    for (const json::value& value : *sets) {
-      const SetStatus set = set_status_of(value);
-      if (set.master()) ++masters_on_[host_of_broker(set.master()->address)];
-      for (const ReplicaStatus& replica : set.replicas) {
-        if (!leaves(replica)) continue;
-        if (!replica.learner) leaving_.push_back(json::object{{"set", set.name}, {"broker_id", replica.id}});
-        if (tasks_.empty() || tasks_.back().set != set.name) tasks_.push_back({set.name});
-      }
-    }
-    if (!tasks_.empty()) co_return Result<void>();
-    co_return fail(Errc::not_found,
-                   "no broker is registered at {}{}; gantry controller sets -o json shows the addresses",
-                   options_.broker, options_.host);
-  }
-
-  // Returns the conflict, or null. A leader before 0.6.0 knows no claims.
-  asio::awaitable<Result<json::value>> send_claim(bool release) {
-    std::string body = json::serialize(json::object{{"brokers", leaving_}, {"release", release}});
-    auto response =
-        co_await leader_.call(wire::request_code::kGantryControllerClaimDrain, std::move(body), kAnswerWithin);
-    if (!response && response.error().code == Errc::unimplemented) co_return json::value();
-    if (!response) co_return response;
-    co_return response->at("conflict");
-  }
-
-  // Waits while another drain counts on these brokers.
-  asio::awaitable<Result<void>> claim() {
-    const auto deadline = Clock::now() + options_.timeout;
-    bool printed = false;
-    while (true) {
-      const auto conflict = co_await send_claim(false);
-      if (conflict && conflict->is_null()) break;
-      if (!conflict &&
-          !may_pass(conflict.error())) {  // Without credentials it can still confirm that nothing is to do.
-        if (!claimed_) print_error("warning: whether another drain runs is unknown: " + conflict.error().message);
-        break;
-      }
-      if (!conflict && Clock::now() >= deadline) co_return std::unexpected(conflict.error());
-      if (conflict) {
-        const std::string other(conflict->at("address").as_string());
-        const std::string why = fmt::format("another drain has claimed {} of {}, which has not stopped yet", other,
-                                            std::string_view(conflict->at("set").as_string()));
-        if (Clock::now() >= deadline) {
-          co_return fail(
-              Errc::unavailable,
-              "{}; restart that broker first, wait {} s, or run gantry controller drain --cancel --broker {}", why,
-              (conflict->at("left_ms").to_number<std::int64_t>() / 1'000) + 1, other);
-        }
-        if (!std::exchange(printed, true)) print_error("waiting: " + why);
-      }
-      co_await wait_for(kMasterPoll);
-    }
-    claimed_ = Clock::now();
-    co_return Result<void>();
-  }
-
-  static bool may_pass(const Error& error) {
-    return error.code != Errc::permission_denied && error.code != Errc::unauthenticated;
-  }
-
-  // Fails only if no set can be drained any more.
-  asio::awaitable<Result<void>> drain_sets() {
-    constexpr std::chrono::seconds kClaimRenewal{5};
-    std::size_t finished = 0;
-    for (std::size_t next = 0; finished < tasks_.size();) {
-      Task& task = tasks_[next];
-      if (!task.row && !task.given_up) {
-        Result<void> result;
-        if (!claimed_ || Clock::now() - *claimed_ > kClaimRenewal) result = co_await claim();
-        if (!task.deadline) task.deadline = Clock::now() + options_.timeout;
-        if (result) result = co_await advance(task);
-        if (!result) co_return result;
-        task.given_up = task.given_up || (!task.row && Clock::now() >= *task.deadline);
-        finished += task.row || task.given_up ? 1 : 0;
-      }
-      const bool stays = task.settling && !task.row && !task.given_up;
-      if (!stays) next = (next + 1) % tasks_.size();
-      if ((stays || next == 0) && finished < tasks_.size()) co_await wait_for(kMasterPoll);
-    }
-    co_return Result<void>();
-  }
-
-  // The in-sync brokers that stay, best successor first: by brokerElectionPriority, then by the masters on their hosts.
-  std::vector<ReplicaStatus> successors(const SetStatus& set) {
-    std::vector<ReplicaStatus> staying = set.replicas;
-    std::erase_if(staying, [this](const auto& one) { return leaves(one) || !one.alive || !one.in_sync; });
-    std::ranges::sort(staying, {}, [this](const ReplicaStatus& one) {
-      return std::tuple(one.priority, masters_on_[host_of_broker(one.address)], one.id);
-    });
-    return staying;
-  }
-
-  // A learner is never in sync. Nor is the former ID of a broker that came back with an empty store.
-  std::size_t possible_successors(const SetStatus& set) const {
-    return static_cast<std::size_t>(std::ranges::count_if(set.replicas, [&](const ReplicaStatus& one) {
-      const auto replaces = [&](const ReplicaStatus& other) {
-        return other.id > one.id && other.address == one.address;
-      };
-      return !leaves(one) && !one.learner && (one.alive || std::ranges::none_of(set.replicas, replaces));
-    }));
-  }
-
-  std::string shortage(const SetStatus& set, std::size_t needed) const {
-    std::string text =
-        fmt::format("{} other brokers must be in sync (--min-in-sync), but {}", needed, what_is_stuck(set));
-    const auto dead =
-        std::ranges::find_if(set.replicas, [this](const auto& one) { return !leaves(one) && !one.alive; });
-    if (dead == set.replicas.end()) return text;
-    return text + fmt::format(
-                      "; if broker {0} will not return, remove it: mqadmin cleanBrokerMetadata -a {1} -c {2:?} "
-                      "-bn {3:?} -b {0}",
-                      dead->id, client_->endpoints().front(), set.cluster, set.name);
-  }
-
-  static void show(Task& task, const std::string& progress) {
-    if (std::exchange(task.printed, progress) != progress) print_error(fmt::format("{}: {}", task.set, progress));
-  }
-
-  // The task has its row when the master is elsewhere and enough other brokers are in sync.
-  asio::awaitable<Result<void>> advance(Task& task) {
-    const auto set = co_await leader_.read_set(task.set);
-    task.problem = set ? what_is_stuck(*set) : set.error().message;
-    if (!set) co_return Result<void>();
-    const std::size_t needed = std::min(options_.min_in_sync, possible_successors(*set));
-    const std::vector<ReplicaStatus> staying = successors(*set);
-    const ReplicaStatus* master = set->master();
-    if (needed == 0) {
-      task.problem = "it has no other broker that could be its master";
-      task.given_up = true;
-    } else if (task.changed && !set->not_restored.empty()) {
-      task.problem = "its new master " + set->not_restored;
-      task.given_up = true;
-    } else if (staying.size() < needed) {
-      task.problem = shortage(*set, needed);
-      if (!task.changed) show(task, "waiting: " + task.problem);
-    } else if (master && leaves(*master)) {
-      co_return co_await move_master(task, staying[task.refusals % staying.size()]);
-    } else if (master && master->alive && set->masters_notified()) {
-      task.row = {
-          {"set", task.set}, {"changed", task.changed}, {"master_id", master->id}, {"master_address", master->address}};
-      if (!task.printed.empty()) show(task, fmt::format("ready, with broker {} as the master", master->id));
-    }
-    co_return Result<void>();
-  }
-
-  asio::awaitable<Result<void>> move_master(Task& task, ReplicaStatus successor) {
-    constexpr std::chrono::seconds kRefusalPause{5};  // A switch that is given up can interrupt sends.
-    if (Clock::now() < task.next_switch) {
-      task.problem = task.printed;
-      co_return Result<void>();
-    }
-    show(task, fmt::format("switching to broker {} at {}", successor.id, successor.address));
-    const auto began = Clock::now();
-    const auto elected = co_await leader_.elect(std::string(), task.set, successor.id);
-    if (!elected && !may_pass(elected.error())) co_return std::unexpected(elected.error());
-    task.changed = task.changed || elected || elected.error().code == Errc::timeout;
-    task.settling = elected.has_value();
-    if (elected) {
-      ++masters_on_[host_of_broker(successor.address)];
-      task.deadline = std::max(*task.deadline, began + options_.timeout);
-      task.problem = "its new master has only just been elected";
-    } else {
-      ++task.refusals;
-      task.next_switch = Clock::now() + (elected.error().code == Errc::unavailable ? kMasterPoll : kRefusalPause);
-      task.problem = elected.error().message;
-      show(task, task.problem);
-    }
-    co_return Result<void>();
-  }
-
-  const DrainOptions& options_;
-  ClientPtr client_;
   LeaderRequests leader_;
-  std::vector<Task> tasks_;
-  json::array leaving_;  // The brokers to claim.
-  std::optional<Clock::time_point> claimed_;
-  std::map<std::string, std::size_t> masters_on_;  // By host.
+  Format format_;
 };
 
 asio::awaitable<int> drain_masters(const DrainOptions& options, ClientPtr client) {
   if (options.broker.empty() && options.host.empty())
     co_return report({Errc::invalid_argument, "expected --broker HOST:PORT or --host HOST"});
-  MasterDrain drain(options, std::move(client));
-  co_return co_await drain.run();
+  const auto listed = co_await list_replica_sets(client);
+  if (!listed) co_return report(listed.error());
+  std::vector<controller::SetStatus> sets;
+  for (const json::value& set : *listed) sets.push_back(controller::set_status_of(set));
+  controller::DrainRequest request = options;
+  request.controller_address = client->endpoints().front();
+  LiveDrainEnvironment environment(client, options.controllers.format);
+  const auto drained = co_await controller::drain_masters(std::move(request), std::move(sets), environment);
+  co_return drained ? kDone : report(drained.error());
 }
 
 }  // namespace

@@ -25,16 +25,6 @@ struct MasterOptions {
   std::chrono::microseconds timeout = std::chrono::seconds(60);
 };
 
-// A learner, or a broker that is down or blocked, cannot catch up. But a master alone may accept no sends.
-bool is_serving(const SetStatus& set) {
-  const auto in_sync = std::ranges::count_if(set.replicas, [](const auto& one) { return one.alive && one.in_sync; });
-  const auto expected =
-      std::ranges::count_if(set.replicas, [](const auto& one) { return one.alive && !one.learner && !one.blocked; });
-  const auto possible = std::ranges::count(set.replicas, false, &ReplicaStatus::learner);
-  return set.master() && set.master()->alive && set.masters_notified() && in_sync == expected &&
-         in_sync >= std::min<std::int64_t>(set.min_in_sync.value_or(2), possible);
-}
-
 asio::awaitable<Result<void>> wait_until_serving(const MasterOptions& options, ClientPtr client, std::int64_t master) {
   const auto deadline = std::chrono::steady_clock::now() + options.timeout;
   LeaderRequests leader(std::move(client));
@@ -54,7 +44,7 @@ asio::awaitable<Result<void>> wait_until_serving(const MasterOptions& options, C
       const std::string why = set ? what_is_stuck(*set) : set.error().message;
       co_return fail(Errc::timeout, "broker {} is elected, but {} is not ready: {}", master, options.set, why);
     }
-    co_await wait_for(kMasterPoll);
+    co_await wait_for(controller::kMasterPoll);
   }
 }
 

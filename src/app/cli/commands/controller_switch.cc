@@ -37,54 +37,6 @@ asio::awaitable<Result<json::value>> request_election(ClientPtr client, std::str
 
 }  // namespace
 
-const ReplicaStatus* SetStatus::master() const {
-  const auto found = std::ranges::find_if(replicas, &ReplicaStatus::master);
-  return found == replicas.end() ? nullptr : &*found;
-}
-
-SetStatus set_status_of(const json::value& set) {
-  SetStatus status{std::string(set.at("set").as_string()), std::string(set.at("cluster").as_string())};
-  const json::array& in_sync = set.at("in_sync").as_array();
-  for (const json::value& replica : set.at("replicas").as_array()) {
-    const json::value* priority = replica.as_object().if_contains("priority");
-    const json::value* learner = replica.as_object().if_contains("learner");
-    status.replicas.push_back({.id = replica.at("id").to_number<std::int64_t>(),
-                               .address = std::string(replica.at("address").as_string()),
-                               .alive = replica.at("alive").as_bool(),
-                               .in_sync = std::find(in_sync.begin(), in_sync.end(), replica.at("id")) != in_sync.end(),
-                               .master = set.at("master_id") == replica.at("id"),
-                               .learner = learner != nullptr && *learner == true,
-                               .priority = priority ? priority->to_number<std::int64_t>() : 0});
-  }
-  return status;
-}
-
-std::string what_is_stuck(const SetStatus& set) {
-  static const std::map<std::string, std::string> kSteps{
-      {"demote", "the old master has not responded to its notice"},
-      {"promote", "the new master has not responded to its notice"},
-      {"restore", "the new master is being given topics and groups"},
-      {"route", "the name servers do not name the new master yet"},
-      {"reconnect", "the slaves have not connected to the new master yet"}};
-  std::vector<std::string> parts;
-  if (!set.master()) parts.emplace_back("it has no master");
-  if (const auto step = kSteps.find(set.step); step != kSteps.end()) parts.push_back(step->second);
-  for (const ReplicaStatus& replica : set.replicas) {
-    const std::string broker = fmt::format("broker {} at {}", replica.id, replica.address);
-    const auto problem = set.problems.find(replica.id);
-    if (!replica.alive) {
-      parts.push_back(broker + " sends no heartbeats");
-    } else if (replica.blocked) {
-      parts.push_back(broker + " has not finished becoming a slave, which takes a minute if a transaction is open");
-    } else if (problem != set.problems.end()) {
-      parts.push_back(fmt::format("the controller's request to {} failed: {}", broker, problem->second));
-    } else if (!replica.in_sync && !replica.learner) {
-      parts.push_back(broker + " has not caught up with the master (see mqadmin haStatus)");
-    }
-  }
-  return fmt::format("{}", fmt::join(parts, "; "));
-}
-
 asio::awaitable<Result<json::value>> LeaderRequests::call(std::int32_t code, std::string body,
                                                           std::chrono::milliseconds timeout) {
   if (leader_.empty()) {
@@ -97,19 +49,19 @@ asio::awaitable<Result<json::value>> LeaderRequests::call(std::int32_t code, std
   co_return response;
 }
 
-asio::awaitable<Result<SetStatus>> LeaderRequests::read_set(std::string name) {
+asio::awaitable<Result<controller::SetStatus>> LeaderRequests::read_set(std::string name) {
   const std::string body = json::serialize(json::object{{"set", name}});
   const auto sets = co_await call(wire::request_code::kGantryControllerSets, body, kMasterPollTimeout);
   if (!sets) co_return std::unexpected(sets.error());
   if (sets->as_array().empty()) co_return fail(Errc::not_found, "set {} is not known to the controllers", name);
-  SetStatus status = set_status_of(sets->at(0));
+  controller::SetStatus status = controller::set_status_of(sets->at(0));
   const auto handover = co_await call(wire::request_code::kGantryControllerHandover, body, kMasterPollTimeout);
   if (!handover || !handover->at("step").is_string()) co_return status;
   status.step = handover->at("step").as_string();
   for (const json::value& one : handover->at("problems").as_array())
     status.problems[one.at("broker_id").to_number<std::int64_t>()] = one.at("problem").as_string();
   if (const json::value* blocked = handover->as_object().if_contains("blocked")) {
-    for (ReplicaStatus& replica : status.replicas)
+    for (controller::ReplicaStatus& replica : status.replicas)
       replica.blocked = std::ranges::count(blocked->as_array(), json::value(replica.id)) > 0;
   }
   if (const json::value* minimum = handover->as_object().if_contains("min_in_sync"))

@@ -1,0 +1,69 @@
+#include "controller/maintenance/set_status.h"
+
+#include <fmt/ranges.h>
+
+#include <algorithm>
+
+namespace gantry::controller {
+
+namespace json = boost::json;
+
+const ReplicaStatus* SetStatus::master() const {
+  const auto found = std::ranges::find_if(replicas, &ReplicaStatus::master);
+  return found == replicas.end() ? nullptr : &*found;
+}
+
+SetStatus set_status_of(const json::value& set) {
+  SetStatus status{std::string(set.at("set").as_string()), std::string(set.at("cluster").as_string())};
+  const json::array& in_sync = set.at("in_sync").as_array();
+  for (const json::value& replica : set.at("replicas").as_array()) {
+    const json::value* priority = replica.as_object().if_contains("priority");
+    const json::value* learner = replica.as_object().if_contains("learner");
+    status.replicas.push_back({.id = replica.at("id").to_number<std::int64_t>(),
+                               .address = std::string(replica.at("address").as_string()),
+                               .alive = replica.at("alive").as_bool(),
+                               .in_sync = std::find(in_sync.begin(), in_sync.end(), replica.at("id")) != in_sync.end(),
+                               .master = set.at("master_id") == replica.at("id"),
+                               .learner = learner != nullptr && *learner == true,
+                               .priority = priority ? priority->to_number<std::int64_t>() : 0});
+  }
+  return status;
+}
+
+std::string what_is_stuck(const SetStatus& set) {
+  static const std::map<std::string, std::string> kSteps{
+      {"demote", "the old master has not responded to its notice"},
+      {"promote", "the new master has not responded to its notice"},
+      {"restore", "the new master is being given topics and groups"},
+      {"route", "the name servers do not name the new master yet"},
+      {"reconnect", "the slaves have not connected to the new master yet"}};
+  std::vector<std::string> parts;
+  if (!set.master()) parts.emplace_back("it has no master");
+  if (const auto step = kSteps.find(set.step); step != kSteps.end()) parts.push_back(step->second);
+  for (const ReplicaStatus& replica : set.replicas) {
+    const std::string broker = fmt::format("broker {} at {}", replica.id, replica.address);
+    const auto problem = set.problems.find(replica.id);
+    if (!replica.alive) {
+      parts.push_back(broker + " sends no heartbeats");
+    } else if (replica.blocked) {
+      parts.push_back(broker + " has not finished becoming a slave, which takes a minute if a transaction is open");
+    } else if (problem != set.problems.end()) {
+      parts.push_back(fmt::format("the controller's request to {} failed: {}", broker, problem->second));
+    } else if (!replica.in_sync && !replica.learner) {
+      parts.push_back(broker + " has not caught up with the master (see mqadmin haStatus)");
+    }
+  }
+  return fmt::format("{}", fmt::join(parts, "; "));
+}
+
+// A learner, or a broker that is down or blocked, cannot catch up. But a master alone may accept no sends.
+bool is_serving(const SetStatus& set) {
+  const auto in_sync = std::ranges::count_if(set.replicas, [](const auto& one) { return one.alive && one.in_sync; });
+  const auto expected =
+      std::ranges::count_if(set.replicas, [](const auto& one) { return one.alive && !one.learner && !one.blocked; });
+  const auto possible = std::ranges::count(set.replicas, false, &ReplicaStatus::learner);
+  return set.master() && set.master()->alive && set.masters_notified() && in_sync == expected &&
+         in_sync >= std::min<std::int64_t>(set.min_in_sync.value_or(2), possible);
+}
+
+}  // namespace gantry::controller

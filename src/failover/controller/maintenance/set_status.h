@@ -1,0 +1,45 @@
+// A replica set as the leader reports it to `gantry controller elect` and `drain`. Pure.
+#pragma once
+
+#include <boost/json/value.hpp>
+#include <chrono>
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <string>
+#include <vector>
+
+namespace gantry::controller {
+
+inline constexpr std::chrono::milliseconds kMasterPoll{100};
+
+struct ReplicaStatus {
+  std::int64_t id = 0;
+  std::string address;
+  bool alive = false, in_sync = false, master = false;
+  bool learner = false;  // It never joins the sync-state set.
+  std::int64_t priority = 0;
+  bool blocked = false;  // It is stuck in a change of role, which ends by itself.
+};
+
+struct SetStatus {
+  std::string name;
+  std::string cluster;
+  std::vector<ReplicaStatus> replicas{};
+  // Of the leader's handover. Empty if there is none, or the leader's release does not tell.
+  std::string step{};
+  std::map<std::int64_t, std::string> problems{};
+  std::optional<std::int64_t> min_in_sync{};
+  std::string not_restored{};
+
+  const ReplicaStatus* master() const;
+  bool masters_notified() const { return step.empty() || step == "replicate"; }
+};
+
+SetStatus set_status_of(const boost::json::value& set);
+// Names the step of the handover, and what is wrong with each broker.
+std::string what_is_stuck(const SetStatus& set);
+// Whether the master accepts sends, and every replica that can catch up has done so.
+bool is_serving(const SetStatus& set);
+
+}  // namespace gantry::controller
