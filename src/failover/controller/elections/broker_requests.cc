@@ -83,7 +83,7 @@ std::optional<LogEnd> log_end_of(const Result<wire::Command>& response) {
   const auto body = wire::parse_fastjson(response->body);
   const auto offset = body ? integer_member(*body, "maxOffset") : std::nullopt;
   if (!offset) return std::nullopt;
-  LogEnd end{.has_master_id = integer_member(*body, "brokerId") == 0, .offset = *offset};
+  LogEnd end{.offset = *offset};
   const boost::json::object& cache = body->get_object();
   if (const auto* name = cache.if_contains("brokerName"); name != nullptr && name->is_string())
     end.broker_name = name->get_string();

@@ -37,8 +37,7 @@ std::optional<BrokerSettings> settings_in(const Result<wire::Command>& response)
 // The response to GET_BROKER_EPOCH_CACHE.
 struct LogEnd {
   std::string broker_name;
-  bool has_master_id = false;  // It is the master, or has not finished becoming a slave.
-  std::int32_t epoch = -1;     // Of its newest data.
+  std::int32_t epoch = -1;  // Of its newest data.
   std::int64_t offset = 0;
 };
 // Empty unless the broker responded with its log's end.

@@ -10,6 +10,7 @@
 #include "base/invariant.h"
 #include "controller/elections/broker_requests.h"
 #include "controller/elections/broker_settings.h"
+#include "controller/metadata/copy_time.h"
 #include "wire/codes.h"
 
 namespace gantry::controller {
@@ -24,7 +25,9 @@ constexpr MonotonicMs kAfterDemoteMs = 100;      // For the slaves to see their 
 constexpr MonotonicMs kNoticeTimeoutMs = 7'000;  // A broker can sleep for 5 s while it changes its role.
 constexpr MonotonicMs kRouteTimeoutMs = 300;     // Of one request, and the wait if no name server can be asked.
 constexpr MonotonicMs kObserveAfterMs = 500;
-constexpr MonotonicMs kStatusTimeoutMs = 2'500;  // A master waits 3 s for the response that depends on it.
+constexpr MonotonicMs kStatusTimeoutMs = 2'500;    // A master waits 3 s for the response that depends on it.
+constexpr MonotonicMs kPlaceholderWaitMs = 3'000;  // For another slave to join before the old master connects.
+constexpr MonotonicMs kQueuedCopiesMs = 500;
 constexpr MonotonicMs kRouteWaitMaxMs = 1'500;
 constexpr MonotonicMs kRoutePollMs = 20;
 constexpr MonotonicMs kRestoreMaxMs = 5'000;
@@ -49,7 +52,7 @@ struct Handovers::Handover : std::enable_shared_from_this<Handover> {
   std::string name;
   std::int32_t master_epoch = 0;
   MonotonicMs began = 0;
-  bool resumed = false;  // From an earlier leader.
+  bool urgent = false;  // This leader has replaced the set's master.
   bool admitted = false;
   Turns::Turn turn;
   Progress progress;
@@ -67,8 +70,18 @@ struct Handovers::Handover : std::enable_shared_from_this<Handover> {
   std::string replication_address;
   bool members_connected = false;  // Until then, being in the sync-state set does not show that a slave follows.
   bool checking_connections = false;
+  std::optional<MonotonicMs> placeholder_replaced_at;
+  MonotonicMs placeholder_dropped_at = 0;  // When the master was last told not to wait for it.
+  MonotonicMs slave_silence_ms = 0;        // haSendHeartbeatInterval
   bool holding = false;
   std::vector<Reader> readers;
+
+  std::int64_t min_in_sync() const { return progress.min_in_sync.value_or(2); }  // Nobody is kept for a lower one.
+
+  std::optional<std::int64_t> placeholder(const ReplicaSet& set) const {
+    const auto old = set.previous_master_id;
+    return !members_connected && old && old != set.master_id && set.in_sync(*old) ? old : std::nullopt;
+  }
 };
 
 std::string_view to_string(Handovers::Step step) {
@@ -90,6 +103,8 @@ void Handovers::begin(const ReplicaSet& set, MetadataPtr inheritance) {
   handover->master_epoch = set.master_epoch;
   handover->began = replica_.now();
   handover->holding = set.previous_master_id && set.sync_state_set.size() == 1;
+  handover->urgent = set.previous_master_id.has_value();
+  handover->members_connected = !set.previous_master_id;
   handover->inheritance = std::move(inheritance);
   if (const auto replaced = std::exchange(handovers_[set.broker_name], handover)) release_readers(*replaced, false);
   const auto& history = set.elections;
@@ -102,10 +117,10 @@ void Handovers::begin(const ReplicaSet& set, MetadataPtr inheritance) {
 }
 
 void Handovers::admit() {
-  for (const bool resumed : {false, true}) {
+  for (const bool urgent : {true, false}) {
     for (const auto& [name, handover] : handovers_) {
       if (turns_.full()) return;
-      if (handover->admitted || handover->resumed != resumed) continue;
+      if (handover->admitted || handover->urgent != urgent) continue;
       handover->admitted = true;
       handover->turn = turns_.take(replica_.now());
       const ReplicaSet* set = replica_.state().find(name);
@@ -169,7 +184,7 @@ void Handovers::resume(const ReplicaSet& set) {
                             });
   if (!reconnecting && set.sync_state_set.size() == set.members.size()) return;
   begin(set);
-  handovers_.at(set.broker_name)->resumed = true;
+  handovers_.at(set.broker_name)->urgent = false;
   handovers_.at(set.broker_name)->members_connected = !reconnecting;
 }
 
@@ -268,6 +283,7 @@ void Handovers::promote(Handover& handover, const ReplicaSet& set) {
                    settings->name_servers.resize(std::min(settings->name_servers.size(), kNameServersMax));
                    again.name_servers.insert(settings->name_servers.begin(), settings->name_servers.end());
                    again.progress.min_in_sync = settings->min_in_sync;
+                   again.slave_silence_ms = std::clamp<MonotonicMs>(settings->ha_heartbeat_ms, 0, kEagerForMs);
                  }
                  enter(again, again.inheritance ? Step::restore : Step::route, 0);
                });
@@ -276,7 +292,7 @@ void Handovers::promote(Handover& handover, const ReplicaSet& set) {
 
 // Ends when a reading of the new master shows nothing essential missing.
 void Handovers::restore(Handover& handover, const ReplicaSet& set) {
-  const bool failed = replica_.now() - handover.step_began >= kRestoreMaxMs ||
+  const bool failed = replica_.now() - handover.step_began >= kRestoreMaxMs + extra_copy_ms(*handover.inheritance) ||
                       (handover.awaited == 0 && handover.restores >= kRestoresMax);
   if (failed) {
     spdlog::warn("controller: the new master of {} {}", set.broker_name, handover.progress.not_restored);
@@ -339,10 +355,17 @@ bool Handovers::replicate(Handover& handover, const ReplicaSet& set) {
            (replica_.is_learner(set, member.broker_id) && broker.wakeups > 0 && !broker.in_flight);
   });
   if (handover.members_connected && promoted && all_follow) return false;
-  if (!handover.members_connected) check_connections(handover, set);
-  for (const auto& member : set.members) instruct(handover, set, member.broker_id);
+  const auto placeholder = handover.placeholder(set);
+  const bool waits_for_others =
+      placeholder && (!alive(set, *placeholder) ||
+                      (able_to_join(set) > std::ssize(set.sync_state_set) &&
+                       replica_.now() - handover.step_began - handover.slave_silence_ms < kPlaceholderWaitMs));
+  if (!handover.members_connected && !waits_for_others) check_connections(handover, set);
+  for (const auto& member : set.members) {
+    if (!waits_for_others || member.broker_id != placeholder) instruct(handover, set, member.broker_id);
+  }
   handover.turn.reset();  // It ends with the requests that are in flight.
-  release_readers(handover, true);
+  if (!waits_for_others || !alive(set, *placeholder)) release_readers(handover, true);
   return true;
 }
 
@@ -358,7 +381,7 @@ void Handovers::check_connections(Handover& handover, const ReplicaSet& set) {
         const Handover::Broker& broker = same.brokers[master];
         const bool cannot_tell =
             response ? broker.notified || broker.refuses : response.error().code == Errc::unavailable;
-        same.members_connected |= status ? status->connected >= members : cannot_tell;
+        same.members_connected |= status ? status->connected >= std::max(members, status->awaited) : cannot_tell;
       });
 }
 
@@ -367,9 +390,45 @@ bool Handovers::drops_kept_slaves(const replication::AlterSyncStateSet& change) 
   if (found == handovers_.end() || found->second->members_connected) return false;
   const ReplicaSet* set = replica_.state().find(change.broker_name);
   if (!set || set->master_id != change.master_id || set->master_epoch != change.master_epoch) return false;
-  const std::int64_t minimum = found->second->progress.min_in_sync.value_or(2);
-  return std::ssize(change.sync_state_set) < minimum &&
-         std::ranges::count_if(set->sync_state_set, [&](std::int64_t id) { return alive(*set, id); }) >= minimum;
+  const std::int64_t minimum = found->second->min_in_sync();
+  return std::ssize(change.sync_state_set) < minimum && able_to_join(*set) >= minimum;
+}
+
+std::optional<replication::AlterSyncStateSet> Handovers::replace_placeholder(replication::AlterSyncStateSet& change) {
+  const auto found = handovers_.find(change.broker_name);
+  const ReplicaSet* set = found == handovers_.end() ? nullptr : replica_.state().find(change.broker_name);
+  if (!set || change.sync_state_set.size() <= set->sync_state_set.size()) return std::nullopt;
+  Handover& handover = *found->second;
+  if (!handover.placeholder_replaced_at && handover.placeholder(*set) &&
+      std::ssize(change.sync_state_set) > handover.min_in_sync())
+    handover.placeholder_replaced_at = handover.placeholder_dropped_at = replica_.now();
+  if (!handover.placeholder_replaced_at || !set->previous_master_id) return std::nullopt;
+
+  // The master has queued that request several times, and sends each copy with its newest epoch. So the old master is
+  // left out until it is seen to follow, and those copies are through.
+  const std::int64_t old = *set->previous_master_id;
+  const bool follows = replication::facts_of(replica_.facts(set->broker_name), old).epoch >= set->master_epoch ||
+                       replica_.now() - *handover.placeholder_replaced_at >= kEagerForMs;
+  if (follows && replica_.now() - handover.placeholder_dropped_at >= kQueuedCopiesMs) return std::nullopt;
+  std::erase(change.sync_state_set, old);
+  const bool unchanged = std::ranges::is_permutation(change.sync_state_set, set->sync_state_set);
+  if (follows && unchanged) return std::nullopt;  // It is refused, and the master repeats it.
+  handover.placeholder_dropped_at = replica_.now();
+  if (!unchanged || change.sync_state_set_epoch != set->sync_state_set_epoch ||
+      set->sync_state_set_epoch == replication::kEpochMax)
+    return std::nullopt;
+
+  // A master waits for a proposed broker until it gets a new epoch, and only a change of the set makes one.
+  replication::AlterSyncStateSet detour = change;
+  detour.sync_state_set = {change.master_id};
+  ++change.sync_state_set_epoch;
+  return detour;
+}
+
+std::int64_t Handovers::able_to_join(const ReplicaSet& set) const {
+  return std::ranges::count_if(set.members, [&](const replication::Member& member) {
+    return alive(set, member.broker_id) && !replica_.is_learner(set, member.broker_id);
+  });
 }
 
 void Handovers::check_master_waits(std::string_view broker_name, std::function<void(bool waits)> done) {

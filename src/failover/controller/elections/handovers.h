@@ -64,8 +64,13 @@ class Handovers {
   // Calls `reader` once the slaves are being notified, or else out of turn after kHoldMaxMs. Requires holds().
   void hold(std::string_view broker_name, Reader reader);
 
+  // Takes the placeholder (kept_replicas.h) out of a change that adds a slave in its place. The master adopts the set
+  // in the response, and then acknowledges the sends that it has stored. The result, if there is one, must be written
+  // just before `change`.
+  [[nodiscard]] std::optional<replication::AlterSyncStateSet> replace_placeholder(
+      replication::AlterSyncStateSet& change);
   // A new master requests at once to drop the slaves that have not connected yet. Returns whether `change` would leave it
-  // unable to write while kept slaves are still on their way.
+  // unable to write while its slaves are still on their way.
   bool drops_kept_slaves(const replication::AlterSyncStateSet& change) const;
   // Finds out whether the master still waits for the whole stored sync-state set. Only then is it safe to refuse such a
   // change: from RocketMQ 5.4.0 on, a master drops a disconnected slave before it asks. Requires drops_kept_slaves().
@@ -100,6 +105,7 @@ class Handovers {
   // `then` is called only while the handover is still the current one of its set.
   void ask(Handover& handover, const std::string& address, wire::Command request, MonotonicMs timeout_ms,
            Answered then);
+  std::int64_t able_to_join(const replication::ReplicaSet& set) const;  // Live brokers other than learners.
   bool alive(const replication::ReplicaSet& set, std::int64_t broker_id) const;
   static void release_readers(Handover& handover, bool in_turn);
 

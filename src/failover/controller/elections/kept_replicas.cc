@@ -1,20 +1,20 @@
 #include "controller/elections/kept_replicas.h"
 
 #include <algorithm>
+#include <utility>
 
 #include "replication/limits.h"
 
 namespace gantry::controller {
 
-KeptReplicas replicas_to_keep(std::int64_t master, const BrokerSettings& settings,
-                              std::span<const CompleteReplica> replicas) {
-  KeptReplicas kept{master};
-  if (!settings.all_ack || settings.min_in_sync < 2) return kept;
-  const bool needs_blocked = 1 + std::ranges::count(replicas, false, &CompleteReplica::blocked) < settings.min_in_sync;
-  for (const CompleteReplica& replica : replicas) {
-    if (!replica.blocked || needs_blocked) kept.slaves.push_back(replica.id);
+KeptReplicas replicas_to_keep(std::int64_t master, const BrokerSettings& settings, std::vector<std::int64_t> complete,
+                              std::optional<std::int64_t> old_master) {
+  if (!settings.all_ack || settings.min_in_sync < 2) return {master};
+  if (old_master && std::erase(complete, *old_master) > 0) {
+    complete.resize(std::min(complete.size(), static_cast<std::size_t>(settings.min_in_sync - 2)));
+    complete.push_back(*old_master);
   }
-  return kept;
+  return {master, std::move(complete)};
 }
 
 replication::AlterSyncStateSet command_to_keep(const replication::ReplicaSet& set, const KeptReplicas& kept) {

@@ -1,12 +1,16 @@
-// Decides which slaves stay in the sync-state set over an election. Pure.
+// Decides which brokers stay in the sync-state set over an election. Pure.
 //
 // An election leaves the new master alone in the set. With minInSyncReplicas=2 it then refuses its own writes too, and
 // drops the POP retries and timer messages that fall due. With slaves in the set, it stores them and waits. The leader
 // therefore adds an AlterSyncStateSet to the election's log entry, which every release applies alike.
+//
+// A slave's first handshake often fails, and from RocketMQ 5.4.0 on the master then drops it without asking. So the old
+// master stays as a placeholder, dead or alive: it has every acknowledged message, and the new master acknowledges none
+// while it waits for it. Handovers connects the other slaves first, and gives its place to the first that joins.
 #pragma once
 
 #include <cstdint>
-#include <span>
+#include <optional>
 #include <vector>
 
 #include "controller/elections/broker_settings.h"
@@ -14,21 +18,15 @@
 
 namespace gantry::controller {
 
-// A live member of the sync-state set, other than the new master, that is known to have every acknowledged message.
-struct CompleteReplica {
-  std::int64_t id = 0;
-  bool blocked = false;
-};
-
 struct KeptReplicas {
   std::int64_t master = 0;
   std::vector<std::int64_t> slaves{};
 };
 
-// Keeps no slave for a master that can write alone, or that would acknowledge without waiting for them. Sends wait for
-// every kept slave, so a blocked one is kept only if the master could not write without it.
-KeptReplicas replicas_to_keep(std::int64_t master, const BrokerSettings& settings,
-                              std::span<const CompleteReplica> replicas);
+// `complete`: the other members of the sync-state set that have every acknowledged message. Keeps nobody for a master
+// that can write alone, or that would acknowledge without waiting. With the old master, it keeps just enough to write.
+KeptReplicas replicas_to_keep(std::int64_t master, const BrokerSettings& settings, std::vector<std::int64_t> complete,
+                              std::optional<std::int64_t> old_master);
 
 // The command that follows the election. Its epochs make it fail if `set` has changed in any other way before that.
 replication::AlterSyncStateSet command_to_keep(const replication::ReplicaSet& set, const KeptReplicas& kept);

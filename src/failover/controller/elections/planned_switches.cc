@@ -8,6 +8,7 @@
 #include <utility>
 
 #include "controller/elections/broker_requests.h"
+#include "controller/metadata/copy_time.h"
 #include "controller/metadata/queue_comparison.h"
 #include "wire/codes.h"
 
@@ -103,6 +104,8 @@ class PlannedSwitches::Switch : public std::enable_shared_from_this<Switch> {
     if (step_ == Step::rollback) return await_rollback(set);
     if (set == nullptr || set->master_epoch != epoch_) return give_up("another election came first");
     if (!replication::is_alive(replica_.facts(set->broker_name), master_)) return give_up("the master was lost");
+    if (stopped_ && !replication::is_alive(replica_.facts(set->broker_name), request_.successor))
+      return give_up("it was lost");
     if (!set->in_sync(request_.successor)) return give_up("it left the sync-state set");
     if (replica_.now() >= deadline_) return step_ == Step::inspect ? elect_unchecked() : give_up(problem_);
     if (busy_ || replica_.now() < due_) return;
@@ -289,7 +292,7 @@ class PlannedSwitches::Switch : public std::enable_shared_from_this<Switch> {
                                if (!applied->role_changed) return self->give_up(applied->outcome.remark);
                                self->stopped_ = true;
                                self->epoch_ = applied->role_changed->master_epoch;
-                               self->enter(Step::stop, kStopMaxMs);
+                               self->enter(Step::stop, kStopMaxMs + extra_copy_ms(*self->source_));
                              });
   }
 
@@ -320,6 +323,7 @@ class PlannedSwitches::Switch : public std::enable_shared_from_this<Switch> {
 
   // The switch does not wait for these responses.
   void read_other_slaves(const replication::ReplicaSet& set) {
+    if (successor_settings_.min_in_sync <= 2) return;  // The old master is all that it needs.
     for (const std::int64_t id : set.sync_state_set) {
       if (id == master_ || id == request_.successor || std::exchange(other_slaves_[id].in_flight, true)) continue;
       call_(std::string(set.address_of(id)), wire::make_request(wire::request_code::kGetBrokerEpochCache),
@@ -330,14 +334,11 @@ class PlannedSwitches::Switch : public std::enable_shared_from_this<Switch> {
 
   // A stopped master can acknowledge its pending sends alone, so a slave stays only if it has the whole log.
   KeptReplicas kept_replicas(const LogEnd& master) const {
-    std::vector<CompleteReplica> complete{{master_, master.has_master_id}};
+    std::vector<std::int64_t> complete{master_};
     for (const auto& [id, slave] : other_slaves_) {
-      if (slave.end && slave.end->epoch == master.epoch && slave.end->offset >= master.offset)
-        complete.push_back({id, slave.end->has_master_id});
+      if (slave.end && slave.end->epoch == master.epoch && slave.end->offset >= master.offset) complete.push_back(id);
     }
-    const auto facts = replica_.facts(request_.broker_name);
-    std::erase_if(complete, [&](const CompleteReplica& one) { return !replication::is_alive(facts, one.id); });
-    return replicas_to_keep(request_.successor, successor_settings_, complete);
+    return replicas_to_keep(request_.successor, successor_settings_, std::move(complete), master_);
   }
 
   void drained(const LogEnd& master, std::int64_t successor_offset, MonotonicMs asked_at) {

@@ -8,7 +8,7 @@
 //    it is seen in that role, because its response can take a minute (BrokerSettings::blocked).
 // 4. drain: the successor fetches the rest of the log from the stopped master. Its own copying of metadata is then
 //    stopped, and the metadata is copied again.
-// 5. elect: the successor is elected, and the brokers that have the whole log stay in the sync-state set. Handovers does
+// 5. elect: the successor is elected, and is not left alone in the sync-state set (kept_replicas.h). Handovers does
 //    the rest.
 //
 // The epoch of step 3 is the replicated record of the intent. Whenever no switch is in progress for it, as after a

@@ -18,6 +18,7 @@ namespace {
 
 constexpr MonotonicMs kProbeRetryMs = 500;   // A broker that is starting sends a heartbeat before it listens.
 constexpr MonotonicMs kReceivingMs = 3'000;  // Several heartbeats.
+constexpr MonotonicMs kCrowdedPatience = 3;
 
 bool lacks_master(const ReplicaSet& set, std::span<const replication::BrokerFacts> facts) {
   return !set.sync_state_set.empty() && !(set.master_id && replication::is_alive(facts, *set.master_id));
@@ -92,11 +93,13 @@ std::vector<Contender> Replica::contenders_of_old_state(const ReplicaSet& set) c
   return all;
 }
 
-// The time that a set waits for its turn does not count against its brokers.
+// The time that a set waits for its turn does not count against its brokers. While many sets are probed, a slow
+// response is more likely to come from that load, so it is awaited for longer.
 bool Replica::is_patient(const Vacancy& vacancy) const {
   if (probe && !vacancy.probed_at) return true;
   const MonotonicMs began = vacancy.probed_at ? *vacancy.probed_at - settings_.candidate_delay_ms : vacancy.since;
-  return now() - began < settings_.candidate_wait_ms;
+  const bool crowded = probe_turns_.full() || began - vacancy.since >= Turns::kSlowMs;
+  return now() - began < settings_.candidate_wait_ms * (crowded ? kCrowdedPatience : 1);
 }
 
 Succession Replica::succession(const ReplicaSet& set, std::optional<std::int64_t> asking) const {

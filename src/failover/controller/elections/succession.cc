@@ -110,31 +110,22 @@ std::optional<Succession::Action> action_for_working_master(const replication::R
                                                                 : std::nullopt;
 }
 
-// How far a member's log must reach for it to stay in the sync-state set. A master that failed had waited for every
-// member, so the tail that only the successor has was not acknowledged. That does not hold for a master that was
-// stopped, or that may have dropped a slave unreported, as it may have one that is behind its last heartbeat.
-LogPosition position_to_stay(const replication::ReplicaSet& set, std::span<const Contender> members,
-                             const Contender& elected) {
-  const bool drops_silent_slaves = shrinks_without_controller(elected.profile->version) &&
-                                   elected.profile->settings->housekeeping_ms < recommended_settings().housekeeping_ms;
-  if (!set.master_id || drops_silent_slaves) return position_of(elected);
-  const Contender& lost = contender_of(members, *set.master_id);
-  if (lost.facts.epoch != elected.facts.epoch) return position_of(elected);
-  return std::min(position_of(lost), position_of(elected));
-}
-
 KeptReplicas kept_after(const replication::ReplicaSet& set, std::span<const Contender> members,
                         const Contender& elected) {
   // While a broker takes sends, no reading shows what has been acknowledged.
   const auto takes_sends = [](const Contender& one) { return one.facts.alive && acts_as_master(one); };
   if (!elected.measured || !elected.profile->settings || std::ranges::any_of(members, takes_sends)) return {};
-  const LogPosition needed = position_to_stay(set, members, elected);
-  std::vector<CompleteReplica> complete;
+  const BrokerSettings& settings = *elected.profile->settings;
+  const auto can_join = [&](const Contender& one) { return one.heard && !is_learner(set, one); };
+  if (std::ranges::count_if(members, can_join) < settings.min_in_sync) return {};
+  const auto old_master = set.master_id ? set.master_id : set.previous_master_id;
+  std::vector<std::int64_t> complete;
   for (const Contender& one : members) {
-    if (&one != &elected && one.heard && one.measured && set.in_sync(one.facts.broker_id) && position_of(one) >= needed)
-      complete.push_back({one.facts.broker_id, is_blocked(one)});
+    const std::int64_t id = one.facts.broker_id;
+    const bool has_all = one.facts.alive ? one.measured && position_of(one) >= position_of(elected) : id == old_master;
+    if (&one != &elected && set.in_sync(id) && has_all) complete.push_back(id);
   }
-  return replicas_to_keep(elected.facts.broker_id, *elected.profile->settings, complete);
+  return replicas_to_keep(elected.facts.broker_id, settings, std::move(complete), old_master);
 }
 
 Succession choose_successor(const replication::ReplicaSet& set, std::span<const Contender> members,

@@ -121,7 +121,9 @@ void ApacheSet::disconnect(ModelBroker& slave) {
   slave.resumes_at = replica_.now() + 5'000;
   ModelBroker& source = brokers[slave.source];
   if (!std::exchange(slave.connected, false) || &source == &slave) return;
-  if (source.in_sync.erase(slave.id) > 0 && source.master) report(source, source.in_sync);
+  if (source.in_sync.erase(slave.id) == 0 || !source.master) return;
+  slave.dropped_at = replica_.now();
+  report(source, source.in_sync);
 }
 
 void ApacheSet::kill(ModelBroker& broker) {
@@ -160,6 +162,7 @@ void ApacheSet::serve(ModelBroker& master) {
   for (auto count = master.in_sync.size() > 1 && !producers_wait ? random_() % 3 : 0; count > 0; --count)
     master.log.push_back(next_message_++);
   acknowledge(master);
+  if (replica_.now() == master.repeats_at) report(master, master.repeated_report);
   if (replica_.now() < master.next_check) return;
   master.next_check = replica_.now() + 5'000;
   std::set<std::int64_t> following = master.in_sync;
@@ -168,8 +171,9 @@ void ApacheSet::serve(ModelBroker& master) {
 }
 
 void ApacheSet::report(ModelBroker& master, const std::set<std::int64_t>& in_sync) {
-  const replication::AlterSyncStateSet change{
+  replication::AlterSyncStateSet change{
       "set", master.id, master.epoch, master.sync_epoch, {in_sync.begin(), in_sync.end()}};
+  if (const auto first = handovers_.replace_placeholder(change)) replica_.request(*first, [](const auto&) {});
   const auto write = [this, &master, change](bool refused) {
     if (refused) return;
     replica_.request(change, [&master](const Result<replication::Applied>& applied) {
@@ -190,6 +194,7 @@ void ApacheSet::replicate(ModelBroker& slave) {
   if (!std::exchange(slave.connected, true)) {
     slave.log.erase(std::ranges::mismatch(slave.log, source.log).in1, slave.log.end());
     slave.resumes_at = now + slave.ha_heartbeat_ms;
+    if (random_() % 4 == 0) disconnect(slave);
     return;
   }
   for (auto count = random_() % 12; count > 0 && slave.log.size() < source.log.size(); --count)
@@ -198,7 +203,10 @@ void ApacheSet::replicate(ModelBroker& slave) {
   slave.log_epoch = source.log_epoch;
   if (!source.master || slave.learner) return;
   source.caught_up.insert(slave.id);
-  if (source.in_sync.insert(slave.id).second) report(source, source.in_sync);
+  if (!source.in_sync.insert(slave.id).second) return;
+  report(source, source.in_sync);
+  source.repeated_report = source.in_sync;
+  source.repeats_at = now + 20;
 }
 
 void ApacheSet::copy_metadata(ModelBroker& slave) {

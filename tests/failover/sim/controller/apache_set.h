@@ -6,6 +6,7 @@
 // - A slave whose connection closed sleeps for 5 s, and after its handshake it is silent for haSendHeartbeatInterval.
 // - A master drops a slave whose connection closed from its own sync-state set before it asks the controller. It also
 //   requests, at once and then every 5 s, to drop the slaves that have not connected.
+// - One handshake in four fails. A master sends its request to add a slave twice, each time with its newest epoch.
 // - With an open transaction, a demoted master rejects sends at once, but finishes its change of role after 60 s.
 // - A master that is alone in its sync-state set drops the POP retries that fall due.
 #pragma once
@@ -41,6 +42,9 @@ struct ModelBroker {
   std::int32_t log_epoch = 1;
   std::set<std::int64_t> caught_up{1, 2, 3};  // Since it became the master.
   Ms next_check = 0;
+  std::set<std::int64_t> repeated_report{};
+  Ms repeats_at = 0;
+  Ms dropped_at = -1'000'000;  // When its master last dropped it without asking.
   Ms queue_open_until = 0;
 
   std::vector<int> log{};     // The messages, by number.

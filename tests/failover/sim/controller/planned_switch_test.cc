@@ -1,4 +1,5 @@
 // Changes of master among modelled Apache brokers under load, while brokers stall or die and the controllers' leader changes.
+#include <fmt/ranges.h>
 #include <gtest/gtest.h>
 #include <spdlog/spdlog.h>
 
@@ -24,7 +25,7 @@ struct SwitchTally {
   int lost_messages = 0, lost_metadata = 0;
   int kept_slaves = 0;
   int incomplete_members = 0;  // Live members of the sync-state set that lacked an acknowledged message.
-  int dropped_retries = 0;
+  int dropped_retries = 0;     // With the recommended haSendHeartbeatInterval.
   MonotonicMs longest_pause_ms = 0;
   int not_serving = 0;  // Rounds after which the set did not recover, or the operator got no response.
 };
@@ -47,6 +48,7 @@ class SwitchWorld {
   }
 
   void round(Faults faults) {
+    report_ms_ = faults == Faults::stalls ? 20'000 : 100;
     brokers_.open_transaction = draw(3) == 0;
     pass(draw(13'000));
     if (faults == Faults::master_dies || faults == Faults::two_die) return crash(faults);
@@ -108,7 +110,8 @@ class SwitchWorld {
     pass(draw(2) == 0 ? draw(1'500) : draw(7'000));
     ModelBroker& victim = brokers_.brokers.at(1 + draw(3));
     // No controller can save what Apache's broker acknowledges alone and then takes with it.
-    forgives_lone_acknowledgements_ = set().stopped_for_switch() && set().previous_master_id == victim.id;
+    forgives_lone_acknowledgements_ = (set().stopped_for_switch() && set().previous_master_id == victim.id) ||
+                                      (victim.master && victim.in_sync.size() < set().sync_state_set.size());
     brokers_.kill(victim);
     pass(20'000);
   }
@@ -128,11 +131,13 @@ class SwitchWorld {
     const std::size_t acknowledged = brokers_.acknowledged.size();
     pass(4'000);
     if (!responded || !serving() || brokers_.acknowledged.size() == acknowledged) {
+      if (checked_) describe("the set does not serve");
       ++tally_.not_serving;
       return false;
     }
     tally_.lost_messages += lacked_by(brokers_.brokers.at(*set().master_id), 0);
-    tally_.dropped_retries += std::exchange(brokers_.dropped_retries, 0);
+    const int dropped_retries = std::exchange(brokers_.dropped_retries, 0);
+    tally_.dropped_retries += tunes_brokers_ ? dropped_retries : 0;
     brokers_.acknowledged.clear();
     checked_messages_ = 0;
     forgives_lone_acknowledgements_ = false;
@@ -147,6 +152,16 @@ class SwitchWorld {
     }));
   }
 
+  void describe(std::string_view finding) const {
+    fmt::print("at {} ms, {}: master {} at epoch {}, in sync {}\n", now_, finding, set().master_id.value_or(0),
+               set().master_epoch, fmt::join(set().sync_state_set, ","));
+    for (const auto& [id, broker] : brokers_.brokers) {
+      fmt::print("  {}: epoch {}, {} messages, waits for {}, follows {}, blocked until {}, dropped at {}\n", id,
+                 broker.epoch, broker.log.size(), fmt::join(broker.in_sync, ","), broker.connected ? broker.source : 0,
+                 broker.blocked_until, broker.dropped_at);
+    }
+  }
+
   // Runs after every tick in which the set has a master.
   void check_members() {
     if (std::exchange(checked_epoch_, set().master_epoch) != set().master_epoch)
@@ -156,7 +171,9 @@ class SwitchWorld {
     const bool changed = std::exchange(checked_sync_epoch_, set().sync_state_set_epoch) != set().sync_state_set_epoch;
     for (const std::int64_t id : set().sync_state_set) {
       const ModelBroker& member = brokers_.brokers.at(id);
-      tally_.incomplete_members += !member.dead && lacked_by(member, changed ? 0 : checked_messages_) > 0;
+      if (member.dead || now_ - member.dropped_at <= report_ms_) continue;
+      if (lacked_by(member, changed ? 0 : checked_messages_) == 0) continue;
+      if (tally_.incomplete_members++ == 0 && checked_) describe(fmt::format("broker {} lacks a message", id));
     }
     checked_messages_ = brokers_.acknowledged.size();
   }
@@ -211,6 +228,8 @@ class SwitchWorld {
   MonotonicMs now_ = 1'000;
   raft::Term term_ = 1;
   int number_ = 0;
+  // How long a master's report of a dropped slave may take. Stalls and changes of leader make it repeat the report.
+  MonotonicMs report_ms_ = 0;
   std::int32_t checked_epoch_ = 1, checked_sync_epoch_ = 1;
   std::size_t checked_messages_ = 0;
   MonotonicMs acknowledged_at_ = now_;
@@ -222,7 +241,8 @@ class SwitchWorld {
   };
   controller::LogOfOne log_;
   controller::Replica replica_{{}, log_, {[this] { return now_; }, [] { return std::int64_t{1}; }, [] {}}};
-  controller::Handovers handovers_{replica_, call_, draw(2) == 0};
+  bool tunes_brokers_ = draw(2) == 0;
+  controller::Handovers handovers_{replica_, call_, tunes_brokers_};
   ApacheSet brokers_{replica_, handovers_, random_, draw(2) == 0, draw(2) == 0};
   controller::PlannedSwitches switches_{replica_, call_};
   controller::BrokerWatch watch_{replica_, call_};

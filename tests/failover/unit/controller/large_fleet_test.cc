@@ -61,7 +61,7 @@ TEST_F(LargeFleetTest, EveryElectionUsesPresentOffsetsHoweverLongTheQueue) {
 }
 
 TEST_F(LargeFleetTest, UnresponsiveBrokersDoNotStopTheQueue) {
-  pass(12'000, 0);
+  pass(15'000, 0);
   EXPECT_EQ(sets_with_master(2), kSets);
 }
 

@@ -1,10 +1,10 @@
 // How changes of members are carried out, step by step, with a group that the test plays.
+#include "controller/forwarding/directory.h"
 #include "controller/membership/member_changes.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
-#include "controller/forwarding/directory.h"
 #include "unit/controller/log_of_one.h"
 
 namespace gantry::controller {
