@@ -60,6 +60,7 @@ RUNS = [
     run("failover/controller_overload --fleet-sets 10 --share 1", JSON_LINE),
     run("failover/failover switches --count 1", JSON_LINE, netns.lacking),
     run("failover/failover faults --faults master-killed", JSON_LINE, netns.lacking),
+    run("failover/mass_failover --sets 30 --settle 1", r'"left": 0, "without_present_offsets": 0'),
     run("failover/heartbeats --sets 10 --seconds 3", r"per heartbeat: \d"),
     run("mesh/acl {gantry} --rounds 2", r"ratio \d"),
     run("mesh/grpc_leases --messages 200 --periods 0.2 --proxies gantry --balancers haproxy", JSON_LINE),
