@@ -162,7 +162,8 @@ class ReplicaCluster(contextlib.ExitStack):
     def _create_controller_user(self):
         """With the permissions that the manual names."""
         entries = [acl.entry(f"Cluster:{replicas.CLUSTER}", "Get,Update")]
-        entries += [acl.entry(resource, "Get,List,Create,Update") for resource in self._copied_resources]
+        actions = {"Topic:*": "Get,List,Create,Update", "Group:*": "Get,List,Create,Update,Delete"}
+        entries += [acl.entry(resource, actions[resource]) for resource in self._copied_resources]
         policy = acl.acl_info("controller", entries)
         for broker in self.brokers:
             for code, fields, body in (

@@ -140,8 +140,9 @@ def test_a_learner_another_drain_and_a_master_that_shuts_down(peer, tmp_path):
 
 
 @pytest.mark.seconds(3600)  # The released binary may have to be built first.
-def test_a_leader_of_release_050_ends_the_stop_of_a_switch(peer, tmp_path):
-    released = subprocess.check_output([gantry.ROOT / "tools/released-binary", "661a977e"], text=True).strip()
+@pytest.mark.parametrize(("release", "checks"), [("661a977e", False), ("dbab2ff8", True)], ids=["0.5.0", "0.6.0"])
+def test_a_leader_of_an_older_release_ends_the_stop_of_a_switch(peer, tmp_path, release, checks):
+    released = subprocess.check_output([gantry.ROOT / "tools/released-binary", release], text=True).strip()
     with start_cluster(tmp_path, released=released) as cluster, concurrent.futures.ThreadPoolExecutor() as pool:
         cluster.start_producers()
         new = cluster.controllers[0]
@@ -149,13 +150,16 @@ def test_a_leader_of_release_050_ends_the_stop_of_a_switch(peer, tmp_path):
             cluster.command("transfer", "n0")
         with cluster.event("switch") as event:
             event.metadata_lost = replica_faults.planned_switch(cluster, cluster.slaves()[0])
+            states = [replicas.state(address) for address in cluster.addresses]
+            assert states == [states[0]] * 3
         with cluster.event("the leader is killed while the master is stopped"):
             successor, _ = stall_once_the_master_is_stopped(cluster, pool)
             time.sleep(0.5)
             new.kill()
             successor.resume()
         with cluster.event("switch under the old leader"):
-            assert "is unknown" in cluster.command("drain", "--broker", cluster.master().address).stderr
+            drained = cluster.command("drain", "--broker", cluster.master().address)
+            assert ("is unknown" not in drained.stderr) == checks
         assert_nothing_lost(cluster)
 
 

@@ -1,0 +1,123 @@
+"""After a planned switch between Apache brokers, the new master holds what the old one held, and nothing else."""
+
+import contextlib
+import json
+import time
+
+import pytest
+from support import codes, gantry, java, ports, replica_cluster, replica_metadata, replicas, wire
+
+pytestmark = [pytest.mark.long, pytest.mark.seconds(600)]
+RESET_OFFSET = 222
+
+
+class Pair:
+    """Two brokers with the recommended settings, under one controller."""
+
+    def __init__(self, stack, directory):
+        self.controllers = stack.enter_context(contextlib.closing(replicas.Controllers(directory, "gantry", 1)))
+        port = ports.free(1)
+        self.namesrv = f"127.0.0.1:{port}"
+        stack.callback(java.namesrv(directory / "namesrv", port, version=replica_cluster.NEWEST).kill)
+        self.brokers = []
+        for name in "ab":
+            arguments = directory / name, self.namesrv, self.controllers.addresses, *replica_cluster.RECOMMENDED
+            self.brokers.append(replicas.Replica(*arguments, env={"ROCKETMQ_VERSION": replica_cluster.NEWEST}))
+            stack.callback(self.brokers[-1].kill)
+        self.find_master()
+
+    def find_master(self):
+        state, _ = replicas.wait_for_state(self.controllers.list, lambda s: len(s["in_sync"]) == 2, 180, "two in sync")
+        self.master, self.slave = sorted(
+            (one.up() for one in self.brokers), key=lambda one: one.address != state["address"]
+        )
+
+    def call(self, broker, code, fields=None, body=b""):
+        return wire.call(broker.address, code, {k: str(v) for k, v in (fields or {}).items()}, body, timeout_s=60)
+
+    def change(self, code, body=b"", **fields):
+        response = self.call(self.master, code, fields, body)
+        assert response.code == 0, response.remark
+        return response
+
+    def send(self, topic, count):
+        fields = {"producerGroup": "p", "defaultTopic": "TBW102", "defaultTopicQueueNums": 1, "queueId": 0, "flag": 0}
+        fields |= {"topic": topic, "sysFlag": 0, "bornTimestamp": 1, "properties": "KEYS\x01k\x02"}
+        for _ in range(count):
+            wire.wait_until(lambda: self.call(self.master, codes.SEND_MESSAGE, fields, b"m").code == 0, 60, "a send")
+
+    def switch(self, check=True):
+        options = (
+            "--broker-id",
+            replica_cluster.ReplicaCluster.id_of(self.slave),
+            "--endpoints",
+            self.controllers.addresses,
+        )
+        done = gantry.command("controller", "elect", replicas.SET, "--wait", *options, timeout_s=200, check=check)
+        self.find_master()
+        return done
+
+    def doctor(self):
+        return gantry.command("doctor", "--controllers", self.controllers.addresses, timeout_s=120, check=False)
+
+
+@pytest.fixture(scope="module")
+def pair(peer, tmp_path_factory):
+    with contextlib.ExitStack() as stack:
+        yield Pair(stack, tmp_path_factory.mktemp("pair"))
+
+
+def test_a_topic_that_was_deleted_only_on_the_master_stops_the_switch_until_it_is_deleted_everywhere(pair):
+    replica_metadata.create_topic(pair, pair.master, "again", 1)
+    pair.send("again", 100)
+    pair.change(codes.DELETE_TOPIC_IN_BROKER, topic="again")
+    replica_metadata.create_topic(pair, pair.master, "again", 1)
+    master = pair.master
+    for more in 30, 100:  # The new queue is first shorter than the deleted one, and then longer.
+        pair.send("again", more)
+        refused = pair.switch(check=False)
+        assert 'holds deleted messages in 1 topic ("again")' in refused.stderr
+        assert (refused.returncode, pair.master) == (1, master)
+    doctor = pair.doctor()
+    assert doctor.returncode == 1
+    assert "gantry topic delete" in doctor.stdout
+
+    gantry.command("topic", "delete", "again", "--namesrv", pair.namesrv)
+    replica_metadata.create_topic(pair, pair.master, "again", 1)
+    pair.send("again", 30)
+    end = pair.change(codes.GET_MAX_OFFSET, topic="again", queueId=0).fields["offset"]
+    pair.switch()
+    assert int(end) <= int(pair.change(codes.GET_MAX_OFFSET, topic="again", queueId=0).fields["offset"]) < 100
+    assert "every slave has its master's" in pair.doctor().stdout
+
+
+def test_deletions_lifted_bans_and_old_resets_do_not_come_back(pair):
+    for number in range(4):
+        replica_metadata.add(pair, pair.master, number)
+    pair.send("topic-0", 20)
+    queue = {"topic": "topic-0", "queueId": 0}
+    pair.change(RESET_OFFSET, group="group-0", offset=10, timestamp=-1, isForce="true", **queue)
+    pair.switch()
+
+    pair.change(codes.UPDATE_CONSUMER_OFFSET, consumerGroup="group-0", commitOffset=20, **queue)
+    pair.change(codes.UPDATE_AND_GET_GROUP_FORBIDDEN, group="group-1", topic="topic-1", readable="true")
+    pair.change(codes.DELETE_SUBSCRIPTIONGROUP, groupName="group-2", cleanOffset="true")
+    pair.change(codes.DELETE_TOPIC_IN_BROKER, topic="topic-3")
+    before = replica_metadata.read(pair, pair.master)
+    pair.switch()
+    assert replica_metadata.read(pair, pair.master) == before
+    assert pair.change(codes.QUERY_CONSUMER_OFFSET, consumerGroup="group-0", **queue).fields["offset"] == "20"
+
+
+def test_a_table_of_groups_that_exceeds_one_frame_is_carried_over(pair):
+    def groups_of(broker):
+        page = pair.call(broker, codes.GET_ALL_SUBSCRIPTIONGROUP_CONFIG, {"groupSeq": 0, "maxGroupNum": 1})
+        return int(page.fields["totalGroupNum"])
+
+    groups = [{"groupName": f"one-of-many-groups-{number}"} for number in range(45_000)]
+    pair.change(codes.UPDATE_AND_CREATE_SUBSCRIPTIONGROUP_LIST, json.dumps({"groupConfigList": groups}).encode())
+    wire.wait_until(lambda: time.sleep(1) or groups_of(pair.slave) > len(groups), 120, "the slave's copy")
+    pair.change(codes.UPDATE_AND_CREATE_SUBSCRIPTIONGROUP, b'{"groupName": "zz-on-the-last-page"}')
+    count = groups_of(pair.master)
+    assert "unknown" not in pair.switch().stderr
+    assert groups_of(pair.master) == count
