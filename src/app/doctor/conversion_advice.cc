@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include "pull_via_pop/client_profile.h"
+#include "queueing/client_id.h"
 #include "wire/pop_receipt.h"
 
 namespace gantry::doctor {
@@ -95,7 +96,7 @@ bool advise_on_retry_topics(const ConversionBroker& broker, const std::string& g
 void advise_on_consumer(const wire::ConsumerConnection& group, const wire::Connection& client,
                         const std::optional<wire::ConsumerRunningInfo>& report, Findings& findings) {
   using enum Findings::State;
-  const std::string check = fmt::format("consumer {:?}", client.client_id);
+  const std::string check = fmt::format("consumer {:?}", queueing::shown_client_id(client.client_id));
   if (group.message_model == wire::kBroadcasting)
     return findings.add(warning, check, "broadcasts, so the proxy does not convert it");
   if (!report && client.language == "GO") {

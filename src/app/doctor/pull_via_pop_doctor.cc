@@ -6,6 +6,7 @@
 
 #include "doctor/conversion_advice.h"
 #include "pull_via_pop/virtual_offset.h"
+#include "queueing/client_id.h"
 #include "queueing/held_messages.h"
 #include "queueing/member_id.h"
 #include "queueing/topic_names.h"
@@ -93,7 +94,7 @@ boost::asio::awaitable<bool> check_member_offsets(rocketmq::Cluster& cluster, ro
     if (std::ranges::any_of(info->mq_table, is_virtual)) {
       ++converted;
     } else if (!info->mq_table.empty()) {
-      native.push_back(member.client_id);
+      native.push_back(queueing::shown_client_id(member.client_id));
     }
   }
   if (converted == 0) co_return false;

@@ -1,22 +1,13 @@
 #include "init/siblings.h"
 
 #include <algorithm>
-#include <ranges>
+
+#include "queueing/client_id.h"
 
 namespace gantry::init {
 
 ClientProcess process_of_client(std::string_view client_id) {
-  const std::size_t host_end = std::min(client_id.find('@'), client_id.size());
-  ClientProcess process{std::string(client_id.substr(0, host_end)), ""};
-  // Older versions of rocketmq-spring put the name servers before the PID.
-  for (const auto field : std::views::split(client_id.substr(host_end), '@')) {
-    const std::string_view text(field.begin(), field.end());
-    const std::string_view digits = text.substr(0, text.find('#'));
-    if (digits.empty() || digits.find_first_not_of("0123456789") != std::string_view::npos) continue;
-    process.pid = digits;
-    break;
-  }
-  return process;
+  return {queueing::host_of_client(client_id), queueing::pid_of_client(client_id)};
 }
 
 std::vector<Sibling> find_siblings(const GroupProcesses& all, const std::set<std::string>& groups) {

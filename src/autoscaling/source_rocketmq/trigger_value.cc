@@ -41,6 +41,10 @@ struct Messages {
     counted += more;
   }
   void explain(std::string reason) { why += (why.empty() ? "" : "; ") + std::move(reason); }
+  void estimate(const std::string& reason) {
+    estimated = true;
+    explain(fmt::format("an estimate ({})", reason));
+  }
 };
 
 // Whether a consumer must run and commit before the queue's next message arrives. One that starts later would begin at
@@ -161,13 +165,13 @@ std::expected<Messages, std::string> messages_of(const RocketmqTriggerMetadata& 
   if (!reading.lag) return std::unexpected(why_unknown(reading));
   Messages messages;
   messages.measured = messages.waiting = messages.counted = *reading.lag;
-  messages.estimated = !reading.estimates.empty();
-  if (messages.estimated) messages.explain(fmt::format("an estimate ({})", reading.estimates.front()));
+  if (!reading.estimates.empty()) messages.estimate(reading.estimates.front());
   count_uncommitted(trigger, reading, messages);
   if (!trigger.include_in_flight) {
     // an Apache broker does not tell it of a group that pops, because there it is no lag in the first place
     const bool pops = trigger.mode == ConsumeMode::pop || reading.pop;
-    if (!reading.in_flight && !pops) return std::unexpected(why_unknown(reading));
+    if (!reading.in_flight && !pops && *reading.lag > 0)
+      messages.estimate("it may include messages in flight: " + why_unknown(reading));
     std::int64_t in_flight = taken(reading);
     for (const lag::QueueReading& queue : reading.queues) {
       if (queue.never_committed && trigger.scale_to_zero_on_invalid_offset) in_flight -= taken(queue);
@@ -225,7 +229,6 @@ std::expected<Messages, std::string> messages_of(const RocketmqTriggerMetadata& 
 
 // What waits in a topic at least, when not all of it could be read: what is unknown counts as nothing here.
 std::int64_t surely_waiting(const RocketmqTriggerMetadata& trigger, const lag::LagReading& reading, Counted& before) {
-  const bool pops = trigger.mode == ConsumeMode::pop || reading.pop;
   std::int64_t waiting = trigger.include_retry ? retries_of(trigger, reading, before) : 0;
   const auto add = [&](std::int64_t more) {
     if (__builtin_add_overflow(waiting, more, &waiting)) waiting = std::numeric_limits<std::int64_t>::max();
@@ -239,7 +242,7 @@ std::int64_t surely_waiting(const RocketmqTriggerMetadata& trigger, const lag::L
     if (!queue.lag) continue;
     if (trigger.include_in_flight) {
       add(*queue.lag);
-    } else if (queue.in_flight || pops) {
+    } else {
       add(std::max<std::int64_t>(0, *queue.lag - taken(queue)));
     }
   }

@@ -6,6 +6,7 @@
 
 #include "base/temporary.h"
 #include "lag/broker_facts.h"
+#include "queueing/client_id.h"
 #include "queueing/topic_names.h"
 #include "wire/bodies/heartbeat.h"
 #include "wire/pop_receipt.h"
@@ -223,7 +224,7 @@ Readings::Share Readings::read_share(const BrokerFacts& broker, const TopicFacts
   const GroupFacts* group = group_of(broker, pair.group);
   // 208 is not asked of a group that has no offset and no client here: then 43 says all that there is
   const bool nothing_to_ask = broker.committed && (group == nullptr || (group->clients && group->clients->empty()));
-  if (!topic.queues || !(nothing_to_ask || group->stats_read)) return share;
+  if (!topic.queues || !(nothing_to_ask || (group != nullptr && group->stats_read))) return share;
   share.complete = true;
 
   const bool nobody = group == nullptr || (group->clients && group->clients->empty());
@@ -373,7 +374,7 @@ void Readings::read_group(std::string_view name) {
     for (const ClientFacts& client : *facts->clients) {
       exists = true;
       // Only the broker that was read first has asked the client for its status.
-      const auto known = group.clients.try_emplace(client.client_id, &client).first;
+      const auto known = group.clients.try_emplace(queueing::shown_client_id(client.client_id), &client).first;
       if (!client.status.empty()) known->second = &client;
     }
   }

@@ -41,8 +41,8 @@ struct GroupReading {
   std::optional<std::int64_t> classic_retry;  // in the first of these alone
   std::map<std::string, std::optional<std::int64_t>> pop_retry;  // in each of the others, by topic
   std::optional<std::int64_t> dead_letter;
-  std::optional<std::int64_t> consumers;                   // clients, each once
-  std::map<std::string_view, const ClientFacts*> clients;  // by client id
+  std::optional<std::int64_t> consumers;              // clients, each once
+  std::map<std::string, const ClientFacts*> clients;  // by the client ID that may be shown
   bool broadcasting = false;
 };
 

@@ -70,7 +70,7 @@ void write_known_group_count(const Snapshot& snapshot, TextWriter& out) {
     std::string addresses, ids;
     for (const auto& [id, client] : group.clients) {
       addresses += (addresses.empty() ? "" : ",") + client->address;
-      ids += (ids.empty() ? "" : ",") + client->client_id;
+      ids += (ids.empty() ? "" : ",") + id;
     }
     for (std::string* text : {&addresses, &ids}) {
       if (text->size() > snapshot.config.label_bytes_max) text->resize(snapshot.config.label_bytes_max);

@@ -10,6 +10,7 @@
 #include "cli/values.h"
 #include "cli/verb.h"
 #include "lag/disabled_groups.h"
+#include "queueing/client_id.h"
 #include "queueing/lite_topics.h"
 #include "queueing/member_id.h"
 #include "rocketmq/admin.h"
@@ -173,7 +174,7 @@ asio::awaitable<int> describe_group(const GroupOptions& options, ClusterPtr clus
       topics.insert(topic);
     }
     for (const auto& client : connection->connection_set) {
-      clients[client.client_id] = json::object{{"client_id", client.client_id},
+      clients[client.client_id] = json::object{{"client_id", queueing::shown_client_id(client.client_id)},
                                                {"address", client.client_addr},
                                                {"language", client.language},
                                                {"version", rocketmq::version_name(client.version)}};

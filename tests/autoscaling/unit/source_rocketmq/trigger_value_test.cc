@@ -76,7 +76,7 @@ TEST(TriggerValue, GivenAQueueThatIsUnknownThenTheKnownOnesActivateAndNeverDeact
   EXPECT_FALSE(beyond.metrics[0].value) << "how many are needed is not known";
   EXPECT_EQ(beyond.active, true);
   t.include_in_flight = false;
-  EXPECT_FALSE(trigger_value(t, {r}).active.has_value()) << "whether the 6 are in flight is not known";
+  EXPECT_FALSE(trigger_value(t, {r}).active.has_value()) << "at most 7 are known to wait";
   t.mode = ConsumeMode::pop;
   EXPECT_FALSE(trigger_value(t, {r}).active.has_value()) << "7";
   r.retry = 4;
@@ -165,7 +165,9 @@ TEST(TriggerValue, GivenMessagesInFlightThenTheyAreLeftOutOnlyWhenAskedFor) {
   r.in_flight = 8;
   EXPECT_EQ(trigger_value(t, {r}).active, false) << "all is being worked on";
   r.in_flight.reset();
-  EXPECT_FALSE(trigger_value(t, {r}).metrics[0].value) << "unknown is not zero";
+  EXPECT_EQ(value(trigger_value(t, {r})), 8) << "the lag is an upper bound";
+  EXPECT_EQ(trigger_value(t, {r}).metrics[0].why_short, "estimated");
+  EXPECT_EQ(trigger_value(t, {r}).active, true);
   t.mode = ConsumeMode::pop;
   EXPECT_EQ(value(trigger_value(t, {r})), 8) << "a broker that does not tell it leaves it out of the lag";
 }
