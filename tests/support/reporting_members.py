@@ -9,7 +9,7 @@ import threading
 import time
 
 from . import gantry, wire
-from .codes import GET_CONSUMER_RUNNING_INFO, HEART_BEAT
+from .codes import GET_CONSUMER_RUNNING_INFO, HEART_BEAT, UPDATE_CONSUMER_OFFSET
 
 THREADS, HANDLING_MS = 20, 2000
 _RESPONSE_HEADER = b'{"code":%d,"flag":1,"language":"JAVA","opaque":%d,"version":477}'
@@ -46,6 +46,10 @@ class Member:
         self.heartbeat()
         if (response := self._connection.receive()).code != 0:
             raise RuntimeError(f"the broker rejected the member: {response.remark}")
+        if queue is not None:  # A Java consumer commits its starting offset, and is not asked before that.
+            for group in groups:
+                fields = {"topic": topic, "consumerGroup": group, "queueId": str(queue), "commitOffset": "0"}
+                self._send(wire.request(UPDATE_CONSUMER_OFFSET, fields, flag=wire.ONEWAY_FLAG))
         threading.Thread(target=self._serve, daemon=True).start()
 
     def heartbeat(self) -> None:

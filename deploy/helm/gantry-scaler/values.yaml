@@ -86,6 +86,9 @@ metricsApi:
     secretName: "" # required without certManager: for gantry-scaler.NAMESPACE.svc
     caBundle: "" # base64 of the authority that issued it; required without certManager
 
+# false: neither the scaler nor the exporter requests a RocketMQ consumer's status. See docs/monitoring/requests.md.
+consumerReports: true
+
 # The configuration file (docs/autoscaling/scaler.md), as YAML.
 config: {}
 

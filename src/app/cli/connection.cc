@@ -7,6 +7,7 @@
 
 #include "cli/command.h"
 #include "cli/output.h"
+#include "rocketmq/member_reports.h"
 
 namespace gantry::cli {
 namespace {
@@ -57,6 +58,11 @@ void add_connection_options(CLI::App& command, ConnectionOptions& options) {
       ->default_str("127.0.0.1:9876");
   command.add_option("--namespace-v2", options.namespace_v2, "instance of a hosted service, as in setNamespaceV2()");
   add_security_options(command, options);
+}
+
+void add_reports_option(CLI::App& command) {
+  command.add_flag_callback("--no-consumer-reports", rocketmq::switch_reports_off,
+                            "never request a RocketMQ consumer's status (env GANTRY_CONSUMER_REPORTS=false)");
 }
 
 std::map<std::string, std::string> environment_of(const ConnectionOptions& options) {

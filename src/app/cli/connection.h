@@ -36,6 +36,8 @@ struct ConnectionOptions {
 void add_security_options(CLI::App& command, ConnectionOptions& options);
 // --namesrv (NAMESRV_ADDR), and those.
 void add_connection_options(CLI::App& command, ConnectionOptions& options);
+// --no-consumer-reports, for the commands and servers that can request them.
+void add_reports_option(CLI::App& command);
 // The variables that say the same to another gantry, name servers apart; files by their absolute path.
 std::map<std::string, std::string> environment_of(const ConnectionOptions& options);
 

@@ -137,4 +137,24 @@ void advise_on_consumer(const wire::ConsumerConnection& group, const wire::Conne
   }
 }
 
+void advise_on_unasked_consumer(const wire::ConsumerConnection& group, const wire::Connection& client,
+                                const std::string& why, Findings& findings) {
+  using enum Findings::State;
+  if (group.message_model == wire::kBroadcasting) return advise_on_consumer(group, client, std::nullopt, findings);
+  const std::string check = fmt::format("consumer {:?}", queueing::shown_client_id(client.client_id));
+  if (group.consume_type != wire::kConsumeActively) {
+    findings.add(warning, check, "push consumer, whose settings are unknown: " + why,
+                 "a new group has all its offsets after about a minute");
+  } else if (group.subscription_table.empty()) {
+    findings.add(failed, check,
+                 "pull consumer without a subscription, as with assign(): it would share its queues, and cannot seek "
+                 "to stored offsets",
+                 "use subscribe(), or leave the group unconverted");
+  } else {
+    findings.add(warning, check,
+                 "pull consumer: it loses the order within a queue, and can seek only to its latest messages",
+                 "it must commit to the broker; add --pull-via-pop-orderly if it needs the order");
+  }
+}
+
 }  // namespace gantry::doctor

@@ -38,4 +38,8 @@ bool advise_on_retry_topics(const ConversionBroker& broker, const std::string& g
 void advise_on_consumer(const wire::ConsumerConnection& group, const wire::Connection& client,
                         const std::optional<wire::ConsumerRunningInfo>& report, Findings& findings);
 
+// The same from the heartbeats alone, for a consumer whose report was not requested.
+void advise_on_unasked_consumer(const wire::ConsumerConnection& group, const wire::Connection& client,
+                                const std::string& why, Findings& findings);
+
 }  // namespace gantry::doctor

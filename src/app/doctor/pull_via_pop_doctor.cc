@@ -11,9 +11,9 @@
 #include "queueing/member_id.h"
 #include "queueing/topic_names.h"
 #include "rocketmq/admin.h"
+#include "rocketmq/member_reports.h"
 #include "wire/bodies/consumer_offsets.h"
 #include "wire/codes.h"
-#include "wire/headers/group.h"
 #include "wire/pop_receipt.h"
 
 namespace gantry::doctor {
@@ -60,41 +60,34 @@ boost::asio::awaitable<Result<controller::Properties>> broker_settings(rocketmq:
   co_return controller::parse_properties(response->body);
 }
 
-// A proxy responds to this request itself if it converts the consumer.
-boost::asio::awaitable<bool> proxy_converts(rocketmq::Cluster& cluster, std::string address, std::string group,
-                                            std::string client_id, std::chrono::milliseconds timeout) {
-  if (queueing::is_proxy_member(client_id)) co_return false;
-  const wire::GetConsumerRunningInfoRequestHeader header{group, client_id, false};
-  wire::Command request = wire::make_request(wire::request_code::kGetConsumerRunningInfo, header);
-  request.fields.add(queueing::kHeldField, "true");
-  const auto response = co_await cluster.call_ok(address, std::move(request), timeout);
-  if (!response) co_return false;
-  const auto info = wire::decode_body<wire::ConsumerRunningInfo>(response->body);
-  co_return info && info->properties.contains(queueing::kHeldField);
+rocketmq::ReportQuery query_for_members(const std::string& address, const std::string& group,
+                                        const wire::ConsumerConnection& members) {
+  return {.group = group,
+          .lists = {{"", address, std::make_shared<wire::ConsumerConnection>(members)}},
+          .wait = std::chrono::seconds(5)};
 }
 
-// A consumer's report shows which kind of offset it uses. Returns whether any is converted.
+// A proxy responds for a consumer that it converts, or else the consumer's report shows which kind of offset it uses.
+// Returns whether any is converted.
 boost::asio::awaitable<bool> check_member_offsets(rocketmq::Cluster& cluster, rocketmq::AdminQueries& admin,
                                                   std::string address, std::string group, Findings& findings) {
-  constexpr std::chrono::milliseconds kTimeout{2'000};
   const auto members = co_await admin.consumer_connection(address, group);
   if (!members) co_return false;
   std::size_t converted = 0;
   std::vector<std::string> native;
-  for (const wire::Connection& member : members->connection_set) {
-    const auto info = co_await admin.consumer_running_info(address, group, member.client_id, kTimeout,
-                                                           rocketmq::ReportNeed::essential);
-    // The Go client cannot report while one of its statistics is NaN.
-    if (!info && !admin.out_of_time()) {
-      const bool is_converted = co_await proxy_converts(cluster, address, group, member.client_id, kTimeout);
-      if (is_converted) ++converted;
-    }
-    if (!info || !info->mq_pop_table.empty()) continue;
+  rocketmq::ReportQuery query = query_for_members(address, group, *members);
+  query.kind = rocketmq::ReportKind::held;
+  query.members = rocketmq::member_ids(query.lists);
+  std::erase_if(query.members, queueing::is_proxy_member);
+  const auto reports = co_await cluster.reports().request(query);
+  for (std::size_t i = 0; i < reports.size(); ++i) {
+    if (!reports[i] || !reports[i]->info->mq_pop_table.empty()) continue;
+    const auto& info = reports[i]->info;
     const auto is_virtual = [](const auto& queue) { return pull_via_pop::is_virtual(queue.second.commit_offset); };
-    if (std::ranges::any_of(info->mq_table, is_virtual)) {
+    if (info->properties.contains(queueing::kHeldField) || std::ranges::any_of(info->mq_table, is_virtual)) {
       ++converted;
     } else if (!info->mq_table.empty()) {
-      native.push_back(queueing::shown_client_id(member.client_id));
+      native.push_back(queueing::shown_client_id(query.members[i]));
     }
   }
   if (converted == 0) co_return false;
@@ -189,17 +182,23 @@ class ConversionCheck {
   }
 
   boost::asio::awaitable<void> check_consumers(std::string address, const wire::ConsumerConnection& members) {
-    constexpr std::chrono::milliseconds kTimeout{5'000};
+    rocketmq::ReportQuery query = query_for_members(address, group_, members);
     const bool is_first = seen_clients_.empty();
     for (const wire::Connection& client : members.connection_set) {
       if (!seen_clients_.insert(client.client_id).second) continue;
       if (seen_clients_.size() == kClientsMax + 1)
         findings_.add(Findings::State::warning, "consumers", fmt::format("only {} were examined", kClientsMax));
-      if (seen_clients_.size() > kClientsMax) continue;
-      auto info = co_await admin_.consumer_running_info(address, group_, client.client_id, kTimeout,
-                                                        rocketmq::ReportNeed::essential);
+      if (seen_clients_.size() <= kClientsMax) query.members.push_back(client.client_id);
+    }
+    const auto reports = co_await cluster_->reports().request(query);
+    for (std::size_t i = 0; i < reports.size(); ++i) {
+      const wire::Connection& client = *query.lists.front().find(query.members[i]);
+      if (!reports[i] && reports[i].error().is_withheld()) {
+        advise_on_unasked_consumer(members, client, reports[i].error().message, findings_);
+        continue;
+      }
       std::optional<wire::ConsumerRunningInfo> report;
-      if (info) report = std::move(*info);
+      if (reports[i]) report = *reports[i]->info;
       advise_on_consumer(members, client, report, findings_);
     }
     if (is_first) is_converted_ = co_await check_member_offsets(*cluster_, admin_, address, group_, findings_);

@@ -142,6 +142,21 @@ json::array explanation_of(const autoscaler::ScaledObjectRunner& runner, const O
   return lines;
 }
 
+// Adds the warnings about the groups that a scaled object or job reads to its explanation.
+json::object with_notices(json::object object, const ObjectInputs& inputs, const Show& show) {
+  std::set<std::string> notices;
+  for (const Input& input : inputs.scaled_on) {
+    for (const triggers::Subscription& subscription : input.info.subscriptions) {
+      for (const auto& reading : show.groups()) {
+        if (reading && reading->topic == subscription.topic && reading->group == subscription.group)
+          notices.insert(reading->warnings.begin(), reading->warnings.end());
+      }
+    }
+  }
+  for (const std::string& text : notices) object["explanation"].as_array().push_back({{"key", "notice"}, {"text", text}});
+  return object;
+}
+
 json::object scaled_object_of(const autoscaler::ScaledObjectRunner& runner, const ObjectInputs& inputs,
                               const std::vector<DelayTarget>& targets) {
   const kube::ScaledObject& object = runner.object();
@@ -271,14 +286,17 @@ json::object state_json(const Show& show, const Program& program) {
                       {"rate", rounded(topic.rate)}});
   }
   const std::vector<DelayTarget> delay_targets = show.delay_targets();
-  for (const auto& runner : show.runners())
-    objects.push_back(scaled_object_of(*runner, show.plan().inputs[objects.size()], delay_targets));
+  for (const auto& runner : show.runners()) {
+    const ObjectInputs& inputs = show.plan().inputs[objects.size()];
+    objects.push_back(with_notices(scaled_object_of(*runner, inputs, delay_targets), inputs, show));
+  }
   for (const auto& deployment : show.deployments()) {
     for (const workload::ReplicaStatus& replica : deployment->replicas())
       workers.push_back(worker_of(*deployment, replica));
   }
   for (const auto& object : show.scaled_jobs()) {
-    jobs.push_back(scaled_job_of(*object, show.plan().job_inputs[jobs.size()]));
+    const ObjectInputs& inputs = show.plan().job_inputs[jobs.size()];
+    jobs.push_back(with_notices(scaled_job_of(*object, inputs), inputs, show));
     for (const workload::JobStatus& job : object->jobs().jobs()) {
       if (!workload::is_finished(job.state)) workers.push_back(worker_of(object->jobs(), job));
     }

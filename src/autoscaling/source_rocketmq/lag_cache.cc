@@ -72,7 +72,7 @@ LagCache::LagCache(boost::asio::io_context& io, std::shared_ptr<lag::LagSource> 
 }
 
 awaitable<Result<lag::LagReading>> LagCache::read(lag::LagQuery query, std::chrono::milliseconds max_age) {
-  const Key key{query.topic, query.group, query.policy, query.filter, query.expected_brokers};
+  const Key key{query.topic, query.group, query.policy, query.filter, query.expected_brokers, query.asks_consumers};
   const auto state = state_;
   // who takes older or only new readings is none of those whose questions are foreseen, and has the patience
   const bool usual = max_age == state->max_age;
@@ -128,7 +128,7 @@ awaitable<Result<lag::LagReading>> LagCache::fetch(std::shared_ptr<State> state,
   {
     const auto mark = std::move(under_way);
     lag::LagQuery query;
-    std::tie(query.topic, query.group, query.policy, query.filter, query.expected_brokers) = key;
+    std::tie(query.topic, query.group, query.policy, query.filter, query.expected_brokers, query.asks_consumers) = key;
     query.needs = state->entries[key].needs;
     try {
       reading = co_await state->source->read(std::move(query));

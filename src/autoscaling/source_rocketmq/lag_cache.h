@@ -61,7 +61,7 @@ class LagCache {
 
  private:
   using Key = std::tuple<std::string, std::string, lag::OffsetResetPolicy, std::optional<lag::MessageFilter>,
-                         std::set<std::string>>;
+                         std::set<std::string>, bool>;
   struct Entry {
     std::optional<Result<lag::LagReading>> reading;
     RecentNeeds needed;

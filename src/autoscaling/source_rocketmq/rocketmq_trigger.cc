@@ -154,6 +154,7 @@ class Parser {
     read_flag("includeRetry", out_.include_retry);
     read_flag("includeInFlight", out_.include_in_flight);
     read_flag("includeDelayed", out_.include_delayed);
+    read_flag("consumerReports", out_.consumer_reports);
     read_flag("allowIdleConsumers", out_.allow_idle_consumers);
     read_flag("limitToQueuesWithLag", out_.limit_to_queues_with_lag);
     read_flag("excludePersistentLag", out_.exclude_persistent_lag);

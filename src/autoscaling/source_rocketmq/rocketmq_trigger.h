@@ -36,6 +36,7 @@ struct RocketmqTriggerMetadata {
   // Those that a consumer has and has not acknowledged; false: for jobs that are counted beside them ("accurate").
   bool include_in_flight = true;
   bool include_delayed = false;
+  bool consumer_reports = true;
   OffsetResetPolicy offset_reset_policy = OffsetResetPolicy::earliest;  // else a new group never wakes from zero
   bool allow_idle_consumers = false;  // false: no more replicas than queues, for classic consumers
   bool limit_to_queues_with_lag = false;

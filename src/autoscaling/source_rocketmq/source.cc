@@ -97,6 +97,8 @@ class RocketmqTrigger : public triggers::Trigger {
   }
 
   awaitable<Result<lag::HeldLag>> read_per_consumer(milliseconds max_age) override {
+    if (!options_.consumer_reports)
+      co_return fail(Errc::invalid_argument, "the lag of each pod needs the consumers' reports; see consumerReports");
     auto total = co_await read(max_age);
     if (!total) co_return std::unexpected(total.error());
     std::vector<lag::LagReading> readings;

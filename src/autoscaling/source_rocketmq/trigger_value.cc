@@ -316,6 +316,7 @@ std::vector<lag::LagQuery> lag_queries(const RocketmqTriggerMetadata& trigger) {
     queries.back().needs.delayed = trigger.include_delayed;  // it may cost much, so not for everybody
     queries.back().filter = trigger.filter;
     queries.back().expected_brokers = trigger.expected_brokers;
+    queries.back().asks_consumers = trigger.consumer_reports;
   }
   return queries;
 }

@@ -4,9 +4,9 @@
 #include <set>
 
 #include "backlog/arithmetic.h"
+#include "exporter/client_details.h"
 #include "exporter/member_names.h"
 #include "exporter/readings.h"
-#include "lag/topic_brokers.h"
 #include "queueing/lite_topics.h"
 #include "queueing/topic_names.h"
 #include "rocketmq/client_endpoint.h"
@@ -33,7 +33,6 @@ struct ClusterReader::Job {
   BrokerFacts* broker = nullptr;
   std::string topic;
   std::string group;
-  ClientFacts* client = nullptr;
   rocketmq::Deadline until{};  // of pair details: then the remaining pairs are estimated
 };
 
@@ -41,9 +40,8 @@ struct ClusterReader::Cycle {
   ClusterFacts& facts;
   rocketmq::Deadline slow_at;  // then brokers that are still being read are given up, if another has finished
   bool any_finished = false;
-  std::size_t width = 1;                                    // requests in flight to one broker
-  std::set<std::string> own_topics{};                       // brokers' and clusters' own, by their names
-  std::set<std::pair<std::string, std::string>> clients{};  // group and client: most are known to every broker
+  std::size_t width = 1;               // requests in flight to one broker
+  std::set<std::string> own_topics{};  // brokers' and clusters' own, by their names
 
   void failed(const char* request) { ++facts.errors[request]; }
 };
@@ -178,6 +176,7 @@ asio::awaitable<void> ClusterReader::read(ClusterFacts& facts) {
   }
   cycle.width = std::max<std::size_t>(config_.requests_in_flight_max / std::max<std::size_t>(brokers.size(), 1), 1);
   co_await rocketmq::gather(cluster_->io(), std::move(brokers));
+  co_await read_client_details(*cluster_, config_, facts);
   co_await find_unread_topics(cycle);
   co_await pop_pairs_.read(facts);
 }
@@ -213,28 +212,18 @@ asio::awaitable<void> ClusterReader::find_unread_topics(Cycle& cycle) {
   }
 }
 
-std::vector<ClusterReader::Job> ClusterReader::delay_and_client_jobs(Cycle& cycle, BrokerFacts& broker) const {
+std::vector<ClusterReader::Job> ClusterReader::delay_jobs(BrokerFacts& broker) const {
   std::vector<Job> jobs;
   if (broker.failed) return jobs;
   for (auto& [topic, topic_facts] : broker.topics) {
     if (!config_.message_sizes || !topic_facts.queues) continue;
-    jobs.push_back({&ClusterReader::read_topic_sizes, &broker, topic, {}, nullptr});
+    jobs.push_back({&ClusterReader::read_topic_sizes, &broker, topic, {}});
   }
   for (auto& [group, group_facts] : broker.groups) {
     for (auto& [topic, queues] : group_facts.stats) {
-      if (config_.message_sizes) jobs.push_back({&ClusterReader::read_pair_sizes, &broker, topic, group, nullptr});
+      if (config_.message_sizes) jobs.push_back({&ClusterReader::read_pair_sizes, &broker, topic, group});
       if (std::ranges::any_of(queues, lags))
-        jobs.push_back({&ClusterReader::read_delays, &broker, topic, group, nullptr});
-    }
-    if (!config_.client_details || !group_facts.clients) continue;
-    for (ClientFacts& client : *group_facts.clients) {
-      if (cycle.clients.contains({group, client.client_id})) continue;
-      if (cycle.clients.size() >= config_.clients_max) {
-        ++cycle.facts.dropped["clients"];
-      } else {
-        cycle.clients.emplace(group, client.client_id);
-        jobs.push_back({&ClusterReader::read_client, &broker, {}, group, &client});
-      }
+        jobs.push_back({&ClusterReader::read_delays, &broker, topic, group});
     }
   }
   return jobs;
@@ -246,14 +235,14 @@ asio::awaitable<void> ClusterReader::read_broker(Cycle& cycle, BrokerFacts& brok
   std::vector<Job> jobs;
   for (auto& [topic, topic_facts] : broker.topics) {
     if (queueing::is_system_topic(topic)) continue;
-    jobs.push_back({&ClusterReader::read_topic_stats, &broker, topic, {}, nullptr});
+    jobs.push_back({&ClusterReader::read_topic_stats, &broker, topic, {}});
   }
   for (auto& [group, group_facts] : broker.groups) {
-    jobs.push_back({&ClusterReader::read_group, &broker, {}, group, nullptr});
+    jobs.push_back({&ClusterReader::read_group, &broker, {}, group});
   }
   co_await run(cycle, std::move(jobs));
 
-  jobs = delay_and_client_jobs(cycle, broker);
+  jobs = delay_jobs(broker);
   co_await run(cycle, std::move(jobs));
 
   // between the two answers somebody consumed; what still contradicts itself then is clamped by the arithmetic
@@ -263,7 +252,7 @@ asio::awaitable<void> ClusterReader::read_broker(Cycle& cycle, BrokerFacts& brok
     for (auto& [group, group_facts] : broker.groups) {
       for (auto& [topic, queues] : group_facts.stats) {
         if (std::ranges::any_of(queues, races)) {
-          jobs.push_back({&ClusterReader::read_pair_again, &broker, topic, group, nullptr});
+          jobs.push_back({&ClusterReader::read_pair_again, &broker, topic, group});
         }
       }
     }
@@ -276,7 +265,7 @@ asio::awaitable<void> ClusterReader::read_broker(Cycle& cycle, BrokerFacts& brok
   for (auto& [group, group_facts] : broker.groups) {
     for (auto& [topic, queues] : group_facts.stats) {
       if (is_own_topic(topic)) continue;
-      jobs.push_back({&ClusterReader::read_pair_details, &broker, topic, group, nullptr, until});
+      jobs.push_back({&ClusterReader::read_pair_details, &broker, topic, group, until});
     }
   }
   co_await run(cycle, std::move(jobs));
@@ -443,11 +432,12 @@ asio::awaitable<void> ClusterReader::read_group(Cycle& cycle, Job job) {
       group.subscriptions.push_back(topic);
     }
     auto& clients = group.clients.emplace();
-    for (wire::Connection& client : body->connection_set) {
-      clients.push_back({std::move(client.client_id), std::move(client.client_addr), {}});
+    for (const wire::Connection& client : body->connection_set) {
+      clients.push_back({client.client_id, client.client_addr, {}});
     }
-    group.consume_type = std::move(body->consume_type);
-    group.message_model = std::move(body->message_model);
+    group.consume_type = body->consume_type;
+    group.message_model = body->message_model;
+    group.listed = std::make_shared<wire::ConsumerConnection>(std::move(*body));
   } else if (body.error().code == Errc::not_found) {
     group.clients.emplace();
   }
@@ -543,40 +533,6 @@ asio::awaitable<void> ClusterReader::read_pair_sizes(Cycle& cycle, Job job) {
   PairSizes& sizes = job.broker->groups[job.group].sizes[job.topic];
   if (got) sizes.got_bytes_per_second = got->tps;
   if (sent_back) sizes.sent_back = sent_back->sum;
-}
-
-asio::awaitable<void> ClusterReader::read_client(Cycle& cycle, Job job) {
-  wire::GetConsumerRunningInfoRequestHeader header;
-  header.consumer_group = job.group;
-  header.client_id = job.client->client_id;
-  ++cycle.facts.requests;
-  // not through ask(): a client that does not answer says nothing about its broker
-  auto response = co_await cluster_->call_for_report(job.broker->address,
-                                                     wire::make_request(code::kGetConsumerRunningInfo, header),
-                                                     config_.client_timeout, rocketmq::ReportNeed::optional);
-  if (!response && response.error().code == Errc::cancelled) co_return;
-  if (!response || response->code != wire::response_code::kSuccess) {
-    cycle.failed("client_details");
-    co_return;
-  }
-  auto body = wire::decode_body<wire::ConsumerRunningInfo>(response->body, kLargeBody);
-  if (!body) {
-    cycle.failed("client_details");
-    co_return;
-  }
-  for (const auto& queue : lag::queues_in_cluster(*body, cluster_->name_servers())) {
-    if (!is_listed(cycle.facts, queue.broker_name)) cycle.facts.unread_topics[queue.broker_name].insert(queue.topic);
-  }
-  for (const auto& [topic, status] : body->status_table) {
-    ClientStatus& taken = job.client->status.emplace_back();
-    taken.topic = topic;
-    taken.failed_messages = status.consume_failed_msgs;
-    taken.failed_per_second = status.consume_failed_tps;
-    taken.consumed_per_second = status.consume_ok_tps;
-    taken.consume_ms = status.consume_rt_ms;
-    taken.pull_ms = status.pull_rt_ms;
-    taken.pulled_per_second = status.pull_tps;
-  }
 }
 
 }  // namespace gantry::exporter

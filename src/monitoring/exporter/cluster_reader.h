@@ -34,7 +34,7 @@ class ClusterReader {
   boost::asio::awaitable<Result<void>> list_brokers(Cycle& cycle);
   boost::asio::awaitable<void> read_broker(Cycle& cycle, BrokerFacts& broker);
   boost::asio::awaitable<void> read_lists(Cycle& cycle, BrokerFacts& broker);
-  std::vector<Job> delay_and_client_jobs(Cycle& cycle, BrokerFacts& broker) const;
+  std::vector<Job> delay_jobs(BrokerFacts& broker) const;
   // Finds in the routes which topics the failed brokers hold.
   boost::asio::awaitable<void> find_unread_topics(Cycle& cycle);
   boost::asio::awaitable<void> read_runtime(Cycle& cycle, BrokerFacts& broker);
@@ -52,7 +52,6 @@ class ClusterReader {
   boost::asio::awaitable<void> read_pair_details(Cycle& cycle, Job job);
   boost::asio::awaitable<void> read_topic_sizes(Cycle& cycle, Job job);
   boost::asio::awaitable<void> read_pair_sizes(Cycle& cycle, Job job);
-  boost::asio::awaitable<void> read_client(Cycle& cycle, Job job);
   boost::asio::awaitable<void> run(Cycle& cycle, std::vector<Job> jobs);
 
   boost::asio::awaitable<Result<wire::Command>> ask(Cycle& cycle, BrokerFacts& broker, const char* name,

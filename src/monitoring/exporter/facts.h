@@ -4,6 +4,7 @@
 
 #include <cstdint>
 #include <map>
+#include <memory>
 #include <optional>
 #include <set>
 #include <string>
@@ -65,6 +66,7 @@ struct GroupFacts {
   std::optional<std::vector<ClientFacts>> clients;  // 203; nobody: an empty list
   std::string consume_type;                         // of the clients
   std::string message_model;
+  std::shared_ptr<const wire::ConsumerConnection> listed;          // null without clients
   std::vector<std::string> subscriptions;                          // topics
   bool stats_read = false;                                         // 208 was answered
   std::unordered_map<std::string, std::vector<GroupQueue>> stats;  // by topic

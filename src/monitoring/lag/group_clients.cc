@@ -4,8 +4,10 @@
 #include <set>
 
 #include "net/client_address.h"
+#include "queueing/client_id.h"
 #include "rocketmq/admin.h"
 #include "rocketmq/gather.h"
+#include "rocketmq/member_reports.h"
 #include "wire/bodies/heartbeat.h"
 
 namespace gantry::lag {
@@ -13,11 +15,6 @@ namespace gantry::lag {
 namespace asio = boost::asio;
 
 namespace {
-
-struct AskedClient {
-  GroupClient client;
-  std::string broker;  // through which it is asked
-};
 
 asio::awaitable<Result<std::set<std::string>>> masters_of(std::shared_ptr<rocketmq::Cluster> cluster,
                                                           std::vector<std::string> topics,
@@ -34,21 +31,16 @@ asio::awaitable<Result<std::set<std::string>>> masters_of(std::shared_ptr<rocket
   co_return addresses;
 }
 
-asio::awaitable<GroupClient> ask(std::shared_ptr<rocketmq::Cluster> cluster, std::string group, AskedClient asked,
-                                 std::chrono::milliseconds timeout) {
-  rocketmq::AdminQueries admin(cluster);
-  GroupClient client = std::move(asked.client);
-  auto info = co_await admin.consumer_running_info(asked.broker, group, client.client_id, timeout);
-  if (!info) {
-    client.why = fmt::format("consumer {} does not tell its queues: {}", client.client_id, info.error().message);
-    co_return client;
+void add_queues(const rocketmq::MemberReport& report, GroupClient& client) {
+  if (!report) {
+    client.why = fmt::format("consumer {} does not tell its queues: {}", client.client_id, report.error().message);
+    return;
   }
   client.queues.emplace();
-  for (const auto& [queue, state] : info->mq_table) {
+  for (const auto& [queue, state] : report->info->mq_table) {
     if (state.dropped) continue;  // handed over, and not cleared away yet
     client.queues->emplace(QueueName{queue.topic, queue.broker_name, queue.queue_id}, state.last_pull_timestamp_ms);
   }
-  co_return client;
 }
 
 std::vector<std::string> addresses_of(const wire::Connection& connection) {
@@ -77,7 +69,8 @@ asio::awaitable<Result<GroupClients>> read_group_clients(std::shared_ptr<rocketm
   auto answers = co_await rocketmq::gather(cluster->io(), std::move(questions));
 
   GroupClients result;
-  std::map<std::string, AskedClient> found;  // by client id: each is connected to every broker
+  rocketmq::ReportQuery query{.group = group, .wait = config.client_timeout, .deadline = deadline};
+  std::map<std::string, GroupClient> found;  // by client id: each is connected to every broker
   std::optional<Error> failed;
   std::size_t answered = 0;
   for (std::size_t i = 0; i < answers.size(); ++i) {
@@ -92,12 +85,12 @@ asio::awaitable<Result<GroupClients>> read_group_clients(std::shared_ptr<rocketm
     ++answered;
     if (answers[i]->consume_type == wire::kConsumePop) result.pop = true;
     for (const wire::Connection& connection : answers[i]->connection_set) {
-      AskedClient asked;
-      asked.client.client_id = connection.client_id;
-      asked.client.addresses = addresses_of(connection);
-      asked.broker = brokers[i];
-      found.emplace(connection.client_id, std::move(asked));
+      GroupClient client;
+      client.client_id = queueing::shown_client_id(connection.client_id);
+      client.addresses = addresses_of(connection);
+      found.emplace(connection.client_id, std::move(client));
     }
+    query.lists.push_back({"", brokers[i], std::make_shared<wire::ConsumerConnection>(std::move(*answers[i]))});
   }
   if (answered == 0 && failed) co_return std::unexpected(*failed);
   if (result.pop) co_return result;
@@ -105,21 +98,18 @@ asio::awaitable<Result<GroupClients>> read_group_clients(std::shared_ptr<rocketm
     co_return fail(Errc::resource_exhausted, "group {} has {} consumers, more than the {} that are asked", group,
                    found.size(), config.clients_max);
   }
-  std::vector<asio::awaitable<GroupClient>> clients;
   for (auto next = found.begin(); next != found.end();) {
     if (admin.out_of_time()) {
-      GroupClient& client = result.clients.emplace_back(std::move(next->second.client));
-      client.why = fmt::format("consumer {} was not asked for its queues: the deadline had passed", next->first);
+      GroupClient& client = result.clients.emplace_back(std::move(next->second));
+      client.why = fmt::format("consumer {} was not asked for its queues: the deadline had passed", client.client_id);
       ++next;
       continue;
     }
-    const auto left = std::chrono::floor<std::chrono::milliseconds>(deadline - std::chrono::steady_clock::now());
-    clients.clear();
-    for (; next != found.end() && clients.size() < config.at_once_max; ++next) {
-      clients.push_back(ask(cluster, group, std::move(next->second), std::min(config.client_timeout, left)));
-    }
-    auto told = co_await rocketmq::gather(cluster->io(), std::move(clients));
-    std::ranges::move(told, std::back_inserter(result.clients));
+    query.members.clear();
+    for (; next != found.end() && query.members.size() < config.at_once_max; ++next) query.members.push_back(next->first);
+    const auto reports = co_await cluster->reports().request(query);
+    for (std::size_t i = 0; i < reports.size(); ++i)
+      add_queues(reports[i], result.clients.emplace_back(std::move(found[query.members[i]])));
   }
   co_return result;
 }

@@ -2,7 +2,6 @@
 
 #include "base/sweep.h"
 #include "wire/codes.h"
-#include "wire/pop_receipt.h"
 
 namespace gantry::lag {
 
@@ -83,14 +82,9 @@ asio::awaitable<Result<GroupProbe::RecentRequests>> GroupProbe::read_recent(rock
     if (!subscription) co_return recent;
     recent.filter = filter_of(*subscription);
   }
-  const std::vector<std::string> retry_topics{wire::pop_retry_topic_v1(topic, group),
-                                              wire::pop_retry_topic_v2(topic, group)};
-  for (const std::string& retry_topic : retry_topics) {
-    const auto subscription = co_await admin.subscription(address, group, retry_topic);
-    if (!subscription && is_transient(subscription.error())) co_return std::unexpected(subscription.error());
-    recent.popped = subscription.has_value();
-    if (recent.popped) break;
-  }
+  const auto popped = co_await admin.has_popped_lately(address, group, topic);
+  if (!popped) co_return std::unexpected(popped.error());
+  recent.popped = *popped;
   co_return recent;
 }
 

@@ -2,11 +2,8 @@
 
 #include <algorithm>
 
-#include "lag/member_request.h"
-#include "queueing/member_id.h"
-#include "rocketmq/gather.h"
+#include "rocketmq/member_reports.h"
 #include "wire/bodies/consumer.h"
-#include "wire/codes.h"
 
 namespace gantry::lag {
 namespace {
@@ -16,24 +13,59 @@ struct Statement {
   std::string only_broker{};  // Empty if it covers all brokers.
 };
 
-std::optional<Statement> held_in(const wire::Command& response) {
-  if (response.code != wire::response_code::kSuccess) return std::nullopt;
-  auto info = wire::decode_body<wire::ConsumerRunningInfo>(response.body);
-  if (!info) return std::nullopt;
-  if (const auto text = info->properties.find(queueing::kHeldField); text != info->properties.end()) {
+std::optional<Statement> held_in(const wire::ConsumerRunningInfo& info) {
+  if (const auto text = info.properties.find(queueing::kHeldField); text != info.properties.end()) {
     auto queues = queueing::decode_held(text->second);
     if (!queues) return std::nullopt;
-    return Statement{std::move(*queues), info->properties[queueing::kHeldBrokerField]};
+    const auto broker = info.properties.find(queueing::kHeldBrokerField);
+    return Statement{std::move(*queues), broker == info.properties.end() ? "" : broker->second};
   }
-  if (info->mq_pop_table.empty()) return std::nullopt;
+  if (info.mq_pop_table.empty()) return std::nullopt;
   Statement held;
-  for (const auto& [queue, state] : info->mq_pop_table)
-    held.queues[queue].unordered = std::max(state.wait_ack_count, 0);
+  for (const auto& [queue, state] : info.mq_pop_table) held.queues[queue].unordered = std::max(state.wait_ack_count, 0);
   return held;
 }
 
-std::string responder_of(const std::string& member) {
-  return queueing::is_proxy_member(member) ? std::string(queueing::proxy_of_member(member)) : member;
+void count_without_report(rocketmq::NoReport::Cause cause, Held& held) {
+  using enum rocketmq::NoReport::Cause;
+  switch (cause) {
+    case disconnected: break;
+    case unsafe:
+    case suspended:
+    case late:
+    case unresponsive: ++held.missing; break;
+    case switched_off:
+    case pulls:
+    case denied:
+    case failed: ++held.uncounted; break;
+  }
+}
+
+// `report` came through the first broker that lists the member. If it covers only that one, the others are asked too.
+boost::asio::awaitable<void> count_member(rocketmq::Cluster& cluster, const rocketmq::ReportQuery& query,
+                                          const std::string& member, rocketmq::MemberReport report, Held& held) {
+  queueing::HeldMessages of_member;
+  bool is_first = true;
+  for (const rocketmq::MemberList& list : query.lists) {
+    if (list.find(member) == nullptr) continue;
+    if (!std::exchange(is_first, false)) {
+      rocketmq::ReportQuery next = query;
+      next.lists.assign(1, list);
+      next.members.assign(1, member);
+      const auto reports = co_await cluster.reports().request(std::move(next));
+      report = reports.front();
+    }
+    if (!report) co_return count_without_report(report.error().cause, held);
+    auto stated = held_in(*report->info);
+    if (!stated || (!stated->only_broker.empty() && stated->only_broker != list.broker)) {
+      ++held.uncounted;
+      co_return;
+    }
+    of_member.merge(stated->queues);
+    if (stated->only_broker.empty()) break;
+  }
+  ++held.counted;
+  for (const auto& [queue, in] : of_member) held.queues[queue].add(in);
 }
 
 }  // namespace
@@ -72,58 +104,31 @@ std::int64_t add_held(const Held& held, std::int64_t guessed, bool is_complete, 
   return retried;
 }
 
-boost::asio::awaitable<Held> HeldReader::read(std::string topic, std::string group, Members members,
-                                              rocketmq::Deadline deadline) {
-  constexpr std::size_t kAtOnceMax = 4;
-  constexpr std::int64_t kSampleMembers = 64;  // More are asked only while none holds a message.
+boost::asio::awaitable<Held> read_held(std::shared_ptr<rocketmq::Cluster> cluster, std::string topic, std::string group,
+                                       std::vector<rocketmq::MemberList> lists, rocketmq::Deadline deadline) {
+  constexpr std::ptrdiff_t kSampleMembers = 64;  // More are asked only while none holds a message.
   constexpr std::chrono::seconds kTimeMax{2};
-  const auto now = std::chrono::steady_clock::now();
-  std::erase_if(skipped_until_, [now](const auto& entry) { return entry.second <= now; });
-  const auto last_start = std::min(deadline, now + kTimeMax);
+  const auto last_start = std::min(deadline, std::chrono::steady_clock::now() + kTimeMax);
+  const std::vector<std::string> members = rocketmq::member_ids(lists);
+  // A report from before the offsets were read would miss the messages that were delivered in between.
+  rocketmq::ReportQuery query{.group = std::move(group),
+                              .lists = std::move(lists),
+                              .kind = rocketmq::ReportKind::held,
+                              .deadline = deadline,
+                              .needs_fresh = true};
   Held held;
   auto next = members.begin();
-  while (next != members.end() && std::chrono::steady_clock::now() < last_start &&
-         (held.counted < kSampleMembers || held.messages() == 0)) {
-    std::vector<boost::asio::awaitable<bool>> requests;
-    for (; next != members.end() && requests.size() < kAtOnceMax; ++next)
-      requests.push_back(ask(topic, group, next->first, next->second, deadline, held));
-    co_await rocketmq::gather(cluster_->io(), std::move(requests));
+  while (next != members.end() && std::chrono::steady_clock::now() < last_start && held.messages() == 0) {
+    query.members.assign(next, next + std::min(kSampleMembers, members.end() - next));
+    const auto reports = co_await cluster->reports().request(query);
+    for (const rocketmq::MemberReport& report : reports) {
+      co_await count_member(*cluster, query, *next, report, held);
+      ++next;
+    }
+    std::erase_if(held.queues, [&](const auto& entry) { return entry.first.topic != topic; });
   }
-  held.missing += std::distance(next, members.end());
+  held.missing += members.end() - next;
   co_return held;
-}
-
-boost::asio::awaitable<bool> HeldReader::ask(std::string topic, std::string group, std::string member,
-                                             std::vector<Broker> brokers, rocketmq::Deadline deadline, Held& held) {
-  namespace rc = wire::response_code;
-  constexpr std::chrono::milliseconds kTimeout{2'000}, kSkipFor{20'000};
-  if (skipped_until_.contains(responder_of(member))) {
-    ++held.missing;
-    co_return false;
-  }
-  queueing::HeldMessages of_member;
-  for (const Broker& broker : brokers) {
-    const auto left = std::chrono::ceil<std::chrono::milliseconds>(deadline - std::chrono::steady_clock::now());
-    const std::chrono::milliseconds timeout = std::clamp(left, std::chrono::milliseconds(1), kTimeout);
-    const auto response = co_await request_member_report(cluster_, broker.address, group, member, timeout);
-    if (!response || response->code == rc::kConsumeMsgTimeout || response->code == rc::kSystemBusy) {
-      skipped_until_[responder_of(member)] = std::chrono::steady_clock::now() + kSkipFor;
-      ++held.missing;
-      co_return false;
-    }
-    auto stated = held_in(*response);
-    if (!stated || (!stated->only_broker.empty() && stated->only_broker != broker.name)) {
-      if (!response->remark.ends_with("not online")) ++held.uncounted;
-      co_return false;
-    }
-    of_member.merge(stated->queues);
-    if (stated->only_broker.empty()) break;
-  }
-  ++held.counted;
-  for (const auto& [queue, in] : of_member) {
-    if (queue.topic == topic) held.queues[queue].add(in);
-  }
-  co_return true;
 }
 
 }  // namespace gantry::lag

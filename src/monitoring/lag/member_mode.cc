@@ -4,11 +4,9 @@
 #include <vector>
 
 #include "backlog/consumer_reports.h"
-#include "lag/member_request.h"
 #include "queueing/held_messages.h"
 #include "queueing/member_id.h"
-#include "rocketmq/gather.h"
-#include "wire/codes.h"
+#include "rocketmq/member_reports.h"
 
 namespace gantry::lag {
 
@@ -38,15 +36,17 @@ std::shared_ptr<const ConsumerReports> orderly_reports() {
   return reports;
 }
 
-boost::asio::awaitable<MemberMode> MemberModeReader::read(Target target, std::set<std::string> members,
-                                                          rocketmq::Deadline deadline) {
+boost::asio::awaitable<MemberMode> MemberModeReader::read(std::string topic, std::string group,
+                                                          rocketmq::MemberList list, rocketmq::Deadline deadline) {
   constexpr std::size_t kAskedMax = 8;
   constexpr std::size_t kFindingsMax = 100'000;  // Then the cache is cleared.
   constexpr std::chrono::seconds kKeptFor{15}, kRetryAfter{2};
   constexpr std::chrono::milliseconds kTimeout{1'000};
+  std::set<std::string> members;
+  for (const wire::Connection& member : list.consumers->connection_set) members.insert(member.client_id);
   if (std::ranges::any_of(members, queueing::is_proxy_member)) co_return MemberMode::shared_pop;
   if (findings_.size() >= kFindingsMax) findings_.clear();
-  const auto key = std::pair(target.topic, target.group);
+  const auto key = std::pair(topic, group);
   Finding finding = findings_[key];
   const auto now = std::chrono::steady_clock::now();
   const bool has_witness = members.contains(finding.witness);
@@ -60,24 +60,21 @@ boost::asio::awaitable<MemberMode> MemberModeReader::read(Target target, std::se
     finding.last_asked = members.extract(next == members.end() ? members.begin() : next).value();
     asked.push_back(finding.last_asked);
   }
-  std::vector<boost::asio::awaitable<MemberMode>> requests;
-  requests.reserve(asked.size());
-  for (const std::string& member : asked) requests.push_back(ask(target, member, kTimeout));
-  const std::vector<MemberMode> modes = co_await rocketmq::gather(cluster_->io(), std::move(requests));
+  rocketmq::ReportQuery query{
+      .group = group, .members = asked, .kind = rocketmq::ReportKind::held, .wait = kTimeout, .deadline = deadline};
+  query.lists.push_back(std::move(list));
+  const auto reports = co_await cluster_->reports().request(std::move(query));
+  std::vector<MemberMode> modes(reports.size());
+  std::ranges::transform(reports, modes.begin(), [&](const rocketmq::MemberReport& report) {
+    if (report) return mode_in(*report->info, topic);
+    return report.error().cause == rocketmq::NoReport::Cause::pulls ? MemberMode::classic : MemberMode::unknown;
+  });
   const auto highest = std::ranges::max_element(modes);
   finding.mode = *highest;
   finding.witness = *highest == MemberMode::unknown ? "" : asked[static_cast<std::size_t>(highest - modes.begin())];
   finding.asked_at = now;
   findings_[key] = finding;
   co_return finding.mode;
-}
-
-boost::asio::awaitable<MemberMode> MemberModeReader::ask(Target target, std::string member,
-                                                         std::chrono::milliseconds timeout) {
-  const auto response = co_await request_member_report(cluster_, target.address, target.group, member, timeout);
-  if (!response || response->code != wire::response_code::kSuccess) co_return MemberMode::unknown;
-  const auto info = wire::decode_body<wire::ConsumerRunningInfo>(response->body);
-  co_return info ? mode_in(*info, target.topic) : MemberMode::unknown;
 }
 
 }  // namespace gantry::lag

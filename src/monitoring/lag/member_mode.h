@@ -14,6 +14,7 @@
 
 #include "backlog/reading.h"
 #include "rocketmq/cluster.h"
+#include "rocketmq/report_query.h"
 #include "wire/bodies/consumer.h"
 
 namespace gantry::lag {
@@ -29,14 +30,11 @@ std::shared_ptr<const ConsumerReports> orderly_reports();
 
 class MemberModeReader {
  public:
-  struct Target {
-    std::string address, topic, group;  // The address of a broker that lists the members.
-  };
-
   explicit MemberModeReader(std::shared_ptr<rocketmq::Cluster> cluster) : cluster_(std::move(cluster)) {}
 
   // The result is cached. A group without members keeps its last mode.
-  boost::asio::awaitable<MemberMode> read(Target target, std::set<std::string> members, rocketmq::Deadline deadline);
+  boost::asio::awaitable<MemberMode> read(std::string topic, std::string group, rocketmq::MemberList list,
+                                          rocketmq::Deadline deadline);
 
  private:
   struct Finding {
@@ -45,8 +43,6 @@ class MemberModeReader {
     std::string last_asked;  // Members take turns, because those without a queue cannot tell.
     std::chrono::steady_clock::time_point asked_at{};
   };
-
-  boost::asio::awaitable<MemberMode> ask(Target target, std::string member, std::chrono::milliseconds timeout);
 
   std::shared_ptr<rocketmq::Cluster> cluster_;
   std::map<std::pair<std::string, std::string>, Finding> findings_;  // By topic and group.

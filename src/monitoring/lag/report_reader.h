@@ -9,6 +9,7 @@
 
 #include "lag/report_schedule.h"
 #include "rocketmq/cluster.h"
+#include "rocketmq/report_query.h"
 
 namespace gantry::lag {
 
@@ -23,10 +24,10 @@ class ReportReader {
   ReportReader& operator=(const ReportReader&) = delete;
 
   // Returns the group's latest reports, and requests those that are due in the background.
-  std::shared_ptr<const ConsumerReports> poll(const LagReading& reading, const ReportSchedule::Members& members);
+  std::shared_ptr<const ConsumerReports> poll(const LagReading& reading, std::vector<rocketmq::MemberList> lists);
   // For a command that has no later reading: requests a few reports, and waits up to two seconds for them.
   boost::asio::awaitable<std::shared_ptr<const ConsumerReports>> read(LagReading reading,
-                                                                      ReportSchedule::Members members);
+                                                                      std::vector<rocketmq::MemberList> lists);
 
  private:
   struct State;

@@ -33,11 +33,11 @@ bool ReportSchedule::has_old_lag(const LagReading& reading, std::int64_t now_ms)
 std::vector<std::string> ReportSchedule::take_due(const LagReading& reading, const Members& members,
                                                   std::int64_t now_ms, ReportBudget& budget,
                                                   std::optional<std::size_t> count) {
-  std::erase_if(members_, [&](const auto& entry) { return !members.contains(entry.first); });
+  std::erase_if(members_, [&](const auto& entry) { return !std::ranges::binary_search(members, entry.first); });
   const bool takes_many = has_old_lag(reading, now_ms) && !count;
   if (now_ms < denied_until_ms_ || (!takes_many && now_ms < next_round_ms_)) return {};
   std::vector<std::pair<const std::string, Member>*> due;
-  for (const auto& [id, address] : members) {
+  for (const std::string& id : members) {
     if (queueing::is_proxy_member(id)) continue;  // gRPC consumers do not state their threads.
     auto& entry = *members_.try_emplace(id).first;
     if (!entry.second.is_in_flight && entry.second.due_ms <= now_ms) due.push_back(&entry);

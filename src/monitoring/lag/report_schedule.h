@@ -33,9 +33,9 @@ class ReportBudget {
 
 class ReportSchedule {
  public:
-  static constexpr std::int64_t kIntervalMs = 8'000;   // between rounds; a consumer's means change every 10 s
-  static constexpr std::int64_t kRetryMs = 120'000;    // for a member that gave no report, and after a denial
-  using Members = std::map<std::string, std::string>;  // For each member ID, the address of a broker that lists it.
+  static constexpr std::int64_t kIntervalMs = 8'000;  // between rounds; a consumer's means change every 10 s
+  static constexpr std::int64_t kRetryMs = 120'000;   // for a member that gave no report, and after a denial
+  using Members = std::vector<std::string>;           // Their IDs, sorted.
 
   // Call with each reading. Returns the members that are due; each needs a call of one of the functions below. They are
   // `count` if that is given, and otherwise one, or what `budget` allows while an offset trails.

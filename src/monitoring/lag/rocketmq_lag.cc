@@ -7,6 +7,7 @@
 #include "queueing/member_id.h"
 #include "rocketmq/client_endpoint.h"
 #include "rocketmq/gather.h"
+#include "rocketmq/member_reports.h"
 #include "wire/bodies/heartbeat.h"
 #include "wire/pop_receipt.h"
 
@@ -25,6 +26,7 @@ struct RocketmqLag::BrokerPart {
   std::optional<std::int64_t> dead_letter;
   std::optional<std::int64_t> delayed, delayed_retry;
   std::optional<std::set<std::string>> clients;
+  std::shared_ptr<const wire::ConsumerConnection> listed = std::make_shared<wire::ConsumerConnection>();
   std::vector<std::string> unknown;
   std::set<std::string> estimates;
   GroupProfile profile;
@@ -71,7 +73,6 @@ RocketmqLag::RocketmqLag(std::shared_ptr<rocketmq::Cluster> cluster, RocketmqLag
       delayed_(cluster, config.delayed),
       brokers_(cluster, config.remember_broker),
       scanner_(cluster->io(), config.scan),
-      held_(cluster),
       member_modes_(cluster),
       reports_(cluster),
       lite_(cluster) {
@@ -226,7 +227,8 @@ asio::awaitable<Result<RocketmqLag::Retries>> RocketmqLag::retries_of(AdminQueri
 }
 
 asio::awaitable<Result<std::set<std::string>>> RocketmqLag::connected(AdminQueries admin, std::string address,
-                                                                      LagQuery query, GroupProfile* profile) {
+                                                                      LagQuery query, BrokerPart* part) {
+  GroupProfile* profile = &part->profile;
   auto connection = co_await admin.consumer_connection(address, query.group);
   std::set<std::string> clients;
   if (!connection) {
@@ -236,6 +238,7 @@ asio::awaitable<Result<std::set<std::string>>> RocketmqLag::connected(AdminQueri
   for (const wire::Connection& client : connection->connection_set) clients.insert(client.client_id);
   *profile = profile_of(*connection, query.topic);
   if (rocketmq::split_endpoint(address)) profile->pop = profile->pop || has_grpc_members(*connection);
+  part->listed = std::make_shared<wire::ConsumerConnection>(std::move(*connection));
   co_return clients;
 }
 
@@ -322,7 +325,7 @@ asio::awaitable<RocketmqLag::BrokerPart> RocketmqLag::read_broker(AdminQueries a
   if (needs.retry && !expected) requests.push_back(into(retries_of(admin, address, query), retries));
   if (needs.dead_letter)
     requests.push_back(into(stored_in(admin, address, rocketmq::dead_letter_topic(query.group)), dead_letters));
-  if (needs.consumers) requests.push_back(into(connected(admin, address, query, &profile), clients));
+  if (needs.consumers) requests.push_back(into(connected(admin, address, query, &part), clients));
   co_await rocketmq::gather(cluster_->io(), std::move(requests));
   for (int attempt = 1; facts && attempt < config_.attempts; ++attempt) {
     if (!(any_racing(*facts) || part.has_stale_retries) || admin.out_of_time()) break;
@@ -344,7 +347,7 @@ asio::awaitable<RocketmqLag::BrokerPart> RocketmqLag::read_broker(AdminQueries a
   }
   // Only the consumers tell whether a backlog is real: they may broadcast, or filter it out.
   const bool inspect = needs.consumers || any_unconsumed(*facts);
-  if (inspect && !needs.consumers) clients = co_await connected(admin, address, query, &profile);
+  if (inspect && !needs.consumers) clients = co_await connected(admin, address, query, &part);
   if (inspect) {
     // Our own broker reports POP with the offsets, so its busy groups need no frequent probes.
     const std::uint64_t progress = told ? 0 : progress_of(*facts);
@@ -360,10 +363,10 @@ asio::awaitable<RocketmqLag::BrokerPart> RocketmqLag::read_broker(AdminQueries a
   profile.pop = profile.pop || lite || tells_pop(*facts) || (retries && retries->pop);
   remember_mode(query, profile);
   part.progress = progress_of(*facts);
-  const bool can_reach_members = needs.consumers && !part.is_behind_endpoint;
+  const bool can_reach_members = needs.consumers && query.asks_consumers && !part.is_behind_endpoint;
   if (profile.pop && !profile.is_set_to_pop && !lite && can_reach_members && clients && !profile.unlisted_consumers) {
-    MemberModeReader::Target target{address, query.topic, query.group};
-    const MemberMode mode = co_await member_modes_.read(std::move(target), *clients, deadline);
+    rocketmq::MemberList list{name, address, part.listed};
+    const MemberMode mode = co_await member_modes_.read(query.topic, query.group, std::move(list), deadline);
     part.keeps_order = mode == MemberMode::orderly_pop;
     if (mode == MemberMode::classic) {
       profile.pop = false;
@@ -403,16 +406,16 @@ asio::awaitable<RocketmqLag::BrokerPart> RocketmqLag::read_broker(AdminQueries a
 
 asio::awaitable<void> RocketmqLag::add_held_messages(LagQuery query, std::vector<BrokerPart>& parts,
                                                      rocketmq::Deadline deadline) {
-  HeldReader::Members members;
+  std::vector<rocketmq::MemberList> members;
   bool is_listed = true;
   for (const BrokerPart& part : parts) {
     if (!part.lacks_held) continue;
     is_listed = is_listed && part.clients;
     if (!part.clients) continue;
-    for (const std::string& member : *part.clients) members[member].push_back({part.name, part.address});
+    if (!part.clients->empty()) members.push_back({part.name, part.address, part.listed});
   }
   if (members.empty()) co_return;
-  const Held held = co_await held_.read(query.topic, query.group, std::move(members), deadline);
+  const Held held = co_await read_held(cluster_, query.topic, query.group, std::move(members), deadline);
   // Without any response, there is nothing to extrapolate from.
   const bool is_complete = is_listed && held.uncounted == 0 && (held.counted > 0 || held.missing == 0);
   std::int64_t guessed = guess_missing(held);
@@ -432,9 +435,9 @@ asio::awaitable<void> RocketmqLag::add_held_messages(LagQuery query, std::vector
 }
 
 asio::awaitable<void> RocketmqLag::add_reports(const std::vector<BrokerPart>& parts, bool waits, LagReading& reading) {
-  ReportSchedule::Members members;
+  std::vector<rocketmq::MemberList> members;
   for (const BrokerPart& part : parts) {
-    for (const std::string& member : *part.clients) members.emplace(member, part.address);
+    members.push_back({part.name, part.address, part.listed});
   }
   if (waits) {
     reading.reports = co_await reports_.read(reading, std::move(members));
@@ -451,6 +454,7 @@ asio::awaitable<Result<LagReading>> RocketmqLag::read(LagQuery query) {
   reading.group = query.group;
   query.topic = cluster_->full_name(query.topic);
   query.group = cluster_->full_name(query.group);
+  query.asks_consumers = query.asks_consumers && !rocketmq::are_reports_off();
 
   const auto deadline = std::chrono::steady_clock::now() + config_.timeout;
   const AdminQueries admin(cluster_, deadline);
@@ -547,7 +551,8 @@ asio::awaitable<Result<LagReading>> RocketmqLag::read(LagQuery query) {
     for (const std::string_view client : clients) hosts.insert(client.substr(0, client.find('@')));
     reading.consumer_hosts = static_cast<std::int64_t>(hosts.size());
     const bool has_reports = !reading.broadcasting && std::ranges::none_of(parts, &BrokerPart::is_behind_endpoint);
-    if (query.needs.reports && has_reports) co_await add_reports(parts, query.needs.waits_for_reports, reading);
+    if (query.needs.reports && query.asks_consumers && has_reports)
+      co_await add_reports(parts, query.needs.waits_for_reports, reading);
   }
   for (const TopicBroker& broker : *brokers) {
     if (broker.is_slave && complete) mark_read_from_slave(reading, broker.name);

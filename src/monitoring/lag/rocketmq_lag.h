@@ -89,7 +89,7 @@ class RocketmqLag : public LagSource {
                                                          std::string topic);
   boost::asio::awaitable<Result<Retries>> retries_of(rocketmq::AdminQueries admin, std::string address, LagQuery query);
   boost::asio::awaitable<Result<std::set<std::string>>> connected(rocketmq::AdminQueries admin, std::string address,
-                                                                  LagQuery query, GroupProfile* profile);
+                                                                  LagQuery query, BrokerPart* part);
 
   std::shared_ptr<rocketmq::Cluster> cluster_;
   RocketmqLagConfig config_;
@@ -98,7 +98,6 @@ class RocketmqLag : public LagSource {
   GroupProbe probe_;
   DisabledGroups disabled_;
   BacklogScanner scanner_;
-  HeldReader held_;
   MemberModeReader member_modes_;
   ReportReader reports_;
   LiteGroups lite_;

@@ -42,6 +42,7 @@ struct LagQuery {
   LagNeeds needs{};
   std::optional<MessageFilter> filter{};     // Replaces the subscription that the brokers know.
   std::set<std::string> expected_brokers{};  // The lag is unknown while one of them is missing.
+  bool asks_consumers = true;                // False: no consumer is asked for its report.
 };
 
 class LagSource {

@@ -4,6 +4,7 @@
 
 #include "base/sweep.h"
 #include "rocketmq/gather.h"
+#include "rocketmq/member_reports.h"
 
 namespace gantry::lag {
 
@@ -135,18 +136,17 @@ asio::awaitable<std::set<std::string>> TopicBrokers::unrouted_slaves(rocketmq::A
 asio::awaitable<std::set<std::string>> TopicBrokers::assigned_brokers(rocketmq::AdminQueries admin, std::string address,
                                                                       LagQuery query) {
   std::set<std::string> names;
-  if (address.empty()) co_return names;
+  if (address.empty() || !query.asks_consumers) co_return names;
   const auto consumers = co_await admin.consumer_connection(address, query.group);
   if (!consumers || admin.out_of_time()) co_return names;
-  std::vector<asio::awaitable<Result<wire::ConsumerRunningInfo>>> requests;
-  for (const wire::Connection& consumer : consumers->connection_set) {
-    if (requests.size() == kAssignmentsReadMax) break;
-    requests.push_back(admin.consumer_running_info(address, query.group, consumer.client_id, kAssignmentTimeout));
-  }
-  const auto responses = co_await rocketmq::gather(cluster_->io(), std::move(requests));
+  rocketmq::ReportQuery request{.group = query.group, .wait = kAssignmentTimeout};
+  request.lists.push_back({"", address, std::make_shared<wire::ConsumerConnection>(*consumers)});
+  request.members = rocketmq::member_ids(request.lists);
+  request.members.resize(std::min(request.members.size(), kAssignmentsReadMax));
+  const auto responses = co_await cluster_->reports().request(std::move(request));
   for (const auto& consumer : responses) {
     if (!consumer) continue;
-    for (const rocketmq::MessageQueue& queue : queues_in_cluster(*consumer, cluster_->name_servers())) {
+    for (const rocketmq::MessageQueue& queue : queues_in_cluster(*consumer->info, cluster_->name_servers())) {
       if (queue.topic == query.topic) names.insert(queue.broker_name);
     }
   }

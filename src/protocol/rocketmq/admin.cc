@@ -193,7 +193,7 @@ asio::awaitable<Result<wire::ConsumeStats>> AdminQueries::consume_stats(std::str
                                                                         std::string topic) {
   wire::GetConsumeStatsRequestHeader header;
   header.consumer_group = std::move(group);
-  header.topic = std::move(topic);
+  if (!topic.empty()) header.topic = std::move(topic);
   auto response = co_await call_ok(address, wire::make_request(code::kGetConsumeStats, header));
   co_return body_of<wire::ConsumeStats>(response, address);
 }
@@ -232,18 +232,6 @@ asio::awaitable<Result<wire::ConsumerConnection>> AdminQueries::consumer_connect
   if (!response && is_refusal(response.error()) && split_endpoint(address))
     co_return co_await members_of_client(std::move(address), std::move(group));
   co_return body_of<wire::ConsumerConnection>(response, address);
-}
-
-asio::awaitable<Result<wire::ConsumerRunningInfo>> AdminQueries::consumer_running_info(
-    std::string address, std::string group, std::string client_id, std::chrono::milliseconds timeout, ReportNeed need) {
-  wire::GetConsumerRunningInfoRequestHeader header;
-  header.consumer_group = std::move(group);
-  header.client_id = std::move(client_id);
-  wire::Command request = wire::make_request(code::kGetConsumerRunningInfo, header);
-  auto response = co_await cluster_->call_for_report(address, std::move(request), timeout, need);
-  if (response && response->code != rc::kSuccess)
-    co_return std::unexpected(error_of_response(*response, "broker " + address));
-  co_return body_of<wire::ConsumerRunningInfo>(response, address);
 }
 
 asio::awaitable<Result<wire::SubscriptionGroupWrapper>> AdminQueries::groups(std::string address) {

@@ -76,11 +76,6 @@ class AdminQueries {
   // 203; not_found when nobody is connected.
   boost::asio::awaitable<Result<wire::ConsumerConnection>> consumer_connection(std::string address, std::string group);
 
-  // 307, which the broker passes on to the client: what it holds and does. `timeout`: the broker itself waits for 10 s.
-  boost::asio::awaitable<Result<wire::ConsumerRunningInfo>> consumer_running_info(
-      std::string address, std::string group, std::string client_id, std::chrono::milliseconds timeout,
-      ReportNeed need = ReportNeed::optional);
-
   boost::asio::awaitable<Result<wire::SubscriptionGroupWrapper>> groups(std::string address);  // 201
   boost::asio::awaitable<Result<std::vector<std::string>>> groups_of_topic(std::string address,
                                                                            std::string topic);  // 300
@@ -106,6 +101,8 @@ class AdminQueries {
   // RocketMQ 5 only. not_found if the broker knows no such subscription.
   boost::asio::awaitable<Result<wire::SubscriptionData>> subscription(std::string address, std::string group,
                                                                       std::string topic);
+  // Whether an Apache broker has served a POP of the group in the last ten minutes. False if it refuses to say.
+  boost::asio::awaitable<Result<bool>> has_popped_lately(std::string address, std::string group, std::string topic);
   // The groups with consumeEnable=false. It reads the list of all groups, because Apache brokers create a group when
   // they are asked for its settings alone.
   boost::asio::awaitable<Result<std::set<std::string>>> disabled_groups(std::string address);

@@ -9,6 +9,7 @@
 #include "wire/headers/offset.h"
 #include "wire/headers/pull.h"
 #include "wire/message.h"
+#include "wire/pop_receipt.h"
 
 namespace gantry::rocketmq {
 
@@ -164,6 +165,19 @@ boost::asio::awaitable<Result<wire::SubscriptionData>> AdminQueries::subscriptio
   if (!body) co_return std::unexpected(body.error());
   if (!body->subscription) co_return fail(Errc::not_found, "group {} does not subscribe to {}", group, topic);
   co_return std::move(*body->subscription);
+}
+
+// Each POP leaves a subscription to the POP retry topic.
+boost::asio::awaitable<Result<bool>> AdminQueries::has_popped_lately(std::string address, std::string group,
+                                                                     std::string topic) {
+  const std::vector<std::string> names{wire::pop_retry_topic_v1(topic, group), wire::pop_retry_topic_v2(topic, group)};
+  for (const std::string& name : names) {
+    const auto found = co_await subscription(address, group, name);
+    if (found) co_return true;
+    if (found.error().code == Errc::timeout || found.error().code == Errc::unavailable)
+      co_return std::unexpected(found.error());
+  }
+  co_return false;
 }
 
 boost::asio::awaitable<Result<std::set<std::pair<std::string, std::string>>>> AdminQueries::pop_groups(

@@ -4,12 +4,13 @@
 
 #include <algorithm>
 
+#include "base/invariant.h"
 #include "base/sweep.h"
 #include "net/endpoint.h"
 #include "queueing/mode_record.h"
 #include "queueing/topic_names.h"
 #include "rocketmq/client_endpoint.h"
-#include "rocketmq/report_turns.h"
+#include "rocketmq/member_reports.h"
 #include "rocketmq/wakeup.h"
 #include "wire/bodies/route.h"
 #include "wire/body.h"
@@ -99,7 +100,10 @@ Cluster::Cluster(asio::io_context& io, ClusterConfig config, std::vector<std::st
   queries_ = std::make_unique<NameServers>(io_, *client_, name_servers_,
                                            [this](const std::string& topic) { forget_route(topic); });
   group_requests_ = std::make_unique<GroupRequests>(*client_);
+  reports_ = std::make_unique<MemberReports>(*this);
 }
+
+Cluster::~Cluster() = default;
 
 Result<std::shared_ptr<Cluster>> Cluster::create(asio::io_context& io, ClusterConfig config) {
   auto endpoints = net::parse_endpoints(without_scheme(config.name_servers));
@@ -246,32 +250,10 @@ asio::awaitable<Result<Route>> Cluster::route(std::string topic, Freshness fresh
 asio::awaitable<Result<wire::Command>> Cluster::call(std::string address, wire::Command request,
                                                      std::optional<std::chrono::milliseconds> timeout) {
   const std::chrono::milliseconds limit = timeout.value_or(config_.request_timeout);
-  if (request.code == wire::request_code::kGetConsumerRunningInfo)
-    return call_for_report(std::move(address), std::move(request), limit, ReportNeed::essential);
-  return call_broker(std::move(address), std::move(request), limit);
-}
-
-asio::awaitable<Result<wire::Command>> Cluster::call_for_report(std::string address, wire::Command request,
-                                                                std::chrono::milliseconds timeout, ReportNeed need) {
-  const ReportGuard::Target target{address, std::string(request.fields.get("consumerGroup")),
-                                   std::string(request.fields.get("clientId"))};
-  const auto deadline = std::chrono::steady_clock::now() + timeout;
-  const ReportTurn turn = co_await await_report_turn(io(), target.client_id, deadline);
-  if (!turn) co_return fail(Errc::timeout, "consumer {:?} is busy with another report", target.client_id);
-  timeout = std::max(std::chrono::milliseconds(1),
-                     std::chrono::ceil<std::chrono::milliseconds>(deadline - std::chrono::steady_clock::now()));
-  // The check follows the wait, because the request ahead of this one may time out.
-  bool may_block = false;
-  // The client's proxy responds to a request for the status of a switch.
-  if (!request.fields.find(queueing::kSwitchField)) may_block = co_await report_guard_.may_block(*this, target, need);
-  if (may_block) {
-    co_return fail(Errc::cancelled, "a queue of group {} has no offset yet, so a report could block consumer {:?}",
-                   target.group, target.client_id);
-  }
-  auto response = co_await call_broker(std::move(address), std::move(request), timeout);
-  if (response ? response->code == wire::response_code::kConsumeMsgTimeout : response.error().code == Errc::timeout)
-    report_guard_.on_timeout(target);
-  co_return response;
+  if (request.code != wire::request_code::kGetConsumerRunningInfo)
+    return call_broker(std::move(address), std::move(request), limit);
+  invariant(static_cast<bool>(request.fields.find(queueing::kSwitchField)), "reports are requested through reports()");
+  return reports_->ask_proxy(std::move(address), std::move(request), limit);
 }
 
 asio::awaitable<Result<wire::Command>> Cluster::call_broker(std::string address, wire::Command request,

@@ -17,12 +17,13 @@
 #include "remoting/client.h"
 #include "rocketmq/group_requests.h"
 #include "rocketmq/name_servers.h"
-#include "rocketmq/report_guard.h"
 #include "rocketmq/route.h"
 #include "wire/command.h"
 #include "wire/signature.h"
 
 namespace gantry::rocketmq {
+
+class MemberReports;
 
 struct ClusterConfig {
   std::string name_servers = "127.0.0.1:9876";  // "host:port;host:port", names or addresses
@@ -44,6 +45,7 @@ class Cluster : public std::enable_shared_from_this<Cluster> {
  public:
   // Fails with invalid_argument when the addresses cannot be read.
   static Result<std::shared_ptr<Cluster>> create(boost::asio::io_context& io, ClusterConfig config);
+  ~Cluster();
 
   // For connections that begin from now on.
   void use_tls(std::shared_ptr<net::TlsContext> tls) { client_->use_tls(std::move(tls)); }
@@ -71,10 +73,6 @@ class Cluster : public std::enable_shared_from_this<Cluster> {
   // As call, but a response other than SUCCESS is an error too, in the broker's words.
   boost::asio::awaitable<Result<wire::Command>> call_ok(std::string address, wire::Command request,
                                                         std::optional<std::chrono::milliseconds> timeout = {});
-  // As call, for GET_CONSUMER_RUNNING_INFO, which call() treats as essential. The error is Errc::cancelled if the request
-  // was withheld because it could block the client. That check can add half a request timeout.
-  boost::asio::awaitable<Result<wire::Command>> call_for_report(std::string address, wire::Command request,
-                                                                std::chrono::milliseconds timeout, ReportNeed need);
   // As call_ok, of one name server.
   boost::asio::awaitable<Result<wire::Command>> call_name_server(std::string address, wire::Command request);
 
@@ -86,6 +84,7 @@ class Cluster : public std::enable_shared_from_this<Cluster> {
   boost::asio::io_context& io() { return io_; }
   remoting::Client& remoting() { return *client_; }
   GroupRequests& group_requests() { return *group_requests_; }
+  MemberReports& reports() { return *reports_; }
   const ClusterConfig& config() const { return config_; }
   const std::vector<std::string>& name_servers() const { return name_servers_; }
   // The name of a topic or group on the brokers: with the instance of a hosted endpoint as its namespace.
@@ -117,7 +116,7 @@ class Cluster : public std::enable_shared_from_this<Cluster> {
   std::unique_ptr<NameServers> queries_;
   std::unique_ptr<GroupRequests> group_requests_;
   std::map<std::string, CachedRoute> routes_;
-  ReportGuard report_guard_;
+  std::unique_ptr<MemberReports> reports_;
 };
 
 // What to do when none of them answers: a broker is started by hand on one's own machine only.

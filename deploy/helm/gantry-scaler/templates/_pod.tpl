@@ -30,6 +30,10 @@ spec:
         {{- include "gantry-scaler.args" . | nindent 8 }}
       env:
         {{- include "gantry-scaler.commandEnv" . | nindent 8 }}
+        {{- if eq (toString .Values.consumerReports) "false" }}
+        - name: GANTRY_CONSUMER_REPORTS
+          value: "false"
+        {{- end }}
         {{- if include "gantry-scaler.hasPeers" . }}
         - name: GANTRY_SCALER_PEERS
           value: {{ include "gantry-scaler.name" . }}-peers.{{ .Release.Namespace }}.svc:{{ .Values.page.port }}

@@ -9,7 +9,7 @@ data:
   scaler.yaml: |
     {{- include "gantry-scaler.config" . | nindent 4 }}
   {{- if .Values.nodeLocal }}
-  {{- /* Each observer reads the brokers, so only the Deployment's replicas observe. */}}
+  {{- /* Each observer and exporter reads the brokers, so only the Deployment's replicas run them. */}}
   node.yaml: |
-    {{- omit (include "gantry-scaler.config" . | fromYaml) "observe" | toYaml | nindent 4 }}
+    {{- omit (include "gantry-scaler.config" . | fromYaml) "observe" "exporter" | toYaml | nindent 4 }}
   {{- end }}

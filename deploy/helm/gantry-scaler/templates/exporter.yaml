@@ -46,8 +46,12 @@ spec:
             {{- range concat (include "gantry-scaler.logArgs" . | fromJsonArray) (.Values.exporter.extraArgs | default list) }}
             - {{ . | quote }}
             {{- end }}
-          {{- if or .Values.exporter.credentialsSecretName .Values.extraEnv }}
+          {{- if or .Values.exporter.credentialsSecretName .Values.extraEnv (eq (toString .Values.consumerReports) "false") }}
           env:
+            {{- if eq (toString .Values.consumerReports) "false" }}
+            - name: GANTRY_CONSUMER_REPORTS
+              value: "false"
+            {{- end }}
             {{- with .Values.exporter.credentialsSecretName }}
             - name: GANTRY_ACCESS_KEY
               valueFrom:

@@ -15,6 +15,7 @@
 #include "doctor/manifest_doctor.h"
 #include "doctor/pull_via_pop_doctor.h"
 #include "net/endpoint.h"
+#include "rocketmq/member_reports.h"
 
 namespace gantry::cli {
 namespace {
@@ -83,6 +84,7 @@ Result<doctor::Findings> check_manifest(const DoctorOptions& options) {
   manifest.rocketmq = [&](const source_rocketmq::RocketmqTriggerMetadata& trigger) -> Result<rocketmq::ClusterConfig> {
     ConnectionOptions connection = options.connection;
     if (!manifest.name_servers) connection.name_servers = triggers::normal_addresses(trigger.name_servers);
+    if (!trigger.consumer_reports) rocketmq::switch_reports_off();
     connection.tls = trigger.tls;
     connection.namespace_v2 = trigger.namespace_v2;
     if (trigger.credentials.empty()) {
@@ -143,6 +145,7 @@ boost::asio::awaitable<int> run_doctor(const DoctorOptions& options, std::shared
 void declare_doctor(CLI::App& command, Invocation& invocation) {
   auto options = std::make_shared<DoctorOptions>();
   add_connection_options(command, options->connection);
+  add_reports_option(command);
   options->name_servers = command.get_option("--namesrv");
   command.add_option("--controllers", options->controllers,
                      "controllers to check, host:port;host:port; without --namesrv, check only these");

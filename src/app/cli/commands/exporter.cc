@@ -183,6 +183,7 @@ settings::Table rocketmq_exporter_settings(exporter::Config& c) {
 void declare_exporter(CLI::App& command, Invocation& invocation) {
   auto options = std::make_shared<ExporterOptions>();
   add_connection_options(command, options->connection);
+  add_reports_option(command);
   add_kafka_options(command, options->kafka);
   add_settings(command, exporter_settings(*options));
   add_settings(command, rocketmq_exporter_settings(options->config));

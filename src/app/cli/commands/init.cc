@@ -137,6 +137,7 @@ void declare_init(CLI::App& command, Invocation& invocation) {
   declare_init_scaler(command, *options);
   declare_init_sizing(command, *options);
   add_connection_options(command, options->connection);
+  add_reports_option(command);
   add_kafka_options(command, options->kafka);
   selects_kafka(add_file(command, "--from-scaled-object", options->scaled_object_file,
                          "replace the kafka triggers of this ScaledObject, and keep the rest; - is standard input"),

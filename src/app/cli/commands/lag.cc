@@ -182,6 +182,7 @@ CLI::Option* add_filter(CLI::App& command, const std::string& name, lag::Message
 void declare_lag(CLI::App& command, Invocation& invocation) {
   auto options = std::make_shared<LagOptions>();
   add_connection_options(command, options->connection);
+  add_reports_option(command);
   add_output_option(command, options->format);
   add_kafka_options(command, options->kafka);
   check_only_for_rocketmq(

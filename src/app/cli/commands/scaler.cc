@@ -56,6 +56,7 @@ settings::Table scaler_settings(ScalerOptions& options) {
 void declare_scaler(CLI::App& command, Invocation& invocation) {
   auto options = std::make_shared<ScalerOptions>();
   add_settings(command, scaler_settings(*options));
+  add_reports_option(command);
   command.callback([options, &invocation] {
     invocation.run = [options] {
       auto config = to_config(*options);

@@ -71,6 +71,7 @@ void declare_up(CLI::App& command, Invocation& invocation) {
   // an embedded broker is the default, so the environment's name server is not taken here: only --namesrv says
   // otherwise
   add_connection_options(command, options->connection);
+  add_reports_option(command);
   command.get_option("--namesrv")
       ->description("RocketMQ cluster to use instead of the manifest's or the embedded broker, host:port;host:port")
       ->default_str("");

@@ -69,7 +69,7 @@ def exposed(request):
             found.setdefault(name, set()).update(label for label, _ in labels)
         return wanted <= set(found)
 
-    wait_until(read, 20, f"{wanted}")
+    wait_until(read, 120, f"{wanted}")  # A consumer is asked only once its retry queue has an offset.
     yield found, request.param
     producing.stop()
     producer_and_consumer.stop()

@@ -90,6 +90,7 @@ def test_given_lag_then_the_series_are_what_gantry_lag_and_mqadmin_say(server, e
     assert exporter.value("gantry_rocketmq_group_consumed_messages_total", topic=topic, group=group) == 20
 
 
+@pytest.mark.seconds(240)
 def test_given_a_connected_consumer_then_it_is_counted_and_says_what_it_does(server, exporters):
     exporter = exporters(server)
     topic, group = server.topic(), server.name("group")
@@ -97,11 +98,12 @@ def test_given_a_connected_consumer_then_it_is_counted_and_says_what_it_does(ser
     server.send(topic, 10)
     wait_until(lambda: consumer.deliveries >= 10, 20, "10 deliveries")
     wait_until(lambda: exporter.value("gantry_rocketmq_group_consumers", group=group) == 1, 15, "one consumer")
-    wait_until(lambda: exporter.value("rocketmq_client_consume_rt", topic=topic, group=group) is not None, 15, "its details")
+    wait_until(lambda: exporter.value("rocketmq_consumer_tps", topic=topic, group=group), 15, "a rate above 0")
+    # A consumer is asked only once its group's new retry queue has an offset.
+    wait_until(lambda: exporter.value("rocketmq_client_consume_rt", topic=topic, group=group) is not None, 120, "its details")
     count, = [(labels, v) for (name, labels), v in exporter.samples().items()
               if name == "rocketmq_group_count" and ("group", group) in labels]
     assert count[1] == 1 and dict(count[0])["localaddr"] and dict(count[0])["caddr"].startswith("127.0.0.1:")
-    wait_until(lambda: exporter.value("rocketmq_consumer_tps", topic=topic, group=group), 15, "a rate above 0")
     consumer.stop()
     wait_until(lambda: exporter.value("gantry_rocketmq_group_consumers", group=group) == 0, 20, "nobody")
     assert exporter.value("rocketmq_client_consume_rt", topic=topic, group=group) is None

@@ -77,6 +77,8 @@ def test_consumers_reveal_a_broker_that_died_before_the_first_reading(stack, tmp
     clients = Clients(stack, tmp_path, first.namesrv)
     clients.consume("mails", GROUP, stall_from=0)
     settles(lambda: clients.received(GROUP), 1)
+    earlier = Readers(stack, first.namesrv)  # It shows when the group has all its offsets, and may be asked.
+    settles(lambda: earlier.series("gantry_rocketmq_client_consume_seconds", group=GROUP) is not None, True)
     kill(second)
     readers = Readers(stack, first.namesrv)
     settles(lambda: readers.series("gantry_rocketmq_broker_up", broker="broker-a"), 1)

@@ -7,6 +7,7 @@ import pytest
 from support import init_groups, java, ports, wire, workers
 from support.codes import AUTH_CREATE_ACL, AUTH_CREATE_USER, GET_BROKER_CLUSTER_INFO, GET_ROUTEINFO_BY_TOPIC
 from support.init_groups import doctor, spec_of, trigger_of
+from support.waiting import eventually
 
 
 def init(group, **options):
@@ -24,6 +25,9 @@ def test_reads_a_stock_consumer(java_server, tmp_path, mode, expected, maximum):
             )
         group.start("java", java_server.namesrv, mode=mode, tag="paid || refunded")
         group.wait(lambda: "tagFilter:" in init(group, check=False).stdout.replace("No tagFilter:", ""), "subscription")
+        # What a POP consumer holds is estimated until its group's retry queue has an offset.
+        lag = ("lag", "-t", group.topic, "-g", group.name)
+        eventually(lambda: "estimate:" not in group.command(*lag).stdout)
         done = init(group)
         trigger = trigger_of(done)
         assert (trigger["topic"], trigger["mode"], trigger["tagFilter"]) == (group.topic, expected, "paid || refunded")

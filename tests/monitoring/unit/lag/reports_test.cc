@@ -69,7 +69,7 @@ TEST(RunningInfo, IgnoresWhatCannotBeTrue) {
 
 struct ScheduledGroup {
   explicit ScheduledGroup(int count) {
-    for (int i = 0; i < count; ++i) members["member-" + std::to_string(100 + i)] = "broker:1";
+    for (int i = 0; i < count; ++i) members.push_back("member-" + std::to_string(100 + i));
   }
 
   // 100 messages arrive each second.
@@ -94,7 +94,7 @@ TEST(ReportSchedule, AsksOneMemberInTurnWhileNoOffsetTrails) {
     group.schedule.on_response(member, std::make_shared<ConsumerReport>(), 15'000L * round);
     EXPECT_THAT(group.due_at((15L * round) + 1), IsEmpty());
   }
-  group.members.erase("member-100");
+  std::erase(group.members, "member-100");
   group.due_at(60);
   EXPECT_THAT(group.schedule.reports()->members, SizeIs(1));
 }

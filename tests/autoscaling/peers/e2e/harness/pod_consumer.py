@@ -6,7 +6,7 @@ import struct
 import threading
 import time
 
-_HEARTBEAT, _RUNNING_INFO = 34, 307
+_COMMIT_OFFSET, _HEARTBEAT, _RUNNING_INFO = 15, 34, 307
 
 
 class PodConsumer:
@@ -26,6 +26,9 @@ class PodConsumer:
                                  "consumeFromWhere": "CONSUME_FROM_FIRST_OFFSET", "subscriptionDataSet": [subscription], "unitMode": False}]}).encode())
         threading.Thread(target=self._serve, daemon=True).start()
         assert self._joined.wait(5), "the broker does not take the heartbeat"
+        for queue in queues:  # A Java consumer commits its starting offset, and is not asked before that.
+            fields = {"topic": topic, "consumerGroup": group, "queueId": str(queue), "commitOffset": "0"}
+            self._send({"code": _COMMIT_OFFSET, "flag": 2, "opaque": 2, "extFields": fields})
 
     def _send(self, header, body=b""):
         header = json.dumps({"language": "JAVA", "version": 477, "serializeTypeCurrentRPC": "JSON", "extFields": {}, **header}).encode()

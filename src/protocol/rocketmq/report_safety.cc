@@ -1,0 +1,163 @@
+#include "rocketmq/report_safety.h"
+
+#include <algorithm>
+#include <vector>
+
+#include "base/sweep.h"
+#include "queueing/member_id.h"
+#include "queueing/topic_names.h"
+#include "rocketmq/admin.h"
+#include "wire/bodies/heartbeat.h"
+#include "wire/codes.h"
+
+namespace gantry::rocketmq {
+namespace {
+
+// Reads one group's state at the brokers.
+class OffsetCheck {
+ public:
+  OffsetCheck(Cluster& cluster, std::string group, Deadline deadline)
+      : cluster_(cluster),
+        admin_(cluster.shared_from_this(), deadline),
+        group_(std::move(group)),
+        deadline_(deadline) {}
+
+  // Empty for a topic that does not exist, which has no queues.
+  boost::asio::awaitable<Result<Route>> route_of(std::string topic) {
+    auto route = co_await cluster_.route(topic, Freshness::cached, deadline_);
+    if (!route && route.error().code == Errc::not_found) co_return Route();
+    co_return route;
+  }
+
+  boost::asio::awaitable<Result<bool>> has_offsets(const Route& route) {
+    for (const wire::QueueData& queues : route.queues) {
+      if ((queues.perm & wire::perm::kRead) == 0) continue;
+      const wire::BrokerData* broker = route.find_broker(queues.broker_name);
+      if (broker == nullptr || broker->broker_addrs.empty()) co_return false;
+      auto found = co_await has_offsets_at(broker->broker_addrs.begin()->second, route.topic, queues);
+      if (!found || !*found) co_return found;
+    }
+    co_return true;
+  }
+
+  // An application that pulls sends no POP requests, so those in its name come from a proxy that converts it.
+  boost::asio::awaitable<Result<bool>> is_converted(const MemberList& list) {
+    const auto stats = co_await admin_.consume_stats(list.address, group_, "");
+    if (!stats) co_return std::unexpected(stats.error());
+    std::set<std::string> topics;
+    for (const auto& [queue, offsets] : stats->offset_table) {
+      if (offsets.pop_in_flight > 0) co_return true;
+      topics.insert(queue.topic);
+    }
+    for (const auto& [topic, subscription] : list.consumers->subscription_table) topics.insert(topic);
+    for (const std::string& topic : topics) {
+      auto popped = co_await was_popped_lately(list.address, topic);
+      if (!popped || *popped) co_return popped;
+    }
+    co_return false;
+  }
+
+ private:
+  // A client keeps no offsets of the queues that it POPs.
+  boost::asio::awaitable<Result<bool>> has_offsets_at(std::string address, std::string topic, wire::QueueData queues) {
+    Result<wire::ConsumeStats> stats;
+    if (queues.read_queue_nums > 1 || !queueing::is_retry_topic(topic))
+      stats = co_await admin_.consume_stats(address, group_, topic);
+    if (!stats) co_return std::unexpected(stats.error());
+    for (std::int32_t id = 0; id < queues.read_queue_nums; ++id) {
+      const MessageQueue queue{queues.broker_name, id, topic};
+      const wire::OffsetWrapper& offsets = stats->offset_table[queue];
+      // The statistics show a missing offset as 0.
+      if (offsets.consumer_offset > 0 || offsets.pop_in_flight) continue;
+      const auto committed = co_await admin_.committed(address, group_, queue);
+      if (!committed) co_return std::unexpected(committed.error());
+      if (!*committed) co_return co_await was_popped_lately(address, topic);
+    }
+    co_return true;
+  }
+
+  boost::asio::awaitable<Result<bool>> was_popped_lately(std::string address, std::string topic) {
+    if (queueing::is_retry_topic(topic)) co_return false;
+    co_return co_await admin_.has_popped_lately(address, group_, topic);
+  }
+
+  Cluster& cluster_;
+  AdminQueries admin_;
+  std::string group_;
+  Deadline deadline_;
+};
+
+NoReport failed_safety_check(const Error& error) {
+  if (error.code == Errc::permission_denied) return {NoReport::Cause::denied, error.message};
+  return {NoReport::Cause::unsafe, "the group's offsets could not be checked: " + error.message};
+}
+
+}  // namespace
+
+ReportRisk report_risk(const wire::ConsumerConnection& group, const wire::Connection& member) {
+  const bool is_gantry = member.language == "CPP" && member.version == wire::kVersion;
+  if (is_gantry || queueing::is_proxy_member(member.client_id)) return ReportRisk::none;
+  if (group.consume_type == wire::kConsumeActively) return ReportRisk::pulls;
+  const bool can_block = member.language == "JAVA" && member.version >= wire::kVersion5_0_0;
+  return can_block && group.message_model != wire::kBroadcasting ? ReportRisk::needs_offsets : ReportRisk::none;
+}
+
+boost::asio::awaitable<std::optional<NoReport>> ReportSafety::objection(const ReportQuery& query,
+                                                                        const MemberList& list, ReportRisk risk) {
+  if (risk == ReportRisk::none) co_return std::nullopt;
+  const Deadline deadline =
+      std::min<Deadline>(query.deadline, Deadline::clock::now() + cluster_.config().request_timeout);
+  Result<bool> is_safe = false;
+  if (risk == ReportRisk::pulls) {
+    OffsetCheck check(cluster_, query.group, deadline);
+    if (query.kind == ReportKind::held) is_safe = co_await check.is_converted(list);
+  } else if (query.has_all_offsets.has_value()) {
+    is_safe = *query.has_all_offsets;
+  } else {
+    is_safe = co_await has_all_offsets(query.group, list, deadline);
+  }
+  if (!is_safe) co_return failed_safety_check(is_safe.error());
+  if (*is_safe) co_return std::nullopt;
+  if (risk == ReportRisk::pulls)
+    co_return NoReport{NoReport::Cause::pulls, "a report could block a consumer that pulls"};
+  co_return NoReport{NoReport::Cause::unsafe, "a queue of the group has no offset yet, so a report could block it"};
+}
+
+boost::asio::awaitable<Result<bool>> ReportSafety::has_all_offsets(const std::string& group, const MemberList& list,
+                                                                   Deadline deadline) {
+  constexpr std::chrono::minutes kProofKeptFor{10};
+  OffsetCheck check(cluster_, group, deadline);
+  std::vector<Route> routes;
+  std::string queues;
+  for (const auto& entry : list.consumers->subscription_table) {
+    if (queueing::is_retry_topic(entry.first)) continue;
+    auto route = co_await check.route_of(entry.first);
+    if (!route) co_return std::unexpected(route.error());
+    for (const wire::QueueData& data : route->queues)
+      queues += fmt::format("{} {} {} {};", entry.first, data.broker_name, data.read_queue_nums, data.perm);
+    routes.push_back(std::move(*route));
+  }
+  const auto now = Deadline::clock::now();
+  if (const auto known = proofs_.find(group); known != proofs_.end()) {
+    const Proof& proof = known->second;
+    if (now < proof.until && proof.queues == queues && list.find(proof.witness) != nullptr) co_return true;
+  }
+
+  // The retry queue is the last to get an offset, so it is checked first. A broker creates it at the first heartbeat.
+  const std::string retry_name = queueing::retry_topic(group);
+  if (list.consumers->subscription_table.contains(retry_name)) {
+    auto route = co_await check.route_of(retry_name);
+    if (!route) co_return std::unexpected(route.error());
+    if (route->queues.empty()) co_return false;
+    routes.insert(routes.begin(), std::move(*route));
+  }
+  for (const Route& route : routes) {
+    auto found = co_await check.has_offsets(route);
+    if (!found || !*found) co_return found;
+  }
+  sweep_before_insert(proofs_, group, [now](const Proof& old) { return old.until < now; });
+  proofs_[group] = {std::move(queues), list.consumers->connection_set.front().client_id, now + kProofKeptFor};
+  co_return true;
+}
+
+}  // namespace gantry::rocketmq

@@ -1,0 +1,149 @@
+#include "rocketmq/member_reports.h"
+
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+
+#include "rocketmq/report_gate.h"
+#include "rocketmq/report_safety.h"
+#include "unit/rocketmq/fake_cluster.h"
+
+namespace gantry::rocketmq::fake {
+namespace {
+
+class MemberReportsTest : public testing::Test {
+ protected:
+  MemberReportsTest() {
+    servers_.add_topic("t", 2);
+    servers_.add_topic("%RETRY%g", 1);
+    group_.subscription_table["t"];
+    group_.subscription_table["%RETRY%g"];
+    for (Broker* broker : {&a_, &b_}) {
+      for (const auto& [queue, records] : broker->queues) broker->offsets[{"g", queue.first, queue.second}] = 0;
+    }
+    a_.on(code::kGetConsumerRunningInfo, [this](remoting::Request& request) {
+      if (request.command.fields.get("clientId").starts_with("frozen")) return held_.push_back(std::move(request));
+      Broker::answer_body(request, "{}");
+    });
+  }
+  ~MemberReportsTest() override { cluster_->stop(); }
+
+  MemberReport report_of(const std::string& member) {
+    group_.connection_set.push_back({.client_id = member, .version = 477});
+    query_.lists = {{"a", a_.address(), std::make_shared<wire::ConsumerConnection>(group_)}};
+    query_.members = {member};
+    return await(io_, cluster_->reports().request(query_)).front();
+  }
+  std::optional<NoReport::Cause> cause_for(const std::string& member = "host@1") {
+    const MemberReport report = report_of(member);
+    return report ? std::nullopt : std::optional(report.error().cause);
+  }
+  int sent() { return a_.calls[code::kGetConsumerRunningInfo]; }
+
+  asio::io_context io_{1};
+  Servers servers_{io_};
+  Broker& a_ = servers_.add_broker("a");
+  Broker& b_ = servers_.add_broker("b");
+  std::shared_ptr<Cluster> cluster_ = servers_.connect({}, 20s);
+  wire::ConsumerConnection group_;
+  ReportQuery query_{.group = "g", .wait = 20s, .needs_fresh = true};
+  std::vector<remoting::Request> held_;
+};
+
+TEST_F(MemberReportsTest, AnyMissingOffsetOnAnyBrokerWithholdsTheRequest) {
+  for (Broker* broker : {&a_, &b_}) {
+    const auto offsets = broker->offsets;
+    for (const auto& [queue, offset] : offsets) {
+      broker->offsets.erase(queue);
+      EXPECT_EQ(cause_for(), NoReport::Cause::unsafe) << broker->name << " " << std::get<1>(queue);
+      broker->offsets = offsets;
+    }
+  }
+  EXPECT_EQ(sent(), 0);
+  EXPECT_EQ(cause_for(), std::nullopt);
+}
+
+TEST_F(MemberReportsTest, AFailedCheckWithholdsTheRequest) {
+  for (const std::int32_t request : {code::kGetConsumeStats, code::kQueryConsumerOffset}) {
+    b_.refuse(request, rc::kSystemError);
+    EXPECT_EQ(cause_for(), NoReport::Cause::unsafe);
+  }
+  EXPECT_EQ(sent(), 0);
+}
+
+TEST_F(MemberReportsTest, OneCheckHoldsUntilAQueueIsAdded) {
+  for (const char* member : {"host@1", "host@2"}) EXPECT_EQ(cause_for(member), std::nullopt);
+  EXPECT_EQ(a_.calls[code::kGetConsumeStats], 1);
+  servers_.add_topic("t", 3);
+  cluster_->forget_route("t");
+  EXPECT_EQ(cause_for(), NoReport::Cause::unsafe);
+}
+
+TEST_F(MemberReportsTest, OnlyTheProxyOfAConsumerThatPullsIsAsked) {
+  group_.consume_type = "CONSUME_ACTIVELY";
+  query_.kind = ReportKind::held;
+  EXPECT_EQ(cause_for(), NoReport::Cause::pulls);
+  a_.edit_consume_stats = [](wire::ConsumeStats& stats) { stats.offset_table.begin()->second.pop_in_flight = 1; };
+  EXPECT_EQ(cause_for(), std::nullopt);
+  query_.kind = ReportKind::status;
+  EXPECT_EQ(cause_for(), NoReport::Cause::pulls);
+  EXPECT_EQ(sent(), 1);
+}
+
+TEST_F(MemberReportsTest, ARequestCountsInEveryClusterUntilTheBrokerResponds) {
+  query_.wait = 100ms;
+  EXPECT_EQ(cause_for("frozen@1#1"), NoReport::Cause::unresponsive);
+  EXPECT_EQ(cause_for("frozen@1#2"), NoReport::Cause::late) << "the same process";
+  EXPECT_EQ(cause_for("frozen@2#1"), NoReport::Cause::unresponsive);
+  const auto first = std::exchange(cluster_, servers_.connect({}, 20s));
+  EXPECT_EQ(cause_for("healthy@1"), NoReport::Cause::late);
+  ASSERT_TRUE(run_until(io_, [&] { return held_.size() == 2; }));
+
+  held_.front().reply.send(rc::kConsumeMsgTimeout);
+  query_.wait = 20s;
+  EXPECT_EQ(cause_for("healthy@1"), std::nullopt);
+  query_.group = "another";
+  query_.has_all_offsets = true;
+  EXPECT_EQ(cause_for("frozen@1#3"), NoReport::Cause::suspended);
+  EXPECT_EQ(sent(), 3);
+  first->stop();
+}
+
+TEST_F(MemberReportsTest, ABrokersRemarkDoesNotShowASecret) {
+  a_.on(code::kGetConsumerRunningInfo, [](remoting::Request& request) {
+    request.reply.send(rc::kSystemError, "The Consumer <g> <host@key|secret|g|7> not online");
+  });
+  const MemberReport report = report_of("host@key|secret|g|7");
+  ASSERT_FALSE(report);
+  EXPECT_EQ(report.error().cause, NoReport::Cause::disconnected);
+  EXPECT_THAT(report.error().message, testing::HasSubstr("<host@key|***|g|7>"));
+}
+
+TEST(ReportRiskTest, FollowsFromTheHeartbeats) {
+  const wire::ConsumerConnection push, pull{.consume_type = "CONSUME_ACTIVELY"}, all{.message_model = "BROADCASTING"};
+  EXPECT_EQ(report_risk(push, {.version = 477}), ReportRisk::needs_offsets);
+  EXPECT_EQ(report_risk(push, {.version = 409}), ReportRisk::none);
+  EXPECT_EQ(report_risk(push, {.language = "GO", .version = 477}), ReportRisk::none);
+  EXPECT_EQ(report_risk(push, {.client_id = "c@gantry-p-1", .version = 477}), ReportRisk::none);
+  EXPECT_EQ(report_risk(all, {.version = 477}), ReportRisk::none);
+  EXPECT_EQ(report_risk(pull, {.version = 409}), ReportRisk::pulls);
+  EXPECT_EQ(report_risk(pull, {.language = "GO"}), ReportRisk::pulls);
+}
+
+TEST(ReportGateTest, ASlowResponseSuspendsAProcessAndALostOneKeepsItsPlace) {
+  using enum ReportGate::Admission;
+  const ReportGate::Time start;
+  ReportGate gate;
+  EXPECT_EQ(gate.admit("a", "slow", start), granted);
+  EXPECT_EQ(gate.admit("b", "slow", start), process_busy);
+  EXPECT_EQ(gate.admit("a", "lost", start), granted);
+  gate.finish("lost", ReportGate::Ending::lost, start + 1s);
+  EXPECT_EQ(gate.admit("a", "other", start + 2s), broker_busy);
+  EXPECT_EQ(gate.admit("b", "other", start + 2s), granted);
+  gate.finish("slow", ReportGate::Ending::responded, start + 5s);
+  EXPECT_EQ(gate.admit("a", "lost", start + 12s), granted);
+  EXPECT_EQ(gate.admit("b", "slow", start + 10min), suspended);
+  EXPECT_EQ(gate.admit("b", "slow", start + 11min), granted);
+}
+
+}  // namespace
+}  // namespace gantry::rocketmq::fake
