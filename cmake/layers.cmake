@@ -48,7 +48,7 @@ gantry_layer(proxy EDGE base settings wire pull_via_pop prometheus queueing rout
 gantry_parts(proxy protocol config discovery upstream telemetry filters router downstream admin)
 
 gantry_group(monitoring common protocol)
-gantry_layer(backlog PURE base sql92 queueing)
+gantry_layer(backlog PURE base wire sql92 queueing)
 gantry_layer(lag EDGE base backlog wire sql92 queueing net rocketmq)
 gantry_layer(kafka EDGE base net http backlog)
 gantry_parts(kafka model config security client groups reader)

@@ -86,7 +86,7 @@ Result<void> GroupWatch::add(const Readings& readings, std::chrono::milliseconds
   // The samples have the watch's own clock, and the reports were awaited.
   for (scaling::MemberReport& report : sample->reports) report.at_ms = sample->at_ms;
   sample->partition_name = nullptr;  // It refers to the readings.
-  const auto is_unlisted = [](const std::string& reason) { return reason.ends_with(lag::kMembersUnlisted); };
+  const auto is_unlisted = [](const lag::Reason& reason) { return reason.cause == lag::Cause::members_unlisted; };
   if (facts_.consumers && std::ranges::any_of(readings.front()->unknown, is_unlisted)) {
     facts_.consumers.reset();
     facts_.warnings.emplace_back(

@@ -44,8 +44,8 @@ json::object totals_of(const Show& show) {
 }
 
 // What is a normal state of a group is a note; the rest needs somebody.
-bool is_note(std::string_view reason) {
-  return reason.ends_with(lag::kNeverCommitted) || reason.ends_with(lag::kPopNotTold);
+bool is_note(const lag::Reason& reason) {
+  return lag::is_normal_state(reason) && reason.cause != lag::Cause::broadcasts;
 }
 
 json::object group_of(const std::string& source, const lag::LagQuery& query, const Result<lag::LagReading>& result,
@@ -57,7 +57,8 @@ json::object group_of(const std::string& source, const lag::LagQuery& query, con
     reading.unknown.push_back(result.error().message);
   }
   json::array unknown, notes;
-  for (const std::string& reason : reading.unknown) (is_note(reason) ? notes : unknown).emplace_back(reason);
+  for (const lag::Reason& reason : reading.unknown)
+    (is_note(reason) ? notes : unknown).emplace_back(std::string_view(reason));
   for (const std::string& warning : reading.warnings) notes.emplace_back(warning);
   json::array queues;
   for (const lag::QueueReading& queue : reading.queues) {

@@ -15,13 +15,12 @@ using Value = std::expected<double, std::string>;
 
 std::string why_unknown(const lag::LagReading& reading) {
   return reading.unknown.empty() ? fmt::format("the lag of {}/{} is unknown", reading.topic, reading.group)
-                                 : reading.unknown.front();
+                                 : std::string(reading.unknown.front());
 }
 
 std::string why_delayed_unknown(const lag::LagReading& reading) {
-  const auto found = std::ranges::find_if(
-      reading.unknown, [](const std::string& reason) { return reason.find(lag::kOfDelayed) != std::string::npos; });
-  return found == reading.unknown.end() ? why_unknown(reading) : *found;
+  const auto found = std::ranges::find(reading.unknown, lag::Cause::delayed_unread, &lag::Reason::cause);
+  return found == reading.unknown.end() ? why_unknown(reading) : std::string(*found);
 }
 
 // The lag of one topic, or of several, and what scaling is told instead.
@@ -185,7 +184,10 @@ std::expected<Messages, std::string> messages_of(const RocketmqTriggerMetadata& 
     }
   }
   if (trigger.include_retry) {
-    if (!reading.retry) return std::unexpected(why_unknown(reading));
+    // Without the retries, a backlog still needs consumers, but nothing shows that the group needs none.
+    if (!reading.retry && messages.waiting <= trigger.activation_lag_threshold)
+      return std::unexpected(why_unknown(reading));
+    if (!reading.retry) messages.estimate("it leaves out the retries: " + why_unknown(reading));
     const std::int64_t retries = retries_of(trigger, reading, before);
     messages.add(retries);
     messages.retry = retries;

@@ -19,8 +19,8 @@ std::optional<std::int64_t> age_of_oldest_left(const QueueFacts& facts) {
   return now_ms - *facts.min_time_ms;
 }
 
-void add_reason(std::vector<std::string>& unknown, std::string reason) {
-  if (std::find(unknown.begin(), unknown.end(), reason) == unknown.end()) unknown.push_back(std::move(reason));
+void add_reason(Reasons& unknown, std::string reason, Cause cause = Cause::failure) {
+  if (std::find(unknown.begin(), unknown.end(), reason) == unknown.end()) unknown.emplace_back(std::move(reason), cause);
 }
 
 bool never_committed(const QueueFacts& facts) { return facts.committed == false; }
@@ -72,7 +72,7 @@ bool is_racing(const QueueFacts& facts) {
   return false;
 }
 
-QueueReading read_queue(const QueueFacts& facts, OffsetResetPolicy policy, std::vector<std::string>& unknown) {
+QueueReading read_queue(const QueueFacts& facts, OffsetResetPolicy policy, Reasons& unknown) {
   QueueReading reading;
   reading.broker = facts.broker;
   reading.queue_id = facts.queue_id;
@@ -108,7 +108,7 @@ QueueReading read_queue(const QueueFacts& facts, OffsetResetPolicy policy, std::
     // RocketMQ 4 reports a group that never committed as committed at 0.
     reading.oldest_age_ms = age;
   } else if (reading.never_committed) {
-    add_reason(unknown, fmt::format("{}: age: {}", facts.broker, kNeverCommitted));
+    add_reason(unknown, facts.broker + ": age: the group has never committed an offset", Cause::never_committed);
   } else if (*facts.consumer_offset < *facts.min_offset) {
     add_reason(unknown, fmt::format("{}: age: the group stands before the oldest message that is left", facts.broker));
   } else if (!facts.delay_ms || *facts.delay_ms > kPlausibleAgeMaxMs) {
@@ -122,7 +122,7 @@ QueueReading read_queue(const QueueFacts& facts, OffsetResetPolicy policy, std::
     reading.in_flight = facts.pop_in_flight;
     reading.ready = std::min(*facts.pop_ready, lag);  // A group that pulls again leaves its POP position behind.
   } else if (facts.pop) {
-    add_reason(unknown, fmt::format("{}: in flight and ready: {}", facts.broker, kPopNotTold));
+    add_reason(unknown, fmt::format("{}: in flight and ready: {}", facts.broker, kPopNotTold), Cause::pop_unreported);
   } else {
     const std::int64_t pulled =
         std::clamp(facts.pull_offset.value_or(*from), *from, std::max(*from, *facts.broker_offset));
@@ -183,7 +183,7 @@ void mark_broadcasting(LagReading& reading) {
   marked.group = reading.group;
   marked.consumers = reading.consumers;
   marked.broadcasting = true;
-  marked.unknown.emplace_back(kBroadcasts);
+  marked.unknown.emplace_back(std::string(kBroadcasts), Cause::broadcasts);
   for (const QueueReading& queue : reading.queues) {
     QueueReading& kept = marked.queues.emplace_back();
     kept.broker = queue.broker;

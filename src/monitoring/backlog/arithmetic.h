@@ -64,7 +64,7 @@ bool stands_beyond_end(const QueueFacts& facts);
 bool is_racing(const QueueFacts& facts);
 
 // Reasons for empty members are appended to `unknown`, the first of a kind only.
-QueueReading read_queue(const QueueFacts& facts, OffsetResetPolicy policy, std::vector<std::string>& unknown);
+QueueReading read_queue(const QueueFacts& facts, OffsetResetPolicy policy, Reasons& unknown);
 
 // Fills the sums of `reading` from its queues. `complete` is false when queues are missing because their broker did not
 // answer: then no sum is known.

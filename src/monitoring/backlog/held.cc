@@ -23,7 +23,7 @@ void add(ClientLag& client, const QueueReading& queue, const LagReading& reading
   const auto unknown = [&] {
     client.unknown = reading.unknown.empty()
                          ? fmt::format("the lag of {} queue {} of {}", reading.topic, queue.queue_id, queue.broker)
-                         : reading.unknown.front();
+                         : std::string(reading.unknown.front());
   };
   if (client.lag && queue.lag) {
     *client.lag += *queue.lag;

@@ -11,27 +11,15 @@
 #include <vector>
 
 #include "backlog/filter.h"
+#include "backlog/reason.h"
 
 namespace gantry::lag {
 
-// Ends of reasons in LagReading::unknown that are a normal state of a group, and nothing that anybody has to mend.
-inline constexpr std::string_view kNeverCommitted = "the group has never committed an offset";
+// Texts that several reasons share.
 inline constexpr std::string_view kPopNotTold = "this broker does not tell them of POP groups";
-inline constexpr std::string_view kNotAtEndpoint = "an endpoint for clients does not report them";
-inline constexpr std::string_view kMembersUnlisted =
-    "the brokers list none, but the group's offsets advance; give the address of Apache's proxy to count them";
 inline constexpr std::string_view kBroadcasts =
     "the group broadcasts: each consumer receives every message and keeps its own offsets, so there is no lag to "
     "scale on";
-
-// Whether a reason in LagReading::unknown is a normal state of a group, and not a failure.
-inline bool is_normal_state(std::string_view reason) {
-  return reason.ends_with(kNeverCommitted) || reason.ends_with(kPopNotTold) || reason.ends_with(kNotAtEndpoint) ||
-         reason.ends_with(kMembersUnlisted) || reason == kBroadcasts;
-}
-
-// In each reason why it is not known how many messages are held back.
-inline constexpr std::string_view kOfDelayed = ": delayed messages: ";
 
 struct QueueReading {
   std::string broker;
@@ -79,7 +67,7 @@ struct LagReading {
   std::optional<std::int64_t> consumers;              // clients connected
   bool pop = false;                                   // the group consumes by POP
   std::vector<QueueReading> queues;                   // by broker and queue id
-  std::vector<std::string> unknown;                   // why something is empty, for people
+  Reasons unknown;                                    // why something is empty, for people
   bool broadcasting = false;                          // then there is no lag
   std::optional<MessageFilter> filter{};              // the filter that was applied
   std::vector<std::string> estimates{};               // why figures are approximate; empty if they are exact

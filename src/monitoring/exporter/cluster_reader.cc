@@ -88,15 +88,21 @@ ClusterReader::ClusterReader(std::shared_ptr<rocketmq::Cluster> cluster, Config 
       pop_pairs_(cluster, config_) {}
 
 // Once a broker does not answer, it is asked nothing more in this cycle: each request would wait for its timeout.
+// If the lag does not need the request, only that kind of request is given up.
 asio::awaitable<Result<wire::Command>> ClusterReader::ask(Cycle& cycle, BrokerFacts& broker, const char* name,
                                                           wire::Command request) {
   if (broker.failed) co_return std::unexpected(*broker.failed);
+  if (broker.unanswered.contains(name)) co_return fail(Errc::timeout, "an earlier request for {} timed out", name);
+  const bool is_essential = request.code == code::kGetTopicStatsInfo || request.code == code::kGetConsumeStats;
   ++cycle.facts.requests;
   auto response = co_await cluster_->call_ok(broker.address, std::move(request), config_.request_timeout);
   if (!response) {
     const Errc why = response.error().code;
     if (why != Errc::not_found) cycle.failed(name);
-    if (why == Errc::unavailable || why == Errc::timeout) broker.failed = response.error();
+    if (why == Errc::unavailable || why == Errc::timeout) {
+      broker.unanswered.emplace(name);
+      if (is_essential) broker.failed = response.error();
+    }
   }
   co_return response;
 }
@@ -304,6 +310,7 @@ asio::awaitable<void> ClusterReader::read_lists(Cycle& cycle, BrokerFacts& broke
   requests.push_back(done_when(read_runtime(cycle, broker)));
   requests.push_back(done_when(read_producers(cycle, broker)));
   co_await rocketmq::gather(cluster_->io(), std::move(requests));
+  broker.fails_only_in_bulk = broker.failed && (broker.committed || broker.lists_all_groups || broker.runtime);
   for (const auto& [pair, filter] : config_.filters) {
     if (broker.topics.contains(pair.first)) broker.groups[pair.second].subscriptions.push_back(pair.first);
   }
@@ -373,10 +380,7 @@ asio::awaitable<void> ClusterReader::read_committed(Cycle& cycle, BrokerFacts& b
 
 asio::awaitable<void> ClusterReader::read_runtime(Cycle& cycle, BrokerFacts& broker) {
   if (broker.is_slave) co_return;  // The runtime metrics describe the master.
-  // A broker that is too slow for this request alone still reports its lag.
-  BrokerFacts alone;
-  alone.address = broker.address;
-  auto body = co_await ask_for<wire::KVTable>(cycle, alone, "runtime", wire::make_request(code::kGetBrokerRuntimeInfo));
+  auto body = co_await ask_for<wire::KVTable>(cycle, broker, "runtime", wire::make_request(code::kGetBrokerRuntimeInfo));
   if (body) broker.runtime = std::move(body->entries);
   for (auto& [address, runtime] : broker.replicas) {
     ++cycle.facts.requests;

@@ -14,8 +14,8 @@
 
 #include "backlog/reading.h"
 #include "base/error.h"
-#include "lag/broker_facts.h"
-#include "lag/group_profile.h"
+#include "backlog/broker_facts.h"
+#include "backlog/group_profile.h"
 
 namespace gantry::exporter {
 
@@ -81,6 +81,8 @@ struct BrokerFacts {
   bool is_slave = false;
   bool is_disputed = false;                                   // the name servers list different masters
   bool lists_all_groups = false;                              // 201 was read in full
+  bool fails_only_in_bulk = false;                            // it responds, but not with its list of topics
+  std::set<std::string_view> unanswered;                      // requests for details that are not repeated in this cycle
   std::optional<Error> failed;                                // nothing of it is known
   std::optional<std::map<std::string, std::string>> runtime;  // 28
   std::map<std::string, std::optional<std::map<std::string, std::string>>> replicas;  // 28 of slaves, by address

@@ -27,7 +27,7 @@ boost::asio::awaitable<void> PairDetailsReader::read(rocketmq::AdminQueries admi
   }
   const lag::ScanTarget target{broker.address, topic_name, group_name, profile.filter.value_or(lag::MessageFilter{})};
   if (!lag::needs_scan(facts, target.filter, true)) co_return;
-  std::vector<std::string> unknown;
+  lag::Reasons unknown;
   auto queues = lag::readings_of(std::move(facts), {profile.pop, !profile.connected}, config_.policy, unknown);
   details.scanned = co_await scanner_.scan(admin, target, std::move(queues), true);
 }

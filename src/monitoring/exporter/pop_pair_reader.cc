@@ -28,7 +28,20 @@ PopPairs find_pop_pairs(const ClusterFacts& facts) {
       }
     }
   }
+  if (facts.errors.empty()) return pairs;
+  for_each_pair(facts, [&](std::string_view topic, std::string_view group) {
+    const std::pair<std::string, std::string> names(topic, group);
+    const auto is_lacking = [&](const auto& broker) { return lacks_offsets(facts, broker, names.first, names.second); };
+    if (!is_own_topic(topic) && std::ranges::any_of(facts.brokers, is_lacking)) pairs.try_emplace(names);
+  });
   return pairs;
+}
+
+bool is_on_unresponsive_broker(const ClusterFacts& facts, const std::string& topic) {
+  return std::ranges::any_of(facts.unread_topics, [&](const auto& unread) {
+    const auto broker = std::ranges::find(facts.brokers, unread.first, &BrokerFacts::name);
+    return unread.second.contains(topic) && (broker == facts.brokers.end() || !broker->fails_only_in_bulk);
+  });
 }
 
 }  // namespace
@@ -39,7 +52,7 @@ PopPairReader::PopPairReader(const std::shared_ptr<rocketmq::Cluster>& cluster, 
       lag_(cluster, {.remember_broker = config.remember_broker, .timeout = config.request_timeout}) {}
 
 boost::asio::awaitable<void> PopPairReader::read(ClusterFacts& facts) {
-  constexpr std::size_t kPairsAtOnce = 3;  // Each occupies up to 4 of an Apache broker's 16 admin threads.
+  constexpr std::size_t kPairsAtOnce = 3;  // Each sends a broker several requests at once.
   facts.pop_pairs = find_pop_pairs(facts);
   if (facts.is_at_endpoint) {
     for (const auto& pair : config_.named_pairs) facts.pop_pairs.try_emplace(pair);
@@ -59,8 +72,7 @@ boost::asio::awaitable<bool> PopPairReader::read_until(ClusterFacts& facts, PopP
     const auto pair = next++;
     lag::LagQuery query{.topic = pair->first.first, .group = pair->first.second, .policy = config_.policy};
     // Its lag is unknown anyway, and the reading would wait for the unresponsive broker.
-    const auto holds_topic = [&query](const auto& unread) { return unread.second.contains(query.topic); };
-    if (std::ranges::any_of(facts.unread_topics, holds_topic)) continue;
+    if (is_on_unresponsive_broker(facts, query.topic)) continue;
     query.needs.dead_letter = false;
     if (const auto given = config_.filters.find(pair->first); given != config_.filters.end()) {
       query.filter = given->second;

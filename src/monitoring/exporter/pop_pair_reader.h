@@ -1,5 +1,6 @@
-// Reads the pairs of topic and group whose lag the offsets do not show: lite groups, and POP groups whose consumers hold
-// messages that the broker has already committed. It uses the reader of the scaler and `gantry lag`, so all three agree.
+// Reads the pairs of topic and group whose lag the bulk requests do not show: lite groups, POP groups whose consumers hold
+// messages that the broker has already committed, and pairs for which a bulk request has failed. It uses the reader of
+// the scaler and `gantry lag`, so all three agree.
 #pragma once
 
 #include <boost/asio/awaitable.hpp>

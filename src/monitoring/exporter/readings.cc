@@ -4,9 +4,10 @@
 
 #include <algorithm>
 
+#include "backlog/combine.h"
 #include "base/temporary.h"
-#include "lag/broker_facts.h"
 #include "queueing/client_id.h"
+#include "queueing/member_id.h"
 #include "queueing/topic_names.h"
 #include "wire/bodies/heartbeat.h"
 #include "wire/pop_receipt.h"
@@ -86,6 +87,37 @@ std::pair<std::string_view, std::string_view> split_key(std::string_view key) {
 }
 void split_key(Temporary<std::string> auto&& key) = delete;
 
+lag::FactsAtBroker facts_at(const BrokerFacts& broker, const std::string& topic, const std::string& group) {
+  lag::FactsAtBroker facts{.name = broker.name, .is_slave = broker.is_slave, .is_disputed = broker.is_disputed};
+  facts.queues = queue_facts(broker, topic, group);
+  facts.members.emplace();
+  if (const GroupFacts* known = group_of(broker, group)) {
+    if (const auto details = known->details.find(topic); details != known->details.end())
+      facts.profile = details->second.profile;
+    facts.profile.broadcasting = known->message_model == wire::kBroadcasting;
+    facts.members.emplace(known->listed);
+    if (!known->clients) facts.members.emplace(fail(Errc::unavailable, "the request failed"));
+  }
+  facts.profile.pop = shows_pop(broker, topic, group);
+  return facts;
+}
+
+void fill_share(const PairReading& pair, BrokerShare& share) {
+  if (const GroupFacts* group = group_of(*share.broker, pair.group)) {
+    const auto sizes = group->sizes.find(pair.lag.topic);
+    if (sizes != group->sizes.end()) share.sizes = &sizes->second;
+  }
+  share.age_ms = 0;
+  for (const auto& queue : std::ranges::equal_range(pair.lag.queues, share.broker->name, {}, &lag::QueueReading::broker)) {
+    share.consumer_offset += queue.consumer_offset.value_or(0);
+    if (queue.oldest_age_ms && share.age_ms) {
+      share.age_ms = std::max(*share.age_ms, *queue.oldest_age_ms);
+    } else {
+      share.age_ms.reset();
+    }
+  }
+}
+
 }  // namespace
 
 bool is_own_topic(std::string_view topic) {
@@ -127,9 +159,42 @@ bool shows_pop(const BrokerFacts& broker, const std::string& topic, const std::s
          std::ranges::any_of(stats->second, [](const GroupQueue& queue) { return queue.pop_in_flight.has_value(); });
 }
 
-void Memory::learn(const ClusterFacts& facts, std::int64_t now_ms, const Config& config) {
-  std::set<std::string_view> answered;
+bool lacks_offsets(const ClusterFacts& facts, const BrokerFacts& broker, const std::string& topic,
+                   const std::string& group) {
+  const auto stored = broker.topics.find(topic);
+  if (stored == broker.topics.end()) {
+    const auto unread = facts.unread_topics.find(broker.name);
+    return unread != facts.unread_topics.end() && unread->second.contains(topic);
+  }
+  if (!stored->second.queues) return true;
+  const GroupFacts* known = group_of(broker, group);
+  if (known != nullptr && !known->stats_read) return true;
+  if (broker.committed) return false;
+  const auto is_unclear = [](const auto& entry) { return lag::must_ask_committed(entry.second); };
+  return std::ranges::any_of(queue_facts(broker, topic, group), is_unclear);
+}
+
+void for_each_pair(const ClusterFacts& facts, const std::function<void(std::string_view, std::string_view)>& visit) {
   for (const BrokerFacts& broker : facts.brokers) {
+    if (broker.committed) {
+      for (const auto& [key, queues] : *broker.committed) {
+        const auto [topic, group] = split_key(key);
+        visit(topic, group);
+      }
+    }
+    for (const auto& [group, group_facts] : broker.groups) {
+      for (const auto& [topic, queues] : group_facts.stats) visit(topic, group);
+      for (const std::string& topic : group_facts.subscriptions) visit(topic, group);
+      visit(group_facts.lite_parent, group);
+    }
+  }
+}
+
+void Memory::learn(const ClusterFacts& facts, std::int64_t now_ms, const Config& config) {
+  now_ms_ = now_ms;
+  std::set<std::string_view> answered, reachable;
+  for (const BrokerFacts& broker : facts.brokers) {
+    if (!broker.failed || broker.fails_only_in_bulk) reachable.insert(broker.name);
     if (broker.failed) continue;
     answered.insert(broker.name);
     if (!brokers_.contains(broker.name) && brokers_.size() >= kBrokersRememberedMax) continue;
@@ -155,13 +220,11 @@ void Memory::learn(const ClusterFacts& facts, std::int64_t now_ms, const Config&
   const std::int64_t remember_ms = std::chrono::milliseconds(config.remember_broker).count();
   std::erase_if(brokers_, [&](const auto& entry) { return now_ms - entry.second.seen_ms > remember_ms; });
   missing_.clear();
+  unreachable_.clear();
   for (const auto& [broker, held] : brokers_) {
     if (!answered.contains(broker)) missing_.insert(held.topics.begin(), held.topics.end());
+    if (!reachable.contains(broker)) unreachable_.insert(held.topics.begin(), held.topics.end());
   }
-}
-
-void Memory::forget_groups_but(const std::set<std::string_view>& groups) {
-  std::erase_if(pop_groups_, [&](const std::string& group) { return !groups.contains(group); });
 }
 
 Readings::Readings(const ClusterFacts& facts, Memory& memory, const Config& config)
@@ -185,19 +248,7 @@ void Readings::find_pairs() {
     }
     found.emplace(topic, group);
   };
-  for (const BrokerFacts& broker : facts_.brokers) {
-    if (broker.committed) {
-      for (const auto& [key, queues] : *broker.committed) {
-        const auto [topic, group] = split_key(key);
-        note(topic, group);
-      }
-    }
-    for (const auto& [group, group_facts] : broker.groups) {
-      for (const auto& [topic, queues] : group_facts.stats) note(topic, group);
-      for (const std::string& topic : group_facts.subscriptions) note(topic, group);
-      note(group_facts.lite_parent, group);
-    }
-  }
+  for_each_pair(facts_, note);
   std::erase_if(found, [&](const auto& pair) { return is_deleted(facts_, pair.second); });
   for (const auto& [names, pair] : facts_.pop_pairs) {
     if (facts_.is_at_endpoint && pair.reading) found.emplace(names.first, names.second);
@@ -211,86 +262,35 @@ void Readings::find_pairs() {
   pairs_.reserve(names_.size());
 }
 
-struct Readings::Share {
-  bool complete = false;  // else nothing of it may be summed up
-  bool pop = false;
-  std::vector<lag::QueueReading> queues;
-  std::vector<std::string> unknown;
-  std::vector<std::string> estimates;
-};
-
-Readings::Share Readings::read_share(const BrokerFacts& broker, const TopicFacts& topic, const PairReading& pair) {
-  Share share;
-  const GroupFacts* group = group_of(broker, pair.group);
-  // 208 is not asked of a group that has no offset and no client here: then 43 says all that there is
-  const bool nothing_to_ask = broker.committed && (group == nullptr || (group->clients && group->clients->empty()));
-  if (!topic.queues || !(nothing_to_ask || (group != nullptr && group->stats_read))) return share;
-  share.complete = true;
-
-  const bool nobody = group == nullptr || (group->clients && group->clients->empty());
-  const std::string topic_name(pair.topic), group_name(pair.group);
-  share.pop = shows_pop(broker, topic_name, group_name);
-  if (share.pop) memory_.note_pop(pair.group);
-  share.pop = share.pop || memory_.pops(pair.group);
-
-  lag::FactsByQueue all = queue_facts(broker, topic_name, group_name);
-  for (const auto& [id, facts] : all) {
-    if (facts.scanned && !facts.scanned->estimate.empty()) share.estimates = {facts.scanned->estimate};
-  }
-  share.queues = lag::readings_of(std::move(all), {share.pop, nobody}, config_.policy, share.unknown);
-  return share;
-}
-
 void Readings::read_next_pair() {
   const auto [topic, group] = names_[pairs_.size()];
   PairReading& pair = pairs_.emplace_back();
   pair.topic = topic;
   pair.group = group;
+  lag::PairFacts facts{std::string(topic), std::string(group), config_.policy};
   bool complete = !memory_.held_elsewhere(topic);
   if (const auto holders = holders_.find(topic); holders != holders_.end()) {
+    facts.brokers.reserve(holders->second.size());
     for (const auto& [broker, topic_facts] : holders->second) {
       if (pair.cluster.empty()) pair.cluster = broker->cluster;
-      Share share = read_share(*broker, *topic_facts, pair);
-      if (!share.complete) {
+      if (lacks_offsets(facts_, *broker, facts.topic, facts.group)) {
         complete = false;
         continue;
       }
-      pair.lag.pop = pair.lag.pop || share.pop;
-      std::ranges::move(share.estimates, std::back_inserter(pair.lag.estimates));
-      BrokerShare& exposed = pair.shares.emplace_back();
-      exposed.broker = broker;
-      exposed.age_ms = 0;
-      if (const GroupFacts* facts = group_of(*broker, group)) {
-        if (facts->message_model == wire::kBroadcasting) pair.lag.broadcasting = true;
-        const auto sizes = facts->sizes.find(std::string(topic));
-        if (sizes != facts->sizes.end()) exposed.sizes = &sizes->second;
-      }
-      for (lag::QueueReading& queue : share.queues) {
-        exposed.consumer_offset += queue.consumer_offset.value_or(0);
-        if (queue.oldest_age_ms && exposed.age_ms) {
-          exposed.age_ms = std::max(*exposed.age_ms, *queue.oldest_age_ms);
-        } else {
-          exposed.age_ms.reset();
-        }
-        pair.lag.queues.push_back(std::move(queue));
-      }
+      facts.brokers.push_back(facts_at(*broker, facts.topic, facts.group));
+      // A slave's offsets are behind, and Prometheus would take the step back for a counter reset.
+      if (!broker->is_slave) pair.shares.push_back({broker});
     }
   }
+  if (!complete) facts.brokers.emplace_back().failed = Error{Errc::unavailable, "a broker's offsets were not read"};
   pair.offsets_known = complete && !facts_.is_at_endpoint;
-  lag::sum_up(pair.lag, complete);
-  for (const BrokerShare& share : pair.shares) {
-    if (share.broker->is_slave) lag::mark_read_from_slave(pair.lag, share.broker->name);
-    if (share.broker->is_disputed) lag::mark_disputed_master(pair.lag, share.broker->name);
-  }
-  // A slave's offsets are behind, and Prometheus would take the step back for a counter reset.
-  std::erase_if(pair.shares, [](const BrokerShare& share) { return share.broker->is_slave; });
-  if (pair.lag.broadcasting) {
-    lag::mark_broadcasting(pair.lag);
-    pair.shares.clear();
-  }
-  pair.lag.queues = {};  // not kept: ten thousand pairs have many
-  const auto pop = facts_.pop_pairs.find({std::string(topic), std::string(group)});
-  if (complete && pop != facts_.pop_pairs.end()) use_pop_reading(pair, pop->second);
+  pair.lag = lag::combine(std::move(facts), memory_.groups(), memory_.now_ms());
+  if (!pair.lag.consumers) groups_with_unknown_members_.insert(group);
+  if (pair.lag.broadcasting) pair.shares.clear();
+  for (BrokerShare& share : pair.shares) fill_share(pair, share);
+  pair.lag.queues = std::vector<lag::QueueReading>();  // not kept: ten thousand pairs have many
+  const auto pop = facts_.pop_pairs.find({pair.lag.topic, pair.lag.group});
+  if (pop != facts_.pop_pairs.end() && !memory_.is_out_of_reach(topic)) use_pop_reading(pair, pop->second);
   auto [known, first] = group_complete_.try_emplace(group, complete);
   if (!first) known->second = known->second && complete;
 }
@@ -303,7 +303,7 @@ void Readings::use_pop_reading(PairReading& pair, const PopPair& pop) {
   } else if (pop.reading) {
     pair.lag = *pop.reading;
     if (pair.lag.retry && pair.lag.retry_ready) held_retries_[pair.group] += *pair.lag.retry - *pair.lag.retry_ready;
-  } else {
+  } else if (pair.lag.lag) {
     pair.lag.estimates.emplace_back("the messages that consumers hold were not counted in this cycle");
   }
 }
@@ -324,7 +324,6 @@ void Readings::finish() {
     for (const auto& [group, group_facts] : broker.groups) all.insert(group);
   }
   for (const PairReading& pair : pairs_) all.insert(pair.group);
-  memory_.forget_groups_but(all);
   for (const std::string_view group : all) read_group(group);
 }
 
@@ -335,6 +334,7 @@ void Readings::read_group(std::string_view name) {
   const auto complete = group_complete_.find(name);
   bool clients_known = complete == group_complete_.end() || complete->second;
   bool exists = complete != group_complete_.end();
+  std::set<std::string_view> clients;
   const std::string own(name);
   const std::string retry = queueing::retry_topic(own), dead_letters = queueing::dead_letter_topic(own);
   group.retry = group.classic_retry = group.dead_letter = clients_known ? std::optional<std::int64_t>(0) : std::nullopt;
@@ -367,13 +367,11 @@ void Readings::read_group(std::string_view name) {
       clients_known = false;
       continue;
     }
-    for (const auto& [topic, details] : facts->details) {
-      if (details.profile.unlisted_consumers) clients_known = false;
-    }
     if (facts->message_model == wire::kBroadcasting) group.broadcasting = true;
     for (const ClientFacts& client : *facts->clients) {
       exists = true;
-      // Only the broker that was read first has asked the client for its status.
+      clients.insert(queueing::client_of_member(client.client_id));
+      // Only one of the brokers that list a client has its status.
       const auto known = group.clients.try_emplace(queueing::shown_client_id(client.client_id), &client).first;
       if (!client.status.empty()) known->second = &client;
     }
@@ -382,7 +380,7 @@ void Readings::read_group(std::string_view name) {
   for (auto& [topic, messages] : group.pop_retry) {
     if (!group.retry || memory_.held_elsewhere(topic)) messages.reset();
   }
-  if (clients_known) group.consumers = static_cast<std::int64_t>(group.clients.size());
+  if (clients_known && !groups_with_unknown_members_.contains(name)) group.consumers = std::ssize(clients);
   if (exists) groups_.push_back(std::move(group));
 }
 

@@ -1,8 +1,9 @@
-// From what a cycle read to what is exposed: for every pair of topic and group its lag, by the arithmetic that
-// `gantry lag` and the scaler use (lag/arithmetic.h); for every group its retries, dead letters and clients. Pure.
+// From what a cycle read to what is exposed: for every pair of topic and group its lag, by the function that
+// `gantry lag` and the scaler use (backlog/combine.h); for every group its retries, dead letters and clients. Pure.
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <map>
 #include <optional>
 #include <set>
@@ -11,6 +12,7 @@
 #include <utility>
 #include <vector>
 
+#include "backlog/group_memory.h"
 #include "exporter/config.h"
 #include "exporter/facts.h"
 #include "backlog/reading.h"
@@ -55,7 +57,14 @@ lag::FactsByQueue queue_facts(const BrokerFacts& broker, const std::string& topi
 // Whether what the broker said in this cycle shows that the group consumes the topic by POP.
 bool shows_pop(const BrokerFacts& broker, const std::string& topic, const std::string& group);
 
-// What has to be known of earlier cycles: which broker held which topics, and which groups were seen to POP.
+// Whether the broker may hold the topic, and the bulk requests did not give the group's offsets in it.
+bool lacks_offsets(const ClusterFacts& facts, const BrokerFacts& broker, const std::string& topic,
+                   const std::string& group);
+
+// Visits each topic and group that the facts mention together, some of them several times.
+void for_each_pair(const ClusterFacts& facts, const std::function<void(std::string_view, std::string_view)>& visit);
+
+// What has to be known of earlier cycles: which broker held which topics, and how the groups consumed.
 class Memory {
  public:
   // After each cycle; `now_ms` by any clock that only goes on.
@@ -63,9 +72,10 @@ class Memory {
 
   // Whether a broker that does not answer now held the topic lately, or might.
   bool held_elsewhere(std::string_view topic) const { return unread_broker_ || missing_.contains(topic); }
-  void note_pop(std::string_view group) { pop_groups_.emplace(group); }
-  bool pops(std::string_view group) const { return pop_groups_.contains(group); }
-  void forget_groups_but(const std::set<std::string_view>& groups);
+  // The same, without the brokers that can still be read a pair at a time.
+  bool is_out_of_reach(std::string_view topic) const { return unread_broker_ || unreachable_.contains(topic); }
+  lag::GroupMemory& groups() { return groups_; }
+  std::int64_t now_ms() const { return now_ms_; }
 
  private:
   struct Held {
@@ -75,7 +85,9 @@ class Memory {
   std::map<std::string, Held> brokers_;
   std::set<std::string, std::less<>> missing_;
   bool unread_broker_ = false;  // An expected broker was never read, so it might hold any topic.
-  std::set<std::string, std::less<>> pop_groups_;
+  std::set<std::string, std::less<>> unreachable_;
+  lag::GroupMemory groups_;
+  std::int64_t now_ms_ = 0;
 };
 
 // All pairs and groups of one cycle. Pairs are read one by one, so that who has other things to do can do them between.
@@ -95,9 +107,7 @@ class Readings {
   std::size_t unusable_names() const { return unusable_names_; }
 
  private:
-  struct Share;
   void find_pairs();
-  Share read_share(const BrokerFacts& broker, const TopicFacts& topic, const PairReading& pair);
   void use_pop_reading(PairReading& pair, const PopPair& pop);
   void read_group(std::string_view group);
 
@@ -109,6 +119,7 @@ class Readings {
   std::vector<PairReading> pairs_;
   std::vector<GroupReading> groups_;
   std::map<std::string_view, bool> group_complete_;
+  std::set<std::string_view> groups_with_unknown_members_;
   std::map<std::string_view, std::int64_t> held_retries_;  // by group: retries that its consumers hold
   std::size_t dropped_pairs_ = 0;
   std::size_t unusable_names_ = 0;

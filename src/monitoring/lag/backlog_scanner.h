@@ -10,8 +10,9 @@
 #include <string>
 #include <vector>
 
+#include "backlog/broker_facts.h"
 #include "backlog/filter.h"
-#include "lag/broker_facts.h"
+#include "backlog/pair_facts.h"
 #include "rocketmq/admin.h"
 
 namespace gantry::lag {
@@ -35,12 +36,6 @@ struct ScanTarget {
   MessageFilter filter;
 
   auto operator<=>(const ScanTarget&) const = default;
-};
-
-// Of the messages that arrived since the previous sample.
-struct FilterShare {
-  double matching = 0;  // an estimate
-  double all = 0;
 };
 
 class BacklogScanner {

@@ -64,14 +64,4 @@ boost::asio::awaitable<Result<FactsByQueue>> read_client_facts(boost::asio::io_c
   co_return facts;
 }
 
-void forget_in_flight(std::vector<QueueReading>& queues, std::vector<std::string>& unknown) {
-  std::string reason;
-  for (QueueReading& queue : queues) {
-    if (queue.lag == 0 || !queue.in_flight) continue;
-    queue.in_flight = queue.ready = std::nullopt;
-    reason = fmt::format("{}: in flight and ready: {}", queue.broker, kNotAtEndpoint);
-  }
-  if (!reason.empty()) unknown.push_back(std::move(reason));
-}
-
 }  // namespace gantry::lag

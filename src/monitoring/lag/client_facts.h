@@ -4,7 +4,7 @@
 
 #include <boost/asio/awaitable.hpp>
 
-#include "lag/broker_facts.h"
+#include "backlog/broker_facts.h"
 #include "lag/source.h"
 #include "lag/topic_brokers.h"
 #include "rocketmq/admin.h"
@@ -14,8 +14,5 @@ namespace gantry::lag {
 boost::asio::awaitable<Result<FactsByQueue>> read_client_facts(boost::asio::io_context& io,
                                                                rocketmq::AdminQueries admin, TopicBroker broker,
                                                                LagQuery query);
-
-// No such request shows how far a consumer has pulled. Without consumers, nothing is in flight.
-void forget_in_flight(std::vector<QueueReading>& queues, std::vector<std::string>& unknown);
 
 }  // namespace gantry::lag

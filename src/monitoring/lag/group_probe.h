@@ -14,7 +14,7 @@
 #include <string>
 #include <tuple>
 
-#include "lag/group_profile.h"
+#include "backlog/group_profile.h"
 #include "rocketmq/admin.h"
 
 namespace gantry::lag {

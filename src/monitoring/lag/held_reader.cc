@@ -70,40 +70,6 @@ boost::asio::awaitable<void> count_member(rocketmq::Cluster& cluster, const rock
 
 }  // namespace
 
-std::int64_t Held::messages() const {
-  std::int64_t sum = 0;
-  for (const auto& [queue, in] : queues) sum += in.unordered + in.retried;
-  return sum;
-}
-
-std::int64_t guess_missing(const Held& held) {
-  return held.missing * std::max<std::int64_t>(1, held.messages() / std::max<std::int64_t>(1, held.counted));
-}
-
-std::int64_t add_held(const Held& held, std::int64_t guessed, bool is_complete, std::vector<QueueReading>& queues) {
-  if (queues.empty()) return 0;
-  std::map<std::int32_t, queueing::HeldInQueue> by_id;
-  for (const QueueReading& queue : queues) by_id[queue.queue_id];
-  by_id.begin()->second.unordered = guessed;
-  for (const auto& [queue, in] : held.queues) {
-    if (queue.broker_name != queues.front().broker) continue;
-    // Java's consumers name queue -1, which stands for all of a broker's.
-    (by_id.contains(queue.queue_id) ? by_id[queue.queue_id] : by_id.begin()->second).add(in);
-  }
-  std::int64_t retried = 0;
-  for (QueueReading& queue : queues) {
-    const queueing::HeldInQueue& in = by_id[queue.queue_id];
-    retried += in.retried;
-    if (!queue.lag) continue;
-    const std::int64_t ready = *queue.lag - std::min(in.ordered, *queue.lag);
-    *queue.lag += in.unordered;
-    if (is_complete || held.counted + held.missing > 0) queue.ready = ready;
-    if (is_complete) queue.in_flight = *queue.lag - ready;
-    if (queue.oldest_age_ms) queue.oldest_age_ms = std::max(*queue.oldest_age_ms, in.oldest_ms);
-  }
-  return retried;
-}
-
 boost::asio::awaitable<Held> read_held(std::shared_ptr<rocketmq::Cluster> cluster, std::string topic, std::string group,
                                        std::vector<rocketmq::MemberList> lists, rocketmq::Deadline deadline) {
   constexpr std::ptrdiff_t kSampleMembers = 64;  // More are asked only while none holds a message.

@@ -11,6 +11,7 @@ namespace gantry::lag {
 namespace {
 
 constexpr int kLiteTopicsListedMax = 1'000;  // With more of them behind, the age is unknown.
+constexpr std::size_t kKindsMax = 50'000;    // Then all are forgotten.
 
 LiteLag unknown_lite_lag(const std::string& broker, std::string_view reason) {
   return {.queue = {.broker = broker}, .unknown = {fmt::format("{}: lite topics: {}", broker, reason)}};
@@ -35,7 +36,7 @@ LiteLag lite_lag_of(const std::string& broker, const wire::LiteGroupInfo& info, 
     result.queue.in_flight = std::clamp<std::int64_t>(info.in_flight.value_or(0), 0, info.lag);
     result.queue.ready = info.lag - *result.queue.in_flight;
   } else if (needs.consumers) {
-    result.unknown.push_back(fmt::format("{}: messages in flight: {}", broker, kPopNotTold));
+    result.unknown.emplace_back(fmt::format("{}: messages in flight: {}", broker, kPopNotTold), Cause::pop_unreported);
   }
   if (!info.in_flight)
     result.estimate = "lite topics from which the group has never received a message are not counted";
@@ -60,7 +61,6 @@ LiteLag lite_lag_of(const std::string& broker, const wire::LiteGroupInfo& info, 
 boost::asio::awaitable<Result<LiteGroups::Kind>> LiteGroups::kind_at_apache(rocketmq::AdminQueries admin,
                                                                             std::string address, LagQuery query) {
   constexpr std::chrono::seconds kKeptFor{30};
-  constexpr std::size_t kKindsMax = 50'000;  // Then all are forgotten.
   const auto key = std::tuple(address, query.topic, query.group);
   const auto now = std::chrono::steady_clock::now();
   const auto known = kinds_.find(key);
@@ -83,32 +83,40 @@ boost::asio::awaitable<Result<LiteGroups::Kind>> LiteGroups::kind_at_apache(rock
   co_return kind;
 }
 
-boost::asio::awaitable<std::optional<LiteLag>> LiteGroups::read(rocketmq::AdminQueries admin, TopicBroker broker,
-                                                                LagQuery query, bool is_embedded) {
+boost::asio::awaitable<Fact<LiteLag>> LiteGroups::read(rocketmq::AdminQueries admin, TopicBroker broker, LagQuery query,
+                                                       bool is_embedded) {
   namespace code = wire::response_code;
+  // Until a group is known to be lite, a failure leaves the lag by its offsets, which is an upper bound.
+  const auto key = std::tuple(broker.address, query.topic, query.group);
+  const auto failed = [&](const std::string& reason) -> Fact<LiteLag> {
+    const auto known = kinds_.find(key);
+    if (known != kinds_.end() && known->second.kind != Kind::ordinary) return unknown_lite_lag(broker.name, reason);
+    return Result<LiteLag>(fail(Errc::unavailable, "{}", reason));
+  };
   if (!is_embedded) {
     const auto kind = co_await kind_at_apache(admin, broker.address, query);
-    if (!kind) co_return unknown_lite_lag(broker.name, kind.error().message);
+    if (!kind) co_return failed(kind.error().message);
     if (*kind == Kind::ordinary) co_return std::nullopt;
     if (*kind == Kind::wildcard)
       co_return unknown_lite_lag(
           broker.name, "the group reads all of them, but Apache's brokers count only those from which it has received");
   }
-  if (admin.out_of_time()) co_return unknown_lite_lag(broker.name, "the deadline has passed");
+  if (admin.out_of_time()) co_return failed("the deadline has passed");
   wire::Command request = wire::make_request(wire::request_code::kGetLiteGroupInfo);
   request.fields.add("group", query.group);
   request.fields.add("topK", std::to_string(query.needs.age ? kLiteTopicsListedMax : 1));
   request.fields.add("topic", query.topic);  // This and the next one are for a proxy on the way.
   request.fields.add("bname", broker.name);
   const auto response = co_await cluster_->call(broker.address, std::move(request));
-  if (!response) co_return unknown_lite_lag(broker.name, response.error().message);
+  if (!response) co_return failed(response.error().message);
   if (response->code == code::kInvalidParameter || response->code == code::kSubscriptionGroupNotExist ||
       response->code == code::kRequestCodeNotSupported)
     co_return std::nullopt;
-  if (response->code != code::kSuccess) co_return unknown_lite_lag(broker.name, response->remark);
+  if (response->code != code::kSuccess) co_return failed(response->remark);
   const auto info = wire::decode_body<wire::LiteGroupInfo>(response->body);
-  if (!info) co_return unknown_lite_lag(broker.name, info.error().message);
+  if (!info) co_return failed(info.error().message);
   if (info->parent_topic != query.topic) co_return std::nullopt;
+  if (is_embedded && kinds_.size() < kKindsMax) kinds_[key].kind = Kind::lite;
   co_return lite_lag_of(broker.name, *info, query.needs, rocketmq::unix_now_ms());
 }
 

@@ -12,19 +12,12 @@
 #include <tuple>
 #include <vector>
 
-#include "lag/broker_facts.h"
+#include "backlog/pair_facts.h"
 #include "lag/source.h"
 #include "lag/topic_brokers.h"
 #include "wire/lite.h"
 
 namespace gantry::lag {
-
-// What one broker contributes: all its lite topics as one queue.
-struct LiteLag {
-  QueueReading queue;
-  std::vector<std::string> unknown;
-  std::string estimate;  // Why the lag is approximate, or empty.
-};
 
 // Whether the topic has messages and the group no offset in it. Any other group is not worth a request.
 bool may_be_lite(const FactsByQueue& facts);
@@ -35,9 +28,9 @@ class LiteGroups {
  public:
   explicit LiteGroups(std::shared_ptr<rocketmq::Cluster> cluster) : cluster_(std::move(cluster)) {}
 
-  // Empty for an ordinary group. `is_embedded`: it is Gantry's broker.
-  boost::asio::awaitable<std::optional<LiteLag>> read(rocketmq::AdminQueries admin, TopicBroker broker, LagQuery query,
-                                                      bool is_embedded);
+  // Empty for an ordinary group, and an error if its kind is unknown. `is_embedded`: it is Gantry's broker.
+  boost::asio::awaitable<Fact<LiteLag>> read(rocketmq::AdminQueries admin, TopicBroker broker, LagQuery query,
+                                             bool is_embedded);
 
  private:
   enum class Kind : std::uint8_t { ordinary, lite, wildcard };

@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <vector>
 
-#include "backlog/consumer_reports.h"
 #include "queueing/held_messages.h"
 #include "queueing/member_id.h"
 #include "rocketmq/member_reports.h"
@@ -23,17 +22,6 @@ MemberMode mode_in(const wire::ConsumerRunningInfo& info, const std::string& top
   const auto pulled = std::ranges::find_if(info.mq_table, is_of_topic);
   if (pulled == info.mq_table.end()) return MemberMode::unknown;
   return pulled->second.commit_offset < kRealOffsetMax ? MemberMode::classic : pop;
-}
-
-std::shared_ptr<const ConsumerReports> orderly_reports() {
-  static const auto reports = [] {
-    auto member = std::make_shared<ConsumerReport>();
-    member->is_ordered = true;
-    auto all = std::make_shared<ConsumerReports>();
-    all->members.push_back(std::move(member));
-    return all;
-  }();
-  return reports;
 }
 
 boost::asio::awaitable<MemberMode> MemberModeReader::read(std::string topic, std::string group,

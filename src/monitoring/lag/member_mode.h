@@ -12,21 +12,15 @@
 #include <string>
 #include <utility>
 
-#include "backlog/reading.h"
+#include "backlog/pair_facts.h"
 #include "rocketmq/cluster.h"
 #include "rocketmq/report_query.h"
 #include "wire/bodies/consumer.h"
 
 namespace gantry::lag {
 
-// In a group whose members differ, the highest value applies.
-enum class MemberMode { unknown, classic, orderly_pop, shared_pop };
-
 // Reads a member's response to GET_CONSUMER_RUNNING_INFO. Pure.
 MemberMode mode_in(const wire::ConsumerRunningInfo& info, const std::string& topic);
-
-// The reports of a group that is only known to be orderly.
-std::shared_ptr<const ConsumerReports> orderly_reports();
 
 class MemberModeReader {
  public:

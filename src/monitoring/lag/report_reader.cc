@@ -79,8 +79,7 @@ std::shared_ptr<const ConsumerReports> ReportReader::poll(const LagReading& read
                                                           std::vector<rocketmq::MemberList> lists) {
   const std::int64_t now_ms = report_clock_ms();
   const auto schedule = state_->schedule_of(reading.group, now_ms);
-  rocketmq::ReportQuery query{
-      .group = state_->cluster->full_name(reading.group), .lists = std::move(lists), .wait = kBackgroundReportWait};
+  rocketmq::ReportQuery query{.group = reading.group, .lists = std::move(lists), .wait = kBackgroundReportWait};
   query.members = schedule->take_due(reading, rocketmq::member_ids(query.lists), now_ms, state_->budget);
   if (!query.members.empty()) {
     auto request = [state = state_, query = std::move(query), schedule]() mutable {
@@ -95,7 +94,7 @@ boost::asio::awaitable<std::shared_ptr<const ConsumerReports>> ReportReader::rea
     LagReading reading, std::vector<rocketmq::MemberList> lists) {
   const std::int64_t now_ms = report_clock_ms();
   const auto schedule = state_->schedule_of(reading.group, now_ms);
-  rocketmq::ReportQuery query{.group = state_->cluster->full_name(reading.group), .lists = std::move(lists)};
+  rocketmq::ReportQuery query{.group = reading.group, .lists = std::move(lists)};
   query.members =
       schedule->take_due(reading, rocketmq::member_ids(query.lists), now_ms, state_->budget, kAwaitedReportsMax);
   co_await state_->request(std::move(query), schedule);

@@ -11,18 +11,17 @@
 #include <set>
 #include <string>
 
+#include "backlog/group_memory.h"
+#include "backlog/pair_facts.h"
 #include "lag/backlog_scanner.h"
-#include "lag/broker_facts.h"
 #include "lag/delayed_reader.h"
 #include "lag/disabled_groups.h"
 #include "lag/group_probe.h"
-#include "lag/held_reader.h"
 #include "lag/lite_groups.h"
 #include "lag/member_mode.h"
 #include "lag/report_reader.h"
 #include "lag/source.h"
 #include "lag/topic_brokers.h"
-#include "lag/unlisted_members.h"
 #include "rocketmq/admin.h"
 #include "rocketmq/cluster.h"
 
@@ -49,8 +48,6 @@ class RocketmqLag : public LagSource {
  private:
   struct BrokerPart;
 
-  // Adds the mode that the group had lately: while its consumers restart, nothing else tells.
-  void remember_mode(const LagQuery& query, GroupProfile& profile);
   boost::asio::awaitable<std::vector<BrokerPart>> read_brokers(rocketmq::AdminQueries admin,
                                                                std::vector<TopicBroker> brokers, LagQuery query,
                                                                rocketmq::Deadline deadline);
@@ -59,20 +56,12 @@ class RocketmqLag : public LagSource {
   // Turns to the requests of a consumer if the admin requests are refused.
   boost::asio::awaitable<BrokerPart> read_broker_either_way(rocketmq::AdminQueries admin, TopicBroker broker,
                                                             LagQuery query, rocketmq::Deadline deadline);
-  // Adds the messages that POP consumers hold, where the broker's figures lack them.
-  boost::asio::awaitable<void> add_held_messages(LagQuery query, std::vector<BrokerPart>& parts,
-                                                 rocketmq::Deadline deadline);
-  boost::asio::awaitable<void> add_reports(const std::vector<BrokerPart>& parts, bool waits, LagReading& reading);
-  // Fills the queues of `part`, with the group's filter applied.
-  boost::asio::awaitable<void> read_queues(rocketmq::AdminQueries admin, std::string address, LagQuery query,
-                                           FactsByQueue facts, GroupState group, BrokerPart& part);
-  // What our own broker tells with 208, and others do not: then the retry topics are asked for one by one.
-  struct Retries {
-    std::int64_t messages = 0;
-    std::optional<std::int64_t> ready;
-    bool pop = false;    // one of POP exists
-    GroupRetries group;  // of these: in the group's own
-  };
+  // The requests that depend on what the offsets show: the group's mode, its filter, and the scan.
+  boost::asio::awaitable<void> read_details(rocketmq::AdminQueries admin, const TopicBroker& broker,
+                                            const LagQuery& query, rocketmq::Deadline deadline, BrokerPart& part);
+  // Adds what the consumers report, and combines all.
+  boost::asio::awaitable<LagReading> finish(const LagQuery& query, std::vector<BrokerPart> parts,
+                                            rocketmq::Deadline deadline);
   boost::asio::awaitable<Result<FactsByQueue>> read_facts(rocketmq::AdminQueries admin, TopicBroker broker,
                                                           LagQuery query, std::optional<Retries>* told,
                                                           BrokerPart* part);
@@ -88,8 +77,6 @@ class RocketmqLag : public LagSource {
   boost::asio::awaitable<Result<std::int64_t>> stored_in(rocketmq::AdminQueries admin, std::string address,
                                                          std::string topic);
   boost::asio::awaitable<Result<Retries>> retries_of(rocketmq::AdminQueries admin, std::string address, LagQuery query);
-  boost::asio::awaitable<Result<std::set<std::string>>> connected(rocketmq::AdminQueries admin, std::string address,
-                                                                  LagQuery query, BrokerPart* part);
 
   std::shared_ptr<rocketmq::Cluster> cluster_;
   RocketmqLagConfig config_;
@@ -101,12 +88,7 @@ class RocketmqLag : public LagSource {
   MemberModeReader member_modes_;
   ReportReader reports_;
   LiteGroups lite_;
-  struct RecentMode {
-    bool broadcasting = false;  // Otherwise POP.
-    std::chrono::steady_clock::time_point until;
-  };
-  std::map<std::pair<std::string, std::string>, RecentMode> recent_modes_;  // by topic and group
-  UnlistedMembers unlisted_;
+  GroupMemory memory_;
   // The addresses that have refused the admin requests, with the time at which those are tried again.
   std::map<std::string, std::chrono::steady_clock::time_point> client_endpoints_;
   std::set<std::string> tell_retries_;  // addresses of brokers that told them when last asked

@@ -100,7 +100,10 @@ TEST(TriggerValue, GivenUnknownRetriesThenTheyCountOnlyWhenAskedFor) {
   auto r = reading(8);
   r.retry.reset();
   auto t = trigger();
-  EXPECT_FALSE(trigger_value(t, {r}).metrics[0].value);
+  EXPECT_EQ(value(trigger_value(t, {r})), 8);
+  EXPECT_EQ(trigger_value(t, {r}).metrics[0].why_short, "estimated");
+  t.activation_lag_threshold = 8;
+  EXPECT_FALSE(trigger_value(t, {r}).metrics[0].value) << "the retries decide whether it is active";
   t.include_retry = false;
   EXPECT_EQ(value(trigger_value(t, {r})), 8);
   r.retry = 5;
@@ -113,7 +116,7 @@ TEST(TriggerValue, GivenDelayedMessagesThenTheyCountOnlyWhenAskedForAndTheirRetr
   auto t = trigger();
   EXPECT_EQ(value(trigger_value(t, {r})), 8);
   t.include_delayed = true;
-  r.unknown = {"broker-a: age: another reason", "broker-a: delayed messages: 5 of 9 read"};
+  r.unknown = {"broker-a: age: another reason", {"broker-a: delayed messages: 5 of 9 read", lag::Cause::delayed_unread}};
   ASSERT_FALSE(trigger_value(t, {r}).metrics[0].value);
   EXPECT_EQ(trigger_value(t, {r}).metrics[0].value.error(), "broker-a: delayed messages: 5 of 9 read");
   EXPECT_EQ(trigger_value(t, {r}).active, true) << "what is known is enough";

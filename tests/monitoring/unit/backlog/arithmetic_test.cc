@@ -38,7 +38,7 @@ TEST_P(LagRules, GivenOffsetsThenLagAndAgeFollow) {
   const LagCase& c = GetParam();
   QueueFacts f = facts(c.broker, c.consumer, c.min, c.delay_ms);
   f.committed = c.committed;
-  std::vector<std::string> unknown;
+  Reasons unknown;
   const QueueReading reading = read_queue(f, c.policy, unknown);
   EXPECT_EQ(reading.lag, c.lag);
   EXPECT_EQ(reading.oldest_age_ms, c.age_ms);
@@ -72,7 +72,7 @@ TEST(ReadQueue, GivenAGroupBeforeTheOldestMessageThenItsAgeIsByTheBrokersOwnCloc
   QueueFacts f = facts(100, 0, 20, kNonsenseMs + 1);  // "now - (-1)": the broker's clock says kNonsenseMs
   f.committed = false;
   f.min_time_ms = kNonsenseMs - 4'000;
-  std::vector<std::string> unknown;
+  Reasons unknown;
   EXPECT_EQ(read_queue(f, kEarliest, unknown).oldest_age_ms, 4'000);
   f.committed = true;
   f.consumer_offset = 10;  // and its message has expired
@@ -91,7 +91,7 @@ TEST(ReadQueue, GivenWhatNobodyAskedForThenItIsEmptyWithoutAReason) {
   QueueFacts f = facts(10, 4, 0, 1500);
   f.age_asked = f.in_flight_asked = false;
   f.delay_ms.reset();
-  std::vector<std::string> unknown;
+  Reasons unknown;
   const QueueReading reading = read_queue(f, kEarliest, unknown);
   EXPECT_EQ(reading.lag, 6);
   EXPECT_FALSE(reading.oldest_age_ms || reading.in_flight || reading.ready);
@@ -140,7 +140,7 @@ TEST_P(BeyondTheEnd, GivenASecondAttemptThenARaceIsToldFromALogThatWasReplaced) 
   QueueFacts f = facts(c.broker, c.consumer, 0, 0);
   f.consumer_offset_before = c.consumer_before;
   EXPECT_EQ(is_racing(f), c.racing);
-  std::vector<std::string> unknown;
+  Reasons unknown;
   EXPECT_EQ(read_queue(f, kEarliest, unknown).lag, c.lag);
   EXPECT_EQ(unknown.empty(), c.lag.has_value());
 }
@@ -160,7 +160,7 @@ TEST(BeyondTheEnd, GivenAQueueWithMessagesThenTheReasonSaysHowFarAndWhatToDo) {
   QueueFacts f = facts(5, 1'000, 0, 0);
   f.consumer_offset_before = 1'000;
   f.queue_id = 3;
-  std::vector<std::string> unknown;
+  Reasons unknown;
   const QueueReading reading = read_queue(f, kEarliest, unknown);
   EXPECT_EQ(reading.consumer_offset, 1'000);
   EXPECT_EQ(reading.broker_offset, 5);
@@ -178,7 +178,7 @@ TEST(ReadQueue, GivenOffsetsNotReadThenEverythingIsUnknownAndSaysSo) {
   QueueFacts f;
   f.broker = "broker-b";
   f.queue_id = 3;
-  std::vector<std::string> unknown;
+  Reasons unknown;
   const QueueReading reading = read_queue(f, kEarliest, unknown);
   EXPECT_EQ(reading.lag, kUnknown);
   EXPECT_EQ(reading.in_flight, kUnknown);
@@ -189,7 +189,7 @@ TEST(ReadQueue, GivenOffsetsNotReadThenEverythingIsUnknownAndSaysSo) {
 TEST(ReadQueue, GivenNeverCommittedThenThereIsNoConsumerOffset) {
   QueueFacts f = facts(10, 0, 0, kNonsenseMs);
   f.committed = false;
-  std::vector<std::string> unknown;
+  Reasons unknown;
   const QueueReading reading = read_queue(f, kEarliest, unknown);
   EXPECT_TRUE(reading.never_committed);
   EXPECT_EQ(reading.consumer_offset, kUnknown);
@@ -198,7 +198,7 @@ TEST(ReadQueue, GivenNeverCommittedThenThereIsNoConsumerOffset) {
 TEST(ReadQueue, GivenClassicGroupThenFetchedMessagesAreInFlight) {
   QueueFacts f = facts(100, 40, 0, 10);
   f.pull_offset = 70;
-  std::vector<std::string> unknown;
+  Reasons unknown;
   const QueueReading reading = read_queue(f, kEarliest, unknown);
   EXPECT_EQ(reading.in_flight, 30);
   EXPECT_EQ(reading.ready, 30);
@@ -206,7 +206,7 @@ TEST(ReadQueue, GivenClassicGroupThenFetchedMessagesAreInFlight) {
 
 TEST(ReadQueue, GivenPullOffsetOutOfRangeThenItIsClamped) {
   QueueFacts f = facts(100, 40, 50, 10);
-  std::vector<std::string> unknown;
+  Reasons unknown;
   f.pull_offset = 10;  // before the minimum
   EXPECT_EQ(read_queue(f, kEarliest, unknown).in_flight, 0);
   f.pull_offset = 500;  // newer than the broker offset
@@ -217,7 +217,7 @@ TEST(ReadQueue, GivenPullOffsetOutOfRangeThenItIsClamped) {
 TEST(ReadQueue, GivenPopGroupOnABrokerThatDoesNotSayThenInFlightIsUnknown) {
   QueueFacts f = facts(100, 40, 0, 10);
   f.pop = true;
-  std::vector<std::string> unknown;
+  Reasons unknown;
   const QueueReading reading = read_queue(f, kEarliest, unknown);
   EXPECT_EQ(reading.lag, 60);
   EXPECT_EQ(reading.in_flight, kUnknown);
@@ -230,7 +230,7 @@ TEST(ReadQueue, GivenPopCountsThenTheyAreTaken) {
   f.pop = true;
   f.pop_in_flight = 12;
   f.pop_ready = 48;
-  std::vector<std::string> unknown;
+  Reasons unknown;
   const QueueReading reading = read_queue(f, kEarliest, unknown);
   EXPECT_EQ(reading.in_flight, 12);
   EXPECT_EQ(reading.ready, 48);
@@ -240,7 +240,7 @@ TEST(ReadQueue, GivenPopCountsThenTheyAreTaken) {
 }
 
 TEST(ReadQueue, GivenManyQueuesWithOneReasonThenItIsSaidOnce) {
-  std::vector<std::string> unknown;
+  Reasons unknown;
   for (int i = 0; i < 8; ++i) {
     QueueFacts f = facts(100, 10, 60, 5);
     f.queue_id = i;
@@ -319,7 +319,7 @@ TEST(ReadQueue, AMissingOffsetMattersOnlyWhereMessagesMayWait) {
     std::optional<std::int64_t> broker, consumer, min, lag;
   } cases[] = {{0, kUnknown, kUnknown, 0}, {7, 7, kUnknown, 0}, {7, 3, kUnknown, kUnknown}, {7, kUnknown, 0, kUnknown}};
   for (const auto& [broker, consumer, min, lag] : cases) {
-    std::vector<std::string> unknown;
+    Reasons unknown;
     const QueueFacts read{.broker_offset = broker, .consumer_offset = consumer, .min_offset = min};
     EXPECT_EQ(read_queue(read, OffsetResetPolicy::earliest, unknown).lag, lag);
   }
@@ -329,7 +329,7 @@ TEST(ReadQueue, AScanGivesTheLagTheAgeAndTheSplit) {
   QueueFacts read = facts(100, 10, 0, 9'000);
   read.pull_offset = 40;
   read.scanned = ScannedBacklog{.lag = 8, .ready = 5, .oldest_age_ms = 2'000};
-  std::vector<std::string> unknown;
+  Reasons unknown;
   const QueueReading queue = read_queue(read, OffsetResetPolicy::earliest, unknown);
   EXPECT_EQ(std::tuple(queue.lag, queue.ready, queue.in_flight, queue.oldest_age_ms), std::tuple(8, 5, 3, 2'000));
 }

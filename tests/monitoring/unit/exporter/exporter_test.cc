@@ -183,7 +183,7 @@ TEST_F(ExporterTest, GivenARefusedRequestThenItsSeriesAloneAreAbsent) {
   EXPECT_EQ(value(all, pair("lag_seconds")), std::nullopt);
   EXPECT_TRUE(value(all, R"(gantry_exporter_errors_total{request="delays"})"));
   a->refusals.clear();
-  for (int i = 0; i < 10; ++i) b->refuse(code::kGetTopicStatsInfo, rc::kSystemError);
+  for (int i = 0; i < 100; ++i) b->refuse(code::kGetTopicStatsInfo, rc::kSystemError);
   all = text();
   EXPECT_EQ(value(all, pair("lag_messages")), std::nullopt);
   EXPECT_EQ(value(all, R"(gantry_rocketmq_broker_up{cluster="DefaultCluster",broker="broker-b"})"), 1);

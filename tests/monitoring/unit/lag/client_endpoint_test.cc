@@ -2,8 +2,8 @@
 
 #include <gtest/gtest.h>
 
-#include "lag/group_profile.h"
-#include "lag/unlisted_members.h"
+#include "backlog/group_profile.h"
+#include "backlog/unlisted_members.h"
 
 namespace gantry::lag {
 namespace {
@@ -58,8 +58,8 @@ TEST(UnlistedMembersTest, NeedsTwoAdvancesWithoutAListedMember) {
                                             {25, true, 9, false},
                                             {26, false, 10, false},
                                             {27, false, 11, false}}) {
-    const UnlistedMembers::Time now{std::chrono::minutes(step.minute)};
-    EXPECT_EQ(members.update("t", "g", step.is_listed, step.progress, now), step.is_unlisted) << step.minute;
+    EXPECT_EQ(members.update("t", "g", step.is_listed, step.progress, step.minute * 60'000), step.is_unlisted)
+        << step.minute;
   }
 }
 

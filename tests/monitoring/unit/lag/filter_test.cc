@@ -2,7 +2,7 @@
 
 #include <gtest/gtest.h>
 
-#include "lag/group_profile.h"
+#include "backlog/group_profile.h"
 #include "queueing/subscription.h"
 
 namespace gantry::lag {

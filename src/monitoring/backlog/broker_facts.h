@@ -76,7 +76,7 @@ struct GroupState {
 
 // Reasons for what is empty are appended to `unknown`.
 std::vector<QueueReading> readings_of(FactsByQueue facts, const GroupState& group, OffsetResetPolicy policy,
-                                      std::vector<std::string>& unknown);
+                                      Reasons& unknown);
 
 // Messages of a retry topic's queue that the group has still to take.
 std::int64_t pending_in(const TopicQueue& queue, std::optional<std::int64_t> committed);

@@ -1,4 +1,4 @@
-#include "lag/group_profile.h"
+#include "backlog/group_profile.h"
 
 #include <algorithm>
 

@@ -1,4 +1,4 @@
-#include "lag/broker_facts.h"
+#include "backlog/broker_facts.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
@@ -44,7 +44,7 @@ TEST(BrokerFacts, GivenQueuesThatAreOnlyWrittenThenTheyAreLeftOut) {
 }
 
 TEST(BrokerFacts, GivenAReadQueueThatIsNotListedThenItIsUnknownAndNotEmpty) {
-  std::vector<std::string> unknown;
+  Reasons unknown;
   const auto queues = readings_of(facts_of("a", 2, {{0, 0, 0}}), {}, OffsetResetPolicy::earliest, unknown);
   ASSERT_EQ(queues.size(), 2U);
   EXPECT_EQ(queues[0].lag, 0);
@@ -66,7 +66,7 @@ TEST(BrokerFacts, GivenTheAnswerOf14Or43ThenTheFirstCommitIsKnownOrThatThereIsNo
 TEST(BrokerFacts, GivenNobodyIsConnectedThenNothingIsInFlight) {
   FactsByQueue facts = facts_of("a", 1, {{0, 0, 10}});
   add_group(facts, stands_at(0, 10, 4));
-  std::vector<std::string> unknown;
+  Reasons unknown;
   EXPECT_EQ(readings_of(facts, {}, OffsetResetPolicy::earliest, unknown).front().in_flight, 6);
   EXPECT_EQ(readings_of(facts, {false, true}, OffsetResetPolicy::earliest, unknown).front().in_flight, 0);
 }

@@ -1,4 +1,4 @@
-#include "lag/broker_facts.h"
+#include "backlog/broker_facts.h"
 
 #include <algorithm>
 
@@ -107,7 +107,7 @@ bool tells_pop(const FactsByQueue& facts) {
 }
 
 std::vector<QueueReading> readings_of(FactsByQueue all, const GroupState& group, OffsetResetPolicy policy,
-                                      std::vector<std::string>& unknown) {
+                                      Reasons& unknown) {
   std::vector<QueueReading> queues;
   queues.reserve(all.size());
   for (auto& [id, facts] : all) {

@@ -1,0 +1,28 @@
+// The messages that a POP group's consumers hold, which an Apache broker counts as consumed.
+#pragma once
+
+#include <cstdint>
+#include <vector>
+
+#include "backlog/reading.h"
+#include "queueing/held_messages.h"
+
+namespace gantry::lag {
+
+struct Held {
+  queueing::HeldMessages queues;  // Of one topic.
+  std::int64_t counted = 0;       // Consumers that have stated their messages.
+  std::int64_t uncounted = 0;     // Consumers that cannot.
+  std::int64_t missing = 0;       // Consumers that did not respond in time, or were not asked.
+
+  std::int64_t messages() const;
+};
+
+// Adds one broker's share to its queues, and returns its share of the retries. `guessed` messages go to the first queue.
+// Without `is_complete`, the number in flight stays unknown.
+std::int64_t add_held(const Held& held, std::int64_t guessed, bool is_complete, std::vector<QueueReading>& queues);
+
+// What the missing consumers are taken to hold: as many as the others on average, and at least one each.
+std::int64_t guess_missing(const Held& held);
+
+}  // namespace gantry::lag
