@@ -5,6 +5,7 @@
 #include "lag/topic_brokers.h"
 #include "net/scope.h"
 #include "rocketmq/identity.h"
+#include "source_rocketmq/group_lists.h"
 #include "source_rocketmq/poll_places.h"
 #include "wire/codes.h"
 #include "wire/headers/pop.h"
@@ -16,6 +17,12 @@ using std::chrono::milliseconds;
 
 namespace {
 constexpr milliseconds kAnswerAfterPoll{5'000};  // a broker answers a little after the time that it was given
+
+// Shortens a poll by up to a fifth, so that many end at the same moment and their successors share one list of groups.
+milliseconds aligned(milliseconds poll_time) {
+  const auto now = std::chrono::floor<milliseconds>(std::chrono::steady_clock::now().time_since_epoch());
+  return poll_time - now % std::max(poll_time / 5, milliseconds(1));
+}
 }
 
 struct ArrivalPolls::Waiter {
@@ -43,6 +50,7 @@ struct ArrivalPolls::State {
   boost::asio::io_context& io;
   std::shared_ptr<rocketmq::Cluster> routes;
   std::vector<std::shared_ptr<rocketmq::Cluster>> connections;  // each has one to each broker
+  GroupLists groups{routes};
   PollPlaces places{kHeldByConnectionMax, kConnectionsMax};
   std::map<std::pair<std::string, std::string>, std::shared_ptr<Watched>> watched;
   net::Scope scope{io};
@@ -60,6 +68,25 @@ struct ArrivalPolls::State {
     return std::nullopt;
   }
 
+  // A broker processes a held request again when it expires, which creates a group that was deleted meanwhile, unless
+  // the request's connection is closed. The other polls on that connection are then sent again.
+  awaitable<void> close_if_deleted(std::size_t connection, std::weak_ptr<wire::NotificationRequestHeader> held,
+                                   milliseconds poll_time) {
+    constexpr milliseconds kBeforeExpiry{1'000};
+    co_await scope.sleep(poll_time - std::min(poll_time, kBeforeExpiry));
+    const auto poll = held.lock();
+    if (!poll || scope.is_cancelled()) co_return;
+    const auto used = connections[connection];
+    const auto route = co_await routes->route(poll->topic);
+    if (!route) co_return;
+    const auto group = co_await groups.group_to_wait_as(*route, poll->consumer_group);
+    if (!group || group == poll->consumer_group || connections[connection] != used || scope.is_cancelled()) co_return;
+    auto fresh = rocketmq::Cluster::create(io, routes->config());
+    if (!fresh) co_return;
+    connections[connection] = std::move(*fresh);
+    used->stop();
+  }
+
   void forget_if_idle(const Watched& w) {
     if (w.held_at.empty() && w.waiting.empty()) watched.erase({w.topic, w.group});
   }
@@ -71,7 +98,14 @@ ArrivalPolls::ArrivalPolls(boost::asio::io_context& io, std::shared_ptr<rocketmq
 awaitable<void> ArrivalPolls::hold(std::shared_ptr<State> state, std::shared_ptr<Watched> watched,
                                    std::size_t connection, std::string broker, std::string address,
                                    milliseconds at_most) {
-  wire::NotificationRequestHeader header;
+  const auto held = std::make_shared<wire::NotificationRequestHeader>();
+  if (state->groups.is_checked(address)) {
+    at_most = aligned(at_most);
+    state->scope.spawn("the check of a group", [state, connection, poll = std::weak_ptr(held), at_most] {
+      return state->close_if_deleted(connection, poll, at_most);
+    });
+  }
+  wire::NotificationRequestHeader& header = *held;
   header.consumer_group = watched->group;
   header.topic = watched->topic;
   header.queue_id = -1;
@@ -116,10 +150,13 @@ awaitable<ArrivalPolls::Outcome> ArrivalPolls::wait(std::vector<triggers::Subscr
                                                     milliseconds at_most) {
   auto state = state_;
   std::vector<rocketmq::Route> routes;
-  for (const triggers::Subscription& subscription : subscriptions) {
+  for (triggers::Subscription& subscription : subscriptions) {
     if (state->scope.is_cancelled() || lag::is_light_queue(subscription.topic)) co_return Outcome::impossible;
     auto route = co_await state->routes->route(subscription.topic);
-    if (!route || state->scope.is_cancelled()) co_return Outcome::impossible;
+    if (!route) co_return Outcome::impossible;
+    auto group = co_await state->groups.group_to_wait_as(*route, subscription.group);
+    if (!group || state->scope.is_cancelled()) co_return Outcome::impossible;
+    subscription.group = std::move(*group);
     routes.push_back(std::move(*route));
   }
   const auto waiter = std::make_shared<Waiter>(state->io);

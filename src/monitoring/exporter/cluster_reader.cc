@@ -5,8 +5,8 @@
 
 #include "backlog/arithmetic.h"
 #include "exporter/client_details.h"
-#include "exporter/member_names.h"
 #include "exporter/readings.h"
+#include "lag/member_names.h"
 #include "queueing/lite_topics.h"
 #include "queueing/topic_names.h"
 #include "rocketmq/client_endpoint.h"
@@ -349,7 +349,7 @@ asio::awaitable<void> ClusterReader::read_topics(Cycle& cycle, BrokerFacts& brok
 asio::awaitable<void> ClusterReader::read_group_names(Cycle& cycle, BrokerFacts& broker) {
   auto response = co_await ask(cycle, broker, "groups", wire::make_request(code::kGetAllSubscriptiongroupConfig));
   if (!response) co_return;
-  auto names = member_names(response->body, "subscriptionGroupTable", config_.groups_max + 1);
+  auto names = lag::member_names(response->body, "subscriptionGroupTable", config_.groups_max + 1);
   if (!names) {
     cycle.failed("groups");
     co_return;

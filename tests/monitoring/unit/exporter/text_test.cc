@@ -2,7 +2,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
-#include "exporter/member_names.h"
+#include "lag/member_names.h"
 #include "exporter/rates.h"
 #include "exporter/runtime_numbers.h"
 
@@ -81,12 +81,12 @@ TEST(RuntimeNumbers, GivenTheTextsOfABrokerThenTheirNumbersOrNothing) {
 
 TEST(MemberNames, GivenAnObjectThenTheNamesOfItsMembersAlone) {
   const char* json = R"({"dataVersion":{"counter":1},"table":{"a":{"x":{"y":[1,2]}},b:{},"c":3},"more":[1]})";
-  EXPECT_THAT(*member_names(json, "table", 10), ElementsAre("a", "b", "c"));
-  EXPECT_THAT(*member_names(json, "table", 2), ElementsAre("a", "b"));
-  EXPECT_THAT(*member_names(json, "none", 10), ElementsAre());
-  EXPECT_THAT(*member_names(R"({"table":null})", "table", 10), ElementsAre());
+  EXPECT_THAT(*lag::member_names(json, "table", 10), ElementsAre("a", "b", "c"));
+  EXPECT_THAT(*lag::member_names(json, "table", 2), ElementsAre("a", "b"));
+  EXPECT_THAT(*lag::member_names(json, "none", 10), ElementsAre());
+  EXPECT_THAT(*lag::member_names(R"({"table":null})", "table", 10), ElementsAre());
   for (const char* bad : {"", "[]", "{", R"({"table":{"a")", R"({"table":{"a":{})", "nonsense"}) {
-    EXPECT_FALSE(member_names(bad, "table", 10)) << bad;
+    EXPECT_FALSE(lag::member_names(bad, "table", 10)) << bad;
   }
 }
 

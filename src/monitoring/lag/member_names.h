@@ -8,10 +8,10 @@
 
 #include "base/error.h"
 
-namespace gantry::exporter {
+namespace gantry::lag {
 
 // Of the object that is the member `member` of the object `json`; none when it has no such member. At most `count_max`,
 // further ones are left out. Fails with corrupt when the text is not fastjson's JSON.
 Result<std::vector<std::string>> member_names(std::string_view json, std::string_view member, std::size_t count_max);
 
-}  // namespace gantry::exporter
+}  // namespace gantry::lag

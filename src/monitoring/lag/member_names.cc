@@ -1,8 +1,8 @@
-#include "exporter/member_names.h"
+#include "lag/member_names.h"
 
 #include "wire/json_text.h"
 
-namespace gantry::exporter {
+namespace gantry::lag {
 namespace {
 
 constexpr std::size_t kDepthMax = 32;
@@ -44,4 +44,4 @@ Result<std::vector<std::string>> member_names(std::string_view json, std::string
   return names;
 }
 
-}  // namespace gantry::exporter
+}  // namespace gantry::lag
