@@ -114,11 +114,12 @@ awaitable<void> ArrivalPolls::hold(std::shared_ptr<State> state, std::shared_ptr
   header.broker_name = broker;
   wire::Command request = wire::make_request(wire::request_code::kNotification, header);
   auto cluster = state->connections[connection];
-  auto answer = co_await cluster->call_ok(address, std::move(request), at_most + kAnswerAfterPoll);
+  // GroupLists has checked the broker's version.
+  auto answer = co_await cluster->remoting().call(address, std::move(request), at_most + kAnswerAfterPoll);
   state->places.give_back(connection, address);
   watched->held_at.erase(broker);
   Outcome outcome = Outcome::impossible;
-  if (answer) {
+  if (answer && answer->code == wire::response_code::kSuccess) {
     auto said = wire::decode_header<wire::NotificationResponseHeader>(answer->fields);
     if (said && !said->polling_full) outcome = Outcome::nothing;
     if (said && said->has_msg) outcome = Outcome::arrived;

@@ -28,7 +28,7 @@ boost::asio::awaitable<std::optional<std::string>> GroupLists::group_to_wait_as(
   std::string name = group;
   for (const wire::QueueData& queues : route.queues) {
     const std::string* address = route.master(queues.broker_name);
-    if (address == nullptr) co_return std::nullopt;
+    if (address == nullptr || !cluster_->may_know(*address, wire::request_code::kNotification)) co_return std::nullopt;
     const auto now = std::chrono::steady_clock::now();
     sweep_before_insert(lists_, *address, [now](const auto& old) { return old->expires_at < now; });
     if (!lists_.contains(*address)) lists_[*address] = std::make_shared<List>();

@@ -93,12 +93,13 @@ asio::awaitable<Result<wire::Command>> ClusterReader::ask(Cycle& cycle, BrokerFa
                                                           wire::Command request) {
   if (broker.failed) co_return std::unexpected(*broker.failed);
   if (broker.unanswered.contains(name)) co_return fail(Errc::timeout, "an earlier request for {} timed out", name);
-  const bool is_essential = request.code == code::kGetTopicStatsInfo || request.code == code::kGetConsumeStats;
+  const std::int32_t kind = request.code;
+  const bool is_essential = kind == code::kGetTopicStatsInfo || kind == code::kGetConsumeStats;
   ++cycle.facts.requests;
   auto response = co_await cluster_->call_ok(broker.address, std::move(request), config_.request_timeout);
   if (!response) {
     const Errc why = response.error().code;
-    if (why != Errc::not_found) cycle.failed(name);
+    if (why != Errc::not_found && cluster_->may_know(broker.address, kind)) cycle.failed(name);
     if (why == Errc::unavailable || why == Errc::timeout) {
       broker.unanswered.emplace(name);
       if (is_essential) broker.failed = response.error();

@@ -186,6 +186,7 @@ class BacklogScanner::QueueScan {
       state_->index_lacks_tags = true;
       co_return co_await pull_matches(from);
     }
+    if (!index && index.error().code == Errc::not_found) co_return co_await pull_matches(from);
     if (!index) co_return std::unexpected(index.error());
     if (index->min_queue_index > from) co_return fail(Errc::unavailable, "messages expired during the scan");
     const auto subscription = queueing::subscribe(target_.topic, target_.filter.expression, 0);

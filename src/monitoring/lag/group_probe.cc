@@ -1,7 +1,6 @@
 #include "lag/group_probe.h"
 
 #include "base/sweep.h"
-#include "wire/codes.h"
 
 namespace gantry::lag {
 
@@ -28,8 +27,7 @@ asio::awaitable<GroupProfile> GroupProbe::complete(rocketmq::AdminQueries admin,
     recent_.clear();
   }
   const auto now = steady_clock::now();
-  if (now >= brokers_[address].expires_at) co_await refresh_modes(admin, address, topic);
-  if (!brokers_[address].supports_pop) co_return profile;
+  if (now >= brokers_[address].expires_at) co_await refresh_modes(admin, address);
   if (brokers_[address].pop_groups.contains({topic, group})) profile.pop = profile.is_set_to_pop = true;
   if (profile.pop && profile.filter) co_return profile;
 
@@ -55,20 +53,14 @@ asio::awaitable<GroupProfile> GroupProbe::complete(rocketmq::AdminQueries admin,
   co_return profile;
 }
 
-asio::awaitable<void> GroupProbe::refresh_modes(rocketmq::AdminQueries admin, std::string address, std::string topic) {
+asio::awaitable<void> GroupProbe::refresh_modes(rocketmq::AdminQueries admin, std::string address) {
   BrokerModes modes;
   modes.expires_at = steady_clock::now() + kModesKeptFor;
   // Other readings use the previous response meanwhile, if there is one.
   if (brokers_[address].expires_at != steady_clock::time_point{}) brokers_[address].expires_at = modes.expires_at;
-  // Older brokers never respond to a request that they do not know, so the version comes first.
-  const auto version = co_await admin.protocol_version(address, topic);
-  if (!version) co_return;
-  modes.supports_pop = *version >= wire::kVersion5_0_0;
-  if (modes.supports_pop) {
-    auto groups = co_await admin.pop_groups(address);
-    if (!groups && is_transient(groups.error())) co_return;
-    if (groups) modes.pop_groups = std::move(*groups);
-  }
+  auto groups = co_await admin.pop_groups(address);
+  if (!groups && is_transient(groups.error())) co_return;
+  if (groups) modes.pop_groups = std::move(*groups);
   brokers_[address] = std::move(modes);
 }
 

@@ -29,7 +29,6 @@ class GroupProbe {
  private:
   struct BrokerModes {
     std::chrono::steady_clock::time_point expires_at{};
-    bool supports_pop = false;
     std::set<std::pair<std::string, std::string>> pop_groups;  // Topic and group.
   };
   struct RecentRequests {
@@ -40,7 +39,7 @@ class GroupProbe {
     std::optional<MessageFilter> filter;
   };
 
-  boost::asio::awaitable<void> refresh_modes(rocketmq::AdminQueries admin, std::string address, std::string topic);
+  boost::asio::awaitable<void> refresh_modes(rocketmq::AdminQueries admin, std::string address);
   static boost::asio::awaitable<Result<RecentRequests>> read_recent(rocketmq::AdminQueries admin, std::string address,
                                                                     std::string topic, std::string group,
                                                                     bool subscribed);

@@ -252,8 +252,15 @@ asio::awaitable<Result<std::vector<std::string>>> AdminQueries::groups_of_topic(
 asio::awaitable<Result<std::vector<std::string>>> AdminQueries::topics_of_group(std::string address,
                                                                                 std::string group) {
   wire::QueryTopicsByConsumerRequestHeader header;
-  header.group = std::move(group);
+  header.group = group;
   auto response = co_await call_ok(address, wire::make_request(code::kQueryTopicsByConsumer, header));
+  if (!response && response.error().code == Errc::unimplemented) {  // RocketMQ 4
+    const auto stats = co_await consume_stats(address, group, "");
+    if (!stats) co_return std::unexpected(stats.error());
+    std::set<std::string> topics;
+    for (const auto& [queue, offsets] : stats->offset_table) topics.insert(queue.topic);
+    co_return std::vector<std::string>(topics.begin(), topics.end());
+  }
   auto body = body_of<wire::TopicList>(response, address);
   if (!body) co_return std::unexpected(body.error());
   co_return std::move(body->topic_list);

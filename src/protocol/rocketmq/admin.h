@@ -85,8 +85,6 @@ class AdminQueries {
   // time_ms: Unix time, -1 for the newest. 222 where consumers are connected, else the offsets are set one by one.
   boost::asio::awaitable<Result<ResetResult>> reset_offsets(std::string topic, std::string group, std::int64_t time_ms);
 
-  // The broker's MQVersion, from the response to a cheap request about `topic`.
-  boost::asio::awaitable<Result<int>> protocol_version(std::string address, std::string topic);
   boost::asio::awaitable<Result<std::int64_t>> min_offset(std::string address, std::string topic,
                                                           std::int32_t queue_id);
   boost::asio::awaitable<Result<std::int64_t>> max_offset(std::string address, MessageQueue queue);

@@ -43,12 +43,6 @@ wire::Command min_offset_request(std::string topic, std::int32_t queue_id) {
 
 }  // namespace
 
-boost::asio::awaitable<Result<int>> AdminQueries::protocol_version(std::string address, std::string topic) {
-  const auto response = co_await call(address, min_offset_request(topic, 0));
-  if (!response) co_return std::unexpected(response.error());
-  co_return response->version;
-}
-
 boost::asio::awaitable<Result<std::int64_t>> AdminQueries::min_offset(std::string address, std::string topic,
                                                                       std::int32_t queue_id) {
   const auto response = co_await call_ok(address, min_offset_request(topic, queue_id));
@@ -116,6 +110,8 @@ boost::asio::awaitable<Result<wire::QueryConsumeQueueResponseBody>> AdminQueries
   header.count = count;
   const auto response = co_await call_ok(address, wire::make_request(wire::request_code::kQueryConsumeQueue, header));
   if (!response) co_return std::unexpected(response.error());
+  // So a broker responds for entries that have moved to tiered storage.
+  if (response->body.empty()) co_return fail(Errc::not_found, "broker {} has no index entry at {}", address, offset);
   co_return wire::decode_body<wire::QueryConsumeQueueResponseBody>(response->body);
 }
 

@@ -9,13 +9,16 @@
 #include "net/endpoint.h"
 #include "queueing/mode_record.h"
 #include "queueing/topic_names.h"
+#include "rocketmq/broker_versions.h"
 #include "rocketmq/client_endpoint.h"
+#include "rocketmq/identity.h"
 #include "rocketmq/member_reports.h"
 #include "rocketmq/wakeup.h"
 #include "wire/bodies/route.h"
 #include "wire/body.h"
 #include "wire/codes.h"
 #include "wire/fields.h"
+#include "wire/headers/offset.h"
 #include "wire/headers/route.h"
 
 namespace gantry::rocketmq {
@@ -250,15 +253,40 @@ asio::awaitable<Result<Route>> Cluster::route(std::string topic, Freshness fresh
 asio::awaitable<Result<wire::Command>> Cluster::call(std::string address, wire::Command request,
                                                      std::optional<std::chrono::milliseconds> timeout) {
   const std::chrono::milliseconds limit = timeout.value_or(config_.request_timeout);
+  if (first_version_with(request.code) > 0) return call_if_known(std::move(address), std::move(request), limit);
   if (request.code != wire::request_code::kGetConsumerRunningInfo)
     return call_broker(std::move(address), std::move(request), limit);
   invariant(static_cast<bool>(request.fields.find(queueing::kSwitchField)), "reports are requested through reports()");
   return reports_->ask_proxy(std::move(address), std::move(request), limit);
 }
 
+bool Cluster::may_know(const std::string& address, std::int32_t request_code) const {
+  const auto version = versions_.find(address);
+  // A server that states no version is no Apache broker.
+  return version == versions_.end() || version->second == 0 || version->second >= first_version_with(request_code);
+}
+
+asio::awaitable<Result<wire::Command>> Cluster::call_if_known(std::string address, wire::Command request,
+                                                              std::chrono::milliseconds timeout) {
+  if (!versions_.contains(address)) {  // Any response states the version, even a denial.
+    wire::GetMinOffsetRequestHeader header;
+    header.topic = request.fields.find("topic") ? request.fields.get("topic") : "SELF_TEST_TOPIC";
+    wire::Command probe = wire::make_request(wire::request_code::kGetMinOffset, header);
+    auto response = co_await call_broker(address, std::move(probe), timeout);
+    if (!response) co_return response;
+  }
+  if (may_know(address, request.code)) co_return co_await call_broker(std::move(address), std::move(request), timeout);
+  co_return wire::make_response(
+      request, wire::response_code::kRequestCodeNotSupported,
+      fmt::format("RocketMQ {} does not have request {}", version_name(versions_[address]), request.code));
+}
+
 asio::awaitable<Result<wire::Command>> Cluster::call_broker(std::string address, wire::Command request,
                                                             std::chrono::milliseconds timeout) {
+  constexpr std::size_t kVersionsMax = 10'000;  // Then all are forgotten.
   auto response = co_await client_->call(address, std::move(request), timeout);
+  if (versions_.size() >= kVersionsMax) versions_.clear();
+  if (response) versions_[address] = response->version;
   if (!response && response.error().message.find(address) == std::string::npos) {
     co_return std::unexpected(in_context("broker " + address, response.error()));
   }

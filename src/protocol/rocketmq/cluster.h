@@ -67,12 +67,15 @@ class Cluster : public std::enable_shared_from_this<Cluster> {
                                                                     Deadline deadline = kNoDeadline);
   // The same, when only the merged response matters.
   boost::asio::awaitable<Result<wire::Command>> ask_name_server(wire::Command request, Deadline deadline = kNoDeadline);
-  // Every response code is a value; errors say which broker and why.
+  // Every response code is a value; errors say which broker and why. A request that is newer than the broker is not sent,
+  // and gets REQUEST_CODE_NOT_SUPPORTED.
   boost::asio::awaitable<Result<wire::Command>> call(std::string address, wire::Command request,
                                                      std::optional<std::chrono::milliseconds> timeout = {});
   // As call, but a response other than SUCCESS is an error too, in the broker's words.
   boost::asio::awaitable<Result<wire::Command>> call_ok(std::string address, wire::Command request,
                                                         std::optional<std::chrono::milliseconds> timeout = {});
+  // False if the version in the broker's last response is too old for the request.
+  bool may_know(const std::string& address, std::int32_t request_code) const;
   // As call_ok, of one name server.
   boost::asio::awaitable<Result<wire::Command>> call_name_server(std::string address, wire::Command request);
 
@@ -99,6 +102,8 @@ class Cluster : public std::enable_shared_from_this<Cluster> {
   Cluster(boost::asio::io_context& io, ClusterConfig config, std::vector<std::string> name_servers);
   boost::asio::awaitable<Result<wire::Command>> call_broker(std::string address, wire::Command request,
                                                             std::chrono::milliseconds timeout);
+  boost::asio::awaitable<Result<wire::Command>> call_if_known(std::string address, wire::Command request,
+                                                              std::chrono::milliseconds timeout);
   // By name. Errors: none answers.
   boost::asio::awaitable<Result<std::set<std::string>>> named_brokers(Deadline deadline);
 
@@ -116,6 +121,7 @@ class Cluster : public std::enable_shared_from_this<Cluster> {
   std::unique_ptr<NameServers> queries_;
   std::unique_ptr<GroupRequests> group_requests_;
   std::map<std::string, CachedRoute> routes_;
+  std::map<std::string, std::int32_t> versions_;  // of brokers, by address
   std::unique_ptr<MemberReports> reports_;
 };
 

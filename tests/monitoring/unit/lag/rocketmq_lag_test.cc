@@ -159,6 +159,22 @@ TEST_F(LagTest, GivenAFilterThenScansKeepTheirBudgetAndReadEachMessageOnce) {
   }
 }
 
+TEST_F(LagTest, AFilterUsesPullsWhereTheIndexHasMovedToTieredStorage) {
+  for (Broker* broker : {a, b}) {
+    broker->on(code::kQueryConsumeQueue, [](remoting::Request& request) { request.reply.send(rc::kSuccess); });
+    broker->on(code::kPullMessage, [](remoting::Request& request) {
+      wire::PullMessageResponseHeader no_match;
+      no_match.next_begin_offset = 5;
+      Broker::answer_header(request, no_match);
+    });
+  }
+  LagQuery query{"t", "g"};
+  query.filter = MessageFilter{MessageFilter::Type::tag, "A"};
+  const auto reading = await(io, source->read(query));
+  EXPECT_EQ(reading->lag, 0);
+  EXPECT_THAT(reading->estimates, IsEmpty());
+}
+
 TEST_F(LagTest, GivenABrokerThatLeftTheRouteThenItIsRememberedAsUnknown) {
   EXPECT_EQ(read().lag, 8);
   servers.routes["t"].broker_datas.pop_back();
