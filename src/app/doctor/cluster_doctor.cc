@@ -15,6 +15,7 @@
 #include "doctor/replica_doctor.h"
 #include "rocketmq/admin.h"
 #include "rocketmq/client_endpoint.h"
+#include "rocketmq/connection_advice.h"
 #include "rocketmq/identity.h"
 #include "wire/codes.h"
 #include "wire/gantry_codes.h"
@@ -42,13 +43,8 @@ asio::awaitable<bool> check_name_servers(ClusterPtr cluster, Findings& findings)
         const bool is_endpoint = co_await check_client_endpoint(cluster, address, findings);
         if (is_endpoint) continue;
       }
-      const std::string& why = answer.error().message;
-      std::string advice = "is it running, and is the port open from here? start one with: gantry broker";
-      if (why.find("TLS") != std::string::npos)
-        advice = "does it speak TLS, and is --tls-ca the authority of its certificate? --tls-insecure takes any";
-      if (answer.error().code == Errc::unimplemented)
-        advice = "this is a broker: name servers listen on 9876 as a rule";
-      findings.add(FindingState::failed, "name server " + address, why, advice);
+      findings.add(FindingState::failed, "name server " + address, answer.error().message,
+                   rocketmq::connection_advice(rocketmq::kNameServer, address, answer.error()));
     }
   }
   co_return any;
@@ -147,7 +143,11 @@ asio::awaitable<void> check_controller(ClusterPtr cluster, std::string address, 
   auto answer = co_await cluster->call(address, wire::make_request(wire::request_code::kGetControllerConfig));
   if (!answer) {
     findings.add(FindingState::warning, what, answer.error().message,
-                 "brokers have it in controllerAddr: is it running, and reachable from here?");
+                 rocketmq::connection_advice(rocketmq::kControllerServer, address, answer.error()));
+  } else if (answer->code == wire::response_code::kRequestCodeNotSupported) {
+    const Error error = rocketmq::error_of_response(*answer, "it");
+    findings.add(FindingState::warning, what, error.message,
+                 rocketmq::connection_advice(rocketmq::kControllerServer, address, error));
   } else if (answer->code == wire::response_code::kSuccess) {
     advise_on_controller(what, controller::parse_properties(answer->body), findings);
   } else {
@@ -251,7 +251,7 @@ asio::awaitable<Findings> diagnose_cluster(ClusterPtr cluster, std::set<std::str
       findings.add(FindingState::failed, "cluster", info.error().message);
     } else if (info->broker_addr_table.empty()) {
       findings.add(FindingState::failed, "brokers", "none is registered",
-                   "start one with: gantry broker, or look at the brokers' logs");
+                   "check the brokers' logs and namesrvAddr");
     } else {
       std::map<std::string, Replicas> replicas;
       for (const auto& [name, broker] : info->broker_addr_table) {

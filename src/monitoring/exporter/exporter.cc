@@ -126,10 +126,8 @@ class Exporter::Impl : public std::enable_shared_from_this<Impl> {
     if (std::exchange(health_, now) == now) return;
     switch (now) {
       case Health::nothing_read:
-        spdlog::warn(
-            "exporter: the cluster cannot be read, its series are absent: {}. Is --namesrv right, and does {}?",
-            facts.failed ? facts.failed->message : "the name server knows no broker",
-            facts.failed ? "the name server run" : "a broker register there");
+        spdlog::warn("exporter: the cluster cannot be read, its series are absent: {}. Is --namesrv right?",
+                     facts.failed ? facts.failed->message : "the name server knows no broker");
         break;
       case Health::broker_silent:
         spdlog::warn("exporter: broker {} cannot be read, the series of what it holds are absent: {}", silent->name,

@@ -11,6 +11,7 @@
 #include "queueing/topic_names.h"
 #include "rocketmq/broker_versions.h"
 #include "rocketmq/client_endpoint.h"
+#include "rocketmq/connection_advice.h"
 #include "rocketmq/identity.h"
 #include "rocketmq/member_reports.h"
 #include "rocketmq/wakeup.h"
@@ -79,8 +80,7 @@ Error error_of_response(const wire::Command& response, std::string_view what) {
 
 Error error_of_name_server(const wire::Command& response, std::string_view address) {
   Error error = error_of_response(response, address.empty() ? "name server" : fmt::format("name server {}", address));
-  if (error.code == Errc::unimplemented)
-    error.message += ": is this the address of a broker or a proxy? name servers listen on 9876 as a rule";
+  if (error.code == Errc::unimplemented) error.message += ": " + connection_advice(kNameServer, address, error);
   return error;
 }
 
@@ -127,23 +127,6 @@ std::chrono::milliseconds Cluster::time_for_a_request(Deadline deadline) const {
   return std::min(config_.request_timeout, left);
 }
 
-namespace {
-
-std::string_view advice_on_tls(const std::string& reasons) {
-  if (reasons.find("certificate") != std::string::npos)
-    return "was its certificate signed by an authority that is trusted here?";
-  return "does it speak TLS on this port?";
-}
-
-}  // namespace
-
-std::string advice_to_start(const std::vector<std::string>& name_servers) {
-  const bool is_here = std::ranges::any_of(name_servers, [](const std::string& address) {
-    return address.starts_with("127.") || address.starts_with("localhost:") || address.starts_with("[::1]:");
-  });
-  return is_here ? "is it running? start one with: gantry broker" : "is it running, and is the port open from here?";
-}
-
 asio::awaitable<Result<MergedResponse>> Cluster::query_name_servers(wire::Command request, Deadline deadline) {
   struct Pending {
     explicit Pending(asio::io_context& io) : finished(io) {}
@@ -164,7 +147,7 @@ asio::awaitable<Result<MergedResponse>> Cluster::query_name_servers(wire::Comman
   if (result || result.error().code == Errc::cancelled) co_return std::move(result);
   const std::string& reasons = result.error().message;
   co_return fail(result.error().code, "cannot reach name server {} ({}): {}", fmt::join(name_servers_, ";"), reasons,
-                 reasons.find("TLS") != std::string::npos ? advice_on_tls(reasons) : advice_to_start(name_servers_));
+                 connection_advice(kNameServer, name_servers_.back(), result.error()));
 }
 
 asio::awaitable<Result<wire::Command>> Cluster::ask_name_server(wire::Command request, Deadline deadline) {

@@ -14,6 +14,7 @@
 #include "cli/page_request.h"
 #include "http/client.h"
 #include "http/percent_encoding.h"
+#include "rocketmq/connection_advice.h"
 
 namespace gantry::cli {
 namespace {
@@ -39,9 +40,8 @@ json::object object_in(const http::GetResult& response) {
 }
 
 Error unreachable(const ExplainOptions& options, const Error& cause) {
-  return {Errc::unavailable, fmt::format("cannot reach {} ({}): is gantry up running? start it with: gantry up -f "
-                                         "FILE, or name its page or the scaler's with --http",
-                                         options.url, cause.message)};
+  return {Errc::unavailable, fmt::format("cannot reach {} ({}): {}", options.url, cause.message,
+                                         rocketmq::connection_advice(rocketmq::kDashboardServer, options.url, cause))};
 }
 
 Error wrong_server(const ExplainOptions& options, int status) {

@@ -9,6 +9,7 @@
 #include "cli/page_request.h"
 #include "http/client.h"
 #include "http/percent_encoding.h"
+#include "rocketmq/connection_advice.h"
 
 namespace gantry::cli {
 namespace {
@@ -101,8 +102,8 @@ asio::awaitable<int> run_route(const RouteOptions& options) {
   if (!answer) {
     co_return report(
         Error{Errc::unavailable,
-              fmt::format("cannot reach {} ({}): is gantry proxy running with --admin-listen? name it with --admin",
-                          options.admin, answer.error().message)});
+              fmt::format("cannot reach {} ({}): {}", options.admin, answer.error().message,
+                          rocketmq::connection_advice(rocketmq::kProxyAdminServer, options.admin, answer.error()))});
   }
   boost::system::error_code error;
   const json::value body = json::parse(answer->body, error);

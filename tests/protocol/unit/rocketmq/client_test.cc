@@ -3,6 +3,7 @@
 #include <gtest/gtest.h>
 
 #include "rocketmq/admin.h"
+#include "rocketmq/connection_advice.h"
 #include "rocketmq/gather.h"
 #include "rocketmq/producer.h"
 #include "unit/rocketmq/fake_cluster.h"
@@ -50,8 +51,8 @@ TEST_F(ClientTest, GivenNoNameServerThenTheErrorSaysWhatToDo) {
   EXPECT_EQ(route.error().code, Errc::unavailable);
   EXPECT_THAT(route.error().message, HasSubstr("cannot reach name server " + address));
   EXPECT_THAT(route.error().message, HasSubstr("gantry broker"));
-  EXPECT_THAT(advice_to_start({"rocketmq-namesrv.rocketmq:9876"}), HasSubstr("is the port open from here?"));
-  EXPECT_THAT(advice_to_start({"[::1]:9876"}), HasSubstr("gantry broker"));
+  EXPECT_THAT(connection_advice(kNameServer, "namesrv:9876", route.error()), testing::Not(HasSubstr("gantry broker")));
+  EXPECT_THAT(connection_advice(kNameServer, "[::1]:9876", route.error()), HasSubstr("gantry broker"));
 }
 
 TEST_F(ClientTest, GivenAddressesThatCannotBeReadThenInvalidArgument) {
