@@ -268,6 +268,21 @@ def test_only_the_deployment_observes_and_has_a_disruption_budget(helm):
     assert (left_out["key"] in node_pod["metadata"]["labels"], left_out["operator"]) == (True, "DoesNotExist")
 
 
+def test_only_the_deployment_runs_the_exporter(helm):
+    objects = render_role(helm, "scaler", {"config": {"exporter": {"nameServers": "ns:9876"}}, "nodeLocal": True})
+    files = of_kind(objects, "ConfigMap")[0]["data"]
+    assert ["exporter" in yaml.safe_load(files[name]) for name in ("scaler.yaml", "node.yaml")] == [True, False]
+
+
+@pytest.mark.parametrize("is_on", [True, False])
+def test_one_value_switches_the_consumers_reports_off_in_every_pod(helm, is_on):
+    values = {"consumerReports": is_on, "nodeLocal": True, "exporter": {"enabled": True, "nameServers": "ns:9876"}}
+    objects = render_role(helm, "scaler", values)
+    pods = [one["spec"]["template"]["spec"] for one in of_kind(objects, "Deployment") + of_kind(objects, "DaemonSet")]
+    switch = {"name": "GANTRY_CONSUMER_REPORTS", "value": "false"}
+    assert [switch in pod["containers"][0].get("env", []) for pod in pods] == [not is_on] * 3
+
+
 def test_a_pinned_old_controller_image_still_gets_its_key(helm):
     objects = render_role(helm, "controller", {"image": {"tag": "0.1.0"}, "operator": {"secretName": "ops"}})
 

@@ -1,4 +1,4 @@
-"""Readers do not block a Java consumer that has one CPU and queues without offsets. See rocketmq/report_guard.h."""
+"""Readers do not block a Java consumer that has one CPU and queues without offsets. See rocketmq/report_safety.h."""
 
 import pytest
 from lag_readers import Readers
@@ -55,8 +55,7 @@ def test_a_push_consumer_reports_once_it_has_offsets(group, stack, is_converted)
 
 @pytest.mark.long
 @pytest.mark.parametrize("broker", ["apache"])
-def test_a_pop_consumer_recovers_from_the_first_count_of_its_messages(group, stack):
-    """The lag needs this report, so each of the two readers may block the consumer once, on its new retry queue."""
+def test_a_pop_consumer_is_not_blocked_by_the_count_of_its_messages(group, stack):
     group.request(SET_MESSAGE_REQUEST_MODE, {"topic": group.topic, "consumerGroup": group.name, "mode": "POP"})
     group.start("java", group.server.namesrv, mode="pop")
     group.drain(group.send(8))
@@ -67,4 +66,4 @@ def test_a_pop_consumer_recovers_from_the_first_count_of_its_messages(group, sta
         return readers.series("gantry_rocketmq_client_consume_seconds", group=group.name) is not None
 
     eventually(reports)
-    assert stalls(group) <= 2
+    assert stalls(group) == 0
