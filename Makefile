@@ -8,7 +8,7 @@ PREFIX ?= /usr/local
 PRESETS := release debug asan asan-ubsan tsan
 
 .PHONY: help run run-kafka run-mesh test test-changed test-full test-unit e2e istio check-all build $(PRESETS) portable bench soak fuzz chaos sim coverage format \
-        run-delay run-kafka-delay run-pop test-application lint docs dist image deb artifacts test-artifacts install setup clean
+        run-delay run-failover run-kafka-delay run-pop test-application lint docs dist image deb artifacts test-artifacts install setup clean
 
 help:  ## this list
 	@sed -nE 's/^([a-z][a-z0-9 -]*):.*## (.*)/  make \1\t\2/p' $(MAKEFILE_LIST) | expand -t 20
@@ -33,6 +33,10 @@ run-kafka-delay: build  ## build and run the Kafka Streams demo with a delay tar
 
 run-mesh: build  ## build and run the xDS demo: two brokers, the control plane and a proxy
 	@GANTRY=$(CURDIR)/build/$(PRESET)/gantry exec examples/mesh/run $(ARGS)
+
+run-failover: build  ## build and run the failover demo: three controllers and Apache's brokers
+	@tools/setup kafka # A JDK, Maven and Python.
+	@GANTRY=$(CURDIR)/build/$(PRESET)/gantry exec examples/failover/run $(ARGS)
 
 build: $(PRESET)  ## the binary: build/release/gantry on Debian 12 and 13, otherwise build/portable/gantry
 
