@@ -5,6 +5,7 @@
 
 #include "base/parse_number.h"
 #include "pull_via_pop/switch_status.h"
+#include "queueing/client_id.h"
 #include "queueing/member_id.h"
 #include "queueing/mode_record.h"
 #include "queueing/topic_names.h"
@@ -121,7 +122,7 @@ class GroupSwitch {
       for (const Member& member : *members) {
         if (!held_.contains(member.id) || member.state == "settled") continue;
         if (Clock::now() >= drain_deadline_)
-          co_return fail(Errc::timeout, "consumer {:?} {}", member.id, problem_of(member));
+          co_return fail(Errc::timeout, "consumer {:?} {}", queueing::shown_client_id(member.id), problem_of(member));
         slow.insert(member.id);
         uncommitted += member.uncommitted.value_or(0);
         is_known = is_known && member.uncommitted;
@@ -201,7 +202,7 @@ class GroupSwitch {
         for (const Member& member : *members) {
           if (is_busy(member)) busy_.insert(member.id);
         }
-        co_return fail(Errc::timeout, "consumer {:?} {}", busy->id, problem_of(*busy));
+        co_return fail(Errc::timeout, "consumer {:?} {}", queueing::shown_client_id(busy->id), problem_of(*busy));
       }
       co_await pause(kPoll);
       if (phase == SwitchPhase::serving || Clock::now() - written_at_ < kRenewal) continue;
@@ -261,7 +262,7 @@ class GroupSwitch {
       co_return fail(Errc::invalid_argument,
                      "consumer {:?} is not behind a proxy with --pull-via-pop-switchable {}; add that flag to every "
                      "proxy of the group",
-                     id, group_);
+                     queueing::shown_client_id(id), group_);
     }
     if (!info->properties.contains(pull_via_pop::kSwitchUncommittedProperty)) can_hold_ = false;
     // With a port for each broker, only that broker reaches the consumer's connection.
@@ -271,7 +272,7 @@ class GroupSwitch {
       co_return fail(Errc::invalid_argument,
                      "consumer {:?} also reads from broker {:?}, where these name servers do not list the group; "
                      "give --namesrv the name servers of all its clusters",
-                     id, broker);
+                     queueing::shown_client_id(id), broker);
     }
     std::istringstream(info->properties[queueing::kSwitchField]) >> member.record >> member.mode >> member.state;
     member.uncommitted = parse_number<std::uint32_t>(info->properties[pull_via_pop::kSwitchUncommittedProperty]);
