@@ -1,31 +1,20 @@
 #include "up/scoreboard.h"
 
 #include <algorithm>
+#include <chrono>
+#include <set>
 
 #include "base/words.h"
 
 namespace gantry::up {
 namespace {
 
-bool reads_group(const ObjectInputs& inputs, const std::string& group) {
-  return std::ranges::any_of(inputs.scaled_on, [&](const Input& one) { return one.info.consumer_group == group; });
-}
-
-std::optional<std::vector<Scorecard::Queue>> queues_of(const ObjectInputs& inputs, const GroupMonitor& groups) {
-  std::vector<Scorecard::Queue> queues;
+WaitingMessages::Readings readings_of_group(const GroupMonitor& groups, const std::string& group) {
+  WaitingMessages::Readings readings;
   for (std::size_t i = 0; i < groups.readings().size(); ++i) {
-    if (!reads_group(inputs, groups.info(i).consumer_group)) continue;
-    const Result<lag::LagReading>& reading = groups.readings()[i];
-    if (!reading || !reading->lag || reading->omits_held_messages()) return std::nullopt;
-    for (const lag::QueueReading& queue : reading->queues) {
-      if (!queue.broker_offset || !queue.lag) return std::nullopt;
-      // Messages that a filter leaves out lie between the waiting ones.
-      const std::int64_t consumed = *queue.broker_offset - (*queue.lag == 0 ? 0 : *queue.lag + queue.excluded);
-      queues.push_back({fmt::format("{} {} {} {}", reading->group, reading->topic, queue.broker, queue.queue_id),
-                        *queue.broker_offset, consumed});
-    }
+    if (groups.info(i).consumer_group == group) readings.push_back(groups.readings()[i]);
   }
-  return queues;
+  return readings;
 }
 
 std::string lag_sentence(const std::optional<std::vector<Scorecard::Queue>>& queues) {
@@ -37,6 +26,25 @@ std::string lag_sentence(const std::optional<std::vector<Scorecard::Queue>>& que
 
 }  // namespace
 
+std::optional<std::vector<Scorecard::Queue>> Scoreboard::read_queues(std::size_t object, const ObjectInputs& inputs,
+                                                                     const GroupMonitor& groups, double target_s) {
+  const auto now_ms = std::chrono::steady_clock::now().time_since_epoch() / std::chrono::milliseconds(1);
+  std::vector<Scorecard::Queue> all;
+  std::set<std::string> seen;
+  for (const Input& input : inputs.scaled_on) {
+    const std::string& group = input.info.consumer_group;
+    if (group.empty() || !seen.insert(group).second) continue;
+    scaling::DelayOptions options = input.info.delay;
+    options.target_s = target_s;
+    WaitingMessages& waiting =
+        waiting_.try_emplace(std::pair(object, group), options, input.info.shared_queues).first->second;
+    auto queues = waiting.read(readings_of_group(groups, group), now_ms);
+    if (!queues) return std::nullopt;
+    std::ranges::move(*queues, std::back_inserter(all));
+  }
+  return all;
+}
+
 void Scoreboard::update(double t_s, const Plan& plan, const std::vector<const workload::Deployment*>& workloads,
                         const GroupMonitor& groups, const std::vector<DelayTarget>& targets) {
   news_.clear();
@@ -46,7 +54,7 @@ void Scoreboard::update(double t_s, const Plan& plan, const std::vector<const wo
     const kube::ScaledObject& object = plan.manifest->scaled_objects[i];
     const auto own = std::ranges::find(targets, &object, &DelayTarget::object);
     const scaling::DelayStatus& status = (own == targets.end() ? targets.front() : *own).status;
-    Scorecard::Reading reading{t_s, workloads[i]->desired(), queues_of(plan.inputs[i], groups)};
+    Scorecard::Reading reading{t_s, workloads[i]->desired(), read_queues(i, plan.inputs[i], groups, status.target_s)};
     reading.reason = own == targets.end() ? lag_sentence(reading.queues) : status.summary;
     Scorecard& card = cards_.try_emplace(i, object.metadata.name, status.target_s).first->second;
     std::ranges::move(card.add(reading), std::back_inserter(news_));

@@ -7,6 +7,7 @@
 #include "up/group_monitor.h"
 #include "up/plan.h"
 #include "up/scorecard.h"
+#include "up/waiting_messages.h"
 
 namespace gantry::up {
 
@@ -21,6 +22,10 @@ class Scoreboard {
   boost::json::array to_json(bool with_timelines) const;
 
  private:
+  std::optional<std::vector<Scorecard::Queue>> read_queues(std::size_t object, const ObjectInputs& inputs,
+                                                           const GroupMonitor& groups, double target_s);
+
+  std::map<std::pair<std::size_t, std::string>, WaitingMessages> waiting_;  // by the object's index and the group
   std::map<std::size_t, Scorecard> cards_;
   std::vector<std::string> news_;
 };

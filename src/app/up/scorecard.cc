@@ -37,13 +37,22 @@ double Scorecard::follow(double t_s, const Queue& queue) {
     const std::int64_t messages = std::max<std::int64_t>(0, offset - arrivals.judged);
     counted_ += messages;
     late_ += is_late ? messages : 0;
+    late_by_commit_ += is_late && !queue.started ? messages : 0;
     arrivals.judged += messages;
   };
   judge_until(queue.consumed, false);
-  for (; !arrivals.unjudged.empty() && t_s - arrivals.unjudged.front().first > target_s_; arrivals.unjudged.pop_front())
-    judge_until(arrivals.unjudged.front().second, true);
+  // A start is an estimate that a later report can correct, so it counts only once the message is due.
+  const std::int64_t started = queue.started.value_or(queue.consumed);
+  has_seen_starts_ = has_seen_starts_ || queue.started.has_value();
+  while (!arrivals.unjudged.empty() && t_s - arrivals.unjudged.front().first > target_s_) {
+    const std::int64_t due = arrivals.unjudged.front().second;
+    judge_until(std::min(due, started), false);
+    judge_until(due, true);
+    arrivals.unjudged.pop_front();
+  }
   while (!arrivals.waiting.empty() && arrivals.waiting.front().second <= queue.consumed) arrivals.waiting.pop_front();
-  return arrivals.waiting.empty() ? 0 : t_s - arrivals.waiting.front().first;
+  const auto oldest = std::ranges::find_if(arrivals.waiting, [&](const auto& one) { return one.second > started; });
+  return oldest == arrivals.waiting.end() ? 0 : t_s - oldest->first;
 }
 
 void Scorecard::count_consumed(double t_s) {
@@ -81,6 +90,7 @@ std::optional<std::string> Scorecard::measure_pause(const Reading& reading, bool
 
 std::vector<std::string> Scorecard::add(const Reading& reading) {
   Moment now{reading.t_s, reading.replicas, std::nullopt};
+  const bool was_explained = late_by_commit_ > 0;
   for (const Queue& queue : reading.queues.value_or(std::vector<Queue>()))
     now.wait_s = std::max(now.wait_s.value_or(0), follow(reading.t_s, queue));
   longest_wait_s_ = std::max(longest_wait_s_, now.wait_s);
@@ -90,6 +100,8 @@ std::vector<std::string> Scorecard::add(const Reading& reading) {
   if (timeline_.size() < kMomentsMax) timeline_.push_back(now);
   if (reading.queues) count_consumed(reading.t_s);
   std::vector<std::string> news;
+  if (late_by_commit_ > 0 && !was_explained)
+    news.push_back(name_ + ": only its committed offsets are known, so its waits include the handling time.");
   if (auto pause = measure_pause(reading, before.replicas != now.replicas)) news.push_back(std::move(*pause));
   if (before.replicas == now.replicas) return news;
   ++change_count_;
@@ -119,6 +131,7 @@ std::string Scorecard::summary() const {
                   replica_seconds_);
   if (change_count_ > 0) text += fmt::format(", {} of size", plural(change_count_, "change"));
   if (longest_pause_s_) text += fmt::format(", longest pause {} s", seconds_text(longest_pause_s_));
+  if (share && includes_handling()) text += "; the waits include the handling time";
   return text;
 }
 
@@ -134,6 +147,7 @@ boost::json::object Scorecard::to_json(bool with_timeline) const {
                            {"change_count", change_count_},
                            {"longest_pause_s", nullable(longest_pause_s_)}};
   if (!with_timeline) return card;
+  card["includes_handling"] = includes_handling();
   boost::json::array timeline;
   for (const Moment& one : timeline_)
     timeline.push_back({{"t_s", one.t_s}, {"replicas", one.replicas}, {"wait_s", nullable(one.wait_s)}});

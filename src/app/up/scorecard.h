@@ -1,5 +1,6 @@
-// How one scaled object has fared against a delay target: its waits, its late messages, its cost and its pauses. It
-// uses only the groups' offsets, so objects with and without a target of their own are judged alike. Pure.
+// How one scaled object has fared against a delay target: its waits, its late messages, its cost and its pauses. A
+// wait ends when the handler starts, or at the commit if the consumers do not report. Objects with and without a target
+// of their own are judged alike. Pure.
 #pragma once
 
 #include <boost/json/object.hpp>
@@ -16,7 +17,8 @@ class Scorecard {
   struct Queue {
     std::string key;
     std::int64_t produced = 0;
-    std::int64_t consumed = 0;  // committed
+    std::int64_t consumed = 0;              // committed
+    std::optional<std::int64_t> started{};  // The messages before this offset wait no longer. Empty: unknown.
   };
   struct Reading {
     double t_s = 0;
@@ -27,7 +29,8 @@ class Scorecard {
 
   Scorecard(std::string name, double target_s) : name_(std::move(name)), target_s_(target_s) {}
 
-  // Times must not decrease. Returns a sentence for a change of size, and one for its pause once that is known.
+  // Times must not decrease. Returns a sentence for a change of size, one for its pause once that is known,
+  // and one when a message first counts as late although it may be running.
   std::vector<std::string> add(const Reading& reading);
 
   std::string status() const;   // "orders: wait 3 of 20 s, 2 replicas"
@@ -64,6 +67,7 @@ class Scorecard {
   std::optional<double> rate_since(std::size_t index) const;
   std::optional<std::string> measure_pause(const Reading& reading, bool is_superseded);
   std::optional<double> late_share() const;
+  bool includes_handling() const { return !has_seen_starts_ || late_by_commit_ > 0; }
 
   std::string name_;
   double target_s_;
@@ -79,6 +83,8 @@ class Scorecard {
   double replica_seconds_ = 0;
   std::int64_t counted_ = 0;
   std::int64_t late_ = 0;
+  std::int64_t late_by_commit_ = 0;  // of those: the ones whose start was unknown
+  bool has_seen_starts_ = false;
 };
 
 }  // namespace gantry::up

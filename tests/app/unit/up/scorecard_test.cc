@@ -16,12 +16,25 @@ TEST(Scorecard, CountsEachMessageOnceAsLateOrOnTime) {
   Scorecard card("orders", 20);
   card.add(queue_at(0, 1, 1'100, 1'000));
   card.add(queue_at(10, 1, 1'200, 1'050));
-  card.add(queue_at(25, 1, 1'200, 1'060));
+  EXPECT_THAT(card.add(queue_at(25, 1, 1'200, 1'060)), ElementsAre(testing::HasSubstr("include the handling time")));
   EXPECT_EQ(card.status(), "orders: wait 25 of 20 s, 1 replica");
   EXPECT_THAT(card.add(queue_at(28, 3, 1'200, 1'150)), ElementsAre("orders goes from 1 to 3 replicas. Why."));
   EXPECT_THAT(card.add(queue_at(30, 3, 1'200, 1'200)), IsEmpty());
   EXPECT_EQ(card.summary(),
-            "orders: longest wait 25 s, 20.0 % over 20 s, 34 replica-seconds, 1 change of size, longest pause 0 s");
+            "orders: longest wait 25 s, 20.0 % over 20 s, 34 replica-seconds, 1 change of size, longest pause 0 s; the "
+            "waits include the handling time");
+}
+
+TEST(Scorecard, AWaitEndsWhenTheHandlerStarts) {
+  Scorecard card("orders", 20);
+  const auto add = [&](double t_s, std::int64_t produced, std::int64_t started) {
+    return card.add({t_s, 1, std::vector<Scorecard::Queue>{{"only", produced, 0, started}}});
+  };
+  add(0, 10, 10);
+  add(90, 20, 20);
+  EXPECT_EQ(card.summary(), "orders: longest wait 0 s, 0.0 % over 20 s, 90 replica-seconds");
+  EXPECT_THAT(add(115, 20, 15), IsEmpty()) << "a new report corrects the estimate";
+  EXPECT_EQ(card.summary(), "orders: longest wait 25 s, 25.0 % over 20 s, 115 replica-seconds");
 }
 
 TEST(Scorecard, AnUnknownReadingIsNoWaitOfZero) {
@@ -46,7 +59,7 @@ TEST(Scorecard, APauseIsTheTimeWithoutACommitAfterAChange) {
     int from_s, until_s, pause_s;
   } cases[] = {{20, 27, 7}, {5, 14, 4}, {50, 90, 40}, {20, 21, 0}, {2, 8, 0}, {100, 120, 0}};
   for (const auto& one : cases) {
-    Scorecard card("orders", 20);
+    Scorecard card("orders", 60);
     std::vector<std::string> expected{"orders goes from 1 to 4 replicas. Why."};
     if (one.pause_s > 0)
       expected.push_back("orders: the change from 1 to 4 replicas paused it for " + std::to_string(one.pause_s) +
@@ -82,7 +95,7 @@ TEST(Scorecard, TheNextChangeEndsTheMeasurementOfAPause) {
   EXPECT_THAT(card.add(queue_at(9, 4, 100, 10)),
               ElementsAre("orders: the change from 1 to 2 replicas paused it for 8 s.",
                           "orders goes from 2 to 4 replicas. Why."));
-  EXPECT_THAT(card.summary(), testing::EndsWith("2 changes of size, longest pause 8 s"));
+  EXPECT_THAT(card.summary(), testing::HasSubstr("2 changes of size, longest pause 8 s"));
 }
 
 }  // namespace
