@@ -49,10 +49,13 @@ class System:
         self.cluster.create_topics(self.queues)
         self.cluster.create_groups(self.groups)
         self._apache_grpc = None if "proxy" in roles else self.cluster.start_apache_proxy()
-        self.pods = {name: [self.start_pod(name) for _ in range(count)] for name, count in workload.PODS.items()}
+        self.pods = {}
+        # If all JVMs loaded their classes at once, a client's first request could miss its timeout of 3 s.
+        for deployment, count in workload.PODS.items():
+            self.pods[deployment] = [self.start_pod(deployment) for _ in range(count)]
+            for pod in self.pods[deployment]:
+                pod.wait_for_commands()
         self.pods["shop"] = [self._start_producers()]
-        for pod in self.all_pods():
-            pod.wait_for_commands()
         for group in self.groups:
             ledger.add("group", **dataclasses.asdict(group))
         self._start_watchers()
@@ -114,6 +117,7 @@ class System:
         pod = self.start_pod("shop")
         pod.command("produce", producer=workload.SHOP, namesrv=pod.proxy.address if pod.proxy else self.cluster.namesrv)
         pod.command("produce", producer=workload.PROMPT, namesrv=self.cluster.namesrv, route_interval_ms=200)
+        pod.wait_for_commands()
         return pod
 
     def _messages(self, topic):
