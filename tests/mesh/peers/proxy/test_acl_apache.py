@@ -7,6 +7,7 @@ import uuid
 
 import pytest
 from acl_layouts import *  # noqa: F403
+from acl_layouts import start_layout
 from support import acl, gantry, grpc_calls, grpc_clients, grpc_servers, wire
 from support.acl import ADMIN, entry
 from support.codes import (
@@ -172,6 +173,14 @@ def test_a_transaction_belongs_to_the_publishers_of_its_topic(layout):
         NO_PERMISSION,
         0,
     ]
+
+
+@pytest.mark.long
+@pytest.mark.parametrize("broker_checks", ["false", "true"])
+def test_a_broker_that_denies_lookups_under_another_topic_gives_no_access(peer, tmp_path, broker_checks):
+    with start_layout(tmp_path, "5.5.1", broker_checks) as newest:
+        test_an_offset_gives_no_access_to_another_topics_message(newest)
+        test_a_transaction_belongs_to_the_publishers_of_its_topic(newest)
 
 
 def test_doctor_reports_the_layout(stores, checks):
