@@ -46,9 +46,10 @@ bool is_learner(const replication::ReplicaSet& set, const Contender& broker) {
   return broker.learner && !set.in_sync(broker.facts.broker_id);
 }
 
-// A broker that can take up the role at once with all that the blocked `candidate` has, or else the candidate.
+// A broker that can take up the role at once with all that the blocked candidate has, or else the candidate.
 const Contender& stand_in_for(const replication::ReplicaSet& set, std::span<const Contender> members,
-                              const Contender& candidate) {
+                              std::int64_t candidate_id) {
+  const Contender& candidate = contender_of(members, candidate_id);
   if (!is_blocked(candidate) || !candidate.measured) return candidate;
   const auto found = std::ranges::find_if(members, [&](const Contender& one) {
     return one.heard && one.measured && !is_blocked(one) && set.in_sync(one.facts.broker_id) &&
@@ -166,7 +167,7 @@ Succession plan_succession(const replication::ReplicaSet& set, std::span<const C
                            bool patient) {
   Succession plan = choose_successor(set, members, unclean_allowed, patient);
   if (plan.action != Succession::Action::elect) return plan;
-  const Contender& elected = stand_in_for(set, members, contender_of(members, plan.candidate));
+  const Contender& elected = stand_in_for(set, members, plan.candidate);
   if (std::exchange(plan.candidate, elected.facts.broker_id) != elected.facts.broker_id)
     plan.facts = facts_with_alive(members, [&](const Contender& one) { return &one == &elected; });
   plan.kept = kept_after(set, members, elected);
