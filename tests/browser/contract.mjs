@@ -45,7 +45,7 @@ export const state = {
     decided_at_ms: 'n?',
   }],
   results: [{ name: 's', target_s: 'n', replicas: 'n', wait_s: 'n?', longest_wait_s: 'n?', late_ratio: 'n?', replica_seconds: 'n',
-    change_count: 'n', longest_pause_s: 'n?' }],
+    change_count: 'n', longest_pause_s: 'n?', includes_handling: 'b' }],
   delay_targets: [{ ...delay, namespace: 's', name: 's', trigger: 's', group: 's' }],
   workers: [{ name: 's', deployment: 's', state: 's', pid: 'n?', restarts: 'n', started_at_ms: 'n?', exit: 's', error: 's', output: ['s'] }],
   sample,
