@@ -40,6 +40,7 @@ class Metric:
     key: str
     label: str  # With the unit.
     higher_is_better: bool = False
+    has_ratio: bool = True  # False for a figure so close to 0 that its ratio would only show noise.
 
 
 @dataclasses.dataclass(frozen=True)

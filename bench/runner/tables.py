@@ -79,7 +79,8 @@ def row(comparison: Comparison, metric: Metric, contenders: Sequence[str]) -> li
     cells = [summary(ours) if ours else ""]
     for theirs in others:
         cells.append(number(statistics.median(theirs)) if theirs else "")
-        cells.append(summary([ratio(*pair) for pair in zip(ours, theirs, strict=True)]) if ours and theirs else "")
+        compared = ours and theirs and metric.has_ratio
+        cells.append(summary([ratio(*pair) for pair in zip(ours, theirs, strict=True)]) if compared else "")
     return cells
 
 

@@ -131,6 +131,11 @@ def test_a_row_has_the_median_and_range_of_the_ratios(ours, theirs, expected):
     assert cells(table_of(comparison_of(Gantry=ours, Peer=theirs))) == expected
 
 
+def test_a_figure_without_a_ratio_keeps_both_values():
+    added = Metric("per_s", "Added", has_ratio=False)
+    assert tables.row(comparison_of(Gantry=[2], Peer=[1]), added, ["Gantry", "Peer"]) == ["2.00", "1.00", ""]
+
+
 def test_a_table_reports_failed_requests():
     comparison = comparison_of(Gantry=[1, 1], Peer=[1, 1])
     for one in comparison.rounds:
