@@ -19,16 +19,14 @@ const TASKS = {
   'upgrade/': ['upgrade', 'rollback', '升级'],
   'autoscaling/keda/': ['getting started', 'scale to zero', 'keda'],
   'autoscaling/scaler/': ['scale down too slow', 'not scaling down'],
-  'autoscaling/observe/': ['dry run', 'dry-run', 'shadow mode', '试运行'],
+  'autoscaling/observe/': ['dry run', 'dry-run', 'shadow mode', '试运行', 'simulate', 'capacity planning', '容量规划'],
   'autoscaling/operations/': ['uninstall', 'Flux', 'argocd', 'pause', 'scalingModifiers', '卸载'],
   'autoscaling/delay-target/': ['delay target', 'latency SLO'],
-  'autoscaling/policy-simulator/': ['simulate', 'capacity planning', '容量规划'],
   'autoscaling/kafka/': ['kafka streams'],
   'autoscaling/trigger-sources/': ['cron', 'scheduled scaling', '定时扩容'],
   'monitoring/lag/': ['consumer lag', 'backlog', 'dead letter queue', '消息积压', '消息堆积', '死信队列', '事务消息'],
-  'monitoring/logs-and-metrics/': ['log level', '日志'],
   'monitoring/exporter/': ['monitoring', '监控'],
-  'monitoring/alerts/': ['alerting', 'grafana', '告警'],
+  'monitoring/alerts/': ['alerting', 'grafana', '告警', 'log level', '日志'],
   'mesh/proxy-access-control/': ['acl', 'authentication', 'permissions', '权限', '权限控制', '鉴权'],
   'mesh/proxy-deployment/': ['rate limit', '限流', '证书'],
   'mesh/proxy-routing/': ['canary', 'traffic splitting', '灰度', '灰度发布'],
@@ -116,7 +114,7 @@ describe('the manual', { skip }, () => {
   }
 
   for (const [query, path] of [
-    ['uncleanElection', 'failover/controller-configuration/'],
+    ['uncleanElection', 'failover/controller/'],
     ['gantry_rocketmq_group_lag_seconds', 'monitoring/exporter/'],
     ['主从切换', 'zh-CN/concepts/'],
   ]) {

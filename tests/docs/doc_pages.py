@@ -10,6 +10,7 @@ PATTERNS = [
     "*.md",
     "docs/**/*.md",
     "*/README.md",
+    "src/**/README.md",
     "tests/*/README.md",
     "tests/*/peers/*/README.md",
     "examples/*/README.md",
@@ -27,6 +28,15 @@ FENCE = re.compile(r"^ *```([^\n]*)\n(.*?)^ *```$", re.MULTILINE | re.DOTALL)
 
 def page_name(page):
     return str(page.relative_to(ROOT))
+
+
+def has_moved(page):
+    return page.read_text().startswith("# Moved\n")
+
+
+def manual_pages():
+    """The pages that the index and the site's navigation must list."""
+    return [page for page in (*ROOT.glob("docs/*.md"), *ROOT.glob("docs/*/*.md")) if not has_moved(page)]
 
 
 def prose(page):

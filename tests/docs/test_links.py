@@ -3,7 +3,9 @@
 import re
 
 import pytest
-from doc_pages import PAGES, ROOT, page_name, prose
+from doc_pages import PAGES, ROOT, has_moved, manual_pages, page_name, prose
+
+RELEASED_LINKS = re.findall(r"^docs/.*", (ROOT / "tests/docs/released_links.txt").read_text(), re.MULTILINE)
 
 
 def anchors(page):
@@ -39,9 +41,32 @@ def test_missing_files_and_anchors_are_detected(tmp_path):
 
 
 def test_the_index_lists_every_page():
-    pages = [*ROOT.glob("docs/*.md"), *ROOT.glob("docs/*/*.md")]
+    pages = manual_pages()
     listed = {target for _, target, _ in local_links(ROOT / "docs/README.md")}
     assert [page.name for page in pages if page not in listed] == ["README.md"]
+
+
+def test_every_task_page_has_prerequisites_and_a_check():
+    cells = [line.split("|")[2] for line in prose(ROOT / "docs/README.md").splitlines() if line.startswith("| ")]
+    tasks = re.findall(r"\]\((?!zh-CN)([^)]+)\)", "".join(cells))
+    assert tasks
+    outline = re.compile(r"^## Prerequisites$.*^##+ Check", re.MULTILINE | re.DOTALL)
+    assert [task for task in tasks if not outline.search(prose(ROOT / "docs" / task))] == []
+
+
+@pytest.mark.parametrize("link", RELEASED_LINKS)
+def test_a_released_link_leads_to_its_page(link):
+    path, _, anchor = link.partition("#")
+    page = ROOT / path
+    if has_moved(page):
+        _, page, _ = next(local_links(page))
+    assert page in manual_pages()
+    assert not anchor or anchor in anchors(page)
+
+
+def test_no_page_links_to_a_moved_page():
+    moved = set(filter(has_moved, PAGES))
+    assert [(page_name(page), link) for page in PAGES for link, to, _ in local_links(page) if to in moved] == []
 
 
 @pytest.mark.parametrize("folder", ["src", "cmake", "deploy", "tools", "bench", "proto"])

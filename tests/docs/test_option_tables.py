@@ -31,7 +31,7 @@ def test_a_page_has_every_option_of_its_trigger(source, page):
     assert len(declared) > 5 and not {name for name in declared if f"`{name}`" not in text}
 
 
-@pytest.mark.parametrize("page", ["rocketmq-trigger.md", "kafka-trigger.md", "delay-target.md", "prometheus.md"])
+@pytest.mark.parametrize("page", ["rocketmq-trigger.md", "kafka-trigger.md", "delay-target.md", "trigger-sources.md"])
 def test_every_option_of_a_page_is_read(page):
     code = "".join(file.read_text() for file in SOURCES.rglob("*.cc"))
     names = {name for cell, _ in rows_of(f"autoscaling/{page}") for name in re.findall(r"`(\w+?)(?:FromEnv)?`", cell)}
@@ -43,7 +43,7 @@ def test_every_option_of_a_page_is_read(page):
     [
         ("broker", "embedded_broker/broker.md"),
         ("exporter", "monitoring/exporter.md"),
-        ("xds", "mesh/xds-control-plane.md"),
+        ("xds", "mesh/xds.md"),
     ],
 )
 def test_a_page_has_the_declared_defaults(command, page):

@@ -6,7 +6,7 @@ import subprocess
 import urllib.parse
 
 import pytest
-from doc_pages import ROOT, prose
+from doc_pages import ROOT, manual_pages, prose
 
 
 class Page(html.parser.HTMLParser):
@@ -41,7 +41,7 @@ def target_of(file, url):
 
 
 def built_pages(site):
-    for source in [*ROOT.glob("docs/*.md"), *ROOT.glob("docs/*/*.md")]:
+    for source in manual_pages():
         name = source.relative_to(ROOT / "docs").with_suffix("")
         yield source, site / (name.parent if name.name == "README" else name) / "index.html"
 

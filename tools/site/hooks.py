@@ -20,6 +20,7 @@ ROOT = Path(__file__).resolve().parents[2]
 DOCS = ROOT / "docs"
 MERMAID = "assets/mermaid.min.js"
 IMAGES = (".png", ".svg")
+NOT_SEARCHED = "---\nsearch: {exclude: true}\n---\n"
 FENCE = re.compile(r"(^ *```.*?^ *```$)", re.MULTILINE | re.DOTALL)
 LINK_TARGET = re.compile(r"(?<=\]\()(?![a-z]+:)[^)\s#]+")
 THEME_WORKER = re.compile(r"(?<=assets/javascripts/workers/)search\.\w+\.min\.js")
@@ -43,15 +44,20 @@ def uri_of(source: Path) -> str:
     return name if source.suffix in (".md", *IMAGES) or inside else f"{name}.md"
 
 
+def has_moved(page: Path) -> bool:
+    """Whether the page only points to another. It exists because a release names its path."""
+    return page.read_text().startswith("# Moved\n")
+
+
 def markdown_of(source: Path) -> str:
     """A page's text, a folder's listing, or any other file as a code block."""
     if source.suffix == ".md":
-        return source.read_text()
+        return (NOT_SEARCHED if has_moved(source) else "") + source.read_text()
     title = f"# {source.relative_to(ROOT)}\n\n"
     if source.is_dir():
         names = sorted(entry.name for entry in source.iterdir())
         return title + "".join(f"- [{name}]({name})\n" if name.endswith(".md") else f"- `{name}`\n" for name in names)
-    return f"---\nsearch: {{exclude: true}}\n---\n{title}````{source.suffix[1:]}\n{source.read_text()}\n````\n"
+    return f"{NOT_SEARCHED}{title}````{source.suffix[1:]}\n{source.read_text()}\n````\n"
 
 
 def map_links(text: str, source: Path, visit: Callable[[Path], str]) -> str:
@@ -96,7 +102,7 @@ def navigation() -> list[Any]:
         entries = [{kind: pages} for kind, pages in kinds.items()] if len(kinds) > 1 else sum(kinds.values(), [])
         nav.append({topic.strip(): entries})
     pages = sorted(uri_of(page) for page in DOCS.glob("*/*.md")) + sorted(uri_of(page) for page in DOCS.glob("*.md"))
-    unlisted = [uri for uri in pages if f"({uri})" not in text and uri != "README.md"]
+    unlisted = [uri for uri in pages if f"({uri})" not in text and uri != "README.md" and not has_moved(DOCS / uri)]
     return nav + [{"More": unlisted}] if unlisted else nav
 
 

@@ -15,7 +15,7 @@ image:
 imagePullSecrets: []
 
 # The founding members of the group; 3 survive the loss of one, 5 of two. Not to be changed later by this value: members are
-# added and removed by `gantry controller members` (docs/failover/controller-deployment.md).
+# added and removed by `gantry controller members` (docs/failover/controller-maintenance.md).
 replicas: 3
 
 # Nodes of other groups are refused. Not to be changed later.

@@ -71,7 +71,7 @@ page:
   port: 8090
 
 # Kubernetes Events on ScaledObjects: invalid options, unknown readings, and the arithmetic of each change of size
-# (docs/autoscaling/scaler-events.md). Whoever installs the chart must be allowed to grant `create` on events.
+# (docs/autoscaling/operations.md). Whoever installs the chart must be allowed to grant `create` on events.
 events:
   enabled: false
 

@@ -1,4 +1,4 @@
-# See docs/mesh/xds-control-plane.md. values.schema.json validates these values.
+# See docs/mesh/xds.md. values.schema.json validates these values.
 
 enabled: true  # for a parent chart's `condition`; this chart does not read it
 

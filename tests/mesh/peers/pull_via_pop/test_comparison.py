@@ -1,6 +1,6 @@
 """Runs each kind of consumer converted and unconverted on the same messages, and compares the deliveries.
 
-All cases run at once, the Java ones in one JVM. The table in docs/mesh/pull-via-pop-clients.md states the results.
+All cases run at once, the Java ones in one JVM. The table in docs/compatibility.md states the results.
 """
 
 import collections

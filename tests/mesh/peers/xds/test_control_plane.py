@@ -234,8 +234,7 @@ def test_the_admin_endpoints_show_each_proxys_ack_state(start, namesrv, plane, p
     wait_until(lambda: states() == {("nacked", "too few queues")})
     assert "NACK: too few queues" in plane.get("/")[1]
     assert plane.metric('gantry_xds_nacks_total{type="route"}') == 1
-    pages = ("mesh/xds-control-plane.md", "monitoring/logs-and-metrics.md")
-    manual = "".join((gantry.ROOT / "docs" / page).read_text() for page in pages)
+    manual = (gantry.ROOT / "docs/monitoring/alerts.md").read_text()
     for family in text_string_to_metric_families(plane.get("/metrics")[1]):
         assert family.name in manual
 

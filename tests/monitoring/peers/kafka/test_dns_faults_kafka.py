@@ -1,4 +1,4 @@
-"""The DNS rows of docs/monitoring/faults.md, for Kafka. librdkafka resolves each name on a thread of its own."""
+"""The DNS rows of src/monitoring/lag/README.md, for Kafka. librdkafka resolves each name on its own thread."""
 
 import pytest
 from support import gantry

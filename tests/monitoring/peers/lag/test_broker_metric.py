@@ -1,4 +1,4 @@
-"""The tables of docs/monitoring/broker-metric.md: Gantry's trigger beside the RocketMQ 5 broker's own lag metric.
+"""The comparison in docs/monitoring/lag.md: Gantry's trigger beside the RocketMQ 5 broker's own lag metric.
 
 The metric is read as KEDA's Prometheus scaler reads it: from a real Prometheus, with the query on that page.
 """
@@ -21,7 +21,7 @@ from support.waiting import settles
 from test_truth_table import KINDS, PARTLY_MATCHING, SENT
 
 pytestmark = pytest.mark.long
-PAGE = gantry.ROOT / "docs/monitoring/broker-metric.md"
+PAGE = gantry.ROOT / "docs/monitoring/lag.md"
 PLAIN_QUERY = 'sum(rocketmq_consumer_lag_messages{topic="orders", consumer_group="billing"})'
 
 

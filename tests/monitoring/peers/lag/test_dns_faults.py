@@ -1,4 +1,4 @@
-"""The DNS rows of docs/monitoring/faults.md, with the embedded broker."""
+"""The DNS rows of src/monitoring/lag/README.md, with the embedded broker."""
 
 import os
 import signal

@@ -1,4 +1,4 @@
-"""The RocketMQ table of docs/monitoring/faults.md. `pytest -s` prints what each reader reported."""
+"""The RocketMQ table of src/monitoring/lag/README.md. `pytest -s` prints what each reader reported."""
 
 import contextlib
 import json

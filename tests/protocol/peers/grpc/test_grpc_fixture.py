@@ -10,7 +10,7 @@ import time
 import pytest
 from support import gantry, grpc_clients, grpc_servers, wire
 
-PAGE = (gantry.ROOT / "docs/embedded_broker/test-fixture.md").read_text()
+PAGE = (gantry.ROOT / "docs/embedded_broker/broker.md").read_text()
 
 
 @pytest.fixture
