@@ -88,7 +88,8 @@ Alert state_unconfirmed_alert(const replication::ReplicaSet& set) {
   return {
       "state_behind_brokers", true,
       fmt::format("the state of {} was restored, and names no master until its brokers confirm it", set.broker_name),
-      fmt::format("start all of its brokers; if that cannot happen, choose the master with `gantry "
+      fmt::format("start all of its brokers, and let the controllers read their roles; if that cannot happen, choose "
+                  "the master with `gantry "
                   "controller elect {} --broker-id N --force`",
                   shell_quoted(set.broker_name))};
 }

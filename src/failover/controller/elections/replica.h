@@ -17,6 +17,7 @@
 #include "controller/heartbeats/liveness.h"
 #include "controller/raft_log/reads.h"
 #include "controller/raft_log/replicated_log.h"
+#include "controller/elections/catch_up.h"
 #include "controller/elections/succession.h"
 #include "controller/elections/turns.h"
 #include "controller/raft_log/writes.h"
@@ -179,7 +180,7 @@ class Replica final : public LogListener {
     std::uint64_t round = 0;
     bool queued = false;       // The round's probes wait for their turn.
     std::optional<MonotonicMs> probed_at;  // When that turn came.
-    LogPosition newest_at_start;
+    std::optional<LogPosition> newest_at_start;  // With old state, once all brokers are heard.
     std::optional<std::int64_t> withheld;
     std::map<std::int64_t, Probe> probes;
   };
@@ -210,9 +211,10 @@ class Replica final : public LogListener {
   void notice_restart(const replication::RegisterBroker& broker);
   std::vector<replication::BrokerFacts> election_facts(const replication::ReplicaSet& set) const;
   void elect_if_awaited(const Heartbeat& returned);
-  void begin_round(const replication::ReplicaSet& set, Vacancy& vacancy);
+  void begin_round(Vacancy& vacancy);
   bool is_patient(const Vacancy& vacancy) const;
   void send_probes(const replication::ReplicaSet& set, Vacancy& vacancy, const std::vector<Contender>& brokers);
+  static void add_probe_result(const Vacancy& vacancy, Contender& broker);
   std::vector<Contender> contenders(const replication::ReplicaSet& set) const;
   std::vector<Contender> contenders_of_old_state(const replication::ReplicaSet& set) const;
   Succession succession(const replication::ReplicaSet& set, std::optional<std::int64_t> asking) const;
@@ -223,7 +225,7 @@ class Replica final : public LogListener {
   void propose_election(const replication::ReplicaSet& set, const Vacancy& vacancy, Succession plan);
   void submit_election(replication::ElectMaster election, const KeptReplicas& kept, Writes::Done done);
   void catch_up_when_ready(const replication::ReplicaSet& set, Vacancy& vacancy);
-  void catch_up(const replication::ReplicaSet& set, const std::vector<Contender>& brokers, std::int64_t master,
+  void catch_up(const replication::ReplicaSet& set, const std::vector<Contender>& brokers, const KeptReplicas& kept,
                 Writes::Done done);
 
   ReplicaSettings settings_;

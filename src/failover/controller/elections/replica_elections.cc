@@ -41,6 +41,20 @@ std::vector<replication::BrokerFacts> Replica::election_facts(const ReplicaSet& 
   return all;
 }
 
+void Replica::add_probe_result(const Vacancy& vacancy, Contender& broker) {
+  const auto found = vacancy.probes.find(broker.facts.broker_id);
+  if (found == vacancy.probes.end()) return;
+  const Probe& asked = found->second;
+  const bool done = asked.round == vacancy.round && !asked.in_flight;
+  broker.heard |= done && asked.answered;
+  broker.probing &= !(done && (asked.answered || asked.failed));
+  broker.profile = asked.profile;
+  broker.measuring &= !(asked.round == vacancy.round && asked.ended);
+  broker.measured = done && asked.answered && broker.profile->log_end;
+  if (broker.measured)
+    std::tie(broker.facts.epoch, broker.facts.max_offset) = std::max(*broker.profile->log_end, position_of(broker));
+}
+
 std::vector<Contender> Replica::contenders(const ReplicaSet& set) const {
   const auto vacancy = vacancies_.find(set.broker_name);
   const MonotonicMs master_heard =
@@ -56,18 +70,7 @@ std::vector<Contender> Replica::contenders(const ReplicaSet& set) const {
     const Vacancy& open = vacancy->second;
     one.heard = liveness_.last_heard(set.cluster_name, set.broker_name, facts.broker_id) >=
                 open.since + settings_.candidate_delay_ms;
-    if (const auto asked = open.probes.find(facts.broker_id); asked != open.probes.end()) {
-      const bool done = asked->second.round == open.round && !asked->second.in_flight;
-      one.heard |= done && asked->second.answered;
-      one.probing &= !(done && (asked->second.answered || asked->second.failed));
-      one.profile = asked->second.profile;
-      one.measuring &= !(asked->second.round == open.round && asked->second.ended);
-      one.measured = done && asked->second.answered && one.profile->log_end;
-      if (one.measured) {
-        std::tie(one.facts.epoch, one.facts.max_offset) =
-            std::max(*one.profile->log_end, LogPosition(facts.epoch, facts.max_offset));
-      }
-    }
+    add_probe_result(open, one);
     one.heard &= facts.alive;
   }
   return all;
@@ -82,9 +85,9 @@ std::vector<Contender> Replica::contenders_of_old_state(const ReplicaSet& set) c
     Contender& one = all.emplace_back(
         replication::BrokerFacts{broker.broker_id, true, broker.epoch, broker.max_offset, broker.priority},
         std::string(broker.address));
-    if (vacancy == vacancies_.end()) return;
-    const auto asked = vacancy->second.probes.find(broker.broker_id);
-    if (asked != vacancy->second.probes.end()) one.profile = asked->second.profile;
+    one.measuring = static_cast<bool>(probe);
+    if (vacancy != vacancies_.end()) add_probe_result(vacancy->second, one);
+    one.learner = one.profile && one.profile->settings && one.profile->settings->async_learner;
   });
   for (Contender& one : all) {
     one.heard =
@@ -184,17 +187,17 @@ void Replica::elect_if_awaited(const Heartbeat& returned) {
   if (!set || set->cluster_name != returned.cluster_name || set->master_id) return;
   // Signs of life from before its return may be old, and its own first heartbeats may have waited in the network.
   if (const auto vacancy = vacancies_.find(set->broker_name); vacancy != vacancies_.end()) {
-    if (vacancy->second.withheld) begin_round(*set, vacancy->second);
+    if (vacancy->second.withheld) begin_round(vacancy->second);
   }
   judge(*set);
 }
 
-void Replica::begin_round(const ReplicaSet& set, Vacancy& vacancy) {
+void Replica::begin_round(Vacancy& vacancy) {
   vacancy.since = now();
   vacancy.round = ++rounds_;
   vacancy.withheld.reset();
   vacancy.probed_at.reset();
-  if (vacancy.old_state) vacancy.newest_at_start = newest_position(contenders_of_old_state(set));
+  vacancy.newest_at_start.reset();
 }
 
 void Replica::judge_vacancies() {
@@ -226,7 +229,7 @@ void Replica::judge(const ReplicaSet& set, ElectionReason reason) {
   Vacancy& vacancy = place->second;
   // The audit can notice a loss just before the event that has its reason.
   if (is_new || reason != ElectionReason::expired) vacancy.reason = reason;
-  if (std::exchange(vacancy.old_state, old_state) != old_state || is_new) begin_round(set, vacancy);
+  if (std::exchange(vacancy.old_state, old_state) != old_state || is_new) begin_round(vacancy);
   if (old_state) return catch_up_when_ready(set, vacancy);
 
   Succession plan = succession(set, std::nullopt);
@@ -239,7 +242,7 @@ void Replica::judge(const ReplicaSet& set, ElectionReason reason) {
         set.broker_name);
   }
   if (keep) return;
-  if (kept) return begin_round(set, vacancy);  // The signs of life are old by now.
+  if (kept) return begin_round(vacancy);  // The signs of life are old by now.
   const bool withhold = plan.action == Succession::Action::withhold;
   vacancy.withheld = withhold ? std::optional(plan.candidate) : std::nullopt;
   if (plan.action == Succession::Action::wait) return send_probes(set, vacancy, contenders(set));
@@ -304,7 +307,7 @@ void Replica::propose_election(const ReplicaSet& set, const Vacancy& vacancy, Su
                     if (!leading_ || !after) return;
                     // Signs of life are old by the time that a write fails.
                     const auto open = vacancies_.find(name);
-                    if (!applied && open != vacancies_.end()) begin_round(*after, open->second);
+                    if (!applied && open != vacancies_.end()) begin_round(open->second);
                     // The new master may have been lost while its election was in flight.
                     if (applied && applied->role_changed) judge(*after);
                   });
@@ -345,21 +348,24 @@ void Replica::submit_election(ElectMaster election, const KeptReplicas& kept, Wr
 
 void Replica::catch_up_when_ready(const ReplicaSet& set, Vacancy& vacancy) {
   std::vector<Contender> brokers = contenders_of_old_state(set);
+  // The state does not say who is in sync now, so any missing broker may be the only one with all messages.
+  if (!std::ranges::all_of(brokers, &Contender::heard)) return begin_round(vacancy);
+  if (!vacancy.newest_at_start) vacancy.newest_at_start = newest_position(brokers);
   for (Contender& one : brokers) {
     one.heard &= liveness_.last_heard(set.cluster_name, set.broker_name, one.facts.broker_id) >=
                  vacancy.since + settings_.candidate_delay_ms;
   }
   send_probes(set, vacancy, brokers);
-  // The state does not say who is in sync now, so any missing broker may be the only one with all messages.
-  if (!std::ranges::all_of(brokers, &Contender::heard) || is_patient(vacancy)) return;
-  const auto master = newest_broker(brokers, vacancy.newest_at_start);
-  begin_round(set, vacancy);  // In case this attempt fails.
-  if (master) catch_up(set, brokers, *master, [](const Result<replication::Applied>&) {});
+  const auto is_awaited = [](const Contender& one) { return !one.heard || one.measuring; };
+  if (std::ranges::any_of(brokers, is_awaited) || is_patient(vacancy)) return;
+  const auto plan = plan_catch_up(set, brokers, *vacancy.newest_at_start);
+  begin_round(vacancy);  // In case this attempt fails.
+  if (plan) catch_up(set, brokers, *plan, [](const Result<replication::Applied>&) {});
 }
 
-void Replica::catch_up(const ReplicaSet& set, const std::vector<Contender>& brokers, std::int64_t master,
+void Replica::catch_up(const ReplicaSet& set, const std::vector<Contender>& brokers, const KeptReplicas& kept,
                        Writes::Done done) {
-  auto commands = catch_up_commands(set, brokers, master, wall_ms());
+  auto commands = catch_up_commands(set, brokers, kept, wall_ms());
   if (!commands) {
     spdlog::warn("controller: cannot catch up with the brokers of {}: {}", set.broker_name, commands.error().message);
     return done(std::unexpected(commands.error()));
@@ -403,7 +409,7 @@ void Replica::master_shut_down(std::string_view broker_name, std::int32_t master
   if (!is_new) return;
   spdlog::info("controller: the master of {} has closed its port and left the name servers", broker_name);
   place->second.master_shut_down = true;
-  begin_round(*set, place->second);
+  begin_round(place->second);
   judge(*set, ElectionReason::connection_closed);
 }
 
@@ -453,7 +459,8 @@ void Replica::force_master(std::string_view cluster_name, std::string_view broke
     const std::vector<Contender> brokers = contenders_of_old_state(*set);
     const auto is_wanted = [&](const Contender& one) { return one.facts.broker_id == broker_id && one.heard; };
     const bool outdated = set->unconfirmed() || newest_position(brokers).first > set->master_epoch;
-    if (outdated && std::ranges::any_of(brokers, is_wanted)) return catch_up(*set, brokers, broker_id, std::move(done));
+    if (outdated && std::ranges::any_of(brokers, is_wanted))
+      return catch_up(*set, brokers, {broker_id}, std::move(done));
   }
   ElectMaster election{.cluster_name = std::string(cluster_name),
                        .broker_name = std::string(broker_name),

@@ -1,44 +1,17 @@
 #include "controller/elections/succession.h"
 
 #include <algorithm>
-#include <tuple>
+#include <optional>
+#include <utility>
 
 #include "replication/election.h"
-#include "replication/limits.h"
-#include "replication/state.h"
 
 namespace gantry::controller {
 
 namespace {
 
-// A broker may have been told of later epochs than the one that its data has.
-constexpr std::int64_t kMasterEpochMargin = 100;
-constexpr std::int64_t kSyncStateEpochMargin = 1'000;
-constexpr std::int64_t kSyncStateEpochOriginS = 1'700'000'000;  // November 2023.
-
-LogPosition position_of(const Contender& broker) { return {broker.facts.epoch, broker.facts.max_offset}; }
-
-bool acts_as_master(const Contender& broker) {
-  return broker.profile && broker.profile->settings && broker.profile->settings->acts_as_master;
-}
-
 bool is_blocked(const Contender& broker) {
   return broker.profile && broker.profile->settings && broker.profile->settings->blocked;
-}
-
-std::vector<replication::BrokerFacts> facts_with_alive(std::span<const Contender> brokers,
-                                                       const auto& counts_as_alive) {
-  std::vector<replication::BrokerFacts> facts;
-  facts.reserve(brokers.size());
-  for (const Contender& broker : brokers) {
-    facts.push_back(broker.facts);
-    facts.back().alive = broker.facts.alive && counts_as_alive(broker);
-  }
-  return facts;
-}
-
-const Contender& contender_of(std::span<const Contender> brokers, std::int64_t id) {
-  return *std::ranges::find(brokers, id, [](const Contender& broker) { return broker.facts.broker_id; });
 }
 
 // A learner that is in the sync-state set has been the master.
@@ -172,83 +145,6 @@ Succession plan_succession(const replication::ReplicaSet& set, std::span<const C
     plan.facts = facts_with_alive(members, [&](const Contender& one) { return &one == &elected; });
   plan.kept = kept_after(set, members, elected);
   return plan;
-}
-
-StateAge age_of(const replication::ReplicaSet& set, std::span<const replication::BrokerFacts> facts) {
-  StateAge age = StateAge::current;
-  if (set.sync_state_set.empty()) return age;  // Its first election comes first.
-  if (set.unconfirmed()) return StateAge::old;
-  for (const auto& broker : facts) {
-    if (!broker.alive || broker.epoch <= set.master_epoch) continue;
-    if (set.in_sync(broker.broker_id)) return StateAge::old;
-    age = StateAge::doubtful;
-  }
-  return age;
-}
-
-LogPosition newest_position(std::span<const Contender> brokers) {
-  LogPosition newest{-1, -1};
-  for (const Contender& broker : brokers) {
-    if (broker.facts.alive) newest = std::max(newest, position_of(broker));
-  }
-  return newest;
-}
-
-std::optional<std::int64_t> newest_broker(std::span<const Contender> brokers, LogPosition earlier) {
-  const auto rank = [&](const Contender& broker) {
-    return std::tuple(broker.facts.epoch, acts_as_master(broker) && position_of(broker) >= earlier,
-                      broker.facts.max_offset);
-  };
-  const Contender* best = nullptr;
-  for (const Contender& broker : brokers) {
-    if (broker.heard && (!broker.learner || acts_as_master(broker)) && (best == nullptr || rank(broker) > rank(*best)))
-      best = &broker;
-  }
-  return best ? std::optional(best->facts.broker_id) : std::nullopt;
-}
-
-std::int32_t sync_state_epoch_after_restore(std::int32_t stored, std::int64_t wall_ms) {
-  const std::int64_t wanted = std::max(stored + kSyncStateEpochMargin, wall_ms / 1'000 - kSyncStateEpochOriginS);
-  return std::max(stored, static_cast<std::int32_t>(std::min<std::int64_t>(wanted, replication::kImportedEpochMax)));
-}
-
-Result<std::vector<replication::Command>> catch_up_commands(const replication::ReplicaSet& set,
-                                                            std::span<const Contender> brokers, std::int64_t master,
-                                                            std::int64_t wall_ms) {
-  std::int64_t epoch = set.master_epoch;
-  replication::ImportReplicaSet again{
-      .cluster_name = set.cluster_name,
-      .broker_name = set.broker_name,
-      .next_broker_id = set.next_broker_id,
-      .sync_state_set_epoch = sync_state_epoch_after_restore(set.sync_state_set_epoch, wall_ms),
-      .sync_state_set = {master},
-      .members = set.members,
-      .proposed_at_ms = wall_ms};
-  for (const Contender& broker : brokers) {
-    epoch = std::max<std::int64_t>(epoch, broker.facts.epoch);
-    const std::int64_t id = broker.facts.broker_id;
-    if (set.member(id) || !broker.facts.alive || id >= replication::kBrokerIdMax) continue;
-    again.members.push_back({id, broker.address, {}});
-    again.next_broker_id = std::max(again.next_broker_id, id + 1);
-  }
-  again.master_epoch =
-      static_cast<std::int32_t>(std::min<std::int64_t>(epoch + kMasterEpochMargin, replication::kEpochMax));
-  // The set is removed before it is imported again, so the import must not fail.
-  if (const auto tried = replication::State().apply(again); tried.outcome.verdict != replication::Verdict::success)
-    return std::unexpected(Error{Errc::invalid_argument, tried.outcome.remark});
-
-  std::vector<replication::Command> commands;
-  commands.emplace_back(replication::CleanBrokerData{.cluster_name = set.cluster_name,
-                                                     .broker_name = set.broker_name,
-                                                     .clean_living_broker = true,
-                                                     .proposed_at_ms = wall_ms});
-  commands.emplace_back(std::move(again));
-  commands.emplace_back(
-      replication::ElectMaster{.broker_name = set.broker_name,
-                               .reason = replication::ElectionReason::member_returned,
-                               .facts = facts_with_alive(brokers, [](const Contender&) { return true; }),
-                               .proposed_at_ms = wall_ms});
-  return commands;
 }
 
 }  // namespace gantry::controller

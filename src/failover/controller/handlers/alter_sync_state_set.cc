@@ -36,7 +36,7 @@ void handle_alter_sync_state_set(ControllerContext& controller, remoting::Reques
   command.sync_state_set_epoch = body->sync_state_set_epoch;
   command.sync_state_set = std::move(body->sync_state_set);
   if (auto first = controller.handovers.replace_placeholder(command))
- controller.replica.request(*std::move(first), [](const Result<replication::Applied>&) {});
+    controller.replica.request(*std::move(first), [](const Result<replication::Applied>&) {});
   if (!controller.handovers.drops_kept_slaves(command))
     return write_sync_state_set(controller.replica, std::move(command), std::move(request.reply));
   controller.handovers.check_master_waits(

@@ -3,7 +3,7 @@
 #include <filesystem>
 
 #include "base/checksum.h"
-#include "controller/elections/succession.h"
+#include "controller/elections/catch_up.h"
 #include "raft/durable_file.h"
 #include "replication/bytes.h"
 #include "replication/checks.h"

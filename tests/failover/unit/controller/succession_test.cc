@@ -4,6 +4,8 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include <random>
+
 #include "controller/elections/broker_watch.h"
 #include "controller/elections/drain_claims.h"
 #include "controller/elections/handovers.h"
@@ -30,19 +32,22 @@ class SuccessionTest : public testing::Test {
     std::int64_t unreported = 0;  // Bytes that it has received since its last heartbeat.
     std::string topics = "{}";
     bool blocked = false;
+    MonotonicMs response_ms = 0;  // To a probe.
   };
 
   void SetUp() override {
     log.lead(replica);
     replica.probe = [this](const std::string& address, const auto& done) {
       const Broker& broker = brokers[std::stoi(address.substr(2))];
-      const BrokerSettings settings{.min_in_sync = 2,
+      const BrokerSettings settings{.all_ack = all_ack,
+                                    .min_in_sync = 2,
                                     .acts_as_master = broker.acts_as_master,
                                     .broker_name = "set",
                                     .async_learner = broker.learner,
                                     .blocked = broker.blocked};
-      const BrokerProfile profile{version, settings, LogPosition(broker.epoch, broker.offset + broker.unreported)};
-      if (broker.running) responses.emplace_back([done, profile] { done(profile); });
+      BrokerProfile profile{version, settings, LogPosition(broker.epoch, broker.offset + broker.unreported)};
+      if (denies_probes) profile = {version};
+      if (broker.running) respond_at(now + broker.response_ms, [done, profile] { done(profile); });
     };
     replica.on_role_changed = [this](const auto&, bool) { handovers.begin(set()); };
     replica.request(
@@ -82,6 +87,9 @@ class SuccessionTest : public testing::Test {
     response.code = wire::response_code::kSuccess;
     response.fields.add("masterHaAddress", "ha:1");
     responses.emplace_back([done, response] { done(response); });
+  }
+  void respond_at(MonotonicMs at, const std::function<void()>& respond) {
+    responses.emplace_back([this, at, respond] { now >= at ? respond() : respond_at(at, respond); });
   }
   void time_out(MonotonicMs at, const BrokerResponse& done) {
     if (now >= at) return done(fail(Errc::timeout, "no response"));
@@ -130,6 +138,8 @@ class SuccessionTest : public testing::Test {
 
   MonotonicMs now = 1'000;
   std::int32_t version = kV533;
+  bool all_ack = false;
+  bool denies_probes = false;
   std::map<std::int64_t, Broker> brokers{{1, {}}, {2, {}}, {3, {}}};
   std::vector<std::function<void()>> responses;
   std::vector<std::string> requests;
@@ -331,6 +341,62 @@ TEST_F(SuccessionTest, RestoredStateNamesNoMasterUntilAllBrokersAreHeard) {
   brokers[2] = {.epoch = 2};
   pass(15'000);
   EXPECT_EQ(set().master_id, 2);
+}
+
+class RestoreUnderTrafficTest : public SuccessionTest, public testing::WithParamInterface<unsigned> {};
+
+TEST_P(RestoreUnderTrafficTest, TheRunningMasterAndItsSlavesStayInWhateverOrderTheyAreHeard) {
+  std::mt19937 random(GetParam());
+  const auto below = [&](std::int64_t end) { return std::uniform_int_distribution<std::int64_t>(0, end - 1)(random); };
+  all_ack = true;
+  for (auto& [id, broker] : brokers) broker.heartbeats = false;
+  restore();
+  pass(15'000);
+  const std::int64_t master = 1 + below(3);
+  std::vector<std::int64_t> order{1, 2, 3};
+  std::ranges::shuffle(order, random);
+  also_ticked.emplace_back([&] {
+    for (auto& [id, broker] : brokers) broker.offset = now - below(50);
+  });
+  for (const std::int64_t id : order) {
+    brokers[id] = {.epoch = 5, .offset = now, .acts_as_master = id == master, .response_ms = below(2'900)};
+    pass(20 * below(300));
+  }
+  pass(10'000);
+  EXPECT_EQ(set().master_id, master);
+  EXPECT_THAT(set().sync_state_set, testing::ElementsAre(1, 2, 3));
+}
+
+INSTANTIATE_TEST_SUITE_P(Seeds, RestoreUnderTrafficTest, testing::Range(0U, 30U));
+
+TEST_F(SuccessionTest, RestoreKeepsNeitherALearnerNorASlaveThatIsBehind) {
+  all_ack = true;
+  add_learner();
+  brokers[1].acts_as_master = true;
+  brokers[1].growth = brokers[3].growth = brokers[4].growth = 10;
+  pass(3'000);
+  restore();
+  pass(5'000);
+  EXPECT_THAT(set().sync_state_set, testing::ElementsAre(1, 3));
+}
+
+TEST_F(SuccessionTest, RestoreWithUnreadableRolesKeepsTheRecordedMasterOfTheBrokersEpoch) {
+  denies_probes = true;
+  brokers = {{1, {.growth = 10}}, {2, {.offset = 105, .growth = 10}}, {3, {.growth = 10}}};
+  restore();
+  pass(5'000);
+  EXPECT_EQ(set().master_id, 1);
+}
+
+TEST_F(SuccessionTest, RestoreElectsNobodyWhileAnUnknownMasterTakesSends) {
+  denies_probes = true;
+  for (auto& [id, broker] : brokers) broker = {.epoch = 5, .offset = 100 + id, .growth = 10};
+  restore();
+  pass(60'000);
+  EXPECT_EQ(set().master_id, std::nullopt);
+  for (auto& [id, broker] : brokers) broker.growth = 0;
+  pass(5'000);
+  EXPECT_EQ(set().master_id, 3);
 }
 
 TEST_F(SuccessionTest, OperatorCanConfirmARestoredState) {
