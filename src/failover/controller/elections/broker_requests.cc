@@ -43,6 +43,13 @@ wire::Command role_notice(const replication::ReplicaSet& set) {
   return notice_of(set, set.master_id, set.master_address());
 }
 
+wire::Command notice_without_members(const replication::ReplicaSet& set) {
+  replication::ReplicaSet emptied = set;
+  emptied.sync_state_set.clear();
+  --emptied.sync_state_set_epoch;
+  return role_notice(emptied);
+}
+
 wire::Command stop_notice(const replication::ReplicaSet& set, std::string_view address) {
   return notice_of(set, 0, address);  // Broker IDs begin at 1.
 }

@@ -16,6 +16,11 @@ namespace gantry::controller {
 // NOTIFY_BROKER_ROLE_CHANGED with the set's master and epochs.
 wire::Command role_notice(const replication::ReplicaSet& set);
 
+// The same for a new master, with an empty sync-state set at the epoch before its election. It takes up its role as if it
+// were alone, reports at once that it is in sync, and adopts the set in the response. Without a response, its next poll
+// brings the stored set. The previous master must not get this notice, because it has that epoch, and would keep its set.
+wire::Command notice_without_members(const replication::ReplicaSet& set);
+
 // NOTIFY_BROKER_ROLE_CHANGED that makes the broker at `address` a slave of no master, at the set's epoch. The broker
 // rejects sends, and stops delivering delayed messages. It copies no metadata, because it is given its own address as
 // the master's, and it still serves its log to the other replicas.

@@ -27,6 +27,7 @@ constexpr MonotonicMs kRouteTimeoutMs = 300;     // Of one request, and the wait
 constexpr MonotonicMs kObserveAfterMs = 500;
 constexpr MonotonicMs kStatusTimeoutMs = 2'500;    // A master waits 3 s for the response that depends on it.
 constexpr MonotonicMs kPlaceholderWaitMs = 3'000;  // For another slave to join before the old master connects.
+constexpr MonotonicMs kFirstReportWaitMs = 1'000;
 constexpr MonotonicMs kQueuedCopiesMs = 500;
 constexpr MonotonicMs kRouteWaitMaxMs = 1'500;
 constexpr MonotonicMs kRoutePollMs = 20;
@@ -68,6 +69,8 @@ struct Handovers::Handover : std::enable_shared_from_this<Handover> {
   std::set<std::string> name_servers;  // Those that have yet to name the new master.
   bool routed = false;                 // One of them does.
   std::string replication_address;
+  std::vector<std::int64_t> kept;                  // Until they are in the sync-state set, or are no longer awaited.
+  std::optional<std::int32_t> first_report_epoch;  // Of the sync-state set in notice_without_members().
   bool members_connected = false;  // Until then, being in the sync-state set does not show that a slave follows.
   bool checking_connections = false;
   std::optional<MonotonicMs> placeholder_replaced_at;
@@ -105,6 +108,8 @@ void Handovers::begin(const ReplicaSet& set, MetadataPtr inheritance) {
   handover->holding = set.previous_master_id && set.sync_state_set.size() == 1;
   handover->urgent = set.previous_master_id.has_value();
   handover->members_connected = !set.previous_master_id;
+  handover->kept = replica_.kept_after_promotion(set);
+  if (!handover->kept.empty()) handover->first_report_epoch = set.sync_state_set_epoch - 1;
   handover->inheritance = std::move(inheritance);
   if (const auto replaced = std::exchange(handovers_[set.broker_name], handover)) release_readers(*replaced, false);
   const auto& history = set.elections;
@@ -194,7 +199,10 @@ bool Handovers::advance(Handover& handover) {
   if (!invariant(set->master_id.has_value(), "a set keeps its master within an epoch")) return false;
   if (replica_.state_age(*set) == StateAge::old) return false;
   if (replica_.now() - handover.began > kGiveUpAfterMs) return false;
-  handover.members_connected |= set->sync_state_set.size() == 1;
+  const bool is_report_overdue =
+      handover.progress.step == Step::replicate && replica_.now() - handover.step_began >= kFirstReportWaitMs;
+  if (is_report_overdue || handover.first_report_epoch != set->sync_state_set_epoch - 1) handover.kept.clear();
+  handover.members_connected |= set->sync_state_set.size() == 1 && handover.kept.empty();
   for (const auto& member : set->members) observe(handover, *set, member.broker_id);
   if (handover.progress.step == Step::restore) restore(handover, *set);
   if (handover.awaited > 0) return true;
@@ -345,6 +353,7 @@ void Handovers::await_route(Handover& handover, const ReplicaSet& set) {
 }
 
 bool Handovers::replicate(Handover& handover, const ReplicaSet& set) {
+  if (!handover.kept.empty()) return true;  // With a slave, the master could acknowledge messages that they lack.
   handover.due = replica_.now() + (replica_.now() - handover.step_began < kEagerForMs ? kEagerRepeatMs : kRepeatMs);
   const Handover::Broker& master = handover.brokers[*set.master_id];
   // A slave can only be in sync with a master that has taken up its role.
@@ -392,6 +401,23 @@ bool Handovers::drops_kept_slaves(const replication::AlterSyncStateSet& change) 
   if (!set || set->master_id != change.master_id || set->master_epoch != change.master_epoch) return false;
   const std::int64_t minimum = found->second->min_in_sync();
   return std::ssize(change.sync_state_set) < minimum && able_to_join(*set) >= minimum;
+}
+
+std::optional<replication::AlterSyncStateSet> Handovers::complete_first_report(
+    const replication::AlterSyncStateSet& change) {
+  const auto found = handovers_.find(change.broker_name);
+  if (found == handovers_.end() || found->second->first_report_epoch != change.sync_state_set_epoch)
+    return std::nullopt;
+  const std::vector<std::int64_t>& kept = found->second->kept;
+  std::set<std::int64_t> members(change.sync_state_set.begin(), change.sync_state_set.end());
+  members.insert(change.master_id);
+  if (members.size() == 1) members.insert(kept.begin(), kept.end());
+  replication::AlterSyncStateSet complete = change;
+  complete.sync_state_set.assign(members.begin(), members.end());
+  ++complete.sync_state_set_epoch;
+  complete.facts = replica_.facts(change.broker_name);
+  for (auto& facts : complete.facts) facts.alive |= std::ranges::count(kept, facts.broker_id) > 0;
+  return complete;
 }
 
 std::optional<replication::AlterSyncStateSet> Handovers::replace_placeholder(replication::AlterSyncStateSet& change) {
@@ -468,7 +494,8 @@ void Handovers::instruct(Handover& handover, const ReplicaSet& set, std::int64_t
 void Handovers::notify(Handover& handover, const ReplicaSet& set, std::int64_t broker_id, MonotonicMs timeout_ms,
                        Answered then) {
   handover.brokers[broker_id].observe_at = replica_.now() + kObserveAfterMs;
-  ask_broker(handover, set, broker_id, role_notice(set), timeout_ms,
+  const bool adds_kept = broker_id == set.master_id && !handover.kept.empty();
+  ask_broker(handover, set, broker_id, adds_kept ? notice_without_members(set) : role_notice(set), timeout_ms,
              [broker_id, then = std::move(then)](Handover& same, const Result<wire::Command>& response) {
                same.brokers[broker_id].notified = succeeded(response);
                if (response || response.error().code != Errc::timeout) {
@@ -523,7 +550,7 @@ bool Handovers::holds(std::string_view broker_name, std::int64_t broker_id) cons
   const Handover& handover = *found->second;
   if (!handover.holding || handover.readers.size() >= kHeldReadersMax) return false;
   if (handover.progress.step == Step::demote) return broker_id != set->previous_master_id;
-  return broker_id != set->master_id;
+  return broker_id != set->master_id || !handover.kept.empty();
 }
 
 void Handovers::hold(std::string_view broker_name, Reader reader) {

@@ -64,6 +64,9 @@ class Handovers {
   // Calls `reader` once the slaves are being notified, or else out of turn after kHoldMaxMs. Requires holds().
   void hold(std::string_view broker_name, Reader reader);
 
+  // If `change` is from a master that got notice_without_members(), returns the command to write in its place, with its
+  // facts. That command adds the kept brokers, unless the handover has gone on without them.
+  std::optional<replication::AlterSyncStateSet> complete_first_report(const replication::AlterSyncStateSet& change);
   // Takes the placeholder (kept_replicas.h) out of a change that adds a slave in its place. The master adopts the set
   // in the response, and then acknowledges the sends that it has stored. The result, if there is one, must be written
   // just before `change`.

@@ -2,7 +2,12 @@
 //
 // An election leaves the new master alone in the set. With minInSyncReplicas=2 it then refuses its own writes too, and
 // drops the POP retries and timer messages that fall due. With slaves in the set, it stores them and waits. The leader
-// therefore adds an AlterSyncStateSet to the election's log entry, which every release applies alike.
+// therefore follows the election with an AlterSyncStateSet, which every release applies alike.
+//
+// A log is replicated in chunks, so a slave's log and its confirm offset can each end inside a message. A broker repairs
+// both only if it is alone in the set when it becomes the master. Otherwise it waits forever to dispatch that message, or
+// appends to half of it. So the others are added in the response to the new master's first report, one round trip after
+// its promotion, unless a planned switch has seen that it needs no repair (message_boundary.h).
 //
 // A slave's first handshake often fails, and from RocketMQ 5.4.0 on the master then drops it without asking. So the old
 // master stays as a placeholder, dead or alive: it has every acknowledged message, and the new master acknowledges none
@@ -21,6 +26,7 @@ namespace gantry::controller {
 struct KeptReplicas {
   std::int64_t master = 0;
   std::vector<std::int64_t> slaves{};
+  bool with_election = false;  // They are added in the election's own log entry.
 };
 
 // `complete`: the other members of the sync-state set that have every acknowledged message. Keeps nobody for a master

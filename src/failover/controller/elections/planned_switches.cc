@@ -8,6 +8,7 @@
 #include <utility>
 
 #include "controller/elections/broker_requests.h"
+#include "controller/elections/message_boundary.h"
 #include "controller/metadata/copy_time.h"
 #include "controller/metadata/queue_comparison.h"
 #include "wire/codes.h"
@@ -120,6 +121,7 @@ class PlannedSwitches::Switch : public std::enable_shared_from_this<Switch> {
       case Step::drain: read_other_slaves(*set); return compare_logs(&Switch::drained);
       case Step::freeze: return freeze_successor(*set);
       case Step::final_copy: return copy(&Switch::copied_finally);
+      case Step::boundary: return check_boundary(*set);
       case Step::elect:
       case Step::rollback: break;
     }
@@ -145,6 +147,7 @@ class PlannedSwitches::Switch : public std::enable_shared_from_this<Switch> {
     drain,
     freeze,
     final_copy,
+    boundary,
     elect,
     rollback
   };
@@ -351,8 +354,23 @@ class PlannedSwitches::Switch : public std::enable_shared_from_this<Switch> {
       return next(Step::drain, 5 * kLogPollMs);
     }
     if (!metadata_complete_) return next(Step::freeze);
+    KeptReplicas kept = kept_replicas(master);
+    if (!kept.slaves.empty() && boundary_checked_at_ != master.offset) return next(Step::boundary);
     if (asked_at - unchanged_since_ < kQuietMs) return retry("the master's log still grows", kLogPollMs);
-    elect(kept_replicas(master));
+    kept.with_election = at_boundary_;
+    elect(kept);
+  }
+
+  void check_boundary(const replication::ReplicaSet& set) {
+    boundary_checked_at_ = master_offset_;
+    StoppedSet stopped{master_address_, successor_address_, {}, master_offset_.value_or(0)};
+    for (const std::int64_t id : set.sync_state_set) {
+      if (id != master_ && id != request_.successor) stopped.other_slave_addresses.emplace_back(set.address_of(id));
+    }
+    check_message_boundary(call_, std::move(stopped), [this](bool at_boundary) {
+      at_boundary_ = at_boundary;
+      next(Step::drain);
+    });
   }
 
   // Otherwise the successor's own copy could undo ours, as it does with topics in RocketMQ 5.3.3.
@@ -451,6 +469,8 @@ class PlannedSwitches::Switch : public std::enable_shared_from_this<Switch> {
   std::optional<std::vector<MetadataGap>> awaited_;
   std::optional<std::int64_t> earlier_offset_;
   std::optional<std::int64_t> master_offset_;
+  std::optional<std::int64_t> boundary_checked_at_;  // The end of the master's log at that time.
+  bool at_boundary_ = false;
   MonotonicMs unchanged_since_ = 0;
   std::uint32_t wakeups_ = 0;
   int closed_ = 0;

@@ -116,6 +116,8 @@ class Replica final : public LogListener {
   StateAge state_age(const replication::ReplicaSet& set) const;
   // The lone candidate that this leader does not elect: see Succession::Action::withhold.
   std::optional<std::int64_t> withheld_candidate(std::string_view broker_name) const;
+  // While the election of the set's master is being applied: the brokers to add once that master has its role.
+  std::vector<std::int64_t> kept_after_promotion(const replication::ReplicaSet& set) const;
   bool probes_queued() const { return probe_turns_.full(); }
   MonotonicMs now() const { return env_.now(); }
   // False during and shortly after a standstill or overload.
@@ -183,6 +185,11 @@ class Replica final : public LogListener {
     std::optional<LogPosition> newest_at_start;  // With old state, once all brokers are heard.
     std::optional<std::int64_t> withheld;
     std::map<std::int64_t, Probe> probes;
+  };
+  struct LoneElection {
+    std::uint64_t number = 0;
+    std::int32_t master_epoch = 0;  // The set's, before the election.
+    KeptReplicas kept;
   };
 
   std::optional<Error> too_early(const replication::Command& command) const;  // for this leader to judge it
@@ -256,8 +263,8 @@ class Replica final : public LogListener {
   std::set<std::string, std::less<>> electing_;  // sets with an election of ours on its way
   std::set<std::string, std::less<>> moving_;    // sets with a registration of ours on its way
   std::set<std::string, std::less<>> switching_;  // Sets whose master is stopped for a planned switch of ours.
-  // By set, the number of the latest election that keeps no slaves, until it is known to be applied.
-  std::map<std::string, std::uint64_t, std::less<>> lone_elections_;
+  // By set, the latest election that leaves its master alone, until it is known to be applied.
+  std::map<std::string, LoneElection, std::less<>> lone_elections_;
   std::set<std::pair<std::string, std::int64_t>> learners_;  // Members only.
   std::string audited_;                          // the last set that was
   std::map<std::string, Vacancy, std::less<>> vacancies_;

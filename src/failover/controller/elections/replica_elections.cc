@@ -314,19 +314,29 @@ void Replica::propose_election(const ReplicaSet& set, const Vacancy& vacancy, Su
   wake();
 }
 
-// Slaves are kept only if no other election can come first. Otherwise the command that keeps them could apply to a
+std::vector<std::int64_t> Replica::kept_after_promotion(const ReplicaSet& set) const {
+  const auto found = lone_elections_.find(set.broker_name);
+  if (found == lone_elections_.end()) return {};
+  const LoneElection& election = found->second;
+  if (election.master_epoch != set.master_epoch - 1 || election.kept.master != set.master_id) return {};
+  return election.kept.slaves;
+}
+
+// Slaves are added at once only if no other election can come first. Otherwise that command could apply to a
 // master that has already begun alone.
 void Replica::submit_election(ElectMaster election, const KeptReplicas& kept, Writes::Done done) {
   const ReplicaSet* set = state_.find(election.broker_name);
   if (!set) return writes_.submit(std::move(election), std::move(done), now());
-  if (kept.slaves.empty() || lone_elections_.contains(set->broker_name)) {
-    const std::uint64_t number = lone_elections_[set->broker_name] = ++rounds_;
+  if (kept.slaves.empty() || !kept.with_election || lone_elections_.contains(set->broker_name)) {
+    const std::uint64_t number = ++rounds_;
+    lone_elections_[set->broker_name] = {number, set->master_epoch, kept};
     return writes_.submit(
         std::move(election),
         [this, number, name = set->broker_name,
          done = std::move(done)](const Result<replication::Applied>& applied) mutable {
           const auto latest = lone_elections_.find(name);
-          if (applied && latest != lone_elections_.end() && latest->second == number) lone_elections_.erase(latest);
+          if (applied && latest != lone_elections_.end() && latest->second.number == number)
+            lone_elections_.erase(latest);
           done(applied);
         },
         now());

@@ -93,6 +93,7 @@ KeptReplicas kept_after(const replication::ReplicaSet& set, std::span<const Cont
   const auto can_join = [&](const Contender& one) { return one.heard && !is_learner(set, one); };
   if (std::ranges::count_if(members, can_join) < settings.min_in_sync) return {};
   const auto old_master = set.master_id ? set.master_id : set.previous_master_id;
+  if (elected.facts.broker_id == old_master) return {};  // See notice_without_members().
   std::vector<std::int64_t> complete;
   for (const Contender& one : members) {
     const std::int64_t id = one.facts.broker_id;

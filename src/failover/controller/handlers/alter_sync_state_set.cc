@@ -9,16 +9,15 @@ namespace gantry::controller {
 
 namespace {
 
-void write_sync_state_set(Replica& replica, replication::AlterSyncStateSet command, remoting::Reply to_master) {
-  replica.request(
-      std::move(command), [reply = std::move(to_master)](const Result<replication::Applied>& applied) mutable {
-        if (!applied) return refuse(reply, applied.error());
-        const auto& outcome = applied->outcome;
-        auto response = response_with(reply, wire::AlterSyncStateSetResponseHeader{outcome.sync_state_set_epoch},
-                                      code_of(outcome.verdict), outcome.remark);
-        if (outcome.verdict == replication::Verdict::success) response.body = sync_state_set_body(outcome);
-        reply.send(std::move(response));
-      });
+Writes::Done respond_with_set(remoting::Reply to_master) {
+  return [reply = std::move(to_master)](const Result<replication::Applied>& applied) mutable {
+    if (!applied) return refuse(reply, applied.error());
+    const auto& outcome = applied->outcome;
+    auto response = response_with(reply, wire::AlterSyncStateSetResponseHeader{outcome.sync_state_set_epoch},
+                                  code_of(outcome.verdict), outcome.remark);
+    if (outcome.verdict == replication::Verdict::success) response.body = sync_state_set_body(outcome);
+    reply.send(std::move(response));
+  };
 }
 
 }  // namespace
@@ -35,14 +34,16 @@ void handle_alter_sync_state_set(ControllerContext& controller, remoting::Reques
   command.master_epoch = header->master_epoch;
   command.sync_state_set_epoch = body->sync_state_set_epoch;
   command.sync_state_set = std::move(body->sync_state_set);
+  if (auto complete = controller.handovers.complete_first_report(command))
+    return controller.replica.write(*std::move(complete), respond_with_set(std::move(request.reply)));
   if (auto first = controller.handovers.replace_placeholder(command))
     controller.replica.request(*std::move(first), [](const Result<replication::Applied>&) {});
   if (!controller.handovers.drops_kept_slaves(command))
-    return write_sync_state_set(controller.replica, std::move(command), std::move(request.reply));
+    return controller.replica.request(std::move(command), respond_with_set(std::move(request.reply)));
   controller.handovers.check_master_waits(
       command.broker_name, [&replica = controller.replica, command,
                             reply = std::make_shared<remoting::Reply>(std::move(request.reply))](bool waits) {
-        if (!waits) return write_sync_state_set(replica, command, std::move(*reply));
+        if (!waits) return replica.request(command, respond_with_set(std::move(*reply)));
         reply->send(code_of(replication::Verdict::alter_sync_state_set_failed),
                     "the slaves stay in the sync-state set while they connect to their new master");
       });

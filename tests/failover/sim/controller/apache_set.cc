@@ -35,6 +35,7 @@ ApacheSet::ApacheSet(controller::Replica& replica, controller::Handovers& handov
     : replica_(replica), handovers_(handovers), random_(random), drops_topics_(drops_topics) {
   for (std::int64_t id = 1; id <= (with_learner ? 4 : 3); ++id) {
     brokers[id] = {.id = id, .learner = id == 4, .master = id == 1, .in_sync = {1, 2, 3}};
+    brokers[id].sync_epoch = id == 1 ? 1 : 0;
     brokers[id].next_copy = static_cast<std::int64_t>(random() % 12'000);
     brokers[id].next_poll = static_cast<std::int64_t>(random() % 5'000);
   }
@@ -94,8 +95,12 @@ void ApacheSet::change_role(ModelBroker& broker, std::int64_t master_id, std::in
   if (master_id == broker.id) {
     adopt_set(broker, in_sync, sync_epoch);
     broker.log_epoch = epoch;
-    broker.next_check = now;
+    broker.next_check = broker.promoted_at = now;
+    briefly_alone += broker.in_sync.empty();
+    broken_masters += broker.in_sync.size() > 1 && (broker.confirms_part_of_message || broker.has_part_of_message);
+    broker.has_part_of_message = false;
   }
+  broker.confirms_part_of_message = master_id != broker.id && splits_messages && random_() % 4 == 0;
   if (std::exchange(broker.master_id, master_id) == master_id) return;
   if (std::exchange(broker.master, master_id == broker.id)) {
     broker.queue_open_until = random_() % 4 == 0 ? now + 200 : 0;
@@ -127,6 +132,7 @@ void ApacheSet::disconnect(ModelBroker& slave) {
 }
 
 void ApacheSet::kill(ModelBroker& broker) {
+  for (auto& [id, other] : brokers) other.has_part_of_message |= reports_to(other, broker) && broker.master;
   broker.dead = true;
   broker.master = false;
   broker.master_id = broker.epoch = broker.sync_epoch = 0;
@@ -157,7 +163,8 @@ void ApacheSet::acknowledge(ModelBroker& master) {
 }
 
 void ApacheSet::serve(ModelBroker& master) {
-  dropped_retries += master.in_sync.size() < 2;
+  const bool reports_first = master.in_sync.empty() && replica_.now() - master.promoted_at <= 20;
+  dropped_retries += master.in_sync.size() < 2 && !reports_first;
   const bool producers_wait = master.log.size() - master.confirmed >= 64;
   for (auto count = master.in_sync.size() > 1 && !producers_wait ? random_() % 3 : 0; count > 0; --count)
     master.log.push_back(next_message_++);
@@ -167,19 +174,21 @@ void ApacheSet::serve(ModelBroker& master) {
   master.next_check = replica_.now() + 5'000;
   std::set<std::int64_t> following = master.in_sync;
   std::erase_if(following, [&](std::int64_t id) { return !master.caught_up.contains(id); });
+  following.insert(master.id);
   report(master, following);
 }
 
 void ApacheSet::report(ModelBroker& master, const std::set<std::int64_t>& in_sync) {
   replication::AlterSyncStateSet change{
       "set", master.id, master.epoch, master.sync_epoch, {in_sync.begin(), in_sync.end()}};
+  const auto adopt = [&master](const Result<replication::Applied>& applied) {
+    if (applied && applied->outcome.changed)
+      adopt_set(master, applied->outcome.sync_state_set, applied->outcome.sync_state_set_epoch);
+  };
+  if (const auto complete = handovers_.complete_first_report(change)) return replica_.write(*complete, adopt);
   if (const auto first = handovers_.replace_placeholder(change)) replica_.request(*first, [](const auto&) {});
-  const auto write = [this, &master, change](bool refused) {
-    if (refused) return;
-    replica_.request(change, [&master](const Result<replication::Applied>& applied) {
-      if (applied && applied->outcome.changed)
-        adopt_set(master, applied->outcome.sync_state_set, applied->outcome.sync_state_set_epoch);
-    });
+  const auto write = [this, adopt, change](bool refused) {
+    if (!refused) replica_.request(change, adopt);
   };
   if (!handovers_.drops_kept_slaves(change)) return write(false);
   handovers_.check_master_waits("set", write);
@@ -201,8 +210,11 @@ void ApacheSet::replicate(ModelBroker& slave) {
     slave.log.push_back(source.log[slave.log.size()]);
   if (slave.log.size() < source.confirmed) return;
   slave.log_epoch = source.log_epoch;
+  slave.has_part_of_message = false;
+  slave.confirms_part_of_message = source.confirms_part_of_message;
   if (!source.master || slave.learner) return;
   source.caught_up.insert(slave.id);
+  if (source.in_sync.empty()) return report(source, {slave.id});
   if (!source.in_sync.insert(slave.id).second) return;
   report(source, source.in_sync);
   source.repeated_report = source.in_sync;
@@ -240,6 +252,9 @@ wire::Command ApacheSet::respond(ModelBroker& broker, const wire::Command& reque
   const std::int64_t role_id = broker.master || broker.blocked_until != 0 ? 0 : broker.id;
   switch (request.code) {
     case request_code::kGetAllTopicConfig: body({{"topicConfigTable", broker.topics}}); break;
+    case request_code::kGetBrokerRuntimeInfo:
+      body({{"table", json::object{{"dispatchBehindBytes", broker.confirms_part_of_message ? "32768" : "0"}}}});
+      break;
     case request_code::kGetBrokerHaStatus: {
       json::array connections;
       for (const auto& [id, slave] : brokers) {

@@ -8,7 +8,10 @@
 //   requests, at once and then every 5 s, to drop the slaves that have not connected.
 // - One handshake in four fails. A master sends its request to add a slave twice, each time with its newest epoch.
 // - With an open transaction, a demoted master rejects sends at once, but finishes its change of role after 60 s.
-// - A master that is alone in its sync-state set drops the POP retries that fall due.
+// - A master that is alone in its sync-state set drops the POP retries that fall due. The round trip of its
+//   first report is counted apart, because a real broker first has to find those retries.
+// - When replication stops, a confirm offset can lie inside a message. Such a broker hangs if it becomes the master with
+//   others in its sync-state set. After a crash, its log can end inside a message too, which no request shows.
 #pragma once
 
 #include <boost/json/object.hpp>
@@ -46,6 +49,9 @@ struct ModelBroker {
   Ms repeats_at = 0;
   Ms dropped_at = -1'000'000;  // When its master last dropped it without asking.
   Ms queue_open_until = 0;
+  bool confirms_part_of_message = false;
+  bool has_part_of_message = false;
+  Ms promoted_at = 0;
 
   std::vector<int> log{};     // The messages, by number.
   std::size_t confirmed = 0;  // As the master.
@@ -81,6 +87,9 @@ class ApacheSet {
   std::set<int> acknowledged_alone;  // By a master that had just lost its slaves.
   bool open_transaction = false;
   int dropped_retries = 0;
+  bool splits_messages = true;
+  int broken_masters = 0;
+  int briefly_alone = 0;  // Masters that could not write until their first report had its response.
 
  private:
   void change_role(ModelBroker& broker, std::int64_t master_id, std::int32_t epoch,

@@ -24,13 +24,14 @@ struct SwitchTally {
   int switched = 0, given_up = 0, interrupted = 0;
   int lost_messages = 0, lost_metadata = 0;
   int kept_slaves = 0;
+  int briefly_alone = 0;
   int incomplete_members = 0;  // Live members of the sync-state set that lacked an acknowledged message.
   int dropped_retries = 0;     // With the recommended haSendHeartbeatInterval.
   MonotonicMs longest_pause_ms = 0;
   int not_serving = 0;  // Rounds after which the set did not recover, or the operator got no response.
 };
 
-enum class Faults : std::uint8_t { none, stalls, death_in_switch, master_dies, two_die };
+enum class Faults : std::uint8_t { none, split_messages, stalls, death_in_switch, master_dies, two_die };
 
 class SwitchWorld {
  public:
@@ -49,6 +50,7 @@ class SwitchWorld {
 
   void round(Faults faults) {
     report_ms_ = faults == Faults::stalls ? 20'000 : 100;
+    brokers_.splits_messages = faults != Faults::none;
     brokers_.open_transaction = draw(3) == 0;
     pass(draw(13'000));
     if (faults == Faults::master_dies || faults == Faults::two_die) return crash(faults);
@@ -130,14 +132,15 @@ class SwitchWorld {
     for (const MonotonicMs until = now_ + 150'000; now_ < until && !(responded && serving());) pass(20);
     const std::size_t acknowledged = brokers_.acknowledged.size();
     pass(4'000);
-    if (!responded || !serving() || brokers_.acknowledged.size() == acknowledged) {
-      if (checked_) describe("the set does not serve");
+    if (!responded || !serving() || brokers_.acknowledged.size() == acknowledged || brokers_.broken_masters > 0) {
+      if (checked_) describe(brokers_.broken_masters > 0 ? "a master is broken" : "the set does not serve");
       ++tally_.not_serving;
       return false;
     }
     tally_.lost_messages += lacked_by(brokers_.brokers.at(*set().master_id), 0);
     const int dropped_retries = std::exchange(brokers_.dropped_retries, 0);
     tally_.dropped_retries += tunes_brokers_ ? dropped_retries : 0;
+    tally_.briefly_alone += std::exchange(brokers_.briefly_alone, 0);
     brokers_.acknowledged.clear();
     checked_messages_ = 0;
     forgives_lone_acknowledgements_ = false;
@@ -164,8 +167,10 @@ class SwitchWorld {
 
   // Runs after every tick in which the set has a master.
   void check_members() {
-    if (std::exchange(checked_epoch_, set().master_epoch) != set().master_epoch)
-      tally_.kept_slaves += static_cast<int>(set().sync_state_set.size()) - 1;
+    if (set().sync_state_set.size() > 1 && std::exchange(checked_epoch_, set().master_epoch) != set().master_epoch) {
+      for (const std::int64_t id : set().sync_state_set)
+        tally_.kept_slaves += id != set().master_id && brokers_.brokers.at(id).log_epoch < set().master_epoch;
+    }
     if (brokers_.acknowledged.size() > checked_messages_) acknowledged_at_ = now_;
     tally_.longest_pause_ms = std::max(tally_.longest_pause_ms, now_ - acknowledged_at_);
     const bool changed = std::exchange(checked_sync_epoch_, set().sync_state_set_epoch) != set().sync_state_set_epoch;
@@ -284,15 +289,22 @@ SwitchTally expect_complete_members(Faults faults) {
 TEST(PlannedSwitchSimulation, ASwitchDropsNoRetryAndWaitsForNoBlockedMaster) {
   const SwitchTally tally = expect_complete_members(Faults::none);
   EXPECT_EQ(std::tuple(tally.dropped_retries, tally.given_up, tally.lost_metadata), std::tuple(0, 0, 0));
+  EXPECT_EQ(tally.briefly_alone, 0);
   EXPECT_LT(tally.longest_pause_ms, 13'000)
       << "at Apache's defaults, a slave is silent for 5 s after each of two handshakes";
+}
+
+TEST(PlannedSwitchSimulation, ASuccessorThatConfirmsPartOfAMessageIsAloneOnlyUntilItsFirstReport) {
+  const SwitchTally tally = expect_complete_members(Faults::split_messages);
+  EXPECT_EQ(std::tuple(tally.dropped_retries, tally.given_up), std::tuple(0, 0));
+  EXPECT_GT(tally.briefly_alone, 0);
 }
 
 TEST(PlannedSwitchSimulation, EveryMemberHasEveryMessageWhicheverBrokerDiesInASwitch) {
   expect_complete_members(Faults::death_in_switch);
 }
 
-TEST(CrashSimulation, TheLossOfTheMasterDropsNoRetry) {
+TEST(CrashSimulation, TheNewMasterIsAloneOnlyUntilItsFirstReport) {
   EXPECT_EQ(expect_complete_members(Faults::master_dies).dropped_retries, 0);
 }
 
