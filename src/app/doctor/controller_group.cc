@@ -14,6 +14,7 @@
 
 #include "controller/status/view.h"
 #include "rocketmq/cluster.h"
+#include "rocketmq/connection_advice.h"
 #include "wire/codes.h"
 #include "wire/gantry_codes.h"
 
@@ -64,6 +65,10 @@ Result<json::object> status_of(const Result<wire::Command>& answer, const std::s
   json::value value = json::parse(answer->body, error);
   if (error || !is_status(value)) return fail(Errc::corrupt, "{} answers something else than its status", address);
   return std::move(value.as_object());
+}
+
+std::string advice_on_failed(const NodeAnswer& node) {
+  return rocketmq::connection_advice(rocketmq::kControllerServer, node.address, node.status.error());
 }
 
 // Of a group, and not one that waits to be of one.
@@ -232,7 +237,11 @@ std::string why_no_leader(const std::vector<NodeAnswer>& answers) {
         failed += (failed.empty() ? "" : "; ") + one.status.error().message;
       }
     }
-    if (waiting.empty()) return failed.empty() ? "no endpoints" : "no controller answers: " + failed;
+    if (answers.empty()) return "no endpoints";
+    // A Java controller does not have our requests either, which that error already says.
+    if (waiting.empty() && !answers.back().status && answers.back().status.error().code != Errc::unimplemented)
+      failed += ": " + advice_on_failed(answers.back());
+    if (waiting.empty()) return "no controller answers: " + failed;
     return fmt::format("no group is formed yet: {}{}{}", waiting, failed.empty() ? "" : "; ", failed);
   }
   const Voters voters = voters_of(answers, *knows->status);
@@ -334,8 +343,7 @@ void advise_on_group(const std::vector<NodeAnswer>& answers, Findings& findings)
     const std::string check = "controller " + one.address;
     if (!one.status) {
       if (one.status.error().code == Errc::unimplemented) continue;  // Java's, which does not say
-      findings.add(State::warning, check, one.status.error().message,
-                   "is it running, and reachable from here? what it does not answer is unknown");
+      findings.add(State::warning, check, one.status.error().message, advice_on_failed(one));
       continue;
     }
     const json::object& status = *one.status;

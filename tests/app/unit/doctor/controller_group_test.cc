@@ -76,7 +76,9 @@ TEST(ControllerGroup, GivenNoMajorityThenWhatTheNewestKnowsIsShownAsNotConfirmed
 }
 
 TEST(ControllerGroup, GivenNobodyOrNoGroupThenItSaysSo) {
-  EXPECT_EQ(why_no_leader({kRefused}), "no controller answers: cannot connect to c:1: Connection refused");
+  EXPECT_EQ(why_no_leader({kRefused}),
+            "no controller answers: cannot connect to c:1: Connection refused: nothing listens there; controllers "
+            "listen on 9878 by default");
   const std::vector<NodeAnswer> empty{waiting("n0", "a:1"), kRefused};
   EXPECT_THAT(why_no_leader(empty), HasSubstr("no group is formed yet: n0 waits for it"));
   const json::array members = members_unconfirmed(empty);

@@ -157,7 +157,8 @@ def test_only_a_closed_port_gets_the_advice_to_start_a_server(stack):
     scaler = stack.enter_context(Scaler())
     closed = f"127.0.0.1:{ports.free(1)}"
     lag, init = ["lag", "-t", "t", "-g", "g", "-n"], ["init", "-g", "g", "--deployment", "d", "-n"]
-    for command in (lag, init, ["doctor", "-n"], ["topic", "list", "-n"], ["explain", "--http"]):
+    controllers = [["controller", verb, "--endpoints"] for verb in ("status", "sets")] + [["doctor", "--controllers"]]
+    for command in (lag, init, ["doctor", "-n"], ["topic", "list", "-n"], ["explain", "--http"], *controllers):
         for address in (closed, scaler.address, scaler.metrics):
             done = gantry.command(*command, address, check=False)
             text = done.stdout + done.stderr
