@@ -5,7 +5,7 @@ import time
 TIMEOUT_S = 120
 
 
-def eventually(condition, what="expected state", *, timeout_s=TIMEOUT_S):
+def eventually(condition, what="expected state", *, timeout_s=TIMEOUT_S, every_s=0.1):
     """Returns the first true result of `condition`. An OSError means that a server is not ready yet.
 
     `what` names the state in the failure. It may be a function, such as one that reads a log."""
@@ -17,8 +17,8 @@ def eventually(condition, what="expected state", *, timeout_s=TIMEOUT_S):
         except OSError as error:
             last = error
         if time.monotonic() > deadline:
-            raise AssertionError(f"after {timeout_s} s, got {last!r} instead of: {what() if callable(what) else what}")
-        time.sleep(0.1)
+            raise AssertionError(f"no {what() if callable(what) else what} within {timeout_s} s, last: {last!r}")
+        time.sleep(every_s)
 
 
 def settles(read, expected, *, timeout_s=TIMEOUT_S):

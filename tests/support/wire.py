@@ -6,7 +6,8 @@ import json
 import re
 import socket
 import struct
-import time
+
+from .waiting import eventually
 
 JSON, ROCKETMQ = 0, 1
 SERIALIZATION = {JSON: "json", ROCKETMQ: "rocketmq"}
@@ -154,17 +155,7 @@ def call(address, code, fields=None, body=b"", timeout_s=5, credentials=None):
 
 def wait_until(ready, timeout_s, what):
     """Asks until `ready()` is true; a server that does not answer yet is not ready."""
-    deadline = time.monotonic() + timeout_s
-    seen = None
-    while time.monotonic() < deadline:
-        try:
-            seen = ready()
-            if seen:
-                return seen
-        except OSError as error:
-            seen = error
-        time.sleep(0.02)
-    raise AssertionError(f"no {what} within {timeout_s} s, last: {seen!r}")
+    return eventually(ready, what, timeout_s=timeout_s, every_s=0.02)
 
 
 def wait_for_broker(namesrv, timeout_s=30):
