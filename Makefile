@@ -64,7 +64,7 @@ test-full:  ## lint, all unit and integration tests, and each feature against it
 test-application: release  ## one mixed application on Apache's brokers, under events drawn from SEED=N
 	@tools/setup quick
 	@APPLICATION_SEED='$(SEED)' APPLICATION_ROLES='$(ROLES)' APPLICATION_EVENTS='$(EVENTS)' \
-	  APPLICATION_WITHOUT_GANTRY='$(WITHOUT_GANTRY)' \
+	  APPLICATION_WITHOUT_GANTRY='$(WITHOUT_GANTRY)' APPLICATION_JAVA_CONTROLLER='$(JAVA_CONTROLLER)' \
 	  "$$(tools/venv)/pytest" -qs --tb=short tests/application/test_application.py::test_one_seed
 
 test-unit:  ## only the unit tests and simulations

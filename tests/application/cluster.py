@@ -17,7 +17,6 @@ DEFAULTS = ("timerFlushIntervalMs=1000", "enablePropertyFilter=false")
 # Each flush of the timer compares 38 MB byte by byte, so only that code gets the JVM's optimizing compiler.
 DIRECTIVES = pathlib.Path(__file__).parent / "java" / "compiler-directives.json"
 BROKER_JVM = f"{QUICK_START} -XX:TieredStopAtLevel=4 -XX:CompilerDirectivesFile={DIRECTIVES}"
-INVOKE_BROKER_TO_RESET_OFFSET = 222
 PULL_HAS_SUBSCRIPTION = 4
 
 
@@ -112,7 +111,7 @@ class Cluster:
 
     def reset_offsets(self, group, to_ms):
         fields = {"group": group.name, "topic": group.topic, "timestamp": to_ms, "isForce": "true", "queueId": -1}
-        _call(self.master().address, INVOKE_BROKER_TO_RESET_OFFSET, fields)
+        _call(self.master().address, codes.INVOKE_BROKER_TO_RESET_OFFSET, fields)
 
     def dead_letters(self, group):
         """The keys in the group's dead-letter topic."""

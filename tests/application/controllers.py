@@ -1,6 +1,7 @@
 """Three controllers, Gantry's or Apache's, and the manual's procedures that replace them."""
 
 import itertools
+import os
 import shutil
 
 from support import gantry, ports, replicas
@@ -12,15 +13,17 @@ from support.waiting import eventually
 class Controllers:
     def __init__(self, directory, stack, is_gantry, java_environment):
         self._directory, self._stack = directory, stack
-        self._generations = itertools.count()
-        port = ports.free(3)
+        self._generations, self._starts = itertools.count(), itertools.count()
+        port = ports.free(6)  # JRaft has a second port for each node.
         self.addresses = [f"127.0.0.1:{port + number}" for number in range(3)]
         self.endpoints = ";".join(self.addresses)
         self.is_gantry = is_gantry
         if is_gantry:
             self._start_new_cluster()
         else:
-            apache = replicas.Controllers(directory, "dledger", 3, env=java_environment, port=port, ready=False)
+            kind = os.environ.get("APPLICATION_JAVA_CONTROLLER") or "dledger"
+            assert kind in ("dledger", "jraft"), f"JAVA_CONTROLLER must be dledger or jraft, not {kind!r}"
+            apache = replicas.Controllers(directory, kind, 3, env=java_environment, port=port, ready=False)
             stack.callback(apache.close)
             self.nodes = self._apache_nodes = apache.nodes
 
@@ -42,7 +45,8 @@ class Controllers:
     def _start_node(self, number, peers, *options):
         identity = "--group", self._group, "--self", f"n{number}", "--peers", ";".join(map(self._member, peers))
         node = ControllerNode(self.addresses[number], *identity, "--data", self._data(number), *options)
-        self._stack.callback(lambda: (self._data(number).with_suffix(".log")).write_text("\n".join(node.lines)))
+        log = self._data(number).with_suffix(f".{next(self._starts)}.log")
+        self._stack.callback(lambda: log.write_text("\n".join(node.lines)))
         self._stack.callback(node.terminate, None)
         return node.up()
 

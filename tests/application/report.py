@@ -42,7 +42,10 @@ def _table(ledger):
 
 
 def render(ledger, findings):
-    return "\n".join([*_table(ledger), "", *_timeline(ledger, findings), "", f"{len(findings)} findings"])
+    summary = f"{len(findings)} findings"
+    if not any(name == "end" for _, name in ledger.events):
+        summary += "; the run did not finish, so dead letters and messages in flight appear as lost"
+    return "\n".join([*_table(ledger), "", *_timeline(ledger, findings), "", summary])
 
 
 if __name__ == "__main__":

@@ -136,6 +136,9 @@ PEERS = [
 # Stops and crashes every server role, with Gantry's own broker as the peer.
 STOP = _python("stop", "app/peers/stop", "net http rpc remoting proxy xds_server exporter scaler controller broker up")
 
+# One seed. Its tests marked long draw new ones.
+APPLICATION = _python("application", "application/test_application.py", "", alone=True)
+
 # Code that only Python tests reach, on the binary with the address sanitizer.
 SANITIZED = [
     dataclasses.replace(suite, preset="asan", alone=True)
@@ -157,6 +160,7 @@ FULL = [
     *_cpp("asan", "input", preset="asan"),
     *SANITIZED,
     Suite("web", "ctest", ("-L", "web"), ("web",), targets=("gantry", "web_test_packages")),
+    APPLICATION,
 ]
 FUZZ_BUILD = Suite("fuzz-build", "command", ("tests/fuzz/run", "0"), ("fuzz",), timeout_minutes=30, targets=())
 
@@ -187,6 +191,7 @@ LONG = [
         "tsan": Suite("", "ctest", ALL_CPP, preset="tsan", targets=("all",)),
         "ubsan": Suite("", "ctest", ALL_CPP, preset="asan-ubsan", targets=("all",)),
         **{f"long-{suite.name}": suite for suite in PEERS if suite.name not in ("chaos", "deploy")},
+        "long-application": APPLICATION,
         "istio": _python("", "mesh/peers/istio", "proxy deploy"),
         "bench": dataclasses.replace(_python("", "bench", ""), targets=("gantry", "scaler_bench")),
         "portable": _python("", "portable", ""),
