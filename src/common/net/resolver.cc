@@ -24,7 +24,7 @@ namespace asio = boost::asio;
 namespace {
 
 Result<Addresses> call_getaddrinfo(const std::string& host) {
-  constexpr std::size_t kResultsMax = 64;
+  constexpr std::size_t kResultsMax = 4'096;  // What one DNS response can hold. A headless Service lists every pod.
   addrinfo hints{};
   hints.ai_socktype = SOCK_STREAM;
   addrinfo* first = nullptr;
