@@ -13,6 +13,7 @@
 
 #include "base/invariant.h"
 #include "base/parse_number.h"
+#include "net/buffer_memory.h"
 #include "net/certificate_expiry.h"
 #include "prometheus/text_writer.h"
 
@@ -88,6 +89,18 @@ void write_process_metrics(prometheus::TextWriter& out) {
   out.sample("", kStartTimeS);
 }
 
+void write_buffer_metrics(prometheus::TextWriter& out) {
+  const net::BufferStats& stats = net::buffer_stats();
+  out.family("gantry_buffer_bytes", SeriesType::gauge, "Memory of the requests and responses on remoting connections.");
+  out.sample("", stats.bytes.load());
+  out.family("gantry_buffer_limit_bytes", SeriesType::gauge, "The limit of gantry_buffer_bytes.");
+  out.sample("", stats.limit_bytes.load());
+  out.family("gantry_buffer_pauses_total", SeriesType::counter, "Times that a connection had to wait for memory.");
+  out.sample("", stats.pauses.load());
+  out.family("gantry_buffer_closed_connections_total", SeriesType::counter, "Connections closed to free memory.");
+  out.sample("", stats.closed_connections.load());
+}
+
 }  // namespace
 
 void set_build_info(std::string version, std::string commit) {
@@ -107,6 +120,7 @@ Response metrics_response(std::string series) {
     for (const auto& one : certificates)
       out.sample(prometheus::labels({{"file", one.file}, {"usage", one.usage}}), one.not_after_s);
   }
+  write_buffer_metrics(out);
   write_process_metrics(out);
   series += out.take();
   return {200, std::string(prometheus::kContentType), std::move(series), {}};

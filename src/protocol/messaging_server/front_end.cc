@@ -11,6 +11,7 @@
 #include "messaging_server/handlers.h"
 #include "messaging_server/response_status.h"
 #include "net/alarm.h"
+#include "net/buffer_memory.h"
 #include "rpc/server.h"
 
 namespace gantry::messaging_server {
@@ -20,9 +21,10 @@ constexpr std::size_t kKiB = 1'024;
 constexpr std::size_t kMiB = kKiB * kKiB;
 constexpr std::size_t kRequestBytesMax = 256 * kKiB;  // Without the body of a send.
 
-// Each of the three kinds of memory gets a quarter of the server's limit.
+// Each of the three kinds of memory gets a quarter of the server's limit, or of the container's.
 rpc::BudgetLimits memory_limits(const remoting::ServerLimits& limits) {
-  return {.all_max = limits.memory_bytes_max / 4, .one_max = limits.in_flight_bytes_max, .one_sure = 16 * kKiB};
+  const std::size_t all_max = std::min(limits.memory_bytes_max / 4, net::default_buffer_limit() / 2);
+  return {.all_max = all_max, .one_max = limits.in_flight_bytes_max, .one_sure = 16 * kKiB};
 }
 
 std::string method_path(std::string_view name) { return fmt::format("/apache.rocketmq.v2.MessagingService/{}", name); }

@@ -76,13 +76,16 @@ void call_back_soon(asio::io_context& io, std::vector<ResponseCallback> all, con
 
 Connection::Connection(std::shared_ptr<Hub> hub, std::uint64_t id, std::string address, Tcp::endpoint endpoint)
     : hub_(std::move(hub)),
+      budget_(hub_->budget()),
       id_(id),
       address_(std::move(address)),
       endpoint_(std::move(endpoint)),
       socket_(hub_->io()),
       received_(hub_->buffers()),
       active_(Clock::now()),
-      unsent_(hub_->spare_piece()) {}
+      unsent_(hub_->spare_piece()) {
+  budget_.add(*this);
+}
 
 Connection::Tcp::endpoint Connection::local_endpoint() const {
   if (proxied_destination_) return *proxied_destination_;
@@ -98,13 +101,14 @@ void Connection::read() {
     received_.trim();
     received_.widen(whole_);
   }
+  if (tls_ && received_.capacity() > BufferPool::kBytes) received_.trim();
   const auto room = sparing ? received_.prepare_small(whole_) : received_.prepare(whole_);
   recharge();
-  if (state_ == State::closed) return;
+  if (state_ == State::closed) return received_.discard();
   auto done = [self = shared_from_this()](error_code error, std::size_t bytes) {
-    if (self->state_ == State::closed) return;
-    if (error) return self->lose(error);
-    self->on_read(bytes);
+    if (error) self->lose(error);
+    if (self->state_ != State::closed) self->on_read(bytes);
+    if (self->state_ == State::closed) return self->received_.discard();
     if (self->state_ == State::open && !self->paused_) self->read();
   };
   if (tls_) return tls_->async_read_some(asio::buffer(room.data(), room.size()), std::move(done));
@@ -113,6 +117,7 @@ void Connection::read() {
 
 void Connection::on_read(std::size_t bytes) {
   received_.commit(bytes);
+  note_transfer(bytes);
   active_ = Clock::now();
   if (heard_) heard_ = active_;
   ReadTurn& turn = read_turn;
@@ -165,7 +170,8 @@ bool Connection::cut() {
       break;
     }
     whole_ = whole->value_or(0);
-    if (whole_ == 0 || whole_ > bytes.size()) break;
+    if (whole_ == 0 || !reserve_frame() || whole_ > bytes.size()) break;
+    reserved_ = 0;
     const std::string_view frame = bytes.substr(0, whole_);
     if (!leave_by_ && hub->takes_shortcut(frame, *this)) {
       received_.consume(whole_);
@@ -190,8 +196,10 @@ bool Connection::cut() {
     frame_begun_ = active_;
     hub_->wake_by(active_ + limits.frame_timeout);
   }
-  if (paused_) recharge();
-  return !paused_;
+  if (!paused_) return true;
+  received_.trim();
+  recharge();
+  return false;
 }
 
 void Connection::receive(wire::Command&& command, std::size_t frame_bytes) {
@@ -211,7 +219,7 @@ void Connection::receive(wire::Command&& command, std::size_t frame_bytes) {
 }
 
 bool Connection::overloaded() const {
-  if (held_) return true;
+  if (held_ || waits_for_memory()) return true;
   const auto& limits = hub_->limits();
   // Only who answers may stop reading because nothing is taken: two ends that both did would wait for each other.
   const bool answers = !heard_;  // a client's connection knows when it heard of its server
@@ -244,7 +252,10 @@ void Connection::answer(wire::Command&& response, std::size_t frame_bytes) {
     if (const auto hub = left_.lock()) hub->ended_without_client(frame_bytes);
     return;
   }
-  if (response.is_oneway()) return resume();
+  if (response.is_oneway()) {
+    if (!cutting_) recharge();
+    return resume();
+  }
   const std::int32_t opaque = response.opaque;
   const wire::Serialization serialization = response.serialization;
   if (!enqueue(std::move(response)) && state_ == State::open) {
@@ -319,7 +330,7 @@ bool Connection::enqueue(wire::Command&& command) {
     shut({Errc::resource_exhausted, fmt::format("it does not take its answers: {} bytes wait", unsent_.bytes())});
     return true;
   }
-  if (unsent_.bytes() >= hub_->limits().unsent_bytes_max / kBackpressure) is_writable_ = false;
+  if (slow(kBackpressure) || !budget_.allows(unsent_.bytes())) is_writable_ = false;
   if (++gathered_ >= kFramesPerWrite || unsent_.bytes() >= kBytesPerWrite) {
     flush();
   } else {
@@ -389,7 +400,7 @@ void Connection::flush_tls() {
   writing_ = true;
   tls_->async_write_some(unsent_.gather(), [self = shared_from_this()](error_code error, std::size_t bytes) {
     self->writing_ = false;
-    if (self->state_ == State::closed) return;
+    if (self->state_ == State::closed) return self->unsent_.discard();
     if (error && !self->discard_unsent(error)) return self->lose(error);
     if (!error) self->written(bytes);
     self->recharge();
@@ -401,20 +412,43 @@ void Connection::flush_tls() {
 
 void Connection::written(std::size_t bytes) {
   unsent_.consume(bytes);
+  note_transfer(bytes);
   active_ = Clock::now();
   if (is_writable_ || unsent_.bytes() > hub_->limits().unsent_bytes_max / kBackpressure / 2) return;
+  if (!budget_.allows(unsent_.bytes())) return;
   is_writable_ = true;
   hub_->writable(shared_from_this());
 }
 
 // ---- limits and the end
 
+// A client must read responses while its requests are unsent, or both ends could wait for each other.
+std::size_t Connection::wanted_bytes() const {
+  return reads_responses() ? whole_ : whole_ + in_flight_bytes_ + unsent_.bytes();
+}
+
+bool Connection::reserve_frame() {
+  if (reserved_ == 0 && !budget_.allows(wanted_bytes())) {
+    paused_ = true;
+    budget_.wait(*this);
+    return false;
+  }
+  reserved_ = whole_;
+  return true;
+}
+
+void Connection::on_admitted() {
+  const auto self = shared_from_this();  // The charge can close this connection.
+  reserved_ = whole_;
+  recharge();
+  resume();
+}
+
+// An empty read buffer is small, and connections_max bounds their number.
 void Connection::recharge() {
   if (state_ == State::closed) return;
-  const std::size_t now = received_.capacity() + in_flight_bytes_ + unsent_.bytes();
-  const std::size_t before = std::exchange(charged_, now);
-  const auto hub = hub_;  // this may be the one that is closed
-  hub->charge(before, now);
+  const std::size_t received = received_.view().empty() ? 0 : std::max(received_.capacity(), reserved_);
+  budget_.charge(*this, received + in_flight_bytes_ + unsent_.bytes());
 }
 
 Connection::Clock::time_point Connection::check(Clock::time_point now) {
@@ -499,7 +533,10 @@ void Connection::end(const Closing& closing) {
   auto hub = std::move(hub_);
   left_ = hub;
   hub->go_on_without_client(in_flight_bytes_);
-  hub->charge(charged_, 0);
+  budget_.remove(*this);
+  // A long poll can keep this object alive. A buffer that an operation still uses is freed by its handler.
+  if (paused_) received_.discard();
+  if (!tls_ || !writing_) unsent_.discard();
   call_back_soon(hub->io(), pending_.take_all(), why);
   hub->closed(*this, closing);
 }

@@ -13,6 +13,7 @@
 #include "net/certificate_check.h"
 #include "net/tls.h"
 #include "remoting/hub.h"
+#include "remoting/memory_budget.h"
 #include "remoting/opaque_table.h"
 #include "remoting/read_buffer.h"
 #include "remoting/server.h"
@@ -21,7 +22,10 @@
 
 namespace gantry::remoting {
 
-class Connection final : public Peer, public WorkloadPeer, public std::enable_shared_from_this<Connection> {
+class Connection final : public Peer,
+                         public WorkloadPeer,
+                         public MemoryUser,
+                         public std::enable_shared_from_this<Connection> {
  public:
   using Clock = Hub::Clock;
   using Tcp = boost::asio::ip::tcp;
@@ -51,7 +55,6 @@ class Connection final : public Peer, public WorkloadPeer, public std::enable_sh
 
   void answer(wire::Command&& response, std::size_t frame_bytes);  // frame_bytes: of the request
   void shut(const Error& why) { end({why, false}); }
-  std::size_t held_bytes() const { return charged_; }
   // Writes what the peer takes without a wait, then closes: the last answers are not thrown away with the connection.
   void finish(const Error& why);
   // Acts on what has expired; returns when to look again.
@@ -91,14 +94,23 @@ class Connection final : public Peer, public WorkloadPeer, public std::enable_sh
   void written(std::size_t bytes);
   void end_stream();  // when we leave and all was written
 
-  bool peer_is_silent(Clock::time_point now);
+  // Memory.
+  std::size_t wanted_bytes() const override;
+  bool reads_responses() const override { return heard_.has_value(); }
+  bool waits_for_peer() const override { return frame_begun_ || !unsent_.empty(); }
+  void on_admitted() override;
+  void evict(const Error& why) override { shared_from_this()->shut(why); }
+  bool reserve_frame();  // False if the connection must wait for memory.
   void recharge();
+
+  bool peer_is_silent(Clock::time_point now);
   void end(const Closing& closing);
   void lose(const boost::system::error_code& error);  // reading or writing failed
   std::string lost() const;
 
   std::shared_ptr<Hub> hub_;  // null once closed
   std::weak_ptr<Hub> left_;   // it, since then
+  MemoryBudget& budget_;
   std::uint64_t id_;
   std::string address_;
   Tcp::endpoint endpoint_;
@@ -115,6 +127,7 @@ class Connection final : public Peer, public WorkloadPeer, public std::enable_sh
 
   ReadBuffer received_;
   std::size_t whole_ = 0;  // size of the frame at the front of received_ when known
+  std::size_t reserved_ = 0;  // The same, once the budget has admitted that frame.
   std::size_t in_flight_ = 0;
   std::size_t in_flight_bytes_ = 0;
   bool cutting_ = false;
@@ -134,7 +147,6 @@ class Connection final : public Peer, public WorkloadPeer, public std::enable_sh
   std::optional<Clock::time_point> leave_by_;
 
   OpaqueTable pending_;
-  std::size_t charged_ = 0;
 };
 
 }  // namespace gantry::remoting

@@ -30,10 +30,13 @@ Hub::Hub(boost::asio::io_context& io, const ServerLimits& limits, std::size_t pe
     : io_(io),
       limits_(limits),
       pending_max_(pending_max),
+      budget_(boost::asio::use_service<MemoryBudget>(io)),
       open_(open ? std::move(open) : std::make_shared<std::size_t>(0)),
-      timer_(io) {}
+      timer_(io) {
+  budget_.lower_limit(limits.memory_bytes_max);
+}
 
-Hub::~Hub() = default;
+Hub::~Hub() { budget_.remove_orphaned(left_bytes_); }
 
 std::shared_ptr<Connection> Hub::add(std::string address, boost::asio::ip::tcp::endpoint endpoint) {
   auto connection =
@@ -124,17 +127,14 @@ void Hub::close_all(const Error& why) {
   }
 }
 
-void Hub::charge(std::size_t before, std::size_t now) {
-  memory_bytes_ = memory_bytes_ - before + now;
-  const std::size_t max = limits_.memory_bytes_max, much = max / 1024;
-  while (now > before && memory_bytes_ + left_bytes_ > max && !connections_.empty()) {
-    const auto held = [](const auto& entry) { return entry.second->held_bytes(); };
-    const auto most = std::ranges::max_element(connections_, {}, held)->second;
-    if (memory_bytes_ <= max && most->held_bytes() < much) return;
-    most->shut({Errc::resource_exhausted,
-                fmt::format("all connections together hold more than {} bytes, and it holds the most, {}", max,
-                            most->held_bytes())});
-  }
+void Hub::go_on_without_client(std::size_t bytes) {
+  left_bytes_ += bytes;
+  budget_.add_orphaned(bytes);
+}
+
+void Hub::ended_without_client(std::size_t bytes) {
+  left_bytes_ -= bytes;
+  budget_.remove_orphaned(bytes);
 }
 
 void Hub::wake_by(Clock::time_point time) {

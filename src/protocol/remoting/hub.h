@@ -1,5 +1,5 @@
 // What the connections of one server or one client have in common: the table of handlers, the limits, shared memory
-// and its bound, and the one timer that serves all of them. Nothing ticks while nothing can expire.
+// and the one timer that serves all of them. Nothing ticks while nothing can expire.
 #pragma once
 
 #include <boost/asio/io_context.hpp>
@@ -13,6 +13,7 @@
 #include <unordered_map>
 
 #include "net/log_limit.h"
+#include "remoting/memory_budget.h"
 #include "remoting/read_buffer.h"
 #include "remoting/server.h"
 
@@ -35,6 +36,7 @@ class Hub : public std::enable_shared_from_this<Hub> {
   boost::asio::io_context& io() { return io_; }
   const ServerLimits& limits() const { return limits_; }
   std::size_t pending_max() const { return pending_max_; }
+  MemoryBudget& budget() { return budget_; }
   BufferPool& buffers() { return buffers_; }
   std::string& spare_piece() { return spare_piece_; }
 
@@ -61,11 +63,9 @@ class Hub : public std::enable_shared_from_this<Hub> {
   virtual std::string timeout_reason(const Connection& connection) const;
   void writable(const std::shared_ptr<Connection>& connection);
   void wake_by(Clock::time_point time);  // check() is called not later than then, save for coarseness
-  // Memory held by a connection. When it is too much in all, those that hold most are closed, which may be the one that asks.
-  void charge(std::size_t before, std::size_t now);
-  // Of requests whose connection is closed, until they end. It counts against who holds much, and not against who does not.
-  void go_on_without_client(std::size_t bytes) { left_bytes_ += bytes; }
-  void ended_without_client(std::size_t bytes) { left_bytes_ -= bytes; }
+  // Requests whose connection is closed count against the budget until they end, or until this hub does.
+  void go_on_without_client(std::size_t bytes);
+  void ended_without_client(std::size_t bytes);
 
  protected:
   void close_all(const Error& why);
@@ -81,7 +81,8 @@ class Hub : public std::enable_shared_from_this<Hub> {
   std::size_t pending_max_;
   BufferPool buffers_;
   std::string spare_piece_;
-  std::size_t memory_bytes_ = 0, left_bytes_ = 0;
+  MemoryBudget& budget_;
+  std::size_t left_bytes_ = 0;
   std::shared_ptr<std::size_t> open_;
 
   std::unordered_map<std::int32_t, Handler> handlers_;

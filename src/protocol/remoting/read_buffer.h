@@ -47,6 +47,11 @@ class ReadBuffer {
 
   // Before waiting for more: gives back memory that is not needed to hold what is there.
   void trim();
+  // Frees the memory without using the pool, which may be gone.
+  void discard() {
+    memory_.reset();
+    capacity_ = begin_ = end_ = 0;
+  }
 
  private:
   void move_to(std::unique_ptr<char[]> memory, std::size_t capacity);

@@ -39,6 +39,10 @@ class WriteQueue {
   bool is_one_piece() const { return pieces_.size() == 1; }
   boost::asio::const_buffer front() const { return boost::asio::buffer(pieces_.front()) + front_offset_; }
   void consume(std::size_t bytes);
+  void discard() {
+    pieces_.clear();
+    front_offset_ = sealed_ = bytes_ = 0;
+  }
 
  private:
   std::string& open_piece();

@@ -300,7 +300,7 @@ TEST_F(Faults, GivenOneThatHoldsNearlyAllWhenOthersNeedSomeThenItIsClosedAndThey
 
 TEST_F(Faults, GivenRequestsWhoseClientsHaveGoneThenTheyCountUntilTheyEndAndNotAgainstWhoHoldsLittle) {
   ServerConfig config;
-  config.limits.memory_bytes_max = 3'000'000;
+  config.limits.memory_bytes_max = 4'000'000;
   start(config);
   std::vector<Request> held;
   server->handle(1, [&](Request request) { held.push_back(std::move(request)); });
@@ -316,8 +316,10 @@ TEST_F(Faults, GivenRequestsWhoseClientsHaveGoneThenTheyCountUntilTheyEndAndNotA
   little.send(frame_of(echo_request("x")));
   EXPECT_TRUE(until([&] { return !little.received().empty(); }));
   again.send(frame_of(large));
-  EXPECT_TRUE(until([&] { return again.closed(); }));
+  EXPECT_FALSE(until([&] { return held.size() > 2 || again.closed(); }, 500ms)) << "it waits for memory";
   EXPECT_FALSE(little.closed());
+  held.clear();
+  EXPECT_TRUE(until([&] { return held.size() == 1; }));
   held.clear();
   Client client(io, {});
   EXPECT_TRUE(call(client, echo_request(std::string(1'400'000, 'x'))));
