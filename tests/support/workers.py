@@ -112,7 +112,8 @@ class Group(contextlib.ExitStack):
         """Starts consumers. `client` is go, java or a Java client's version.
 
         Both take mode (push, orderly), tag, work_ms, threads, retries, user, fail (the key of a message that always
-        fails) and start (first, last, or a time in Unix seconds).
+        fails), retry_ms (every message fails once, and each 19th retry takes this long)
+        and start (first, last, or a time in Unix seconds).
         Go adds the option batch and the modes broadcast, pull and suspend (for 8 s). Java adds the modes lite, seek,
         assign, pop and suspend (after a line on its input), and the options sql, consumers (in one JVM) and
         first_work_ms (of the first of those)."""

@@ -153,6 +153,7 @@ Actions Consumer::advance(std::int64_t now_ms) {
     if (queue.waiting_pull && (queue.messages.has_records() || now_ms >= queue.respond_by_ms)) respond(queue, now_ms);
     if (queue.waiting_pull) wake_at(queue.respond_by_ms);
     release_if_not_pulled(queue, now_ms);
+    if (queue.reads_ahead()) advance_read_ahead(*entry, now_ms);
     relock_if_due(*entry, now_ms);
     if (needs_watching(queue, now_ms)) request_report(now_ms);
     entry = !queue.waiting_pull && expire_if_idle(*entry, now_ms) ? queues_.erase(entry) : std::next(entry);
@@ -213,7 +214,7 @@ bool Consumer::expire_if_idle(Queues::value_type& entry, std::int64_t now_ms) {
     queue.is_recovering = true;
     start_pop(entry, 1, false, now_ms);
   }
-  return !queue.has_request();
+  return !queue.has_request() && !queue.reads_ahead();
 }
 
 // An application that calls pull() itself does not prefetch, so it needs no window.

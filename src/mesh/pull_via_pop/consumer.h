@@ -19,6 +19,7 @@
 #include "pull_via_pop/group.h"
 #include "pull_via_pop/leases.h"
 #include "pull_via_pop/prefetch_window.h"
+#include "pull_via_pop/read_ahead.h"
 #include "pull_via_pop/virtual_queue.h"
 
 namespace gantry::pull_via_pop {
@@ -121,14 +122,15 @@ class Consumer {
   bool is_closed() const { return is_closed_; }
 
   Actions advance(std::int64_t now_ms);
-  // Whether it is closed and has nothing left to send or to wait for.
   queueing::HeldMessages held(std::int64_t now_ms) const { return leases_.held(now_ms); }
+  // Whether it is closed and has nothing left to send or to wait for.
   bool is_done() const { return is_closed_ && queues_.empty() && leases_.size() == 0; }
 
  private:
   // Apache's broker does not wake a waiting POP for a redelivery, so this also bounds a redelivery's delay.
   static constexpr std::int64_t kPollMs = 5'000;
-  static constexpr std::int64_t kPopMessagesMax = 32;  // The brokers' limit.
+  // A POP without long polling that takes longer no longer keeps other brokers waiting.
+  static constexpr std::int64_t kHungPopMs = 1'000;
   // Bounds the share of its time that a handler waits for a slow commit.
   static constexpr std::int64_t kCommitChecksPerJob = 16;
 
@@ -136,9 +138,11 @@ class Consumer {
     Queue(Leases& leases, std::int64_t offset) : messages(leases, offset) {}
     ArrivalWatch& watch_of(bool all_queues) { return all_queues ? *topic_watch : watch; }
     bool has_request() const { return popping > 0 || waits_for_all_queues || watch.is_waiting(); }
+    bool reads_ahead() const { return read_ahead && read_ahead->is_active(); }
     void release_after(std::int64_t delay_ms) { messages.release_all(is_unlocked ? 0 : delay_ms); }
 
     VirtualQueue messages;
+    std::unique_ptr<ReadAhead> read_ahead;  // Of the last POP, if this is a retry queue.
     wire::PullMessageRequestHeader last_pull;
     std::optional<PullId> waiting_pull;
     std::int64_t respond_by_ms = 0;
@@ -216,6 +220,11 @@ class Consumer {
   void note_empty(const Queues::value_type& entry, bool of_all_queues, std::int64_t now_ms);
   void skip_replayed(PoppedBatch& batch, std::int64_t now_ms);
   void note_outage(const Queues::value_type& entry, const wire::Command& response, std::int64_t now_ms);
+
+  // consumer_retries.cc
+  std::int64_t pull_ahead(Queues::value_type& entry, std::int64_t room, std::int64_t now_ms);
+  void advance_read_ahead(Queues::value_type& entry, std::int64_t now_ms);
+  void on_read_ahead_response(Queue& queue, const wire::Command& response, std::int64_t now_ms);
 
   // consumer_order.cc
   std::int64_t keep_ms() const;

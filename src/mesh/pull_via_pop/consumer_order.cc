@@ -81,7 +81,7 @@ void Consumer::relock_if_due(Queues::value_type& entry, std::int64_t now_ms) {
   Queue& queue = entry.second;
   if (!queue.messages.has_uncommitted()) queue.relock_at_ms = kNever;
   if (now_ms < queue.relock_at_ms) return wake_at(queue.relock_at_ms);
-  if (queue.popping == 0 && start_pop(entry, 1, false, now_ms)) queue.relock_at_ms = kNever;
+  if (queue.popping == 0 && !queue.reads_ahead() && start_pop(entry, 1, false, now_ms)) queue.relock_at_ms = kNever;
 }
 
 // The queue's gate must be open, which shows that the broker is back.

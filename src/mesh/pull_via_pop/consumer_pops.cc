@@ -11,7 +11,6 @@ namespace gantry::pull_via_pop {
 namespace {
 
 constexpr std::int64_t kReservationMs = 50;  // A long poll that takes longer is assumed to wait on an empty queue.
-constexpr std::int64_t kHungPopMs = 1'000;   // Any other POP that takes longer no longer keeps other brokers waiting.
 constexpr std::int64_t kGateWakeMs = 10;     // Consumers poll a closed gate, which another one may be opening.
 
 // In RocksDB mode a POP locks its whole topic, and one that finds the lock taken sleeps although messages are waiting.
@@ -136,6 +135,10 @@ void Consumer::start_pops(std::int64_t now_ms) {
   std::ranges::sort(candidates, {}, [](const auto* entry) { return entry->second.pop_number; });
   for (auto* entry : candidates) {
     const Queue& queue = entry->second;
+    if (queue.reads_ahead()) {
+      reserved += pull_ahead(*entry, room - reserved, now_ms);
+      continue;
+    }
     if (queue.gate->target().is_orderly && queue.messages.holds_last_message()) continue;
     if (waits_for_holder(entry->second, now_ms)) continue;
     TopicReaders& topic = topics[queue.gate.get()];
@@ -201,6 +204,9 @@ bool Consumer::start_pop(Queues::value_type& entry, std::int64_t count, bool of_
   const bool orderly = uses_orderly_pop(name);
   header.order = orderly;
   if (orderly) header.attempt_id = fmt::format("{}-{}", unique_id_, queue.attempt);
+  // In RocksDB mode, a pull would move the position of the next POP.
+  const bool may_read_ahead = orderly && !profile_.is_orderly && queue.gate && !queue.gate->may_be_rocksdb();
+  queue.read_ahead = may_read_ahead ? std::make_unique<ReadAhead>(leases_, queue.messages, header) : nullptr;
   actions_.pops.push_back({name, wire::make_request(wire::request_code::kPopMessage, header)});
   return true;
 }

@@ -20,6 +20,7 @@ std::string pop_error(const wire::MessageQueue& queue, const wire::Command& resp
 
 void Consumer::on_pop_response(const wire::MessageQueue& name, const wire::Command& response, std::int64_t now_ms) {
   Queue& queue = queues_.at(name);
+  if (queue.reads_ahead()) return on_read_ahead_response(queue, response, now_ms);
   const bool is_empty = response.code == status::kPollingTimeout || response.code == status::kPullNotFound;
   const bool of_all_queues = std::exchange(queue.pops_all_queues, false);
   ArrivalWatch& watch = queue.watch_of(of_all_queues);
@@ -55,6 +56,7 @@ void Consumer::on_pop_response(const wire::MessageQueue& name, const wire::Comma
   auto batch = read_popped_batch(response, group_->name(), name);
   if (!batch) return fail_pull(queue, status::kSystemError, batch.error().message, now_ms);
   accept(*queues_.find(name), std::move(*batch), of_all_queues, now_ms);
+  if (queue.read_ahead && !is_closed_) queue.read_ahead->on_batch(response, now_ms);
 }
 
 void Consumer::on_notification_response(const wire::MessageQueue& name, const wire::Command& response,

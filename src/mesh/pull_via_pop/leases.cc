@@ -60,7 +60,8 @@ LeaseId Leases::add(Receipt receipt, std::int64_t now_ms) {
   lease.receipt = std::move(receipt);
   lease.began_ms = now_ms;
   lease.expires_ms = now_ms + term_.invisible_ms;
-  schedule(id, lease, now_ms + term_.renewal_ms);
+  lease.is_pinned = lease.receipt.is_pulled;
+  if (!lease.receipt.is_pulled) schedule(id, lease, now_ms + term_.renewal_ms);
   return id;
 }
 
@@ -78,6 +79,25 @@ Receipt* Leases::receipt_of(LeaseId id) {
 void Leases::release_after(LeaseId id, std::int64_t delay_ms) {
   if (const auto found = leases_.find(id); found != leases_.end()) found->second.release_delay_ms = delay_ms;
   release(id);
+}
+
+void Leases::unpin(LeaseId id) {
+  const auto found = leases_.find(id);
+  if (found == leases_.end()) return;
+  Lease& lease = found->second;
+  lease.is_pinned = false;
+  if (lease.receipt.is_pulled) {
+    leases_.erase(found);
+  } else if (std::exchange(lease.is_deferred, false)) {
+    acknowledge(id);
+  }
+}
+
+void Leases::replace_receipt(LeaseId id, Receipt receipt, std::int64_t now_ms) {
+  Lease& lease = leases_.at(id);
+  lease.receipt = std::move(receipt);
+  lease.expires_ms = now_ms + term_.invisible_ms;
+  if (lease.in_flight == Operation::none) schedule(id, lease, now_ms + term_.renewal_ms);
 }
 
 queueing::HeldMessages Leases::held(std::int64_t now_ms) const {
@@ -107,6 +127,9 @@ void Leases::finish(LeaseId id, Operation operation) {
   if (found == leases_.end()) return;  // It has expired.
   Lease& lease = found->second;
   if (!invariant(lease.next == Operation::renew, "a message is acknowledged or released only once")) return;
+  lease.is_deferred = lease.is_pinned && operation == Operation::acknowledge;
+  if (lease.is_deferred) return;
+  if (lease.receipt.is_pulled) return unpin(id);
   lease.next = operation;
   if (lease.in_flight != Operation::none) return;
   schedule(id, lease, 0);

@@ -60,6 +60,14 @@ class Leases {
   void release(LeaseId id) { finish(id, Operation::release); }
   void release_after(LeaseId id, std::int64_t delay_ms);
 
+  // A pinned lease defers its acknowledgement until unpin(). The lease of a pulled message starts pinned, and sends no
+  // request until it gets a receipt. Without one, unpin() ends it.
+  void pin(LeaseId id) { leases_.at(id).is_pinned = true; }
+  void unpin(LeaseId id);
+  void replace_receipt(LeaseId id, Receipt receipt, std::int64_t now_ms);
+  bool is_deferred(LeaseId id) const { return leases_.at(id).is_deferred; }
+  bool is_held(LeaseId id) const { return contains(id) && leases_.at(id).next == Operation::renew; }
+
   // The requests to send now. Each needs one call of on_response().
   std::vector<LeaseRequest> take_due(std::int64_t now_ms);
   void on_response(LeaseId id, const wire::Command& response, std::int64_t now_ms);
@@ -83,6 +91,7 @@ class Leases {
     std::int64_t release_delay_ms = 0;
     Operation next = Operation::renew;
     Operation in_flight = Operation::none;
+    bool is_pinned = false, is_deferred = false;
   };
 
   static std::int64_t deadline_ms(const Lease& lease);

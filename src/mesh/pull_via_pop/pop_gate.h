@@ -57,6 +57,7 @@ class PopGate {
   bool has_work() const;
   bool is_resetting() const;
   bool is_rocksdb() const { return mode_ == Mode::rocksdb; }
+  bool may_be_rocksdb() const { return may_be_rocksdb_; }
   // RocksDB mode moves the offset past a message when it is popped, and slaves copy only the offset. An orderly POP
   // moves it with the acknowledgement.
   bool may_lose_on_failover() const { return may_be_rocksdb_ && has_replicas_ && !target_.is_orderly; }

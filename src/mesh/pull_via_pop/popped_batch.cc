@@ -35,6 +35,20 @@ class BatchReader {
               const wire::MessageQueue& queue)
       : header_(std::move(header)), starts_(std::move(starts)), group_(group), queue_(queue) {}
 
+  Result<PoppedBatch> read(std::string_view records) const {
+    PoppedBatch batch;
+    batch.records.reserve(records.size());
+    Result<void> added;
+    const auto parsed = wire::for_each_message(records, [&](const wire::MessageView& message) {
+      added = add(message, batch);
+      return added.has_value();
+    });
+    if (!parsed) return std::unexpected(parsed.error());
+    if (!added) return std::unexpected(added.error());
+    return batch;
+  }
+
+ private:
   Result<void> add(const wire::MessageView& message, PoppedBatch& batch) const {
     if ((message.sys_flag & wire::sys_flag::kInnerBatch) != 0)
       return fail(Errc::unimplemented, "topic {} uses batch consume queues, which cannot be converted", queue_.topic);
@@ -53,7 +67,6 @@ class BatchReader {
     return {};
   }
 
- private:
   // A broker marks every message that it moves to a POP retry topic. One without the mark was sent back by a consumer.
   bool is_foreign(const wire::MessageView& message, const Receipt& receipt) const {
     return receipt.handle.retry == wire::RetryKind::retry_v1 && !queueing::is_retry_topic(queue_.topic) &&
@@ -108,19 +121,22 @@ Result<PoppedBatch> read_popped_batch(const wire::Command& response, std::string
 
   const auto counts = wire::decode_order_counts(header->order_count_info.value_or(""));
   const BatchReader reader(std::move(*header), std::move(*starts), group, queue);
-  PoppedBatch batch;
-  batch.records.reserve(response.body.size());
-  Result<void> added;
-  const auto read = wire::for_each_message(response.body, [&](const wire::MessageView& message) {
-    added = reader.add(message, batch);
-    return added.has_value();
-  });
-  if (!read) return std::unexpected(read.error());
-  if (!added) return std::unexpected(added.error());
-  if (counts && batch.redeliveries == 0) {
+  auto batch = reader.read(response.body);
+  if (batch && counts && batch->redeliveries == 0) {
     const auto is_repeated = [](const wire::PopOrderCount& entry) { return entry.queue_offset && entry.count > 0; };
-    batch.redeliveries = static_cast<std::size_t>(std::ranges::count_if(*counts, is_repeated));
+    batch->redeliveries = static_cast<std::size_t>(std::ranges::count_if(*counts, is_repeated));
   }
+  return batch;
+}
+
+Result<PoppedBatch> read_pulled_batch(std::string_view records, std::string_view group,
+                                      const wire::MessageQueue& queue) {
+  wire::PopMessageResponseHeader header;
+  header.revive_queue_id = wire::kPopOrderReviveQueue;
+  const wire::PopStartOffset start{wire::retry_kind_of(queue.topic), queue.queue_id, 0};
+  auto batch = BatchReader(std::move(header), {start}, group, queue).read(records);
+  if (!batch) return batch;
+  for (Receipt& receipt : batch->receipts) receipt.is_pulled = true;
   return batch;
 }
 

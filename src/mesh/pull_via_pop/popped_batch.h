@@ -16,6 +16,8 @@
 
 namespace gantry::pull_via_pop {
 
+inline constexpr std::int64_t kPopMessagesMax = 32;  // The brokers' limit.
+
 struct Receipt {
   std::string topic;        // Where the message is stored. For a redelivery, this is a POP retry topic.
   wire::PopReceipt handle;  // Always has a queue offset.
@@ -25,6 +27,7 @@ struct Receipt {
   std::uint64_t identity = 0;
   std::optional<std::int64_t> first_pop_time_ms{};  // Of a redelivery, on the broker's clock.
   bool is_lost_on_failover = false;                 // Only the current master knows that the message is unacknowledged.
+  bool is_pulled = false;                           // It was read ahead, so the broker has not issued a receipt yet.
 
   bool is_orderly() const { return handle.revive_queue_id == wire::kPopOrderReviveQueue; }
 };
@@ -39,6 +42,10 @@ struct PoppedBatch {
 
 // Reads a successful POP response. Redelivered messages are made to look like messages of `queue`.
 Result<PoppedBatch> read_popped_batch(const wire::Command& response, std::string_view group,
+                                      const wire::MessageQueue& queue);
+
+// Likewise for the records of a pull response (read_ahead.h).
+Result<PoppedBatch> read_pulled_batch(std::string_view records, std::string_view group,
                                       const wire::MessageQueue& queue);
 
 // Splits the batch of a POP on all queues of a topic, by queue id.

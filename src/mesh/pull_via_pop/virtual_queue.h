@@ -31,6 +31,7 @@ class VirtualQueue {
   void on_pull(std::int64_t offset);
   // Buffers a batch until a pull is waiting.
   void add(PoppedBatch batch, std::int64_t now_ms);
+  const std::vector<LeaseId>& buffered() const { return buffered_; }
   bool has_buffered() const { return !buffered_.empty(); }
   bool has_records() const { return has_buffered() || !last_response_.empty(); }
   // The records for the pull at `offset`: up to `count` buffered ones, or the last response if the client did not

@@ -8,6 +8,7 @@
 #include "wire/bodies/stats.h"
 #include "wire/codes.h"
 #include "wire/headers/pop.h"
+#include "wire/headers/pull.h"
 #include "wire/message.h"
 #include "wire/pop_receipt.h"
 
@@ -25,6 +26,7 @@ class FakeBroker {
 
   wire::Command handle(const wire::Command& request, std::int64_t now_ms) {
     if (request.code == wire::request_code::kPopMessage) return pop(request, now_ms);
+    if (request.code == wire::request_code::kPullMessage) return pull(request);
     if (request.code == wire::request_code::kNotification) return notification(request, now_ms);
     if (request.code == wire::request_code::kGetConsumeStats) return consume_stats();
     if (request.code == wire::request_code::kGetBrokerConfig) {
@@ -58,7 +60,9 @@ class FakeBroker {
   }
 
   std::vector<std::vector<Message>> queues;
-  std::string config;
+  std::string config, topic = "t";
+  std::string body;  // Of every message.
+  std::int16_t version = 0;
 
  private:
   wire::Command notification(const wire::Command& request, std::int64_t now_ms) const {
@@ -74,11 +78,31 @@ class FakeBroker {
     return response;
   }
 
+  void append_record(std::string_view name, int queue, std::int64_t offset, std::string& records) const {
+    wire::MessageView record;
+    record.topic = name;
+    record.body = body;
+    record.queue_id = queue;
+    record.queue_offset = record.physical_offset = offset;
+    wire::encode_record(record, records).value();
+  }
+
+  wire::Command pull(const wire::Command& request) const {
+    const auto wanted = wire::decode_header<wire::PullMessageRequestHeader>(request.fields).value();
+    const auto end =
+        std::min<std::int64_t>(wanted.queue_offset + wanted.max_messages, std::ssize(queues.at(wanted.queue_id)));
+    wire::Command response;
+    for (auto offset = wanted.queue_offset; offset < end; ++offset)
+      append_record(wanted.topic, wanted.queue_id, offset, response.body);
+    if (response.body.empty()) response.code = wire::response_code::kPullNotFound;
+    return response;
+  }
+
   // Of a group that has never pulled.
   wire::Command consume_stats() const {
     wire::ConsumeStats stats;
     for (int id = 0; id < std::ssize(queues); ++id)
-      stats.offset_table[{"b", id, "t"}].broker_offset = std::ssize(queues[id]);
+      stats.offset_table[{"b", id, topic}].broker_offset = std::ssize(queues[id]);
     wire::Command response;
     response.body = wire::encode_body(stats);
     return response;
@@ -89,11 +113,12 @@ class FakeBroker {
     const auto wanted = wire::decode_header<wire::PopMessageRequestHeader>(request.fields).value();
     wire::Command response;
     wire::PopMessageResponseHeader header;
+    response.version = version;
     header.pop_time_ms = ++receipts_;
     header.revive_queue_id = *wanted.order ? wire::kPopOrderReviveQueue : 0;
     std::vector<wire::PopStartOffset> starts;
     for (int id = 0; id < std::ssize(queues); ++id) {
-      if (wanted.queue_id == id || wanted.queue_id == -1) starts.push_back({wire::RetryKind::normal, id, 0});
+      if (wanted.queue_id == id || wanted.queue_id == -1) starts.push_back({wire::retry_kind_of(wanted.topic), id, 0});
     }
     header.start_offset_info = wire::encode_start_offsets(starts);
     auto of_queue = wanted;
@@ -121,11 +146,7 @@ class FakeBroker {
         continue;
       }
       message = {now_ms + wanted.invisible_time_ms, header.pop_time_ms, wanted.attempt_id.value_or(""), false};
-      wire::MessageView record;
-      record.topic = wanted.topic;
-      record.queue_id = wanted.queue_id;
-      record.queue_offset = record.physical_offset = offset;
-      wire::encode_record(record, response.body).value();
+      append_record(wanted.topic, wanted.queue_id, offset, response.body);
       header.rest_num = std::ssize(queue) - offset - 1;
       ++count;
     }

@@ -100,6 +100,34 @@ TEST(Conversion, RenewsASlowMessageAndKeepsDeliveringBehindIt) {
   });
 }
 
+TEST(Conversion, ASlowRetryDoesNotDelayTheFollowingOnes) {
+  simulate({.threads = 20, .queues = 1, .messages = 600, .retries = true}, 5, [](const Simulation& run) {
+    EXPECT_EQ(run.completed_ms.size(), 600u);
+    EXPECT_LT(run.completed_ms.back(), 16'000);  // The work alone takes 12 s, and one batch at a time over 100 s.
+  });
+}
+
+TEST(Conversion, LosesNoRetryUnderFaults) {
+  simulate({.threads = 5, .messages = 150, .faults_until_ms = 60'000, .retries = true}, 25);
+}
+
+TEST(Conversion, RepeatsNoRetryInHandOvers) {
+  simulate({.threads = 5, .messages = 150, .restarts_until_ms = 40'000, .retries = true}, 10,
+           [](const Simulation& run) { EXPECT_EQ(run.completed_ms.size(), 300u); });
+}
+
+TEST(Conversion, ReadsAheadOnlyWhereARepeatedPopCanFollow) {
+  const std::function<void(FakeBroker&)> brokers[] = {
+      [](FakeBroker& broker) { broker.version = wire::kVersion5_0_0; },
+      [](FakeBroker& broker) { broker.config = "popConsumerKVServiceEnable=true"; },
+      [](FakeBroker& broker) { broker.body.assign(40'000, 'x'); },
+  };
+  for (const auto& configure : brokers) {
+    simulate({.threads = 20, .retries = true, .configure = configure}, 1,
+             [](const Simulation& run) { EXPECT_EQ(run.broker_pulls, 0); });
+  }
+}
+
 TEST(Conversion, OccupiesAllThreadsOfASlowConsumer) {
   simulate({.clients = 1, .threads = 50, .messages = 250, .work_ms = 2'000}, 2, [](const Simulation& run) {
     EXPECT_LT(run.completed_ms.back(), 25'000);  // The work alone takes 20 s.

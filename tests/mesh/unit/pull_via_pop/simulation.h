@@ -28,6 +28,8 @@ struct Scenario {
   std::int64_t faults_until_ms = 0;
   std::int64_t restarts_until_ms = 0;  // Until then, proxies hand their clients over at random times.
   std::int64_t resets_until_ms = 0;    // Until then, connections are reset and proxies killed. The clients live on.
+  bool retries = false;                // The topic is the group's retry topic, and every 19th message takes 5 s more.
+  std::function<void(FakeBroker&)> configure{};
 };
 
 class Simulation {
@@ -35,7 +37,11 @@ class Simulation {
   static constexpr std::int64_t kInvisibleMs = 9'000;
 
   Simulation(Scenario scenario, std::uint64_t seed)
-      : shares(scenario.clients), scenario_(scenario), random_(seed), broker_(scenario.queues, scenario.messages) {}
+      : shares(scenario.clients), scenario_(scenario), random_(seed), broker_(scenario.queues, scenario.messages) {
+    broker_.version = wire::kVersion;
+    if (scenario.retries) broker_.topic = "%RETRY%g";
+    if (scenario.configure) scenario.configure(broker_);
+  }
 
   // Runs until all messages are acknowledged, then checks that closing leaves nothing behind.
   void run() {
@@ -61,6 +67,7 @@ class Simulation {
   std::vector<std::int64_t> started_ms;
   std::size_t most_held = 0;  // Unfinished messages in one client.
   int hand_overs = 0;
+  int broker_pulls = 0;
   int idle_requests = 0;  // To the broker, before the messages arrive.
 
  private:
@@ -94,7 +101,7 @@ class Simulation {
   };
   using Event = std::function<void()>;
 
-  static wire::MessageQueue name(int queue) { return {"b", queue, "t"}; }
+  wire::MessageQueue name(int queue) const { return {"b", queue, broker_.topic}; }
   std::int64_t below(std::int64_t bound) { return static_cast<std::int64_t>(random_() % bound); }
   bool fault() { return now_ < scenario_.faults_until_ms && below(25) == 0; }
   std::int64_t latency() { return fault() ? below(2 * kInvisibleMs) : 1 + below(3); }
@@ -237,7 +244,8 @@ class Simulation {
       const Task task = client.tasks.front();
       ++client.busy;
       started_ms.push_back(now_);
-      const std::int64_t extra_ms = task.real_offset == 0 ? scenario_.first_message_ms : 0;
+      std::int64_t extra_ms = task.real_offset == 0 ? scenario_.first_message_ms : 0;
+      if (scenario_.retries && task.real_offset % 19 == 0) extra_ms += 5'000;
       at_client(client, scenario_.work_ms / 2 + below(scenario_.work_ms) + extra_ms, [this, &client, task] {
         processed_.insert({task.queue, task.real_offset});
         completed_ms.push_back(now_);
@@ -268,6 +276,7 @@ class Simulation {
       const auto header = wire::decode_header<wire::AckMessageRequestHeader>(request.fields).value();
       EXPECT_TRUE(processed_.contains({header.queue_id, header.offset})) << "acknowledged before it was processed";
     }
+    if (request.code == wire::request_code::kPullMessage) ++broker_pulls;
     if (now_ < scenario_.arrival_ms) ++idle_requests;
     const std::int64_t poll_ms = parse_number<std::int64_t>(request.fields.get("pollTime")).value_or(0);
     after(latency(), [=, this, &link] { serve(link, request, done, now_ + poll_ms); });

@@ -5,6 +5,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Scanner;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.apache.rocketmq.acl.common.AclClientRPCHook;
 import org.apache.rocketmq.acl.common.SessionCredentials;
 import org.apache.rocketmq.client.consumer.DefaultLitePullConsumer;
@@ -22,6 +23,7 @@ import org.apache.rocketmq.remoting.RPCHook;
 
 /** Stock consumers that log the start and end of each message. support/workers.py describes the options. */
 public final class Workers {
+    private static final AtomicInteger RETRIED = new AtomicInteger();
     private static final Map<String, String> OPTIONS = new HashMap<>();
 
     public static void main(String[] arguments) throws Exception {
@@ -103,12 +105,17 @@ public final class Workers {
     private static boolean process(int index, MessageExt message) {
         log("start", index, message);
         int workMs = number("work_ms", 0);
+        int retryMs = number("retry_ms", 0);
+        boolean isRetry = message.getReconsumeTimes() > 0;
+        if (isRetry && RETRIED.incrementAndGet() % 19 == 1) {
+            workMs += retryMs;
+        }
         try {
             Thread.sleep(index == 0 ? number("first_work_ms", workMs) : workMs);
         } catch (InterruptedException e) {
             return false;
         }
-        boolean succeeded = !message.getKeys().equals(OPTIONS.get("fail"));
+        boolean succeeded = !message.getKeys().equals(OPTIONS.get("fail")) && (retryMs == 0 || isRetry);
         log(succeeded ? "done" : "failed", index, message);
         return succeeded;
     }

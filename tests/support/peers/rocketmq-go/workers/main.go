@@ -10,6 +10,7 @@ import (
 	"os/signal"
 	"strconv"
 	"strings"
+	"sync/atomic"
 	"syscall"
 	"time"
 
@@ -27,6 +28,7 @@ var (
 	tag     = flag.String("tag", "*", "tag filter")
 	fail    = flag.String("fail", "", "key of a message that always fails")
 	user    = flag.String("user", "", "ACCESS_KEY:SECRET_KEY")
+	retryMs = flag.Int("retry_ms", 0, "every message fails once, and the retry of each 19th takes this long")
 	workMs  = flag.Int("work_ms", 0, "processing time per message")
 	batch   = flag.Int("batch", 1, "messages per call of the listener")
 	start   = flag.String("start", "last", "start of a new group: first, last, or a time in Unix seconds")
@@ -48,10 +50,15 @@ func process(ctx context.Context, messages ...*primitive.MessageExt) (consumer.C
 	return consumer.ConsumeSuccess, nil
 }
 
+var retried atomic.Int32
+
 func processOne(ctx context.Context, message *primitive.MessageExt) consumer.ConsumeResult {
 	event("start", message)
 	time.Sleep(time.Duration(*workMs) * time.Millisecond)
-	if message.GetKeys() != *fail {
+	if message.ReconsumeTimes > 0 && retried.Add(1)%19 == 1 {
+		time.Sleep(time.Duration(*retryMs) * time.Millisecond)
+	}
+	if message.GetKeys() != *fail && (*retryMs == 0 || message.ReconsumeTimes > 0) {
 		event("done", message)
 		return consumer.ConsumeSuccess
 	}
