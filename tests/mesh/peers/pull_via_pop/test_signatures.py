@@ -16,10 +16,10 @@ def group(request, new_group, broker):
     return new_group(server, queues=1, admin=ADMIN)
 
 
-def proxy_with_users(group, *users):
+def proxy_with_users(group, *users, convert=True):
     file = group.directory / "users"
     file.write_text("".join(f"{access_key}:{secret_key}\n" for access_key, secret_key in users))
-    return group.proxy("--pull-via-pop-credentials", file, "--pull-via-pop-invisible=6s")
+    return group.proxy("--pull-via-pop-credentials", file, "--pull-via-pop-invisible=6s", convert=convert)
 
 
 def pull(group, proxy, user):
@@ -57,22 +57,46 @@ def test_unverified_requests_get_no_messages(group):
     assert group.committed() == 0
 
 
-@pytest.mark.long
-@pytest.mark.parametrize(("broker", "client"), [("apache", "java")])
-def test_the_broker_still_applies_each_users_permissions(group, client):
-    allowed, denied = (f"allowed-{group.name}", "secret-1"), (f"denied-{group.name}", "secret-2")
-    for name, password in (allowed, denied):
-        user = {"username": name, "password": password, "userType": "Normal"}
-        assert group.request(AUTH_CREATE_USER, user, username=name).code == 0
-    resources = (f"Topic:{group.topic}", f"Group:{group.name}", f"Group:{group.name}_{group.topic}")
-    entries = [{"resource": resource, "actions": ["Sub"], "decision": "Allow"} for resource in resources]
-    subject = f"User:{allowed[0]}"
-    assert (
-        group.request(AUTH_CREATE_ACL, {"subject": subject, "policies": [{"entries": entries}]}, subject=subject).code
-        == 0
-    )
+def create_user(group, stem, *actions):
+    """The actions apply to the topic, the group, and the group that the POP retry topic's name implies."""
+    name, password = f"{stem}-{group.name}", f"secret-of-{stem}"
+    user = {"username": name, "password": password, "userType": "Normal"}
+    assert group.request(AUTH_CREATE_USER, user, username=name).code == 0
+    if actions:
+        resources = (f"Topic:{group.topic}", f"Group:{group.name}", f"Group:{group.name}_{group.topic}")
+        entries = [{"resource": resource, "actions": actions, "decision": "Allow"} for resource in resources]
+        acl = {"subject": f"User:{name}", "policies": [{"entries": entries}]}
+        assert group.request(AUTH_CREATE_ACL, acl, subject=acl["subject"]).code == 0
+    return name, password
 
+
+@peers(brokers=["apache"], clients=["java"])
+def test_the_broker_still_applies_each_users_permissions(group, client):
+    allowed, denied = create_user(group, "allowed", "Sub"), create_user(group, "denied")
     proxy = proxy_with_users(group, allowed, denied)
     assert "no permission" in pull(group, proxy, denied).remark
     redeliver_and_dead_letter(group, client, proxy, allowed)
     assert "cannot acknowledge" not in proxy.tail()
+    assert {event.topic for event in group.history.events} == {group.topic}
+
+
+@peers(brokers=["apache"], clients=["go"])
+def test_with_the_documented_grants_a_retry_is_stored_under_its_own_topic(group, client):
+    user = create_user(group, "reader", "Sub", "Get")
+    redeliver_and_dead_letter(group, client, proxy_with_users(group, user), user)
+    fields = {"consumerGroup": "reader", "queueId": 0, "queueOffset": 0, "maxMsgNums": 1, "sysFlag": 4}
+    fields |= {"subscription": "*", "subVersion": 0, "commitOffset": 0, "suspendTimeoutMillis": 0}
+    (record,) = wire.records(group.request(PULL_MESSAGE, topic=f"%DLQ%{group.name}", **fields).body)
+    assert f"RETRY_TOPIC\x01{group.topic}".encode() in wire.properties(record).split(b"\x02")
+
+
+@peers(brokers=["apache"], clients=["go"])
+def test_a_user_who_may_only_subscribe_gets_the_pop_retries_after_a_conversion(group, client):
+    group.send(5)
+    stuck = group.start(client, proxy_with_users(group, ADMIN).address, user=":".join(ADMIN), work_ms=600_000)
+    group.wait(lambda: len(group.history.of("start")) == 5, "delivery")
+    stuck.kill()
+    group.wait(lambda: group.redeliveries() == 5, "the POP retries")
+    user = create_user(group, "subscriber", "Sub")
+    group.start(client, proxy_with_users(group, user, convert=False).address, user=":".join(user))
+    group.drain(timeout_s=100)

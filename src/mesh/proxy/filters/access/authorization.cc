@@ -5,6 +5,7 @@
 #include "authorization/request_rules.h"
 #include "base/parse_number.h"
 #include "proxy/filters/access/access_control.h"
+#include "proxy/filters/message_lookup.h"
 #include "proxy/filters/registry.h"
 #include "proxy/protocol/responses.h"
 #include "proxy/upstream/upstream_session.h"
@@ -111,28 +112,16 @@ class AuthorizationFilter final : public Filter, public std::enable_shared_from_
     const bool is_send_back = request.command.code == code::kConsumerSendMsgBack;
     const auto offset = parse_number<std::int64_t>(fields.get(is_send_back ? "offset" : "commitLogOffset"));
     if (!offset) return deny(request, {Errc::permission_denied, "the request has no valid message offset"});
-    const bool names_topic = !request.topic().empty();
-    look_up(std::move(request), *offset, names_topic);
-    return FilterStatus::stop;
-  }
-
-  // RocketMQ 5.5 denies a lookup whose topic is not the message's, even if it checks no user. Only the denial of a
-  // lookup without a topic shows that the broker authorizes.
-  void look_up(ActiveRequest request, std::int64_t offset, bool names_topic) {
-    wire::Command lookup = wire::make_request(code::kViewMessageById);
-    lookup.fields.add("offset", std::to_string(offset));
-    if (names_topic) lookup.fields.add("topic", request.topic());
+    MessageLookup lookup{*offset, {std::string(request.topic())}, request.broker, std::nullopt};
+    // Only the denial of a lookup without a topic shows that the broker authorizes.
+    if (!request.topic().empty()) lookup.topics.emplace_back();
     const auto& super_user = access_.users().brokers().super_user();
-    if (!is_gateway_ && super_user) wire::sign(lookup, *super_user);
-    auto broker = request.broker;
+    if (!is_gateway_ && super_user) lookup.signer = *super_user;
     auto busy = request.session->keep_busy();
-    context_.call(std::move(lookup), std::move(broker),
-                  [self = shared_from_this(), paused = std::move(request), busy = std::move(busy), offset,
-                   names_topic](wire::Command&& found) mutable {
-                    if (found.code == rc::kNoPermission && names_topic)
-                      return self->look_up(std::move(paused), offset, false);
-                    self->on_stored(std::move(paused), found);
-                  });
+    look_up_message(context_, std::move(lookup),
+                    [self = shared_from_this(), paused = std::move(request), busy = std::move(busy)](
+                        wire::Command&& found) mutable { self->on_stored(std::move(paused), found); });
+    return FilterStatus::stop;
   }
 
   void on_stored(ActiveRequest request, const wire::Command& found) {

@@ -1,5 +1,6 @@
 // Makes a converted group's retries and dead letters name their real topic, so that they can be read without a proxy
 // (pull_via_pop/returned_retries.h). If any step fails, the consumer's own send-back goes to the broker.
+#include "proxy/filters/message_lookup.h"
 #include "proxy/filters/pull_via_pop/cached_brokers.h"
 #include "proxy/filters/registry.h"
 #include "proxy/upstream/upstream_session.h"
@@ -20,41 +21,26 @@ class SendBackCorrection : public std::enable_shared_from_this<SendBackCorrectio
         signer_(std::move(signer)),
         busy_(request_.session->keep_busy()) {}
 
-  // Newer brokers return a message only under the name of its topic, which depends on enableRetryTopicV2.
+  // The name of the POP retry topic depends on the broker's enableRetryTopicV2.
   void start() {
-    look_up(wire::pop_retry_topic_v1(request_.topic(), header_.group), &SendBackCorrection::on_first_lookup);
+    std::vector<std::string> topics{wire::pop_retry_topic_v1(request_.topic(), header_.group),
+                                    wire::pop_retry_topic_v2(request_.topic(), header_.group)};
+    look_up_message(context_, {header_.offset, std::move(topics), request_.broker, signer_},
+                    [self = shared_from_this()](wire::Command&& response) { self->on_lookup(response); });
   }
 
  private:
-  using Step = void (SendBackCorrection::*)(const wire::Command& response);
-
-  void look_up(const std::string& topic, Step next) {
-    wire::Command lookup = wire::make_request(wire::request_code::kViewMessageById);
-    lookup.fields.add("offset", std::to_string(header_.offset));
-    lookup.fields.add("topic", topic);
-    call(std::move(lookup), next);
-  }
-
-  void on_first_lookup(const wire::Command& response) {
-    if (response.code != wire::response_code::kNoPermission) return on_lookup(response);
-    look_up(wire::pop_retry_topic_v2(request_.topic(), header_.group), &SendBackCorrection::on_lookup);
-  }
-
   void on_lookup(const wire::Command& response) {
     auto send = pull_via_pop::corrected_send_back(response.body, header_);
     if (!send) return context_.resume(std::move(request_));
-    call(std::move(*send), &SendBackCorrection::on_sent);
+    if (signer_) wire::sign(*send, *signer_);
+    context_.call(std::move(*send), request_.broker,
+                  [self = shared_from_this()](wire::Command&& sent) { self->on_sent(sent); });
   }
 
   void on_sent(const wire::Command& response) {
     if (response.code != wire::response_code::kSuccess) return context_.resume(std::move(request_));
     request_.reply.send(wire::response_code::kSuccess);
-  }
-
-  void call(wire::Command command, Step next) {
-    if (signer_) wire::sign(command, *signer_);
-    context_.call(std::move(command), request_.broker,
-                  [self = shared_from_this(), next](wire::Command&& response) { std::invoke(next, *self, response); });
   }
 
   const FilterContext context_;
