@@ -56,16 +56,18 @@ class PopLeftoversFilter final : public Filter {
 
   [[gnu::noinline]] void on_pull(ActiveRequest& request) {
     if (request.is_internal) return;
-    const std::string_view group = request.command.fields.get("consumerGroup");
-    if (queueing::is_retry_topic(request.topic())) {
-      return on_response(request, [name = std::string(group)](wire::Command& response) {
-        pull_via_pop::correct_origins(response.body, name);
+    const wire::Fields& fields = request.command.fields;
+    const std::string_view topic = fields.get("topic");
+    if (queueing::is_retry_topic(topic)) {
+      return on_response(request, [group = std::string(fields.get("consumerGroup"))](wire::Command& response) {
+        pull_via_pop::correct_origins(response.body, group);
       });
     }
     // One member has queue 0. A tool that pulls in the group's name sends no heartbeat.
-    if (request.command.fields.get("queueId") != "0") return;
-    const auto member = members_.find(group);
-    if (member == members_.end() || request.topic().size() > kTopicBytesMax) return;
+    if (members_.empty() || fields.get("queueId") != "0") return;
+    const auto member = members_.find(fields.get("consumerGroup"));
+    if (member == members_.end() || topic.size() > kTopicBytesMax) return;
+    if (!member->second->take_turn(topic, request.broker_name(), request.received_us)) return;
     const auto broker = known_broker(environment_.clusters, request);
     if (broker && environment_.clusters.master(*broker) != nullptr) member->second->check(request, *broker);
   }

@@ -21,6 +21,15 @@ constexpr std::chrono::seconds kUnreadTime{10};
 
 }  // namespace
 
+bool RetryReturn::take_turn(std::string_view topic, std::string_view broker, std::int64_t now_us) {
+  if (now_us >= next_turns_us_) {
+    turns_.clear();
+    next_turns_us_ = now_us + 1'000'000;
+  }
+  const std::hash<std::string_view> hash;
+  return turns_.insert(31 * hash(topic) + hash(broker)).second;
+}
+
 void RetryReturn::check(const ActiveRequest& request, const std::string& broker) {
   const std::string topic(request.topic());
   const std::int64_t now_ms = alarm_clock_ms();

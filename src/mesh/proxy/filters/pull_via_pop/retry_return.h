@@ -9,6 +9,7 @@
 #include <functional>
 #include <map>
 #include <memory>
+#include <set>
 #include <string>
 #include <utility>
 
@@ -26,6 +27,8 @@ class RetryReturn : public std::enable_shared_from_this<RetryReturn> {
 
   void on_retry_subscription() { reads_retries_ = true; }
   void on_lock() { locks_queues_ = true; }
+  // Returns true once a second for each topic and broker, so that most pulls can skip check().
+  bool take_turn(std::string_view topic, std::string_view broker, std::int64_t now_us);
   // Empties the POP retry topics of the pull's topic, unless that was done recently. A message can arrive there
   // until its invisible time has ended, so keep calling it. Only one consumer of the group may do so.
   void check(const ActiveRequest& request, const std::string& broker);
@@ -57,6 +60,8 @@ class RetryReturn : public std::enable_shared_from_this<RetryReturn> {
   pull_via_pop::Signer signer_;
   bool reads_retries_ = false, locks_queues_ = false;
   std::map<wire::MessageQueue, Source> sources_;  // By the retry topic's queue. Entries are never removed.
+  std::set<std::size_t> turns_;                   // Hashes of the topics and brokers that have had theirs.
+  std::int64_t next_turns_us_ = 0;
   net::LogLimit log_limit_{std::chrono::minutes(1)};
 };
 

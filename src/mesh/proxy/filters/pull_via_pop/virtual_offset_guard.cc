@@ -18,7 +18,10 @@ namespace {
 
 bool has_virtual_offset(const wire::Command& request) {
   const auto is_virtual = [&](std::string_view field) {
-    return pull_via_pop::is_virtual(parse_number<std::int64_t>(request.fields.get(field)).value_or(0));
+    constexpr std::size_t kDigits = 19;  // Real offsets are shorter, and need not be parsed.
+    static_assert(pull_via_pop::kVirtualOffsetMin >= 1'000'000'000'000'000'000);
+    const std::string_view text = request.fields.get(field);
+    return text.size() >= kDigits && pull_via_pop::is_virtual(parse_number<std::int64_t>(text).value_or(0));
   };
   switch (request.code) {
     case wire::request_code::kPullMessage:
