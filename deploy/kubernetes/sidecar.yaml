@@ -64,6 +64,7 @@ spec:
           'port': {'form': 'port', 'default': '19876', 'required': 'true'},
           'pull-via-pop': {'form': 'groups', 'default': '', 'required': 'false'},
           'pull-via-pop-orderly': {'form': 'groups', 'default': '', 'required': 'false'},
+          'pull-via-pop-quick-takeover': {'form': 'groups', 'default': '', 'required': 'false'},
           'pull-via-pop-switchable': {'form': 'groups', 'default': '', 'required': 'false'},
           'run-as-user': {'form': 'user', 'default': '19876', 'required': 'false'},
           'upstream-ca-secret': {'form': 'secret', 'default': '', 'required': 'false'},
@@ -125,6 +126,8 @@ spec:
       expression: variables.settings['pull-via-pop'].split(',').filter(group, group != '') + variables.switchableGroups
     - name: orderlyGroups
       expression: variables.settings['pull-via-pop-orderly'].split(',').filter(group, group != '')
+    - name: quickTakeoverGroups
+      expression: variables.settings['pull-via-pop-quick-takeover'].split(',').filter(group, group != '')
     - name: portSettings
       expression: |-
         (['port', 'admin-port', 'grpc-port'] + (variables.captures ? ['capture-port', 'capture-grpc-port'] : []))
@@ -150,6 +153,8 @@ spec:
             'original groups; remove the variable or set gantry-sidecar/capture' : '',
           variables.orderlyGroups.exists(group, !(group in variables.popGroups)) ?
             'annotation gantry-sidecar/pull-via-pop-orderly: each group must also be in gantry-sidecar/pull-via-pop' : '',
+          variables.quickTakeoverGroups.exists(group, !(group in variables.popGroups)) ?
+            'annotation gantry-sidecar/pull-via-pop-quick-takeover: each group must also be in gantry-sidecar/pull-via-pop' : '',
           variables.captures && variables.settings['capture-grpc-port'] != '' && variables.settings['grpc-port'] == '' ?
             'annotation gantry-sidecar/capture-grpc-port needs gantry-sidecar/grpc-port' : '',
           variables.captures && (variables.settings['run-as-user'] == '' || variables.applications.exists(c,
@@ -196,6 +201,7 @@ spec:
         variables.settings['pull-via-pop'].split(',').filter(group, group != '').map(group, '--pull-via-pop=' + group) +
         variables.switchableGroups.map(group, '--pull-via-pop-switchable=' + group) +
         variables.orderlyGroups.map(group, '--pull-via-pop-orderly=' + group) +
+        variables.quickTakeoverGroups.map(group, '--pull-via-pop-quick-takeover=' + group) +
         (size(variables.popGroups) > 0 && 'credentials' in variables.secrets ?
           ['--pull-via-pop-credentials=/etc/gantry/credentials/credentials'] : []) +
         (variables.settings['grpc-port'] == '' ? [] :
@@ -406,6 +412,7 @@ spec:
           'port': {'form': 'port', 'default': '19876', 'required': 'true'},
           'pull-via-pop': {'form': 'groups', 'default': '', 'required': 'false'},
           'pull-via-pop-orderly': {'form': 'groups', 'default': '', 'required': 'false'},
+          'pull-via-pop-quick-takeover': {'form': 'groups', 'default': '', 'required': 'false'},
           'pull-via-pop-switchable': {'form': 'groups', 'default': '', 'required': 'false'},
           'run-as-user': {'form': 'user', 'default': '19876', 'required': 'false'},
           'upstream-ca-secret': {'form': 'secret', 'default': '', 'required': 'false'},
@@ -467,6 +474,8 @@ spec:
       expression: variables.settings['pull-via-pop'].split(',').filter(group, group != '') + variables.switchableGroups
     - name: orderlyGroups
       expression: variables.settings['pull-via-pop-orderly'].split(',').filter(group, group != '')
+    - name: quickTakeoverGroups
+      expression: variables.settings['pull-via-pop-quick-takeover'].split(',').filter(group, group != '')
     - name: portSettings
       expression: |-
         (['port', 'admin-port', 'grpc-port'] + (variables.captures ? ['capture-port', 'capture-grpc-port'] : []))
@@ -492,6 +501,8 @@ spec:
             'original groups; remove the variable or set gantry-sidecar/capture' : '',
           variables.orderlyGroups.exists(group, !(group in variables.popGroups)) ?
             'annotation gantry-sidecar/pull-via-pop-orderly: each group must also be in gantry-sidecar/pull-via-pop' : '',
+          variables.quickTakeoverGroups.exists(group, !(group in variables.popGroups)) ?
+            'annotation gantry-sidecar/pull-via-pop-quick-takeover: each group must also be in gantry-sidecar/pull-via-pop' : '',
           variables.captures && variables.settings['capture-grpc-port'] != '' && variables.settings['grpc-port'] == '' ?
             'annotation gantry-sidecar/capture-grpc-port needs gantry-sidecar/grpc-port' : '',
           variables.captures && (variables.settings['run-as-user'] == '' || variables.applications.exists(c,
@@ -593,6 +604,7 @@ spec:
           'port': {'form': 'port', 'default': '19876', 'required': 'true'},
           'pull-via-pop': {'form': 'groups', 'default': '', 'required': 'false'},
           'pull-via-pop-orderly': {'form': 'groups', 'default': '', 'required': 'false'},
+          'pull-via-pop-quick-takeover': {'form': 'groups', 'default': '', 'required': 'false'},
           'pull-via-pop-switchable': {'form': 'groups', 'default': '', 'required': 'false'},
           'run-as-user': {'form': 'user', 'default': '19876', 'required': 'false'},
           'upstream-ca-secret': {'form': 'secret', 'default': '', 'required': 'false'},

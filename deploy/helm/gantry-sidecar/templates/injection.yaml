@@ -46,6 +46,7 @@ spec:
         variables.settings['pull-via-pop'].split(',').filter(group, group != '').map(group, '--pull-via-pop=' + group) +
         variables.switchableGroups.map(group, '--pull-via-pop-switchable=' + group) +
         variables.orderlyGroups.map(group, '--pull-via-pop-orderly=' + group) +
+        variables.quickTakeoverGroups.map(group, '--pull-via-pop-quick-takeover=' + group) +
         (size(variables.popGroups) > 0 && 'credentials' in variables.secrets ?
           ['--pull-via-pop-credentials=/etc/gantry/credentials/credentials'] : []) +
         (variables.settings['grpc-port'] == '' ? [] :
