@@ -5,8 +5,8 @@
 #include "authorization/request_rules.h"
 #include "base/parse_number.h"
 #include "proxy/filters/access/access_control.h"
-#include "proxy/filters/message_lookup.h"
 #include "proxy/filters/registry.h"
+#include "proxy/filters/stored_message.h"
 #include "proxy/protocol/responses.h"
 #include "proxy/upstream/upstream_session.h"
 
@@ -112,15 +112,15 @@ class AuthorizationFilter final : public Filter, public std::enable_shared_from_
     const bool is_send_back = request.command.code == code::kConsumerSendMsgBack;
     const auto offset = parse_number<std::int64_t>(fields.get(is_send_back ? "offset" : "commitLogOffset"));
     if (!offset) return deny(request, {Errc::permission_denied, "the request has no valid message offset"});
-    MessageLookup lookup{*offset, {std::string(request.topic())}, request.broker, std::nullopt};
+    StoredMessageQuery lookup{*offset, {std::string(request.topic())}, request.broker, std::nullopt};
     // Only the denial of a lookup without a topic shows that the broker authorizes.
     if (!request.topic().empty()) lookup.topics.emplace_back();
     const auto& super_user = access_.users().brokers().super_user();
     if (!is_gateway_ && super_user) lookup.signer = *super_user;
     auto busy = request.session->keep_busy();
-    look_up_message(context_, std::move(lookup),
-                    [self = shared_from_this(), paused = std::move(request), busy = std::move(busy)](
-                        wire::Command&& found) mutable { self->on_stored(std::move(paused), found); });
+    read_stored_message(context_, std::move(lookup),
+                        [self = shared_from_this(), paused = std::move(request), busy = std::move(busy)](
+                            wire::Command&& found) mutable { self->on_stored(std::move(paused), found); });
     return FilterStatus::stop;
   }
 

@@ -1,8 +1,8 @@
 // Makes a converted group's retries and dead letters name their real topic, so that they can be read without a proxy
 // (pull_via_pop/returned_retries.h). If any step fails, the consumer's own send-back goes to the broker.
-#include "proxy/filters/message_lookup.h"
 #include "proxy/filters/pull_via_pop/cached_brokers.h"
 #include "proxy/filters/registry.h"
+#include "proxy/filters/stored_message.h"
 #include "proxy/upstream/upstream_session.h"
 #include "pull_via_pop/returned_retries.h"
 #include "wire/codes.h"
@@ -25,8 +25,8 @@ class SendBackCorrection : public std::enable_shared_from_this<SendBackCorrectio
   void start() {
     std::vector<std::string> topics{wire::pop_retry_topic_v1(request_.topic(), header_.group),
                                     wire::pop_retry_topic_v2(request_.topic(), header_.group)};
-    look_up_message(context_, {header_.offset, std::move(topics), request_.broker, signer_},
-                    [self = shared_from_this()](wire::Command&& response) { self->on_lookup(response); });
+    read_stored_message(context_, {header_.offset, std::move(topics), request_.broker, signer_},
+                        [self = shared_from_this()](wire::Command&& response) { self->on_lookup(response); });
   }
 
  private:

@@ -1,10 +1,10 @@
-#include "proxy/filters/message_lookup.h"
+#include "proxy/filters/stored_message.h"
 
 #include "wire/codes.h"
 
 namespace gantry::proxy {
 
-void look_up_message(const FilterContext& context, MessageLookup lookup, FilterContext::OnResponse done) {
+void read_stored_message(const FilterContext& context, StoredMessageQuery lookup, FilterContext::OnResponse done) {
   wire::Command request = wire::make_request(wire::request_code::kViewMessageById);
   request.fields.add("offset", std::to_string(lookup.offset));
   if (!lookup.topics.front().empty()) request.fields.add("topic", lookup.topics.front());
@@ -15,7 +15,7 @@ void look_up_message(const FilterContext& context, MessageLookup lookup, FilterC
                [context, rest = std::move(lookup), done = std::move(done)](wire::Command&& response) mutable {
                  if (response.code != wire::response_code::kNoPermission || rest.topics.empty())
                    return done(std::move(response));
-                 look_up_message(context, std::move(rest), std::move(done));
+                 read_stored_message(context, std::move(rest), std::move(done));
                });
 }
 

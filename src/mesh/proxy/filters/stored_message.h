@@ -11,7 +11,7 @@
 
 namespace gantry::proxy {
 
-struct MessageLookup {
+struct StoredMessageQuery {
   std::int64_t offset = 0;
   // RocketMQ 5.5 denies a lookup whose topic is not the message's, so each denial leads to the next of these names.
   // There must be at least one. An empty name sends no topic.
@@ -21,6 +21,6 @@ struct MessageLookup {
 };
 
 // `done` gets the last response, as with FilterContext::call().
-void look_up_message(const FilterContext& context, MessageLookup lookup, FilterContext::OnResponse done);
+void read_stored_message(const FilterContext& context, StoredMessageQuery lookup, FilterContext::OnResponse done);
 
 }  // namespace gantry::proxy
