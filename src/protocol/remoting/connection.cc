@@ -330,7 +330,7 @@ bool Connection::enqueue(wire::Command&& command) {
     shut({Errc::resource_exhausted, fmt::format("it does not take its answers: {} bytes wait", unsent_.bytes())});
     return true;
   }
-  if (slow(kBackpressure) || !budget_.allows(unsent_.bytes())) is_writable_ = false;
+  if (slow(kBackpressure) || !budget_.allows(unsent_.held_bytes())) is_writable_ = false;
   if (++gathered_ >= kFramesPerWrite || unsent_.bytes() >= kBytesPerWrite) {
     flush();
   } else {
@@ -415,7 +415,7 @@ void Connection::written(std::size_t bytes) {
   note_transfer(bytes);
   active_ = Clock::now();
   if (is_writable_ || unsent_.bytes() > hub_->limits().unsent_bytes_max / kBackpressure / 2) return;
-  if (!budget_.allows(unsent_.bytes())) return;
+  if (!budget_.allows(unsent_.held_bytes())) return;
   is_writable_ = true;
   hub_->writable(shared_from_this());
 }
@@ -424,7 +424,7 @@ void Connection::written(std::size_t bytes) {
 
 // A client must read responses while its requests are unsent, or both ends could wait for each other.
 std::size_t Connection::wanted_bytes() const {
-  return reads_responses() ? whole_ : whole_ + in_flight_bytes_ + unsent_.bytes();
+  return reads_responses() ? whole_ : whole_ + in_flight_bytes_ + unsent_.held_bytes();
 }
 
 bool Connection::reserve_frame() {
@@ -448,7 +448,7 @@ void Connection::on_admitted() {
 void Connection::recharge() {
   if (state_ == State::closed) return;
   const std::size_t received = received_.view().empty() ? 0 : std::max(received_.capacity(), reserved_);
-  budget_.charge(*this, received + in_flight_bytes_ + unsent_.bytes());
+  budget_.charge(*this, received + in_flight_bytes_ + unsent_.held_bytes());
 }
 
 Connection::Clock::time_point Connection::check(Clock::time_point now) {

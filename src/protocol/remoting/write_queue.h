@@ -29,6 +29,8 @@ class WriteQueue {
 
   bool empty() const { return bytes_ == 0; }
   std::size_t bytes() const { return bytes_; }
+  // A partly written piece keeps all of its memory.
+  std::size_t held_bytes() const { return bytes_ + front_offset_; }
 
   // Appends the command's frame. On failure nothing was appended.
   Result<void> push(wire::Command&& command);

@@ -65,6 +65,7 @@ def stall(server, count, data):
         sends = [pool.submit(client.sendall, data) for client in clients]
 
         def is_over():
+            assert server.process.code is None, server.process.tail()
             assert other.call(*query).code == usual
             return all(one.done() for one in sends) and "it holds" in server.process.tail()
 
