@@ -63,6 +63,7 @@ std::vector<scaling::MemberReport> member_reports(const std::vector<Result<lag::
   for (const auto& reported : (*source)->reports->members) {
     scaling::MemberReport& report = reports.emplace_back(reported->at_ms, reported->threads, reported->is_ordered);
     report.batch_max = reported->batch_max;
+    report.member = reported->member;
     for (const auto& topic : reported->topics)
       report.topics.push_back({index.topic(topic.name), topic.rate, topic.handling_s});
     for (const auto& queue : reported->queues) report.queues.push_back(index.queue(queue));

@@ -35,6 +35,7 @@ struct ConsumerReport {
   std::int32_t batch_max = 1;         // messages in one call of the handler
   std::int32_t pull_interval_ms = 0;  // the pause between two pulls of a queue
   std::int32_t pull_batch = 0;        // messages in one pull; 0: unknown
+  std::uint64_t member = 0;           // a hash of its client ID
 };
 
 // The latest reports of a group's members. A member that has not reported is left out.

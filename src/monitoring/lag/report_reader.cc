@@ -24,6 +24,7 @@ void record_report(const std::string& member, const rocketmq::MemberReport& rece
   if (received) {
     auto report = report_of(*received->info);
     if (report) report->at_ms = received->requested_at.time_since_epoch() / std::chrono::milliseconds(1);
+    if (report) report->member = std::hash<std::string>()(member);
     schedule.on_response(member, report ? std::make_shared<ConsumerReport>(std::move(*report)) : nullptr, now_ms);
   } else if (received.error().cause == denied) {
     schedule.on_denied(member, received.error().message, now_ms);

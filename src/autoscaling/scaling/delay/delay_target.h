@@ -22,6 +22,8 @@ class DelayTarget {
   // status. Times must not decrease.
   Flow apply(const FlowSample& sample, double lag_threshold, double activation_threshold, TriggerReading& reading);
 
+  Guard& guard() { return guard_; }  // for its records
+
  private:
   DelayOptions options_;
   FlowEstimator estimator_;

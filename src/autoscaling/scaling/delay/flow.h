@@ -44,6 +44,7 @@ struct MemberReport {
   std::vector<Topic> topics{};
   std::vector<Queue> queues{};
   int32_t batch_max = 1;  // messages in one call of the handler
+  uint64_t member = 0;    // the same in all reports of one member
 };
 
 // One reading of a consumer group.
@@ -148,9 +149,10 @@ struct Flow {
   std::optional<double> reported_capacity;   // an upper bound, from the consumers' threads or busy share
   std::optional<double> saturated_capacity;  // the last measurement in which most partitions were behind
   std::optional<double> startup_s;           // measured
-  double handling_s = 0;                     // in the latest reports, without smoothing; 0: unknown
+  double handling_s = 0;                     // in the warm members' latest reports; 0: unknown
   std::optional<double> unbatched_capacity;  // of a batch listener, if each call had one message
   std::optional<int32_t> ordered_consumers;  // that give each queue of an orderly listener a thread; more cannot help
+  std::optional<int32_t> unit_topic;         // whose messages have the weight 1; empty: all have
 
   bool is_mostly_behind() const { return share_behind >= 0.5; }
   // Slow messages can hold the offsets of a few partitions back for this long, although nothing waits.

@@ -58,4 +58,18 @@ Flow FlowEstimator::update(const FlowSample& sample, int32_t requested) {
   return flow;
 }
 
+std::vector<double> FlowEstimator::waiting_shares(const FlowSample& sample, const Flow& flow) const {
+  std::vector<double> shares(sample.partitions.size());
+  for (size_t i = 0; i < shares.size(); ++i) {
+    const PartitionOffsets& offsets = sample.partitions[i];
+    const PartitionFlow& partition = flow.partitions[i];
+    // The backlog of a held partition has only the messages that more replicas could help.
+    const double waiting = partition.hold == Hold::none
+                               ? partition.backlog
+                               : offsets.produced - history_.produced_at(i, partition.oldest_s);
+    if (offsets.lag > 0) shares[i] = std::min(1.0, waiting / offsets.lag);
+  }
+  return shares;
+}
+
 }  // namespace gantry::scaling

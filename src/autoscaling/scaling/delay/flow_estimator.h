@@ -1,7 +1,7 @@
 // Runs the first two stages of a delay target: it collects the evidence on a group, and estimates its capacity.
 //
 // It uses only what the brokers, the members and the workload report. Several scaler replicas therefore reach similar
-// estimates without sharing state.
+// estimates, and share only the state of the guard.
 #pragma once
 
 #include "scaling/delay/capacity/capacity_estimate.h"
@@ -22,6 +22,8 @@ class FlowEstimator {
   Flow update(const FlowSample& sample, int32_t requested = 0);
 
   const OffsetHistory& history() const { return history_; }
+  // The share of each partition's lag whose handling has not started. Both arguments are of the last update().
+  std::vector<double> waiting_shares(const FlowSample& sample, const Flow& flow) const;
 
  private:
   TimeScales scales_for(const FlowSample& sample) const;

@@ -17,8 +17,8 @@ struct WatchedGroup {
   int run(int seconds, int replicas, double rate, bool is_busy = true) {
     for (int t = 15; t <= seconds; t += 15) {
       BottleneckDetector::Reading reading{now_s += 15, replicas, is_busy, is_busy && now_s > 300, 400};
-      if (t >= 30 || replicas == last_replicas) reading.measured = {rate, rate, t >= 60};
-      reading.has_slow_handlers = has_slow_handlers;
+      if (t >= 30 || replicas == last_replicas) reading.measured = {rate, rate, t >= 60, had_work};
+      if (t >= 75 || replicas == last_replicas) reading.handling_s = handling_s;
       found = detector.update(reading);
     }
     last_replicas = replicas;
@@ -36,7 +36,8 @@ struct WatchedGroup {
   std::optional<Bottleneck> found;
   double now_s = 0;
   int last_replicas = 0;
-  bool has_slow_handlers = false;
+  bool had_work = true;
+  double handling_s = 0;
 };
 
 TEST(Bottleneck, AGroupThatOnlyHasMoreArrivalsGrowsAtOnce) {
@@ -91,6 +92,7 @@ TEST(Bottleneck, AWrongLimitIsUndoneWhenTheReturnCostsThroughput) {
   group.run(45, 4, 300);
   EXPECT_EQ(group.run(300, 8, 300), 4) << "the handlers became slower still during the scale-out";
   EXPECT_GT(group.run(60, 4, 150), 8);
+  EXPECT_FALSE(group.detector.state().suggested);
 }
 
 TEST(Bottleneck, ConsumersThatHaveStoppedProveNoLimit) {
@@ -114,20 +116,38 @@ TEST(Bottleneck, ANewScalerThatFindsTheGroupLateGrowsItStepByStep) {
   EXPECT_FALSE(on_time.update({30, 3, false, false, 400}));
 }
 
-TEST(Bottleneck, SlowHandlersNeedALongMeasurementToShowThatAStepPaid) {
+TEST(Bottleneck, ReplicasThatLackedWorkAreNotSlow) {
   WatchedGroup group;
-  group.has_slow_handlers = true;
-  EXPECT_EQ(group.run(45, 4, 200), 8);
-  EXPECT_EQ(group.run(30, 8, 400), 8) << "the rebalance may have committed what was finished earlier";
-  EXPECT_EQ(group.run(30, 8, 400), 8);
-  EXPECT_EQ(group.run(60, 8, 200), 4);
+  group.had_work = false;
+  EXPECT_EQ(group.run(30, 4, 150), kAnySize);
 }
 
-TEST(Bottleneck, AFallThatContentionCannotExplainIsNoVerdict) {
+TEST(Bottleneck, WarmPodsThatKeepTheirSpeedShareNoLimit) {
+  for (const auto& [handling_s, has_limit] : {std::pair{2.0, false}, {4.0, true}}) {
+    WatchedGroup group;
+    group.handling_s = 2;
+    group.run(45, 4, 200);
+    group.handling_s = handling_s;
+    group.run(90, 8, 220);
+    EXPECT_EQ(group.detector.state().has_limit(), has_limit);
+  }
+}
+
+TEST(Bottleneck, NewPodsAreNotComparedWithThoseThatTheyReplaced) {
   WatchedGroup group;
-  group.run(45, 3, 300);
-  EXPECT_GT(group.run(60, 4, 130), 4);
-  EXPECT_FALSE(group.found->tried);
+  group.run(45, 4, 400);
+  group.detector.update({.at_s = group.now_s, .replicas = 4, .is_busy = true, .is_replacing = true});
+  EXPECT_GT(group.run(90, 8, 400), 8);
+}
+
+TEST(Bottleneck, SuggestsTheMaximumOfTheHealthyDependencyForADay) {
+  WatchedGroup group;
+  group.reach_limit();
+  group.run(90, 4, 480);
+  group.run(3'600, 4, 400, false);
+  EXPECT_EQ(group.detector.state().suggested.value().replicas, 5);
+  group.run(86'400, 4, 400, false);
+  EXPECT_FALSE(group.detector.state().suggested);
 }
 
 TEST(Bottleneck, AGroupThatGrewWithoutAVerdictStillReturns) {

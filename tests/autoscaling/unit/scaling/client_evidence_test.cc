@@ -44,6 +44,32 @@ TEST(SharedLimit, IsNamedAsTheCauseOfAMiss) {
   EXPECT_LE(result.peak, 6);
 }
 
+TEST(SharedLimit, IsRememberedAcrossARestart) {
+  Scenario scenario = slow_database();
+  scenario.target = 60;
+  scenario.shared_calls = [](int t) { return t >= 450 && t < 1'050 ? 5 : 12; };
+  const Result unbroken = run(scenario);
+  scenario.restart_at = 750;
+  EXPECT_LE(run(scenario).replica_hours, 1.1 * unbroken.replica_hours);
+  scenario.keeps_records = false;
+  EXPECT_GT(run(scenario).replica_hours, 1.3 * unbroken.replica_hours);
+  EXPECT_LE(unbroken.records, 20);
+  EXPECT_EQ(run({.rate = wave}, Policy::configured).records, 0) << "a group without an incident writes nothing";
+}
+
+TEST(SharedLimit, IsNotSuspectedAfterAPauseOfTheProducers) {
+  for (int end = 1'800; end < 1'815; end += 3) {
+    const Scenario scenario{.queues = 32,
+                            .capacity = 2.5,
+                            .duration = end + 105,
+                            .initial = 6,
+                            .rate = [=](int t) { return t >= 900 && t < end ? 0 : 12; },
+                            .batch = [=](int t) { return t >= end && t < end + 60 ? 180 : 0; },
+                            .handling = log_normal(4, 0.3)};
+    EXPECT_EQ(run(installed(scenario, 10, 10)).last, 32) << end;
+  }
+}
+
 Scenario orderly_listener() {
   return {.queues = 8,
           .capacity = 4,

@@ -21,6 +21,8 @@ struct Result {
   int events = 0;
   int peak = 0;
   int last = 0;
+  int held_readings = 0;  // at which the guard held the group at a limit
+  int records = 0;        // that the guard wrote
   std::set<MissCause> causes;
   std::set<std::string> warnings;
 };
@@ -130,6 +132,18 @@ class Loop {
     for (const Pod* pod : pods) scaler.reports[pod->id] = group_.report(*pod, t);
   }
 
+  // The record passes through its stored format.
+  Flow apply_with_record(DelayTarget& target, const FlowSample& sample, double threshold, TriggerReading& reading) {
+    const Guard::Now now{sample.at_ms, sample.at_ms + 1'800'000'000'000};
+    if (record_ && scenario_.keeps_records) target.guard().recall(*record_, now);
+    Flow flow = target.apply(sample, threshold, 0, reading);
+    if (const auto changed = target.guard().take_record(now)) {
+      record_ = decode_guard_record(encode_guard_record(*changed)).value();
+      ++result_.records;
+    }
+    return flow;
+  }
+
   double main_proposal(Scaler& scaler, int t) {
     FlowSample sample = offsets_at(t);
     const double threshold = std::max(1.0, std::round(scenario_.capacity * scenario_.target / 2));
@@ -142,8 +156,9 @@ class Loop {
     if (policy_ == Policy::threshold) return lag / threshold;
     if (scenario_.reported_threads > 0) exchange_reports(scaler, sample, t);
     TriggerReading reading{.metrics = {{"lag", lag}}, .active = lag > 0};
-    const Flow flow = scaler.target.apply(sample, threshold, 0, reading);
+    const Flow flow = apply_with_record(scaler.target, sample, threshold, reading);
     const MetricReading& metric = reading.metrics.front();
+    result_.held_readings += metric.why_short.starts_with("bottleneck") ? 1 : 0;
     if (metric.delay->missed) {
       result_.causes.insert(metric.delay->cause);
       result_.missed_share += static_cast<double>(kSyncSeconds) / scenario_.duration;
@@ -204,6 +219,7 @@ class Loop {
   ModelledGroup group_;
   Random random_;
   std::vector<Scaler> scalers_;
+  std::optional<GuardRecord> record_;
   std::vector<std::vector<PartitionOffsets>> listener_offsets_;
   std::deque<std::pair<int, int>> recommendations_;  // time, replicas
   int replicas_;

@@ -56,6 +56,43 @@ TEST(ClosedLoopSize, DoesNotGrowForABlockedQueueOrARollingUpdate) {
       8);
 }
 
+// Of 64 queues, each of the `hot` ones gets `hot_rate`, and a replica handles 4. All share a further `even_rate`.
+Scenario with_hot_queues(const std::vector<int>& hot, double even_rate, double hot_rate = 4.8) {
+  Scenario scenario{.queues = 64, .capacity = 4, .duration = 1'200, .initial = 8, .knows_workload = true};
+  double rate = 0;
+  for (int queue = 0; queue < scenario.queues; ++queue) {
+    rate += even_rate / scenario.queues + hot_rate * static_cast<double>(std::ranges::count(hot, queue));
+    scenario.queue_weights.push_back(rate);
+  }
+  scenario.rate = constant(rate);
+  scenario.pick_topic = [](int, Random&) { return 0; };
+  return installed(scenario, 8, 8);
+}
+
+TEST(ClosedLoopSize, DoesNotGrowToDivideAHotQueue) {
+  const struct {
+    const char* name;
+    Scenario scenario;
+    double late_max;
+  } cases[] = {{"one hot queue", with_hot_queues({40}, 3), 0.55},
+               {"three hot queues", with_hot_queues({5, 30, 55}, 3), 0.72},
+               {"the other queues need replicas too", with_hot_queues({40}, 36), 0.15},
+               {"just above the capacity", with_hot_queues({40}, 3, 4.1), 0.4},
+               {"just below it, where replicas help", with_hot_queues({40}, 3, 3.6), 0.01}};
+  constexpr unsigned kSeeds = 10;
+  for (const auto& one : cases) {
+    double hours = 0, threshold_hours = 0, late_share = 0;
+    for (unsigned seed = 1; seed <= kSeeds; ++seed) {
+      const Result result = Loop(one.scenario, Policy::learned, seed).run();
+      hours += result.replica_hours;
+      late_share += result.late_share / kSeeds;
+      threshold_hours += Loop(one.scenario, Policy::threshold, seed).run().replica_hours;
+    }
+    EXPECT_LE(hours / threshold_hours, 2) << one.name;
+    EXPECT_LE(late_share, one.late_max) << one.name;
+  }
+}
+
 TEST(ClosedLoopSize, FindsTheCapacityOfAnOversizedGroup) {
   for (const int commit : {5, 30})
     EXPECT_LE(Loop({.commit = commit, .initial = 24, .rate = constant(15)}, Policy::learned, 1).run().last, 3)

@@ -174,6 +174,20 @@ TEST(DelayTarget, MessagesThatTakeLongerThanTheTargetAtMostHalveAConfiguredCapac
   EXPECT_EQ(group.flow.capacity.rate, 50);
 }
 
+// The offsets are those of a slave, which can be a little behind the master's last ones.
+TEST(DelayTarget, AnOutageOfTheBrokerShowsNoCapacity) {
+  for (unsigned seed = 1; seed <= 50; ++seed) {
+    loop::Random random(seed);
+    Group group(kLearning);
+    for (int t = 0; t < 200; t += 5) group.read(t, 2.0 * t, 0, 2);
+    for (int t = 200; t < 800; t += 5) {
+      const int replicas = group.read(t, 400, t < 300 && random.chance(0.3) ? 2 : 1, 2);
+      ASSERT_THAT(replicas, testing::AnyOf(1, 2)) << seed;
+      ASSERT_FALSE(group.flow.capacity.is_known()) << seed;
+    }
+  }
+}
+
 TEST(DelayTarget, AnOffsetResetIsNoThroughput) {
   Group group(kLearning);
   for (int t = 0; t <= 120; t += 15) group.read(t, 5'000.0 * t, 4'800.0 * t, 2);

@@ -8,15 +8,19 @@
 
 namespace gantry::scaling::loop {
 
+// A circumstance that every service of a draw has.
+enum class Twist { none, restart_in_incident, pause, hot_queue, large, poll_cost, slow_node, repeats, days };
+
 class ServiceDraw {
  public:
-  explicit ServiceDraw(unsigned seed) : random_(seed * 104'729 + 1) {
+  explicit ServiceDraw(unsigned seed, Twist twist = Twist::none) : random_(seed * 104'729 + 1), twist_(twist) {
     drawn_.target = random_.one_of({30, 60, 60, 120, 180});
     drawn_.startup = std::min(random_.one_of({10, 15, 30, 45}), drawn_.target / 2);
     drawn_.capacity = random_.log_uniform(2.5, 9);
     drawn_.topics = random_.one_of({1, 1, 1, 2, 3});
     drawn_.queues = drawn_.topics * random_.one_of({8, 12, 16, 24});
     base_ = drawn_.capacity * (1.2 + 1.3 * random_.uniform());
+    resize_for_twist();
     start_ = 1'500 + random_.below(900);
     say("target {} s, start-up {} s, {} x {} queues, {:.1f}/s for {:.1f}/s a pod", drawn_.target, drawn_.startup,
         drawn_.topics, drawn_.queues_per_topic(), base_, drawn_.capacity);
@@ -29,6 +33,7 @@ class ServiceDraw {
       draw_slowdown();
     }
     draw_disturbance();
+    add_twist();
     drawn_.initial = size_for(1.3 * drawn_.rate(0));
     drawn_.about = fmt::format("{}", fmt::join(parts_, "; "));
   }
@@ -79,7 +84,9 @@ class ServiceDraw {
     const int threads_max = std::max(2, static_cast<int>(drawn_.capacity * drawn_.target / 12));
     drawn_.threads = drawn_.reported_threads = std::min(random_.one_of({8, 20, 20}), threads_max);
     const int threads = drawn_.threads;
-    switch (random_.below(16)) {
+    if (twist_ == Twist::poll_cost) return draw_serial_poller();
+    // The last two kinds have a limit of their own, which would hide most twists.
+    switch (random_.below(is_plain() ? 16 : 10)) {
       case 0:
       case 1:
       case 2: return draw_serial_poller();
@@ -117,6 +124,8 @@ class ServiceDraw {
     say("{:.2g} s with sigma {}", mean_s_, sigma);
   }
 
+  // These draws have the same services, with and without a limit.
+  bool is_plain() const { return twist_ == Twist::none || twist_ == Twist::restart_in_incident; }
   bool is_limited_by_order() const { return drawn_.is_ordered && drawn_.threads >= drawn_.queues; }
 
   void draw_keys() {
@@ -139,7 +148,7 @@ class ServiceDraw {
       say("more load than one thread for each queue handles");
       return true;
     }
-    if (!random_.chance(0.25) || drawn_.hidden_cache > 0) return false;
+    if (!is_plain() || !random_.chance(0.25) || drawn_.hidden_cache > 0) return false;
     const double spare = random_.one_of({1.3, 1.5, 2.0}), calls = base_ * mean_s_;
     drawn_.fixed_size = size_for(spare * base_);
     drawn_.contention = random_.one_of({0.0, 0.1});
@@ -237,9 +246,65 @@ class ServiceDraw {
     }
   }
 
+  void resize_for_twist() {
+    if (twist_ == Twist::large) base_ *= 6;
+    if (twist_ == Twist::large || twist_ == Twist::hot_queue) drawn_.queues = drawn_.topics * 64;
+  }
+
+  // The producers stop, and then send within a minute what they had kept.
+  void add_pause() {
+    const int seconds = random_.one_of({120, 300, 900});
+    drawn_.rate = [=, usual = drawn_.rate, end = start_ + seconds](int t) {
+      if (t >= end - seconds && t < end) return 0.0;
+      return usual(t) * (t >= end && t < end + 60 ? 1 + seconds / 60 : 1);
+    };
+    say("the producers pause for {} s", seconds);
+  }
+
+  void add_hot_queue() {
+    const double rate = drawn_.capacity * (0.9 + 0.6 * random_.uniform());
+    drawn_.hot_rate = [=, is_hot = during(900)](int t) { return is_hot(t) ? rate : 0; };
+    say("one queue gets a further {:.1f}/s", rate);
+  }
+
+  void add_poll_cost() {
+    const double cost_s = random_.one_of({0.5, 2.0});
+    drawn_.handling = [=, usual = drawn_.handling](double t, const Pod& pod, Random& dice) {
+      return usual(t, pod, dice) + (pod.fetched.empty() ? cost_s : 0);
+    };
+    drawn_.exports_busy_share = true;
+    say("each poll costs {} s, and the busy share is exported", cost_s);
+  }
+
+  void add_days() {
+    constexpr int kDay = 24 * kHour;
+    drawn_.duration = 2 * kDay;
+    drawn_.rate = [base = base_](int t) { return base * (1 - 0.7 * std::cos(2 * M_PI * t / kDay)); };
+    say("two days with a daily wave instead");
+  }
+
+  void add_twist() {
+    switch (twist_) {
+      case Twist::restart_in_incident:
+        // An edit of the trigger has the same effect: only the guard's record survives it.
+        drawn_.restart_at = start_ + 120 + random_.below(420);
+        return say("the scaler restarts {} s into the incident", drawn_.restart_at - start_);
+      case Twist::pause: return add_pause();
+      case Twist::hot_queue: return add_hot_queue();
+      case Twist::poll_cost: return add_poll_cost();
+      case Twist::slow_node:
+        slow_down([from = start_](double t, const Pod& pod) { return t >= from && pod.id % 4 == 1 ? 2.5 : 1; });
+        return say("every fourth pod becomes slow");
+      case Twist::repeats: drawn_.repeats_uncommitted = true; return say("a rebalance repeats uncommitted messages");
+      case Twist::days: return add_days();
+      default: return;
+    }
+  }
+
   static constexpr int kDuration = 5'400;
 
   Random random_;
+  Twist twist_;
   Scenario drawn_{.duration = kDuration, .ready_after = 20, .knows_workload = true, .states_options = false};
   double base_ = 0;    // the usual arrivals a second
   double mean_s_ = 0;  // the usual handling time
@@ -247,34 +312,11 @@ class ServiceDraw {
   std::vector<std::string> parts_;
 };
 
-// The results of several services.
-struct Tally {
-  void add(const Comparison& compared) {
-    ++runs;
-    passed += compared.passes() ? 1 : 0;
-    far_off += compared.is_far_off() ? 1 : 0;
-    on_time += compared.ours.late_share <= 0.01 ? 1 : 0;
-    log_cost += std::log(compared.cost());
-    late += compared.ours.late_share;
-    threshold_late += compared.threshold.late_share;
-  }
-
-  double cost() const { return std::exp(log_cost / runs); }
-  std::string text() const {
-    return fmt::format(
-        "{} runs, {:.1f} % pass, {:.1f} % far off, {:.1f} % on time, cost {:.3f}, {:.2f} % late; the "
-        "threshold {:.2f} %",
-        runs, 100 * passed / runs, 100 * far_off / runs, 100 * on_time / runs, cost(), 100 * late / runs,
-        100 * threshold_late / runs);
-  }
-
-  double runs = 0, passed = 0, far_off = 0, on_time = 0, log_cost = 0, late = 0, threshold_late = 0;
-};
-
 // Judges the size, and whether the status was true. If nobody counts the held messages, no size can be promised.
 struct Verdict {
-  void add(const Scenario& scenario, const Comparison& compared) {
-    if (scenario.hidden_cache == 0) (scenario.fixed_size > 0 ? limited : helped).add(compared);
+  void add(unsigned seed, const Scenario& scenario) {
+    const Comparison compared(scenario, seed);
+    if (scenario.hidden_cache == 0) (scenario.fixed_size > 0 ? limited : helped).add(seed, scenario, compared);
     overdue_readings += compared.ours.overdue_readings;
     falsely_met += compared.ours.falsely_met;
     ++runs;

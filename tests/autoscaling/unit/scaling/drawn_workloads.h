@@ -144,7 +144,6 @@ struct Comparison {
   double late_excess() const {
     return ours.late_share - std::max(0.01, fixed ? 1.1 * fixed->late_share : threshold.late_share);
   }
-  bool passes() const { return cost() <= cost_allowed() && late_excess() <= 0; }
   bool is_far_off() const { return cost() > 1.5 * cost_allowed() || late_excess() > 0.03; }
   std::string text() const {
     return fmt::format("cost {:.2f}, {:.1f} % late, {} {:.1f} % late", cost(), 100 * ours.late_share,
@@ -154,6 +153,39 @@ struct Comparison {
   Result ours;
   Result threshold;
   std::optional<Result> fixed;
+};
+
+// Means over paired runs. A single run proves little: a threshold often loses against itself with other dice.
+struct Tally {
+  struct Run {
+    double cost = 0;
+    double late_excess = 0;
+    std::string text;
+  };
+
+  void add(unsigned seed, const Scenario& scenario, const Comparison& compared) {
+    runs.push_back({compared.cost(), compared.late_excess(),
+                    fmt::format("seed {}: {}; {}", seed, compared.text(), scenario.about)});
+    far_off += compared.is_far_off() ? 1 : 0;
+    log_cost += std::log(compared.cost());
+    late += compared.ours.late_share;
+    threshold_late += compared.threshold.late_share;
+  }
+
+  double mean(double sum) const { return sum / std::max(1.0, static_cast<double>(runs.size())); }
+  double cost() const { return std::exp(mean(log_cost)); }
+  std::string text() const {
+    if (runs.empty()) return "no runs";
+    return fmt::format(
+        "{} runs, cost {:.3f}, {:.2f} % late, the threshold {:.2f} %, {:.1f} % far off\n  most late: {}\n  most "
+        "costly: {}",
+        runs.size(), cost(), 100 * mean(late), 100 * mean(threshold_late), 100 * mean(far_off),
+        std::ranges::max_element(runs, {}, &Run::late_excess)->text,
+        std::ranges::max_element(runs, {}, &Run::cost)->text);
+  }
+
+  std::vector<Run> runs;
+  double far_off = 0, log_cost = 0, late = 0, threshold_late = 0;
 };
 
 }  // namespace gantry::scaling::loop

@@ -10,24 +10,19 @@ namespace {
 
 TEST(DrawnWorkloads, AreOnTimeAtAboutTheCostOfAThreshold) {
   const auto [first, last] = chosen_seeds(1'001, 1'100);
-  double count = 0, passed = 0, far_off = 0, on_time = 0, log_cost = 0;
+  Tally tally;
+  double on_time = 0;
   for (unsigned seed = first; seed <= last; ++seed) {
     const Scenario scenario = draw_workload(seed);
     const Comparison compared(scenario, seed);
-    ++count;
-    passed += compared.passes() ? 1 : 0;
-    far_off += compared.is_far_off() ? 1 : 0;
+    tally.add(seed, scenario, compared);
     on_time += compared.ours.late_share <= 0.01 ? 1 : 0;
-    log_cost += std::log(compared.cost());
-    if (compared.passes() && first != last) continue;
-    fmt::print("seed {}: {}; {}\n", seed, compared.text(), scenario.about);
   }
-  const double cost = std::exp(log_cost / count);
-  fmt::print("{} workloads: {} pass, {} far off, {} on time, cost {:.2f}\n", count, passed, far_off, on_time, cost);
-  EXPECT_GE(passed / count, 0.93);
-  EXPECT_LE(far_off / count, 0.01);
-  EXPECT_GE(on_time / count, 0.95);
-  EXPECT_LE(cost, 1.1);
+  fmt::print("{} on time of {}\n", on_time, tally.text());
+  EXPECT_LE(tally.mean(tally.far_off), 0.01);
+  EXPECT_GE(tally.mean(on_time), 0.95);
+  EXPECT_LE(tally.late, tally.threshold_late / 2);
+  EXPECT_LE(tally.cost(), 1.1);
 }
 
 }  // namespace

@@ -46,7 +46,7 @@ class ModelledGroup {
   double longest_wait_s(int t) const {
     double longest_s = 0;
     for (const Queue& one : queues_) {
-      if (one.next < one.log.size()) longest_s = std::max(longest_s, t - one.log[one.next]);
+      if (one.delivered < one.log.size()) longest_s = std::max(longest_s, t - one.log[one.delivered]);
     }
     return longest_s;
   }
@@ -55,7 +55,7 @@ class ModelledGroup {
   double finish_late_share() {
     for (int queue = 0; queue <= retry_queue(); ++queue) {
       const Queue& one = queues_[queue];
-      for (size_t i = one.next; i < one.log.size(); ++i) record(queue, one.log[i], scenario_.duration);
+      for (size_t i = one.delivered; i < one.log.size(); ++i) record(queue, one.log[i], scenario_.duration);
     }
     return late_ / std::max(1.0, counted_);
   }
@@ -65,7 +65,8 @@ class ModelledGroup {
     PodReport result{{.at_ms = int64_t{t} * 1'000,
                       .threads = scenario_.hides_threads ? 0 : scenario_.reported_threads,
                       .is_ordered = scenario_.is_ordered,
-                      .batch_max = scenario_.batch_max},
+                      .batch_max = scenario_.batch_max,
+                      .member = static_cast<uint64_t>(pod.id)},
                      {}};
     const double span_s = std::clamp(t / 10 * 10 - pod.joined_s, 1, 60);
     for (int topic = 0; topic <= scenario_.topics; ++topic) {
@@ -101,7 +102,8 @@ class ModelledGroup {
  private:
   struct Queue {
     std::vector<double> log;  // arrival times
-    size_t next = 0;          // the first message whose handling has not started
+    size_t next = 0;          // the message that is handled next
+    size_t delivered = 0;     // the first message whose handling has never started
     size_t committed = 0;
     std::deque<std::pair<size_t, double>> running;  // the offset and the end of each message after `committed`
     double free_s = 0;                              // when an orderly listener can take the next one
@@ -135,6 +137,8 @@ class ModelledGroup {
       attempts_.push_back(retry->attempts);
     }
     for (int left = scenario_.batch ? scenario_.batch(t) : 0; left > 0; --left) send(t);
+    const double hot_rate = scenario_.hot_rate ? scenario_.hot_rate(t) : 0;
+    for (hot_due_ += hot_rate; hot_due_ >= 1; --hot_due_) queues_.front().log.push_back(t);
     const double rate = scenario_.rate(t);
     if (rate <= 0) return;
     double at = t + arrivals_.exponential(1 / rate);
@@ -193,7 +197,10 @@ class ModelledGroup {
 
   void rebalance(int t) {
     paused_until_s_ = t == 0 || scenario_.shared ? 0 : t + scenario_.pause;
-    for (int queue = 0; queue <= retry_queue(); ++queue) commit(queue, t);
+    for (int queue = 0; queue <= retry_queue(); ++queue) {
+      commit(queue, t);
+      if (scenario_.repeats_uncommitted && !scenario_.shared) rewind(queue);
+    }
     std::vector<Pod*> group;
     for (Pod& pod : pods_) {
       if (pod.is_member) group.push_back(&pod);
@@ -209,6 +216,11 @@ class ModelledGroup {
       }
       if (i == 0 || scenario_.shared) group[i]->queues.push_back(retry_queue());
     }
+  }
+
+  void rewind(int queue) {
+    queues_[queue].next = queues_[queue].committed;
+    queues_[queue].running.clear();
   }
 
   bool has_next(int queue, int t) const {
@@ -270,7 +282,8 @@ class ModelledGroup {
     const double arrived_s = one.log[one.next], start_s = std::max({pod.free_s.back(), arrived_s, one.free_s});
     const double seconds = call(pod, start_s, queue == retry_queue() ? attempts_[one.next] + 1 : 1);
     if (scenario_.is_ordered) one.free_s = start_s + seconds;
-    record(queue, arrived_s, start_s);
+    if (one.next == one.delivered) record(queue, arrived_s, start_s);
+    one.delivered = std::max(one.delivered, one.next + 1);
     one.running.emplace_back(one.next++, start_s + seconds);
     pod.free_s.back() = start_s + seconds;
     std::ranges::push_heap(pod.free_s, std::greater());
@@ -298,6 +311,7 @@ class ModelledGroup {
   }
 
   const Scenario& scenario_;
+  double hot_due_ = 0;
   Random arrivals_;
   Random random_;
   Dependency dependency_;

@@ -111,6 +111,10 @@ struct Scenario {
   int fixed_size = 0;                         // If more replicas cannot help: the size that just reaches the limit.
   std::string about{};
 
+  bool keeps_records = true;              // The scalers share the guard's record, as with the chart.
+  bool repeats_uncommitted = false;       // A rebalance delivers the messages after each committed offset again.
+  std::function<double(int)> hot_rate{};  // further messages a second for the first queue
+
   int queues_per_topic() const { return queues / topics; }
   int topic_of(int queue) const { return queue / queues_per_topic(); }
   int slots() const { return co_partitioned ? queues_per_topic() : queues; }

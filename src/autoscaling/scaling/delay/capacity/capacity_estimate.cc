@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <cmath>
 #include <limits>
-#include <utility>
 
 namespace gantry::scaling {
 namespace {
@@ -23,74 +22,102 @@ constexpr double kExploredLoadMax = 2.6;  // times the busiest replica's load, w
 
 }  // namespace
 
-void CapacityEstimate::raise_limit(double step_s, const TimeScales& scales, const ThroughputEvidence& evidence,
-                                   Bounds bounds) {
-  const bool reports_renewed = kept_up_s_ < kReportsRenewSeconds && kept_up_s_ + step_s >= kReportsRenewSeconds;
-  kept_up_s_ += step_s;
-  // The reports explain the measurement, so they will also show when it no longer holds.
-  if (reports_renewed && bounds.reported && *bounds.reported < kHiddenLimitFactor * measured_) limit_.reset();
-  if (!limit_) return;
-  const bool recovers = *limit_ < capacity_.best;
-  const double back_off = std::pow(kTrialBackOff, recovers ? failed_recoveries_ : failed_trials_);
-  const double doubling_s = std::min(kDoublingSecondsMax, kDoublingReactions * scales.reaction() * back_off);
+bool CapacityEstimate::may_explore(const TimeScales& scales, const ThroughputEvidence& evidence) const {
+  if (!evidence.can_shrink) return false;
+  if (failed_trials_ == 0) return true;
   // If new replicas need longer than the target to take over, each failed trial makes messages late. One is enough.
+  if (scales.startup + scales.pause > scales.target) return false;
+  if (kept_up_s_ >= kSettledSeconds) return true;
   // A second failure rules out chance, so the next trial waits for another load or day.
-  const bool is_settled = failed_trials_ > 1 && kept_up_s_ < kSettledSeconds &&
-                          std::abs(evidence.arrival_rate - failed_rate_) <= kSameLoadShare * failed_rate_;
-  const bool may_fail = failed_trials_ == 0 || (scales.startup + scales.pause <= scales.target && !is_settled);
-  const double explored = !recovers && evidence.can_shrink && may_fail ? kExploredLoadMax * evidence.load : 0;
-  limit_ = std::min(*limit_ * std::exp2(std::min(1.0, step_s / doubling_s)), std::max(capacity_.best, explored));
+  return failed_trials_ == 1 || std::abs(evidence.arrival_rate - failed_rate_) > kSameLoadShare * failed_rate_;
 }
 
-void CapacityEstimate::set_limit(double rate) {
+void CapacityEstimate::on_kept_up(double step_s, const TimeScales& scales, const ThroughputEvidence& evidence) {
+  kept_up_s_ += step_s;
+  if (phase_ == Phase::unmeasured) return;
+  const bool recovers = limit_ < capacity_.best;
+  const double back_off = std::pow(kTrialBackOff, recovers ? failed_recoveries_ : failed_trials_);
+  const double doubling_s = std::min(kDoublingSecondsMax, kDoublingReactions * scales.reaction() * back_off);
+  double highest = capacity_.best;
+  if (!recovers && may_explore(scales, evidence)) highest = std::max(highest, kExploredLoadMax * evidence.load);
+  limit_ = std::min(limit_ * std::exp2(std::min(1.0, step_s / doubling_s)), highest);
+  phase_ = limit_ > capacity_.best ? Phase::exploring : Phase::recovering;
+}
+
+// If the reports explain the measurement, they will also show when it no longer holds.
+void CapacityEstimate::on_reports_renewed(double reported) {
+  if (reported >= kHiddenLimitFactor * measured_) return;
+  phase_ = Phase::unmeasured;
+  limit_ = std::numeric_limits<double>::infinity();
+}
+
+void CapacityEstimate::count_failure(double rate) {
   const bool was_trial = kept_up_s_ >= kTrialSeconds;
   // The size follows the limit only after the HPA's delay, so the limit may have passed the best throughput by now.
   const bool was_recovering =
       limit_ < capacity_.best || (kept_up_s_ < kLateRecoverySeconds && rate < kRecoveredShare * capacity_.best);
-  if (was_trial && limit_ && was_recovering && measured_ < kRecoveredShare * capacity_.best) ++failed_recoveries_;
+  const bool was_slow = phase_ != Phase::unmeasured && measured_ < kRecoveredShare * capacity_.best;
+  if (was_trial && was_slow && was_recovering) ++failed_recoveries_;
   // A scaler that has never seen the group keep up may have started during a slowdown, so that is no failed trial.
   if (failed_trials_ == 0 ? kept_up_s_ > 0 : was_trial && capacity_.rate > capacity_.best) ++failed_trials_;
+}
+
+void CapacityEstimate::on_measured(double rate) {
+  count_failure(rate);
+  phase_ = Phase::measured;
   kept_up_s_ = 0;
   limit_ = measured_ = rate;
 }
 
+void CapacityEstimate::on_throughput_seen(double rate, Bounds bounds) {
+  limit_ = std::max(limit_, rate);
+  if (!bounds.configured) capacity_.best = std::max({capacity_.best, rate, measured_});
+  if (phase_ == Phase::exploring && limit_ <= capacity_.best) phase_ = Phase::recovering;
+}
+
 Capacity CapacityEstimate::lowest_of(Bounds bounds) const {
   using Basis = Capacity::Basis;
-  const Basis rising = limit_ <= capacity_.best ? Basis::recovering : Basis::exploring;
   Capacity lowest{Basis::unknown, capacity_.best, capacity_.best};
-  for (const auto& [basis, rate] : {std::pair{Basis::configured, bounds.configured},
-                                    {Basis::reported, bounds.reported},
-                                    {kept_up_s_ == 0 ? Basis::measured : rising, limit_}}) {
+  const auto consider = [&](Basis basis, std::optional<double> rate) {
     if (rate && (!lowest.is_known() || *rate < lowest.rate)) lowest = {basis, *rate, capacity_.best};
+  };
+  consider(Basis::configured, bounds.configured);
+  consider(Basis::reported, bounds.reported);
+  switch (phase_) {
+    case Phase::unmeasured: break;
+    case Phase::measured: consider(Basis::measured, limit_); break;
+    case Phase::recovering: consider(Basis::recovering, limit_); break;
+    case Phase::exploring: consider(Basis::exploring, limit_); break;
   }
   return lowest;
 }
 
 void CapacityEstimate::update(double now_s, const TimeScales& scales, const ThroughputEvidence& evidence,
                               Bounds bounds) {
-  constexpr double kNone = std::numeric_limits<double>::infinity();
   const double step_s = now_s - updated_s_.value_or(now_s);
   updated_s_ = now_s;
   if (bounds.configured) capacity_.best = *bounds.configured;
   if (evidence.is_replacing) failed_trials_ = 0;
-  if (evidence.keeps_up) raise_limit(step_s, scales, evidence, bounds);
-
-  const auto& worst = evidence.worst;
-  if (worst && worst->at_most < std::min(limit_.value_or(kNone), bounds.configured.value_or(kNone))) {
-    // One slow message can stop a replica for a whole window, so one reading at most halves the capacity.
-    set_limit(std::max(worst->capacity, std::min(capacity_.rate, capacity_.best) / 2));
-  } else if (evidence.falls_behind && limit_ > capacity_.best) {
-    set_limit(capacity_.best);
+  if (evidence.keeps_up) {
+    const bool are_renewed = kept_up_s_ < kReportsRenewSeconds && kept_up_s_ + step_s >= kReportsRenewSeconds;
+    if (are_renewed && bounds.reported) on_reports_renewed(*bounds.reported);
+    on_kept_up(step_s, scales, evidence);
   }
 
-  if (kept_up_s_ == 0) failed_rate_ = evidence.arrival_rate;
+  const auto& worst = evidence.worst;
+  if (worst && worst->at_most < std::min(limit_, bounds.configured.value_or(limit_))) {
+    // One slow message can stop a replica for a whole window, so one reading at most halves the capacity.
+    on_measured(std::max(worst->capacity, std::min(capacity_.rate, capacity_.best) / 2));
+  } else if (evidence.falls_behind && phase_ == Phase::exploring) {
+    on_measured(capacity_.best);
+  }
+  if (phase_ == Phase::measured) failed_rate_ = evidence.arrival_rate;
 
   // No bound stays below a throughput that was just seen. A measurement can also be too high by its error.
   const double seen =
       std::max(evidence.at_least, worst && worst->of_most ? worst->capacity * worst->capacity / worst->at_most : 0);
-  if (limit_) limit_ = std::max(*limit_, seen);
+  on_throughput_seen(seen, bounds);
   if (bounds.reported) bounds.reported = std::max(*bounds.reported, seen);
-  if (!bounds.configured) capacity_.best = std::max({capacity_.best, seen, measured_});
   capacity_ = lowest_of(bounds);
 }
 

@@ -13,6 +13,7 @@
 // rise that ends in a backlog makes the next one slower.
 #pragma once
 
+#include <limits>
 #include <optional>
 
 #include "scaling/delay/capacity/throughput.h"
@@ -33,15 +34,25 @@ class CapacityEstimate {
   const Capacity& capacity() const { return capacity_; }
 
  private:
-  void raise_limit(double step_s, const TimeScales& scales, const ThroughputEvidence& evidence, Bounds bounds);
-  void set_limit(double rate);
+  // The state of the measured limit, whether or not it is the lowest bound.
+  enum class Phase { unmeasured, measured, recovering, exploring };
+
+  // The transitions.
+  void on_measured(double rate);
+  void on_kept_up(double step_s, const TimeScales& scales, const ThroughputEvidence& evidence);
+  void on_reports_renewed(double reported);
+  void on_throughput_seen(double rate, Bounds bounds);
+
+  void count_failure(double rate);
+  bool may_explore(const TimeScales& scales, const ThroughputEvidence& evidence) const;
   Capacity lowest_of(Bounds bounds) const;
 
   Capacity capacity_;
-  std::optional<double> limit_;
-  double measured_ = 0;     // the limit when it was set
-  double kept_up_s_ = 0;    // since then
-  double failed_rate_ = 0;  // the group's arrivals at that time
+  Phase phase_ = Phase::unmeasured;
+  double limit_ = std::numeric_limits<double>::infinity();  // finite in all other phases
+  double measured_ = 0;                                     // the limit when it was set
+  double kept_up_s_ = 0;                                    // since then
+  double failed_rate_ = 0;                                  // the group's arrivals at that time
   int failed_recoveries_ = 0;
   int failed_trials_ = 0;
   std::optional<double> updated_s_;

@@ -159,7 +159,7 @@ class ThroughputMeter {
   }
 
   void add_measurement(const Progress& progress, const Point& from, double capacity) {
-    if (progress.consumed <= 0 || !shows_capacity(progress)) return;
+    if (progress.consumed <= 0 || capacity <= 0 || !shows_capacity(progress)) return;
     if (progress.has_constant_lag()) capacity = std::max(capacity, configured_ / 2);
     const double chance = 2 / std::sqrt(progress.consumed);
     // Messages that are handled, but not yet committed, are missing from the window.
@@ -169,7 +169,14 @@ class ThroughputMeter {
     if (!evidence_.worst || measured.at_most < evidence_.worst->at_most) evidence_.worst = measured;
   }
 
+  // As while the broker or the consumers are unavailable.
+  bool has_stopped() const {
+    return std::ranges::none_of(flow_.partitions, [](const PartitionFlow& one) { return one.consume_rate > 0; });
+  }
+
   bool shows_capacity(const Progress& worst) const {
+    // With no more messages than consumers, none of them waits for another to be handled.
+    if (has_stopped() || worst.lag <= consumers_ * worst.share) return false;
     if (worst.has_constant_lag() && worst.wait_s < scales_.deadline()) return false;
     if (worst.is_most()) return true;
     // A few partitions can be behind by bad luck, so they count only if they are about to miss the target.

@@ -9,6 +9,7 @@ namespace {
 
 // A reading uses the reports that the previous one requested, and another scaler replica may get the polls in between.
 constexpr double kQueuesKeptSeconds = 120;
+constexpr double kWarmSeconds = 180;       // after its first report, a member has its usual speed
 constexpr double kFullShare = 0.9;         // of the threads
 constexpr double kSlowFactor = 1.5;        // times the usual handling time
 constexpr double kCalmKept = 0.98;         // at each reading, so that the start of a slowdown does not become usual
@@ -16,6 +17,10 @@ constexpr double kFetchedSpanMax = 2'000;  // Both clients stop fetching this fa
 
 double age_of(const MemberReport& report, const FlowSample& sample) {
   return static_cast<double>(sample.at_ms - report.at_ms) / 1'000;
+}
+
+bool has_recent_times(const MemberReport& report, const FlowSample& sample) {
+  return age_of(report, sample) <= TimeScales::kMinute * (1 + OffsetHistory::kJitter);
 }
 
 // What one member was doing at its report.
@@ -57,6 +62,28 @@ bool has_consecutive_slots(const MemberReport& report, const Flow& flow) {
 
 }  // namespace
 
+// The members that were there first count as warm, because a new scaler cannot know their age.
+double ReportingPool::warm_handling_s(const FlowSample& sample) {
+  std::erase_if(members_, [&](const auto& one) { return now_s_ - one.second.last_s > TimeScales::kReportKeptSeconds; });
+  double first_s = now_s_;
+  for (const MemberReport& report : sample.reports) {
+    Seen& seen = members_.try_emplace(report.member, Seen{now_s_}).first->second;
+    seen.last_s = now_s_;
+    first_s = std::min(first_s, seen.first_s);
+  }
+  double rate = 0, busy_threads = 0;
+  for (const MemberReport& report : sample.reports) {
+    const bool is_warm = members_.at(report.member).first_s <= std::max(first_s, now_s_ - kWarmSeconds);
+    if (!is_warm || !has_recent_times(report, sample)) continue;
+    for (const MemberReport::Topic& topic : report.topics) {
+      if (topic.topic != unit_topic_ || topic.handling_s <= 0) continue;
+      rate += topic.rate;
+      busy_threads += topic.rate * topic.handling_s;
+    }
+  }
+  return rate > 0 ? busy_threads / rate : 0;
+}
+
 void ReportingPool::weigh(const FlowSample& sample, Flow& flow) {
   struct Handled {
     double rate = 0;
@@ -68,7 +95,7 @@ void ReportingPool::weigh(const FlowSample& sample, Flow& flow) {
   const auto queues = static_cast<double>(sample.partitions.size());
   double members = 0, threads = 0;
   for (const MemberReport& report : sample.reports) {
-    if (age_of(report, sample) > TimeScales::kMinute * (1 + OffsetHistory::kJitter) || report.threads == 0) continue;
+    if (!has_recent_times(report, sample) || report.threads == 0) continue;
     ++members;
     pool_ = {
         .threads = report.threads, .is_ordered = report.is_ordered && !sample.shared, .batch_max = report.batch_max};
@@ -90,11 +117,12 @@ void ReportingPool::weigh(const FlowSample& sample, Flow& flow) {
   }
   if (!unit_topic_ && !topics.empty())
     unit_topic_ = std::ranges::max_element(topics, {}, [](const auto& one) { return one.second.busy_threads; })->first;
+  flow.unit_topic = unit_topic_;
   if (const auto unit = topics.find(unit_topic_.value_or(-1)); unit != topics.end()) {
     const double unit_s = unit->second.busy_threads / unit->second.rate;
     unit_s_.add(unit_s, unit->second.rate * TimeScales::kMinute, step_s);
     // With more members, a batch listener's calls get smaller, and an orderly one runs no more of them at once.
-    if (pool_.batch_max == 1 && !pool_.is_ordered) flow.handling_s = unit_s;
+    if (pool_.batch_max == 1 && !pool_.is_ordered) flow.handling_s = warm_handling_s(sample);
     // The ratios are smoothed, and not the times, so that a slowdown of all topics changes no weight.
     for (const auto& [topic, handled] : topics) {
       weights_[topic].add(handled.busy_threads / handled.rate / unit_s,

@@ -30,7 +30,15 @@ class ReportingPool {
   static bool is_blocked(const PartitionFlow& partition) { return 2 * partition.idle_s > partition.oldest_s; }
 
  private:
+  struct Seen {
+    double first_s = 0;
+    double last_s = 0;
+  };
+
+  double warm_handling_s(const FlowSample& sample);
+
   int32_t consumers_per_replica_;
+  std::map<uint64_t, Seen> members_;      // that have reported lately
   std::map<int32_t, NoisyMean> weights_;  // by topic
   // Its messages have the weight 1. It never changes, so that rates from different times can be compared.
   std::optional<int32_t> unit_topic_;

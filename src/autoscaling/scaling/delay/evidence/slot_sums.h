@@ -3,7 +3,6 @@
 
 #include <algorithm>
 #include <functional>
-#include <limits>
 #include <numeric>
 #include <vector>
 
@@ -24,19 +23,47 @@ class SlotSums {
 
   double total() const { return sums_.back(); }
 
-  // `consumers` is positive. The search ends at the first consumer with more than `limit`.
-  double busiest(int32_t consumers, double limit = std::numeric_limits<double>::infinity()) const {
+  // The total if no slot counted for more than `limit`.
+  double total_up_to(double limit) const {
+    double sum = 0;
+    for (int32_t slot = 0; slot < slots_; ++slot) sum += std::min(limit, sum_of(slot, slot + 1));
+    return sum;
+  }
+
+  // `consumers` is positive, here and below.
+  double busiest(int32_t consumers) const {
     if (shared_) return total() / consumers;
     double most = 0;
-    for (int32_t i = 0, first = 0; first < slots_ && most <= limit; ++i) {
-      const int32_t end = first + slots_ / consumers + (i < slots_ % consumers ? 1 : 0);
-      most = std::max(most, sums_[end] - sums_[first]);
-      first = end;
-    }
+    for (int32_t i = 0; i < std::min(consumers, slots_); ++i)
+      most = std::max(most, sum_of(first_slot(i, consumers), first_slot(i + 1, consumers)));
     return most;
   }
 
+  // Whether a consumer exceeds `capacity`, and more consumers would relieve it. No size divides a slot, so one whose
+  // largest slot is too much by itself has been relieved enough once its other slots add little.
+  bool needs_more_than(int32_t consumers, double capacity) const {
+    for (int32_t i = 0; i < std::min(consumers, slots_); ++i) {
+      const int32_t first = first_slot(i, consumers), end = first_slot(i + 1, consumers);
+      const double load = sum_of(first, end);
+      if (load <= capacity) continue;
+      double largest = 0;
+      for (int32_t slot = first; slot < end; ++slot) largest = std::max(largest, sum_of(slot, slot + 1));
+      if (load > (largest > capacity ? kRelievedFactor : kNearlyAloneFactor) * largest) return true;
+    }
+    return false;
+  }
+
  private:
+  static constexpr double kRelievedFactor = 1.25;
+  // A slot just below the capacity would otherwise need a consumer to itself, which only the maximum guarantees.
+  static constexpr double kNearlyAloneFactor = 1.1;
+
+  double sum_of(int32_t first, int32_t end) const { return sums_[end] - sums_[first]; }
+  // The first consumers get one slot more.
+  int32_t first_slot(int32_t consumer, int32_t consumers) const {
+    return consumer * (slots_ / consumers) + std::min(consumer, slots_ % consumers);
+  }
+
   bool shared_;
   int32_t slots_;
   std::vector<double> sums_;  // element i is the sum of the first i slots

@@ -8,117 +8,216 @@
 namespace gantry::scaling {
 namespace {
 
+constexpr double kSlowShare = 0.8;         // of the throughput that a replica had before
 constexpr double kComparableGrowth = 1.3;  // The noise of a measurement hides the effect of a smaller change.
 // A change of size pays if the throughput changes by this power of it: doubling must bring a third more.
 constexpr double kPayingPower = 0.4;
-constexpr double kUndoingPower = 0.7;         // the same, to end a limit
-constexpr double kContentionPowerMin = -1.5;  // A steeper fall is a slowdown that coincided with the scale-out.
-constexpr double kVerdictSeconds = 120;       // New pods may be slow for this long. A later change is one of the limit.
+constexpr double kUndoingPower = 0.7;    // the same, to end a limit
+constexpr double kVerdictSeconds = 120;  // New pods may be slow for this long. A later change is one of the limit.
 constexpr double kLimitKeptSeconds = 300;
 constexpr double kSpareReplicas = 1.1;  // lets the throughput rise when the limit does
 constexpr double kBestKept = 0.995;     // at each reading without a backlog, because a release can be slower
 constexpr double kStep = 1.5;
 constexpr double kPaidStep = 2;
-constexpr double kOvergrown = 3;  // times the size before the backlog
 constexpr double kStepMax = 4;
+constexpr double kOvergrown = 3;  // times the size before the backlog
 
 int32_t grown(double replicas, double factor) {
   return static_cast<int32_t>(std::ceil(std::min(replicas * factor, 1e6)));
 }
 
+// No verdict will come any more, as at the maximum. If the replicas share no limit, the scale-in will show that.
+bool is_overgrown(const BottleneckState& state, const Throughput& reached, double now_s) {
+  return !state.has_limit() && state.calm && now_s - state.resized_s > kVerdictSeconds &&
+         reached.replicas >= kOvergrown * state.calm->replicas && reached.rate < state.calm->rate;
+}
+
 }  // namespace
 
-void BottleneckDetector::compare(const Reading& reading, const Measurement& measured) {
-  if (reading.at_s - resized_s_ > kVerdictSeconds) return base_.reset();
-  const double growth = std::log(static_cast<double>(reading.replicas) / base_->replicas);
-  if (std::abs(growth) < std::log(kComparableGrowth) || (limit_ && !measured.is_long)) return;
-  double power = std::log(measured.rate / base_->rate) / growth;
-  // Offsets are noisy if handlers are slow. A shared limit would also have changed the handling time with the size.
-  if (measured.is_long && reading.handling_s > 0 && base_->handling_s > 0)
-    power = std::max(power, 1 - std::log(reading.handling_s / base_->handling_s) / growth);
-  // A rebalance commits what slow handlers had finished, so their first window is often too high.
-  awaits_verdict_ = is_testing_ && reading.has_slow_handlers && !measured.is_long && power >= kPayingPower;
-  if (awaits_verdict_) return;
-  has_paid_ = power >= (limit_ ? kUndoingPower : kPayingPower);
-  if (has_paid_) {
-    // The replicas themselves are this fast now. But a scale-out can seem to pay by chance, and a lower value would
-    // then justify the larger size for good, so it must also have brought more than the group consumed before.
-    if (growth < 0 || !calm_ || measured.rate > kComparableGrowth * calm_->rate)
-      best_ = std::max(base_->per_replica(), measured.rate / reading.replicas);
-  }
-  if (has_paid_ || (growth > 0 && power < kContentionPowerMin)) {
-    limit_.reset();
-    base_.reset();
+void BottleneckDetector::enter(GuardPhase phase, double now_s) {
+  state_.phase = phase;
+  state_.since_s = now_s;
+  if (!state_.has_limit()) state_.tried.reset();
+  if (phase != GuardPhase::probing) state_.probe = 0;
+}
+
+void BottleneckDetector::on_caught_up(double now_s) {
+  state_.base.reset();
+  state_.settled.reset();
+  if (state_.phase > GuardPhase::free) enter(GuardPhase::free, now_s);
+}
+
+// Slow handlers and a slow database look alike until the group grows.
+void BottleneckDetector::on_slowed_down(double now_s) {
+  if (state_.phase <= GuardPhase::free) enter(GuardPhase::testing, now_s);
+}
+
+// The new pods may have another speed, so the old ones' throughput is no yardstick for them. A known limit stays.
+void BottleneckDetector::on_pods_replaced() {
+  if (state_.has_limit()) return;
+  state_.base.reset();
+  state_.settled.reset();
+}
+
+void BottleneckDetector::on_step_paid(const Throughput& reached, double now_s) {
+  // The replicas themselves are this fast now. But a scale-out can seem to pay by chance, and a lower value would then
+  // justify the larger size for good, so it must also have brought more than the group consumed before.
+  const bool was_scale_in = reached.replicas < state_.base->replicas;
+  if (was_scale_in || !state_.calm || reached.rate > kComparableGrowth * state_.calm->rate)
+    state_.best = std::max(state_.base->per_replica(), reached.per_replica());
+  // The larger of the two sizes was useful, so a lower maximum would have done harm.
+  if (state_.suggested && state_.suggested->replicas < std::max(reached.replicas, state_.base->replicas))
+    state_.suggested.reset();
+  state_.base.reset();
+  if (state_.phase > GuardPhase::free) enter(GuardPhase::growing, now_s);
+}
+
+void BottleneckDetector::on_step_failed(const Throughput& reached, double now_s) {
+  state_.tried = reached;
+  // A slowdown may have coincided with the step. If no return will show that, one more step must confirm the limit.
+  const bool needs_confirmation = state_.phase == GuardPhase::free && has_returned();
+  if (needs_confirmation) state_.base.reset();
+  enter(needs_confirmation ? GuardPhase::testing : GuardPhase::returning, now_s);
+}
+
+void BottleneckDetector::on_returned(double now_s) {
+  enter(GuardPhase::limited, now_s);
+  if (useful_replicas() < state_.tried->replicas) state_.suggested = {useful_replicas(), now_s};
+}
+
+void BottleneckDetector::on_probe_due(double now_s) {
+  enter(GuardPhase::probing, now_s);
+  state_.probe = grown(state_.last->replicas, kStep);
+}
+
+void BottleneckDetector::judge_step(const Reading& reading, const Measurement& measured) {
+  if (reading.at_s - state_.resized_s > kVerdictSeconds) return state_.base.reset();
+  const Throughput base = *state_.base, reached{reading.replicas, measured.rate};
+  const double growth = std::log(static_cast<double>(reached.replicas) / base.replicas);
+  if (std::abs(growth) < std::log(kComparableGrowth) || (state_.has_limit() && !measured.is_long)) return;
+  double power = std::log(reached.rate / base.rate) / growth;
+  // A cold pod slows only itself, whereas a shared limit also slows the warm ones.
+  if (measured.is_long && reading.handling_s > 0 && base.handling_s > 0)
+    power = std::max(power, 1 - std::log(reading.handling_s / base.handling_s) / growth);
+  if (power >= (state_.has_limit() ? kUndoingPower : kPayingPower)) {
+    on_step_paid(reached, reading.at_s);
   } else if (growth > 0 && reading.is_busy) {
-    limit_ = {{reading.replicas, measured.rate}, reading.at_s};
+    on_step_failed(reached, reading.at_s);
   }
 }
 
 void BottleneckDetector::measure(const Reading& reading, const Measurement& measured) {
+  auto &base = state_.base, &settled = state_.settled, &calm = state_.calm;
+  const Throughput reached{reading.replicas, measured.rate};
   // The lower rate is the one after a slowdown, and makes the next scale-out look better rather than worse.
   const Throughput lower{reading.replicas, std::min(measured.rate, measured.recent_rate), reading.handling_s};
-  if (last_ && last_->replicas != reading.replicas) {
+  if (state_.last && state_.last->replicas != reading.replicas) {
     // Steps in one direction add up until they can be judged.
-    if (!base_ || (settled_ && (settled_->replicas < reading.replicas) != (base_->replicas < settled_->replicas)))
-      base_ = settled_;
-    resized_s_ = reading.at_s;
+    const bool has_turned =
+        base && settled && (settled->replicas < reading.replicas) != (base->replicas < settled->replicas);
+    if (!base || has_turned) base = settled;
+    state_.resized_s = reading.at_s;
   }
-  last_ = limit_ ? Throughput{reading.replicas, measured.rate} : lower;
+  state_.last = state_.has_limit() ? reached : lower;
   measured_s_ = reading.at_s;
-  awaits_verdict_ = false;
-  if (measured.is_long || best_ == 0) best_ = std::max(best_, lower.per_replica());
-  if (reading.at_s - busy_s_ > TimeScales::kMinute && !limit_) {
-    calm_ = {reading.replicas, measured.rate};
-    best_ = std::lerp(calm_->per_replica(), best_, kBestKept);
+  if (measured.is_long || state_.best == 0) state_.best = std::max(state_.best, lower.per_replica());
+  if (reading.at_s - busy_s_ > TimeScales::kMinute && !state_.has_limit()) {
+    calm = reached;
+    state_.best = std::lerp(calm->per_replica(), state_.best, kBestKept);
   }
+  if (reading.is_busy && !measured.had_work) return;
   // A group that has caught up can show that a scale-out paid, but not that it failed.
-  if (base_ && (reading.is_busy || reading.replicas > base_->replicas)) compare(reading, measured);
+  if (base && (reading.is_busy || reading.replicas > base->replicas)) judge_step(reading, measured);
   if (!reading.is_busy) return;
-  settled_ = lower;
-  // No verdict will come any more, as at the maximum. If the replicas share no limit, the scale-in will show that.
-  if (!limit_ && calm_ && reading.at_s - resized_s_ > kVerdictSeconds &&
-      reading.replicas >= kOvergrown * calm_->replicas && measured.rate < calm_->rate)
-    limit_ = {{reading.replicas, measured.rate}, reading.at_s};
-  is_testing_ = is_testing_ || limit_ || (calm_ && lower.per_replica() < kSlowShare * calm_->per_replica());
+  settled = lower;
+  if (is_overgrown(state_, reached, reading.at_s)) on_step_failed(reached, reading.at_s);
+  if (calm && lower.per_replica() < kSlowShare * calm->per_replica()) on_slowed_down(reading.at_s);
 }
 
-Bottleneck BottleneckDetector::limit_at(double now_s) {
-  const int32_t before = calm_ ? std::min(calm_->replicas, limit_->tried.replicas) : 1;
-  const int32_t useful = std::max(before, grown(last_->rate / best_, kSpareReplicas));
-  const bool has_returned = last_->replicas <= std::max(useful, limit_->tried.replicas - 1);
+// The transitions that need no new measurement.
+void BottleneckDetector::advance(const Reading& reading) {
+  const double now_s = reading.at_s, lasted_s = now_s - state_.since_s;
+  switch (state_.phase) {
+    case GuardPhase::starting:
+      if (reading.is_late == false) enter(GuardPhase::free, now_s);
+      // The previous scaler may have known a limit. It would have scaled a late group out if that helped.
+      if (reading.is_late == true && state_.last) enter(GuardPhase::growing, now_s);
+      break;
+    case GuardPhase::returning:
+      if (has_returned()) on_returned(now_s);
+      break;
+    case GuardPhase::limited:
+      // A probe starts from the smaller size, or each one would be larger than the last.
+      if (lasted_s >= probe_interval_s_ && has_returned()) on_probe_due(now_s);
+      // The limit rises as a slow dependency recovers, and the maximum must suit the healthy one.
+      if (state_.suggested) state_.suggested->replicas = std::max(state_.suggested->replicas, useful_replicas());
+      break;
+    case GuardPhase::probing:
+      // The workload has not followed, as at its maximum.
+      if (lasted_s > kLimitKeptSeconds) enter(GuardPhase::limited, now_s);
+      break;
+    default: break;
+  }
+}
+
+int32_t BottleneckDetector::useful_replicas() const {
+  const int32_t before = state_.calm ? std::min(state_.calm->replicas, state_.tried->replicas) : 1;
+  return std::max(before, grown(state_.last->rate / state_.best, kSpareReplicas));
+}
+
+bool BottleneckDetector::has_returned() const {
+  return state_.last->replicas <= std::max(useful_replicas(), state_.tried->replicas - 1);
+}
+
+std::optional<Bottleneck> BottleneckDetector::first_step(double now_s) const {
+  if (state_.last || first_->replicas == 0 || now_s - first_->at_s >= kVerdictSeconds) return std::nullopt;
+  return Bottleneck{grown(std::max(2, first_->replicas), kPaidStep)};
+}
+
+std::optional<Bottleneck> BottleneckDetector::next_step(const Reading& reading) const {
+  // Consumers that have stopped give no measurement, and prove no limit.
+  if (reading.at_s - measured_s_ > kLimitKeptSeconds) return std::nullopt;
+  const bool is_growing = state_.phase == GuardPhase::growing;
+  // If each replica is slow by itself, one step can cover the arrivals.
+  const bool may_cover =
+      !state_.settled || (state_.calm && (is_growing || state_.settled->replicas <= state_.calm->replicas));
+  const double needed = may_cover ? reading.arrival_rate / state_.last->rate : 0;
+  return Bottleneck{grown(state_.last->replicas, std::clamp(needed, is_growing ? kPaidStep : kStep, kStepMax))};
+}
+
+Bottleneck BottleneckDetector::limit(double now_s) const {
   // The interval starts after the HPA's scale-down window, which would otherwise fill half of it.
-  const bool is_returning = !has_returned && !limit_->probe && now_s - resized_s_ < kLimitKeptSeconds;
-  const bool was_ignored = now_s - limit_->found_s > probe_interval_s_ + kLimitKeptSeconds;
-  if (is_returning || was_ignored) limit_ = {limit_->tried, now_s};
-  const double probe_in_s = std::max(0.0, limit_->found_s + probe_interval_s_ - now_s);
-  // A probe starts from the smaller size, or each one would be larger than the last.
-  if (probe_in_s == 0 && !limit_->probe && has_returned) limit_->probe = grown(last_->replicas, kStep);
-  return {std::max(useful, limit_->probe.value_or(0)), limit_->tried, useful, probe_in_s};
+  double probe_in_s = probe_interval_s_;
+  if (state_.phase == GuardPhase::limited) probe_in_s = std::max(0.0, state_.since_s + probe_interval_s_ - now_s);
+  if (state_.phase == GuardPhase::probing) probe_in_s = 0;
+  const int32_t useful = useful_replicas();
+  return {std::max(useful, state_.probe), state_.tried, useful, probe_in_s};
 }
 
 std::optional<Bottleneck> BottleneckDetector::update(const Reading& reading) {
+  const double now_s = reading.at_s;
   first_ = first_.value_or(reading);
-  if (reading.is_busy || (limit_ && reading.is_late == true)) busy_s_ = reading.at_s;
-  if (reading.at_s - busy_s_ > (limit_ ? kLimitKeptSeconds : TimeScales::kMinute)) {
-    base_ = settled_ = std::nullopt;
-    limit_.reset();
-    is_testing_ = has_paid_ = false;
-  }
+  if (reading.is_busy || (state_.has_limit() && reading.is_late == true)) busy_s_ = now_s;
+  if (now_s - busy_s_ > (state_.has_limit() ? kLimitKeptSeconds : TimeScales::kMinute)) on_caught_up(now_s);
+  if (state_.suggested && now_s - state_.suggested->at_s > kSuggestionKeptSeconds) state_.suggested.reset();
+  if (reading.is_replacing) on_pods_replaced();
   if (reading.measured) measure(reading, *reading.measured);
-  if (limit_) return limit_at(reading.at_s);
+  advance(reading);
 
-  // The previous scaler may have known a limit. It would have scaled a late group out if that helped.
-  was_on_time_ = was_on_time_ || reading.is_late == false;
-  is_testing_ = is_testing_ || (!was_on_time_ && reading.is_late == true);
-  if (!last_ && !was_on_time_ && first_->replicas > 0 && reading.at_s - first_->at_s < kVerdictSeconds)
-    return Bottleneck{grown(std::max(2, first_->replicas), kPaidStep)};
-  if (!is_testing_ || !last_ || reading.at_s - measured_s_ > kLimitKeptSeconds) return std::nullopt;
-  if (awaits_verdict_) return Bottleneck{last_->replicas};
-  // If each replica is slow by itself, one step can cover the arrivals.
-  const bool may_cover = has_paid_ || !settled_ || (calm_ && settled_->replicas <= calm_->replicas);
-  const double needed = may_cover ? reading.arrival_rate / last_->rate : 0;
-  return Bottleneck{
-      grown(last_->replicas, std::clamp(needed, has_paid_ || !was_on_time_ ? kPaidStep : kStep, kStepMax))};
+  switch (state_.phase) {
+    case GuardPhase::starting: return first_step(now_s);
+    case GuardPhase::free: return std::nullopt;
+    case GuardPhase::testing:
+    case GuardPhase::growing: return next_step(reading);
+    default: return limit(now_s);
+  }
+}
+
+void BottleneckDetector::restore(const BottleneckState& state, double now_s) {
+  state_ = state;
+  measured_s_ = now_s;
+  // The backlog is taken to last until this detector's own readings show otherwise.
+  if (state.settled || state.phase > GuardPhase::free) busy_s_ = now_s;
 }
 
 }  // namespace gantry::scaling

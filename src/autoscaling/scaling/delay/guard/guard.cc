@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <tuple>
 #include <utility>
 
 #include "base/words.h"
@@ -11,16 +12,8 @@
 namespace gantry::scaling {
 namespace {
 
-constexpr double kBusyWaitSeconds = 5;  // A slow group must count as busy long before its backlog uses the budget.
-constexpr double kReportRenewedSeconds = 75;  // A report covers a minute, and is read one poll later.
-constexpr double kTrialKeptSeconds = 900;
-constexpr double kSameArrivals = 1.15;
-
-bool has_late_message(const Flow& flow) {
-  return std::ranges::any_of(flow.partitions, [&](const PartitionFlow& one) {
-    return one.oldest_s > flow.scales.target && one.hold == Hold::none;
-  });
-}
+// A guard in an incident changes its phase within a probe interval and this time, so an older record was abandoned.
+constexpr double kRecordKeptSeconds = 1'800;
 
 void change(Sizing& sizing, int32_t replicas, std::string reason) {
   sizing.replicas = replicas;
@@ -43,48 +36,56 @@ void hold_back(const Bottleneck& found, int32_t proposed, Sizing& sizing) {
                                        found.probe_in_s));
 }
 
-}  // namespace
-
-BottleneckDetector::Reading Guard::observe(const FlowSample& sample, const OffsetHistory& history, const Flow& flow) {
-  const OffsetHistory::Point& now = history.now();
-  double busy_share = 0;
-  for (const PartitionFlow& one : flow.partitions)
-    busy_share += one.wait_s > kBusyWaitSeconds + 2 * flow.usual_age_s ? one.share : 0;
-  if (is_busy_ != (busy_share > 0.5)) busy_changed_s_ = now.at_s;
-  is_busy_ = busy_share > 0.5;
-  const int32_t useful = flow.shared ? flow.size.joined : most_partitions(flow.slots, options_.consumers_per_replica);
-  BottleneckDetector::Reading reading{now.at_s, std::min(flow.size.joined, useful), is_busy_};
-  if (!flow.rates_known) return reading;
-  reading.is_late = has_late_message(flow);
-  reading.arrival_rate = flow.arrival_rate;
-
-  const double window_s = flow.scales.throughput_window();
-  const double changed_s = static_cast<double>(flow.size.changed_ms) / 1'000 + flow.scales.pause;
-  reading.has_slow_handlers = std::max(flow.usual_age_s, flow.handling_s) > window_s / 10;
-  if (now.at_s - changed_s >= kReportRenewedSeconds) reading.handling_s = flow.handling_s;
-  const OffsetHistory::Point* from = history.before(now, window_s);
-  if (from == nullptr || from->at_s < changed_s || reading.replicas == 0 || sample.counts_gaps) return reading;
-  const double recent_rate = OffsetHistory::work_rate(*from, now, flow);
-  if (recent_rate <= 0) return reading;
-  reading.measured = {recent_rate, recent_rate};
-  for (const double windows : {2, 3}) {
-    from = history.before(now, windows * window_s);
-    // Messages that were in progress at a change distort the first moments after it.
-    if (from == nullptr || from->at_s < std::max(changed_s + window_s / 3, busy_changed_s_)) break;
-    reading.measured = {recent_rate, OffsetHistory::work_rate(*from, now, flow), true};
-  }
-  return reading;
+void suggest_maximum(const SuggestedMaximum& suggested, const FlowSample& sample, Sizing& sizing) {
+  if (sample.workload && sample.workload->max.value_or(kSizedReplicasMax) <= suggested.replicas) return;
+  const double minutes = (static_cast<double>(sample.at_ms) / 1'000 - suggested.at_s) / TimeScales::kMinute;
+  sizing.lines.insert(
+      sizing.lines.begin(),
+      fmt::format("advice: {:.0f} min ago, the group had grown beyond a bottleneck; maxReplicaCount: {} would have "
+                  "prevented that, so set it if your usual peaks need no more",
+                  minutes, suggested.replicas));
 }
 
-// The size before a scale-in is enough to catch up, unless the load or the replicas have changed since.
-void Guard::check_trial(double now_s, const Flow& flow, int32_t current, Sizing& sizing) {
-  if (current < current_ && flow.rates_known) trial_ = {current_, flow.average_rate, now_s};
-  current_ = current;
-  if (trial_ && (now_s - trial_->at_s > kTrialKeptSeconds || flow.arrival_rate > kSameArrivals * trial_->arrival_rate ||
-                 flow.capacity.rate < kSlowShare * flow.capacity.best || has_late_message(flow)))
-    trial_.reset();
-  if (const int32_t size = trial_ ? std::max(current, trial_->from) : kSizedReplicasMax; sizing.replicas > size)
-    change(sizing, size, fmt::format("asking for only {}, which kept up with this load", plural(size, "replica")));
+BottleneckState shifted(BottleneckState state, double by_s) {
+  state.since_s += by_s;
+  state.resized_s += by_s;
+  if (state.suggested) state.suggested->at_s += by_s;
+  return state;
+}
+
+// The part of a state whose change is worth a write. Rates change at every reading, and sizes also without an incident.
+auto outline_of(const BottleneckState& state) {
+  const bool has_incident = state.phase > GuardPhase::free;
+  return std::tuple(has_incident ? state.phase : GuardPhase::free, has_incident ? state.last->replicas : 0,
+                    has_incident && state.base, state.suggested ? state.suggested->replicas : 0);
+}
+
+}  // namespace
+
+void Guard::recall(const GuardRecord& record, Now now) {
+  if (record.saved_unix_ms == recorded_.saved_unix_ms) return;
+  const double now_s = static_cast<double>(now.at_ms) / 1'000;
+  const double age_s = std::max(0.0, static_cast<double>(now.unix_ms - record.saved_unix_ms) / 1'000);
+  const BottleneckState stored = shifted(record.state, now_s - age_s);
+  BottleneckState state = bottleneck_.state();
+  // The end of an incident says nothing about a new one, so a scaler that has just started stays careful.
+  const bool is_relevant = stored.phase > GuardPhase::free || state.phase > GuardPhase::free;
+  if (is_relevant && age_s <= options_.bottleneck_probe_s + kRecordKeptSeconds) {
+    state = stored;
+    readings_.set_unit_topic(record.unit_topic);
+  }
+  state.suggested = stored.suggested;
+  bottleneck_.restore(state, now_s);
+  recorded_ = {record.saved_unix_ms, readings_.unit_topic(), state};
+}
+
+std::optional<GuardRecord> Guard::take_record(Now now) {
+  const BottleneckState& state = bottleneck_.state();
+  if (!state.last || outline_of(state) == outline_of(recorded_.state)) return std::nullopt;
+  // A record must be newer than the one that it replaces, even if the scalers' clocks differ.
+  recorded_ = {std::max(now.unix_ms, recorded_.saved_unix_ms + 1), readings_.unit_topic(),
+               shifted(state, -static_cast<double>(now.at_ms) / 1'000)};
+  return recorded_;
 }
 
 void Guard::check(const FlowSample& sample, const OffsetHistory& history, const Flow& flow, int32_t current,
@@ -97,14 +98,14 @@ void Guard::check(const FlowSample& sample, const OffsetHistory& history, const 
       change(sizing, current, keeping + ": the wait is unknown, so fewer cannot be tried; set replicaCapacity");
     }
   }
-  if (options_.target_s) check_trial(history.now().at_s, flow, current, sizing);
   if (!options_.detects_bottleneck()) return;
   if (!flow.size.replicas) {
     if (options_.detect_bottleneck)
       sizing.lines.emplace_back("the group's members are unknown, so detectBottleneck has no effect");
     return;
   }
-  const auto found = bottleneck_.update(observe(sample, history, flow));
+  const auto found = bottleneck_.update(readings_.read(sample, history, flow));
+  if (const auto& suggested = bottleneck_.state().suggested) suggest_maximum(*suggested, sample, sizing);
   const int32_t proposed = sizing.replicas.value_or(by_threshold);
   const int32_t ordered =
       most_partitions(flow.ordered_consumers.value_or(kSizedReplicasMax), options_.consumers_per_replica);

@@ -3,40 +3,40 @@
 //
 //   - No hidden backlog: a group does not shrink while a message is late.
 //   - Unknown is not on time: without a known wait, a group tries no smaller size.
-//   - A failed trial returns to the size that kept up.
 //   - A scale-out must pay. See bottleneck.h.
 #pragma once
 
-#include "scaling/delay/evidence/offset_history.h"
-#include "scaling/delay/guard/bottleneck.h"
+#include "scaling/delay/guard/guard_readings.h"
+#include "scaling/delay/guard/guard_record.h"
 #include "scaling/delay/size/sizing.h"
 
 namespace gantry::scaling {
 
 class Guard {
  public:
-  explicit Guard(const DelayOptions& options) : options_(options), bottleneck_(options.bottleneck_probe_s) {}
+  // One moment on the samples' clock, and on the wall clock that all scalers share.
+  struct Now {
+    int64_t at_ms = 0;
+    int64_t unix_ms = 0;
+  };
+
+  explicit Guard(const DelayOptions& options)
+      : options_(options), readings_(options.consumers_per_replica), bottleneck_(options.bottleneck_probe_s) {}
 
   // Changes `sizing` if it breaks a rule, and adds the reason to its lines. Times must not decrease.
   void check(const FlowSample& sample, const OffsetHistory& history, const Flow& flow, int32_t current,
              int32_t by_threshold, Sizing& sizing);
 
+  // Call before a reading, with the group's latest record. It has no effect if it is known already, or too old.
+  void recall(const GuardRecord& record, Now now);
+  // Call after a reading. Returns a record only if the state has changed, and none for a group without an incident.
+  std::optional<GuardRecord> take_record(Now now);
+
  private:
-  struct ScaleIn {
-    int32_t from = 0;
-    double arrival_rate = 0;
-    double at_s = 0;
-  };
-
-  void check_trial(double now_s, const Flow& flow, int32_t current, Sizing& sizing);
-  BottleneckDetector::Reading observe(const FlowSample& sample, const OffsetHistory& history, const Flow& flow);
-
   DelayOptions options_;
+  GuardReadings readings_;
   BottleneckDetector bottleneck_;
-  std::optional<ScaleIn> trial_;
-  int32_t current_ = 0;  // at the last reading
-  bool is_busy_ = false;
-  double busy_changed_s_ = 0;
+  GuardRecord recorded_;  // the last one that was recalled or taken
 };
 
 }  // namespace gantry::scaling

@@ -82,17 +82,26 @@ class GroupSizer {
         std::min<int64_t>(int64_t{replicas} * options_.consumers_per_replica, kSizedReplicasMax));
   }
 
-  // The fewest replicas, from `least` on, of which the busiest consumer keeps up. With uneven partitions, one more
-  // replica can be worse. `load_of` returns the load of a partition.
+  // The fewest replicas, from `least` on, of which each consumer keeps up or cannot be relieved. With uneven
+  // partitions, one more replica can be worse. `load_of` returns the load of a partition.
   template <class Function>
   int32_t replicas_for_load(int32_t least, Function load_of) const {
     const SlotSums loads(flow_, load_of);
     const double capacity = consumer_capacity() * (1 + 1e-9);
     const int32_t even = std::max(1, round_up_replicas(loads.total() / capacity));
-    int32_t replicas = std::max(least, most_partitions(even, options_.consumers_per_replica));
-    if (flow_.shared) return replicas;
-    while (consumers_of(replicas) < flow_.slots && loads.busiest(consumers_of(replicas), capacity) > capacity)
-      ++replicas;
+    if (flow_.shared) return std::max(least, most_partitions(even, options_.consumers_per_replica));
+    // A slot keeps at most one consumer busy.
+    const int32_t busy = std::max(1, round_up_replicas(loads.total_up_to(capacity) / capacity));
+    int32_t replicas = std::max(least, most_partitions(busy, options_.consumers_per_replica));
+    // Beside a huge backlog any load looks small, but the partitions that share its consumer would wait with it.
+    const SlotSums arrivals(flow_, [&](const PartitionFlow& one) {
+      const double load = load_of(one);
+      return load > capacity ? capacity * (1 + 1e-6) : std::min(load, flow_.average_rate * one.share);
+    });
+    const auto needs_more = [&](int32_t consumers) {
+      return loads.needs_more_than(consumers, capacity) || arrivals.needs_more_than(consumers, capacity);
+    };
+    while (consumers_of(replicas) < flow_.slots && needs_more(consumers_of(replicas))) ++replicas;
     if (consumers_of(replicas) < flow_.slots) return replicas;
     const int32_t all = flow_.slots + sample_.extra_tasks;
     const int32_t consumers = sample_.mixes_tasks && flow_.slots > 1 ? all : std::clamp(even, flow_.slots, all);
