@@ -294,6 +294,8 @@ export interface Result {
   replica_seconds: number;
   change_count: number;
   longest_pause_s: Maybe;
+  /** Only committed offsets are known, so a wait ends when its message has been handled. */
+  includes_handling: boolean;
 }
 
 export interface Instance {

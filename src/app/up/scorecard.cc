@@ -145,9 +145,9 @@ boost::json::object Scorecard::to_json(bool with_timeline) const {
                            {"late_ratio", nullable(late_share())},
                            {"replica_seconds", replica_seconds_},
                            {"change_count", change_count_},
-                           {"longest_pause_s", nullable(longest_pause_s_)}};
+                           {"longest_pause_s", nullable(longest_pause_s_)},
+                           {"includes_handling", includes_handling()}};
   if (!with_timeline) return card;
-  card["includes_handling"] = includes_handling();
   boost::json::array timeline;
   for (const Moment& one : timeline_)
     timeline.push_back({{"t_s", one.t_s}, {"replicas", one.replicas}, {"wait_s", nullable(one.wait_s)}});

@@ -1,6 +1,5 @@
 #include "up/waiting_messages.h"
 
-#include <algorithm>
 #include <cmath>
 
 #include "triggers/member_reports.h"
@@ -31,15 +30,9 @@ void WaitingMessages::mark_started(const Readings& readings, std::int64_t now_ms
   sample->reports = triggers::member_reports(readings, *sample);
   const scaling::Flow flow = estimator_.update(*sample);
   if (sample->reports.empty()) return;
+  const std::vector<double> shares = estimator_.waiting_shares(*sample, flow);
   for (std::size_t i = 0; i < queues.size(); ++i) {
-    const std::size_t index = sample->shared ? 0 : i;  // All queues of a POP group are one partition.
-    const scaling::PartitionOffsets& offsets = sample->partitions[index];
-    const scaling::PartitionFlow& partition = flow.partitions[index];
-    // The backlog of a held partition has only the messages that more replicas could help.
-    const double waiting = partition.hold == scaling::Hold::none
-                               ? partition.backlog
-                               : offsets.produced - estimator_.history().produced_at(index, partition.oldest_s);
-    const double share = offsets.lag > 0 ? std::min(1.0, waiting / offsets.lag) : 0;
+    const double share = shares[sample->shared ? 0 : i];  // All queues of a POP group are one partition.
     Scorecard::Queue& queue = queues[i];
     queue.started = queue.produced - std::llround(share * static_cast<double>(queue.produced - queue.consumed));
   }

@@ -22,6 +22,9 @@ export function Results({ results }: { results: Result[] }) {
             <div><dt>Changes of size</dt><dd>{count(one.change_count)}</dd></div>
             {one.change_count > 0 && <div><dt>Longest pause</dt><dd><Value value={one.longest_pause_s} show={seconds} /></dd></div>}
           </dl>
+          {one.includes_handling && one.late_ratio !== null && (
+            <p class="note-line">Note: only committed offsets are known, so these waits include the handling time.</p>
+          )}
         </article>
       ))}
     </Section>

@@ -33,6 +33,8 @@ std::string wait_sentence(const Comparison& comparison) {
   };
   std::string text = " Its longest wait was " + waits(comparison.totals.real);
   if (!comparison.totals_are_bounds()) text += ", and would have been " + waits(comparison.totals.predicted);
+  if (comparison.includes_handling)
+    text += ". Only committed offsets are known, so the real waits include the handling time";
   return text + ".";
 }
 

@@ -33,6 +33,7 @@ struct Comparison {
   std::optional<double> target_s;  // the shortest delay target
   bool is_bound = false;           // A capacity is unknown, so the predicted size is an upper bound, without a wait.
   ObservedTotals totals;
+  bool includes_handling = false;  // The last late messages were judged by their commits, without reports.
 
   bool totals_are_bounds() const { return totals.bounded_seconds > 0.05 * totals.seconds; }
 };

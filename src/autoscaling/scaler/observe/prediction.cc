@@ -157,6 +157,7 @@ void Prediction::feed_model(const Round& round) {
     if (group.first_lags) start_without_checkpoint(group, interval, seconds, real.offsets->members != 0);
     comparison_.totals.messages += interval.arrived * share;
     comparison_.totals.real.late_messages += interval.late * share;
+    if (interval.late > 0) comparison_.includes_handling = real.offsets->reports.empty();
     const double capacity = std::max(kCapacityMin, group.capacity.value_or(group.real->least_capacity()));
     workload_model::TopicModel& topic = model_->topic(group.trigger);
     topic.add_rate(model_->now_ms(), interval.arrived * share / seconds);

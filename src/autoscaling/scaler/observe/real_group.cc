@@ -85,11 +85,15 @@ double RealGroup::count_late(const scaling::FlowSample& sample) {
   const double due_ms = static_cast<double>(sample.at_ms) - allowed_ms;
   while (history_.size() > 2 && static_cast<double>(history_[1].at_ms) <= due_ms) history_.pop_front();
   const double last_due_ms = static_cast<double>(at_ms_) - allowed_ms;
+  const std::vector<double> waiting = estimator_.waiting_shares(sample, estimator_.update(sample));
   double late = 0;
   for (std::size_t i = 0; i < judged_.size(); ++i) {
     if (last_due_ms < static_cast<double>(first_.at_ms)) judged_[i] = produced_at(last_due_ms, i, sample);
     const double due = produced_at(due_ms, i, sample);
-    late += std::max(0.0, due - std::max(judged_[i], sample.partitions[i].consumed()));
+    const scaling::PartitionOffsets& offsets = sample.partitions[i];
+    // Only the consumers' reports show that the handling of an uncommitted message has started.
+    const double started = offsets.produced - offsets.lag * (sample.reports.empty() ? 1 : waiting[i]);
+    late += std::max(0.0, due - std::max(judged_[i], started));
     judged_[i] = due;
   }
   return late;

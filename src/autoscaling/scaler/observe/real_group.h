@@ -5,7 +5,7 @@
 #include <optional>
 #include <vector>
 
-#include "scaling/delay/flow.h"
+#include "scaling/delay/flow_estimator.h"
 #include "scaling/delay_options.h"
 
 namespace gantry::scaler {
@@ -18,7 +18,7 @@ class RealGroup {
   struct Interval {
     double arrived = 0;
     double consumed = 0;
-    double late = 0;  // messages that have passed the delay target without being consumed
+    double late = 0;  // messages that have passed the delay target before their handling started
   };
 
   // False after a change of the partitions or of the consume mode.
@@ -47,6 +47,7 @@ class RealGroup {
   void measure_capacity(const scaling::FlowSample& sample, double consumed, double replicas);
 
   scaling::DelayOptions options_;
+  scaling::FlowEstimator estimator_{options_};  // tells waiting messages from running ones
   bool shared_;
   std::int64_t at_ms_;
   std::vector<scaling::PartitionOffsets> last_;

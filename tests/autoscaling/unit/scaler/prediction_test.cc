@@ -208,5 +208,24 @@ TEST(Prediction, TotalsSurviveAHandOver) {
   EXPECT_EQ(sum.real.worst_wait_s, 217);
 }
 
+TEST(RealGroup, AMessageWhoseHandlerHasStartedIsNotLate) {
+  // One message arrives every 10 s, and is handled for 100 s.
+  const auto late_messages = [](std::int32_t threads) {
+    const auto sample_at = [threads](std::int64_t second) {
+      const double produced = std::floor(static_cast<double>(second) / 10), unfinished = std::min(produced, 10.0);
+      scaling::FlowSample sample{second * 1'000, {{produced, unfinished}}, 1};
+      if (threads > 0) sample.reports = {{sample.at_ms, threads, false, {{0, 0.1, 100}}, {{0, unfinished, 0}}}};
+      return sample;
+    };
+    RealGroup group({.target_s = 60}, sample_at(0));
+    double late = 0;
+    for (int second = 5; second <= 600; second += 5) late += group.add(sample_at(second), 1).late;
+    return late;
+  };
+  EXPECT_EQ(late_messages(20), 0);
+  EXPECT_GT(late_messages(1), 50) << "with one thread, the others wait";
+  EXPECT_GT(late_messages(0), 50) << "without reports, only the commits are known";
+}
+
 }  // namespace
 }  // namespace gantry::scaler
