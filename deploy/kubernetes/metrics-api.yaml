@@ -107,6 +107,18 @@ data:
         certificate: /etc/gantry/tls/metrics-api/tls.crt
         key: /etc/gantry/tls/metrics-api/tls.key
 ---
+# The scaler writes the data. The chart sets none, so that an upgrade keeps it.
+apiVersion: v1
+kind: ConfigMap
+metadata:
+  name: gantry-scaler-state
+  namespace: gantry-system
+  labels:
+    app.kubernetes.io/component: scaler
+    app.kubernetes.io/instance: gantry-scaler
+    app.kubernetes.io/name: gantry-scaler
+    app.kubernetes.io/version: "0.7.0-dev"
+---
 # A pod's lag is that of the queues whose consumer connects from the pod's address.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
@@ -175,6 +187,22 @@ subjects:
     name: horizontal-pod-autoscaler
     namespace: kube-system
 ---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: Role
+metadata:
+  name: gantry-scaler-state
+  namespace: gantry-system
+  labels:
+    app.kubernetes.io/component: scaler
+    app.kubernetes.io/instance: gantry-scaler
+    app.kubernetes.io/name: gantry-scaler
+    app.kubernetes.io/version: "0.7.0-dev"
+rules:
+  - apiGroups: [""]
+    resources: [configmaps]
+    resourceNames: [gantry-scaler-state]
+    verbs: [list, watch, patch]
+---
 # Who a caller is: the aggregator's certificate, by the authority that this ConfigMap names.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: RoleBinding
@@ -190,6 +218,25 @@ roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: Role
   name: extension-apiserver-authentication-reader
+subjects:
+  - kind: ServiceAccount
+    name: gantry-scaler
+    namespace: gantry-system
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: RoleBinding
+metadata:
+  name: gantry-scaler-state
+  namespace: gantry-system
+  labels:
+    app.kubernetes.io/component: scaler
+    app.kubernetes.io/instance: gantry-scaler
+    app.kubernetes.io/name: gantry-scaler
+    app.kubernetes.io/version: "0.7.0-dev"
+roleRef:
+  apiGroup: rbac.authorization.k8s.io
+  kind: Role
+  name: gantry-scaler-state
 subjects:
   - kind: ServiceAccount
     name: gantry-scaler
@@ -292,6 +339,8 @@ spec:
               value: "9876"
             - name: GANTRY_SCALER_API_PORTS
               value: "443,6443"
+            - name: GANTRY_SCALER_STATE
+              value: gantry-system/gantry-scaler-state
           ports:
             - name: grpc
               containerPort: 6000

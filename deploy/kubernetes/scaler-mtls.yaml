@@ -160,6 +160,18 @@ data:
       tls:
         ca: /etc/gantry/tls/broker/ca.crt
 ---
+# The scaler writes the data. The chart sets none, so that an upgrade keeps it.
+apiVersion: v1
+kind: ConfigMap
+metadata:
+  name: gantry-scaler-state
+  namespace: gantry-system
+  labels:
+    app.kubernetes.io/component: scaler
+    app.kubernetes.io/instance: gantry-scaler
+    app.kubernetes.io/name: gantry-scaler
+    app.kubernetes.io/version: "0.7.0-dev"
+---
 # The page shows what scales on us: only reading, and only these.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
@@ -195,6 +207,41 @@ roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: ClusterRole
   name: gantry-scaler-page
+subjects:
+  - kind: ServiceAccount
+    name: gantry-scaler
+    namespace: gantry-system
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: Role
+metadata:
+  name: gantry-scaler-state
+  namespace: gantry-system
+  labels:
+    app.kubernetes.io/component: scaler
+    app.kubernetes.io/instance: gantry-scaler
+    app.kubernetes.io/name: gantry-scaler
+    app.kubernetes.io/version: "0.7.0-dev"
+rules:
+  - apiGroups: [""]
+    resources: [configmaps]
+    resourceNames: [gantry-scaler-state]
+    verbs: [list, watch, patch]
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: RoleBinding
+metadata:
+  name: gantry-scaler-state
+  namespace: gantry-system
+  labels:
+    app.kubernetes.io/component: scaler
+    app.kubernetes.io/instance: gantry-scaler
+    app.kubernetes.io/name: gantry-scaler
+    app.kubernetes.io/version: "0.7.0-dev"
+roleRef:
+  apiGroup: rbac.authorization.k8s.io
+  kind: Role
+  name: gantry-scaler-state
 subjects:
   - kind: ServiceAccount
     name: gantry-scaler
@@ -343,6 +390,8 @@ spec:
               value: "443,6443"
             - name: GANTRY_SCALER_PEERS
               value: gantry-scaler-peers.gantry-system.svc:8090
+            - name: GANTRY_SCALER_STATE
+              value: gantry-system/gantry-scaler-state
           ports:
             - name: grpc
               containerPort: 6000

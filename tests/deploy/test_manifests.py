@@ -40,8 +40,8 @@ def options_of(binary, command):
 
 
 def configuration(manifest):
-    """Of a scaler or a proxy: the one file of the one ConfigMap."""
-    config_map, = objects(manifest, "ConfigMap")
+    """Of a scaler or a proxy: the one file of the one ConfigMap that has data."""
+    config_map, = [one for one in objects(manifest, "ConfigMap") if "data" in one]
     text, = config_map["data"].values()
     return text
 

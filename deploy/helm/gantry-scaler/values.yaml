@@ -14,7 +14,7 @@ image:
   pullPolicy: IfNotPresent
 imagePullSecrets: []
 
-# Replicas share nothing, and KEDA polls one of them. With two, a restart or a drain causes no gap.
+# KEDA polls one of the replicas. With two, a restart or a drain causes no gap.
 replicas: 2
 
 # Also runs a scaler on each node, and connects KEDA to the one on its own node. Otherwise KEDA waits for about 16 minutes
@@ -75,6 +75,11 @@ page:
 events:
   enabled: false
 
+# Keeps what delay targets have learned about a bottleneck in the ConfigMap NAME-state, so that it survives a restart.
+# The scaler may write only that ConfigMap. It needs one of `page`, `events`, `observe` and `metricsApi`.
+state:
+  enabled: true
+
 # The metrics API for clusters with the HPA alone (docs/autoscaling/metrics-api.md). Off beside KEDA, which owns external.metrics.k8s.io. The
 # clusters whose lag it tells are in `config`: metricsApi.clusters.
 metricsApi:
@@ -114,7 +119,7 @@ certManager:
 clusterDomain: cluster.local # for the names in certificates
 
 rbac:
-  create: true # the roles and bindings that `page`, `events`, `observe` and `metricsApi` need
+  create: true # the roles and bindings that `page`, `events`, `state`, `observe` and `metricsApi` need
 
 serviceAccount:
   create: true # false: use the existing account `name`

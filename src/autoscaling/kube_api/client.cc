@@ -83,6 +83,7 @@ Client::Client(asio::io_context& io, Access access) : io_(io), access_(std::move
 void Client::stop() {
   if (plugin_) plugin_->stop();
   writes_.close();
+  patches_.close();
 }
 
 asio::awaitable<Result<http::GetOptions>> Client::authenticated_request() {
@@ -149,6 +150,18 @@ asio::awaitable<Result<bool>> Client::create(std::string path, std::string objec
   if (response->status == 409) co_return false;
   if (response->status / 100 != 2) co_return std::unexpected(on_failure(response->status, response->body));
   co_return true;
+}
+
+asio::awaitable<Result<void>> Client::patch(std::string path, std::string patch_json) {
+  auto options = co_await authenticated_request();
+  if (!options) co_return std::unexpected(options.error());
+  options->headers["Content-Type"] = "application/merge-patch+json";
+  options->post_body = std::move(patch_json);
+  std::string url = access_.server + path;
+  auto response = co_await patches_.request(std::move(url), std::move(*options));
+  if (!response) co_return std::unexpected(response.error());
+  if (response->status / 100 != 2) co_return std::unexpected(on_failure(response->status, response->body));
+  co_return Result<void>{};
 }
 
 asio::awaitable<Result<std::string>> Client::list(std::string path, ListOptions options, std::function<void()> begin,

@@ -37,7 +37,7 @@ class Client {
  public:
   Client(boost::asio::io_context& io, Access access);
 
-  void stop();  // Ends a running credential plugin and create(), which would delay the shutdown.
+  void stop();  // Ends a running credential plugin, create() and patch(), which would delay the shutdown.
 
   // path: "/apis/keda.sh/v1alpha1/namespaces/shop/scaledobjects/orders".
   boost::asio::awaitable<Result<boost::json::object>> get(std::string path);
@@ -45,6 +45,9 @@ class Client {
   // POSTs an object to its list, such as "/api/v1/namespaces/shop/events". False if one of its name exists already.
   // One call at a time: they share a connection.
   boost::asio::awaitable<Result<bool>> create(std::string path, std::string object_json);
+
+  // Applies a JSON merge patch to an object. One call at a time, as above.
+  boost::asio::awaitable<Result<void>> patch(std::string path, std::string patch_json);
 
   // Calls `item` for every item of the list, page by page, and returns the list's resourceVersion, to watch from. A list
   // that grew too old between two pages is begun again, once: `begin` is called before each beginning.
@@ -71,6 +74,7 @@ class Client {
   std::shared_ptr<net::TlsContext> tls_;
   std::chrono::steady_clock::time_point tls_at_{};
   http::PersistentClient writes_;
+  http::PersistentClient patches_{"PATCH"};
 };
 
 // JSON as the API server writes it. Errors: corrupt.

@@ -9,6 +9,7 @@
 #include "scaler/page.h"
 #include "scaler/peers.h"
 #include "scaler/preflight.h"
+#include "scaler/state/state_store.h"
 
 namespace gantry::scaler {
 
@@ -25,6 +26,7 @@ Result<std::unique_ptr<Scaler>> Scaler::start(boost::asio::io_context& io, Confi
 Scaler::~Scaler() {
   if (observers_) observers_->stop();
   if (events_) events_->stop();
+  if (state_) state_->stop();
   if (watch_) watch_->stop();
   if (replicas_) replicas_->stop();
   if (questions_ && questions_->reader) questions_->reader->stop();
@@ -60,6 +62,7 @@ Result<void> Scaler::begin() {
     spdlog::warn("scaler: --kubeconfig is not used: {}", access.error().message);
   }
   if (settings.events.enabled) begin_events();
+  begin_state();
   begin_observers();
   questions_->objects->on_sample(scope_.guard([this](const TriggerRecord& record, Sample& sample) {
     const ObjectReplicas sizes = replicas().find(record.namespace_, record.name, record.observed);
@@ -133,6 +136,17 @@ void Scaler::begin_events() {
   events_->start(questions_->objects, *replicas_);
 }
 
+void Scaler::begin_state() {
+  const auto where = state_from_environment();
+  if (!where) return;
+  if (!api_server_) {
+    spdlog::warn("scaler: GANTRY_SCALER_STATE is ignored without access to the Kubernetes API");
+    return;
+  }
+  state_ = std::make_shared<StateStore>(api_server_, *where, questions_->reader->guard_records());
+  state_->start();
+}
+
 void Scaler::begin_observers() {
   const auto publish = [this](const kube::ObjectMeta& object, ObjectReplicas replicas) {
     if (replicas_) return replicas_->put_observed(object.namespace_, object.name, std::move(replicas));
@@ -179,6 +193,7 @@ void Scaler::stop(std::chrono::milliseconds bound, std::function<void()> done) {
     watch_->stop();
     if (page_) page_->stop();
     if (events_) events_->stop();
+    if (state_) state_->stop();
     if (replicas_) replicas_->stop();
     if (api_) api_->stop();
     if (api_server_) api_server_->stop();

@@ -21,6 +21,8 @@
 
 namespace gantry::scaler {
 
+class StateStore;
+
 class Scaler {
  public:
   // Connects to no cluster: triggers name them. Errors: unavailable (a port), invalid_argument (a TLS file).
@@ -42,6 +44,7 @@ class Scaler {
   Result<void> begin_metrics();
   Result<void> begin_page();
   void begin_events();
+  void begin_state();
   void begin_observers();
   void tidy();
   const Replicas& replicas() { return replicas_ ? replicas_->now() : no_replicas_; }
@@ -59,6 +62,7 @@ class Scaler {
   Replicas no_replicas_;                    // all unknown: there is no API server
   std::shared_ptr<ReplicaWatch> replicas_;  // empty: the same
   std::shared_ptr<EventWriter> events_;     // empty: off
+  std::shared_ptr<StateStore> state_;       // empty: off
   std::shared_ptr<Observers> observers_;
   SilenceTracker silence_;
   std::unique_ptr<http::Server> page_;

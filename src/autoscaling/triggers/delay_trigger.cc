@@ -40,8 +40,11 @@ scaling::TriggerReading most_demanding(std::vector<scaling::TriggerReading> valu
 class DelayTrigger : public Trigger {
  public:
   DelayTrigger(TriggerInfo info, std::shared_ptr<Trigger> lag, std::shared_ptr<FlowHistories> histories,
-               std::string key)
-      : Trigger(std::move(info)), lag_(std::move(lag)), histories_(std::move(histories)), key_(std::move(key)) {}
+               TriggerDefinition definition)
+      : Trigger(std::move(info)),
+        lag_(std::move(lag)),
+        histories_(std::move(histories)),
+        definition_(std::move(definition)) {}
 
   boost::asio::awaitable<Result<TriggerRead>> read(std::chrono::milliseconds max_age) override {
     const auto workload = std::exchange(workload_, std::nullopt);
@@ -66,6 +69,14 @@ class DelayTrigger : public Trigger {
  private:
   using Workload = std::optional<scaling::WorkloadSize>;
 
+  // `listener` is empty for the whole group.
+  FlowHistories::History& history_of(const std::string& listener, const scaling::DelayOptions& options,
+                                     std::int64_t now_ms) {
+    FlowHistories::History& history = histories_->find_or_add(key_ + " " + listener, options, now_ms);
+    if (history.record_key.empty()) history.record_key = guard_record_key(definition_, info(), listener);
+    return history;
+  }
+
   void size_by(FlowHistories::History& history, const FlowSampler::Readings& readings, const Workload& workload,
                scaling::TriggerReading& value) {
     auto sample = history.sampler.sample(readings, info().shared_queues, history.read_at_ms);
@@ -76,13 +87,18 @@ class DelayTrigger : public Trigger {
     sample->reports = member_reports(readings, *sample);
     // An HPA shows a start from zero only at its next sync.
     if (workload && (workload->desired > 0 || sample->members.value_or(0) == 0)) sample->workload = workload;
+    const auto unix_ms = std::chrono::system_clock::now().time_since_epoch() / std::chrono::milliseconds(1);
+    const scaling::Guard::Now now{history.read_at_ms, unix_ms};
+    GuardRecords& records = histories_->records();
+    if (const auto* record = records.find(history.record_key)) history.target.guard().recall(*record, now);
     history.target.apply(*sample, info().metrics.front().target, info().activation_threshold, value);
+    if (const auto record = history.target.guard().take_record(now)) records.put(history.record_key, *record);
   }
 
   void resize(TriggerRead& result, const Workload& workload) {
     const auto now_ms = std::chrono::steady_clock::now().time_since_epoch() / std::chrono::milliseconds(1);
     scaling::DelayOptions options = info().delay;
-    FlowHistories::History& history = histories_->find_or_add(key_, options, now_ms);
+    FlowHistories::History& history = history_of("", options, now_ms);
     const auto replicas = workload ? std::optional(workload->desired) : std::nullopt;
     const auto parts = history.listeners.split(result.readings, options.consumers_per_replica, replicas);
     if (parts.empty() || !options.target_s) return size_by(history, result.readings, workload, result.value);
@@ -94,8 +110,8 @@ class DelayTrigger : public Trigger {
       metric.measured = metric.measured.value_or(*metric.value);
       metric.value = std::min(*metric.value, lag);
       options.consumers_per_replica = part.consumers_per_replica;
-      const std::string key = fmt::format("{} {} {}", key_, part.name, part.consumers_per_replica);
-      size_by(histories_->find_or_add(key, options, now_ms), part.readings, workload, values.back());
+      const std::string listener = fmt::format("{} {}", part.name, part.consumers_per_replica);
+      size_by(history_of(listener, options, now_ms), part.readings, workload, values.back());
       metric.sizing.insert(metric.sizing.begin(), fmt::format("for the members that read {}:", part.name));
     }
     result.value = most_demanding(std::move(values));
@@ -103,7 +119,8 @@ class DelayTrigger : public Trigger {
 
   std::shared_ptr<Trigger> lag_;
   std::shared_ptr<FlowHistories> histories_;
-  std::string key_;
+  TriggerDefinition definition_;
+  std::string key_ = flow_history_key(definition_, info());
   std::optional<scaling::WorkloadSize> workload_;  // for the next read
 };
 
@@ -124,8 +141,7 @@ FlowHistories::History& FlowHistories::find_or_add(const std::string& key, const
 std::shared_ptr<Trigger> with_delay_target(std::shared_ptr<Trigger> lag, const TriggerDefinition& definition,
                                            TriggerInfo info, std::shared_ptr<FlowHistories> histories) {
   if (!info.delay.enabled()) return lag;
-  std::string key = flow_history_key(definition, info);
-  return std::make_shared<DelayTrigger>(std::move(info), std::move(lag), std::move(histories), std::move(key));
+  return std::make_shared<DelayTrigger>(std::move(info), std::move(lag), std::move(histories), definition);
 }
 
 }  // namespace gantry::triggers

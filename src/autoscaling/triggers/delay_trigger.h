@@ -6,6 +6,7 @@
 #include <string>
 
 #include "scaling/delay/delay_target.h"
+#include "triggers/guard_records.h"
 #include "triggers/listener_split.h"
 #include "triggers/source.h"
 
@@ -21,12 +22,17 @@ class FlowHistories {
     FlowSampler sampler{};
     ListenerSplit listeners{};
     std::int64_t read_at_ms = 0;
+    std::string record_key{};  // of its group in records()
   };
 
   // Valid until the next call.
   History& find_or_add(const std::string& key, const scaling::DelayOptions& options, std::int64_t now_ms);
 
+  // An edit of a trigger starts a new history, which continues from its group's record.
+  GuardRecords& records() { return records_; }
+
  private:
+  GuardRecords records_;
   std::map<std::string, History> histories_;
 };
 

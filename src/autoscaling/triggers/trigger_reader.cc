@@ -53,6 +53,8 @@ std::chrono::milliseconds TriggerReader::reading_max_age(const Trigger& trigger)
   return sources_.at(trigger.info().source).settings.reading_max_age;
 }
 
+std::shared_ptr<GuardRecords> TriggerReader::guard_records() const { return {histories_, &histories_->records()}; }
+
 std::size_t TriggerReader::clusters() const {
   std::size_t clusters = 0;
   for (const auto& [name, running] : sources_) clusters += running.source->clusters();

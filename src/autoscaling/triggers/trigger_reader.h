@@ -11,6 +11,7 @@
 namespace gantry::triggers {
 
 class FlowHistories;
+class GuardRecords;
 
 class TriggerReader {
  public:
@@ -25,6 +26,7 @@ class TriggerReader {
   std::chrono::milliseconds reading_max_age(const Trigger& trigger) const;
 
   const SourceTable& table() const { return table_; }
+  std::shared_ptr<GuardRecords> guard_records() const;  // of all delay targets
   std::size_t clusters() const;
   void close_idle();
   void stop();

@@ -56,6 +56,7 @@ struct Wire {
   std::unique_ptr<Stream> stream;
   Url url;
   GetOptions options;  // of the current request
+  std::string method = "POST";  // of a request with a body
   bool closed = false;
   bool keep_alive = false;  // requested, and after a response also granted
 
@@ -116,12 +117,13 @@ asio::awaitable<Result<void>> ask(std::shared_ptr<Wire> wire, std::string url_te
   Stream& stream = *wire->stream;
   stream.tcp().expires_at(deadline);
   error_code error;
-  bhttp::request<bhttp::string_body> request(options.post_body ? bhttp::verb::post : bhttp::verb::get, url.target, 11);
+  bhttp::request<bhttp::string_body> request(bhttp::verb::get, url.target, 11);
   request.set(bhttp::field::host, url.host_header);
   request.set(bhttp::field::user_agent, "gantry");
   for (const auto& [name, value] : options.headers) request.set(name, value);
   request.keep_alive(wire->keep_alive);
   if (options.post_body) {
+    request.method_string(wire->method);
     request.body() = *options.post_body;
     request.prepare_payload();
   }
@@ -183,6 +185,7 @@ asio::awaitable<Result<GetResult>> PersistentClient::request(std::string url, Ge
     if (!reused) {
       auto fresh = std::make_shared<Wire>(co_await asio::this_coro::executor);
       fresh->keep_alive = true;
+      fresh->method = method_;
       connection_ = std::make_shared<Connection>(Connection{std::move(fresh), options.tls});
     }
     const std::shared_ptr<Wire> wire = connection_->wire;

@@ -12,6 +12,9 @@ namespace gantry::http {
 
 class PersistentClient {
  public:
+  // `method` is that of the requests that have a body.
+  explicit PersistentClient(std::string method = "POST") : method_(std::move(method)) {}
+
   // As http::get(), one request at a time. The request must be safe to repeat: if the server has closed the connection,
   // it is sent again on a new one. A new `options.tls` also opens a new connection.
   boost::asio::awaitable<Result<GetResult>> request(std::string url, GetOptions options);
@@ -20,6 +23,7 @@ class PersistentClient {
 
  private:
   struct Connection;
+  std::string method_;
   std::shared_ptr<Connection> connection_;
 };
 

@@ -125,3 +125,10 @@ affinity:
 {{- define "gantry-scaler.hasPeers" -}}
 {{- if and .Values.page.enabled (or .Values.nodeLocal (gt (int .Values.replicas) 1)) -}}true{{- end -}}
 {{- end -}}
+
+{{- /* The ConfigMap with the state of the delay targets. Pods that need the API server for nothing else have none. */ -}}
+{{- define "gantry-scaler.stateName" -}}
+{{- if and (dig "enabled" true (.Values.state | default dict)) (include "gantry-scaler.asksApiServer" .) -}}
+{{ include "gantry-scaler.name" . }}-state
+{{- end -}}
+{{- end -}}

@@ -38,6 +38,10 @@ spec:
         - name: GANTRY_SCALER_PEERS
           value: {{ include "gantry-scaler.name" . }}-peers.{{ .Release.Namespace }}.svc:{{ .Values.page.port }}
         {{- end }}
+        {{- if include "gantry-scaler.stateName" . }}
+        - name: GANTRY_SCALER_STATE
+          value: {{ .Release.Namespace }}/{{ include "gantry-scaler.stateName" . }}
+        {{- end }}
         {{- with .Values.extraEnv }}
         {{- toYaml . | nindent 8 }}
         {{- end }}

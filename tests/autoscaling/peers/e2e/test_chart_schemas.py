@@ -31,7 +31,7 @@ def extremes(schema, root, path=()):
 
 def invocations(objects, directory):
     """The arguments of each container, with its configuration in `directory`, and that configuration."""
-    files = {name: text for one in objects_of(objects, "ConfigMap") for name, text in one["data"].items()}
+    files = {name: text for one in objects_of(objects, "ConfigMap") for name, text in one.get("data", {}).items()}
     for workload in objects_of(objects, "Deployment") + objects_of(objects, "StatefulSet"):
         words = workload["spec"]["template"]["spec"]["containers"][0]["args"]
         words = [re.sub(r"\$\(\w+\)", "0", re.sub(r"/etc/gantry/(\w+/)?", f"{directory}/", word)) for word in words]

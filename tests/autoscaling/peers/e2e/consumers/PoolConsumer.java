@@ -1,5 +1,8 @@
 import java.io.FileOutputStream;
+import java.io.IOException;
 import java.io.PrintStream;
+import java.nio.channels.FileChannel;
+import java.nio.channels.FileLock;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.List;
@@ -13,13 +16,16 @@ import org.apache.rocketmq.common.consumer.ConsumeFromWhere;
 import org.apache.rocketmq.common.message.MessageExt;
 
 /**
- * A stock push consumer with its default 20 threads: NAMESRV NAME DIRECTORY CONNECTIONS [orderly|batch|pop].
+ * A stock push consumer with its default 20 threads: NAMESRV NAME DIRECTORY CONNECTIONS [orderly|batch|pop|shared].
  *
  * <p>A message's body is its number and the milliseconds for which it needs a connection. When it has one, its number
- * and the Unix time in milliseconds are appended to the file "handled" in the directory.
+ * and the Unix time in milliseconds are appended to the file "handled" in the directory. With "shared" and one
+ * connection, all processes also take turns, as they would at one row of a database.
  */
 public final class PoolConsumer {
     private static final int BATCH_SIZE = 4;
+
+    private static FileChannel sharedRow;
 
     public static void main(String[] arguments) throws Exception {
         PrintStream handled = new PrintStream(new FileOutputStream(Path.of(arguments[2], "handled").toFile(), true));
@@ -30,6 +36,9 @@ public final class PoolConsumer {
         consumer.setConsumeFromWhere(ConsumeFromWhere.CONSUME_FROM_FIRST_OFFSET);
         consumer.subscribe(arguments[1], "*");
         consumer.setClientRebalance(!kind.equals("pop"));
+        if (kind.equals("shared")) {
+            sharedRow = new FileOutputStream(Path.of(arguments[2], "row").toFile()).getChannel();
+        }
         if (kind.equals("batch")) {
             consumer.setConsumeMessageBatchMaxSize(BATCH_SIZE);
         }
@@ -51,12 +60,12 @@ public final class PoolConsumer {
     // A batch is one call to the database, and takes as long as its first message.
     private static void handle(List<MessageExt> messages, Semaphore connections, PrintStream handled) {
         connections.acquireUninterruptibly();
-        try {
+        try (FileLock turn = sharedRow == null ? null : sharedRow.lock()) {
             for (MessageExt message : messages) {
                 handled.print(words(message)[0] + " " + System.currentTimeMillis() + "\n");
             }
             Thread.sleep(Long.parseLong(words(messages.get(0))[1]));
-        } catch (InterruptedException error) {
+        } catch (InterruptedException | IOException error) {
             throw new IllegalStateException(error);
         } finally {
             connections.release();

@@ -12,11 +12,12 @@ class Scaler:
     """Up when `start` returns; start again after `kill` or `stop` to have it restarted."""
 
     def __init__(self, binary, directory, names, service="gantry-scaler", namespace="gantry-system", config=None, copy=0,
-                 kubeconfig=None):
+                 kubeconfig=None, env=None):
         """`copy`: which of the addresses of a headless Service it listens on."""
         directory.mkdir(parents=True, exist_ok=True)
         self._binary = binary
         self._names = names
+        self._env = env or {}
         self._flags = ["--kubeconfig", kubeconfig] if kubeconfig else []
         self._log = directory / "scaler.log"
         self._config_file = directory / "scaler.yaml"
@@ -32,7 +33,7 @@ class Scaler:
     def start(self):
         self.daemon = Daemon("gantry-scaler", [self._binary, "scaler", "--config", self._config_file, "--grpc-listen", f"{self._host}:{PORT}",
                                                "--http", f"{self._host}:{PAGE_PORT}", "--metrics-listen", f"{self._host}:{METRICS_PORT}",
-                                               *self._flags], self._log, names=self._names, env={"GANTRY_SCALER_ADDRESS": self.address})
+                                               *self._flags], self._log, names=self._names, env={"GANTRY_SCALER_ADDRESS": self.address} | self._env)
         wait_until(self._accepts, 10, "listening scaler", watch=[self.daemon])
         return self
 
