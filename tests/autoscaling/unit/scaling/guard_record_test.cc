@@ -11,7 +11,7 @@ namespace gantry::scaling {
 namespace {
 
 std::string sample_record() {
-  std::ifstream file(test::source_dir() + "/tests/compat/guard-record-1.json");
+  std::ifstream file(gantry::test::source_dir() + "/tests/compat/guard-record-1.json");
   std::string line;
   std::getline(file, line);
   return line;
