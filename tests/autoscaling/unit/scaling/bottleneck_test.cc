@@ -143,7 +143,7 @@ TEST(Bottleneck, NewPodsAreNotComparedWithThoseThatTheyReplaced) {
 TEST(Bottleneck, SuggestsTheMaximumOfTheHealthyDependencyForADay) {
   WatchedGroup group;
   group.reach_limit();
-  group.run(90, 4, 480);
+  group.run(90, 4, 400);
   group.run(3'600, 4, 400, false);
   EXPECT_EQ(group.detector.state().suggested.value().replicas, 5);
   group.run(86'400, 4, 400, false);

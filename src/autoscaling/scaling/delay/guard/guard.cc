@@ -14,6 +14,9 @@ namespace {
 
 // A guard in an incident changes its phase within a probe interval and this time, so an older record was abandoned.
 constexpr double kRecordKeptSeconds = 1'800;
+constexpr double kTrialKeptSeconds = 900;
+constexpr double kSameArrivals = 1.15;
+constexpr double kSameSpeed = 0.8;
 
 void change(Sizing& sizing, int32_t replicas, std::string reason) {
   sizing.replicas = replicas;
@@ -88,6 +91,17 @@ std::optional<GuardRecord> Guard::take_record(Now now) {
   return recorded_;
 }
 
+// The size before a scale-in is enough to catch up, unless the load or the replicas have changed since.
+void Guard::check_trial(double now_s, const Flow& flow, int32_t current, Sizing& sizing) {
+  if (current < current_ && flow.rates_known) trial_ = {current_, flow.average_rate, now_s};
+  current_ = current;
+  if (trial_ && (now_s - trial_->at_s > kTrialKeptSeconds || flow.arrival_rate > kSameArrivals * trial_->arrival_rate ||
+                 flow.capacity.rate < kSameSpeed * flow.capacity.best || has_late_message(flow)))
+    trial_.reset();
+  if (const int32_t size = trial_ ? std::max(current, trial_->from) : kSizedReplicasMax; sizing.replicas > size)
+    change(sizing, size, fmt::format("asking for only {}, which kept up with this load", plural(size, "replica")));
+}
+
 void Guard::check(const FlowSample& sample, const OffsetHistory& history, const Flow& flow, int32_t current,
                   int32_t by_threshold, Sizing& sizing) {
   if (options_.target_s && sizing.replicas.value_or(current) < current) {
@@ -98,6 +112,7 @@ void Guard::check(const FlowSample& sample, const OffsetHistory& history, const 
       change(sizing, current, keeping + ": the wait is unknown, so fewer cannot be tried; set replicaCapacity");
     }
   }
+  if (options_.target_s) check_trial(history.now().at_s, flow, current, sizing);
   if (!options_.detects_bottleneck()) return;
   if (!flow.size.replicas) {
     if (options_.detect_bottleneck)

@@ -33,10 +33,20 @@ class Guard {
   std::optional<GuardRecord> take_record(Now now);
 
  private:
+  struct ScaleIn {
+    int32_t from = 0;
+    double arrival_rate = 0;
+    double at_s = 0;
+  };
+
+  void check_trial(double now_s, const Flow& flow, int32_t current, Sizing& sizing);
+
   DelayOptions options_;
   GuardReadings readings_;
   BottleneckDetector bottleneck_;
   GuardRecord recorded_;  // the last one that was recalled or taken
+  std::optional<ScaleIn> trial_;
+  int32_t current_ = 0;  // at the last reading
 };
 
 }  // namespace gantry::scaling
