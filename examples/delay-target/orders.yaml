@@ -47,7 +47,6 @@ spec:
         topic: orders
         consumerGroup: orders-workers
         targetDelaySeconds: "20"
-        replicaCapacity: "38" # when the handler is healthy; the slowdown has to be found
         lagThreshold: "400"
         offsetResetPolicy: earliest
 ---

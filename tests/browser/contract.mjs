@@ -3,7 +3,8 @@
 // also null.
 
 const sample = { t_s: 'n', lag: 'n?', in_flight: 'n?', oldest_age_ms: 'n?', replicas: 'n', incoming: 'n?', sent: 'n?', consumed: 'n?',
-  records_lag: 'n?', rebalance: 'b', instances: [{ name: 's', cpu_cores: 'n?', memory_bytes: 'n?', records_lag: 'n?' }], waits_s: ['n?'] };
+  records_lag: 'n?', rebalance: 'b', instances: [{ name: 's', cpu_cores: 'n?', memory_bytes: 'n?', records_lag: 'n?' }], waits_s: ['n?'],
+  workloads: [{ replicas: 'n', wait_s: 'n?', lag: 'n?', consumed: 'n?' }] };
 const delay = { target_s: 'n', wait_s: 'n?', late_ratio: 'n?', missed: 'b?', cause: 's', summary: 's', warning: 's',
   headline: 's', replica_capacity: 'n?', startup_s: 'n?', pause_s: 'n?' };
 

@@ -47,7 +47,7 @@ for (const scenario of ['burst', 'unknown', 'crash', 'empty', 'crowd', 'late']) 
 test('GivenARunningGantry_WhenAsked_ThenItKeepsToTheContract', { skip: process.env.GANTRY_URL ? false : 'GANTRY_URL is not set' }, () => check(process.env.GANTRY_URL));
 
 test('GivenAFieldLeftOutOrAZeroForNull_WhenCompared_ThenTheDifferenceIsNamed', () => {
-  assert.deepEqual(differences({ samples: [{ t_s: 1, lag: null, in_flight: 0, oldest_age_ms: '0', replicas: null, sent: 1, records_lag: null, rebalance: false, instances: [], waits_s: [], extra: 1 }] }, history), [
+  assert.deepEqual(differences({ samples: [{ t_s: 1, lag: null, in_flight: 0, oldest_age_ms: '0', replicas: null, sent: 1, records_lag: null, rebalance: false, instances: [], waits_s: [], workloads: [], extra: 1 }] }, history), [
     'samples[0].oldest_age_ms: expected a number or null, got string',
     'samples[0].replicas: expected a number, got null',
     'samples[0].incoming: missing',

@@ -191,7 +191,7 @@ export class Simulation {
       incoming: blind ? null : Math.floor(this.sent),
       sent: Math.floor(this.sent),
       consumed: blind ? null : Math.floor(this.consumed),
-      records_lag: null, rebalance: false, instances: [], waits_s: [],
+      records_lag: null, rebalance: false, instances: [], waits_s: [], workloads: [],
     });
   }
 

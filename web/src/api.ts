@@ -281,6 +281,16 @@ export interface Sample {
   instances: Instance[];
   /** The wait of each of State.delay_targets, in that order. */
   waits_s: Maybe[];
+  /** One for each of State.results, in that order. */
+  workloads: WorkloadSample[];
+}
+
+export interface WorkloadSample {
+  replicas: number;
+  wait_s: Maybe;
+  lag: Maybe;
+  /** The sum of its committed offsets. */
+  consumed: Maybe;
 }
 
 export interface Result {

@@ -55,7 +55,7 @@ export function spanToShow(samples: Sample[], spans: readonly number[], usual: n
  * Per-second rate of a counter, over a window of about `window_s` ending at each sample. null where either end is
  * unknown, at the first sample, and where the counter went backwards (it was restarted).
  */
-export function rates(samples: Sample[], key: 'incoming' | 'consumed', window_s = 3): Maybe[] {
+export function rates<Key extends string>(samples: ({ t_s: number } & Record<NoInfer<Key>, Maybe>)[], key: Key, window_s = 3): Maybe[] {
   const out: Maybe[] = [];
   let from = 0;
   for (let i = 0; i < samples.length; ++i) {
@@ -63,8 +63,8 @@ export function rates(samples: Sample[], key: 'incoming' | 'consumed', window_s 
     while (from < i - 1 && now.t_s - samples[from + 1]!.t_s >= window_s - 0.5) ++from; // half a sample: they jitter
     const then = samples[from]!;
     const dt = now.t_s - then.t_s;
-    const a = then[key];
-    const b = now[key];
+    const a: Maybe = then[key];
+    const b: Maybe = now[key];
     out.push(i > from && dt > 0 && isKnown(a) && isKnown(b) && b >= a ? (b - a) / dt : null);
   }
   return out;

@@ -23,7 +23,7 @@ function stateWith(change: Partial<State>, lag: number | null = 0): State {
     generator: null, bootstrap_servers: '', lag_watched: true, load_error: '', delay_targets: [], results: [],
     totals: { incoming: 0, sent: 0, consumed: 0, lag, in_flight: 0, ready: 0, oldest_age_ms: 0, replicas: 0, incoming_rate: 0, consume_rate: 0 },
     groups: [group], topics: [], scaled_objects: [object], scaled_jobs: [job], workers: [], ...change,
-    sample: { t_s: 0, lag, in_flight: 0, oldest_age_ms: 0, replicas: 0, incoming: 0, sent: 0, consumed: 0, records_lag: null, rebalance: false, instances: [], waits_s: [] },
+    sample: { t_s: 0, lag, in_flight: 0, oldest_age_ms: 0, replicas: 0, incoming: 0, sent: 0, consumed: 0, records_lag: null, rebalance: false, instances: [], waits_s: [], workloads: [] },
   };
 }
 

@@ -4,7 +4,7 @@ import type { Sample } from '../src/api';
 import { append, lastSeconds, MAX_SAMPLES, merge, peak, rates, spanToShow, unknownRanges } from '../src/history';
 import { instanceNames, instanceValues, rebalanceTimes } from '../src/instances';
 
-const at = (t_s: number, more: Partial<Sample> = {}): Sample => ({ t_s, lag: 0, in_flight: 0, oldest_age_ms: 0, replicas: 0, incoming: 0, sent: 0, consumed: 0, records_lag: null, rebalance: false, instances: [], waits_s: [], ...more });
+const at = (t_s: number, more: Partial<Sample> = {}): Sample => ({ t_s, lag: 0, in_flight: 0, oldest_age_ms: 0, replicas: 0, incoming: 0, sent: 0, consumed: 0, records_lag: null, rebalance: false, instances: [], waits_s: [], workloads: [], ...more });
 
 test('GivenReplicasThatComeAndGo_WhenCharted_ThenTheirLinesHaveGaps', () => {
   const pod = (name: string) => ({ name, cpu_cores: 0, memory_bytes: 1, records_lag: null });

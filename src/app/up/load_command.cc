@@ -18,11 +18,10 @@ LoadCommand::LoadCommand(boost::asio::io_context& io, std::vector<std::string> w
     error_ = command.error().message;
     return;
   }
-  auto process = workload::Process::start(
-      io, *command,
-      {.on_started = [](pid_t) {},
-       .on_output = [this](std::string_view bytes) { output_.append(bytes, std::chrono::system_clock::now()); },
-       .on_exit = [this](const workload::Exit& exit) { on_exit(exit); }});
+  auto process = workload::Process::start(io, *command,
+                                          {.on_started = [](pid_t) {},
+                                           .on_output = [this](std::string_view bytes) { on_output(bytes); },
+                                           .on_exit = [this](const workload::Exit& exit) { on_exit(exit); }});
   if (process) {
     process_ = std::move(*process);
   } else {
@@ -32,6 +31,21 @@ LoadCommand::LoadCommand(boost::asio::io_context& io, std::vector<std::string> w
 
 void LoadCommand::stop() {
   if (process_) std::exchange(process_, nullptr)->abandon();
+}
+
+std::vector<std::string> LoadCommand::take_phases() { return std::exchange(phases_, {}); }
+
+void LoadCommand::on_output(std::string_view bytes) {
+  constexpr std::size_t kLineBytesMax = 500, kPhasesMax = 16;  // The rest is only in the log.
+  output_.append(bytes, std::chrono::system_clock::now());
+  for (const char byte : bytes) {
+    if (byte == '\n') {
+      if (line_.starts_with("phase: ") && phases_.size() < kPhasesMax) phases_.push_back(line_);
+      line_.clear();
+    } else if (line_.size() < kLineBytesMax) {
+      line_ += byte;
+    }
+  }
 }
 
 void LoadCommand::on_exit(const workload::Exit& exit) {

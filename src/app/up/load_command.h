@@ -20,13 +20,18 @@ class LoadCommand {
 
   bool succeeded() const { return succeeded_; }
   const std::string& error() const { return error_; }  // empty unless it has failed
+  // The lines that it has printed since the last call, and that start with "phase: ".
+  std::vector<std::string> take_phases();
 
  private:
+  void on_output(std::string_view bytes);
   void on_exit(const workload::Exit& exit);
 
   std::string program_;
   workload::Output output_;
   std::shared_ptr<workload::Process> process_;
+  std::string line_;
+  std::vector<std::string> phases_;
   bool succeeded_ = false;
   std::string error_;
 };

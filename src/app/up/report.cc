@@ -63,6 +63,13 @@ boost::json::object to_json(const Sample& sample) {
   }
   boost::json::array waits_s;
   for (const std::optional<double>& wait_s : sample.waits_s) waits_s.push_back(nullable(wait_s));
+  boost::json::array workloads;
+  for (const WorkloadSample& one : sample.workloads) {
+    workloads.push_back({{"replicas", one.replicas},
+                         {"wait_s", nullable(one.wait_s)},
+                         {"lag", nullable(one.lag)},
+                         {"consumed", nullable(one.consumed)}});
+  }
   return {{"t_s", sample.t_s},
           {"lag", nullable(sample.lag)},
           {"in_flight", nullable(sample.in_flight)},
@@ -74,7 +81,8 @@ boost::json::object to_json(const Sample& sample) {
           {"records_lag", nullable(sample.records_lag)},
           {"rebalance", sample.rebalance},
           {"instances", std::move(instances)},
-          {"waits_s", std::move(waits_s)}};
+          {"waits_s", std::move(waits_s)},
+          {"workloads", std::move(workloads)}};
 }
 
 void History::add(const Sample& sample) {

@@ -21,6 +21,14 @@ struct InstanceSample {
   std::optional<double> records_lag;  // as its Kafka consumers report it
 };
 
+// One workload of the scoreboard at one moment. An empty value is unknown.
+struct WorkloadSample {
+  std::int32_t replicas = 0;  // Those that are running.
+  std::optional<double> wait_s;
+  std::optional<std::int64_t> lag{};
+  std::optional<std::int64_t> consumed{};  // The sum of its committed offsets.
+};
+
 // Everything watched, summed, at one moment. Empty: unknown.
 struct Sample {
   double t_s = 0;  // since the start
@@ -36,6 +44,7 @@ struct Sample {
   bool rebalance = false;               // a consumer group has rebalanced since the previous sample
   std::vector<InstanceSample> instances{};
   std::vector<std::optional<double>> waits_s{};  // of each delay target
+  std::vector<WorkloadSample> workloads{};
 };
 
 boost::json::object to_json(const Sample& sample);

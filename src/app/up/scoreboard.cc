@@ -17,11 +17,19 @@ WaitingMessages::Readings readings_of_group(const GroupMonitor& groups, const st
   return readings;
 }
 
-std::string lag_sentence(const std::optional<std::vector<Scorecard::Queue>>& queues) {
-  if (!queues) return "Its lag is unknown.";
-  std::int64_t lag = 0;
-  for (const Scorecard::Queue& queue : *queues) lag += queue.produced - queue.consumed;
-  return fmt::format("Its lag is {}.", grouped(lag));
+WorkloadSample sample_of(std::int32_t replicas, const std::optional<std::vector<Scorecard::Queue>>& queues) {
+  WorkloadSample sample{replicas, std::nullopt};
+  if (!queues) return sample;
+  sample.lag = sample.consumed = 0;
+  for (const Scorecard::Queue& queue : *queues) {
+    *sample.lag += queue.produced - queue.consumed;
+    *sample.consumed += queue.consumed;
+  }
+  return sample;
+}
+
+std::string lag_sentence(std::optional<std::int64_t> lag) {
+  return lag ? fmt::format("Its lag is {}.", grouped(*lag)) : "Its lag is unknown.";
 }
 
 }  // namespace
@@ -48,6 +56,7 @@ std::optional<std::vector<Scorecard::Queue>> Scoreboard::read_queues(std::size_t
 void Scoreboard::update(double t_s, const Plan& plan, const std::vector<const workload::Deployment*>& workloads,
                         const GroupMonitor& groups, const std::vector<DelayTarget>& targets) {
   news_.clear();
+  samples_.clear();
   for (std::size_t i = 0; i < workloads.size() && !targets.empty(); ++i) {
     const auto has_group = [](const Input& one) { return !one.info.consumer_group.empty(); };
     if (std::ranges::none_of(plan.inputs[i].scaled_on, has_group)) continue;
@@ -55,9 +64,11 @@ void Scoreboard::update(double t_s, const Plan& plan, const std::vector<const wo
     const auto own = std::ranges::find(targets, &object, &DelayTarget::object);
     const scaling::DelayStatus& status = (own == targets.end() ? targets.front() : *own).status;
     Scorecard::Reading reading{t_s, workloads[i]->desired(), read_queues(i, plan.inputs[i], groups, status.target_s)};
-    reading.reason = own == targets.end() ? lag_sentence(reading.queues) : status.summary;
+    WorkloadSample& sample = samples_.emplace_back(sample_of(workloads[i]->ready(), reading.queues));
+    reading.reason = own == targets.end() ? lag_sentence(sample.lag) : status.summary;
     Scorecard& card = cards_.try_emplace(i, object.metadata.name, status.target_s).first->second;
     std::ranges::move(card.add(reading), std::back_inserter(news_));
+    sample.wait_s = card.wait_s();
   }
 }
 

@@ -19,6 +19,7 @@ class Scoreboard {
 
   const std::map<std::size_t, Scorecard>& cards() const { return cards_; }  // by the object's index in the plan
   const std::vector<std::string>& news() const { return news_; }            // of the last update
+  const std::vector<WorkloadSample>& samples() const { return samples_; }   // likewise, one for each card
   boost::json::array to_json(bool with_timelines) const;
 
  private:
@@ -28,6 +29,7 @@ class Scoreboard {
   std::map<std::pair<std::size_t, std::string>, WaitingMessages> waiting_;  // by the object's index and the group
   std::map<std::size_t, Scorecard> cards_;
   std::vector<std::string> news_;
+  std::vector<WorkloadSample> samples_;
 };
 
 }  // namespace gantry::up

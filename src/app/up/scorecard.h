@@ -33,6 +33,7 @@ class Scorecard {
   // and one when a message first counts as late although it may be running.
   std::vector<std::string> add(const Reading& reading);
 
+  std::optional<double> wait_s() const { return last_ ? last_->wait_s : std::nullopt; }
   std::string status() const;   // "orders: wait 3 of 20 s, 2 replicas"
   std::string summary() const;  // of the whole run
   // `with_timeline` adds the replicas and the wait of each reading in the first hour, and the first changes of size.

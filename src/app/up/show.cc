@@ -272,6 +272,7 @@ awaitable<void> Show::wait_for_pending_replicas() {
 
 awaitable<void> Show::sample() {
   const bool sent_all = generator_ && generator_->complete();  // before the reading: what it finds is after the burst
+  const bool load_had_ended = (generator_ || !load_commands_.empty()) && load_complete();
   pass_workloads();
   Sample sample = co_await group_monitor_.read();
   for (const DelayTarget& target : delay_targets()) sample.waits_s.push_back(target.status.wait_s);
@@ -296,11 +297,22 @@ awaitable<void> Show::sample() {
   if (generator_) sample.sent = generator_->sent();
   burst_over_ |= burst_consumed_ && sample.lag.value_or(0) > 0;
   burst_consumed_ |= sent_all && sample.lag == 0 && sample.retry.value_or(0) == 0;
-  last_ = sample;
   scoreboard_.update(sample.t_s, plan_, targets_, group_monitor_, delay_targets());
+  sample.workloads = scoreboard_.samples();
+  last_ = sample;
+  collect_news(load_had_ended);
   history_.add(sample);
   history_.saw_replicas(most);
   if (on_sample) on_sample();
+}
+
+void Show::collect_news(bool load_had_ended) {
+  news_.clear();
+  for (LoadCommand& command : load_commands_) std::ranges::move(command.take_phases(), std::back_inserter(news_));
+  std::ranges::copy(scoreboard_.news(), std::back_inserter(news_));
+  const bool is_consumed = load_had_ended && last_.lag == 0 && last_.retry.value_or(0) == 0;
+  if (!is_consumed || std::exchange(has_announced_result_, true)) return;
+  for (const auto& [index, card] : scoreboard_.cards()) news_.push_back("result for " + card.summary());
 }
 
 void Show::count_consumers() {

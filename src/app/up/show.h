@@ -59,6 +59,8 @@ class Show {
   const std::vector<TopicView>& topics() const { return group_monitor_.topics(); }
   std::vector<DelayTarget> delay_targets() const;  // as of the last sample
   const Scoreboard& scoreboard() const { return scoreboard_; }
+  // What the last sample has brought: phases of the load, changes of size, and the result once the load is consumed.
+  const std::vector<std::string>& news() const { return news_; }
   std::string load_error() const;  // of the first load command that failed; else empty
   const std::vector<std::shared_ptr<autoscaler::ScaledObjectRunner>>& runners() const { return runners_; }
   const std::vector<std::unique_ptr<workload::Deployment>>& deployments() const { return deployments_; }
@@ -90,6 +92,7 @@ class Show {
   void pass_workloads();
   void start_load();
   bool load_complete() const;  // true also without any load
+  void collect_news(bool load_had_ended);
   void count_consumers();
   // No worker is about to end, and to say its last words.
   bool all_have_spoken() const;
@@ -123,6 +126,8 @@ class Show {
   bool burst_over_ = false;      // ... and then others came
   History history_;
   Scoreboard scoreboard_;
+  std::vector<std::string> news_;
+  bool has_announced_result_ = false;
   Sample last_;
   std::chrono::steady_clock::time_point began_ = std::chrono::steady_clock::now();
   bool replicas_at_work_ = false;  // at the last sample more replicas existed than at rest

@@ -89,7 +89,7 @@ bool LineGate::passes(const StatusLine& line) {
 TerminalView::TerminalView() : terminal_(::isatty(STDOUT_FILENO) == 1) {}
 
 void TerminalView::update(const Show& show) {
-  for (const std::string& news : show.scoreboard().news())
+  for (const std::string& news : show.news())
     std::printf("%s%3.0f s  %s\n", terminal_ ? "\r\033[K" : "", show.uptime_s(), escape_line(news).c_str());
   std::fflush(stdout);
   if (terminal_) {

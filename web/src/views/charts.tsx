@@ -9,6 +9,7 @@ import { Chart } from './chart';
 import { InstanceCharts } from './instance_charts';
 import { Section } from './section';
 import { WaitChart } from './wait_chart';
+import { canCompare, WorkloadCharts } from './workload_charts';
 
 const SPANS = [
   [60, '1 min'],
@@ -62,18 +63,24 @@ export function Charts({ state, samples }: { state: State; samples: Sample[] }) 
     </fieldset>
   );
 
+  const totals = (
+    <>
+      {state.delay_targets.map((delay, i) => (
+        <WaitChart key={i} {...(state.delay_targets.length > 1 ? { name: `${delay.name}, ${delay.group}` } : {})} t_s={data.t_s} marks={data.marks} waits_s={data.shown.map((s) => s.waits_s[i] ?? null)} target_s={delay.target_s} />
+      ))}
+      {kafka && <Chart title="Consumer lag" unit="messages" help="Messages produced and not yet committed by the group." t_s={data.t_s} marks={data.marks} lines={data.lag} show={count} axis={shortCount} atLeast={10} />}
+      {state.lag_watched && !kafka && <Chart title="Backlog" unit="messages" help="Messages stored and not yet consumed; dashed: those in flight, fetched by a consumer and not yet acknowledged." t_s={data.t_s} marks={data.marks} lines={data.backlog} show={count} axis={shortCount} atLeast={10} />}
+      <Chart title="Replicas" unit="worker processes" help="Worker processes running." t_s={data.t_s} marks={data.marks} lines={data.replicas} show={count} axis={shortCount} atLeast={4} wholeNumbers />
+      {state.lag_watched && <Chart title="Throughput" unit="messages/s" help="Messages consumed, and messages stored in the topics whoever sent them, per second over three seconds." t_s={data.t_s} marks={data.marks} lines={data.throughput} show={rate} axis={shortCount} atLeast={10} />}
+      {state.lag_watched && <Chart title="Oldest message" unit="age" help="Age of the oldest message not yet consumed." t_s={data.t_s} marks={data.marks} lines={data.age} show={(v) => (v === 0 ? '0 s' : duration(v))} axis={(v) => (v === 0 ? '0' : duration(v))} atLeast={1000} />}
+    </>
+  );
+
   return (
     <Section id="trends" title="Trends" aside={spans}>
       <p class="axis-note">Time since the start, minutes:seconds. A shaded band means unknown, not zero.{data.marks.length > 0 && ` Dotted vertical lines mark rebalances (${count(data.marks.length)}).`}</p>
       <div class="charts">
-        {state.delay_targets.map((delay, i) => (
-          <WaitChart key={i} {...(state.delay_targets.length > 1 ? { name: `${delay.name}, ${delay.group}` } : {})} t_s={data.t_s} marks={data.marks} waits_s={data.shown.map((s) => s.waits_s[i] ?? null)} target_s={delay.target_s} />
-        ))}
-        {kafka && <Chart title="Consumer lag" unit="messages" help="Messages produced and not yet committed by the group." t_s={data.t_s} marks={data.marks} lines={data.lag} show={count} axis={shortCount} atLeast={10} />}
-        {state.lag_watched && !kafka && <Chart title="Backlog" unit="messages" help="Messages stored and not yet consumed; dashed: those in flight, fetched by a consumer and not yet acknowledged." t_s={data.t_s} marks={data.marks} lines={data.backlog} show={count} axis={shortCount} atLeast={10} />}
-        <Chart title="Replicas" unit="worker processes" help="Worker processes running." t_s={data.t_s} marks={data.marks} lines={data.replicas} show={count} axis={shortCount} atLeast={4} wholeNumbers />
-        {state.lag_watched && <Chart title="Throughput" unit="messages/s" help="Messages consumed, and messages stored in the topics whoever sent them, per second over three seconds." t_s={data.t_s} marks={data.marks} lines={data.throughput} show={rate} axis={shortCount} atLeast={10} />}
-        {state.lag_watched && <Chart title="Oldest message" unit="age" help="Age of the oldest message not yet consumed." t_s={data.t_s} marks={data.marks} lines={data.age} show={(v) => (v === 0 ? '0 s' : duration(v))} axis={(v) => (v === 0 ? '0' : duration(v))} atLeast={1000} />}
+        {canCompare(state) ? <WorkloadCharts results={state.results} samples={data.shown} marks={data.marks} incoming={data.throughput[1]!} /> : totals}
         <InstanceCharts samples={data.shown} marks={data.marks} />
       </div>
     </Section>

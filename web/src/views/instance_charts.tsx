@@ -5,12 +5,13 @@ import { count, isKnown, MIB, precise, shortCount } from '../format';
 import { type InstanceMetric, instanceNames, instanceValues } from '../instances';
 import { Chart, type Line } from './chart';
 
-const COLOURS = ['--c-replicas', '--c-backlog', '--c-consumed', '--c-age'];
+export const COLOURS = ['--c-replicas', '--c-backlog', '--c-consumed', '--c-age'];
 /** Each colour is used for one solid and one dashed line. */
 const LINES_MAX = 2 * COLOURS.length;
 
 export function InstanceCharts({ samples, marks }: { samples: Sample[]; marks: number[] }): JSX.Element | null {
-  const names = instanceNames(samples);
+  // At zero replicas, the charts keep showing the last ones that ran.
+  const names = instanceNames(samples.filter((sample) => sample.instances.length > 0).slice(-1));
   if (names.length === 0) return null;
   const lines = (metric: InstanceMetric, unit = 1): Line[] =>
     names.slice(0, LINES_MAX).map((name, i) => ({

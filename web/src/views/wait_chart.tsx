@@ -16,7 +16,7 @@ interface Props {
   time?: (s: number) => string;
 }
 
-const seconds = (v: number) => (v === 0 ? '0 s' : duration(v * 1000));
+export const seconds = (v: number) => (v === 0 ? '0 s' : duration(v * 1000));
 
 export function WaitChart({ name, waits_s, predicted_s, target_s, ...rest }: Props) {
   const lines = useMemo(() => [

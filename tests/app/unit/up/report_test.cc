@@ -94,7 +94,7 @@ TEST(Report, GivenUnknownValuesThenTheyAreNullInJson) {
   const auto json = boost::json::value(to_json(h, judge(h, {})));
   EXPECT_EQ(
       json_text(json.at("samples")),
-      R"([{"t_s":1.5,"lag":null,"in_flight":null,"oldest_age_ms":null,"replicas":2,"incoming":null,"sent":null,"consumed":null,"records_lag":null,"rebalance":false,"instances":[],"waits_s":[]}])");
+      R"([{"t_s":1.5,"lag":null,"in_flight":null,"oldest_age_ms":null,"replicas":2,"incoming":null,"sent":null,"consumed":null,"records_lag":null,"rebalance":false,"instances":[],"waits_s":[],"workloads":[]}])");
   EXPECT_EQ(json.at("verdict").at("ok"), false);
   EXPECT_TRUE(json.at("verdict").at("lost").is_null());
 }

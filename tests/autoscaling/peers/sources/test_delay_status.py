@@ -104,6 +104,24 @@ def test_the_demo_starts_and_up_reports_its_target(binary, eventually, gantry):
         demo.stop()
 
 
+def test_up_names_the_phases_and_prints_each_result_when_the_load_is_consumed(binary, eventually, tmp_path):
+    subprocess.run([DEMO / "load", "describe", tmp_path], check=True)
+    (tmp_path / "load").write_text(f"#!/bin/sh\necho chatter; echo phase: a burst; {binary} send -t orders -c 16\n")
+    (tmp_path / "load").chmod(0o755)
+    variables = "--env", f"COSTS={tmp_path}", "--env", f"EXAMPLE={tmp_path}"
+    up = Process([binary, "up", "-f", DEMO / "orders.yaml", "--generate", "--duration", "170s", *variables])
+    try:
+        eventually(lambda: "result for threshold: longest wait" in "\n".join(up.out))
+        text = "\n".join(up.out)
+        assert re.search(r"phase: a burst\n.*result for orders: longest wait", text, re.S)
+        assert "chatter" not in text
+        with urllib.request.urlopen(re.search(r"page +(http\S+)", text)[1] + "api/state", timeout=30) as response:
+            workloads = json.load(response)["sample"]["workloads"]
+        assert [(one["lag"], one["consumed"]) for one in workloads] == [(0, 16), (0, 16)]
+    finally:
+        up.stop()
+
+
 @pytest.mark.long
 def test_the_demo_scales_out_for_the_slow_handler_and_back(binary, tmp_path):
     report = tmp_path / "report.json"
