@@ -25,8 +25,9 @@ def batch_of(file: str) -> str:
     return program.replace("/", "-")
 
 
-def _check_batch(name: str, files: list[str], cache: pathlib.Path) -> bool:
-    unit = pathlib.Path("build/lint") / f"{name}.cc"
+def _check_batch(name: str, files: list[str], cache: pathlib.Path, analyze: bool) -> bool:
+    # The static analyzer follows paths into included .cc files only if the main file's name has this word.
+    unit = pathlib.Path("build/lint") / (f"UnifiedSource-{name}.cc" if analyze else f"{name}.cc")
     unit.parent.mkdir(parents=True, exist_ok=True)
     unit.write_text("".join(f'#include "{file}"\n' for file in files))
     source = subprocess.run(["clang++-19", "-E", "-C", *FLAGS, str(unit)], stdout=subprocess.PIPE, check=False)
@@ -37,17 +38,20 @@ def _check_batch(name: str, files: list[str], cache: pathlib.Path) -> bool:
         return True
     only = json.dumps([{"name": file} for file in files])
     command = ["clang-tidy-19", "--quiet", "--header-filter=.*", f"--line-filter={only}", str(unit), "--", *FLAGS]
+    if analyze:
+        command.insert(1, "--checks=-bugprone-*,-performance-*,-misc-*,-modernize-*")
     if subprocess.call(command) != 0:
         return False
     clean.touch()
     return True
 
 
-def check(files: list[str], cache: pathlib.Path) -> bool:
+def check(files: list[str], cache: pathlib.Path, *, analyze: bool = False) -> bool:
+    """With `analyze`, only the static analyzer runs, and it follows the paths through each function."""
     cache.mkdir(parents=True, exist_ok=True)
     batches = collections.defaultdict(list)
     for file in files:
         batches[batch_of(file)].append(file)
     with concurrent.futures.ThreadPoolExecutor(int(os.environ.get("JOBS", "2"))) as pool:
-        results = list(pool.map(lambda name: _check_batch(name, batches[name], cache), batches))
+        results = list(pool.map(lambda name: _check_batch(name, batches[name], cache, analyze), batches))
     return all(results)
