@@ -82,8 +82,18 @@ jobs:
       - name: Build the programs of a real node
         if: matrix.name == 'bench'
         run: tests/autoscaling/peers/e2e/cluster/setup node
+      - name: Fetch the examples of Apache's clients
+        if: matrix.name == 'long-grpc'
+        uses: actions/checkout@v4
+        with:
+          repository: apache/rocketmq-clients
+          ref: da8271b572b41b627bcbbdfb5b3310c0c5e4736b
+          sparse-checkout: python/example
+          path: build/rocketmq-clients
+          persist-credentials: false
       - name: Test
         env:
+          ROCKETMQ_CLIENTS: build/rocketmq-clients
           SUITES: ${{ matrix.suites }}
         run: tools/test --only "$SUITES"
       - uses: actions/upload-artifact@v4
