@@ -242,6 +242,11 @@ TEST(Replicas, GivenJsonOfAnyShapeThenNothingIsAssumed) {
                            R"({"metadata": {"name": "a"}, "status": {"conditions": [], "currentReplicas": -1}})"}) {
     replicas.put_scaled_object(json::parse(text).as_object());
     replicas.put_hpa(json::parse(text).as_object());
+    const ObjectReplicas found = replicas.find("", "a");
+    EXPECT_FALSE(found.current || found.desired) << text;
+    EXPECT_NE(found.unknown, "") << text;
+    EXPECT_FALSE(replicas.workload_of("", "a")) << text;
+    EXPECT_TRUE(replicas.naming_objects().empty()) << text;
   }
 }
 
