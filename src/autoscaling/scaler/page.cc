@@ -6,6 +6,7 @@
 #include "rocketmq/identity.h"
 #include "scaler/explanation_json.h"
 #include "scaler/peers.h"
+#include "scaler/replica_watch.h"
 #include "scaler/state_json.h"
 #include "web_assets.h"
 
@@ -20,11 +21,14 @@ struct Page {
   std::function<const Replicas&()> replicas;
   std::optional<net::Endpoint> peers;
   std::string instance;  // lets a replica recognize its own request
+  std::shared_ptr<ReplicaWatch> watch;
 };
 
 // A request with local=true comes from another replica, and is not forwarded again.
 boost::asio::awaitable<PeerResponses> ask_peers(const Page& page, const http::Request& request, std::string path) {
-  if (!page.peers || request.parameter("local") == "true") co_return PeerResponses();
+  if (request.parameter("local") == "true") co_return PeerResponses();
+  if (page.watch) co_await page.watch->wake();
+  if (!page.peers) co_return PeerResponses();
   co_return co_await query_peers(page.io, *page.peers, std::move(path));
 }
 
@@ -67,11 +71,13 @@ boost::asio::awaitable<http::Response> serve_explanations(Page page, http::Reque
 }  // namespace
 
 void serve_page(boost::asio::io_context& io, http::Server& server, std::shared_ptr<const ScaledObjects> objects,
-                std::function<const Replicas&()> replicas, std::optional<net::Endpoint> peers) {
+                std::function<const Replicas&()> replicas, std::optional<net::Endpoint> peers,
+                std::shared_ptr<ReplicaWatch> watch) {
   std::vector<http::Asset> assets;
   for (const web::Asset& asset : web::page("scaler")) assets.push_back({asset.path, asset.text()});
   server.assets(assets);
-  const Page page{io, std::move(objects), std::move(replicas), std::move(peers), std::to_string(std::random_device()())};
+  const Page page{io, std::move(objects), std::move(replicas), std::move(peers), std::to_string(std::random_device()()),
+                  std::move(watch)};
   const auto route = [&](std::string path, auto serve) {
     server.route_async("GET", std::move(path), [=](http::Request request) { return serve(page, std::move(request)); });
   };

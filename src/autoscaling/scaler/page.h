@@ -11,8 +11,11 @@
 
 namespace gantry::scaler {
 
+class ReplicaWatch;
+
 // Registers the routes; before the server starts. `replicas` is asked at each request.
 void serve_page(boost::asio::io_context& io, http::Server& server, std::shared_ptr<const ScaledObjects> objects,
-                std::function<const Replicas&()> replicas, std::optional<net::Endpoint> peers);
+                std::function<const Replicas&()> replicas, std::optional<net::Endpoint> peers,
+                std::shared_ptr<ReplicaWatch> watch = nullptr);  // A user's request wakes it.
 
 }  // namespace gantry::scaler

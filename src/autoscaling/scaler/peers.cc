@@ -15,6 +15,7 @@ namespace gantry::scaler {
 namespace {
 
 constexpr std::chrono::milliseconds kPeerTimeout{2'000};  // for DNS, then for a response; explain waits 5 s
+constexpr std::size_t kPeerRequestsMax = 512;             // In flight. There can be a replica on each node.
 
 boost::asio::awaitable<Result<boost::json::object>> query_peer(std::string address, std::string path) {
   std::string url = fmt::format("http://{}{}", address, path);
@@ -44,13 +45,20 @@ boost::asio::awaitable<PeerResponses> query_peers(boost::asio::io_context& io, n
   boost::system::error_code ignored;
   co_await lookup->async_wait(boost::asio::redirect_error(boost::asio::use_awaitable, ignored));
   const Result<net::Addresses> addresses = lookup->result();
-  std::vector<boost::asio::awaitable<Result<boost::json::object>>> requests;
-  for (const auto& address : addresses.value_or(net::Addresses())) {
-    if (requests.size() == kPeersMax) break;
-    requests.push_back(query_peer(net::to_string(net::Endpoint{address.to_string(), peers.port}), path));
-  }
-  auto responses = co_await rocketmq::gather(io, std::move(requests));
-  if (!addresses) responses.emplace_back(std::unexpected(addresses.error()));
+  if (!addresses) co_return PeerResponses(1, std::unexpected(addresses.error()));
+  PeerResponses responses(addresses->size());
+  std::size_t next = 0;
+  const auto query_remaining = [&]() -> boost::asio::awaitable<bool> {
+    while (next < responses.size()) {
+      const std::size_t index = next++;
+      std::string address = net::to_string(net::Endpoint{(*addresses)[index].to_string(), peers.port});
+      responses[index] = co_await query_peer(std::move(address), path);
+    }
+    co_return true;
+  };
+  std::vector<boost::asio::awaitable<bool>> workers;
+  while (workers.size() < std::min(responses.size(), kPeerRequestsMax)) workers.push_back(query_remaining());
+  co_await rocketmq::gather(io, std::move(workers));
   co_return responses;
 }
 

@@ -14,8 +14,6 @@
 
 namespace gantry::scaler {
 
-inline constexpr std::size_t kPeersMax = 512;  // There can be one on each node. Further ones are not queried.
-
 // GANTRY_SCALER_PEERS: a host name that resolves to every replica, and their dashboard's port. It is no configuration
 // key, because a chart may run an older image, which would reject one.
 std::optional<net::Endpoint> peers_from_environment();

@@ -1,5 +1,9 @@
 #include "scaler/replica_watch.h"
 
+#include <boost/asio/this_coro.hpp>
+#include <boost/asio/use_awaitable.hpp>
+#include <utility>
+
 namespace gantry::scaler {
 namespace {
 
@@ -39,7 +43,22 @@ void ReplicaWatch::start() {
   hpas_.start();
 }
 
+boost::asio::awaitable<void> ReplicaWatch::wake() {
+  constexpr std::chrono::milliseconds kListTime{2'000}, kStep{20};
+  if (std::exchange(is_standing_by_, false)) {
+    listed_by_ = std::chrono::steady_clock::now() + kListTime;
+    start();
+  }
+  while (std::chrono::steady_clock::now() < listed_by_ && !now().unknown().empty()) {
+    const auto executor = co_await boost::asio::this_coro::executor;
+    boost::asio::steady_timer timer(executor, kStep);
+    co_await timer.async_wait(boost::asio::use_awaitable);
+  }
+}
+
 void ReplicaWatch::stop() {
+  is_standing_by_ = false;
+  listed_by_ = {};
   scaled_objects_.stop();
   hpas_.stop();
 }

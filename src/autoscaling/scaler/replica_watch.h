@@ -2,6 +2,7 @@
 // both. Lives on the io_context of its client.
 #pragma once
 
+#include <boost/asio/awaitable.hpp>
 #include <chrono>
 #include <memory>
 
@@ -19,6 +20,10 @@ class ReplicaWatch {
 
   void start();  // idempotent
   void stop();
+  // Instead of start(), for a replica that KEDA may never poll. The first wake() starts the watches.
+  void stand_by() { is_standing_by_ = true; }
+  // After stand_by(), it waits briefly for the first lists, so that the first responses are like all later ones.
+  boost::asio::awaitable<void> wake();
 
   // As in Replicas, but empty while a list is stale. The first call starts the watches that it needs, so a scaler
   // without delay targets, dashboard and Events does not contact the API server.
@@ -42,6 +47,8 @@ class ReplicaWatch {
  private:
   std::shared_ptr<Replicas> replicas_ = std::make_shared<Replicas>();
   kube_api::Watch scaled_objects_, hpas_;
+  bool is_standing_by_ = false;
+  std::chrono::steady_clock::time_point listed_by_;
 };
 
 }  // namespace gantry::scaler

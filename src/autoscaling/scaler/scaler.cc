@@ -53,7 +53,15 @@ Result<void> Scaler::begin() {
     api_server_ = std::make_shared<kube_api::Client>(io_, std::move(*access));
     questions_->replicas = replicas_ = std::make_shared<ReplicaWatch>(api_server_);
     if (const char* address = std::getenv("GANTRY_SCALER_ADDRESS")) replicas_->set_own_address(address);
-    if (config_.http || settings.events.enabled) replicas_->start();
+    // The chart sets this on each node. It is no configuration key, because an older image would reject one.
+    const char* standby = std::getenv("GANTRY_SCALER_STANDBY");
+    if (config_.http || settings.events.enabled) {
+      if (standby != nullptr && std::string_view(standby) == "true") {
+        replicas_->stand_by();
+      } else {
+        replicas_->start();
+      }
+    }
   } else if (config_.kubeconfig.empty()) {
     no_api_server_ = access.error().message;
   } else if (config_.api || config_.http || settings.events.enabled) {
@@ -170,7 +178,8 @@ std::string Scaler::series() {
 Result<void> Scaler::begin_page() {
   page_ =
       std::make_unique<http::Server>(io_, http::ServerConfig{.host = config_.http->host, .port = config_.http->port});
-  serve_page(io_, *page_, questions_->objects, std::bind_front(&Scaler::replicas, this), peers_from_environment());
+  serve_page(io_, *page_, questions_->objects, std::bind_front(&Scaler::replicas, this), peers_from_environment(),
+             replicas_);
   page_->get("/api/observations", [this](const http::Request&) { return http::json(observers_->hand_over()); });
   return page_->start();
 }

@@ -22,6 +22,7 @@ bool awaits_first_worker(Questions& questions, const ScaledObjectRef& ref, const
 }  // namespace
 
 boost::asio::awaitable<Result<double>> get_metrics(Questions& questions, ScaledObjectRef ref, std::string metric_name) {
+  if (questions.replicas) co_await questions.replicas->wake();
   auto trigger = parse_trigger(questions, ref);
   if (!trigger) co_return std::unexpected(trigger.error());
   const auto& specs = (*trigger)->info().metrics;
