@@ -20,6 +20,15 @@ replicas: 2
 # Also runs a scaler on each node, and connects KEDA to the one on its own node. Otherwise KEDA waits for about 16 minutes
 # if the node of its scaler is lost. A nodeSelector, tolerations or affinity must cover every node that KEDA may run on.
 nodeLocal: false
+nodeLocalPods:
+  # Copies the nodeSelector, node affinity and tolerations of KEDA's operator, where this chart's own are empty.
+  # Run `helm upgrade` again after you change those of KEDA.
+  followKeda: false
+  # Replaces resources.requests. With zeros, the pods also fit on nodes whose CPU or memory is fully requested.
+  requests: {}
+  # true: an upgrade starts each new pod beside the old one, and `helm --wait` fails unless every node has room.
+  # false: it restarts all pods at once, and Helm does not wait for them.
+  surge: true
 
 # Runs a broker, workers with a delay target, and a load, all from Gantry's image. KEDA must be installed first.
 demo:

@@ -42,6 +42,10 @@ spec:
         - name: GANTRY_SCALER_STATE
           value: {{ .Release.Namespace }}/{{ include "gantry-scaler.stateName" . }}
         {{- end }}
+        {{- if $onEachNode }}
+        - name: GANTRY_SCALER_STANDBY
+          value: "true"
+        {{- end }}
         {{- with .Values.extraEnv }}
         {{- toYaml . | nindent 8 }}
         {{- end }}
@@ -86,7 +90,11 @@ spec:
       securityContext:
         {{- include "gantry-scaler.containerSecurity" . | nindent 8 }}
       resources:
-        {{- toYaml .Values.resources | nindent 8 }}
+        {{- $resources := .Values.resources }}
+        {{- if and $onEachNode (.Values.nodeLocalPods).requests }}
+        {{- $resources = set (deepCopy ($resources | default dict)) "requests" .Values.nodeLocalPods.requests }}
+        {{- end }}
+        {{- toYaml $resources | nindent 8 }}
       volumeMounts:
         - name: config
           mountPath: /etc/gantry/scaler.yaml

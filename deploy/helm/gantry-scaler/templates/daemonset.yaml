@@ -18,16 +18,18 @@ spec:
   updateStrategy:
     type: RollingUpdate
     rollingUpdate:
+      {{- if eq (toString (.Values.nodeLocalPods).surge) "false" }}
+      maxSurge: 0
+      maxUnavailable: 100%
+      {{- else }}
       maxSurge: 25%
       maxUnavailable: 0
+      {{- end }}
   template:
     {{- include "gantry-scaler.pod" (list . true) | nindent 4 }}
-      {{- if not .Values.nodeSelector }}
-      nodeSelector:
-        kubernetes.io/os: linux
+      {{- range $field, $value := include "gantry-scaler.kedaPlacement" . | fromJson }}
+      {{- if and $value (not (get $.Values $field)) }}
+      {{- dict $field $value | toYaml | nindent 6 }}
       {{- end }}
-      {{- if not .Values.tolerations }}
-      tolerations: # KEDA may run on a tainted node, as managed add-ons do
-        - operator: Exists
       {{- end }}
 {{- end }}

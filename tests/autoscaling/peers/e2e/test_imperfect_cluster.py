@@ -1,0 +1,118 @@
+"""The README's installation on clusters with full, unreachable and tainted nodes, and what its idle pods cost."""
+
+import contextlib
+import json
+import os
+import re
+import subprocess
+
+import pytest
+from harness import control_plane, keda
+from harness.daemon import wait_until
+from harness.scaler import Scaler
+from support import gantry, ports
+
+pytestmark = pytest.mark.seconds(600)
+PODS = "/api/v1/namespaces/gantry-system/pods?labelSelector=gantry/node-local"
+UNREACHABLE = [{"key": "node.kubernetes.io/unreachable", "effect": effect} for effect in ("NoSchedule", "NoExecute")]
+
+
+@pytest.fixture
+def cluster(binaries, tmp_path):
+    plane = control_plane.ControlPlane(binaries, tmp_path / "plane", ports.free(control_plane.PORTS), hpa_sync_s=15)
+    yield plane
+    plane.stop()
+
+
+def add_node(cluster, name, pool="system", taint=None, **room):
+    labels = {"kubernetes.io/hostname": name, "kubernetes.io/os": "linux", "e2e/pods": "fake", "pool": pool}
+    room = {"cpu": "4", "memory": "8Gi", "pods": "100"} | room
+    node = {"metadata": {"name": name, "labels": labels}, "status": {"allocatable": room, "capacity": room}}
+    taints = [{"key": taint, "effect": "NoSchedule"}] if taint else []
+    cluster.api.request("POST", "/api/v1/nodes", node | {"spec": {"taints": taints}})
+
+
+def disconnect(cluster, node):
+    """Without its label, nothing starts or stops the node's pods."""
+    change = {"metadata": {"labels": {"e2e/pods": None}}, "spec": {"taints": UNREACHABLE}}
+    cluster.api.merge(f"/api/v1/nodes/{node}", change)
+
+
+def add_deployment(cluster, namespace, name, replicas=1, **placement):
+    labels = {"app": name}
+    pod = {"metadata": {"labels": labels}, "spec": {"containers": [{"name": "a", "image": "a"}], **placement}}
+    spec = {"replicas": replicas, "selector": {"matchLabels": labels}, "template": pod}
+    path = f"/apis/apps/v1/namespaces/{namespace}/deployments"
+    cluster.api.request("POST", path, {"metadata": {"name": name}, "spec": spec})
+
+
+def run_readme(cluster, helm, verb, *options):
+    printed = re.search(r"^helm install ((?:.*\\\n)*.*)", (gantry.ROOT / "README.md").read_text(), re.M)[1]
+    command = [helm, verb, *printed.replace("\\", "").split(), "--timeout=150s", *options]
+    subprocess.run(command, cwd=gantry.ROOT, env=os.environ | {"KUBECONFIG": str(cluster.kubeconfig)}, check=True)
+
+
+def served_nodes(cluster, argument="scaler"):
+    pods = [pod["spec"] for pod in cluster.api.get(PODS)["items"] if pod["status"]["phase"] == "Running"]
+    return {pod["nodeName"] for pod in pods if argument in pod["containers"][0]["args"]}
+
+
+def test_install_and_upgrade_put_a_scaler_wherever_keda_can_run(cluster, helm):
+    add_node(cluster, "tainted-later")
+    placement = {"nodeSelector": {"pool": "system"}, "tolerations": [{"key": "addons", "operator": "Exists"}]}
+    add_deployment(cluster, cluster.namespace("keda"), "keda-operator", **placement)
+    cluster.api.kubectl("rollout", "status", "-n", "keda", "deploy/keda-operator")
+    cluster.api.kubectl("taint", "node", "tainted-later", "later=yes:NoSchedule")
+    add_node(cluster, "full", cpu="1m", memory="1Mi")
+    add_node(cluster, "no-pod-slot", pods="0")
+    add_node(cluster, "addons", taint="addons")
+    add_node(cluster, "gpu", taint="gpu")
+    add_node(cluster, "other-pool", pool="batch")
+    add_node(cluster, "lost-later", taint="addons")
+    add_node(cluster, "lost")
+    disconnect(cluster, "lost")
+    healthy = {"tainted-later", "full", "addons"}
+
+    run_readme(cluster, helm, "install")
+    wait_until(lambda: served_nodes(cluster) == healthy | {"lost-later"}, 60, "a scaler on each of KEDA's nodes")
+    disconnect(cluster, "lost-later")
+    run_readme(cluster, helm, "upgrade", "--set=extraArgs={--verbose}")
+    wait_until(lambda: served_nodes(cluster, "--verbose") == healthy, 60, "the upgraded scalers")
+
+
+def watches(cluster):
+    pattern = r'^apiserver_longrunning_requests{.*resource="(?:scaledobjects|horizontalpodautoscalers)".*} (\d+)'
+    return sum(map(int, re.findall(pattern, cluster.api.get("/metrics"), re.M)))
+
+
+def scaled_object(name, address):
+    cron = {"source": "cron", "start": "0 0 * * *", "end": "0 1 * * *", "timezone": "UTC", "desiredReplicas": "1"}
+    triggers = [{"type": "external", "metadata": {"scalerAddress": address, **cron}}]
+    spec = {"scaleTargetRef": {"name": name}, "triggers": triggers}
+    return {"apiVersion": "keda.sh/v1alpha1", "kind": "ScaledObject", "metadata": {"name": name}, "spec": spec}
+
+
+@pytest.mark.long
+def test_only_the_polled_scaler_of_200_nodes_watches_500_objects(cluster, helm, binary, names, service_names, tmp_path):
+    """Eight processes stand for the DaemonSet's pods, with their environment."""
+    for number in range(200):
+        add_node(cluster, f"node-{number}")
+    run_readme(cluster, helm, "install")
+    variables = cluster.api.get(PODS)["items"][0]["spec"]["containers"][0]["env"]
+    env = {one["name"]: one["value"] for one in variables if one["name"] == "GANTRY_SCALER_STANDBY"}
+    keda.Keda(cluster, ports.free(keda.PORTS), names)
+    options = {"config": {"events": {"enabled": True}}, "kubeconfig": cluster.kubeconfig, "env": env}
+    polled, *idle = (Scaler(binary, tmp_path / str(n), names, *next(service_names), **options) for n in range(8))
+    objects = [scaled_object(f"object-{number}", polled.address) for number in range(500)]
+    cluster.api.kubectl("create", "-f", "-", stdin="".join(map(json.dumps, objects[1:])), timeout_s=300)
+    before = watches(cluster)
+
+    with contextlib.ExitStack() as stack:
+        for scaler in (polled, *idle):
+            stack.callback(scaler.start().stop)
+        assert watches(cluster) == before
+        add_deployment(cluster, "default", "object-0")  # KEDA polls only the objects that have a workload.
+        cluster.api.apply(json.dumps(objects[0]))
+        wait_until(lambda: polled.series().count("gantry_scaler_object_silent{") == 500, 300, "a poll", every_s=1)
+        wait_until(lambda: watches(cluster) == before + 2, 30, "two more watches", every_s=1)
+        assert not any('name="object-' in scaler.series() for scaler in idle)
