@@ -68,6 +68,13 @@ def test_the_current_size_is_the_replicas_if_known(binary, start_scaler, pages, 
     assert gauges(scaler.series(), "gantry_scaler")["target_delay_seconds"] == 600
 
 
+def test_a_scaler_on_standby_knows_the_size_in_its_first_response(start_scaler, pages, trigger, monkeypatch):
+    monkeypatch.setenv("GANTRY_SCALER_STANDBY", "true")
+    pages.hpas = [hpa("keda-hpa-orders", 5)]
+    scaler = start_scaler()
+    assert scaler.value(trigger | {"targetDelaySeconds": "600"}, "lag") == 500
+
+
 def test_the_scaler_reports_a_miss_with_its_cause(start_scaler, pages, trigger, eventually, gantry, tmp_path):
     scaler = start_scaler(events={"enabled": True})
 
@@ -109,7 +116,8 @@ def test_up_names_the_phases_and_prints_each_result_when_the_load_is_consumed(bi
     (tmp_path / "load").write_text(f"#!/bin/sh\necho chatter; echo phase: a burst; {binary} send -t orders -c 16\n")
     (tmp_path / "load").chmod(0o755)
     variables = "--env", f"COSTS={tmp_path}", "--env", f"EXAMPLE={tmp_path}"
-    up = Process([binary, "up", "-f", DEMO / "orders.yaml", "--generate", "--duration", "170s", *variables])
+    listen = [f"--{flag}=127.0.0.1:0" for flag in ("http", "listen", "namesrv-listen")]
+    up = Process([binary, "up", "-f", DEMO / "orders.yaml", "--generate", *listen, *variables])
     try:
         eventually(lambda: "result for threshold: longest wait" in "\n".join(up.out))
         text = "\n".join(up.out)
