@@ -237,15 +237,21 @@ TEST(Replicas, GivenComplaintsThenKedasComesBeforeTheHpas) {
 
 TEST(Replicas, GivenJsonOfAnyShapeThenNothingIsAssumed) {
   Replicas replicas;
+  replicas.set_unknown("");
   for (const char* text : {"{}", R"({"metadata": 1})", R"({"metadata": {"name": 1}, "spec": [], "status": "x"})",
                            R"({"metadata": {"name": "a"}, "status": {"conditions": [1, {"type": 2}]}})",
                            R"({"metadata": {"name": "a"}, "status": {"conditions": [], "currentReplicas": -1}})"}) {
     replicas.put_scaled_object(json::parse(text).as_object());
     replicas.put_hpa(json::parse(text).as_object());
-    const ObjectReplicas found = replicas.find("", "a");
+    json::object named = json::parse(text).as_object();
+    named["metadata"] = json::parse(R"({"namespace": "n", "name": "a"})");
+    replicas.put_scaled_object(named);
+    named["metadata"].as_object()["name"] = "keda-hpa-a";
+    replicas.put_hpa(named);
+    const ObjectReplicas found = replicas.find("n", "a");
     EXPECT_FALSE(found.current || found.desired) << text;
-    EXPECT_NE(found.unknown, "") << text;
-    EXPECT_FALSE(replicas.workload_of("", "a")) << text;
+    EXPECT_TRUE(found.unknown.contains("has not been looked at")) << text;
+    EXPECT_FALSE(replicas.workload_of("n", "a")) << text;
     EXPECT_TRUE(replicas.naming_objects().empty()) << text;
   }
 }
