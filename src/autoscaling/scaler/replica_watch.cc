@@ -45,11 +45,11 @@ void ReplicaWatch::start() {
 
 boost::asio::awaitable<void> ReplicaWatch::wake() {
   constexpr std::chrono::milliseconds kListTime{2'000}, kStep{20};
-  if (std::exchange(is_standing_by_, false)) {
+  if (on_wake_) {
     listed_by_ = std::chrono::steady_clock::now() + kListTime;
-    start();
+    std::exchange(on_wake_, nullptr)();
   }
-  while (std::chrono::steady_clock::now() < listed_by_ && !now().unknown().empty()) {
+  while (std::chrono::steady_clock::now() < listed_by_ && !has_listed_()) {
     const auto executor = co_await boost::asio::this_coro::executor;
     boost::asio::steady_timer timer(executor, kStep);
     co_await timer.async_wait(boost::asio::use_awaitable);
@@ -57,7 +57,7 @@ boost::asio::awaitable<void> ReplicaWatch::wake() {
 }
 
 void ReplicaWatch::stop() {
-  is_standing_by_ = false;
+  on_wake_ = nullptr;
   listed_by_ = {};
   scaled_objects_.stop();
   hpas_.stop();

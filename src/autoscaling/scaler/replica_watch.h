@@ -20,8 +20,11 @@ class ReplicaWatch {
 
   void start();  // idempotent
   void stop();
-  // Instead of start(), for a replica that KEDA may never poll. The first wake() starts the watches.
-  void stand_by() { is_standing_by_ = true; }
+  // For a replica that KEDA may never poll. The first wake() calls `start`, which opens all of the scaler's watches.
+  void stand_by(std::function<void()> start, std::function<bool()> has_listed) {
+    on_wake_ = std::move(start);
+    has_listed_ = std::move(has_listed);
+  }
   // After stand_by(), it waits briefly for the first lists, so that the first responses are like all later ones.
   boost::asio::awaitable<void> wake();
 
@@ -47,7 +50,8 @@ class ReplicaWatch {
  private:
   std::shared_ptr<Replicas> replicas_ = std::make_shared<Replicas>();
   kube_api::Watch scaled_objects_, hpas_;
-  bool is_standing_by_ = false;
+  std::function<void()> on_wake_;
+  std::function<bool()> has_listed_;
   std::chrono::steady_clock::time_point listed_by_;
 };
 

@@ -53,15 +53,6 @@ Result<void> Scaler::begin() {
     api_server_ = std::make_shared<kube_api::Client>(io_, std::move(*access));
     questions_->replicas = replicas_ = std::make_shared<ReplicaWatch>(api_server_);
     if (const char* address = std::getenv("GANTRY_SCALER_ADDRESS")) replicas_->set_own_address(address);
-    // The chart sets this on each node. It is no configuration key, because an older image would reject one.
-    const char* standby = std::getenv("GANTRY_SCALER_STANDBY");
-    if (config_.http || settings.events.enabled) {
-      if (standby != nullptr && std::string_view(standby) == "true") {
-        replicas_->stand_by();
-      } else {
-        replicas_->start();
-      }
-    }
   } else if (config_.kubeconfig.empty()) {
     no_api_server_ = access.error().message;
   } else if (config_.api || config_.http || settings.events.enabled) {
@@ -71,6 +62,7 @@ Result<void> Scaler::begin() {
   }
   if (settings.events.enabled) begin_events();
   begin_state();
+  if (replicas_) begin_watches();
   begin_observers();
   questions_->objects->on_sample(scope_.guard([this](const TriggerRecord& record, Sample& sample) {
     const ObjectReplicas sizes = replicas().find(record.namespace_, record.name, record.observed);
@@ -152,7 +144,20 @@ void Scaler::begin_state() {
     return;
   }
   state_ = std::make_shared<StateStore>(api_server_, *where, questions_->reader->guard_records());
-  state_->start();
+}
+
+void Scaler::begin_watches() {
+  const bool needs_objects = config_.http || config_.settings.events.enabled;
+  const auto start_watches = [this, needs_objects] {
+    if (needs_objects) replicas_->start();
+    if (state_) state_->start();
+  };
+  // The chart sets this on each node. It is no configuration key, because an older image would reject one.
+  const char* standby = std::getenv("GANTRY_SCALER_STANDBY");
+  if (standby == nullptr || std::string_view(standby) != "true") return start_watches();
+  replicas_->stand_by(start_watches, [this, needs_objects] {
+    return (!needs_objects || replicas_->now().unknown().empty()) && (!state_ || state_->has_listed());
+  });
 }
 
 void Scaler::begin_observers() {

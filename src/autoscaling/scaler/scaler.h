@@ -45,6 +45,7 @@ class Scaler {
   Result<void> begin_page();
   void begin_events();
   void begin_state();
+  void begin_watches();
   void begin_observers();
   void tidy();
   const Replicas& replicas() { return replicas_ ? replicas_->now() : no_replicas_; }

@@ -81,7 +81,9 @@ def test_install_and_upgrade_put_a_scaler_wherever_keda_can_run(cluster, helm):
 
 
 def watches(cluster):
-    pattern = r'^apiserver_longrunning_requests{.*resource="(?:scaledobjects|horizontalpodautoscalers)".*} (\d+)'
+    pattern = (
+        r'^apiserver_longrunning_requests{.*resource="(?:configmaps|scaledobjects|horizontalpodautoscalers)".*} (\d+)'
+    )
     return sum(map(int, re.findall(pattern, cluster.api.get("/metrics"), re.M)))
 
 
@@ -99,7 +101,11 @@ def test_only_the_polled_scaler_of_200_nodes_watches_500_objects(cluster, helm, 
         add_node(cluster, f"node-{number}")
     run_readme(cluster, helm, "install")
     variables = cluster.api.get(PODS)["items"][0]["spec"]["containers"][0]["env"]
-    env = {one["name"]: one["value"] for one in variables if one["name"] == "GANTRY_SCALER_STANDBY"}
+    env = {
+        one["name"]: one["value"]
+        for one in variables
+        if one["name"] in ("GANTRY_SCALER_STANDBY", "GANTRY_SCALER_STATE")
+    }
     keda.Keda(cluster, ports.free(keda.PORTS), names)
     options = {"config": {"events": {"enabled": True}}, "kubeconfig": cluster.kubeconfig, "env": env}
     polled, *idle = (Scaler(binary, tmp_path / str(n), names, *next(service_names), **options) for n in range(8))
@@ -114,5 +120,5 @@ def test_only_the_polled_scaler_of_200_nodes_watches_500_objects(cluster, helm, 
         add_deployment(cluster, "default", "object-0")  # KEDA polls only the objects that have a workload.
         cluster.api.apply(json.dumps(objects[0]))
         wait_until(lambda: polled.series().count("gantry_scaler_object_silent{") == 500, 300, "a poll", every_s=1)
-        wait_until(lambda: watches(cluster) == before + 2, 30, "two more watches", every_s=1)
+        wait_until(lambda: watches(cluster) == before + 3, 30, "three more watches", every_s=1)
         assert not any('name="object-' in scaler.series() for scaler in idle)
