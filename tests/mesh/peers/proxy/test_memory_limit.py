@@ -62,23 +62,15 @@ def stall(server, count, data):
     with concurrent.futures.ThreadPoolExecutor(count) as pool, wire.Connection(server.address, 30) as other:
         query = GET_MAX_OFFSET, {"topic": "large", "queueId": "0", "bname": "broker-a"}
         usual = other.call(*query).code
-
-        def check_other():
-            assert server.process.code is None, server.process.tail()
-            response = other.call(*query)
-            assert response.code == usual, f"{response.remark}\n{server.process.tail()}"
+        sends = [pool.submit(client.sendall, data) for client in clients]
 
         def is_over():
-            check_other()
+            assert server.process.code is None, server.process.tail()
+            assert other.call(*query).code == usual
             return all(one.done() for one in sends) and "it holds" in server.process.tail()
 
-        # They start in turn. All at once, they keep the broker's one thread from responding to a proxy's health check.
-        sends = []
-        for client in clients:
-            sends.append(pool.submit(client.sendall, data))
-            check_other()
         wire.wait_until(is_over, 120, "a closed connection")
-        check_other()
+        assert other.call(*query).code == usual
 
 
 @pytest.mark.parametrize(
@@ -99,7 +91,6 @@ def test_stalled_readers(server):
     assert BODY in wire.call(server.address, PULL_MESSAGE, PULL, timeout_s=120).body
 
 
-@pytest.mark.long
 @pytest.mark.parametrize("role", ["proxy"])
 def test_a_burst_of_healthy_clients_is_served_in_full(server):
     def exchange(_):
