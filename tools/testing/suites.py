@@ -196,6 +196,8 @@ LONG = [
         "bench": dataclasses.replace(_python("", "bench", ""), targets=("gantry", "scaler_bench")),
         "portable": _python("", "portable", ""),
         "coverage": Suite("", "command", ("tools/coverage",), targets=()),
+        "linters": dataclasses.replace(_python("", "tools/test_planted_faults.py", ""), targets=()),
+        "analyzer": dataclasses.replace(LINT, arguments=("tools/lint", "--analyze")),
         "mutation": Suite("", "command", ("tools/mutate",), targets=()),
         "fuzz": Suite("", "command", ("tests/fuzz/run", "60"), targets=()),
     }.items()
