@@ -50,7 +50,7 @@ set(patterns base/* kube/* replication/* routing/* sql92/* timeseries/* wire/* x
     prometheus/text_reader prometheus/text_writer
     proxy/protocol/named_broker proxy/protocol/request_table proxy/protocol/store_hosts
     proxy/router/cluster_answers proxy/router/strict_order
-    pull_via_pop/popped_batch pull_via_pop/users
+    pull_via_pop/popped_batch pull_via_pop/returned_retries pull_via_pop/users
     queueing/*
     raft/log_format raft/log_replay
     rocketmq/client_endpoint
