@@ -18,6 +18,7 @@ include(cmake/web.cmake)
 include(cmake/embedded_files.cmake)
 include(cmake/proto.cmake)
 include(cmake/raft.cmake)
+include(cmake/librdkafka.cmake)
 include(cmake/layers.cmake)
 gantry_check_tier_patterns()
 

@@ -27,7 +27,7 @@ dependencies:
   - fmt=12.1.0
   - spdlog=1.17.0
   - cli11=2.7.2
-  - librdkafka=2.14.1
+  - cyrus-sasl=2.1.28
   - openssl=3.6.5
   - zlib=1.3.2
   - lz4-c=1.10.0

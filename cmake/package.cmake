@@ -15,6 +15,7 @@ gantry_install_output(fish/vendor_completions.d gantry.fish "completion fish")
 gantry_install_output(man/man1 gantry.1 man)
 install(FILES ${deploy}/completion.zsh RENAME _gantry DESTINATION share/zsh/site-functions COMPONENT program)
 install(FILES LICENSE DESTINATION share/doc/gantry COMPONENT program)
+install(FILES ${GANTRY_RDKAFKA_SOURCE}/LICENSES.txt DESTINATION share/doc/gantry/licenses/librdkafka COMPONENT program)
 # Debian looks for these two in places of its own.
 install(FILES ${deploy}/completion.zsh RENAME _gantry DESTINATION share/zsh/vendor-completions COMPONENT system EXCLUDE_FROM_ALL)
 install(FILES LICENSE RENAME copyright DESTINATION share/doc/gantry COMPONENT system EXCLUDE_FROM_ALL)

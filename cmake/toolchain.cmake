@@ -13,7 +13,6 @@ pkg_check_modules(ZSTD REQUIRED IMPORTED_TARGET libzstd)
 pkg_check_modules(ISAL REQUIRED IMPORTED_TARGET libisal)
 pkg_check_modules(RE2 REQUIRED re2)  # by its libraries: its -pthread does not fit the precompiled header
 pkg_check_modules(NGHTTP2 REQUIRED IMPORTED_TARGET libnghttp2)
-pkg_check_modules(RDKAFKA REQUIRED IMPORTED_TARGET rdkafka>=2.0.2)
 find_package(absl CONFIG REQUIRED)
 find_package(mimalloc REQUIRED)
 if(NOT TARGET yaml-cpp::yaml-cpp)  # its name since 0.8

@@ -11,6 +11,7 @@ import subprocess
 SOURCES = pathlib.Path(__file__).resolve().parents[2] / "src"
 FLAGS = [
     *("-std=c++23", "-Itests", "-isystem", "build/release/generated", "-isystem", "build/release/generated/proto"),
+    *("-isystem", "build/release/librdkafka/include"),
     *(f"-I{tree}/{group.name}" for tree in ("src", "tests") for group in sorted(SOURCES.iterdir())),
     *("-DSPDLOG_FMT_EXTERNAL", "-DSPDLOG_COMPILED_LIB", "-DBOOST_ASIO_SEPARATE_COMPILATION", "-I."),
     *("-D__cpp_concepts=202002L", "-Wno-builtin-macro-redefined"),  # As in cmake/toolchain.cmake.

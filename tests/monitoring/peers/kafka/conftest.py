@@ -1,7 +1,6 @@
 """Gantry against a real Kafka broker.
 
-KAFKA_VERSION selects the broker's version. GANTRY_RDKAFKA=newest runs Gantry on the librdkafka of the confluent-kafka
-package instead of the one it was linked with. It may also be the absolute path of a directory with the library.
+KAFKA_VERSION selects the broker's version.
 """
 
 import uuid

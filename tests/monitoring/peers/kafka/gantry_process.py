@@ -9,7 +9,6 @@ import time
 import urllib.request
 from pathlib import Path
 
-import confluent_kafka
 from local_kafka import background, free_ports
 from prometheus_client.parser import text_string_to_metric_families
 from support.scaler_calls import ScalerClient
@@ -20,15 +19,9 @@ UNCACHED = {"readingMaxAge": "100ms", "requestTimeout": "10s", "readingTimeout":
 
 
 class Gantry:
-    def __init__(self, directory, newest_library=False):
+    def __init__(self, directory):
         self.directory = directory
         self.env = dict(os.environ)
-        if os.environ.get("GANTRY_RDKAFKA", "").startswith("/"):
-            self.env["LD_LIBRARY_PATH"] = os.environ["GANTRY_RDKAFKA"]
-        elif newest_library or os.environ.get("GANTRY_RDKAFKA") == "newest":
-            [library] = Path(confluent_kafka.__file__).parents[1].glob("confluent_kafka.libs/librdkafka*")
-            (directory / "librdkafka.so.1").symlink_to(library)
-            self.env["LD_LIBRARY_PATH"] = str(directory)
 
     def run(self, *arguments, **env):
         return subprocess.run([BINARY, *arguments], env=self.env | env, capture_output=True, text=True, check=False)

@@ -183,7 +183,7 @@ def test_mtls(broker, gantry, scaler, ca):
 
 @pytest.mark.parametrize("mechanism", ["PLAIN", "SCRAM-SHA-256", "SCRAM-SHA-512"])
 def test_password_mechanisms(broker, ca, tmp_path, mechanism):
-    gantry = Gantry(tmp_path, newest_library=mechanism != "PLAIN")
+    gantry = Gantry(tmp_path)
     login = ["orders", "--sasl", mechanism, "--username", "reader"]
     file = tmp_path / "password"
     file.write_text(PASSWORD + "\n")
@@ -194,11 +194,11 @@ def test_password_mechanisms(broker, ca, tmp_path, mechanism):
     assert "horse" not in error
 
 
-def test_scram_works_or_names_the_library_as_the_cause(broker, scaler):
+def test_the_scaler_logs_in_with_scram(broker, scaler):
     value = scaler.trigger(
         broker.at["SASL"], "orders", sasl="scram_sha512", username="reader", passwordFromEnv=PASSWORD
     ).value()
-    assert value == 6 or "needs 2.6.1 or newer" in value
+    assert value == 6
 
 
 def test_a_wrong_password_does_not_share_the_readings_of_the_right_one(broker, scaler):
@@ -254,9 +254,8 @@ def test_tokens_from_an_endpoint_are_renewed(broker, scaler, lifetime_s, reading
         assert "HTTP status 401" in scaler.trigger(broker.at["SASL"], "orders", passwordFromEnv="x", **login).value()
 
 
-@pytest.mark.parametrize("newest_library", [True, pytest.param(False, marks=pytest.mark.long)])
-def test_no_login_with_an_expired_token(broker, tmp_path, name, newest_library):
-    """librdkafka 2.2 and later log in again by themselves when a session ends, also on an idle handle."""
+def test_no_login_with_an_expired_token(broker, tmp_path, name):
+    """librdkafka logs in again by itself when a session ends, also on an idle handle."""
     broker.backlog(name, [10], [4])
     allow(broker, "describe", "group", name)
     allow(broker, "read", "topic", name)
@@ -266,7 +265,7 @@ def test_no_login_with_an_expired_token(broker, tmp_path, name, newest_library):
 
     with (
         serving(http.server.HTTPServer(("127.0.0.1", 0), TokenEndpoint)) as server,
-        Gantry(tmp_path, newest_library).scaler() as scaler,
+        Gantry(tmp_path).scaler() as scaler,
     ):
         server.lifetime_s = lifetime_s = 6
         login = {"sasl": "oauthbearer", "username": "reader", "passwordFromEnv": PASSWORD, "scopes": "a,b"}
@@ -662,13 +661,7 @@ def test_the_scaler_renews_its_aws_identity_and_lends_it_only_by_name(broker, ga
         eventually(lambda: trigger.value() == 6 and aws.logins[-1][1] not in first_keys, "login with new credentials")
 
 
-def with_linked_librdkafka(gantry):
-    """The librdkafka of the confluent-kafka package is built without GSSAPI."""
-    return with_environment(gantry, LD_LIBRARY_PATH=os.environ.get("LD_LIBRARY_PATH", ""))
-
-
 def test_kerberos_with_a_keytab_and_with_the_ticket_cache(broker, gantry, realm, tmp_path):
-    gantry = with_linked_librdkafka(gantry)
     keytab = realm.keytab("two", "stranger", "reader")
     login = [broker.at["KERBEROS"], "orders", "--sasl", "GSSAPI", "--kerberos-config", realm.config]
     assert_complete(gantry.lag(*login, "--keytab", keytab, "--username", "reader"))
@@ -698,7 +691,7 @@ def test_the_scaler_renews_kerberos_tickets_with_a_rotated_keytab(broker, gantry
         parameters = {"sasl": "gssapi", "username": user, "realm": REALM, "kerberosConfig": realm.config.read_text()}
         for parameter, value in (parameters | {"addresses": address}).items():
             write(tmp_path / user / parameter, value + "\n")
-    with with_linked_librdkafka(gantry).scaler(credentials={"directory": str(tmp_path)}) as scaler:
+    with gantry.scaler(credentials={"directory": str(tmp_path)}) as scaler:
         trigger = scaler.trigger(address, "orders", credentials="reader", username="stranger")
         eventually(lambda: trigger.value() == 6)
         assert "only through named credentials" in scaler.trigger(address, "orders", sasl="gssapi").value()

@@ -1,0 +1,38 @@
+# Library gantry_rdkafka: one version of librdkafka for every build, so that the tests run on the one that is shipped.
+# Cargo downloads the source and checks it against librdkafka/Cargo.lock. Its own CMake project then builds it.
+enable_language(C)
+pkg_check_modules(SASL REQUIRED libsasl2)  # Without it, librdkafka would silently leave out Kerberos.
+
+block(PROPAGATE GANTRY_RDKAFKA_SOURCE)
+  set(pin ${CMAKE_CURRENT_LIST_DIR}/librdkafka)
+  set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS ${pin}/Cargo.lock)
+  execute_process(COMMAND ${GANTRY_CARGO} metadata --quiet --locked --format-version=1 --manifest-path ${pin}/Cargo.toml
+                  OUTPUT_VARIABLE packages COMMAND_ERROR_IS_FATAL ANY)
+  if(NOT packages MATCHES "\"manifest_path\":\"([^\"]*/rdkafka-sys[^/\"]*)/Cargo.toml\"")
+    message(FATAL_ERROR "cargo metadata does not list rdkafka-sys; check ${pin}/Cargo.toml")
+  endif()
+  set(GANTRY_RDKAFKA_SOURCE ${CMAKE_MATCH_1}/librdkafka)
+
+  set(CMAKE_POLICY_DEFAULT_CMP0077 NEW)  # These variables override its options.
+  foreach(option RDKAFKA_BUILD_STATIC WITH_SSL WITH_SASL WITH_ZLIB WITH_ZSTD)
+    set(${option} ON)
+  endforeach()
+  foreach(option RDKAFKA_BUILD_EXAMPLES RDKAFKA_BUILD_TESTS WITH_CURL WITH_PLUGINS)
+    set(${option} OFF)
+  endforeach()
+  set(CMAKE_UNITY_BUILD OFF)
+  set(CMAKE_EXPORT_COMPILE_COMMANDS OFF)
+  # All presets use the same flags, so that ccache compiles it once.
+  set(CMAKE_C_COMPILER_LAUNCHER ${CMAKE_CXX_COMPILER_LAUNCHER})
+  string(TOUPPER "${CMAKE_BUILD_TYPE}" build_type)
+  set(CMAKE_C_FLAGS_${build_type} "-O1 -w -fvisibility=hidden -fno-omit-frame-pointer -fstack-protector-strong")
+  string(APPEND CMAKE_C_FLAGS_${build_type} " -fstack-clash-protection -U_FORTIFY_SOURCE -D_FORTIFY_SOURCE=2")
+  add_subdirectory(${GANTRY_RDKAFKA_SOURCE} librdkafka EXCLUDE_FROM_ALL)
+endblock()
+
+# Its own include directory also has all its private headers.
+configure_file(${GANTRY_RDKAFKA_SOURCE}/src/rdkafka.h librdkafka/include/librdkafka/rdkafka.h COPYONLY)
+add_library(gantry_rdkafka INTERFACE)
+target_include_directories(gantry_rdkafka SYSTEM INTERFACE ${PROJECT_BINARY_DIR}/librdkafka/include)
+target_link_libraries(gantry_rdkafka INTERFACE $<LINK_ONLY:rdkafka>)
+target_link_directories(gantry_rdkafka INTERFACE ${SASL_LIBRARY_DIRS})
