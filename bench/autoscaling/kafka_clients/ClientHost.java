@@ -12,6 +12,8 @@ public final class ClientHost {
     ReplicaServer.listen(Integer.parseInt(args[0]), (environment, output) -> switch (environment.get("CLIENT")) {
       case "Spring" -> SpringConsumer.start(environment, output);
       case "Connect" -> ConnectWorker.start(environment, output);
+      case "Streams" -> StreamsApplication.start(environment, output, false);
+      case "Streams word count" -> StreamsApplication.start(environment, output, true);
       default -> PlainConsumer.start(environment, output);
     });
   }

@@ -51,6 +51,25 @@ void advise_on_skew(std::span<const PartitionLag> topic, std::int64_t total, Fin
   }
 }
 
+// A running group that keeps up reaches the end of some partition, and leaves no single record waiting for long.
+void advise_on_low_commits(const kafka::GroupLag& group, Findings& findings) {
+  constexpr std::int64_t kOverdueMs = 10'000;
+  if (!group.description || group.description->members.empty()) return;
+  std::int64_t committed = 0, one_short = 0;
+  bool is_overdue = false;
+  for (const PartitionLag& one : group.partitions) {
+    if (!one.committed || one.log_end == 0) continue;
+    if (one.committed == one.log_end) return;
+    ++committed;
+    one_short += one.lag == 1 ? 1 : 0;
+    is_overdue = is_overdue || (one.lag == 1 && one.age_ms > kOverdueMs);
+  }
+  if (!is_overdue || 2 * one_short <= committed) return;
+  findings.add(Findings::State::warning, "commits one too low",
+               fmt::format("{} with a lag of exactly 1, and none at its end", plural(one_short, "partition")),
+               std::string(kafka::kLowCommitAdvice));
+}
+
 }  // namespace
 
 void advise_on_kafka_replication(const kafka::ClusterMetadata& metadata, Findings& findings) {
@@ -88,6 +107,7 @@ void advise_on_kafka_offsets(const kafka::GroupLag& group, Findings& findings) {
     }
     advise_on_skew(topic, *reading.lag, findings);
   }
+  advise_on_low_commits(group, findings);
   for (const PartitionCheck& check : kPartitionChecks) {
     const auto first = std::ranges::find_if(group.partitions, check.applies);
     if (first == group.partitions.end()) continue;

@@ -10,13 +10,6 @@
 namespace gantry::doctor {
 namespace {
 
-void check_kafka_library(Findings& findings) {
-  if (kafka::library_supports_kafka4_scram())
-    return findings.add(Findings::State::ok, "librdkafka", kafka::library_version());
-  findings.add(Findings::State::warning, "librdkafka", kafka::library_version(),
-               "SCRAM with Kafka 4 and the members of KIP-848 groups need a newer one, as in the portable release");
-}
-
 // Reads one offset from each leader: a reachable bootstrap server says nothing about the advertised addresses.
 void check_kafka_brokers(kafka::AdminClient& admin, const kafka::ClusterMetadata& metadata, Findings& findings) {
   std::map<std::int32_t, kafka::TopicPartition> led_by;
@@ -78,7 +71,7 @@ void check_kafka_group(kafka::LagReader& reader, kafka::LagQuery query, const ka
 Findings diagnose_kafka(const kafka::ConnectionSettings& settings, const std::optional<kafka::LagQuery>& query,
                         std::chrono::microseconds watch) {
   Findings findings;
-  check_kafka_library(findings);
+  findings.add(Findings::State::ok, "librdkafka", kafka::library_version());
   kafka::LagReader reader(settings, {});
   kafka::AdminClient& admin = reader.admin();
   if (const auto metadata = admin.metadata()) {

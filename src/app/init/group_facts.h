@@ -54,6 +54,7 @@ struct GroupFacts {
   std::int64_t changelog_records = 0;  // Kafka Streams: in the largest changelog partition
   bool has_static_members = false;
   bool may_poll_batches = false;  // Kafka: a member may be Java's consumer, which handles many records between polls
+  std::int32_t cooperative_poll_records = 0;  // Kafka: as in lag::LagReading
   bool members_share_a_host = false;
   std::int32_t hosts = 1;       // Kafka: the members' addresses; at least 1
   std::int32_t even_hosts = 0;  // Kafka: the members' addresses, if each has the same client IDs; otherwise 0

@@ -33,6 +33,7 @@ void add_kafka_members(const kafka::GroupLag& group, GroupFacts& facts) {
   facts.stream_threads = kafka::stream_threads_of(members);
   facts.has_static_members = std::ranges::any_of(members, &kafka::GroupMember::is_static);
   facts.may_poll_batches = std::ranges::any_of(members, [](const auto& one) { return one.client_id != "rdkafka"; });
+  facts.cooperative_poll_records = kafka::cooperative_poll_records(group);
   const auto is_task = [](const auto& one) { return one.client_id.starts_with("connector-consumer-"); };
   facts.is_connect = std::ranges::any_of(members, is_task);
   std::set<std::string> hosts;

@@ -4,15 +4,9 @@
 
 #include "base/words.h"
 #include "kafka/reader/streams_state.h"
+#include "scaling/delay/evidence/cooperative_group.h"
 
 namespace gantry::init {
-namespace {
-
-constexpr double kDefaultPollRecords = 500;
-// Java's consumer takes a step of a rebalance only in a poll: it joins and syncs, in each of two rounds.
-constexpr double kCooperativeRebalancePolls = 4;
-
-}  // namespace
 
 std::vector<std::string> kafka_scaling_limits(const GroupFacts& facts, double target_s, double consumer_rate) {
   std::vector<std::string> limits;
@@ -33,15 +27,14 @@ std::vector<std::string> kafka_scaling_limits(const GroupFacts& facts, double ta
         "group.instance.id",
         target_s));
   }
-  if (facts.assignor == "cooperative-sticky" && facts.may_poll_batches &&
-      consumer_rate * target_s < kCooperativeRebalancePolls * kDefaultPollRecords) {
+  if (scaling::has_long_polls(facts.cooperative_poll_records, consumer_rate, target_s)) {
     limits.push_back(fmt::format(
-        "the target of {} s may be missed for minutes at each scale-out, also after a trial with fewer replicas: with "
-        "the cooperative sticky assignor, Java's consumer needs several polls for a rebalance, and under a backlog "
-        "each has 500 records by default; set group.protocol=consumer, or else lower max.poll.records to about a "
-        "second "
-        "of work",
-        target_s));
+        "the target of {} s may be missed for minutes if a backlog forms before new pods have joined: a cooperative "
+        "rebalance needs several polls of up to {} records, and times out if one takes 30 s; Gantry therefore scales "
+        "this group out early; {}lower max.poll.records to about {} of work",
+        target_s, grouped(facts.cooperative_poll_records),
+        facts.is_streams ? "" : "set group.protocol=consumer, or else ",
+        facts.is_streams ? "a tenth of a second" : "a second"));
   }
   if (facts.is_connect) {
     limits.emplace_back(

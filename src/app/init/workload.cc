@@ -188,6 +188,7 @@ Result<WorkloadProposal> propose_workload(const Request& request, const Workload
     for (const std::string& warning : proposal->warnings)
       out.warnings.push_back(is_alone ? warning : fmt::format("group {}: {}", group.facts.group, warning));
     out.groups.push_back(std::move(*proposal));
+    out.grows_in_one_step = out.grows_in_one_step || group.facts.cooperative_poll_records > 0;
   }
   if (workload.scaled_object) std::ranges::copy(workload.scaled_object->warnings, std::back_inserter(out.warnings));
   choose_bounds(request, workload, out);

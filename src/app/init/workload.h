@@ -29,6 +29,7 @@ struct WorkloadProposal {
   Reasoned<std::string> trigger_type;
   std::vector<Proposal> groups;  // as in Workload::groups
   std::vector<std::string> warnings;
+  bool grows_in_one_step = false;  // The HPA must not divide a scale-out.
 };
 
 // Why a `cpu` or `memory` trigger is a risk beside a trigger of Gantry's scaler, and what prevents it.

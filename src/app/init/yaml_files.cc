@@ -108,6 +108,17 @@ void write_lag_trigger(YamlLines& out, const Request& request, const Reasoned<st
   out.options(8, metric.options);
 }
 
+// An existing HPA keeps its behavior.
+void write_behavior(YamlLines& out, std::size_t indent, const std::optional<ExistingHpa>& hpa,
+                    const WorkloadProposal& proposal) {
+  if (hpa && hpa->behavior) return out.entry(indent, {"behavior", 0, *hpa->behavior});
+  if (!proposal.grows_in_one_step) return;
+  out.add(indent, "behavior:");
+  out.add(indent + 2, "scaleUp:", "in one step, because each further one starts the cooperative rebalance again");
+  out.add(indent + 4,
+          fmt::format("policies: [{{type: Pods, value: {}, periodSeconds: 15}}]", proposal.max_replicas.value));
+}
+
 void write_scaled_object(YamlLines& out, const Request& request, const std::optional<ExistingHpa>& hpa,
                          const WorkloadProposal& proposal) {
   constexpr std::size_t kHpaNameMax = 63;
@@ -122,14 +133,15 @@ void write_scaled_object(YamlLines& out, const Request& request, const std::opti
   // With a minimum above 0, it is safer that a deleted object leaves the replicas as they are.
   const bool restores = proposal.min_replicas.value == 0;
   const bool names_hpa = hpa || ("keda-hpa-" + request.name).size() > kHpaNameMax;
-  if (restores || names_hpa) out.add(2, "advanced:");
+  const bool configures_hpa = names_hpa || proposal.grows_in_one_step;
+  if (restores || configures_hpa) out.add(2, "advanced:");
   if (restores) out.add(4, "restoreToOriginalReplicaCount: true", "deleting this object restores today's replicas");
+  if (configures_hpa) out.add(4, "horizontalPodAutoscalerConfig:");
   if (names_hpa) {
-    out.add(4, "horizontalPodAutoscalerConfig:");
     out.string(6, "name", hpa ? hpa->name : request.name,
                hpa ? "KEDA takes over this HPA" : "KEDA's default name would be too long");
-    if (hpa && hpa->behavior) out.entry(6, {"behavior", 0, *hpa->behavior});
   }
+  write_behavior(out, 6, hpa, proposal);
   out.add(2, "triggers:");
   for (const LagMetric& metric : lag_metrics(request, proposal))
     write_lag_trigger(out, request, proposal.trigger_type, metric);
@@ -186,7 +198,7 @@ void write_hpa(YamlLines& out, const Request& request, const Workload& workload,
   write_scale_target(out, request);
   out.number(2, "minReplicas", proposal.min_replicas);
   out.number(2, "maxReplicas", proposal.max_replicas);
-  if (hpa && hpa->behavior) out.entry(2, {"behavior", 0, *hpa->behavior});
+  write_behavior(out, 2, hpa, proposal);
   out.add(2, "metrics:");
   for (const LagMetric& metric : metrics) {
     out.add(4, "- type: External");

@@ -1,18 +1,27 @@
 #include "scrape/busy_share.h"
 
+#include <fmt/ranges.h>
+
 #include <algorithm>
 #include <array>
 #include <cmath>
 #include <ranges>
 
 #include "base/parse_number.h"
+#include "base/words.h"
 #include "prometheus/text_reader.h"
 
 namespace gantry::scrape {
 namespace {
 
-constexpr std::string_view kProcessRatioSeries = "kafka_streams_stream_thread_metrics_process_ratio";
-constexpr std::string_view kBlockedTimeSeries = "kafka_streams_stream_thread_metrics_blocked_time_ns_total";
+// As the JMX exporter and Micrometer name them.
+constexpr std::array<std::string_view, 2> kProcessRatioSeries = {"kafka_streams_stream_thread_metrics_process_ratio",
+                                                                 "kafka_stream_thread_process_ratio"};
+constexpr std::array<std::string_view, 2> kBlockedTimeSeries = {
+    "kafka_streams_stream_thread_metrics_blocked_time_ns_total", "kafka_stream_thread_blocked_time_ns_total"};
+// Some of OpenTelemetry's exporters add the unit.
+constexpr std::array<std::string_view, 2> kHandlerTimeSeries = {"messaging_process_duration_sum",
+                                                                "messaging_process_duration_seconds_sum"};
 constexpr std::string_view kStreamsVersionSeries = "kafka_streams_stream_metrics_version";
 constexpr std::string_view kListenerTimeSeries = "spring_kafka_listener_seconds_sum";
 // As Micrometer and the JMX exporter name it.
@@ -23,10 +32,17 @@ constexpr std::size_t kThreadIdBytesMax = 512;
 // A KIP-1071 thread reports 99 % blocked time at every load, so a smaller share says nothing.
 constexpr double kTrustedUnblockedShare = 0.05;
 
+// Empty if the series or the label is missing.
+std::string first_label_of(std::string_view exposition, std::string_view series, const std::string& label) {
+  const auto samples = prometheus::read_samples(exposition, series);
+  if (!samples || samples->empty() || !samples->front().labels.contains(label)) return {};
+  return samples->front().labels.at(label);
+}
+
 std::optional<bool> is_streams_4_3_or_newer(std::string_view exposition) {
-  const auto samples = prometheus::read_samples(exposition, kStreamsVersionSeries);
-  if (!samples || samples->empty() || !samples->front().labels.contains("version")) return std::nullopt;
-  const std::string_view version = samples->front().labels.at("version");
+  std::string label = first_label_of(exposition, kStreamsVersionSeries, "version");
+  if (label.empty()) label = first_label_of(exposition, kProcessRatioSeries.back(), "kafka_version");
+  const std::string_view version = label;
   const std::size_t dot = version.find('.');
   if (dot == std::string_view::npos) return std::nullopt;
   const std::string_view rest = version.substr(dot + 1);
@@ -63,11 +79,13 @@ Result<StreamThreads> read_streams_metrics(std::string_view exposition, std::str
                                            std::chrono::steady_clock::time_point at) {
   const ThreadMetrics common{.at = at, .has_windowed_ratio = is_streams_4_3_or_newer(exposition)};
   StreamThreads threads;
-  for (const std::string_view series : {kProcessRatioSeries, kBlockedTimeSeries}) {
+  for (const std::string_view series :
+       {kProcessRatioSeries[0], kProcessRatioSeries[1], kBlockedTimeSeries[0], kBlockedTimeSeries[1]}) {
+    const bool is_ratio = series.ends_with("ratio");
     const auto read = read_series(exposition, series, {"thread_id"}, [&](const auto& id, std::optional<double> value) {
       ThreadMetrics& thread = threads.try_emplace(id, common).first->second;
-      if (value && series == kBlockedTimeSeries) thread.blocked_s = *value / 1e9;
-      if (value && series == kProcessRatioSeries && *value <= 1) thread.process_ratio = value;
+      if (value && !is_ratio) thread.blocked_s = *value / 1e9;
+      if (value && is_ratio && *value <= 1) thread.process_ratio = value;
     });
     if (!read) return std::unexpected(read.error());
   }
@@ -97,15 +115,37 @@ Result<StreamThreads> read_consumer_metrics(std::string_view exposition, std::st
   return listeners.empty() || (knows_group && consumers.size() != listeners.size()) ? consumers : listeners;
 }
 
+// The timer has a series for each topic and partition, and none for a thread, so the instance counts as one consumer.
+Result<StreamThreads> read_handler_timer(std::string_view exposition, std::string_view group,
+                                         std::chrono::steady_clock::time_point at) {
+  const ThreadMetrics unused{.at = at, .listening_s = 0, .is_of_group = false};
+  StreamThreads threads;
+  for (const std::string_view series : kHandlerTimeSeries) {
+    const auto samples = prometheus::read_samples(exposition, series);
+    if (!samples) return std::unexpected(samples.error());
+    for (const prometheus::ScrapedSample& sample : *samples) {
+      const auto differs = [&](const std::string& label, std::string_view own) {
+        return sample.labels.contains(label) && sample.labels.at(label) != own;
+      };
+      if (differs("messaging_system", "kafka") || differs("messaging_consumer_group_name", group)) continue;
+      if (std::isfinite(sample.value) && sample.value >= 0)
+        *threads.try_emplace("handler", unused).first->second.listening_s += sample.value;
+    }
+    if (!threads.empty()) break;
+  }
+  return threads;
+}
+
 }  // namespace
 
 Result<StreamThreads> read_stream_threads(std::string_view exposition, std::string_view application_id,
                                           std::chrono::steady_clock::time_point at) {
   auto threads = read_streams_metrics(exposition, application_id, at);
   if (threads && threads->empty()) threads = read_consumer_metrics(exposition, application_id, at);
+  if (threads && threads->empty()) threads = read_handler_timer(exposition, application_id, at);
   if (threads && threads->empty()) {
-    return fail(Errc::not_found, "the endpoint exports neither {} nor {}, and neither {} nor {}", kProcessRatioSeries,
-                kBlockedTimeSeries, kListenerTimeSeries, kIoWaitSeries.front());
+    return fail(Errc::not_found, "the endpoint exports none of {}, {}, {} and {}", fmt::join(kProcessRatioSeries, ", "),
+                kListenerTimeSeries, kIoWaitSeries.front(), kHandlerTimeSeries.front());
   }
   if (threads && threads->size() > kStreamThreadsMax)
     return fail(Errc::resource_exhausted, "the endpoint exports more than {} stream threads", kStreamThreadsMax);
@@ -152,9 +192,12 @@ std::optional<double> BusyShareMeter::by_blocked_time() const {
   return blocked && 1 - *blocked >= kTrustedUnblockedShare ? std::optional(1 - *blocked) : std::nullopt;
 }
 
+bool BusyShareMeter::has_full_span(std::chrono::steady_clock::time_point now) const {
+  return !rounds_.empty() && now - rounds_.back().at <= kWindow && rounds_.back().at - rounds_.front().at >= kSpanMin;
+}
+
 std::optional<BusyShare> BusyShareMeter::value(std::chrono::steady_clock::time_point now) const {
-  if (rounds_.empty() || now - rounds_.back().at > kWindow || rounds_.back().at - rounds_.front().at < kSpanMin)
-    return std::nullopt;
+  if (!has_full_span(now)) return std::nullopt;
   const StreamThreads& threads = rounds_.back().threads;
   const bool is_windowed =
       std::ranges::all_of(threads, [](const auto& thread) { return thread.second.has_windowed_ratio == true; });
@@ -162,7 +205,25 @@ std::optional<BusyShare> BusyShareMeter::value(std::chrono::steady_clock::time_p
   auto share = ratio && (is_windowed || !unblocked) ? ratio : unblocked;
   if (!share) share = mean_growth_of(&ThreadMetrics::listening_s);
   if (!share) return std::nullopt;
-  return BusyShare{*share, threads.size(), threads.begin()->second.is_of_group};
+  return BusyShare{*share, threads.size()};
+}
+
+Result<std::optional<double>> BusyShareMeter::share_of(std::int64_t members, bool is_sample,
+                                                       std::chrono::steady_clock::time_point now) const {
+  if (rounds_.empty()) return std::nullopt;
+  const StreamThreads& threads = rounds_.back().threads;
+  const std::string counts = fmt::format("the metrics show {}, but the group has {}",
+                                         plural(std::ssize(threads), "consumer"), plural(members, "member"));
+  if (std::ssize(threads) < members && !is_sample)
+    return fail(Errc::not_found, "{}; use a name that resolves to every pod, such as a headless Service", counts);
+  if (std::ssize(threads) > members && !threads.begin()->second.is_of_group)
+    return fail(Errc::not_found, "{}; the others may serve another group", counts);
+  if (!has_full_span(now)) return std::nullopt;
+  if (const auto busy = value(now)) return busy->share;
+  return fail(
+      Errc::not_found,
+      "a counter has restarted, or the wait time is missing or shows almost no work, as it does at any load with "
+      "group.protocol=consumer or streams");
 }
 
 }  // namespace gantry::scrape

@@ -1,7 +1,7 @@
 // Derives how busy a Kafka application is from the metrics of its threads. Pure: time is an argument.
 //
-// A thread is a stream thread, a Spring listener's consumer, or a plain Java consumer. `poll-idle-ratio-avg` is not
-// read, because it is about a half for an idle consumer.
+// A thread is a stream thread, a Spring listener's consumer, a plain Java consumer, or an instance with OpenTelemetry's
+// handler timer. `poll-idle-ratio-avg` is not read, because it is about a half for an idle consumer.
 #pragma once
 
 #include <chrono>
@@ -21,7 +21,7 @@ struct ThreadMetrics {
   std::optional<double> process_ratio{};     // 0 to 1; before Streams 4.3, it describes only the last iteration
   std::optional<double> blocked_s{};         // in total; with KIP-1071, it grows even while the thread works
   std::optional<bool> has_windowed_ratio{};  // Streams 4.3 or newer; empty: the version is not exported
-  std::optional<double> listening_s{};       // in total, inside a Spring listener
+  std::optional<double> listening_s{};       // in total, inside a Spring listener or a timed handler
   bool is_of_group = true;                   // otherwise its name does not show which consumer group it serves
 };
 
@@ -35,7 +35,6 @@ Result<StreamThreads> read_stream_threads(std::string_view exposition, std::stri
 struct BusyShare {
   double share = 0;         // the mean over the threads, from 0 to 1
   std::size_t threads = 0;  // that it covers
-  bool is_of_group = true;  // as in ThreadMetrics
 };
 
 class BusyShareMeter {
@@ -48,6 +47,9 @@ class BusyShareMeter {
 
   // Empty until the same threads have been scraped for kSpanMin, and when the last scrape is older than kWindow.
   std::optional<BusyShare> value(std::chrono::steady_clock::time_point now) const;
+  // The share for a group of `members`, or why the scrapes give none. A sample need not cover all members.
+  Result<std::optional<double>> share_of(std::int64_t members, bool is_sample,
+                                         std::chrono::steady_clock::time_point now) const;
 
  private:
   struct Round {
@@ -55,6 +57,7 @@ class BusyShareMeter {
     StreamThreads threads;
   };
 
+  bool has_full_span(std::chrono::steady_clock::time_point now) const;
   std::optional<double> by_process_ratio() const;
   std::optional<double> mean_growth_of(std::optional<double> ThreadMetrics::* seconds) const;
   std::optional<double> by_blocked_time() const;

@@ -18,12 +18,9 @@ void BusyWatch::poll(const std::vector<std::string>& urls) {
   scope_.spawn("the scrape of a busy share", [self = shared_from_this(), urls] { return self->scrape_all(urls); });
 }
 
-std::optional<double> BusyWatch::busy_share(std::int64_t threads) const {
-  const auto busy = meter_.value(Clock::now());
-  if (!busy || (std::cmp_less(busy->threads, threads) && instances_ < kInstancesMax)) return std::nullopt;
-  // The further threads serve another group.
-  if (!busy->is_of_group && std::cmp_greater(busy->threads, threads)) return std::nullopt;
-  return busy->share;
+Result<std::optional<double>> BusyWatch::busy_share(std::int64_t threads) const {
+  if (instances_ == 0 && !problem_.empty()) return fail(Errc::unavailable, "{}", problem_);
+  return meter_.share_of(threads, instances_ == kInstancesMax, Clock::now());
 }
 
 boost::asio::awaitable<std::vector<std::string>> BusyWatch::instance_urls(std::vector<std::string> urls) {

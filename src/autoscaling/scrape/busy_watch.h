@@ -26,9 +26,11 @@ class BusyWatch : public std::enable_shared_from_this<BusyWatch> {
   void poll(const std::vector<std::string>& urls);
   void stop() { scope_.cancel(); }
 
-  // Empty unless it covers `threads`, or kInstancesMax instances: the mean of some threads says little about the rest.
-  std::optional<double> busy_share(std::int64_t threads) const;
-  const std::string& problem() const { return problem_; }       // why the last scrape found no thread; empty: it did
+  boost::asio::awaitable<void> wait_for_scrape() const { return scope_.join(); }
+
+  // Empty while it is being measured. An error says why the scrapes give none: for example, they must cover `threads`
+  // or kInstancesMax instances, because the mean of some threads says little about the rest.
+  Result<std::optional<double>> busy_share(std::int64_t threads) const;
   Clock::time_point started_at() const { return started_at_; }  // of the last scrape
 
  private:
@@ -40,7 +42,7 @@ class BusyWatch : public std::enable_shared_from_this<BusyWatch> {
   std::string application_id_;
   BusyShareMeter meter_;
   std::size_t instances_ = 0;  // that responded to the last scrape
-  std::string problem_;
+  std::string problem_;        // why the last scrape found no thread; empty: it did
   Clock::time_point started_at_{};
   bool is_scraping_ = false;
   net::Scope scope_;

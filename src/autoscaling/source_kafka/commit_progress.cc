@@ -10,6 +10,8 @@ namespace {
 constexpr int kTellingStreak = 4;
 // Consumers without work do not commit, so after this long nothing shows that they are still there.
 constexpr std::chrono::seconds kGroupIdleAfter{2};
+constexpr int kTellingShortCommits = 3;
+constexpr std::chrono::seconds kShortCommitStands{10};
 constexpr std::chrono::seconds kStableAfter{20};
 constexpr std::chrono::minutes kRebalanceTimeMax{5};  // the default of max.poll.interval.ms
 
@@ -19,6 +21,7 @@ CommitProgress after_commit(const CommitProgress& progress, const kafka::Partiti
   CommitProgress next;
   next.lag_at_commit = std::max<std::int64_t>(0, *now.lag - arrived);
   next.age_at_commit_ms = next.lag_at_commit > 0 ? now.age_ms : 0;
+  next.left_one = now.lag == 1;
   next.uncertainty = elapsed;
   next.streak = progress.streak + 1;
   next.streak_length = progress.streak_length + elapsed;
@@ -93,7 +96,24 @@ void track_rebalances(const TrackedLag* previous, TrackedLag& now) {
   }
 }
 
+// A slow handler also leaves one record for a while, but it then reaches the end.
+void track_short_commits(const TrackedLag& previous, TrackedLag& now) {
+  const auto is_at_end = [](const kafka::PartitionLag& one) {
+    return one.committed > 0 && one.committed == one.log_end;
+  };
+  if (std::ranges::any_of(now.group.partitions, is_at_end)) return;
+  now.short_commits = previous.short_commits;
+  for (std::size_t i = 0; i < now.progress.size(); ++i) {
+    CommitProgress& progress = now.progress[i];
+    if (!progress.left_one || now.group.partitions[i].lag != 1 || progress.stalled_for < kShortCommitStands) continue;
+    progress.left_one = false;
+    now.short_commits = std::min(now.short_commits + 1, kTellingShortCommits);
+  }
+}
+
 }  // namespace
+
+bool TrackedLag::commits_one_too_low() const { return short_commits >= kTellingShortCommits; }
 
 bool TrackedLag::is_rebalancing() const {
   return rebalances && rebalances->last_at == read_at && read_at - rebalances->first_at < kRebalanceTimeMax;
@@ -134,6 +154,7 @@ TrackedLag track_commits(const TrackedLag* previous, bool interrupted, kafka::Gr
     }
   }
   track_owners(previous, tracked);
+  if (previous != nullptr) track_short_commits(*previous, tracked);
   return tracked;
 }
 

@@ -25,6 +25,8 @@ struct CommitProgress {
   int streak = 0;  // consecutive readings that each found a new commit
   Duration streak_length{};
 
+  bool left_one = false;  // The last commit left one record, and is not yet in TrackedLag::short_commits.
+
   // Only for a Streams application with state.
   std::string owner{};  // the member's client id and host; empty: none or unknown
   bool moved = false;   // to that member, which has not committed here since
@@ -65,6 +67,11 @@ struct TrackedLag {
   std::optional<CommitGap> resize_gap{};  // see pause_meter.h
   std::optional<CommitGap> scale_in_gap{};
 
+  // How often a commit has stopped for good just before the last record, since any partition was last at its end.
+  int short_commits = 0;
+
+  // Whether the consumers commit the offset of the last handled record, instead of the next one.
+  bool commits_one_too_low() const;
   // Whether the group is in a rebalance that can be expected to end.
   bool is_rebalancing() const;
 };

@@ -3,6 +3,7 @@
 #include "scrape/busy_watch.h"
 #include "source_kafka/cluster_readings.h"
 #include "source_kafka/collector.h"
+#include "source_kafka/commit_timing.h"
 #include "source_kafka/restoring.h"
 #include "source_kafka/stall_cause.h"
 #include "source_kafka/trigger_value.h"
@@ -24,12 +25,14 @@ class KafkaSource : public triggers::Source, public std::enable_shared_from_this
   void close_idle() override {
     for (const auto& entry : clusters_) entry.second->forget_idle();
     std::erase_if(clusters_, [](const auto& entry) { return entry.second->empty(); });
+    timing_->forget_idle();
     const auto idle_before = kafka::Clock::now() - ClusterReadings::kIdleAfter;
     std::erase_if(busy_watches_, [&](const auto& entry) { return entry.second->started_at() < idle_before; });
   }
 
   void stop() override {
     stopped_ = true;
+    timing_->stop();
     for (const auto& entry : clusters_) entry.second->stop();
     clusters_.clear();
     for (const auto& entry : busy_watches_) entry.second->stop();
@@ -61,6 +64,7 @@ class KafkaSource : public triggers::Source, public std::enable_shared_from_this
     return busy_watches_[key] = std::make_shared<scrape::BusyWatch>(context_.io, scraper_, group);
   }
 
+  CommitTiming& timing() { return *timing_; }
   const triggers::SourceSettings& settings() const { return context_.settings; }
 
  private:
@@ -69,8 +73,20 @@ class KafkaSource : public triggers::Source, public std::enable_shared_from_this
   std::map<kafka::ConnectionSettings, std::shared_ptr<ClusterReadings>> clusters_;
   scrape::Scraper scraper_;
   std::map<std::pair<std::string, std::vector<std::string>>, std::shared_ptr<scrape::BusyWatch>> busy_watches_;
+  std::shared_ptr<CommitTiming> timing_ = std::make_shared<CommitTiming>(context_.io);
   bool stopped_ = false;
 };
+
+// For consumers that commit one too low: the record at the committed offset has been handled.
+void leave_out_committed_records(lag::LagReading& topic) {
+  for (lag::QueueReading& queue : topic.queues) {
+    if (!queue.consumer_offset || queue.lag.value_or(0) == 0) continue;
+    --*queue.lag;
+    if (topic.lag) --*topic.lag;
+    queue.oldest_age_ms = queue.lag == 0 ? std::optional<std::int64_t>(0) : std::nullopt;
+  }
+  topic.oldest_age_ms = topic.lag == 0 ? std::optional<std::int64_t>(0) : std::nullopt;
+}
 
 class KafkaTrigger : public triggers::Trigger {
  public:
@@ -86,7 +102,15 @@ class KafkaTrigger : public triggers::Trigger {
     if (workload_) (*cluster)->set_workload(options_.query, *workload_);
     const SharedReading reading = co_await (*cluster)->read(options_.query, max_age);
     triggers::TriggerRead read = to_trigger_read(reading);
-    if (reading && definition_.with_details) add_busy_share((*reading)->group, read);
+    if (!reading || !definition_.with_details) co_return read;
+    if (const auto watch = start_scrape()) {
+      if (definition_.is_read_once) co_await watch->wait_for_scrape();
+      add_busy_share(*watch, **reading, read);
+    }
+    if (times_commits()) {
+      const auto speed = source_->timing().speed_of(*cluster, options_.query, (*reading)->group);
+      for (auto& topic : read.readings) topic->commit_speed = speed;
+    }
     co_return read;
   }
 
@@ -114,10 +138,15 @@ class KafkaTrigger : public triggers::Trigger {
     read.value = trigger_value(options_, **reading, source_->settings().persistent_after);
     const std::int64_t restoring = restoring_partitions(**reading, options_.commit_interval);
     const std::string stall_cause = describe_stall(**reading, options_.commit_interval);
+    const bool is_one_too_low = (*reading)->commits_one_too_low();
     auto progress = (*reading)->progress.begin();
     for (lag::LagReading& topic : kafka::to_topic_readings(group, restoring, options_.background_topics)) {
+      if (is_one_too_low) leave_out_committed_records(topic);
       for (lag::QueueReading& queue : topic.queues)
         queue.uncommitted = (progress++)->uncommitted(queue.lag.value_or(0), options_.commit_interval);
+      topic.is_serial = options_.is_serial;
+      // A member with a thread pool polls all the time.
+      if (!options_.is_serial) topic.cooperative_poll_records = 0;
       if (const auto& gap = (*reading)->resize_gap) topic.pause_s = pause_s_of(*gap, options_.commit_interval);
       if (const auto& gap = (*reading)->scale_in_gap)
         topic.scale_in_pause_s = pause_s_of(*gap, options_.commit_interval);
@@ -126,29 +155,41 @@ class KafkaTrigger : public triggers::Trigger {
       read.notice = stall_cause.empty() ? topic.warming_up : stall_cause;
       read.readings.emplace_back(std::move(topic));
     }
+    if (is_one_too_low && read.notice.empty()) read.notice = kafka::kLowCommitAdvice;
     if (!group.has_commits())
       read.notice = fmt::format("group {} has not committed an offset yet, so offsetResetPolicy applies", group.group);
     return read;
   }
 
-  void add_busy_share(const kafka::GroupLag& group, triggers::TriggerRead& read) const {
-    // `gantry up` knows its replicas' addresses.
-    const bool is_local = workload_ && !workload_->metrics_urls.empty();
-    std::vector<std::string> urls = is_local ? workload_->metrics_urls : std::vector<std::string>();
-    for (const http::Url& url : options_.metrics_urls) {
-      if (!is_local) urls.push_back("http://" + net::to_string(url.at) + url.target);
-    }
-    if (urls.empty()) return;
-    const auto watch = source_->busy_watch_of(group.group, urls);
-    if (!watch) return;
-    watch->poll(urls);
+  bool times_commits() const {
+    constexpr std::chrono::seconds kEachPollIntervalMax{2};  // as `gantry init` measures it for such a client
+    return definition_.learns_capacity && !definition_.is_read_once && options_.is_serial &&
+           options_.commit_interval <= kEachPollIntervalMax;
+  }
+
+  // `gantry up` knows its replicas' addresses.
+  bool has_local_urls() const { return workload_ && !workload_->metrics_urls.empty(); }
+
+  // Null if there is nothing to scrape.
+  std::shared_ptr<scrape::BusyWatch> start_scrape() const {
+    std::vector<std::string> urls;
+    urls.reserve(options_.metrics_urls.size());
+    for (const http::Url& url : options_.metrics_urls) urls.push_back("http://" + net::to_string(url.at) + url.target);
+    if (has_local_urls()) urls = workload_->metrics_urls;
+    if (urls.empty() || !options_.is_serial) return nullptr;
+    auto watch = source_->busy_watch_of(options_.query.group, urls);
+    if (watch) watch->poll(urls);
+    return watch;
+  }
+
+  void add_busy_share(const scrape::BusyWatch& watch, const TrackedLag& reading, triggers::TriggerRead& read) const {
     // A replica has at least one thread.
     std::int64_t threads = workload_ ? workload_->ready.value_or(workload_->desired) : 1;
-    if (group.description) threads = std::ssize(group.description->members);
-    const auto share = watch->busy_share(threads);
-    for (auto& topic : read.readings) topic->busy_share = share;
-    if (read.notice.empty() && !is_local && threads > 0 && !watch->problem().empty())
-      read.notice = "metricsUrls gives no busy share, so offsets decide: " + watch->problem();
+    if (reading.group.description) threads = std::ssize(reading.group.description->members);
+    const auto share = watch.busy_share(threads);
+    for (auto& topic : read.readings) topic->busy_share = share.value_or(std::nullopt);
+    if (!share && read.notice.empty() && !has_local_urls() && threads > 0 && !reading.rebalances)
+      read.notice = "metricsUrls gives no busy share, so offsets decide: " + share.error().message;
   }
 
   std::shared_ptr<KafkaSource> source_;

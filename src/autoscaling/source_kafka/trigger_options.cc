@@ -92,6 +92,9 @@ std::vector<http::Url> read_metrics_urls(triggers::OptionReader& reader) {
 }
 
 void check_combinations(const TriggerOptions& options, triggers::OptionReader& reader) {
+  if (!options.is_serial && !options.metrics_urls.empty())
+    reader.problem("metricsUrls",
+                   "cannot be combined with processing: parallel, whose threads the metrics do not show");
   if (options.limit_to_partitions_with_lag && options.allow_idle_consumers)
     reader.problem("limitToPartitionsWithLag", "cannot be combined with allowIdleConsumers");
   if (options.limit_to_partitions_with_lag && options.ensure_even_distribution)
@@ -119,6 +122,7 @@ triggers::Parsed<TriggerOptions> parse_trigger_options(const triggers::TriggerDe
   options.partition_limitation = read_partition_limitation(reader);
   options.background_topics = read_background_topics(reader, options.query);
   options.metrics_urls = read_metrics_urls(reader);
+  options.is_serial = reader.choice("processing", {"serial", "parallel"}) != "parallel";
   const auto lag_threshold = reader.integer("lagThreshold", 1);
   options.lag_threshold = lag_threshold.value_or(options.lag_threshold);
   options.activation_lag_threshold = reader.integer("activationLagThreshold", 0).value_or(0);

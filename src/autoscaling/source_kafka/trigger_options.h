@@ -26,6 +26,7 @@ struct TriggerOptions {
   std::int64_t activation_lag_threshold = 0;
   std::optional<std::int64_t> lag_seconds_threshold;
   std::chrono::seconds commit_interval{30};  // the default of Kafka Streams; zero: always count the current lag
+  bool is_serial = true;                     // otherwise a member hands its records to a thread pool
   bool allow_idle_consumers = false;
   bool exclude_persistent_lag = false;
   bool scale_to_zero_on_invalid_offset = false;

@@ -37,7 +37,8 @@ struct TriggerDefinition {
   bool target_in_hpa = false;
   // Read everything that a dashboard shows (ages, consumers), not only what the trigger's options need.
   bool with_details = false;
-  bool is_read_once = false;  // by a command, so a reading waits for what a server would request in the background
+  bool is_read_once = false;     // by a command, so a reading waits for what a server would request in the background
+  bool learns_capacity = false;  // It has a delay target without replicaCapacity.
 
   // Only a trusted trigger may name local files. Anyone who can create a ScaledObject can write an untrusted one.
   bool trusted() const { return !object_namespace; }

@@ -55,6 +55,10 @@ bool has_delay_options(const TriggerDefinition& definition) {
 }
 
 TriggerDefinition without_delay_options(TriggerDefinition definition) {
+  const auto has = [&](const std::string& name) {
+    return definition.metadata.contains(name) || definition.metadata.contains(name + "FromEnv");
+  };
+  definition.learns_capacity = has("targetDelaySeconds") && !has("replicaCapacity");
   std::erase_if(definition.metadata, is_delay_option);
   definition.with_details = true;
   return definition;

@@ -50,6 +50,9 @@ double own_share_of(const lag::LagReading& reading) {
   return all > 0 ? static_cast<double>(own) / static_cast<double>(all) : 1;
 }
 
+// A filtered lag has only the group's own messages, but Kafka's includes transaction markers.
+double lag_share_of(const lag::LagReading& reading) { return reading.filter ? 1 : reading.own_share.value_or(1); }
+
 // The partitions of each sub-topology. Those that also read an input topic are left out if `derived` is set.
 std::map<std::int32_t, std::int32_t> tasks_by_group(const Readings& readings, bool derived) {
   std::map<std::int32_t, std::int32_t> tasks;
@@ -71,6 +74,8 @@ void add_members(const Readings& readings, scaling::FlowSample& sample) {
     sample.is_rebalancing |= reading->is_rebalancing;
     if (!sample.scale_in_pause_s) sample.scale_in_pause_s = reading->scale_in_pause_s;
     sample.is_serial |= reading->is_serial;
+    sample.cooperative_poll_records = reading->cooperative_poll_records;
+    if (!sample.commit_speed) sample.commit_speed = reading->commit_speed;
     sample.mixes_tasks |= reading->mixes_tasks;
     sample.omits_held |= reading->omits_held_messages();
     // The topics of a group share one retry queue. With POP, only retries that no member holds are waiting.
@@ -141,10 +146,11 @@ std::vector<FlowSampler::Derived> FlowSampler::read_derived(const Readings& read
 
 // Arrivals are estimated, but the lag is counted. A queue's position therefore moves only when its offset does, which
 // keeps a blocked queue recognizable.
-void FlowSampler::advance(Queue& queue, const lag::QueueReading& reading, double own_share, Derived derived) const {
+void FlowSampler::advance(Queue& queue, const lag::QueueReading& reading, double own_share, double lag_share,
+                          Derived derived) const {
   const auto added = static_cast<double>(*reading.broker_offset - queue.end);
-  const auto input_lag = static_cast<double>(*reading.lag);
-  const double derived_lag = std::round(static_cast<double>(derived.lag) * inputs_per_output_);
+  const auto input_lag = static_cast<double>(*reading.lag) * lag_share;
+  const double derived_lag = std::round(static_cast<double>(derived.lag) * inputs_per_output_ * lag_share);
   const double lag = std::max(input_lag, derived_lag);
   // The stages commit at different times, and a commit can make the other stage's backlog the larger one.
   const bool derived_is_larger = derived_lag > input_lag;
@@ -203,7 +209,7 @@ std::optional<scaling::FlowSample> FlowSampler::sample(const Readings& readings,
       last = {.end = *queue.broker_offset,
               .committed = committed_of(queue),
               .first_end = *queue.broker_offset,
-              .consumed = -static_cast<double>(*queue.lag)};
+              .consumed = -static_cast<double>(*queue.lag) * lag_share_of(*reading)};
     }
   }
 
@@ -219,7 +225,7 @@ std::optional<scaling::FlowSample> FlowSampler::sample(const Readings& readings,
       // The step from the last position also counts, because it may have crossed the last gaps.
       sample.counts_gaps |=
           reading->compacted && may_be_cleaned(queue, std::min(own.committed, committed_of(queue)), own.first_end);
-      advance(own, queue, own_share, derived.empty() ? Derived{} : derived[index]);
+      advance(own, queue, own_share, lag_share_of(*reading), derived.empty() ? Derived{} : derived[index]);
       scaling::PartitionOffsets& offsets = sample.partitions[sample.shared ? 0 : index];
       offsets.produced += own.produced;
       offsets.lag += own.produced - own.consumed;

@@ -46,7 +46,8 @@ class FlowSampler {
 
   void measure_inputs_per_output(const Readings& readings);
   static std::vector<Derived> read_derived(const Readings& readings, std::size_t queues);
-  void advance(Queue& queue, const lag::QueueReading& reading, double own_share, Derived derived) const;
+  void advance(Queue& queue, const lag::QueueReading& reading, double own_share, double lag_share,
+               Derived derived) const;
 
   std::vector<Queue> queues_;
   std::optional<Totals> first_;         // at the first reading

@@ -74,6 +74,7 @@ struct LagReading {
   // What an operator should know although the figures are right, such as that consumption is switched off.
   std::vector<std::string> warnings{};
   // With a filter: the share of recent messages that it accepts, from a sample. Empty if none was taken.
+  // For Kafka: the share of recent offsets that hold a record. Its lag, unlike a filtered one, counts all offsets.
   std::optional<double> own_share{};
   std::optional<std::int64_t> consumer_hosts{};      // RocketMQ: the distinct addresses in the consumers' client IDs
   std::shared_ptr<const ConsumerReports> reports{};  // RocketMQ: what a sample of the consumers last reported, or null
@@ -102,6 +103,8 @@ struct LagReading {
   std::string stall_cause{};
   bool is_rebalancing = false;
   bool is_serial = false;
+  std::int32_t cooperative_poll_records = 0;
+  std::optional<double> commit_speed{};
 
   bool operator==(const LagReading&) const = default;
 

@@ -72,6 +72,9 @@ struct FlowSample {
   bool assigns_ranges = false;          // each member gets consecutive slots, and the first members get one more
   bool omits_held = false;              // offsets move on delivery, and nobody counts the messages that members hold
   double retries = 0;                   // that are due, and not finished
+  // If the members go on handling polls during a rebalance: the most records that a poll has by default. Otherwise 0.
+  int32_t cooperative_poll_records = 0;
+  std::optional<double> commit_speed{};  // records a second of one busy member, from the times of its commits
 };
 
 // Why a partition's messages are older than more replicas could make them.
@@ -122,6 +125,18 @@ struct Capacity {
   bool is_known() const { return basis != Basis::unknown; }
 };
 
+// For a group that must grow in one early step, because it cannot rebalance under a backlog.
+struct SingleStep {
+  static constexpr double kSettlingSeconds = 60;  // A failed rebalance starts again within this time.
+
+  enum class Need { none, arrivals_rose, falling_behind };
+
+  Need need = Need::none;
+  double arrival_rate = 0;  // that a step must cover
+  double capacity = 0;      // of one replica, as far as it is proven
+  bool is_overdue = false;  // The members hold so much work that no further step would complete.
+};
+
 // The group's rates, backlog and capacity count each message with the weight of its partition.
 struct Flow {
   TimeScales scales{DelayOptions{}};
@@ -153,6 +168,9 @@ struct Flow {
   std::optional<double> unbatched_capacity;  // of a batch listener, if each call had one message
   std::optional<int32_t> ordered_consumers;  // that give each queue of an orderly listener a thread; more cannot help
   std::optional<int32_t> unit_topic;         // whose messages have the weight 1; empty: all have
+  std::optional<SingleStep> single_step;
+  bool works_in_batches = false;     // so its busy share gives no capacity
+  bool is_timed_by_commits = false;  // reported_capacity comes from FlowSample::commit_speed
 
   bool is_mostly_behind() const { return share_behind >= 0.5; }
   // Slow messages can hold the offsets of a few partitions back for this long, although nothing waits.

@@ -14,7 +14,9 @@ std::string capacity_evidence(const Flow& flow) {
   const std::string rate = rate_text(flow.capacity.rate / flow.mean_weight);
   switch (flow.capacity.basis) {
     case Capacity::Basis::configured: return fmt::format("replicaCapacity says that one handles {}", rate);
-    case Capacity::Basis::reported: return fmt::format("the consumers report that one handles up to {}", rate);
+    case Capacity::Basis::reported:
+      if (flow.is_timed_by_commits) return fmt::format("the times of their commits show that one handles {}", rate);
+      return fmt::format("the consumers report that one handles up to {}", rate);
     case Capacity::Basis::measured: return fmt::format("one handled {} while the group was behind", rate);
     case Capacity::Basis::recovering:
     case Capacity::Basis::exploring: return fmt::format("a trial assumes that one handles {}", rate);
@@ -26,6 +28,10 @@ std::string capacity_evidence(const Flow& flow) {
 std::string reason_for_size(const Flow& flow, const Sizing& sizing) {
   if (sizing.limited_by == MissCause::bottleneck)
     return sizing.is_probe ? "it is checking whether a bottleneck is gone" : "more did not raise the throughput";
+  if (flow.single_step && flow.single_step->need == SingleStep::Need::arrivals_rose) {
+    return fmt::format("arrivals are rising to about {}, and this group must grow before it has a backlog",
+                       rate_text(flow.single_step->arrival_rate));
+  }
   return fmt::format("messages arrive at {} and {}", rate_text(flow.arrival_rate / flow.mean_weight),
                      capacity_evidence(flow));
 }

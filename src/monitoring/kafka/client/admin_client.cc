@@ -10,8 +10,7 @@ namespace gantry::kafka {
 namespace {
 
 constexpr std::size_t kRequestsInFlight = 64;
-// librdkafka 2.0 is not safe when a coordinator is found after its request has timed out. Its timeout is therefore
-// never reached: run_requests has its own, and replaces the handle.
+// librdkafka's timeout is never reached. run_requests has its own, which each response extends, and replaces the handle.
 constexpr int kLibraryTimeoutMs = 3'600'000;
 
 template <class T>

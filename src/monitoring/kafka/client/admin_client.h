@@ -1,7 +1,6 @@
 // Read-only queries of a Kafka cluster. Every call blocks, so the client belongs on a worker thread or in a command.
 //
-// After a failed request the librdkafka handle is replaced; see cluster_connection.h. librdkafka 2.0 would otherwise
-// also keep using a coordinator that has moved.
+// After a failed request the librdkafka handle is replaced; see cluster_connection.h.
 #pragma once
 
 #include <atomic>

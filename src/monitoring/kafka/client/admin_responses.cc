@@ -81,8 +81,7 @@ Result<GroupDescription> to_group_description(const Handle& handle, rd_kafka_eve
   // Brokers call a group "Dead" when the request is too old for its protocol, however many members it has.
   const auto state = rd_kafka_ConsumerGroupDescription_state(groups[0]);
   if (code == RD_KAFKA_RESP_ERR_GROUP_ID_NOT_FOUND || state == RD_KAFKA_CONSUMER_GROUP_STATE_DEAD) {
-    return fail(Errc::not_found,
-                "the group does not exist, or librdkafka {} cannot describe its protocol (KIP-848, KIP-1071)",
+    return fail(Errc::not_found, "the group does not exist, or librdkafka {} cannot describe its protocol (KIP-1071)",
                 library_version());
   }
   GroupDescription group;

@@ -24,8 +24,6 @@ struct ClientContext {
   std::atomic<bool> cancelled{false};  // no further request is sent
 };
 
-// About the librdkafka that is loaded, which may be newer than the one that was compiled against.
-std::string library_version();
-bool library_supports_kafka4_scram();
+std::string library_version();  // of librdkafka
 
 }  // namespace gantry::kafka

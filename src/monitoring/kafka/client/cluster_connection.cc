@@ -73,7 +73,7 @@ Result<ClusterConnection::Link> ClusterConnection::open_cluster() {
 }
 
 Result<ClusterConnection::Link> ClusterConnection::open(const std::string& servers, Clock::time_point deadline) {
-  // The group is never joined. Without one, librdkafka 2.0 dereferences null when OffsetFetch gets NOT_COORDINATOR.
+  // The group is never joined. Without one, librdkafka has dereferenced null when OffsetFetch gets NOT_COORDINATOR.
   auto handle = Handle::open(
       context_,
       {{"bootstrap.servers", servers}, {"group.id", "gantry-lag-reader"}, {"isolation.level", "read_uncommitted"}});

@@ -10,7 +10,6 @@
 
 #include "base/redaction.h"
 #include "kafka/security/kerberos.h"
-#include "kafka/security/memory_file.h"
 #include "kafka/security/tls_material.h"
 
 namespace gantry::kafka {
@@ -39,34 +38,20 @@ void add_ca_properties(const ConnectionSettings& settings, std::string pem, Prop
   if (!location.empty()) properties["ssl.ca.location"] = std::move(location);
 }
 
-// The result must live until the client has been created.
-Result<std::optional<MemoryFile>> add_tls_properties(const ConnectionSettings& settings, Properties& properties) {
-  if (!settings.tls) return std::nullopt;
+Result<void> add_tls_properties(const ConnectionSettings& settings, Properties& properties) {
+  if (!settings.tls) return {};
   const auto material = tls_material(settings);
   if (!material) return std::unexpected(material.error());
   add_ca_properties(settings, material->ca_pem, properties);
-  if (material->key_pem.empty()) return std::nullopt;
+  if (material->key_pem.empty()) return {};
   properties["ssl.key.pem"] = material->key_pem;
-  // Before 2.8, librdkafka sends intermediate certificates only if it reads them from a file.
-  constexpr int kVersion280 = 0x02080000;
-  if (!material->has_intermediates || rd_kafka_version() >= kVersion280) {
-    properties["ssl.certificate.pem"] = material->certificate_pem;
-    return std::nullopt;
-  }
-  auto chain = MemoryFile::create(material->certificate_pem);
-  if (!chain) return std::unexpected(chain.error());
-  properties["ssl.certificate.location"] = chain->path();
-  return std::optional(std::move(*chain));
+  properties["ssl.certificate.pem"] = material->certificate_pem;
+  return {};
 }
 
 }  // namespace
 
 std::string library_version() { return rd_kafka_version_str(); }
-
-bool library_supports_kafka4_scram() {
-  constexpr int kVersion261 = 0x02060100;
-  return rd_kafka_version() >= kVersion261;
-}
 
 std::vector<std::span<const TopicPartition>> split_into_requests(std::span<const TopicPartition> partitions) {
   std::vector<std::span<const TopicPartition>> requests;
@@ -84,8 +69,7 @@ PartitionList to_partition_list(std::span<const TopicPartition> partitions, std:
 
 Result<std::unique_ptr<Handle>> Handle::open(ClientContext& context, Properties properties) {
   properties.merge(connection_properties(context.settings));
-  const auto chain_file = add_tls_properties(context.settings, properties);
-  if (!chain_file) return std::unexpected(chain_file.error());
+  if (auto added = add_tls_properties(context.settings, properties); !added) return std::unexpected(added.error());
   if (context.settings.sasl == Sasl::gssapi) {
     if (auto ready = use_kerberos_identity(context.settings); !ready) return std::unexpected(ready.error());
   }
@@ -93,6 +77,7 @@ Result<std::unique_ptr<Handle>> Handle::open(ClientContext& context, Properties 
                      {"allow.auto.create.topics", "false"},
                      {"enable.auto.commit", "false"},
                      {"enable.auto.offset.store", "false"},
+                     {"enable.metrics.push", "false"},
                      {"socket.nagle.disable", "true"},
                      {"socket.keepalive.enable", "true"},
                      {"reconnect.backoff.ms", "20"},
@@ -174,12 +159,6 @@ void Handle::on_error(rd_kafka_t* /*client*/, int code, const char* reason, void
                                                         {"token", handle.token_}};
     handle.rejection_ = "authentication failed: " + redact(without_timing(reason), secrets);
     const Sasl sasl = handle.context_.settings.sasl;
-    if ((sasl == Sasl::scram_sha256 || sasl == Sasl::scram_sha512) && !library_supports_kafka4_scram()) {
-      *handle.rejection_ += fmt::format(
-          "; the likely cause is librdkafka {}: SCRAM with Kafka 4 needs 2.6.1 or newer, as in Gantry's portable "
-          "release",
-          library_version());
-    }
     if (sasl == Sasl::gssapi && handle.rejection_->contains("No worthy mechs")) *handle.rejection_ = kNoGssapiPlugin;
   } else {
     handle.network_error_ = without_timing(reason);

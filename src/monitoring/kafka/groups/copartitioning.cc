@@ -7,7 +7,25 @@
 
 namespace gantry::kafka {
 
-TaskGroups task_groups_by_assignment(const GroupDescription& group) {
+bool balances_each_topic(const GroupDescription& group) {
+  if (group.assignor == "range") return true;
+  // These move partitions in several steps, and are uneven in between.
+  if (group.members.empty() || group.assignor.contains("cooperative") || group.assignor == "uniform") return false;
+  const auto [fewest, most] =
+      std::ranges::minmax_element(group.members, {}, [](const auto& one) { return one.assignment.size(); });
+  if (most->assignment.size() <= fewest->assignment.size() + 1) return false;
+  // Different subscriptions also leave an imbalance, but do not give partition N of every topic to one member.
+  std::map<std::int32_t, const GroupMember*> owners;
+  for (const GroupMember& member : group.members) {
+    for (const TopicPartition& partition : member.assignment) {
+      if (owners.try_emplace(partition.id, &member).first->second != &member) return false;
+    }
+  }
+  return true;
+}
+
+TaskGroups task_groups_by_assignment(const GroupDescription& group, bool did_before) {
+  const bool keeps_together = did_before || balances_each_topic(group);
   struct Owners {
     std::string topic;
     std::set<std::size_t> members;
@@ -21,12 +39,12 @@ TaskGroups task_groups_by_assignment(const GroupDescription& group) {
   for (auto& [topic, members] : by_topic) topics.push_back({topic, std::move(members)});
   std::ranges::stable_sort(topics, std::greater(), [](const Owners& one) { return one.members.size(); });
 
-  // The range assignor fills the subscribers in one order, so a smaller topic's owners also own the largest topic.
+  // Such an assignor fills the subscribers in one order, so a smaller topic's owners also own the largest topic.
   TaskGroups numbers;
   std::vector<const Owners*> largest;
   for (const Owners& topic : topics) {
     const auto has_its_owners = [&](const Owners* one) { return std::ranges::includes(one->members, topic.members); };
-    const auto found = group.assignor == "range" ? std::ranges::find_if(largest, has_its_owners) : largest.end();
+    const auto found = keeps_together ? std::ranges::find_if(largest, has_its_owners) : largest.end();
     numbers[topic.topic] = static_cast<std::int32_t>(found - largest.begin());
     if (found == largest.end()) largest.push_back(&topic);
   }

@@ -14,9 +14,13 @@ namespace gantry::kafka {
 // A number for each topic. One member gets partition N of all topics that have the same number.
 using TaskGroups = std::map<std::string, std::int32_t>;
 
-// Numbers the assigned topics of a stable group. Only the range assignor keeps topics together, and only those that the
-// same members subscribe to. Another assignor can produce the same assignment at one size, so that alone proves nothing.
-TaskGroups task_groups_by_assignment(const GroupDescription& group);
+// Whether the assignor certainly divides each topic by itself: it is the range assignor, or it has left an imbalance
+// that another would have evened out, as kafka-go's round robin does. An even assignment proves nothing.
+bool balances_each_topic(const GroupDescription& group);
+
+// Numbers the assigned topics of a stable group. Only such an assignor keeps topics together, and only those that the
+// same members subscribe to. `did_before` says that an earlier assignment has shown it to be one.
+TaskGroups task_groups_by_assignment(const GroupDescription& group, bool did_before = false);
 
 // The members of one subscription, such as a Spring listener, that have a partition.
 struct Listener {

@@ -132,6 +132,16 @@ std::string what_group_awaits(const GroupLag& group, std::int64_t restoring) {
       plural(restoring, "partition"));
 }
 
+std::int32_t cooperative_poll_records(const GroupLag& group) {
+  constexpr std::int32_t kStreamsPollRecords = 1'000, kConsumerPollRecords = 500;
+  if (!group.description) return 0;
+  if (stream_threads_of(group.description->members)) return kStreamsPollRecords;
+  // These are the default client IDs of librdkafka and franz-go, which rebalance in the background.
+  const auto may_be_java = [](const GroupMember& one) { return one.client_id != "rdkafka" && one.client_id != "kgo"; };
+  const bool is_cooperative = group.description->assignor == "cooperative-sticky";
+  return is_cooperative && std::ranges::any_of(group.description->members, may_be_java) ? kConsumerPollRecords : 0;
+}
+
 lag::LagReading to_reading(const GroupLag& group, std::span<const PartitionLag> partitions) {
   lag::LagReading reading;
   reading.group = group.group;
@@ -162,6 +172,7 @@ std::vector<lag::LagReading> to_topic_readings(const GroupLag& group, std::int64
   const auto members = count_main_members(group, background ? left_out : std::set<std::string>());
   const std::string warming_up = what_group_awaits(group, restoring);
   const TaskGroups task_groups = task_groups_of(group);
+  const std::int32_t poll_records = cooperative_poll_records(group);
   const auto listeners =
       group.description && !group.is_streams ? listeners_by_assignment(*group.description) : std::vector<Listener>();
   std::vector<lag::LagReading> readings;
@@ -173,6 +184,8 @@ std::vector<lag::LagReading> to_topic_readings(const GroupLag& group, std::int64
     reading.idle_consumers = members ? members->idle : 0;
     reading.warming_up = warming_up;
     reading.is_serial = true;
+    reading.cooperative_poll_records = poll_records;
+    if (group.record_shares.contains(reading.topic)) reading.own_share = group.record_shares.at(reading.topic);
     reading.assigns_ranges = group.description && group.description->assignor == "range";
     const auto listener =
         std::ranges::find_if(listeners, [&](const auto& one) { return one.topics.contains(reading.topic); });

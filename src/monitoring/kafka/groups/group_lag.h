@@ -19,6 +19,10 @@ namespace gantry::kafka {
 // Where a consumer starts in a partition without a committed offset: its auto.offset.reset.
 enum class ResetPolicy { earliest, latest };
 
+inline constexpr std::string_view kLowCommitAdvice =
+    "the consumers seem to commit the offset of the last handled record; commit that offset plus 1, or each rebalance "
+    "repeats a record and the lag never reaches 0";
+
 struct PartitionLag {
   TopicPartition partition;
   std::int32_t leader = kNoLeader;
@@ -50,6 +54,7 @@ struct GroupLag {
   TaskGroups assigned_together{};  // of a group that is no Streams application; empty: unknown
   // With LagQuery::with_compaction. A topic is missing if it is internal, or its settings could not be read.
   std::map<std::string, bool> is_compacted{};
+  std::map<std::string, double> record_shares{};  // the same; only topics with many transaction markers are listed
 
   bool has_commits() const;
   std::set<std::string> topics() const;
@@ -69,6 +74,10 @@ TaskGroups task_groups_of(const GroupLag& group);
 // Why a Streams application cannot use its members yet, and the setting that shortens the wait; or empty. `restoring`
 // counts the partitions whose tasks are restoring their state, which only successive readings show.
 std::string what_group_awaits(const GroupLag& group, std::int64_t restoring = 0);
+
+// The default max.poll.records, if the members are Java consumers that rebalance cooperatively in a classic group.
+// Otherwise 0, also during a rebalance if that hides the assignor.
+std::int32_t cooperative_poll_records(const GroupLag& group);
 
 // Sums up `partitions` of `group`. A queue is a partition, and its broker is the leader's id.
 lag::LagReading to_reading(const GroupLag& group, std::span<const PartitionLag> partitions);

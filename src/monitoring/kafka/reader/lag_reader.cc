@@ -96,6 +96,8 @@ std::vector<LagAttempt> LagReader::read_once(const std::vector<LagQuery>& querie
   }
   layouts_.fill(with_tasks, **metadata);
   compaction_.fill(with_compaction);
+  if (std::ranges::none_of(attempts, [](const LagAttempt& one) { return one.failure.has_value(); }))
+    markers_.fill(with_compaction);
   return attempts;
 }
 
@@ -243,6 +245,7 @@ void LagReader::probe_records(const std::vector<LagQuery>& queries, std::vector<
   std::vector<PartitionLag*> waiting;
   std::map<Position, std::int64_t> log_ends;
   for (std::size_t i = 0; i < attempts.size(); ++i) {
+    if (queries[i].offsets_only) continue;
     // A brief attempt that failed is repeated, and its probes would delay the others.
     if (!attempts[i].lag || (attempts[i].failure && wait_ == Wait::briefly)) continue;
     for (PartitionLag& one : attempts[i].lag->partitions) {

@@ -12,6 +12,7 @@
 #include "kafka/groups/group_lag.h"
 #include "kafka/reader/compaction_cache.h"
 #include "kafka/reader/layout_cache.h"
+#include "kafka/reader/marker_sampler.h"
 #include "kafka/reader/probe_cache.h"
 #include "kafka/reader/share_groups.h"
 
@@ -22,11 +23,12 @@ struct LagQuery {
   std::set<std::string> topics{};  // empty: those with commits or assignments
   ResetPolicy policy = ResetPolicy::earliest;
   bool with_age = true;
-  bool fresh_members = true;    // otherwise the description may be LagReader::kGroupsMaxAge old
-  std::string topic_pattern{};  // instead of `topics`; see topic_pattern.h
-  bool repeated = false;        // it will be read again, so its first reading may leave most probes for later
-  bool with_tasks = false;      // which partitions are assigned together, and the state of a Streams application
-  bool with_compaction = false;
+  bool fresh_members = true;     // otherwise the description may be LagReader::kGroupsMaxAge old
+  std::string topic_pattern{};   // instead of `topics`; see topic_pattern.h
+  bool repeated = false;         // it will be read again, so its first reading may leave most probes for later
+  bool with_tasks = false;       // which partitions are assigned together, and the state of a Streams application
+  bool with_compaction = false;  // and the share of transaction markers: both leave offsets without a record
+  bool offsets_only = false;     // No record is fetched, so the lag may be only markers.
 
   auto operator<=>(const LagQuery&) const = default;
 };
@@ -76,6 +78,7 @@ class LagReader {
   ProbeCache probes_;
   LayoutCache layouts_{admin_};
   CompactionCache compaction_{admin_};
+  MarkerSampler markers_{prober_};
   ShareGroupCheck share_groups_{admin_, wait_};
   std::map<std::string, Result<GroupDescription>> descriptions_;
   Clock::time_point groups_expire_at_{};  // applies to the two above

@@ -7,7 +7,9 @@ void LayoutCache::update_plain_group(const GroupLag& group, Clock::time_point no
   Entry& entry = entries_[group.group];
   entry.used_at = now;
   if (group.description->rebalancing) return;
-  entry.assigned_together = task_groups_by_assignment(*group.description);
+  if (entry.per_topic_assignor != group.description->assignor) entry.per_topic_assignor.reset();
+  if (balances_each_topic(*group.description)) entry.per_topic_assignor = group.description->assignor;
+  entry.assigned_together = task_groups_by_assignment(*group.description, entry.per_topic_assignor.has_value());
   if (group.description->members.empty()) return;
   entry.layout = {};
   entry.members.clear();

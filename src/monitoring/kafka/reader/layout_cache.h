@@ -25,7 +25,8 @@ class LayoutCache {
   struct Entry {
     StreamsLayout layout;
     TaskGroups assigned_together;
-    std::vector<GroupMember> members;  // when it was last requested
+    std::optional<std::string> per_topic_assignor;  // It was seen to balance each topic by itself.
+    std::vector<GroupMember> members;               // when it was last requested
     Clock::time_point expires_at{};
     Clock::time_point used_at{};
   };

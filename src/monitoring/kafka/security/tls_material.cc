@@ -146,7 +146,6 @@ Result<void> add_client_identity(const KeyStore& store, const std::string& key_p
   const auto is_first = [&](const Certificate& other) { return X509_cmp(chain.front().get(), other.get()) == 0; };
   chain.erase(std::find_if(chain.begin() + 1, chain.end(), is_first), chain.end());
   material.certificate_pem = to_pem(content->certificates);
-  material.has_intermediates = content->certificates.size() > 1;
   const Bio key(BIO_new(BIO_s_mem()));
   PEM_write_bio_PrivateKey(key.get(), content->key.get(), nullptr, nullptr, 0, nullptr, nullptr);
   material.key_pem = text_of(key);

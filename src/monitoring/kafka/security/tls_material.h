@@ -11,8 +11,7 @@ namespace gantry::kafka {
 struct TlsMaterial {
   std::string ca_pem;           // empty: none was given
   std::string certificate_pem;  // the client's certificate first
-  bool has_intermediates = false;
-  std::string key_pem;  // not encrypted
+  std::string key_pem;          // not encrypted
 };
 
 // Both fail with invalid_argument. The error for a store that is not supported has the command that converts it.

@@ -43,6 +43,7 @@ class Loop {
     recommendations_.emplace_back(0, replicas_);
     listener_offsets_.assign(scenario_.listeners.size(), std::vector<PartitionOffsets>(scenario_.slots()));
     for (int t = 0; t < scenario_.duration; ++t) {
+      if (scenario_.script && policy_ == Policy::fixed) replicas_ = scenario_.script(t);
       group_.advance(t, replicas_);
       result_.replica_hours += group_.running() / 3'600.0;
       if (t == 0 || t == scenario_.restart_at) start_scalers();
@@ -68,7 +69,7 @@ class Loop {
     const std::vector listeners(scenario_.listeners.size(), DelayTarget(options));
     if (policy_ == Policy::configured) options.replica_capacity = scenario_.capacity;
     if (scenario_.states_options) {
-      options.rebalance_cost_s = scenario_.pause;
+      if (scenario_.cooperative_poll == 0) options.rebalance_cost_s = scenario_.pause;
       options.commit_interval_s = scenario_.commit;
     }
     scalers_.assign(scenario_.scalers, {DelayTarget(options), listeners});
@@ -85,6 +86,8 @@ class Loop {
     FlowSample sample = members_at(t);
     sample.shared = scenario_.shared;
     sample.is_serial = scenario_.in_turns;
+    sample.cooperative_poll_records = scenario_.cooperative_poll;
+    sample.is_rebalancing = group_.is_rebalancing();
     sample.assigns_ranges = scenario_.co_partitioned;
     sample.retries = group_.lag(group_.retry_queue());
     sample.omits_held = scenario_.hidden_cache > 0;
@@ -153,6 +156,8 @@ class Loop {
       if (policy_ != Policy::threshold || !scenario_.blocked || !scenario_.blocked(t, queue))
         lag += sample.partitions[queue].lag;
     }
+    // Kafka's trigger leaves out what arrived since the last commit.
+    if (scenario_.cooperative_poll > 0) lag = std::max(1.0, lag - scenario_.rate(t) * scenario_.commit / 2);
     if (policy_ == Policy::threshold) return lag / threshold;
     if (scenario_.reported_threads > 0) exchange_reports(scaler, sample, t);
     TriggerReading reading{.metrics = {{"lag", lag}}, .active = lag > 0};
@@ -207,7 +212,9 @@ class Loop {
     recommendations_.emplace_back(t, recommended);
     while (recommendations_.front().first <= t - 300) recommendations_.pop_front();
     const int highest = std::ranges::max(recommendations_, {}, &std::pair<int, int>::second).second;
-    const int replicas = std::clamp(highest, 1, std::min(std::max(4, 2 * replicas_), scenario_.slots()));
+    // `gantry init` lets a cooperative group take a step of any size.
+    const int step_max = scenario_.cooperative_poll > 0 ? scenario_.slots() : std::max(4, 2 * replicas_);
+    const int replicas = std::clamp(highest, 1, std::min(step_max, scenario_.slots()));
     result_.events += replicas != replicas_ ? 1 : 0;
     result_.peak = std::max(result_.peak, replicas);
     replicas_ = replicas;

@@ -9,7 +9,18 @@
 namespace gantry::scaling::loop {
 
 // A circumstance that every service of a draw has.
-enum class Twist { none, restart_in_incident, pause, hot_queue, large, poll_cost, slow_node, repeats, days };
+enum class Twist {
+  none,
+  restart_in_incident,
+  pause,
+  hot_queue,
+  large,
+  poll_cost,
+  slow_node,
+  repeats,
+  days,
+  cooperative
+};
 
 class ServiceDraw {
  public:
@@ -84,7 +95,7 @@ class ServiceDraw {
     const int threads_max = std::max(2, static_cast<int>(drawn_.capacity * drawn_.target / 12));
     drawn_.threads = drawn_.reported_threads = std::min(random_.one_of({8, 20, 20}), threads_max);
     const int threads = drawn_.threads;
-    if (twist_ == Twist::poll_cost) return draw_serial_poller();
+    if (twist_ == Twist::poll_cost || twist_ == Twist::cooperative) return draw_serial_poller();
     // The last two kinds have a limit of their own, which would hide most twists.
     switch (random_.below(is_plain() ? 16 : 10)) {
       case 0:
@@ -249,6 +260,9 @@ class ServiceDraw {
   void resize_for_twist() {
     if (twist_ == Twist::large) base_ *= 6;
     if (twist_ == Twist::large || twist_ == Twist::hot_queue) drawn_.queues = drawn_.topics * 64;
+    if (twist_ != Twist::cooperative) return;
+    drawn_.queues /= std::exchange(drawn_.topics, 1);
+    drawn_.target = std::max(60, drawn_.target);
   }
 
   // The producers stop, and then send within a minute what they had kept.
@@ -283,6 +297,16 @@ class ServiceDraw {
     say("two days with a daily wave instead");
   }
 
+  void make_cooperative() {
+    const bool is_streams = random_.chance(0.5);
+    drawn_.cooperative_poll = is_streams ? 1'000 : 500;
+    drawn_.commit = is_streams ? 30 : 1;
+    drawn_.commit_after = is_streams ? 0 : 500;
+    drawn_.states_options = true;
+    drawn_.co_partitioned = false;
+    say("as {}", is_streams ? "Kafka Streams" : "a cooperative sticky group");
+  }
+
   void add_twist() {
     switch (twist_) {
       case Twist::restart_in_incident:
@@ -297,6 +321,7 @@ class ServiceDraw {
         return say("every fourth pod becomes slow");
       case Twist::repeats: drawn_.repeats_uncommitted = true; return say("a rebalance repeats uncommitted messages");
       case Twist::days: return add_days();
+      case Twist::cooperative: return make_cooperative();
       default: return;
     }
   }

@@ -38,7 +38,8 @@ constexpr Circumstance kCircumstances[] = {{"restart_in_incident", Twist::restar
                                            {"pause", Twist::pause, 20, 1.25},
                                            {"hot_queue", Twist::hot_queue, 30, 2},
                                            {"large", Twist::large, 8, 1.7},
-                                           {"poll_cost", Twist::poll_cost, 20, 2},
+                                           {"poll_cost", Twist::poll_cost, 20, 1.4},
+                                           {"cooperative", Twist::cooperative, 30, 1},
                                            {"slow_node", Twist::slow_node, 20, 1.4},
                                            {"repeats", Twist::repeats, 20, 1.25},
                                            {"days", Twist::days, 2, 1.15}};

@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <numeric>
 
+#include "loop_coordinator.h"
 #include "loop_dependency.h"
 #include "scaling/delay/flow.h"
 
@@ -28,8 +29,14 @@ class ModelledGroup {
     produce(t);
     reconcile(t, replicas);
     update_members(t);
+    for (const int id : coordinator_.expire(t)) evict(*std::ranges::find(pods_, id, &Pod::id));
     for (Pod& pod : pods_) {
-      if (!pod.stops_s && pod.is_member) consume(pod, t);
+      if (pod.stops_s || !pod.is_member) continue;
+      if (scenario_.cooperative_poll > 0) {
+        consume_polls(pod, t);
+      } else {
+        consume(pod, t);
+      }
     }
   }
 
@@ -40,6 +47,7 @@ class ModelledGroup {
   }
   double produced(int queue) const { return static_cast<double>(queues_[queue].log.size()); }
   double lag(int queue) const { return produced(queue) - static_cast<double>(queues_[queue].committed); }
+  bool is_rebalancing() const { return coordinator_.is_rebalancing(); }
   int retry_queue() const { return scenario_.queues; }
 
   // How long the oldest message has waited for its handler.
@@ -179,6 +187,7 @@ class ModelledGroup {
     std::erase_if(pods_, [&](const Pod& pod) {
       const bool is_gone = pod.stops_s && (!pod.is_member || t >= *pod.stops_s + scenario_.lingering);
       changed = changed || (is_gone && pod.is_member);
+      if (is_gone && scenario_.cooperative_poll > 0) leave(pod, t);
       return is_gone;
     });
     for (Pod& pod : pods_) {
@@ -192,7 +201,7 @@ class ModelledGroup {
         pod.joined_s = t;
       }
     }
-    if (changed) rebalance(t);
+    if (changed && scenario_.cooperative_poll == 0) rebalance(t);
   }
 
   void rebalance(int t) {
@@ -310,7 +319,67 @@ class ModelledGroup {
     pod.handled.erase(pod.handled.begin(), pod.handled.lower_bound({t / 10 - 8, 0}));
   }
 
+  void leave(const Pod& pod, int t) {
+    for (const int queue : pod.queues) commit(queue, t);
+    coordinator_.remove(pod.id, t);
+  }
+
+  // An evicted member finishes its poll, but cannot commit it.
+  void evict(Pod& pod) {
+    for (int i = 0; i < pod.uncommitted; ++i) handle(pod, pod.fetched[i]);
+    for (const int queue : std::exchange(pod.queues, {})) rewind(queue);
+    pod.fetched.clear();
+    pod.uncommitted = 0;
+  }
+
+  // The consumer sends its next fetch before it returns a poll, so every other fetch has only the first new record.
+  void fetch(Pod& pod, double at_s) {
+    std::vector<std::pair<double, int>> records;
+    for (const int queue : pod.queues) {
+      const Queue& one = queues_[queue];
+      for (size_t i = one.next; i < one.log.size() && one.log[i] <= at_s; ++i) records.emplace_back(one.log[i], queue);
+    }
+    // Kafka Streams, which commits by time, alternates between its partitions.
+    if (scenario_.commit_after == 0) std::ranges::sort(records);
+    if (pod.has_prefetched && !records.empty()) records.resize(1);
+    pod.has_prefetched = !pod.has_prefetched;
+    for (const auto& [arrived_s, queue] : records) pod.fetched.push_back(queue);
+  }
+
+  void poll(Pod& pod, double at_s) {
+    const bool commits = scenario_.commit_after > 0 && coordinator_.accepts_commit(pod.id);
+    const std::vector<int>& owned = coordinator_.poll(pod.id, at_s);
+    for (const int queue : pod.queues) {
+      const bool is_revoked = std::ranges::count(owned, queue) == 0;
+      if (commits || is_revoked) commit(queue, at_s);
+      if (is_revoked) std::erase(pod.fetched, queue);
+    }
+    pod.queues = owned;
+    if (pod.fetched.empty()) fetch(pod, at_s);
+    pod.uncommitted = std::min(scenario_.cooperative_poll, static_cast<int>(pod.fetched.size()));
+  }
+
+  void consume_polls(Pod& pod, int t) {
+    constexpr double kEmptyPollSeconds = 0.5;
+    double& free_s = pod.free_s.front();
+    free_s = std::max<double>(free_s, t);
+    while (free_s < t + 1) {
+      if (pod.uncommitted == 0) poll(pod, free_s);
+      if (pod.uncommitted == 0) {
+        free_s += kEmptyPollSeconds;
+        continue;
+      }
+      handle(pod, pod.fetched.front());
+      pod.fetched.pop_front();
+      --pod.uncommitted;
+    }
+    if (scenario_.commit_after > 0 || (t + pod.phase) % scenario_.commit != 0) return;
+    if (!coordinator_.accepts_commit(pod.id)) return;
+    for (const int queue : pod.queues) commit(queue, t + 1);
+  }
+
   const Scenario& scenario_;
+  Coordinator coordinator_{scenario_.queues};
   double hot_due_ = 0;
   Random arrivals_;
   Random random_;

@@ -36,6 +36,7 @@ struct Pod {
   std::deque<int> fetched{};  // with Scenario::in_turns
   int uncommitted = 0;
   std::map<std::pair<int, int>, Handled> handled{};  // by period of ten seconds and topic
+  bool has_prefetched = false;                       // with Scenario::cooperative_poll
 };
 
 // The standard distributions differ between libraries, so these are written out.
@@ -114,6 +115,8 @@ struct Scenario {
   bool keeps_records = true;              // The scalers share the guard's record, as with the chart.
   bool repeats_uncommitted = false;       // A rebalance delivers the messages after each committed offset again.
   std::function<double(int)> hot_rate{};  // further messages a second for the first queue
+  int cooperative_poll = 0;               // The records in a poll of a group that rebalances as in loop_coordinator.h.
+  std::function<int(int)> script{};       // the size at each time, in place of `fixed_size`
 
   int queues_per_topic() const { return queues / topics; }
   int topic_of(int queue) const { return queue / queues_per_topic(); }

@@ -94,6 +94,14 @@ TEST(BusyShare, ReadsSpringListenersAndPlainConsumers) {
        0.5},
       {"the JMX exporter", {{"kafka_consumer_consumer_metrics_io_wait_time_ns_total" + own, 0.25e9}}, 0.75},
       {"KIP-848 waits on another thread", {{wait + own, 0.99e9}}, kUnknown},
+      {"Micrometer's Streams", {{R"(kafka_stream_thread_blocked_time_ns_total{thread_id="app-1"})", 0.4e9}}, 0.6},
+      {"OpenTelemetry's timer adds up the group's partitions",
+       {{R"(messaging_process_duration_sum{messaging_system="kafka",messaging_destination_partition_id="0"})", 0.2},
+        {R"(messaging_process_duration_sum{messaging_consumer_group_name="app"})", 0.1},
+        {R"(messaging_process_duration_sum{messaging_consumer_group_name="audit"})", 0.4},
+        {R"(messaging_process_duration_sum{messaging_system="rabbitmq"})", 0.4}},
+       0.3},
+      {"the same with its unit", {{"messaging_process_duration_seconds_sum", 0.5}}, 0.5},
       {"a restart", {{timer + R"({name="a-0"})", -1e-3}}, kUnknown},
   };
   for (const auto& [about, series, expected] : cases) {
@@ -106,6 +114,20 @@ TEST(BusyShare, ReadsSpringListenersAndPlainConsumers) {
     EXPECT_NEAR(meter.value(at_second(200)).value_or(BusyShare{kUnknown}).share, expected, 1e-6) << about;
   }
   EXPECT_FALSE(read_stream_threads("kafka_consumer_poll_idle_ratio_avg" + own + " 0.5\n", "app", at_second(0)));
+}
+
+TEST(BusyShare, SaysWhyItGivesNone) {
+  const auto outcome = [](const std::string& text, std::int64_t members) {
+    BusyShareMeter meter;
+    for (const int second : {0, 50}) add_scrape(meter, text + "\n", second);
+    const auto share = meter.share_of(members, false, at_second(50));
+    return share ? fmt::format("{}", share->value()) : share.error().message;
+  };
+  const std::string ratio = R"(kafka_stream_thread_process_ratio{thread_id="app-1",kafka_version=)";
+  EXPECT_EQ(outcome(ratio + R"("4.3.1"} 0.25)", 1), "0.25");
+  EXPECT_TRUE(outcome(ratio + R"("4.3.1"} 0.25)", 2).contains("1 consumer, but the group has 2 members"));
+  EXPECT_TRUE(outcome(ratio + R"("3.9.1"} 0.25)", 1).contains("wait time"));
+  EXPECT_TRUE(outcome("messaging_process_duration_sum 1", 0).contains("another group"));
 }
 
 }  // namespace

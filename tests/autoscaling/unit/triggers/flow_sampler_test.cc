@@ -154,5 +154,15 @@ TEST(FlowSampler, PassesOnWhatTheSourceKnowsOfTheGroup) {
   EXPECT_TRUE(sample->mixes_tasks);
 }
 
+TEST(FlowSampler, TransactionMarkersAreNeitherArrivalsNorLag) {
+  FlowSampler sampler;
+  lag::LagReading before = topic({{1'000, 40}}), after = topic({{1'200, 100}});
+  before.own_share = after.own_share = 0.5;
+  EXPECT_DOUBLE_EQ(first_of(sampler, {before}).lag, 20);
+  const auto offsets = first_of(sampler, {after});
+  EXPECT_DOUBLE_EQ(offsets.produced, 100);
+  EXPECT_DOUBLE_EQ(offsets.lag, 50);
+}
+
 }  // namespace
 }  // namespace gantry::triggers

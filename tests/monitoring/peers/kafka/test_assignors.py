@@ -5,7 +5,6 @@ import contextlib
 import pytest
 import yaml
 from confluent_kafka import Consumer
-from gantry_process import Gantry
 from support.init_groups import comment_on, doctor, spec_of
 from support.waiting import eventually
 
@@ -53,9 +52,8 @@ def init(gantry, broker, group, *options):
 
 
 @pytest.mark.parametrize("assignor", ASSIGNORS)
-def test_the_size_and_the_maximum_follow_the_assignor(broker, name, topics, assignor, tmp_path):
+def test_the_size_and_the_maximum_follow_the_assignor(gantry, broker, name, topics, assignor):
     settings, useful = ASSIGNORS[assignor]
-    gantry = Gantry(tmp_path, newest_library="group.protocol" in settings)
     with members(broker, name, [topics] * 3, settings), gantry.scaler() as scaler:
         done = eventually(lambda: "(assignor" in (done := init(gantry, broker, name)).stdout and done, "stable group")
         assert spec_of(done)["maxReplicaCount"] == useful
@@ -91,7 +89,11 @@ def test_init_warns_of_long_polls_in_a_cooperative_rebalance(
     gantry, broker, name, topics, assignor, client, capacity, warns
 ):
     with members(broker, name, [topics], ASSIGNORS[assignor][0] | {"client.id": client}):
-        assert ("lower max.poll.records" in init(gantry, broker, name, *capacity).stdout) == warns
+        done = init(gantry, broker, name, *capacity)
+    assert ("lower max.poll.records" in done.stdout) == warns
+    if warns:
+        behavior = spec_of(done)["advanced"]["horizontalPodAutoscalerConfig"]["behavior"]
+        assert behavior == {"scaleUp": {"policies": [{"type": "Pods", "value": 12, "periodSeconds": 15}]}}
 
 
 def test_listeners_with_their_own_topics_add_up(gantry, broker, name, topics):

@@ -5,6 +5,7 @@ import json
 import os
 import time
 
+import confluent_kafka
 import pytest
 from confluent_kafka import ShareConsumer, TopicPartition
 from confluent_kafka.admin import NewPartitions
@@ -274,7 +275,7 @@ def test_the_scaler_exports_the_same_series(broker, gantry, name):
 def diagnose(gantry, broker, group, *arguments):
     """The exit code of `gantry doctor`, and the checks that are not ok."""
     done = gantry.run("doctor", "--bootstrap-server", broker.bootstrap, "-g", group, "-o", "json", *arguments)
-    return done.returncode, {row["check"] for row in json.loads(done.stdout) if row["state"] != "ok"} - {"librdkafka"}
+    return done.returncode, {row["check"] for row in json.loads(done.stdout) if row["state"] != "ok"}
 
 
 def test_doctor_fails_only_once_the_lag_is_unknown(broker, gantry, name):
@@ -324,3 +325,17 @@ def test_wrong_usage(broker, gantry, arguments, message):
     done = gantry.run("lag", "--bootstrap-server", broker.bootstrap, "-g", "g", *arguments)
     assert done.returncode == 2
     assert message in done.stderr
+
+
+def test_a_server_that_cannot_describe_groups_still_gives_the_lag(gantry, name):
+    """librdkafka 2.0.2 aborted the process here."""
+    mock = confluent_kafka.Producer({"test.mock.num.brokers": 1})
+    for _ in range(5):
+        mock.produce(name, b"word", partition=0)
+    assert mock.flush(60) == 0
+    [address] = (f"{one.host}:{one.port}" for one in mock.list_topics(timeout=30).brokers.values())
+    consumer = confluent_kafka.Consumer({"bootstrap.servers": address, "group.id": name})
+    consumer.commit(offsets=[confluent_kafka.TopicPartition(name, 0, 2)], asynchronous=False)
+    consumer.close()
+    with gantry.scaler() as scaler:
+        assert scaler.trigger(address, name, offsetResetPolicy="earliest").value() == 3

@@ -54,5 +54,14 @@ TEST(Copartitioning, ATopicWithoutAnAssignmentSharesNothing) {
   EXPECT_EQ(task_groups_of(group), (TaskGroups{{"a", 1}, {"b", 0}, {"c", 0}}));
 }
 
+TEST(Copartitioning, AnImbalanceShowsAnAssignorThatDividesEachTopicByItself) {
+  EXPECT_TRUE(balances_each_topic(assigned_by("roundrobin", {"a0 a2 b0 b2", "a1 b1"})));
+  EXPECT_TRUE(balances_each_topic(assigned_by("roundrobin", {"a0 b0", "a1 b1", ""})));
+  EXPECT_FALSE(balances_each_topic(assigned_by("cooperative-sticky", {"a0 b0", "a1 b1", ""})));
+  EXPECT_FALSE(balances_each_topic(assigned_by("roundrobin", {"a0 a2 b0 b2", "a1 a3 b1 b3", "c0"})));
+  EXPECT_EQ(task_groups_by_assignment(assigned_by("roundrobin", {"a0 b0", "a1 b1"}), true),
+            (TaskGroups{{"a", 0}, {"b", 0}}));
+}
+
 }  // namespace
 }  // namespace gantry::kafka

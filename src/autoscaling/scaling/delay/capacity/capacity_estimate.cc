@@ -28,6 +28,7 @@ bool CapacityEstimate::may_explore(const TimeScales& scales, const ThroughputEvi
   // If new replicas need longer than the target to take over, each failed trial makes messages late. One is enough.
   if (scales.startup + scales.pause > scales.target) return false;
   if (kept_up_s_ >= kSettledSeconds) return true;
+  if (evidence.is_fragile) return false;
   // A second failure rules out chance, so the next trial waits for another load or day.
   return failed_trials_ == 1 || std::abs(evidence.arrival_rate - failed_rate_) > kSameLoadShare * failed_rate_;
 }
@@ -110,6 +111,8 @@ void CapacityEstimate::update(double now_s, const TimeScales& scales, const Thro
     on_measured(std::max(worst->capacity, std::min(capacity_.rate, capacity_.best) / 2));
   } else if (evidence.falls_behind && phase_ == Phase::exploring) {
     on_measured(capacity_.best);
+  } else if (evidence.outgrown && (!capacity_.is_known() || phase_ == Phase::exploring)) {
+    on_measured(*evidence.outgrown);
   }
   if (phase_ == Phase::measured) failed_rate_ = evidence.arrival_rate;
 

@@ -68,6 +68,9 @@ class ThroughputMeter {
     evidence_.arrival_rate = flow_.average_rate;
     evidence_.is_replacing = flow_.size.is_replacing;
     evidence_.can_shrink = flow_.size.joined > 1;
+    evidence_.is_fragile = flow_.single_step.has_value();
+    if (flow_.single_step && flow_.single_step->need == SingleStep::Need::falling_behind)
+      evidence_.outgrown = flow_.single_step->capacity;
     // Until the members' caches are full, offsets that move on delivery show only the arrivals.
     if (consumers_ == 0 || (!flow_.waits_known && flow_.partitions_behind == 0)) return evidence_;
     busiest_share_ = SlotSums(flow_, &PartitionFlow::share).busiest(consumers_) * consumers_per_replica_;

@@ -133,6 +133,9 @@ bool ClientEvidence::measure(const FlowSample& sample, const OffsetHistory& hist
   }
   reporting_.bound_capacity(sample, flow);
   if (!flow.reported_capacity) flow.reported_capacity = serial_.capacity(sample, history, flow);
+  flow.is_timed_by_commits = !flow.reported_capacity && sample.commit_speed;
+  if (flow.is_timed_by_commits) flow.reported_capacity = *sample.commit_speed * consumers_per_replica_;
+  if (holds_partitions_) flow.single_step = cooperative_.read(sample, history, flow);
   return shows_backlog;
 }
 

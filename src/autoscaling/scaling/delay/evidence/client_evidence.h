@@ -1,9 +1,11 @@
 // Turns the offsets and reports of any kind of client into the same facts: each partition's backlog and wait, and the
 // bounds of the group's capacity.
 //
-// What is true of only one kind of client is in its adapter: reporting_pool.h, silent_pool.h or serial_poller.h.
+// What is true of only one kind of client is in its adapter: reporting_pool.h, silent_pool.h, serial_poller.h or
+// cooperative_group.h.
 #pragma once
 
+#include "scaling/delay/evidence/cooperative_group.h"
 #include "scaling/delay/evidence/reporting_pool.h"
 #include "scaling/delay/evidence/serial_poller.h"
 #include "scaling/delay/evidence/silent_pool.h"
@@ -13,7 +15,7 @@ namespace gantry::scaling {
 class ClientEvidence {
  public:
   explicit ClientEvidence(const DelayOptions& options)
-      : holds_partitions_(options.target_s.has_value()), reporting_(options.consumers_per_replica) {}
+      : holds_partitions_(options.target_s.has_value()), consumers_per_replica_(options.consumers_per_replica) {}
 
   // The interval that the commits have shown. A thread pool's offset also stands still for a slow message, so little of
   // that is believed.
@@ -35,9 +37,11 @@ class ClientEvidence {
   void find_retry_owner(double retries, double common_s, Flow& flow);
 
   bool holds_partitions_;  // Without a target, the lag threshold counts every partition.
-  ReportingPool reporting_;
+  int32_t consumers_per_replica_;
+  ReportingPool reporting_{consumers_per_replica_};
   SilentPool silent_;
   SerialPoller serial_;
+  CooperativeGroup cooperative_{consumers_per_replica_};
   bool has_retry_backlog_ = false;
 };
 

@@ -19,13 +19,23 @@ class SerialPoller {
     return partition.idle_s > turns_s_[index] || !sample.stall_cause.empty();
   }
 
-  // What one replica handles by the share of time that it is busy. Empty if that has not been reported lately.
-  std::optional<double> capacity(const FlowSample& sample, const OffsetHistory& history, const Flow& flow);
+  // What one replica handles by the share of time that it is busy. Empty if that has not been reported lately, or
+  // if the members work in batches, which it notes in `flow`.
+  std::optional<double> capacity(const FlowSample& sample, const OffsetHistory& history, Flow& flow);
 
  private:
+  struct Utilization {
+    double load = 0;  // records a second for each replica
+    double busy_share = 0;
+  };
+
+  bool shows_batches(Utilization now, const Flow& flow);
+
   std::vector<float> turns_s_;  // by partition: the longest time until its next commit
   NoisyMean replica_time_s_;    // for one record
   double measured_s_ = 0;
+  std::optional<Utilization> reference_;  // at an earlier load
+  std::optional<double> batched_s_;       // when the members last showed that they work in batches
 };
 
 }  // namespace gantry::scaling

@@ -119,7 +119,9 @@ void Guard::check(const FlowSample& sample, const OffsetHistory& history, const 
       sizing.lines.emplace_back("the group's members are unknown, so detectBottleneck has no effect");
     return;
   }
-  const auto found = bottleneck_.update(readings_.read(sample, history, flow));
+  auto found = bottleneck_.update(readings_.read(sample, history, flow));
+  // A group that cannot grow step by step is held back only by a limit that it has met.
+  if (found && !found->tried && flow.single_step) found.reset();
   if (const auto& suggested = bottleneck_.state().suggested) suggest_maximum(*suggested, sample, sizing);
   const int32_t proposed = sizing.replicas.value_or(by_threshold);
   const int32_t ordered =

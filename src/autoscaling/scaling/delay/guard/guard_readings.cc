@@ -77,7 +77,8 @@ BottleneckDetector::Reading GuardReadings::read(const FlowSample& sample, const 
   const double unit = unit_weight(sample, flow);
   reading.is_late = has_late_message(flow);
   reading.arrival_rate = flow.arrival_rate / unit;
-  const double settled_s = static_cast<double>(flow.size.changed_ms) / 1'000 + flow.scales.pause;
+  const double settling_s = std::max(flow.scales.pause, flow.single_step ? SingleStep::kSettlingSeconds : 0);
+  const double settled_s = static_cast<double>(flow.size.changed_ms) / 1'000 + settling_s;
   if (reading.at_s - settled_s >= kReportRenewedSeconds) reading.handling_s = flow.handling_s * unit;
   if (reading.replicas > 0 && !sample.counts_gaps) reading.measured = measure(history, flow, settled_s);
   if (reading.measured) {

@@ -26,10 +26,12 @@ constexpr double kNearlyEnough = 0.85;
 constexpr double kHotBacklogShare = 0.9;
 constexpr double kWorthwhileRelief = 0.25;
 
-std::string basis_text(const Capacity& capacity) {
+std::string basis_text(const Flow& flow) {
+  const Capacity& capacity = flow.capacity;
   switch (capacity.basis) {
     case Capacity::Basis::configured: return "replicaCapacity";
-    case Capacity::Basis::reported: return "reported by the consumers";
+    case Capacity::Basis::reported:
+      return flow.is_timed_by_commits ? "timed by their commits" : "reported by the consumers";
     case Capacity::Basis::measured: return "measured";
     case Capacity::Basis::recovering: return "recovering towards " + rate_text(capacity.best);
     case Capacity::Basis::exploring: return "a trial; " + rate_text(capacity.best) + " was seen";
@@ -60,7 +62,10 @@ class GroupSizer {
   Sizing decide(int32_t by_threshold) && {
     std::optional<int32_t> wanted;
     if (options_.target_s) wanted = size_for_target(by_threshold);
-    if (const int32_t proposed = wanted.value_or(by_threshold); current_ > 0 && is_held(proposed)) {
+    const int32_t proposed = wanted.value_or(by_threshold);
+    if (const auto size = size_in_one_step(proposed)) {
+      wanted = beyond_tolerance(*size);
+    } else if (current_ > 0 && is_held(proposed)) {
       wanted = current_;
     } else if (wanted && current_ > 0 && proposed > current_) {
       wanted = beyond_tolerance(proposed);
@@ -196,7 +201,7 @@ class GroupSizer {
         flow_.backlog, scales_.reaction(), rate_text(flow_.arrival_rate), rate_text(margin()), scales_.reaction(),
         scales_.budget(), rate_text(total(demand)));
     say("{} / {} per replica ({}) = {:.1f}: needs {}{}", rate_text(total(demand)), rate_text(flow_.capacity.rate),
-        basis_text(flow_.capacity), total(demand) / flow_.capacity.rate, plural(for_budget, "replica"),
+        basis_text(flow_), total(demand) / flow_.capacity.rate, plural(for_budget, "replica"),
         flow_.shared ? "" : " for " + plural(flow_.slots, "partition"));
     if (for_deadlines > for_budget)
       say("the deadlines of the waiting messages need {}", plural(for_deadlines, "replica"));
@@ -259,6 +264,8 @@ class GroupSizer {
   }
 
   std::optional<int32_t> size_for_target(int32_t by_threshold) {
+    if (flow_.works_in_batches)
+      say("the busy share is not used: it does not follow the load, as with consumers that work in batches");
     if (flow_.rates_known && flow_.capacity.is_known()) return size_by_rates();
     if (!flow_.size.replicas) {
       say("the group's members are unknown, so capacity cannot be measured: using lagThreshold; set replicaCapacity");
@@ -275,6 +282,32 @@ class GroupSizer {
       return by_threshold > current_ ? std::nullopt : std::optional(current_);
     }
     return size_without_capacity(by_threshold);
+  }
+
+  // Empty unless the group must grow now, and can do so only once.
+  std::optional<int32_t> size_in_one_step(int32_t proposed) {
+    if (!flow_.single_step || current_ == 0 || !sample_.warming_up.empty() || flow_.capacity.rate <= 0)
+      return std::nullopt;
+    const SingleStep& step = *flow_.single_step;
+    const bool is_needed = step.need != SingleStep::Need::none;
+    if (!is_needed && (proposed <= current_ || !step.is_overdue)) return std::nullopt;
+    // A capacity that is only a lower bound includes a reserve.
+    const double reserve =
+        flow_.capacity.is_known() || step.need == SingleStep::Need::falling_behind ? kScaleInReserve : 1;
+    // replicas_for() divides by the estimated capacity, which may be a trial.
+    const double rate = step.arrival_rate * reserve * flow_.capacity.rate / step.capacity;
+    const int32_t largest = most_partitions(flow_.slots, options_.consumers_per_replica);
+    const int32_t for_arrivals = std::min(largest, replicas_for({rate, 0}, current_));
+    // Members that can work off their backlog are better left alone.
+    if (for_arrivals <= current_) return std::nullopt;
+    if (step.is_overdue) {
+      say("asking for all {}: the members hold so much work that a further rebalance would time out",
+          plural(largest, "replica"));
+      return std::max(largest, proposed);
+    }
+    say("{} expected / {} per replica (proven): growing to {} at once, before a backlog makes rebalances time out",
+        rate_text(step.arrival_rate), rate_text(step.capacity), plural(std::max(for_arrivals, proposed), "replica"));
+    return std::max(for_arrivals, proposed);
   }
 
   int32_t beyond_tolerance(int32_t proposed) {

@@ -1,0 +1,47 @@
+package gantry.wordcount;
+
+import java.io.IOException;
+import java.io.PrintStream;
+import java.nio.file.Files;
+import java.util.List;
+import java.util.Map;
+import java.util.Properties;
+import org.apache.kafka.common.serialization.Serdes;
+import org.apache.kafka.streams.CloseOptions;
+import org.apache.kafka.streams.CloseOptions.GroupMembershipOperation;
+import org.apache.kafka.streams.KafkaStreams;
+import org.apache.kafka.streams.StreamsBuilder;
+import org.apache.kafka.streams.kstream.Consumed;
+import org.apache.kafka.streams.kstream.Grouped;
+import org.apache.kafka.streams.kstream.KStream;
+
+/** A Kafka Streams instance with the default settings. Like the example, it leaves the group when it stops. */
+final class StreamsApplication {
+  private static final int WORDS = 100;
+
+  private StreamsApplication() {}
+
+  /** Starts an instance, and returns what stops it. A word count adds a repartition topic and a state store. */
+  static Runnable start(Map<String, String> environment, PrintStream output, boolean countsWords) throws IOException {
+    Handler handler = new Handler(environment);
+    StreamsBuilder builder = new StreamsBuilder();
+    KStream<String, String> records = builder
+        .stream(List.of(environment.get("TOPICS").split(",")), Consumed.with(Serdes.String(), Serdes.String()))
+        .peek((key, value) -> handler.handle(value));
+    if (countsWords) {
+      Grouped<String, String> asText = Grouped.with(Serdes.String(), Serdes.String());
+      records.groupBy((key, value) -> "word-" + Long.parseLong(value) % WORDS, asText).count();
+    }
+    Properties settings = new Properties();
+    settings.put("bootstrap.servers", environment.get("CONSUMER_BOOTSTRAP_SERVERS"));
+    settings.put("application.id", environment.get("CONSUMER_GROUP_ID"));
+    settings.put("state.dir", Files.createTempDirectory("state").toString());
+    KafkaStreams streams = new KafkaStreams(builder.build(), settings);
+    streams.setStateListener((state, previous) -> output.println("state " + state));
+    streams.start();
+    return () -> {
+      streams.close(CloseOptions.groupMembershipOperation(GroupMembershipOperation.LEAVE_GROUP));
+      handler.close();
+    };
+  }
+}

@@ -1,0 +1,32 @@
+// The adapter for classic Kafka groups that rebalance cooperatively: Kafka Streams, and Java's cooperative sticky assignor.
+//
+// Such a member goes on handling records during a rebalance, and takes each of its steps only between two polls. Once a
+// poll holds 30 s of work, the others' SyncGroup requests time out, and the rebalance starts again and again. So the
+// group must grow before it has a backlog, and cannot wait for one to measure its capacity.
+#pragma once
+
+#include "scaling/delay/evidence/offset_history.h"
+
+namespace gantry::scaling {
+
+// Whether a rebalance under a backlog would take too long, for members that handle `rate` records a second.
+bool has_long_polls(int32_t poll_records, double rate, double target_s);
+
+class CooperativeGroup {
+ public:
+  explicit CooperativeGroup(int32_t consumers_per_replica) : consumers_per_replica_(consumers_per_replica) {}
+
+  // Call once `flow` has its backlog. Empty for other groups, and for members that finish even a full poll quickly.
+  std::optional<SingleStep> read(const FlowSample& sample, const OffsetHistory& history, const Flow& flow);
+
+ private:
+  double busiest_share(const Flow& flow, int32_t replicas) const;
+  void prove_capacity(const OffsetHistory& history, const Flow& flow);
+  double safe_capacity(const Flow& flow) const;
+
+  int32_t consumers_per_replica_;
+  int32_t poll_records_ = 0;
+  double proven_ = 0;  // the most that one replica has certainly handled in a second
+};
+
+}  // namespace gantry::scaling

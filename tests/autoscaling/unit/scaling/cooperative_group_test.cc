@@ -1,0 +1,84 @@
+// The cooperative Kafka groups of bench/autoscaling/kafka_consumers, for the closed loop.
+#include <gtest/gtest.h>
+
+#include "drawn_workloads.h"
+
+namespace gantry::scaling::loop {
+namespace {
+
+// The load rises from `low` to `high` at `rise_s`, for six minutes.
+Scenario cooperative_rise(double capacity, double low, double high, int rise_s) {
+  return {.capacity = capacity,
+          .duration = rise_s + 480,
+          .startup = 5,
+          .rate = [=](int t) { return t >= rise_s && t < rise_s + 360 ? high : low; },
+          .in_turns = true,
+          .knows_workload = true,
+          .co_partitioned = false};
+}
+
+Scenario streams_surge(double capacity, int rise_s) {
+  Scenario scenario = cooperative_rise(capacity, capacity / 2, 2.5 * capacity, rise_s);
+  scenario.queues = 6;
+  scenario.initial = 1;
+  scenario.commit = 30;
+  scenario.cooperative_poll = 1'000;
+  return scenario;
+}
+
+Scenario sticky_rise(int rise_s) {
+  Scenario scenario = cooperative_rise(5, 9.6, 24, rise_s);
+  scenario.queues = 12;
+  scenario.initial = 3;
+  scenario.commit = 1;
+  scenario.commit_after = scenario.cooperative_poll = 500;
+  return scenario;
+}
+
+// Each case ran once with Kafka 4.3.1. The model must agree on whether the step came in time. A step to 6
+// after 10 s is left out: it was just in time, and the model has about 4 % late.
+TEST(CooperativeModel, AgreesWithRealRunsOfOneScriptedStep) {
+  constexpr int kRise = 120;
+  const Scenario streams = streams_surge(10, kRise), sticky = sticky_rise(kRise);
+  const struct {
+    const Scenario& scenario;
+    int after_s, size;
+    double real_late_share;
+  } steps[] = {{streams, 3, 6, 0},     {streams, 10, 3, 0.09}, {streams, 18, 4, 0.58},
+               {streams, 18, 6, 0.18}, {streams, 30, 6, 0.78}, {sticky, 10, 6, 0},
+               {sticky, 20, 12, 0},    {sticky, 40, 6, 0.1},   {sticky, 90, 12, 0.35}};
+  for (const auto& step : steps) {
+    Scenario scenario = step.scenario;
+    scenario.script = [&](int t) { return t < kRise + step.after_s ? scenario.initial : step.size; };
+    double late_share = 0;
+    for (unsigned seed = 1; seed <= 20; ++seed) late_share += Loop(scenario, Policy::fixed, seed).run().late_share / 20;
+    EXPECT_EQ(late_share > 0.05, step.real_late_share > 0.05) << step.after_s << " s, " << late_share;
+  }
+}
+
+TEST(CooperativeGroup, GrowsBeforeItsRebalancesTimeOut) {
+  Tally fast, slow, sticky;
+  const auto [first, last] = chosen_seeds(1, 30);
+  for (unsigned seed = first; seed <= last; ++seed) {
+    const int rise_s = 120 + static_cast<int>(seed % 30);
+    const auto add = [seed](Tally& tally, const Scenario& one) { tally.add(seed, one, Comparison(one, seed)); };
+    add(fast, streams_surge(10, rise_s));
+    add(slow, streams_surge(4, rise_s));
+    add(sticky, sticky_rise(rise_s));
+  }
+  for (const Tally* tally : {&fast, &slow, &sticky}) {
+    fmt::print("{}\n", tally->text());
+    EXPECT_LE(tally->mean(tally->late), 0.05);
+    EXPECT_LE(tally->late, tally->threshold_late / 2);
+    EXPECT_LE(tally->cost(), 1.4);
+  }
+}
+
+TEST(CooperativeGroup, DoesNotGrowEarlyIfItsPollsAreShort) {
+  Scenario scenario = streams_surge(200, 300);
+  scenario.rate = [](int t) { return t < 300 ? 80 : 160; };
+  EXPECT_EQ(Loop(scenario, Policy::learned, 1).run().peak, 1);
+}
+
+}  // namespace
+}  // namespace gantry::scaling::loop
