@@ -6,6 +6,8 @@ import struct
 import threading
 import time
 
+from support import wire
+
 _COMMIT_OFFSET, _HEARTBEAT, _RUNNING_INFO = 15, 34, 307
 
 
@@ -26,9 +28,11 @@ class PodConsumer:
                                  "consumeFromWhere": "CONSUME_FROM_FIRST_OFFSET", "subscriptionDataSet": [subscription], "unitMode": False}]}).encode())
         threading.Thread(target=self._serve, daemon=True).start()
         assert self._joined.wait(5), "the broker does not take the heartbeat"
-        for queue in queues:  # A Java consumer commits its starting offset, and is not asked before that.
+        # A Java consumer commits its starting offset, and is not asked before that. Apache's broker can lose a group's
+        # first commits if they arrive together. A real consumer repeats them every 5 s; this one sends one at a time.
+        for queue in queues:
             fields = {"topic": topic, "consumerGroup": group, "queueId": str(queue), "commitOffset": "0"}
-            self._send({"code": _COMMIT_OFFSET, "flag": 2, "opaque": 2, "extFields": fields})
+            assert wire.call(broker, _COMMIT_OFFSET, fields).code == 0
 
     def _send(self, header, body=b""):
         header = json.dumps({"language": "JAVA", "version": 477, "serializeTypeCurrentRPC": "JSON", "extFields": {}, **header}).encode()
