@@ -12,6 +12,8 @@ namespace gantry::scaling {
 
 class SlotSums {
  public:
+  static constexpr double kRelievedFactor = 1.25;
+
   // `value_of` returns the load of a PartitionFlow. If the assignment is unknown, one consumer gets the busiest slots.
   template <class Function>
   SlotSums(const Flow& flow, Function value_of) : shared_(flow.shared), slots_(flow.slots), sums_(flow.slots + 1) {
@@ -39,25 +41,22 @@ class SlotSums {
     return most;
   }
 
-  // Whether a consumer exceeds `capacity`, and more consumers would relieve it. No size divides a slot, so one whose
-  // largest slot is too much by itself has been relieved enough once its other slots add little.
-  bool needs_more_than(int32_t consumers, double capacity) const {
+  // Whether a consumer exceeds `capacity`, and more consumers would relieve it. No size divides a slot, so a consumer
+  // has been relieved enough once its load is within a factor of its largest slot's. That factor is `fitting_factor` if
+  // the slot alone is within the capacity.
+  bool needs_more_than(int32_t consumers, double capacity, double fitting_factor = kRelievedFactor) const {
     for (int32_t i = 0; i < std::min(consumers, slots_); ++i) {
       const int32_t first = first_slot(i, consumers), end = first_slot(i + 1, consumers);
       const double load = sum_of(first, end);
       if (load <= capacity) continue;
       double largest = 0;
       for (int32_t slot = first; slot < end; ++slot) largest = std::max(largest, sum_of(slot, slot + 1));
-      if (load > (largest > capacity ? kRelievedFactor : kNearlyAloneFactor) * largest) return true;
+      if (load > (largest > capacity ? kRelievedFactor : fitting_factor) * largest) return true;
     }
     return false;
   }
 
  private:
-  static constexpr double kRelievedFactor = 1.25;
-  // A slot just below the capacity would otherwise need a consumer to itself, which only the maximum guarantees.
-  static constexpr double kNearlyAloneFactor = 1.1;
-
   double sum_of(int32_t first, int32_t end) const { return sums_[end] - sums_[first]; }
   // The first consumers get one slot more.
   int32_t first_slot(int32_t consumer, int32_t consumers) const {

@@ -25,6 +25,8 @@ constexpr double kLargeStep = 1.5;
 constexpr double kNearlyEnough = 0.85;
 constexpr double kHotBacklogShare = 0.9;
 constexpr double kWorthwhileRelief = 0.25;
+// Arrivals last, unlike a backlog, so a slot whose arrivals nearly fill a consumer may share it with less.
+constexpr double kNearlyAloneFactor = 1.1;
 
 std::string basis_text(const Flow& flow) {
   const Capacity& capacity = flow.capacity;
@@ -104,7 +106,8 @@ class GroupSizer {
       return load > capacity ? capacity * (1 + 1e-6) : std::min(load, flow_.average_rate * one.share);
     });
     const auto needs_more = [&](int32_t consumers) {
-      return loads.needs_more_than(consumers, capacity) || arrivals.needs_more_than(consumers, capacity);
+      return loads.needs_more_than(consumers, capacity) ||
+             arrivals.needs_more_than(consumers, capacity, kNearlyAloneFactor);
     };
     while (consumers_of(replicas) < flow_.slots && needs_more(consumers_of(replicas))) ++replicas;
     if (consumers_of(replicas) < flow_.slots) return replicas;
