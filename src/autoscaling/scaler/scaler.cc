@@ -155,9 +155,8 @@ void Scaler::begin_watches() {
   // The chart sets this on each node. It is no configuration key, because an older image would reject one.
   const char* standby = std::getenv("GANTRY_SCALER_STANDBY");
   if (standby == nullptr || std::string_view(standby) != "true") return start_watches();
-  replicas_->stand_by(start_watches, [this, needs_objects] {
-    return (!needs_objects || replicas_->now().unknown().empty()) && (!state_ || state_->has_listed());
-  });
+  // No reading waits for the stored state: a record that arrives later applies from the next one.
+  replicas_->stand_by(start_watches, [this, needs_objects] { return !needs_objects || replicas_->now().unknown().empty(); });
 }
 
 void Scaler::begin_observers() {

@@ -32,7 +32,6 @@ class StateStore : public std::enable_shared_from_this<StateStore> {
 
   void start();
   void stop();  // idempotent
-  bool has_listed() const { return watch_.fresh_at().has_value(); }
 
  private:
   kube_api::WatchOwner watch_owner();
