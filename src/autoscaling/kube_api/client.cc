@@ -139,13 +139,18 @@ asio::awaitable<Result<json::object>> Client::get(std::string path) {
   co_return parse_object(answer->body);
 }
 
-asio::awaitable<Result<bool>> Client::create(std::string path, std::string object_json) {
+asio::awaitable<Result<http::GetResult>> Client::send_body(http::PersistentClient& connection, std::string path,
+                                                           const char* content_type, std::string body) {
   auto options = co_await authenticated_request();
   if (!options) co_return std::unexpected(options.error());
-  options->headers["Content-Type"] = "application/json";
-  options->post_body = std::move(object_json);
+  options->headers["Content-Type"] = content_type;
+  options->post_body = std::move(body);
   std::string url = access_.server + path;
-  auto response = co_await writes_.request(std::move(url), std::move(*options));
+  co_return co_await connection.request(std::move(url), std::move(*options));
+}
+
+asio::awaitable<Result<bool>> Client::create(std::string path, std::string object_json) {
+  auto response = co_await send_body(writes_, std::move(path), "application/json", std::move(object_json));
   if (!response) co_return std::unexpected(response.error());
   if (response->status == 409) co_return false;
   if (response->status / 100 != 2) co_return std::unexpected(on_failure(response->status, response->body));
@@ -153,12 +158,7 @@ asio::awaitable<Result<bool>> Client::create(std::string path, std::string objec
 }
 
 asio::awaitable<Result<void>> Client::patch(std::string path, std::string patch_json) {
-  auto options = co_await authenticated_request();
-  if (!options) co_return std::unexpected(options.error());
-  options->headers["Content-Type"] = "application/merge-patch+json";
-  options->post_body = std::move(patch_json);
-  std::string url = access_.server + path;
-  auto response = co_await patches_.request(std::move(url), std::move(*options));
+  auto response = co_await send_body(patches_, std::move(path), "application/merge-patch+json", std::move(patch_json));
   if (!response) co_return std::unexpected(response.error());
   if (response->status / 100 != 2) co_return std::unexpected(on_failure(response->status, response->body));
   co_return Result<void>{};

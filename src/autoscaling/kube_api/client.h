@@ -65,6 +65,8 @@ class Client {
 
  private:
   boost::asio::awaitable<Result<http::GetOptions>> authenticated_request();
+  boost::asio::awaitable<Result<http::GetResult>> send_body(http::PersistentClient& connection, std::string path,
+                                                            const char* content_type, std::string body);
   Result<http::GetOptions> request();
   Error on_failure(int status, std::string_view body);
 
