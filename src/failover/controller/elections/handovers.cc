@@ -10,6 +10,7 @@
 #include "base/invariant.h"
 #include "controller/elections/broker_requests.h"
 #include "controller/elections/broker_settings.h"
+#include "controller/elections/handover_state.h"
 #include "controller/metadata/copy_time.h"
 #include "wire/codes.h"
 
@@ -25,67 +26,16 @@ constexpr MonotonicMs kAfterDemoteMs = 100;      // For the slaves to see their 
 constexpr MonotonicMs kNoticeTimeoutMs = 7'000;  // A broker can sleep for 5 s while it changes its role.
 constexpr MonotonicMs kRouteTimeoutMs = 300;     // Of one request, and the wait if no name server can be asked.
 constexpr MonotonicMs kObserveAfterMs = 500;
-constexpr MonotonicMs kStatusTimeoutMs = 2'500;    // A master waits 3 s for the response that depends on it.
 constexpr MonotonicMs kPlaceholderWaitMs = 3'000;  // For another slave to join before the old master connects.
 constexpr MonotonicMs kFirstReportWaitMs = 1'000;
-constexpr MonotonicMs kQueuedCopiesMs = 500;
 constexpr MonotonicMs kRouteWaitMaxMs = 1'500;
 constexpr MonotonicMs kRoutePollMs = 20;
 constexpr MonotonicMs kRestoreMaxMs = 5'000;
-constexpr int kRestoresMax = 3;  // The copy that the broker had begun as a slave can still remove topics.
-// A slave's first handshake often fails, so it is woken frequently at first.
-constexpr MonotonicMs kEagerRepeatMs = 200, kEagerForMs = 10'000, kRepeatMs = 1'000;
+constexpr int kRestoresMax = 3;              // The copy that the broker had begun as a slave can still remove topics.
 constexpr std::size_t kNameServersMax = 8;   // Further ones are not polled.
 constexpr std::size_t kHeldReadersMax = 64;  // Of one set. Further ones get their response at once.
 
 }  // namespace
-
-struct Handovers::Handover : std::enable_shared_from_this<Handover> {
-  struct Broker {
-    bool notified = false;
-    bool in_flight = false;
-    bool refuses = false;  // It would refuse again.
-    bool observing = false;
-    std::optional<MonotonicMs> observe_at;  // Set while a notice has had no response.
-    std::uint32_t wakeups = 0;
-  };
-
-  std::string name;
-  std::int32_t master_epoch = 0;
-  MonotonicMs began = 0;
-  bool urgent = false;  // This leader has replaced the set's master.
-  bool admitted = false;
-  Turns::Turn turn;
-  Progress progress;
-  MonotonicMs step_began = 0;
-  MonotonicMs due = 0;
-  std::size_t awaited = 0;  // Responses that the current step waits for.
-  std::map<std::int64_t, Broker> brokers;
-  bool old_master_identified = false;
-  bool reads_stopped_master = false;
-  MetadataPtr inheritance;
-  std::shared_ptr<bool> restoring;  // The copy ends when this is reset.
-  int restores = 0;
-  std::set<std::string> name_servers;  // Those that have yet to name the new master.
-  bool routed = false;                 // One of them does.
-  std::string replication_address;
-  std::vector<std::int64_t> kept;                  // Until they are in the sync-state set, or are no longer awaited.
-  std::optional<std::int32_t> first_report_epoch;  // Of the sync-state set in notice_without_members().
-  bool members_connected = false;  // Until then, being in the sync-state set does not show that a slave follows.
-  bool checking_connections = false;
-  std::optional<MonotonicMs> placeholder_replaced_at;
-  MonotonicMs placeholder_dropped_at = 0;  // When the master was last told not to wait for it.
-  MonotonicMs slave_silence_ms = 0;        // haSendHeartbeatInterval
-  bool holding = false;
-  std::vector<Reader> readers;
-
-  std::int64_t min_in_sync() const { return progress.min_in_sync.value_or(2); }  // Nobody is kept for a lower one.
-
-  std::optional<std::int64_t> placeholder(const ReplicaSet& set) const {
-    const auto old = set.previous_master_id;
-    return !members_connected && old && old != set.master_id && set.in_sync(*old) ? old : std::nullopt;
-  }
-};
 
 std::string_view to_string(Handovers::Step step) {
   switch (step) {
@@ -376,94 +326,6 @@ bool Handovers::replicate(Handover& handover, const ReplicaSet& set) {
   handover.turn.reset();  // It ends with the requests that are in flight.
   if (!waits_for_others || !alive(set, *placeholder)) release_readers(handover, true);
   return true;
-}
-
-// If the master cannot be asked, its requests to drop slaves are granted, and the sync-state set tells who follows.
-void Handovers::check_connections(Handover& handover, const ReplicaSet& set) {
-  if (std::exchange(handover.checking_connections, true)) return;
-  ask(handover, std::string(set.master_address()), wire::make_request(wire::request_code::kGetBrokerHaStatus),
-      kStatusTimeoutMs,
-      [members = std::ssize(set.sync_state_set), master = *set.master_id](Handover& same,
-                                                                          const Result<wire::Command>& response) {
-        same.checking_connections = false;
-        const auto status = replication_status_of(response);
-        const Handover::Broker& broker = same.brokers[master];
-        const bool cannot_tell =
-            response ? broker.notified || broker.refuses : response.error().code == Errc::unavailable;
-        same.members_connected |= status ? status->connected >= std::max(members, status->awaited) : cannot_tell;
-      });
-}
-
-bool Handovers::drops_kept_slaves(const replication::AlterSyncStateSet& change) const {
-  const auto found = handovers_.find(change.broker_name);
-  if (found == handovers_.end() || found->second->members_connected) return false;
-  const ReplicaSet* set = replica_.state().find(change.broker_name);
-  if (!set || set->master_id != change.master_id || set->master_epoch != change.master_epoch) return false;
-  const std::int64_t minimum = found->second->min_in_sync();
-  return std::ssize(change.sync_state_set) < minimum && able_to_join(*set) >= minimum;
-}
-
-std::optional<replication::AlterSyncStateSet> Handovers::complete_first_report(
-    const replication::AlterSyncStateSet& change) {
-  const auto found = handovers_.find(change.broker_name);
-  if (found == handovers_.end() || found->second->first_report_epoch != change.sync_state_set_epoch)
-    return std::nullopt;
-  const std::vector<std::int64_t>& kept = found->second->kept;
-  std::set<std::int64_t> members(change.sync_state_set.begin(), change.sync_state_set.end());
-  members.insert(change.master_id);
-  if (members.size() == 1) members.insert(kept.begin(), kept.end());
-  replication::AlterSyncStateSet complete = change;
-  complete.sync_state_set.assign(members.begin(), members.end());
-  ++complete.sync_state_set_epoch;
-  complete.facts = replica_.facts(change.broker_name);
-  for (auto& facts : complete.facts) facts.alive |= std::ranges::count(kept, facts.broker_id) > 0;
-  return complete;
-}
-
-std::optional<replication::AlterSyncStateSet> Handovers::replace_placeholder(replication::AlterSyncStateSet& change) {
-  const auto found = handovers_.find(change.broker_name);
-  const ReplicaSet* set = found == handovers_.end() ? nullptr : replica_.state().find(change.broker_name);
-  if (!set || change.sync_state_set.size() <= set->sync_state_set.size()) return std::nullopt;
-  Handover& handover = *found->second;
-  if (!handover.placeholder_replaced_at && handover.placeholder(*set) &&
-      std::ssize(change.sync_state_set) > handover.min_in_sync())
-    handover.placeholder_replaced_at = handover.placeholder_dropped_at = replica_.now();
-  if (!handover.placeholder_replaced_at || !set->previous_master_id) return std::nullopt;
-
-  // The master has queued that request several times, and sends each copy with its newest epoch. So the old master is
-  // left out until it is seen to follow, and those copies are through.
-  const std::int64_t old = *set->previous_master_id;
-  const bool follows = replication::facts_of(replica_.facts(set->broker_name), old).epoch >= set->master_epoch ||
-                       replica_.now() - *handover.placeholder_replaced_at >= kEagerForMs;
-  if (follows && replica_.now() - handover.placeholder_dropped_at >= kQueuedCopiesMs) return std::nullopt;
-  std::erase(change.sync_state_set, old);
-  const bool unchanged = std::ranges::is_permutation(change.sync_state_set, set->sync_state_set);
-  if (follows && unchanged) return std::nullopt;  // It is refused, and the master repeats it.
-  handover.placeholder_dropped_at = replica_.now();
-  if (!unchanged || change.sync_state_set_epoch != set->sync_state_set_epoch ||
-      set->sync_state_set_epoch == replication::kEpochMax)
-    return std::nullopt;
-
-  // A master waits for a proposed broker until it gets a new epoch, and only a change of the set makes one.
-  replication::AlterSyncStateSet detour = change;
-  detour.sync_state_set = {change.master_id};
-  ++change.sync_state_set_epoch;
-  return detour;
-}
-
-std::int64_t Handovers::able_to_join(const ReplicaSet& set) const {
-  return std::ranges::count_if(set.members, [&](const replication::Member& member) {
-    return alive(set, member.broker_id) && !replica_.is_learner(set, member.broker_id);
-  });
-}
-
-void Handovers::check_master_waits(std::string_view broker_name, std::function<void(bool waits)> done) {
-  const ReplicaSet& set = *replica_.state().find(broker_name);
-  call_(std::string(set.master_address()), wire::make_request(wire::request_code::kGetBrokerHaStatus), kStatusTimeoutMs,
-        [members = std::ssize(set.sync_state_set), done = std::move(done)](const Result<wire::Command>& response) {
-          const auto status = replication_status_of(response);
-          done(status && status->awaited >= members);
-        });
 }
 
 // Sends the broker the next request that it lacks. A slave is given the address until it is in sync, because a response
