@@ -2,12 +2,10 @@
 
 import contextlib
 import ctypes
-import functools
 import os
 import pathlib
 import signal
 import socket
-import subprocess
 
 from support import balancers, gantry, golang, java, ports, wire
 from support.process import Process
@@ -20,14 +18,6 @@ PIDFD_GETFD = 438
 
 def _free_address():
     return f"127.0.0.1:{ports.free(1)}"
-
-
-@functools.cache
-def _go_program():
-    program = gantry.ROOT / "build" / "go-pod"
-    command = ["go", "build", "-trimpath", "-buildvcs=false", "-mod=readonly", "-o", program, "./pod"]
-    subprocess.run(command, cwd=golang.HERE, check=True, timeout=600)
-    return program
 
 
 def keep_log(stack, process, path):
@@ -84,7 +74,7 @@ class Pod:
         arguments, options = (name, directory / "failures"), {"stdin": True, "on_line": ledger.read}
         if name.startswith("go"):
             environment = {"GOMAXPROCS": "1", "HOME": str(directory / name)}
-            self.process = Process([_go_program(), *arguments], env=environment, **options)
+            self.process = Process([golang.build("pod"), *arguments], env=environment, **options)
         else:
             options |= {"version": VERSION, "env": {"PEER_JVM": f"{QUICK_START} -XX:ActiveProcessorCount=1"}}
             self.process = java.program(JAVA_SOURCE, directory / name, *arguments, **options)

@@ -1,8 +1,11 @@
 """The stock Go client (peers/rocketmq-go): a program that sends and consumes each kind of message."""
+import functools
 import json
 import pathlib
 import shutil
 import subprocess
+
+from . import gantry
 
 HERE = pathlib.Path(__file__).resolve().parent / "peers" / "rocketmq-go"
 
@@ -28,3 +31,12 @@ def run(program, namesrv, prefix, kinds, timeout_s=70):
                           timeout=timeout_s)
     assert done.returncode == 0, done.stdout + done.stderr
     return {result["kind"]: result for result in map(json.loads, done.stdout.splitlines())}
+
+
+@functools.cache
+def build(name):
+    """Builds the program in that subfolder of the client's module."""
+    path = gantry.ROOT / "build" / f"go-{name}"
+    command = ["go", "build", "-trimpath", "-buildvcs=false", "-mod=readonly", "-o", path, f"./{name}"]
+    subprocess.run(command, cwd=HERE, check=True, timeout=600)
+    return path

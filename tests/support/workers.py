@@ -1,9 +1,7 @@
 """A topic and a consumer group with their proxies and stock consumers, for tests and benchmarks of --pull-via-pop."""
 
 import contextlib
-import functools
 import json
-import subprocess
 import urllib.request
 import uuid
 
@@ -13,14 +11,6 @@ from .history import History
 from .process import Process
 
 JAVA_SOURCE = golang.HERE.parent / "rocketmq" / "Workers.java"
-
-
-@functools.cache
-def go_program():
-    program = gantry.ROOT / "build" / "go-workers"
-    command = ["go", "build", "-trimpath", "-buildvcs=false", "-mod=readonly", "-o", program, "./workers"]
-    subprocess.run(command, cwd=golang.HERE, check=True, timeout=300)
-    return program
 
 
 class Proxy(gantry.Proxy):
@@ -121,7 +111,7 @@ class Group(contextlib.ExitStack):
         arguments = [f"-{name}={value}" for name, value in options.items()]
         home = self.directory / f"{self.name}-{len(self.processes)}"
         if client == "go":
-            process = Process([go_program(), *arguments], env={"HOME": str(home)}, on_line=self.history.read)
+            process = Process([golang.build("workers"), *arguments], env={"HOME": str(home)}, on_line=self.history.read)
         else:
             version = None if client == "java" else client
             process = java.program(

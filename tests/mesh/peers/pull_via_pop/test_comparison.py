@@ -10,11 +10,11 @@ import shutil
 import time
 
 import pytest
-from support import java, wire
+from support import golang, java, wire
 from support.codes import GET_ROUTEINFO_BY_TOPIC, SEND_MESSAGE_V2, UPDATE_AND_CREATE_TOPIC
 from support.history import History
 from support.process import Process
-from support.workers import JAVA_SOURCE, Proxy, go_program
+from support.workers import JAVA_SOURCE, Proxy
 
 pytestmark = [pytest.mark.long, pytest.mark.seconds(1200)]
 SOURCE = JAVA_SOURCE.parent / "comparison" / "Comparison.java"
@@ -152,7 +152,7 @@ def results(java_server, tmp_path_factory):
             wire.wait_until(is_met, 180, what)
 
     if shutil.which("go"):
-        go_program()  # Compiles it before any consumer runs.
+        golang.build("workers")  # Compiles it before any consumer runs.
     create_topics(java_server)
     send(java_server, range(BACKLOG))
     with contextlib.ExitStack() as stack:
@@ -166,7 +166,7 @@ def results(java_server, tmp_path_factory):
         for case, group in runs:
             if case.go:
                 command = [
-                    go_program(),
+                    golang.build("workers"),
                     f"-namesrv={proxy.address}",
                     f"-topic=t-{case.name}",
                     f"-group={group}",

@@ -3,9 +3,9 @@ import ctypes
 import os
 import signal
 import subprocess
-import time
 
 from support import exits
+from support.waiting import eventually
 
 _PR_SET_PDEATHSIG = 1
 _libc = ctypes.CDLL(None, use_errno=True)
@@ -54,17 +54,17 @@ class Daemon:
 def wait_until(ready, timeout_s, what, *, watch=(), every_s=0.05):
     """Asks until `ready()` is true and returns what it gave; an OSError means not yet. `watch`: daemons that have to go on
     running meanwhile. The AssertionError at the end tells the last answer and the ends of their logs."""
-    deadline = time.monotonic() + timeout_s
-    last = None
-    while time.monotonic() < deadline:
+
+    def check():
+        result = None
         try:
-            last = ready()
-            if last:
-                return last
-        except OSError as error:
-            last = error
-        ended = next((daemon for daemon in watch if daemon.code is not None), None)
-        if ended:
-            raise AssertionError(f"{ended.name} ended before {what}\n{ended.tail()}")
-        time.sleep(every_s)
-    raise AssertionError("\n".join([f"no {what} within {timeout_s} s, last: {last!r}", *(d.tail() for d in watch)]))
+            result = ready()
+            return result
+        finally:
+            for daemon in watch:
+                assert result or daemon.code is None, f"{daemon.name} ended before {what}\n{daemon.tail()}"
+
+    def describe():
+        return "\n".join([str(what), *(daemon.tail() for daemon in watch)])
+
+    return eventually(check, describe, timeout_s=timeout_s, every_s=every_s)
