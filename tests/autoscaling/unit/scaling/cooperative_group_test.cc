@@ -74,6 +74,22 @@ TEST(CooperativeGroup, GrowsBeforeItsRebalancesTimeOut) {
   }
 }
 
+TEST(CooperativeGroup, FastMembersGrowOnlyForTheirFirstBatch) {
+  for (unsigned seed = 1; seed <= 20; ++seed) {
+    Random random(seed);
+    Scenario scenario = streams_surge(1'000, 0);
+    scenario.queues = 24;
+    scenario.duration = 2 * kHour;
+    scenario.rate = [rate = random.one_of({0.0, 2.0})](int) { return rate; };
+    scenario.batch = [size = random.one_of({100, 500, 3'000}), period = 100 + random.below(500)](int t) {
+      return t % period == period - 1 ? size : 0;
+    };
+    const Result result = Loop(scenario, Policy::learned, seed).run();
+    EXPECT_LE(result.peak, 6) << seed;
+    EXPECT_EQ(result.last, 1) << seed;
+  }
+}
+
 TEST(CooperativeGroup, DoesNotGrowEarlyIfItsPollsAreShort) {
   Scenario scenario = streams_surge(200, 300);
   scenario.rate = [](int t) { return t < 300 ? 80 : 160; };

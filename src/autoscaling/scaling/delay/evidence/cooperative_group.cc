@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <cmath>
+#include <vector>
 
 #include "scaling/delay/evidence/slot_sums.h"
 
@@ -16,16 +17,25 @@ constexpr double kUnprovenRise = 1.25;      // Members whose capacity is unknown
 constexpr double kChanceDeviations = 2;
 constexpr double kEarlyWaitSeconds = 8;
 constexpr double kWaitingShare = 0.3;  // of the work; one slow record holds back less
+constexpr double kBatchContrast = 3;   // A batch is this many times the arrivals just before and after it.
+constexpr double kSimilarBatch = 2;
+constexpr double kBatchKeptSeconds = 86'400;
 
-// The arrival rate after a rise above `covered` that chance cannot explain, or nothing.
-std::optional<double> risen_rate(const OffsetHistory& history, double covered, double usual) {
-  const OffsetHistory::Point& now = history.now();
-  const OffsetHistory::Point* from = history.before(now, kLatestSeconds);
-  if (from == nullptr) return std::nullopt;
-  const double span_s = now.at_s - from->at_s, rate = (now.work - from->work) / span_s;
-  if (rate <= covered + kChanceDeviations * std::sqrt(covered / span_s)) return std::nullopt;
-  // On average, the rise began in the middle of that time, and a second step would come too late.
-  return rate + (rate - usual);
+struct Arrivals {
+  double rate = 0;
+  double span_s = 0;
+};
+
+// In up to three periods in a row, the latest first.
+std::vector<Arrivals> latest_arrivals(const OffsetHistory& history) {
+  std::vector<Arrivals> periods;
+  for (const OffsetHistory::Point* to = &history.now(); periods.size() < 3;) {
+    const OffsetHistory::Point* from = history.before(*to, kLatestSeconds);
+    if (from == nullptr) break;
+    periods.push_back({(to->work - from->work) / (to->at_s - from->at_s), to->at_s - from->at_s});
+    to = from;
+  }
+  return periods;
 }
 
 // Whether a good part of the work certainly waits, and is consumed more slowly than it arrives.
@@ -70,6 +80,26 @@ void CooperativeGroup::prove_capacity(const OffsetHistory& history, const Flow& 
   }
 }
 
+// A batch looks like the start of a rise. Once the group has had one, a rise of that height must last for two periods.
+std::optional<double> CooperativeGroup::risen_rate(const OffsetHistory& history, double covered, double usual) {
+  const std::vector<Arrivals> periods = latest_arrivals(history);
+  if (periods.empty()) return std::nullopt;
+  const double now_s = history.now().at_s;
+  if (now_s - batch_.at_s > kBatchKeptSeconds) batch_ = {};
+  if (periods.size() == 3 && periods[1].rate > kBatchContrast * std::max(periods[0].rate, periods[2].rate) &&
+      kSimilarBatch * periods[1].rate > batch_.rate)
+    batch_ = {std::max(batch_.rate, periods[1].rate), now_s};
+
+  const auto is_risen = [covered](const Arrivals& one) {
+    return one.rate > covered + kChanceDeviations * std::sqrt(covered / one.span_s);
+  };
+  const double rate = periods[0].rate;
+  const bool may_be_batch = rate <= kSimilarBatch * batch_.rate && (periods.size() < 2 || !is_risen(periods[1]));
+  if (!is_risen(periods[0]) || may_be_batch) return std::nullopt;
+  // On average, the rise began in the middle of the period, and a second step would come too late.
+  return rate + (rate - usual);
+}
+
 double CooperativeGroup::safe_capacity(const Flow& flow) const {
   const Capacity& capacity = flow.capacity;
   if (capacity.is_known() && capacity.basis != Capacity::Basis::exploring) return capacity.rate;
@@ -96,7 +126,10 @@ std::optional<SingleStep> CooperativeGroup::read(const FlowSample& sample, const
   }
   const double poll_s = poll_records_ * consumers_per_replica_ / step.capacity;
   const double held_s = flow.backlog / flow.size.joined / step.capacity;
-  step.is_overdue = std::min(poll_s, held_s) >= kSyncTimeoutSeconds;
+  // Records that have only just arrived may long have been handled, by members that are faster than they have proven.
+  const bool is_backlog_real =
+      flow.capacity.is_known() || flow.partitions_behind > 0 || step.need == SingleStep::Need::falling_behind;
+  step.is_overdue = is_backlog_real && std::min(poll_s, held_s) >= kSyncTimeoutSeconds;
   return step;
 }
 

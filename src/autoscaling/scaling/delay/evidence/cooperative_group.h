@@ -20,6 +20,13 @@ class CooperativeGroup {
   std::optional<SingleStep> read(const FlowSample& sample, const OffsetHistory& history, const Flow& flow);
 
  private:
+  struct Batch {
+    double rate = 0;  // in the period in which it arrived
+    double at_s = 0;  // of the last similar one
+  };
+
+  // The arrival rate after a rise above `covered` that neither chance nor a batch explains, or nothing.
+  std::optional<double> risen_rate(const OffsetHistory& history, double covered, double usual);
   double busiest_share(const Flow& flow, int32_t replicas) const;
   void prove_capacity(const OffsetHistory& history, const Flow& flow);
   double safe_capacity(const Flow& flow) const;
@@ -27,6 +34,7 @@ class CooperativeGroup {
   int32_t consumers_per_replica_;
   int32_t poll_records_ = 0;
   double proven_ = 0;  // the most that one replica has certainly handled in a second
+  Batch batch_;        // the largest recent one
 };
 
 }  // namespace gantry::scaling

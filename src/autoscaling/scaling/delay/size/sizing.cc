@@ -21,6 +21,7 @@ constexpr double kBusyRate = 4;            // A replica that handles fewer messa
 constexpr double kSerialBusyRate = 1;      // the same without a thread pool
 constexpr int64_t kTrialAfterMs = 60'000;  // without a change of the members
 constexpr int64_t kMeasuredAfterMs = 75'000;
+constexpr int32_t kBlindStepMax = 6;  // A group that has proven far less than it needs may just have been idle.
 constexpr double kLargeStep = 1.5;
 constexpr double kNearlyEnough = 0.85;
 constexpr double kHotBacklogShare = 0.9;
@@ -308,9 +309,11 @@ class GroupSizer {
           plural(largest, "replica"));
       return std::max(largest, proposed);
     }
+    const bool is_blind = !flow_.capacity.is_known() && for_arrivals / kBlindStepMax >= current_;
+    const int32_t size = std::max(is_blind ? kBlindStepMax * current_ : for_arrivals, proposed);
     say("{} expected / {} per replica (proven): growing to {} at once, before a backlog makes rebalances time out",
-        rate_text(step.arrival_rate), rate_text(step.capacity), plural(std::max(for_arrivals, proposed), "replica"));
-    return std::max(for_arrivals, proposed);
+        rate_text(step.arrival_rate), rate_text(step.capacity), plural(size, "replica"));
+    return size;
   }
 
   int32_t beyond_tolerance(int32_t proposed) {
