@@ -18,13 +18,15 @@ constexpr double kProportionalPower = 0.7;
 
 bool can_time_commits(const kafka::GroupLag& group) {
   return group.description && !group.is_streams && group.partitions.size() <= kTimedPartitionsMax &&
-         group.record_shares.empty() && kafka::listeners_by_assignment(*group.description).size() == 1 &&
+         group.record_shares.empty() && !kafka::listeners_by_assignment(*group.description).empty() &&
          kafka::find_background_topics(group).empty();
 }
 
-CommitSpeedMeter::CommitSpeedMeter(const kafka::GroupDescription& group) {
-  members_.reserve(group.members.size());
-  for (const kafka::GroupMember& member : group.members) members_.push_back({member.assignment});
+CommitSpeedMeter::CommitSpeedMeter(const kafka::GroupDescription& group, const kafka::Listener& listener) {
+  for (const kafka::GroupMember& member : group.members) {
+    if (!member.assignment.empty() && listener.topics.contains(member.assignment.front().topic))
+      members_.push_back({member.assignment});
+  }
 }
 
 void CommitSpeedMeter::follow(Member& member, const kafka::GroupLag& group, kafka::Clock::time_point now) {

@@ -11,12 +11,13 @@
 
 namespace gantry::source_kafka {
 
-// Whether the group is stable and small enough to be read very often, and all its offsets are the same kind of work.
+// Whether the group is stable and small enough to be read very often, and all its offsets are work.
 bool can_time_commits(const kafka::GroupLag& group);
 
 class CommitSpeedMeter {
  public:
-  explicit CommitSpeedMeter(const kafka::GroupDescription& group);
+  // Measures the members of one listener, because each has its own handler.
+  CommitSpeedMeter(const kafka::GroupDescription& group, const kafka::Listener& listener);
 
   // Takes readings that are close together. Those of a group with other assignments are meaningless.
   void add(const kafka::GroupLag& group, kafka::Clock::time_point now);

@@ -18,11 +18,13 @@ class CommitTiming : public std::enable_shared_from_this<CommitTiming> {
   static constexpr std::chrono::minutes kRepeatAfter{10};  // A result counts for twice as long.
   static constexpr std::chrono::minutes kRetryAfter{1};    // a measurement that a rebalance or an error has ended
 
+  using Speeds = std::map<std::string, double>;  // By topic: the records a second of a member that reads it.
+
   explicit CommitTiming(boost::asio::io_context& io) : scope_(io) {}
 
   // The last result for the query, of which `group` is the latest reading. Starts a measurement if one is due.
-  std::optional<double> speed_of(const std::shared_ptr<ClusterReadings>& cluster, const kafka::LagQuery& query,
-                                 const kafka::GroupLag& group);
+  Speeds speeds_of(const std::shared_ptr<ClusterReadings>& cluster, const kafka::LagQuery& query,
+                   const kafka::GroupLag& group);
 
   void forget_idle();
   void stop() { scope_.cancel(); }
@@ -30,7 +32,7 @@ class CommitTiming : public std::enable_shared_from_this<CommitTiming> {
  private:
   struct Entry {
     kafka::Clock::time_point due_at{};
-    std::optional<double> speed;
+    Speeds speeds;
     kafka::Clock::time_point expires_at{};
   };
 

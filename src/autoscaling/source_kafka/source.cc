@@ -108,8 +108,10 @@ class KafkaTrigger : public triggers::Trigger {
       add_busy_share(*watch, **reading, read);
     }
     if (times_commits()) {
-      const auto speed = source_->timing().speed_of(*cluster, options_.query, (*reading)->group);
-      for (auto& topic : read.readings) topic->commit_speed = speed;
+      const auto speeds = source_->timing().speeds_of(*cluster, options_.query, (*reading)->group);
+      for (auto& topic : read.readings) {
+        if (speeds.contains(topic->topic)) topic->commit_speed = speeds.at(topic->topic);
+      }
     }
     co_return read;
   }

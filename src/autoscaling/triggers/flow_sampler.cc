@@ -66,6 +66,7 @@ std::map<std::int32_t, std::int32_t> tasks_by_group(const Readings& readings, bo
 }
 
 void add_members(const Readings& readings, scaling::FlowSample& sample) {
+  if (!readings.empty()) sample.commit_speed = readings.front()->commit_speed;
   for (const auto& reading : readings) {
     if (sample.warming_up.empty()) sample.warming_up = reading->warming_up;
     if (sample.stall_cause.empty()) sample.stall_cause = reading->stall_cause;
@@ -75,7 +76,7 @@ void add_members(const Readings& readings, scaling::FlowSample& sample) {
     if (!sample.scale_in_pause_s) sample.scale_in_pause_s = reading->scale_in_pause_s;
     sample.is_serial |= reading->is_serial;
     sample.cooperative_poll_records = reading->cooperative_poll_records;
-    if (!sample.commit_speed) sample.commit_speed = reading->commit_speed;
+    if (reading->commit_speed != sample.commit_speed) sample.commit_speed.reset();  // They are different listeners.
     sample.mixes_tasks |= reading->mixes_tasks;
     sample.omits_held |= reading->omits_held_messages();
     // The topics of a group share one retry queue. With POP, only retries that no member holds are waiting.

@@ -28,7 +28,8 @@ struct PollingConsumer {
 
   double measured_speed(unsigned seed) const {
     std::mt19937 dice(seed);
-    CommitSpeedMeter meter(*one_partition_at(0, 0).description);
+    const kafka::GroupDescription group = *one_partition_at(0, 0).description;
+    CommitSpeedMeter meter(group, kafka::listeners_by_assignment(group).front());
     int log_end = 1, polled = 1, handled = 1, committed = 1, free_ms = 0;
     for (int ms = 0; ms < 120'000; ms += 10) {
       log_end += dice() % 1'000 < 35 ? 1 : 0;
