@@ -81,12 +81,14 @@ def waits_s(handled: Path, sent_at: list[float], start: float) -> tuple[list[flo
 
 
 @contextlib.contextmanager
-def gantry_up(objects: list[dict[str, Any]], directory: Path) -> Iterator[Callable[[], dict[str, Any]]]:
+def gantry_up(
+    objects: list[dict[str, Any]], directory: Path, binary: str = str(BINARY)
+) -> Iterator[Callable[[], dict[str, Any]]]:
     """Runs the manifests, and yields a function that reads the state of each ScaledObject, by its name."""
     (directory / "all.yaml").write_text(yaml.safe_dump_all(objects))
     [port] = free_ports(1)
     files = [f"--file={directory}/all.yaml", f"--logs={directory}/logs", f"--volumes={directory}/volumes"]
-    command = [BINARY, "up", *files, f"--http=127.0.0.1:{port}", "--stop-timeout=30s"]
+    command = [binary, "up", *files, f"--http=127.0.0.1:{port}", "--stop-timeout=30s"]
 
     def scaled_objects() -> dict[str, Any]:
         with urllib.request.urlopen(f"http://127.0.0.1:{port}/api/state", timeout=60) as response:

@@ -5,8 +5,6 @@ import io.micrometer.prometheusmetrics.PrometheusConfig;
 import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
 import java.io.IOException;
 import java.io.PrintStream;
-import java.net.InetAddress;
-import java.net.InetSocketAddress;
 import java.util.Map;
 import org.apache.kafka.common.serialization.StringDeserializer;
 import org.springframework.context.support.GenericApplicationContext;
@@ -19,8 +17,7 @@ import org.springframework.kafka.listener.MessageListener;
 /**
  * A Spring Kafka application at its defaults, with the environment of {@link PlainConsumer}.
  *
- * <p>THREADS is the first listener's concurrency, and CHEAP_TOPIC adds a second listener to the group. With
- * METRICS_PORT, it serves Micrometer's metrics on loopback, as Spring Boot's actuator does.
+ * <p>THREADS is the first listener's concurrency, and CHEAP_TOPIC adds a second listener to the group.
  */
 final class SpringConsumer {
   private SpringConsumer() {}
@@ -44,7 +41,7 @@ final class SpringConsumer {
           () -> container(consumers, environment.get("CHEAP_TOPIC"), 1, one -> { }));
     }
     context.refresh();
-    HttpServer server = serve(metrics, Integer.parseInt(environment.getOrDefault("METRICS_PORT", "0")));
+    HttpServer server = MetricsEndpoint.serve(metrics, environment);
     output.println("state RUNNING");
     return () -> {
       context.close();
@@ -61,17 +58,5 @@ final class SpringConsumer {
     var container = new ConcurrentMessageListenerContainer<>(consumers, properties);
     container.setConcurrency(concurrency);
     return container;
-  }
-
-  private static HttpServer serve(PrometheusMeterRegistry metrics, int port) throws IOException {
-    HttpServer server = HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), port), 0);
-    server.createContext("/", exchange -> {
-      byte[] body = metrics.scrape().getBytes();
-      exchange.sendResponseHeaders(200, body.length);
-      exchange.getResponseBody().write(body);
-      exchange.close();
-    });
-    server.start();
-    return server;
   }
 }

@@ -1,5 +1,9 @@
 package gantry.wordcount;
 
+import com.sun.net.httpserver.HttpServer;
+import io.micrometer.core.instrument.binder.kafka.KafkaStreamsMetrics;
+import io.micrometer.prometheusmetrics.PrometheusConfig;
+import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
 import java.io.IOException;
 import java.io.PrintStream;
 import java.nio.file.Files;
@@ -39,9 +43,22 @@ final class StreamsApplication {
     KafkaStreams streams = new KafkaStreams(builder.build(), settings);
     streams.setStateListener((state, previous) -> output.println("state " + state));
     streams.start();
+    Runnable stopMetrics = environment.containsKey("METRICS_PORT") ? exportMetrics(streams, environment) : () -> { };
     return () -> {
+      stopMetrics.run();
       streams.close(CloseOptions.groupMembershipOperation(GroupMembershipOperation.LEAVE_GROUP));
       handler.close();
+    };
+  }
+
+  private static Runnable exportMetrics(KafkaStreams streams, Map<String, String> environment) throws IOException {
+    PrometheusMeterRegistry registry = new PrometheusMeterRegistry(PrometheusConfig.DEFAULT);
+    KafkaStreamsMetrics metrics = new KafkaStreamsMetrics(streams);
+    metrics.bindTo(registry);
+    HttpServer server = MetricsEndpoint.serve(registry, environment);
+    return () -> {
+      server.stop(0);
+      metrics.close();
     };
   }
 }
