@@ -1,12 +1,13 @@
 """A new group starts where its unconverted twin does, on a topic whose oldest messages have expired."""
 
 import contextlib
+import json
 import time
 import types
 
 import pytest
 from support import servers, wire
-from support.codes import GET_MIN_OFFSET
+from support.codes import GET_MIN_OFFSET, GET_ROUTEINFO_BY_TOPIC, HEART_BEAT, PULL_MESSAGE, QUERY_CONSUMER_OFFSET
 from support.workers import Group
 
 pytestmark = pytest.mark.seconds(300)
@@ -101,3 +102,23 @@ def test_a_new_group_starts_where_its_twin_does(old_topics, new_group, broker, c
             assert not group.history.done & stored
     assert converted.history.repeats() == 0
     assert "cannot" not in proxy.tail()
+
+
+@pytest.mark.long
+def test_no_start_is_lost_when_all_queues_are_pulled_at_once(old_topics):
+    """The broker can lose a group's first commits if they arrive together, which few of many groups show."""
+    owner = old_topics("apache").owner
+    names, start, lost = [f"{owner.name}-{number}" for number in range(500)], "30", []
+    proxy = owner.proxy(*(f"--pull-via-pop={name}" for name in names))
+    assert wire.call(proxy.address, GET_ROUTEINFO_BY_TOPIC, {"topic": owner.topic}).code == 0
+    for name in names:
+        queues = [{"consumerGroup": name, "topic": owner.topic, "queueId": str(queue)} for queue in range(QUEUES)]
+        heartbeat = {"clientID": "c", "consumerDataSet": [{"groupName": name, "consumeType": "CONSUME_PASSIVELY"}]}
+        pulls = (wire.request(PULL_MESSAGE, one | {"queueOffset": start}, opaque=i) for i, one in enumerate(queues))
+        with wire.Connection(proxy.address) as connection:
+            assert connection.call(HEART_BEAT, {}, json.dumps(heartbeat).encode()).code == 0
+            connection.socket.sendall(b"".join(pulls))
+            for response in (connection.receive() for _ in queues):
+                assert "nextBeginOffset" in response.fields, response.remark
+        lost += [one for one in queues if owner.request(QUERY_CONSUMER_OFFSET, **one).fields.get("offset") != start]
+    assert lost == []

@@ -91,10 +91,24 @@ void ConsumerDriver::adopt(const wire::MessageQueue& queue, std::int64_t start, 
   if (start <= 0) return respond(wire::make_response({}, wire::response_code::kSuccess));
   query_broker_offset(queue, [this, queue, start, respond = std::move(respond)](wire::Command&& response) mutable {
     if (response.code != wire::response_code::kQueryNotFound) return respond(std::move(response));
-    const wire::UpdateConsumerOffsetRequestHeader header{identity_.group->name(), queue.topic, queue.queue_id, start,
-                                                         queue.broker_name};
-    call(wire::make_request(wire::request_code::kUpdateConsumerOffset, header), queue.broker_name, std::move(respond));
+    start_commits_.push_back({queue, start, std::move(respond)});
+    if (start_commits_.size() == 1) commit_next_start();
   });
+}
+
+// Apache's broker can lose a group's first commits of a topic if they arrive together. POP would then start at the oldest
+// message, so they are sent one at a time.
+void ConsumerDriver::commit_next_start() {
+  const wire::MessageQueue queue = start_commits_.front().queue;
+  const wire::UpdateConsumerOffsetRequestHeader header{identity_.group->name(), queue.topic, queue.queue_id,
+                                                       start_commits_.front().offset, queue.broker_name};
+  call(wire::make_request(wire::request_code::kUpdateConsumerOffset, header), queue.broker_name,
+       [this](wire::Command&& response) {
+         auto done = std::move(start_commits_.front().done);
+         start_commits_.pop_front();
+         if (!start_commits_.empty()) commit_next_start();
+         done(std::move(response));
+       });
 }
 
 void ConsumerDriver::use_client_id(const std::string& client_id) {

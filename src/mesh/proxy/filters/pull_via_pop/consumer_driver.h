@@ -2,6 +2,7 @@
 // keep it alive. If the last of them fails, the message is redelivered after its invisible time.
 #pragma once
 
+#include <list>
 #include <memory>
 #include <string>
 #include <unordered_map>
@@ -58,6 +59,13 @@ class ConsumerDriver : public std::enable_shared_from_this<ConsumerDriver> {
   void on_disconnect();
 
  private:
+  struct StartCommit {
+    wire::MessageQueue queue;
+    std::int64_t offset = 0;
+    FilterContext::OnResponse done;
+  };
+
+  void commit_next_start();
   std::int64_t committed_offset(const wire::MessageQueue& queue);
   void query_broker_offset(const wire::MessageQueue& queue, FilterContext::OnResponse on_response);
   void reclaim(const wire::MessageQueue& queue, pull_via_pop::Position position, FilterContext::OnResponse done);
@@ -81,6 +89,7 @@ class ConsumerDriver : public std::enable_shared_from_this<ConsumerDriver> {
   const std::shared_ptr<const pull_via_pop::QueueStarts> starts_;
   std::optional<std::int64_t> report_deadline_ms_;  // Of a status request that has not been sent yet.
   std::unordered_map<pull_via_pop::PullId, remoting::Reply> pulls_;
+  std::list<StartCommit> start_commits_;  // One for each pull that waits. The first is in flight.
   pull_via_pop::PullId last_pull_ = 0;
   net::Alarm alarm_;
   net::LogLimit log_limit_{std::chrono::seconds(10)};
