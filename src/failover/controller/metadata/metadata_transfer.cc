@@ -82,6 +82,13 @@ MetadataKey removal_key(const MetadataKey& key) {
   return key.table == MetadataTable::consumer_offsets ? MetadataKey{.table = key.table, .group = key.group} : key;
 }
 
+// Writes of one stage may be in flight together. A broker can lose a group's first offsets of a topic if they arrive
+// together, so that of the first queue goes ahead.
+std::pair<MetadataTable, bool> write_stage(const MetadataGap& gap) {
+  return {gap.key.table,
+          gap.key.table == MetadataTable::consumer_offsets && gap.present.is_null() && gap.key.index != "0"};
+}
+
 class MetadataCopier : public std::enable_shared_from_this<MetadataCopier> {
  public:
   using Done = std::function<void(const Result<MetadataCopied>&)>;
@@ -176,6 +183,7 @@ class MetadataCopier : public std::enable_shared_from_this<MetadataCopier> {
       if (copy_.target_serves && has_reached(*target, gap)) continue;
       (gap.writable ? gaps_ : result_.left).push_back(std::move(gap));
     }
+    std::ranges::stable_sort(gaps_, {}, write_stage);
     const auto is_new_topic = [](const MetadataGap& gap) {
       return gap.key.table == MetadataTable::topics && gap.present.is_null();
     };
@@ -197,11 +205,11 @@ class MetadataCopier : public std::enable_shared_from_this<MetadataCopier> {
           });
   }
 
-  // A table begins only when the one before it is complete.
+  // A stage begins only when the one before it is complete.
   void write() {
     while (!error_ && next_ < gaps_.size() && in_flight_ < kWritesInFlightMax) {
       const MetadataGap& gap = gaps_[next_];
-      if (in_flight_ > 0 && gap.key.table != gaps_[next_ - 1].key.table) break;
+      if (in_flight_ > 0 && write_stage(gap) != write_stage(gaps_[next_ - 1])) break;
       const std::size_t index = next_++;
       if (denied_.contains(gap.key.table)) {
         result_.left.push_back(gap);

@@ -128,6 +128,21 @@ Bodies writable_copy() {
   return target;
 }
 
+TEST(BrokerMetadata, AGroupsFirstOffsetIsWrittenAlone) {
+  Bodies target = writable_copy();
+  target[request_code::kGetAllConsumerOffset] = kEmptyBodies.at(request_code::kGetAllConsumerOffset);
+  std::vector<std::size_t> in_flight_at_commit;
+  ScriptedBrokers brokers;
+  brokers.respond = [&](const std::string&, const wire::Command& request) {
+    if (request.code == request_code::kUpdateConsumerOffset) in_flight_at_commit.push_back(brokers.responses.size());
+    return response_from(target, request.code);
+  };
+  copy_metadata(brokers.call(), {std::make_shared<BrokerMetadata>(metadata_from(kMasterBodies)), "a:2", {}},
+                [](const Result<MetadataCopied>&) {});
+  brokers.run();
+  EXPECT_THAT(in_flight_at_commit, testing::ElementsAre(0, 0));
+}
+
 TEST(BrokerMetadata, WhatOnlyTheTargetHasIsRemovedExceptForTopics) {
   const struct {
     std::int32_t table;
