@@ -150,6 +150,11 @@ TEST(Bottleneck, SuggestsTheMaximumOfTheHealthyDependencyForADay) {
   EXPECT_FALSE(group.detector.state().suggested);
 }
 
+TEST(Bottleneck, AGroupThatGrewWithoutAVerdictMustHaveGainedEnough) {
+  EXPECT_EQ(WatchedGroup().run(210, 16, 500), 6);
+  EXPECT_GT(WatchedGroup().run(210, 16, 700), 16);
+}
+
 TEST(Bottleneck, AGroupThatGrewWithoutAVerdictStillReturns) {
   WatchedGroup group;
   EXPECT_GT(group.run(90, 16, 300), 16);

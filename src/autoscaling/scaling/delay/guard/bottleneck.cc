@@ -20,7 +20,8 @@ constexpr double kBestKept = 0.995;     // at each reading without a backlog, be
 constexpr double kStep = 1.5;
 constexpr double kPaidStep = 2;
 constexpr double kStepMax = 4;
-constexpr double kOvergrown = 3;  // times the size before the backlog
+constexpr double kOvergrown = 3;         // times the size before the backlog
+constexpr double kOvergrownPower = 0.3;  // It is below kPayingPower, because the handlers may also have become slower.
 
 int32_t grown(double replicas, double factor) {
   return static_cast<int32_t>(std::ceil(std::min(replicas * factor, 1e6)));
@@ -28,8 +29,9 @@ int32_t grown(double replicas, double factor) {
 
 // No verdict will come any more, as at the maximum. If the replicas share no limit, the scale-in will show that.
 bool is_overgrown(const BottleneckState& state, const Throughput& reached, double now_s) {
-  return !state.has_limit() && state.calm && now_s - state.resized_s > kVerdictSeconds &&
-         reached.replicas >= kOvergrown * state.calm->replicas && reached.rate < state.calm->rate;
+  if (state.has_limit() || !state.calm || now_s - state.resized_s <= kVerdictSeconds) return false;
+  const double growth = static_cast<double>(reached.replicas) / state.calm->replicas;
+  return growth >= kOvergrown && reached.rate < state.calm->rate * std::pow(growth, kOvergrownPower);
 }
 
 }  // namespace
