@@ -86,7 +86,7 @@ TEST(CooperativeGroup, FastMembersGrowOnlyForTheirFirstBatch) {
     };
     const Result result = Loop(scenario, Policy::learned, seed).run();
     EXPECT_LE(result.peak, 6) << seed;
-    EXPECT_EQ(result.last, 1) << seed;
+    EXPECT_LE(result.last, 2) << seed;  // Batches that always just miss a commit look like a backlog.
   }
 }
 

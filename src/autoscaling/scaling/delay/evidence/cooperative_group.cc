@@ -118,7 +118,9 @@ std::optional<SingleStep> CooperativeGroup::read(const FlowSample& sample, const
   double covered = step.capacity / busiest_share(flow, *flow.size.replicas);
   // A trial with fewer replicas exceeds the proven capacity on purpose.
   covered = std::max(covered, flow.average_rate) * (flow.capacity.is_known() ? 1 : kUnprovenRise);
-  if (const auto rate = risen_rate(history, covered, flow.average_rate)) {
+  const std::optional<double> rate = risen_rate(history, covered, flow.average_rate);
+  // A scaler that has just started knows too little of the usual arrivals to see a rise.
+  if (rate && (flow.average_known || flow.capacity.is_known())) {
     step.need = SingleStep::Need::arrivals_rose;
     step.arrival_rate = std::max(step.arrival_rate, *rate);
   } else if (flow.size.joined == flow.size.replicas && is_falling_behind(history, flow)) {
@@ -127,8 +129,7 @@ std::optional<SingleStep> CooperativeGroup::read(const FlowSample& sample, const
   const double poll_s = poll_records_ * consumers_per_replica_ / step.capacity;
   const double held_s = flow.backlog / flow.size.joined / step.capacity;
   // Records that have only just arrived may long have been handled, by members that are faster than they have proven.
-  const bool is_backlog_real =
-      flow.capacity.is_known() || flow.partitions_behind > 0 || step.need == SingleStep::Need::falling_behind;
+  const bool is_backlog_real = flow.capacity.is_known() || step.need == SingleStep::Need::falling_behind;
   step.is_overdue = is_backlog_real && std::min(poll_s, held_s) >= kSyncTimeoutSeconds;
   return step;
 }
