@@ -1,5 +1,13 @@
 # A second copy of word-count on the same input, with a plain threshold. `make run-kafka-delay` runs it beside delay.yaml
 # for comparison. It is not meant for a cluster.
+apiVersion: v1
+kind: ConfigMap
+metadata:
+  name: word-count-overrides
+data:
+  # Both copies run with the default of Kafka Streams, with which a backlog makes each rebalance slow.
+  STREAMS_MAX_POLL_RECORDS: "1000"
+---
 apiVersion: apps/v1
 kind: StatefulSet
 metadata:
@@ -23,6 +31,7 @@ spec:
           command: [word-count, app]
           envFrom:
             - configMapRef: {name: word-count}
+            - configMapRef: {name: word-count-overrides}
           env:
             - {name: STREAMS_APPLICATION_ID, value: twin}
             - {name: OUTPUT_TOPIC, value: word-counts-twin}

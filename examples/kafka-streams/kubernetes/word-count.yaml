@@ -55,6 +55,7 @@ spec:
           command: [word-count, app]
           envFrom:
             - configMapRef: {name: word-count}
+            - configMapRef: {name: word-count-overrides, optional: true}
           env:
             - {name: METRICS_ADDRESS, value: "0.0.0.0:9404"}
             - {name: STREAMS_STATE_DIR, value: /var/lib/word-count/state}
