@@ -3,7 +3,8 @@
 enable_language(C)
 pkg_check_modules(SASL REQUIRED libsasl2)  # Without it, librdkafka would silently leave out Kerberos.
 
-block(PROPAGATE GANTRY_RDKAFKA_SOURCE)
+# Sets GANTRY_RDKAFKA_SOURCE. The function keeps the other variables from Gantry's own targets.
+function(gantry_add_librdkafka)
   set(pin ${CMAKE_CURRENT_LIST_DIR}/librdkafka)
   set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS ${pin}/Cargo.lock)
   execute_process(COMMAND ${GANTRY_CARGO} metadata --quiet --locked --format-version=1 --manifest-path ${pin}/Cargo.toml
@@ -28,7 +29,10 @@ block(PROPAGATE GANTRY_RDKAFKA_SOURCE)
   set(CMAKE_C_FLAGS_${build_type} "-O1 -w -fvisibility=hidden -fno-omit-frame-pointer -fstack-protector-strong")
   string(APPEND CMAKE_C_FLAGS_${build_type} " -fstack-clash-protection -U_FORTIFY_SOURCE -D_FORTIFY_SOURCE=2")
   add_subdirectory(${GANTRY_RDKAFKA_SOURCE} librdkafka EXCLUDE_FROM_ALL)
-endblock()
+  set(GANTRY_RDKAFKA_SOURCE ${GANTRY_RDKAFKA_SOURCE} PARENT_SCOPE)
+endfunction()
+
+gantry_add_librdkafka()
 
 # Its own include directory also has all its private headers.
 configure_file(${GANTRY_RDKAFKA_SOURCE}/src/rdkafka.h librdkafka/include/librdkafka/rdkafka.h COPYONLY)
