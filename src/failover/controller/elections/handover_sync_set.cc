@@ -66,7 +66,9 @@ std::optional<replication::AlterSyncStateSet> Handovers::replace_placeholder(rep
   const ReplicaSet* set = found == handovers_.end() ? nullptr : replica_.state().find(change.broker_name);
   if (!set || change.sync_state_set.size() <= set->sync_state_set.size()) return std::nullopt;
   Handover& handover = *found->second;
-  if (!handover.placeholder_replaced_at && handover.placeholder(*set) &&
+  // A new leader finds the old master in the set also if it has simply joined again.
+  const bool may_have_kept = handover.first_report_epoch || handover.progress.min_in_sync >= 2;
+  if (may_have_kept && !handover.placeholder_replaced_at && handover.placeholder(*set) &&
       std::ssize(change.sync_state_set) > handover.min_in_sync())
     handover.placeholder_replaced_at = handover.placeholder_dropped_at = replica_.now();
   if (!handover.placeholder_replaced_at || !set->previous_master_id) return std::nullopt;
