@@ -26,7 +26,9 @@ SUITES_AT_ONCE = 2
 ALL_CPP = ("-L", "^(unit|input|integration)-")
 WITHOUT_LONG_SIMULATIONS = ("-E", r"^unit\.(ScenariosLong/|Drawn)")
 # These start clusters of their own. They run apart from the shared Java brokers, which use CPU even when idle.
-PROXY_FAULTS = tuple(f"tests/mesh/peers/proxy/test_proxy_{name}.py" for name in ("faults", "replaced"))
+PROXY_FAULTS = tuple(
+    f"tests/mesh/peers/proxy/test_{name}.py" for name in ("proxy_faults", "proxy_replaced", "memory_limit")
+)
 
 PURE_FOLDERS = tuple(
     name for name, folder in FOLDERS.items() if folder.pure and (ROOT / "tests" / folder.group / "unit" / name).is_dir()
