@@ -103,7 +103,13 @@ class Kubelet:
     def _environment(self, container):
         values = {}
         for source in container.get("envFrom", []):
-            values.update(self._map("configMap", source["configMapRef"]["name"]) if "configMapRef" in source else self._map("secret", source["secretRef"]["name"]))
+            kind = "configMap" if "configMapRef" in source else "secret"
+            reference = source[f"{kind}Ref"]
+            try:
+                values.update(self._map(kind, reference["name"]))
+            except ApiError as error:
+                if error.status != 404 or not reference.get("optional"):
+                    raise
         for variable in container.get("env", []):
             source = variable.get("valueFrom", {})
             if "configMapKeyRef" in source:
