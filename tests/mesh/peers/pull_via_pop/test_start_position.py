@@ -105,11 +105,12 @@ def test_a_new_group_starts_where_its_twin_does(old_topics, new_group, broker, c
 
 
 @pytest.mark.long
-def test_no_start_is_lost_when_all_queues_are_pulled_at_once(old_topics):
+def test_no_start_is_lost_when_all_queues_are_pulled_at_once(old_topics, new_group):
     """The broker can lose a group's first commits if they arrive together, which few of many groups show."""
     owner = old_topics("apache").owner
     names, start, lost = [f"{owner.name}-{number}" for number in range(500)], "30", []
-    proxy = owner.proxy(*(f"--pull-via-pop={name}" for name in names))
+    group = new_group(owner.server, queues=QUEUES, topic=owner.topic)
+    proxy = group.proxy(*(f"--pull-via-pop={name}" for name in names))
     assert wire.call(proxy.address, GET_ROUTEINFO_BY_TOPIC, {"topic": owner.topic}).code == 0
     for name in names:
         queues = [{"consumerGroup": name, "topic": owner.topic, "queueId": str(queue)} for queue in range(QUEUES)]
