@@ -6,6 +6,8 @@ import dataclasses
 import itertools
 import math
 
+from support.order import overtakers
+
 # What a message may wait without any event, on a machine that runs the whole cluster.
 USUAL_WAIT_S = 4
 # RocketMQ's default delays before each retry. A broker's scan for due POP retries takes up to reviveScanTime.
@@ -169,13 +171,16 @@ def _repeats(ledger, group):
 def _order(ledger, group):
     if not group.is_ordered:
         return
-    calls, predecessors = ledger.calls[group.name], {}
+    predecessors, newest = {}, {}
     for message in _owed_messages(ledger, group):
-        before, predecessors[message.queue] = predecessors.get(message.queue), message.key
-        if before and message.key in calls:
-            start = calls[message.key][0].start
-            if not any(call.outcome == "done" and call.end <= start for call in calls.get(before, ())):
-                yield Finding(start, "order", group.name, f"{message.key} started before {before} was done")
+        if message.queue in newest:
+            predecessors[message.key] = newest[message.queue]
+        newest[message.queue] = message.key
+    calls = list(itertools.chain(*ledger.calls[group.name].values()))
+    starts = ((call.key, call.start) for call in calls)
+    settlements = ((call.key, call.end) for call in calls if call.outcome == "done")
+    for key, at in overtakers(predecessors, starts, settlements):
+        yield Finding(at, "order", group.name, f"{key} started before {predecessors[key]} was done")
     allowances = [allowance for allowance in ledger.allowances[group.name] if allowance.overlaps]
     for finished in _finished_calls_by_queue(ledger, group).values():
         for first, second in itertools.pairwise(sorted(finished, key=lambda call: (call.start, call.end))):

@@ -3,6 +3,8 @@
 import collections
 import dataclasses
 
+from .order import overtakers
+
 
 @dataclasses.dataclass(frozen=True)
 class Event:
@@ -53,9 +55,13 @@ class History:
         for event in self.of("done"):
             settled_us.setdefault(event.key, event.time_us)
         violations = [f"{key} was lost" for key in sent if key not in settled_us]
-        for event in self.of("start"):
-            sequence, number = event.key.rsplit("-", 1)
-            predecessor = f"{sequence}-{int(number) - 1}"
-            if predecessor in sent and settled_us.get(predecessor, float("inf")) > event.time_us:
-                violations.append(f"{event.consumer} started {event.key} before {predecessor} was done")
+        predecessors = {_successor(key): key for key in sent}
+        starts = ((event.key, event.time_us) for event in self.of("start"))
+        for key, _ in overtakers(predecessors, starts, settled_us.items()):
+            violations.append(f"a consumer started {key} before {predecessors[key]} was done")
         return violations
+
+
+def _successor(key):
+    sequence, number = key.rsplit("-", 1)
+    return f"{sequence}-{int(number) + 1}"
