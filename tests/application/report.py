@@ -18,7 +18,8 @@ def _timeline(ledger, findings):
     starts = [at for at, _ in ledger.events]
     sends = list(checker.waits_of_producer(ledger, PROMPT))
     for (at, name), until in zip(ledger.events, [*starts[1:], ledger.last_at], strict=False):
-        pause_s = _longest_s(wait for wait in sends if at <= wait.due < until)
+        # A send can be in flight just before the event that delays it.
+        pause_s = _longest_s(wait for wait in sends if wait.ended and at <= (wait.due + wait.ended) / 2 < until)
         rows.append((at, f"{name} (sends paused for {pause_s:.1f} s)"))
     for finding in findings:
         similar[finding.kind, finding.subject, sum(at <= finding.at for at in starts)].append(finding)
