@@ -29,10 +29,6 @@ STOCK_FILE_SIZES = (
 )
 
 
-def free_address() -> str:
-    return f"127.0.0.1:{ports.free(1)}"
-
-
 def java_request(code: int, fields: dict[str, str], body: bytes = b"", flag: int = 0, opaque: int = 1) -> bytes:
     """A frame as Apache's clients and brokers write it: compact JSON, with its members in their order."""
     header = {"code": code, "extFields": fields, "flag": flag, "language": "JAVA", "opaque": opaque}

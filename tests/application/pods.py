@@ -16,10 +16,6 @@ JAVA_SOURCE = pathlib.Path(__file__).parent / "java" / "Pod.java"
 PIDFD_GETFD = 438
 
 
-def _free_address():
-    return f"127.0.0.1:{ports.free(1)}"
-
-
 def keep_log(stack, process, path):
     """Stops the process at the end of the run, and saves what it printed."""
 
@@ -38,12 +34,12 @@ class Proxy:
     def __init__(self, namesrv, options, log_stem, stack):
         self._command = [gantry.path(), "proxy", "--namesrv", namesrv, "--linger", 35, *options]
         self._log_stem, self._stack = log_stem, stack
-        self._remoting, self._grpc = balancers.Switch(_free_address()), balancers.Switch(_free_address())
+        self._remoting, self._grpc = balancers.Switch(ports.free_address()), balancers.Switch(ports.free_address())
         self.address, self.grpc = self._remoting.address, self._grpc.address
         self._start()
 
     def _start(self):
-        remoting, grpc = _free_address(), _free_address()
+        remoting, grpc = ports.free_address(), ports.free_address()
         listeners = "--listen", remoting, "--grpc-listen", grpc, "--advertise", self.address
         self.process = Process([*self._command, *listeners])
         keep_log(self._stack, self.process, pathlib.Path(f"{self._log_stem}-{self.process.pid}.log"))

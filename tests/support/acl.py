@@ -8,7 +8,7 @@ import struct
 import threading
 import urllib.request
 
-from . import gantry, grpc_servers, wire
+from . import gantry, ports, wire
 from .codes import (
     AUTH_CREATE_ACL,
     AUTH_CREATE_USER,
@@ -72,10 +72,10 @@ class Proxy:
     """`gantry proxy` with a remoting port, a gRPC port and an admin port. It accepts connections on return."""
 
     def __init__(self, *options, prefix=(), binary=None, address=None):
-        self.address = address or grpc_servers.free_address()
-        self.endpoint, self.admin = grpc_servers.free_address(), grpc_servers.free_address()
-        ports = "--listen", self.address, "--grpc-listen", self.endpoint, "--admin-listen", self.admin
-        self.process = Process([*prefix, binary or gantry.path(), "proxy", *ports, *options])
+        self.address = address or ports.free_address()
+        self.endpoint, self.admin = ports.free_address(), ports.free_address()
+        listeners = "--listen", self.address, "--grpc-listen", self.endpoint, "--admin-listen", self.admin
+        self.process = Process([*prefix, binary or gantry.path(), "proxy", *listeners, *options])
         try:
             self.wait_for_log("proxy: listens on")
         except AssertionError:

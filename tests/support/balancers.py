@@ -8,7 +8,7 @@ import shutil
 import socket
 import threading
 
-from . import grpc_servers, wire
+from . import ports, wire
 from .process import Process
 
 NGINX = """daemon off; master_process off; pid nginx.pid; error_log stderr;
@@ -57,7 +57,7 @@ def _running(name, arguments, address):
 @contextlib.contextmanager
 def nginx(directory, *servers):
     """It opens a connection for each call, so one client's calls reach every server."""
-    listen, config = grpc_servers.free_address(), directory / "nginx.conf"
+    listen, config = ports.free_address(), directory / "nginx.conf"
     config.write_text(NGINX.format(listen=listen, servers=" ".join(f"server {it.endpoint};" for it in servers)))
     with _running("nginx", ("-e", "stderr", "-p", directory, "-c", config), listen) as process:
         yield dataclasses.replace(servers[0], endpoint=listen, process=process)
@@ -66,7 +66,7 @@ def nginx(directory, *servers):
 @contextlib.contextmanager
 def haproxy(directory, *servers):
     """A TCP balancer. `process.reset()` of the result closes all connections."""
-    listen, admin, config = grpc_servers.free_address(), grpc_servers.free_address(), directory / "haproxy.cfg"
+    listen, admin, config = ports.free_address(), ports.free_address(), directory / "haproxy.cfg"
     lines = "\n".join(f"  server s{n} {it.endpoint}" for n, it in enumerate(servers))
     config.write_text(HAPROXY.format(listen=listen, admin=admin, servers=lines))
 

@@ -17,10 +17,6 @@ from .process import Process
 LITE_SETTINGS = "enableLmq=true", "enableMultiDispatch=true"  # Of Apache's brokers.
 
 
-def free_address():
-    return f"127.0.0.1:{ports.free(1)}"
-
-
 @dataclasses.dataclass
 class Server:
     endpoint: str  # gRPC
@@ -64,7 +60,7 @@ class Server:
 
 @contextlib.contextmanager
 def embedded(directory, *options, credentials=None, **arguments):
-    endpoint = free_address()
+    endpoint = ports.free_address()
     broker = gantry.Broker(
         gantry.path(), directory, "--grpc-listen", endpoint, *options, credentials=credentials, **arguments
     )
@@ -76,7 +72,7 @@ def embedded(directory, *options, credentials=None, **arguments):
 
 @contextlib.contextmanager
 def proxied(behind, *options):
-    endpoint = free_address()
+    endpoint = ports.free_address()
     with gantry.Proxy(gantry.path(), behind.namesrv, "--grpc-listen", endpoint, *options) as proxy:
         yield dataclasses.replace(behind, endpoint=endpoint, process=proxy)
 

@@ -44,3 +44,7 @@ def free(count):
             _next = first + count
             return first
     raise RuntimeError(f"no {count} free ports in a row in {FIRST}-{LAST}")
+
+
+def free_address():
+    return f"127.0.0.1:{free(1)}"

@@ -30,10 +30,6 @@ class Role:
     load: list[Callable[[], bool]]
 
 
-def free_address():
-    return f"127.0.0.1:{ports.free(1)}"
-
-
 def start(stack, *arguments):
     process = Process([gantry.path(), *arguments])
     stack.callback(process.stop)
@@ -100,7 +96,7 @@ def grpc_load(stack, address):
 
 
 def broker(stack, _upstream, directory):
-    namesrv, listen, grpc = free_address(), free_address(), free_address()
+    namesrv, listen, grpc = ports.free_address(), ports.free_address(), ports.free_address()
     addresses = "--namesrv-listen", namesrv, "--listen", listen, "--grpc-listen", grpc
     process = start(stack, "broker", *addresses, "--data", directory, "--flush", "sync")
     wire.wait_for_broker(namesrv)
@@ -110,7 +106,7 @@ def broker(stack, _upstream, directory):
 
 
 def _proxy(stack, directory, *discovery):
-    listen, admin, grpc = free_address(), free_address(), free_address()
+    listen, admin, grpc = ports.free_address(), ports.free_address(), ports.free_address()
     addresses = "--listen", listen, "--admin-listen", admin, "--grpc-listen", grpc
     process = start(stack, "proxy", *discovery, *addresses, "--access-log", directory / "access.log")
     pages = [get(admin, "/metrics"), get(admin, f"/explain?topic={TOPIC}")]
@@ -126,7 +122,7 @@ def converting_proxy(stack, upstream, directory):
 
 
 def _mesh(stack, upstream, directory):
-    listen, admin = free_address(), free_address()
+    listen, admin = ports.free_address(), ports.free_address()
     plane = start(stack, "xds", "--namesrv", upstream.namesrv, "--listen", listen, "--admin-listen", admin)
     return Role(plane, [get(admin, "/metrics")]), _proxy(stack, directory, "--xds", listen)
 
@@ -141,7 +137,7 @@ def xds(stack, upstream, directory):
 
 
 def exporter(stack, upstream, _directory):
-    listen = free_address()
+    listen = ports.free_address()
     process = start(stack, "exporter", "--namesrv", upstream.namesrv, "--listen", listen, "--interval", "100ms")
     return Role(process, [get(listen, "/metrics"), *remoting_load(upstream.namesrv, upstream.broker)])
 
@@ -164,7 +160,7 @@ def scaler(stack, upstream, _directory):
 
 
 def controller(stack, _upstream, directory):
-    listen, http = f"127.0.0.1:{ports.free(2)}", free_address()
+    listen, http = f"127.0.0.1:{ports.free(2)}", ports.free_address()
     process = start(stack, "controller", "--peers", f"n0-{listen}", "--data", directory, "--http", http)
 
     def call(code, **fields):
@@ -176,7 +172,7 @@ def controller(stack, _upstream, directory):
 
 
 def up(stack, _upstream, _directory):
-    namesrv, listen, http = free_address(), free_address(), free_address()
+    namesrv, listen, http = ports.free_address(), ports.free_address(), ports.free_address()
     addresses = "--namesrv-listen", namesrv, "--listen", listen, "--grpc-listen", "off", "--http", http
     process = start(stack, "up", "-f", gantry.ROOT / "examples/orders.yaml", *addresses)
     return Role(process, [get(http, "/api/state"), *remoting_load(namesrv, listen)[:2]])

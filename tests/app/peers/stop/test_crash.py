@@ -6,16 +6,15 @@ import signal
 import subprocess
 
 import pytest
-from loaded_roles import free_address
-from support import wire
+from support import ports, wire
 
 
 @pytest.mark.parametrize("number", [signal.SIGSEGV, signal.SIGABRT], ids=lambda number: number.name)
 def test_a_crash_prints_the_signal_and_the_stack(binary, tmp_path, number):
     if b"__asan_init" in binary.read_bytes():
         pytest.skip("the address sanitizer prints its own report")
-    namesrv = free_address()
-    command = [binary, "broker", "--namesrv-listen", namesrv, "--listen", free_address(), "--grpc-listen", "off"]
+    namesrv = ports.free_address()
+    command = [binary, "broker", "--namesrv-listen", namesrv, "--listen", ports.free_address(), "--grpc-listen", "off"]
     with subprocess.Popen([*command, "--data", tmp_path], stderr=subprocess.PIPE, text=True) as broker:
         try:
             resource.prlimit(broker.pid, resource.RLIMIT_CORE, (0, 0))

@@ -13,7 +13,7 @@ import time
 import grpc
 import loaded_roles
 import pytest
-from support import gantry, wire
+from support import gantry, ports, wire
 from support.codes import GET_BROKER_CLUSTER_INFO, HEART_BEAT, PULL_MESSAGE, QUERY_CONSUMER_OFFSET
 from support.scaler_calls import Scaler
 
@@ -100,7 +100,7 @@ def test_the_proxy_ends_a_long_poll_that_it_holds_itself(stack, upstream, tmp_pa
     stack.callback(green.stop)
     for broker in (upstream, green):
         gantry.command("topic", "create", "%RETRY%billing", "--queues", 2, "-n", broker.namesrv)
-    routes, listen = tmp_path / "routes.yaml", loaded_roles.free_address()
+    routes, listen = tmp_path / "routes.yaml", ports.free_address()
     routes.write_text(json.dumps({"clusters": {"blue": upstream.namesrv, "green": green.namesrv}}))
     proxy = loaded_roles.start(stack, "proxy", "--config", routes, "--listen", listen, "--access-log", tmp_path / "log")
     wire.wait_until(lambda: b"green-a" in wire.call(listen, GET_BROKER_CLUSTER_INFO).body, 60, "both clusters")

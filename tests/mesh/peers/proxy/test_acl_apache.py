@@ -8,7 +8,7 @@ import uuid
 import pytest
 from acl_layouts import *  # noqa: F403
 from acl_layouts import start_layout
-from support import acl, gantry, grpc_calls, grpc_clients, grpc_servers, wire
+from support import acl, gantry, grpc_calls, grpc_clients, ports, wire
 from support.acl import ADMIN, entry
 from support.codes import (
     AUTH_DELETE_ACL,
@@ -215,7 +215,7 @@ def test_a_workload_needs_no_key(layout, driver):
     (topic, group, user), identity = layout.application(), "spiffe://cluster.local/ns/shop/sa/billing"
     (layout.directory / "identities").write_text(f"{identity} {user[0]}\n")
     options = "--acl-identities", layout.directory / "identities", "--proxy-protocol-from", "127.0.0.6"
-    main = grpc_servers.free_address()
+    main = ports.free_address()
     with acl.relay(main, "127.0.0.6", acl.proxy_header(identity)) as address:
         options += "--acl", "--acl-credentials", layout.own_key(), "--advertise", address
         with acl.Proxy("--namesrv", layout.server.namesrv, *options, address=main) as proxy:

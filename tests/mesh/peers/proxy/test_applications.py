@@ -106,7 +106,7 @@ def test_the_spring_cloud_stream_binder_sends_consumes_and_retries(site, tmp_pat
 
 @pytest.mark.long
 def test_a_connect_sink_is_scaled_by_its_lag(site, tmp_path):
-    (server, address), page, logs = site, grpc_servers.free_address(), tmp_path / "logs"
+    (server, address), page, logs = site, ports.free_address(), tmp_path / "logs"
     topic = server.group(server.topic())
     gantry.command("send", "-n", server.namesrv, "--topic", topic, "--count", 50)
     command = ["env", f"ROCKETMQ_VERSION={CONNECT_CLIENT}", java.SCRIPT, "run", tmp_path / "sink"]

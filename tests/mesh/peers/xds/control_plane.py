@@ -22,10 +22,6 @@ def wait_until(condition, what="expected state"):
     return wire.wait_until(condition, TIMEOUT_S, what)
 
 
-def free_address():
-    return f"127.0.0.1:{ports.free(1)}"
-
-
 def http_get(address, path):
     """(status, text)"""
     try:
@@ -49,7 +45,7 @@ def build_adstool(directory, optimized=False):
 
 class ControlPlane:
     def __init__(self, *arguments, poll_interval="50ms"):
-        self.address, self.admin = free_address(), free_address()
+        self.address, self.admin = ports.free_address(), ports.free_address()
         listen = ["--listen", self.address, "--admin-listen", self.admin]
         self.process = Process([gantry.path(), "xds", *listen, "--poll-interval", poll_interval, *arguments])
         self.process.wait_for(lambda process: "admin on" in process.tail(), TIMEOUT_S, "admin listener")

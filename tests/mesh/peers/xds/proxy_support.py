@@ -2,8 +2,8 @@
 
 import json
 
-from control_plane import free_address, http_get, wait_until
-from support import gantry, wire
+from control_plane import http_get, wait_until
+from support import gantry, ports, wire
 from support.codes import GET_MAX_OFFSET, GET_ROUTEINFO_BY_TOPIC, SEND_MESSAGE_V2, UPDATE_AND_CREATE_TOPIC
 from support.process import Process
 
@@ -50,7 +50,7 @@ class Broker(gantry.Broker):
 
 class XdsProxy:
     def __init__(self, cleanup, *arguments, ready=True):
-        self.address, self.admin = free_address(), free_address()
+        self.address, self.admin = ports.free_address(), ports.free_address()
         listen = ["--listen", self.address, "--admin-listen", self.admin]
         self.process = Process([gantry.path(), "proxy", *listen, *arguments])
         cleanup.callback(self.stop)

@@ -11,9 +11,9 @@ import tempfile
 import time
 
 import pytest
-from control_plane import ControlPlane, FakeNameServer, free_address, http_get, wait_until
+from control_plane import ControlPlane, FakeNameServer, http_get, wait_until
 from proxy_support import OK, QUEUES, Broker, XdsProxy, create_topic, send_fields, stored_messages
-from support import gantry, netns, wire
+from support import gantry, netns, ports, wire
 from support.codes import SEND_MESSAGE_V2
 from support.faulty_link import FaultyLink
 from support.process import Process
@@ -54,7 +54,7 @@ def start_http2_proxy(cleanup, envoy, servers):
     }
     endpoints = [{"lb_endpoints": [{"endpoint": {"address": socket_address(server)}} for server in servers]}]
     cluster = {"http2_protocol_options": {}, "load_assignment": {"cluster_name": "upstream", "endpoints": endpoints}}
-    address = free_address()
+    address = ports.free_address()
     start_envoy(cleanup, [envoy], address, manager, cluster)
     return address
 

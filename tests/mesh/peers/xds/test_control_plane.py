@@ -6,9 +6,9 @@ import subprocess
 import grpc
 import pytest
 from ads_client import CLUSTER, ENDPOINTS, ROUTE, AdsClient
-from control_plane import ControlPlane, FakeNameServer, free_address, wait_until
+from control_plane import ControlPlane, FakeNameServer, wait_until
 from prometheus_client.parser import text_string_to_metric_families
-from support import gantry, wire
+from support import gantry, ports, wire
 from support.codes import DELETE_TOPIC_IN_BROKER, GET_ROUTEINFO_BY_TOPIC, WIPE_WRITE_PERM_OF_BROKER
 
 both_protocols = pytest.mark.parametrize("protocol", ["delta", "sotw"])
@@ -90,7 +90,7 @@ def test_a_failover_updates_only_the_endpoints(start, brokers, namesrv, plane):
     client = start(AdsClient(plane.address))
     client.expect("orders", "broker_id", [0, 0])
     client.updates.clear()
-    promoted = free_address()
+    promoted = ports.free_address()
     namesrv.brokers["a"] = {0: promoted, 2: brokers["a"].address}
     client.expect("orders", "address", [promoted, brokers["a"].address, brokers["b"].address])
     assert client.updates == [ENDPOINTS]
@@ -115,7 +115,7 @@ def test_a_restarted_name_server_removes_only_brokers_that_have_stopped(start, b
 
 def test_name_servers_that_disagree_give_the_union_of_their_brokers(start, namesrv):
     namesrv.topics["orders"]["c"] = 4
-    other = start(FakeNameServer({"a": namesrv.brokers["a"], "c": {0: free_address()}}, namesrv.topics))
+    other = start(FakeNameServer({"a": namesrv.brokers["a"], "c": {0: ports.free_address()}}, namesrv.topics))
     addresses = f"{namesrv.address};{other.address}"
     plane = start(ControlPlane("-n", addresses))
     start(AdsClient(plane.address)).expect("orders", "broker_name", ["a", "b", "c"])
@@ -170,7 +170,7 @@ def test_a_new_replica_sends_nothing_until_it_knows_the_brokers(start, namesrv):
 
 
 def test_the_routes_file_sets_weights_and_an_invalid_one_changes_nothing(start, namesrv, tmp_path):
-    green = start(FakeNameServer({"g": {0: free_address()}}, {"orders": {"g": 4}, "TBW102": {"g": 8}}))
+    green = start(FakeNameServer({"g": {0: ports.free_address()}}, {"orders": {"g": 4}, "TBW102": {"g": 8}}))
     namesrv.topics["TBW102"] = {"a": 8, "b": 8}
     file = tmp_path / "routes.yaml"
 

@@ -4,8 +4,8 @@ import json
 
 import pytest
 from ads_client import CLUSTER, AdsClient
-from control_plane import ControlPlane, free_address, http_get, wait_until
-from support import gantry, wire
+from control_plane import ControlPlane, http_get, wait_until
+from support import gantry, ports, wire
 from support.codes import SEND_MESSAGE_V2
 from support.process import Process
 
@@ -34,7 +34,7 @@ def test_envoy_follows_a_broker_to_its_new_address(envoy, cleanup, tmp_path, api
     (layout,) = proxy.resources[CLUSTER]
 
     # The example, plus a topic's endpoints, which a wildcard subscription does not cover.
-    listener, admin = free_address(), free_address()
+    listener, admin = ports.free_address(), ports.free_address()
     text = (
         (gantry.ROOT / "examples/mesh/envoy.yaml").read_text().replace("api_type: DELTA_GRPC", f"api_type: {api_type}")
     )
@@ -46,7 +46,7 @@ def test_envoy_follows_a_broker_to_its_new_address(envoy, cleanup, tmp_path, api
     cleanup.callback(lambda: print(process.tail()))
 
     def expect_endpoints(address):
-        def ports():
+        def endpoint_ports():
             clusters = json.loads(http_get(admin, "/clusters?format=json")[1])["cluster_statuses"]
             return {
                 cluster["name"]: host["address"]["socket_address"]["port_value"]
@@ -56,7 +56,7 @@ def test_envoy_follows_a_broker_to_its_new_address(envoy, cleanup, tmp_path, api
             }
 
         expected = dict.fromkeys(["rocketmq-brokers", "broker/broker-a", layout], int(port_of(address)))
-        wait_until(lambda: ports() == expected)
+        wait_until(lambda: endpoint_ports() == expected)
 
     expect_endpoints(broker.broker)
     assert wait_until(lambda: send(listener)).fields["queueOffset"] == "0"

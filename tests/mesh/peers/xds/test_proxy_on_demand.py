@@ -8,7 +8,7 @@ import signal
 import threading
 
 import pytest
-from control_plane import ControlPlane, FakeNameServer, free_address, http_get, wait_until
+from control_plane import ControlPlane, FakeNameServer, http_get, wait_until
 from proxy_support import (
     OK,
     QUEUES,
@@ -21,7 +21,7 @@ from proxy_support import (
     restart,
     send_fields,
 )
-from support import gantry, wire
+from support import gantry, ports, wire
 from support.codes import LOCK_BATCH_MQ, SEND_MESSAGE_V2
 
 
@@ -119,7 +119,9 @@ def test_topic_is_auto_created_where_its_route_leads(proxy, brokers):
 
 def test_idle_topic_is_unsubscribed_and_fetched_again(cleanup, plane, tmp_path):
     config = tmp_path / "proxy.yaml"
-    config.write_text(f"xds:\n  servers: {free_address()};{plane.address}\n  node_id: pod-7\n  idle_timeout: 1s\n")
+    config.write_text(
+        f"xds:\n  servers: {ports.free_address()};{plane.address}\n  node_id: pod-7\n  idle_timeout: 1s\n"
+    )
     proxy = XdsProxy(cleanup, "--config", config)
     proxy.wait_for_queues("orders", a=(4, 4), b=(4, 4))
     assert "pod-7" in plane.get("/proxies")[1]

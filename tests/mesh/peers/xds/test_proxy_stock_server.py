@@ -6,8 +6,9 @@ import shutil
 import subprocess
 
 import pytest
-from control_plane import TIMEOUT_S, free_address, wait_until
+from control_plane import TIMEOUT_S, wait_until
 from proxy_support import OK, READ_ONLY, READ_WRITE, TOPIC_NOT_EXIST, UNAVAILABLE, Broker, XdsProxy
+from support import ports
 from support.process import Process
 
 TYPE_PREFIX = "type.googleapis.com/envoy."
@@ -45,7 +46,7 @@ def locality(broker, weight=None, health="HEALTHY", perm=READ_WRITE):
 
 class StockServer:
     def __init__(self, cleanup, program, *arguments):
-        self.address = free_address()
+        self.address = ports.free_address()
         self.process = Process([program, "-listen", self.address, *arguments], stdin=True)
         cleanup.callback(self.process.kill)
 

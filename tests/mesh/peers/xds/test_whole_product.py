@@ -7,10 +7,10 @@ import re
 import threading
 
 import pytest
-from control_plane import ControlPlane, free_address, http_get
+from control_plane import ControlPlane, http_get
 from monitoring.peers.lag.lag_readers import Readers
 from proxy_support import XdsProxy
-from support import grpc_clients
+from support import grpc_clients, ports
 from support.codes import UPDATE_AND_CREATE_SUBSCRIPTIONGROUP
 from support.history import History
 from support.process import Process
@@ -61,7 +61,7 @@ def test_a_failover_under_load_loses_nothing(binary, driver, cleanup, tmp_path, 
     for name in "grpc", "stopped":
         assert converted.request(UPDATE_AND_CREATE_SUBSCRIPTIONGROUP, {"groupName": name}).code == 0
     plane = cleanup.enter_context(ControlPlane("--namesrv", pair.namesrv, poll_interval="1s"))
-    endpoint = free_address()
+    endpoint = ports.free_address()
     options = "--xds", plane.address, "--pull-via-pop", converted.name
     proxies = XdsProxy(cleanup, *options), XdsProxy(cleanup, *options, "--grpc-listen", endpoint)
     readers = Readers(cleanup, pair.namesrv)

@@ -39,7 +39,7 @@ def worker_manifest(endpoint, home, messages):
 
 
 def test_up_scales_stock_consumers_from_zero_with_a_delay_target(tmp_path):
-    endpoint, manifest, logs = grpc_servers.free_address(), tmp_path / "app.yaml", tmp_path / "logs"
+    endpoint, manifest, logs = ports.free_address(), tmp_path / "app.yaml", tmp_path / "logs"
     manifest.write_text(worker_manifest(endpoint, tmp_path, messages=400))
     options = "--grpc-listen", endpoint, "--logs", logs, "--duration", "120s", "--report", tmp_path / "report.json"
     up = Process([gantry.path(), "up", "-f", manifest, *options])
@@ -53,7 +53,7 @@ def test_up_scales_stock_consumers_from_zero_with_a_delay_target(tmp_path):
 
 
 def test_a_proxy_on_xds_loads_a_topic_for_a_grpc_client(embedded, connect):
-    plane, listen, endpoint = (grpc_servers.free_address() for _ in range(3))
+    plane, listen, endpoint = (ports.free_address() for _ in range(3))
     topic = embedded.topic()
     xds = Process([gantry.path(), "xds", "--namesrv", embedded.namesrv, "--listen", plane])
     proxy = Process([gantry.path(), "proxy", "--xds", plane, "--listen", listen, "--grpc-listen", endpoint])

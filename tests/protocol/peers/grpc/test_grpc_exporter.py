@@ -4,7 +4,7 @@ import urllib.request
 
 import pytest
 from prometheus_client.parser import text_string_to_metric_families
-from support import gantry, grpc_servers, wire
+from support import gantry, ports, wire
 from support.grpc_calls import OK, duration
 from support.process import Process
 from test_grpc_lite import Consumer, lite_group, send
@@ -19,7 +19,7 @@ def server(request):
 
 @pytest.fixture
 def both_report(server):
-    listen = grpc_servers.free_address()
+    listen = ports.free_address()
     exporter = Process([gantry.path(), "exporter", "-n", server.namesrv, "--listen", listen, "--interval", "500ms"])
 
     def exported(group):

@@ -8,7 +8,7 @@ import sys
 import time
 
 import pytest
-from support import gantry, grpc_clients, grpc_servers, wire
+from support import gantry, grpc_clients, ports, wire
 
 PAGE = (gantry.ROOT / "docs/embedded_broker/broker.md").read_text()
 
@@ -75,7 +75,7 @@ time.sleep(300)"""
 
 
 def test_a_given_address_and_directory_are_kept(environment, tmp_path):
-    address = grpc_servers.free_address()
+    address = ports.free_address()
     options = "--listen", address, "--fixture", "--data", tmp_path / "mine"
     ready = json.loads(succeeds("gantry", "broker", *options, input="", env=environment))
     assert (ready["broker"], ready["data"]) == (address, str(tmp_path / "mine"))

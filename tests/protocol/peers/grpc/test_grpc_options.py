@@ -37,7 +37,7 @@ def test_a_taken_port_is_an_error_only_if_it_was_asked_for(tmp_path):
 @contextlib.contextmanager
 def bare_proxy(namesrv, *options):
     """A proxy whose remoting port need not answer."""
-    endpoint = grpc_servers.free_address()
+    endpoint = ports.free_address()
     addresses = "--namesrv", namesrv, "--listen", "127.0.0.1:0", "--grpc-listen", endpoint
     proxy = Process([gantry.path(), "proxy", *addresses, *options])
     try:
@@ -48,7 +48,7 @@ def bare_proxy(namesrv, *options):
 
 
 def test_the_proxy_starts_without_brokers_5941(connect):
-    with bare_proxy(grpc_servers.free_address()) as server:
+    with bare_proxy(ports.free_address()) as server:
         assert connect(server).route("t").status.code == 50001
 
 
@@ -154,7 +154,7 @@ def test_namespaces_isolate_when_asked_to_9341(embedded, connect):
 
 
 def test_a_canary_gets_its_own_groups_settings_and_is_counted(embedded, tmp_path, connect):
-    topic, canary, admin = embedded.topic(), embedded.group(consumeMessageOrderly=True), grpc_servers.free_address()
+    topic, canary, admin = embedded.topic(), embedded.group(consumeMessageOrderly=True), ports.free_address()
     options = "--consumer-group", f"app={canary}", "--admin-listen", admin, "--access-log", tmp_path / "log"
     with grpc_servers.proxied(embedded, *options) as server:
         client = connect(server)

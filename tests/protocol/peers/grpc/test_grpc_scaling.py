@@ -4,7 +4,7 @@ import json
 import urllib.request
 
 import pytest
-from support import gantry, grpc_clients, grpc_servers, push_runs, wire
+from support import gantry, grpc_clients, ports, push_runs, wire
 from support.process import Process
 
 MESSAGES, HANDLING_MS = 600, 3000  # About 90 s for one replica, and far longer than the cooldown.
@@ -30,7 +30,7 @@ def manifest(server, topic, group, home):
 def test_a_busy_group_is_not_scaled_to_zero(apache_proxied, tmp_path):
     topic, group = push_runs.backlog(apache_proxied, MESSAGES)
     (tmp_path / "worker.yaml").write_text(manifest(apache_proxied, topic, group, tmp_path))
-    page, logs = grpc_servers.free_address(), tmp_path / "logs"
+    page, logs = ports.free_address(), tmp_path / "logs"
     flags = "-f", tmp_path / "worker.yaml", "--namesrv", apache_proxied.namesrv, "--http", page, "--logs", logs
     up, sizes = Process([gantry.path(), "up", *flags]), [0]
 
