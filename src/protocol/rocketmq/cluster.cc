@@ -177,6 +177,7 @@ std::optional<Route> Cluster::fresh_route(const std::string& topic) const {
 
 namespace {
 constexpr std::chrono::minutes kForgottenMax{2};
+constexpr std::chrono::seconds kRecentRouteMaxAge{1};
 }
 
 asio::awaitable<Result<Route>> Cluster::route(std::string topic, Freshness freshness, Deadline deadline) {
@@ -185,8 +186,11 @@ asio::awaitable<Result<Route>> Cluster::route(std::string topic, Freshness fresh
   }
   const auto now = std::chrono::steady_clock::now();
   auto cached = routes_.find(topic);
+  const bool is_usable = cached != routes_.end() && !cached->second.stale;
+  if (is_usable && freshness == Freshness::recent && now - cached->second.answered_at < kRecentRouteMaxAge)
+    co_return cached->second.route;
   // who comes while we ask is given the old one, and does not ask too
-  if (cached != routes_.end() && !cached->second.stale)
+  if (is_usable && freshness != Freshness::recent)
     cached->second.at = now - config_.route_max_age + config_.request_timeout;
   wire::GetRouteInfoRequestHeader header;
   header.topic = topic;
@@ -195,7 +199,7 @@ asio::awaitable<Result<Route>> Cluster::route(std::string topic, Freshness fresh
   auto merged = co_await query_name_servers(std::move(request), deadline);
   if (!merged) {
     cached = routes_.find(topic);  // looked up again: others ran meanwhile
-    if (freshness == Freshness::cached && cached != routes_.end()) co_return cached->second.route;
+    if (freshness != Freshness::now && cached != routes_.end()) co_return cached->second.route;
     co_return std::unexpected(merged.error());
   }
   const wire::Command& response = merged->response;
@@ -203,7 +207,7 @@ asio::awaitable<Result<Route>> Cluster::route(std::string topic, Freshness fresh
     const auto named = co_await named_brokers(deadline);
     cached = routes_.find(topic);
     // a name server that was restarted knows a topic again when its brokers have registered, which they do every 30 s
-    if (freshness == Freshness::cached && cached != routes_.end() && now - cached->second.answered_at < kForgottenMax &&
+    if (freshness != Freshness::now && cached != routes_.end() && now - cached->second.answered_at < kForgottenMax &&
         named &&
         std::ranges::any_of(
             cached->second.route.brokers,

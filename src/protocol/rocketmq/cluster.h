@@ -35,7 +35,8 @@ struct ClusterConfig {
   std::chrono::milliseconds route_max_age{30'000};  // Java's pollNameServerInterval
 };
 
-enum class Freshness { cached, now };
+// `recent` is like `cached`, but refreshes a route that is more than a second old.
+enum class Freshness { cached, now, recent };
 
 // Until when a question, of however many requests, must have ended.
 using Deadline = std::chrono::steady_clock::time_point;

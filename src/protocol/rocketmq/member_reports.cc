@@ -39,6 +39,13 @@ wire::Command report_request(const ReportQuery& query, const std::string& member
   return request;
 }
 
+// A POP group's lag is only an estimate without its reports. But in a group that pulls, the report itself may have
+// caused the stall: it reaches the application if the conversion has just ended.
+ReportGate::Retry retry_for(const ReportQuery& query, ReportRisk risk) {
+  const bool is_due_soon = query.kind == ReportKind::held && risk != ReportRisk::pulls;
+  return is_due_soon ? ReportGate::Retry::with_backoff : ReportGate::Retry::after_suspension;
+}
+
 MemberReport decode_report(ReportRelay::Outcome outcome, const std::string& member) {
   using enum NoReport::Cause;
   constexpr wire::JsonLimits kLimits{16 * 1024 * 1024, 32, 8 * 1024 * 1024};
@@ -131,7 +138,8 @@ boost::asio::awaitable<std::vector<MemberReport>> MemberReports::request(ReportQ
       reports[i] = std::unexpected(*objections[risk]);
       continue;
     }
-    requests.push_back({list->address, responding_process(member), report_request(query, member)});
+    requests.push_back(
+        {list->address, responding_process(member), report_request(query, member), retry_for(query, risk)});
     requested.push_back(i);
   }
   if (requests.empty()) co_return reports;

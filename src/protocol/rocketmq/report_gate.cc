@@ -8,10 +8,12 @@
 
 namespace gantry::rocketmq {
 
-ReportGate::Admission ReportGate::admit(const std::string& broker, const std::string& process, Time now) {
+ReportGate::Admission ReportGate::admit(const std::string& broker, const std::string& process, Time now, Retry retry) {
   const std::lock_guard lock(mutex_);
-  const auto suspended = suspended_until_.find(process);
-  if (suspended != suspended_until_.end() && now < suspended->second) return Admission::suspended;
+  if (const auto stall = stalls_.find(process); stall != stalls_.end()) {
+    const std::chrono::seconds pause = retry == Retry::with_backoff ? stall->second.backoff : kSuspension;
+    if (now < stall->second.at + pause) return Admission::suspended;
+  }
   std::erase_if(flights_, [now](const auto& entry) { return entry.second.until <= now; });
   const auto is_at_broker = [&](const auto& entry) { return entry.second.broker == broker; };
   if (std::ranges::count_if(flights_, is_at_broker) >= kInFlightMax) return Admission::broker_busy;
@@ -29,11 +31,16 @@ void ReportGate::finish(const std::string& process, Ending ending, Time now) {
     flight->second.until = now + kBrokerWait;
     return;
   }
-  if (ending == Ending::client_timed_out || now - flight->second.sent_at >= kStall) {
-    sweep_before_insert(suspended_until_, process, [now](Time until) { return until <= now; });
-    suspended_until_[process] = now + kSuspension;
-  }
+  if (ending == Ending::client_timed_out || now - flight->second.sent_at >= kStall) record_stall(process, now);
   flights_.erase(flight);
+}
+
+void ReportGate::record_stall(const std::string& process, Time now) {
+  const auto is_forgotten = [now](const Stall& stall) { return now - stall.at >= 2 * kSuspension; };
+  sweep_before_insert(stalls_, process, is_forgotten);
+  Stall& stall = stalls_[process];
+  if (is_forgotten(stall)) stall = {};
+  stall = {now, std::clamp<std::chrono::seconds>(2 * stall.backoff, kFirstBackoff, kSuspension)};
 }
 
 std::string responding_process(const std::string& member) {

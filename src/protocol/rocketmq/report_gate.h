@@ -20,7 +20,10 @@ class ReportGate {
   static constexpr std::chrono::seconds kResponseWait{30};  // For the broker, which can queue the request first.
   static constexpr std::chrono::seconds kStall{4};          // A Java client blocks for 5 s on each missing offset.
   static constexpr std::chrono::minutes kSuspension{10};
+  static constexpr std::chrono::seconds kFirstBackoff{20};  // It doubles with each stall, up to kSuspension.
 
+  // When a process that has stalled gets the request.
+  enum class Retry { after_suspension, with_backoff };
   enum class Admission { granted, broker_busy, process_busy, suspended };
   enum class Ending {
     responded,
@@ -29,7 +32,8 @@ class ReportGate {
   };
 
   // A granted request counts until finish() is called for its process.
-  Admission admit(const std::string& broker, const std::string& process, Time now);
+  Admission admit(const std::string& broker, const std::string& process, Time now,
+                  Retry retry = Retry::after_suspension);
   void finish(const std::string& process, Ending ending, Time now);
 
  private:
@@ -39,9 +43,16 @@ class ReportGate {
     Time until;
   };
 
+  struct Stall {
+    Time at;
+    std::chrono::seconds backoff{0};
+  };
+
+  void record_stall(const std::string& process, Time now);
+
   std::mutex mutex_;
-  std::map<std::string, Flight> flights_;        // By process.
-  std::map<std::string, Time> suspended_until_;  // By process.
+  std::map<std::string, Flight> flights_;  // By process.
+  std::map<std::string, Stall> stalls_;    // The latest of each process.
 };
 
 // The process that responds for a member, in all its groups. Members whose IDs have no PID count as one for each host.

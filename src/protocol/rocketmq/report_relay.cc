@@ -91,7 +91,8 @@ void ReportRelay::dispatch_to(const std::string& address, Queue& queue) {
   for (auto next = queue.begin(); next != queue.end() && skipped < kSkippedMax;) {
     const Queued& queued = next->second;
     if (queued.batch->is_awaited) {
-      switch (gate_->admit(address, queued.batch->requests[queued.index].process, now)) {
+      const Request& request = queued.batch->requests[queued.index];
+      switch (gate_->admit(address, request.process, now, request.retry)) {
         case ReportGate::Admission::broker_busy: return;
         case ReportGate::Admission::process_busy:
           ++skipped;

@@ -22,6 +22,7 @@ class ReportRelay {
     std::string address;
     std::string process;  // That responds.
     wire::Command command;
+    ReportGate::Retry retry = ReportGate::Retry::after_suspension;
   };
   struct Response {
     wire::Command command;

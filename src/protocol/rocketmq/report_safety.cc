@@ -20,11 +20,15 @@ class OffsetCheck {
       : cluster_(cluster),
         admin_(cluster.shared_from_this(), deadline),
         group_(std::move(group)),
-        deadline_(deadline) {}
+        deadline_(deadline),
+        refresh_deadline_(std::min<Deadline>(deadline, Deadline::clock::now() + cluster.config().request_timeout / 2)) {
+  }
 
-  // Empty for a topic that does not exist, which has no queues.
+  // Empty for a topic that does not exist, which has no queues. A client can learn of a new queue at any moment, so the
+  // cached route serves only if the name servers do not respond promptly.
   boost::asio::awaitable<Result<Route>> route_of(std::string topic) {
-    auto route = co_await cluster_.route(topic, Freshness::cached, deadline_);
+    const Deadline deadline = cluster_.fresh_route(topic) ? refresh_deadline_ : deadline_;
+    auto route = co_await cluster_.route(topic, Freshness::recent, deadline);
     if (!route && route.error().code == Errc::not_found) co_return Route();
     co_return route;
   }
@@ -85,6 +89,7 @@ class OffsetCheck {
   AdminQueries admin_;
   std::string group_;
   Deadline deadline_;
+  Deadline refresh_deadline_;
 };
 
 NoReport failed_safety_check(const Error& error) {
@@ -130,9 +135,10 @@ boost::asio::awaitable<Result<bool>> ReportSafety::has_all_offsets(const std::st
   std::vector<Route> routes;
   std::string queues;
   for (const auto& entry : list.consumers->subscription_table) {
-    if (queueing::is_retry_topic(entry.first)) continue;
     auto route = co_await check.route_of(entry.first);
     if (!route) co_return std::unexpected(route.error());
+    // A broker creates the retry topic at the first heartbeat, so it is about to appear.
+    if (route->queues.empty() && entry.first == queueing::retry_topic(group)) co_return false;
     for (const wire::QueueData& data : route->queues)
       queues += fmt::format("{} {} {} {};", entry.first, data.broker_name, data.read_queue_nums, data.perm);
     routes.push_back(std::move(*route));
@@ -143,14 +149,6 @@ boost::asio::awaitable<Result<bool>> ReportSafety::has_all_offsets(const std::st
     if (now < proof.until && proof.queues == queues && list.find(proof.witness) != nullptr) co_return true;
   }
 
-  // The retry queue is the last to get an offset, so it is checked first. A broker creates it at the first heartbeat.
-  const std::string retry_name = queueing::retry_topic(group);
-  if (list.consumers->subscription_table.contains(retry_name)) {
-    auto route = co_await check.route_of(retry_name);
-    if (!route) co_return std::unexpected(route.error());
-    if (route->queues.empty()) co_return false;
-    routes.insert(routes.begin(), std::move(*route));
-  }
   for (const Route& route : routes) {
     auto found = co_await check.has_offsets(route);
     if (!found || !*found) co_return found;

@@ -37,6 +37,10 @@ class MemberReportsTest : public testing::Test {
     const MemberReport report = report_of(member);
     return report ? std::nullopt : std::optional(report.error().cause);
   }
+  void let_routes_age() {
+    asio::steady_timer timer(io_, 1s);
+    timer.wait();
+  }
   int sent() { return a_.calls[code::kGetConsumerRunningInfo]; }
 
   asio::io_context io_{1};
@@ -76,6 +80,16 @@ TEST_F(MemberReportsTest, OneCheckHoldsUntilAQueueIsAdded) {
   servers_.add_topic("t", 3);
   cluster_->forget_route("t");
   EXPECT_EQ(cause_for(), NoReport::Cause::unsafe);
+}
+
+TEST_F(MemberReportsTest, ANewQueueIsNoticedAlthoughItsRouteIsCached) {
+  for (const auto& [topic, added] : {std::pair("t", 2), std::pair("%RETRY%g", 1)}) {
+    EXPECT_EQ(cause_for(), std::nullopt);
+    servers_.add_topic(topic, added + 1);
+    let_routes_age();
+    EXPECT_EQ(cause_for(), NoReport::Cause::unsafe) << topic;
+    for (Broker* broker : {&a_, &b_}) broker->offsets[{"g", topic, added}] = 0;
+  }
 }
 
 TEST_F(MemberReportsTest, OnlyTheProxyOfAConsumerThatPullsIsAsked) {
@@ -143,6 +157,24 @@ TEST(ReportGateTest, ASlowResponseSuspendsAProcessAndALostOneKeepsItsPlace) {
   EXPECT_EQ(gate.admit("a", "lost", start + 12s), granted);
   EXPECT_EQ(gate.admit("b", "slow", start + 10min), suspended);
   EXPECT_EQ(gate.admit("b", "slow", start + 11min), granted);
+}
+
+TEST(ReportGateTest, TheBackoffDoublesWithEachStallUntilTheProcessHasBeenWellForLong) {
+  constexpr auto kRetry = ReportGate::Retry::with_backoff;
+  ReportGate::Time now;
+  ReportGate gate;
+  const auto backoff_after_a_stall = [&] {
+    gate.finish("frozen", ReportGate::Ending::client_timed_out, now);
+    const ReportGate::Time stalled_at = now;
+    EXPECT_EQ(gate.admit("a", "frozen", now + 9min), ReportGate::Admission::suspended);
+    while (gate.admit("a", "frozen", now, kRetry) == ReportGate::Admission::suspended) now += 1s;
+    return (now - stalled_at) / 1s;
+  };
+  gate.admit("a", "frozen", now);
+  for (const int seconds : {20, 40, 80, 160, 320, 600, 600}) EXPECT_EQ(backoff_after_a_stall(), seconds);
+  gate.finish("frozen", ReportGate::Ending::responded, now);
+  gate.admit("a", "frozen", now += 10min);
+  EXPECT_EQ(backoff_after_a_stall(), 20);
 }
 
 }  // namespace
