@@ -164,7 +164,10 @@ def restart_proxies(system, deployment):
     time.sleep(promises.HEARTBEAT_S)
     # A converted consumer pauses for its running handlers and a few seconds, and a Go consumer for up to 12 s more.
     pause_s = workload.SLOW_MS / 1000 + 5 + (12 if deployment == "go" else 0)
-    return {group.name: Cost(pause_s) for group in system.groups_of(deployment) if group.conversion}
+    groups = system.groups_of(deployment)
+    # A proxy releases the messages that arrive for a receive which it has ended.
+    released = {group.name: Cost(promises.POP_REDELIVERY_S) for group in groups if group.uses_grpc}
+    return released | {group.name: Cost(pause_s) for group in groups if group.conversion}
 
 
 @event(15, targets=PROXIED, role="proxy")
