@@ -10,7 +10,7 @@
 #include "doctor/controller_group.h"
 #include "doctor/endpoint_doctor.h"
 #include "doctor/failover_advice.h"
-#include "doctor/held_messages_doctor.h"
+#include "doctor/group_doctor.h"
 #include "doctor/pull_via_pop_doctor.h"
 #include "doctor/replica_doctor.h"
 #include "rocketmq/admin.h"
@@ -138,7 +138,8 @@ asio::awaitable<std::vector<std::string>> check_failover(ClusterPtr cluster, std
   co_return advise_on_broker(what, settings, answer->version, findings);
 }
 
-asio::awaitable<void> check_controller(ClusterPtr cluster, std::string address, Findings& findings) {
+// Returns whether it is a controller that showed its settings.
+asio::awaitable<bool> check_controller(ClusterPtr cluster, std::string address, Findings& findings) {
   const std::string what = "controller " + address;
   auto answer = co_await cluster->call(address, wire::make_request(wire::request_code::kGetControllerConfig));
   if (!answer) {
@@ -156,6 +157,7 @@ asio::awaitable<void> check_controller(ClusterPtr cluster, std::string address, 
                  "whether it may elect masters that lose messages is among them; operators are told: --access-key, "
                  "--secret-key");
   }
+  co_return answer && answer->code == wire::response_code::kSuccess;
 }
 
 asio::awaitable<void> check_broker(ClusterPtr cluster, std::string what, std::string address, Findings& findings) {
@@ -204,10 +206,19 @@ asio::awaitable<Result<std::string>> check_controllers(ClusterPtr cluster, std::
   advise_on_failover(answers, findings);
   advise_on_controller_access(answers, findings);
   std::vector<std::string> ours;
+  bool has_apache = false;
   for (const NodeAnswer& one : answers) {
     const bool answered = one.status || one.status.error().code == Errc::unimplemented;
-    if (answered) co_await check_controller(cluster, one.address, findings);
+    if (!answered) continue;
+    const bool is_controller = co_await check_controller(cluster, one.address, findings);
     if (one.status) ours.push_back(one.address);
+    if (!one.status && is_controller) has_apache = true;
+  }
+  if (has_apache) {
+    findings.add(FindingState::warning, "Apache's controllers",
+                 "with minInSyncReplicas above 1, each new master drops the POP retries that fall due before a slave "
+                 "has joined it, and mqadmin electMaster can lose acknowledged messages",
+                 "Gantry's controller guards against both; see: gantry controller import --help");
   }
   auto sets = co_await ask_sets(cluster, std::move(ours));
   if (sets) advise_on_sets(*sets, findings);
@@ -273,7 +284,7 @@ asio::awaitable<Findings> diagnose_cluster(ClusterPtr cluster, std::set<std::str
       std::vector<std::string> addresses(controllers.begin(), controllers.end());
       co_await check_controllers(cluster, std::move(addresses), findings);
       co_await check_converted_groups(cluster, findings);
-      co_await check_held_messages(cluster, findings);
+      co_await check_consumer_groups(cluster, findings);
       auto creating = co_await cluster->route(wire::kAutoCreateTopic);
       if (creating) {
         findings.add(FindingState::warning, "autoCreateTopicEnable", "on: a send to an unknown topic creates it",

@@ -1,9 +1,11 @@
 """Controllers under real brokers in controller mode: ours, and the real ones, which prove that these fixtures show what they should.
 Ours with three nodes and one DLedger node always; the other groups only with --long."""
 
+import contextlib
+
 import pytest
 
-from support import replicas, wire
+from support import gantry, replicas, wire
 
 
 def group(kind, size):
@@ -91,3 +93,10 @@ def test_given_apaches_default_settings_then_the_leader_warns_of_lost_messages(p
         wire.wait_until(lambda: any("5.3.2 and 5.3.3" in line for line in warnings()), 15, "the warning")
         causes = {line.split("messages: ")[1].split(":")[0] for line in warnings() if "5.3.2 and 5.3.3" not in line}
         assert causes == set(settings)
+
+
+@pytest.mark.parametrize("kind", ["gantry", "dledger", pytest.param("jraft", marks=pytest.mark.long)])
+def test_doctor_warns_of_what_apaches_controllers_lose(peer, tmp_path, kind):
+    with contextlib.closing(replicas.Controllers(tmp_path, kind, 1)) as controllers:
+        done = gantry.command("doctor", "--controllers", controllers.addresses, check=False, timeout_s=60)
+    assert ("drops the POP retries" in done.stdout) == (kind != "gantry"), done.stdout

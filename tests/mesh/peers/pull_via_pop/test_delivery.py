@@ -119,6 +119,17 @@ def test_a_go_consumer_retries_a_message_that_it_cannot_send_back(new_group, cli
         group.wait(lambda: len(group.history.of("failed")) >= 2, "second attempt")
 
 
+def test_doctor_names_only_the_groups_whose_client_can_lose_retries(new_group):
+    groups = {client: new_group() for client in ("go", "java")}
+    for client, group in groups.items():
+        group.send(1)
+        group.start(client, group.server.namesrv)
+        group.wait(group.committed, "commit")
+    lines = groups["go"].command("doctor", check=False, timeout_s=60).stdout.splitlines()
+    (warning,) = (line for line in lines if "the Go client loses" in line)
+    assert [client for client, group in groups.items() if group.name in warning] == ["go"]
+
+
 def test_broadcasting_consumers_each_get_every_message(new_group, client):
     group = new_group()
     proxy = group.proxy()
