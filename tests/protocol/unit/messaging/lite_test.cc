@@ -58,5 +58,38 @@ TEST(LitePop, MessagesOfAnotherParentAreNotPassedOn) {
             v2::FORBIDDEN);
 }
 
+TEST(LitePop, ADamagedResponseDeliversNothing) {
+  EXPECT_FALSE(decode_lite_popped({}, "broker-a", "t"));
+  auto response = lite_response({{"%LMQ%$t$a", 5}}, "0");
+  response.body.pop_back();
+  EXPECT_FALSE(decode_lite_popped(response, "broker-a", "t"));
+}
+
+TEST(LitePop, AGroupReadsOnlyItsOwnParent) {
+  wire::SubscriptionGroupConfig group;
+  EXPECT_EQ(check_lite_parent(group, "g", "t").error().code, v2::ILLEGAL_CONSUMER_GROUP);
+  group.attributes["lite.bind.topic"] = "t";
+  EXPECT_TRUE(check_lite_parent(group, "g", "t"));
+  EXPECT_EQ(check_lite_parent(group, "g", "payroll").error().code, v2::ILLEGAL_TOPIC);
+}
+
+TEST(LitePop, AForgedReceiptCopiesNoMessageToTheDeadLetters) {
+  wire::Command viewed;
+  ASSERT_TRUE(wire::encode_record(wire::MessageView{.body = "secret", .topic = "payroll"}, viewed.body));
+  EXPECT_EQ(own_dead_letter_request({"g", "t", {.lite_topic = "a"}}, viewed).error().code, v2::INVALID_RECEIPT_HANDLE);
+}
+
+TEST(LiteSubscription, NeedsValidNamesAndOffsets) {
+  v2::SyncLiteSubscriptionRequest request;
+  request.set_action(v2::PARTIAL_ADD);
+  request.add_lite_topic_set("a");
+  request.mutable_offset_option()->set_tail_n(3);
+  EXPECT_EQ(subscription_change_of(request).value().offset_option.value_or(wire::LiteOffsetOption{}).value, 3);
+  request.mutable_offset_option()->set_tail_n(-1);
+  EXPECT_EQ(subscription_change_of(request).error().code, v2::BAD_REQUEST);
+  request.add_lite_topic_set("$");
+  EXPECT_EQ(subscription_change_of(request).error().code, v2::ILLEGAL_LITE_TOPIC);
+}
+
 }  // namespace
 }  // namespace gantry::messaging

@@ -43,6 +43,7 @@ TEST(Handles, RoundTrip) {
   EXPECT_EQ(encode_receipt(decode_receipt(receipt).value()), receipt);
   const TransactionId id{7, 4096, "with:colon"};
   EXPECT_EQ(decode_transaction_id(encode_transaction_id(id)).value(), id);
+  EXPECT_FALSE(decode_transaction_id("7:-1:a"));
   EXPECT_EQ(broker_of_recall_handle("djEgdCBicm9rZXItYSAxIGlk").value(), "broker-a");
 }
 
@@ -92,6 +93,48 @@ TEST(TopicRoute, ATopicCountsAsDeletedOnlyWhileAllItsBrokersAreUp) {
   EXPECT_TRUE(may_be_deleted(route_with({{"a", 2, 2}, {"c", 2, 2}}), model));
   EXPECT_FALSE(may_be_deleted(route_with({{"b", 2, 2}}), model));
   EXPECT_FALSE(may_be_deleted(route_with({{"a", 2, 2}, {"b", 2, 2}}), model));
+}
+
+TEST(TopicRoute, ListsTheTypesThatBothTheTopicAndTheClientKnow) {
+  const auto types = [](TopicRoute route, std::string_view language, std::string_view version) {
+    route.brokers = {{"a", 1, 1}};
+    const auto response = route_response({}, route, newest_type_known_to(language, version));
+    std::string names;
+    for (const int type : response.message_queues(0).accept_message_types()) names += v2::MessageType_Name(type) + " ";
+    return names;
+  };
+  const std::string classic = "NORMAL FIFO DELAY TRANSACTION ";
+  const TopicRoute takes_all{.exists = false, .is_embedded = true};
+  EXPECT_EQ(types(takes_all, "JAVA", "5.0.7"), classic);
+  EXPECT_EQ(types(takes_all, "JAVA", "5.1.0"), classic + "LITE ");
+  EXPECT_EQ(types(takes_all, "JAVA", "5.2.0"), classic + "LITE PRIORITY ");
+  EXPECT_EQ(types(takes_all, "GOLANG", ""), classic + "LITE PRIORITY ");
+  EXPECT_EQ(types(takes_all, "CPP", "5.2.0"), classic);
+  EXPECT_EQ(types({}, "JAVA", "5.2.0"), classic);
+  EXPECT_EQ(types({.type = v2::FIFO}, "JAVA", "5.2.0"), "FIFO ");
+  EXPECT_EQ(declared_type_of({}, true), v2::NORMAL);
+}
+
+TEST(TopicRoute, AssignsOnlyReadableQueues) {
+  const TopicRoute route = route_with({{"a", 0, 4}, {"b", 2, 1}});
+  EXPECT_EQ(assignment_response({}, route, false).assignments_size(), 1);
+  const auto fifo = assignment_response({}, route, true);
+  ASSERT_EQ(fifo.assignments_size(), 2);
+  EXPECT_EQ(fifo.assignments(0).message_queue().permission(), v2::READ_WRITE);
+  EXPECT_EQ(fifo.assignments(1).message_queue().permission(), v2::READ);
+  EXPECT_FALSE(route_of_new_topic("t", {}));
+}
+
+TEST(ClientSettings, FillInWhatTheClientAndItsGroupLeaveOpen) {
+  EXPECT_EQ(producer_settings({}, 1).backoff_policy().max_attempts(), 3);
+  wire::SubscriptionGroupConfig group;
+  const auto backoff = [&] { return consumer_settings({}, group).backoff_policy(); };
+  EXPECT_EQ(to_ms(consumer_settings({}, group).subscription().long_polling_timeout()), kReceiveWaitMsMax);
+  EXPECT_EQ(backoff().customized_backoff().next_size(), 18);
+  group.group_retry_policy.customized_retry_policy.emplace().next = {100, 200};
+  EXPECT_EQ(backoff().customized_backoff().next_size(), 2);
+  group.group_retry_policy.type = "EXPONENTIAL";
+  EXPECT_TRUE(backoff().has_exponential_backoff());
 }
 
 TEST(ReceiveWait, EndsBeforeTheDeadline) {

@@ -1,0 +1,58 @@
+#include "simulator/report.h"
+
+#include <gmock/gmock.h>
+
+#include <boost/json/serialize.hpp>
+
+namespace gantry::simulator {
+namespace {
+
+using testing::HasSubstr;
+using testing::Not;
+
+// It grows from one replica to two. Its rates and its lag are unknown.
+Outcome short_outcome() {
+  Outcome outcome{.name = "<a>", .samples = std::vector<Sample>(2), .target_ms = 30'000};
+  outcome.samples[0].replicas = 1;
+  outcome.samples[1].replicas = 2;
+  outcome.samples[1].at_ms = 60'000;
+  outcome.samples[1].oldest_age_ms = 1'000;
+  return outcome;
+}
+
+TEST(Report, DurationsHaveAFittingUnit) {
+  for (const auto& [seconds, text] : {std::pair(90, "90 s"), {1'800, "30 min"}, {5'400, "1.5 h"}, {604'800, "7 d"}})
+    EXPECT_EQ(duration_text(seconds), text);
+}
+
+TEST(Report, NamesOnlyThePoliciesThatMissThePercentile) {
+  const Outcome outcome{.name = "a", .target_ms = 30'000, .late_share = 0.02, .miss_cause = "why"};
+  EXPECT_THAT(miss_sentences({outcome}, 99),
+              testing::ElementsAre("a misses the target for p99, with 2.00 % over 30 s: why."));
+  EXPECT_THAT(miss_sentences({outcome}, 95), testing::IsEmpty());
+  EXPECT_EQ(late_text({}), "-");
+}
+
+TEST(Report, JsonHasTheSamplesOnRequest) {
+  EXPECT_THAT(boost::json::serialize(report_json({short_outcome()}, true)), HasSubstr(R"("lag":null)"));
+  EXPECT_THAT(boost::json::serialize(report_json({short_outcome()}, false)), Not(HasSubstr("samples")));
+}
+
+TEST(Report, BothPagesDrawOnlyWhatIsKnown) {
+  for (const std::string& page : {report_html({short_outcome()}, {}, "Saves"),
+                                  observation_html("w", {0, 60'000}, {short_outcome()}, {}, "Saves")}) {
+    EXPECT_THAT(page, HasSubstr(">Saves</p>"));
+    EXPECT_THAT(page, HasSubstr("M46.0 58.0H496.0L496.0 8.0")) << "the replicas change in a step";
+    EXPECT_THAT(page, HasSubstr(R"(y="33.0" dy="-4" text-anchor="end">target 30 s)")) << "on an axis up to 40 s";
+    for (const char* absent : {"<a>", "Lag in messages", "PEAK LAG"}) EXPECT_THAT(page, Not(HasSubstr(absent)));
+  }
+}
+
+TEST(Report, ALongRunKeepsItsExtremes) {
+  Outcome outcome = short_outcome();
+  outcome.samples.resize(2'000, Sample(outcome.samples.back()));
+  EXPECT_THAT(report_html({outcome}, {}), HasSubstr("M46.0 8.0V58.0"));
+}
+
+}  // namespace
+}  // namespace gantry::simulator
