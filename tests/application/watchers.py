@@ -20,7 +20,7 @@ class Watchers:
         self._roles, self._namesrv, self._directory = roles, namesrv, directory
         self._servers = stack.enter_context(contextlib.ExitStack())
         self._pool = stack.enter_context(concurrent.futures.ThreadPoolExecutor(8))
-        self._exporter_address = f"127.0.0.1:{ports.free(1)}"
+        self._exporter_address = ports.free_address()
         self.restart()
 
     def restart(self):

@@ -87,7 +87,7 @@ def hardened_sources():
     ],
 )
 def test_an_open_scaler_is_named(binary, authority, tmp_path, host, protection, expected):
-    files, metrics = secret(tmp_path, authority), f"127.0.0.1:{ports.free(1)}"
+    files, metrics = secret(tmp_path, authority), ports.free_address()
     tls = {"certificate": f"{files}/tls.crt", "key": f"{files}/tls.key", "clientCa": f"{files}/ca.crt"}
     config = {
         "one list": {"sources": {"rocketmq": hardened_sources()["rocketmq"]}},
@@ -121,7 +121,7 @@ def test_an_open_proxy_is_named(binary, broker, options, is_open):
 
 
 def test_doctor_does_not_call_an_unknown_server_closed(binary, tmp_path):
-    http = f"127.0.0.1:{ports.free(1)}"
+    http = ports.free_address()
     with running(
         binary, *controller_arguments(tmp_path, ports.free(1), "127.0.0.1")[:-1], http, until="controller: page"
     ):

@@ -36,7 +36,7 @@ def samples(address):
 
 def arguments(role, directory, address):
     """`address` is that of /metrics, or of the name server for the broker."""
-    closed = f"127.0.0.1:{ports.free(1)}"
+    closed = ports.free_address()
     return {
         "scaler": ["--grpc-listen", ANY, "--metrics-listen", address],
         "exporter": ["--namesrv", closed, "--listen", address],
@@ -49,7 +49,7 @@ def arguments(role, directory, address):
 
 @contextlib.contextmanager
 def running(role, directory, *flags, env=None):
-    address = f"127.0.0.1:{ports.free(1)}"
+    address = ports.free_address()
     process = Process([gantry.path(), role, *arguments(role, directory, address), *flags], env=env)
     try:
         wire.wait_until(
@@ -107,7 +107,7 @@ def test_version_and_process_metrics(tmp_path, role):
 
 
 def test_the_proxy_counts_grpc_calls_by_method_and_status(tmp_path):
-    endpoint, admin = (f"127.0.0.1:{ports.free(1)}" for _ in range(2))
+    endpoint, admin = (ports.free_address() for _ in range(2))
     with contextlib.ExitStack() as stack:
         broker = gantry.Broker(gantry.path(), tmp_path, "--no-auto-create", "--grpc-listen", "off")
         stack.callback(broker.kill)

@@ -161,8 +161,8 @@ def scaled_object(name, namesrv, interval_s=30):
 def query(binary, tmp_path_factory):
     """Evaluates PromQL over the series of one process of each role. The job is the role's name."""
     directory = tmp_path_factory.mktemp("monitoring")
-    metrics = {role: f"127.0.0.1:{ports.free(1)}" for role in ROLES}
-    scaler, xds, controller, prometheus = (f"127.0.0.1:{ports.free(1)}" for _ in range(4))
+    metrics = {role: ports.free_address() for role in ROLES}
+    scaler, xds, controller, prometheus = (ports.free_address() for _ in range(4))
     jobs = [
         {
             "job_name": role,

@@ -40,7 +40,7 @@ def samples(start):
 
 @pytest.fixture(scope="module")
 def prometheus(tmp_path_factory):
-    directory, address = tmp_path_factory.mktemp("observed"), f"127.0.0.1:{ports.free(1)}"
+    directory, address = tmp_path_factory.mktemp("observed"), ports.free_address()
     (directory / "samples").write_text("".join(samples(int(time.time()) - LENGTH_S - 3600)) + "# EOF\n")
     (directory / "config").write_text("{}")
     backfill = ["promtool", "tsdb", "create-blocks-from", "openmetrics", directory / "samples", directory / "tsdb"]

@@ -12,7 +12,7 @@ class RollingProxies:
 
     def __init__(self, group, *options, convert=True):
         self._group, self._options, self._convert = group, options, convert
-        self._balancer = balancers.Switch(f"127.0.0.1:{ports.free(1)}")
+        self._balancer = balancers.Switch(ports.free_address())
         self.address = self._balancer.address
         self.all = []
         self._start()

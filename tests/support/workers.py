@@ -17,8 +17,8 @@ class Proxy(gantry.Proxy):
     """A proxy that can take over the address of a stopped one."""
 
     def __init__(self, namesrv, options, address):
-        self.address = address or f"127.0.0.1:{ports.free(1)}"
-        self.admin = f"127.0.0.1:{ports.free(1)}"
+        self.address = address or ports.free_address()
+        self.admin = ports.free_address()
         listen = ["--listen", self.address, "--admin-listen", self.admin]
         self._command = [gantry.path(), "proxy", "--namesrv", namesrv, *listen, *options]
         self.start()

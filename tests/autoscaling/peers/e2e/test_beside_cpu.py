@@ -68,7 +68,7 @@ class Workloads:
 
     def lose_metric(self, name):
         """A wrong address is a mistake that the scaler cannot see. It shows that cpu alone does shrink a workload."""
-        self.apply(name, scalerAddress=f"127.0.0.1:{ports.free(1)}")
+        self.apply(name, scalerAddress=ports.free_address())
         self.deployments[name].wait_for(1, 120)
 
     def sizes(self):
@@ -77,7 +77,7 @@ class Workloads:
 
 @pytest.fixture
 def workloads(binary, plane, namespace, names, service_names, brokers, tmp_path):
-    cluster, closed = brokers("gantry"), f"127.0.0.1:{ports.free(1)}"
+    cluster, closed = brokers("gantry"), ports.free_address()
     config = {"sources": {"rocketmq": {"allowedAddresses": [cluster.namesrv, closed]}}}
     scaler = Scaler(binary, tmp_path, names, *next(service_names), config=config, kubeconfig=plane.kubeconfig).start()
     made = Workloads(plane, namespace, scaler, cluster)

@@ -29,7 +29,7 @@ def own_plane(binaries, tmp_path_factory):
 @contextlib.contextmanager
 def scaler_with(binary, kubeconfig, directory):
     """Yields a function that returns why replica counts are unknown, or "" if they are known."""
-    address = f"127.0.0.1:{ports.free(1)}"
+    address = ports.free_address()
     command = [binary, "scaler", "--grpc-listen", "127.0.0.1:0", "--http", address, "--kubeconfig", kubeconfig]
     daemon = Daemon("scaler", command, directory / "scaler.log")
 

@@ -174,7 +174,7 @@ def test_refusals(group, tmp_path):
 
 
 def test_an_unreachable_cluster_gives_no_manifest(binary):
-    done = commands.command("init", "-n", f"127.0.0.1:{ports.free(1)}", "-g", "a", "--deployment", "a", check=False)
+    done = commands.command("init", "-n", ports.free_address(), "-g", "a", "--deployment", "a", check=False)
     assert (done.returncode, done.stdout) == (1, "") and "name server" in done.stderr
 
 
@@ -273,7 +273,7 @@ def test_doctor_names_topics_that_no_trigger_counts(group, tmp_path):
 
 def test_doctor_takes_addresses_from_the_workload_or_a_flag(group, tmp_path):
     path, topic, namesrv = tmp_path / "object.yaml", group.topic(), group.server.namesrv
-    elsewhere = scaled_object(group, topic, nameServers=f"127.0.0.1:{ports.free(1)}")
+    elsewhere = scaled_object(group, topic, nameServers=ports.free_address())
     assert "pass --namesrv" in doctor(path, elsewhere)[1]
     assert doctor(path, elsewhere, "--namesrv", namesrv)[0] == 0
     manifest = scaled_object(group, topic, nameServers=None, nameServersFromEnv="NAMESRV")

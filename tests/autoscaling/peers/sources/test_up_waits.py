@@ -58,7 +58,7 @@ def test_a_running_message_is_not_late(binary, eventually, tmp_path, rate, is_ov
         group.callback(java.program(POOL_CONSUMER, tmp_path, broker.namesrv, group.name, tmp_path, 20).kill)
         eventually(lambda: group.init(check=False).returncode == 0)
         (tmp_path / "app.yaml").write_text(manifest(group))
-        where = ["--namesrv", broker.namesrv, "--http", f"127.0.0.1:{ports.free(1)}"]
+        where = ["--namesrv", broker.namesrv, "--http", ports.free_address()]
         up = Process([binary, "up", "-f", tmp_path / "app.yaml", *where, "--report", tmp_path / "report.json"])
         group.callback(up.stop)
         sent = send(group, rate)

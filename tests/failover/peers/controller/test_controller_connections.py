@@ -17,7 +17,7 @@ FILES_MAX = resource.getrlimit(resource.RLIMIT_NOFILE)[1]
 @contextlib.contextmanager
 def controller(directory: Path, open_files: int) -> Iterator[ControllerNode]:
     resource.setrlimit(resource.RLIMIT_NOFILE, (FILES_MAX, FILES_MAX))
-    limited, address = directory / "gantry", f"127.0.0.1:{ports.free(1)}"
+    limited, address = directory / "gantry", ports.free_address()
     limited.write_text(f'#!/bin/sh\nulimit -n {open_files} && exec "{gantry.path()}" "$@"\n')
     limited.chmod(0o755)
     arguments = "--self", "n0", "--peers", f"n0-{address}", "--data", directory / "data"

@@ -14,7 +14,7 @@ IMPORT = 19020
 
 
 def import_set(address):
-    members = [{"id": n, "address": f"127.0.0.1:{ports.free(1)}"} for n in (1, 2)]
+    members = [{"id": n, "address": ports.free_address()} for n in (1, 2)]
     one = {"cluster": "c", "set": "a", "next_broker_id": 3, "master_id": 1, "in_sync": [1, 2], "replicas": members}
     body = json.dumps({"sets": [{**one, "master_epoch": 7, "sync_state_set_epoch": 9}]}).encode()
     wire.wait_until(lambda: b'"imported":true' in wire.call(address, IMPORT, body=body).body, 60, "the import")
@@ -29,7 +29,7 @@ def test_certificate_expiry_is_exported_and_warned_of(binary, tmp_path):
     subject = ["-subj", "/CN=n0", "-addext", "subjectAltName=IP:127.0.0.1"]
     request = ["openssl", "req", "-x509", "-newkey", "ed25519", "-nodes", "-days", "5", *subject]
     subprocess.run([*request, "-keyout", key, "-out", certificate], check=True, capture_output=True)
-    address, http = (f"127.0.0.1:{ports.free(1)}" for _ in range(2))
+    address, http = (ports.free_address() for _ in range(2))
     tls = ["--tls-cert", certificate, "--tls-key", key, "--tls-ca", certificate]
 
     with start_alone(address, tmp_path / "data", "--http", http, *tls) as node:
@@ -41,7 +41,7 @@ def test_certificate_expiry_is_exported_and_warned_of(binary, tmp_path):
 
 
 def test_a_backup_restores_and_a_damaged_one_is_rejected(binary, tmp_path):
-    address, backup = f"127.0.0.1:{ports.free(1)}", tmp_path / "backup"
+    address, backup = ports.free_address(), tmp_path / "backup"
     restore = ["controller", "restore", "--to", tmp_path / "new", "--group", "new", "--from"]
     with contextlib.ExitStack() as stack:
         old = stack.enter_context(start_alone(address, tmp_path / "old"))

@@ -10,7 +10,7 @@ from support.process import Process
 @pytest.mark.long
 @pytest.mark.seconds(1200)
 def test_no_kind_of_message_is_lost(peer, tmp_path):
-    options = "--keep", tmp_path / "demo", "--dashboard", f"127.0.0.1:{ports.free(1)}"
+    options = "--keep", tmp_path / "demo", "--dashboard", ports.free_address()
     demo = Process([gantry.ROOT / "examples/failover/run", *options])
     try:
         assert demo.wait(1100) == 0, demo.tail()

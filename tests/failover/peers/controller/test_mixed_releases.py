@@ -42,7 +42,7 @@ def beating(nodes: list[ControllerNode], name: str, broker: dict[str, Any], epoc
 
 
 def import_set(node: ControllerNode, name: str, in_sync: list[int]) -> list[dict[str, Any]]:
-    members = [{"id": n, "address": f"127.0.0.1:{ports.free(1)}"} for n in (1, 2, 3)]
+    members = [{"id": n, "address": ports.free_address()} for n in (1, 2, 3)]
     one = {"cluster": "c", "set": name, "next_broker_id": 4, "master_id": 1, "in_sync": in_sync, "replicas": members}
     body = json.dumps({"sets": [{**one, "master_epoch": 7, "sync_state_set_epoch": 9}]}).encode()
     wire.wait_until(lambda: b'"imported":true' in wire.call(node.address, IMPORT, body=body).body, 60, "the import")

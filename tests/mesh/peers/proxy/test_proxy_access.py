@@ -61,7 +61,7 @@ def wait_for_client(folder, address):
 
 @contextlib.contextmanager
 def through_haproxy(directory, backend, option):
-    address = f"127.0.0.1:{ports.free(1)}"
+    address = ports.free_address()
     config = directory / "haproxy.cfg"
     config.write_text(f"global\n maxconn 16\nlisten mq\n mode tcp\n bind {address}\n server mq {backend} {option}\n")
     haproxy = Process(

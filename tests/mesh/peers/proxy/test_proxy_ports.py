@@ -79,7 +79,7 @@ def test_a_port_does_not_depend_on_the_other_brokers(mesh, brokers):
 
 def test_a_collision_is_reported_and_neither_broker_gets_the_port(mesh):
     mesh.configure("broker-a")
-    admin = f"127.0.0.1:{ports.free(1)}"
+    admin = ports.free_address()
     with mesh.proxy("--admin-listen", admin) as proxy:
         contested = advertised(proxy)["broker-a"]
         mesh.configure("broker-a", "broker-c")

@@ -15,7 +15,7 @@ class Realm:
         self.directory = directory
         self.config = directory / "krb5.conf"
         self.log = directory / "kdc.log"
-        address = f"127.0.0.1:{ports.free(1)}"
+        address = ports.free_address()
         self.config.write_text(f"""\
 [libdefaults]
   default_realm = {REALM}

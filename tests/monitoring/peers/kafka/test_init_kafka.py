@@ -144,7 +144,7 @@ def test_finds_the_exporters_series_in_prometheus(gantry, broker, name, tmp_path
 
 def test_a_password_is_referred_to_by_name(gantry, name, tmp_path):
     secured, password = Broker(tmp_path / "broker"), "correct-horse"
-    address = f"127.0.0.1:{ports.free(1)}"
+    address = ports.free_address()
     listeners = f"PLAINTEXT://{secured.bootstrap},SASL://{address},CONTROLLER://127.0.0.1:{secured.controller_port}"
     login = "org.apache.kafka.common.security.plain.PlainLoginModule required"
     secured.settings = {

@@ -69,7 +69,7 @@ class Prometheus:
         config = directory / "prometheus.json"
         job = {"job_name": "rocketmq", "scrape_interval": "3s", "static_configs": targets}
         config.write_text(json.dumps({"scrape_configs": [job]}))
-        self._address = f"127.0.0.1:{ports.free(1)}"
+        self._address = ports.free_address()
         flags = [f"--config.file={config}", f"--storage.tsdb.path={directory / 'tsdb'}"]
         flags.append("--query.lookback-delta=30s")  # A broker's last sample stays this long; by default for 5 minutes.
         process = Process(["prometheus", *flags, f"--web.listen-address={self._address}"])

@@ -208,7 +208,7 @@ class Workload:
 
     def __init__(self, stack, cluster, directory, topic, consumer, **options):
         self._topic, self._logs = topic, directory / "logs"
-        self._http = f"127.0.0.1:{ports.free(1)}"
+        self._http = ports.free_address()
         self.group = f"{topic}-workers"
         self.acknowledged = set()
         if consumer == "java":

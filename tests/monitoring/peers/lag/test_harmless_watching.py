@@ -146,7 +146,7 @@ def test_short_lived_consumers_do_not_stop_a_scaled_job(stack, tmp_path):
     spec["triggers"] = [{"type": "external", "metadata": options}]
     job = {"apiVersion": "keda.sh/v1alpha1", "kind": "ScaledJob", "metadata": {"name": "job"}, "spec": spec}
     (tmp_path / "job.json").write_text(json.dumps(job))
-    page = f"127.0.0.1:{ports.free(1)}"
+    page = ports.free_address()
     up = Process([gantry.path(), "up", "-f", tmp_path / "job.json", "-n", broker.namesrv, "--http", page])
     stack.callback(up.kill)
     settles(lambda: gantry.document("lag", "-t", "orders", "-g", "billing", "-n", broker.namesrv)["lag"], 0)
@@ -155,7 +155,7 @@ def test_short_lived_consumers_do_not_stop_a_scaled_job(stack, tmp_path):
 
 def test_only_a_closed_port_gets_the_advice_to_start_a_server(stack):
     scaler = stack.enter_context(Scaler())
-    closed = f"127.0.0.1:{ports.free(1)}"
+    closed = ports.free_address()
     lag, init = ["lag", "-t", "t", "-g", "g", "-n"], ["init", "-g", "g", "--deployment", "d", "-n"]
     controllers = [["controller", verb, "--endpoints"] for verb in ("status", "sets")] + [["doctor", "--controllers"]]
     for command in (lag, init, ["doctor", "-n"], ["topic", "list", "-n"], ["explain", "--http"], *controllers):
