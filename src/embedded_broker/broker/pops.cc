@@ -150,7 +150,12 @@ std::int64_t Pops::scan(const store::Queue& queue, std::int64_t start, const Wan
 
 void Pops::take(Topic& topic, std::int32_t queue_id, const Wanted& wanted, Found& found) {
   store::Queue* queue = topics_.written_queue(topic, queue_id);
-  if (queue == nullptr) return;
+  if (queue == nullptr) {
+    // As on Apache's broker, a POP gives the group an offset even in a queue that has never had a message.
+    const std::string& name = topic.config.topic_name;
+    if (!offsets_.find(wanted.group, name, queue_id)) offsets_.commit(wanted.group, name, queue_id, 0);
+    return;
+  }
   const Key key{wanted.group, topic.config.topic_name, queue_id};
   State& state = open(key, topic, wanted.from_max);
   if (wanted.order) return take_ordered(key, state, topic, wanted, found);

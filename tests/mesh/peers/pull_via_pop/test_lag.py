@@ -41,7 +41,7 @@ def wanted_replicas(scaler, group):
     return scaler.value(group.name, metadata | {"lagThreshold": 10}) / 10
 
 
-@peers("embedded-go")
+@peers("embedded-go", "embedded-java")
 @pytest.mark.parametrize(("mode", "replicas"), [("push", 10), ("orderly", 2)])
 @pytest.mark.seconds(150)
 def test_only_an_unordered_group_can_use_more_replicas_than_queues(new_group, client, mode, replicas):
