@@ -58,6 +58,7 @@ void PullViaPopFilter::on_heartbeat(const ActiveRequest& request) {
   for (wire::ConsumerData& data : heartbeat->consumer_data_set) {
     Member* member = find_listed(data.group_name);
     if (member == nullptr) continue;
+    if (member->has_left) member->close_driver();
     if (member->driver) member->driver->on_heartbeat(client_id_, data);
     if (!member->heartbeat || !heartbeat->without_sub) member->heartbeat = std::move(data);
     member->has_left = false;
@@ -66,14 +67,22 @@ void PullViaPopFilter::on_heartbeat(const ActiveRequest& request) {
 
 void PullViaPopFilter::on_unregister(const wire::Command& request) {
   const auto found = members_.find(request.fields.get("consumerGroup"));
-  if (found != members_.end()) leave(found->second);
+  if (found == members_.end() || found->second.has_left) return;
+  Member& member = found->second;
+  leave(member);
+  if (!member.driver || !member.driver->holds_messages()) return member.close_driver();
+  // A Java client sends its last commits from another thread, so UNREGISTER_CLIENT can overtake them.
+  constexpr std::chrono::seconds kLastCommitsWait{1};
+  member.driver->stop_delivering();
+  environment_.scope.after(kLastCommitsWait, [self = shared_from_this(), &member, left = std::weak_ptr(member.driver)] {
+    if (member.driver == left.lock()) member.close_driver();
+  });
 }
 
 void PullViaPopFilter::leave(Member& member) {
   member.heartbeat.reset();
   member.locks_queues = member.has_reconnected = false;
   member.has_left = true;
-  if (const auto driver = std::exchange(member.driver, nullptr)) driver->close();
 }
 
 FilterStatus PullViaPopFilter::on_member_list(ActiveRequest& request) {

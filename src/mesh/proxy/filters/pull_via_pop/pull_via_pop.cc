@@ -41,6 +41,7 @@ HandOver PullViaPopFilter::hand_over() {
 
 void PullViaPopFilter::on_close() {
   for (auto& [group, member] : members_) {
+    if (member.has_left) member.close_driver();
     if (const auto driver = std::exchange(member.driver, nullptr)) driver->on_disconnect();
     leave(member);
     if (member.mode) member.mode->close();
@@ -95,10 +96,10 @@ bool PullViaPopFilter::is_taken_by_switch(ActiveRequest& request) {
 void PullViaPopFilter::follow_switch(Member& member) const {
   if (!member.mode->is_pop() || member.mode->phase() == queueing::SwitchPhase::releasing) {
     member.starts->clear();
-    if (const auto driver = std::exchange(member.driver, nullptr)) driver->close();
+    member.close_driver();
   } else if (member.driver && member.mode->phase() == queueing::SwitchPhase::draining) {
     member.driver->stop_delivering();
-  } else if (member.driver && !is_stopping_) {
+  } else if (member.driver && !is_stopping_ && !member.has_left) {
     member.driver->resume_delivering();
   }
 }

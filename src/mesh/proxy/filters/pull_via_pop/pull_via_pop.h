@@ -39,10 +39,13 @@ class PullViaPopFilter final : public Filter, public std::enable_shared_from_thi
     bool can_adopt = false;        // As its report says, before a heartbeat does.
     bool locks_queues = false;
     bool may_be_orderly = true;  // Until its offsets show otherwise.
-    bool has_left = false;
-    bool was_refused = false;  // Before it had a driver.
+    bool has_left = false;       // If it still has a driver, that only takes commits.
+    bool was_refused = false;    // Before it had a driver.
 
     bool is_converted() const { return heartbeat || driver || has_reconnected; }
+    void close_driver() {
+      if (const auto closing = std::exchange(driver, nullptr)) closing->close();
+    }
   };
 
   // pull_via_pop.cc

@@ -114,7 +114,9 @@ boost::asio::awaitable<void> PullViaPopFilter::look_up_and_serve(std::shared_ptr
 }
 
 void PullViaPopFilter::serve(Member& member, ActiveRequest& request) {
-  if (member.has_left) return request.reply.send(rc::kConsumerNotOnline, "the consumer has left its group");
+  const bool is_last_commit = member.driver && request.command.code == code::kUpdateConsumerOffset;
+  if (member.has_left && !is_last_commit)
+    return request.reply.send(rc::kConsumerNotOnline, "the consumer has left its group");
   auto signer = config_.users.authenticate(request.command);
   if (!signer)
     return refuse(member, request, rc::kNoPermission,
