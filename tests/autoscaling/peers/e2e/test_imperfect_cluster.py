@@ -81,10 +81,9 @@ def test_install_and_upgrade_put_a_scaler_wherever_keda_can_run(cluster, helm):
 
 
 def watches(cluster):
-    pattern = (
-        r'^apiserver_longrunning_requests{.*resource="(?:configmaps|scaledobjects|horizontalpodautoscalers)".*} (\d+)'
-    )
-    return sum(map(int, re.findall(pattern, cluster.api.get("/metrics"), re.M)))
+    """Only those of the scalers. Kubernetes itself starts to watch a new kind of object up to 30 s after it appears."""
+    stages = [entry["stage"] for entry in cluster.audit() if entry["user"]["username"] == "audited"]
+    return stages.count("ResponseStarted") - stages.count("ResponseComplete")
 
 
 def scaled_object(name, address):
@@ -107,18 +106,17 @@ def test_only_the_polled_scaler_of_200_nodes_watches_500_objects(cluster, helm, 
         if one["name"] in ("GANTRY_SCALER_STANDBY", "GANTRY_SCALER_STATE")
     }
     keda.Keda(cluster, ports.free(keda.PORTS), names)
-    options = {"config": {"events": {"enabled": True}}, "kubeconfig": cluster.kubeconfig, "env": env}
+    options = {"config": {"events": {"enabled": True}}, "kubeconfig": cluster.audited_kubeconfig(), "env": env}
     polled, *idle = (Scaler(binary, tmp_path / str(n), names, *next(service_names), **options) for n in range(8))
     objects = [scaled_object(f"object-{number}", polled.address) for number in range(500)]
     cluster.api.kubectl("create", "-f", "-", stdin="".join(map(json.dumps, objects[1:])), timeout_s=300)
-    before = watches(cluster)
 
     with contextlib.ExitStack() as stack:
         for scaler in (polled, *idle):
             stack.callback(scaler.start().stop)
-        assert watches(cluster) == before
+        assert watches(cluster) == 0
         add_deployment(cluster, "default", "object-0")  # KEDA polls only the objects that have a workload.
         cluster.api.apply(json.dumps(objects[0]))
         wait_until(lambda: polled.series().count("gantry_scaler_object_silent{") == 500, 300, "a poll", every_s=1)
-        wait_until(lambda: watches(cluster) == before + 3, 30, "three more watches", every_s=1)
+        wait_until(lambda: watches(cluster) == 3, 30, "three watches", every_s=1)
         assert not any('name="object-' in scaler.series() for scaler in idle)

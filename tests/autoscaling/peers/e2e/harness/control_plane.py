@@ -164,6 +164,11 @@ class ControlPlane:
         wait_until(lambda: self.api.find(f"/api/v1/namespaces/{name}/serviceaccounts/default"), 20, f"service account in {name}")
         return name
 
+    def audited_kubeconfig(self):
+        """An administrator whose watches are in the audit log."""
+        self._users["audited"] = self.ca.issue("audited", "/O=system:masters/CN=audited")
+        return self._kubeconfig("audited")
+
     def audit(self):
         """The entries of the audit log so far: see manifests/audit-policy.yaml."""
         path = self._logs / "audit.log"

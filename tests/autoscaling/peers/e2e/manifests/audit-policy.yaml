@@ -11,4 +11,7 @@ rules:
     verbs: [update, patch]
     resources:
       - {group: apps, resources: ["*/scale"]}
+  - level: Metadata
+    users: [audited]
+    verbs: [watch]
   - level: None
