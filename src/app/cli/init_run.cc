@@ -5,6 +5,7 @@
 #include <thread>
 
 #include "base/escape.h"
+#include "base/list_text.h"
 #include "base/words.h"
 #include "cli/init_cluster.h"
 #include "cli/output.h"
@@ -230,7 +231,7 @@ class InitRun {
       names.insert(group.facts.group);
     }
     print_error(escape_line(
-        fmt::format("watching group{} {} for {}", names.size() > 1 ? "s" : "", init::list_text(names), watch_text())));
+        fmt::format("watching group{} {} for {}", names.size() > 1 ? "s" : "", list_text(names), watch_text())));
     const auto start = Clock::now(), end = start + options_.watch;
     for (auto round = start;; round = Clock::now()) {
       for (std::size_t i = 0; i < watches.size(); ++i) {

@@ -1,12 +1,11 @@
 #include "doctor/group_doctor.h"
 
-#include <fmt/ranges.h>
-
 #include <algorithm>
 #include <map>
 #include <string>
 #include <vector>
 
+#include "base/list_text.h"
 #include "lag/rocketmq_lag.h"
 #include "queueing/topic_names.h"
 #include "wire/bodies/consumer_offsets.h"
@@ -52,16 +51,12 @@ bool ignores_rejected_retries(const wire::ConsumerConnection& group) {
   return group.message_model != wire::kBroadcasting && std::ranges::any_of(group.connection_set, is_affected);
 }
 
-void warn_of_lost_retries(std::vector<std::string> groups, Findings& findings) {
+void warn_of_lost_retries(const std::vector<std::string>& groups, Findings& findings) {
   constexpr std::size_t kNamedMax = 10;
-  if (const std::size_t count = groups.size(); count > kNamedMax) {
-    groups.resize(kNamedMax);
-    groups.push_back(fmt::format("and {} more", count - kNamedMax));
-  }
   findings.add(Findings::State::warning, "Go consumers",
                fmt::format("the Go client loses a failed message if a busy broker or a former master rejects its "
                            "retry (groups: {})",
-                           fmt::join(groups, ", ")),
+                           list_text(groups, kNamedMax)),
                "connect them through gantry proxy, which prevents that; a broker cannot tell whether they already do");
 }
 
@@ -89,7 +84,7 @@ boost::asio::awaitable<void> check_consumer_groups(std::shared_ptr<rocketmq::Clu
                  "its lag leaves out the messages that its POP consumers hold, so a scaler can stop busy consumers",
                  "connect them through a current gantry proxy, or set minReplicaCount to at least 1");
   }
-  if (!losing_retries.empty()) warn_of_lost_retries(std::move(losing_retries), findings);
+  if (!losing_retries.empty()) warn_of_lost_retries(losing_retries, findings);
 }
 
 }  // namespace gantry::doctor

@@ -4,6 +4,7 @@
 #include <cmath>
 #include <limits>
 
+#include "base/list_text.h"
 #include "base/words.h"
 
 namespace gantry::doctor {
@@ -109,8 +110,7 @@ void advise_on_trigger_group(const TriggerPlace& place, const init::GroupFacts& 
     if (!facts.consumed.contains(topic)) foreign.insert(topic);
   }
   if (!foreign.empty()) {
-    findings.add(warning, place.name + " group",
-                 fmt::format("{} does not consume {}", facts.group, init::list_text(foreign)),
+    findings.add(warning, place.name + " group", fmt::format("{} does not consume {}", facts.group, list_text(foreign)),
                  "that lag never falls; unless the group is new, check consumerGroup and the topics");
   }
 }
@@ -161,8 +161,8 @@ void advise_on_other_groups(const TriggerPlace& object, const std::set<std::stri
                                "init, or set the minimum to 1"
                              : "their backlog adds no replica; add a trigger for each with gantry init";
   if (!certain.empty())
-    findings.add(stops ? failed : warning, check, "the same processes also run " + init::list_text(certain), advice);
-  if (!doubtful.empty()) findings.add(warning, check, "the workload may also run " + init::list_text(doubtful), advice);
+    findings.add(stops ? failed : warning, check, "the same processes also run " + list_text(certain), advice);
+  if (!doubtful.empty()) findings.add(warning, check, "the workload may also run " + list_text(doubtful), advice);
   if (certain.empty() && doubtful.empty()) findings.add(ok, check, "its processes run no other group");
 }
 
@@ -184,7 +184,7 @@ void advise_on_rocketmq_trigger(const TriggerPlace& place, const source_rocketmq
   std::set<std::string> unlisted;
   std::ranges::set_difference(facts.brokers, options.expected_brokers, std::inserter(unlisted, unlisted.end()));
   if (!unlisted.empty()) {
-    findings.add(warning, place.name + " expectedBrokers", "lacks " + init::list_text(unlisted),
+    findings.add(warning, place.name + " expectedBrokers", "lacks " + list_text(unlisted),
                  "list every broker of the topics, or the lag can read 0 during its outage");
   }
 }

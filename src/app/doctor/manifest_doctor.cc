@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "base/list_text.h"
 #include "doctor/manifest_advice.h"
 #include "init/blocking.h"
 #include "init/live_group.h"
@@ -196,7 +197,7 @@ class ManifestDoctor {
       for (const std::string& topic : coverage.counted) coverage.consumed.erase(topic);
       if (coverage.consumed.empty()) continue;
       findings_.add(State::warning, autoscaler.metadata.name + " topics",
-                    fmt::format("{} also consumes {}", group, init::list_text(coverage.consumed)),
+                    fmt::format("{} also consumes {}", group, list_text(coverage.consumed)),
                     "a backlog there starts no replica; add the topics to the trigger");
     }
   }
@@ -286,7 +287,7 @@ class ManifestDoctor {
     substitute_flags(definition, autoscaler.environment.has_value());
     const std::string check = place.name + " options";
     if (!definition.unresolved.empty()) {
-      return findings_.add(State::failed, check, init::list_text(definition.unresolved) + ": the variable is not set",
+      return findings_.add(State::failed, check, list_text(definition.unresolved) + ": the variable is not set",
                            autoscaler.environment
                                ? "set it in the workload's container"
                                : "add the workload and its ConfigMaps and Secrets to the file; for an address, "
@@ -432,7 +433,7 @@ Result<Findings> diagnose_manifest(const std::string& text, const ManifestDoctor
   if (!objects) return std::unexpected(objects.error());
   if (objects->problems.empty() && objects->manifest.scaled_objects.empty() && objects->manifest.scaled_jobs.empty()) {
     return fail(Errc::invalid_argument, "{}: expected a ScaledObject, ScaledJob or HorizontalPodAutoscaler, got {}",
-                options.file, objects->other_kinds.empty() ? "no object" : init::list_text(objects->other_kinds));
+                options.file, objects->other_kinds.empty() ? "no object" : list_text(objects->other_kinds));
   }
   return ManifestDoctor(options).check(*objects);
 }

@@ -90,12 +90,4 @@ std::optional<std::string> filter_option_value(const lag::MessageFilter& filter)
   return std::nullopt;
 }
 
-std::string list_text(const std::set<std::string>& names) {
-  constexpr std::ptrdiff_t kNamesShownMax = 5;
-  const std::ptrdiff_t shown = std::min(kNamesShownMax, std::ssize(names));
-  std::string text = fmt::format("{}", fmt::join(names.begin(), std::next(names.begin(), shown), ", "));
-  if (shown < std::ssize(names)) text += fmt::format(" and {} more", std::ssize(names) - shown);
-  return text;
-}
-
 }  // namespace gantry::init

@@ -79,7 +79,4 @@ bool covers(const lag::MessageFilter& filter, const lag::MessageFilter& subscrip
 // The value of tagFilter or sqlFilter that means exactly `filter`. Empty if there is none.
 std::optional<std::string> filter_option_value(const lag::MessageFilter& filter);
 
-// "a, b, c", shortened if there are many.
-std::string list_text(const std::set<std::string>& names);
-
 }  // namespace gantry::init

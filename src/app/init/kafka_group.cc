@@ -1,6 +1,7 @@
 #include <algorithm>
 #include <limits>
 
+#include "base/list_text.h"
 #include "base/parse_number.h"
 #include "init/live_group.h"
 #include "kafka/groups/background_topics.h"

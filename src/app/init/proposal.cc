@@ -4,6 +4,7 @@
 #include <cmath>
 #include <limits>
 
+#include "base/list_text.h"
 #include "base/words.h"
 #include "init/kafka_limits.h"
 

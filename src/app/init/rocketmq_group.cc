@@ -1,5 +1,6 @@
 #include <algorithm>
 
+#include "base/list_text.h"
 #include "init/blocking.h"
 #include "init/live_group.h"
 #include "lag/rocketmq_lag.h"

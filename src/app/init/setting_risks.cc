@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "autoscaler/scaled_object_spec.h"
+#include "base/list_text.h"
 #include "base/words.h"
 #include "scaling/fallback.h"
 #include "scaling/policies.h"

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "base/list_text.h"
 #include "base/words.h"
 #include "init/setting_risks.h"
 

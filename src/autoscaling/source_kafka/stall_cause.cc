@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <set>
 
+#include "base/list_text.h"
 #include "base/words.h"
 
 namespace gantry::source_kafka {
@@ -47,9 +48,7 @@ std::string describe_departed_members(const TrackedLag& reading, std::chrono::mi
     partitions += stranded;
   }
   if (silent.empty() || silent.size() == members.size()) return {};
-  const std::size_t shown = std::min(silent.size(), kDepartedNamesMax);
-  std::string names = fmt::format("{}", fmt::join(silent.begin(), std::next(silent.begin(), shown), ", "));
-  if (shown < silent.size()) names += fmt::format(" and {} more", silent.size() - shown);
+  const std::string names = list_text(silent, kDepartedNamesMax);
   return fmt::format(
       "the group still lists {} without commits ({}); a member whose pod is gone keeps its partitions, here {}, until "
       "session.timeout.ms has passed: lower that, or {}",
