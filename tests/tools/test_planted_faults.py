@@ -10,6 +10,12 @@ from testing.architecture import ROOT
 pytestmark = pytest.mark.long  # `make test` installs no linters.
 NULL = "int read(bool b) {\n  int* p = nullptr;\n  return b ? *p : 0;\n}\n"
 FREED = "int read() {\n  int* p = new int(1);\n  delete p;\n  return *p;\n}\n"
+COROUTINE = """#include <utility>
+// Older versions of Asio lack that include.
+#include <boost/asio/awaitable.hpp>
+boost::asio::awaitable<int> inner();
+boost::asio::awaitable<int> outer() { co_return co_await inner(); }
+"""
 UNTYPED = '#!/usr/bin/env python3\nCOUNT: int = "one"\n'
 # The file, its text, and a part of the finding.
 FAULTS = [
@@ -83,3 +89,9 @@ def test_the_analyzer_follows_paths_that_the_usual_lint_has_passed(lint, text, f
     assert lint(files).returncode == 0
     done = lint(files, "--analyze")
     assert (done.returncode, finding in done.stdout) == (1, True)
+
+
+def test_the_analyzer_accepts_a_coroutine_but_not_a_fault_beside_it(lint):
+    assert lint({"src/common/paths.cc": COROUTINE}, "--analyze").returncode == 0
+    done = lint({"src/common/paths.cc": COROUTINE + NULL}, "--analyze")
+    assert (done.returncode, "NullDereference" in done.stdout) == (1, True)

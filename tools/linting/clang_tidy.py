@@ -6,6 +6,7 @@ import hashlib
 import json
 import os
 import pathlib
+import re
 import subprocess
 
 SOURCES = pathlib.Path(__file__).resolve().parents[2] / "src"
@@ -16,6 +17,10 @@ FLAGS = [
     *("-DSPDLOG_FMT_EXTERNAL", "-DSPDLOG_COMPILED_LIB", "-DBOOST_ASIO_SEPARATE_COMPILATION", "-I."),
     *("-D__cpp_concepts=202002L", "-Wno-builtin-macro-redefined"),  # As in cmake/toolchain.cmake.
 ]
+# The steps that the static analyzer may explore in one function. Its time grows with them, and its default is 225,000.
+ANALYZER_FLAGS = ["-Xclang", "-analyzer-config", "-Xclang", "max-nodes=25000"]
+# It misjudges these headers: it never constructs a coroutine's promise, and takes a replaced `delete` for a later use.
+MISJUDGED_HEADERS = ("/boost/asio/impl/awaitable.hpp", "/mimalloc-new-delete.h")
 
 
 def batch_of(file: str) -> str:
@@ -24,6 +29,17 @@ def batch_of(file: str) -> str:
         return "-".join(file.split("/")[:2])
     program = file.rpartition("/")[0] if "/unit/" in file or "/sim/" in file else file
     return program.replace("/", "-")
+
+
+def _run_analyzer(command: list[str]) -> bool:
+    # NewDeleteLeaks loses track of what a std::function owns. The address sanitizer finds leaks instead.
+    checks = "--checks=-bugprone-*,-performance-*,-misc-*,-modernize-*,-clang-analyzer-cplusplus.NewDeleteLeaks"
+    command = [command[0], checks, "--warnings-as-errors=-*", *command[1:], *ANALYZER_FLAGS]
+    done = subprocess.run(command, stdout=subprocess.PIPE, text=True, check=False)
+    findings = re.split(r"^(?=.*:\d+:\d+: (?:warning|error): )", done.stdout, flags=re.MULTILINE)
+    report = "".join(text for text in findings if not text.partition(":")[0].endswith(MISJUDGED_HEADERS))
+    print(report, end="", flush=True)
+    return done.returncode == 0 and not report
 
 
 def _check_batch(name: str, files: list[str], cache: pathlib.Path, analyze: bool) -> bool:
@@ -39,12 +55,10 @@ def _check_batch(name: str, files: list[str], cache: pathlib.Path, analyze: bool
         return True
     only = json.dumps([{"name": file} for file in files])
     command = ["clang-tidy-19", "--quiet", "--header-filter=.*", f"--line-filter={only}", str(unit), "--", *FLAGS]
-    if analyze:
-        command.insert(1, "--checks=-bugprone-*,-performance-*,-misc-*,-modernize-*")
-    if subprocess.call(command) != 0:
-        return False
-    clean.touch()
-    return True
+    passed = _run_analyzer(command) if analyze else subprocess.call(command) == 0
+    if passed:
+        clean.touch()
+    return passed
 
 
 def check(files: list[str], cache: pathlib.Path, *, analyze: bool = False) -> bool:

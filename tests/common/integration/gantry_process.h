@@ -114,7 +114,7 @@ class Running {
   std::filesystem::path err_path() const { return directory_ / (name_ + ".err"); }
   static void redirect(const std::filesystem::path& path, int to) {
     const int file = open(path.c_str(), O_WRONLY | O_CREAT | O_TRUNC, 0644);
-    dup2(file, to);
+    if (file < 0 || dup2(file, to) < 0) _exit(127);
   }
 
   std::filesystem::path directory_;

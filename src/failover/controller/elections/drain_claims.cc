@@ -20,8 +20,9 @@ std::optional<DrainClaims::Conflict> DrainClaims::claim(const Brokers& brokers) 
 
 void DrainClaims::release(const Brokers& brokers) {
   for (const auto& [name, ids] : brokers) {
-    if (const auto held = claims_.find(name); held != claims_.end())
-      std::erase_if(held->second.brokers, [&](std::int64_t id) { return ids.contains(id); });
+    const auto held = claims_.find(name);
+    if (held == claims_.end()) continue;
+    for (const std::int64_t id : ids) held->second.brokers.erase(id);
   }
 }
 

@@ -28,7 +28,7 @@ class ClusterConnection {
   Result<std::shared_ptr<const ClusterMetadata>> fresh_metadata();
 
   // These two require a successful connect().
-  Handle& handle() { return *link_.handle; }
+  Handle& handle() { return *link_.handle; }  // NOLINT(clang-analyzer-cplusplus.Move): it misses that check.
   const ClusterMetadata& metadata() const { return *link_.metadata; }
 
   Clock::time_point connected_at() const { return connected_at_; }
