@@ -113,12 +113,15 @@ TEST_F(ClientFaults, GivenAVersionThatIsNoNumberThenDoctorDoesNotJudgeIt) {
     table.entries = {{"brokerVersionDesc", "V9_9_9"}, {"brokerVersion", version}};
     fake::Broker::answer_body(request, wire::encode_body(table));
   });
-  for (const auto& [said, judged] : std::map<std::string, bool>{{"300", true}, {"9_9_9", false}, {"", false}}) {
+  for (const auto& [said, judged] : std::map<std::string, bool>{{"401", true}, {"9_9_9", false}, {"", false}}) {
     version = said;
     const Ended ended = run({"doctor"});
     EXPECT_THAT(ended.out, HasSubstr("V9_9_9")) << said;
     EXPECT_EQ(ended.out.find("POP needs RocketMQ 5") != std::string::npos, judged) << said << ended.out;
+    EXPECT_THAT(ended.out, testing::Not(HasSubstr("the oldest version"))) << said;
   }
+  version = "300";  // Before 4.8.0.
+  EXPECT_THAT(run({"doctor"}).out, HasSubstr("the oldest version"));
 }
 
 }  // namespace
