@@ -150,6 +150,9 @@ class Group(contextlib.ExitStack):
         )
         return sum(int(response.fields.get("offset", 0)) for response in responses)
 
+    def lag(self):
+        return json.loads(self.command("lag", "--topic", self.topic, "--group", self.name, "-o", "json").stdout)
+
     def dead_letters(self):
         return int(self.request(GET_MAX_OFFSET, topic=f"%DLQ%{self.name}", queueId=0).fields.get("offset", 0))
 

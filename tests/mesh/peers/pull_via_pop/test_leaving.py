@@ -28,7 +28,7 @@ def leave_messages(group, count):
 
 
 def retry_lag(group):
-    return json.loads(group.command("lag", "-t", group.topic, "-g", group.name, "-o", "json").stdout)["retry"]
+    return group.lag()["retry"]
 
 
 @peers("apache-go", brokers=APACHE)

@@ -1,7 +1,6 @@
 """`gantry group switch`, and rolling --pull-via-pop out and back, under running consumers."""
 
 import concurrent.futures
-import json
 import signal
 import subprocess
 import time
@@ -88,7 +87,7 @@ class TestBrokerPorts:
         assert wire.call(two_brokers.brokers[broker_name], SEND_MESSAGE, fields, b"body").code == 0
         group.wait(lambda: group.history.of("start"), "delivery")
 
-        reading = json.loads(group.command("lag", "--topic", group.topic, "--group", group.name, "-o", "json").stdout)
+        reading = group.lag()
         assert (reading["lag"], reading["in_flight"]) == (1, 1)
         refused = group.command("group", "switch", group.name, "--to", "pull", "--timeout", "3s", check=False)
         assert "has not committed its messages in time" in refused.stderr

@@ -44,8 +44,7 @@ def test_only_an_uncommitted_message_goes_to_the_successor(new_group, steps, dis
         if disconnects:
             connection.socket.shutdown(socket.SHUT_RDWR)
         if "commit" in steps:
-            lag = "lag", "--topic", group.topic, "--group", group.name, "-o", "json"
-            group.wait(lambda: json.loads(group.command(*lag).stdout)["lag"] == 0, "the acknowledgement", timeout_s=20)
+            group.wait(lambda: group.lag()["lag"] == 0, "the acknowledgement", timeout_s=20)
             assert group.redeliveries() == 0
         else:
             group.start("go", proxy.address)
