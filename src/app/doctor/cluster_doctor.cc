@@ -106,11 +106,9 @@ void check_version(const std::string& what, const std::map<std::string, std::str
   auto text = info.find("brokerVersionDesc");
   const auto version = number(info, "brokerVersion");
   const std::string shown = text == info.end() ? "unknown" : text->second;
-  constexpr std::int64_t kV5_0_0 = 413;  // org.apache.rocketmq.common.MQVersion.Version.V5_0_0
-  constexpr std::int64_t kV4_8_0 = 373;
-  if (version && *version < kV4_8_0) {
+  if (version && *version < wire::kVersion4_8_0) {
     findings.add(FindingState::warning, what + " version", shown, "the oldest version that Gantry is tested with is 4.8.0");
-  } else if (version && *version < kV5_0_0) {
+  } else if (version && *version < wire::kVersion5_0_0) {
     findings.add(FindingState::warning, what + " version", shown, "POP needs RocketMQ 5: use --mode push or pull");
   } else {
     findings.add(FindingState::ok, what + " version", shown);

@@ -9,7 +9,7 @@
 namespace gantry::pull_via_pop {
 namespace {
 
-constexpr std::int16_t kRepeatablePopVersion = 453;  // RocketMQ 5.2.0. Older brokers may ignore the attempt's ID.
+constexpr std::int16_t kRepeatablePopVersion = wire::kVersion5_2_0;  // Older brokers may ignore the attempt's ID.
 constexpr std::int64_t kSlowBatchMs = 100, kEmptyReadAheadMs = 500;
 constexpr std::size_t kReadAheadMessagesMax = 1'000;  // As many as a stock client prefetches.
 // A repeated POP must return a successor of the anchor, and Apache's broker returns 64 KiB of a backlog on disk.

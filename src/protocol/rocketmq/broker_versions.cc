@@ -7,9 +7,8 @@ namespace gantry::rocketmq {
 
 std::int32_t first_version_with(std::int32_t request_code) {
   using namespace wire::request_code;
-  constexpr std::int32_t kVersion4_9_4 = 401;
   switch (request_code) {
-    case kGetAllProducerInfo: return kVersion4_9_4;
+    case kGetAllProducerInfo: return wire::kVersion4_9_4;
     case kGetTimerMetrics:
     case kQueryTopicsByConsumer:
     case kQuerySubscriptionByConsumer:

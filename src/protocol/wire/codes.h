@@ -8,8 +8,11 @@ namespace gantry::wire {
 
 // What we announce as our client version: MQVersion.V5_3_3, whose features we speak.
 inline constexpr std::int16_t kVersion = 479;
-// The first ordinal of each release in org.apache.rocketmq.common.MQVersion.
-inline constexpr std::int16_t kVersion5_0_0 = 412;
+// Ordinals of org.apache.rocketmq.common.MQVersion.
+inline constexpr std::int16_t kVersion4_8_0 = 373;
+inline constexpr std::int16_t kVersion4_9_4 = 401;
+inline constexpr std::int16_t kVersion5_0_0 = 412;  // Its snapshot, which precedes the release.
+inline constexpr std::int16_t kVersion5_2_0 = 453;
 inline constexpr std::int16_t kVersion5_3_2 = 477;
 
 namespace request_code {
