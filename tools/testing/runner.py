@@ -25,7 +25,7 @@ ENVIRONMENT = {
     "TSAN_OPTIONS": f"halt_on_error=1:ignore_noninstrumented_modules=1:suppressions={ROOT}/tests/tsan.supp",
 }
 TIMED_OUT = (124, 137, -9)  # Exit codes of timeout(1).
-BUILD_TIMEOUT_S = 3600
+BUILD_TIMEOUT_S = 3 * 3600  # On two cores, the first build for `ubsan` can take nearly two hours.
 START_MARGIN_S = 60  # Nothing starts this close to the deadline.
 # Linux can share the processors among sessions first (autogroup), and each test server has its own. So the build gets
 # one too, with the lowest priority. The timeout command forwards Ctrl-C to it.
