@@ -118,7 +118,11 @@ Result<ExistingScaledObject> read_existing_scaled_object(std::string_view text, 
   // Another trigger can ask for more replicas than there are partitions, up to KEDA's default maximum.
   if (node_at(&*node, {"spec", "maxReplicaCount"}) != nullptr || !out.other_triggers.empty())
     out.max_replicas = object.max_replica_count;
-  if (object.fallback) out.warnings.emplace_back("fallback now also applies while Gantry's scaler is unreachable");
+  if (object.fallback) {
+    out.warnings.emplace_back(
+        "fallback applies while Kafka cannot be read, but not while KEDA cannot reach Gantry's scaler; the workload "
+        "then keeps its replicas");
+  }
   out.parsed = std::move(object);
   return out;
 }

@@ -151,6 +151,9 @@ def test_GivenReplicasOnLag_WhenAFaultHidesTheLag_ThenTheyAreKeptAndKedaFallsBac
     if fault.falls_back:
         guarded.deployment.wait_for(FALLBACK["replicas"], 40)
         wait_until(lambda: guarded.object.condition("Fallback") == "True", 10, "ScaledObject that says that it fell back")
+    else:
+        assert not guarded.recorder.falls_below(3, SILENCE_S)
+        assert guarded.object.condition("Fallback") != "True"
     fault.heal(own_scaler, own_broker)
     for workload in (plain, guarded):
         own_broker.send(workload.topic, LAG)

@@ -135,7 +135,7 @@ def test_each_field_of_the_object_is_kept_or_named(gantry, tmp_path, manifest):
     after = spec_of(done)
     assert after | {"triggers": None} == spec | {"triggers": None}
     assert after["triggers"][0] | {"metadata": None} == {"type": "external", "name": "orders", "metadata": None}
-    for change in ("loses metricType: ", "loses useCachedMetrics: ", "fallback now also applies"):
+    for change in ("loses metricType: ", "loses useCachedMetrics: ", "but not while KEDA cannot reach"):
         assert change in done.stderr
 
 
