@@ -1,7 +1,7 @@
 // Sizes a consumer group by how long its messages wait. All lag sources and the simulator decide here.
 //
 // A reading passes through four stages, each in a folder: evidence, capacity, size and guard. miss_tracker.h then
-// derives the status. docs/autoscaling/delay-target-algorithm.md describes the rules.
+// derives the status. README.md in this folder describes the rules.
 #pragma once
 
 #include "scaling/delay/flow_estimator.h"
