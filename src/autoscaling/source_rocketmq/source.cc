@@ -97,8 +97,6 @@ class RocketmqTrigger : public triggers::Trigger {
   }
 
   awaitable<Result<lag::HeldLag>> read_per_consumer(milliseconds max_age) override {
-    if (!options_.consumer_reports)
-      co_return fail(Errc::invalid_argument, "the lag of each pod needs the consumers' reports; see consumerReports");
     auto total = co_await read(max_age);
     if (!total) co_return std::unexpected(total.error());
     std::vector<lag::LagReading> readings;
@@ -110,7 +108,9 @@ class RocketmqTrigger : public triggers::Trigger {
     }
     auto cluster = source_->cluster_of(options_);
     if (!cluster) co_return std::unexpected(cluster.error());
-    auto clients = co_await lag::read_group_clients(cluster->cluster, readings.front().group, std::move(topics));
+    const lag::GroupClientsConfig config{.asks_consumers = options_.consumer_reports};
+    auto clients =
+        co_await lag::read_group_clients(cluster->cluster, readings.front().group, std::move(topics), config);
     if (!clients) co_return std::unexpected(clients.error());
     co_return lag::hold(readings, *clients);
   }

@@ -4,6 +4,7 @@
 #include <set>
 
 #include "net/client_address.h"
+#include "queueing/allocation.h"
 #include "queueing/client_id.h"
 #include "rocketmq/admin.h"
 #include "rocketmq/gather.h"
@@ -16,19 +17,26 @@ namespace asio = boost::asio;
 
 namespace {
 
-asio::awaitable<Result<std::set<std::string>>> masters_of(std::shared_ptr<rocketmq::Cluster> cluster,
-                                                          std::vector<std::string> topics,
-                                                          rocketmq::Deadline deadline) {
+std::set<std::string> masters_of(const std::vector<rocketmq::Route>& routes) {
   std::set<std::string> addresses;
-  for (const std::string& topic : topics) {
-    auto route = co_await cluster->route(topic, rocketmq::Freshness::cached, deadline);
-    if (!route) co_return std::unexpected(route.error());
-    for (const wire::QueueData& queues : route->queues) {
-      if (const std::string* master = route->master(queues.broker_name)) addresses.insert(*master);
+  for (const rocketmq::Route& route : routes) {
+    for (const wire::QueueData& queues : route.queues) {
+      if (const std::string* master = route.master(queues.broker_name)) addresses.insert(*master);
     }
   }
-  if (addresses.empty()) co_return fail(Errc::unavailable, "no broker of the topic has a master");
-  co_return addresses;
+  return addresses;
+}
+
+// What the clients' default strategy gives to `member`. The queues have no time of a pull, so a report that has one
+// takes precedence.
+std::map<QueueName, std::int64_t> default_queues(const std::string& member, const std::vector<std::string>& members,
+                                                 const std::vector<std::vector<wire::MessageQueue>>& topic_queues) {
+  std::map<QueueName, std::int64_t> assigned;
+  for (const auto& queues : topic_queues) {
+    for (const wire::MessageQueue& queue : queueing::allocate_averagely(member, queues, members))
+      assigned.emplace(QueueName{queue.topic, queue.broker_name, queue.queue_id}, 0);
+  }
+  return assigned;
 }
 
 void add_queues(const rocketmq::MemberReport& report, GroupClient& client) {
@@ -59,10 +67,18 @@ std::vector<std::string> addresses_of(const wire::Connection& connection) {
 asio::awaitable<Result<GroupClients>> read_group_clients(std::shared_ptr<rocketmq::Cluster> cluster, std::string group,
                                                          std::vector<std::string> topics, GroupClientsConfig config) {
   const rocketmq::Deadline deadline = std::chrono::steady_clock::now() + config.timeout;
-  auto masters = co_await masters_of(cluster, std::move(topics), deadline);
-  if (!masters) co_return std::unexpected(masters.error());
+  std::vector<rocketmq::Route> routes;
+  std::vector<std::vector<wire::MessageQueue>> topic_queues;
+  for (const std::string& topic : topics) {
+    auto route = co_await cluster->route(topic, rocketmq::Freshness::cached, deadline);
+    if (!route) co_return std::unexpected(route.error());
+    topic_queues.push_back(route->read_queues());
+    routes.push_back(std::move(*route));
+  }
+  const std::set<std::string> masters = masters_of(routes);
+  if (masters.empty()) co_return fail(Errc::unavailable, "no broker of the topic has a master");
   rocketmq::AdminQueries admin(cluster, deadline);
-  const std::vector<std::string> brokers(masters->begin(), masters->end());
+  const std::vector<std::string> brokers(masters.begin(), masters.end());
   std::vector<asio::awaitable<Result<wire::ConsumerConnection>>> questions;
   questions.reserve(brokers.size());
   for (const std::string& broker : brokers) questions.push_back(admin.consumer_connection(broker, group));
@@ -98,6 +114,7 @@ asio::awaitable<Result<GroupClients>> read_group_clients(std::shared_ptr<rocketm
     co_return fail(Errc::resource_exhausted, "group {} has {} consumers, more than the {} that are asked", group,
                    found.size(), config.clients_max);
   }
+  const std::vector<std::string> members = rocketmq::member_ids(query.lists);
   for (auto next = found.begin(); next != found.end();) {
     if (admin.out_of_time()) {
       GroupClient& client = result.clients.emplace_back(std::move(next->second));
@@ -107,9 +124,17 @@ asio::awaitable<Result<GroupClients>> read_group_clients(std::shared_ptr<rocketm
     }
     query.members.clear();
     for (; next != found.end() && query.members.size() < config.at_once_max; ++next) query.members.push_back(next->first);
-    const auto reports = co_await cluster->reports().request(query);
-    for (std::size_t i = 0; i < reports.size(); ++i)
-      add_queues(reports[i], result.clients.emplace_back(std::move(found[query.members[i]])));
+    std::vector<rocketmq::MemberReport> reports;
+    if (config.asks_consumers) reports = co_await cluster->reports().request(query);
+    for (std::size_t i = 0; i < query.members.size(); ++i) {
+      GroupClient& client = result.clients.emplace_back(std::move(found[query.members[i]]));
+      const bool is_withheld = !config.asks_consumers || (!reports[i] && reports[i].error().is_withheld());
+      if (is_withheld) {
+        client.queues = default_queues(query.members[i], members, topic_queues);
+      } else {
+        add_queues(reports[i], client);
+      }
+    }
   }
   co_return result;
 }

@@ -20,8 +20,12 @@ struct GroupClientsConfig {
   std::size_t at_once_max = 64;                     // clients that share one client_timeout
   std::chrono::milliseconds client_timeout{2'000};  // a client that hangs is one whose queues are not known
   std::chrono::milliseconds timeout{10'000};        // of all; a client that had no time is one, too
+  bool asks_consumers = true;                       // Whether the consumers' reports may be requested.
 };
 
+// A consumer that must not be asked gets the queues that the clients' default strategy assigns to it. With another
+// strategy, the sum of the consumers' lags is still right, and an HPA scales on their mean.
+//
 // Errors: no route, or no broker that answers. No consumer connected is no error.
 boost::asio::awaitable<Result<GroupClients>> read_group_clients(std::shared_ptr<rocketmq::Cluster> cluster,
                                                                 std::string group, std::vector<std::string> topics,

@@ -12,7 +12,7 @@ from harness.daemon import wait_until
 from harness.metrics_api import MetricsApi
 from harness.pod_consumer import PodConsumer
 from harness.workloads import Deployment
-from support import gantry, ports, wire
+from support import gantry, ports, wire, workers
 
 EXTERNAL = "/apis/external.metrics.k8s.io/v1beta1/namespaces"
 CUSTOM = "/apis/custom.metrics.k8s.io/v1beta2/namespaces"
@@ -68,6 +68,19 @@ def of_object(topic, group, average):
 
 def of_pods(topic, group, average, **labels):
     return {"type": "Pods", "pods": {"metric": metric(topic, group, **labels), "target": {"type": "AverageValue", "averageValue": str(average)}}}
+
+
+def pod_lags(plane, space, topic, group, cluster):
+    path = (f"{CUSTOM}/{space}/pods/%2A/rocketmq-lag?labelSelector=app%3Dconsumer"
+            f"&metricLabelSelector=topic%3D{topic}%2CconsumerGroup%3D{group}%2Ccluster%3D{cluster}")
+
+    def values():
+        try:
+            return {item["describedObject"]["name"]: item["value"] for item in plane.api.get(path)["items"]}
+        except ApiError as error:
+            return str(error)
+
+    return values
 
 
 def test_GivenAnExternalMetric_WhenLagComesAndGoes_ThenTheHpaScalesFromZeroAndBack(bare_plane, metrics, broker, space):
@@ -127,15 +140,7 @@ def test_GivenConsumersInPods_WhenThereIsLag_ThenEachPodHasThatOfItsQueuesAndThe
     name = broker_name(broker)
     consumers = [PodConsumer(broker.broker, name, topic, group, pod["status"]["podIP"], queues) for pod, queues in zip(pods, (range(6), (6, 7)))]
     broker.send(topic, 80)
-    path = (f"{CUSTOM}/{space}/pods/%2A/rocketmq-lag?labelSelector=app%3Dconsumer"
-            f"&metricLabelSelector=topic%3D{topic}%2CconsumerGroup%3D{group}%2Ccluster%3D{cluster}")
-
-    def values():
-        try:
-            return {item["describedObject"]["name"]: item["value"] for item in bare_plane.api.get(path)["items"]}
-        except ApiError as error:
-            return str(error)
-
+    values = pod_lags(bare_plane, space, topic, group, cluster)
     expected = {pods[0]["metadata"]["name"]: "60", pods[1]["metadata"]["name"]: "20"}
     wait_until(lambda: values() == expected, 20, f"{expected}, now {values()}")
 
@@ -145,6 +150,37 @@ def test_GivenConsumersInPods_WhenThereIsLag_ThenEachPodHasThatOfItsQueuesAndThe
     assert values() == expected
     for consumer in consumers:
         consumer.close()
+
+
+def test_pods_that_pull_have_their_lag_although_they_are_not_asked(bare_plane, metrics, broker, brokers, space, tmp_path):
+    apache = brokers("java")
+    metrics.stop()
+    metrics.configure({"main": broker.namesrv, "java": apache.namesrv})
+    metrics.start()
+    deployment = Deployment(bare_plane, space, replicas=2)
+    deployment.wait_for(2)
+    with workers.Group(apache, tmp_path, queues=3) as group:
+        consumers = {
+            pod["metadata"]["name"]: group.start("java", apache.namesrv, mode="lite", ip=pod["status"]["podIP"])
+            for pod in bare_plane.api.get(f"/api/v1/namespaces/{space}/pods")["items"]
+        }
+        group.warm_up(2)
+        group.wait(lambda: group.committed() == len(group.sent), "the commits")
+        for process in consumers.values():
+            os.kill(process.pid, signal.SIGSTOP)
+        group.send(90, "backlog")
+        values = pod_lags(bare_plane, space, group.topic, group.name, "java")
+        wait_until(lambda: isinstance(values(), dict), 20, f"the lag of each pod, now {values()}")
+        lags = values()
+        apply_hpa(bare_plane, space, of_pods(group.topic, group.name, 25, cluster="java"))
+        deployment.wait_for(4)
+
+        for process in consumers.values():
+            os.kill(process.pid, signal.SIGCONT)
+        group.drain()
+        handled = [event.consumer for event in group.history.of("done") if event.key.startswith("backlog")]
+        assert lags == {pod: str(handled.count(f"{process.pid}/0")) for pod, process in consumers.items()}
+        assert sorted(lags.values()) == ["30", "60"]
 
 
 def test_GivenABrokerThatHangs_WhenTheHpaAsks_ThenItKeepsItsReplicasAndSaysWhy(bare_plane, metrics, broker, space):

@@ -38,5 +38,28 @@ TEST(GroupClients, GivenConsumersThatHangThenAllOfThemTogetherHaveOneDeadline) {
   cluster->stop();
 }
 
+TEST(GroupClients, ConsumersThatAreNotAskedHaveTheirDefaultQueuesOfEachTopic) {
+  asio::io_context io{1};
+  Servers servers(io);
+  Broker& a = servers.add_broker("a");
+  Broker& b = servers.add_broker("b");
+  servers.add_topic("t", 2);
+  servers.add_topic("u", 1);
+  for (const char* id : {"c-1", "c-2", "c-3"}) a.members["g"][id] = b.members["g"][id] = nullptr;
+  auto cluster = servers.connect();
+  const GroupClientsConfig config{.at_once_max = 2, .asks_consumers = false};
+  const auto group = await(io, read_group_clients(cluster, "g", {"t", "u"}, config));
+  ASSERT_TRUE(group) << group.error().message;
+  std::vector<std::string> assigned;
+  for (const GroupClient& client : group->clients) {
+    for (const auto& [queue, pulled_ms] : client.queues.value())
+      assigned.push_back(fmt::format("{} {}/{}/{}", client.client_id, queue.topic, queue.broker, queue.queue_id));
+  }
+  EXPECT_THAT(assigned,
+              testing::ElementsAre("c-1 t/a/0", "c-1 t/a/1", "c-1 u/a/0", "c-2 t/b/0", "c-2 u/b/0", "c-3 t/b/1"));
+  EXPECT_EQ(a.calls[code::kGetConsumerRunningInfo] + b.calls[code::kGetConsumerRunningInfo], 0);
+  cluster->stop();
+}
+
 }  // namespace
 }  // namespace gantry::lag

@@ -42,6 +42,7 @@ public final class Workers {
     private static Runnable startPush(int index) throws Exception {
         DefaultMQPushConsumer consumer = new DefaultMQPushConsumer(signer());
         consumer.setConsumerGroup(OPTIONS.get("group"));
+        consumer.setClientIP(OPTIONS.getOrDefault("ip", consumer.getClientIP()));
         consumer.setNamesrvAddr(OPTIONS.get("namesrv"));
         consumer.setConsumeThreadMin(number("threads", consumer.getConsumeThreadMin()));
         consumer.setMaxReconsumeTimes(number("retries", consumer.getMaxReconsumeTimes()));
@@ -76,6 +77,7 @@ public final class Workers {
 
     private static Runnable startLite(int index) throws Exception {
         DefaultLitePullConsumer consumer = new DefaultLitePullConsumer(OPTIONS.get("group"), signer());
+        consumer.setClientIP(OPTIONS.getOrDefault("ip", consumer.getClientIP()));
         consumer.setNamesrvAddr(OPTIONS.get("namesrv"));
         consumer.setConsumeFromWhere(startPosition());
         consumer.setConsumeTimestamp(startTime());
