@@ -100,7 +100,9 @@ class AdsClient:
         self.updates.append(kind)
         self.versions[kind] = response.system_version_info if self.delta else response.version_info
         received = dict(decode(one.resource if self.delta else one) for one in response.resources)
-        removed = response.removed_resources if self.delta else self._names[kind] if kind == CLUSTER else []
+        # In state of the world, a response removes only clusters that were received before. The server may have
+        # written it before it saw the request for another one.
+        removed = response.removed_resources if self.delta else self.resources[kind] if kind == CLUSTER else []
         self.resources[kind] |= dict.fromkeys(removed) | received
         self.subscribe(kind, response_nonce=response.nonce, error_detail=self.reject and {"message": self.reject})
         if kind == ROUTE:
