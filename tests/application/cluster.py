@@ -1,7 +1,6 @@
 """Apache's name server and one replica set of three brokers. The test administers them without Gantry."""
 
 import json
-import pathlib
 
 from support import codes, gantry, ports, replicas, wire
 from support.waiting import eventually
@@ -14,9 +13,6 @@ JAVA = {"ROCKETMQ_VERSION": VERSION, "PEER_JVM": QUICK_START}
 RECOMMENDED = gantry.ROOT / "deploy" / "rocketmq" / "broker.conf"
 # The launcher departs from Apache's defaults in these settings, and otherwise only in the sizes of files.
 DEFAULTS = ("timerFlushIntervalMs=1000", "enablePropertyFilter=false")
-# Each flush of the timer compares 38 MB byte by byte, so only that code gets the JVM's optimizing compiler.
-DIRECTIVES = pathlib.Path(__file__).parent / "java" / "compiler-directives.json"
-BROKER_JVM = f"{QUICK_START} -XX:TieredStopAtLevel=4 -XX:CompilerDirectivesFile={DIRECTIVES}"
 PULL_HAS_SUBSCRIPTION = 4
 
 
@@ -38,8 +34,7 @@ class Cluster:
         settings = [line for line in RECOMMENDED.read_text().splitlines() if line and not line.startswith("#")]
         arguments = self.namesrv, self.controllers.endpoints, *DEFAULTS, *settings
         self.brokers = [
-            self._own(replicas.Replica(directory / f"broker-{number}", *arguments, env=JAVA | {"PEER_JVM": BROKER_JVM}))
-            for number in range(3)
+            self._own(replicas.Replica(directory / f"broker-{number}", *arguments, env=JAVA)) for number in range(3)
         ]
         for broker in self.brokers:
             broker.up()
