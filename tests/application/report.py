@@ -49,6 +49,15 @@ def render(ledger, findings):
     return "\n".join([*_table(ledger), "", *_timeline(ledger, findings), "", summary])
 
 
+def lowered_offsets(directory, findings):
+    """The brokers' warnings that an offset went back, for the groups with repeats. CI keeps no log files."""
+    groups = {finding.subject for finding in findings if finding.kind == "repeated"}
+    for path in sorted(directory.glob("broker-*/logs/rocketmqlogs/broker.log")):
+        for line in path.read_text(errors="replace").splitlines():
+            if "offset less than store" in line and any(f"@{group}," in line for group in groups):
+                yield line
+
+
 if __name__ == "__main__":
     saved = Ledger()
     with open(sys.argv[1]) as file:

@@ -15,6 +15,7 @@ from .ledger import Ledger
 from .system import System
 
 DEFAULT_SEED = 1
+MAX_WARNINGS = 20
 # Without these, known faults of RocketMQ lose messages at a change of master. An unattended job would always fail.
 PROTECTING_ROLES = {"controller", "proxy"}
 pytestmark = pytest.mark.seconds(2400)
@@ -38,6 +39,7 @@ def _run(seed, roles, steps, without_gantry=False):
             findings = checker.check(ledger)
             print(report.render(ledger, findings), flush=True)
     if findings:
+        print(*itertools.islice(report.lowered_offsets(directory, findings), MAX_WARNINGS), sep="\n")
         advice = "Add WITHOUT_GANTRY=1 to see whether Gantry is the cause."
         pytest.fail(f"{len(findings)} findings; see the timeline. To repeat the run: {replay}\n{advice}", pytrace=False)
     assert all(ledger.calls[name] for name in ledger.groups), "a group received no message at all"

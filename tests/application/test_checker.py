@@ -111,6 +111,16 @@ def test_a_saved_ledger_gives_the_same_timeline():
     assert text.index("5.0 s  drain") < text.index("LOST g: a (plain) after 0 deliveries (and 1 more)")
 
 
+def test_a_repeat_is_reported_with_the_lowered_offsets_of_its_group(tmp_path):
+    warning = "WARN update consumer offset less than store. key=t@{}, queueId=3, requestOffset=1, storeOffset=2".format
+    log = tmp_path / "broker-0" / "logs" / "rocketmqlogs" / "broker.log"
+    log.parent.mkdir(parents=True)
+    log.write_text("\n".join([warning("g"), warning("g2"), "INFO key=t@g, queueId=3"]))
+    repeated = checker.check(ledger_of(A + handled("a", 11) + handled("a", 20)))
+    assert list(report.lowered_offsets(tmp_path, repeated)) == [warning("g")]
+    assert not list(report.lowered_offsets(tmp_path, checker.check(ledger_of(A))))
+
+
 def test_seeds_draw_every_event_and_each_procedure_with_its_rollback():
     drawn = set()
     for seed in range(500):
