@@ -1,5 +1,6 @@
 #include "lag/delayed_reader.h"
 
+#include <algorithm>
 #include <boost/asio/redirect_error.hpp>
 #include <boost/asio/use_awaitable.hpp>
 
@@ -118,6 +119,9 @@ asio::awaitable<std::optional<Error>> DelayedReader::refresh(std::shared_ptr<roc
   auto timers = co_await admin.timer_counts(broker->address);
   if (!timers) co_return timers.error();
   broker->timers = std::move(*timers);
+  // Only GET_BROKER_RUNTIME_INFO shows the progress of the index, and it costs the broker about 0.1 s of CPU time.
+  const auto indexing_time = std::min(config.indexing_time, cluster->config().request_timeout / 4);
+  co_await broker->scope.sleep(indexing_time);
 
   std::map<std::int32_t, DelayLevelFacts> levels;
   if (ends) {

@@ -6,12 +6,13 @@
 //   61                           timers, which the broker counts by topic itself
 //   11                           the messages between the two that were not read yet (delayed_messages.h)
 //
-// A level is delivered in order and stands behind a message when it is in its topic, so who reads the lag of the topic
-// after this misses none, and may count one twice that became due since. A timer is counted by an Apache broker from
-// when it is entered in its wheel, up to 0.1 s after it was sent (more when many come at once), and until just before it
-// is put into its topic; for a moment of its roll over (every two days) it is not. Of our own broker, whose delay levels
-// are timers, every number is exact at each moment. What a broker's counter of timers says is what is known: one that is
-// below 0 is an error.
+// An Apache broker stops counting a due message before another thread has added it to the index of its topic. A reading
+// waits for that, so a lag that is read afterwards includes the message. One that became due since may count twice.
+//
+// A timer is counted by an Apache broker from when it is entered in its wheel, up to 0.1 s after it was sent (more when
+// many come at once), and until just before it is put into its topic; for a moment of its roll over (every two days) it
+// is not. Of our own broker, whose delay levels are timers, every number is exact at each moment. What a broker's
+// counter of timers says is what is known: one that is below 0 is an error.
 //
 // Messages that are not read in a reading are read in the background, slowly; until then the answer is an error that
 // says how far it is. On the thread of the cluster's io_context; must outlive its reads. Its end cancels the background.
@@ -37,6 +38,8 @@ struct DelayedReaderConfig {
   std::int64_t read_at_once_max = 4'096;     // messages that a reading waits for
   std::chrono::milliseconds time_max{500};   // that a reading waits for them
   std::chrono::milliseconds share_for{500};  // a reading answers all who ask so soon after
+  // How long a reading waits for the broker to index due messages. At most a quarter of the request timeout is used.
+  std::chrono::milliseconds indexing_time{200};
 };
 
 class DelayedReader {

@@ -6,6 +6,7 @@
 #include <gtest/gtest.h>
 
 #include "lag/rocketmq_lag.h"
+#include "net/scope.h"
 #include "rocketmq/gather.h"
 #include "unit/rocketmq/fake_cluster.h"
 #include "wire/properties.h"
@@ -20,7 +21,7 @@ using testing::ElementsAre;
 using testing::HasSubstr;
 using testing::IsEmpty;
 
-constexpr DelayedReaderConfig kAlwaysFresh{.share_for = std::chrono::milliseconds(-1)};
+constexpr DelayedReaderConfig kAlwaysFresh{.share_for = std::chrono::milliseconds(-1), .indexing_time = {}};
 
 class DelayedReaderTest : public testing::Test {
  protected:
@@ -155,6 +156,36 @@ TEST_F(DelayedReaderTest, GivenALagReadingThatNeedsThemThenItHasThemAndElseNobod
   EXPECT_EQ(with.lag, 0);
   EXPECT_EQ(with.retry, 0);
   EXPECT_THAT(with.unknown, IsEmpty());
+}
+
+TEST_F(DelayedReaderTest, GivenDueMessagesThatTheBrokerIndexesLateThenALagReadingMissesNone) {
+  hold_back(1, "t", 3);
+  hold_back(1, "%RETRY%g", 2);
+  broker->delay_offsets = {{1, 5}};
+  RocketmqLag source(cluster);
+  LagQuery query{"t", "g"};
+  query.needs.delayed = true;
+  net::Scope indexer(io);
+  broker->on(code::kGetTimerMetrics, [&](remoting::Request& request) {
+    indexer.after(100ms, [&] {
+      for (int i = 0; i < 4; ++i) broker->store("t", 0, "x");  // The fourth was a timer.
+      for (int i = 0; i < 2; ++i) broker->store("%RETRY%g", 0, "x");
+    });
+    Broker::answer_body(request, wire::encode_body(wire::TimerMetrics{}));
+  });
+  const LagReading reading = await(io, source.read(query)).value();
+  EXPECT_EQ(reading.delayed.value() + reading.lag.value(), 4);
+  EXPECT_EQ(reading.delayed_retry.value() + reading.retry.value(), 2);
+}
+
+TEST_F(DelayedReaderTest, GivenAWaitForTheIndexThatExceedsTheTimeoutThenTheLagIsStillRead) {
+  RocketmqLagConfig config;
+  config.delayed.indexing_time = config.timeout;
+  RocketmqLag source(cluster, config);
+  LagQuery query{"t", "g"};
+  query.needs.delayed = true;
+  broker->store("t", 0, "x");
+  EXPECT_EQ(await(io, source.read(query)).value().lag, 1);
 }
 
 TEST_F(DelayedReaderTest, GivenThatTheyCannotBeReadThenTheReadingSaysWhyAndTheLagIsKnownAllTheSame) {
