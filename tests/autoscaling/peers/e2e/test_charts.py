@@ -19,6 +19,7 @@ RELEASES = {
     "0.4.0": "282f2cd2",
     "0.5.0": "661a977e",
     "0.6.0": "dbab2ff8",
+    "0.7.0": "47cbde68",
 }
 WORKLOADS = ("Deployment", "StatefulSet")
 EXPORTER = {"exporter": {"enabled": True, "nameServers": "ns:9876"}}
