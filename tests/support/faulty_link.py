@@ -1,20 +1,32 @@
-"""A TCP relay that can stall its connections, like a cut cable, close them, or rewrite what clients send."""
+"""A TCP relay that can delay its connections, stall them like a cut cable, close them, or rewrite what clients send."""
 
 import contextlib
 import socket
 import threading
 
+from .delay_line import DelayLine
+
 
 class FaultyLink:
-    def __init__(self, rewrite=bytes):
-        self.target = None  # "host:port" for new connections.
+    """Listens and connects in the network namespace of the thread that creates it."""
+
+    def __init__(self, rewrite=bytes, *, target=None, round_trip_s=0, host="127.0.0.1", port=0):
+        self.target = target  # "host:port" for new connections.
+        self.round_trip_s = round_trip_s  # Half of it is added in each direction. It can change at any time.
         self.is_up = threading.Event()
         self.is_up.set()
         self._rewrite = rewrite
         self._clients = []
-        self._listener = socket.create_server(("127.0.0.1", 0))
-        self.address = f"127.0.0.1:{self._listener.getsockname()[1]}"
+        self._listener = socket.create_server((host, port))
+        self.address = f"{host}:{self._listener.getsockname()[1]}"
         threading.Thread(target=self._accept, daemon=True).start()
+
+    def __enter__(self):
+        return self
+
+    def __exit__(self, *_):
+        self.close()
+        self.disconnect()
 
     def close(self):
         self.is_up.set()
@@ -42,10 +54,10 @@ class FaultyLink:
             responses.join()
 
     def _copy(self, source, destination, rewrite):
-        with contextlib.suppress(OSError):
+        with contextlib.suppress(OSError), contextlib.closing(DelayLine(destination)) as line:
             destination.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
             while data := source.recv(65536):
                 self.is_up.wait()
-                destination.sendall(rewrite(data))
+                line.send(rewrite(data), self.round_trip_s / 2)
         with contextlib.suppress(OSError):
             destination.shutdown(socket.SHUT_RDWR)
