@@ -5,9 +5,8 @@ import signal
 
 import pytest
 from support import matrix, session
-from support.exits import pytest_runtest_teardown  # noqa: F401
 from support.servers import *  # noqa: F403
-from support.session import pytest_terminal_summary  # noqa: F401
+from support.session import pytest_runtest_teardown, pytest_terminal_summary  # noqa: F401
 
 bounded = session.bounded(900)  # A suite's conftest.py can set a shorter timeout.
 

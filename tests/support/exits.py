@@ -2,6 +2,7 @@
 
 A test fails if one of them crashes or logs an internal error, or if a server does not exit with 0 when it is stopped.
 Every class that starts processes passes them to `watch`, and ends them with `stop` or `kill`.
+The demos use those classes too, so this file needs only the standard library.
 """
 
 import contextlib
@@ -11,8 +12,6 @@ import pathlib
 import signal
 import subprocess
 from collections.abc import Callable
-
-import pytest
 
 SERVERS = {"broker", "controller", "exporter", "proxy", "scaler", "up", "xds"}
 CRASHES = {-signal.SIGABRT, -signal.SIGBUS, -signal.SIGFPE, -signal.SIGILL, -signal.SIGSEGV}
@@ -78,7 +77,8 @@ def kill(child):
     return child.wait()
 
 
-def _take_problems():
+def take_problems():
+    """Describes each watched process that has ended badly since the last call."""
     problems = []
     for child in [child for child in _watched if child.poll() is not None]:
         watched = _watched.pop(child)
@@ -88,13 +88,11 @@ def _take_problems():
     return problems
 
 
-@pytest.hookimpl(wrapper=True)
-def pytest_runtest_teardown():
+@contextlib.contextmanager
+def tearing_down():
     global _is_tearing_down
     _is_tearing_down = True
     try:
-        return (yield)
+        yield
     finally:
         _is_tearing_down = False
-        if problems := _take_problems():
-            pytest.fail("\n\n".join(problems), pytrace=False)

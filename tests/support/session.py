@@ -6,6 +6,8 @@ import signal
 
 import pytest
 
+from . import exits
+
 
 def bounded(seconds_max):
     """An autouse fixture: no test outlives `seconds_max`, or what its marker `seconds(n)` says, whatever hangs."""
@@ -47,3 +49,13 @@ def pytest_terminal_summary(terminalreporter):
         reasons[re.sub(r"^Skipped: ", "", text)] += 1
     for reason, count in reasons.most_common():
         terminalreporter.write_line(f"skipped {count}: {reason}")
+
+
+@pytest.hookimpl(wrapper=True)
+def pytest_runtest_teardown():
+    try:
+        with exits.tearing_down():
+            return (yield)
+    finally:
+        if problems := exits.take_problems():
+            pytest.fail("\n\n".join(problems), pytrace=False)

@@ -35,7 +35,7 @@ def test_it(server):
 )
 def test_how_a_server_ends_decides_the_test(tmp_path, on_sigterm, body, complaint):
     (tmp_path / "proxy").write_text(f"trap '{on_sigterm}' TERM; echo up; while :; do sleep 0.05; done")
-    (tmp_path / "conftest.py").write_text("from support.exits import pytest_runtest_teardown")
+    (tmp_path / "conftest.py").write_text("from support.session import pytest_runtest_teardown")
     (tmp_path / "test_it.py").write_text(TEST.format(body=body))
     support = pathlib.Path(__file__).parents[1]
     command = [sys.executable, "-m", "pytest", "-q", "-o", f"pythonpath={support}"]
