@@ -8,7 +8,7 @@ PREFIX ?= /usr/local
 PRESETS := release debug asan asan-ubsan tsan
 
 .PHONY: help run run-kafka run-mesh test test-changed test-full test-unit e2e istio check-all build $(PRESETS) portable bench soak fuzz chaos sim coverage format \
-        run-delay run-failover run-kafka-delay run-pop test-application lint docs dist image deb artifacts test-artifacts install setup clean
+        run-delay run-failover run-kafka-delay run-pop test-application test-fleet lint docs dist image deb artifacts test-artifacts install setup clean
 
 help:  ## this list
 	@sed -nE 's/^([a-z][a-z0-9 -]*):.*## (.*)/  make \1\t\2/p' $(MAKEFILE_LIST) | expand -t 20
@@ -61,11 +61,17 @@ test-full:  ## lint, all unit and integration tests, and each feature against it
 	@tools/setup test
 	@tools/test --full
 
-test-application: release  ## one mixed application on Apache's brokers, under events drawn from SEED=N
+test-application: $(if $(GANTRY),,release)  ## one mixed application on Apache's brokers, under events drawn from SEED=N
 	@tools/setup quick
 	@APPLICATION_SEED='$(SEED)' APPLICATION_ROLES='$(ROLES)' APPLICATION_EVENTS='$(EVENTS)' \
+	  APPLICATION_SCENARIO='$(SCENARIO)' APPLICATION_CONDITIONS='$(CONDITIONS)' APPLICATION_BROKER_CONF='$(BROKER_CONF)' \
 	  APPLICATION_WITHOUT_GANTRY='$(WITHOUT_GANTRY)' APPLICATION_JAVA_CONTROLLER='$(JAVA_CONTROLLER)' \
 	  "$$(tools/venv)/pytest" -qs --tb=short tests/application/test_application.py::test_one_seed
+
+test-fleet: $(if $(GANTRY),,release)  ## the scaler, exporter and commands on a wide, distant cluster drawn from SEED=N
+	@tools/setup unit
+	@FLEET_SEED='$(SEED)' FLEET_SCENARIO='$(SCENARIO)' \
+	  "$$(tools/venv)/pytest" -qs --tb=short tests/fleet/test_fleet.py::test_one_seed
 
 test-unit:  ## only the unit tests and simulations
 	@tools/setup unit

@@ -10,6 +10,7 @@ CHANGED, AFFECTED, UNAFFECTED = range(3)
 AREAS = {
     **{name: name for name in ("docs", "deploy", "examples", "web", "tools", "fuzz")},
     "application": "tools",
+    "fleet": "tools",
     "architecture": "tools",
     "browser": "web",
     "compat": "compat",

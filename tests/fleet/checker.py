@@ -1,0 +1,185 @@
+"""Judges the readings of a run by the truth. The rules are the same for every cluster and every fault."""
+
+import collections
+import dataclasses
+import itertools
+import math
+
+from . import permissions
+from .truth import OLD_MESSAGES
+
+# A value is near the truth if it is within these factors of a true value of the time that it may describe.
+NEAR_BELOW, NEAR_ABOVE = 0.7, 1.4
+AGE_ERROR_S = 15
+# The scaler reuses a reading for 2 s, and the exporter serves a cycle for a minute after its end.
+READING_AGE_S = {"scaler": 5, "exporter": 75, "commands": 0}
+REPORT_AGE_S = 30
+# If a busy machine holds up the stand-ins for this long, a request can time out. The reading may then be incomplete.
+STALL_S = {"scaler": 1, "exporter": 5, "commands": 1}
+RECOVERY_S = 15
+PUSH_ACTIVATION_S = 30
+# This many readings in a row make a state lasting. Those of the servers are 15 s apart.
+LASTING = {"scaler": 4, "exporter": 5, "commands": 3}
+LASTING_BACKLOG = 3
+# The share of the other groups' readings that a fault may make incomplete, and how many are needed to tell.
+SPREAD_MAX, SPREAD_READINGS_MIN = 0.2, 20
+
+
+@dataclasses.dataclass(frozen=True, order=True)
+class Finding:
+    at: float
+    kind: str
+    reader: str
+    subject: str  # A group, a broker, a fault or a request.
+    text: str
+
+
+class Judged:
+    """A reading beside the truth."""
+
+    def __init__(self, fleet, reading, stalls):
+        self.reading, self.group = reading, fleet.groups[reading.group]
+        self.since = reading.start - READING_AGE_S[reading.reader]
+        has_old_reports = self.group.uses_pop and reading.reader != "commands"
+        self.low, self.high = self.true_range(self.lag, self.since - (REPORT_AGE_S if has_old_reports else 0))
+        self.faults = [it for it in fleet.faults if it.start <= reading.end and self.since <= it.end + RECOVERY_S]
+        stalled_s = (end - start for start, end in stalls if start <= reading.end and self.since <= end)
+        self.is_stalled = max(stalled_s, default=0) >= STALL_S[reading.reader]
+        is_concerned = self.is_stalled or any(fault.concerns(self.group) for fault in self.faults)
+        self.is_healthy = not is_concerned and not permissions.lacks_a_right(fleet, reading.reader, self.group)
+        self.verdict = self._verdict()
+
+    def lag(self, at):
+        return self.group.lag(at) * len(self.reading.topics)
+
+    def true_range(self, truth, since):
+        """Every load only rises or only falls, so the two ends of the period have the extremes."""
+        return sorted((truth(since), truth(self.reading.end)))
+
+    def replicas(self, value):
+        return math.ceil(value / self.group.trigger.threshold)
+
+    def _verdict(self):
+        """One of right, incomplete, low and high."""
+        reading, size = self.reading, len(self.group.members)
+        if reading.value is None:
+            return "incomplete"
+        is_low, is_high = reading.value < self.low * NEAR_BELOW, reading.value > self.high * NEAR_ABOVE
+        if reading.reader == "scaler":
+            replicas = self.replicas(reading.value)
+            if self.group.trigger.has_delay_target:
+                # The value is a size. Such groups keep up with a steady load, so they need members, but no more.
+                is_low, is_high = replicas == 0, replicas > max(size + 1, size * NEAR_ABOVE)
+            if reading.is_lower_bound:
+                # The HPA does not see the mark, so the value must not move the size in the wrong direction.
+                is_low, is_high = is_low and replicas < size, is_high and replicas > size
+        elif reading.is_lower_bound:
+            is_low = False
+        if is_low or is_high:
+            return "low" if is_low else "high"
+        return "incomplete" if reading.is_lower_bound else "right"
+
+    def ignores_a_backlog(self):
+        """Whether the scaler adds no replica, although the offsets of the healthy brokers need 1.5 times the size."""
+        group, reading = self.group, self.reading
+        if reading.reader != "scaler" or not group.members or self.is_stalled:
+            return False
+        healthy = [name for name in group.brokers if not any(name in fault.subjects for fault in self.faults)]
+        backlog = group.undelivered(self.since) * len(reading.topics) * len(healthy) / len(group.brokers)
+        size = len(group.members)
+        return backlog > 1.5 * size * group.trigger.threshold and self.replicas(reading.value or 0) <= size
+
+    def finding(self, kind, text):
+        reading = self.reading
+        value = "unknown" if reading.value is None else f"{'at least ' * reading.is_lower_bound}{reading.value:g}"
+        truth = self.low if self.low == self.high else f"{self.low} to {self.high}"
+        remark = f" ({reading.remark[:200]})" if reading.remark else ""
+        return Finding(
+            reading.start, kind, reading.reader, reading.group, f"{text}{value} for a lag of {truth}{remark}"
+        )
+
+
+def judge(fleet, record):
+    return [
+        Judged(fleet, reading, record.stalls) for reading in sorted(record.readings, key=lambda reading: reading.start)
+    ]
+
+
+def check(fleet, record):
+    judged = judge(fleet, record)
+    findings = [finding for one in judged for rule in (_value, _activity, _age) for finding in rule(one)]
+    findings += [*_lasting_states(judged), *_spread(fleet, judged)]
+    return sorted([*findings, *_brokers(fleet, record), *_activations(fleet, record)])
+
+
+def _value(one):
+    if one.verdict not in ("low", "high"):
+        return
+    if one.reading.reader == "scaler" and one.group.trigger.has_delay_target:
+        yield one.finding(
+            "size", f"{one.replicas(one.reading.value)} replicas where {len(one.group.members)} keep up: "
+        )
+    else:
+        yield one.finding(one.verdict, "")
+
+
+def _activity(one):
+    """An old report cannot excuse this: it would scale a busy group to zero."""
+    if one.reading.is_active is False and one.true_range(one.lag, one.since)[0] > 0:
+        yield one.finding("inactive", "")
+
+
+def _age(one):
+    """Java's POP consumers do not report the age of what they hold."""
+    if (age_s := one.reading.age_s) is None or one.verdict != "right":
+        return
+    low, high = one.true_range(one.group.age_s, one.since)
+    if age_s > high + AGE_ERROR_S or age_s < low - AGE_ERROR_S - (one.group.hold_s if one.group.uses_pop else 0):
+        yield one.finding("age", f"an age of {age_s:.0f} s instead of {high:.0f} s, with ")
+
+
+def _lasting_states(judged):
+    series = collections.defaultdict(list)
+    for one in judged:
+        series[one.reading.reader, one.reading.group, one.reading.topics].append(one)
+    for (reader, *_), readings in series.items():
+        for kind, count, holds in (
+            ("unknown", LASTING[reader], lambda one: one.is_healthy and one.verdict == "incomplete"),
+            ("active", LASTING[reader], lambda one: one.is_healthy and bool(one.reading.is_active) and one.high == 0),
+            ("no-growth", LASTING_BACKLOG, Judged.ignores_a_backlog),
+        ):
+            for is_held, run in itertools.groupby(readings, holds):
+                if is_held and len(run := list(run)) >= count:
+                    yield run[count - 1].finding(kind, f"{len(run)} readings in a row, such as ")
+
+
+def _spread(fleet, judged):
+    """A fault must not make other groups unknown, not even now and then."""
+    for fault, reader in itertools.product(fleet.faults, LASTING):
+        others = [one for one in judged if one.reading.reader == reader and one.is_healthy]
+        known = {one.group for one in others if one.reading.end < fault.start and one.verdict == "right"}
+        during = [one for one in others if one.group in known and fault.start <= one.reading.start < fault.end]
+        count = sum(one.verdict != "right" for one in during)
+        if len(during) >= SPREAD_READINGS_MIN and count > SPREAD_MAX * len(during):
+            text = f"{count} of {len(during)} readings of other groups were incomplete or wrong"
+            yield Finding(fault.start, "spread", reader, fault.kind, text)
+
+
+def _brokers(fleet, record):
+    for at, broker in record.brokers_down:
+        if not any(
+            broker in it.subjects and it.start <= at <= it.end + READING_AGE_S["exporter"] for it in fleet.faults
+        ):
+            yield Finding(at, "down", "exporter", broker, "it has responded to every request")
+
+
+def _activations(fleet, record):
+    for group in fleet.scaled_groups:
+        if group.members:
+            continue
+        due, pushed = group.queue.arrival_time(OLD_MESSAGES), record.activations.get(group.name, math.inf)
+        is_concerned = any(it.concerns(group) and it.start <= due + PUSH_ACTIVATION_S for it in fleet.faults)
+        if pushed < due:
+            yield Finding(pushed, "active", "scaler", group.name, "an activation was pushed before the first message")
+        elif min(pushed, record.seconds) > due + PUSH_ACTIVATION_S and not is_concerned:
+            yield Finding(due, "inactive", "scaler", group.name, f"no activation was pushed in {PUSH_ACTIVATION_S} s")
