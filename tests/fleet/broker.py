@@ -13,10 +13,13 @@ from .truth import LONG_AGO_S
 
 CLIENT_TIMEOUT_S = 10
 PULL_MESSAGES_MAX, PULL_SCAN_MAX = 32, 800
+PULL_MAY_WAIT = 2
 HANDLERS = {}
 _DATA_VERSION = {"counter": 1, "stateVersion": 0, "timestamp": 1}
 _USUAL_TOPIC = json.loads(recorded(codes.GET_TOPIC_CONFIG))
-_USUAL_GROUP = json.loads(recorded(codes.GET_ALL_SUBSCRIPTIONGROUP_CONFIG))["subscriptionGroupTable"]["TOOLS_CONSUMER"]
+_RECORDED_GROUPS = json.loads(recorded(codes.GET_ALL_SUBSCRIPTIONGROUP_CONFIG))["subscriptionGroupTable"]
+_USUAL_GROUP = _RECORDED_GROUPS["TOOLS_CONSUMER"]
+BUILT_IN_GROUPS = tuple(name for name in _RECORDED_GROUPS if name.isupper())
 
 
 def handles(code, needs_topic=False):
@@ -160,10 +163,18 @@ class Broker:
         entries = _index_entries(self._topics[topic].queue, begin, min(end, begin + int(fields["count"])))
         return Response(f'{{"maxQueueIndex":{end},"minQueueIndex":0,"queueData":[{entries}]}}')
 
+    def _wait_for_message(self, topic, offset, at, timeout_ms):
+        """The seconds until the queue has a message at that offset, whatever its tag is, or else the timeout."""
+        timeout_s = int(timeout_ms) / 1000
+        waits = (wait for wait in range(math.ceil(timeout_s)) if self._offsets(topic, at + wait)[2] > offset)
+        return next(waits, timeout_s)
+
     @handles(codes.PULL_MESSAGE, needs_topic=True)
     def _pull(self, fields, at):
         topic, offset, records = fields["topic"], int(fields["queueOffset"]), []
-        *_, end = self._offsets(topic, at)
+        timeout_ms = fields["suspendTimeoutMillis"] if int(fields["sysFlag"]) & PULL_MAY_WAIT else 0
+        wait_s = self._wait_for_message(topic, offset, at, timeout_ms)
+        *_, end = self._offsets(topic, at + wait_s)
         code = codes.PULL_RETRY_IMMEDIATELY if offset < end else codes.PULL_NOT_FOUND
         scan_end = min(end, offset + max(PULL_SCAN_MAX, int(fields["maxMsgNums"])))
         while offset < scan_end and len(records) < min(PULL_MESSAGES_MAX, int(fields["maxMsgNums"])):
@@ -172,15 +183,15 @@ class Broker:
                 records.append(message_record(topic, int(fields["queueId"]), offset, tag, self._ms(stored_at)))
             offset += 1
         header = {"nextBeginOffset": offset, "minOffset": 0, "maxOffset": end, "suggestWhichBrokerId": 0}
-        return Response(b"".join(records), 0 if records else code, "FOUND" if records else "", header)
+        return Response(b"".join(records), 0 if records else code, "FOUND" if records else "", header, wait_s)
 
     @handles(codes.NOTIFICATION, needs_topic=True)
     def _long_poll(self, fields, at):
-        """Any message beyond the group's offset ends it, whatever its tag is."""
-        committed, poll_s = self._offsets(fields["topic"], at)[0], int(fields["pollTime"]) / 1000
-        waits = (wait for wait in range(math.ceil(poll_s)) if self._offsets(fields["topic"], at + wait)[2] > committed)
-        wait_s = next(waits, poll_s)
-        return Response(fields={"hasMsg": str(wait_s < poll_s).lower(), "pollingFull": "false"}, after_s=wait_s)
+        topic = fields["topic"]
+        committed = self._offsets(topic, at)[0] if topic in self._committed_topics(fields["consumerGroup"]) else 0
+        wait_s = self._wait_for_message(topic, committed, at, fields["pollTime"])
+        has_message = self._offsets(topic, at + wait_s)[2] > committed
+        return Response(fields={"hasMsg": str(has_message).lower(), "pollingFull": "false"}, after_s=wait_s)
 
     # Members
 
@@ -230,7 +241,7 @@ class Broker:
 
     @functools.cached_property
     def group_list(self):
-        groups = {name: _USUAL_GROUP | {"groupName": name} for name in (*self._groups, "TOOLS_CONSUMER")}
+        groups = {name: _USUAL_GROUP | {"groupName": name} for name in (*self._groups, *BUILT_IN_GROUPS)}
         return compact({"dataVersion": _DATA_VERSION, "forbiddenTable": {}, "subscriptionGroupTable": groups})
 
     @handles(codes.GET_ALL_SUBSCRIPTIONGROUP_CONFIG)

@@ -4,13 +4,15 @@ import collections
 
 from support import codes
 
-from .broker import Broker
+from .broker import BUILT_IN_GROUPS, Broker
 from .checker import Finding
 from .record import READERS
 
 CYCLE_S = 15
 REFRESH_S = 30
 LONG_POLL_S = 25
+POLLS_PER_S = 2
+SHORT_LIST_BYTES, LIST_BYTES_PER_TRIGGER = 12_500, 500  # Only such a list of groups is read around each long poll.
 SCANS_PER_READING = 64
 SCAN_BYTES = 1024 * 80  # One request covers up to 1,024 index entries.
 REPORTS_AT_BROKER_MAX, REPORTS_AT_PROCESS_MAX = 2, 1
@@ -65,17 +67,24 @@ def _start(groups):
     return requests
 
 
+def _push_activation(fleet, record, group):
+    """Of one topic. The scaler waits with a notification or with pulls, and polls while a broker is unavailable."""
+    wait = {codes.NOTIFICATION: 1, codes.GET_ALL_SUBSCRIPTIONGROUP_CONFIG: 2, codes.QUERY_CONSUMER_OFFSET: 1}
+    wait |= {codes.GET_CONSUME_STATS: 1, codes.PULL_MESSAGE: group.queues_per_broker}
+    waits = record.seconds / LONG_POLL_S + 1
+    outage_s = sum(fault.end - fault.start for fault in fleet.faults if fault.concerns(group))
+    rounds = waits + outage_s * POLLS_PER_S
+    return _times(rounds * len(group.brokers), wait) + _times(rounds, _reading(group))
+
+
 def _of_scaler(fleet, record):
     allowed = _times(record.seconds / REFRESH_S + 1, _refresh(fleet)) + _start(fleet.scaled_groups)
     for reading in (it for it in record.readings if it.reader == "scaler"):
         calls = 2 if reading.end - reading.start > 2 else 1  # KEDA's second call reuses a reading for 2 s.
         allowed += _times(calls * len(reading.topics), _reading(fleet.groups[reading.group]))
         allowed[codes.GET_BROKER_CLUSTER_INFO] += len(reading.topics)
-    for group in fleet.scaled_groups:
-        if not group.members:
-            polls = (record.seconds / LONG_POLL_S + 1) * len(group.trigger.topics)
-            allowed += _times(polls, _reading(group))
-            allowed[codes.NOTIFICATION] += polls * len(group.brokers)
+    for group in (it for it in fleet.scaled_groups if not it.members):
+        allowed += _times(len(group.trigger.topics), _push_activation(fleet, record, group))
     return allowed
 
 
@@ -91,7 +100,8 @@ def _of_exporter(fleet, record):
     lists = codes.GET_ALL_TOPIC_CONFIG, codes.GET_ALL_CONSUMER_OFFSET, codes.GET_ALL_PRODUCER_INFO
     of_group = {codes.GET_CONSUME_STATS: 1, codes.GET_CONSUMER_CONNECTION_LIST: 1, codes.GET_TOPIC_STATS_INFO: 1}
     of_pair = {codes.GET_TOPIC_STATS_INFO: 1, codes.QUERY_CONSUME_TIME_SPAN: 1, codes.QUERY_SUBSCRIPTION_BY_CONSUMER: 3}
-    cycle = _times(len(fleet.brokers), dict.fromkeys((*lists, codes.GET_BROKER_RUNTIME_INFO), 1) | of_group)
+    cycle = _times(len(fleet.brokers), dict.fromkeys((*lists, codes.GET_BROKER_RUNTIME_INFO), 1))
+    cycle += _times(len(fleet.brokers) * len(BUILT_IN_GROUPS), of_group)
     cycle += _refresh(fleet) + _times(CYCLE_S / REFRESH_S, _refresh(fleet))
     cycle[codes.GET_BROKER_CLUSTER_INFO] = 1
     cycle[codes.GET_CONSUMER_RUNNING_INFO] = min(1000, sum(len(group.members) for group in fleet.groups.values()))
@@ -115,7 +125,9 @@ def _allowed_bytes(fleet, record, requests):
     """Of the responses whose size does not follow from the group that is read."""
     lists = sum(len(Broker(name, fleet, 0).group_list) + 500 for name in fleet.brokers)
     allowed = {(it, codes.QUERY_CONSUME_QUEUE): requests[it][codes.QUERY_CONSUME_QUEUE] * SCAN_BYTES for it in READERS}
-    allowed["scaler", codes.GET_ALL_SUBSCRIPTIONGROUP_CONFIG] = MARGIN * (record.seconds / REFRESH_S + 1) * lists
+    code, idle = codes.GET_ALL_SUBSCRIPTIONGROUP_CONFIG, sum(not it.members for it in fleet.scaled_groups)
+    short_lists = requests["scaler"][code] * (SHORT_LIST_BYTES + LIST_BYTES_PER_TRIGGER * idle)
+    allowed["scaler", code] = MARGIN * (record.seconds / REFRESH_S + 1) * lists + short_lists
     return allowed
 
 

@@ -6,7 +6,7 @@ import random
 
 from .truth import Fault, Fleet, Group, Queue, Trigger
 
-RUN_S = 165
+RUN_S = 161  # Between two of the exporter's cycles, so that its counts do not depend on a second.
 FAULT_S = 60
 CLIENTS = ("push", "pop", "grpc")
 BROKER_FAULTS = ("dead-broker", "silent-broker", "slow-broker")
