@@ -154,11 +154,24 @@ def _is_within(allowance, at):
     return earliest <= at <= allowance.end + allowance.pause_s + USUAL_WAIT_S
 
 
+def _undone_commits(ledger, group, key):
+    """A job commits each message directly at the broker, so Gantry cannot have changed the order of its commits."""
+    if group.client != "job" or not (message := ledger.messages.get(key)):
+        return 0
+    lowered = ledger.lowered_offsets[group.name]
+    return sum(
+        (topic, queue) == (message.topic, message.queue) and message.offset in undone
+        for topic, queue, undone in lowered
+    )
+
+
 def _repeats(ledger, group):
     allowances = [allowance for allowance in ledger.allowances[group.name] if allowance.replay_s]
     for key, calls in ledger.calls[group.name].items():
         for index, (earlier, call) in enumerate(itertools.pairwise(calls)):
             if earlier.outcome == "failed" and earlier.end <= call.start:
+                continue
+            if index < _undone_commits(ledger, group, key):
                 continue
             # A producer's own retry stores a second copy, so the time of the send counts too.
             times = [before.start for before in calls[: index + 1]]

@@ -1,44 +1,77 @@
 """Apache's name server and one replica set of three brokers. The test administers them without Gantry."""
 
 import json
+import os
+import pathlib
 
 from support import codes, gantry, ports, replicas, wire
 from support.waiting import eventually
 
 from .controllers import Controllers
+from .network import Broker
 
 VERSION = "5.5.1"
 QUICK_START = "-XX:+UnlockDiagnosticVMOptions -XX:-BytecodeVerificationRemote"
 JAVA = {"ROCKETMQ_VERSION": VERSION, "PEER_JVM": QUICK_START}
-RECOMMENDED = gantry.ROOT / "deploy" / "rocketmq" / "broker.conf"
+ALL_JARS = {"WITH_PROXY_JARS": "1"}
+RECOMMENDED = pathlib.Path(os.environ.get("APPLICATION_BROKER_CONF") or gantry.ROOT / "deploy/rocketmq/broker.conf")
 # The launcher departs from Apache's defaults in these settings, and otherwise only in the sizes of files.
 DEFAULTS = ("timerFlushIntervalMs=1000", "enablePropertyFilter=false")
 PULL_HAS_SUBSCRIPTION = 4
 
 
-def _call(address, code, fields=None, body=None):
-    texts = {name: str(value) for name, value in (fields or {}).items()}
-    response = wire.call(address, code, texts, json.dumps(body).encode() if body else b"", timeout_s=30)
-    assert response.code == 0, f"request {code} {texts} to {address}: {response.code} {response.remark}"
-    return response
-
-
 class Cluster:
-    def __init__(self, directory, stack, has_gantry_controller):
-        self._directory, self._stack = directory, stack
+    def __init__(self, directory, stack, has_gantry_controller, network, security):
+        self._directory, self._stack, self._network, self._security = directory, stack, network, security
+        self._java = JAVA | {"PEER_JVM": f"{QUICK_START} {security.server_jvm}"}
+        if security.server_jvm:  # With the JDK's own TLS, a broker that lacks CPU never catches up with the handshakes.
+            self._java |= ALL_JARS
         port = ports.free(1)
-        self.namesrv = f"127.0.0.1:{port}"
-        self.name_server = self._own(replicas.Server("namesrv", directory / "namesrv", port, env=JAVA, ready="success"))
-        self.controllers = Controllers(directory, stack, has_gantry_controller, JAVA)
+        arguments = "namesrv", directory / "namesrv", port, f"bindAddress={network.host}"
+        self.name_server = self._own(replicas.Server(*arguments, env=self._java, ready="success"))
+        self._nearby_namesrv = f"{network.host}:{port}"
+        self.namesrv = network.path_to(self._nearby_namesrv)
+        options = security.options("controller")
+        self.controllers = Controllers(directory, stack, has_gantry_controller, JAVA, network.host, options)
         self.controllers.leader()
-        settings = [line for line in RECOMMENDED.read_text().splitlines() if line and not line.startswith("#")]
-        arguments = self.namesrv, self.controllers.endpoints, *DEFAULTS, *settings
-        self.brokers = [
-            self._own(replicas.Replica(directory / f"broker-{number}", *arguments, env=JAVA)) for number in range(3)
-        ]
+        self.brokers = [self._start_broker(directory / f"broker-{number}") for number in range(3)]
         for broker in self.brokers:
-            broker.up()
+            self._create_users(broker.up())
         self.wait_until_in_sync()
+
+    def _call(self, address, code, fields=None, body=None):
+        texts = {name: str(value) for name, value in (fields or {}).items()}
+        response = wire.call(address, code, texts, json.dumps(body).encode() if body else b"", 30, self._security.admin)
+        assert response.code == 0, f"request {code} {texts} to {address}: {response.code} {response.remark}"
+        return response
+
+    def _start_broker(self, directory):
+        recommended = [line for line in RECOMMENDED.read_text().splitlines() if line and not line.startswith("#")]
+        settings = *DEFAULTS, *recommended, *self._security.broker_settings
+        servers = self._nearby_namesrv, self.controllers.endpoints
+        return self._own(Broker(self._network, directory, *servers, *settings, env=self._java))
+
+    def _create_users(self, broker):
+        for name, user in self._security.users.items():
+            self._call(broker.address, codes.AUTH_CREATE_USER, {"username": name}, user)
+            if (policy := self._security.policy(name))["policies"]:
+                self._call(broker.address, codes.AUTH_CREATE_ACL, {"subject": policy["subject"]}, policy)
+
+    def update_user(self, name):
+        for broker in self.brokers:
+            self._call(broker.address, codes.AUTH_UPDATE_USER, {"username": name}, self._security.users[name])
+
+    def lose_machine(self, broker):
+        """No peer sees a connection close."""
+        self._network.cut(broker.machine)
+        broker.kill()
+
+    def start_on_new_machine(self, broker):
+        self.brokers[self.brokers.index(broker)] = self._start_broker(broker.directory).up()
+
+    def commit_log_bytes(self):
+        response = self._call(self.master().address, codes.GET_BROKER_RUNTIME_INFO)
+        return int(json.loads(response.body)["table"]["commitLogMaxOffset"])
 
     def _own(self, server):
         self._stack.callback(server.kill)
@@ -47,8 +80,8 @@ class Cluster:
     def start_apache_proxy(self):
         """Returns its gRPC address."""
         port = ports.free(2)
-        arguments = "proxy", self._directory / "apache-proxy", port, self.namesrv
-        self._own(replicas.Server(*arguments, env=JAVA, ready="startup successfully")).up()
+        arguments = "proxy", self._directory / "apache-proxy", port, self.namesrv, *self._security.apache_proxy_settings
+        self._own(replicas.Server(*arguments, env=self._java, ready="startup successfully")).up()
         return f"127.0.0.1:{port + 1}"
 
     def _state_when(self, condition, what):
@@ -77,14 +110,14 @@ class Cluster:
             return
         leader = self.controllers.addresses[self.controllers.leader_number()]
         fields = {"clusterName": replicas.CLUSTER, "brokerName": replicas.SET, "brokerId": broker_id}
-        _call(leader, codes.CONTROLLER_ELECT_MASTER, fields | {"designateElect": "true"})
+        self._call(leader, codes.CONTROLLER_ELECT_MASTER, fields | {"designateElect": "true"})
 
     def create_topics(self, queues_by_topic):
         master = self.master().address
         for topic, queues in queues_by_topic.items():
             fields = {"topic": topic, "readQueueNums": queues, "writeQueueNums": queues, "perm": 6, "order": "false"}
             fields |= {"defaultTopic": "TBW102", "topicFilterType": "SINGLE_TAG"}
-            _call(master, codes.UPDATE_AND_CREATE_TOPIC, fields)
+            self._call(master, codes.UPDATE_AND_CREATE_TOPIC, fields)
         for topic in queues_by_topic:
             self.wait_for_route(topic)
 
@@ -97,16 +130,16 @@ class Cluster:
         master = self.master().address
         for group in groups:
             settings = {"groupName": group.name, "consumeMessageOrderly": group.client == "fifo"}
-            _call(master, codes.UPDATE_AND_CREATE_SUBSCRIPTIONGROUP, body=settings)
+            self._call(master, codes.UPDATE_AND_CREATE_SUBSCRIPTIONGROUP, body=settings)
             if group.client == "pop":
                 mode = {"topic": group.topic, "consumerGroup": group.name, "mode": "POP"}
-                _call(master, codes.SET_MESSAGE_REQUEST_MODE, body=mode)
+                self._call(master, codes.SET_MESSAGE_REQUEST_MODE, body=mode)
         pushed = [group for group in groups if group.client in ("push", "orderly")]
         self.create_topics({f"%{kind}%{group.name}": 1 for group in pushed for kind in ("RETRY", "DLQ")})
 
     def reset_offsets(self, group, to_ms):
         fields = {"group": group.name, "topic": group.topic, "timestamp": to_ms, "isForce": "true", "queueId": -1}
-        _call(self.master().address, codes.INVOKE_BROKER_TO_RESET_OFFSET, fields)
+        self._call(self.master().address, codes.INVOKE_BROKER_TO_RESET_OFFSET, fields)
 
     def dead_letters(self, group):
         """The keys in the group's dead-letter topic."""
@@ -114,8 +147,8 @@ class Cluster:
         queue = {"topic": f"%DLQ%{group.name}", "queueId": 0}
         pull = {"consumerGroup": "TOOLS_CONSUMER", "maxMsgNums": 32, "commitOffset": 0, "suspendTimeoutMillis": 0}
         pull |= {"sysFlag": PULL_HAS_SUBSCRIPTION, "subscription": "*", "subVersion": 0, "expressionType": "TAG"}
-        while len(keys) < int(_call(master, codes.GET_MAX_OFFSET, queue).fields["offset"]):
-            response = _call(master, codes.PULL_MESSAGE, queue | pull | {"queueOffset": len(keys)})
+        while len(keys) < int(self._call(master, codes.GET_MAX_OFFSET, queue).fields["offset"]):
+            response = self._call(master, codes.PULL_MESSAGE, queue | pull | {"queueOffset": len(keys)})
             for record in wire.records(response.body):
                 pairs = (pair.split("\1", 1) for pair in wire.properties(record).decode().split("\2") if pair)
                 keys.append(dict(pairs)["KEYS"])

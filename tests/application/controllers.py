@@ -11,11 +11,11 @@ from support.waiting import eventually
 
 
 class Controllers:
-    def __init__(self, directory, stack, is_gantry, java_environment):
-        self._directory, self._stack = directory, stack
+    def __init__(self, directory, stack, is_gantry, java_environment, host, options):
+        self._directory, self._stack, self._options = directory, stack, options
         self._generations, self._starts = itertools.count(), itertools.count()
         port = ports.free(6)  # JRaft has a second port for each node.
-        self.addresses = [f"127.0.0.1:{port + number}" for number in range(3)]
+        self.addresses = [f"{host}:{port + number}" for number in range(3)]
         self.endpoints = ";".join(self.addresses)
         self.is_gantry = is_gantry
         if is_gantry:
@@ -23,7 +23,8 @@ class Controllers:
         else:
             kind = os.environ.get("APPLICATION_JAVA_CONTROLLER") or "dledger"
             assert kind in ("dledger", "jraft"), f"JAVA_CONTROLLER must be dledger or jraft, not {kind!r}"
-            apache = replicas.Controllers(directory, kind, 3, env=java_environment, port=port, ready=False)
+            environment = java_environment | {"CONTROLLER_HOST": host}
+            apache = replicas.Controllers(directory, kind, 3, env=environment, port=port, ready=False)
             stack.callback(apache.close)
             self.nodes = self._apache_nodes = apache.nodes
 
@@ -44,7 +45,7 @@ class Controllers:
 
     def _start_node(self, number, peers, *options):
         identity = "--group", self._group, "--self", f"n{number}", "--peers", ";".join(map(self._member, peers))
-        node = ControllerNode(self.addresses[number], *identity, "--data", self._data(number), *options)
+        node = ControllerNode(self.addresses[number], *identity, "--data", self._data(number), *self._options, *options)
         log = self._data(number).with_suffix(f".{next(self._starts)}.log")
         self._stack.callback(lambda: log.write_text("\n".join(node.lines)))
         self._stack.callback(node.terminate, None)

@@ -10,9 +10,7 @@ import signal
 import time
 from collections.abc import Callable
 
-from support import gantry
-
-from . import promises, workload
+from . import promises, security, workload
 from .promises import Cost
 
 CONSUMERS = tuple(workload.PODS)
@@ -20,6 +18,8 @@ MESHED = ("meshed", "go")
 PROXIED = ("direct", *MESHED, "shop")
 POD_FREEZE_S = 60
 SERVER_FREEZE_S = 15
+SLOW_HANDLER_S = 120
+MACHINE_LOST_S = 50
 
 
 @dataclasses.dataclass(frozen=True)
@@ -123,7 +123,7 @@ def new_group(system, deployment):
 def more_queues(system, topic):
     system.queues[topic] += 2
     if "commands" in system.roles:
-        gantry.command("topic", "create", topic, "--queues", system.queues[topic], "-n", system.cluster.namesrv)
+        system.watchers.command("topic", "create", topic, "--queues", system.queues[topic])
     else:
         system.cluster.create_topics({topic: system.queues[topic]})
     time.sleep(promises.SLAVE_COPY_S)  # The manual says that a crash within this time loses the change.
@@ -135,10 +135,26 @@ def more_queues(system, topic):
 def reset_offsets(system, name):
     group, back_s = system.ledger.groups[name], 10
     if "commands" in system.roles:
-        gantry.command("group", "reset", name, "-t", group.topic, f"--to=-{back_s}s", "-n", system.cluster.namesrv)
+        system.watchers.command("group", "reset", name, "-t", group.topic, f"--to=-{back_s}s")
     else:
         system.cluster.reset_offsets(group, int((time.time() - back_s) * 1000))
     return {name: Cost(promises.takeover_s(group), back_s + promises.UNCOMMITTED_S)}
+
+
+@event(SLOW_HANDLER_S, weight=0)
+def slow_handler(system):
+    """One message occupies a thread in each group that can be converted. The messages behind it must not notice."""
+    system.send("renders", work_ms=SLOW_HANDLER_S * 1000, fails="never")
+    time.sleep(SLOW_HANDLER_S)
+
+
+@event(50, weight=0)
+def rotate_keys(system):
+    for name in security.KEYS_IN_FILES:
+        system.security.change_password(name)
+        system.cluster.update_user(name)
+        system.security.write_key_file(name)
+    time.sleep(security.ACL_MAX_AGE_S + 20)  # Until then, a proxy can use what it has read with its old key.
 
 
 @event(5, role="scaler")
@@ -188,7 +204,7 @@ def freeze_proxy(system, deployment):
 def _switch_group(system, deployment, mode):
     (group,) = (group for group in system.groups_of(deployment) if group.conversion == "switch")
     if "conversion" in system.roles:
-        gantry.command("group", "switch", group.name, "--to", mode, "-n", system.cluster.namesrv, timeout_s=180)
+        system.watchers.command("group", "switch", group.name, "--to", mode, timeout_s=180)
     return {group.name: Cost(workload.SLOW_MS / 1000 + promises.GROUP_SWITCH_S)}
 
 
@@ -281,6 +297,17 @@ def kill_slave(system):
     slave.kill()
     slave.start().up()
     return _recovered(system, promises.SLAVE_REMOVAL_S, changes_master=False)
+
+
+@event(MACHINE_LOST_S + 30, targets=("slave", "master"), weight=0)
+def lose_machine(system, role):
+    """The broker returns with its store at a new address, as a pod does."""
+    cluster, is_master = system.cluster, role == "master"
+    broker = cluster.master() if is_master else system.random.choice(cluster.slaves())
+    cluster.lose_machine(broker)
+    time.sleep(MACHINE_LOST_S)
+    cluster.start_on_new_machine(broker)
+    return _recovered(system, promises.FAILOVER_S if is_master else promises.SLAVE_REMOVAL_S, is_master)
 
 
 @event(30, weight=1)

@@ -11,6 +11,8 @@ The test adds what it did and read:
     event, allow      an event began; what it may cost one group or producer
     dead-letter, lag  a message in a dead-letter topic; what a reader reported
     problem           a procedure or a process failed
+
+It also copies `lowered-offset` and `skipped-heartbeat` from Apache's logs; see apache_logs.py.
 """
 
 import collections
@@ -37,6 +39,7 @@ class Message:
     acknowledged_at: float | None = None
     error: str | None = None
     queue: int | None = None
+    offset: int | None = None
     commits: list = dataclasses.field(default_factory=list)
 
 
@@ -73,6 +76,7 @@ class Ledger:
         self.calls = collections.defaultdict(dict)  # By group, and then by key.
         self.allowances = collections.defaultdict(list)
         self.dead_letters = collections.defaultdict(set)
+        self.lowered_offsets = collections.defaultdict(list)  # By group: (topic, queue, the range that was undone).
         self.events, self.problems, self.lags = [], [], []
         self.first_at, self.last_at = math.inf, 0
 
@@ -101,6 +105,7 @@ class Ledger:
                 self.messages[key] = Message(key, *texts, float(fields["delay_s"]), int(fields["work_ms"]), at)
             case "acknowledged":
                 self.messages[key].acknowledged_at, self.messages[key].queue = at, int(fields["queue"])
+                self.messages[key].offset = int(fields.get("offset", -1))
             case "rejected":
                 self.messages[key].error = fields["error"]
             case "commit":
@@ -125,6 +130,12 @@ class Ledger:
             case "allow":
                 costs = float(fields["pause_s"]), float(fields["replay_s"]), fields["overlaps"] == "True"
                 self.allowances[fields["subject"]].append(Allowance(float(fields["start"]), at, *costs))
+            case "lowered-offset":
+                undone = range(int(fields["to"]), int(fields["before"]))
+                self.lowered_offsets[group].append((fields["topic"], int(fields["queue"]), undone))
+            case "skipped-heartbeat":
+                first, last = float(fields["first_failure"]), float(fields["last_failure"])
+                self.allowances[group].append(Allowance(first, first, last - first))
             case "dead-letter":
                 self.dead_letters[group].add(key)
             case "lag":

@@ -2,12 +2,13 @@
 
 import contextlib
 import ctypes
+import functools
 import os
 import pathlib
 import signal
 import socket
 
-from support import balancers, gantry, golang, java, ports, wire
+from support import balancers, codes, gantry, golang, java, ports, wire
 from support.process import Process
 
 from .cluster import QUICK_START, VERSION
@@ -31,9 +32,9 @@ def keep_log(stack, process, path):
 class Proxy:
     """A pod's proxy. It is behind a load balancer, so that it can also be replaced while the pod runs."""
 
-    def __init__(self, namesrv, options, log_stem, stack):
+    def __init__(self, namesrv, options, log_stem, stack, credentials):
         self._command = [gantry.path(), "proxy", "--namesrv", namesrv, "--linger", 35, *options]
-        self._log_stem, self._stack = log_stem, stack
+        self._log_stem, self._stack, self._credentials = log_stem, stack, credentials
         self._remoting, self._grpc = balancers.Switch(ports.free_address()), balancers.Switch(ports.free_address())
         self.address, self.grpc = self._remoting.address, self._grpc.address
         self._start()
@@ -44,7 +45,8 @@ class Proxy:
         self.process = Process([*self._command, *listeners])
         keep_log(self._stack, self.process, pathlib.Path(f"{self._log_stem}-{self.process.pid}.log"))
         self._stack.callback(self._interrupt_unless_stopping, self.process)
-        wire.wait_for_broker(remoting)
+        cluster = functools.partial(wire.call, remoting, codes.GET_BROKER_CLUSTER_INFO, credentials=self._credentials)
+        wire.wait_until(lambda: b"brokerAddrs" in cluster().body, 30, f"broker at {remoting}")
         self._remoting.target, self._grpc.target = remoting, grpc
 
     def _interrupt_unless_stopping(self, process):
@@ -65,14 +67,15 @@ class Proxy:
 class Pod:
     """A Java or Go process with one processor."""
 
-    def __init__(self, name, directory, stack, ledger, proxy=None):
+    def __init__(self, name, directory, stack, ledger, security, proxy=None):
         self.name, self.proxy, self._commands = name, proxy, 0
         arguments, options = (name, directory / "failures"), {"stdin": True, "on_line": ledger.read}
         if name.startswith("go"):
-            environment = {"GOMAXPROCS": "1", "HOME": str(directory / name)}
+            environment = {"GOMAXPROCS": "1", "HOME": str(directory / name), **security.pod_environment}
             self.process = Process([golang.build("pod"), *arguments], env=environment, **options)
         else:
-            options |= {"version": VERSION, "env": {"PEER_JVM": f"{QUICK_START} -XX:ActiveProcessorCount=1"}}
+            jvm = f"{QUICK_START} -XX:ActiveProcessorCount=1 {security.client_jvm}"
+            options |= {"version": VERSION, "env": {"PEER_JVM": jvm, **security.pod_environment}}
             self.process = java.program(JAVA_SOURCE, directory / name, *arguments, **options)
         keep_log(stack, self.process, directory / f"{name}.log")
 

@@ -29,16 +29,20 @@ def _timeline(ledger, findings):
     return [f"{at - ledger.first_at:7.1f} s  {text}" for at, text in sorted(rows)]
 
 
+def repeats(ledger, name):
+    successes = [sum(call.outcome == "done" for call in calls) for calls in ledger.calls[name].values()]
+    return sum(count - 1 for count in successes if count)
+
+
 def _table(ledger):
     row = "{:<16}{:>10}{:>10}{:>17}{:>17}".format
     lines = [row("", "messages", "repeats", "longest wait, s", "unexplained, s")]
     for name in (*PRODUCERS, *ledger.groups):
         group = ledger.groups.get(name)
         waits = list(checker.waits_of_group(ledger, group) if group else checker.waits_of_producer(ledger, name))
-        successes = [sum(call.outcome == "done" for call in calls) for calls in ledger.calls[name].values()]
-        repeats = sum(count - 1 for count in successes if count)
         excess_s = max([0, *(checker.unexcused_s(ledger, name, wait) for wait in waits if wait.ended is not None)])
-        lines.append(row(name, len({it.key for it in waits}), repeats, f"{_longest_s(waits):.1f}", f"{excess_s:.1f}"))
+        counts = len({it.key for it in waits}), repeats(ledger, name)
+        lines.append(row(name, *counts, f"{_longest_s(waits):.1f}", f"{excess_s:.1f}"))
     return lines
 
 
@@ -49,13 +53,11 @@ def render(ledger, findings):
     return "\n".join([*_table(ledger), "", *_timeline(ledger, findings), "", summary])
 
 
-def lowered_offsets(directory, findings):
+def lowered_offsets(ledger, findings):
     """The brokers' warnings that an offset went back, for the groups with repeats. CI keeps no log files."""
-    groups = {finding.subject for finding in findings if finding.kind == "repeated"}
-    for path in sorted(directory.glob("broker-*/logs/rocketmqlogs/broker.log")):
-        for line in path.read_text(errors="replace").splitlines():
-            if "offset less than store" in line and any(f"@{group}," in line for group in groups):
-                yield line
+    for group in sorted({finding.subject for finding in findings if finding.kind == "repeated"}):
+        for topic, queue, undone in ledger.lowered_offsets[group]:
+            yield f"{group}: a broker lowered the offset of {topic} queue {queue} from {undone.stop} to {undone.start}"
 
 
 if __name__ == "__main__":

@@ -31,6 +31,7 @@ def run(system, steps):
     for pod in system.all_pods():
         if pod.process.code is not None:
             system.ledger.add("problem", subject=pod.name, text=f"it exited: {pod.process.err[:3]}")
+    system.costs.commit_log_bytes = system.cluster.commit_log_bytes()
     system.ledger.add("event", name="end")
 
 

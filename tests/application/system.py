@@ -8,9 +8,11 @@ import threading
 import time
 import traceback
 
-from . import watchers, workload
+from . import costs, watchers, workload
 from .cluster import Cluster
+from .network import Network
 from .pods import Pod, Proxy
+from .security import Open, Secured
 
 
 class Periodic:
@@ -34,7 +36,8 @@ class Periodic:
 
 
 class System:
-    def __init__(self, seed, roles, directory, stack, ledger):
+    def __init__(self, run, directory, stack, ledger):
+        seed, roles = run.seed, run.active_roles
         self.roles, self.ledger = roles, ledger
         self._seed, self._directory, self._stack = seed, directory, stack
         self._pod_numbers = itertools.count()
@@ -45,7 +48,9 @@ class System:
         self.without_flag = set()  # The deployments whose new proxies lack --pull-via-pop.
         (directory / "failures").mkdir()
 
-        self.cluster = Cluster(directory, stack, "controller" in roles)
+        network = Network(stack, "distant" in run.conditions, run.machines)
+        self.security = Secured(directory, network.hosts) if "secured" in run.conditions else Open()
+        self.cluster = Cluster(directory, stack, "controller" in roles, network, self.security)
         self.cluster.create_topics(self.queues)
         self.cluster.create_groups(self.groups)
         self._apache_grpc = None if "proxy" in roles else self.cluster.start_apache_proxy()
@@ -59,6 +64,8 @@ class System:
         for group in self.groups:
             ledger.add("group", **dataclasses.asdict(group))
         self._start_watchers()
+        self.costs = costs.Costs()
+        self._every(costs.SAMPLE_INTERVAL_S, self._sample_costs)
         self._traffic = [
             self._every(interval_s, functools.partial(self.send, topic))
             for topic, interval_s in workload.INTERVALS_S.items()
@@ -70,14 +77,21 @@ class System:
         return periodic
 
     def _start_watchers(self):
-        self.watchers = watchers.Watchers(self.roles, self.cluster.namesrv, self._directory, self._stack)
+        self.watchers = watchers.Watchers(self.roles, self.cluster.namesrv, self._directory, self._stack, self.security)
         self._every(watchers.HPA_INTERVAL_S, lambda: self.watchers.poll_scalers(self.groups))
         if "commands" in self.roles:
             choices = random.Random(f"{self._seed} commands")
             self._every(watchers.COMMAND_INTERVAL_S, lambda: self.watchers.run_a_command(choices, self.groups))
 
+    def _sample_costs(self):
+        proxies = [pod.proxy.process for pod in self.all_pods() if pod.proxy]
+        roles = {process.pid: process.command[1] for process in (*proxies, *self.watchers.processes) if process}
+        if self.cluster.controllers.is_gantry:
+            roles |= {node.pid: "controller" for node in self.cluster.controllers.nodes}
+        self.costs.sample(roles, [broker.address for broker in self.cluster.brokers])
+
     def all_pods(self):
-        return [pod for pods in self.pods.values() for pod in pods]
+        return [pod for pods in list(self.pods.values()) for pod in pods]
 
     def groups_of(self, deployment):
         return [group for group in self.groups if group.deployment == deployment]
@@ -93,9 +107,11 @@ class System:
         """Returns before its consumers have started."""
         name, proxy = f"{deployment}-{next(self._pod_numbers)}", None
         if "proxy" in self.roles and deployment != "monolith":
-            options = list(self._conversion_options(deployment))
-            proxy = Proxy(self.cluster.namesrv, options, self._directory / f"{name}-proxy", self._stack)
-        pod = Pod(name, self._directory, self._stack, self.ledger, proxy)
+            options = [*self._conversion_options(deployment), *self.security.options("proxy")]
+            proxy = Proxy(
+                self.cluster.namesrv, options, self._directory / f"{name}-proxy", self._stack, self.security.admin
+            )
+        pod = Pod(name, self._directory, self._stack, self.ledger, self.security, proxy)
         for group in self.groups_of(deployment):
             self._consume(pod, group)
         return pod
@@ -124,9 +140,9 @@ class System:
         choices = random.Random(f"{self._seed} {topic}")
         return (workload.draw_message(choices, topic, number) for number in itertools.count())
 
-    def send(self, topic):
+    def send(self, topic, **changes):
         with self._sending:
-            message = next(self._streams[topic])
+            message = next(self._streams[topic]) | changes
             self.pods["shop"][0].command("send", **message)
             return message["key"]
 

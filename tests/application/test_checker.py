@@ -5,7 +5,7 @@ import io
 
 import pytest
 
-from . import checker, plan, report
+from . import apache_logs, checker, plan, report
 from .events import EVENTS
 from .ledger import Ledger
 from .workload import Group
@@ -14,7 +14,8 @@ from .workload import Group
 def sent(key, at, acknowledged=True, error="refused", **changes):
     fields = {"producer": "shop", "topic": "t", "tag": "a", "style": "plain", "fails": "never", "digest": 1}
     send = ("send", at, {"key": key, "delay_s": 0, "work_ms": 0, **fields, **changes})
-    return [send, ("acknowledged" if acknowledged else "rejected", at, {"key": key, "queue": 0, "error": error})]
+    result = {"key": key, "queue": 0, "offset": 5, "error": error}
+    return [send, ("acknowledged" if acknowledged else "rejected", at, result)]
 
 
 def handled(key, start, end=None, outcome="done", **changes):
@@ -111,23 +112,64 @@ def test_a_saved_ledger_gives_the_same_timeline():
     assert text.index("5.0 s  drain") < text.index("LOST g: a (plain) after 0 deliveries (and 1 more)")
 
 
-def test_a_repeat_is_reported_with_the_lowered_offsets_of_its_group(tmp_path):
-    warning = "WARN update consumer offset less than store. key=t@{}, queueId=3, requestOffset=1, storeOffset=2".format
-    log = tmp_path / "broker-0" / "logs" / "rocketmqlogs" / "broker.log"
-    log.parent.mkdir(parents=True)
-    log.write_text("\n".join([warning("g"), warning("g2"), "INFO key=t@g, queueId=3"]))
-    repeated = checker.check(ledger_of(A + handled("a", 11) + handled("a", 20)))
-    assert list(report.lowered_offsets(tmp_path, repeated)) == [warning("g")]
-    assert not list(report.lowered_offsets(tmp_path, checker.check(ledger_of(A))))
+def write_log(path, *lines):
+    path.parent.mkdir(parents=True)
+    path.write_text("\n".join(lines))
+
+
+@pytest.mark.parametrize(
+    "client, deliveries, pair, queue, lowered_to, is_excused",
+    [
+        ("job", 2, "t@g", 0, 5, True),
+        ("job", 3, "t@g", 0, 5, False),
+        ("job", 2, "t@g2", 0, 5, False),
+        ("job", 2, "t@g", 1, 5, False),
+        ("job", 2, "t@g", 0, 6, False),
+        ("push", 2, "t@g", 0, 5, False),
+    ],
+)
+def test_a_lowered_offset_excuses_one_repeat_by_a_job(
+    tmp_path, client, deliveries, pair, queue, lowered_to, is_excused
+):
+    fields = f"clientHost=127.0.0.1:1, key={pair}, queueId={queue}, requestOffset={lowered_to}, storeOffset=7"
+    write_log(tmp_path / "broker-0/logs/rocketmqlogs/broker.log", f"update consumer offset less than store. {fields}")
+    ledger = ledger_of(A + [entry for number in range(deliveries) for entry in handled("a", 11 + number)], client)
+    apache_logs.add_lowered_offsets(tmp_path, ledger)
+    findings = checker.check(ledger)
+    assert [finding.kind for finding in findings] == ([] if is_excused else ["repeated"])
+    assert len(list(report.lowered_offsets(ledger, findings))) == (not is_excused and pair == "t@g")
+
+
+SKIPPED = "1970-01-01 08:00:09.000 WARN  [1] [RebalanceService] - lock heartBeat, but failed."
+STALE = "1970-01-01 08:00:{}.000 WARN  [1] [Netty] - the subscription is not latest, group={}, messageQueue=".format
+
+
+@pytest.mark.parametrize(
+    "lines, handled_at, is_excused",
+    [
+        ((SKIPPED, STALE(10, "g"), STALE(37, "g")), 38, True),
+        ((SKIPPED, STALE(10, "g"), STALE(11, "g")), 38, False),
+        ((SKIPPED, STALE(10, "other"), STALE(37, "other")), 38, False),
+        ((SKIPPED, STALE(10, "g"), STALE(37, "g"), STALE(50, "g")), 51, False),
+        ((STALE(10, "g"), STALE(37, "g")), 38, False),
+    ],
+)
+def test_a_heartbeat_that_the_client_skipped_excuses_a_pause_while_its_pulls_fail(
+    tmp_path, lines, handled_at, is_excused
+):
+    write_log(tmp_path / "pod/logs/rocketmqlogs/rocketmq_client.log", *lines)
+    ledger = ledger_of(A + handled("a", handled_at))
+    apache_logs.add_skipped_heartbeats(tmp_path, ledger)
+    assert [finding.kind for finding in checker.check(ledger)] == ([] if is_excused else ["paused"])
 
 
 def test_seeds_draw_every_event_and_each_procedure_with_its_rollback():
     drawn = set()
     for seed in range(500):
-        roles = plan.draw_roles(seed)
-        steps = plan.draw_steps(seed, roles)
-        assert plan.parse_roles(",".join(roles)) == plan.draw_roles(seed)
-        assert plan.parse_steps(",".join(steps)) == plan.draw_steps(seed, roles)
+        run = plan.choose(str(seed))
+        variables = (word.split("=") for word in run.command.split()[2:])
+        assert plan.choose(**{name.lower(): value for name, value in variables}) == run
+        steps = run.steps
         for index, (name, _, target) in enumerate(step.partition(":") for step in steps):
             drawn.add(name)
             assert not EVENTS[name].rollback or f"{EVENTS[name].rollback}:{target}" in steps[index:]
@@ -140,3 +182,21 @@ def test_seeds_draw_every_event_and_each_procedure_with_its_rollback():
 def test_a_mistyped_event_is_refused(text, advice):
     with pytest.raises(ValueError, match=advice):
         plan.parse_steps(text)
+
+
+@pytest.mark.parametrize(
+    "variables, advice",
+    [
+        ({"seed": "x"}, "whole number"),
+        ({"scenario": "master"}, "one of consumers"),
+        ({"conditions": "secure"}, "some of secured"),
+        ({"events": "rotate-keys"}, "needs CONDITIONS=secured"),
+    ],
+)
+def test_a_mistyped_variable_is_refused(variables, advice):
+    with pytest.raises(ValueError, match=advice):
+        plan.choose(**variables)
+
+
+def test_only_a_lost_machine_needs_root():
+    assert [name for name in ("", *plan.SCENARIOS) if plan.choose(scenario=name).machines] == ["lost-machine"]

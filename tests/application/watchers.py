@@ -2,6 +2,7 @@
 
 import concurrent.futures
 import contextlib
+import json
 import re
 import urllib.request
 
@@ -16,8 +17,9 @@ COMMAND_INTERVAL_S = 3
 
 
 class Watchers:
-    def __init__(self, roles, namesrv, directory, stack):
+    def __init__(self, roles, namesrv, directory, stack, security):
         self._roles, self._namesrv, self._directory = roles, namesrv, directory
+        self._security = security
         self._servers = stack.enter_context(contextlib.ExitStack())
         self._pool = stack.enter_context(concurrent.futures.ThreadPoolExecutor(8))
         self._exporter_address = ports.free_address()
@@ -25,15 +27,20 @@ class Watchers:
 
     def restart(self):
         self._servers.close()
-        self.scalers = [Scaler() for _ in range(2)] if "scaler" in self._roles else []
-        processes = [scaler.process for scaler in self.scalers]
+        self.scalers = [Scaler(*self._security.options("scaler")) for _ in range(2) if "scaler" in self._roles]
+        self.processes = [scaler.process for scaler in self.scalers]
         if "exporter" in self._roles:
             options = "--namesrv", self._namesrv, "--listen", self._exporter_address
-            processes.append(Process([gantry.path(), "exporter", *options]))
-        for process in processes:
+            self.processes.append(Process([gantry.path(), "exporter", *options, *self._security.options("exporter")]))
+        for process in self.processes:
             keep_log(self._servers, process, self._directory / f"{process.command[1]}-{process.pid}.log")
 
+    def command(self, *arguments, **options):
+        """Runs one of Gantry's commands on the cluster, as its administrator."""
+        return gantry.command(*arguments, "--namesrv", self._namesrv, *self._security.options("commands"), **options)
+
     def _trigger(self, group, **options):
+        options |= self._security.trigger_options
         return {"nameServers": self._namesrv, "topic": group.topic, "consumerGroup": group.name, **options}
 
     def poll_scalers(self, groups):
@@ -60,7 +67,7 @@ class Watchers:
             ("doctor", "--pull-via-pop", group.name),
             ("init", "--group", group.name, "--deployment", deployment, "--watch", "5s"),
         )
-        gantry.command(*random.choice(commands), "--namesrv", self._namesrv, check=False, timeout_s=300)
+        self.command(*random.choice(commands), check=False, timeout_s=300)
 
     def lag_readers(self):
         """Functions from a group to its lag without retries, or to the reason why that is unknown."""
@@ -80,5 +87,5 @@ class Watchers:
         return next((value for labels, value in samples if wanted <= set(labels.split(","))), "no series")
 
     def _command_lag(self, group):
-        reading = gantry.document("lag", "-n", self._namesrv, "-t", group.topic, "-g", group.name, check=False)
-        return str(reading["lag"])
+        done = self.command("lag", "-t", group.topic, "-g", group.name, "-o", "json", check=False)
+        return str(json.loads(done.stdout)["lag"]) if done.stdout else done.stderr

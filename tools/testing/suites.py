@@ -138,8 +138,10 @@ PEERS = [
 # Stops and crashes every server role, with Gantry's own broker as the peer.
 STOP = _python("stop", "app/peers/stop", "net http rpc remoting proxy xds_server exporter scaler controller broker up")
 
-# One seed. Its tests marked long draw new ones.
-APPLICATION = _python("application", "application/test_application.py", "", alone=True)
+# The named regressions. Its tests marked long draw new seeds.
+APPLICATION = _python(
+    "application", "application/test_application.py", "", "-k", "not test_one_seed", minutes=25, alone=True
+)
 
 # Code that only Python tests reach, on the binary with the address sanitizer.
 SANITIZED = [

@@ -14,8 +14,11 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BooleanSupplier;
 import java.util.zip.CRC32;
+import org.apache.rocketmq.acl.common.AclClientRPCHook;
+import org.apache.rocketmq.acl.common.SessionCredentials;
 import org.apache.rocketmq.client.apis.ClientConfiguration;
 import org.apache.rocketmq.client.apis.ClientServiceProvider;
+import org.apache.rocketmq.client.apis.StaticSessionCredentialsProvider;
 import org.apache.rocketmq.client.apis.consumer.ConsumeResult;
 import org.apache.rocketmq.client.apis.consumer.FilterExpression;
 import org.apache.rocketmq.client.consumer.DefaultLitePullConsumer;
@@ -36,8 +39,13 @@ import org.apache.rocketmq.common.message.MessageQueue;
 /**
  * A process of the application, with stock clients. It reads commands from standard input, as lines of NAME=VALUE
  * words, and prints the entries that ledger.py describes. usage: Pod NAME FAILURES_DIRECTORY
+ * The clients sign their requests if the environment has ACCESS_KEY and SECRET_KEY.
  */
 public final class Pod {
+    private static final String ACCESS_KEY = System.getenv("ACCESS_KEY");
+    private static final String SECRET_KEY = System.getenv("SECRET_KEY");
+    private static final AclClientRPCHook SIGNER =
+        ACCESS_KEY == null ? null : new AclClientRPCHook(new SessionCredentials(ACCESS_KEY, SECRET_KEY));
     private static String name;
     private static File failures;
 
@@ -120,7 +128,7 @@ public final class Pod {
         private final Map<String, ExecutorService> threadOfTopic = new HashMap<>();
 
         Producer(Map<String, String> command) throws Exception {
-            client = new TransactionMQProducer(command.get("producer"));
+            client = new TransactionMQProducer(command.get("producer"), SIGNER);
             client.setNamesrvAddr(command.get("namesrv"));
             client.setTransactionListener(this);
             if (command.containsKey("route_interval_ms")) {
@@ -148,7 +156,8 @@ public final class Pod {
             try {
                 SendResult result = send(message, command);
                 if (result.getSendStatus() == SendStatus.SEND_OK) {
-                    log("acknowledged", "key=" + message.getKeys() + " queue=" + result.getMessageQueue().getQueueId());
+                    log("acknowledged", "key=" + message.getKeys() + " queue=" + result.getMessageQueue().getQueueId()
+                        + " offset=" + result.getQueueOffset());
                     return;
                 }
                 error = result.getSendStatus().toString();
@@ -225,7 +234,7 @@ public final class Pod {
         }
 
         private AutoCloseable startPush() throws Exception {
-            DefaultMQPushConsumer consumer = new DefaultMQPushConsumer(group);
+            DefaultMQPushConsumer consumer = new DefaultMQPushConsumer(group, SIGNER);
             consumer.setNamesrvAddr(options.get("namesrv"));
             consumer.subscribe(options.get("topic"), options.get("tag"));
             consumer.setClientRebalance(!client.equals("pop"));
@@ -248,8 +257,12 @@ public final class Pod {
         }
 
         private AutoCloseable startGrpc() throws Exception {
-            var plaintext = ClientConfiguration.newBuilder().setEndpoints(options.get("grpc")).enableSsl(false).build();
-            return ClientServiceProvider.loadService().newPushConsumerBuilder().setClientConfiguration(plaintext)
+            var settings = ClientConfiguration.newBuilder().setEndpoints(options.get("grpc"))
+                .enableSsl(Boolean.getBoolean("tls.enable"));
+            if (ACCESS_KEY != null) {
+                settings.setCredentialProvider(new StaticSessionCredentialsProvider(ACCESS_KEY, SECRET_KEY));
+            }
+            return ClientServiceProvider.loadService().newPushConsumerBuilder().setClientConfiguration(settings.build())
                 .setConsumerGroup(group)
                 .setSubscriptionExpressions(Map.of(options.get("topic"), new FilterExpression(options.get("tag"))))
                 .setMessageListener(message -> {
@@ -281,7 +294,7 @@ public final class Pod {
         }
 
         private void pollWhile(BooleanSupplier condition) throws Exception {
-            DefaultLitePullConsumer consumer = new DefaultLitePullConsumer(group);
+            DefaultLitePullConsumer consumer = new DefaultLitePullConsumer(group, SIGNER);
             consumer.setNamesrvAddr(options.get("namesrv"));
             consumer.setAutoCommit(false);
             consumer.subscribe(options.get("topic"), options.get("tag"));

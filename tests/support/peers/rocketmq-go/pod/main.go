@@ -71,6 +71,7 @@ func handle(ctx context.Context, group string, message *primitive.MessageExt) co
 func start(command map[string]string) rocketmq.PushConsumer {
 	client, err := rocketmq.NewPushConsumer(
 		consumer.WithNsResolver(primitive.NewPassthroughResolver([]string{command["namesrv"]})),
+		consumer.WithCredentials(primitive.Credentials{AccessKey: os.Getenv("ACCESS_KEY"), SecretKey: os.Getenv("SECRET_KEY")}),
 		consumer.WithGroupName(command["group"]))
 	check(err)
 	check(client.Subscribe(command["topic"], consumer.MessageSelector{Type: consumer.TAG, Expression: command["tag"]},

@@ -1,0 +1,52 @@
+"""Reads the logs of Apache's brokers and clients: the evidence of two known races, and the count of requests."""
+
+import collections
+import datetime
+import re
+
+from . import promises
+
+_LOWERED_OFFSET = re.compile(
+    r"offset less than store.* key=(\S+)@(\S+), queueId=(\d+), requestOffset=(\d+), storeOffset=(\d+)"
+)
+_STALE_SUBSCRIPTION = re.compile(r"the subscription is not latest, group=(\S+),")
+_SKIPPED_HEARTBEAT = "lock heartBeat, but failed"
+
+
+def _lines(directory, pattern):
+    for path in sorted(directory.glob(pattern)):
+        yield from path.read_text(errors="replace").splitlines()
+
+
+def _time_of(line):
+    """Apache's logs are in GMT+8 on every machine."""
+    return datetime.datetime.fromisoformat(f"{line[:23]}+08:00").timestamp()
+
+
+def add_lowered_offsets(directory, ledger):
+    """Commits are one-way requests, and a broker's thread pool can apply two of them in the wrong order."""
+    for line in _lines(directory, "broker-*/logs/rocketmqlogs/broker.log"):
+        if found := _LOWERED_OFFSET.search(line):
+            topic, group, queue, to, before = found.groups()
+            ledger.add("lowered-offset", topic=topic, group=group, queue=queue, to=to, before=before)
+
+
+def add_skipped_heartbeats(directory, ledger):
+    """After a rebalance, a Java client skips its heartbeat if another is in flight. Its pulls fail until the next."""
+    for path in directory.glob("*/logs/**/rocketmq_client.log"):
+        skipped_at, failures = None, collections.defaultdict(list)
+        for line in _lines(path.parent, path.name):
+            if _SKIPPED_HEARTBEAT in line:
+                skipped_at = _time_of(line)
+            elif skipped_at and (found := _STALE_SUBSCRIPTION.search(line)):
+                if _time_of(line) < skipped_at + promises.HEARTBEAT_S:
+                    failures[found[1], skipped_at].append(_time_of(line))
+        for (group, _), times in failures.items():
+            ledger.add("skipped-heartbeat", group=group, first_failure=times[0], last_failure=times[-1])
+
+
+def count_requests(directory):
+    """Of all clients and roles, at all brokers."""
+    lines = _lines(directory, "broker-*/logs/rocketmqlogs/broker_traffic.log")
+    tables = (line.partition("RequestCode Distribution:")[2] for line in lines)
+    return sum(int(count) for table in tables for count in re.findall(r"\d+:(\d+)", table))
