@@ -74,7 +74,8 @@ def _push_activation(fleet, record, group):
     waits = record.seconds / LONG_POLL_S + 1
     outage_s = sum(fault.end - fault.start for fault in fleet.faults if fault.concerns(group))
     rounds = waits + outage_s * POLLS_PER_S
-    return _times(rounds * len(group.brokers), wait) + _times(rounds, _reading(group))
+    reading = _reading(group) + collections.Counter({codes.GET_BROKER_CLUSTER_INFO: 1})
+    return _times(rounds * len(group.brokers), wait) + _times(rounds, reading)
 
 
 def _of_scaler(fleet, record):

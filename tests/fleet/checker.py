@@ -4,6 +4,7 @@ import collections
 import dataclasses
 import itertools
 import math
+import statistics
 
 from . import permissions
 from .truth import OLD_MESSAGES
@@ -20,9 +21,10 @@ RECOVERY_S = 15
 PUSH_ACTIVATION_S = 30
 # This many readings in a row make a state lasting. Those of the servers are 15 s apart.
 LASTING = {"scaler": 4, "exporter": 5, "commands": 3}
-LASTING_BACKLOG = 3
+LASTING_BACKLOG = 2
 # The share of the other groups' readings that a fault may make incomplete, and how many are needed to tell.
 SPREAD_MAX, SPREAD_READINGS_MIN = 0.2, 20
+BASELINE_S = 30
 
 
 @dataclasses.dataclass(frozen=True, order=True)
@@ -37,8 +39,9 @@ class Finding:
 class Judged:
     """A reading beside the truth."""
 
-    def __init__(self, fleet, reading, stalls):
+    def __init__(self, fleet, reading, stalls, requested):
         self.reading, self.group = reading, fleet.groups[reading.group]
+        self.size = max(len(self.group.members), requested)  # An HPA would have added what the scaler last requested.
         self.since = reading.start - READING_AGE_S[reading.reader]
         has_old_reports = self.group.uses_pop and reading.reader != "commands"
         self.low, self.high = self.true_range(self.lag, self.since - (REPORT_AGE_S if has_old_reports else 0))
@@ -61,7 +64,7 @@ class Judged:
 
     def _verdict(self):
         """One of right, incomplete, low and high."""
-        reading, size = self.reading, len(self.group.members)
+        reading, members = self.reading, len(self.group.members)
         if reading.value is None:
             return "incomplete"
         is_low, is_high = reading.value < self.low * NEAR_BELOW, reading.value > self.high * NEAR_ABOVE
@@ -69,10 +72,10 @@ class Judged:
             replicas = self.replicas(reading.value)
             if self.group.trigger.has_delay_target:
                 # The value is a size. Such groups keep up with a steady load, so they need members, but no more.
-                is_low, is_high = replicas == 0, replicas > max(size + 1, size * NEAR_ABOVE)
+                is_low, is_high = replicas == 0, replicas > max(members + 1, members * NEAR_ABOVE)
             if reading.is_lower_bound:
                 # The HPA does not see the mark, so the value must not move the size in the wrong direction.
-                is_low, is_high = is_low and replicas < size, is_high and replicas > size
+                is_low, is_high = is_low and replicas < self.size, is_high and replicas > self.size
         elif reading.is_lower_bound:
             is_low = False
         if is_low or is_high:
@@ -86,8 +89,7 @@ class Judged:
             return False
         healthy = [name for name in group.brokers if not any(name in fault.subjects for fault in self.faults)]
         backlog = group.undelivered(self.since) * len(reading.topics) * len(healthy) / len(group.brokers)
-        size = len(group.members)
-        return backlog > 1.5 * size * group.trigger.threshold and self.replicas(reading.value or 0) <= size
+        return backlog > 1.5 * self.size * group.trigger.threshold and self.replicas(reading.value or 0) <= self.size
 
     def finding(self, kind, text):
         reading = self.reading
@@ -100,9 +102,17 @@ class Judged:
 
 
 def judge(fleet, record):
-    return [
-        Judged(fleet, reading, record.stalls) for reading in sorted(record.readings, key=lambda reading: reading.start)
-    ]
+    judged, requested = [], collections.Counter()
+    for reading in sorted(record.readings, key=lambda reading: reading.start):
+        judged.append(one := Judged(fleet, reading, record.stalls, requested[reading.group]))
+        if reading.reader == "scaler" and reading.value is not None:
+            requested[reading.group] = one.replicas(reading.value)
+    return judged
+
+
+def stalled_share(fleet, record):
+    """Of the scaler's readings. The rules on unknown values do not apply to those."""
+    return statistics.fmean(one.is_stalled for one in judge(fleet, record) if one.reading.reader == "scaler")
 
 
 def check(fleet, record):
@@ -157,11 +167,13 @@ def _spread(fleet, judged):
     """A fault must not make other groups unknown, not even now and then."""
     for fault, reader in itertools.product(fleet.faults, LASTING):
         others = [one for one in judged if one.reading.reader == reader and one.is_healthy]
-        known = {one.group for one in others if one.reading.end < fault.start and one.verdict == "right"}
-        during = [one for one in others if one.group in known and fault.start <= one.reading.start < fault.end]
-        count = sum(one.verdict != "right" for one in during)
-        if len(during) >= SPREAD_READINGS_MIN and count > SPREAD_MAX * len(during):
-            text = f"{count} of {len(during)} readings of other groups were incomplete or wrong"
+        others = [one for one in others if not fault.concerns(one.group)]
+        before = [one.verdict != "right" for one in others if 0 < fault.start - one.reading.end < BASELINE_S]
+        during = [one.verdict != "right" for one in others if fault.start <= one.reading.start < fault.end]
+        if not before or len(during) < SPREAD_READINGS_MIN:
+            continue
+        if (share := statistics.fmean(during)) > (usual := statistics.fmean(before)) + SPREAD_MAX:
+            text = f"{share:.0%} of the other groups' readings were incomplete or wrong, and {usual:.0%} before"
             yield Finding(fault.start, "spread", reader, fault.kind, text)
 
 

@@ -7,7 +7,7 @@ import random
 from .truth import Fault, Fleet, Group, Queue, Trigger
 
 RUN_S = 161  # Between two of the exporter's cycles, so that its counts do not depend on a second.
-FAULT_S = 60
+BROKER_FAULT_AT_S, FAULT_S = 80, 60
 CLIENTS = ("push", "pop", "grpc")
 BROKER_FAULTS = ("dead-broker", "silent-broker", "slow-broker")
 SCALED_GROUPS_MAX = 48  # The exporter reads all groups, and the scaler these.
@@ -26,7 +26,7 @@ class Shape:
     members: tuple = (1, 2, 4, 8)  # Each group draws from this tuple and the next three.
     clients: tuple = CLIENTS
     topics: tuple = (1, 1, 1, 2, 3)
-    loads: tuple = ("busy", "busy", "busy", "behind", "behind", "idle", "starts", "stops", "asleep", "wakes")
+    loads: tuple = ("busy", "busy", "busy", "behind", "slows", "slows", "idle", "starts", "stops", "asleep", "wakes")
     filtered_share: float = 0.3
     has_acl: bool = False
     faults: tuple = ()
@@ -36,7 +36,9 @@ class Shape:
 # The conditions under which a release has failed. The checker knows none of them.
 SCENARIOS = {
     "small": Shape(brokers=2, groups=24),
-    "documented-rights": Shape(members=(4,), clients=("pop",), topics=(1, 2), has_acl=True),
+    "documented-rights": Shape(
+        groups=20, members=(4,), clients=("pop",), topics=(1, 2, 2), loads=("busy", "busy", "idle"), has_acl=True
+    ),
     "frozen-pods": Shape(groups=20, members=(24,), clients=("grpc", "grpc", "pop"), faults=("frozen-pods",)),
     "distant-proxies": Shape(round_trip_ms=40, groups=10, members=(24,), clients=("grpc",), loads=("busy", "idle")),
     "lost-broker": Shape(brokers=8, groups=20, faults=("dead-broker",)),
@@ -93,6 +95,7 @@ class _GroupDrawer:
             wait_s=choices.randint(40, 120) if load == "behind" else 0,
             hold_s=5 if client == "push" else 10,
             is_filtered=is_filtered,
+            slows_at=BROKER_FAULT_AT_S if load == "slows" else math.inf,
         )
         group.trigger = self._draw_trigger(group, load) if is_scaled else None
         return group
@@ -130,10 +133,10 @@ class _GroupDrawer:
         return bursts
 
     def _draw_trigger(self, group, load):
-        """Its threshold asks for four times the members while the group is behind, and otherwise for about half."""
+        """At first, its threshold asks for a multiple of the members that depends on the load."""
         topics = self._choices.choice((group.topics, group.topics[:1]))
         lag = group.queue.rate * (group.wait_s + group.hold_s) * group.queues * len(topics)
-        replicas = max(1, len(group.members)) * (4 if load == "behind" else 0.5)
+        replicas = max(1, len(group.members)) * {"behind": 4, "slows": 1}.get(load, 0.5)
         has_delay_target = load == "busy" and topics == group.topics and self._choices.random() < 0.4
         return Trigger(topics, math.ceil(lag / replicas), has_delay_target)
 
@@ -156,7 +159,7 @@ def draw_fleet(seed, shape):
     faults = []
     for kind in shape.faults:
         if kind in BROKER_FAULTS:
-            start = choices.randint(75, 85)
+            start = BROKER_FAULT_AT_S + choices.randint(-5, 5)
             faults.append(Fault(kind, start, start + FAULT_S, frozenset([choices.choice(brokers)])))
         elif kind == "frozen-pods":  # A broker lists a silent member for two minutes.
             faults.append(Fault(kind, choices.randint(45, 60), math.inf, frozenset(_draw_frozen_pods(choices, groups))))

@@ -71,7 +71,8 @@ def save(directory, fleet, record, findings):
     files = {"groups": _groups(fleet), "readings": readings, "requests": _requests(fleet, record)}
     for name, lines in (files | {"findings": map(_line, findings)}).items():
         (directory / name).write_text("".join(f"{line}\n" for line in lines))
-    counts = {"findings": len(findings)}
+    judged = checker.judge(fleet, record)
+    counts = {"findings": len(findings), "readings not right": sum(one.verdict != "right" for one in judged)}
     for reader in READERS:
         counts |= {f"requests, {reader}": _total(record.requests, reader)}
         counts |= {f"bytes, {reader}": _total(record.bytes, reader)}

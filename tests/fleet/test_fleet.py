@@ -13,6 +13,7 @@ from .readers import Readers
 from .record import READERS, Record
 
 DEFAULT_SEED = 1
+STALLED_SHARE_MAX = 0.25
 
 
 def _run(seed, scenario=""):
@@ -33,6 +34,8 @@ def _run(seed, scenario=""):
     print(report.render(fleet, record, findings), flush=True)
     if findings:
         pytest.fail(f"{len(findings)} findings. To repeat the run: {replay}", pytrace=False)
+    if (share := checker.stalled_share(fleet, record)) > STALLED_SHARE_MAX:
+        pytest.skip(f"the machine was too busy to judge {share:.0%} of the scaler's readings")
 
 
 def test_one_seed():

@@ -9,6 +9,7 @@ import math
 OWN_TAG, OTHER_TAG = "A", "B"
 OLD_MESSAGES = 100  # Every queue began with these, long ago, and its group has consumed them.
 LONG_AGO_S = -3600
+SLOW_SHARE = 0.2
 
 
 class Queue:
@@ -79,6 +80,7 @@ class Group:
     hold_s: float  # and finished this much later.
     is_filtered: bool = False
     trigger: Trigger | None = None
+    slows_at: float = math.inf  # From then on, its members consume only a part of what arrives.
 
     @functools.cached_property
     def retry_topic(self):
@@ -94,7 +96,8 @@ class Group:
         return len(self.brokers) * self.queues_per_broker
 
     def delivered(self, at):
-        return self.queue.arrived(at - self.wait_s) if self.members else OLD_MESSAGES
+        wait_s = self.wait_s + max(0, at - self.slows_at) * (1 - SLOW_SHARE)
+        return self.queue.arrived(at - wait_s) if self.members else OLD_MESSAGES
 
     def finished(self, at):
         return self.delivered(at - self.hold_s)
