@@ -3,9 +3,9 @@
 import contextlib
 
 from support import netns, ports, replicas
-from support.faulty_link import FaultyLink
 
-ROUND_TRIP_S = 0.03
+from . import links
+
 LOOPBACK, DISTANT_LOOPBACK = "127.0.0.1", "127.0.0.2"
 
 
@@ -31,7 +31,9 @@ class Network:
         """The address at which clients reach that server."""
         if not self.is_distant:
             return address
-        return self._stack.enter_context(FaultyLink(target=address, round_trip_s=ROUND_TRIP_S)).address
+        link = ports.free_address()
+        links.start(self._stack, {link: address})
+        return link
 
 
 class Broker(replicas.Replica):
@@ -39,19 +41,19 @@ class Broker(replicas.Replica):
 
     def __init__(self, network, directory, *arguments, env):
         machine, port = network.take_machine(), ports.free(4) + 2
-        self._links, self._linked_ports = contextlib.ExitStack(), ()
-        self._host = machine.address if machine else DISTANT_LOOPBACK if network.is_distant else LOOPBACK
+        self._links, self._targets = contextlib.ExitStack(), {}
+        host = machine.address if machine else DISTANT_LOOPBACK if network.is_distant else LOOPBACK
         if network.is_distant:
-            self._linked_ports = port, port - 2  # Slaves copy the metadata from the second one.
-            arguments = *arguments, f"brokerIP1={self._host}", f"bindAddress={LOOPBACK}"
+            # Slaves copy the metadata from the second port.
+            self._targets = {f"{host}:{number}": f"{LOOPBACK}:{number}" for number in (port, port - 2)}
+            arguments = *arguments, f"brokerIP1={host}", f"bindAddress={LOOPBACK}"
         super().__init__(directory, *arguments, port=port, env=env, machine=machine)
-        self.address = f"{self._host}:{port}"
+        self.address = f"{host}:{port}"
 
     def start(self):
-        with self.machine:
-            for port in self._linked_ports:
-                link = FaultyLink(target=f"{LOOPBACK}:{port}", round_trip_s=ROUND_TRIP_S, host=self._host, port=port)
-                self._links.enter_context(link)
+        if self._targets:
+            with self.machine:
+                links.start(self._links, self._targets)
         return super().start()
 
     def kill(self):
