@@ -1,11 +1,12 @@
-"""ACL 2.0 as Apache's broker checks it, for users who have only the rights that the manual lists."""
+"""ACL 2.0 as Apache's broker 5.5.1 checks it, for users who have only the rights that the manual lists."""
 
 from support import codes
 
 RETRY = "%RETRY%"
-_LISTS = {
+_LISTS = {  # `Get` stands for `List` too.
     codes.GET_ALL_SUBSCRIPTIONGROUP_CONFIG: "Group:*",
     codes.GET_ALL_TOPIC_CONFIG: "Topic:*",
+    codes.GET_ALL_MESSAGE_REQUEST_MODE: "Topic:*",
     codes.GET_ALL_PRODUCER_INFO: "Cluster:*",
 }
 
