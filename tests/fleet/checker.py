@@ -47,7 +47,7 @@ class Judged:
         self.low, self.high = self.true_range(self.lag, self.since - (REPORT_AGE_S if has_old_reports else 0))
         self.faults = [it for it in fleet.faults if it.start <= reading.end and self.since <= it.end + RECOVERY_S]
         stalled_s = (end - start for start, end in stalls if start <= reading.end and self.since <= end)
-        self.is_stalled = max(stalled_s, default=0) >= STALL_S[reading.reader]
+        self.is_stalled = sum(stalled_s) >= STALL_S[reading.reader]
         is_concerned = self.is_stalled or any(fault.concerns(self.group) for fault in self.faults)
         self.is_healthy = not is_concerned and not permissions.lacks_a_right(fleet, reading.reader, self.group)
         self.verdict = self._verdict()

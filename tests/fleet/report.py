@@ -71,6 +71,9 @@ def save(directory, fleet, record, findings):
     files = {"groups": _groups(fleet), "readings": readings, "requests": _requests(fleet, record)}
     for name, lines in (files | {"findings": map(_line, findings)}).items():
         (directory / name).write_text("".join(f"{line}\n" for line in lines))
+
+
+def save_counts(directory, fleet, record, findings):
     judged = checker.judge(fleet, record)
     counts = {"findings": len(findings), "readings not right": sum(one.verdict != "right" for one in judged)}
     for reader in READERS:

@@ -32,9 +32,11 @@ def _run(seed, scenario=""):
     findings = checker.check(fleet, record) + budget.check(fleet, record)
     report.save(directory, fleet, record, findings)
     print(report.render(fleet, record, findings), flush=True)
+    if (share := checker.stalled_share(fleet, record)) <= STALLED_SHARE_MAX:
+        report.save_counts(directory, fleet, record, findings)
     if findings:
         pytest.fail(f"{len(findings)} findings. To repeat the run: {replay}", pytrace=False)
-    if (share := checker.stalled_share(fleet, record)) > STALLED_SHARE_MAX:
+    if share > STALLED_SHARE_MAX:
         pytest.skip(f"the machine was too busy to judge {share:.0%} of the scaler's readings")
 
 
