@@ -48,7 +48,7 @@ Measurements with_capacity(Measurements measured, const std::vector<scaling::Flo
     flow = estimator.update(sample);
     if (flow.saturated_capacity) capacities.push_back(*flow.saturated_capacity / flow.mean_weight);
   }
-  measured.capacity_at_least = flow.capacity.best / flow.mean_weight;
+  measured.capacity_at_least = flow.capacity.best.at_least / flow.mean_weight;
   // One measurement spans only a few commits, so it can be a quarter off, and replicaCapacity limits the scaler for good.
   std::ranges::sort(capacities);
   if (!capacities.empty()) measured.capacity = capacities[capacities.size() / 2];

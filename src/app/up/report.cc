@@ -37,6 +37,19 @@ std::string complaint(const History& history, const Evidence& evidence, const Sa
   return "";
 }
 
+// Workloads that are compared each get their own figures.
+std::string sizes_text(const History& history) {
+  const Sample& last = history.samples().back();
+  if (last.workloads.size() < 2)
+    return fmt::format(" with up to {}, then scaled in to {}", plural(history.max_replicas(), "replica"), last.replicas);
+  std::string text;
+  for (const WorkloadSample& one : last.workloads) {
+    text += fmt::format("; {} had up to {}, then {}", one.name,
+                        plural(history.max_replicas_by_workload().at(one.name), "replica"), one.replicas);
+  }
+  return text;
+}
+
 }  // namespace
 
 std::string doubts(const Deliveries& deliveries) {
@@ -88,6 +101,8 @@ boost::json::object to_json(const Sample& sample) {
 void History::add(const Sample& sample) {
   if (sample.lag) max_lag_ = std::max(max_lag_.value_or(0), *sample.lag);
   max_replicas_ = std::max(max_replicas_, sample.replicas);
+  for (const WorkloadSample& one : sample.workloads)
+    by_workload_[one.name] = std::max(by_workload_[one.name], one.replicas);
   samples_.push_back(sample);
   if (samples_.size() <= kSamplesMax) return;
   const std::size_t older = kSamplesMax / 2;
@@ -127,7 +142,7 @@ Verdict judge(const History& history, const Evidence& evidence) {
     verdict.reason = fmt::format("scaled out to {}, then in to {}; no consumer group was watched",
                                  verdict.max_replicas, verdict.final_replicas);
   } else if (verdict.ok) {
-    verdict.reason = fmt::format("cleared a backlog of {} with up to {}, then scaled in to {}", grouped(*verdict.max_lag), plural(verdict.max_replicas, "replica"), verdict.final_replicas);
+    verdict.reason = fmt::format("cleared a backlog of {}{}", grouped(*verdict.max_lag), sizes_text(history));
     if (verdict.unknown.value_or(0) > 0) verdict.reason += "; of its messages " + doubts(*evidence.deliveries);
   }
   return verdict;

@@ -5,6 +5,7 @@
 #include <boost/json/object.hpp>
 #include <cstdint>
 #include <deque>
+#include <map>
 #include <optional>
 #include <string>
 #include <vector>
@@ -27,6 +28,7 @@ struct WorkloadSample {
   std::optional<double> wait_s;
   std::optional<std::int64_t> lag{};
   std::optional<std::int64_t> consumed{};  // The sum of its committed offsets.
+  std::string name{};
 };
 
 // Everything watched, summed, at one moment. Empty: unknown.
@@ -61,12 +63,14 @@ class History {
   const std::deque<Sample>& samples() const { return samples_; }
   std::optional<std::int64_t> max_lag() const { return max_lag_; }  // empty: lag was never known
   std::int32_t max_replicas() const { return max_replicas_; }
+  const std::map<std::string, std::int32_t>& max_replicas_by_workload() const { return by_workload_; }
   bool empty() const { return samples_.empty(); }
 
  private:
   std::deque<Sample> samples_;
   std::optional<std::int64_t> max_lag_;
   std::int32_t max_replicas_ = 0;
+  std::map<std::string, std::int32_t> by_workload_;
 };
 
 // What the run has to be measured by, beside its samples.

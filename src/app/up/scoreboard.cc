@@ -65,7 +65,9 @@ void Scoreboard::update(double t_s, const Plan& plan, const std::vector<const wo
     const scaling::DelayStatus& status = (own == targets.end() ? targets.front() : *own).status;
     Scorecard::Reading reading{t_s, workloads[i]->desired(), read_queues(i, plan.inputs[i], groups, status.target_s)};
     WorkloadSample& sample = samples_.emplace_back(sample_of(workloads[i]->ready(), reading.queues));
-    reading.reason = own == targets.end() ? lag_sentence(sample.lag) : status.summary;
+    reading.reason = own == targets.end() ? lag_sentence(sample.lag) : status.request_text;
+    if (own != targets.end()) reading.requested = status.requested;
+    sample.name = object.metadata.name;
     Scorecard& card = cards_.try_emplace(i, object.metadata.name, status.target_s).first->second;
     std::ranges::move(card.add(reading), std::back_inserter(news_));
     sample.wait_s = card.wait_s();

@@ -88,6 +88,13 @@ std::optional<std::string> Scorecard::measure_pause(const Reading& reading, bool
                      plural(change.to, "replica"), seconds_text(change.pause_s));
 }
 
+// The HPA follows a request after its window, when the trigger may ask for another size or have another reason.
+std::string Scorecard::reason_for_change(const Reading& reading) const {
+  if (const auto found = reasons_.find(reading.replicas); found != reasons_.end()) return found->second;
+  if (reading.requested.value_or(reading.replicas) == reading.replicas) return reading.reason;
+  return reading.reason + " The HPA also applies its bounds, its windows and other triggers.";
+}
+
 std::vector<std::string> Scorecard::add(const Reading& reading) {
   Moment now{reading.t_s, reading.replicas, std::nullopt};
   const bool was_explained = late_by_commit_ > 0;
@@ -103,11 +110,16 @@ std::vector<std::string> Scorecard::add(const Reading& reading) {
   if (late_by_commit_ > 0 && !was_explained)
     news.push_back(name_ + ": only its committed offsets are known, so its waits include the handling time.");
   if (auto pause = measure_pause(reading, before.replicas != now.replicas)) news.push_back(std::move(*pause));
-  if (before.replicas == now.replicas) return news;
+  if (before.replicas == now.replicas) {
+    if (reading.requested && reasons_.size() < kMomentsMax) reasons_[*reading.requested] = reading.reason;
+    return news;
+  }
   ++change_count_;
   measured_ = Change{now.t_s, before.replicas, now.replicas, rate_since(0), now.t_s};
   news.push_back(fmt::format("{} goes from {} to {}. {}", name_, before.replicas, plural(now.replicas, "replica"),
-                             reading.reason));
+                             reason_for_change(reading)));
+  // Only the requests for still fewer replicas can be waiting in the HPA's window.
+  std::erase_if(reasons_, [&](const auto& one) { return one.first >= now.replicas || now.replicas > before.replicas; });
   return news;
 }
 

@@ -25,6 +25,7 @@ class Scorecard {
     std::int32_t replicas = 0;                   // that are wanted
     std::optional<std::vector<Queue>> queues{};  // empty: unknown
     std::string reason{};                        // for the size
+    std::optional<std::int32_t> requested{};     // the size that `reason` is for; empty: any
   };
 
   Scorecard(std::string name, double target_s) : name_(std::move(name)), target_s_(target_s) {}
@@ -64,6 +65,7 @@ class Scorecard {
   };
 
   double follow(double t_s, const Queue& queue);
+  std::string reason_for_change(const Reading& reading) const;
   void count_consumed(double t_s);
   std::optional<double> rate_since(std::size_t index) const;
   std::optional<std::string> measure_pause(const Reading& reading, bool is_superseded);
@@ -74,6 +76,7 @@ class Scorecard {
   double target_s_;
   std::map<std::string, Arrivals> queues_;
   std::optional<Moment> last_;
+  std::map<std::int32_t, std::string> reasons_;  // the last one for each requested size that may yet come
   std::vector<Moment> timeline_;
   std::optional<double> longest_wait_s_;
   std::deque<std::pair<double, std::int64_t>> consumed_;  // the times and totals of the last readings

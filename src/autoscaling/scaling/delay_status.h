@@ -49,6 +49,8 @@ struct DelayStatus {
   std::optional<double> capacity{};   // messages a second that one replica handles; empty: neither known nor reported
   std::optional<double> startup_s{};  // measured time from a scale-out until the new replicas have work
   std::optional<double> pause_s{};    // measured time for which partitions stop at a change of size
+  int32_t requested = 0;              // replicas
+  std::string request_text{};         // that size and its reason, in one sentence
 
   bool operator==(const DelayStatus&) const = default;
 };

@@ -118,7 +118,7 @@ Result<StreamThreads> read_consumer_metrics(std::string_view exposition, std::st
 // The timer has a series for each topic and partition, and none for a thread, so the instance counts as one consumer.
 Result<StreamThreads> read_handler_timer(std::string_view exposition, std::string_view group,
                                          std::chrono::steady_clock::time_point at) {
-  const ThreadMetrics unused{.at = at, .listening_s = 0, .is_of_group = false};
+  const ThreadMetrics unused{.at = at, .listening_s = 0, .is_of_group = false, .may_overcount = true};
   StreamThreads threads;
   for (const std::string_view series : kHandlerTimeSeries) {
     const auto samples = prometheus::read_samples(exposition, series);
@@ -190,6 +190,11 @@ std::optional<double> BusyShareMeter::mean_growth_of(std::optional<double> Threa
 std::optional<double> BusyShareMeter::by_blocked_time() const {
   const auto blocked = mean_growth_of(&ThreadMetrics::blocked_s);
   return blocked && 1 - *blocked >= kTrustedUnblockedShare ? std::optional(1 - *blocked) : std::nullopt;
+}
+
+bool BusyShareMeter::may_overcount() const {
+  return !rounds_.empty() &&
+         std::ranges::any_of(std::views::values(rounds_.back().threads), &ThreadMetrics::may_overcount);
 }
 
 bool BusyShareMeter::has_full_span(std::chrono::steady_clock::time_point now) const {

@@ -23,6 +23,7 @@ struct ThreadMetrics {
   std::optional<bool> has_windowed_ratio{};  // Streams 4.3 or newer; empty: the version is not exported
   std::optional<double> listening_s{};       // in total, inside a Spring listener or a timed handler
   bool is_of_group = true;                   // otherwise its name does not show which consumer group it serves
+  bool may_overcount = false;                // OpenTelemetry's timer can count a batch once for each of its records.
 };
 
 using StreamThreads = std::map<std::string, ThreadMetrics>;  // by a name that is unique in the application
@@ -50,6 +51,8 @@ class BusyShareMeter {
   // The share for a group of `members`, or why the scrapes give none. A sample need not cover all members.
   Result<std::optional<double>> share_of(std::int64_t members, bool is_sample,
                                          std::chrono::steady_clock::time_point now) const;
+  // Whether the share is only an upper bound.
+  bool may_overcount() const;
 
  private:
   struct Round {

@@ -31,6 +31,7 @@ class BusyWatch : public std::enable_shared_from_this<BusyWatch> {
   // Empty while it is being measured. An error says why the scrapes give none: for example, they must cover `threads`
   // or kInstancesMax instances, because the mean of some threads says little about the rest.
   Result<std::optional<double>> busy_share(std::int64_t threads) const;
+  bool may_overcount() const { return meter_.may_overcount(); }
   Clock::time_point started_at() const { return started_at_; }  // of the last scrape
 
  private:

@@ -11,6 +11,7 @@ namespace {
 // A member that commits and leaves records of this age behind is working off a backlog.
 constexpr std::int64_t kBacklogAgeMs = 10'000;
 constexpr std::chrono::seconds kGapResolutionMax{30};
+constexpr std::chrono::seconds kCommitJitter{5};
 
 std::optional<std::int64_t> member_count(const TrackedLag& reading) {
   if (!reading.group.description) return std::nullopt;
@@ -45,7 +46,7 @@ void PauseMeter::follow_size(const TrackedLag& before, const TrackedLag& now) {
       resize_ = Resize{.is_scale_out = to > from,
                        .started_at = now.read_at,
                        .changed_at = now.read_at,
-                       .not_before = has_workload ? std::optional(before.read_at) : std::nullopt};
+                       .not_before = has_workload || to > from ? std::optional(before.read_at) : std::nullopt};
     }
     resize_->started_at = resize_->changed_at = now.read_at;
     resize_->is_assigned = resize_->has_commit = false;
@@ -65,8 +66,15 @@ void PauseMeter::follow_size(const TrackedLag& before, const TrackedLag& now) {
   }
 }
 
-void PauseMeter::record_gap(Time since, Time last_seen, Time now) {
+// Whether its commit was already overdue at that time.
+bool PauseMeter::was_stopped(std::size_t partition, Time at) const {
+  return at - *waiting_since_[partition] > last_gaps_[partition] * 5 / 4 + kCommitJitter;
+}
+
+void PauseMeter::record_gap(std::size_t partition, Time last_seen, Time now) {
+  Time since = *waiting_since_[partition];
   if (!resize_ || since > resize_->changed_at + kSettlingTime) return;
+  if (resize_->not_before && was_stopped(partition, *resize_->not_before)) return;
   since = std::max(since, resize_->not_before.value_or(since));
   // A partition that is stuck for this long is blocked by a record.
   if (last_seen - since > kResizeTimeMax) return;
@@ -88,14 +96,15 @@ void PauseMeter::follow_commits(const TrackedLag& before, const TrackedLag& now)
       continue;
     }
     if (partition.committed != last_commit) {
-      if (since) record_gap(*since, before.read_at, now.read_at);
+      if (since) record_gap(i, before.read_at, now.read_at);
+      last_gaps_[i] = now.read_at - since.value_or(before.read_at);
       if (resize_) resize_->has_commit = true;
       if (now.progress[i].lag_at_commit > 0 && partition.age_ms.value_or(kBacklogAgeMs) >= kBacklogAgeMs)
         busy.insert(owners[i]);
     }
     if (partition.lag == 0) {
       since.reset();
-    } else if (!since || partition.committed != last_commit) {
+    } else if (!since || partition.committed != last_commit || partition.open_transaction) {
       since = now.read_at;
     }
   }
@@ -109,6 +118,7 @@ std::optional<CommitGap> PauseMeter::update(const TrackedLag& before, const Trac
                                                       &kafka::PartitionLag::partition, &kafka::PartitionLag::partition);
   if (interrupted || !has_same_partitions) waiting_since_.clear();
   waiting_since_.resize(now.group.partitions.size());
+  last_gaps_.resize(waiting_since_.size(), kGapResolutionMax);
   follow_size(before, now);
   if (has_same_partitions) follow_commits(before, now);
 

@@ -1,7 +1,7 @@
 // Measures how long a group's partitions stop when its size changes. Pure: time comes with the readings.
 //
 // Brokers show only commits, so a pause is a gap between two commits that is longer than the commit interval. A
-// partition does not pause while its member works off a backlog in another one.
+// partition does not pause while its member works off a backlog in another one, or while a transaction is open.
 #pragma once
 
 #include <optional>
@@ -43,10 +43,12 @@ class PauseMeter {
   };
 
   void follow_size(const TrackedLag& before, const TrackedLag& now);
+  bool was_stopped(std::size_t partition, Time at) const;
   void follow_commits(const TrackedLag& before, const TrackedLag& now);
-  void record_gap(Time since, Time last_seen, Time now);
+  void record_gap(std::size_t partition, Time last_seen, Time now);
 
-  std::vector<std::optional<Time>> waiting_since_;  // for each partition
+  std::vector<std::optional<Time>> waiting_since_;   // for each partition
+  std::vector<CommitProgress::Duration> last_gaps_;  // the same: the time until its last commit
   std::optional<Resize> resize_;
   std::optional<Measurement> scale_out_;
   std::optional<Measurement> scale_in_;

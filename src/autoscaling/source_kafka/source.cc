@@ -88,6 +88,16 @@ void leave_out_committed_records(lag::LagReading& topic) {
   topic.oldest_age_ms = topic.lag == 0 ? std::optional<std::int64_t>(0) : std::nullopt;
 }
 
+// A member's ID also changes when it joins again, so its client ID and address stand for its pod.
+std::vector<std::uint64_t> member_hashes_of(const kafka::GroupLag& group) {
+  std::vector<std::uint64_t> hashes;
+  if (!group.description) return hashes;
+  hashes.reserve(group.description->members.size());
+  for (const kafka::GroupMember& member : group.description->members)
+    hashes.push_back(std::hash<std::string>()(member.client_id + "@" + member.host));
+  return hashes;
+}
+
 class KafkaTrigger : public triggers::Trigger {
  public:
   KafkaTrigger(std::shared_ptr<KafkaSource> source, triggers::TriggerDefinition definition, TriggerOptions options)
@@ -141,6 +151,7 @@ class KafkaTrigger : public triggers::Trigger {
     const std::int64_t restoring = restoring_partitions(**reading, options_.commit_interval);
     const std::string stall_cause = describe_stall(**reading, options_.commit_interval);
     const bool is_one_too_low = (*reading)->commits_one_too_low();
+    const std::vector<std::uint64_t> member_hashes = member_hashes_of(group);
     auto progress = (*reading)->progress.begin();
     for (lag::LagReading& topic : kafka::to_topic_readings(group, restoring, options_.background_topics)) {
       if (is_one_too_low) leave_out_committed_records(topic);
@@ -152,6 +163,7 @@ class KafkaTrigger : public triggers::Trigger {
       if (const auto& gap = (*reading)->resize_gap) topic.pause_s = pause_s_of(*gap, options_.commit_interval);
       if (const auto& gap = (*reading)->scale_in_gap)
         topic.scale_in_pause_s = pause_s_of(*gap, options_.commit_interval);
+      topic.member_hashes = member_hashes;
       topic.stall_cause = stall_cause;
       topic.is_rebalancing = (*reading)->is_rebalancing();
       read.notice = stall_cause.empty() ? topic.warming_up : stall_cause;
@@ -189,7 +201,10 @@ class KafkaTrigger : public triggers::Trigger {
     std::int64_t threads = workload_ ? workload_->ready.value_or(workload_->desired) : 1;
     if (reading.group.description) threads = std::ssize(reading.group.description->members);
     const auto share = watch.busy_share(threads);
-    for (auto& topic : read.readings) topic->busy_share = share.value_or(std::nullopt);
+    for (auto& topic : read.readings) {
+      topic->busy_share = share.value_or(std::nullopt);
+      topic->busy_share_may_overcount = watch.may_overcount();
+    }
     if (!share && read.notice.empty() && !has_local_urls() && threads > 0 && !reading.rebalances)
       read.notice = "metricsUrls gives no busy share, so offsets decide: " + share.error().message;
   }

@@ -90,9 +90,9 @@ class DelayTrigger : public Trigger {
     const auto unix_ms = std::chrono::system_clock::now().time_since_epoch() / std::chrono::milliseconds(1);
     const scaling::Guard::Now now{history.read_at_ms, unix_ms};
     GuardRecords& records = histories_->records();
-    if (const auto* record = records.find(history.record_key)) history.target.guard().recall(*record, now);
+    if (const auto* record = records.find(history.record_key)) history.target.recall(*record, now);
     history.target.apply(*sample, info().metrics.front().target, info().activation_threshold, value);
-    if (const auto record = history.target.guard().take_record(now)) records.put(history.record_key, *record);
+    if (const auto record = history.target.take_record(now)) records.put(history.record_key, *record);
   }
 
   void resize(TriggerRead& result, const Workload& workload) {
@@ -136,6 +136,10 @@ FlowHistories::History& FlowHistories::find_or_add(const std::string& key, const
   }
   found->second.read_at_ms = now_ms;
   return found->second;
+}
+
+void FlowHistories::forget_idle(std::int64_t now_ms) {
+  std::erase_if(histories_, [&](const auto& one) { return now_ms - one.second.read_at_ms >= kKeptMs; });
 }
 
 std::shared_ptr<Trigger> with_delay_target(std::shared_ptr<Trigger> lag, const TriggerDefinition& definition,

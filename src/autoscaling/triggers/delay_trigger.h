@@ -16,6 +16,7 @@ namespace gantry::triggers {
 class FlowHistories {
  public:
   static constexpr std::size_t kTriggersMax = 20'000;  // then the least recently read history is dropped
+  static constexpr std::int64_t kKeptMs = 86'400'000;  // without a reading, as while a ScaledObject is paused
 
   struct History {
     scaling::DelayTarget target;
@@ -27,6 +28,8 @@ class FlowHistories {
 
   // Valid until the next call.
   History& find_or_add(const std::string& key, const scaling::DelayOptions& options, std::int64_t now_ms);
+  // Drops the histories of triggers that were deleted or edited. Times are those of the steady clock.
+  void forget_idle(std::int64_t now_ms);
 
   // An edit of a trigger starts a new history, which continues from its group's record.
   GuardRecords& records() { return records_; }

@@ -71,6 +71,7 @@ void add_members(const Readings& readings, scaling::FlowSample& sample) {
     if (sample.warming_up.empty()) sample.warming_up = reading->warming_up;
     if (sample.stall_cause.empty()) sample.stall_cause = reading->stall_cause;
     if (!sample.busy_share) sample.busy_share = reading->busy_share;
+    sample.busy_share_may_overcount |= reading->busy_share_may_overcount;
     if (!sample.pause_s) sample.pause_s = reading->pause_s;
     sample.is_rebalancing |= reading->is_rebalancing;
     if (!sample.scale_in_pause_s) sample.scale_in_pause_s = reading->scale_in_pause_s;
@@ -86,6 +87,7 @@ void add_members(const Readings& readings, scaling::FlowSample& sample) {
     sample.members = static_cast<std::int32_t>(*reading->consumers);
     sample.idle_members = static_cast<std::int32_t>(reading->idle_consumers);
     sample.hosts = reading->consumer_hosts;
+    sample.member_hashes = reading->member_hashes;
   }
   for (const auto& [group, tasks] : tasks_by_group(readings, true)) sample.extra_tasks += tasks;
 }
@@ -108,8 +110,9 @@ std::string partition_name(const Readings& readings, bool shared, std::size_t in
 
 // Inputs show only at a commit, so the ratio is measured from one commit to another. Until then the derived backlog
 // counts only if nothing else can show the work, because a guess could be wrong by any factor.
-void FlowSampler::measure_inputs_per_output(const Readings& readings) {
-  Totals now;
+void FlowSampler::measure_inputs_per_output(const Readings& readings, std::int64_t now_ms) {
+  constexpr std::int64_t kWindowMs = 1'800'000;  // A release can change the ratio, so it covers one to two of these.
+  Totals now{.at_ms = now_ms};
   for (const auto& reading : topics_of(readings, false)) {
     for (const lag::QueueReading& queue : reading->queues) {
       now.input_end += *queue.broker_offset;
@@ -125,11 +128,13 @@ void FlowSampler::measure_inputs_per_output(const Readings& readings) {
   } else if (!first_commit_) {
     const bool is_idle = now.input_end == first_->input_end && now.input_end == first_->input_committed;
     inputs_per_output_ = is_idle && now.derived_end == first_->derived_end ? 1 : 0;
-    if (has_committed) first_commit_ = now;
+    if (has_committed) first_commit_ = next_window_ = now;
   } else if (has_committed && now.derived_end > first_commit_->derived_end) {
     const auto inputs = std::max<std::int64_t>(0, now.input_committed - first_commit_->input_committed);
     inputs_per_output_ =
         static_cast<double>(inputs) / static_cast<double>(now.derived_end - first_commit_->derived_end);
+    if (now_ms - next_window_.at_ms >= kWindowMs && now.derived_end > next_window_.derived_end)
+      first_commit_ = std::exchange(next_window_, now);
   }
 }
 
@@ -214,7 +219,7 @@ std::optional<scaling::FlowSample> FlowSampler::sample(const Readings& readings,
     }
   }
 
-  measure_inputs_per_output(readings);
+  measure_inputs_per_output(readings, now_ms);
   const std::vector<Derived> derived = read_derived(readings, count);
   sample.partitions.resize(sample.shared ? 1 : count);
   index = 0;
@@ -230,6 +235,7 @@ std::optional<scaling::FlowSample> FlowSampler::sample(const Readings& readings,
       scaling::PartitionOffsets& offsets = sample.partitions[sample.shared ? 0 : index];
       offsets.produced += own.produced;
       offsets.lag += own.produced - own.consumed;
+      offsets.in_open_transaction = queue.in_open_transaction;
       if (!sample.shared) offsets.slot = slot++;
       if (!sample.shared) offsets.topic = static_cast<std::int32_t>(&reading - readings.data());
       if (queue.oldest_age_ms)

@@ -42,16 +42,18 @@ class FlowSampler {
     std::int64_t input_end = 0;
     std::int64_t input_committed = 0;
     std::int64_t derived_end = 0;
+    std::int64_t at_ms = 0;
   };
 
-  void measure_inputs_per_output(const Readings& readings);
+  void measure_inputs_per_output(const Readings& readings, std::int64_t now_ms);
   static std::vector<Derived> read_derived(const Readings& readings, std::size_t queues);
   void advance(Queue& queue, const lag::QueueReading& reading, double own_share, double lag_share,
                Derived derived) const;
 
   std::vector<Queue> queues_;
   std::optional<Totals> first_;         // at the first reading
-  std::optional<Totals> first_commit_;  // at the first reading that showed a commit
+  std::optional<Totals> first_commit_;  // at the window's first reading that showed a commit
+  Totals next_window_;
   std::int64_t input_committed_ = 0;
   double inputs_per_output_ = 0;
 };

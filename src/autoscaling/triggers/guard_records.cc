@@ -53,7 +53,10 @@ const scaling::GuardRecord* GuardRecords::find(const std::string& key) const {
 void GuardRecords::keep(const std::string& key, const scaling::GuardRecord& record) {
   records_.insert_or_assign(key, record);
   if (records_.size() <= kRecordsMax) return;
-  const auto oldest = std::ranges::min_element(records_, {}, [](const auto& one) { return one.second.saved_unix_ms; });
+  const auto oldest = std::ranges::min_element(records_, {}, [&](const auto& one) {
+    const double age_s = static_cast<double>(record.saved_unix_ms - one.second.saved_unix_ms) / 1'000;
+    return std::pair(one.second.has_incident() && age_s <= scaling::kSuggestionKeptSeconds, one.second.saved_unix_ms);
+  });
   unsaved_.erase(oldest->first);
   records_.erase(oldest);
 }

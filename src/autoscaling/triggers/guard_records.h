@@ -20,7 +20,8 @@ std::string guard_record_key(const TriggerDefinition& definition, const TriggerI
 
 class GuardRecords {
  public:
-  static constexpr std::size_t kRecordsMax = 800;  // Then the oldest is dropped. They fit a ConfigMap's 1 MiB.
+  // They fit a ConfigMap's 1 MiB. Then the oldest is dropped, and those of the last day's incidents go last.
+  static constexpr std::size_t kRecordsMax = 800;
 
   using Stored = std::map<std::string, std::string>;
   using Changes = std::map<std::string, std::optional<std::string>>;  // An empty value removes the key.

@@ -27,6 +27,8 @@ std::vector<ListenerSplit::Part> ListenerSplit::split(const FlowSampler::Reading
   const auto members = static_cast<std::int32_t>(readings.front()->consumers.value_or(0));
   const std::int32_t in_pod = std::max(consumers_per_replica, static_cast<std::int32_t>(by_listener.size()));
   const std::int32_t counted = (members + in_pod - 1) / in_pod;
+  // Then a release that gave a listener fewer members shows too.
+  const bool is_exact = readings.front()->idle_consumers == 0 && members == replicas.value_or(counted) * in_pod;
   std::vector<Part> parts;
   for (const auto& [number, topics] : by_listener) {
     const std::string& name = topics.front()->topic;
@@ -34,7 +36,7 @@ std::vector<ListenerSplit::Part> ListenerSplit::split(const FlowSampler::Reading
     // Members without a partition belong to no known listener, so the largest count so far is the nearest.
     std::int32_t& per_replica = per_replica_.try_emplace(name, 1).first->second;
     if (topics.front()->listener)
-      per_replica = std::max(per_replica, working / std::max({1, counted, replicas.value_or(0)}));
+      per_replica = std::max(is_exact ? 1 : per_replica, working / std::max({1, counted, replicas.value_or(0)}));
     Part& part = parts.emplace_back(name, per_replica);
     for (const lag::LagReading* topic : topics) {
       lag::LagReading& reading = *part.readings.emplace_back(*topic);

@@ -62,6 +62,7 @@ std::size_t TriggerReader::clusters() const {
 }
 
 void TriggerReader::close_idle() {
+  histories_->forget_idle(std::chrono::steady_clock::now().time_since_epoch() / std::chrono::milliseconds(1));
   for (const auto& [name, running] : sources_) running.source->close_idle();
 }
 

@@ -210,6 +210,8 @@ class Combination {
     for (const std::string_view client : clients_) hosts.insert(client.substr(0, client.find('@')));
     reading_.consumers = std::ssize(clients_);
     reading_.consumer_hosts = std::ssize(hosts);
+    for (const std::string_view client : clients_)
+      reading_.member_hashes.push_back(std::hash<std::string_view>()(client));
   }
 
   PairFacts& facts_;

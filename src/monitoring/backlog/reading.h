@@ -34,6 +34,7 @@ struct QueueReading {
   bool persistent = false;                      // behind, and no commit for a while (commit_history.h)
   std::int64_t excluded = 0;                    // unconsumed messages that the filter excludes; not part of the lag
   std::int64_t uncommitted = 0;                 // of the lag: probably processed since the last periodic commit
+  bool in_open_transaction = false;             // Kafka: read_committed consumers cannot read its oldest record yet
 
   bool operator==(const QueueReading&) const = default;
 };
@@ -105,6 +106,8 @@ struct LagReading {
   bool is_serial = false;
   std::int32_t cooperative_poll_records = 0;
   std::optional<double> commit_speed{};
+  bool busy_share_may_overcount = false;
+  std::vector<std::uint64_t> member_hashes{};  // also for RocketMQ
 
   bool operator==(const LagReading&) const = default;
 

@@ -23,7 +23,7 @@ double unpinned_lag(double lag, const FlowSample& sample, const Flow& flow) {
 
 Flow DelayTarget::apply(const FlowSample& sample, double lag_threshold, double activation_threshold,
                         TriggerReading& reading) {
-  Flow flow = estimator_.update(sample, requested_);
+  Flow flow = estimator_.update(sample, requested_, size_);
   MetricReading& metric = reading.metrics.front();
   if (options_.target_s) {
     // Consumers that keep up show no lag, but must not be scaled to zero.
@@ -36,14 +36,14 @@ Flow DelayTarget::apply(const FlowSample& sample, double lag_threshold, double a
     }
   }
   const int32_t by_threshold = round_up_replicas(unpinned_lag(*metric.value, sample, flow) / lag_threshold);
-  const int32_t current = current_.update(sample, flow);
+  const int32_t current = size_ = current_.update(sample, flow);
   Sizing sizing = size_group(options_, sample, flow, current, by_threshold);
   if (!sizing.replicas && by_threshold < round_up_replicas(*metric.value / lag_threshold))
     sizing.replicas = std::max(1, by_threshold);
   guard_.check(sample, estimator_.history(), flow, current, by_threshold, sizing);
   const int32_t requested = requested_ = sizing.replicas.value_or(by_threshold);
   // An HPA may scale to zero on the value alone, so an idle group keeps its 0.
-  const bool is_idle = reading.active == false && by_threshold == 0;
+  const bool is_idle = reading.active == false && by_threshold == 0 && sample.incomplete.empty();
   metric.sizing = std::move(sizing.lines);
   if (options_.target_s) {
     current_.add_request(sample.at_ms, requested);
@@ -53,8 +53,15 @@ Flow DelayTarget::apply(const FlowSample& sample, double lag_threshold, double a
           fmt::format("warning: a delay below the commit interval of {:.3g} s cannot be seen; the target may be missed",
                       flow.scales.commit));
     }
-    if (const std::string blocked = blocked_names(sample, flow); !blocked.empty())
+    if (const std::string blocked = held_names(sample, flow, Hold::blocked); !blocked.empty())
       metric.sizing.insert(metric.sizing.begin(), fmt::format("leaving out {}, with lag but no commits", blocked));
+    if (const std::string unreadable = held_names(sample, flow, Hold::unreadable); !unreadable.empty())
+      metric.sizing.insert(metric.sizing.begin(),
+                           fmt::format("leaving out {}, held by an open transaction", unreadable));
+    if (flow.interruption.lasts) {
+      metric.sizing.insert(metric.sizing.begin(), fmt::format("{}, so this time shows no capacity",
+                                                              interruption_text(flow.interruption.cause)));
+    }
   }
   if (!sizing.replicas || is_idle) return flow;
   if (!metric.measured) metric.measured = *metric.value;

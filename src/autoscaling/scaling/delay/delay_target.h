@@ -22,7 +22,12 @@ class DelayTarget {
   // status. Times must not decrease.
   Flow apply(const FlowSample& sample, double lag_threshold, double activation_threshold, TriggerReading& reading);
 
-  Guard& guard() { return guard_; }  // for its records
+  // Call before a reading, with the group's latest record. It has no effect if it is known already, or too old.
+  void recall(const GuardRecord& record, Guard::Now now) { guard_.recall(record, now, estimator_.proven()); }
+  // Call after a reading. Returns a record only if there is news of an incident or of the proven rate.
+  std::optional<GuardRecord> take_record(Guard::Now now) {
+    return guard_.take_record(now, estimator_.proven().proof());
+  }
 
  private:
   DelayOptions options_;
@@ -30,7 +35,8 @@ class DelayTarget {
   Guard guard_;
   MissTracker misses_;
   CurrentSizeTracker current_;
-  int32_t requested_ = 0;  // for the last sample
+  int32_t requested_ = 0;  // these two for the last sample
+  int32_t size_ = 0;
 };
 
 }  // namespace gantry::scaling

@@ -3,6 +3,7 @@
 
 #include <cstdint>
 #include <functional>
+#include <limits>
 #include <optional>
 #include <string>
 #include <vector>
@@ -18,8 +19,9 @@ struct PartitionOffsets {
   double lag = 0;
   // Partitions with the same slot are assigned to one consumer. Slots count from 0 without gaps. Empty: its own index.
   std::optional<int32_t> slot{};
-  std::optional<double> age_s{};  // of the oldest message by its timestamp; used only where the history is too short
-  int32_t topic = 0;              // its topic's index among the trigger's topics
+  std::optional<double> age_s{};     // of the oldest message by its timestamp; used only where the history is too short
+  int32_t topic = 0;                 // its topic's index among the trigger's topics
+  bool in_open_transaction = false;  // its oldest record, which read_committed consumers therefore cannot read
 
   double consumed() const { return produced - lag; }
 };
@@ -74,7 +76,10 @@ struct FlowSample {
   double retries = 0;                   // that are due, and not finished
   // If the members go on handling polls during a rebalance: the most records that a poll has by default. Otherwise 0.
   int32_t cooperative_poll_records = 0;
-  std::optional<double> commit_speed{};  // records a second of one busy member, from the times of its commits
+  std::optional<double> commit_speed{};   // records a second of one busy member, from the times of its commits
+  std::string incomplete{};               // why the arrivals and the lag are only lower bounds; empty: they are whole
+  std::vector<uint64_t> member_hashes{};  // one for each member, which changes with its pod; empty: unknown
+  bool busy_share_may_overcount = false;  // Its timer may count a batch once for each record.
 };
 
 // Why a partition's messages are older than more replicas could make them.
@@ -84,7 +89,8 @@ struct FlowSample {
 //   slow_message  the group's wait    the group's wait, because later messages have probably been handled
 //   blocked       the group's wait    its oldest message
 //   retries       the group's wait    its oldest message
-enum class Hold { none, slow_message, blocked, retries };
+//   unreadable    nothing             its oldest message
+enum class Hold { none, slow_message, blocked, retries, unreadable };
 
 // What the adapters in evidence/ make of a partition. The later stages do not know the kind of client.
 struct PartitionFlow {
@@ -112,6 +118,24 @@ struct GroupSize {
   int64_t changed_ms = 0;           // when the members or their partitions last changed
   bool is_replacing = false;        // a member has just joined beyond the replicas, as in a rolling update
   std::string warning{};            // see DelayStatus::member_warning
+  bool was_incomplete = false;      // This sample or the last one was, so offsets can jump. It counts as a change.
+  bool has_new_pods = false;        // The last of the earlier pods has just been replaced.
+  bool has_departed = false;        // The group has recently begun to list more replicas than run.
+};
+
+// The last time in which nobody could read the group's messages, or some of them.
+struct Interruption {
+  enum class Cause { none, departed_members, open_transaction, outage };
+
+  Cause cause = Cause::none;  // It stays until the members have had time for a commit.
+  bool lasts = false;
+  double until_s = -std::numeric_limits<double>::infinity();  // No measurement of the capacity starts before this.
+};
+
+// A rate that one replica handles, although it may handle any multiple of it. It can show that a size is enough, but
+// never that a size is too small.
+struct LowerBound {
+  double at_least = 0;
 };
 
 // What one replica handles. capacity_estimate.h has the table of these states.
@@ -119,8 +143,8 @@ struct Capacity {
   enum class Basis { unknown, configured, reported, measured, recovering, exploring };
 
   Basis basis = Basis::unknown;
-  double rate = 0;  // If the basis is unknown, this is only a lower bound.
-  double best = 0;  // replicaCapacity, or else the highest throughput seen
+  std::optional<double> rate;  // empty exactly while the basis is unknown
+  LowerBound best;             // replicaCapacity, or else the highest throughput seen
 
   bool is_known() const { return basis != Basis::unknown; }
 };
@@ -133,8 +157,9 @@ struct SingleStep {
 
   Need need = Need::none;
   double arrival_rate = 0;  // that a step must cover
-  double capacity = 0;      // of one replica, as far as it is proven
-  bool is_overdue = false;  // The members hold so much work that no further step would complete.
+  LowerBound proven;
+  std::optional<int32_t> replicas_max{};  // for a blind step, which no measurement supports
+  bool is_overdue = false;                // The members hold so much work that no further step would complete.
 };
 
 // The group's rates, backlog and capacity count each message with the weight of its partition.
@@ -150,6 +175,7 @@ struct Flow {
   std::vector<PartitionFlow> partitions;
   int32_t slots = 0;
   GroupSize size;
+  Interruption interruption;
   double arrived = 0;       // messages within the last two rate windows, without weights
   double arrival_rate = 0;  // these three are explained in arrival_trend.h
   double average_rate = 0;
@@ -162,6 +188,8 @@ struct Flow {
   double share_behind = 0;  // the sum of their shares
   Capacity capacity;
   std::optional<double> reported_capacity;   // an upper bound, from the consumers' threads or busy share
+  LowerBound timed;                          // by a timer that may count a batch once for each record
+  bool has_idle_threads = false;             // Even the busiest member reports that most of its threads have no work.
   std::optional<double> saturated_capacity;  // the last measurement in which most partitions were behind
   std::optional<double> startup_s;           // measured
   double handling_s = 0;                     // in the warm members' latest reports; 0: unknown
@@ -172,6 +200,10 @@ struct Flow {
   bool works_in_batches = false;     // so its busy share gives no capacity
   bool is_timed_by_commits = false;  // reported_capacity comes from FlowSample::commit_speed
 
+  // Since then, the same members have been able to read.
+  double undisturbed_since_s() const {
+    return std::max(static_cast<double>(size.changed_ms) / 1'000, interruption.until_s);
+  }
   bool is_mostly_behind() const { return share_behind >= 0.5; }
   // Slow messages can hold the offsets of a few partitions back for this long, although nothing waits.
   double chance_age_s() const { return 6 * usual_age_s; }

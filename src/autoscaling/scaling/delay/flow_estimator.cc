@@ -31,8 +31,8 @@ void FlowEstimator::time_startup(const FlowSample& sample, int32_t requested, Fl
   flow.startup_s = startup_.seconds();
 }
 
-Flow FlowEstimator::update(const FlowSample& sample, int32_t requested) {
-  Flow flow{.scales = scales_for(sample), .shared = sample.shared, .size = members_.update(sample)};
+Flow FlowEstimator::update(const FlowSample& sample, int32_t requested, int32_t current) {
+  Flow flow{.scales = scales_for(sample), .shared = sample.shared, .size = members_.update(sample, current)};
   flow.partitions.resize(sample.partitions.size());
   client_.read(sample, flow);
   if (!history_.add(sample, flow)) starts_without_rates_ = std::min(starts_without_rates_ + 1, kStartsWithoutRatesMax);
@@ -53,6 +53,8 @@ Flow FlowEstimator::update(const FlowSample& sample, int32_t requested) {
   if (configured) *configured *= std::max(1.0, flow.mean_weight);
   capacity_.update(history_.now().at_s, flow.scales, evidence, {configured, flow.reported_capacity});
   flow.capacity = capacity_.capacity();
+  if (!flow.capacity.is_known())
+    flow.capacity.best.at_least = std::max(flow.capacity.best.at_least, proven().proof().rate.at_least);
   if (evidence.worst && evidence.worst->of_most) saturated_capacity_ = evidence.worst->capacity;
   flow.saturated_capacity = saturated_capacity_;
   return flow;

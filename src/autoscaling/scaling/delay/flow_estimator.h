@@ -18,9 +18,10 @@ class FlowEstimator {
   explicit FlowEstimator(const DelayOptions& options);
 
   // Times must not decrease. The rates start again after a long gap, a change of partitions or a truncated log.
-  // `requested` is the replica count that was reported for the previous sample.
-  Flow update(const FlowSample& sample, int32_t requested = 0);
+  // `requested` is the replica count that was reported for the previous sample, and `current` the size then.
+  Flow update(const FlowSample& sample, int32_t requested = 0, int32_t current = 0);
 
+  ProvenRate& proven() { return client_.proven(); }  // only for a cooperative group
   const OffsetHistory& history() const { return history_; }
   // The share of each partition's lag whose handling has not started. Both arguments are of the last update().
   std::vector<double> waiting_shares(const FlowSample& sample, const Flow& flow) const;

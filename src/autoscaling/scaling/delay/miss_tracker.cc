@@ -66,11 +66,11 @@ std::optional<double> longest_wait_s(const FlowSample& sample, const OffsetHisto
 
 }  // namespace
 
-std::string blocked_names(const FlowSample& sample, const Flow& flow) {
-  const auto count = std::ranges::count(flow.partitions, Hold::blocked, &PartitionFlow::hold);
+std::string held_names(const FlowSample& sample, const Flow& flow, Hold hold) {
+  const auto count = std::ranges::count(flow.partitions, hold, &PartitionFlow::hold);
   if (count == 0) return {};
-  const auto longest = std::ranges::max_element(
-      flow.partitions, {}, [](const auto& one) { return one.hold == Hold::blocked ? one.idle_s : -1; });
+  const auto longest = std::ranges::max_element(flow.partitions, {},
+                                                [hold](const auto& one) { return one.hold == hold ? one.idle_s : -1; });
   return name_of(sample, flow, *longest) + (count > 1 ? fmt::format(" and {} more", count - 1) : "");
 }
 
@@ -115,6 +115,11 @@ void MissTracker::explain(const FlowSample& sample, const Flow& flow, const Sizi
       !flow.shared && flow.size.workers >= flow.slots + (sample.mixes_tasks ? sample.extra_tasks : 0);
   const bool is_incomplete = flow.size.replicas && sample.at_ms - complete_ms_ >= kStartUpMaxMs;
 
+  if (worst.hold == Hold::unreadable) {
+    return set(MissCause::blocked_partition,
+               fmt::format("an open transaction has held {} for {:.0f} s; more replicas would not help",
+                           held_names(sample, flow, Hold::unreadable), worst.idle_s));
+  }
   if (!sample.stall_cause.empty()) return set(MissCause::blocked_partition, sample.stall_cause);
   if (!sample.warming_up.empty()) return set(MissCause::warming_up, sample.warming_up);
   if (worst.hold == Hold::retries) {
@@ -126,7 +131,7 @@ void MissTracker::explain(const FlowSample& sample, const Flow& flow, const Sizi
   if (worst.hold == Hold::blocked) {
     return set(MissCause::blocked_partition,
                fmt::format("{} has lag but no commit for {:.0f} s; more replicas would not help",
-                           blocked_names(sample, flow), worst.idle_s));
+                           held_names(sample, flow, Hold::blocked), worst.idle_s));
   }
   if (workload && is_incomplete)
     return set(MissCause::pods_not_starting,
@@ -140,7 +145,8 @@ void MissTracker::explain(const FlowSample& sample, const Flow& flow, const Sizi
                            plural(std::ssize(flow.partitions), "queue")));
   }
   if (sizing.limited_by == MissCause::bottleneck)
-    return set(MissCause::bottleneck, "a bottleneck outside the consumers limits the throughput");
+    return set(MissCause::bottleneck,
+               flow.has_idle_threads ? kDeliveryLimit : "a bottleneck outside the consumers limits the throughput");
   if (few_behind && flow.partitions_behind > 0 && worst.consume_rate <= worst.arrival_rate) {
     return set(MissCause::slow_partition,
                fmt::format("{} is slow: it receives {:.3g}/s and consumes {:.3g}/s", name_of(sample, flow, worst),
@@ -188,10 +194,12 @@ DelayStatus MissTracker::update(const FlowSample& sample, const OffsetHistory& h
   status.missed = missed_;
   if (missed_) explain(sample, flow, sizing, requested, status);
   // A trial is no figure to publish.
-  const double capacity = std::min(flow.capacity.rate, flow.reported_capacity.value_or(flow.capacity.best));
-  if (flow.capacity.is_known()) status.capacity = capacity / flow.mean_weight;
+  if (const auto& rate = flow.capacity.rate)
+    status.capacity = std::min(*rate, flow.reported_capacity.value_or(flow.capacity.best.at_least)) / flow.mean_weight;
   status.startup_s = flow.startup_s;
   status.pause_s = sample.pause_s;
+  status.requested = requested;
+  status.request_text = request_text(flow, requested, sizing);
   status.summary = summary_of(status, flow, requested, sizing);
   return status;
 }

@@ -8,8 +8,8 @@
 
 namespace gantry::scaling {
 
-// "queue broker-a:5", or "queue broker-a:5 and 2 more" for several blocked partitions. Empty if none is blocked.
-std::string blocked_names(const FlowSample& sample, const Flow& flow);
+// "queue broker-a:5", or "queue broker-a:5 and 2 more" for several partitions with this hold. Empty if none has it.
+std::string held_names(const FlowSample& sample, const Flow& flow, Hold hold);
 
 class MissTracker {
  public:

@@ -11,7 +11,7 @@ namespace gantry::scaling {
 namespace {
 
 std::string capacity_evidence(const Flow& flow) {
-  const std::string rate = rate_text(flow.capacity.rate / flow.mean_weight);
+  const std::string rate = rate_text(flow.capacity.rate.value_or(0) / flow.mean_weight);
   switch (flow.capacity.basis) {
     case Capacity::Basis::configured: return fmt::format("replicaCapacity says that one handles {}", rate);
     case Capacity::Basis::reported:
@@ -26,12 +26,7 @@ std::string capacity_evidence(const Flow& flow) {
 }
 
 std::string reason_for_size(const Flow& flow, const Sizing& sizing) {
-  if (sizing.limited_by == MissCause::bottleneck)
-    return sizing.is_probe ? "it is checking whether a bottleneck is gone" : "more did not raise the throughput";
-  if (flow.single_step && flow.single_step->need == SingleStep::Need::arrivals_rose) {
-    return fmt::format("arrivals are rising to about {}, and this group must grow before it has a backlog",
-                       rate_text(flow.single_step->arrival_rate));
-  }
+  if (!sizing.reason.empty()) return sizing.reason;
   return fmt::format("messages arrive at {} and {}", rate_text(flow.arrival_rate / flow.mean_weight),
                      capacity_evidence(flow));
 }
@@ -42,17 +37,25 @@ std::string rate_text(double rate) {
   return rate < 100 ? fmt::format("{:.3g}/s", rate) : grouped(std::llround(std::min(rate, 1e18))) + "/s";
 }
 
+std::string request_text(const Flow& flow, int32_t requested, const Sizing& sizing) {
+  const std::string replicas = requested == 0 ? "only the minimum" : plural(requested, "replica");
+  if (!flow.rates_known) return fmt::format("Gantry is still measuring the arrivals, and asks for {}.", replicas);
+  return fmt::format("Gantry asks for {} because {}.", replicas, reason_for_size(flow, sizing));
+}
+
 std::string summary_of(const DelayStatus& status, const Flow& flow, int32_t requested, const Sizing& sizing) {
   if (status.missed && status.wait_s.value_or(status.target_s) >= status.target_s)
     return fmt::format("The target of {} s is missed: {}.", status.target_s, status.cause_text);
-  const std::string replicas = requested == 0 ? "only the minimum" : plural(requested, "replica");
-  if (!flow.rates_known) return fmt::format("Gantry is still measuring the arrivals, and asks for {}.", replicas);
-  const char* verdict = status.wait_s > status.target_s ? "is at risk" : "is met";
-  if (status.missed) verdict = "was missed until recently";
-  return fmt::format("{}, and Gantry asks for {} because {}.",
-                     status.wait_s ? fmt::format("The target of {} s {}", status.target_s, verdict)
-                                   : "The wait is unknown, as nobody counts the messages that the consumers hold",
-                     replicas, reason_for_size(flow, sizing));
+  std::string request = request_text(flow, requested, sizing);
+  if (!flow.rates_known) return request;
+  if (!status.wait_s && flow.size.was_incomplete) return "The wait is unknown, and " + request;
+  if (!status.wait_s)
+    return "The wait is unknown, as nobody counts the messages that the consumers hold, and " + request;
+  if (*status.wait_s > status.target_s)
+    return fmt::format("The wait of {:.0f} s is above the target of {} s, and {}", std::ceil(*status.wait_s),
+                       status.target_s, request);
+  return fmt::format("The target of {} s {}, and {}", status.target_s,
+                     status.missed ? "was missed until recently" : "is met", request);
 }
 
 }  // namespace gantry::scaling

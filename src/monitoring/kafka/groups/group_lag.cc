@@ -160,6 +160,7 @@ lag::LagReading to_reading(const GroupLag& group, std::span<const PartitionLag> 
     queue.lag = one.lag;
     queue.oldest_age_ms = one.age_ms;
     queue.never_committed = one.never_committed;
+    queue.in_open_transaction = one.open_transaction;
     add_to_totals(reading, one);
   }
   std::ranges::move(unknown_reasons(partitions), std::back_inserter(reading.unknown));

@@ -37,6 +37,14 @@ TEST(Verdict, GivenABurstThatWasAbsorbedThenItIsOk) {
   EXPECT_EQ(verdict.final_replicas, 0);
 }
 
+TEST(Verdict, GivenSeveralWorkloadsThenEachHasItsOwnSize) {
+  Sample peak = sample(1, 500, 11), end = sample(2, 0, 0);
+  peak.workloads = {{.replicas = 4, .name = "orders"}, {.replicas = 7, .name = "threshold"}};
+  end.workloads = {{.name = "orders"}, {.name = "threshold"}};
+  EXPECT_EQ(judge(history({peak, end}), {}).reason,
+            "cleared a backlog of 500; orders had up to 4 replicas, then 0; threshold had up to 7 replicas, then 0");
+}
+
 TEST(Verdict, GivenAnyPartMissingThenItIsNotOkAndSaysWhy) {
   Evidence lost;
   lost.deliveries = Deliveries{.lost = 3};

@@ -98,5 +98,15 @@ TEST(Scorecard, TheNextChangeEndsTheMeasurementOfAPause) {
   EXPECT_THAT(card.summary(), testing::HasSubstr("2 changes of size, longest pause 8 s"));
 }
 
+TEST(Scorecard, AChangeHasTheReasonOfTheRequestThatItFollows) {
+  Scorecard card("orders", 20);
+  card.add({0, 3, {}, "A probe.", 4});
+  EXPECT_THAT(card.add({1, 4, {}, "A limit.", 4}), ElementsAre("orders goes from 3 to 4 replicas. A probe."));
+  card.add({2, 4, {}, "A return.", 3});
+  card.add({3, 4, {}, "No load.", 1});
+  EXPECT_THAT(card.add({4, 3, {}, "No load.", 1}), ElementsAre("orders goes from 4 to 3 replicas. A return."));
+  EXPECT_THAT(card.add({5, 2, {}, "No load.", 1}), ElementsAre(testing::HasSubstr("The HPA also applies its bounds")));
+}
+
 }  // namespace
 }  // namespace gantry::up

@@ -66,6 +66,26 @@ TEST(Bottleneck, TheLimitFollowsTheThroughputOfADatabaseThatRecovers) {
   EXPECT_EQ(group.run(90, 6, 600), 6);
 }
 
+TEST(Bottleneck, ALateGroupProbesOnceItsThroughputIsWellAboveTheLimit) {
+  WatchedGroup group;
+  group.reach_limit();
+  group.run(90, 4, 250);
+  EXPECT_EQ(group.run(90, 4, 280), 4);
+  EXPECT_EQ(group.run(90, 4, 330), 6);
+  EXPECT_EQ(group.run(300, 6, 330), 4);
+  EXPECT_EQ(group.run(300, 4, 330), 4) << "that is the limit now";
+}
+
+TEST(Bottleneck, NewPodsPutALimitToANewTest) {
+  for (const auto& [rate, allowed] : {std::pair{250, 4}, {440, 14}}) {
+    WatchedGroup group;
+    group.reach_limit();
+    group.detector.update({.at_s = group.now_s, .replicas = 4, .is_busy = true, .has_new_pods = true});
+    EXPECT_EQ(group.run(45, 4, 250), 7);
+    EXPECT_EQ(group.run(90, 7, rate), allowed);
+  }
+}
+
 TEST(Bottleneck, ALargeScaleOutThatPaysInPartKeepsThatPart) {
   WatchedGroup group;
   EXPECT_EQ(group.run(90, 4, 400), kAnySize);

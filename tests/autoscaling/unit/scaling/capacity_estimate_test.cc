@@ -34,7 +34,8 @@ TEST(CapacityEstimate, IsOnlyALowerBoundWhileTheGroupKeepsUp) {
   one.keeps_up(600, 7);
   const Capacity capacity = one.keeps_up(600, 3);
   EXPECT_EQ(capacity.basis, Basis::unknown);
-  EXPECT_EQ(capacity.rate, 7);
+  EXPECT_EQ(capacity.rate, std::nullopt);
+  EXPECT_EQ(capacity.best.at_least, 7);
 }
 
 TEST(CapacityEstimate, TakesTheLowestBound) {
@@ -54,7 +55,7 @@ TEST(CapacityEstimate, RecoversToTheConfiguredCapacityAndNoFurther) {
   one.is_saturated(2);
   const Capacity recovering = one.keeps_up(180, 2);
   EXPECT_EQ(recovering.basis, Basis::recovering);
-  EXPECT_NEAR(recovering.rate, 4, 0.01);
+  EXPECT_NEAR(recovering.rate.value(), 4, 0.01);
   EXPECT_EQ(one.keeps_up(3'600, 8).rate, 10);
 }
 
@@ -63,7 +64,7 @@ TEST(CapacityEstimate, RecoversMoreSlowlyAfterAFailedRecovery) {
   one.is_saturated(2);
   one.keeps_up(300, 2);
   one.is_saturated(2);
-  EXPECT_NEAR(one.keeps_up(720, 2).rate, 4, 0.01);
+  EXPECT_NEAR(one.keeps_up(720, 2).rate.value(), 4, 0.01);
 }
 
 TEST(CapacityEstimate, ARecoveryAlsoFailsIfTheLimitHasJustPassedTheBestThroughput) {
@@ -71,7 +72,7 @@ TEST(CapacityEstimate, ARecoveryAlsoFailsIfTheLimitHasJustPassedTheBestThroughpu
   one.is_saturated(4);
   ASSERT_EQ(one.keeps_up(600, 8).basis, Basis::configured);
   one.is_saturated(4);
-  EXPECT_NEAR(one.keeps_up(720, 4).rate, 8, 0.01);
+  EXPECT_NEAR(one.keeps_up(720, 4).rate.value(), 8, 0.01);
 }
 
 TEST(CapacityEstimate, OneReadingAtMostHalvesIt) {
@@ -113,7 +114,7 @@ TEST(CapacityEstimate, ExploresAboveTheBestThroughputUntilTheGroupFallsBehind) {
   one.is_saturated(10);
   const Capacity exploring = one.keeps_up(3'600, 8);
   EXPECT_EQ(exploring.basis, Basis::exploring);
-  EXPECT_DOUBLE_EQ(exploring.rate, 2.6 * 8);
+  EXPECT_DOUBLE_EQ(exploring.rate.value(), 2.6 * 8);
   const Capacity behind = one.after(15, {.worst = {}, .falls_behind = true});
   EXPECT_EQ(behind.basis, Basis::measured);
   EXPECT_EQ(behind.rate, 10);
@@ -123,7 +124,7 @@ TEST(CapacityEstimate, RemembersAConnectionPoolThatTheReportsHide) {
   Estimate one{{.reported = 50}};
   one.keeps_up(600, 4);
   one.is_saturated(10);
-  EXPECT_LT(one.keeps_up(120, 8).rate, 12);
+  EXPECT_LT(one.keeps_up(120, 8).rate.value(), 12);
 }
 
 TEST(CapacityEstimate, FollowsTheReportsOutOfASlowdown) {

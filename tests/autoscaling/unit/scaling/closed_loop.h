@@ -21,6 +21,8 @@ struct Result {
   int events = 0;
   int peak = 0;
   int last = 0;
+  int scale_outs = 0;
+  int changed_s = 0;      // when the size last changed
   int held_readings = 0;  // at which the guard held the group at a limit
   int records = 0;        // that the guard wrote
   std::set<MissCause> causes;
@@ -64,6 +66,12 @@ class Loop {
     std::vector<double> produced{};      // at its last reading
   };
 
+  struct Commit {
+    int seen_s = 0;
+    double left = 0;             // records that the reading before it had already seen
+    PartitionOffsets offsets{};  // at the last reading
+  };
+
   void start_scalers() {
     DelayOptions options{.target_s = scenario_.target};
     const std::vector listeners(scenario_.listeners.size(), DelayTarget(options));
@@ -79,6 +87,9 @@ class Loop {
     FlowSample sample{int64_t{t} * 1'000, {}, group_.members() * scenario_.members_per_pod};
     sample.hosts = group_.members();
     if (scenario_.knows_workload) sample.workload = WorkloadSize{replicas_, std::nullopt, scenario_.slots()};
+    for (const Pod& pod : group_.pods()) {
+      if (pod.is_member && scenario_.hidden_cache == 0) sample.member_hashes.push_back(pod.id);
+    }
     return sample;
   }
 
@@ -99,6 +110,7 @@ class Loop {
       if (scenario_.shared) continue;
       offsets.slot = queue % scenario_.slots();
       offsets.topic = scenario_.topic_of(queue);
+      offsets.in_open_transaction = scenario_.shows_transaction && scenario_.is_unreadable(t - 1);
     }
     if (scenario_.hidden_cache > 0) {
       PartitionOffsets& offsets = sample.partitions.front();
@@ -138,26 +150,46 @@ class Loop {
   // The record passes through its stored format.
   Flow apply_with_record(DelayTarget& target, const FlowSample& sample, double threshold, TriggerReading& reading) {
     const Guard::Now now{sample.at_ms, sample.at_ms + 1'800'000'000'000};
-    if (record_ && scenario_.keeps_records) target.guard().recall(*record_, now);
+    if (record_ && scenario_.keeps_records) target.recall(*record_, now);
     Flow flow = target.apply(sample, threshold, 0, reading);
-    if (const auto changed = target.guard().take_record(now)) {
+    if (const auto changed = target.take_record(now)) {
       record_ = decode_guard_record(encode_guard_record(*changed)).value();
       ++result_.records;
     }
     return flow;
   }
 
+  // Kafka's trigger counts what the last commit left behind, until the next commit is overdue.
+  double lag_at_commits(const FlowSample& sample, int t) {
+    commits_.resize(sample.partitions.size());
+    double lag = 0;
+    for (size_t i = 0; i < commits_.size(); ++i) {
+      const PartitionOffsets& now = sample.partitions[i];
+      Commit& last = commits_[i];
+      if (now.consumed() != last.offsets.consumed() || last.offsets.lag == 0)
+        last = {.seen_s = t, .left = std::max(0.0, last.offsets.produced - now.consumed())};
+      last.offsets = now;
+      lag += std::max(t - last.seen_s, kSyncSeconds) < 1.25 * scenario_.commit ? last.left : now.lag;
+    }
+    return std::max(1.0, lag);
+  }
+
+  double lag_threshold() const {
+    if (scenario_.is_from_init && policy_ == Policy::learned)
+      return std::max(100.0, std::round(scenario_.rate(0) / scenario_.initial * scenario_.target / 2));
+    return std::max(1.0, std::round(scenario_.capacity * scenario_.target / 2));
+  }
+
   double main_proposal(Scaler& scaler, int t) {
     FlowSample sample = offsets_at(t);
-    const double threshold = std::max(1.0, std::round(scenario_.capacity * scenario_.target / 2));
+    const double threshold = lag_threshold();
     double lag = group_.lag(group_.retry_queue());
     for (int queue = 0; queue < std::ssize(sample.partitions); ++queue) {
       // The threshold has excludePersistentLag.
       if (policy_ != Policy::threshold || !scenario_.blocked || !scenario_.blocked(t, queue))
         lag += sample.partitions[queue].lag;
     }
-    // Kafka's trigger leaves out what arrived since the last commit.
-    if (scenario_.cooperative_poll > 0) lag = std::max(1.0, lag - scenario_.rate(t) * scenario_.commit / 2);
+    if (scenario_.cooperative_poll > 0) lag = lag_at_commits(sample, t);
     if (policy_ == Policy::threshold) return lag / threshold;
     if (scenario_.reported_threads > 0) exchange_reports(scaler, sample, t);
     TriggerReading reading{.metrics = {{"lag", lag}}, .active = lag > 0};
@@ -216,6 +248,8 @@ class Loop {
     const int step_max = scenario_.cooperative_poll > 0 ? scenario_.slots() : std::max(4, 2 * replicas_);
     const int replicas = std::clamp(highest, 1, std::min(step_max, scenario_.slots()));
     result_.events += replicas != replicas_ ? 1 : 0;
+    result_.scale_outs += replicas > replicas_ ? 1 : 0;
+    if (replicas != replicas_) result_.changed_s = t;
     result_.peak = std::max(result_.peak, replicas);
     replicas_ = replicas;
   }
@@ -226,6 +260,7 @@ class Loop {
   ModelledGroup group_;
   Random random_;
   std::vector<Scaler> scalers_;
+  std::vector<Commit> commits_;  // by partition
   std::optional<GuardRecord> record_;
   std::vector<std::vector<PartitionOffsets>> listener_offsets_;
   std::deque<std::pair<int, int>> recommendations_;  // time, replicas

@@ -139,7 +139,7 @@ TEST(ClosedLoopStatus, RarelyTakesTheCommitOfALongPollForSpeed) {
                             .commit_after = 500};
     double best = 0;
     Loop(scenario, Policy::learned, static_cast<unsigned>(seed), [&](int, int, const Flow& flow, const MetricReading&) {
-      best = flow.capacity.best;
+      best = flow.capacity.best.at_least;
     }).run();
     too_high += best > 1.1 * scenario.capacity ? 1 : 0;
   }

@@ -1,7 +1,7 @@
 // The cooperative Kafka groups of bench/autoscaling/kafka_consumers, for the closed loop.
 #include <gtest/gtest.h>
 
-#include "drawn_workloads.h"
+#include "drawn_families.h"
 
 namespace gantry::scaling::loop {
 namespace {
@@ -94,6 +94,57 @@ TEST(CooperativeGroup, DoesNotGrowEarlyIfItsPollsAreShort) {
   Scenario scenario = streams_surge(200, 300);
   scenario.rate = [](int t) { return t < 300 ? 80 : 160; };
   EXPECT_EQ(Loop(scenario, Policy::learned, 1).run().peak, 1);
+}
+
+TEST(CooperativeGroup, FastMembersStaySmallInASmoothRiseAndALargeBatch) {
+  for (int seed = 1; seed <= 10; ++seed) {
+    Scenario scenario = streams_application(1e-4);
+    scenario.duration = 420;
+    scenario.rate = even_rise(20, 1'100, 120 + 7 * seed, 540);
+    EXPECT_EQ(Loop(scenario, Policy::learned, seed).run().peak, 1) << seed;
+    scenario.rate = [](int) { return 20; };
+    scenario.batch = [seed](int t) { return t == 120 + 7 * seed ? 5'000 : 0; };
+    EXPECT_EQ(Loop(scenario, Policy::learned, seed).run().peak, 1) << seed;
+  }
+}
+
+// With some seeds, a commit happens to show the members' speed in time.
+int most_of(const Scenario& scenario, int Result::* value) {
+  int most = 0;
+  for (unsigned seed = 1; seed <= 6; ++seed) most = std::max(most, Loop(scenario, Policy::learned, seed).run().*value);
+  return most;
+}
+
+TEST(CooperativeGroup, TakesNoSecondBlindStepWhileItKeepsUp) {
+  Scenario scenario = streams_application(1e-4);
+  scenario.duration = 600;
+  scenario.rate = [](int t) { return (t < 180 ? 4 : 9) + (t < 360 ? 0 : 90); };
+  EXPECT_EQ(most_of(scenario, &Result::scale_outs), 1);
+}
+
+TEST(CooperativeGroup, AProvenRateSurvivesTheScalerButNotThePods) {
+  Scenario scenario = streams_application(1e-4);
+  scenario.duration = 1'500;
+  scenario.rate = [](int t) { return t < 300 || t >= 1'200 ? 100 : 3; };
+  scenario.restart_at = 600;
+  EXPECT_EQ(most_of(scenario, &Result::peak), 1);
+  EXPECT_LE(most_of(scenario, &Result::records), 3);
+  scenario.deploy_at = 800;
+  EXPECT_GT(most_of(scenario, &Result::peak), 1);
+  scenario.deploy_at = -1;
+  scenario.keeps_records = false;
+  EXPECT_GT(most_of(scenario, &Result::peak), 1);
+}
+
+TEST(CooperativeGroup, AProvenRateEndsUnlessItIsConfirmed) {
+  for (const double days : {7, 9}) {
+    FlowEstimator estimator({.target_s = 60});
+    estimator.proven().restore({{500}, -days * 86'400});
+    for (int t = 0; t <= 60; t += 15)
+      estimator.update(
+          {.at_ms = int64_t{t} * 1'000, .partitions = {{2.0 * t}}, .members = 1, .cooperative_poll_records = 500});
+    EXPECT_EQ(estimator.proven().proof().rate.at_least, days == 7 ? 500 : 2);
+  }
 }
 
 }  // namespace

@@ -29,6 +29,9 @@ struct Group {
     sample.is_serial = is_serial;
     sample.pause_s = pause_s;
     sample.scale_in_pause_s = scale_in_pause_s;
+    sample.incomplete = incomplete;
+    sample.busy_share = busy_share;
+    sample.busy_share_may_overcount = may_overcount;
     sample.reports = reports;
     for (MemberReport& report : sample.reports) report.at_ms = sample.at_ms;
     reading = {.metrics = {{"lag", lag + hot_lag}}, .active = lag > 0};
@@ -49,6 +52,9 @@ struct Group {
   DelayTarget target;
   std::optional<WorkloadSize> workload;
   std::string warming_up;
+  std::string incomplete;
+  std::optional<double> busy_share;
+  bool may_overcount = false;
   std::vector<MemberReport> reports;
   bool is_rebalancing = false;
   bool is_serial = false;
@@ -152,7 +158,7 @@ TEST(DelayTarget, TwoScalersAgreeOnAlternateReadings) {
   for (int i = 0; i < 8; ++i) scalers.at(i % 2).read(15 * i, 500.0 * 15 * i, 300.0 * 15 * i, 2);
   for (Group& scaler : scalers) {
     EXPECT_EQ(scaler.read(120, 60'000, 36'000, 2), 18);
-    EXPECT_DOUBLE_EQ(scaler.flow.capacity.rate, 100);
+    EXPECT_DOUBLE_EQ(scaler.flow.capacity.rate.value(), 100);
   }
 }
 
@@ -192,14 +198,14 @@ TEST(DelayTarget, AnOffsetResetIsNoThroughput) {
   Group group(kLearning);
   for (int t = 0; t <= 120; t += 15) group.read(t, 5'000.0 * t, 4'800.0 * t, 2);
   for (int t = 135; t <= 240; t += 15) group.read(t, 600'000 + 100.0 * (t - 120), 0, 2);
-  EXPECT_DOUBLE_EQ(group.flow.capacity.best, 100);
+  EXPECT_DOUBLE_EQ(group.flow.capacity.best.at_least, 100);
 }
 
 TEST(DelayTarget, OrdinaryCommitsAreNoOffsetResetAfterAQuietStart) {
   Group group({.target_s = 60});
   for (int t = 0; t < 90; t += 3) group.read(t, 0.2 * t, 0, 6);
   for (int t = 90; t < 400; t += 3) group.read(t, 18 + (24.0 * (t - 90)), 24.0 * (t % 5), 6);
-  EXPECT_GT(group.flow.capacity.best, 3.5);
+  EXPECT_GT(group.flow.capacity.best.at_least, 3.5);
 }
 
 TEST(DelayTarget, MeasuresNothingDuringARebalance) {
@@ -233,7 +239,7 @@ TEST(DelayTarget, MeasuresNothingBeforeItKnowsTheUsualAge) {
   group.read(0, 1'000, 1'000, 24);
   group.read(15, 1'400, 1'200, 24);
   EXPECT_FALSE(group.flow.capacity.is_known());
-  EXPECT_GT(group.flow.capacity.best, 0) << "without a lower bound, lagThreshold would decide";
+  EXPECT_GT(group.flow.capacity.best.at_least, 0) << "without a lower bound, lagThreshold would decide";
   group.read(30, 1'800, 1'400, 24);
   EXPECT_TRUE(group.flow.capacity.is_known());
 }
@@ -258,7 +264,7 @@ TEST(DelayTarget, AReleasedOffsetIsNoThroughput) {
     group.hot_lag = t < 600 ? 25.0 * t : 0;
     group.read(t, 100.0 * t, 0, 1);
   }
-  EXPECT_THAT(group.flow.capacity.best, testing::AllOf(testing::Gt(90), testing::Le(100)));
+  EXPECT_THAT(group.flow.capacity.best.at_least, testing::AllOf(testing::Gt(90), testing::Le(100)));
 }
 
 TEST(DelayTarget, TriesFewerReplicasWhenCapacityStaysUnknown) {
@@ -421,7 +427,7 @@ TEST(DelayTarget, LearnsFromTheWorkloadWhereMembersAreUnknown) {
   Group group(kLearning);
   group.workload = WorkloadSize{2, 2, 20};
   for (int t = 0; t <= 120; t += 15) group.read(t, 500.0 * t, 300.0 * t, std::nullopt);
-  EXPECT_DOUBLE_EQ(group.flow.capacity.rate, 100);
+  EXPECT_DOUBLE_EQ(group.flow.capacity.rate.value(), 100);
 }
 
 TEST(DelayTarget, KeepsItsSizeWhileMembersWarmUp) {
@@ -460,6 +466,40 @@ TEST(RebalanceCost, DeclinesForAHotPartitionUnlessItsReplicaCanBeRelieved) {
     group.hot_lag = 8'000;
     EXPECT_EQ(group.at_rate(rate, 0, current), expected);
   }
+}
+
+TEST(DelayTarget, AnIncompleteLagGrowsAGroupButNeitherShrinksNorMeasuresIt) {
+  for (const DelayOptions& options : {kConfigured, kLearning}) {
+    Group idle(options), calm(options), behind(options);
+    idle.incomplete = calm.incomplete = behind.incomplete = "broker-b is unavailable";
+    EXPECT_EQ(idle.at_rate(0, 0, 8), 8);
+    EXPECT_EQ(calm.at_rate(100, 0, 8), 8);
+    EXPECT_THAT(calm.status().summary, testing::AllOf(HasSubstr("wait is unknown"), HasSubstr("broker-b")));
+    for (int t = 0; t < 180; t += 15) behind.read(t, 300.0 * t, 200.0 * t, 2);
+    EXPECT_GT(behind.read(180, 54'000, 36'000, 2), 2);
+    EXPECT_EQ(behind.flow.capacity.rate, options.replica_capacity);
+  }
+}
+
+TEST(DelayTarget, ATimerThatMayOvercountPreventsNoTrial) {
+  const auto size = [](std::optional<double> busy_share, bool may_overcount) {
+    Group group(kLearning);
+    group.is_serial = true;
+    group.busy_share = busy_share;
+    group.may_overcount = may_overcount;
+    return group.at_rate(100, 0, 8);
+  };
+  EXPECT_EQ(size(0.9, false), 8);
+  EXPECT_EQ(size(std::nullopt, false), 6);
+  EXPECT_EQ(size(0.9, true), 6);
+  EXPECT_EQ(size(0.1, true), 4) << "it still shows that a larger step is safe";
+}
+
+TEST(DelayTarget, AThresholdFromAQuietHourDoesNotOutweighWhatAReplicaHasHandled) {
+  Group group(kLearning);
+  group.is_serial = true;
+  group.at_rate(5'000, 0, 1);
+  for (int t = 135; t <= 180; t += 15) EXPECT_EQ(group.read(t, 612'000, 12'000, 1), 1) << t;
 }
 
 }  // namespace

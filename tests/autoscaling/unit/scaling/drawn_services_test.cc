@@ -5,6 +5,8 @@
 
 #include <gtest/gtest.h>
 
+#include "recorded_results.h"
+
 namespace gantry::scaling::loop {
 namespace {
 
@@ -13,6 +15,8 @@ TEST(DrawnServices, GrowOnlyWhereThatHelpsAndReportTheTruth) {
   Verdict verdict;
   for (unsigned seed = first; seed <= last; ++seed) verdict.add(seed, ServiceDraw(seed).scenario());
   fmt::print("{}", verdict.text());
+  expect_as_recorded("replicas_help", verdict.helped);
+  expect_as_recorded("replicas_cannot_help", verdict.limited);
   EXPECT_LE(verdict.helped.cost(), 1.15);
   EXPECT_LE(verdict.helped.mean(verdict.helped.far_off), 0.04);
   EXPECT_LE(verdict.helped.late, verdict.helped.threshold_late / 2);
@@ -58,6 +62,7 @@ TEST_P(Circumstances, AreNoLaterThanWithAThreshold) {
     if (!lacks_incident) tally.add(seed, scenario, Comparison(scenario, seed));
   }
   fmt::print("{}: {}\n", given.name, tally.text());
+  expect_as_recorded(given.name, tally);
   EXPECT_LE(tally.cost(), given.cost_max);
   EXPECT_LE(tally.late, tally.threshold_late);
 }

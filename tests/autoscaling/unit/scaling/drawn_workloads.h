@@ -159,12 +159,13 @@ struct Comparison {
 struct Tally {
   struct Run {
     double cost = 0;
+    double late_share = 0;
     double late_excess = 0;
     std::string text;
   };
 
   void add(unsigned seed, const Scenario& scenario, const Comparison& compared) {
-    runs.push_back({compared.cost(), compared.late_excess(),
+    runs.push_back({compared.cost(), compared.ours.late_share, compared.late_excess(),
                     fmt::format("seed {}: {}; {}", seed, compared.text(), scenario.about)});
     far_off += compared.is_far_off() ? 1 : 0;
     log_cost += std::log(compared.cost());

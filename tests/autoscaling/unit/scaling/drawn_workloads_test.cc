@@ -5,6 +5,8 @@
 
 #include <gtest/gtest.h>
 
+#include "recorded_results.h"
+
 namespace gantry::scaling::loop {
 namespace {
 
@@ -19,6 +21,7 @@ TEST(DrawnWorkloads, AreOnTimeAtAboutTheCostOfAThreshold) {
     on_time += compared.ours.late_share <= 0.01 ? 1 : 0;
   }
   fmt::print("{} on time of {}\n", on_time, tally.text());
+  expect_as_recorded("ordinary", tally);
   EXPECT_LE(tally.mean(tally.far_off), 0.01);
   EXPECT_GE(tally.mean(on_time), 0.95);
   EXPECT_LE(tally.late, tally.threshold_late / 2);

@@ -37,5 +37,16 @@ TEST(GuardRecord, ADamagedOneIsRejectedOrGivesAValidSize) {
   }
 }
 
+TEST(GuardRecord, MayCarryAProvenRate) {
+  GuardRecord record = decode_guard_record(sample_record()).value();
+  EXPECT_EQ(record.proof.rate.at_least, 0);
+  record.proof = {{120.5}, -60};
+  const std::string text = encode_guard_record(record);
+  EXPECT_TRUE(text.ends_with(R"(,"proven":{"rate":120.5,"age_s":60}})")) << text;
+  EXPECT_EQ(encode_guard_record(decode_guard_record(text).value()), text);
+  record.proof.rate = {1e300};
+  EXPECT_FALSE(decode_guard_record(encode_guard_record(record)));
+}
+
 }  // namespace
 }  // namespace gantry::scaling

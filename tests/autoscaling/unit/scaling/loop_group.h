@@ -31,6 +31,10 @@ class ModelledGroup {
     update_members(t);
     for (const int id : coordinator_.expire(t)) evict(*std::ranges::find(pods_, id, &Pod::id));
     for (Pod& pod : pods_) {
+      // A member that closes commits first, even if it then stays listed.
+      if (pod.stops_s == t && scenario_.cooperative_poll > 0) {
+        for (const int queue : pod.queues) commit(queue, t);
+      }
       if (pod.stops_s || !pod.is_member) continue;
       if (scenario_.cooperative_poll > 0) {
         consume_polls(pod, t);
@@ -114,7 +118,7 @@ class ModelledGroup {
     size_t delivered = 0;     // the first message whose handling has never started
     size_t committed = 0;
     std::deque<std::pair<size_t, double>> running;  // the offset and the end of each message after `committed`
-    double free_s = 0;                              // when an orderly listener can take the next one
+    double free_s = 0;                              // when an orderly listener or a slow broker allows the next one
   };
 
   static Pod::Handled handled_by(const Pod& pod, int t, int topic) {
@@ -233,6 +237,7 @@ class ModelledGroup {
   }
 
   bool has_next(int queue, int t) const {
+    if (scenario_.is_unreadable && scenario_.is_unreadable(t)) return false;
     const Queue& one = queues_[queue];
     return one.next < one.log.size() && one.free_s < t + 1 && !(scenario_.blocked && scenario_.blocked(t, queue));
   }
@@ -291,6 +296,7 @@ class ModelledGroup {
     const double arrived_s = one.log[one.next], start_s = std::max({pod.free_s.back(), arrived_s, one.free_s});
     const double seconds = call(pod, start_s, queue == retry_queue() ? attempts_[one.next] + 1 : 1);
     if (scenario_.is_ordered) one.free_s = start_s + seconds;
+    if (scenario_.delivery_rate > 0) one.free_s = start_s + 1 / scenario_.delivery_rate;
     if (one.next == one.delivered) record(queue, arrived_s, start_s);
     one.delivered = std::max(one.delivered, one.next + 1);
     one.running.emplace_back(one.next++, start_s + seconds);

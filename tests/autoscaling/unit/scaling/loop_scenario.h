@@ -118,6 +118,11 @@ struct Scenario {
   int cooperative_poll = 0;               // The records in a poll of a group that rebalances as in loop_coordinator.h.
   std::function<int(int)> script{};       // the size at each time, in place of `fixed_size`
 
+  bool is_from_init = false;  // The delay target's lagThreshold comes from the first load, as `gantry init` writes it.
+  double delivery_rate = 0;   // The most messages a second that a queue delivers, whoever reads it. 0: no limit.
+  std::function<bool(int)> is_unreadable{};  // Nobody can read at this time, and the messages still count as late.
+  bool shows_transaction = false;            // The brokers show an open transaction as the cause of that.
+
   int queues_per_topic() const { return queues / topics; }
   int topic_of(int queue) const { return queue / queues_per_topic(); }
   int slots() const { return co_partitioned ? queues_per_topic() : queues; }

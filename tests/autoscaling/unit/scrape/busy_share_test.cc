@@ -112,6 +112,7 @@ TEST(BusyShare, ReadsSpringListenersAndPlainConsumers) {
       add_scrape(meter, text, second);
     }
     EXPECT_NEAR(meter.value(at_second(200)).value_or(BusyShare{kUnknown}).share, expected, 1e-6) << about;
+    EXPECT_EQ(meter.may_overcount(), series.begin()->first.starts_with("messaging_")) << about;
   }
   EXPECT_FALSE(read_stream_threads("kafka_consumer_poll_idle_ratio_avg" + own + " 0.5\n", "app", at_second(0)));
 }

@@ -43,6 +43,7 @@ class ResizedGroup {
   int step_s = 2;
   int backlog = 0;
   bool are_static = false;
+  bool has_open_transaction = false;
 
  private:
   void read() {
@@ -56,6 +57,7 @@ class ResizedGroup {
       if (members > 0) group.description->members[id % members].assignment.push_back({"t", id});
       group.partitions.push_back({.partition = {"t", id}, .committed = committed_.at(id), .log_end = now_ + 1});
       kafka::compute_lag(group.partitions.back());
+      group.partitions.back().open_transaction = has_open_transaction;
       group.partitions.back().age_ms = 1'000 * (now_ - committed_.at(id));
     }
     TrackedLag now =
@@ -132,6 +134,32 @@ TEST(PauseMeter, OtherStallsAreNoPause) {
   group.run(100, is_odd_partition);
   group.run(300);
   EXPECT_EQ(group.pause_s(), 0) << "the group had settled";
+}
+
+TEST(PauseMeter, AnOutageThatCausesAScaleOutIsNoPause) {
+  for (const bool knows_workload : {true, false}) {
+    ResizedGroup group;
+    group.replicas = knows_workload ? 3 : 0;
+    group.run(60);
+    for (const int size : {3, 4, 6}) {
+      group.members = size;
+      group.replicas = knows_workload ? size : 0;
+      group.run(80, [](int) { return true; });
+    }
+    group.run(300);
+    EXPECT_EQ(group.pause_s(), 0);
+  }
+}
+
+TEST(PauseMeter, AnOpenTransactionAfterAChangeIsNoPause) {
+  ResizedGroup group;
+  group.run(60);
+  group.resize(6);
+  group.has_open_transaction = true;
+  group.run(240, [](int) { return true; });
+  group.has_open_transaction = false;
+  group.run(300);
+  EXPECT_EQ(group.pause_s(), 0);
 }
 
 TEST(PauseMeter, WaitsUntilTheNewReplicasHaveJoined) {

@@ -78,6 +78,19 @@ TEST(FlowSampler, ARepartitionTopicAddsBacklogButNoArrivals) {
   EXPECT_EQ(sample->extra_tasks, 1);
 }
 
+TEST(FlowSampler, FollowsAReleaseThatChangesTheOutputsOfAnInput) {
+  constexpr std::int64_t kWeekMinutes = 10'080;
+  FlowSampler sampler;
+  std::int64_t minute = 0, outputs = 0;
+  const auto lag_after = [&](std::int64_t new_outputs, std::int64_t waiting) {
+    ++minute;
+    const FlowSampler::Readings readings = {topic({{100 * minute}}), repartition({{outputs += new_outputs, waiting}})};
+    return sampler.sample(readings, false, minute * 60'000)->partitions.front().lag;
+  };
+  while (minute < kWeekMinutes + 60) lag_after(minute < kWeekMinutes ? 100 : 900, 0);
+  EXPECT_EQ(lag_after(900, 180), 20);
+}
+
 // One input a second gives nine repartition records. Both stages commit every 30 s, but 15 s apart.
 FlowSampler::Readings two_stages_at(std::int64_t second, std::int64_t left_at_commit) {
   FlowSampler::Readings readings = {topic({{second, second % 30}}),

@@ -69,5 +69,19 @@ TEST(GuardRecords, AKeyFitsAConfigMapAndFollowsTheFilter) {
   EXPECT_NE(guard_record_key({.metadata = {{"tagFilter", "paid"}}}, info, ""), key);
 }
 
+TEST(GuardRecords, ProvenRatesTakeNoRoomFromALimit) {
+  GuardRecords records;
+  records.load({{"limit", stored_at(0)}}, kRecordedAtMs);
+  for (std::int64_t i = 1; i <= 2'000; ++i) {
+    records.put(std::to_string(i), {.saved_unix_ms = kRecordedAtMs + i,
+                                    .state = {.phase = scaling::GuardPhase::free, .last = {{1, 4}}, .best = 4},
+                                    .proof = {{4}}});
+  }
+  const GuardRecords::Changes changes = records.unsaved(kRecordedAtMs);
+  EXPECT_NE(records.find("limit"), nullptr);
+  EXPECT_FALSE(changes.contains("limit"));
+  EXPECT_EQ(changes.size(), GuardRecords::kRecordsMax - 1);
+}
+
 }  // namespace
 }  // namespace gantry::triggers

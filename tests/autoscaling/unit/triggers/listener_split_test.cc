@@ -37,5 +37,12 @@ TEST(ListenerSplit, KeepsTheListenersThroughARebalanceButNotForANewTopic) {
   EXPECT_THAT(split.split({read_by("a", {}, 6), read_by("b", {}, 6), read_by("c", {}, 6)}, 2, 3), testing::IsEmpty());
 }
 
+TEST(ListenerSplit, FollowsAReleaseThatGivesAListenerFewerMembers) {
+  ListenerSplit split;
+  EXPECT_EQ(split.split({read_by("a", {{0, 6}}, 8), read_by("b", {{1, 2}}, 8)}, 4, 2).at(0).consumers_per_replica, 3);
+  EXPECT_EQ(split.split({read_by("a", {{0, 6}}, 8), read_by("b", {{1, 2}}, 8)}, 4, 6).at(0).consumers_per_replica, 3);
+  EXPECT_EQ(split.split({read_by("a", {{0, 2}}, 8), read_by("b", {{1, 6}}, 8)}, 4, 2).at(0).consumers_per_replica, 1);
+}
+
 }  // namespace
 }  // namespace gantry::triggers

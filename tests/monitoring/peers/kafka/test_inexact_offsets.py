@@ -30,6 +30,17 @@ def test_transaction_markers_ask_for_no_replicas(broker, scaler, name, in_transa
         assert scaler.trigger(broker.bootstrap, name, **options).value() == 3 * THRESHOLD
 
 
+def test_an_open_transaction_asks_for_no_replicas_until_it_commits(broker, scaler, name):
+    broker.backlog(name, [1] * 6, [1] * 6)
+    options = {"targetDelaySeconds": 10, "replicaCapacity": 1, "commitIntervalSeconds": 0, "lagThreshold": THRESHOLD}
+    with broker.member(name):
+        producer = broker.begin_transaction(name, [100] * 6)
+        trigger = scaler.trigger(broker.bootstrap, name, detectBottleneck="false", **options)
+        eventually(lambda: trigger.value() == THRESHOLD, "one replica")
+        producer.commit_transaction(60)
+        eventually(lambda: trigger.value() == 6 * THRESHOLD, "a replica for each partition")
+
+
 @pytest.mark.parametrize(("committed", "warns"), [([4, 4, 4], True), ([4, 4, 5], False), ([1, 2, 4], False)])
 def test_doctor_names_a_commit_that_is_one_too_low(broker, gantry, name, committed, warns):
     broker.create_topic(name, 3)

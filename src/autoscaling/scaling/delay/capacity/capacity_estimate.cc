@@ -36,13 +36,13 @@ bool CapacityEstimate::may_explore(const TimeScales& scales, const ThroughputEvi
 void CapacityEstimate::on_kept_up(double step_s, const TimeScales& scales, const ThroughputEvidence& evidence) {
   kept_up_s_ += step_s;
   if (phase_ == Phase::unmeasured) return;
-  const bool recovers = limit_ < capacity_.best;
+  const bool recovers = limit_ < capacity_.best.at_least;
   const double back_off = std::pow(kTrialBackOff, recovers ? failed_recoveries_ : failed_trials_);
   const double doubling_s = std::min(kDoublingSecondsMax, kDoublingReactions * scales.reaction() * back_off);
-  double highest = capacity_.best;
+  double highest = capacity_.best.at_least;
   if (!recovers && may_explore(scales, evidence)) highest = std::max(highest, kExploredLoadMax * evidence.load);
   limit_ = std::min(limit_ * std::exp2(std::min(1.0, step_s / doubling_s)), highest);
-  phase_ = limit_ > capacity_.best ? Phase::exploring : Phase::recovering;
+  phase_ = limit_ > capacity_.best.at_least ? Phase::exploring : Phase::recovering;
 }
 
 // If the reports explain the measurement, they will also show when it no longer holds.
@@ -55,12 +55,12 @@ void CapacityEstimate::on_reports_renewed(double reported) {
 void CapacityEstimate::count_failure(double rate) {
   const bool was_trial = kept_up_s_ >= kTrialSeconds;
   // The size follows the limit only after the HPA's delay, so the limit may have passed the best throughput by now.
-  const bool was_recovering =
-      limit_ < capacity_.best || (kept_up_s_ < kLateRecoverySeconds && rate < kRecoveredShare * capacity_.best);
-  const bool was_slow = phase_ != Phase::unmeasured && measured_ < kRecoveredShare * capacity_.best;
+  const bool was_recovering = limit_ < capacity_.best.at_least ||
+                              (kept_up_s_ < kLateRecoverySeconds && rate < kRecoveredShare * capacity_.best.at_least);
+  const bool was_slow = phase_ != Phase::unmeasured && measured_ < kRecoveredShare * capacity_.best.at_least;
   if (was_trial && was_slow && was_recovering) ++failed_recoveries_;
   // A scaler that has never seen the group keep up may have started during a slowdown, so that is no failed trial.
-  if (failed_trials_ == 0 ? kept_up_s_ > 0 : was_trial && capacity_.rate > capacity_.best) ++failed_trials_;
+  if (failed_trials_ == 0 ? kept_up_s_ > 0 : was_trial && capacity_.rate > capacity_.best.at_least) ++failed_trials_;
 }
 
 void CapacityEstimate::on_measured(double rate) {
@@ -72,15 +72,15 @@ void CapacityEstimate::on_measured(double rate) {
 
 void CapacityEstimate::on_throughput_seen(double rate, Bounds bounds) {
   limit_ = std::max(limit_, rate);
-  if (!bounds.configured) capacity_.best = std::max({capacity_.best, rate, measured_});
-  if (phase_ == Phase::exploring && limit_ <= capacity_.best) phase_ = Phase::recovering;
+  if (!bounds.configured) capacity_.best.at_least = std::max({capacity_.best.at_least, rate, measured_});
+  if (phase_ == Phase::exploring && limit_ <= capacity_.best.at_least) phase_ = Phase::recovering;
 }
 
 Capacity CapacityEstimate::lowest_of(Bounds bounds) const {
   using Basis = Capacity::Basis;
-  Capacity lowest{Basis::unknown, capacity_.best, capacity_.best};
+  Capacity lowest{Basis::unknown, std::nullopt, capacity_.best};
   const auto consider = [&](Basis basis, std::optional<double> rate) {
-    if (rate && (!lowest.is_known() || *rate < lowest.rate)) lowest = {basis, *rate, capacity_.best};
+    if (rate && (!lowest.is_known() || *rate < lowest.rate)) lowest = {basis, rate, capacity_.best};
   };
   consider(Basis::configured, bounds.configured);
   consider(Basis::reported, bounds.reported);
@@ -97,8 +97,11 @@ void CapacityEstimate::update(double now_s, const TimeScales& scales, const Thro
                               Bounds bounds) {
   const double step_s = now_s - updated_s_.value_or(now_s);
   updated_s_ = now_s;
-  if (bounds.configured) capacity_.best = *bounds.configured;
-  if (evidence.is_replacing) failed_trials_ = 0;
+  if (bounds.configured) capacity_.best.at_least = *bounds.configured;
+  if (evidence.is_replacing || evidence.has_new_pods) failed_trials_ = 0;
+  // New pods have yet to show that they handle more than their load.
+  if (evidence.has_new_pods && !capacity_.is_known())
+    capacity_.best.at_least = std::min(capacity_.best.at_least, evidence.load);
   if (evidence.keeps_up) {
     const bool are_renewed = kept_up_s_ < kReportsRenewSeconds && kept_up_s_ + step_s >= kReportsRenewSeconds;
     if (are_renewed && bounds.reported) on_reports_renewed(*bounds.reported);
@@ -108,9 +111,9 @@ void CapacityEstimate::update(double now_s, const TimeScales& scales, const Thro
   const auto& worst = evidence.worst;
   if (worst && worst->at_most < std::min(limit_, bounds.configured.value_or(limit_))) {
     // One slow message can stop a replica for a whole window, so one reading at most halves the capacity.
-    on_measured(std::max(worst->capacity, std::min(capacity_.rate, capacity_.best) / 2));
+    on_measured(std::max(worst->capacity, std::min(capacity_.rate.value_or(limit_), capacity_.best.at_least) / 2));
   } else if (evidence.falls_behind && phase_ == Phase::exploring) {
-    on_measured(capacity_.best);
+    on_measured(capacity_.best.at_least);
   } else if (evidence.outgrown && (!capacity_.is_known() || phase_ == Phase::exploring)) {
     on_measured(*evidence.outgrown);
   }

@@ -2,7 +2,7 @@
 // and a limit that was measured while partitions were behind.
 //
 //   Basis       The lowest bound              Ends when
-//   unknown     There is none.                A bound appears. Until then, the rate is the best throughput so far.
+//   unknown     There is none.                A bound appears. Until then, only the best throughput is known.
 //   configured  replicaCapacity               Another bound is lower.
 //   reported    Threads / handling time       Another bound is lower, or the reports stop.
 //   measured    The limit, as measured        The group keeps up again, and the limit starts to rise.

@@ -64,13 +64,14 @@ class ThroughputMeter {
         changed_s_(static_cast<double>(flow.size.changed_ms) / 1'000) {}
 
   ThroughputEvidence measure() {
-    evidence_.keeps_up = flow_.partitions_behind == 0 && flow_.waits_known;
+    evidence_.keeps_up = flow_.partitions_behind == 0 && flow_.waits_known && !flow_.interruption.lasts;
     evidence_.arrival_rate = flow_.average_rate;
     evidence_.is_replacing = flow_.size.is_replacing;
+    evidence_.has_new_pods = flow_.size.has_new_pods;
     evidence_.can_shrink = flow_.size.joined > 1;
     evidence_.is_fragile = flow_.single_step.has_value();
     if (flow_.single_step && flow_.single_step->need == SingleStep::Need::falling_behind)
-      evidence_.outgrown = flow_.single_step->capacity;
+      evidence_.outgrown = flow_.single_step->proven.at_least;
     // Until the members' caches are full, offsets that move on delivery show only the arrivals.
     if (consumers_ == 0 || (!flow_.waits_known && flow_.partitions_behind == 0)) return evidence_;
     busiest_share_ = SlotSums(flow_, &PartitionFlow::share).busiest(consumers_) * consumers_per_replica_;
@@ -84,7 +85,7 @@ class ThroughputMeter {
       if (from == nullptr || from->at_s < changed_s_) break;
       // While the group is behind, an older window may show a speed that it has lost.
       if (windows <= 1 || evidence_.keeps_up) evidence_.at_least = std::max(evidence_.at_least, shown_since(*from));
-      if (windows >= 1) measure_window(*from, windows == 1);
+      if (windows >= 1 && from->at_s >= flow_.interruption.until_s) measure_window(*from, windows == 1);
     }
     return evidence_;
   }
@@ -95,9 +96,9 @@ class ThroughputMeter {
 
   // Whether one step removed far more backlog than the group handles or receives, as an offset reset does.
   bool skips_backlog(const Point& from) const {
-    if (flow_.capacity.best <= 0) return false;
+    if (flow_.capacity.best.at_least <= 0) return false;
     // The best throughput may be from a time with almost no load.
-    const double rate = std::max(flow_.capacity.best / mean_share(), flow_.average_rate);
+    const double rate = std::max(flow_.capacity.best.at_least / mean_share(), flow_.average_rate);
     for (const Point* point = &from; point != &now_; ++point) {
       double removed = 0;
       for (size_t i = 0; i < flow_.partitions.size(); ++i) {
@@ -134,7 +135,7 @@ class ThroughputMeter {
     // While the group keeps up, each replica consumes its share of the messages. Otherwise only the mean is certain.
     const double per_replica = (evidence_.keeps_up ? busiest_share_ : mean_share()) /
                                (now_.at_s - from.at_s + lead_s(from) + scales_.commit + kReadingAgeSeconds);
-    return std::max(arrivals * per_replica, std::min(consumed * per_replica, flow_.capacity.best));
+    return std::max(arrivals * per_replica, std::min(consumed * per_replica, flow_.capacity.best.at_least));
   }
 
   void measure_window(const Point& from, bool is_shortest) {
@@ -167,7 +168,9 @@ class ThroughputMeter {
     const double chance = 2 / std::sqrt(progress.consumed);
     // Messages that are handled, but not yet committed, are missing from the window.
     const double error_s = 2 * flow_.usual_age_s + lead_s(from);
-    const double uncommitted = error_s * std::max(capacity, flow_.capacity.rate) / (now_.at_s - from.at_s);
+    const double uncommitted = error_s *
+                               std::max(capacity, flow_.capacity.rate.value_or(flow_.capacity.best.at_least)) /
+                               (now_.at_s - from.at_s);
     const ThroughputEvidence::Measurement measured{capacity, capacity * (1 + chance) + uncommitted, progress.is_most()};
     if (!evidence_.worst || measured.at_most < evidence_.worst->at_most) evidence_.worst = measured;
   }

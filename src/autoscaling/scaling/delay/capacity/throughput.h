@@ -23,6 +23,7 @@ struct ThroughputEvidence {
   bool keeps_up = false;      // no partition is behind
   bool can_shrink = false;    // there are several replicas
   bool is_replacing = false;  // the pods are being replaced, perhaps by faster ones
+  bool has_new_pods = false;  // all of them have been
   bool falls_behind = false;  // most partitions are behind, and the lag grows
   bool is_fragile = false;    // A backlog breaks the group's rebalances, so one failed trial is enough.
   // Such a group is scaled out before it can be measured. This is what it had proven when it began to fall behind.

@@ -46,7 +46,7 @@ double due_rate_of(const OffsetHistory& history, size_t index, const PartitionFl
 
 std::vector<bool> ClientEvidence::measure_ages(const FlowSample& sample, const OffsetHistory& history, Flow& flow) {
   const auto count = static_cast<double>(flow.partitions.size());
-  const double partition_capacity = flow.capacity.best * std::max(1, flow.size.joined) / count;
+  const double partition_capacity = flow.capacity.best.at_least * std::max(1, flow.size.joined) / count;
   flow.stall_s = std::max(flow.scales.commit_gap(), partition_capacity > 0 ? kStallMessages / partition_capacity : 0);
   flow.waits_known = !sample.omits_held;
   flow.assigns_ranges = sample.assigns_ranges;
@@ -62,6 +62,7 @@ std::vector<bool> ClientEvidence::measure_ages(const FlowSample& sample, const O
     partition.steady_s = kNoBound;
   }
   std::vector<bool> reported = ReportingPool::bound_backlogs(sample, history, flow);
+  flow.waits_known = flow.waits_known && sample.incomplete.empty();
   // All members of a POP group share its retries.
   if (flow.shared) flow.partitions.front().backlog += sample.retries;
   for (size_t i = 0; i < flow.partitions.size(); ++i) {
@@ -80,7 +81,7 @@ void ClientEvidence::find_retry_owner(double retries, double common_s, Flow& flo
   };
   double backlog = 0;
   for (const PartitionFlow& one : flow.partitions) backlog += waits_longer(one) ? one.backlog : 0;
-  const bool are_many = retries > flow.capacity.best * flow.scales.behind();
+  const bool are_many = retries > flow.capacity.best.at_least * flow.scales.behind();
   has_retry_backlog_ =
       are_many && retries > backlog * (has_retry_backlog_ ? kRetriesPerMessage - 1 : kRetriesPerMessage);
   for (PartitionFlow& one : flow.partitions) {
@@ -88,6 +89,17 @@ void ClientEvidence::find_retry_owner(double retries, double common_s, Flow& flo
     one.steady_s = 0;
     if (has_retry_backlog_) one.hold = Hold::retries;
   }
+}
+
+// Whether no partition advances, and most have stood still for longer than a serial poller needs for its fetches.
+bool ClientEvidence::has_stopped(const FlowSample& sample, const Flow& flow) const {
+  double share = 0;
+  for (size_t i = 0; i < flow.partitions.size(); ++i) {
+    const PartitionFlow& one = flow.partitions[i];
+    if (one.consume_rate > 0) return false;
+    if (one.stalled && (!sample.is_serial || serial_.has_missed_turn(i, one))) share += one.share;
+  }
+  return share > 0.5;
 }
 
 bool ClientEvidence::measure(const FlowSample& sample, const OffsetHistory& history, Flow& flow) {
@@ -115,14 +127,16 @@ bool ClientEvidence::measure(const FlowSample& sample, const OffsetHistory& hist
     partition.hold = is_left_behind && is_blocked ? Hold::blocked : Hold::none;
   }
   if (!flow.shared) find_retry_owner(sample.retries, common_s, flow);
+  if (holds_partitions_) interruptions_.update(sample, history, has_stopped(sample, flow), flow);
 
   for (size_t i = 0; i < flow.partitions.size(); ++i) {
     const OffsetHistory::Offsets& now = history.now().partitions[i];
     PartitionFlow& partition = flow.partitions[i];
     partition.wait_s = partition.hold == Hold::none ? partition.oldest_s : common_s;
+    if (partition.hold == Hold::unreadable) partition.wait_s = 0;
     if (partition.hold != Hold::none)
-      partition.backlog = std::min(partition.backlog, now.produced - history.produced_at(i, common_s));
-    if (partition.hold == Hold::blocked) partition.steady_s = 0;
+      partition.backlog = std::min(partition.backlog, now.produced - history.produced_at(i, partition.wait_s));
+    if (partition.hold == Hold::blocked || partition.hold == Hold::unreadable) partition.steady_s = 0;
     invariant(partition.wait_s <= partition.oldest_s, "a partition waits no longer than its oldest message");
     partition.due_rate = due_rate_of(history, i, partition, flow.scales.deadline());
     partition.behind = flow.rates_known && partition.backlog > 0 &&

@@ -6,6 +6,7 @@
 #pragma once
 
 #include "scaling/delay/evidence/cooperative_group.h"
+#include "scaling/delay/evidence/interruptions.h"
 #include "scaling/delay/evidence/reporting_pool.h"
 #include "scaling/delay/evidence/serial_poller.h"
 #include "scaling/delay/evidence/silent_pool.h"
@@ -31,7 +32,10 @@ class ClientEvidence {
   // and size, and the capacity of the previous reading. Returns false while slow handlers could pass for a backlog.
   bool measure(const FlowSample& sample, const OffsetHistory& history, Flow& flow);
 
+  ProvenRate& proven() { return cooperative_.proven(); }
+
  private:
+  bool has_stopped(const FlowSample& sample, const Flow& flow) const;
   // Returns whether a report covers each partition.
   static std::vector<bool> measure_ages(const FlowSample& sample, const OffsetHistory& history, Flow& flow);
   void find_retry_owner(double retries, double common_s, Flow& flow);
@@ -42,6 +46,7 @@ class ClientEvidence {
   SilentPool silent_;
   SerialPoller serial_;
   CooperativeGroup cooperative_{consumers_per_replica_};
+  InterruptionTracker interruptions_;
   bool has_retry_backlog_ = false;
 };
 

@@ -14,6 +14,11 @@ constexpr double kRebalancePolls = 4;       // A member joins and syncs in each 
 constexpr double kLatestSeconds = 10;       // the shortest time over which arrivals are counted
 constexpr double kAssumedRateMin = 1;       // of a member, so that a few records in a quiet topic are no rise
 constexpr double kUnprovenRise = 1.25;      // Members whose capacity is unknown probably have this much room.
+constexpr double kLikelyRoom = 2;           // Until a commit shows more, they are taken to be half busy.
+constexpr double kReadingSeconds = 15;      // the HPA's period
+// The work that members with short polls may hold. It exceeds the target, because the expected rate counts a rise twice.
+constexpr double kHarmlessTargets = 1.5;
+constexpr int32_t kBlindStepMax = 6;  // A group that has proven far less than it needs may just have been idle.
 constexpr double kChanceDeviations = 2;
 constexpr double kEarlyWaitSeconds = 8;
 constexpr double kWaitingShare = 0.3;  // of the work; one slow record holds back less
@@ -42,7 +47,7 @@ std::vector<Arrivals> latest_arrivals(const OffsetHistory& history) {
 bool is_falling_behind(const OffsetHistory& history, const Flow& flow) {
   const OffsetHistory::Point& now = history.now();
   const OffsetHistory::Point* from = history.before(now, flow.scales.throughput_window());
-  if (from == nullptr || from->at_s * 1'000 < static_cast<double>(flow.size.changed_ms)) return false;
+  if (from == nullptr || from->at_s < flow.undisturbed_since_s()) return false;
   const double error_s = std::min(flow.scales.commit, now.at_s - (&now - 1)->at_s) / 2;
   double share = 0, arriving = 0, consuming = 0;
   for (size_t i = 0; i < flow.partitions.size(); ++i) {
@@ -67,19 +72,6 @@ double CooperativeGroup::busiest_share(const Flow& flow, int32_t replicas) const
   return SlotSums(flow, &PartitionFlow::share).busiest(replicas * consumers_per_replica_) * consumers_per_replica_;
 }
 
-// Records that both arrived and were committed within a period were handled in it, whatever the commit interval.
-void CooperativeGroup::prove_capacity(const OffsetHistory& history, const Flow& flow) {
-  const OffsetHistory::Point& now = history.now();
-  for (const OffsetHistory::Point& from : history.points()) {
-    const double span_s = now.at_s - from.at_s;
-    if (span_s < kLatestSeconds || from.at_s * 1'000 < static_cast<double>(flow.size.changed_ms)) continue;
-    double handled = 0;
-    for (size_t i = 0; i < now.partitions.size(); ++i)
-      handled += std::max(0.0, now.partitions[i].consumed - from.partitions[i].produced);
-    proven_ = std::max(proven_, handled / span_s / std::max(flow.size.joined, flow.size.listed));
-  }
-}
-
 // A batch looks like the start of a rise. Once the group has had one, a rise of that height must last for two periods.
 std::optional<double> CooperativeGroup::risen_rate(const OffsetHistory& history, double covered, double usual) {
   const std::vector<Arrivals> periods = latest_arrivals(history);
@@ -100,10 +92,46 @@ std::optional<double> CooperativeGroup::risen_rate(const OffsetHistory& history,
   return rate + (rate - usual);
 }
 
-double CooperativeGroup::safe_capacity(const Flow& flow) const {
+LowerBound CooperativeGroup::safe_rate(const Flow& flow) const {
   const Capacity& capacity = flow.capacity;
-  if (capacity.is_known() && capacity.basis != Capacity::Basis::exploring) return capacity.rate;
-  return std::max({capacity.best, proven_, capacity.is_known() ? 0 : kAssumedRateMin * consumers_per_replica_});
+  if (capacity.is_known() && capacity.basis != Capacity::Basis::exploring) return {*capacity.rate};
+  return {std::max({capacity.best.at_least, proven_.proof().rate.at_least,
+                    capacity.is_known() ? 0 : kAssumedRateMin * consumers_per_replica_})};
+}
+
+// The next commit shows whether the members keep up with `rate`. This estimates the work that they hold by then, if not.
+bool CooperativeGroup::can_await_commit(const OffsetHistory& history, const Flow& flow, LowerBound proven,
+                                        double rate) const {
+  const OffsetHistory::Point& now = history.now();
+  const double share = busiest_share(flow, *flow.size.replicas);
+  const double usual = flow.partitions_behind == 0 ? flow.average_rate * share : 0;
+  const double likely = kLikelyRoom * std::max(proven.at_least, usual);
+  double lag = 0, commit_age_s = flow.scales.commit;
+  for (const OffsetHistory::Offsets& one : now.partitions) {
+    lag += one.produced - one.consumed;
+    commit_age_s = std::min<double>(commit_age_s, one.commit_age_s);
+  }
+  double held = 0;
+  for (const OffsetHistory::Point& from : history.points())
+    held = std::max(held, std::min(lag, now.produced - from.produced) * share - likely * (now.at_s - from.at_s));
+  const double poll = poll_records_ * consumers_per_replica_;
+  // Slow members would have only full polls for the whole rebalance, so an early step is no longer possible.
+  if (held > kRebalancePolls * poll) return true;
+  const double until_seen_s = std::max(kReadingSeconds, flow.scales.commit - commit_age_s) + kReadingSeconds / 2;
+  const double held_s = (held + (rate * share - likely) * until_seen_s) / likely;
+  // If a poll can make a rebalance time out, any backlog is too much.
+  return held_s < (poll / likely < kSyncTimeoutSeconds ? kHarmlessTargets * flow.scales.target : 0);
+}
+
+void CooperativeGroup::follow_blind_step(const OffsetHistory& history, const Flow& flow) {
+  if (!blind_) return;
+  const OffsetHistory::Point& now = history.now();
+  const double age_s = now.at_s - blind_->at_s;
+  if (flow.size.replicas <= blind_->from && age_s > TimeScales::kMinute) return blind_.reset();
+  for (size_t i = 0; i < now.partitions.size(); ++i) {
+    if (flow.partitions[i].behind || history.age_at(i, now.partitions[i].consumed) > age_s) return;
+  }
+  blind_->has_kept_up = flow.size.replicas > blind_->from;
 }
 
 std::optional<SingleStep> CooperativeGroup::read(const FlowSample& sample, const OffsetHistory& history,
@@ -111,23 +139,33 @@ std::optional<SingleStep> CooperativeGroup::read(const FlowSample& sample, const
   // Brokers do not name the assignor during a rebalance.
   if (!sample.is_rebalancing || sample.cooperative_poll_records > 0) poll_records_ = sample.cooperative_poll_records;
   if (poll_records_ == 0 || !flow.rates_known || flow.size.joined == 0) return std::nullopt;
-  prove_capacity(history, flow);
-  SingleStep step{.arrival_rate = std::max(flow.arrival_rate, flow.average_rate), .capacity = safe_capacity(flow)};
-  if (!has_long_polls(poll_records_, step.capacity / consumers_per_replica_, flow.scales.target)) return std::nullopt;
+  proven_.update(history, flow);
+  follow_blind_step(history, flow);
+  SingleStep step{.arrival_rate = std::max(flow.arrival_rate, flow.average_rate), .proven = safe_rate(flow)};
+  const double proven = step.proven.at_least;
+  if (!has_long_polls(poll_records_, proven / consumers_per_replica_, flow.scales.target)) return std::nullopt;
 
-  double covered = step.capacity / busiest_share(flow, *flow.size.replicas);
+  double covered = proven / busiest_share(flow, *flow.size.replicas);
   // A trial with fewer replicas exceeds the proven capacity on purpose.
   covered = std::max(covered, flow.average_rate) * (flow.capacity.is_known() ? 1 : kUnprovenRise);
-  const std::optional<double> rate = risen_rate(history, covered, flow.average_rate);
-  // A scaler that has just started knows too little of the usual arrivals to see a rise.
-  if (rate && (flow.average_known || flow.capacity.is_known())) {
+  std::optional<double> rate = risen_rate(history, covered, flow.average_rate);
+  if (rate && !flow.capacity.is_known()) {
+    // A scaler that has just started knows too little of the usual arrivals to see a rise.
+    if (!flow.average_known || (blind_ && blind_->has_kept_up) || can_await_commit(history, flow, step.proven, *rate)) {
+      rate.reset();
+    } else {
+      if (!blind_) blind_ = {*flow.size.replicas, history.now().at_s};
+      step.replicas_max = kBlindStepMax * blind_->from;
+    }
+  }
+  if (rate) {
     step.need = SingleStep::Need::arrivals_rose;
     step.arrival_rate = std::max(step.arrival_rate, *rate);
   } else if (flow.size.joined == flow.size.replicas && is_falling_behind(history, flow)) {
     step.need = SingleStep::Need::falling_behind;
   }
-  const double poll_s = poll_records_ * consumers_per_replica_ / step.capacity;
-  const double held_s = flow.backlog / flow.size.joined / step.capacity;
+  const double poll_s = poll_records_ * consumers_per_replica_ / proven;
+  const double held_s = flow.backlog / flow.size.joined / proven;
   // Records that have only just arrived may long have been handled, by members that are faster than they have proven.
   const bool is_backlog_real = flow.capacity.is_known() || step.need == SingleStep::Need::falling_behind;
   step.is_overdue = is_backlog_real && std::min(poll_s, held_s) >= kSyncTimeoutSeconds;

@@ -5,7 +5,7 @@
 // group must grow before it has a backlog, and cannot wait for one to measure its capacity.
 #pragma once
 
-#include "scaling/delay/evidence/offset_history.h"
+#include "scaling/delay/evidence/proven_rate.h"
 
 namespace gantry::scaling {
 
@@ -19,7 +19,15 @@ class CooperativeGroup {
   // Call once `flow` has its backlog. Empty for other groups, and for members that finish even a full poll quickly.
   std::optional<SingleStep> read(const FlowSample& sample, const OffsetHistory& history, const Flow& flow);
 
+  ProvenRate& proven() { return proven_; }
+
  private:
+  // A scale-out for which only a lower bound of the capacity was known.
+  struct BlindStep {
+    int32_t from = 0;
+    double at_s = 0;
+    bool has_kept_up = false;  // Commits have shown that since.
+  };
   struct Batch {
     double rate = 0;  // in the period in which it arrived
     double at_s = 0;  // of the last similar one
@@ -28,13 +36,15 @@ class CooperativeGroup {
   // The arrival rate after a rise above `covered` that neither chance nor a batch explains, or nothing.
   std::optional<double> risen_rate(const OffsetHistory& history, double covered, double usual);
   double busiest_share(const Flow& flow, int32_t replicas) const;
-  void prove_capacity(const OffsetHistory& history, const Flow& flow);
-  double safe_capacity(const Flow& flow) const;
+  LowerBound safe_rate(const Flow& flow) const;
+  bool can_await_commit(const OffsetHistory& history, const Flow& flow, LowerBound proven, double rate) const;
+  void follow_blind_step(const OffsetHistory& history, const Flow& flow);
 
   int32_t consumers_per_replica_;
   int32_t poll_records_ = 0;
-  double proven_ = 0;  // the most that one replica has certainly handled in a second
-  Batch batch_;        // the largest recent one
+  ProvenRate proven_;
+  std::optional<BlindStep> blind_;  // until the group is back at its earlier size
+  Batch batch_;                     // the largest recent one
 };
 
 }  // namespace gantry::scaling

@@ -48,7 +48,28 @@ std::string MemberTracker::warning_for(const FlowSample& sample, std::optional<i
                      plural(ready, "ready replica"), advice);
 }
 
-GroupSize MemberTracker::update(const FlowSample& sample) {
+// A scale-in removes the newest pods, so only a release or a restart leaves none of the earlier members.
+bool MemberTracker::has_new_pods(const FlowSample& sample) {
+  if (!sample.incomplete.empty()) return false;
+  // A start from zero is no release.
+  if (sample.members == 0 && (!sample.workload || sample.workload->desired == 0)) earlier_members_.clear();
+  const auto is_earlier = [this](uint64_t hash) { return std::ranges::binary_search(earlier_members_, hash); };
+  if (sample.member_hashes.empty() || std::ranges::any_of(sample.member_hashes, is_earlier)) return false;
+  const bool had_members = !earlier_members_.empty();
+  earlier_members_ = sample.member_hashes;
+  std::ranges::sort(earlier_members_);
+  return had_members;
+}
+
+// Without the workload's size, members that have only just joined exceed `current` too.
+bool MemberTracker::has_departed(const FlowSample& sample, int32_t listed, int32_t current) {
+  const bool has_surplus = sample.workload ? listed > sample.workload->desired
+                                           : last_ && current > 0 && std::min(listed, last_->listed) > current;
+  if (!has_surplus) no_surplus_ms_ = sample.at_ms;
+  return has_surplus && no_surplus_ms_ && sample.at_ms - *no_surplus_ms_ <= kWarnAfterMs;
+}
+
+GroupSize MemberTracker::update(const FlowSample& sample, int32_t current) {
   GroupSize size;
   std::optional<int32_t> members = members_of(sample);
   size.warning = warning_for(sample, members);
@@ -69,11 +90,15 @@ GroupSize MemberTracker::update(const FlowSample& sample) {
     size.workers =
         members ? std::min(size.workers, running * consumers_per_replica_) : running * consumers_per_replica_;
   }
-  const bool is_same = last_ && !sample.is_rebalancing && last_->workers == size.workers &&
+  size.was_incomplete = is_incomplete_ || !sample.incomplete.empty();
+  is_incomplete_ = !sample.incomplete.empty();
+  const bool is_same = last_ && !size.was_incomplete && !sample.is_rebalancing && last_->workers == size.workers &&
                        last_->joined == size.joined && counted_ == members;
   // Without the members, only time shows that new replicas have joined.
   size.changed_ms = is_same ? last_->changed_ms : sample.at_ms + (members || !last_ ? 0 : kAssumedJoinMs);
   size.is_replacing = sample.workload && last_ && size.listed > std::max(last_->listed, sample.workload->desired);
+  size.has_new_pods = has_new_pods(sample);
+  size.has_departed = has_departed(sample, size.listed, current);
   counted_ = members;
   last_ = GroupSize{size.replicas, size.listed, size.joined, size.workers, size.changed_ms};
   return size;

@@ -26,7 +26,7 @@ bool OffsetHistory::add(const FlowSample& sample, const Flow& flow) {
     point.work = now().work;
   } else {
     points_.clear();
-    commit_gaps_s_.assign(sample.partitions.size(), 0);
+    commit_gaps_s_.assign(sample.partitions.size(), {});
   }
   const double step_s = continued ? point.at_s - now().at_s : 0;
   for (size_t i = 0; i < sample.partitions.size(); ++i) {
@@ -43,11 +43,14 @@ bool OffsetHistory::add(const FlowSample& sample, const Flow& flow) {
     // A serial poller's commit that leaves older records behind ends a long poll, and shows no interval.
     const bool shows_interval =
         !sample.is_serial || last.idle_s == 0 || offsets.consumed >= last.produced - kSameOffset;
-    if (committed && shows_interval) commit_gaps_s_[i] = last.idle_s > 0 ? last.idle_s + static_cast<float>(step_s) : 0;
+    if (committed && shows_interval)
+      commit_gaps_s_[i] = {commit_gaps_s_[i].back(), last.idle_s > 0 ? last.idle_s + static_cast<float>(step_s) : 0};
     if (!committed && last.produced - last.consumed > kSameOffset)
       offsets.idle_s = last.idle_s + static_cast<float>(step_s);
   }
-  std::vector<float> gaps_s = commit_gaps_s_;
+  // An interval repeats, and an outage does not.
+  std::vector<float> gaps_s(commit_gaps_s_.size());
+  std::ranges::transform(commit_gaps_s_, gaps_s.begin(), [](const auto& two) { return std::ranges::min(two); });
   const auto middle = gaps_s.begin() + (std::ssize(gaps_s) - 1) / 2;
   std::ranges::nth_element(gaps_s, middle);
   typical_gap_s_ = std::max<double>(*middle, typical_gap_s_ * std::exp(-step_s / scales.history()));

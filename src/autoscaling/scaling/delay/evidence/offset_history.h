@@ -1,6 +1,7 @@
 // The recent offsets of a group's partitions. They tell when each waiting message arrived.
 #pragma once
 
+#include <array>
 #include <cstdint>
 #include <vector>
 
@@ -30,7 +31,7 @@ class OffsetHistory {
   // `flow` must have its time scales and weights.
   bool add(const FlowSample& sample, const Flow& flow);
 
-  // How long the typical partition had lag and no commit before its last commit. It is 0 if the consumers commit
+  // How long the typical partition had lag and no commit before its last commits. It is 0 if the consumers commit
   // between any two readings. It falls only slowly, because a rebalance adds commits.
   double typical_commit_gap_s() const { return typical_gap_s_; }
 
@@ -57,7 +58,7 @@ class OffsetHistory {
 
   std::vector<Point> points_;
   double typical_gap_s_ = 0;
-  std::vector<float> commit_gaps_s_;  // the last one of each partition
+  std::vector<std::array<float, 2>> commit_gaps_s_;  // the last two of each partition
 };
 
 }  // namespace gantry::scaling

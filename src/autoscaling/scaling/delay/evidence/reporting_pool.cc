@@ -9,8 +9,9 @@ namespace {
 
 // A reading uses the reports that the previous one requested, and another scaler replica may get the polls in between.
 constexpr double kQueuesKeptSeconds = 120;
-constexpr double kWarmSeconds = 180;       // after its first report, a member has its usual speed
-constexpr double kFullShare = 0.9;         // of the threads
+constexpr double kWarmSeconds = 180;  // after its first report, a member has its usual speed
+constexpr double kFullShare = 0.9;    // of the threads
+constexpr double kIdleShare = 0.5;
 constexpr double kSlowFactor = 1.5;        // times the usual handling time
 constexpr double kCalmKept = 0.98;         // at each reading, so that the start of a slowdown does not become usual
 constexpr double kFetchedSpanMax = 2'000;  // Both clients stop fetching this far beyond their oldest message.
@@ -93,7 +94,7 @@ void ReportingPool::weigh(const FlowSample& sample, Flow& flow) {
   now_s_ += step_s;
   std::map<int32_t, Handled> topics;
   const auto queues = static_cast<double>(sample.partitions.size());
-  double members = 0, threads = 0;
+  double members = 0, threads = 0, busiest_share = 0;
   for (const MemberReport& report : sample.reports) {
     if (!has_recent_times(report, sample) || report.threads == 0) continue;
     ++members;
@@ -102,6 +103,7 @@ void ReportingPool::weigh(const FlowSample& sample, Flow& flow) {
     // An orderly consumer runs one thread for each queue, even if it gets all queues.
     const double usable = std::min<double>(report.threads, pool_.is_ordered ? queues : report.threads);
     threads += usable;
+    busiest_share = std::max(busiest_share, MemberWork(report).busy / usable);
     for (const MemberReport::Topic& topic : report.topics) {
       if (topic.topic < 0) threads -= std::min(topic.rate * topic.handling_s, usable / 2);
       if (topic.topic < 0 || topic.handling_s <= 0) continue;
@@ -122,7 +124,10 @@ void ReportingPool::weigh(const FlowSample& sample, Flow& flow) {
     const double unit_s = unit->second.busy_threads / unit->second.rate;
     unit_s_.add(unit_s, unit->second.rate * TimeScales::kMinute, step_s);
     // With more members, a batch listener's calls get smaller, and an orderly one runs no more of them at once.
-    if (pool_.batch_max == 1 && !pool_.is_ordered) flow.handling_s = warm_handling_s(sample);
+    if (pool_.batch_max == 1 && !pool_.is_ordered) {
+      flow.handling_s = warm_handling_s(sample);
+      flow.has_idle_threads = busiest_share < kIdleShare;
+    }
     // The ratios are smoothed, and not the times, so that a slowdown of all topics changes no weight.
     for (const auto& [topic, handled] : topics) {
       weights_[topic].add(handled.busy_threads / handled.rate / unit_s,

@@ -19,7 +19,7 @@ void SerialPoller::read(const OffsetHistory& history, Flow& flow) {
   const std::vector<OffsetHistory::Offsets>& partitions = history.now().partitions;
   double lag = 0;
   for (const OffsetHistory::Offsets& one : partitions) lag = std::max(lag, one.produced - one.consumed);
-  const double rate = std::max(flow.capacity.best * std::max(1, flow.size.joined), flow.arrival_rate);
+  const double rate = std::max(flow.capacity.best.at_least * std::max(1, flow.size.joined), flow.arrival_rate);
   const double turn_s = flow.scales.commit_gap() + 2 * lag * static_cast<double>(partitions.size()) / rate;
   flow.steps_wait = true;
   turns_s_.resize(partitions.size());
@@ -54,11 +54,12 @@ std::optional<double> SerialPoller::capacity(const FlowSample& sample, const Off
   const OffsetHistory::Point* from = history.before(now, std::max(TimeScales::kMinute, 2 * flow.scales.commit));
   if (flow.size.is_replacing) reference_.reset();
   if (sample.busy_share > 0 && !sample.counts_gaps && from != nullptr && flow.size.joined > 0 &&
-      from->at_s * 1'000 >= static_cast<double>(flow.size.changed_ms)) {
+      from->at_s >= flow.undisturbed_since_s()) {
     if (const double rate = OffsetHistory::work_rate(*from, now, flow); rate > 0) {
       replica_time_s_.add(*sample.busy_share * flow.size.joined / rate, rate * TimeScales::kMinute,
                           now.at_s - measured_s_);
       measured_s_ = now.at_s;
+      may_overcount_ = sample.busy_share_may_overcount;
       // The busy share and the offsets cover slightly different times, so they agree only at a steady load.
       const bool is_steady = std::abs(rate / flow.average_rate - 1) < kSteadyDeviation &&
                              std::abs(flow.arrival_rate / rate - 1) < 2 * kSteadyDeviation;
@@ -68,7 +69,9 @@ std::optional<double> SerialPoller::capacity(const FlowSample& sample, const Off
   flow.works_in_batches = batched_s_ && now.at_s - *batched_s_ < kBatchingKeptSeconds;
   if (flow.works_in_batches) return std::nullopt;
   if (replica_time_s_.value() == 0 || now.at_s - measured_s_ > TimeScales::kReportKeptSeconds) return std::nullopt;
-  return 1 / replica_time_s_.value();
+  if (!may_overcount_) return 1 / replica_time_s_.value();
+  flow.timed = {1 / replica_time_s_.value()};
+  return std::nullopt;
 }
 
 }  // namespace gantry::scaling

@@ -16,11 +16,14 @@ class SerialPoller {
 
   // Whether a partition that stands still is blocked: its member should have finished its fetches, or is known to be gone.
   bool is_blocked(const FlowSample& sample, size_t index, const PartitionFlow& partition) const {
-    return partition.idle_s > turns_s_[index] || !sample.stall_cause.empty();
+    return has_missed_turn(index, partition) || !sample.stall_cause.empty();
+  }
+  bool has_missed_turn(size_t index, const PartitionFlow& partition) const {
+    return partition.idle_s > turns_s_[index];
   }
 
   // What one replica handles by the share of time that it is busy. Empty if that has not been reported lately, or
-  // if the members work in batches, which it notes in `flow`.
+  // if the members work in batches, which it notes in `flow`. A share that may be too high gives only Flow::timed.
   std::optional<double> capacity(const FlowSample& sample, const OffsetHistory& history, Flow& flow);
 
  private:
@@ -34,6 +37,7 @@ class SerialPoller {
   std::vector<float> turns_s_;  // by partition: the longest time until its next commit
   NoisyMean replica_time_s_;    // for one record
   double measured_s_ = 0;
+  bool may_overcount_ = false;            // as the sample said then
   std::optional<Utilization> reference_;  // at an earlier load
   std::optional<double> batched_s_;       // when the members last showed that they work in batches
 };

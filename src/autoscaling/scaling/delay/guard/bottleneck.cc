@@ -15,6 +15,8 @@ constexpr double kPayingPower = 0.4;
 constexpr double kUndoingPower = 0.7;    // the same, to end a limit
 constexpr double kVerdictSeconds = 120;  // New pods may be slow for this long. A later change is one of the limit.
 constexpr double kLimitKeptSeconds = 300;
+constexpr double kAboveLimit = 1.25;  // Such a throughput shows that the limit has moved.
+constexpr double kSteadyShare = 0.1;
 constexpr double kSpareReplicas = 1.1;  // lets the throughput rise when the limit does
 constexpr double kBestKept = 0.995;     // at each reading without a backlog, because a release can be slower
 constexpr double kStep = 1.5;
@@ -54,11 +56,20 @@ void BottleneckDetector::on_slowed_down(double now_s) {
   if (state_.phase <= GuardPhase::free) enter(GuardPhase::testing, now_s);
 }
 
-// The new pods may have another speed, so the old ones' throughput is no yardstick for them. A known limit stays.
+// The new pods may have another speed, so the old ones' throughput is no yardstick for them. A limit stays so far.
 void BottleneckDetector::on_pods_replaced() {
   if (state_.has_limit()) return;
   state_.base.reset();
   state_.settled.reset();
+}
+
+// The release may have removed the limit or changed what a replica handles, so the next step tests both again.
+void BottleneckDetector::on_new_pods(double now_s) {
+  if (state_.has_limit()) {
+    enter(GuardPhase::testing, now_s);
+    state_.suggested.reset();
+  }
+  on_pods_replaced();
 }
 
 void BottleneckDetector::on_step_paid(const Throughput& reached, double now_s) {
@@ -82,12 +93,17 @@ void BottleneckDetector::on_step_failed(const Throughput& reached, double now_s)
   enter(needs_confirmation ? GuardPhase::testing : GuardPhase::returning, now_s);
 }
 
+// Under contention, the smaller size consumes more than the larger one did.
+void BottleneckDetector::note_limit_rate() { limit_rate_ = std::max(state_.tried->rate, state_.last->rate); }
+
 void BottleneckDetector::on_returned(double now_s) {
+  note_limit_rate();
   enter(GuardPhase::limited, now_s);
   if (useful_replicas() < state_.tried->replicas) state_.suggested = {useful_replicas(), now_s};
 }
 
 void BottleneckDetector::on_probe_due(double now_s) {
+  note_limit_rate();
   enter(GuardPhase::probing, now_s);
   state_.probe = grown(state_.last->replicas, kStep);
 }
@@ -136,6 +152,13 @@ void BottleneckDetector::measure(const Reading& reading, const Measurement& meas
   if (calm && lower.per_replica() < kSlowShare * calm->per_replica()) on_slowed_down(reading.at_s);
 }
 
+// A probe while the throughput still rises would seem to pay.
+bool BottleneckDetector::is_above_limit(const Reading& reading) const {
+  const std::optional<Measurement>& measured = reading.measured;
+  return reading.is_late == true && measured && measured->is_long && measured->rate > kAboveLimit * limit_rate_ &&
+         std::abs(measured->recent_rate / measured->rate - 1) < kSteadyShare;
+}
+
 // The transitions that need no new measurement.
 void BottleneckDetector::advance(const Reading& reading) {
   const double now_s = reading.at_s, lasted_s = now_s - state_.since_s;
@@ -149,8 +172,10 @@ void BottleneckDetector::advance(const Reading& reading) {
       if (has_returned()) on_returned(now_s);
       break;
     case GuardPhase::limited:
+      // The first measurements after a change of size are short, and can be too low.
+      if (now_s - state_.resized_s <= kVerdictSeconds) limit_rate_ = std::max(limit_rate_, state_.last->rate);
       // A probe starts from the smaller size, or each one would be larger than the last.
-      if (lasted_s >= probe_interval_s_ && has_returned()) on_probe_due(now_s);
+      if ((lasted_s >= probe_interval_s_ || is_above_limit(reading)) && has_returned()) on_probe_due(now_s);
       // The limit rises as a slow dependency recovers, and the maximum must suit the healthy one.
       if (state_.suggested) state_.suggested->replicas = std::max(state_.suggested->replicas, useful_replicas());
       break;
@@ -203,6 +228,7 @@ std::optional<Bottleneck> BottleneckDetector::update(const Reading& reading) {
   if (now_s - busy_s_ > (state_.has_limit() ? kLimitKeptSeconds : TimeScales::kMinute)) on_caught_up(now_s);
   if (state_.suggested && now_s - state_.suggested->at_s > kSuggestionKeptSeconds) state_.suggested.reset();
   if (reading.is_replacing) on_pods_replaced();
+  if (reading.has_new_pods) on_new_pods(now_s);
   if (reading.measured) measure(reading, *reading.measured);
   advance(reading);
 
@@ -217,6 +243,7 @@ std::optional<Bottleneck> BottleneckDetector::update(const Reading& reading) {
 
 void BottleneckDetector::restore(const BottleneckState& state, double now_s) {
   state_ = state;
+  if (state.has_limit()) note_limit_rate();
   measured_s_ = now_s;
   // The backlog is taken to last until this detector's own readings show otherwise.
   if (state.settled || state.phase > GuardPhase::free) busy_s_ = now_s;

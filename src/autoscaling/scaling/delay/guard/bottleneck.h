@@ -35,6 +35,7 @@ class BottleneckDetector {
     std::optional<Measurement> measured{};
     double handling_s = 0;
     bool is_replacing = false;  // as in a rolling update
+    bool has_new_pods = false;  // that update is complete
   };
 
   explicit BottleneckDetector(double probe_interval_s) : probe_interval_s_(probe_interval_s) {}
@@ -56,6 +57,7 @@ class BottleneckDetector {
   void on_caught_up(double now_s);
   void on_slowed_down(double now_s);
   void on_pods_replaced();
+  void on_new_pods(double now_s);
   void on_step_paid(const Throughput& reached, double now_s);
   void on_step_failed(const Throughput& reached, double now_s);
   void on_returned(double now_s);
@@ -63,6 +65,8 @@ class BottleneckDetector {
 
   int32_t useful_replicas() const;
   bool has_returned() const;
+  bool is_above_limit(const Reading& reading) const;
+  void note_limit_rate();
   std::optional<Bottleneck> first_step(double now_s) const;
   std::optional<Bottleneck> next_step(const Reading& reading) const;
   Bottleneck limit(double now_s) const;
@@ -72,6 +76,7 @@ class BottleneckDetector {
   std::optional<Reading> first_;
   double busy_s_ = 0;  // these two are the times of the last such reading
   double measured_s_ = 0;
+  double limit_rate_ = 0;  // the most that the group consumed at the limit, until it had settled there
 };
 
 }  // namespace gantry::scaling

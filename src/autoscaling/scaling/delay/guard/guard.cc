@@ -14,29 +14,47 @@ namespace {
 
 // A guard in an incident changes its phase within a probe interval and this time, so an older record was abandoned.
 constexpr double kRecordKeptSeconds = 1'800;
+constexpr int64_t kProofRewrittenMs = 21'600'000;  // A stored record is removed after a day.
+constexpr double kProofChange = 1.25;
 constexpr double kTrialKeptSeconds = 900;
 constexpr double kSameArrivals = 1.15;
 constexpr double kSameSpeed = 0.8;
 
-void change(Sizing& sizing, int32_t replicas, std::string reason) {
+void change(Sizing& sizing, int32_t replicas, std::string line, std::string reason) {
   sizing.replicas = replicas;
-  sizing.lines.push_back(std::move(reason));
+  sizing.lines.push_back(std::move(line));
+  sizing.reason = std::move(reason);
 }
 
-void hold_back(const Bottleneck& found, int32_t proposed, Sizing& sizing) {
-  const std::string instead = fmt::format("{} instead of {}", found.replicas_max, proposed);
-  if (!found.tried)
-    return change(sizing, found.replicas_max,
-                  fmt::format("asking for {}, until this step has raised the throughput", instead));
+void hold_back(const Bottleneck& found, const Flow& flow, int32_t current, int32_t proposed, Sizing& sizing) {
+  const int32_t size = found.replicas_max;
+  const std::string instead = fmt::format("{} instead of {}", size, proposed);
+  if (!found.tried) {
+    return change(sizing, size, fmt::format("asking for {}, until this step has raised the throughput", instead),
+                  "the group needs more, and each step must first raise the throughput");
+  }
   sizing.limited_by = MissCause::bottleneck;
-  sizing.is_probe = found.replicas_max > found.useful_replicas;
+  if (flow.has_idle_threads) sizing.lines.emplace_back(kDeliveryLimit);
   sizing.lines.push_back(
       fmt::format("bottleneck outside the consumers: {} consumed only {}, so more than {} do not help",
                   plural(found.tried->replicas, "replica"), rate_text(found.tried->rate), found.useful_replicas));
-  change(sizing, found.replicas_max,
-         sizing.is_probe ? fmt::format("probing with {}, to see whether the bottleneck is gone", instead)
-                         : fmt::format("asking for {}; the next probe with more replicas is in {:.0f} s", instead,
-                                       found.probe_in_s));
+  if (size > found.useful_replicas) {
+    return change(sizing, size, fmt::format("probing with {}, to see whether the bottleneck is gone", instead),
+                  "it is checking whether a bottleneck is gone");
+  }
+  change(sizing, size,
+         fmt::format("asking for {}; the next probe with more replicas is in {:.0f} s", instead, found.probe_in_s),
+         size > current ? "the bottleneck now lets enough through to keep them busy"
+                        : "more did not raise the throughput");
+}
+
+// Why the group must not shrink now, or nothing.
+std::string reason_to_keep(const DelayOptions& options, const FlowSample& sample, const Flow& flow) {
+  if (has_late_message(flow)) return "a message is late";
+  if (flow.interruption.cause == Interruption::Cause::open_transaction) return "a transaction holds records back";
+  if (!flow.waits_known && sample.incomplete.empty() && !options.replica_capacity)
+    return "the wait is unknown, so fewer cannot be tried; set replicaCapacity";
+  return {};
 }
 
 void suggest_maximum(const SuggestedMaximum& suggested, const FlowSample& sample, Sizing& sizing) {
@@ -65,7 +83,7 @@ auto outline_of(const BottleneckState& state) {
 
 }  // namespace
 
-void Guard::recall(const GuardRecord& record, Now now) {
+void Guard::recall(const GuardRecord& record, Now now, ProvenRate& proven) {
   if (record.saved_unix_ms == recorded_.saved_unix_ms) return;
   const double now_s = static_cast<double>(now.at_ms) / 1'000;
   const double age_s = std::max(0.0, static_cast<double>(now.unix_ms - record.saved_unix_ms) / 1'000);
@@ -79,15 +97,22 @@ void Guard::recall(const GuardRecord& record, Now now) {
   }
   state.suggested = stored.suggested;
   bottleneck_.restore(state, now_s);
-  recorded_ = {record.saved_unix_ms, readings_.unit_topic(), state};
+  if (record.proof.rate.at_least > 0) proven.restore({record.proof.rate, now_s - age_s + record.proof.at_s});
+  recorded_ = {record.saved_unix_ms, readings_.unit_topic(), state, record.proof};
 }
 
-std::optional<GuardRecord> Guard::take_record(Now now) {
+std::optional<GuardRecord> Guard::take_record(Now now, const Proof& proof) {
   const BottleneckState& state = bottleneck_.state();
-  if (!state.last || outline_of(state) == outline_of(recorded_.state)) return std::nullopt;
+  const auto [low, high] = std::minmax(proof.rate.at_least, recorded_.proof.rate.at_least);
+  const bool is_proof_due =
+      high > kProofChange * low || (high > 0 && now.unix_ms - recorded_.saved_unix_ms > kProofRewrittenMs);
+  if (!state.last || (!is_proof_due && outline_of(state) == outline_of(recorded_.state))) return std::nullopt;
+  const double now_s = static_cast<double>(now.at_ms) / 1'000;
   // A record must be newer than the one that it replaces, even if the scalers' clocks differ.
-  recorded_ = {std::max(now.unix_ms, recorded_.saved_unix_ms + 1), readings_.unit_topic(),
-               shifted(state, -static_cast<double>(now.at_ms) / 1'000)};
+  recorded_ = {std::max(now.unix_ms, recorded_.saved_unix_ms + 1),
+               readings_.unit_topic(),
+               shifted(state, -now_s),
+               {proof.rate, proof.at_s - now_s}};
   return recorded_;
 }
 
@@ -95,25 +120,31 @@ std::optional<GuardRecord> Guard::take_record(Now now) {
 void Guard::check_trial(double now_s, const Flow& flow, int32_t current, Sizing& sizing) {
   if (current < current_ && flow.rates_known) trial_ = {current_, flow.average_rate, now_s};
   current_ = current;
+  const bool is_slower = flow.capacity.rate && *flow.capacity.rate < kSameSpeed * flow.capacity.best.at_least;
   if (trial_ && (now_s - trial_->at_s > kTrialKeptSeconds || flow.arrival_rate > kSameArrivals * trial_->arrival_rate ||
-                 flow.capacity.rate < kSameSpeed * flow.capacity.best || has_late_message(flow)))
+                 is_slower || has_late_message(flow)))
     trial_.reset();
   if (const int32_t size = trial_ ? std::max(current, trial_->from) : kSizedReplicasMax; sizing.replicas > size)
-    change(sizing, size, fmt::format("asking for only {}, which kept up with this load", plural(size, "replica")));
+    change(sizing, size, fmt::format("asking for only {}, which kept up with this load", plural(size, "replica")),
+           "that size kept up with this load before the last scale-in");
 }
 
 void Guard::check(const FlowSample& sample, const OffsetHistory& history, const Flow& flow, int32_t current,
                   int32_t by_threshold, Sizing& sizing) {
   if (options_.target_s && sizing.replicas.value_or(current) < current) {
-    const std::string keeping = "keeping " + plural(current, "replica");
-    if (has_late_message(flow)) {
-      change(sizing, current, keeping + " while a message is late");
-    } else if (!flow.waits_known && !options_.replica_capacity) {
-      change(sizing, current, keeping + ": the wait is unknown, so fewer cannot be tried; set replicaCapacity");
-    }
+    if (const std::string reason = reason_to_keep(options_, sample, flow); !reason.empty())
+      change(sizing, current, fmt::format("keeping {} while {}", plural(current, "replica"), reason), reason);
   }
   if (options_.target_s) check_trial(history.now().at_s, flow, current, sizing);
-  if (!options_.detects_bottleneck()) return;
+  if (options_.detects_bottleneck()) check_limits(sample, history, flow, current, by_threshold, sizing);
+  if (!sample.incomplete.empty() && sizing.replicas.value_or(by_threshold) <= current) {
+    const std::string reason = "the lag is only a lower bound: " + sample.incomplete;
+    change(sizing, current, fmt::format("keeping {} while {}", plural(current, "replica"), reason), reason);
+  }
+}
+
+void Guard::check_limits(const FlowSample& sample, const OffsetHistory& history, const Flow& flow, int32_t current,
+                         int32_t by_threshold, Sizing& sizing) {
   if (!flow.size.replicas) {
     if (options_.detect_bottleneck)
       sizing.lines.emplace_back("the group's members are unknown, so detectBottleneck has no effect");
@@ -127,10 +158,11 @@ void Guard::check(const FlowSample& sample, const OffsetHistory& history, const 
   const int32_t ordered =
       most_partitions(flow.ordered_consumers.value_or(kSizedReplicasMax), options_.consumers_per_replica);
   if (found && found->replicas_max < std::min(proposed, ordered)) {
-    hold_back(*found, proposed, sizing);
+    hold_back(*found, flow, current, proposed, sizing);
   } else if (flow.ordered_consumers && ordered < proposed) {
     change(sizing, ordered,
-           fmt::format("asking for {} instead of {}: that gives each ordered queue a thread", ordered, proposed));
+           fmt::format("asking for {} instead of {}: that gives each ordered queue a thread", ordered, proposed),
+           "that gives each ordered queue a thread");
   }
 }
 

@@ -27,10 +27,9 @@ class Guard {
   void check(const FlowSample& sample, const OffsetHistory& history, const Flow& flow, int32_t current,
              int32_t by_threshold, Sizing& sizing);
 
-  // Call before a reading, with the group's latest record. It has no effect if it is known already, or too old.
-  void recall(const GuardRecord& record, Now now);
-  // Call after a reading. Returns a record only if the state has changed, and none for a group without an incident.
-  std::optional<GuardRecord> take_record(Now now);
+  // As in DelayTarget. The guard's record also carries the proven rate.
+  void recall(const GuardRecord& record, Now now, ProvenRate& proven);
+  std::optional<GuardRecord> take_record(Now now, const Proof& proof);
 
  private:
   struct ScaleIn {
@@ -39,6 +38,8 @@ class Guard {
     double at_s = 0;
   };
 
+  void check_limits(const FlowSample& sample, const OffsetHistory& history, const Flow& flow, int32_t current,
+                    int32_t by_threshold, Sizing& sizing);
   void check_trial(double now_s, const Flow& flow, int32_t current, Sizing& sizing);
 
   DelayOptions options_;

@@ -69,6 +69,7 @@ BottleneckDetector::Reading GuardReadings::read(const FlowSample& sample, const 
   const int32_t useful = flow.shared ? flow.size.joined : most_partitions(flow.slots, consumers_per_replica_);
   BottleneckDetector::Reading reading{history.now().at_s, std::min(flow.size.joined, useful)};
   reading.is_replacing = flow.size.is_replacing;
+  reading.has_new_pods = flow.size.has_new_pods;
   reading.is_busy = is_mostly_busy(flow, reading.replicas);
   if (is_busy_ != reading.is_busy) busy_changed_s_ = reading.at_s;
   is_busy_ = reading.is_busy;
@@ -78,8 +79,11 @@ BottleneckDetector::Reading GuardReadings::read(const FlowSample& sample, const 
   reading.is_late = has_late_message(flow);
   reading.arrival_rate = flow.arrival_rate / unit;
   const double settling_s = std::max(flow.scales.pause, flow.single_step ? SingleStep::kSettlingSeconds : 0);
-  const double settled_s = static_cast<double>(flow.size.changed_ms) / 1'000 + settling_s;
-  if (reading.at_s - settled_s >= kReportRenewedSeconds) reading.handling_s = flow.handling_s * unit;
+  const double settled_s =
+      std::max(static_cast<double>(flow.size.changed_ms) / 1'000 + settling_s, flow.interruption.until_s);
+  // Threads that wait for messages keep their handling time at any size.
+  if (reading.at_s - settled_s >= kReportRenewedSeconds && !flow.has_idle_threads)
+    reading.handling_s = flow.handling_s * unit;
   if (reading.replicas > 0 && !sample.counts_gaps) reading.measured = measure(history, flow, settled_s);
   if (reading.measured) {
     reading.measured->recent_rate /= unit;

@@ -102,6 +102,8 @@ std::string encode_guard_record(const GuardRecord& record) {
   }
   if (state.suggested)
     object["suggested"] = {{"replicas", state.suggested->replicas}, {"age_s", age_of(state.suggested->at_s)}};
+  if (const Proof& proof = record.proof; proof.rate.at_least > 0)
+    object["proven"] = {{"rate", proof.rate.at_least}, {"age_s", age_of(proof.at_s)}};
   return json_text(object);
 }
 
@@ -117,6 +119,7 @@ Result<GuardRecord> decode_guard_record(std::string_view text) {
   record.saved_unix_ms = std::llround(fields.number("saved_unix_ms"));
   if (fields.has("unit_topic")) record.unit_topic = fields.count("unit_topic", 0);
   record.state = read_stored_state(fields);
+  if (fields.has("proven")) record.proof = {{fields.number("proven/rate")}, -fields.number("proven/age_s")};
   if (!fields.invalid().empty()) return fail(Errc::corrupt, "its field {} is missing or invalid", fields.invalid());
   return record;
 }

@@ -5,6 +5,7 @@
 #include <string_view>
 
 #include "base/error.h"
+#include "scaling/delay/evidence/proven_rate.h"
 #include "scaling/delay/guard/bottleneck_state.h"
 
 namespace gantry::scaling {
@@ -15,6 +16,9 @@ struct GuardRecord {
   int64_t saved_unix_ms = 0;
   std::optional<int32_t> unit_topic;  // whose messages the rates count; see Flow::unit_topic
   BottleneckState state;              // Its times count from saved_unix_ms, so none is positive.
+  Proof proof{};                      // Its time does too.
+
+  bool has_incident() const { return state.phase > GuardPhase::free || state.suggested; }
 };
 
 // The stored format: one line of JSON with a version. Every later release must read it.

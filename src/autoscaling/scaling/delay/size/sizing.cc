@@ -19,15 +19,16 @@ constexpr double kCatchUpFactorMax = 1.5;  // times backlog / target, for messag
 constexpr double kHpaTolerance = 0.1;      // the default of Kubernetes
 constexpr double kBusyRate = 4;            // A replica that handles fewer messages a second is likely to be idle.
 constexpr double kSerialBusyRate = 1;      // the same without a thread pool
+constexpr double kQuickRate = 67;          // A replica this fast finishes its polls and a rebalance within seconds.
 constexpr int64_t kTrialAfterMs = 60'000;  // without a change of the members
 constexpr int64_t kMeasuredAfterMs = 75'000;
-constexpr int32_t kBlindStepMax = 6;  // A group that has proven far less than it needs may just have been idle.
 constexpr double kLargeStep = 1.5;
 constexpr double kNearlyEnough = 0.85;
 constexpr double kHotBacklogShare = 0.9;
 constexpr double kWorthwhileRelief = 0.25;
 // Arrivals last, unlike a backlog, so a slot whose arrivals nearly fill a consumer may share it with less.
 constexpr double kNearlyAloneFactor = 1.1;
+constexpr const char* kUrgentReason = "messages are about to be late, and the capacity of one is not known yet";
 
 std::string basis_text(const Flow& flow) {
   const Capacity& capacity = flow.capacity;
@@ -36,8 +37,8 @@ std::string basis_text(const Flow& flow) {
     case Capacity::Basis::reported:
       return flow.is_timed_by_commits ? "timed by their commits" : "reported by the consumers";
     case Capacity::Basis::measured: return "measured";
-    case Capacity::Basis::recovering: return "recovering towards " + rate_text(capacity.best);
-    case Capacity::Basis::exploring: return "a trial; " + rate_text(capacity.best) + " was seen";
+    case Capacity::Basis::recovering: return "recovering towards " + rate_text(capacity.best.at_least);
+    case Capacity::Basis::exploring: return "a trial; " + rate_text(capacity.best.at_least) + " was seen";
     default: return "at least";
   }
 }
@@ -59,6 +60,7 @@ class GroupSizer {
         sample_(sample),
         flow_(flow),
         current_(current),
+        replica_rate_(flow.capacity.rate.value_or(flow.capacity.best.at_least)),
         shares_(flow, &PartitionFlow::share),
         backlogs_(flow, [](const PartitionFlow& one) { return one.backlog * one.weight; }) {}
 
@@ -70,6 +72,7 @@ class GroupSizer {
       wanted = beyond_tolerance(*size);
     } else if (current_ > 0 && is_held(proposed)) {
       wanted = current_;
+      result_.reason = sample_.warming_up.empty() ? "more would not help yet" : "new members are warming up";
     } else if (wanted && current_ > 0 && proposed > current_) {
       wanted = beyond_tolerance(proposed);
     }
@@ -84,7 +87,7 @@ class GroupSizer {
   }
 
   double total(Demand demand) const { return demand.rate + flow_.backlog * demand.backlog_part; }
-  double consumer_capacity() const { return flow_.capacity.rate / options_.consumers_per_replica; }
+  double consumer_capacity() const { return replica_rate_ / options_.consumers_per_replica; }
   int32_t consumers_of(int32_t replicas) const {
     return static_cast<int32_t>(
         std::min<int64_t>(int64_t{replicas} * options_.consumers_per_replica, kSizedReplicasMax));
@@ -162,12 +165,19 @@ class GroupSizer {
 
   // A replica may be much slower than any estimate, so a step at most doubles the load that it has handled.
   int32_t smallest_trial() const {
-    const double scale = flow_.capacity.rate / std::max(flow_.capacity.best, 1e-9);
+    const double scale = replica_rate_ / std::max(flow_.capacity.best.at_least, 1e-9);
     const int32_t proven =
         std::min(std::max(current_, flow_.size.joined), replicas_for({std::max(flow_.average_rate, 1e-9) * scale, 0}));
     const double busy_rate = sample_.is_serial ? kSerialBusyRate : kBusyRate;
-    const bool may_be_busy = !flow_.capacity.is_known() && flow_.capacity.best >= busy_rate;
-    return std::min(current_, may_be_busy ? std::max(1, proven * 3 / 4) : round_up_replicas(proven / 2.0));
+    const double best = flow_.capacity.best.at_least;
+    const int32_t half = round_up_replicas(proven / 2.0);
+    const bool is_quick =
+        best >= kQuickRate * options_.consumers_per_replica && flow_.partitions_behind == 0 && sample_.is_serial;
+    if (flow_.capacity.is_known() || best < busy_rate || is_quick) return std::min(current_, half);
+    int32_t size = std::max(1, proven * 3 / 4);
+    if (const double timed = flow_.timed.at_least; timed > 0)
+      size = std::min(size, replicas_for({flow_.average_rate * kScaleInReserve * replica_rate_ / timed, 0}, half));
+    return std::min(current_, size);
   }
 
   // Whether a message will be late by the time that a scale-out at the next reading takes effect.
@@ -179,21 +189,51 @@ class GroupSizer {
     });
   }
 
+  // A lagThreshold from a quiet hour is only a lower bound, and the replicas may have shown far more since.
+  int32_t enough_for_lag() const {
+    double lag = sample_.retries;
+    for (size_t i = 0; i < flow_.partitions.size(); ++i) lag += sample_.partitions[i].lag * flow_.partitions[i].weight;
+    return round_up_replicas(lag / (flow_.capacity.best.at_least * scales_.target / 2));
+  }
+
+  // A hand-over delays commits at any speed. Only a commit that leaves old messages behind shows too few replicas.
+  bool awaits_commits() const {
+    const double settled_s = static_cast<double>(sample_.at_ms - flow_.size.changed_ms) / 1'000;
+    const bool is_handing_over = flow_.interruption.cause == Interruption::Cause::departed_members ||
+                                 (sample_.is_serial && sample_.incomplete.empty() && settled_s < scales_.commit_gap());
+    return is_handing_over && std::ranges::none_of(flow_.partitions, [](const PartitionFlow& one) {
+             return one.behind && one.idle_s == 0;
+           });
+  }
+
   // Only a higher load can show the capacity. If it is too high, the backlog gives a measurement.
   int32_t size_without_capacity(int32_t by_threshold) {
+    if ((flow_.interruption.lasts || by_threshold > current_) && awaits_commits()) {
+      result_.reason = "the members have changed, and their next commits will show whether they keep up";
+      say("keeping {}: {}", plural(current_, "replica"), result_.reason);
+      return current_;
+    }
     // A change of size would end the measurement, and the same trial would fail again and again.
     const int32_t size_max = is_urgent() ? std::max(current_, by_threshold) : current_;
     if (flow_.average_known && sample_.at_ms - flow_.size.changed_ms >= kTrialAfterMs) {
       const int32_t size = std::max(flow_.is_mostly_behind() ? current_ : smallest_trial(),
                                     flow_.partitions_behind == 0 ? 1 : std::min(by_threshold, size_max));
-      say("capacity is not measured yet, and a replica has handled {}: {} {}", rate_text(flow_.capacity.best),
+      say("capacity is not measured yet, and a replica has handled {}: {} {}", rate_text(flow_.capacity.best.at_least),
           size > current_ ? "lagThreshold asks for" : "trying", plural(size, "replica"));
+      if (size < current_) result_.reason = "the group keeps up, and only a trial with fewer can show their capacity";
+      if (size > current_) result_.reason = kUrgentReason;
       return size;
+    }
+    // The HPA would stop at a size between this one and the trial's, and wait for another window there.
+    if (flow_.single_step && size_max == current_) {
+      say("capacity is not measured yet: keeping {} for a minute", plural(current_, "replica"));
+      return current_;
     }
     // The capacity is only a lower bound, which would ask for too many replicas.
     const int32_t size = size_by_rates();
     if (size > size_max)
       say("capacity is not measured yet, so lagThreshold and the waits limit the size to {}", size_max);
+    result_.reason = std::min(size, size_max) > current_ ? kUrgentReason : "";
     return std::min(size, size_max);
   }
 
@@ -204,8 +244,8 @@ class GroupSizer {
         "consume",
         flow_.backlog, scales_.reaction(), rate_text(flow_.arrival_rate), rate_text(margin()), scales_.reaction(),
         scales_.budget(), rate_text(total(demand)));
-    say("{} / {} per replica ({}) = {:.1f}: needs {}{}", rate_text(total(demand)), rate_text(flow_.capacity.rate),
-        basis_text(flow_), total(demand) / flow_.capacity.rate, plural(for_budget, "replica"),
+    say("{} / {} per replica ({}) = {:.1f}: needs {}{}", rate_text(total(demand)), rate_text(replica_rate_),
+        basis_text(flow_), total(demand) / replica_rate_, plural(for_budget, "replica"),
         flow_.shared ? "" : " for " + plural(flow_.slots, "partition"));
     if (for_deadlines > for_budget)
       say("the deadlines of the waiting messages need {}", plural(for_deadlines, "replica"));
@@ -227,7 +267,13 @@ class GroupSizer {
         replicas_for(within_budget(0) * kNearlyEnough, current_) == current_ &&
         std::ranges::max(flow_.partitions, {}, &PartitionFlow::wait_s).wait_s < scales_.deadline()) {
       say("keeping {}, which are nearly enough, until they have been measured", plural(current_, "replica"));
+      result_.reason = "they are nearly enough, and are still being measured";
       return current_;
+    }
+    if (size > replicas_for({flow_.arrival_rate + margin(), 0}) && flow_.backlog >= flow_.mean_weight) {
+      result_.reason = fmt::format("a backlog of {} must be consumed in time, while more messages arrive at {}",
+                                   grouped(std::llround(std::min(flow_.backlog / flow_.mean_weight, 1e18))),
+                                   rate_text(flow_.arrival_rate / flow_.mean_weight));
     }
     say("sizing for {}, to cover a rebalance and the average of {}", plural(size, "replica"),
         rate_text(flow_.average_rate));
@@ -280,18 +326,17 @@ class GroupSizer {
       return std::nullopt;
     }
     if (!flow_.rates_known && flow_.rates_expected && current_ > 0) return size_without_rates();
-    if (!flow_.rates_known || flow_.capacity.rate <= 0 || current_ == 0) {
+    if (!flow_.rates_known || replica_rate_ <= 0 || current_ == 0) {
       say("{} is not measured yet: using lagThreshold, without going below the current {}",
           flow_.rates_known ? "capacity" : "the arrival rate", plural(current_, "replica"));
       return by_threshold > current_ ? std::nullopt : std::optional(current_);
     }
-    return size_without_capacity(by_threshold);
+    return size_without_capacity(std::min(by_threshold, enough_for_lag()));
   }
 
   // Empty unless the group must grow now, and can do so only once.
   std::optional<int32_t> size_in_one_step(int32_t proposed) {
-    if (!flow_.single_step || current_ == 0 || !sample_.warming_up.empty() || flow_.capacity.rate <= 0)
-      return std::nullopt;
+    if (!flow_.single_step || current_ == 0 || !sample_.warming_up.empty() || replica_rate_ <= 0) return std::nullopt;
     const SingleStep& step = *flow_.single_step;
     const bool is_needed = step.need != SingleStep::Need::none;
     if (!is_needed && (proposed <= current_ || !step.is_overdue)) return std::nullopt;
@@ -299,20 +344,25 @@ class GroupSizer {
     const double reserve =
         flow_.capacity.is_known() || step.need == SingleStep::Need::falling_behind ? kScaleInReserve : 1;
     // replicas_for() divides by the estimated capacity, which may be a trial.
-    const double rate = step.arrival_rate * reserve * flow_.capacity.rate / step.capacity;
+    const double rate = step.arrival_rate * reserve * replica_rate_ / step.proven.at_least;
     const int32_t largest = most_partitions(flow_.slots, options_.consumers_per_replica);
-    const int32_t for_arrivals = std::min(largest, replicas_for({rate, 0}, current_));
+    const int32_t for_arrivals =
+        std::min({largest, step.replicas_max.value_or(largest), replicas_for({rate, 0}, current_)});
     // Members that can work off their backlog are better left alone.
     if (for_arrivals <= current_) return std::nullopt;
+    result_.reason =
+        step.need == SingleStep::Need::arrivals_rose
+            ? fmt::format("arrivals are rising to about {}, and this group must grow before it has a backlog",
+                          rate_text(step.arrival_rate))
+            : "the group is falling behind, and a later rebalance would time out";
     if (step.is_overdue) {
       say("asking for all {}: the members hold so much work that a further rebalance would time out",
           plural(largest, "replica"));
       return std::max(largest, proposed);
     }
-    const bool is_blind = !flow_.capacity.is_known() && for_arrivals / kBlindStepMax >= current_;
-    const int32_t size = std::max(is_blind ? kBlindStepMax * current_ : for_arrivals, proposed);
+    const int32_t size = std::max(for_arrivals, proposed);
     say("{} expected / {} per replica (proven): growing to {} at once, before a backlog makes rebalances time out",
-        rate_text(step.arrival_rate), rate_text(step.capacity), plural(size, "replica"));
+        rate_text(step.arrival_rate), rate_text(step.proven.at_least), plural(size, "replica"));
     return size;
   }
 
@@ -380,6 +430,8 @@ class GroupSizer {
   const FlowSample& sample_;
   const Flow& flow_;
   int32_t current_;
+  // With a lower bound in place of the capacity, replicas_for() gives a size that is enough, and not one that is needed.
+  double replica_rate_;
   SlotSums shares_;
   SlotSums backlogs_;
   Sizing result_;

@@ -16,7 +16,7 @@ struct Sizing {
   std::optional<int32_t> replicas;         // empty: the lag threshold's value stands
   MissCause limited_by = MissCause::none;  // set by the guard
   std::vector<std::string> lines;          // the arithmetic, one step per line
-  bool is_probe = false;                   // it tests whether a bottleneck is gone
+  std::string reason{};                    // follows "because"; empty if the arrivals and the capacity explain the size
 };
 
 // Rounds up, to at most kSizedReplicasMax.
