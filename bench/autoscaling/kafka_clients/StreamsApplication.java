@@ -19,7 +19,7 @@ import org.apache.kafka.streams.kstream.Consumed;
 import org.apache.kafka.streams.kstream.Grouped;
 import org.apache.kafka.streams.kstream.KStream;
 
-/** A Kafka Streams instance with the default settings. Like the example, it leaves the group when it stops. */
+/** A Kafka Streams instance with the default settings. It leaves the group when it stops, unless CLOSE is plain. */
 final class StreamsApplication {
   private static final int WORDS = 100;
 
@@ -46,7 +46,11 @@ final class StreamsApplication {
     Runnable stopMetrics = environment.containsKey("METRICS_PORT") ? exportMetrics(streams, environment) : () -> { };
     return () -> {
       stopMetrics.run();
-      streams.close(CloseOptions.groupMembershipOperation(GroupMembershipOperation.LEAVE_GROUP));
+      if ("plain".equals(environment.get("CLOSE"))) {
+        streams.close();
+      } else {
+        streams.close(CloseOptions.groupMembershipOperation(GroupMembershipOperation.LEAVE_GROUP));
+      }
       handler.close();
     };
   }
