@@ -7,6 +7,7 @@
 #include <cstdint>
 #include <map>
 #include <random>
+#include <set>
 #include <string>
 
 #include "messaging/status.h"
@@ -23,6 +24,8 @@ using messaging::Failure;
 using messaging::Outcome;
 using messaging::reject;
 
+class Leases;
+
 struct Context {
   Context(boost::asio::io_context& its_io, Config its_config, Backend its_backend, rpc::BudgetLimits limits)
       : io(its_io), config(std::move(its_config)), backend(std::move(its_backend)), memory(limits) {}
@@ -36,6 +39,7 @@ struct Context {
   std::uint64_t members = 0;                              // Member IDs issued.
   std::size_t leases = 0;                                 // Leases and logged settlements of all clients.
   std::map<std::string, int> polls_by_proxy;              // In flight.
+  std::map<std::string, std::set<const Leases*>> groups;  // The members that have joined each.
   bool is_draining = false;
   net::Scope scope{io};  // Cancelled when the front end stops. The backend must not be used after that.
 };

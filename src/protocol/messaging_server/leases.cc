@@ -51,11 +51,23 @@ Leases::Leases(std::shared_ptr<Context> context, const std::string& client_id)
       table_(context_->config.lease_ms, context_->config.hold_ms_max),
       alarm_(context_->io, [this] { step(); }) {}
 
-Leases::~Leases() { context_->leases -= counted_; }
+Leases::~Leases() {
+  context_->leases -= counted_;
+  leave_group_list();
+}
+
+void Leases::leave_group_list() {
+  const auto group = context_->groups.find(member_.group);
+  if (group == context_->groups.end()) return;
+  group->second.erase(this);
+  if (group->second.empty()) context_->groups.erase(group);
+}
 
 void Leases::join(const ClientPtr& client, const std::string& group, const std::string& topic) {
   client_ = client;
   if (group != member_.group) {
+    leave_group_list();
+    context_->groups[group].insert(this);
     member_.group = group;
     member_.topics.clear();
   }
@@ -211,6 +223,21 @@ void Leases::on_members_changed() {
   wake_at(0);
 }
 
+void Leases::add_other_members(std::map<std::string, std::string>& properties) const {
+  const auto group = context_->groups.find(member_.group);
+  if (group == context_->groups.end()) return;
+  // It starts after this member, so that the request for one that did not fit continues there.
+  std::size_t bytes = 0;
+  for (auto next = group->second.upper_bound(this); bytes < queueing::kHeldGroupBytesMax; ++next) {
+    if (next == group->second.end()) next = group->second.begin();
+    const Leases& other = **next;
+    if (&other == this) break;
+    std::string& held = properties[queueing::kHeldMemberPrefix + other.member_.id];
+    held = queueing::encode_held(other.table_.count(member_.group, unix_ms()));
+    bytes += other.member_.id.size() + held.size();
+  }
+}
+
 wire::Command Leases::running_info(const wire::Command& request) {
   wire::ConsumerRunningInfo info;
   if (const auto cursor = parse_number<std::uint64_t>(request.fields.get(messaging::kCursorField))) {
@@ -221,6 +248,9 @@ wire::Command Leases::running_info(const wire::Command& request) {
     for (const auto& [queue, in] : held)
       info.mq_pop_table[queue].wait_ack_count = static_cast<std::int32_t>(in.unordered + in.ordered + in.retried);
     info.properties["PROP_CONSUME_TYPE"] = wire::kConsumePop;
+    // The broker has checked the permission only for the group that the request names.
+    if (request.fields.find(queueing::kHeldGroupField) && request.fields.get("consumerGroup") == member_.group)
+      add_other_members(info.properties);
   }
   wire::Command response = wire::make_response(request, wire::response_code::kSuccess);
   response.body = wire::encode_body(info);

@@ -76,6 +76,8 @@ class Leases : public std::enable_shared_from_this<Leases> {
   };
   using QueueName = std::tuple<std::string, std::string, std::int32_t>;  // Topic, broker and ID.
 
+  void leave_group_list();
+  void add_other_members(std::map<std::string, std::string>& properties) const;
   void step();
   void wake();  // After every change of the table.
   void wake_at(std::int64_t ms);

@@ -17,6 +17,11 @@ namespace gantry::queueing {
 inline constexpr const char* kHeldField = "gantryHeld";
 // A property of the response if it covers only the broker that it names. The consumer has a connection for each broker.
 inline constexpr const char* kHeldBrokerField = "gantryHeldBroker";
+// A field of the request: a proxy also reports the other members of the group that it serves, up to the limit. Each gets
+// a property whose name is the prefix and its ID. Older proxies ignore the field.
+inline constexpr const char* kHeldGroupField = "gantryHeldGroup";
+inline constexpr const char* kHeldMemberPrefix = "gantryHeld:";
+inline constexpr std::size_t kHeldGroupBytesMax = 1 << 20;
 
 struct HeldInQueue {
   std::int64_t unordered = 0;  // The group's committed offset has passed them.
