@@ -2,9 +2,11 @@
 
 #include <algorithm>
 
+#include "base/sweep.h"
 #include "lag/topic_brokers.h"
 #include "net/scope.h"
 #include "rocketmq/identity.h"
+#include "source_rocketmq/end_pulls.h"
 #include "source_rocketmq/group_lists.h"
 #include "source_rocketmq/poll_places.h"
 #include "wire/codes.h"
@@ -40,7 +42,7 @@ struct ArrivalPolls::Waiter {
 struct ArrivalPolls::Watched {
   std::string topic;
   std::string group;
-  std::set<std::string> held_at;  // brokers whose answer is due
+  std::set<std::string> held_at;  // brokers, or queues, whose answer is due
   std::set<std::shared_ptr<Waiter>> waiting;
 };
 
@@ -53,6 +55,7 @@ struct ArrivalPolls::State {
   GroupLists groups{routes};
   PollPlaces places{kHeldByConnectionMax, kConnectionsMax};
   std::map<std::pair<std::string, std::string>, std::shared_ptr<Watched>> watched;
+  std::map<std::string, rocketmq::Deadline> no_pulls_until;  // by topic
   net::Scope scope{io};
 
   // The index of a connection on which a poll of that broker may be held; nothing when all are full.
@@ -79,12 +82,25 @@ struct ArrivalPolls::State {
     const auto used = connections[connection];
     const auto route = co_await routes->route(poll->topic);
     if (!route) co_return;
+    co_await groups.update(*route);
     const auto group = co_await groups.group_to_wait_as(*route, poll->consumer_group);
     if (!group || group == poll->consumer_group || connections[connection] != used || scope.is_cancelled()) co_return;
     auto fresh = rocketmq::Cluster::create(io, routes->config());
     if (!fresh) co_return;
     connections[connection] = std::move(*fresh);
     used->stop();
+  }
+
+  bool may_pull(const std::string& topic) const {
+    const auto refused = no_pulls_until.find(topic);
+    return refused == no_pulls_until.end() || refused->second <= std::chrono::steady_clock::now();
+  }
+
+  void refrain_from_pulls(const std::string& topic) {
+    constexpr std::chrono::minutes kRetryAfter{10};  // Brokers log every request that their ACL denies.
+    const auto now = std::chrono::steady_clock::now();
+    sweep_before_insert(no_pulls_until, topic, [now](rocketmq::Deadline until) { return until <= now; });
+    no_pulls_until[topic] = now + kRetryAfter;
   }
 
   void forget_if_idle(const Watched& w) {
@@ -147,14 +163,51 @@ bool ArrivalPolls::start_polls(const std::shared_ptr<State>& state, const std::s
   return all;
 }
 
+bool ArrivalPolls::start_pulls(const std::shared_ptr<State>& state, const std::shared_ptr<Watched>& watched,
+                               const rocketmq::Route& route, const QueueEnds& ends, milliseconds at_most) {
+  const auto early_until = std::chrono::steady_clock::now() + at_most / 2;
+  for (const auto& [queue, offset] : ends.offsets) {
+    const std::string name = fmt::format("{} {}", queue.broker_name, queue.queue_id);
+    if (watched->held_at.contains(name)) continue;
+    const std::string* master = route.master(queue.broker_name);
+    const auto connection = master == nullptr ? std::nullopt : state->take_place(*master);
+    if (!connection) return false;
+    watched->held_at.insert(name);
+    auto done = [=, owner = state.get(), address = *master](const Result<wire::Command>& response) {
+      owner->places.give_back(*connection, address);
+      watched->held_at.erase(name);
+      const bool is_early = std::chrono::steady_clock::now() < early_until;
+      const Outcome outcome = response ? outcome_of_pull(*response, is_early) : Outcome::impossible;
+      if (response && outcome == Outcome::impossible && response->code != wire::response_code::kSystemBusy)
+        owner->refrain_from_pulls(watched->topic);
+      for (const auto& waiter : watched->waiting) waiter->add(outcome);
+      owner->forget_if_idle(*watched);
+    };
+    // There is one for each queue, so it lasts for two waits. An Apache broker looks for expired pulls only every 5 s.
+    state->connections[*connection]->remoting().call(*master, end_pull(queue, offset, 2 * at_most),
+                                                     2 * (at_most + kAnswerAfterPoll), state->scope.guard(done));
+  }
+  return true;
+}
+
 awaitable<ArrivalPolls::Outcome> ArrivalPolls::wait(std::vector<triggers::Subscription> subscriptions,
                                                     milliseconds at_most) {
   auto state = state_;
   std::vector<rocketmq::Route> routes;
+  std::map<std::size_t, QueueEnds> pulled;  // by the index of the subscription
   for (triggers::Subscription& subscription : subscriptions) {
     if (state->scope.is_cancelled() || lag::is_light_queue(subscription.topic)) co_return Outcome::impossible;
     auto route = co_await state->routes->route(subscription.topic);
     if (!route) co_return Outcome::impossible;
+    const bool has_long_list = co_await state->groups.update(*route);
+    if (has_long_list && state->may_pull(subscription.topic)) {
+      auto ends = co_await read_queue_ends(state->routes, *route, subscription.group);
+      if (!ends || state->scope.is_cancelled()) co_return Outcome::impossible;
+      if (ends->has_unconsumed) co_return Outcome::arrived;
+      pulled[routes.size()] = std::move(*ends);
+      routes.push_back(std::move(*route));
+      continue;
+    }
     auto group = co_await state->groups.group_to_wait_as(*route, subscription.group);
     if (!group || state->scope.is_cancelled()) co_return Outcome::impossible;
     subscription.group = std::move(*group);
@@ -171,8 +224,11 @@ awaitable<ArrivalPolls::Outcome> ArrivalPolls::wait(std::vector<triggers::Subscr
     }
     watched->waiting.insert(waiter);
     all.insert(watched);
-    if (!start_polls(state, watched, routes[i], at_most)) waiter->add(Outcome::impossible);
+    const bool has_started = pulled.contains(i) ? start_pulls(state, watched, routes[i], pulled[i], at_most)
+                                                : start_polls(state, watched, routes[i], at_most);
+    if (!has_started) waiter->add(Outcome::impossible);
   }
+  state->groups.set_triggers(state->watched.size());
   const auto is_held = [](const std::shared_ptr<Watched>& watched) { return !watched->held_at.empty(); };
   const auto deadline = std::chrono::steady_clock::now() + at_most + kAnswerAfterPoll;
   while (waiter->outcome == Outcome::nothing && std::ranges::any_of(all, is_held)) {

@@ -19,6 +19,8 @@
 
 namespace gantry::source_rocketmq {
 
+struct QueueEnds;
+
 class ArrivalPolls {
  public:
   // A server may stop reading a connection on which many requests have no answer (ours at 2,048), so those that are held
@@ -50,6 +52,9 @@ class ArrivalPolls {
   // Sends a request to each broker of the route that holds none yet. False: that is impossible for one of them.
   static bool start_polls(const std::shared_ptr<State>& state, const std::shared_ptr<Watched>& watched,
                           const rocketmq::Route& route, std::chrono::milliseconds at_most);
+  // The same for each queue, where it is too costly to check that the group exists (end_pulls.h).
+  static bool start_pulls(const std::shared_ptr<State>& state, const std::shared_ptr<Watched>& watched,
+                          const rocketmq::Route& route, const QueueEnds& ends, std::chrono::milliseconds at_most);
   static boost::asio::awaitable<void> hold(std::shared_ptr<State> state, std::shared_ptr<Watched> watched,
                                            std::size_t connection, std::string broker, std::string address,
                                            std::chrono::milliseconds at_most);

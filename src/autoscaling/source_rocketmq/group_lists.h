@@ -21,8 +21,14 @@ class GroupLists {
  public:
   explicit GroupLists(std::shared_ptr<rocketmq::Cluster> cluster) : cluster_(std::move(cluster)) {}
 
-  // The group in whose name to wait for the route's messages: `group`, or a built-in one without offsets if a broker
-  // lacks it. Empty if the caller must poll instead.
+  // A list may cost a little for each trigger that waits. A longer one consists of other teams' groups, and is not read
+  // again.
+  void set_triggers(std::size_t triggers);
+  // Reads the lists of the route's brokers that are due. Returns whether one is too long to be kept up to date.
+  boost::asio::awaitable<bool> update(rocketmq::Route route);
+
+  // After update(): the group in whose name to wait for the route's messages. That is `group`, or a built-in one without
+  // offsets if a broker lacks it. Empty if the caller must poll instead.
   boost::asio::awaitable<std::optional<std::string>> group_to_wait_as(rocketmq::Route route, std::string group);
 
   // Whether each wait at this broker needs a new list.
@@ -32,15 +38,20 @@ class GroupLists {
   struct List {
     std::optional<std::vector<std::string>> names;  // Sorted. Empty if the request has failed.
     std::chrono::steady_clock::time_point expires_at;
+    std::size_t bytes = 0;
+    bool has_timed_out = false;                             // And it is not known to be short.
     std::shared_ptr<boost::asio::steady_timer> refreshing;  // Cancelled when the response has arrived.
 
     bool creates_groups() const;
   };
 
-  boost::asio::awaitable<void> refresh(std::string broker, std::string address, std::shared_ptr<List> list);
+  bool is_long(const List& list) const;
+  boost::asio::awaitable<bool> refresh(std::string broker, std::string address, std::shared_ptr<List> list);
 
   std::shared_ptr<rocketmq::Cluster> cluster_;
   std::map<std::string, std::shared_ptr<List>> lists_;  // By address.
+  std::size_t triggers_ = 0;
+  std::chrono::steady_clock::time_point counted_at_;
 };
 
 }  // namespace gantry::source_rocketmq

@@ -1,5 +1,6 @@
 #include "lag/disabled_groups.h"
 
+#include <algorithm>
 #include <utility>
 
 namespace gantry::lag {
@@ -7,6 +8,7 @@ namespace {
 
 constexpr std::chrono::seconds kGroupListKeptFor{30};
 constexpr std::chrono::minutes kGroupListRetryAfter{10};  // Brokers log every request that their ACL denies.
+constexpr std::size_t kGroupListBytesPerSecond = 2'000;   // A long list is read less often.
 constexpr std::size_t kGroupListsMax = 10'000;            // Then all are forgotten.
 
 }  // namespace
@@ -20,8 +22,11 @@ boost::asio::awaitable<void> DisabledGroups::refresh(rocketmq::AdminQueries admi
   if (brokers_.size() >= kGroupListsMax) brokers_.clear();
   const auto now = std::chrono::steady_clock::now();
   brokers_[address].due_at = now + kGroupListKeptFor;  // Other readings use the previous list meanwhile.
-  auto groups = co_await admin.disabled_groups(address);
+  std::size_t bytes = 0;
+  auto groups = co_await admin.disabled_groups(address, &bytes);
   if (groups) {
+    brokers_[address].due_at =
+        now + std::max(kGroupListKeptFor, std::chrono::seconds(bytes / kGroupListBytesPerSecond));
     brokers_[address].groups = std::move(*groups);
   } else if (groups.error().code != Errc::timeout && groups.error().code != Errc::unavailable) {
     brokers_[address].due_at = now + kGroupListRetryAfter;

@@ -103,7 +103,8 @@ class AdminQueries {
   boost::asio::awaitable<Result<bool>> has_popped_lately(std::string address, std::string group, std::string topic);
   // The groups with consumeEnable=false. It reads the list of all groups, because Apache brokers create a group when
   // they are asked for its settings alone.
-  boost::asio::awaitable<Result<std::set<std::string>>> disabled_groups(std::string address);
+  boost::asio::awaitable<Result<std::set<std::string>>> disabled_groups(std::string address,
+                                                                        std::size_t* list_bytes = nullptr);
   // RocketMQ 5 only. The pairs of topic and group that are switched to POP.
   boost::asio::awaitable<Result<std::set<std::pair<std::string, std::string>>>> pop_groups(std::string address);
 

@@ -191,10 +191,12 @@ boost::asio::awaitable<Result<std::set<std::pair<std::string, std::string>>>> Ad
   co_return groups;
 }
 
-boost::asio::awaitable<Result<std::set<std::string>>> AdminQueries::disabled_groups(std::string address) {
+boost::asio::awaitable<Result<std::set<std::string>>> AdminQueries::disabled_groups(std::string address,
+                                                                                    std::size_t* list_bytes) {
   const auto response =
       co_await call_ok(address, wire::make_request(wire::request_code::kGetAllSubscriptiongroupConfig));
   if (!response) co_return std::unexpected(response.error());
+  if (list_bytes != nullptr) *list_bytes = response->body.size();
   std::set<std::string> groups;
   // The list can have megabytes, and usually no group is disabled.
   if (!response->body.contains(R"("consumeEnable":false)")) co_return groups;
