@@ -106,7 +106,7 @@ class Group(contextlib.ExitStack):
         and start (first, last, or a time in Unix seconds).
         Go adds the option batch and the modes broadcast, pull and suspend (for 8 s). Java adds the modes lite, seek,
         assign, pop and suspend (after a line on its input), and the options sql, consumers (in one JVM),
-        first_work_ms (of the first of those) and ip (the start of the client ID)."""
+        also (a second topic), first_work_ms (of the first of those) and ip (the start of the client ID)."""
         options = {"namesrv": address, "topic": self.topic, "group": self.name, **options}
         arguments = [f"-{name}={value}" for name, value in options.items()]
         home = self.directory / f"{self.name}-{len(self.processes)}"

@@ -80,6 +80,11 @@ boost::asio::awaitable<void> check_consumer_groups(std::shared_ptr<rocketmq::Clu
     query.needs = {.age = false, .retry = false, .dead_letter = false};
     const auto reading = co_await source.read(std::move(query));
     if (!reading || !reading->omits_held_messages()) continue;
+    if (!reading->gaps.empty()) {
+      findings.add(Findings::State::warning, "group " + entry.first + " in flight",
+                   "its lag is a lower bound, so a scaler does not shrink it: " + reading->gaps.front().reason);
+      continue;
+    }
     findings.add(Findings::State::warning, "group " + entry.first + " in flight",
                  "its lag leaves out the messages that its POP consumers hold, so a scaler can stop busy consumers",
                  "connect them through a current gantry proxy, or set minReplicaCount to at least 1");

@@ -84,6 +84,10 @@ bool advise_on_trigger_value(const TriggerPlace& place, const triggers::TriggerI
     for (const std::string& estimate : reading->estimates)
       findings.add(warning, check, "an estimate: " + estimate, "this matters if it names a permission or a setting");
   }
+  if (read.gap && read.gap->is_outage()) {
+    findings.add(failed, check, read.notice, "the workload is not scaled in until the whole lag is known");
+    return false;
+  }
   if (!read.notice.empty()) findings.add(warning, check, read.notice);
   for (const scaling::MetricSpec& spec : info.metrics) {
     const scaling::MetricReading* metric = read.value.find(spec.name);

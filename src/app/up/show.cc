@@ -164,6 +164,15 @@ std::vector<DelayTarget> Show::delay_targets() const {
 awaitable<scaling::TriggerReading> Show::read_input(const Input* input, const workload::Deployment* target) {
   if (input->kind != Input::Kind::source) co_return replica_monitor_.read(*target, *input);
   if (input->info.delay.enabled()) pass_workloads();
+  bound_.at(input)->set_scale([input, target] {
+    using enum triggers::Scale::Kind;
+    if (target == nullptr) return triggers::Scale{jobs};
+    const scaling::MetricSpec& metric = input->spec.metrics.front();
+    triggers::Scale scale{metric.target_type == scaling::TargetType::average_value ? per_replica : total,
+                          target->desired()};
+    if (input->definition.target_in_hpa) scale.target = metric.target;
+    return scale;
+  });
   auto read = co_await bound_.at(input)->read(kReadingMaxAge);
   if (read) co_return std::move(read->value);
   scaling::TriggerReading failed;

@@ -40,6 +40,7 @@ std::string headline_of(const TriggerRecord& record, const ObjectReplicas& repli
                        record.observed ? "nothing is predicted" : effect);
   }
   if (replicas.paused) return "KEDA has paused scaling.";
+  if (record.missing) return "The lag is only a lower bound, so the workload can grow, but is not scaled in.";
   if (const auto delay = record.delay()) return triggers::delay_headline(*delay);
   const auto measured = record.measured_of(record.main_metric());
   if (!measured) return "The trigger has not been read yet.";

@@ -9,6 +9,13 @@ using boost::asio::awaitable;
 namespace {
 
 void pass_hpa_workload(Questions& questions, const metrics_api::MetricName& metric, triggers::Trigger& trigger) {
+  // Only a delay target prescribes the HPA's target.
+  using enum triggers::Scale::Kind;
+  const triggers::Scale unknown{trigger.info().delay.enabled() ? per_replica : opaque};
+  trigger.set_scale([watch = questions.replicas, metric, unknown] {
+    if (!watch) return unknown;
+    return watch->scale_by_metric(metric.namespace_name, metric.name, metric.selector).value_or(unknown);
+  });
   if (!questions.replicas || !trigger.info().delay.enabled()) return;
   if (const auto size = questions.replicas->workload_by_metric(metric.namespace_name, metric.name, metric.selector))
     trigger.set_workload(*size);

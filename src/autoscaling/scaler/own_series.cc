@@ -103,6 +103,12 @@ std::string own_series(const ScaledObjects& objects, const OwnCounts& counts, st
          if (record.asked_at_ms == 0) return std::nullopt;  // only a stream was opened
          return record.last_error.empty() ? 1 : 0;
        });
+  writer.family("gantry_scaler_trigger_lower_bound", SeriesType::gauge,
+                "1 while the lag is only a lower bound, so that the workload is not scaled in; absent otherwise.");
+  for (const auto& [labels, trigger] : exported) {
+    if (trigger.is_stale || !trigger.record->missing) continue;
+    writer.sample(labels + "," + prometheus::labels({{"missing", to_string(*trigger.record->missing)}}), 1);
+  }
   each("gantry_scaler_trigger_questions_total", SeriesType::counter, "Questions of KEDA about the trigger.",
        [](const TriggerRecord& record) { return std::optional(static_cast<double>(record.asked)); });
   each("gantry_scaler_trigger_errors_total", SeriesType::counter,

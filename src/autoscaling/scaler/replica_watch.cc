@@ -75,6 +75,17 @@ std::optional<scaling::WorkloadSize> ReplicaWatch::workload_by_metric(const std:
   return why_unknown(hpas_).empty() ? replicas_->workload_by_metric(namespace_, metric, selector) : std::nullopt;
 }
 
+triggers::Scale ReplicaWatch::scale_of(const std::string& namespace_, const std::string& name) {
+  start();
+  return now().scale_of(namespace_, name);
+}
+
+std::optional<triggers::Scale> ReplicaWatch::scale_by_metric(const std::string& namespace_, std::string_view metric,
+                                                             std::string_view selector) {
+  hpas_.start();
+  return why_unknown(hpas_).empty() ? replicas_->scale_by_metric(namespace_, metric, selector) : std::nullopt;
+}
+
 const Replicas& ReplicaWatch::now() {
   std::string unknown = why_unknown(scaled_objects_);
   if (unknown.empty()) unknown = why_unknown(hpas_);

@@ -33,6 +33,9 @@ class ReplicaWatch {
   std::optional<scaling::WorkloadSize> workload_of(const std::string& namespace_, const std::string& name);
   std::optional<scaling::WorkloadSize> workload_by_metric(const std::string& namespace_, std::string_view metric,
                                                           std::string_view selector);
+  triggers::Scale scale_of(const std::string& namespace_, const std::string& name);
+  std::optional<triggers::Scale> scale_by_metric(const std::string& namespace_, std::string_view metric,
+                                                 std::string_view selector);
 
   std::optional<std::int64_t> formula_threshold(const std::string& namespace_, const std::string& name) const {
     return replicas_->formula_threshold(namespace_, name);

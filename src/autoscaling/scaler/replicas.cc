@@ -4,6 +4,7 @@
 
 #include <algorithm>
 
+#include "kube/quantity.h"
 #include "kube/trigger.h"
 #include "triggers/formula.h"
 
@@ -77,13 +78,24 @@ std::string metric_identity(const json::object& entry) {
   return fmt::format("{}?{}", text_in(*metric, "name"), fmt::join(pairs, ","));
 }
 
-std::vector<std::string> metric_identities(const json::object* spec) {
-  std::vector<std::string> identities;
+// For an entry that has a metric_identity().
+triggers::Scale scale_in(const json::object& entry) {
+  using enum triggers::Scale::Kind;
+  const json::object* target = object_in(*object_in(entry, entry.contains("external") ? "external" : "object"), "target");
+  if (target == nullptr) return {opaque};
+  const bool is_average = text_in(*target, "type") != "Value";
+  const auto quantity = kube::parse_quantity(text_in(*target, is_average ? "averageValue" : "value"));
+  if (!quantity) return {opaque};
+  return {.kind = is_average ? per_replica : total, .target = quantity->value};
+}
+
+std::map<std::string, triggers::Scale> metric_identities(const json::object* spec) {
+  std::map<std::string, triggers::Scale> identities;
   const json::value* metrics = spec == nullptr ? nullptr : spec->if_contains("metrics");
   if (metrics == nullptr || !metrics->is_array()) return identities;
   for (const json::value& entry : metrics->get_array()) {
     std::string identity = entry.is_object() ? metric_identity(entry.get_object()) : std::string();
-    if (!identity.empty()) identities.push_back(std::move(identity));
+    if (!identity.empty()) identities.emplace(std::move(identity), scale_in(entry.get_object()));
   }
   return identities;
 }
@@ -96,6 +108,18 @@ std::vector<const json::object*> objects_in(const json::object* parent, std::str
     if (item.is_object()) objects.push_back(&item.get_object());
   }
   return objects;
+}
+
+// A request does not say which of the object's external triggers it is for.
+triggers::Scale::Kind scale_kind_of(const json::object* spec) {
+  using enum triggers::Scale::Kind;
+  std::optional<triggers::Scale::Kind> all;
+  for (const json::object* trigger : objects_in(spec, "triggers")) {
+    if (!text_in(*trigger, "type").starts_with("external")) continue;
+    const auto kind = text_in(*trigger, "metricType") == "Value" ? total : per_replica;
+    all = all.value_or(kind) == kind ? kind : opaque;
+  }
+  return all.value_or(per_replica);
 }
 
 // The port is not compared, because a wrong one is a reason why KEDA does not arrive.
@@ -154,6 +178,7 @@ void Replicas::put_scaled_object(const json::object& object) {
     to.max = count_in(spec, "maxReplicaCount").value_or(100);
     to.polling_interval_s = count_in(spec, "pollingInterval").value_or(to.polling_interval_s);
     std::tie(to.formula, to.formula_threshold) = formula_of(*spec);
+    to.scale_kind = to.formula.empty() ? scale_kind_of(spec) : triggers::Scale::Kind::opaque;
     to.names_scaler = std::ranges::any_of(objects_in(spec, "triggers"), [&](const json::object* trigger) {
       const json::object* options = object_in(*trigger, "metadata");
       return options != nullptr && is_own_address(text_in(*options, "scalerAddress"), own_address_);
@@ -238,15 +263,38 @@ std::optional<scaling::WorkloadSize> Replicas::workload_of(const std::string& na
 std::optional<scaling::WorkloadSize> Replicas::workload_by_metric(const std::string& namespace_,
                                                                   std::string_view metric,
                                                                   std::string_view selector) const {
-  const std::string identity = fmt::format("{}?{}", metric, selector);
+  const Hpa* found = only_hpa_with(namespace_, fmt::format("{}?{}", metric, selector));
+  return found == nullptr ? std::nullopt : found->workload();
+}
+
+const Replicas::Hpa* Replicas::only_hpa_with(const std::string& namespace_, const std::string& identity) const {
   const Hpa* found = nullptr;
   for (auto it = hpas_.kept.lower_bound(Name(namespace_, "")); it != hpas_.kept.end(); ++it) {
     if (it->first.first != namespace_) break;
-    if (std::ranges::count(it->second.metrics, identity) == 0) continue;
-    if (found != nullptr) return std::nullopt;  // A request does not say which of them has sent it.
+    if (!it->second.metrics.contains(identity)) continue;
+    if (found != nullptr) return nullptr;  // A request does not say which of them has sent it.
     found = &it->second;
   }
-  return found == nullptr ? std::nullopt : found->workload();
+  return found;
+}
+
+triggers::Scale Replicas::scale_of(const std::string& namespace_, const std::string& name) const {
+  const auto object = scaled_objects_.kept.find(Name(namespace_, name));
+  if (object == scaled_objects_.kept.end())
+    return unknown_.empty() ? triggers::Scale{triggers::Scale::Kind::jobs} : triggers::Scale();
+  triggers::Scale scale{object->second.scale_kind};
+  if (const auto size = workload_of(namespace_, name); size && unknown_.empty()) scale.replicas = size->desired;
+  return scale;
+}
+
+std::optional<triggers::Scale> Replicas::scale_by_metric(const std::string& namespace_, std::string_view metric,
+                                                         std::string_view selector) const {
+  const std::string identity = fmt::format("{}?{}", metric, selector);
+  const Hpa* found = only_hpa_with(namespace_, identity);
+  if (found == nullptr) return std::nullopt;
+  triggers::Scale scale = found->metrics.at(identity);
+  scale.replicas = found->size;
+  return scale;
 }
 
 void Replicas::erase_scaled_object(const json::object& object) { scaled_objects_.erase(object); }

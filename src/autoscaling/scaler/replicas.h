@@ -14,6 +14,7 @@
 #include "base/error.h"
 #include "scaler/observe/comparison.h"
 #include "scaling/delay_status.h"
+#include "triggers/scale.h"
 
 namespace gantry::scaler {
 
@@ -96,6 +97,11 @@ class Replicas {
   std::optional<scaling::WorkloadSize> workload_by_metric(const std::string& namespace_, std::string_view metric,
                                                           std::string_view selector) const;
 
+  // For the same two kinds of caller. A name without a ScaledObject is that of a ScaledJob.
+  triggers::Scale scale_of(const std::string& namespace_, const std::string& name) const;
+  std::optional<triggers::Scale> scale_by_metric(const std::string& namespace_, std::string_view metric,
+                                                 std::string_view selector) const;
+
   // `observer` runs in put_hpa().
   void on_resize(std::function<void(const Resize&)> observer) { on_resize_ = std::move(observer); }
 
@@ -109,6 +115,7 @@ class Replicas {
     std::optional<std::int64_t> formula_threshold;
     bool paused = false, fallback = false;
     bool names_scaler = false;
+    triggers::Scale::Kind scale_kind = triggers::Scale::Kind::per_replica;
     std::int32_t polling_interval_s = 30;
   };
   struct Hpa {
@@ -117,7 +124,7 @@ class Replicas {
     std::optional<std::int32_t> size;  // of the workload, after the HPA's last decision
     std::optional<std::int32_t> max;
     std::string uid, problem, limit;
-    std::vector<std::string> metrics;  // "NAME?SELECTOR", unless KEDA serves them
+    std::map<std::string, triggers::Scale> metrics;  // by "NAME?SELECTOR", unless KEDA serves them
     bool has_only_resources = false;   // all its metrics are cpu or memory
 
     std::optional<scaling::WorkloadSize> workload() const;
@@ -135,6 +142,7 @@ class Replicas {
     std::uint64_t generation = 0;  // of the newest list
   };
 
+  const Hpa* only_hpa_with(const std::string& namespace_, const std::string& identity) const;
   void report_resize(const boost::json::object& metadata, const Hpa& before, const Hpa& after) const;
 
   bool lacks_metric(const std::string& namespace_, const ScaledObject& object) const;

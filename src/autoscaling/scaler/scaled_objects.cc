@@ -195,9 +195,11 @@ ScaledObjects::Change ScaledObjects::record(const ScaledObjectRef& ref, const tr
     if (std::string topics = raw_topics(ref); !topics.empty()) record->topics = {std::move(topics)};
   }
   record->reading.reset();
+  record->missing.reset();
   const bool had_notice = !std::exchange(record->notice, {}).empty();
   if (read != nullptr && *read) {
     record->reading = (*read)->value;
+    if ((*read)->gap) record->missing = (*read)->gap->kind;
     if (trigger != nullptr) record->notice = notice_of(*trigger, **read);
   }
   error = reason_of(read, std::move(error));

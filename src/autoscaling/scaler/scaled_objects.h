@@ -64,6 +64,7 @@ struct TriggerRecord {
   std::uint64_t failed = 0;   // of these, those with an error
   std::uint32_t streams = 0;  // StreamIsActive that are open: one, and two while KEDA changes over
   std::deque<Sample> history;
+  std::optional<lag::Gap::Kind> missing{};  // set if the last reading was a lower bound
 
   // The metric that is charted and sorted by.
   std::string_view main_metric() const { return metrics.empty() ? triggers::kLagMetric : metrics.front().name; }

@@ -7,6 +7,7 @@
 #include "source_kafka/restoring.h"
 #include "source_kafka/stall_cause.h"
 #include "source_kafka/trigger_value.h"
+#include "triggers/known_parts.h"
 
 namespace gantry::source_kafka {
 namespace {
@@ -169,6 +170,9 @@ class KafkaTrigger : public triggers::Trigger {
       read.notice = stall_cause.empty() ? topic.warming_up : stall_cause;
       read.readings.emplace_back(std::move(topic));
     }
+    if (!read.value.metrics.front().value) read.gap = triggers::gap_in(read.readings);
+    if (read.gap)
+      read.value = trigger_value(options_, **reading, source_->settings().persistent_after, Offline::left_out);
     if (is_one_too_low && read.notice.empty()) read.notice = kafka::kLowCommitAdvice;
     if (!group.has_commits())
       read.notice = fmt::format("group {} has not committed an offset yet, so offsetResetPolicy applies", group.group);

@@ -51,7 +51,7 @@ void keep_first_reason(std::string& reason, const kafka::PartitionLag& one) {
 }
 
 LagTotals sum_partitions(const TriggerOptions& options, const TrackedLag& reading,
-                         std::chrono::milliseconds persistent_after) {
+                         std::chrono::milliseconds persistent_after, Offline offline) {
   LagTotals totals;
   if (reading.group.description) totals.members = std::ssize(reading.group.description->members);
   const auto passed_over =
@@ -65,6 +65,7 @@ LagTotals sum_partitions(const TriggerOptions& options, const TrackedLag& readin
     ++totals.partitions;
     const auto lag = static_cast<double>(one.lag.value_or(0));
     totals.measured += lag;
+    if (offline == Offline::left_out && kafka::is_offline(one)) continue;
     if (!one.lag) keep_first_reason(totals.lag_unknown, one);
     if (one.never_committed && options.scale_to_zero_on_invalid_offset) {
       totals.without_offset += lag;
@@ -163,9 +164,10 @@ scaling::TriggerReading unknown_value(const TriggerOptions& options, const std::
 }
 
 scaling::TriggerReading trigger_value(const TriggerOptions& options, const TrackedLag& reading,
-                                      std::optional<std::chrono::milliseconds> persistent_after) {
+                                      std::optional<std::chrono::milliseconds> persistent_after, Offline offline) {
   const auto default_persistent_after = std::max(3 * options.commit_interval, std::chrono::seconds(30));
-  const LagTotals totals = sum_partitions(options, reading, persistent_after.value_or(default_persistent_after));
+  const LagTotals totals =
+      sum_partitions(options, reading, persistent_after.value_or(default_persistent_after), offline);
   const bool active = totals.keep_alive > 0 || totals.waiting() > static_cast<double>(options.activation_lag_threshold);
   if (!totals.lag_unknown.empty()) {
     scaling::TriggerReading value = unknown_value(options, totals.lag_unknown);

@@ -7,9 +7,13 @@
 
 namespace gantry::source_kafka {
 
+// What a partition without a leader makes of the value: unknown, or a lower bound.
+enum class Offline { unknown, left_out };
+
 // `persistent_after` is for excludePersistentLag. Its default is three commit intervals, and at least 30 s.
 scaling::TriggerReading trigger_value(const TriggerOptions& options, const TrackedLag& reading,
-                                      std::optional<std::chrono::milliseconds> persistent_after = {});
+                                      std::optional<std::chrono::milliseconds> persistent_after = {},
+                                      Offline offline = Offline::unknown);
 
 // A reading in which every metric of the trigger is unknown.
 scaling::TriggerReading unknown_value(const TriggerOptions& options, const std::string& reason);

@@ -13,6 +13,7 @@
 #include <vector>
 
 #include "base/error.h"
+#include "lag/latest_reports.h"
 #include "net/tls.h"
 #include "rocketmq/cluster.h"
 #include "source_rocketmq/arrival_polls.h"
@@ -47,6 +48,7 @@ struct PooledCluster {
   std::shared_ptr<rocketmq::Cluster> cluster;
   std::shared_ptr<triggers::LagCache> lag;
   std::shared_ptr<ArrivalPolls> arrivals;
+  std::shared_ptr<lag::LatestReports> assignments{};  // for the lag of each pod
 };
 
 class ClusterPool {

@@ -42,6 +42,7 @@ class LagCache::UnderWay {
     if (!unknown || entry.read_at - begun_at_ < state_->slow) return entry.unknown.reset();
     if (!entry.unknown) entry.unknown_since = entry.read_at;
     entry.unknown = reading;
+    entry.unknown_took = entry.read_at - begun_at_;
     entry.unknown_needs = entry.needs;
   }
 
@@ -58,8 +59,13 @@ bool LagCache::Entry::may_tell_unknown(const lag::LagNeeds& wanted) const {
 
 // To be read ahead of the question. What hangs is tried again and again for as long as somebody asks.
 bool LagCache::Entry::is_due(SteadyClock::time_point now) const {
-  if (unknown) return needed.asked_lately(now);
+  constexpr std::chrono::seconds kPartialPause{2};
   const auto next = asks.next();
+  if (unknown && *unknown && (*unknown)->known_part) {  // Each try also costs the brokers that are left.
+    if (!needed.asked_lately(now) || now - read_at < kPartialPause) return false;
+    return !next || *next - now <= kAhead + unknown_took;
+  }
+  if (unknown) return needed.asked_lately(now);
   return next && *next >= now && *next - now <= kAhead && now - read_at > kAhead;
 }
 

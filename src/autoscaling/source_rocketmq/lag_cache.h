@@ -72,6 +72,7 @@ class LagCache {
     std::optional<Result<lag::LagReading>> unknown;        // the last reading when it was slow and lacked something
     lag::LagNeeds unknown_needs = kNoNeeds;
     std::chrono::steady_clock::time_point unknown_since;  // the first of them in a row
+    std::chrono::steady_clock::duration unknown_took{};
     AskPattern asks;
 
     bool may_tell_unknown(const lag::LagNeeds& wanted) const;

@@ -6,6 +6,7 @@
 #include "source_rocketmq/cluster_pool.h"
 #include "source_rocketmq/rocketmq_trigger.h"
 #include "source_rocketmq/trigger_value.h"
+#include "triggers/known_parts.h"
 
 namespace gantry::source_rocketmq {
 namespace {
@@ -90,6 +91,11 @@ class RocketmqTrigger : public triggers::Trigger {
       result.readings = co_await rocketmq::gather(source_->io(), std::move(reads));
     }
     result.value = trigger_value(options_, result.readings);
+    result.gap = gap_of(options_, result.readings);
+    if (result.gap && result.gap->is_outage()) {
+      scaling::TriggerReading known = trigger_value(options_, triggers::known_parts(result.readings));
+      if (known.metrics.front().value) result.value = std::move(known);
+    }
     for (const auto& reading : result.readings) {
       if (result.notice.empty() && reading) result.notice = trigger_notice(options_, *reading);
     }
@@ -108,7 +114,7 @@ class RocketmqTrigger : public triggers::Trigger {
     }
     auto cluster = source_->cluster_of(options_);
     if (!cluster) co_return std::unexpected(cluster.error());
-    const lag::GroupClientsConfig config{.asks_consumers = options_.consumer_reports};
+    const lag::GroupClientsConfig config{.asks_consumers = options_.consumer_reports, .history = cluster->assignments};
     auto clients =
         co_await lag::read_group_clients(cluster->cluster, readings.front().group, std::move(topics), config);
     if (!clients) co_return std::unexpected(clients.error());
@@ -181,7 +187,9 @@ class SingleClusterSource : public RocketmqSource {
  public:
   SingleClusterSource(const triggers::SourceContext& context, const std::shared_ptr<rocketmq::Cluster>& cluster)
       : RocketmqSource(context.io) {
-    auto lag = std::make_shared<triggers::MarkedLag>(std::make_shared<lag::RocketmqLag>(cluster));
+    const lag::RocketmqLagConfig config{.is_server = true};
+    auto lag = std::make_shared<triggers::MarkedLag>(std::make_shared<lag::RocketmqLag>(cluster, config));
+    cluster_.assignments = std::make_shared<lag::LatestReports>(cluster);
     cluster_.cluster = cluster;
     cluster_.lag = std::make_shared<triggers::LagCache>(context.io, std::move(lag), context.settings.reading_max_age);
     cluster_.arrivals = std::make_shared<ArrivalPolls>(context.io, cluster);

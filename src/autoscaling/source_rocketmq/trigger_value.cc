@@ -7,6 +7,7 @@
 #include "backlog/consumer_reports.h"
 #include "base/words.h"
 #include "queueing/topic_names.h"
+#include "triggers/known_parts.h"
 
 namespace gantry::source_rocketmq {
 namespace {
@@ -164,7 +165,7 @@ std::expected<Messages, std::string> messages_of(const RocketmqTriggerMetadata& 
   if (!reading.lag) return std::unexpected(why_unknown(reading));
   Messages messages;
   messages.measured = messages.waiting = messages.counted = *reading.lag;
-  if (!reading.estimates.empty()) messages.estimate(reading.estimates.front());
+  if (!reading.estimates.empty() && reading.gaps.empty()) messages.estimate(reading.estimates.front());
   count_uncommitted(trigger, reading, messages);
   if (!trigger.include_in_flight) {
     // an Apache broker does not tell it of a group that pops, because there it is no lag in the first place
@@ -332,6 +333,13 @@ lag::LagNeeds needs_of(const RocketmqTriggerMetadata& trigger) {
   // only they say whether a group pops, and in whose hands messages are
   needs.consumers = trigger.mode != ConsumeMode::classic || !trigger.include_in_flight;
   return needs;
+}
+
+std::optional<lag::Gap> gap_of(const RocketmqTriggerMetadata& trigger,
+                               const std::vector<Result<lag::LagReading>>& readings) {
+  auto gap = triggers::gap_in(readings);
+  if (gap && !gap->is_outage() && !trigger.include_in_flight) return std::nullopt;  // Held messages do not count.
+  return gap;
 }
 
 std::string trigger_notice(const RocketmqTriggerMetadata& trigger, const lag::LagReading& reading) {

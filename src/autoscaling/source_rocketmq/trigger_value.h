@@ -31,6 +31,10 @@ lag::LagNeeds needs_of(const RocketmqTriggerMetadata& trigger);
 scaling::TriggerReading trigger_value(const RocketmqTriggerMetadata& trigger,
                                       const std::vector<Result<lag::LagReading>>& readings);
 
+// What makes the trigger's value a lower bound. Empty if it is complete, or unknown.
+std::optional<lag::Gap> gap_of(const RocketmqTriggerMetadata& trigger,
+                               const std::vector<Result<lag::LagReading>>& readings);
+
 // A reason why the reading may give a wrong size, or an empty string.
 std::string trigger_notice(const RocketmqTriggerMetadata& trigger, const lag::LagReading& reading);
 

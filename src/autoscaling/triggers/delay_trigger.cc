@@ -100,8 +100,10 @@ class DelayTrigger : public Trigger {
     scaling::DelayOptions options = info().delay;
     FlowHistories::History& history = history_of("", options, now_ms);
     const auto replicas = workload ? std::optional(workload->desired) : std::nullopt;
-    const auto parts = history.listeners.split(result.readings, options.consumers_per_replica, replicas);
-    if (parts.empty() || !options.target_s) return size_by(history, result.readings, workload, result.value);
+    const auto known = result.gap ? history.sampler.with_lost_queues(result.readings) : FlowSampler::Readings();
+    const FlowSampler::Readings& readings = result.gap ? known : result.readings;
+    const auto parts = history.listeners.split(readings, options.consumers_per_replica, replicas);
+    if (parts.empty() || !options.target_s) return size_by(history, readings, workload, result.value);
     std::vector<scaling::TriggerReading> values;
     for (const ListenerSplit::Part& part : parts) {
       scaling::MetricReading& metric = values.emplace_back(result.value).metrics.front();

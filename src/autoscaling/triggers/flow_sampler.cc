@@ -6,9 +6,12 @@
 #include <cmath>
 #include <map>
 #include <ranges>
+#include <set>
+#include <tuple>
 #include <utility>
 
 #include "backlog/consumer_reports.h"
+#include "triggers/known_parts.h"
 
 namespace gantry::triggers {
 namespace {
@@ -16,7 +19,8 @@ namespace {
 using Readings = FlowSampler::Readings;
 
 bool is_complete(const Result<lag::LagReading>& reading) {
-  return reading && std::ranges::all_of(reading->queues, [](const auto& one) { return one.lag && one.broker_offset; });
+  return reading && !reading->known_part &&
+         std::ranges::all_of(reading->queues, [](const auto& one) { return one.lag && one.broker_offset; });
 }
 
 // A trigger that names only repartition topics takes them as its input.
@@ -78,6 +82,7 @@ void add_members(const Readings& readings, scaling::FlowSample& sample) {
     sample.is_serial |= reading->is_serial;
     sample.cooperative_poll_records = reading->cooperative_poll_records;
     if (reading->commit_speed != sample.commit_speed) sample.commit_speed.reset();  // They are different listeners.
+    if (sample.incomplete.empty() && !reading->gaps.empty()) sample.incomplete = reading->gaps.front().reason;
     sample.mixes_tasks |= reading->mixes_tasks;
     sample.omits_held |= reading->omits_held_messages();
     // The topics of a group share one retry queue. With POP, only retries that no member holds are waiting.
@@ -154,7 +159,19 @@ std::vector<FlowSampler::Derived> FlowSampler::read_derived(const Readings& read
 // keeps a blocked queue recognizable.
 void FlowSampler::advance(Queue& queue, const lag::QueueReading& reading, double own_share, double lag_share,
                           Derived derived) const {
-  const auto added = static_cast<double>(*reading.broker_offset - queue.end);
+  const bool was_lost = std::exchange(queue.is_lost, reading.is_lost);
+  if (reading.is_lost) {
+    queue.consumed = queue.produced;
+    return;
+  }
+  // What a lost queue has received meanwhile is no burst.
+  const auto added = was_lost ? 0 : static_cast<double>(*reading.broker_offset - queue.end);
+  if (reading.sampled.all > 0) {
+    const lag::SampledTotals before = std::exchange(queue.sampled, reading.sampled);
+    if (reading.sampled.all > before.all)
+      own_share =
+          std::clamp((reading.sampled.matching - before.matching) / (reading.sampled.all - before.all), 0.0, 1.0);
+  }
   const auto input_lag = static_cast<double>(*reading.lag) * lag_share;
   const double derived_lag = std::round(static_cast<double>(derived.lag) * inputs_per_output_ * lag_share);
   const double lag = std::max(input_lag, derived_lag);
@@ -166,7 +183,7 @@ void FlowSampler::advance(Queue& queue, const lag::QueueReading& reading, double
   if (!derived_is_larger || !derived_was_larger) moved += committed_of(reading) - queue.committed;
   const bool is_exact = own_share == 1 && reading.excluded == 0 && derived_lag == 0;
   queue.produced += added < 0 ? added : added * own_share;
-  if (is_exact || added < 0 || moved < 0 || lag == 0) {
+  if (is_exact || was_lost || added < 0 || moved < 0 || lag == 0) {
     queue.consumed = queue.produced - lag;
   } else {
     if (moved > 0) queue.consumed = std::max(queue.consumed, queue.produced - lag);
@@ -177,6 +194,29 @@ void FlowSampler::advance(Queue& queue, const lag::QueueReading& reading, double
   queue.end = *reading.broker_offset;
   queue.committed = committed_of(reading);
   queue.derived_committed = derived.committed;
+}
+
+FlowSampler::Readings FlowSampler::with_lost_queues(const Readings& readings) const {
+  Readings parts = known_parts(readings);
+  for (std::size_t topic = 0; topic < parts.size(); ++topic) {
+    std::vector<lag::QueueReading>& queues = parts[topic]->queues;
+    // A lost broker's queues are not listed, unlike Kafka's partitions.
+    if (!parts[topic]->gaps.empty() && parts[topic]->gaps.front().kind == lag::Gap::Kind::broker) {
+      std::set<std::string> read;
+      for (const lag::QueueReading& queue : queues) read.insert(queue.broker);
+      for (const Queue& last : queues_) {
+        if (last.topic == topic && !read.contains(last.broker))
+          queues.push_back({.broker = last.broker, .queue_id = last.id});
+      }
+      std::ranges::sort(queues, {}, [](const auto& queue) { return std::tie(queue.broker, queue.queue_id); });
+    }
+    for (lag::QueueReading& queue : queues) {
+      if (queue.lag) continue;
+      queue.is_lost = true;
+      queue.lag = queue.broker_offset = 0;
+    }
+  }
+  return parts;
 }
 
 std::optional<scaling::FlowSample> FlowSampler::sample(const Readings& readings, bool shared_queues,
@@ -215,11 +255,15 @@ std::optional<scaling::FlowSample> FlowSampler::sample(const Readings& readings,
       last = {.end = *queue.broker_offset,
               .committed = committed_of(queue),
               .first_end = *queue.broker_offset,
-              .consumed = -static_cast<double>(*queue.lag) * lag_share_of(*reading)};
+              .consumed = -static_cast<double>(*queue.lag) * lag_share_of(*reading),
+              .sampled = queue.sampled,
+              .topic = static_cast<std::size_t>(&reading - readings.data()),
+              .broker = queue.broker,
+              .id = queue.queue_id};
     }
   }
 
-  measure_inputs_per_output(readings, now_ms);
+  if (sample.incomplete.empty()) measure_inputs_per_output(readings, now_ms);
   const std::vector<Derived> derived = read_derived(readings, count);
   sample.partitions.resize(sample.shared ? 1 : count);
   index = 0;

@@ -17,6 +17,9 @@ class FlowSampler {
  public:
   using Readings = std::vector<Result<lag::LagReading>>;
 
+  // For readings with a gap: their known parts, with an empty place for each lost queue, so that the history continues.
+  Readings with_lost_queues(const Readings& readings) const;
+
   // Returns nothing when an offset is unknown. Partitions with the same index share a slot if their topics have the same
   // LagReading::task_group. FlowSample::partition_name refers to `readings`.
   std::optional<scaling::FlowSample> sample(const Readings& readings, bool shared_queues, std::int64_t now_ms);
@@ -31,6 +34,11 @@ class FlowSampler {
     double produced = 0;  // these two count the group's own messages
     double consumed = 0;
     bool derived_was_larger = false;  // of the two backlogs, at the last reading
+    bool is_lost = false;             // at the last reading
+    lag::SampledTotals sampled{};
+    std::size_t topic = 0;  // these three name it
+    std::string broker{};
+    std::int32_t id = 0;
   };
   struct Derived {
     std::int64_t lag = 0;  // without what only waits for the next commit

@@ -36,7 +36,7 @@ class SampleIndex {
     const auto& [partition, queue] = found->second;
     // A report is older than the reading, so it cannot know a later message. After a reset, it describes the past.
     const std::int64_t unfetched = *queue->broker_offset - *reported.fetched;
-    if (unfetched < 0) return result;
+    if (unfetched < 0 || queue->is_lost) return result;
     // With a filter, only a part of the offsets are the group's own messages.
     const auto own = static_cast<double>(*queue->lag), all = own + static_cast<double>(queue->excluded);
     result.partition = partition;

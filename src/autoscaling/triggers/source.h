@@ -17,6 +17,7 @@
 #include "scaling/reading.h"
 #include "triggers/credentials.h"
 #include "triggers/definition.h"
+#include "triggers/scale.h"
 
 namespace gantry::triggers {
 
@@ -24,7 +25,8 @@ struct TriggerRead {
   scaling::TriggerReading value;  // the metrics in the order of TriggerInfo::metrics; `active` is set when it is known
   // Queue or partition details, one for each topic: in the order of TriggerInfo::subscriptions, if it has any.
   std::vector<Result<lag::LagReading>> readings;
-  std::string notice{};  // a hint for the dashboard about something that may be a mistake but is no error
+  std::string notice{};           // a hint for the dashboard about something that may be a mistake but is no error
+  std::optional<lag::Gap> gap{};  // set if the lag is only a lower bound; lower_bound.h then decides the values
 };
 
 enum class Arrival {
@@ -53,6 +55,9 @@ class Trigger {
 
   // Gives the following reads the size of the scale target. Only a delay target uses it.
   virtual void set_workload(const scaling::WorkloadSize&) {}
+
+  // `find` is called only for a lower bound, because it may start watches at the API server.
+  virtual void set_scale(const std::function<Scale()>& /*find*/) {}
 
  private:
   TriggerInfo info_;

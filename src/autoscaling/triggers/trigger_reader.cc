@@ -4,12 +4,15 @@
 #include "triggers/delay_options.h"
 #include "triggers/delay_trigger.h"
 #include "triggers/group_share.h"
+#include "triggers/lower_bound_trigger.h"
 
 namespace gantry::triggers {
 
 TriggerReader::TriggerReader(boost::asio::io_context& io, SourceTable table,
                              std::map<std::string, SourceSettings> settings, Credentials credentials)
-    : table_(std::move(table)), histories_(std::make_shared<FlowHistories>()) {
+    : table_(std::move(table)),
+      histories_(std::make_shared<FlowHistories>()),
+      responses_(std::make_shared<LastResponses>()) {
   const auto shared_credentials = std::make_shared<const Credentials>(std::move(credentials));
   for (const std::string& name : table_.names()) {
     const SourceContext context{io, settings.try_emplace(name, default_settings(name)).first->second, shared_credentials};
@@ -37,6 +40,7 @@ Parsed<std::shared_ptr<Trigger>> TriggerReader::bind(const TriggerDefinition& de
   const auto running = sources_.find(definition.source);
   if (running == sources_.end()) return std::unexpected(table_.describe(definition).error());
   auto trigger = bind_to(*running->second.source, definition);
+  if (trigger) trigger = with_lower_bounds(std::move(*trigger), definition, responses_);
   const std::set<std::string>& allowed = running->second.settings.allowed_addresses;
   if (!trigger || definition.trusted() || allowed.empty()) return trigger;
   for (const std::string& address : (*trigger)->info().addresses) {

@@ -12,6 +12,7 @@ namespace gantry::triggers {
 
 class FlowHistories;
 class GuardRecords;
+struct LastResponses;
 
 class TriggerReader {
  public:
@@ -41,6 +42,7 @@ class TriggerReader {
 
   SourceTable table_;
   std::shared_ptr<FlowHistories> histories_;
+  std::shared_ptr<LastResponses> responses_;
   std::map<std::string, Running> sources_;
 };
 

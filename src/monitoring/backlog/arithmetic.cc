@@ -158,6 +158,19 @@ void sum_up(LagReading& reading, bool complete) {
   reading.oldest_age_ms = oldest;
 }
 
+LagReading known_part_of(const LagReading& reading) {
+  LagReading part = reading;
+  if (!reading.known_part) return part;
+  using Sum = std::optional<std::int64_t> LagReading::*;
+  for (const Sum one : {&LagReading::lag, &LagReading::in_flight, &LagReading::ready, &LagReading::oldest_age_ms,
+                        &LagReading::retry, &LagReading::retry_ready, &LagReading::delayed, &LagReading::delayed_retry,
+                        &LagReading::consumers, &LagReading::consumer_hosts}) {
+    if (!(part.*one)) part.*one = (*reading.known_part).*one;
+  }
+  part.known_part = nullptr;
+  return part;
+}
+
 void mark_read_from_slave(LagReading& reading, const std::string& broker) {
   if (reading.lag == 0) {
     sum_up(reading, false);

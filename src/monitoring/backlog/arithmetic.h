@@ -70,6 +70,9 @@ QueueReading read_queue(const QueueFacts& facts, OffsetResetPolicy policy, Reaso
 // answer: then no sum is known.
 void sum_up(LagReading& reading, bool complete);
 
+// The reading as if the topic had only the queues that were read. It keeps its gaps.
+LagReading known_part_of(const LagReading& reading);
+
 // Marks a summed reading as an estimate, because `broker` was read through a slave. A lag of 0 becomes unknown: the
 // master may hold messages that were never replicated.
 void mark_read_from_slave(LagReading& reading, const std::string& broker);

@@ -55,13 +55,16 @@ class Combination {
     if (facts.brokers.empty()) reading_.unknown.emplace_back("no broker holds the topic");
     // Without any response, there is nothing to extrapolate from.
     const auto hides_holders = [](const auto& broker) { return lacks_held(broker) && !broker.knows_members(); };
-    knows_all_held_ = facts.held && facts.held->uncounted == 0 &&
+    knows_all_held_ = facts.held && facts.held->uncounted == 0 && !facts.held->gap &&
                       (facts.held->counted > 0 || facts.held->missing == 0) &&
                       std::ranges::none_of(facts.brokers, hides_holders);
   }
 
   void add(FactsAtBroker& broker) {
-    if (broker.failed) return reading_.unknown.push_back(broker.failed->message);
+    if (broker.failed) {
+      reading_.gaps.push_back({Gap::Kind::broker, broker.failed->message});
+      return reading_.unknown.push_back(broker.failed->message);
+    }
     progress_ += progress_of(broker.queues);
     add_profile(broker);
     add_queues(broker);
@@ -74,6 +77,7 @@ class Combination {
   LagReading finish(UnlistedMembers& unlisted, std::int64_t now_ms) {
     sum_up(reading_, is_complete_);
     if (sample_.all > 0) reading_.own_share = sample_.matching / sample_.all;
+    add_gap_in_reports();
     count_consumers(unlisted, now_ms);
     for (const FactsAtBroker& broker : facts_.brokers) {
       if (broker.is_slave && is_complete_) mark_read_from_slave(reading_, broker.name);
@@ -132,6 +136,9 @@ class Combination {
       queues = readings_of(std::move(broker.queues), group, facts_.policy, unknown);
       if (std::ranges::any_of(queues, [](const QueueReading& queue) { return queue.lag > 0; })) add_doubts(broker);
     }
+    for (QueueReading& queue : queues) {
+      if (!broker.sample.totals.empty()) queue.sampled = broker.sample.totals[queue.queue_id];
+    }
     if (broker.is_behind_endpoint && !group.nobody) forget_in_flight(queues, unknown);
     if (needs_held && !queues.empty()) add_held_messages(broker, queues, unknown);
     reading_.queues.insert(reading_.queues.end(), std::move_iterator(queues.begin()), std::move_iterator(queues.end()));
@@ -148,8 +155,14 @@ class Combination {
   }
 
   void add_held_messages(FactsAtBroker& broker, std::vector<QueueReading>& queues, Reasons& unknown) {
-    if (guessed_held_ > 0)
+    uses_held_ = true;
+    if (facts_.held->missing > 0) {
       add_estimate(fmt::format("the messages in flight at {} of the consumers are extrapolated", facts_.held->missing));
+    } else if (guessed_held_ > 0) {
+      add_estimate("the consumers reported no message in flight, but may have received one since");
+    }
+    if (facts_.held->outdated > 0)
+      add_estimate(fmt::format("{} of the consumers count with an earlier report", facts_.held->outdated));
     const std::int64_t retried = add_held(*facts_.held, std::exchange(guessed_held_, 0), knows_all_held_, queues);
     if (broker.retries && *broker.retries) {
       Retries& retries = **broker.retries;
@@ -158,6 +171,33 @@ class Combination {
     }
     if (knows_all_held_)
       std::erase_if(unknown, [](const Reason& reason) { return reason.cause == Cause::pop_unreported; });
+  }
+
+  std::optional<Gap> gap_in_reports() const {
+    if (!uses_held_) {
+      for (const FactsAtBroker& broker : facts_.brokers) {
+        if (!facts_.needs_consumers || !lacks_held(broker) || !broker.members || *broker.members) continue;
+        const Error& error = broker.members->error();
+        if (error.code == Errc::timeout || error.code == Errc::unavailable)
+          return Gap{Gap::Kind::reports,
+                     fmt::format("{}: the POP consumers are unknown: {}", broker.name, error.message)};
+      }
+      return std::nullopt;
+    }
+    const Held& held = *facts_.held;
+    // Up to here, the truth is at most about twice the lag, or one message for each consumer more.
+    if (held.gap || held.unusual_since <= reading_.lag.value_or(0) + held.counted) return held.gap;
+    return Gap{
+        Gap::Kind::reports,
+        fmt::format("up to {} messages were delivered after the POP consumers' last reports", held.delivered_since),
+        held.delivered_since};
+  }
+
+  void add_gap_in_reports() {
+    auto gap = gap_in_reports();
+    if (!gap) return;
+    add_estimate(gap->reason);
+    reading_.gaps.push_back(std::move(*gap));
   }
 
   void add_retries(const FactsAtBroker& broker) {
@@ -217,12 +257,31 @@ class Combination {
   PairFacts& facts_;
   LagReading reading_;
   bool is_complete_ = false;  // Every broker's offsets were read.
+  bool uses_held_ = false;
   bool knows_all_held_ = false;
   std::int64_t guessed_held_;  // The first broker that lacks the held messages gets them.
   std::uint64_t progress_ = 0;
   FilterShare sample_;
   std::set<std::string_view> clients_;  // They refer to the facts.
 };
+
+LagReading combine_brokers(PairFacts& facts, UnlistedMembers& unlisted, std::int64_t now_ms) {
+  Combination combination(facts);
+  for (FactsAtBroker& broker : facts.brokers) combination.add(broker);
+  return combination.finish(unlisted, now_ms);
+}
+
+// Null unless some brokers have failed, and the others have a lag.
+std::shared_ptr<const LagReading> combine_known_part(const PairFacts& all, std::int64_t now_ms) {
+  const auto has_failed = [](const FactsAtBroker& broker) { return broker.failed.has_value(); };
+  if (std::ranges::none_of(all.brokers, has_failed)) return nullptr;
+  PairFacts facts = all;
+  std::erase_if(facts.brokers, has_failed);
+  UnlistedMembers unlisted;  // The offsets of a part must not be compared with those of the whole.
+  LagReading part = combine_brokers(facts, unlisted, now_ms);
+  part.queues = std::vector<QueueReading>();
+  return part.lag ? std::make_shared<const LagReading>(std::move(part)) : nullptr;
+}
 
 }  // namespace
 
@@ -256,9 +315,10 @@ LagReading combine(PairFacts facts, GroupMemory& memory, std::int64_t now_ms) {
   for (FactsAtBroker& broker : facts.brokers) {
     if (!broker.failed) settle_mode(facts.topic, facts.group, broker, memory, now_ms);
   }
-  Combination combination(facts);
-  for (FactsAtBroker& broker : facts.brokers) combination.add(broker);
-  return combination.finish(memory.unlisted, now_ms);
+  auto known_part = combine_known_part(facts, now_ms);
+  LagReading reading = combine_brokers(facts, memory.unlisted, now_ms);
+  reading.known_part = std::move(known_part);
+  return reading;
 }
 
 }  // namespace gantry::lag

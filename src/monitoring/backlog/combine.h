@@ -1,7 +1,7 @@
 // Turns facts into a lag, for the scaler, the exporter and the commands alike.
 //
-// Only missing offsets make a lag unknown. A missing detail leaves its own figure unknown, and makes the lag an estimate
-// if it could have changed it.
+// A missing broker or report makes the lag a lower bound. A missing detail leaves its own figure unknown, and makes the
+// lag an estimate if it could have changed it.
 #pragma once
 
 #include "backlog/group_memory.h"

@@ -11,6 +11,7 @@ std::int64_t Held::messages() const {
 }
 
 std::int64_t guess_missing(const Held& held) {
+  if (held.missing == 0) return held.delivered_since > 0 && held.messages() == 0 ? 1 : 0;
   return held.missing * std::max<std::int64_t>(1, held.messages() / std::max<std::int64_t>(1, held.counted));
 }
 
@@ -31,7 +32,7 @@ std::int64_t add_held(const Held& held, std::int64_t guessed, bool is_complete, 
     if (!queue.lag) continue;
     const std::int64_t ready = *queue.lag - std::min(in.ordered, *queue.lag);
     *queue.lag += in.unordered;
-    if (is_complete || held.counted + held.missing > 0) queue.ready = ready;
+    if (is_complete || held.gap || held.counted + held.missing > 0) queue.ready = ready;
     if (is_complete) queue.in_flight = *queue.lag - ready;
     if (queue.oldest_age_ms) queue.oldest_age_ms = std::max(*queue.oldest_age_ms, in.oldest_ms);
   }

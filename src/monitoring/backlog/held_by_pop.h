@@ -10,10 +10,14 @@
 namespace gantry::lag {
 
 struct Held {
-  queueing::HeldMessages queues;  // Of one topic.
-  std::int64_t counted = 0;       // Consumers that have stated their messages.
-  std::int64_t uncounted = 0;     // Consumers that cannot.
-  std::int64_t missing = 0;       // Consumers that did not respond in time, or were not asked.
+  queueing::HeldMessages queues;     // Of one topic.
+  std::int64_t counted = 0;          // Consumers that have stated their messages.
+  std::int64_t uncounted = 0;        // Consumers that cannot.
+  std::int64_t missing = 0;          // Consumers that are extrapolated from the others.
+  std::int64_t outdated = 0;         // Of the counted: those whose last request has failed.
+  std::optional<Gap> gap{};          // Set if other consumers may hold any number.
+  std::int64_t delivered_since = 0;  // The most messages that can have been delivered after the reports.
+  std::int64_t unusual_since = 0;    // Of these: those that the group cannot be expected to have finished.
 
   std::int64_t messages() const;
 };
@@ -22,7 +26,8 @@ struct Held {
 // Without `is_complete`, the number in flight stays unknown.
 std::int64_t add_held(const Held& held, std::int64_t guessed, bool is_complete, std::vector<QueueReading>& queues);
 
-// What the missing consumers are taken to hold: as many as the others on average, and at least one each.
+// What the missing consumers are taken to hold: as many as the others on average, and at least one each. It is also one
+// if the reports show nothing, but are older than a delivery.
 std::int64_t guess_missing(const Held& held);
 
 }  // namespace gantry::lag

@@ -34,6 +34,7 @@ struct LiteLag {
 struct FilterShare {
   double matching = 0;  // an estimate
   double all = 0;
+  std::map<std::int32_t, SampledTotals> totals{};  // By queue ID.
 };
 
 struct Retries {

@@ -10,6 +10,7 @@
 #include <string_view>
 #include <vector>
 
+#include "backlog/certainty.h"
 #include "backlog/filter.h"
 #include "backlog/reason.h"
 
@@ -20,6 +21,14 @@ inline constexpr std::string_view kPopNotTold = "this broker does not tell them 
 inline constexpr std::string_view kBroadcasts =
     "the group broadcasts: each consumer receives every message and keeps its own offsets, so there is no lag to "
     "scale on";
+
+// Of a queue's messages since its sampling began. Readers that miss a reading can still take differences.
+struct SampledTotals {
+  double matching = 0;  // the group's filter; an estimate
+  double all = 0;
+
+  bool operator==(const SampledTotals&) const = default;
+};
 
 struct QueueReading {
   std::string broker;
@@ -35,6 +44,9 @@ struct QueueReading {
   std::int64_t excluded = 0;                    // unconsumed messages that the filter excludes; not part of the lag
   std::int64_t uncommitted = 0;                 // of the lag: probably processed since the last periodic commit
   bool in_open_transaction = false;             // Kafka: read_committed consumers cannot read its oldest record yet
+
+  SampledTotals sampled{};
+  bool is_lost = false;  // only holds the place of a queue that could not be read (triggers/flow_sampler.h)
 
   bool operator==(const QueueReading&) const = default;
 };
@@ -80,6 +92,10 @@ struct LagReading {
   std::optional<std::int64_t> consumer_hosts{};      // RocketMQ: the distinct addresses in the consumers' client IDs
   std::shared_ptr<const ConsumerReports> reports{};  // RocketMQ: what a sample of the consumers last reported, or null
 
+  std::vector<Gap> gaps{};  // what makes the lag a lower bound, the most serious first
+  // While a broker or partition is lost, the sums above are empty. This has those of the rest, without its queues.
+  std::shared_ptr<const LagReading> known_part{};
+
   // Kafka
   bool internal = false;            // a repartition topic: a Streams application's own output
   std::int32_t task_group = 0;      // one member gets partition N of all topics with the same number
@@ -110,6 +126,16 @@ struct LagReading {
   std::vector<std::uint64_t> member_hashes{};  // also for RocketMQ
 
   bool operator==(const LagReading&) const = default;
+
+  std::optional<std::int64_t> lag_at_least() const { return known_part ? known_part->lag : lag; }
+  Certainty certainty() const {
+    if (!lag_at_least()) return Certainty::unknown;
+    return gaps.empty() ? Certainty::complete : Certainty::lower_bound;
+  }
+  // For output that has no place for the certainty: there, a lower bound of 0 would read as an idle group.
+  std::optional<std::int64_t> shown(std::optional<std::int64_t> sum) const {
+    return !gaps.empty() && sum == 0 ? std::nullopt : sum;
+  }
 
   // Whether POP consumers may hold messages that nobody counts.
   bool omits_held_messages() const { return lag && pop && !in_flight && consumers != 0; }

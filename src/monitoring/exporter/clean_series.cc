@@ -26,7 +26,7 @@ void write_pairs(const Snapshot& snapshot, TextWriter& out, std::string_view nam
                  std::optional<std::int64_t> lag::LagReading::* member) {
   out.family(name, SeriesType::gauge, help);
   for (const PairReading& pair : snapshot.readings.pairs()) {
-    if (const auto& value = pair.lag.*member) out.sample(of_pair(pair), *value);
+    if (const auto value = pair.lag.shown(pair.lag.*member)) out.sample(of_pair(pair), *value);
   }
 }
 
@@ -36,14 +36,21 @@ void write_lag(const Snapshot& snapshot, TextWriter& out) {
   out.family("gantry_rocketmq_group_lag_estimated", SeriesType::gauge,
              "1 while the lag or its age is an estimate; absent while they are exact.");
   for (const PairReading& pair : snapshot.readings.pairs()) {
-    if (pair.lag.lag && !pair.lag.estimates.empty()) out.sample(of_pair(pair), 1);
+    if (pair.lag.shown(pair.lag.lag) && !pair.lag.estimates.empty()) out.sample(of_pair(pair), 1);
+  }
+  out.family("gantry_rocketmq_group_lag_lower_bound_messages", SeriesType::gauge,
+             "The known part of a lag for which a broker, a report or a permission is missing; absent otherwise.");
+  for (const PairReading& pair : snapshot.readings.pairs()) {
+    if (pair.lag.certainty() != lag::Certainty::lower_bound) continue;
+    const std::string missing = labels({{"missing", to_string(pair.lag.gaps.front().kind)}});
+    out.sample(of_pair(pair) + "," + missing, *pair.lag.lag_at_least());
   }
 }
 void write_age(const Snapshot& snapshot, TextWriter& out) {
   out.family("gantry_rocketmq_group_lag_seconds", SeriesType::gauge,
              "Age of the oldest message that the group has not consumed; 0 when there is none.");
   for (const PairReading& pair : snapshot.readings.pairs()) {
-    if (pair.lag.oldest_age_ms) {
+    if (pair.lag.shown(pair.lag.oldest_age_ms)) {
       out.sample(of_pair(pair), static_cast<double>(*pair.lag.oldest_age_ms) / kMsPerSecond);
     }
   }
@@ -241,7 +248,7 @@ void write_brokers(const Snapshot& snapshot, TextWriter& out) {
   out.family("gantry_rocketmq_broker_up", gauge,
              "1: the master of the broker answered; 0: it did not, or there is none.");
   for (const BrokerFacts& broker : snapshot.brokers()) {
-    out.sample(of_broker(broker), broker.failed || broker.is_slave ? 0 : 1);
+    out.sample(of_broker(broker), (broker.failed && !broker.is_being_read) || broker.is_slave ? 0 : 1);
   }
   out.family("gantry_rocketmq_broker_info", gauge, "Always 1; what the broker is.");
   for (const BrokerFacts& broker : snapshot.brokers()) {

@@ -4,6 +4,7 @@
 
 #include "exporter/readings.h"
 #include "lag/topic_brokers.h"
+#include "queueing/member_id.h"
 #include "rocketmq/gather.h"
 #include "rocketmq/member_reports.h"
 
@@ -31,34 +32,28 @@ std::optional<bool> has_all_offsets(const ClusterFacts& facts, const std::string
   return true;
 }
 
-// One query for each few members of a group.
 std::vector<rocketmq::ReportQuery> detail_queries(const Config& config, ClusterFacts& facts) {
-  constexpr std::size_t kMembersInAQueryMax = 8;
   std::map<std::string, std::vector<rocketmq::MemberList>> groups;
   for (const BrokerFacts& broker : facts.brokers) {
     for (const auto& [name, group] : broker.groups) {
       if (!broker.failed && group.listed) groups[name].push_back({broker.name, broker.address, group.listed});
     }
   }
-  const rocketmq::Deadline deadline = std::chrono::steady_clock::now() + config.request_timeout;
   std::vector<rocketmq::ReportQuery> queries;
-  std::size_t clients = 0;
+  std::size_t room = config.clients_max;
   for (auto& [name, lists] : groups) {
-    for (std::string& member : rocketmq::member_ids(lists)) {
-      if (++clients > config.clients_max) {
-        ++facts.dropped["clients"];
-        continue;
-      }
-      if (queries.empty() || queries.back().group != name || queries.back().members.size() == kMembersInAQueryMax) {
-        std::swap(lists.front(), lists[queries.size() % lists.size()]);  // The brokers take turns.
-        queries.push_back({.group = name,
-                           .lists = lists,
-                           .wait = config.client_timeout,
-                           .deadline = deadline,
-                           .has_all_offsets = has_all_offsets(facts, name, *lists.front().consumers)});
-      }
-      queries.back().members.push_back(std::move(member));
-    }
+    std::vector<std::string> members = rocketmq::member_ids(lists);
+    std::erase_if(members, queueing::is_proxy_member);  // gRPC consumers have no such details.
+    if (members.size() > room) facts.dropped["clients"] += members.size() - room;
+    members.resize(std::min(members.size(), room));
+    room -= members.size();
+    if (members.empty()) continue;
+    const auto is_safe = has_all_offsets(facts, name, *lists.front().consumers);
+    queries.push_back({.group = name,
+                       .lists = std::move(lists),
+                       .members = std::move(members),
+                       .wait = config.client_timeout,
+                       .has_all_offsets = is_safe});
   }
   return queries;
 }
@@ -83,40 +78,38 @@ void add_client_status(const wire::ConsumerRunningInfo& info, const std::string&
   }
 }
 
-boost::asio::awaitable<bool> run_detail_queries(rocketmq::Cluster& cluster, std::vector<rocketmq::ReportQuery>& queries,
-                                                ClusterFacts& facts) {
-  while (!queries.empty()) {
-    const rocketmq::ReportQuery query = std::move(queries.back());
-    queries.pop_back();
-    const auto reports = co_await cluster.reports().request(query);
-    for (std::size_t i = 0; i < reports.size(); ++i) {
-      if (!reports[i] && reports[i].error().is_withheld()) continue;
-      ++facts.requests;
-      if (!reports[i]) {
-        ++facts.errors["client_details"];
-        continue;
-      }
-      add_client_status(*reports[i]->info, query.group, query.members[i], facts);
-      for (const auto& queue : lag::queues_in_cluster(*reports[i]->info, cluster.name_servers())) {
-        if (std::ranges::count(facts.brokers, queue.broker_name, &BrokerFacts::name) == 0)
-          facts.unread_topics[queue.broker_name].insert(queue.topic);
-      }
+void add_group_details(const rocketmq::Cluster& cluster, const std::string& group, const lag::GroupReports& reports,
+                       ClusterFacts& facts) {
+  constexpr std::chrono::minutes kDetailsKeptFor{5};  // A thousand consumers of a distant broker take minutes.
+  const auto now = lag::ReportTime::clock::now();
+  for (const auto& [id, member] : reports.members) {
+    if (member.failure && member.failure->is_withheld()) continue;
+    if (member.tried_at >= reports.previous_read_at) ++facts.requests;
+    if (member.failure) ++facts.errors["client_details"];
+    if (member.failure || !member.report) continue;
+    if (!reports.has_recent_report(member, now) && now - member.report->requested_at > kDetailsKeptFor) continue;
+    add_client_status(*member.report->info, group, id, facts);
+    for (const auto& queue : lag::queues_in_cluster(*member.report->info, cluster.name_servers())) {
+      if (std::ranges::count(facts.brokers, queue.broker_name, &BrokerFacts::name) == 0)
+        facts.unread_topics[queue.broker_name].insert(queue.topic);
     }
   }
-  co_return true;
 }
 
 }  // namespace
 
 boost::asio::awaitable<void> read_client_details(rocketmq::Cluster& cluster, const Config& config,
+                                                 lag::LatestReports& latest, lag::ReportWait wait,
                                                  ClusterFacts& facts) {
-  constexpr std::size_t kQueriesAtOnce = 16;
   if (!config.client_details || rocketmq::are_reports_off()) co_return;
-  std::vector<rocketmq::ReportQuery> queries = detail_queries(config, facts);
-  std::vector<boost::asio::awaitable<bool>> workers;
-  while (workers.size() < std::min(kQueriesAtOnce, queries.size()))
-    workers.push_back(run_detail_queries(cluster, queries, facts));
-  co_await rocketmq::gather(cluster.io(), std::move(workers));
+  std::vector<std::string> groups;
+  std::vector<boost::asio::awaitable<std::shared_ptr<const lag::GroupReports>>> reads;
+  for (rocketmq::ReportQuery& query : detail_queries(config, facts)) {
+    groups.push_back(query.group);
+    reads.push_back(latest.read("", std::move(query), wait));
+  }
+  const auto reports = co_await rocketmq::gather(cluster.io(), std::move(reads));
+  for (std::size_t i = 0; i < groups.size(); ++i) add_group_details(cluster, groups[i], *reports[i], facts);
 }
 
 }  // namespace gantry::exporter

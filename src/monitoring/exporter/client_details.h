@@ -5,11 +5,13 @@
 
 #include "exporter/config.h"
 #include "exporter/facts.h"
+#include "lag/latest_reports.h"
 #include "rocketmq/cluster.h"
 
 namespace gantry::exporter {
 
-// It takes at most Config::request_timeout. The references must stay valid until the call completes.
-boost::asio::awaitable<void> read_client_details(rocketmq::Cluster& cluster, const Config& config, ClusterFacts& facts);
+// The references must stay valid until the call completes.
+boost::asio::awaitable<void> read_client_details(rocketmq::Cluster& cluster, const Config& config,
+                                                 lag::LatestReports& latest, lag::ReportWait wait, ClusterFacts& facts);
 
 }  // namespace gantry::exporter

@@ -38,9 +38,6 @@ struct ClusterReader::Job {
 
 struct ClusterReader::Cycle {
   ClusterFacts& facts;
-  rocketmq::Deadline slow_at;  // then brokers that are still being read are given up, if another has finished
-  bool any_finished = false;
-  std::size_t width = 1;               // requests in flight to one broker
   std::set<std::string> own_topics{};  // brokers' and clusters' own, by their names
 
   void failed(const char* request) { ++facts.errors[request]; }
@@ -80,12 +77,15 @@ bool races(const GroupQueue& queue) {
 
 }  // namespace
 
-ClusterReader::ClusterReader(std::shared_ptr<rocketmq::Cluster> cluster, Config config)
+ClusterReader::ClusterReader(std::shared_ptr<rocketmq::Cluster> cluster, Config config, Spawn spawn)
     : cluster_(cluster),
       config_(config),
       admin_(cluster),
       details_(cluster->io(), config_),
-      pop_pairs_(cluster, config_) {}
+      pop_pairs_(cluster, config_),
+      held_(cluster),
+      client_reports_(cluster),
+      runs_(cluster->io(), std::move(spawn), stale_after(config_)) {}
 
 // Once a broker does not answer, it is asked nothing more in this cycle: each request would wait for its timeout.
 // If the lag does not need the request, only that kind of request is given up.
@@ -164,7 +164,7 @@ asio::awaitable<Result<void>> ClusterReader::list_brokers(Cycle& cycle) {
 
 asio::awaitable<void> ClusterReader::read(ClusterFacts& facts) {
   facts.started_ms = rocketmq::unix_now_ms();
-  Cycle cycle{facts, std::chrono::steady_clock::now() + stale_after(config_) / 2};
+  Cycle cycle{facts};
   const auto listed = co_await list_brokers(cycle);
   if (!listed && rocketmq::is_refusal(listed.error()) && !config_.named_pairs.empty()) {
     facts.is_at_endpoint = true;
@@ -177,13 +177,15 @@ asio::awaitable<void> ClusterReader::read(ClusterFacts& facts) {
     if (rocketmq::is_refusal(listed.error())) facts.failed->message += "; at a proxy, name each group with --group";
     co_return;
   }
-  std::vector<asio::awaitable<bool>> brokers;
-  for (BrokerFacts& broker : facts.brokers) {
-    if (!broker.failed) brokers.push_back(done_when(read_broker(cycle, broker)));
-  }
-  cycle.width = std::max<std::size_t>(config_.requests_in_flight_max / std::max<std::size_t>(brokers.size(), 1), 1);
-  co_await rocketmq::gather(cluster_->io(), std::move(brokers));
-  co_await read_client_details(*cluster_, config_, facts);
+  const BrokerRuns::ReadBroker read_one = [this, own_topics = cycle.own_topics](ClusterFacts& one) {
+    return read_broker(one, own_topics);
+  };
+  co_await runs_.read(facts, read_one);
+  const lag::ReportWait wait{false, std::chrono::steady_clock::now() + lag::ReportWait::kFirstReading};
+  std::vector<asio::awaitable<bool>> reports;
+  reports.push_back(done_when(held_.read(facts, wait)));
+  reports.push_back(done_when(read_client_details(*cluster_, config_, client_reports_, wait, facts)));
+  co_await rocketmq::gather(cluster_->io(), std::move(reports));
   co_await find_unread_topics(cycle);
   co_await pop_pairs_.read(facts);
 }
@@ -236,7 +238,9 @@ std::vector<ClusterReader::Job> ClusterReader::delay_jobs(BrokerFacts& broker) c
   return jobs;
 }
 
-asio::awaitable<void> ClusterReader::read_broker(Cycle& cycle, BrokerFacts& broker) {
+asio::awaitable<void> ClusterReader::read_broker(ClusterFacts& facts, std::set<std::string> own_topics) {
+  Cycle cycle{facts, std::move(own_topics)};
+  BrokerFacts& broker = facts.brokers.front();
   co_await read_lists(cycle, broker);
 
   std::vector<Job> jobs;
@@ -275,8 +279,9 @@ asio::awaitable<void> ClusterReader::read_broker(Cycle& cycle, BrokerFacts& brok
       jobs.push_back({&ClusterReader::read_pair_details, &broker, topic, group, until});
     }
   }
+  if (const auto cut_at = details_cut_at_.extract(broker.name))
+    std::ranges::rotate(jobs, std::ranges::lower_bound(jobs, cut_at.mapped(), {}, &Job::group));
   co_await run(cycle, std::move(jobs));
-  if (!broker.failed) cycle.any_finished = true;
 }
 
 asio::awaitable<void> ClusterReader::run(Cycle& cycle, std::vector<Job> jobs) {
@@ -285,18 +290,13 @@ asio::awaitable<void> ClusterReader::run(Cycle& cycle, std::vector<Job> jobs) {
                  std::size_t& next) -> asio::awaitable<bool> {
     while (next < jobs.size()) {
       Job job = std::move(jobs[next++]);
-      // Otherwise the series of all brokers would go stale.
-      if (!job.broker->failed && cycle.any_finished && std::chrono::steady_clock::now() > cycle.slow_at) {
-        job.broker->failed = Error{Errc::timeout, "it responds too slowly to be read within a cycle"};
-        cycle.failed("slow_broker");
-      }
       if (job.broker->failed) continue;
       const Job::Does does = job.does;
       co_await (self.*does)(cycle, std::move(job));
     }
     co_return true;
   };
-  const std::size_t width = std::min(cycle.width, jobs.size());
+  const std::size_t width = std::min(config_.requests_in_flight_max, jobs.size());
   std::vector<asio::awaitable<bool>> workers;
   workers.reserve(width);
   for (std::size_t i = 0; i < width; ++i) workers.push_back(work(*this, cycle, jobs, next));
@@ -504,6 +504,7 @@ asio::awaitable<void> ClusterReader::read_pair_again(Cycle& cycle, Job job) {
 
 asio::awaitable<void> ClusterReader::read_pair_details(Cycle& cycle, Job job) {
   const rocketmq::AdminQueries admin(cluster_, job.until, &cycle.facts.requests);
+  if (admin.out_of_time()) details_cut_at_.try_emplace(job.broker->name, job.group);
   co_await details_.read(admin, *job.broker, job.topic, job.group);
 }
 

@@ -2,15 +2,17 @@
 // committed offsets (43), its runtime (28) and producers (328), one request each; then the offsets of every topic (202),
 // and the consume stats (208, all topics at once) and connections (203) of every group; then the delays (303) of those
 // pairs of topic and group alone that lag. Requests are pipelined, so many at a time as the settings allow.
-// Each broker has its own share of them, so that a slow one does not hold up the others.
+// Each broker has that limit and a task of its own, so that a slow one does not hold up the others.
 #pragma once
 
 #include <boost/asio/awaitable.hpp>
 #include <memory>
 #include <string>
 
+#include "exporter/broker_runs.h"
 #include "exporter/config.h"
 #include "exporter/facts.h"
+#include "exporter/held_messages.h"
 #include "exporter/pair_details_reader.h"
 #include "exporter/pop_pair_reader.h"
 #include "rocketmq/admin.h"
@@ -21,7 +23,7 @@ namespace gantry::exporter {
 
 class ClusterReader {
  public:
-  ClusterReader(std::shared_ptr<rocketmq::Cluster> cluster, Config config);
+  ClusterReader(std::shared_ptr<rocketmq::Cluster> cluster, Config config, Spawn spawn);
 
   // Facts that could not be read are empty, and counted in `errors`. `facts` must outlive the call; when the name
   // servers do not answer, it has no brokers.
@@ -32,7 +34,7 @@ class ClusterReader {
   struct Cycle;
 
   boost::asio::awaitable<Result<void>> list_brokers(Cycle& cycle);
-  boost::asio::awaitable<void> read_broker(Cycle& cycle, BrokerFacts& broker);
+  boost::asio::awaitable<void> read_broker(ClusterFacts& facts, std::set<std::string> own_topics);  // its only one
   boost::asio::awaitable<void> read_lists(Cycle& cycle, BrokerFacts& broker);
   std::vector<Job> delay_jobs(BrokerFacts& broker) const;
   // Finds in the routes which topics the failed brokers hold.
@@ -70,6 +72,10 @@ class ClusterReader {
   rocketmq::AdminQueries admin_;
   PairDetailsReader details_;
   PopPairReader pop_pairs_;
+  HeldMessagesReader held_;
+  lag::LatestReports client_reports_;
+  BrokerRuns runs_;
+  std::map<std::string, std::string> details_cut_at_;  // by broker: the group with which its next cycle continues
 };
 
 }  // namespace gantry::exporter

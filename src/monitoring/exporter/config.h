@@ -19,7 +19,7 @@ struct Config {
   // Without a complete cycle for so long, no series but the exporter's own are given. 0: three intervals, at least a
   // minute.
   std::chrono::milliseconds stale_after{0};
-  std::size_t requests_in_flight_max = 64;
+  std::size_t requests_in_flight_max = 64;  // at each broker
   // Where a group begins that has never committed: as `gantry lag --offset-reset-policy`.
   lag::OffsetResetPolicy policy = lag::OffsetResetPolicy::earliest;
   // By topic and group. These replace the subscriptions that the brokers know.

@@ -31,7 +31,7 @@ class Exporter::Impl : public std::enable_shared_from_this<Impl> {
   Impl(asio::io_context& io, std::shared_ptr<rocketmq::Cluster> cluster, Config config)
       : io_(io),
         config_(config),
-        reader_(std::move(cluster), config),
+        reader_(std::move(cluster), config, [this](net::Scope::MakeCoroutine task) { spawn(std::move(task)); }),
         rates_(milliseconds(config.rate_window).count()) {}
 
   void start() {
@@ -60,6 +60,10 @@ class Exporter::Impl : public std::enable_shared_from_this<Impl> {
   std::uint64_t cycles() const { return cycles_; }
 
  private:
+  void spawn(net::Scope::MakeCoroutine task) {
+    scope_.spawn("a broker's reading", [self = shared_from_this(), task = std::move(task)]() mutable { return task(); });
+  }
+
   static asio::awaitable<void> run(std::shared_ptr<Impl> self) {
     while (!self->scope_.is_cancelled()) {
       const auto begin = Clock::now();

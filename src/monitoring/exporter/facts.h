@@ -16,6 +16,7 @@
 #include "base/error.h"
 #include "backlog/broker_facts.h"
 #include "backlog/group_profile.h"
+#include "backlog/pair_facts.h"
 
 namespace gantry::exporter {
 
@@ -58,6 +59,7 @@ struct PairDetails {
   lag::GroupProfile profile;
   std::map<std::int32_t, std::int64_t> min_offsets;     // of the queues that topic stats omit
   std::map<std::int32_t, lag::ScannedBacklog> scanned;  // by queue id
+  bool is_mode_unread = false;                          // no cycle has had the time to find out whether it uses POP
 };
 
 struct GroupFacts {
@@ -82,6 +84,7 @@ struct BrokerFacts {
   bool is_disputed = false;                                   // the name servers list different masters
   bool lists_all_groups = false;                              // 201 was read in full
   bool fails_only_in_bulk = false;                            // it responds, but not with its list of topics
+  bool is_being_read = false;                                 // it is up but slow: its facts are earlier ones, or `failed`
   std::set<std::string_view> unanswered;                      // requests for details that are not repeated in this cycle
   std::optional<Error> failed;                                // nothing of it is known
   std::optional<std::map<std::string, std::string>> runtime;  // 28
@@ -106,6 +109,12 @@ struct PopPair {
 };
 using PopPairs = std::map<std::pair<std::string, std::string>, PopPair>;
 
+// What the consumers of a POP group have reported about a topic.
+struct ReportedPair {
+  lag::MemberMode mode = lag::MemberMode::unknown;
+  std::optional<lag::Held> held;
+};
+
 struct ClusterFacts {
   std::vector<NameServerFacts> name_servers;
   std::optional<Error> failed;                   // no name server told the brokers
@@ -115,6 +124,7 @@ struct ClusterFacts {
   // Topics by broker, for brokers that could not be read: by the topics' routes, or the queues that consumers hold.
   std::map<std::string, std::set<std::string>> unread_topics;
   PopPairs pop_pairs;
+  std::map<std::pair<std::string, std::string>, ReportedPair> reported;  // by topic and group
   bool is_at_endpoint = false;  // It lists no brokers, and `pop_pairs` are the named ones (rocketmq/client_endpoint.h).
   std::uint64_t requests = 0;   // without those for `pop_pairs`
   std::int64_t started_ms = 0;  // Unix time

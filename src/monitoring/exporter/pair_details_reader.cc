@@ -22,6 +22,8 @@ boost::asio::awaitable<void> PairDetailsReader::read(rocketmq::AdminQueries admi
   lag::GroupProfile& profile = details.profile;
   profile.connected = group.clients && !group.clients->empty();
   profile = co_await probe_.complete(admin, broker.address, topic_name, group_name, profile, lag::progress_of(facts));
+  details.is_mode_unread = profile.connected && !profile.pop && admin.out_of_time() &&
+                           !probe_.has_probed(broker.address, topic_name, group_name);
   if (const auto given = config_.filters.find({topic_name, group_name}); given != config_.filters.end()) {
     profile.filter = given->second;
   }

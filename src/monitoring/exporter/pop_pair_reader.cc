@@ -10,22 +10,11 @@
 namespace gantry::exporter {
 namespace {
 
-// Gantry's broker reports the messages in flight with the offsets.
-bool lacks_held_messages(const BrokerFacts& broker, const std::string& topic, const std::string& group) {
-  const GroupFacts& facts = broker.groups.at(group);
-  const auto is_reported = [](const GroupQueue& queue) { return queue.pop_in_flight.has_value(); };
-  return facts.clients && !facts.clients->empty() && std::ranges::none_of(facts.stats.at(topic), is_reported) &&
-         shows_pop(broker, topic, group);
-}
-
 PopPairs find_pop_pairs(const ClusterFacts& facts) {
   PopPairs pairs;
   for (const BrokerFacts& broker : facts.brokers) {
     for (const auto& [name, group] : broker.groups) {
       if (broker.topics.contains(group.lite_parent)) pairs[{group.lite_parent, name}].is_lite = true;
-      for (const auto& [topic, queues] : group.stats) {
-        if (!is_own_topic(topic) && lacks_held_messages(broker, topic, name)) pairs.try_emplace({topic, name});
-      }
     }
   }
   if (facts.errors.empty()) return pairs;
@@ -49,27 +38,31 @@ bool is_on_unresponsive_broker(const ClusterFacts& facts, const std::string& top
 PopPairReader::PopPairReader(const std::shared_ptr<rocketmq::Cluster>& cluster, const Config& config)
     : io_(cluster->io()),
       config_(config),
-      lag_(cluster, {.remember_broker = config.remember_broker, .timeout = config.request_timeout}) {}
+      lag_(cluster, {.remember_broker = config.remember_broker, .timeout = config.request_timeout, .is_server = true}) {
+}
 
 boost::asio::awaitable<void> PopPairReader::read(ClusterFacts& facts) {
-  constexpr std::size_t kPairsAtOnce = 3;  // Each sends a broker several requests at once.
+  constexpr std::size_t kPairsAtOnce = 8;  // Each sends a broker several requests at once.
   facts.pop_pairs = find_pop_pairs(facts);
   if (facts.is_at_endpoint) {
     for (const auto& pair : config_.named_pairs) facts.pop_pairs.try_emplace(pair);
   }
-  auto next = facts.pop_pairs.begin();
+  std::size_t left = facts.pop_pairs.size();
   const rocketmq::Deadline deadline = std::chrono::steady_clock::now() + config_.request_timeout;
   std::vector<boost::asio::awaitable<bool>> workers;
   while (workers.size() < std::min(kPairsAtOnce, facts.pop_pairs.size())) {
-    workers.push_back(read_until(facts, next, deadline));
+    workers.push_back(read_until(facts, left, deadline));
   }
   co_await rocketmq::gather(io_, std::move(workers));
 }
 
-boost::asio::awaitable<bool> PopPairReader::read_until(ClusterFacts& facts, PopPairs::iterator& next,
+boost::asio::awaitable<bool> PopPairReader::read_until(ClusterFacts& facts, std::size_t& left,
                                                        rocketmq::Deadline deadline) {
-  while (next != facts.pop_pairs.end() && std::chrono::steady_clock::now() < deadline) {
-    const auto pair = next++;
+  while (left > 0 && std::chrono::steady_clock::now() < deadline) {
+    --left;
+    auto pair = facts.pop_pairs.upper_bound(last_read_);
+    if (pair == facts.pop_pairs.end()) pair = facts.pop_pairs.begin();
+    last_read_ = pair->first;
     lag::LagQuery query{.topic = pair->first.first, .group = pair->first.second, .policy = config_.policy};
     // Its lag is unknown anyway, and the reading would wait for the unresponsive broker.
     if (is_on_unresponsive_broker(facts, query.topic)) continue;

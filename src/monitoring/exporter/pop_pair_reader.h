@@ -1,6 +1,5 @@
-// Reads the pairs of topic and group whose lag the bulk requests do not show: lite groups, POP groups whose consumers hold
-// messages that the broker has already committed, and pairs for which a bulk request has failed. It uses the reader of
-// the scaler and `gantry lag`, so all three agree.
+// Reads the pairs of topic and group whose lag the bulk requests do not show: lite groups, and pairs for which a bulk
+// request has failed. It uses the reader of the scaler and `gantry lag`, so all three agree.
 #pragma once
 
 #include <boost/asio/awaitable.hpp>
@@ -21,11 +20,12 @@ class PopPairReader {
   boost::asio::awaitable<void> read(ClusterFacts& facts);
 
  private:
-  boost::asio::awaitable<bool> read_until(ClusterFacts& facts, PopPairs::iterator& next, rocketmq::Deadline deadline);
+  boost::asio::awaitable<bool> read_until(ClusterFacts& facts, std::size_t& left, rocketmq::Deadline deadline);
 
   boost::asio::io_context& io_;
   const Config& config_;
   lag::RocketmqLag lag_;
+  PopPairs::key_type last_read_;  // A cycle continues after it.
 };
 
 }  // namespace gantry::exporter

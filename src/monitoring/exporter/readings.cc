@@ -102,6 +102,13 @@ lag::FactsAtBroker facts_at(const BrokerFacts& broker, const std::string& topic,
   return facts;
 }
 
+bool has_unread_mode(const BrokerFacts& broker, const std::string& topic, const std::string& group) {
+  const GroupFacts* known = group_of(broker, group);
+  if (known == nullptr) return false;
+  const auto details = known->details.find(topic);
+  return details != known->details.end() && details->second.is_mode_unread;
+}
+
 void fill_share(const PairReading& pair, BrokerShare& share) {
   if (const GroupFacts* group = group_of(*share.broker, pair.group)) {
     const auto sizes = group->sizes.find(pair.lag.topic);
@@ -269,6 +276,7 @@ void Readings::read_next_pair() {
   pair.group = group;
   lag::PairFacts facts{std::string(topic), std::string(group), config_.policy};
   bool complete = !memory_.held_elsewhere(topic);
+  bool is_earlier = false, is_mode_unread = false;
   if (const auto holders = holders_.find(topic); holders != holders_.end()) {
     facts.brokers.reserve(holders->second.size());
     for (const auto& [broker, topic_facts] : holders->second) {
@@ -278,13 +286,19 @@ void Readings::read_next_pair() {
         continue;
       }
       facts.brokers.push_back(facts_at(*broker, facts.topic, facts.group));
+      is_earlier = is_earlier || broker->is_being_read;
+      is_mode_unread = is_mode_unread || has_unread_mode(*broker, facts.topic, facts.group);
       // A slave's offsets are behind, and Prometheus would take the step back for a counter reset.
       if (!broker->is_slave) pair.shares.push_back({broker});
     }
   }
   if (!complete) facts.brokers.emplace_back().failed = Error{Errc::unavailable, "a broker's offsets were not read"};
   pair.offsets_known = complete && !facts_.is_at_endpoint;
+  add_reports(group, facts);
   pair.lag = lag::combine(std::move(facts), memory_.groups(), memory_.now_ms());
+  if (is_earlier) pair.lag.estimates.emplace_back("a slow broker's offsets are from an earlier cycle");
+  if (is_mode_unread && pair.lag.lag == 0)
+    pair.lag.gaps.push_back({lag::Gap::Kind::reports, "the consumers may use POP, and hold messages"});
   if (!pair.lag.consumers) groups_with_unknown_members_.insert(group);
   if (pair.lag.broadcasting) pair.shares.clear();
   for (BrokerShare& share : pair.shares) fill_share(pair, share);
@@ -295,6 +309,16 @@ void Readings::read_next_pair() {
   if (!first) known->second = known->second && complete;
 }
 
+void Readings::add_reports(std::string_view group, lag::PairFacts& facts) {
+  if (facts_.reported.empty()) return;
+  const auto reported = facts_.reported.find({facts.topic, facts.group});
+  if (reported == facts_.reported.end()) return;
+  for (lag::FactsAtBroker& broker : facts.brokers) broker.member_mode = reported->second.mode;
+  facts.held = reported->second.held;
+  if (!facts.held || facts_.pop_pairs.contains(reported->first)) return;
+  for (const auto& [queue, held] : facts.held->queues) held_retries_[group] += held.retried;
+}
+
 void Readings::use_pop_reading(PairReading& pair, const PopPair& pop) {
   if (pop.is_lite) {  // Its offsets in the parent topic mean nothing.
     pair.shares.clear();
@@ -303,8 +327,6 @@ void Readings::use_pop_reading(PairReading& pair, const PopPair& pop) {
   } else if (pop.reading) {
     pair.lag = *pop.reading;
     if (pair.lag.retry && pair.lag.retry_ready) held_retries_[pair.group] += *pair.lag.retry - *pair.lag.retry_ready;
-  } else if (pair.lag.lag) {
-    pair.lag.estimates.emplace_back("the messages that consumers hold were not counted in this cycle");
   }
 }
 

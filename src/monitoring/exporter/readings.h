@@ -108,6 +108,7 @@ class Readings {
 
  private:
   void find_pairs();
+  void add_reports(std::string_view group, lag::PairFacts& facts);
   void use_pop_reading(PairReading& pair, const PopPair& pop);
   void read_group(std::string_view group);
 

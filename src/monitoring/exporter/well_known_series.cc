@@ -43,7 +43,7 @@ void write_known_diffs(const Snapshot& snapshot, TextWriter& out) {
   for (const PairReading& pair : snapshot.readings.pairs()) {
     const auto group = groups.find(pair.group);
     // broadcast consumers keep their offsets themselves
-    if (!pair.lag.lag || group == groups.end() || group->second->broadcasting) continue;
+    if (!pair.lag.shown(pair.lag.lag) || group == groups.end() || group->second->broadcasting) continue;
     out.sample(of_diff(*group->second, pair.topic), *pair.lag.lag);
   }
   out.family("rocketmq_group_retrydiff", kGauge, "GroupRetryDiff");

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "lag/arrival_sample.h"
 #include "lag/match_index.h"
 #include "queueing/subscription.h"
 #include "rocketmq/client_endpoint.h"
@@ -42,8 +43,8 @@ asio::awaitable<void> run_scans(asio::io_context& io, std::string address, std::
 struct BacklogScanner::QueueState {
   MatchIndex index;
   bool index_lacks_tags = false;
-  std::optional<rocketmq::PeekedMessage> oldest;
-  std::string failure;  // Of the last scan request.
+  std::optional<rocketmq::PeekedMessage> oldest, first;  // Of the matches, and of the whole backlog.
+  std::string failure;                                   // Of the last scan request.
   // The index entry at marker_offset. It changes only if the queue is replaced.
   std::optional<wire::ConsumeQueueData> marker;
   std::int64_t marker_offset = 0;
@@ -61,7 +62,7 @@ class BacklogScanner::QueueScan {
         end_(*reading.broker_offset),
         begin_(end_ - *reading.lag),
         ready_from_(end_ - reading.ready.value_or(0)),
-        has_age_(reading.oldest_age_ms.has_value()),
+        age_ms_(reading.oldest_age_ms),
         state_(std::move(state)) {
     state_->index.set_backlog(begin_, end_);
     state_->used_at = steady_clock::now();
@@ -99,14 +100,24 @@ class BacklogScanner::QueueScan {
     return state_->failure.empty() && state_->index.scanned_to() < end_ && state_->index.size() < matches_max;
   }
 
+  // Empty if `pages` more would finish the scan.
+  std::optional<std::int64_t> next_sample(std::size_t pages, std::size_t matches_max) const {
+    const MatchIndex& index = state_->index;
+    if (!state_->failure.empty() || has_failed_sample_ || index.scanned_to() == begin_) return std::nullopt;
+    const bool is_near = end_ - index.scanned_to() <= static_cast<std::int64_t>(pages) * kScanPageMax;
+    return is_near && index.size() < matches_max ? std::nullopt : index.next_sample();
+  }
+
+  asio::awaitable<bool> sample_at(std::int64_t from) {
+    const auto page = co_await read_page(from, MatchIndex::kSampleSize);
+    has_failed_sample_ = !page || page->end <= from;
+    if (page) state_->index.add_sample(from, page->end, page->matches);
+    co_return !has_failed_sample_;
+  }
+
   asio::awaitable<bool> scan_next_page() {
     const std::int64_t from = state_->index.scanned_to();
-    Result<Page> page;
-    if (target_.filter.type == MessageFilter::Type::tag && !state_->index_lacks_tags) {
-      page = co_await read_index(from);
-    } else {
-      page = co_await pull_matches(from);
-    }
+    const auto page = co_await read_page(from, kScanPageMax);
     if (page && state_->index.add(from, std::min(page->end, end_), page->matches)) co_return true;
     state_->failure = page ? "the broker returned no messages" : page.error().message;
     if (!page) state_->scan_after = retry_time(page.error());
@@ -123,25 +134,26 @@ class BacklogScanner::QueueScan {
   // The broker reports the age at the committed offset, so a pull is needed only for a later message.
   bool needs_age() const {
     const auto offset = oldest_offset();
-    return offset && !(has_age_ && offset == begin_) && !knows_age() && steady_clock::now() >= state_->read_age_after;
+    return offset && !uses_brokers_age() && !knows_age() && steady_clock::now() >= state_->read_age_after;
   }
 
-  asio::awaitable<bool> read_age() {
-    const std::int64_t offset = oldest_offset().value_or(begin_);
-    const wire::SubscriptionData everything = queueing::subscribe(target_.topic, "*", 0);
-    const auto peeked = co_await admin_.peek(target_.address, queue_, offset, 1, everything);
-    if (!peeked) state_->read_age_after = retry_time(peeked.error());
-    if (peeked && !peeked->messages.empty()) state_->oldest = {offset, peeked->messages.front().store_time_ms};
-    co_return peeked.has_value();
+  asio::awaitable<bool> read_age() { return read_store_time(oldest_offset().value_or(begin_), state_->oldest); }
+
+  // The broker's age of the first message, with that message's timestamp, gives the time by the broker's clock.
+  bool needs_clock() const { return needs_age() || (knows_age() && !uses_brokers_age()); }
+  bool can_read_clock() const { return age_ms_ > 0 && steady_clock::now() >= state_->read_age_after; }
+  asio::awaitable<bool> read_clock() { return read_store_time(begin_, state_->first); }
+  std::optional<std::int64_t> broker_time_ms() const {
+    if (age_ms_ <= 0 || !state_->first || state_->first->offset != begin_) return std::nullopt;
+    return state_->first->store_time_ms + *age_ms_;
   }
 
-  ScannedBacklog result(bool with_age) const {
+  ScannedBacklog result(bool with_age, std::int64_t now_ms) const {
     ScannedBacklog backlog;
     backlog.lag = count_from(begin_);
     backlog.ready = count_from(ready_from_);
-    if (with_age && knows_age()) {
-      backlog.oldest_age_ms = std::max<std::int64_t>(0, rocketmq::unix_now_ms() - state_->oldest->store_time_ms);
-    }
+    if (with_age && knows_age() && !uses_brokers_age())
+      backlog.oldest_age_ms = std::max<std::int64_t>(0, now_ms - state_->oldest->store_time_ms);
     if (target_.filter.matches_everything()) return backlog;
     if (state_->index.scanned_to() < end_) {
       backlog.estimate = state_->failure.empty() ? "the filter was applied to a part of the backlog"
@@ -166,7 +178,15 @@ class BacklogScanner::QueueScan {
   void discard_scan() {
     state_->index = {};
     state_->index.set_backlog(begin_, end_);
-    state_->oldest.reset();
+    state_->oldest = state_->first = std::nullopt;
+  }
+
+  asio::awaitable<bool> read_store_time(std::int64_t offset, std::optional<rocketmq::PeekedMessage>& result) {
+    const wire::SubscriptionData everything = queueing::subscribe(target_.topic, "*", 0);
+    const auto peeked = co_await admin_.peek(target_.address, queue_, offset, 1, everything);
+    if (!peeked) state_->read_age_after = retry_time(peeked.error());
+    if (peeked && !peeked->messages.empty()) result = {offset, peeked->messages.front().store_time_ms};
+    co_return peeked.has_value();
   }
 
   asio::awaitable<std::optional<wire::ConsumeQueueData>> read_entry(std::int64_t offset) {
@@ -176,17 +196,19 @@ class BacklogScanner::QueueScan {
     co_return index->queue_data.front();
   }
 
-  std::int32_t page_size(std::int64_t from) const {
-    return static_cast<std::int32_t>(std::min(kScanPageMax, end_ - from));
+  asio::awaitable<Result<Page>> read_page(std::int64_t from, std::int64_t size_max) {
+    const auto size = static_cast<std::int32_t>(std::min(size_max, end_ - from));
+    const bool has_index = target_.filter.type == MessageFilter::Type::tag && !state_->index_lacks_tags;
+    return has_index ? read_index(from, size) : pull_matches(from, size);
   }
 
-  asio::awaitable<Result<Page>> read_index(std::int64_t from) {
-    const auto index = co_await admin_.queue_index(target_.address, queue_, from, page_size(from));
+  asio::awaitable<Result<Page>> read_index(std::int64_t from, std::int32_t size) {
+    const auto index = co_await admin_.queue_index(target_.address, queue_, from, size);
     if (!index && index.error().code == Errc::unimplemented) {
       state_->index_lacks_tags = true;
-      co_return co_await pull_matches(from);
+      co_return co_await pull_matches(from, size);
     }
-    if (!index && index.error().code == Errc::not_found) co_return co_await pull_matches(from);
+    if (!index && index.error().code == Errc::not_found) co_return co_await pull_matches(from, size);
     if (!index) co_return std::unexpected(index.error());
     if (index->min_queue_index > from) co_return fail(Errc::unavailable, "messages expired during the scan");
     const auto subscription = queueing::subscribe(target_.topic, target_.filter.expression, 0);
@@ -198,15 +220,15 @@ class BacklogScanner::QueueScan {
       if (queueing::matches_code(subscription, entry.tags_code)) page.matches.push_back(page.end);
       ++page.end;
     }
-    if (state_->index_lacks_tags) co_return co_await pull_matches(from);
+    if (state_->index_lacks_tags) co_return co_await pull_matches(from, size);
     co_return page;
   }
 
-  asio::awaitable<Result<Page>> pull_matches(std::int64_t from) {
+  asio::awaitable<Result<Page>> pull_matches(std::int64_t from, std::int32_t size) {
     wire::SubscriptionData subscription;
     subscription.expression_type = target_.filter.type_name();
     subscription.sub_string = target_.filter.expression;
-    const auto peeked = co_await admin_.peek(target_.address, queue_, from, page_size(from), subscription);
+    const auto peeked = co_await admin_.peek(target_.address, queue_, from, size, subscription);
     if (!peeked) co_return std::unexpected(peeked.error());
     Page page;
     page.end = peeked->next_offset;
@@ -233,13 +255,15 @@ class BacklogScanner::QueueScan {
     return offset < end_ ? std::optional(offset) : std::nullopt;
   }
 
+  bool uses_brokers_age() const { return age_ms_ && oldest_offset() == begin_; }
   bool knows_age() const { return state_->oldest && state_->oldest->offset == oldest_offset(); }
 
   rocketmq::AdminQueries& admin_;
   const ScanTarget& target_;
   rocketmq::MessageQueue queue_;
   std::int64_t end_, begin_, ready_from_;
-  bool has_age_;
+  std::optional<std::int64_t> age_ms_;  // Of the first message, by the broker.
+  bool has_failed_sample_ = false;
   std::shared_ptr<QueueState> state_;
 };
 
@@ -274,42 +298,38 @@ asio::awaitable<std::map<std::int32_t, ScannedBacklog>> BacklogScanner::scan(roc
     const auto matches_max = target.filter.type == MessageFilter::Type::sql ? limits_.sql_matches : limits_.tag_matches;
     co_await find_matches(scans, matches_max);
   }
-  std::vector<asio::awaitable<bool>> ages;
-  for (QueueScan& scan : scans) {
-    if (with_age && scan.needs_age() && ages.size() < kScansInFlightMax) ages.push_back(scan.read_age());
-  }
-  co_await run_scans(io_, target.address, std::move(ages));
+  std::int64_t now_ms = 0;
+  if (with_age && !scans.empty()) now_ms = co_await read_ages(scans);
   std::map<std::int32_t, ScannedBacklog> results;
-  for (const QueueScan& scan : scans) results[scan.queue_id()] = scan.result(with_age);
+  for (const QueueScan& scan : scans) results[scan.queue_id()] = scan.result(with_age, now_ms);
   co_return results;
 }
 
-asio::awaitable<std::optional<FilterShare>> BacklogScanner::sample(rocketmq::AdminQueries admin, ScanTarget target,
-                                                                   std::vector<QueueReading> queues) {
-  SampleState& before = samples_[target];
-  before.used_at = steady_clock::now();
-  // From here on, the lag of a queue is its new messages.
-  FilterShare share;
-  std::erase_if(queues, [](const QueueReading& queue) { return !queue.broker_offset; });
-  for (QueueReading& queue : queues) {
-    const std::int64_t end = *queue.broker_offset;
-    const std::int64_t last_end = std::exchange(before.ends.try_emplace(queue.queue_id, end).first->second, end);
-    queue.lag = std::max<std::int64_t>(0, end - last_end);
-    share.all += static_cast<double>(*queue.lag);
+asio::awaitable<std::int64_t> BacklogScanner::read_ages(std::vector<QueueScan>& scans) {
+  const auto knows_clock = [](const QueueScan& scan) { return scan.broker_time_ms().has_value(); };
+  std::vector<asio::awaitable<bool>> ages;
+  if (std::ranges::any_of(scans, &QueueScan::needs_clock) && std::ranges::none_of(scans, knows_clock)) {
+    const auto clock = std::ranges::find_if(scans, &QueueScan::can_read_clock);
+    if (clock != scans.end()) ages.push_back(clock->read_clock());
   }
-  std::erase_if(queues, [](const QueueReading& queue) { return queue.lag == 0; });
-  if (queues.empty()) co_return share;
-  if (before.used_at < before.sample_after) co_return std::nullopt;
-  std::ranges::rotate(queues, queues.begin() + static_cast<std::ptrdiff_t>(before.turn % queues.size()));
-  queues.resize(std::min(queues.size(), limits_.sampled_queues));
-  before.turn += queues.size();
+  for (QueueScan& scan : scans) {
+    if (scan.needs_age() && ages.size() < kScansInFlightMax) ages.push_back(scan.read_age());
+  }
+  co_await run_scans(io_, scans.front().address(), std::move(ages));
+  const auto clock = std::ranges::find_if(scans, knows_clock);
+  co_return clock == scans.end() ? rocketmq::unix_now_ms() : *clock->broker_time_ms();
+}
 
+asio::awaitable<void> BacklogScanner::read_windows(rocketmq::AdminQueries admin, const ScanTarget& target,
+                                                   const std::vector<QueueReading>& queues, ArrivalSample& sample) {
   std::vector<std::shared_ptr<QueueState>> states;
   std::vector<QueueScan> scans;
-  for (QueueReading queue : queues) {
+  for (const SampleWindow& window : sample.windows()) {
     states.push_back(std::make_shared<QueueState>());
-    states.back()->index_lacks_tags = before.index_lacks_tags;
-    queue.lag = std::min(*queue.lag, limits_.sampled_messages);
+    states.back()->index_lacks_tags = samples_[target].index_lacks_tags;
+    QueueReading queue = queues[window.queue];
+    queue.broker_offset = window.end;
+    queue.lag = window.end - window.begin;
     scans.emplace_back(admin, target, queue, states.back());
   }
   std::vector<asio::awaitable<bool>> pages;
@@ -317,36 +337,69 @@ asio::awaitable<std::optional<FilterShare>> BacklogScanner::sample(rocketmq::Adm
   for (QueueScan& scan : scans) pages.push_back(scan.scan_next_page());
   co_await run_scans(io_, target.address, std::move(pages));
 
-  SampleState& after = samples_[target];  // It may have been evicted meanwhile.
-  FilterShare sampled;
+  SampleState& after = samples_[target];
   for (std::size_t i = 0; i < scans.size(); ++i) {
     after.index_lacks_tags = after.index_lacks_tags || states[i]->index_lacks_tags;
     after.sample_after = std::max(after.sample_after, states[i]->scan_after);
-    const std::optional<double> matching = scans[i].matching_share();
-    if (!matching) continue;
-    sampled.matching += *matching * static_cast<double>(*queues[i].lag);
-    sampled.all += static_cast<double>(*queues[i].lag);
+    sample.windows()[i].share = scans[i].matching_share();
   }
-  if (sampled.all == 0) co_return std::nullopt;
-  share.matching = share.all * sampled.matching / sampled.all;
+}
+
+asio::awaitable<std::optional<FilterShare>> BacklogScanner::sample(rocketmq::AdminQueries admin, ScanTarget target,
+                                                                   std::vector<QueueReading> queues,
+                                                                   double delivery_rate) {
+  SampleState& state = samples_[target];  // It is not evicted while it is in use.
+  const auto now = steady_clock::now();
+  const std::chrono::duration<double> elapsed = now - std::exchange(state.used_at, now);
+  std::vector<QueueReading> grown;
+  std::vector<NewMessages> ranges;
+  for (QueueReading& queue : queues) {
+    if (!queue.broker_offset) continue;
+    const std::int64_t end = *queue.broker_offset;
+    const std::int64_t last_end = std::exchange(state.ends.try_emplace(queue.queue_id, end).first->second, end);
+    state.totals.try_emplace(queue.queue_id);
+    if (end <= last_end) continue;
+    ranges.push_back({last_end, end});
+    grown.push_back(std::move(queue));
+  }
+  if (now < state.sample_after) co_return std::nullopt;
+  ArrivalSample sample(ranges, limits_.sampled_queues, limits_.sampled_messages, state.turn++);
+  co_await read_windows(admin, target, grown, sample);
+  const auto matches =
+      sample.matches(delivery_rate > 0 ? std::optional(delivery_rate * elapsed.count()) : std::nullopt);
+  if (matches.size() != ranges.size()) co_return std::nullopt;
+  FilterShare share;
+  for (std::size_t i = 0; i < ranges.size(); ++i) {
+    const auto all = static_cast<double>(ranges[i].end - ranges[i].begin);
+    SampledTotals& totals = state.totals[grown[i].queue_id];
+    totals = {totals.matching + matches[i], totals.all + all};
+    share.matching += matches[i];
+    share.all += all;
+  }
+  share.totals = state.totals;
   co_return share;
 }
 
-// Scans in rounds of one page per queue, so that the queues share the budget.
+// Scans in rounds of one request per queue, so that the queues share the budget. A scan that cannot finish takes samples
+// first. They get twice the time, because the estimate can be far off without them.
 asio::awaitable<void> BacklogScanner::find_matches(std::vector<QueueScan>& scans, std::size_t matches_max) {
-  const auto until = steady_clock::now() + limits_.time;
+  const auto began = steady_clock::now();
   std::size_t budget = std::max(limits_.requests, scans.size());
-  do {
+  for (steady_clock::duration spent{}; spent <= 2 * limits_.time; spent = steady_clock::now() - began) {
+    const bool may_scan = spent <= limits_.time;
     std::vector<asio::awaitable<bool>> pages;
     for (QueueScan& scan : scans) {
-      if (pages.size() < std::min(budget, kScansInFlightMax) && scan.has_next_page(matches_max)) {
+      if (pages.size() >= std::min(budget, kScansInFlightMax)) break;
+      if (const auto offset = scan.next_sample(may_scan ? budget / scans.size() : 0, matches_max)) {
+        pages.push_back(scan.sample_at(*offset));
+      } else if (may_scan && scan.has_next_page(matches_max)) {
         pages.push_back(scan.scan_next_page());
       }
     }
     if (pages.empty()) break;
     budget -= pages.size();
     co_await run_scans(io_, scans.front().address(), std::move(pages));
-  } while (steady_clock::now() < until);
+  }
 }
 
 void BacklogScanner::evict(steady_clock::time_point now) {

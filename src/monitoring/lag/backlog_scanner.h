@@ -24,7 +24,7 @@ struct ScanLimits {
   // A queue's scan pauses while this many matches are waiting. SQL matches cost more: the broker sends their bodies.
   std::size_t tag_matches = 1'024;
   std::size_t sql_matches = 128;
-  // The sample of new messages: so many queues in turn, and their newest messages.
+  // The sample of new messages: so many queues in turn, and so many messages of each.
   std::size_t sampled_queues = 8;
   std::int64_t sampled_messages = 256;
 };
@@ -38,6 +38,8 @@ struct ScanTarget {
   auto operator<=>(const ScanTarget&) const = default;
 };
 
+class ArrivalSample;
+
 class BacklogScanner {
  public:
   explicit BacklogScanner(boost::asio::io_context& io, ScanLimits limits = {}) : io_(io), limits_(limits) {}
@@ -48,21 +50,26 @@ class BacklogScanner {
                                                                       std::vector<QueueReading> queues, bool with_age);
 
   // Samples the new messages of one broker's `queues`, whether or not they are consumed. Returns nothing if there are
-  // some, and no request succeeded.
+  // some, and no request succeeded. `delivery_rate` is the group's, per second, or 0 if it is unknown.
   boost::asio::awaitable<std::optional<FilterShare>> sample(rocketmq::AdminQueries admin, ScanTarget target,
-                                                            std::vector<QueueReading> queues);
+                                                            std::vector<QueueReading> queues, double delivery_rate);
 
  private:
   struct QueueState;
   class QueueScan;
   struct SampleState {
     std::map<std::int32_t, std::int64_t> ends;  // by queue id, at the previous sample
+    std::map<std::int32_t, SampledTotals> totals;
     std::size_t turn = 0;
     bool index_lacks_tags = false;
     std::chrono::steady_clock::time_point used_at{}, sample_after{};
   };
 
   boost::asio::awaitable<void> find_matches(std::vector<QueueScan>& scans, std::size_t matches_max);
+  // Returns the Unix time by the broker's clock, or by ours if the broker reports no age.
+  boost::asio::awaitable<std::int64_t> read_ages(std::vector<QueueScan>& scans);
+  boost::asio::awaitable<void> read_windows(rocketmq::AdminQueries admin, const ScanTarget& target,
+                                            const std::vector<QueueReading>& queues, ArrivalSample& sample);
   void evict(std::chrono::steady_clock::time_point now);
 
   boost::asio::io_context& io_;

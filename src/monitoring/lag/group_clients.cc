@@ -39,13 +39,17 @@ std::map<QueueName, std::int64_t> default_queues(const std::string& member, cons
   return assigned;
 }
 
-void add_queues(const rocketmq::MemberReport& report, GroupClient& client) {
-  if (!report) {
-    client.why = fmt::format("consumer {} does not tell its queues: {}", client.client_id, report.error().message);
+void add_queues(const GroupReports& reports, const MemberState& member, GroupClient& client) {
+  if (member.failure) {
+    client.why = fmt::format("consumer {} does not tell its queues: {}", client.client_id, member.failure->message);
+    return;
+  }
+  if (!reports.has_recent_report(member, ReportTime::clock::now())) {
+    client.why = fmt::format("consumer {} has not reported its queues yet", client.client_id);
     return;
   }
   client.queues.emplace();
-  for (const auto& [queue, state] : report->info->mq_table) {
+  for (const auto& [queue, state] : member.report->info->mq_table) {
     if (state.dropped) continue;  // handed over, and not cleared away yet
     client.queues->emplace(QueueName{queue.topic, queue.broker_name, queue.queue_id}, state.last_pull_timestamp_ms);
   }
@@ -85,7 +89,7 @@ asio::awaitable<Result<GroupClients>> read_group_clients(std::shared_ptr<rocketm
   auto answers = co_await rocketmq::gather(cluster->io(), std::move(questions));
 
   GroupClients result;
-  rocketmq::ReportQuery query{.group = group, .wait = config.client_timeout, .deadline = deadline};
+  rocketmq::ReportQuery query{.group = group, .wait = config.client_timeout};
   std::map<std::string, GroupClient> found;  // by client id: each is connected to every broker
   std::optional<Error> failed;
   std::size_t answered = 0;
@@ -115,26 +119,19 @@ asio::awaitable<Result<GroupClients>> read_group_clients(std::shared_ptr<rocketm
                    found.size(), config.clients_max);
   }
   const std::vector<std::string> members = rocketmq::member_ids(query.lists);
-  for (auto next = found.begin(); next != found.end();) {
-    if (admin.out_of_time()) {
-      GroupClient& client = result.clients.emplace_back(std::move(next->second));
-      client.why = fmt::format("consumer {} was not asked for its queues: the deadline had passed", client.client_id);
-      ++next;
-      continue;
+  if (config.asks_consumers) query.members = members;
+  ReportWait wait{!config.history, deadline};
+  if (config.history) wait.until = ReportTime::clock::now() + ReportWait::kFirstReading;
+  if (!config.history || !config.asks_consumers) config.history = std::make_shared<LatestReports>(cluster);
+  const auto reports = co_await config.history->read(topics.front(), std::move(query), wait);
+  for (auto& [id, client] : found) {
+    const auto member = reports->members.find(id);
+    if (member == reports->members.end() || (member->second.failure && member->second.failure->is_withheld())) {
+      client.queues = default_queues(id, members, topic_queues);
+    } else {
+      add_queues(*reports, member->second, client);
     }
-    query.members.clear();
-    for (; next != found.end() && query.members.size() < config.at_once_max; ++next) query.members.push_back(next->first);
-    std::vector<rocketmq::MemberReport> reports;
-    if (config.asks_consumers) reports = co_await cluster->reports().request(query);
-    for (std::size_t i = 0; i < query.members.size(); ++i) {
-      GroupClient& client = result.clients.emplace_back(std::move(found[query.members[i]]));
-      const bool is_withheld = !config.asks_consumers || (!reports[i] && reports[i].error().is_withheld());
-      if (is_withheld) {
-        client.queues = default_queues(query.members[i], members, topic_queues);
-      } else {
-        add_queues(reports[i], client);
-      }
-    }
+    result.clients.push_back(std::move(client));
   }
   co_return result;
 }

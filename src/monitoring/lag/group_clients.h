@@ -11,16 +11,17 @@
 
 #include "base/error.h"
 #include "backlog/held.h"
+#include "lag/latest_reports.h"
 #include "rocketmq/cluster.h"
 
 namespace gantry::lag {
 
 struct GroupClientsConfig {
   std::size_t clients_max = 2'000;                  // of one group; then resource_exhausted
-  std::size_t at_once_max = 64;                     // clients that share one client_timeout
   std::chrono::milliseconds client_timeout{2'000};  // a client that hangs is one whose queues are not known
   std::chrono::milliseconds timeout{10'000};        // of all; a client that had no time is one, too
   bool asks_consumers = true;                       // Whether the consumers' reports may be requested.
+  std::shared_ptr<LatestReports> history{};         // A server's. Without it, the call waits for new reports.
 };
 
 // A consumer that must not be asked gets the queues that the clients' default strategy assigns to it. With another

@@ -26,6 +26,10 @@ class GroupProbe {
   boost::asio::awaitable<GroupProfile> complete(rocketmq::AdminQueries admin, std::string address, std::string topic,
                                                 std::string group, GroupProfile profile, std::uint64_t progress);
 
+  bool has_probed(const std::string& address, const std::string& topic, const std::string& group) const {
+    return recent_.contains({address, topic, group});
+  }
+
  private:
   struct BrokerModes {
     std::chrono::steady_clock::time_point expires_at{};

@@ -10,13 +10,37 @@
 #include <vector>
 
 #include "backlog/held_by_pop.h"
-#include "rocketmq/cluster.h"
-#include "rocketmq/report_query.h"
+#include "lag/deliveries.h"
+#include "lag/latest_reports.h"
 
 namespace gantry::lag {
 
-// `lists` are those of the brokers whose figures lack the held messages.
-boost::asio::awaitable<Held> read_held(std::shared_ptr<rocketmq::Cluster> cluster, std::string topic, std::string group,
-                                       std::vector<rocketmq::MemberList> lists, rocketmq::Deadline deadline);
+struct HeldQuery {
+  std::string topic;
+  std::string group;
+  // These two are of the brokers whose figures lack the held messages.
+  std::vector<rocketmq::MemberList> lists{};
+  Deliveries::Offsets offsets{};
+  std::optional<double> own_share = 1;  // Of the topic's new messages. Empty if a filter's share is unknown.
+};
+
+// Use it on the thread of the cluster's io_context; it must outlive its calls.
+class HeldReader {
+ public:
+  explicit HeldReader(std::shared_ptr<rocketmq::Cluster> cluster) : reports_(std::move(cluster)) {}
+
+  // Call it after the offsets have been read.
+  boost::asio::awaitable<Held> read(HeldQuery query, ReportWait wait);
+
+ private:
+  struct Pair {
+    Deliveries deliveries;
+    double own_share = 0;  // The last that was known. Other groups' messages must not keep this one active.
+    ReportTime read_at;
+  };
+
+  LatestReports reports_;
+  std::map<std::pair<std::string, std::string>, Pair> pairs_;  // By topic and group.
+};
 
 }  // namespace gantry::lag

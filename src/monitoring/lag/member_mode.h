@@ -5,6 +5,7 @@
 #pragma once
 
 #include <boost/asio/awaitable.hpp>
+#include <boost/asio/steady_timer.hpp>
 #include <chrono>
 #include <map>
 #include <memory>
@@ -13,6 +14,7 @@
 #include <utility>
 
 #include "backlog/pair_facts.h"
+#include "lag/member_state.h"
 #include "rocketmq/cluster.h"
 #include "rocketmq/report_query.h"
 #include "wire/bodies/consumer.h"
@@ -26,20 +28,23 @@ class MemberModeReader {
  public:
   explicit MemberModeReader(std::shared_ptr<rocketmq::Cluster> cluster) : cluster_(std::move(cluster)) {}
 
-  // The result is cached. A group without members keeps its last mode.
+  // The result is cached, and refreshed in the background. A group without members keeps its last mode.
   boost::asio::awaitable<MemberMode> read(std::string topic, std::string group, rocketmq::MemberList list,
-                                          rocketmq::Deadline deadline);
+                                          ReportWait wait);
 
  private:
   struct Finding {
     MemberMode mode = MemberMode::unknown;
     std::string witness;     // The member that has reported the mode.
     std::string last_asked;  // Members take turns, because those without a queue cannot tell.
-    std::chrono::steady_clock::time_point asked_at{};
+    std::optional<ReportTime> asked_at;
+    std::shared_ptr<boost::asio::steady_timer> round;  // Set while requests are open. Readings wait until it expires.
   };
 
+  void ask(const std::string& topic, rocketmq::ReportQuery query, const std::shared_ptr<Finding>& finding);
+
   std::shared_ptr<rocketmq::Cluster> cluster_;
-  std::map<std::pair<std::string, std::string>, Finding> findings_;  // By topic and group.
+  std::map<std::pair<std::string, std::string>, std::shared_ptr<Finding>> findings_;  // By topic and group.
 };
 
 }  // namespace gantry::lag

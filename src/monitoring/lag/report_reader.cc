@@ -4,7 +4,6 @@
 
 #include "base/sweep.h"
 #include "lag/running_info.h"
-#include "net/scope.h"
 #include "rocketmq/member_reports.h"
 
 namespace gantry::lag {
@@ -68,13 +67,12 @@ struct ReportReader::State {
   std::shared_ptr<rocketmq::Cluster> cluster;
   std::map<std::string, Group> groups;
   ReportBudget budget;
-  net::Scope scope{cluster->io()};
 };
 
 ReportReader::ReportReader(std::shared_ptr<rocketmq::Cluster> cluster)
     : state_(std::make_shared<State>(std::move(cluster))) {}
 
-ReportReader::~ReportReader() { state_->scope.cancel(); }
+ReportReader::~ReportReader() = default;
 
 std::shared_ptr<const ConsumerReports> ReportReader::poll(const LagReading& reading,
                                                           std::vector<rocketmq::MemberList> lists) {
@@ -82,12 +80,10 @@ std::shared_ptr<const ConsumerReports> ReportReader::poll(const LagReading& read
   const auto schedule = state_->schedule_of(reading.group, now_ms);
   rocketmq::ReportQuery query{.group = reading.group, .lists = std::move(lists), .wait = kBackgroundReportWait};
   query.members = schedule->take_due(reading, rocketmq::member_ids(query.lists), now_ms, state_->budget);
-  if (!query.members.empty()) {
-    auto request = [state = state_, query = std::move(query), schedule]() mutable {
-      return state->request(std::move(query), schedule);
-    };
-    state_->scope.spawn("the requests for consumers' reports", net::Scope::MakeCoroutine(std::move(request)));
-  }
+  if (query.members.empty()) return schedule->reports();
+  state_->cluster->reports().want(std::move(query), [schedule](const auto& member, const auto& report) {
+    record_report(member, report, *schedule);
+  });
   return schedule->reports();
 }
 

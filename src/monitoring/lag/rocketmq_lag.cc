@@ -4,7 +4,6 @@
 
 #include "backlog/combine.h"
 #include "lag/client_facts.h"
-#include "lag/held_reader.h"
 #include "rocketmq/client_endpoint.h"
 #include "rocketmq/gather.h"
 #include "rocketmq/member_reports.h"
@@ -23,6 +22,7 @@ struct RocketmqLag::BrokerPart : FactsAtBroker {
   bool stale_route = false;        // the broker has other queues than the route says
   bool lacks_topic = false;        // by the master's own response
   bool has_stale_retries = false;  // The group committed after the response that counted its retries.
+  double delivery_rate = 0;        // Of the group's own messages, per second over the last minute.
 
   rocketmq::MemberList member_list() const {
     return {name, address, has_members() ? **members : std::make_shared<const wire::ConsumerConnection>()};
@@ -79,6 +79,7 @@ RocketmqLag::RocketmqLag(std::shared_ptr<rocketmq::Cluster> cluster, RocketmqLag
       brokers_(cluster, config.remember_broker),
       scanner_(cluster->io(), config.scan),
       member_modes_(cluster),
+      held_(cluster),
       reports_(cluster),
       lite_(cluster) {
   config_.timeout = std::max(config_.timeout, cluster_->config().request_timeout);
@@ -100,6 +101,7 @@ asio::awaitable<Result<FactsByQueue>> RocketmqLag::read_facts(AdminQueries admin
   part->lacks_topic = part->stale_route && !broker.is_slave;
   if (!topic_stats) co_return std::unexpected(topic_stats.error());
   if (!consume_stats) co_return std::unexpected(consume_stats.error());
+  part->delivery_rate = consume_stats->consume_tps;
   told->reset();
   if (consume_stats->retry_messages) {
     *told = Retries{*consume_stats->retry_messages,
@@ -213,29 +215,27 @@ asio::awaitable<Result<Retries>> RocketmqLag::retries_of(AdminQueries admin, std
 
 asio::awaitable<std::vector<RocketmqLag::BrokerPart>> RocketmqLag::read_brokers(AdminQueries admin,
                                                                                 std::vector<TopicBroker> brokers,
-                                                                                LagQuery query,
-                                                                                rocketmq::Deadline deadline) {
+                                                                                LagQuery query) {
   std::vector<asio::awaitable<BrokerPart>> requests;
   requests.reserve(brokers.size());
   for (TopicBroker& broker : brokers)
-    requests.push_back(read_broker_either_way(admin, std::move(broker), query, deadline));
+    requests.push_back(read_broker_either_way(admin, std::move(broker), query));
   co_return co_await rocketmq::gather(cluster_->io(), std::move(requests));
 }
 
 asio::awaitable<RocketmqLag::BrokerPart> RocketmqLag::read_broker_either_way(AdminQueries admin, TopicBroker broker,
-                                                                             LagQuery query,
-                                                                             rocketmq::Deadline deadline) {
+                                                                             LagQuery query) {
   constexpr std::chrono::minutes kEndpointRememberedFor{5};
   const auto now = std::chrono::steady_clock::now();
   const std::string address = broker.address;
   std::erase_if(client_endpoints_, [&](const auto& entry) { return now >= entry.second; });
   std::optional<BrokerPart> direct;
   if (!client_endpoints_.contains(address)) {
-    direct = co_await read_broker(admin, broker, query, deadline);
+    direct = co_await read_broker(admin, broker, query);
     if (!direct->failed || !rocketmq::is_refusal(*direct->failed)) co_return std::move(*direct);
   }
   broker.address = rocketmq::behind_endpoint(address, broker.name);
-  BrokerPart part = co_await read_broker(admin, broker, query, deadline);
+  BrokerPart part = co_await read_broker(admin, broker, query);
   // A denial can be about this group alone, and it is the better explanation if neither way works.
   const bool was_denied = direct && direct->failed->code == Errc::permission_denied;
   if (part.failed && was_denied) co_return std::move(*direct);
@@ -245,7 +245,7 @@ asio::awaitable<RocketmqLag::BrokerPart> RocketmqLag::read_broker_either_way(Adm
 }
 
 asio::awaitable<RocketmqLag::BrokerPart> RocketmqLag::read_broker(AdminQueries admin, TopicBroker broker,
-                                                                  LagQuery query, rocketmq::Deadline deadline) {
+                                                                  LagQuery query) {
   const std::string &name = broker.name, &address = broker.address;
   BrokerPart part;
   part.name = name;
@@ -305,12 +305,12 @@ asio::awaitable<RocketmqLag::BrokerPart> RocketmqLag::read_broker(AdminQueries a
   // Only the consumers tell whether a backlog is real: they may broadcast, or filter it out.
   if (!needs.consumers && any_unconsumed(part.queues)) co_await read_members(admin, address, query, part);
   if (told && told->pop) part.profile.pop = true;
-  co_await read_details(admin, broker, query, deadline, part);
+  co_await read_details(admin, broker, query, part);
   co_return part;
 }
 
 asio::awaitable<void> RocketmqLag::read_details(AdminQueries admin, const TopicBroker& broker, const LagQuery& query,
-                                                rocketmq::Deadline deadline, BrokerPart& part) {
+                                                BrokerPart& part) {
   const std::string &name = broker.name, &address = broker.address;
   const LagNeeds& needs = query.needs;
   GroupProfile& profile = part.profile;
@@ -332,7 +332,8 @@ asio::awaitable<void> RocketmqLag::read_details(AdminQueries admin, const TopicB
   const bool can_ask_members = needs.consumers && query.asks_consumers && !part.is_behind_endpoint;
   if (profile.pop && !profile.is_set_to_pop && can_ask_members && part.knows_members()) {
     rocketmq::MemberList list = part.member_list();
-    part.member_mode = co_await member_modes_.read(query.topic, query.group, std::move(list), deadline);
+    const ReportWait wait{is_command(query), query.reports_until};
+    part.member_mode = co_await member_modes_.read(query.topic, query.group, std::move(list), wait);
     settle_mode(query.topic, query.group, part, memory_, reading_clock_ms());
   }
 
@@ -342,30 +343,40 @@ asio::awaitable<void> RocketmqLag::read_details(AdminQueries admin, const TopicB
   const auto queues = readings_of(part.queues, group_state(part, needs.age, needs.consumers), query.policy, ignored);
   const auto scanned = co_await scanner_.scan(admin, target, queues, needs.age);
   add_scanned(part.queues, scanned);
-  if (!needs.own_share || target.filter.matches_everything()) co_return;
-  const auto sample = co_await scanner_.sample(admin, target, queues);
+  // Only the group's own messages make its consumers' reports out of date.
+  const bool has_earlier_reports = can_ask_members && !is_command(query) && part.has_members() && lacks_held(part);
+  if (!(needs.own_share || has_earlier_reports) || target.filter.matches_everything()) co_return;
+  const auto sample = co_await scanner_.sample(admin, target, queues, part.delivery_rate);
   part.sample = sample.value_or(FilterShare{});
 }
 
-asio::awaitable<LagReading> RocketmqLag::finish(const LagQuery& query, std::vector<BrokerPart> parts,
-                                                rocketmq::Deadline deadline) {
+asio::awaitable<LagReading> RocketmqLag::finish(const LagQuery& query, std::vector<BrokerPart> parts) {
   const LagNeeds& needs = query.needs;
   const bool wants_reports = needs.reports && std::ranges::none_of(parts, &BrokerPart::is_behind_endpoint);
   PairFacts facts{query.topic, query.group, query.policy, needs.age, needs.consumers};
   facts.brokers.reserve(parts.size());
-  std::vector<rocketmq::MemberList> holders, reporters;
+  HeldQuery holders{query.topic, query.group};
+  FilterShare sample;
+  std::vector<rocketmq::MemberList> reporters;
   for (BrokerPart& part : parts) {
-    if (part.has_members() && needs.consumers && lacks_held(part)) holders.push_back(part.member_list());
+    if (part.has_members() && needs.consumers && lacks_held(part)) {
+      holders.lists.push_back(part.member_list());
+      holders.offsets[part.name] = progress_of(part.queues);
+      if (part.profile.filter && !part.profile.filter->matches_everything()) holders.own_share.reset();
+      sample = {sample.matching + part.sample.matching, sample.all + part.sample.all};
+    }
     if (part.has_members() && wants_reports) reporters.push_back(part.member_list());
     facts.brokers.push_back(std::move(static_cast<FactsAtBroker&>(part)));
   }
-  if (query.asks_consumers && !holders.empty())
-    facts.held = co_await read_held(cluster_, query.topic, query.group, holders, deadline);
+  if (sample.all > 0) holders.own_share = sample.matching / sample.all;
+  const bool has_holders = !holders.lists.empty();
+  const ReportWait wait{is_command(query), query.reports_until};
+  if (query.asks_consumers && has_holders) facts.held = co_await held_.read(std::move(holders), wait);
   LagReading reading = combine(std::move(facts), memory_, reading_clock_ms());
 
   if (!query.asks_consumers) {
-    if (wants_reports || !holders.empty()) reading.warnings.emplace_back(kWithoutReports);
-  } else if (wants_reports && reading.consumers && !reading.broadcasting) {
+    if (wants_reports || has_holders) reading.warnings.emplace_back(kWithoutReports);
+  } else if (wants_reports && (reading.consumers || reading.known_part) && !reading.broadcasting) {
     if (needs.waits_for_reports) {
       reading.reports = co_await reports_.read(reading, std::move(reporters));
     } else {
@@ -383,17 +394,19 @@ asio::awaitable<Result<LagReading>> RocketmqLag::read(LagQuery query) {
   query.group = cluster_->full_name(query.group);
   query.asks_consumers = query.asks_consumers && !rocketmq::are_reports_off();
 
-  const auto deadline = std::chrono::steady_clock::now() + config_.timeout;
+  const auto now = std::chrono::steady_clock::now();
+  const auto deadline = now + config_.timeout;
+  query.reports_until = is_command(query) ? deadline : now + ReportWait::kFirstReading;
   const AdminQueries admin(cluster_, deadline);
   std::string disagreement;
   auto brokers = co_await brokers_.find(query, deadline, disagreement);
   if (!brokers) co_return std::unexpected(brokers.error());
-  auto parts = co_await read_brokers(admin, *brokers, query, deadline);
+  auto parts = co_await read_brokers(admin, *brokers, query);
   if (std::ranges::any_of(parts, &BrokerPart::stale_route)) {
     cluster_->forget_route(query.topic);
     auto current = co_await brokers_.find(query, deadline, disagreement);
     if (!current) co_return std::unexpected(current.error());
-    if (*current != *brokers) parts = co_await read_brokers(admin, *current, query, deadline);
+    if (*current != *brokers) parts = co_await read_brokers(admin, *current, query);
     brokers = std::move(current);
     // A name server that missed the topic's deletion from a broker keeps that entry until the broker stops.
     if (!std::ranges::all_of(parts, &BrokerPart::lacks_topic))
@@ -405,7 +418,7 @@ asio::awaitable<Result<LagReading>> RocketmqLag::read(LagQuery query) {
   if (any_routed && std::ranges::all_of(parts, [](const BrokerPart& part) { return part.failed.has_value(); }))
     co_return std::unexpected(*parts.front().failed);
 
-  LagReading reading = co_await finish(query, std::move(parts), deadline);
+  LagReading reading = co_await finish(query, std::move(parts));
   reading.topic = std::move(topic);
   reading.group = std::move(group);
   if (!disagreement.empty()) reading.warnings.push_back("the name servers disagree: " + disagreement);

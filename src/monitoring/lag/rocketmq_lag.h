@@ -17,6 +17,7 @@
 #include "lag/delayed_reader.h"
 #include "lag/disabled_groups.h"
 #include "lag/group_probe.h"
+#include "lag/held_reader.h"
 #include "lag/lite_groups.h"
 #include "lag/member_mode.h"
 #include "lag/report_reader.h"
@@ -37,6 +38,7 @@ struct RocketmqLagConfig {
   std::chrono::milliseconds timeout{10'000};
   DelayedReaderConfig delayed{};
   ScanLimits scan{};
+  bool is_server = false;  // Readings use the reports that were collected in the background.
 };
 
 class RocketmqLag : public LagSource {
@@ -48,20 +50,19 @@ class RocketmqLag : public LagSource {
  private:
   struct BrokerPart;
 
+  bool is_command(const LagQuery& query) const { return !config_.is_server || query.needs.waits_for_reports; }
+
   boost::asio::awaitable<std::vector<BrokerPart>> read_brokers(rocketmq::AdminQueries admin,
-                                                               std::vector<TopicBroker> brokers, LagQuery query,
-                                                               rocketmq::Deadline deadline);
-  boost::asio::awaitable<BrokerPart> read_broker(rocketmq::AdminQueries admin, TopicBroker broker, LagQuery query,
-                                                 rocketmq::Deadline deadline);
+                                                               std::vector<TopicBroker> brokers, LagQuery query);
+  boost::asio::awaitable<BrokerPart> read_broker(rocketmq::AdminQueries admin, TopicBroker broker, LagQuery query);
   // Turns to the requests of a consumer if the admin requests are refused.
   boost::asio::awaitable<BrokerPart> read_broker_either_way(rocketmq::AdminQueries admin, TopicBroker broker,
-                                                            LagQuery query, rocketmq::Deadline deadline);
+                                                            LagQuery query);
   // The requests that depend on what the offsets show: the group's mode, its filter, and the scan.
   boost::asio::awaitable<void> read_details(rocketmq::AdminQueries admin, const TopicBroker& broker,
-                                            const LagQuery& query, rocketmq::Deadline deadline, BrokerPart& part);
+                                            const LagQuery& query, BrokerPart& part);
   // Adds what the consumers report, and combines all.
-  boost::asio::awaitable<LagReading> finish(const LagQuery& query, std::vector<BrokerPart> parts,
-                                            rocketmq::Deadline deadline);
+  boost::asio::awaitable<LagReading> finish(const LagQuery& query, std::vector<BrokerPart> parts);
   boost::asio::awaitable<Result<FactsByQueue>> read_facts(rocketmq::AdminQueries admin, TopicBroker broker,
                                                           LagQuery query, std::optional<Retries>* told,
                                                           BrokerPart* part);
@@ -86,6 +87,7 @@ class RocketmqLag : public LagSource {
   DisabledGroups disabled_;
   BacklogScanner scanner_;
   MemberModeReader member_modes_;
+  HeldReader held_;
   ReportReader reports_;
   LiteGroups lite_;
   GroupMemory memory_;

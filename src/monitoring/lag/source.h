@@ -2,6 +2,7 @@
 #pragma once
 
 #include <boost/asio/awaitable.hpp>
+#include <chrono>
 #include <set>
 #include <string>
 
@@ -43,6 +44,8 @@ struct LagQuery {
   std::optional<MessageFilter> filter{};     // Replaces the subscription that the brokers know.
   std::set<std::string> expected_brokers{};  // The lag is unknown while one of them is missing.
   bool asks_consumers = true;                // False: no consumer is asked for its report.
+  // Set by the reader: a reading that has no earlier reports waits for them until then.
+  std::chrono::steady_clock::time_point reports_until = std::chrono::steady_clock::time_point::max();
 };
 
 class LagSource {

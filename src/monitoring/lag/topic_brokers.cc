@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "base/sweep.h"
+#include "queueing/member_id.h"
 #include "rocketmq/gather.h"
 #include "rocketmq/member_reports.h"
 
@@ -78,8 +79,7 @@ asio::awaitable<Result<std::vector<TopicBroker>>> TopicBrokers::find(LagQuery qu
   std::set<std::string> known;
   if (!seen_.contains(query.topic) && !brokers.empty() && query.expected_brokers.empty()) {
     known = co_await unrouted_slaves(admin);
-    auto assigned = co_await assigned_brokers(admin, brokers.front().address, query);
-    known.merge(assigned);
+    co_await find_assigned(admin, brokers.front().address, query);
   }
   for (const TopicBroker& broker : brokers) known.insert(broker.name);
 
@@ -133,24 +133,30 @@ asio::awaitable<std::set<std::string>> TopicBrokers::unrouted_slaves(rocketmq::A
 }
 
 // Consumers keep a dead broker's queues until their next route update and rebalance.
-asio::awaitable<std::set<std::string>> TopicBrokers::assigned_brokers(rocketmq::AdminQueries admin, std::string address,
-                                                                      LagQuery query) {
-  std::set<std::string> names;
-  if (address.empty() || !query.asks_consumers) co_return names;
+asio::awaitable<void> TopicBrokers::find_assigned(rocketmq::AdminQueries admin, std::string address, LagQuery query) {
+  if (address.empty() || !query.asks_consumers) co_return;
   const auto consumers = co_await admin.consumer_connection(address, query.group);
-  if (!consumers || admin.out_of_time()) co_return names;
+  if (!consumers || consumers->connection_set.empty()) co_return;
   rocketmq::ReportQuery request{.group = query.group, .wait = kAssignmentTimeout};
   request.lists.push_back({"", address, std::make_shared<wire::ConsumerConnection>(*consumers)});
   request.members = rocketmq::member_ids(request.lists);
+  std::erase_if(request.members, queueing::is_proxy_member);  // They name no name servers.
   request.members.resize(std::min(request.members.size(), kAssignmentsReadMax));
-  const auto responses = co_await cluster_->reports().request(std::move(request));
-  for (const auto& consumer : responses) {
-    if (!consumer) continue;
-    for (const rocketmq::MessageQueue& queue : queues_in_cluster(*consumer->info, cluster_->name_servers())) {
-      if (queue.topic == query.topic) names.insert(queue.broker_name);
+  if (request.members.empty()) co_return;
+  const auto done = std::make_shared<rocketmq::Wakeup>(cluster_->io());
+  // A report that comes too late for this reading counts in the next.
+  auto on_report = [seen = shared_seen_, topic = query.topic, name_servers = cluster_->name_servers(), done,
+                    left = request.members.size()](const std::string&, const rocketmq::MemberReport& report) mutable {
+    if (--left == 0) done->notify();
+    if (!report) return;
+    for (const rocketmq::MessageQueue& queue : queues_in_cluster(*report->info, name_servers)) {
+      if (queue.topic == topic) (*seen)[topic][queue.broker_name] = report->requested_at;
     }
-  }
-  co_return names;
+  };
+  cluster_->reports().want(std::move(request), std::move(on_report));
+  const auto left =
+      std::chrono::floor<std::chrono::milliseconds>(query.reports_until - std::chrono::steady_clock::now());
+  co_await done->wait(std::min(left, 2 * kAssignmentTimeout));
 }
 
 asio::awaitable<std::vector<TopicBroker>> TopicBrokers::confirm_missing(rocketmq::AdminQueries admin, LagQuery query,

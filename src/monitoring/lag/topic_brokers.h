@@ -41,19 +41,20 @@ class TopicBrokers {
 
  private:
   using LastSeen = std::map<std::string, std::chrono::steady_clock::time_point>;
+  using SeenByTopic = std::map<std::string, LastSeen>;
 
   boost::asio::awaitable<Result<std::vector<TopicBroker>>> find_light_queue(rocketmq::AdminQueries admin,
                                                                             std::string topic);
   // Evidence of an outage that began before the first reading.
   boost::asio::awaitable<std::set<std::string>> unrouted_slaves(rocketmq::AdminQueries admin);
-  boost::asio::awaitable<std::set<std::string>> assigned_brokers(rocketmq::AdminQueries admin, std::string address,
-                                                                 LagQuery query);
+  boost::asio::awaitable<void> find_assigned(rocketmq::AdminQueries admin, std::string address, LagQuery query);
   boost::asio::awaitable<std::vector<TopicBroker>> confirm_missing(rocketmq::AdminQueries admin, LagQuery query,
                                                                    std::set<std::string> names);
 
   std::shared_ptr<rocketmq::Cluster> cluster_;
   std::chrono::seconds remember_for_;
-  std::map<std::string, LastSeen> seen_;  // By topic.
+  std::shared_ptr<SeenByTopic> shared_seen_ = std::make_shared<SeenByTopic>();  // Reports can outlive this object.
+  SeenByTopic& seen_ = *shared_seen_;
 };
 
 // Light message queues (LMQ) have one queue on each broker that enables them, and no route.

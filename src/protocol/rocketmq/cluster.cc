@@ -247,6 +247,11 @@ asio::awaitable<Result<wire::Command>> Cluster::call(std::string address, wire::
   return reports_->ask_proxy(std::move(address), std::move(request), limit);
 }
 
+void Cluster::stop() {
+  reports_->stop();
+  client_->stop();
+}
+
 bool Cluster::may_know(const std::string& address, std::int32_t request_code) const {
   const auto version = versions_.find(address);
   // A server that states no version is no Apache broker.

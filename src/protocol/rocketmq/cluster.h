@@ -97,7 +97,7 @@ class Cluster : public std::enable_shared_from_this<Cluster> {
   void rotate(wire::Credentials credentials) {
     if (signing_) *signing_ = std::move(credentials);
   }
-  void stop() { client_->stop(); }
+  void stop();
 
  private:
   Cluster(boost::asio::io_context& io, ClusterConfig config, std::vector<std::string> name_servers);

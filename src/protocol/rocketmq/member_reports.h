@@ -25,10 +25,18 @@ class MemberReports {
   explicit MemberReports(Cluster& cluster);
   ~MemberReports();
 
-  // One result for each of the query's members. A report can be up to a second old.
+  // Returns at once. `on_report` gets one result for each of the query's members, possibly within this call. Requests
+  // that are still queued after 15 s are late.
+  void want(ReportQuery query, OnReport on_report);
+  // For a command: waits for these results, or until no request could be sent for the query's `wait`.
   boost::asio::awaitable<std::vector<MemberReport>> request(ReportQuery query);
 
-  // For a request that the member's proxy responds to. It shares the limits, but has no safety check.
+  // Calls `function` after `delay`, unless the cluster has stopped.
+  void after(std::chrono::steady_clock::duration delay, std::function<void()> function);
+  void stop();
+
+  // For a request that the member's proxy responds to. It shares the limits, but has no safety check. `wait`
+  // starts when it is sent.
   boost::asio::awaitable<Result<wire::Command>> ask_proxy(std::string address, wire::Command request,
                                                           std::chrono::milliseconds wait);
 

@@ -8,18 +8,39 @@
 
 namespace gantry::rocketmq {
 
-ReportGate::Admission ReportGate::admit(const std::string& broker, const std::string& process, Time now, Retry retry) {
+bool ReportGate::has_place(const std::string& broker, const void* queue, Time now) {
+  constexpr std::chrono::milliseconds kClaimKeptFor{50};  // Queues ask more often than that.
+  std::erase_if(claims_, [&](const auto& entry) { return now - entry.second.at > kClaimKeptFor; });
+  int taken = 0;
+  bool has_one = false;
+  for (const auto& [process, flight] : flights_) {
+    if (flight.broker != broker) continue;
+    ++taken;
+    has_one = has_one || flight.queue == queue;
+  }
+  const auto claim = claims_.find(broker);
+  if (claim != claims_.end() && claim->second.queue != queue) return taken + 1 < kInFlightMax;
+  claims_.erase(broker);
+  if (taken >= kInFlightMax && !has_one) claims_[broker] = {queue, now};
+  return taken < kInFlightMax;
+}
+
+ReportGate::Admission ReportGate::admit(const std::string& broker, const std::string& process, Time now, Retry retry,
+                                        const void* queue) {
   const std::lock_guard lock(mutex_);
-  if (const auto stall = stalls_.find(process); stall != stalls_.end()) {
+  const auto stall = stalls_.find(process);
+  if (stall != stalls_.end()) {
     const std::chrono::seconds pause = retry == Retry::with_backoff ? stall->second.backoff : kSuspension;
     if (now < stall->second.at + pause) return Admission::suspended;
   }
   std::erase_if(flights_, [now](const auto& entry) { return entry.second.until <= now; });
-  const auto is_at_broker = [&](const auto& entry) { return entry.second.broker == broker; };
-  if (std::ranges::count_if(flights_, is_at_broker) >= kInFlightMax) return Admission::broker_busy;
+  if (!has_place(broker, queue, now)) return Admission::broker_busy;
   if (flights_.contains(process)) return Admission::process_busy;
+  const bool has_stalled = stall != stalls_.end() && now - stall->second.at < 2 * kSuspension;
+  const auto may_stall = [&](const auto& entry) { return entry.second.broker == broker && entry.second.has_stalled; };
+  if (has_stalled && std::ranges::count_if(flights_, may_stall) + 1 >= kInFlightMax) return Admission::reserved;
   // The expiry only matters if the caller's event loop ends before the response.
-  flights_[process] = {broker, now, now + 2 * kResponseWait};
+  flights_[process] = {broker, now, now + 2 * kResponseWait, queue, has_stalled};
   return Admission::granted;
 }
 

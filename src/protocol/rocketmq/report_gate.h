@@ -24,16 +24,23 @@ class ReportGate {
 
   // When a process that has stalled gets the request.
   enum class Retry { after_suspension, with_backoff };
-  enum class Admission { granted, broker_busy, process_busy, suspended };
+  enum class Admission {
+    granted,
+    broker_busy,
+    reserved,  // The broker's last place is not for a second process that has stalled.
+    process_busy,
+    suspended,
+  };
   enum class Ending {
     responded,
     client_timed_out,
     lost,  // The connection ended first, so the broker may still be waiting.
   };
 
-  // A granted request counts until finish() is called for its process.
+  // A granted request counts until finish() is called for its process. Each `queue` that keeps asking gets its
+  // turn at a broker, although the one that receives a response always asks first.
   Admission admit(const std::string& broker, const std::string& process, Time now,
-                  Retry retry = Retry::after_suspension);
+                  Retry retry = Retry::after_suspension, const void* queue = nullptr);
   void finish(const std::string& process, Ending ending, Time now);
 
  private:
@@ -41,6 +48,8 @@ class ReportGate {
     std::string broker;
     Time sent_at;
     Time until;
+    const void* queue = nullptr;
+    bool has_stalled = false;  // Its process, before this request.
   };
 
   struct Stall {
@@ -48,10 +57,18 @@ class ReportGate {
     std::chrono::seconds backoff{0};
   };
 
+  // A queue that found a broker's places taken.
+  struct Claim {
+    const void* queue = nullptr;
+    Time at;
+  };
+
+  bool has_place(const std::string& broker, const void* queue, Time now);
   void record_stall(const std::string& process, Time now);
 
   std::mutex mutex_;
   std::map<std::string, Flight> flights_;  // By process.
+  std::map<std::string, Claim> claims_;    // By broker.
   std::map<std::string, Stall> stalls_;    // The latest of each process.
 };
 

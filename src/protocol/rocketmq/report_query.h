@@ -3,6 +3,7 @@
 
 #include <chrono>
 #include <expected>
+#include <functional>
 #include <memory>
 #include <optional>
 #include <string>
@@ -32,13 +33,12 @@ enum class ReportKind {
 
 struct ReportQuery {
   std::string group;
-  std::vector<MemberList> lists;  // A request goes through the first broker that lists its member.
+  std::vector<MemberList> lists;  // A request goes through any broker that lists its member.
   std::vector<std::string> members;
   ReportKind kind = ReportKind::status;
-  // How long the caller waits for the responses. The safety check before them can add a request timeout.
-  std::chrono::milliseconds wait{2'000};
-  std::chrono::steady_clock::time_point deadline = std::chrono::steady_clock::time_point::max();  // For both.
-  bool needs_fresh = false;  // The cache is not used.
+  std::chrono::milliseconds wait{2'000};  // For each response, from the moment at which its request is sent.
+  bool needs_fresh = false;               // The cache is not used.
+  bool needs_all_brokers = false;         // If a report covers only one broker, the others are asked too.
   // Whether every queue that the group subscribes to has an offset, if the caller has read them all.
   std::optional<bool> has_all_offsets;
 };
@@ -49,7 +49,7 @@ struct NoReport {
     pulls,         // The application pulls, and no proxy responds for it.
     unsafe,        // The client may lack an offset.
     suspended,     // Its process has timed out lately.
-    late,          // The request was still queued when the caller stopped waiting.
+    late,          // The request was never sent, which says nothing about the consumer.
     unresponsive,  // It was sent, and got no response in time.
     disconnected,
     denied,
@@ -57,7 +57,8 @@ struct NoReport {
   };
 
   Cause cause = Cause::failed;
-  std::string message;  // It may be shown.
+  std::string message;     // It may be shown.
+  std::string resource{};  // With `denied`: what needs the permission Get, if that is not the group.
 
   // Whether Gantry chose not to ask, which is no failure.
   bool is_withheld() const { return cause == Cause::switched_off || cause == Cause::pulls || cause == Cause::unsafe; }
@@ -69,5 +70,10 @@ struct ReceivedReport {
 };
 
 using MemberReport = std::expected<ReceivedReport, NoReport>;
+using OnReport = std::function<void(const std::string& member, const MemberReport& report)>;
+
+inline std::unexpected<NoReport> no_report(NoReport::Cause cause, std::string message) {
+  return std::unexpected(NoReport{cause, std::move(message)});
+}
 
 }  // namespace gantry::rocketmq

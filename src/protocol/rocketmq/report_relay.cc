@@ -2,7 +2,6 @@
 
 #include <utility>
 
-#include "rocketmq/wakeup.h"
 #include "wire/codes.h"
 
 namespace gantry::rocketmq {
@@ -24,107 +23,93 @@ ReportGate::Ending ending_of(const Result<wire::Command>& response) {
   return response->code == wire::response_code::kConsumeMsgTimeout ? client_timed_out : responded;
 }
 
-ReportRelay::Outcome no_response(NoReport::Cause cause, std::string message) {
-  return std::unexpected(NoReport{cause, std::move(message)});
-}
-
 }  // namespace
 
-struct ReportRelay::Batch {
-  Batch(boost::asio::io_context& io, std::vector<Request> all)
-      : requests(std::move(all)),
-        outcomes(requests.size(), no_response(NoReport::Cause::late, "earlier requests for reports took all the time")),
-        left(requests.size()),
-        done(io) {}
-
-  void settle(std::size_t index, Outcome outcome) {
-    if (!is_awaited) return;
-    outcomes[index] = std::move(outcome);
-    if (--left == 0) done.notify();
-  }
-
-  std::vector<Request> requests;
-  std::vector<Outcome> outcomes;
-  std::size_t left;
-  bool is_awaited = true;
-  Wakeup done;
-};
-
 ReportRelay::ReportRelay(boost::asio::io_context& io, remoting::Client& client)
-    : io_(io), client_(client), gate_(shared_report_gate()) {}
+    : client_(client), gate_(shared_report_gate()), scope_(io) {}
 
-boost::asio::awaitable<std::vector<ReportRelay::Outcome>> ReportRelay::send(std::vector<Request> requests,
-                                                                            ReportGate::Time deadline) {
-  constexpr std::size_t kQueuedMax = 10'000;  // For one broker. Further requests are late.
-  const auto batch = std::make_shared<Batch>(io_, std::move(requests));
-  const auto wait = std::chrono::ceil<std::chrono::milliseconds>(deadline - std::chrono::steady_clock::now());
-  for (std::size_t i = 0; i < batch->requests.size(); ++i) {
-    Queue& queue = queues_[batch->requests[i].address];
-    if (queue.size() >= kQueuedMax || wait.count() <= 0) {
-      --batch->left;
-      continue;
-    }
-    queue.emplace(deadline, Queued{batch, i});
+ReportRelay::Id ReportRelay::send(Request request) {
+  constexpr std::size_t kOpenMax = 50'000;  // Further requests are late.
+  const Id id = ++last_id_;
+  if (open_.size() >= kOpenMax) {
+    scope_.after({}, [this, id] { settle(id, no_report(NoReport::Cause::late, "too many reports are requested")); });
+  } else {
+    turns_.add(id, request.target);
+    dispatch_after({}, is_start_scheduled_);
   }
-  dispatch();
-  if (batch->left > 0) co_await batch->done.wait(wait);
-  batch->is_awaited = false;
-  co_return std::move(batch->outcomes);
+  open_.emplace(id, std::move(request));
+  return id;
 }
 
-void ReportRelay::dispatch() {
-  constexpr std::chrono::milliseconds kRetryAfter{10};
-  for (auto& [address, queue] : queues_) dispatch_to(address, queue);
-  std::erase_if(queues_, [](const auto& entry) { return entry.second.empty(); });
-  if (queues_.empty() || std::exchange(is_retry_scheduled_, true)) return;
-  // No response tells this relay when another one's request has ended.
-  scope_.after(kRetryAfter, [this] {
-    is_retry_scheduled_ = false;
+bool ReportRelay::withdraw(Id id) { return turns_.remove(id) && open_.erase(id) > 0; }
+
+void ReportRelay::stop() {
+  scope_.cancel();
+  while (!open_.empty()) settle(open_.begin()->first, no_report(NoReport::Cause::late, "the reader is stopping"));
+}
+
+void ReportRelay::settle(Id id, Outcome outcome) {
+  turns_.remove(id);
+  if (const auto request = open_.extract(id)) request.mapped().done(std::move(outcome));
+}
+
+void ReportRelay::dispatch_after(std::chrono::milliseconds delay, bool& is_scheduled) {
+  if (std::exchange(is_scheduled, true)) return;
+  scope_.after(delay, [this, &is_scheduled] {
+    is_scheduled = false;
     dispatch();
   });
 }
 
-void ReportRelay::dispatch_to(const std::string& address, Queue& queue) {
-  constexpr int kSkippedMax = 128;  // Bounds the search while one process has many groups.
+void ReportRelay::dispatch() {
+  constexpr std::chrono::milliseconds kRetryAfter{10};
   const auto now = std::chrono::steady_clock::now();
-  int skipped = 0;
-  for (auto next = queue.begin(); next != queue.end() && skipped < kSkippedMax;) {
-    const Queued& queued = next->second;
-    if (queued.batch->is_awaited) {
-      const Request& request = queued.batch->requests[queued.index];
-      switch (gate_->admit(address, request.process, now, request.retry)) {
-        case ReportGate::Admission::broker_busy: return;
-        case ReportGate::Admission::process_busy:
-          ++skipped;
-          ++next;
-          continue;
-        case ReportGate::Admission::suspended:
-          queued.batch->settle(queued.index,
-                               no_response(NoReport::Cause::suspended, "its process has timed out lately"));
-          break;
-        case ReportGate::Admission::granted: transmit(queued, now); break;
-      }
+  while (const auto turn = turns_.next(*gate_, now)) {
+    if (turn->broker) {
+      transmit(turn->id, *turn->broker, now);
+    } else {
+      settle(turn->id, no_report(NoReport::Cause::suspended, "its process has timed out lately"));
     }
-    next = queue.erase(next);
   }
+  // No response tells this relay when another one's request has ended.
+  if (!turns_.empty()) dispatch_after(kRetryAfter, is_retry_scheduled_);
 }
 
-void ReportRelay::transmit(const Queued& queued, ReportGate::Time now) {
-  Request& request = queued.batch->requests[queued.index];
-  queued.batch->outcomes[queued.index] = no_response(NoReport::Cause::unresponsive, "it did not respond in time");
-  auto send_next = scope_.guard([this] { dispatch(); });
-  client_.call(request.address, std::move(request.command), ReportGate::kResponseWait,
-               [gate = gate_, queued, now, send_next](Result<wire::Command> response) mutable {
-                 gate->finish(queued.batch->requests[queued.index].process, ending_of(response),
-                              std::chrono::steady_clock::now());
-                 if (response) {
-                   queued.batch->settle(queued.index, Response{std::move(*response), now});
-                 } else {
-                   queued.batch->settle(queued.index,
-                                        no_response(NoReport::Cause::unresponsive, response.error().message));
-                 }
-                 send_next();
+void ReportRelay::transmit(Id id, const std::string& broker, ReportGate::Time now) {
+  const Request& request = open_.at(id);
+  ++sent_;
+  scope_.after(request.timeout, [this, id, broker, brokers = request.target.brokers.size()] {
+    const auto open = open_.find(id);
+    if (open == open_.end() || open->second.target.brokers.size() != brokers) return;  // It went to another broker.
+    turns_.on_response(broker, open->second.timeout);
+    turns_.on_timeout(open->second.target.group, std::chrono::steady_clock::now());
+    settle(id, no_report(NoReport::Cause::unresponsive, "it did not respond in time"));
+  });
+  auto pass_on = scope_.guard([this, id, broker, now](Result<wire::Command> response) {
+    on_response(id, broker, now, std::move(response));
+    dispatch();
+  });
+  client_.call(broker, request.command, ReportGate::kResponseWait,
+               [gate = gate_, process = request.target.process, pass_on](Result<wire::Command> response) mutable {
+                 gate->finish(process, ending_of(response), std::chrono::steady_clock::now());
+                 pass_on(std::move(response));
                });
+}
+
+void ReportRelay::on_response(Id id, const std::string& broker, ReportGate::Time sent_at,
+                              Result<wire::Command> response) {
+  if (response) {
+    turns_.on_response(broker, std::chrono::steady_clock::now() - sent_at);
+    return settle(id, Response{std::move(*response), sent_at, broker});
+  }
+  turns_.on_response(broker, ReportGate::kResponseWait);
+  const auto open = open_.find(id);
+  if (open == open_.end()) return;
+  // A broker's failure says nothing about the consumer.
+  ReportTurns::Target& target = open->second.target;
+  std::erase(target.brokers, broker);
+  if (target.brokers.empty()) return settle(id, no_report(NoReport::Cause::unresponsive, response.error().message));
+  turns_.add(id, target);
 }
 
 }  // namespace gantry::rocketmq

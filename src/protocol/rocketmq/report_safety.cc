@@ -7,41 +7,46 @@
 #include "queueing/member_id.h"
 #include "queueing/topic_names.h"
 #include "rocketmq/admin.h"
+#include "rocketmq/gather.h"
 #include "wire/bodies/heartbeat.h"
 #include "wire/codes.h"
 
 namespace gantry::rocketmq {
 namespace {
 
-// Reads one group's state at the brokers.
+// The first result that is not true. A missing offset outweighs an error.
+Result<bool> all_true(const std::vector<Result<bool>>& results) {
+  if (std::ranges::any_of(results, [](const auto& one) { return one && !*one; })) return false;
+  const auto failed = std::ranges::find_if(results, [](const auto& one) { return !one; });
+  return failed == results.end() ? Result<bool>(true) : *failed;
+}
+
+// Reads one group's state at the brokers. Each request has its own timeout, so distance only makes the check longer.
 class OffsetCheck {
  public:
-  OffsetCheck(Cluster& cluster, std::string group, Deadline deadline)
-      : cluster_(cluster),
-        admin_(cluster.shared_from_this(), deadline),
-        group_(std::move(group)),
-        deadline_(deadline),
-        refresh_deadline_(std::min<Deadline>(deadline, Deadline::clock::now() + cluster.config().request_timeout / 2)) {
-  }
+  OffsetCheck(Cluster& cluster, std::string group)
+      : cluster_(cluster), admin_(cluster.shared_from_this()), group_(std::move(group)) {}
 
   // Empty for a topic that does not exist, which has no queues. A client can learn of a new queue at any moment, so the
   // cached route serves only if the name servers do not respond promptly.
   boost::asio::awaitable<Result<Route>> route_of(std::string topic) {
-    const Deadline deadline = cluster_.fresh_route(topic) ? refresh_deadline_ : deadline_;
+    const auto timeout = cluster_.config().request_timeout;
+    const Deadline deadline = Deadline::clock::now() + (cluster_.fresh_route(topic) ? timeout / 2 : timeout);
     auto route = co_await cluster_.route(topic, Freshness::recent, deadline);
     if (!route && route.error().code == Errc::not_found) co_return Route();
     co_return route;
   }
 
   boost::asio::awaitable<Result<bool>> has_offsets(const Route& route) {
+    std::vector<boost::asio::awaitable<Result<bool>>> checks;
     for (const wire::QueueData& queues : route.queues) {
       if ((queues.perm & wire::perm::kRead) == 0) continue;
       const wire::BrokerData* broker = route.find_broker(queues.broker_name);
       if (broker == nullptr || broker->broker_addrs.empty()) co_return false;
-      auto found = co_await has_offsets_at(broker->broker_addrs.begin()->second, route.topic, queues);
-      if (!found || !*found) co_return found;
+      checks.push_back(has_offsets_at(broker->broker_addrs.begin()->second, route.topic, queues));
     }
-    co_return true;
+    const auto results = co_await gather(cluster_.io(), std::move(checks));
+    co_return all_true(results);
   }
 
   // An application that pulls sends no POP requests, so those in its name come from a proxy that converts it.
@@ -67,6 +72,9 @@ class OffsetCheck {
     Result<wire::ConsumeStats> stats;
     if (queues.read_queue_nums > 1 || !queueing::is_retry_topic(topic))
       stats = co_await admin_.consume_stats(address, group_, topic);
+    // The statistics of all topics need only the permission for the group.
+    if (!stats && stats.error().code == Errc::permission_denied)
+      stats = co_await admin_.consume_stats(address, group_, "");
     if (!stats) co_return std::unexpected(stats.error());
     for (std::int32_t id = 0; id < queues.read_queue_nums; ++id) {
       const MessageQueue queue{queues.broker_name, id, topic};
@@ -74,8 +82,12 @@ class OffsetCheck {
       // The statistics show a missing offset as 0.
       if (offsets.consumer_offset > 0 || offsets.pop_in_flight) continue;
       const auto committed = co_await admin_.committed(address, group_, queue);
-      if (!committed) co_return std::unexpected(committed.error());
-      if (!*committed) co_return co_await was_popped_lately(address, topic);
+      if (committed && *committed) continue;
+      if (committed || committed.error().code == Errc::permission_denied) {
+        auto popped = co_await was_popped_lately(address, topic);
+        if (committed || !popped || *popped) co_return popped;
+      }
+      co_return std::unexpected(committed.error());
     }
     co_return true;
   }
@@ -88,12 +100,12 @@ class OffsetCheck {
   Cluster& cluster_;
   AdminQueries admin_;
   std::string group_;
-  Deadline deadline_;
-  Deadline refresh_deadline_;
 };
 
-NoReport failed_safety_check(const Error& error) {
-  if (error.code == Errc::permission_denied) return {NoReport::Cause::denied, error.message};
+NoReport failed_safety_check(const Error& error, const std::string& topic) {
+  const bool is_of_group = topic.empty() || queueing::is_retry_topic(topic);
+  if (error.code == Errc::permission_denied)
+    return {NoReport::Cause::denied, error.message, is_of_group ? "" : "Topic:" + topic};
   return {NoReport::Cause::unsafe, "the group's offsets could not be checked: " + error.message};
 }
 
@@ -110,18 +122,17 @@ ReportRisk report_risk(const wire::ConsumerConnection& group, const wire::Connec
 boost::asio::awaitable<std::optional<NoReport>> ReportSafety::objection(const ReportQuery& query,
                                                                         const MemberList& list, ReportRisk risk) {
   if (risk == ReportRisk::none) co_return std::nullopt;
-  const Deadline deadline =
-      std::min<Deadline>(query.deadline, Deadline::clock::now() + cluster_.config().request_timeout);
+  std::string last_topic;
   Result<bool> is_safe = false;
   if (risk == ReportRisk::pulls) {
-    OffsetCheck check(cluster_, query.group, deadline);
+    OffsetCheck check(cluster_, query.group);
     if (query.kind == ReportKind::held) is_safe = co_await check.is_converted(list);
   } else if (query.has_all_offsets.has_value()) {
     is_safe = *query.has_all_offsets;
   } else {
-    is_safe = co_await has_all_offsets(query.group, list, deadline);
+    is_safe = co_await has_all_offsets(query.group, list, last_topic);
   }
-  if (!is_safe) co_return failed_safety_check(is_safe.error());
+  if (!is_safe) co_return failed_safety_check(is_safe.error(), last_topic);
   if (*is_safe) co_return std::nullopt;
   if (risk == ReportRisk::pulls)
     co_return NoReport{NoReport::Cause::pulls, "a report could block a consumer that pulls"};
@@ -129,13 +140,17 @@ boost::asio::awaitable<std::optional<NoReport>> ReportSafety::objection(const Re
 }
 
 boost::asio::awaitable<Result<bool>> ReportSafety::has_all_offsets(const std::string& group, const MemberList& list,
-                                                                   Deadline deadline) {
+                                                                   std::string& last_topic) {
   constexpr std::chrono::minutes kProofKeptFor{10};
-  OffsetCheck check(cluster_, group, deadline);
+  OffsetCheck check(cluster_, group);
+  std::vector<boost::asio::awaitable<Result<Route>>> lookups;
+  lookups.reserve(list.consumers->subscription_table.size());
+  for (const auto& entry : list.consumers->subscription_table) lookups.push_back(check.route_of(entry.first));
+  auto found_routes = co_await gather(cluster_.io(), std::move(lookups));
   std::vector<Route> routes;
   std::string queues;
   for (const auto& entry : list.consumers->subscription_table) {
-    auto route = co_await check.route_of(entry.first);
+    Result<Route>& route = found_routes[routes.size()];
     if (!route) co_return std::unexpected(route.error());
     // A broker creates the retry topic at the first heartbeat, so it is about to appear.
     if (route->queues.empty() && entry.first == queueing::retry_topic(group)) co_return false;
@@ -150,6 +165,7 @@ boost::asio::awaitable<Result<bool>> ReportSafety::has_all_offsets(const std::st
   }
 
   for (const Route& route : routes) {
+    last_topic = route.topic;
     auto found = co_await check.has_offsets(route);
     if (!found || !*found) co_return found;
   }

@@ -36,8 +36,9 @@ class ReportSafety {
     Deadline until;
   };
 
+  // Sets `last_topic` to the topic at which the check has ended.
   boost::asio::awaitable<Result<bool>> has_all_offsets(const std::string& group, const MemberList& list,
-                                                       Deadline deadline);
+                                                       std::string& last_topic);
 
   Cluster& cluster_;
   std::map<std::string, Proof> proofs_;  // By group.

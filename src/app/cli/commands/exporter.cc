@@ -166,7 +166,7 @@ settings::Table rocketmq_exporter_settings(exporter::Config& c) {
        toggle(c.message_sizes)},
       {"--pairs-max", "maximum topic and group pairs to export",
        count_of(c.pairs_max, 1, std::numeric_limits<std::int64_t>::max())},
-      {"--in-flight", "maximum requests in flight", count_of(c.requests_in_flight_max, 1, 1'024)},
+      {"--in-flight", "maximum requests in flight at each broker", count_of(c.requests_in_flight_max, 1, 1'024)},
       {"--tag-filter", "a group's tags, so that its lag is filtered also without consumers (repeatable)",
        group_filters(lag::MessageFilter::Type::tag, c)},
       {"--sql-filter", "the same for an SQL92 filter (repeatable)", group_filters(lag::MessageFilter::Type::sql, c)},

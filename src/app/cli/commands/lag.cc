@@ -49,15 +49,20 @@ json::object to_json(const lag::LagReading& reading, bool delayed) {
   for (const std::string& reason : reading.unknown) unknown.emplace_back(reason);
   json::object object{{"topic", reading.topic},
                       {"group", reading.group},
-                      {"lag", or_null(reading.lag)},
+                      {"lag", or_null(reading.shown(reading.lag))},
                       {"in_flight", or_null(reading.in_flight)},
                       {"ready", or_null(reading.ready)},
-                      {"oldest_age_ms", or_null(reading.oldest_age_ms)},
+                      {"oldest_age_ms", or_null(reading.shown(reading.oldest_age_ms))},
                       {"retry", or_null(reading.retry)},
                       {"dlq", or_null(reading.dead_letter)},
                       {"consumers", or_null(reading.consumers)},
                       {"queues", std::move(queues)},
                       {"unknown", std::move(unknown)}};
+  object["certainty"] = to_string(reading.certainty());
+  object["lag_at_least"] = or_null(reading.lag_at_least());
+  json::array& missing = object["missing"].emplace_array();
+  for (const lag::Gap& gap : reading.gaps)
+    missing.push_back(json::object{{"cause", to_string(gap.kind)}, {"reason", gap.reason}});
   if (delayed) {
     object["delayed"] = or_null(reading.delayed);
     object["delayed_retry"] = or_null(reading.delayed_retry);
@@ -78,6 +83,7 @@ void print_reading(const lag::LagReading& reading, Format format, bool delayed) 
   for (const char* name : {"lag", "in_flight", "ready", "oldest_age_ms", "retry", "dlq", "consumers", "mode"}) {
     sums[name] = object[name];
   }
+  if (reading.certainty() == lag::Certainty::lower_bound) sums["lag_at_least"] = object["lag_at_least"];
   if (reading.filter) sums["filter"] = object["filter"];
   if (delayed) {
     for (const char* name : {"delayed", "delayed_retry"}) sums[name] = object[name];
@@ -138,6 +144,7 @@ void print_kafka_lag(const WatchedGroup& watched, bool with_status, Format forma
   print("\n");
   json::object sums;
   for (const char* name : {"lag", "oldest_age_ms", "consumers"}) sums[name] = object[name];
+  if (reading.certainty() == lag::Certainty::lower_bound) sums["lag_at_least"] = object["lag_at_least"];
   if (with_status) sums["status"] = object["status"];
   print_object(sums, format);
   for (const std::string& reason : reading.unknown) print("unknown: " + escape_line(reason) + "\n");

@@ -22,7 +22,7 @@ struct Questions {
   std::shared_ptr<ReplicaWatch> replicas{};  // null without access to the Kubernetes API
 };
 
-// Tells a delay target the size of its workload, if Kubernetes knows it. Call it before each read.
+// Tells the trigger the size of its workload, if Kubernetes knows it. Call it before each read.
 void pass_workload(Questions& questions, const ScaledObjectRef& ref, triggers::Trigger& trigger);
 
 // Records what became of a question, for the page; the log hears when a trigger begins to fail, and when it is well again.

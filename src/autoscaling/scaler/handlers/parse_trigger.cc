@@ -31,7 +31,11 @@ Result<std::shared_ptr<triggers::Trigger>> parse_trigger(Questions& questions, c
 }
 
 void pass_workload(Questions& questions, const ScaledObjectRef& ref, triggers::Trigger& trigger) {
-  if (!questions.replicas || !trigger.info().delay.enabled()) return;
+  if (!questions.replicas) return;
+  trigger.set_scale([watch = questions.replicas, space = ref.namespace_, name = ref.name] {
+    return watch->scale_of(space, name);
+  });
+  if (!trigger.info().delay.enabled()) return;
   if (const auto size = questions.replicas->workload_of(ref.namespace_, ref.name)) trigger.set_workload(*size);
 }
 

@@ -31,6 +31,19 @@ void add_to_totals(auto& totals, const PartitionLag& partition) {
   }
 }
 
+// The other partitions give a lower bound while some have no leader that responds.
+void add_known_part(std::span<const PartitionLag> partitions, lag::LagReading& reading) {
+  auto part = std::make_shared<lag::LagReading>();
+  part->lag = part->oldest_age_ms = 0;
+  part->consumers = reading.consumers;
+  for (const PartitionLag& one : partitions) {
+    if (!is_offline(one)) add_to_totals(*part, one);
+  }
+  if (!part->lag || reading.unknown.empty()) return;
+  reading.gaps.push_back({lag::Gap::Kind::partition, reading.unknown.front()});
+  if (!std::ranges::all_of(partitions, is_offline)) reading.known_part = std::move(part);
+}
+
 // Each distinct reason once, those for an unknown lag first.
 std::vector<std::string> unknown_reasons(std::span<const PartitionLag> partitions) {
   std::map<std::pair<bool, std::string_view>, std::vector<const TopicPartition*>> affected;
@@ -164,6 +177,7 @@ lag::LagReading to_reading(const GroupLag& group, std::span<const PartitionLag> 
     add_to_totals(reading, one);
   }
   std::ranges::move(unknown_reasons(partitions), std::back_inserter(reading.unknown));
+  if (!reading.lag) add_known_part(partitions, reading);
   return reading;
 }
 

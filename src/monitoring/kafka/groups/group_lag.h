@@ -42,6 +42,9 @@ struct PartitionLag {
   Position position() const { return {partition, *log_end - *lag}; }
 };
 
+// Whether its lag is unknown because its leader did not give its offsets.
+inline bool is_offline(const PartitionLag& partition) { return !partition.lag && !partition.log_end; }
+
 struct GroupLag {
   std::string group;
   std::vector<PartitionLag> partitions;  // sorted by topic and id

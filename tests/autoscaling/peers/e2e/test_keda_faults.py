@@ -339,7 +339,7 @@ def test_a_known_backlog_starts_a_worker_while_another_broker_is_silent(plane, k
         on_a.send("split", LAG, queues=4)
 
         for deployment in deployments:
-            deployment.wait_for(1, 90)
+            deployment.wait_for(3, 90)
     finally:
         cluster.close()
 

@@ -133,6 +133,7 @@ TEST(OwnSeries, GivenAllSeriesThenTheDocumentationNamesThemAndNoOther) {
   read->value.metrics.push_back({"lag-seconds", 1.0, {}, {}});
   read->value.active = true;
   trigger.delay.target_s = 60;
+  read->gap = lag::Gap{lag::Gap::Kind::reports, "late"};
   objects.record({"orders", "shop", {}}, &trigger, &read, "", 1'000);
   const auto names_in = [](const std::string& text) {
     static const std::regex name("gantry_scaler_[a-z_]+");

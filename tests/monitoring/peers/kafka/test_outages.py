@@ -89,3 +89,25 @@ def test_leaders_and_coordinators_move_to_the_other_broker(gantry, tmp_path, sto
         partial = scaler.trigger(first.bootstrap, "single", offsetResetPolicy="earliest")
         eventually(lambda: "partition 1: the partition has no leader" in partial.value())
         assert partial.active() is True
+
+
+@pytest.mark.long
+def test_the_other_partitions_grow_a_workload_while_one_is_offline(gantry, tmp_path, name):
+    with Broker(tmp_path / "first") as first, gantry.scaler(IMPATIENT) as scaler:
+        first.backlog("earlier", [1], [1])  # The groups' coordinator is then the first broker.
+        with second_broker(first, tmp_path / "second") as second:
+            first.create_topic(name, 4, replica_assignment=[[1], [1], [1], [2]])
+            first.commit(name, name, [0] * 4)
+            second.process.terminate()
+            second.process.wait(60)
+        options = {"lagThreshold": "10", "commitIntervalSeconds": "0"}
+        delay = {"targetDelaySeconds": "10", "replicaCapacity": "1"}
+        triggers = [scaler.trigger(first.bootstrap, name, **options, **more) for more in ({}, delay)]
+        with first.member(name):
+            for trigger in triggers:
+                eventually(lambda trigger=trigger: "partition 3" in str(trigger.value()))
+            first.produce(name, [10, 10, 10])
+            wait_for_value(triggers[0], 30)
+            eventually(lambda: not isinstance(value := triggers[1].value(), str) and value > 10)
+            reading = gantry.lag(first.bootstrap, name, "-t", name)
+        assert (reading["lag"], reading["lag_at_least"], reading["missing"][0]["cause"]) == (None, 30, "partition")

@@ -72,6 +72,35 @@ TEST_F(CombineTest, MissingOffsetsMakeTheSumsUnknown) {
   EXPECT_EQ(now().unknown.at(0), "no broker holds the topic");
 }
 
+TEST_F(CombineTest, ALostBrokerLeavesALowerBound) {
+  EXPECT_EQ(now().certainty(), Certainty::complete);
+  second().failed = failure().error();
+  EXPECT_EQ(now().certainty(), Certainty::lower_bound);
+  EXPECT_EQ(now().gaps.at(0).kind, Gap::Kind::broker);
+  const LagReading part = known_part_of(now());
+  EXPECT_THAT(std::vector({now().lag_at_least(), part.lag, part.retry, part.consumers}),
+              testing::ElementsAre(6, 6, 1, 1));
+  facts_.brokers.front().failed = failure().error();
+  EXPECT_EQ(now().certainty(), Certainty::unknown);
+}
+
+TEST_F(CombineTest, MissingOrOvertakenReportsLeaveALowerBound) {
+  for (FactsAtBroker& broker : facts_.brokers) broker.profile.pop = true;
+  facts_.held = Held{.gap = Gap{Gap::Kind::permission, "denied"}};
+  EXPECT_EQ(now().certainty(), Certainty::lower_bound);
+  EXPECT_EQ(now().lag, 12);
+  EXPECT_FALSE(now().in_flight || now().shown(0));
+  facts_.held = Held{.counted = 1, .delivered_since = 90, .unusual_since = 10};
+  EXPECT_EQ(now().certainty(), Certainty::complete);
+  EXPECT_EQ(now().lag, 13);
+  facts_.held->unusual_since = 80;
+  EXPECT_EQ(now().gaps.at(0).messages_max, 90);
+  facts_.held.reset();
+  EXPECT_EQ(now().certainty(), Certainty::complete) << "the reports are turned off";
+  second().members.emplace(failure());
+  EXPECT_EQ(now().certainty(), Certainty::lower_bound);
+}
+
 TEST_F(CombineTest, ASlaveOrADisputedMasterGivesAnEstimate) {
   second().is_slave = second().is_disputed = true;
   EXPECT_EQ(now().estimates.size(), 2U);

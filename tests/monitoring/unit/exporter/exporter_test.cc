@@ -233,8 +233,21 @@ TEST_F(ExporterTest, GivenABrokerTooSlowForACycleThenTheOthersAreStillExposed) {
   config.stale_after = 2s;
   const std::string all = text();
   EXPECT_EQ(value(all, R"(gantry_rocketmq_broker_up{cluster="DefaultCluster",broker="broker-a"})"), 1);
-  EXPECT_EQ(value(all, R"(gantry_rocketmq_broker_up{cluster="DefaultCluster",broker="broker-b"})"), 0);
+  EXPECT_EQ(value(all, R"(gantry_rocketmq_broker_up{cluster="DefaultCluster",broker="broker-b"})"), 1);
   EXPECT_EQ(value(all, pair("lag_messages")), std::nullopt);
+  EXPECT_THAT(
+      all, HasSubstr(R"(lag_lower_bound_messages{cluster="DefaultCluster",topic="t",group="g",missing="broker"} 4)"));
+}
+
+TEST_F(ExporterTest, GivenABrokerThatOutlastsACycleThenItsReadingContinues) {
+  std::vector<remoting::Request> held;
+  b->on(code::kGetAllProducerInfo, [&](remoting::Request& request) { held.push_back(std::move(request)); });
+  config.stale_after = 2s;
+  EXPECT_EQ(value(text(), pair("lag_messages")), std::nullopt);
+  ASSERT_EQ(held.size(), 1U);
+  Broker::answer_body(held.front(), "{}");
+  EXPECT_TRUE(run_until(io, [&] { return value(exporter->text(), pair("lag_estimated")) == 1; }));
+  EXPECT_EQ(value(exporter->text(), pair("lag_messages")), 8);
 }
 
 TEST_F(ExporterTest, GivenAnEmptyNameServerThenTheOtherIsUsedAndTheDisagreementIsExposed) {

@@ -24,9 +24,8 @@ TEST(GroupClients, GivenConsumersThatHangThenAllOfThemTogetherHaveOneDeadline) {
                        [&](remoting::Request request) { held.push_back(std::move(request)); });
   auto cluster = servers.connect();
   GroupClientsConfig config;
-  config.at_once_max = 1;
   config.client_timeout = 300ms;
-  config.timeout = 1s;  // two or three of them: below a quarter of a request's 2 s none is begun
+  config.timeout = 1s;
   const test::LoopClock clock(io);
   auto clients = await(io, read_group_clients(cluster, "g", {"t"}, config));
   EXPECT_LT(clock.elapsed(), 1'400ms) << "five would take 1.5 s";
@@ -34,7 +33,7 @@ TEST(GroupClients, GivenConsumersThatHangThenAllOfThemTogetherHaveOneDeadline) {
   ASSERT_EQ(clients->clients.size(), 5U);
   EXPECT_THAT(clients->clients.front().why, HasSubstr("c-1 does not tell its queues"));
   EXPECT_FALSE(clients->clients.back().queues);
-  EXPECT_THAT(clients->clients.back().why, HasSubstr("c-5 was not asked for its queues: the deadline had passed"));
+  EXPECT_THAT(clients->clients.back().why, HasSubstr("c-5 has not reported its queues yet"));
   cluster->stop();
 }
 
@@ -47,7 +46,7 @@ TEST(GroupClients, ConsumersThatAreNotAskedHaveTheirDefaultQueuesOfEachTopic) {
   servers.add_topic("u", 1);
   for (const char* id : {"c-1", "c-2", "c-3"}) a.members["g"][id] = b.members["g"][id] = nullptr;
   auto cluster = servers.connect();
-  const GroupClientsConfig config{.at_once_max = 2, .asks_consumers = false};
+  const GroupClientsConfig config{.asks_consumers = false};
   const auto group = await(io, read_group_clients(cluster, "g", {"t", "u"}, config));
   ASSERT_TRUE(group) << group.error().message;
   std::vector<std::string> assigned;

@@ -69,7 +69,7 @@ def test_two_proxies_add_up_and_an_unresponsive_one_is_not_zero(apache_proxied, 
         other.process.signal(signal.SIGSTOP)
         reading = lag(server, topic, group)
         other.process.signal(signal.SIGCONT)
-    assert (reading["lag"], len(reading["estimates"])) == (8, 1)
+    assert (reading["lag"], reading["certainty"], len(reading["estimates"])) == (4, "lower_bound", 1)
 
 
 def test_init_and_doctor_warn_only_where_nobody_counts(apache_proxied, connect, tmp_path):

@@ -3,6 +3,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include "queueing/held_messages.h"
 #include "rocketmq/report_gate.h"
 #include "rocketmq/report_safety.h"
 #include "unit/rocketmq/fake_cluster.h"
@@ -120,6 +121,27 @@ TEST_F(MemberReportsTest, ARequestCountsInEveryClusterUntilTheBrokerResponds) {
   EXPECT_EQ(cause_for("frozen@1#3"), NoReport::Cause::suspended);
   EXPECT_EQ(sent(), 3);
   first->stop();
+}
+
+TEST_F(MemberReportsTest, AProxyIsAskedOnceForAGroupAndAnOlderOneForEachMember) {
+  query_.kind = ReportKind::held;
+  query_.members = {"a@gantry-new-1", "b@gantry-new-2", "c@gantry-new-3", "d@gantry-old-1", "e@gantry-old-2"};
+  for (const std::string& member : query_.members) group_.connection_set.push_back({.client_id = member});
+  query_.lists = {{"a", a_.address(), std::make_shared<wire::ConsumerConnection>(group_)}};
+  a_.on(code::kGetConsumerRunningInfo, [this](remoting::Request& request) {
+    const std::string_view asked = request.command.fields.get("clientId");
+    wire::ConsumerRunningInfo info;
+    info.properties[queueing::kHeldField] = asked;
+    for (const std::string& member : query_.members) {
+      if (request.command.fields.find(queueing::kHeldGroupField) && asked.contains("new") && member.contains("new"))
+        info.properties[queueing::kHeldMemberPrefix + member] = member;
+    }
+    Broker::answer_body(request, wire::encode_body(info));
+  });
+  const auto reports = await(io_, cluster_->reports().request(query_));
+  for (std::size_t i = 0; i < reports.size(); ++i)
+    EXPECT_EQ(reports[i].value().info->properties.at(queueing::kHeldField), query_.members[i]);
+  EXPECT_EQ(sent(), 3);
 }
 
 TEST_F(MemberReportsTest, ABrokersRemarkDoesNotShowASecret) {

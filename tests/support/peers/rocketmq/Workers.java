@@ -49,6 +49,9 @@ public final class Workers {
         consumer.setConsumeFromWhere(startPosition());
         consumer.setConsumeTimestamp(startTime());
         consumer.subscribe(OPTIONS.get("topic"), selector());
+        if (OPTIONS.containsKey("also")) {
+            consumer.subscribe(OPTIONS.get("also"), "*");
+        }
         if (isMode("pop")) {
             // Reflection lets this file compile against RocketMQ 4.
             consumer.getClass().getMethod("setClientRebalance", boolean.class).invoke(consumer, false);

@@ -1,0 +1,48 @@
+#include "triggers/known_parts.h"
+
+#include <algorithm>
+
+#include "backlog/arithmetic.h"
+
+namespace gantry::triggers {
+namespace {
+
+// Whether only an outage keeps the whole topic from being read. Other causes need an operator before any consumer.
+bool is_lost_topic(const Result<lag::LagReading>& reading) {
+  if (!reading) return reading.error().code == Errc::timeout || reading.error().code == Errc::unavailable;
+  return !reading->gaps.empty() && reading->gaps.front().is_outage() &&
+         std::ranges::none_of(reading->queues, [](const auto& queue) { return queue.broker_offset.has_value(); });
+}
+
+void merge_gap(std::optional<lag::Gap>& worst, const lag::Gap& gap) {
+  if (worst && worst->messages_max && gap.messages_max) {
+    *worst->messages_max += *gap.messages_max;
+  } else if (!worst || gap.kind < worst->kind || worst->messages_max) {
+    worst = gap;
+  }
+}
+
+}  // namespace
+
+std::optional<lag::Gap> gap_in(const std::vector<Result<lag::LagReading>>& readings) {
+  if (std::ranges::all_of(readings, is_lost_topic)) return std::nullopt;
+  std::optional<lag::Gap> worst;
+  for (const auto& reading : readings) {
+    if (!(reading && reading->lag_at_least()) && !is_lost_topic(reading)) return std::nullopt;
+    if (!reading) merge_gap(worst, {lag::Gap::Kind::broker, reading.error().message});
+    if (reading && !reading->gaps.empty()) merge_gap(worst, reading->gaps.front());
+  }
+  return worst;
+}
+
+std::vector<Result<lag::LagReading>> known_parts(const std::vector<Result<lag::LagReading>>& readings) {
+  std::vector<Result<lag::LagReading>> parts;
+  for (const auto& reading : readings) {
+    lag::LagReading& part = *parts.emplace_back(reading ? lag::known_part_of(*reading) : lag::LagReading());
+    if (!reading) part.gaps.push_back({lag::Gap::Kind::broker, reading.error().message});
+    if (!part.lag) part.lag = part.oldest_age_ms = part.retry = part.delayed = part.delayed_retry = 0;
+  }
+  return parts;
+}
+
+}  // namespace gantry::triggers

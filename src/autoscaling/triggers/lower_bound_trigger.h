@@ -1,0 +1,24 @@
+// Applies lower_bound.h to the readings of a lag trigger, after all its other options.
+#pragma once
+
+#include <chrono>
+#include <memory>
+#include <unordered_map>
+
+#include "triggers/lower_bound.h"
+
+namespace gantry::triggers {
+
+// They have to outlive their triggers: the scaler binds a trigger again for each request.
+struct LastResponses {
+  struct Entry {
+    LastResponse response;
+    std::chrono::steady_clock::time_point at;
+  };
+  std::unordered_map<std::size_t, Entry> by_trigger;  // By a hash of the options.
+};
+
+std::shared_ptr<Trigger> with_lower_bounds(std::shared_ptr<Trigger> lag, const TriggerDefinition& definition,
+                                           std::shared_ptr<LastResponses> responses);
+
+}  // namespace gantry::triggers

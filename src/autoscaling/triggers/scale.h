@@ -1,0 +1,22 @@
+// How the autoscaler turns a trigger's value into a size, as far as a lower bound needs to know it.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+
+namespace gantry::triggers {
+
+struct Scale {
+  enum class Kind {
+    per_replica,  // The value is divided by the target: AverageValue.
+    total,        // The size is multiplied by value / target: Value.
+    opaque,       // A formula, or an unknown target. A higher value is taken to ask for no fewer replicas.
+    jobs,         // No value stops a running job.
+  };
+
+  Kind kind = Kind::per_replica;
+  std::optional<std::int32_t> replicas{};  // Empty if it is unknown.
+  std::optional<double> target{};          // Replaces the trigger's own.
+};
+
+}  // namespace gantry::triggers

@@ -1,0 +1,46 @@
+// How many messages the brokers have handed to a POP group, and when. A consumer's report is older than the offsets that
+// it is added to, and only what was delivered in between can be missing from it. Pure.
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "lag/member_state.h"
+
+namespace gantry::lag {
+
+class Deliveries {
+ public:
+  using Offsets = std::map<std::string, std::uint64_t>;  // The sum of the group's offsets, by broker.
+
+  // Call it with each reading. `own_share` of the offsets' advance are the group's own messages.
+  void add(const Offsets& offsets, double own_share, ReportTime now);
+  // Every member of the last reading was accounted for, and together they hold this many messages. No report is older
+  // than `reported_at`.
+  void confirm(std::int64_t held, ReportTime reported_at);
+
+  // The most that can have been delivered after `time`. Empty if no reading is that old.
+  std::optional<std::int64_t> since(ReportTime time) const;
+  // The part of those beyond twice what the group usually finishes in that time.
+  std::int64_t unusual_since(ReportTime time) const;
+
+ private:
+  struct Point {
+    ReportTime at;
+    double delivered = 0;      // Since the first reading.
+    double finished_rate = 0;  // Per second since the point before, as far as later reports prove it.
+  };
+
+  const Point* point_before(ReportTime time) const;
+  double usual_rate() const;
+
+  Offsets offsets_;
+  std::vector<Point> points_;
+  std::optional<Point> confirmed_;           // The last reading that all reports have followed.
+  std::int64_t held_ = 0, held_before_ = 0;  // At the last two such readings.
+};
+
+}  // namespace gantry::lag

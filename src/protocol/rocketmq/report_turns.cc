@@ -1,0 +1,89 @@
+#include "rocketmq/report_turns.h"
+
+#include <algorithm>
+#include <iterator>
+
+#include "base/sweep.h"
+
+namespace gantry::rocketmq {
+
+void ReportTurns::add(Id id, const Target& target) {
+  Queued request{id, {}, target.process, target.retry};
+  for (const std::string& address : target.brokers) {
+    sweep_before_insert(brokers_, address, [](const Broker& old) { return old.queued == 0; });
+    request.brokers.push_back(brokers_.try_emplace(address).first);
+    ++request.brokers.back()->second.queued;
+  }
+  const auto [named, is_new] = groups_.try_emplace(target.group);
+  if (is_new) named->second = rotation_.insert(rotation_.end(), Group{target.group, {}});
+  std::list<Queued>& queue = named->second->queue;
+  places_[id] = {named->second, queue.insert(queue.end(), std::move(request))};
+}
+
+bool ReportTurns::remove(Id id) {
+  const auto place = places_.extract(id);
+  if (place.empty()) return false;
+  const auto [group, request] = place.mapped();
+  for (const auto& broker : request->brokers) --broker->second.queued;
+  group->queue.erase(request);
+  if (group->queue.empty()) {
+    groups_.erase(group->name);
+    rotation_.erase(group);
+  }
+  return true;
+}
+
+std::optional<ReportTurns::Turn> ReportTurns::admit(Queued& request, ReportGate& gate, ReportGate::Time now,
+                                                    std::set<std::string_view>& busy_processes) {
+  const auto is_full = [](const auto& broker) { return broker->second.is_full; };
+  if (std::ranges::all_of(request.brokers, is_full) || busy_processes.contains(request.process)) return std::nullopt;
+  std::ranges::sort(request.brokers, {}, [](const auto& broker) { return broker->second.round_trip; });
+  for (const auto& broker : request.brokers) {
+    if (is_full(broker)) continue;
+    switch (gate.admit(broker->first, request.process, now, request.retry, this)) {
+      case ReportGate::Admission::granted: return Turn{request.id, broker->first};
+      case ReportGate::Admission::suspended: return Turn{request.id, std::nullopt};
+      case ReportGate::Admission::process_busy: busy_processes.insert(request.process); return std::nullopt;
+      case ReportGate::Admission::broker_busy: broker->second.is_full = true; break;
+      case ReportGate::Admission::reserved: break;
+    }
+  }
+  return std::nullopt;
+}
+
+std::optional<ReportTurns::Turn> ReportTurns::next(ReportGate& gate, ReportGate::Time now) {
+  for (auto& entry : brokers_) entry.second.is_full = false;
+  std::erase_if(last_until_, [now](const auto& entry) { return entry.second <= now; });
+  auto turn = next_among(false, gate, now);
+  if (!turn && !last_until_.empty()) turn = next_among(true, gate, now);
+  return turn;
+}
+
+std::optional<ReportTurns::Turn> ReportTurns::next_among(bool timed_out, ReportGate& gate, ReportGate::Time now) {
+  constexpr int kTriedMax = 32;  // Of one group. It bounds the search while one process has many members.
+  const auto may_send = [](const auto& entry) { return entry.second.queued > 0 && !entry.second.is_full; };
+  std::set<std::string_view> busy_processes;
+  for (auto group = rotation_.begin(); group != rotation_.end() && std::ranges::any_of(brokers_, may_send); ++group) {
+    if (last_until_.contains(group->name) != timed_out) continue;
+    int tried = 0;
+    for (Queued& request : group->queue) {
+      if (++tried > kTriedMax) break;
+      auto turn = admit(request, gate, now, busy_processes);
+      if (!turn) continue;
+      if (turn->broker) rotation_.splice(rotation_.end(), rotation_, group);
+      remove(turn->id);
+      return turn;
+    }
+  }
+  return std::nullopt;
+}
+
+void ReportTurns::on_timeout(const std::string& group, ReportGate::Time now) {
+  last_until_[group] = now + std::chrono::seconds(30);
+}
+
+void ReportTurns::on_response(const std::string& broker, ReportGate::Time::duration round_trip) {
+  if (const auto found = brokers_.find(broker); found != brokers_.end()) found->second.round_trip = round_trip;
+}
+
+}  // namespace gantry::rocketmq

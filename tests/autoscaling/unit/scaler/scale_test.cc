@@ -1,0 +1,36 @@
+#include <gtest/gtest.h>
+
+#include <boost/json.hpp>
+
+#include "scaler/replicas.h"
+
+namespace gantry::scaler {
+namespace {
+
+TEST(ScaleOfAnObject, FollowsItsTargetTypeAndItsHpa) {
+  using enum triggers::Scale::Kind;
+  Replicas replicas;
+  EXPECT_EQ(replicas.scale_of("shop", "a").kind, per_replica);
+  replicas.set_unknown("");
+  EXPECT_EQ(replicas.scale_of("shop", "a").kind, jobs);
+  const auto hpa = boost::json::parse(R"({"metadata": {"namespace": "shop", "name": "keda-hpa-a"},
+      "spec": {"metrics": [{"external": {"metric": {"name": "lag"}, "target": {"averageValue": "2k"}}}]},
+      "status": {"desiredReplicas": 4, "conditions": [{"type": "ScalingActive", "status": "True"}]}})");
+  replicas.put_hpa(hpa.as_object());
+  const std::map<std::string, triggers::Scale::Kind> kinds{
+      {R"({"triggers": [{"type": "external-push"}, {"type": "cron", "metricType": "Value"}]})", per_replica},
+      {R"({"triggers": [{"type": "external", "metricType": "Value"}]})", total},
+      {R"({"triggers": [{"type": "external"}, {"type": "external", "metricType": "Value"}]})", opaque},
+      {R"({"advanced": {"scalingModifiers": {"formula": "a + b", "target": "5"}}})", opaque}};
+  for (const auto& [spec, kind] : kinds) {
+    const auto object = boost::json::parse(R"({"metadata": {"namespace": "shop", "name": "a"}, "spec": )" + spec + "}");
+    replicas.put_scaled_object(object.as_object());
+    EXPECT_EQ(replicas.scale_of("shop", "a").kind, kind) << spec;
+    EXPECT_EQ(replicas.scale_of("shop", "a").replicas, 4);
+  }
+  EXPECT_EQ(replicas.scale_by_metric("shop", "lag", "").value().target, 2'000);
+  EXPECT_FALSE(replicas.scale_by_metric("shop", "other", ""));
+}
+
+}  // namespace
+}  // namespace gantry::scaler
