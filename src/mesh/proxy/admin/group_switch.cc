@@ -62,6 +62,7 @@ class GroupSwitch {
   static constexpr std::chrono::seconds kGroupPause{4};   // The longest time for which the whole group drains.
   static constexpr std::chrono::seconds kGroupResume{2};  // The shortest time for which it is then served.
   static constexpr std::chrono::seconds kShortDrain{30};
+  static constexpr std::chrono::milliseconds kReleaseTime{1'500};  // What a proxy usually needs for that phase.
 
   struct Member {
     std::string id;
@@ -89,7 +90,7 @@ class GroupSwitch {
 
   Async<void> leave_old_mode() {
     if (auto drained = co_await drain(); !drained) co_return drained;
-    if (auto empty = co_await check_retries(); !empty) co_return empty;
+    if (auto empty = co_await while_renewing<void>(check_retries()); !empty) co_return empty;
     co_return co_await enter(record_.mode, SwitchPhase::releasing, kSettleTime);
   }
 
@@ -102,7 +103,8 @@ class GroupSwitch {
       auto drained = co_await enter(record_.mode, SwitchPhase::draining, limit);
       if (drained || busy_.empty() || Clock::now() >= drain_deadline_) co_return drained;
       held_.merge(busy_);
-      if (auto told = co_await survey(); !told) co_return std::unexpected(told.error());
+      if (auto told = co_await while_renewing<std::vector<Member>>(survey(&held_)); !told)
+        co_return std::unexpected(told.error());
       if (auto resumed = co_await write(record_.mode, SwitchPhase::serving); !resumed) co_return resumed;
       if (auto finished = co_await await_held(is_first); !finished) co_return finished;
     }
@@ -113,8 +115,9 @@ class GroupSwitch {
   Async<void> await_held(bool is_first) {
     const auto began = Clock::now();
     std::int64_t previous = 0;
+    const std::set<std::string> asked = held_;  // A hold ends unless it is repeated within the lease.
     for (;;) {
-      const auto members = co_await survey();
+      const auto members = co_await survey(&asked);
       if (!members) co_return std::unexpected(members.error());
       std::set<std::string> slow;
       std::int64_t uncommitted = 0;
@@ -151,10 +154,13 @@ class GroupSwitch {
   }
 
   Async<queueing::ModeRecord> read() {
+    std::vector<Async<std::optional<std::int64_t>>> requests;
+    requests.reserve(masters_.size());
+    for (const auto& [name, address] : masters_)
+      requests.push_back(admin_.committed(address, group_, {name, queueing::kModeQueueId, retry_topic_}));
+    const auto responses = co_await rocketmq::gather(cluster_->io(), std::move(requests));
     std::int64_t highest = 0;
-    for (const auto& [name, address] : masters_) {
-      const wire::MessageQueue queue{name, queueing::kModeQueueId, retry_topic_};
-      const auto stored = co_await admin_.committed(address, group_, queue);
+    for (const auto& stored : responses) {
       if (!stored) co_return std::unexpected(stored.error());
       highest = std::max(highest, stored->value_or(0));
     }
@@ -177,36 +183,72 @@ class GroupSwitch {
       co_return fail(Errc::unavailable, "another command is switching group {}; wait until it ends", group_);
     record_ = {std::max<std::int64_t>(rocketmq::unix_now_ms(), record_.written_ms + 1), mode, phase};
     written_at_ = Clock::now();
+    std::vector<Async<wire::Command>> requests;
     for (const auto& [name, address] : masters_) {
       const wire::UpdateConsumerOffsetRequestHeader header{group_, retry_topic_, queueing::kModeQueueId,
                                                            record_.encode(), name};
-      wire::Command request = wire::make_request(wire::request_code::kUpdateConsumerOffset, header);
-      if (auto written = co_await cluster_->call_ok(address, std::move(request)); !written)
-        co_return std::unexpected(written.error());
+      requests.push_back(
+          cluster_->call_ok(address, wire::make_request(wire::request_code::kUpdateConsumerOffset, header)));
+    }
+    const auto responses = co_await rocketmq::gather(cluster_->io(), std::move(requests));
+    for (const auto& written : responses) {
+      if (!written) co_return std::unexpected(written.error());
     }
     co_return Result<void>();
   }
 
+  template <class T>
+  static Async<void> finish_into(Async<T> work, std::optional<Result<T>>& result, rocketmq::Wakeup& done) {
+    result = co_await std::move(work);
+    done.notify();
+    co_return Result<void>();
+  }
+
+  template <class T>
+  Async<void> renew_until(const std::optional<T>& result, rocketmq::Wakeup& done) {
+    while (record_.phase != SwitchPhase::serving && !result) {
+      const auto left = std::chrono::ceil<std::chrono::milliseconds>(written_at_ + kRenewal - Clock::now());
+      if (left.count() > 0) co_await done.wait(left);
+      if (result) break;
+      if (auto renewed = co_await write(record_.mode, record_.phase); !renewed) co_return renewed;
+    }
+    co_return Result<void>();
+  }
+
+  // A survey of a large group at a distance can take longer than the record's lease. `work` must not write the record.
+  template <class T>
+  Async<T> while_renewing(Async<T> work) {
+    std::optional<Result<T>> result;
+    rocketmq::Wakeup done(cluster_->io());
+    std::vector<Async<void>> both;
+    both.push_back(renew_until(result, done));
+    both.push_back(finish_into<T>(std::move(work), result, done));
+    const auto outcomes = co_await rocketmq::gather(cluster_->io(), std::move(both));
+    if (!outcomes.front()) co_return std::unexpected(outcomes.front().error());
+    co_return std::move(*result);
+  }
+
+  // The first survey makes the proxies read the record, so the time limit starts after it.
   Async<void> enter(GroupMode mode, SwitchPhase phase, Clock::duration limit) {
     busy_.clear();
-    const auto deadline = Clock::now() + limit;
     if (auto written = co_await write(mode, phase); !written) co_return written;
     const std::int64_t first = record_.encode();
     const auto is_busy = [&](const Member& member) { return member.record < first || member.state != "settled"; };
-    for (;;) {
-      const auto members = co_await survey();
+    // During a switch, the proxies read it by themselves. Giving them the time to settle saves a long survey.
+    if (phase != SwitchPhase::draining && survey_time_ > kReleaseTime) co_await pause(kReleaseTime);
+    for (std::optional<Clock::time_point> deadline;;) {
+      const auto members = co_await while_renewing<std::vector<Member>>(survey());
       if (!members) co_return std::unexpected(members.error());
       const auto busy = std::ranges::find_if(*members, is_busy);
       if (busy == members->end()) co_return Result<void>();
-      if (Clock::now() >= deadline) {
+      if (deadline && Clock::now() >= *deadline) {
         for (const Member& member : *members) {
           if (is_busy(member)) busy_.insert(member.id);
         }
         co_return fail(Errc::timeout, "consumer {:?} {}", queueing::shown_client_id(busy->id), problem_of(*busy));
       }
+      if (!deadline) deadline = Clock::now() + limit;
       co_await pause(kPoll);
-      if (phase == SwitchPhase::serving || Clock::now() - written_at_ < kRenewal) continue;
-      if (auto renewed = co_await write(mode, phase); !renewed) co_return renewed;
     }
   }
 
@@ -221,11 +263,17 @@ class GroupSwitch {
   }
 
   // Each broker lists the members, because a client can reach each broker through another proxy.
-  Async<std::vector<Member>> survey() {
+  Async<std::vector<Member>> survey(const std::set<std::string>* only = nullptr) {
+    const auto began = Clock::now();
+    std::vector<Async<wire::ConsumerConnection>> listings;
+    listings.reserve(masters_.size());
+    for (const auto& [name, address] : masters_) listings.push_back(admin_.consumer_connection(address, group_));
+    const auto groups = co_await rocketmq::gather(cluster_->io(), std::move(listings));
+    auto listed = groups.begin();
     std::vector<Async<Member>> requests;
     std::set<std::string> ids;
     for (const auto& [name, address] : masters_) {
-      const auto group = co_await admin_.consumer_connection(address, group_);
+      const auto& group = *listed++;
       if (!group && group.error().code == Errc::not_found) continue;
       if (!group) co_return std::unexpected(group.error());
       if (group->message_model == wire::kBroadcasting)
@@ -234,11 +282,13 @@ class GroupSwitch {
       for (const wire::Connection& client : group->connection_set) {
         if (queueing::is_proxy_member(client.client_id)) continue;  // gRPC consumers always use POP.
         ids.insert(client.client_id);
-        requests.push_back(status_of(address, client.client_id));
+        if (only == nullptr || only->contains(client.client_id))
+          requests.push_back(status_of(address, client.client_id));
       }
     }
     consumers_ = ids.size();
     auto responses = co_await rocketmq::gather(cluster_->io(), std::move(requests));
+    survey_time_ = Clock::now() - began;
     std::vector<Member> members;
     for (Result<Member>& member : responses) {
       if (!member) co_return std::unexpected(member.error());
@@ -328,6 +378,7 @@ class GroupSwitch {
   std::set<std::string> held_;                  // The consumers that drain while the others are served.
   bool can_hold_ = true;                        // No proxy is too old for that.
   Clock::time_point written_at_, drain_deadline_;
+  Clock::duration survey_time_{};
   std::size_t consumers_ = 0;
 };
 
