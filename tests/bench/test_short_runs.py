@@ -41,6 +41,7 @@ RUNS = [
     run("autoscaling/activation 9", r"activation by push.*\d", kubernetes),
     run("autoscaling/apache_proxy --minutes 0.5"),
     run("autoscaling/delay_targets --targets 20 --period 1"),
+    run("autoscaling/disturbed_readings lost-broker --seconds 30"),
     run("autoscaling/init --queues 16 --groups 10 --runs 1", r"median \d"),
     run("autoscaling/java_consumers {new} --kinds heavy-tail --minutes 0.5", TABLE, kubernetes),
     run("autoscaling/kafka_consumers --seeds 1 --named timer franz --minutes 0.5", TABLE, go),
