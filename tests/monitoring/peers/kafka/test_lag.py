@@ -32,6 +32,7 @@ def test_lag_has_the_fields_of_rocketmq(broker, gantry, name):
     reading = gantry.lag(broker.bootstrap, name, "-t", name)
     queues = reading.pop("queues")
     assert reading.pop("oldest_age_ms") > 0
+    assert [reading.pop(key) for key in ("certainty", "lag_at_least", "missing")] == ["complete", 6, []]
     not_in_kafka = dict.fromkeys(["in_flight", "ready", "retry", "dlq"])
     assert reading == {"topic": name, "group": name, "lag": 6, "consumers": 0, "unknown": [], **not_in_kafka}
     assert [(q["broker_offset"], q["consumer_offset"], q["lag"]) for q in queues] == [
