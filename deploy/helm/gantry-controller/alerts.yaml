@@ -77,6 +77,20 @@ groups:
         annotations:
           summary: A slave lacks topics or subscription groups of its master
           description: A failover can lose them. Run gantry controller status.
+      - alert: GantryControllerSetStalled
+        expr: max(gantry_controller_sets_stalled{job="gantry"}) > 0
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: A replica set confirms no new message
+          description: Its master waits for a slave, and consumers get nothing new. Run gantry controller status.
+      - alert: GantryControllerMessagesLost
+        expr: max(gantry_controller_short_log_elected{job="gantry"}) > 0
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: A master that lacks acknowledged messages was elected in the last hour
+          description: Every in-sync broker had lost the end of its log. Run gantry controller status.
       - alert: GantryControllerStateOutOfDate
         expr: max(gantry_controller_sets_behind_brokers{job="gantry"}) > 0
         for: 1m

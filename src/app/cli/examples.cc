@@ -28,6 +28,7 @@ constexpr auto kUsageExamples = std::to_array<UsageExample>({
     {"controller elect", "gantry controller elect broker-a --broker-id 2 --endpoints ctl0:9878"},
     {"controller elect", "gantry controller elect broker-a --broker-id 2 --wait --endpoints ctl0:9878"},
     {"controller drain", "gantry controller drain --host 10.0.1.7 --endpoints ctl0:9878"},
+    {"controller ready", "gantry controller ready broker-a --broker 10.0.1.7:10911 --endpoints ctl0:9878"},
     {"controller backup", "gantry controller backup controller.backup --endpoints ctl0:9878"},
     {"controller restore", "gantry controller restore --from controller.backup --to ./restored --group orders-2"},
     {"controller members", "gantry controller members --endpoints ctl0:9878"},

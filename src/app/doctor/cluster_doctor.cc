@@ -218,8 +218,8 @@ asio::awaitable<Result<std::string>> check_controllers(ClusterPtr cluster, std::
                  "has joined it, and mqadmin electMaster can lose acknowledged messages",
                  "Gantry's controller guards against both; see: gantry controller import --help");
   }
-  auto sets = co_await ask_sets(cluster, std::move(ours));
-  if (sets) advise_on_sets(*sets, findings);
+  auto sets = co_await ask_sets(cluster, ours);
+  if (sets) advise_on_sets(*sets, findings, ours.front());
   co_return sets;
 }
 

@@ -12,6 +12,7 @@
 #include <boost/json/serialize.hpp>
 #include <memory>
 
+#include "controller/maintenance/set_status.h"
 #include "controller/status/view.h"
 #include "rocketmq/cluster.h"
 #include "rocketmq/connection_advice.h"
@@ -36,6 +37,14 @@ std::int64_t number(const json::object& object, std::string_view name) {
 std::string text(const json::object& object, std::string_view name) {
   const json::value* value = object.if_contains(name);
   return value && value->is_string() ? std::string(value->as_string()) : std::string();
+}
+// It has no replicas if the controller left out their details.
+controller::SetStatus set_status_or_empty(const json::value& set) {
+  try {
+    return controller::set_status_of(set);
+  } catch (const std::exception&) {
+    return {};
+  }
 }
 const json::array& members_of(const json::object& status) {
   static const json::array kNone;
@@ -291,7 +300,7 @@ std::vector<BrokerOfSet> brokers_of_sets(std::string_view answer) {
   return brokers;
 }
 
-void advise_on_sets(std::string_view answer, Findings& findings) {
+void advise_on_sets(std::string_view answer, Findings& findings, std::string_view controller_address) {
   constexpr std::size_t kToldMax = 20;  // of each kind
   boost::system::error_code error;
   const json::value sets = json::parse(answer, error);
@@ -302,11 +311,10 @@ void advise_on_sets(std::string_view answer, Findings& findings) {
     const json::value* replicas = set ? set->if_contains("replicas") : nullptr;
     const json::value* in_sync = set ? set->if_contains("in_sync") : nullptr;
     if (!replicas || !replicas->is_array() || !in_sync || !in_sync->is_array()) continue;
-    const auto can_be_in_sync = [](const json::value& replica) {
-      const json::value* learner = replica.is_object() ? replica.get_object().if_contains("learner") : nullptr;
-      return !learner || *learner != true;
-    };
-    const auto all = static_cast<std::size_t>(std::ranges::count_if(replicas->as_array(), can_be_in_sync));
+    const controller::SetStatus status = set_status_or_empty(value);
+    const auto never_in_sync =
+        std::ranges::count_if(status.replicas, [&](const auto& one) { return one.learner || status.superseded(one); });
+    const std::size_t all = replicas->as_array().size() - static_cast<std::size_t>(never_in_sync);
     const std::size_t synced = in_sync->as_array().size();
     if (all == 0 || synced == 0) continue;  // it never had a master
     const std::string name = text(*set, "set");
@@ -316,10 +324,13 @@ void advise_on_sets(std::string_view answer, Findings& findings) {
                      fmt::format("start one of its brokers in sync ({}): gantry controller explain {}",
                                  json::serialize(*in_sync), name));
     } else if (synced < all) {
+      std::string advice = synced == 1
+                               ? "with minInSyncReplicas=2 sends to it are refused until another one has caught up"
+                               : "one that is not in sync cannot become master";
+      if (const std::string absent = controller::absent_broker_advice(status, controller_address); !absent.empty())
+        advice += "; " + absent;
       if (++degraded <= kToldMax)
-        findings.add(State::warning, "set " + name, fmt::format("{} of {} brokers are in sync", synced, all),
-                     synced == 1 ? "with minInSyncReplicas=2 sends to it are refused until another one has caught up"
-                                 : "one that is not in sync cannot become master");
+        findings.add(State::warning, "set " + name, fmt::format("{} of {} brokers are in sync", synced, all), advice);
     } else {
       ++well;
     }

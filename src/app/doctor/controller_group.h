@@ -55,6 +55,6 @@ std::vector<BrokerOfSet> brokers_of_sets(std::string_view answer);
 // For `gantry doctor`: who leads, how far each is behind, who is silent, how many more may fail.
 void advise_on_group(const std::vector<NodeAnswer>& answers, Findings& findings);
 // And of the answer to 19002: which replica sets have no master, and which have members out of sync.
-void advise_on_sets(std::string_view answer, Findings& findings);
+void advise_on_sets(std::string_view answer, Findings& findings, std::string_view controller_address = "HOST:PORT");
 
 }  // namespace gantry::doctor

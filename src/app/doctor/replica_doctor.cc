@@ -7,7 +7,10 @@
 #include <set>
 
 #include "controller/elections/alerts.h"
+#include "controller/elections/broker_requests.h"
 #include "controller/elections/replica_survey.h"
+#include "controller/elections/stall_watch.h"
+#include "controller/metadata/log_progress.h"
 #include "controller/metadata/queue_comparison.h"
 
 namespace gantry::doctor {
@@ -52,7 +55,7 @@ class AwaitedReading {
 
  private:
   struct State {
-    explicit State(asio::io_context& io) : arrived(io, std::chrono::minutes(5)) {}
+    explicit State(asio::io_context& io) : arrived(io, std::chrono::hours(1)) {}
     asio::steady_timer arrived;
     Result<T> result = fail(Errc::timeout, "the reading did not finish");
   };
@@ -125,9 +128,48 @@ void advise_on_replicas(const std::string& set, const DifferenceBySlave& differe
               slave, controller::describe_keys(keys)),
           std::string(controller::kStaleTopicRemedy));
     }
+    if (const auto keys = difference->queues.short_topics(); !keys.empty()) {
+      findings.add(Findings::State::failed, check,
+                   fmt::format("queues of {} end too early on the slave {}, so consumers would skip new messages there",
+                               controller::describe_keys(keys), slave),
+                   std::string(controller::kShortQueueRemedy));
+    }
+    if (const auto& keys = difference->queues.unread; !keys.empty()) {
+      findings.add(Findings::State::warning, check,
+                   fmt::format("the slave {} lacks old messages of {} that a group has not read", slave,
+                               controller::describe_keys(keys)),
+                   "let the groups catch up before it becomes the master");
+    }
   }
   if (findings.list().size() == findings_before)
     findings.add(Findings::State::ok, check, "every slave has its master's topics, groups and queues");
+}
+
+asio::awaitable<Result<wire::Command>> read_broker(rocketmq::Cluster& cluster, std::string address, std::int32_t code) {
+  wire::Command request = wire::make_request(code);
+  co_return co_await cluster.remoting().call(address, std::move(request),
+                                             std::chrono::milliseconds(controller::kMetadataTimeoutMs));
+}
+
+// Ends as soon as the master has confirmed anything, or has nothing to confirm.
+asio::awaitable<void> check_confirm_offset(rocketmq::Cluster& cluster, std::string set, std::string master,
+                                           Findings& findings) {
+  constexpr std::chrono::milliseconds kPoll{100};
+  const auto deadline = std::chrono::steady_clock::now() + std::chrono::milliseconds(controller::StallWatch::kStallMs);
+  asio::steady_timer timer(cluster.io());
+  std::optional<std::int64_t> confirmed;
+  while (!confirmed || std::chrono::steady_clock::now() < deadline) {
+    const auto status = co_await read_broker(cluster, master, wire::request_code::kGetBrokerHaStatus);
+    const auto log = controller::log_progress_of(status);
+    if (!log || log->confirmed >= log->end || log->confirmed != confirmed.value_or(log->confirmed)) co_return;
+    confirmed = log->confirmed;
+    timer.expires_after(kPoll);
+    co_await timer.async_wait(asio::use_awaitable);
+  }
+  const auto config = co_await read_broker(cluster, master, wire::request_code::kGetBrokerConfig);
+  if (const auto settings = controller::settings_in(config); settings && !settings->all_ack) co_return;
+  const controller::Alert alert = controller::stall_alert(set, *confirmed, {});
+  findings.add(Findings::State::failed, fmt::format("set {} replication", set), alert.message, alert.advice);
 }
 
 }  // namespace
@@ -136,7 +178,9 @@ asio::awaitable<void> check_replicas(std::shared_ptr<rocketmq::Cluster> cluster,
                                      Findings& findings) {
   std::map<std::string, DifferenceBySlave> suspects;
   for (const auto& set : sets) {
-    if (set.second.master.empty() || set.second.slaves.empty()) continue;
+    if (set.second.master.empty()) continue;
+    co_await check_confirm_offset(*cluster, set.first, set.second.master, findings);
+    if (set.second.slaves.empty()) continue;
     DifferenceBySlave differences = co_await compare_replicas(*cluster, set.first, set.second);
     if (std::ranges::any_of(differences, [](const auto& slave) { return slave.second && !slave.second->empty(); })) {
       suspects[set.first] = std::move(differences);

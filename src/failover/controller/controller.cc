@@ -119,10 +119,11 @@ class Controller::Impl final : public ReplicatedLog {
         member_changes_(config_, replica_, directory_, member_changes_env()),
         member_watch_(client_, replica_, directory_, group_status()),
         survey_(replica_, std::bind_front(&Impl::call_broker, this)),
-        monitor_(replica_, config_, find_java_store(config_), &survey_),
         handovers_(replica_, std::bind_front(&Impl::call_broker, this), config_.tune_brokers),
         switches_(replica_, std::bind_front(&Impl::call_broker, this)),
         broker_watch_(replica_, std::bind_front(&Impl::call_broker, this)),
+        stalls_(replica_, handovers_, switches_, std::bind_front(&Impl::call_broker, this)),
+        monitor_(replica_, config_, find_java_store(config_), &survey_, &stalls_),
         context_{replica_,
                  forwarder_,
                  directory_,
@@ -395,6 +396,7 @@ class Controller::Impl final : public ReplicatedLog {
     };
     replica_.probe = std::bind_front(&Impl::probe_broker, this);
     replica_.on_caught_up = std::bind_front(&FailoverMonitor::on_caught_up, &monitor_);
+    replica_.on_short_master = std::bind_front(&FailoverMonitor::on_short_master, &monitor_);
     replica_.on_leadership_changed = [this] { tell_leadership(); };
     // later, not from within the call that brings it: who hears of it stops us
     replica_.on_stopped = [this, &owner](const Error& error) {
@@ -473,6 +475,7 @@ class Controller::Impl final : public ReplicatedLog {
       survey_.tick();
       broker_watch_.tick();
     }
+    stalls_.tick(settings_.notify_role_changed());
     drains_.tick();
     monitor_.tick();
     durability_.tick();
@@ -511,10 +514,11 @@ class Controller::Impl final : public ReplicatedLog {
   MemberChanges member_changes_;
   MemberWatch member_watch_;
   ReplicaSurvey survey_;
-  FailoverMonitor monitor_;
   Handovers handovers_;
   PlannedSwitches switches_;
   BrokerWatch broker_watch_;
+  StallWatch stalls_;
+  FailoverMonitor monitor_;
   DrainClaims drains_{replica_};
   std::optional<HeartbeatRelay> relay_;  // Set once this node is a member of a group.
   ControllerContext context_;

@@ -36,6 +36,13 @@ std::string_view to_string(CandidateVerdict verdict) {
   return "unknown";
 }
 
+bool is_superseded(std::span<const Member> members, std::int64_t broker_id, bool alive) {
+  const auto former = std::ranges::find(members, broker_id, &Member::broker_id);
+  if (alive || former == members.end()) return false;
+  return std::ranges::any_of(
+      members, [&](const Member& other) { return other.broker_id > broker_id && other.address == former->address; });
+}
+
 const Member* ReplicaSet::member(std::int64_t broker_id) const {
   const auto found = std::ranges::lower_bound(members, broker_id, {}, &Member::broker_id);
   return found != members.end() && found->broker_id == broker_id ? &*found : nullptr;

@@ -4,6 +4,7 @@
 
 #include <cstdint>
 #include <optional>
+#include <span>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -19,6 +20,10 @@ struct Member {
 
   bool operator==(const Member&) const = default;
 };
+
+// Whether a broker ID has been replaced, so that nothing should wait for it. A broker that returns with an empty store
+// gets a higher ID at the same address, and its former ID stays listed.
+bool is_superseded(std::span<const Member> members, std::int64_t broker_id, bool alive);
 
 // Why an election was held, or the master changed without one. Stored: numbers are never given a new meaning.
 enum class ElectionReason : std::uint8_t {
@@ -96,6 +101,7 @@ struct ReplicaSet {
   std::string_view address_of(std::int64_t broker_id) const;  // empty: not registered
   std::string_view master_address() const;                    // empty: no master
 
+  bool superseded(const BrokerFacts& broker) const { return is_superseded(members, broker.broker_id, broker.alive); }
   bool stopped_for_switch() const { return !elections.empty() && elections.back().is_planned_stop(); }
   bool unconfirmed() const { return !elections.empty() && elections.back().is_restore(); }
 

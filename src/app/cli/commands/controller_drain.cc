@@ -23,8 +23,9 @@ class LiveDrainEnvironment final : public controller::DrainEnvironment {
   asio::awaitable<Result<controller::SetStatus>> read_set(std::string name) override {
     return leader_.read_set(std::move(name));
   }
-  asio::awaitable<Result<json::value>> switch_master(std::string set, std::int64_t broker_id) override {
-    return leader_.elect(std::string(), std::move(set), broker_id);
+  asio::awaitable<Result<json::value>> switch_master(std::string set, std::int64_t broker_id,
+                                                     std::vector<std::int64_t> alternatives) override {
+    return leader_.elect(std::string(), std::move(set), broker_id, std::move(alternatives));
   }
   asio::awaitable<Result<json::value>> claim(std::string body) override {
     return leader_.call(wire::request_code::kGantryControllerClaimDrain, std::move(body), kAnswerWithin);
@@ -55,6 +56,30 @@ asio::awaitable<int> drain_masters(const DrainOptions& options, ClientPtr client
   co_return drained ? kDone : report(drained.error());
 }
 
+struct ReadyOptions {
+  ControllersOptions controllers;
+  std::string set;
+  std::string broker;
+};
+
+asio::awaitable<int> check_broker_ready(const ReadyOptions& options, ClientPtr client) {
+  LeaderRequests leader(std::move(client));
+  const auto set = co_await leader.read_set(options.set);
+  if (!set) co_return report(set.error());
+  if (const auto ready = controller::check_in_sync(*set, options.broker); !ready) co_return report(ready.error());
+  print_object({{"set", options.set}, {"broker", options.broker}, {"ready", true}}, options.controllers.format);
+  co_return kDone;
+}
+
+void declare_controller_ready(CLI::App& controller, Invocation& invocation) {
+  auto options = std::make_shared<ReadyOptions>();
+  const auto declare = controller_verb_declarer(options, invocation);
+  auto* ready = declare(controller, "ready", "exit with 0 if a broker is alive and in sync, as a readiness check",
+                        &check_broker_ready);
+  ready->add_option("set", options->set, "broker name of the replica set")->required();
+  ready->add_option("--broker", options->broker, "HOST:PORT of the broker, as it is registered")->required();
+}
+
 }  // namespace
 
 void declare_controller_drain(CLI::App& controller, Invocation& invocation) {
@@ -72,6 +97,7 @@ void declare_controller_drain(CLI::App& controller, Invocation& invocation) {
   add_duration(*drain, "--timeout", options->timeout, "how long to wait for each set");
   drain->add_flag("--cancel", options->cancel,
                   "release a drained broker that will not be stopped, so that other drains need not wait for it");
+  declare_controller_ready(controller, invocation);
 }
 
 }  // namespace gantry::cli

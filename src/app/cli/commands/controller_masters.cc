@@ -59,7 +59,8 @@ asio::awaitable<int> elect_master(const MasterOptions& options, ClientPtr client
       co_return report({Errc::unimplemented, "--force needs controllers of Gantry 0.5.0 or later"});
   } else {
     LeaderRequests leader(client);
-    elected = co_await leader.elect(options.cluster, options.set, options.broker_id);
+    const std::vector<std::int64_t> no_alternatives;
+    elected = co_await leader.elect(options.cluster, options.set, options.broker_id, no_alternatives);
   }
   if (!elected) co_return report(elected.error());
   json::object result{{"set", options.set}};

@@ -9,6 +9,7 @@
 #include "base/parse_number.h"
 #include "cli/commands/controller_requests.h"
 #include "doctor/controller_group.h"
+#include "controller/maintenance/set_status.h"
 #include "controller/membership/backup.h"
 #include "controller/storage/directory_lock.h"
 #include "controller/membership/recovery.h"
@@ -165,6 +166,19 @@ struct BackupOptions {
   std::string file;
 };
 
+asio::awaitable<void> warn_of_absent_brokers(ClientPtr client) {
+  constexpr int kWarningsMax = 20;
+  const auto sets = co_await list_replica_sets(client);
+  if (!sets) co_return;
+  int warnings = 0;
+  for (const auto& listed : *sets) {
+    const controller::SetStatus set = controller::set_status_of(listed);
+    const std::string advice = controller::absent_broker_advice(set, client->endpoints().front());
+    if (!advice.empty() && ++warnings <= kWarningsMax) print_error(fmt::format("warning: {}: {}", set.name, advice));
+  }
+  if (warnings > kWarningsMax) print_error(fmt::format("warning: {} more sets have such a broker", warnings - kWarningsMax));
+}
+
 asio::awaitable<int> save_backup(const BackupOptions& options, ClientPtr client) {
   Result<std::string> bytes = fail(Errc::unavailable, "no endpoints");
   for (const std::string& address : client->endpoints()) {
@@ -181,6 +195,7 @@ asio::awaitable<int> save_backup(const BackupOptions& options, ClientPtr client)
                 {"sets", saved->state.sets().size()},
                 {"bytes", bytes->size()}},
                options.controllers.format);
+  co_await warn_of_absent_brokers(client);
   co_return kDone;
 }
 

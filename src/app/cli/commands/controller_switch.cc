@@ -71,16 +71,26 @@ asio::awaitable<Result<controller::SetStatus>> LeaderRequests::read_set(std::str
   co_return status;
 }
 
-asio::awaitable<Result<json::value>> LeaderRequests::elect(std::string cluster, std::string set,
-                                                           std::int64_t broker_id) {
+asio::awaitable<Result<json::value>> LeaderRequests::elect(std::string cluster, std::string set, std::int64_t broker_id,
+                                                           std::vector<std::int64_t> alternatives) {
   if (broker_id < 0) co_return co_await request_election(client_, cluster, set, broker_id);
-  constexpr int kAttempts = 3;  // The leader may just have changed.
-  const std::chrono::milliseconds timeout(controller::PlannedSwitches::kLongestMs);
-  const std::string body = json::serialize(json::object{{"cluster", cluster}, {"set", set}, {"broker_id", broker_id}});
+  constexpr int kAttempts = 3;   // The leader may just have changed.
+  constexpr int kWaitsMax = 36;  // An hour. The switch goes on without this command after that.
+  const std::chrono::milliseconds timeout(controller::PlannedSwitches::kResponseMs);
+  json::object request{{"cluster", cluster}, {"set", set}, {"broker_id", broker_id}};
+  request["alternatives"] = json::array(alternatives.begin(), alternatives.end());
   Result<json::value> elected;
-  for (int attempt = 0; attempt < kAttempts; ++attempt) {
-    elected = co_await call(wire::request_code::kGantryControllerSwitchMaster, body, timeout);
-    if (elected || elected.error().code != Errc::unavailable) break;
+  for (int attempts = 0, waits = 0; attempts < kAttempts && waits < kWaitsMax;) {
+    const auto sent = std::chrono::steady_clock::now();
+    std::string body = json::serialize(request);
+    elected = co_await call(wire::request_code::kGantryControllerSwitchMaster, std::move(body), timeout);
+    if (elected) break;
+    const bool is_slow = elected.error().code == Errc::timeout &&
+                         std::chrono::steady_clock::now() - sent >= timeout - kMasterPollTimeout;
+    if (!is_slow && elected.error().code != Errc::unavailable) break;
+    if (is_slow) print_error(fmt::format("{}: still waiting for the switch", set));
+    request["resume"] = is_slow;
+    ++(is_slow ? waits : attempts);
   }
   if (elected) {
     for (const json::value& warning : elected->at("warnings").as_array())

@@ -6,6 +6,7 @@
 #include <chrono>
 #include <cstdint>
 #include <string>
+#include <vector>
 
 #include "cli/commands/controller_requests.h"
 #include "controller/maintenance/set_status.h"
@@ -21,9 +22,10 @@ class LeaderRequests {
                                                           std::chrono::milliseconds timeout);
   boost::asio::awaitable<Result<controller::SetStatus>> read_set(std::string name);
   // A planned switch to `broker_id`, or an ordinary election if that is negative. Prints the leader's warnings.
+  // `alternatives`: see PlannedSwitches::Request.
   // Returns {"changed", "master_id", "master_address", "master_epoch"}.
-  boost::asio::awaitable<Result<boost::json::value>> elect(std::string cluster, std::string set,
-                                                           std::int64_t broker_id);
+  boost::asio::awaitable<Result<boost::json::value>> elect(std::string cluster, std::string set, std::int64_t broker_id,
+                                                           std::vector<std::int64_t> alternatives);
 
  private:
   ClientPtr client_;

@@ -109,10 +109,15 @@ class Text {
           {}, health.sets_near_id_limit);
     gauge("gantry_controller_sets_behind_brokers", "Replica sets with a broker at a higher epoch than the stored one.",
           {}, health.sets_behind_brokers);
+    gauge("gantry_controller_short_log_elected",
+          "1: in the last hour, this controller has elected a master that lacks acknowledged messages.", {},
+          health.elected_short_log ? 1 : 0);
     if (node_.role == raft::Role::leader) {
       gauge("gantry_controller_slaves_lacking_metadata",
             "In-sync slaves that are known to lack topics or subscription groups of their master.", {},
             health.slaves_lacking_metadata);
+      gauge("gantry_controller_sets_stalled", "Replica sets whose confirm offset stands still below the end of the log.",
+            {}, health.sets_stalled);
     }
   }
   void log() {

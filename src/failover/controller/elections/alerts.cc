@@ -12,13 +12,19 @@
 
 namespace gantry::controller {
 
-namespace {
-
-// Brokers choose their own names, and operators paste the advice into a shell.
 std::string shell_quoted(std::string_view text) {
   std::string quoted = "'";
   for (const char c : text) quoted += c == '\'' ? std::string("'\\''") : std::string(1, c);
   return quoted + "'";
+}
+
+namespace {
+
+std::string describe_short_log(const ShortLog& log) {
+  if (!log.required)
+    return fmt::format("broker {} has not followed the last master, and may lack messages", log.broker_id);
+  return fmt::format("the log of broker {} ends at offset {}, but messages were acknowledged up to {}", log.broker_id,
+                     log.end, *log.required);
 }
 
 }  // namespace
@@ -118,6 +124,33 @@ Alert election_withheld_alert(const replication::ReplicaSet& set, std::int64_t c
                   set.broker_name, candidate),
       fmt::format("bring one of them back; if they are lost for good, run `gantry controller elect {} --broker-id {}`",
                   shell_quoted(set.broker_name), candidate)};
+}
+
+Alert short_log_alert(const replication::ReplicaSet& set, const ShortLog& log) {
+  return {
+      "short_log", true, fmt::format("{} has no master: {}", set.broker_name, describe_short_log(log)),
+      fmt::format("start the other brokers of its sync-state set; if they are lost for good, find the longest log "
+                  "with `gantry controller explain {0}`, and run `gantry controller elect {0} --broker-id N --force`",
+                  shell_quoted(set.broker_name))};
+}
+
+Alert short_master_alert(const replication::ReplicaSet& set, const ShortLog& log) {
+  return {"short_log_elected", false,
+          fmt::format("{} has elected the longest log that was left: {}", set.broker_name, describe_short_log(log)),
+          "have the producers send the last messages before the failure again; flushDiskType=SYNC_FLUSH keeps a log "
+          "whole in a power loss"};
+}
+
+Alert stall_alert(std::string_view set, std::int64_t confirm_offset, const std::vector<std::int64_t>& stuck_slaves) {
+  return {
+      "confirm_offset_stalled", true,
+      fmt::format("the confirm offset of {} stands still at {}, so consumers get no new message", set, confirm_offset),
+      stuck_slaves.empty()
+          ? fmt::format("look for a silent or stale connection with `mqadmin haStatus`; a planned switch closes it: "
+                        "`gantry controller elect {} --broker-id N`",
+                        shell_quoted(set))
+          : fmt::format("sends wait for broker {}; restart it, or repair its network to the master",
+                        fmt::join(stuck_slaves, " and "))};
 }
 
 std::optional<Alert> certificate_alert(const std::vector<net::CertificateExpiry>& certificates, std::int64_t now_s,

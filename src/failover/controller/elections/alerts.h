@@ -10,6 +10,7 @@
 #include <string_view>
 #include <vector>
 
+#include "controller/elections/short_logs.h"
 #include "controller/storage/java_store.h"
 #include "net/certificate_expiry.h"
 #include "replication/facts.h"
@@ -35,8 +36,13 @@ struct FailoverHealth {
   std::size_t sets_behind_brokers = 0;      // A live broker has a higher epoch than the set, or it is unconfirmed.
   std::size_t elections_withheld = 0;       // Known only to the leader.
   std::size_t slaves_lacking_metadata = 0;  // Known only to the leader.
+  std::size_t sets_stalled = 0;             // Known only to the leader.
+  bool elected_short_log = false;           // This node has done so in the last hour.
   std::vector<Alert> alerts;                // Critical ones first.
 };
+
+// Brokers choose their own names, and operators paste the advice into a shell.
+std::string shell_quoted(std::string_view text);
 
 Alert import_pending_alert(const JavaStore& store, const Config& config);
 // `examples` names some of the `count` brokers. `has_sets`: this group already manages replica sets.
@@ -54,6 +60,10 @@ Alert state_unconfirmed_alert(const replication::ReplicaSet& set);
 Alert metadata_missing_alert(std::string_view set, std::string_view slave_address, std::string_view lacked);
 Alert caught_up_alert(const replication::ReplicaSet& set, std::int32_t stored_epoch);
 Alert election_withheld_alert(const replication::ReplicaSet& set, std::int64_t candidate);
+Alert short_log_alert(const replication::ReplicaSet& set, const ShortLog& log);
+Alert short_master_alert(const replication::ReplicaSet& set, const ShortLog& log);
+// `stuck_slaves`: the IDs of those that the master is known to wait for.
+Alert stall_alert(std::string_view set, std::int64_t confirm_offset, const std::vector<std::int64_t>& stuck_slaves);
 // Empty unless one of the certificates expires within three weeks.
 std::optional<Alert> certificate_alert(const std::vector<net::CertificateExpiry>& certificates, std::int64_t now_s,
                                        const Config& config);

@@ -20,6 +20,15 @@ bool refuses_connections(const Result<wire::Command>& response) {
          response.error().message.contains("Connection refused");
 }
 
+// While its election is withheld, a slave keeps trying to connect to the lost master. If that broker returned with a
+// shorter log, the slave would cut its own to match. A name server can give it the address again, so this is repeated.
+void detach_withheld_candidate(const Replica& replica, const BrokerCall& call, const replication::ReplicaSet& set) {
+  const auto candidate = replica.withheld_candidate(set.broker_name);
+  if (!candidate || set.master_id || !set.previous_master_id) return;
+  call(std::string(set.address_of(*candidate)), follow_request({}, set.address_of(*set.previous_master_id), 0),
+       kWatchRequestMs, [](const Result<wire::Command>&) {});
+}
+
 }  // namespace
 
 void BrokerWatch::tick() {
@@ -43,6 +52,7 @@ void BrokerWatch::tick() {
 }
 
 void BrokerWatch::visit(const replication::ReplicaSet& set) {
+  detach_withheld_candidate(replica_, call_, set);
   for (const replication::Member& member : set.members) {
     const Key key(set.broker_name, member.broker_id);
     const bool is_master = member.broker_id == set.master_id;

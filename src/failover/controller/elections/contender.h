@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "controller/elections/broker_settings.h"
+#include "controller/heartbeats/confirm_offsets.h"
 #include "replication/facts.h"
 
 namespace gantry::controller {
@@ -25,6 +26,8 @@ struct Contender {
   bool measuring = false;  // Its first probe has not ended, so its offset may be a second old.
   bool learner = false;    // It has asyncLearner=true, and never joins the sync-state set as a slave.
   bool measured = false;   // It has told this round of probes the end of its log.
+  ConfirmOffsets confirmed{};
+  bool barred = false;  // It may not be elected, because its log is too short (short_logs.h).
 };
 
 using LogPosition = std::pair<std::int32_t, std::int64_t>;  // Epoch and offset.

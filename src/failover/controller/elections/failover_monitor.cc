@@ -26,22 +26,33 @@ std::string broker_label(const Heartbeat& broker) {
 }  // namespace
 
 FailoverMonitor::FailoverMonitor(const Replica& replica, const Config& config, std::optional<JavaStore> java_store,
-                                 const ReplicaSurvey* survey)
-    : replica_(replica), config_(config), java_store_(std::move(java_store)), survey_(survey) {}
+                                 const ReplicaSurvey* survey, const StallWatch* stalls)
+    : replica_(replica), config_(config), java_store_(std::move(java_store)), survey_(survey), stalls_(stalls) {}
 
 FailoverHealth FailoverMonitor::health() const {
   FailoverHealth health = health_;
   if (auto alert = certificate_alert(certificates_, replica_.wall_ms() / 1'000, config_))
     health.alerts.push_back(std::move(*alert));
-  if (caught_up_ && replica_.now() < caught_up_until_) health.alerts.push_back(*caught_up_);
+  for (const auto& [kind, event] : events_) {
+    if (replica_.now() >= event.until) continue;
+    health.alerts.push_back(event.alert);
+    health.elected_short_log |= kind == "short_log_elected";
+  }
   std::ranges::stable_partition(health.alerts, &Alert::critical);
   return health;
 }
 
 void FailoverMonitor::on_caught_up(const replication::ReplicaSet& set, std::int32_t stored_epoch) {
-  caught_up_ = caught_up_alert(set, stored_epoch);
-  caught_up_until_ = replica_.now() + kHourMs;
-  spdlog::warn("controller: {}; {}", caught_up_->message, caught_up_->advice);
+  raise_for_an_hour(caught_up_alert(set, stored_epoch));
+}
+
+void FailoverMonitor::on_short_master(const replication::ReplicaSet& set, const ShortLog& log) {
+  raise_for_an_hour(short_master_alert(set, log));
+}
+
+void FailoverMonitor::raise_for_an_hour(const Alert& alert) {
+  events_[alert.kind] = {alert, replica_.now() + kHourMs};
+  spdlog::warn("controller: {}; {}", alert.message, alert.advice);
 }
 
 void FailoverMonitor::tick() {
@@ -105,6 +116,11 @@ void FailoverMonitor::scan_set(const replication::ReplicaSet& set) {
   if (const auto candidate = replica_.withheld_candidate(set.broker_name);
       candidate && ++found.elections_withheld <= kAlertExamplesMax)
     found.alerts.push_back(election_withheld_alert(set, *candidate));
+  if (const auto log = replica_.rejected_log(set.broker_name); log && ++found.elections_withheld <= kAlertExamplesMax)
+    found.alerts.push_back(short_log_alert(set, *log));
+  if (const auto stall = stalls_ ? stalls_->stall(set) : std::nullopt;
+      stall && ++found.sets_stalled <= kAlertExamplesMax)
+    found.alerts.push_back(stall_alert(set.broker_name, stall->confirm_offset, stall->stuck_slaves));
 }
 
 void FailoverMonitor::publish() {

@@ -13,15 +13,16 @@
 #include "controller/elections/alerts.h"
 #include "controller/elections/replica.h"
 #include "controller/elections/replica_survey.h"
+#include "controller/elections/stall_watch.h"
 #include "net/log_limit.h"
 
 namespace gantry::controller {
 
 class FailoverMonitor {
  public:
-  // `replica`, `config` and `survey`, if there is one, must outlive the monitor.
+  // What the arguments refer to must outlive the monitor.
   FailoverMonitor(const Replica& replica, const Config& config, std::optional<JavaStore> java_store,
-                  const ReplicaSurvey* survey = nullptr);
+                  const ReplicaSurvey* survey = nullptr, const StallWatch* stalls = nullptr);
 
   void tick();
   // The result of the last complete scan. Scans pause while there is no leader, because the state may be stale.
@@ -29,7 +30,8 @@ class FailoverMonitor {
   FailoverHealth health() const;
 
   void set_certificates(std::vector<net::CertificateExpiry> certificates) { certificates_ = std::move(certificates); }
-  // Raises an alert for an hour.
+  // Each of these raises an alert for an hour.
+  void on_short_master(const replication::ReplicaSet& set, const ShortLog& log);
   void on_caught_up(const replication::ReplicaSet& set, std::int32_t stored_epoch);
 
   // Records a registration refused for an unknown set or id. Such a broker retries but sends no heartbeats.
@@ -55,6 +57,10 @@ class FailoverMonitor {
     std::string address;
     MonotonicMs at = 0;
   };
+  struct Event {
+    Alert alert;
+    MonotonicMs until = 0;
+  };
   using BrokerKey = std::tuple<std::string, std::string, std::int64_t>;  // Cluster, broker name, broker id.
 
   void count_if_unknown(const Heartbeat& broker);
@@ -62,11 +68,13 @@ class FailoverMonitor {
   bool scan_sets();  // True when the last set was visited.
   void scan_set(const replication::ReplicaSet& set);
   void publish();
+  void raise_for_an_hour(const Alert& alert);
 
   const Replica& replica_;
   const Config& config_;
   std::optional<JavaStore> java_store_;
   const ReplicaSurvey* survey_;
+  const StallWatch* stalls_;
   Scan scan_;
   MonotonicMs next_scan_at_ = 0;
   bool unknown_in_previous_scan_ = false;
@@ -74,8 +82,7 @@ class FailoverMonitor {
   FailoverHealth health_;
   std::vector<net::CertificateExpiry> certificates_;
   MonotonicMs next_certificate_check_at_ = 0;
-  std::optional<Alert> caught_up_;
-  MonotonicMs caught_up_until_ = 0;
+  std::map<std::string, Event> events_;  // The latest of each kind.
   std::map<BrokerKey, Refused> refused_;
   std::map<std::string, net::LogLimit> log_limits_;
 };

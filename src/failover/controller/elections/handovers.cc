@@ -137,7 +137,8 @@ void Handovers::resume(const ReplicaSet& set) {
   const bool reconnecting = recent && std::ranges::any_of(replica_.facts(set.broker_name), [&](const auto& broker) {
                               return set.in_sync(broker.broker_id) && broker.epoch < set.master_epoch;
                             });
-  if (!reconnecting && set.sync_state_set.size() == set.members.size()) return;
+  const auto is_absent = [&](const replication::Member& member) { return is_out_of_sync(set, member.broker_id); };
+  if (!reconnecting && std::ranges::none_of(set.members, is_absent)) return;
   begin(set);
   handovers_.at(set.broker_name)->urgent = false;
   handovers_.at(set.broker_name)->members_connected = !reconnecting;
@@ -310,7 +311,7 @@ bool Handovers::replicate(Handover& handover, const ReplicaSet& set) {
   const bool promoted = master.notified || set.sync_state_set.size() > 1;
   const bool all_follow = std::ranges::all_of(set.members, [&](const replication::Member& member) {
     const Handover::Broker& broker = handover.brokers[member.broker_id];
-    return set.in_sync(member.broker_id) ||
+    return !is_out_of_sync(set, member.broker_id) ||
            (replica_.is_learner(set, member.broker_id) && broker.wakeups > 0 && !broker.in_flight);
   });
   if (handover.members_connected && promoted && all_follow) return false;
@@ -403,6 +404,10 @@ void Handovers::ask(Handover& handover, const std::string& address, wire::Comman
 bool Handovers::alive(const ReplicaSet& set, std::int64_t broker_id) const {
   return replica_.liveness().address(set.cluster_name, set.broker_name, broker_id, replica_.now()) ==
          set.address_of(broker_id);
+}
+
+bool Handovers::is_out_of_sync(const ReplicaSet& set, std::int64_t broker_id) const {
+  return !set.in_sync(broker_id) && !set.superseded({.broker_id = broker_id, .alive = alive(set, broker_id)});
 }
 
 bool Handovers::holds(std::string_view broker_name, std::int64_t broker_id) const {

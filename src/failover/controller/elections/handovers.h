@@ -110,6 +110,7 @@ class Handovers {
            Answered then);
   std::int64_t able_to_join(const replication::ReplicaSet& set) const;  // Live brokers other than learners.
   bool alive(const replication::ReplicaSet& set, std::int64_t broker_id) const;
+  bool is_out_of_sync(const replication::ReplicaSet& set, std::int64_t broker_id) const;  // And not superseded.
   static void release_readers(Handover& handover, bool in_turn);
 
   const Replica& replica_;

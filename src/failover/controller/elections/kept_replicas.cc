@@ -17,15 +17,24 @@ KeptReplicas replicas_to_keep(std::int64_t master, const BrokerSettings& setting
   return {master, std::move(complete)};
 }
 
+replication::AlterSyncStateSet command_to_alter(const replication::ReplicaSet& set, std::vector<std::int64_t> members) {
+  replication::AlterSyncStateSet command{.broker_name = set.broker_name,
+                                         .master_id = set.master_id.value_or(0),
+                                         .master_epoch = set.master_epoch,
+                                         .sync_state_set_epoch = set.sync_state_set_epoch,
+                                         .sync_state_set = std::move(members)};
+  for (const std::int64_t id : command.sync_state_set) command.facts.push_back({.broker_id = id, .alive = true});
+  return command;
+}
+
 replication::AlterSyncStateSet command_to_keep(const replication::ReplicaSet& set, const KeptReplicas& kept) {
   const auto following = [](std::int32_t epoch) { return epoch < replication::kEpochMax ? epoch + 1 : 0; };
-  replication::AlterSyncStateSet command{.broker_name = set.broker_name,
-                                         .master_id = kept.master,
-                                         .master_epoch = following(set.master_epoch),
-                                         .sync_state_set_epoch = following(set.sync_state_set_epoch),
-                                         .sync_state_set = kept.slaves};
-  command.sync_state_set.push_back(kept.master);
-  for (const std::int64_t id : command.sync_state_set) command.facts.push_back({.broker_id = id, .alive = true});
+  std::vector<std::int64_t> members = kept.slaves;
+  members.push_back(kept.master);
+  replication::AlterSyncStateSet command = command_to_alter(set, std::move(members));
+  command.master_id = kept.master;
+  command.master_epoch = following(set.master_epoch);
+  command.sync_state_set_epoch = following(set.sync_state_set_epoch);
   return command;
 }
 

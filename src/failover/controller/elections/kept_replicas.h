@@ -12,6 +12,7 @@
 // A slave's first handshake often fails, and from RocketMQ 5.4.0 on the master then drops it without asking. So the old
 // master stays as a placeholder, dead or alive: it has every acknowledged message, and the new master acknowledges none
 // while it waits for it. Handovers connects the other slaves first, and gives its place to the first that joins.
+// A placeholder can return with less than it had, so it is elected only if its log is long enough (short_logs.h).
 #pragma once
 
 #include <cstdint>
@@ -33,6 +34,9 @@ struct KeptReplicas {
 // that can write alone, or that would acknowledge without waiting. With the old master, it keeps just enough to write.
 KeptReplicas replicas_to_keep(std::int64_t master, const BrokerSettings& settings, std::vector<std::int64_t> complete,
                               std::optional<std::int64_t> old_master);
+
+// The command with which the leader changes the sync-state set in the name of the set's master, whoever is alive.
+replication::AlterSyncStateSet command_to_alter(const replication::ReplicaSet& set, std::vector<std::int64_t> members);
 
 // The command that follows the election. Its epochs make it fail if `set` has changed in any other way before that.
 replication::AlterSyncStateSet command_to_keep(const replication::ReplicaSet& set, const KeptReplicas& kept);

@@ -1,12 +1,11 @@
 #include "controller/elections/message_boundary.h"
 
-#include <boost/json/value.hpp>
 #include <deque>
 #include <utility>
 
 #include "controller/elections/broker_requests.h"
+#include "controller/metadata/log_progress.h"
 #include "wire/codes.h"
-#include "wire/fastjson.h"
 
 namespace gantry::controller {
 
@@ -22,11 +21,7 @@ struct BoundaryCheck {
 
 // A broker dispatches whole messages up to its confirm offset, and reports the bytes that remain.
 bool has_dispatched_all(const Result<wire::Command>& runtime_info) {
-  if (!succeeded(runtime_info)) return false;
-  const auto body = wire::parse_fastjson(runtime_info->body);
-  boost::system::error_code missing;
-  const boost::json::value* bytes = body ? body->find_pointer("/table/dispatchBehindBytes", missing) : nullptr;
-  return bytes != nullptr && bytes->is_string() && bytes->get_string() == "0";
+  return runtime_number(runtime_info, "dispatchBehindBytes") == 0;
 }
 
 void check_in_order(const BrokerCall& call, std::deque<BoundaryCheck> checks, const std::function<void(bool)>& done) {

@@ -10,7 +10,7 @@
 #include "controller/elections/broker_requests.h"
 #include "controller/elections/message_boundary.h"
 #include "controller/metadata/copy_time.h"
-#include "controller/metadata/queue_comparison.h"
+#include "controller/metadata/switch_findings.h"
 #include "wire/codes.h"
 
 namespace gantry::controller {
@@ -29,49 +29,6 @@ replication::ElectMaster designation(const PlannedSwitches::Request& request) {
           .broker_name = request.broker_name,
           .reason = replication::ElectionReason::operator_designated,
           .broker_id = request.successor};
-}
-
-std::set<MetadataKey> keys_where(const std::vector<MetadataGap>& gaps, const auto& wanted) {
-  std::set<MetadataKey> keys;
-  for (const MetadataGap& gap : gaps) {
-    if (wanted(gap)) keys.insert(gap.key);
-  }
-  return keys;
-}
-
-bool is_old_offset(const MetadataCopied& copied, const MetadataGap& gap) {
-  return gap.wanted.is_int64() && !gap.essential && !has_reached(*copied.target, gap);
-}
-
-// Empty if the successor equals the master in everything essential.
-std::string essential_lack(const MetadataCopied& copied) {
-  const auto lacked =
-      keys_where(copied.left, [](const MetadataGap& gap) { return gap.essential && !gap.wanted.is_null(); });
-  if (!lacked.empty()) return fmt::format("it lacks {}, and {}", describe_keys(lacked), copied.refusal);
-  const auto surplus = keys_where(copied.left, [](const MetadataGap& gap) { return gap.essential; });
-  if (surplus.empty()) return {};
-  const bool has_topic = surplus.begin()->table == MetadataTable::topics;
-  return fmt::format("it still has {} that the master has dropped: {}", describe_keys(surplus),
-                     has_topic ? kSurplusTopicRemedy : std::string_view(copied.refusal));
-}
-
-std::vector<std::string> warnings_of(const BrokerMetadata& source, const MetadataCopied& copied) {
-  std::vector<std::string> warnings;
-  for (const BrokerMetadata* side : {&source, copied.target.get()}) {
-    if (side->unknown.empty() || !warnings.empty()) continue;
-    const auto& [table, reason] = *side->unknown.begin();
-    warnings.push_back(fmt::format("whether the new master has every {} is unknown: {}", to_string(table), reason));
-  }
-  const auto warn = [&](std::string_view consequence, const auto& wanted) {
-    if (const auto keys = keys_where(copied.left, wanted); !keys.empty())
-      warnings.push_back(fmt::format("{} could not be copied: {}", describe_keys(keys), consequence));
-  };
-  warn("some messages may be delivered twice", [&](const MetadataGap& gap) { return is_old_offset(copied, gap); });
-  warn("a broker creates system topics only when it starts",
-       [](const MetadataGap& gap) { return gap.key.table == MetadataTable::topics && gap.present.is_null(); });
-  warn("run mqadmin updateStaticTopic again",
-       [](const MetadataGap& gap) { return gap.key.table == MetadataTable::static_topics; });
-  return warnings;
 }
 
 }  // namespace
@@ -96,18 +53,32 @@ class PlannedSwitches::Switch : public std::enable_shared_from_this<Switch> {
     advance();
   }
 
-  bool finished() const { return !done_; }
-  MetadataPtr inheritance() const { return step_ == Step::elect ? source_ : nullptr; }
+  bool finished() const { return result_.has_value(); }
+  bool expired() const { return finished() && replica_.now() - finished_at_ >= kSlaveCopyMs; }
+
+  // If the master is lost, the handover finishes the copy, unless the slaves' own copies are newer by then.
+  MetadataPtr inheritance() const {
+    if (step_ == Step::elect) return source_;
+    const bool is_recent = replica_.now() - source_read_at_ < kSlaveCopyMs;
+    const replication::ReplicaSet* set = replica_.state().find(request_.broker_name);
+    return is_recent && set && set->master_epoch == epoch_ + 1 && !is_alive(master_) ? source_ : nullptr;
+  }
+
+  void await(Done done) {
+    if (result_) return done(*result_);
+    std::exchange(done_, std::move(done))(fail(Errc::timeout, "another request waits for this switch"));
+  }
 
   void advance() {
-    const replication::ReplicaSet* set = replica_.state().find(request_.broker_name);
     if (finished() || writing_) return;
+    const replication::ReplicaSet* set = replica_.state().find(request_.broker_name);
     if (step_ == Step::rollback) return await_rollback(set);
     if (set == nullptr || set->master_epoch != epoch_) return give_up("another election came first");
-    if (!replication::is_alive(replica_.facts(set->broker_name), master_)) return give_up("the master was lost");
-    if (stopped_ && !replication::is_alive(replica_.facts(set->broker_name), request_.successor))
-      return give_up("it was lost");
+    if (!is_alive(master_)) return give_up("the master was lost");
+    if (stopped_ && !is_alive(request_.successor)) return give_up("it was lost");
     if (!set->in_sync(request_.successor)) return give_up("it left the sync-state set");
+    // Each request of these steps has its own timeout, so an attempt lasts only while the brokers respond.
+    if (busy_ && (step_ == Step::prepare || step_ == Step::queues)) return;
     if (replica_.now() >= deadline_) return step_ == Step::inspect ? elect_unchecked() : give_up(problem_);
     if (busy_ || replica_.now() < due_) return;
     busy_ = true;
@@ -156,6 +127,10 @@ class PlannedSwitches::Switch : public std::enable_shared_from_this<Switch> {
     bool in_flight = false;
     std::optional<LogEnd> end{};
   };
+
+  bool is_alive(std::int64_t broker_id) const {
+    return replication::is_alive(replica_.facts(request_.broker_name), broker_id);
+  }
 
   // Drops the responses of the step before, and sets the time by which this step and those after it must end.
   void enter(Step step, MonotonicMs limit_ms) {
@@ -225,8 +200,10 @@ class PlannedSwitches::Switch : public std::enable_shared_from_this<Switch> {
     problem_ = "the copy of the master's topics, groups and offsets did not finish";
     read_metadata(call_, master_address_, kMetadataRequests, [this, then](const Result<MetadataPtr>& source) {
       if (!source) return retry("the master does not respond: " + source.error().message, kPrepareRetryMs);
-      source_ = *source;
-      copy_metadata(call_, {source_, successor_address_, system_, false, !resets_cleared_},
+      source_ = queues_.short_queues.empty() ? *source
+                                             : std::make_shared<BrokerMetadata>(with_offsets_for(queues_, **source));
+      source_read_at_ = replica_.now();
+      copy_metadata(shared_call_, {source_, successor_address_, system_, false, !resets_cleared_, requests_},
                     [this, then](const Result<MetadataCopied>& copied) {
                       if (!copied) return retry("it does not respond: " + copied.error().message, kPrepareRetryMs);
                       (this->*then)(*copied);
@@ -236,7 +213,10 @@ class PlannedSwitches::Switch : public std::enable_shared_from_this<Switch> {
 
   // What cannot be written is awaited as it was at the first reading, because the master's offsets keep moving.
   void prepared(const MetadataCopied& copied) {
-    if (!awaited_) awaited_ = copied.left;
+    if (!awaited_) {
+      awaited_ = copied.left;
+      deadline_ = replica_.now() + kPrepareMaxMs;
+    }
     std::erase_if(*awaited_, [&](const MetadataGap& gap) { return !is_old_offset(copied, gap); });
     if (std::string lack = essential_lack(copied); !lack.empty()) return retry(std::move(lack), kPrepareRetryMs);
     resets_cleared_ = true;
@@ -249,18 +229,43 @@ class PlannedSwitches::Switch : public std::enable_shared_from_this<Switch> {
   void check_queues() {
     problem_ = "the comparison of its queues with the master's did not finish";
     compare_queues(call_, master_address_, successor_address_,
-                   suspect_topics_.empty() ? application_topics(*source_, system_) : suspect_topics_,
-                   [this](const Result<QueueComparison>& queues) {
-                     if (!queues)
-                       return retry("its queues cannot be compared: " + queues.error().message, kPrepareRetryMs);
-                     if (!queues->unknown.empty())
-                       warnings_ = {"whether the new master's queues match is unknown: " + queues->unknown};
-                     if (queues->differing.empty()) return next(Step::keep_up);
-                     if (std::exchange(suspect_topics_, queues->differing).empty())
-                       return next(Step::queues, kPrepareRetryMs);
-                     give_up(fmt::format("it holds deleted messages in {}: {}", describe_keys(suspect_topics_),
-                                         kStaleTopicRemedy));
-                   });
+                   queues_.differing.empty() ? application_topics(*source_, system_) : queues_.differing,
+                   std::bind_front(&Switch::compared_queues, this));
+  }
+
+  void compared_queues(const Result<QueueComparison>& queues) {
+    if (!queues) return retry("its queues cannot be compared: " + queues.error().message, kPrepareRetryMs);
+    deadline_ = replica_.now() + kCompareMaxMs;
+    if (queues_.differing.empty()) {
+      queues_ = *queues;
+      if (!queues_.differing.empty()) return next(Step::queues, kPrepareRetryMs);
+    } else if (!queues->differing.empty()) {
+      return give_up(
+          fmt::format("it holds deleted messages in {}: {}", describe_keys(queues->differing), kStaleTopicRemedy));
+    }
+    if ((!queues_.short_queues.empty() || !queues_.unread.empty()) && take_next_successor()) return;
+    if (!queues->unknown.empty()) queues_.unknown = queues->unknown;
+    warnings_ = warnings_of(queues_);
+    next(Step::keep_up);
+  }
+
+  // Returns false if this successor is the last that is left.
+  bool take_next_successor() {
+    const replication::ReplicaSet* set = replica_.state().find(request_.broker_name);
+    std::vector<std::int64_t>& others = request_.alternatives;
+    std::erase_if(others, [&](std::int64_t id) {
+      return id == master_ || id == request_.successor || !set || !set->in_sync(id) || !is_alive(id);
+    });
+    if (others.empty()) return false;
+    spdlog::info("controller: consumers would miss messages on broker {} of {}, so the switch goes to broker {}",
+                 request_.successor, request_.broker_name, others.front());
+    request_.successor = others.front();
+    successor_address_ = set->address_of(request_.successor);
+    queues_ = {};
+    awaited_.reset();
+    resets_cleared_ = false;
+    enter(Step::roles, kPrepareMaxMs);
+    return true;
   }
 
   // The master is read first, so a successor that is not behind has all that the master had at `asked_at`.
@@ -413,7 +418,12 @@ class PlannedSwitches::Switch : public std::enable_shared_from_this<Switch> {
       if (!applied->role_changed) self->warnings_.clear();
       self->finish(Switched{applied->outcome, self->warnings_});
     };
-    replica_.write(replica_.with_facts(std::move(election)), std::move(done), kept);
+    replication::Command command = replica_.with_facts(std::move(election));
+    // The placeholder's log may later be compared with this offset (short_logs.h), and a heartbeat's is too old for that.
+    for (replication::BrokerFacts& facts : std::get<replication::ElectMaster>(command).facts) {
+      if (stopped_ && master_offset_ && facts.broker_id == request_.successor) facts.max_offset = *master_offset_;
+    }
+    replica_.write(std::move(command), std::move(done), kept);
   }
 
   void give_up(const std::string& reason) {
@@ -438,12 +448,17 @@ class PlannedSwitches::Switch : public std::enable_shared_from_this<Switch> {
       for (const std::string& warning : result->warnings)
         spdlog::warn("controller: planned switch of {}: {}", request_.broker_name, warning);
     }
+    result_ = result;
+    finished_at_ = replica_.now();
+    if (step_ == Step::elect) source_.reset();
     std::exchange(done_, nullptr)(result);
   }
 
   Replica& replica_;
   Request request_;
   Done done_;
+  std::optional<Result<Switched>> result_;
+  MonotonicMs finished_at_ = 0;
   SystemTopics system_;
   std::int64_t master_;
   std::string master_address_;
@@ -466,6 +481,7 @@ class PlannedSwitches::Switch : public std::enable_shared_from_this<Switch> {
   BrokerSettings successor_settings_;
   std::map<std::int64_t, OtherSlave> other_slaves_;
   MetadataPtr source_;
+  MonotonicMs source_read_at_ = 0;
   std::optional<std::vector<MetadataGap>> awaited_;
   std::optional<std::int64_t> earlier_offset_;
   std::optional<std::int64_t> master_offset_;
@@ -475,7 +491,7 @@ class PlannedSwitches::Switch : public std::enable_shared_from_this<Switch> {
   std::uint32_t wakeups_ = 0;
   int closed_ = 0;
   int final_copies_ = 0;
-  std::set<MetadataKey> suspect_topics_;
+  QueueComparison queues_;  // The first comparison with this successor.
   bool resets_cleared_ = false;
   bool stop_sent_ = false;
   bool metadata_complete_ = false;
@@ -483,7 +499,7 @@ class PlannedSwitches::Switch : public std::enable_shared_from_this<Switch> {
 };
 
 void PlannedSwitches::begin(Request request, Done done) {
-  if (const auto other = switches_.find(request.broker_name); other != switches_.end() && !other->second->finished()) {
+  if (in_progress(request.broker_name)) {
     return done(
         fail(Errc::unavailable, "a planned switch of {} is in progress; try again when it ends", request.broker_name));
   }
@@ -506,6 +522,18 @@ void PlannedSwitches::begin(Request request, Done done) {
   started->start(call_);
 }
 
+void PlannedSwitches::await(std::string_view broker_name, Done done) {
+  if (const auto found = switches_.find(broker_name); found != switches_.end())
+    return found->second->await(std::move(done));
+  done(fail(Errc::timeout, "the outcome is unknown: this leader makes no switch; see gantry controller explain {}",
+            broker_name));
+}
+
+bool PlannedSwitches::in_progress(std::string_view broker_name) const {
+  const auto found = switches_.find(broker_name);
+  return found != switches_.end() && !found->second->finished();
+}
+
 void PlannedSwitches::tick(bool enabled) {
   enabled_ = enabled;
   for (const auto& [name, one] : switches_) {
@@ -515,12 +543,12 @@ void PlannedSwitches::tick(bool enabled) {
       one->abandon();
     }
   }
-  std::erase_if(switches_, [](const auto& entry) { return entry.second->finished(); });
+  std::erase_if(switches_, [](const auto& entry) { return entry.second->expired(); });
 }
 
 MetadataPtr PlannedSwitches::inheritance(std::string_view broker_name) const {
   const auto found = switches_.find(broker_name);
-  return found == switches_.end() || found->second->finished() ? nullptr : found->second->inheritance();
+  return found == switches_.end() ? nullptr : found->second->inheritance();
 }
 
 }  // namespace gantry::controller

@@ -32,13 +32,14 @@ namespace gantry::controller {
 class PlannedSwitches {
  public:
   static constexpr MonotonicMs kInspectMaxMs = 10'000;  // A master that is unresponsive for longer is replaced.
+  // These two limit the retries. A copy or a comparison runs for as long as the brokers respond.
   static constexpr MonotonicMs kPrepareMaxMs = 35'000;  // Two of the successor's own copies fit in.
   static constexpr MonotonicMs kCompareMaxMs = 30'000;  // For the queues and the log.
   static constexpr MonotonicMs kSlaveCopyMs = 15'000;   // A slave copies its master's metadata about every 12 s.
   static constexpr MonotonicMs kStopMaxMs = 10'000;     // A slave that reconnects is silent for 5 s.
   // A send that was queued before the stop is still stored and acknowledged. Brokers reject those that waited 200 ms.
   static constexpr MonotonicMs kQuietMs = 250;
-  static constexpr MonotonicMs kLongestMs = 100'000;  // All steps, the rollback and two writes take less.
+  static constexpr MonotonicMs kResponseMs = 100'000;  // A client that has waited this long asks again: see await().
 
   struct Request {
     std::string cluster_name;  // May be empty.
@@ -46,6 +47,8 @@ class PlannedSwitches {
     std::int64_t successor = 0;
     // Waits for the successor's own copy of what no request can write. Without it, more messages are delivered twice.
     bool patient = false;
+    // If consumers would miss messages on the successor, these take its place in turn. The last is elected with a warning.
+    std::vector<std::int64_t> alternatives{};
   };
   struct Switched {
     replication::Outcome outcome;  // Its verdict is elect_master_failed if the switch was given up.
@@ -59,11 +62,14 @@ class PlannedSwitches {
 
   // At most one switch of a set is in progress. A request that would replace no working master is an ordinary election.
   void begin(Request request, Done done);
+  // Takes over the wait for the set's switch, or gets its result for kSlaveCopyMs after it has ended.
+  void await(std::string_view broker_name, Done done);
+  bool in_progress(std::string_view broker_name) const;
   // Ends all switches when this node no longer leads. If `enabled` is false, the leader may not notify brokers, and
   // every request is an ordinary election.
   void tick(bool enabled);
 
-  // What the stopped master of the set held, while its successor is being elected. Otherwise null.
+  // What the master held that was stopped or lost in a switch, while its successor is being elected. Otherwise null.
   MetadataPtr inheritance(std::string_view broker_name) const;
 
  private:

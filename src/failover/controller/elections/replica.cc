@@ -82,14 +82,23 @@ std::optional<Error> Replica::too_early(const replication::Command& command) con
   return std::nullopt;
 }
 
+void Replica::request(replication::Command command, Writes::Done done) {
+  notice_standstill();  // whose heartbeats are among the facts
+  if (const auto* registers = std::get_if<replication::RegisterBroker>(&command)) notice_restart(*registers);
+  if (const auto* election = std::get_if<ElectMaster>(&command)) {
+    if (auto refused = refuse_short_log(*election)) return done(replication::Applied{*std::move(refused), {}});
+  }
+  write(with_facts(std::move(command)), std::move(done));
+}
+
 void Replica::write(replication::Command command, Writes::Done done, const KeptReplicas& kept) {
   if (failed_) return done(std::unexpected(*failed_));
   if (!leads()) return done(std::unexpected(kNotLeader));
   if (auto early = too_early(command)) return done(std::unexpected(*std::move(early)));
   if (auto refused = replication::refuse_malformed(command)) return done(replication::Applied{std::move(*refused), {}});
   if (auto* election = std::get_if<ElectMaster>(&command)) {
-    const auto plan = succession_for(*election);
-    submit_election(std::move(*election), plan ? plan->kept : kept, std::move(done));
+    const Succession plan = succession_for(*election).value_or(Succession{.kept = kept});
+    submit_succession(std::move(*election), plan, std::move(done));
   } else {
     writes_.submit(std::move(command), std::move(done), now());
   }
@@ -170,7 +179,8 @@ void Replica::merge_heartbeats(raft::NodeId from, const HeartbeatReport& report,
   const MonotonicMs at = now();
   for (const ReportedHeartbeat& one : report.heartbeats) {
     const Heartbeat heartbeat{one.cluster_name, one.broker_name, one.broker_id,  one.address,
-                              one.epoch,        one.max_offset,  one.timeout_ms, one.priority};
+                              one.epoch,        one.max_offset,  one.timeout_ms, one.priority,
+                              0,                one.confirm_offset};
     if (one.closed) {
       liveness_.on_relayed_close(from, heartbeat, at, closed);
       continue;
@@ -316,6 +326,7 @@ void Replica::on_restore(raft::Index index, const std::string& snapshot) {
   }
   state_version_ = version;
   state_ = std::move(fresh);
+  just_switched_.clear();
   applied_ = index;
   bytes_since_snapshot_ = entries_since_snapshot_ = 0;
   if (on_sets_gone) on_sets_gone();
@@ -359,12 +370,20 @@ void Replica::forget_cleaned(const ReplicaSet& before) {
   }
 }
 
+void Replica::track_switch(std::string_view broker_name, const replication::Applied& applied) {
+  if (const auto found = just_switched_.find(broker_name); found != just_switched_.end()) just_switched_.erase(found);
+  if (!applied.role_changed || applied.role_changed->record.reason != ElectionReason::operator_designated) return;
+  const auto& history = state_.find(broker_name)->elections;
+  if (history.size() > 1 && history[history.size() - 2].is_planned_stop()) just_switched_.emplace(broker_name);
+}
+
 void Replica::apply(const replication::Command& command, Writes::Done* done) {
   std::optional<ReplicaSet> before;
   if (const auto* clean = std::get_if<replication::CleanBrokerData>(&command)) {
     if (const ReplicaSet* set = state_.find(clean->broker_name)) before = *set;
   }
   const replication::Applied applied = state_.apply(command);
+  if (applied.outcome.changed) track_switch(replication::broker_name_of(command), applied);
   const bool planned_stop = applied.role_changed && applied.role_changed->record.is_planned_stop();
   if (const auto* election = std::get_if<ElectMaster>(&command); election && leading_ && on_election && !planned_stop)
     on_election(*election, applied.outcome);
@@ -390,6 +409,8 @@ void Replica::apply(const replication::Command& command, Writes::Done* done) {
   }
   if (before) forget_cleaned(*before);
   const auto* registered = std::get_if<replication::RegisterBroker>(&command);
+  if (registered && applied.outcome.verdict == replication::Verdict::success)
+    liveness_.restarted(*state_.find(registered->broker_name), registered->broker_id);
   if (registered && applied.outcome.changed)
     liveness_.moved(state_.find(registered->broker_name)->cluster_name, registered->broker_name, registered->broker_id,
                     now());

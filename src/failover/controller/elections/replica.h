@@ -60,11 +60,7 @@ class Replica final : public LogListener {
 
   // What somebody wants changed, as he said it: with_facts() is added. The leader's, to be asked first; elsewhere `done`
   // gets unavailable.
-  void request(replication::Command command, Writes::Done done) {
-    notice_standstill();  // whose heartbeats are among the facts
-    if (const auto* registers = std::get_if<replication::RegisterBroker>(&command)) notice_restart(*registers);
-    write(with_facts(std::move(command)), std::move(done));
-  }
+  void request(replication::Command command, Writes::Done done);
   // For a command that has its facts. `kept` applies to the election of a designated broker.
   void write(replication::Command command, Writes::Done done, const KeptReplicas& kept = {});
   // Elects the broker although it is out of sync, if no in-sync broker is alive. If brokers of the set are at a higher
@@ -116,6 +112,8 @@ class Replica final : public LogListener {
   StateAge state_age(const replication::ReplicaSet& set) const;
   // The lone candidate that this leader does not elect: see Succession::Action::withhold.
   std::optional<std::int64_t> withheld_candidate(std::string_view broker_name) const;
+  // The longest log of a set that has no master because all are too short: see Succession::Action::await_log.
+  std::optional<ShortLog> rejected_log(std::string_view broker_name) const;
   // While the election of the set's master is being applied: the brokers to add once that master has its role.
   std::vector<std::int64_t> kept_after_promotion(const replication::ReplicaSet& set) const;
   bool probes_queued() const { return probe_turns_.full(); }
@@ -142,6 +140,8 @@ class Replica final : public LogListener {
   std::function<void(const std::string& address, std::function<void(std::optional<BrokerProfile>)> done)> probe;
   // This leader has moved a set, which was at `stored_epoch`, past the epochs of its brokers.
   std::function<void(const replication::ReplicaSet& set, std::int32_t stored_epoch)> on_caught_up;
+  // This leader has elected a master that lacks acknowledged messages, because no better one could return.
+  std::function<void(const replication::ReplicaSet& set, const ShortLog& log)> on_short_master;
   // An election was held, whatever came of it; called where this node leads.
   std::function<void(const replication::ElectMaster&, const replication::Outcome&)> on_election;
   // A master changed, as applied; called on every node, in order. `leads`: it is ours to tell the brokers.
@@ -184,6 +184,7 @@ class Replica final : public LogListener {
     std::optional<MonotonicMs> probed_at;  // When that turn came.
     std::optional<LogPosition> newest_at_start;  // With old state, once all brokers are heard.
     std::optional<std::int64_t> withheld;
+    std::optional<ShortLog> rejected_log;  // It outlasts the round.
     std::map<std::int64_t, Probe> probes;
   };
   struct LoneElection {
@@ -194,6 +195,7 @@ class Replica final : public LogListener {
 
   std::optional<Error> too_early(const replication::Command& command) const;  // for this leader to judge it
   void apply(const replication::Command& command, Writes::Done* done);
+  void track_switch(std::string_view broker_name, const replication::Applied& applied);
   void forget_cleaned(const replication::ReplicaSet& before);
   void begin_to_lead_when_ready();
   void lost(const std::vector<LostBroker>& brokers);
@@ -229,7 +231,10 @@ class Replica final : public LogListener {
   std::optional<Succession> succession_for(const replication::ElectMaster& election) const;
   void add_facts(replication::ElectMaster& election) const;
   std::optional<Error> why_not_now(const replication::ElectMaster& election) const;
-  void propose_election(const replication::ReplicaSet& set, const Vacancy& vacancy, Succession plan);
+  // Empty unless an operator designates a broker that lacks acknowledged messages.
+  std::optional<replication::Outcome> refuse_short_log(const replication::ElectMaster& election) const;
+  void submit_succession(replication::ElectMaster election, const Succession& plan, Writes::Done done);
+  void propose_election(const replication::ReplicaSet& set, const Vacancy& vacancy, const Succession& plan);
   void submit_election(replication::ElectMaster election, const KeptReplicas& kept, Writes::Done done);
   void catch_up_when_ready(const replication::ReplicaSet& set, Vacancy& vacancy);
   void catch_up(const replication::ReplicaSet& set, const std::vector<Contender>& brokers, const KeptReplicas& kept,
@@ -265,6 +270,8 @@ class Replica final : public LogListener {
   std::set<std::string, std::less<>> switching_;  // Sets whose master is stopped for a planned switch of ours.
   // By set, the latest election that leaves its master alone, until it is known to be applied.
   std::map<std::string, LoneElection, std::less<>> lone_elections_;
+  // The sets whose sync-state set has not changed since a planned switch elected their master.
+  std::set<std::string, std::less<>> just_switched_;
   std::set<std::pair<std::string, std::int64_t>> learners_;  // Members only.
   std::string audited_;                          // the last set that was
   std::map<std::string, Vacancy, std::less<>> vacancies_;

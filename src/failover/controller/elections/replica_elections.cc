@@ -6,6 +6,7 @@
 #include <tuple>
 
 #include "base/invariant.h"
+#include "controller/elections/alerts.h"
 #include "controller/elections/replica.h"
 
 namespace gantry::controller {
@@ -19,6 +20,7 @@ namespace {
 constexpr MonotonicMs kProbeRetryMs = 500;   // A broker that is starting sends a heartbeat before it listens.
 constexpr MonotonicMs kReceivingMs = 3'000;  // Several heartbeats.
 constexpr MonotonicMs kCrowdedPatience = 3;
+constexpr MonotonicMs kShortLogRoundMs = 3'000;  // A broker that was still starting may tell its settings by then.
 
 bool lacks_master(const ReplicaSet& set, std::span<const replication::BrokerFacts> facts) {
   return !set.sync_state_set.empty() && !(set.master_id && replication::is_alive(facts, *set.master_id));
@@ -29,6 +31,11 @@ bool lacks_master(const ReplicaSet& set, std::span<const replication::BrokerFact
 bool may_still_grow(const BrokerProfile& reading, const std::optional<BrokerProfile>& earlier) {
   const auto is_slave = [](const BrokerProfile& one) { return one.settings && !one.settings->acts_as_master; };
   return is_slave(reading) && !(earlier && is_slave(*earlier) && earlier->log_end == reading.log_end);
+}
+
+std::string short_log_refusal(const ReplicaSet& set, const ShortLog& log) {
+  const Alert alert = short_log_alert(set, log);
+  return fmt::format("{}; {}", alert.message, alert.advice);
 }
 
 }  // namespace
@@ -64,6 +71,7 @@ std::vector<Contender> Replica::contenders(const ReplicaSet& set) const {
     Contender& one = all.emplace_back(facts, std::string(set.address_of(facts.broker_id)));
     one.probing = one.measuring = facts.alive && probe;
     one.learner = is_learner(set, facts.broker_id);
+    one.confirmed = liveness_.confirm_offsets(set, facts.broker_id);
     const MonotonicMs advanced = liveness_.last_advanced(set.cluster_name, set.broker_name, facts.broker_id);
     one.receiving = advanced > std::max(master_heard + kReceivingMs, now() - kReceivingMs);
     if (vacancy == vacancies_.end()) continue;
@@ -89,6 +97,13 @@ std::vector<Contender> Replica::contenders_of_old_state(const ReplicaSet& set) c
     if (vacancy != vacancies_.end()) add_probe_result(vacancy->second, one);
     one.learner = one.profile && one.profile->settings && one.profile->settings->async_learner;
   });
+  // The ID that has replaced another may be newer than the state too.
+  std::vector<replication::Member> known;
+  known.reserve(all.size());
+  for (const Contender& one : all) known.push_back({one.facts.broker_id, one.address, {}});
+  std::erase_if(all, [&](const Contender& one) {
+    return replication::is_superseded(known, one.facts.broker_id, one.facts.alive);
+  });
   for (Contender& one : all) {
     one.heard =
         liveness_.heard_lately(set.cluster_name, set.broker_name, one.facts.broker_id, now()) && one.facts.alive;
@@ -110,7 +125,10 @@ Succession Replica::succession(const ReplicaSet& set, std::optional<std::int64_t
   for (Contender& one : members) one.heard |= one.facts.broker_id == asking && one.facts.alive;
   const auto vacancy = vacancies_.find(set.broker_name);
   const bool patient = vacancy == vacancies_.end() || is_patient(vacancy->second);
-  return plan_succession(set, members, unclean_allowed(), patient);
+  if (just_switched_.contains(set.broker_name)) {
+    if (auto plan = plan_return_of_former_master(set, members, patient)) return *std::move(plan);
+  }
+  return plan_succession(set, std::move(members), unclean_allowed(), patient);
 }
 
 std::optional<Succession> Replica::succession_for(const ElectMaster& election) const {
@@ -172,7 +190,26 @@ std::optional<Error> Replica::why_not_now(const ElectMaster& election) const {
                              "another broker, or designate it",
                              plan->candidate, set->broker_name)};
   }
+  if (plan->action == Succession::Action::await_log && plan->short_log)
+    return Error{Errc::unavailable, short_log_refusal(*set, *plan->short_log)};
   return std::nullopt;
+}
+
+std::optional<replication::Outcome> Replica::refuse_short_log(const ElectMaster& election) const {
+  if (!leading_ || election.reason != ElectionReason::operator_designated || unclean_allowed()) return std::nullopt;
+  const ReplicaSet* set = state_.find(election.broker_name);
+  if (!set || !election.broker_id || !set->member(*election.broker_id) || !lacks_master(*set, election_facts(*set)))
+    return std::nullopt;
+  const std::vector<Contender> members = contenders(*set);
+  const auto log = short_log_of(*set, members, contender_of(members, *election.broker_id));
+  if (!log) return std::nullopt;
+  return replication::Outcome{.verdict = replication::Verdict::elect_master_failed,
+                              .remark = short_log_refusal(*set, *log)};
+}
+
+std::optional<ShortLog> Replica::rejected_log(std::string_view broker_name) const {
+  const auto vacancy = vacancies_.find(broker_name);
+  return vacancy == vacancies_.end() ? std::nullopt : vacancy->second.rejected_log;
 }
 
 StateAge Replica::state_age(const ReplicaSet& set) const { return age_of(set, liveness_.facts(set, now())); }
@@ -187,7 +224,7 @@ void Replica::elect_if_awaited(const Heartbeat& returned) {
   if (!set || set->cluster_name != returned.cluster_name || set->master_id) return;
   // Signs of life from before its return may be old, and its own first heartbeats may have waited in the network.
   if (const auto vacancy = vacancies_.find(set->broker_name); vacancy != vacancies_.end()) {
-    if (vacancy->second.withheld) begin_round(vacancy->second);
+    if (vacancy->second.withheld || vacancy->second.rejected_log) begin_round(vacancy->second);
   }
   judge(*set);
 }
@@ -232,7 +269,7 @@ void Replica::judge(const ReplicaSet& set, ElectionReason reason) {
   if (std::exchange(vacancy.old_state, old_state) != old_state || is_new) begin_round(vacancy);
   if (old_state) return catch_up_when_ready(set, vacancy);
 
-  Succession plan = succession(set, std::nullopt);
+  const Succession plan = succession(set, std::nullopt);
   const bool keep = plan.action == Succession::Action::keep;
   const bool kept = std::exchange(vacancy.master_kept, keep);
   if (keep && !kept) {
@@ -245,9 +282,12 @@ void Replica::judge(const ReplicaSet& set, ElectionReason reason) {
   if (kept) return begin_round(vacancy);  // The signs of life are old by now.
   const bool withhold = plan.action == Succession::Action::withhold;
   vacancy.withheld = withhold ? std::optional(plan.candidate) : std::nullopt;
+  const bool awaits_log = plan.action == Succession::Action::await_log;
+  if (awaits_log || !plan.short_log) vacancy.rejected_log = plan.short_log;
   if (plan.action == Succession::Action::wait) return send_probes(set, vacancy, contenders(set));
-  if (plan.action == Succession::Action::elect || set.master_id) return propose_election(set, vacancy, std::move(plan));
-  if (!withhold) vacancies_.erase(place);
+  if (plan.action == Succession::Action::elect || set.master_id) return propose_election(set, vacancy, plan);
+  if (awaits_log && now() - vacancy.since >= kShortLogRoundMs) begin_round(vacancy);
+  if (!withhold && !awaits_log) vacancies_.erase(place);
 }
 
 void Replica::send_probes(const ReplicaSet& set, Vacancy& vacancy, const std::vector<Contender>& brokers) {
@@ -290,27 +330,27 @@ void Replica::send_probes(const ReplicaSet& set, Vacancy& vacancy, const std::ve
   }
 }
 
-void Replica::propose_election(const ReplicaSet& set, const Vacancy& vacancy, Succession plan) {
+void Replica::propose_election(const ReplicaSet& set, const Vacancy& vacancy, const Succession& plan) {
   ElectMaster command{.broker_name = set.broker_name,
                       .reason = set.master_id ? vacancy.reason : ElectionReason::member_returned,
                       .broker_id = set.master_id,
-                      .facts = std::move(plan.facts),
+                      .facts = plan.facts,
                       .unclean_allowed = plan.unclean_allowed,
                       .expected_master_epoch = set.master_epoch,
                       .proposed_at_ms = wall_ms()};
   electing_.insert(set.broker_name);
   // If it is refused or lost on the way, the vacancy is still there at the next tick.
-  submit_election(std::move(command), plan.kept,
-                  [this, name = set.broker_name](const Result<replication::Applied>& applied) {
-                    electing_.erase(name);
-                    const ReplicaSet* after = state_.find(name);
-                    if (!leading_ || !after) return;
-                    // Signs of life are old by the time that a write fails.
-                    const auto open = vacancies_.find(name);
-                    if (!applied && open != vacancies_.end()) begin_round(open->second);
-                    // The new master may have been lost while its election was in flight.
-                    if (applied && applied->role_changed) judge(*after);
-                  });
+  submit_succession(std::move(command), plan,
+                    [this, name = set.broker_name](const Result<replication::Applied>& applied) {
+                      electing_.erase(name);
+                      const ReplicaSet* after = state_.find(name);
+                      if (!leading_ || !after) return;
+                      // Signs of life are old by the time that a write fails.
+                      const auto open = vacancies_.find(name);
+                      if (!applied && open != vacancies_.end()) begin_round(open->second);
+                      // The new master may have been lost while its election was in flight.
+                      if (applied && applied->role_changed) judge(*after);
+                    });
   wake();
 }
 
@@ -320,6 +360,22 @@ std::vector<std::int64_t> Replica::kept_after_promotion(const ReplicaSet& set) c
   const LoneElection& election = found->second;
   if (election.master_epoch != set.master_epoch - 1 || election.kept.master != set.master_id) return {};
   return election.kept.slaves;
+}
+
+void Replica::submit_succession(ElectMaster election, const Succession& plan, Writes::Done done) {
+  const ReplicaSet* set = state_.find(election.broker_name);
+  if (plan.readmits_candidate && set && set->master_id) {
+    writes_.submit(
+        command_to_alter(*set, {*set->master_id, plan.candidate}), [](const Result<replication::Applied>&) {}, now());
+  }
+  if (plan.short_log && on_short_master) {
+    done = [this, log = *plan.short_log, done = std::move(done)](const Result<replication::Applied>& applied) mutable {
+      if (applied && applied->role_changed && applied->role_changed->master_id == log.broker_id)
+        on_short_master(*state_.find(applied->role_changed->broker_name), log);
+      done(applied);
+    };
+  }
+  submit_election(std::move(election), plan.kept, std::move(done));
 }
 
 // Slaves are added at once only if no other election can come first. Otherwise that command could apply to a
@@ -478,6 +534,12 @@ void Replica::force_master(std::string_view cluster_name, std::string_view broke
                        .broker_id = broker_id};
   add_facts(election);
   election.unclean_allowed = true;
+  // An in-sync broker that is known to be short does not stand in the way.
+  const std::vector<Contender> members = set && !set->master_id ? contenders(*set) : std::vector<Contender>();
+  for (const Contender& one : members) {
+    if (one.facts.broker_id != broker_id && short_log_of(*set, members, one))
+      std::erase_if(election.facts, [&](const auto& facts) { return facts.broker_id == one.facts.broker_id; });
+  }
   write(std::move(election), std::move(done));
 }
 

@@ -25,7 +25,7 @@ const Contender& stand_in_for(const replication::ReplicaSet& set, std::span<cons
   const Contender& candidate = contender_of(members, candidate_id);
   if (!is_blocked(candidate) || !candidate.measured) return candidate;
   const auto found = std::ranges::find_if(members, [&](const Contender& one) {
-    return one.heard && one.measured && !is_blocked(one) && set.in_sync(one.facts.broker_id) &&
+    return one.heard && one.measured && !one.barred && !is_blocked(one) && set.in_sync(one.facts.broker_id) &&
            position_of(one) >= position_of(candidate);
   });
   return found == members.end() ? candidate : *found;
@@ -40,7 +40,7 @@ std::optional<Succession> plan_rollback(const replication::ReplicaSet& set, std:
                   .candidate = stopped.facts.broker_id,
                   .facts = facts_with_alive(members, [&](const Contender& one) { return &one == &stopped; })};
   if (patient && (!stopped.heard || stopped.measuring)) return plan;
-  if (!stopped.facts.alive) return std::nullopt;
+  if (!stopped.facts.alive || stopped.barred) return std::nullopt;
   // Without a fresh reading, a master that still takes sends can seem to be behind.
   const bool is_slave =
       !stopped.measuring && stopped.profile && stopped.profile->settings && !stopped.profile->settings->acts_as_master;
@@ -97,7 +97,8 @@ KeptReplicas kept_after(const replication::ReplicaSet& set, std::span<const Cont
   std::vector<std::int64_t> complete;
   for (const Contender& one : members) {
     const std::int64_t id = one.facts.broker_id;
-    const bool has_all = one.facts.alive ? one.measured && position_of(one) >= position_of(elected) : id == old_master;
+    const bool has_all =
+        one.facts.alive ? one.measured && !one.barred && position_of(one) >= position_of(elected) : id == old_master;
     if (&one != &elected && set.in_sync(id) && has_all) complete.push_back(id);
   }
   return replicas_to_keep(elected.facts.broker_id, settings, std::move(complete), old_master);
@@ -107,8 +108,8 @@ Succession choose_successor(const replication::ReplicaSet& set, std::span<const 
                             bool unclean_allowed, bool patient) {
   if (auto rollback = set.stopped_for_switch() ? plan_rollback(set, members, patient) : std::nullopt)
     return *std::move(rollback);
-  Succession plan{.facts = facts_with_alive(members, [&](const Contender& one) { return !is_learner(set, one); }),
-                  .unclean_allowed = unclean_allowed};
+  const auto is_eligible = [&](const Contender& one) { return !is_learner(set, one) && !one.barred; };
+  Succession plan{.facts = facts_with_alive(members, is_eligible), .unclean_allowed = unclean_allowed};
   auto result = replication::elect(set, {plan.facts, std::nullopt, unclean_allowed});
   if (!result.master) return plan;
   plan.action = Succession::Action::wait;
@@ -124,7 +125,7 @@ Succession choose_successor(const replication::ReplicaSet& set, std::span<const 
   if (patient && std::ranges::any_of(members, may_be_better)) return plan;
   if (!contender_of(members, plan.candidate).heard) {
     if (patient) return plan;
-    plan.facts = facts_with_alive(members, [&](const Contender& one) { return one.heard && !is_learner(set, one); });
+    plan.facts = facts_with_alive(members, [&](const Contender& one) { return one.heard && is_eligible(one); });
     result = replication::elect(set, {plan.facts, std::nullopt, plan.unclean_allowed});
     if (!result.master) return plan;
     plan.candidate = *result.master;
@@ -137,15 +138,46 @@ Succession choose_successor(const replication::ReplicaSet& set, std::span<const 
 
 }  // namespace
 
-Succession plan_succession(const replication::ReplicaSet& set, std::span<const Contender> members, bool unclean_allowed,
+Succession plan_succession(const replication::ReplicaSet& set, std::vector<Contender> members, bool unclean_allowed,
                            bool patient) {
+  const std::optional<ShortLog> short_log = bar_short_logs(set, members, unclean_allowed);
   Succession plan = choose_successor(set, members, unclean_allowed, patient);
-  if (plan.action != Succession::Action::elect) return plan;
+  plan.short_log = short_log;
+  if (short_log && plan.action == Succession::Action::no_candidate)
+    plan.action = patient ? Succession::Action::wait : Succession::Action::await_log;
+  if (plan.action != Succession::Action::elect) {
+    for (replication::BrokerFacts& facts : plan.facts) {
+      if (facts.broker_id == set.master_id) facts.max_offset = offset_to_record(set, members);
+    }
+    return plan;
+  }
   const Contender& elected = stand_in_for(set, members, plan.candidate);
   if (std::exchange(plan.candidate, elected.facts.broker_id) != elected.facts.broker_id)
     plan.facts = facts_with_alive(members, [&](const Contender& one) { return &one == &elected; });
   plan.kept = kept_after(set, members, elected);
   return plan;
+}
+
+// A master that needs a slave has acknowledged nothing if no broker has followed it.
+std::optional<Succession> plan_return_of_former_master(const replication::ReplicaSet& set,
+                                                       const std::vector<Contender>& members, bool patient) {
+  const auto former = set.previous_master_id;
+  if (!set.master_id || !former || !set.member(*former) || set.sync_state_set.size() > 1) return std::nullopt;
+  for (const replication::Candidate& then : set.candidates) {
+    if (then.facts.broker_id == set.master_id || !set.member(then.facts.broker_id)) continue;
+    const Contender& one = contender_of(members, then.facts.broker_id);
+    if (!then.facts.alive && !one.facts.alive) continue;
+    if (patient && one.measuring) return Succession{.action = Succession::Action::wait};
+    if (!one.measured || one.facts.epoch >= set.master_epoch) return std::nullopt;
+  }
+  const auto& profile = contender_of(members, *former).profile;
+  if (!profile || !profile->settings || !profile->settings->all_ack || profile->settings->min_in_sync < 2)
+    return std::nullopt;
+  replication::ReplicaSet with_former = set;
+  with_former.sync_state_set = {std::min(*former, *set.master_id), std::max(*former, *set.master_id)};
+  Succession plan = plan_succession(with_former, members, false, patient);
+  plan.readmits_candidate = true;
+  return plan.action == Succession::Action::elect && !plan.short_log ? std::optional(plan) : std::nullopt;
 }
 
 }  // namespace gantry::controller

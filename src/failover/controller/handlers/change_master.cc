@@ -13,13 +13,24 @@ namespace gantry::controller {
 
 namespace {
 
-Result<PlannedSwitches::Request> parse_master_change(std::string_view text) {
+struct MasterChange : PlannedSwitches::Request {
+  bool resume = false;  // The client has already requested this switch, and waits for it again.
+};
+
+Result<MasterChange> parse_master_change(std::string_view text) {
   try {
-    const boost::json::value body = boost::json::parse(text);
-    return PlannedSwitches::Request{.cluster_name = std::string(body.at("cluster").as_string()),
-                                    .broker_name = std::string(body.at("set").as_string()),
-                                    .successor = body.at("broker_id").as_int64(),
-                                    .patient = true};
+    const boost::json::object body = boost::json::parse(text).as_object();
+    MasterChange change{{.cluster_name = std::string(body.at("cluster").as_string()),
+                         .broker_name = std::string(body.at("set").as_string()),
+                         .successor = body.at("broker_id").as_int64(),
+                         .patient = true},
+                        body.contains("resume") && body.at("resume").as_bool()};
+    if (const boost::json::value* alternatives = body.if_contains("alternatives")) {
+      for (const boost::json::value& id : alternatives->as_array()) {
+        if (change.alternatives.size() < replication::kMembersMax) change.alternatives.push_back(id.as_int64());
+      }
+    }
+    return change;
   } catch (const std::exception&) {
     return fail(Errc::invalid_argument, "expected a JSON object with cluster, set and broker_id");
   }
@@ -52,15 +63,16 @@ void handle_force_master(ControllerContext& controller, remoting::Request&& requ
 
 void handle_switch_master(ControllerContext& controller, remoting::Request&& request) {
   if (!controller.replica.leads())
-    return controller.forwarder.forward(std::move(request), std::chrono::milliseconds(PlannedSwitches::kLongestMs));
+    return controller.forwarder.forward(std::move(request), std::chrono::milliseconds(PlannedSwitches::kResponseMs));
   auto change = parse_master_change(request.command.body);
   if (!change) return refuse(request.reply, change.error());
-  controller.switches.begin(
-      std::move(*change), [reply = std::move(request.reply)](const Result<PlannedSwitches::Switched>& done) mutable {
-        if (!done) return refuse(reply, done.error());
-        report_master(reply, done->outcome,
-                      {{"warnings", boost::json::array(done->warnings.begin(), done->warnings.end())}});
-      });
+  auto respond = [reply = std::move(request.reply)](const Result<PlannedSwitches::Switched>& done) mutable {
+    if (!done) return refuse(reply, done.error());
+    report_master(reply, done->outcome,
+                  {{"warnings", boost::json::array(done->warnings.begin(), done->warnings.end())}});
+  };
+  if (change->resume) return controller.switches.await(change->broker_name, std::move(respond));
+  controller.switches.begin(std::move(*change), std::move(respond));
 }
 
 }  // namespace gantry::controller

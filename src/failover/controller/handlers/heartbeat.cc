@@ -24,6 +24,7 @@ void handle_heartbeat(ControllerContext& controller, remoting::Request&& request
   heartbeat.address = header->broker_addr;
   heartbeat.epoch = header->epoch.value_or(heartbeat.epoch);
   heartbeat.max_offset = header->max_offset.value_or(heartbeat.max_offset);
+  heartbeat.confirm_offset = header->confirm_offset.value_or(heartbeat.confirm_offset);
   heartbeat.timeout_ms = header->heartbeat_timeout_ms.value_or(heartbeat.timeout_ms);
   heartbeat.priority = header->election_priority.value_or(heartbeat.priority);
   heartbeat.connection = request.from->id();

@@ -72,6 +72,10 @@ json::array answer(const Question& question, const Replica& replica) {
           lines.push_back(fmt::format("now: broker {} is alive and in sync; gantry controller status says why it waits",
                                       facts.broker_id));
         }
+        if (replica.rejected_log(question.set)) {
+          lines.push_back(fmt::format("now: the log of broker {} ends at offset {}, in epoch {}", facts.broker_id,
+                                      facts.max_offset, facts.epoch));
+        }
       }
       one.emplace("explanation", json::array(lines.begin(), lines.end()));
       all.push_back(std::move(one));

@@ -38,6 +38,7 @@ Result<HeartbeatQuery> decode_heartbeat_query(std::string_view bytes) {
   replication::FieldWriter write(bytes, kReportFormat);
   write(report.revision, report.next_offset, report.heartbeats.size());
   for (const ReportedHeartbeat& heartbeat : report.heartbeats) reported_fields(write, heartbeat);
+  for (const ReportedHeartbeat& heartbeat : report.heartbeats) write(heartbeat.confirm_offset);
   return bytes;
 }
 
@@ -56,6 +57,9 @@ Result<HeartbeatQuery> decode_heartbeat_query(std::string_view bytes) {
         heartbeat.address.size() > replication::kAddressBytesMax) {
       return fail(Errc::invalid_argument, "a heartbeat report has a name over the limit");
     }
+  }
+  if (!read.at_end()) {
+    for (ReportedHeartbeat& heartbeat : report.heartbeats) read(heartbeat.confirm_offset);
   }
   if (!read.ok()) return fail(Errc::invalid_argument, "malformed heartbeat report");
   return report;

@@ -23,8 +23,9 @@ struct ReportedHeartbeat {
   std::int64_t max_offset = -1;
   std::int64_t timeout_ms = 0;
   std::int32_t priority = 0;
-  std::uint32_t age_ms = 0;  // An age instead of a time, because controllers share no clock.
-  bool closed = false;       // The broker has closed the connection since.
+  std::uint32_t age_ms = 0;          // An age instead of a time, because controllers share no clock.
+  bool closed = false;               // The broker has closed the connection since.
+  std::int64_t confirm_offset = -1;  // Releases before 0.8.0 neither send nor read it.
 
   bool operator==(const ReportedHeartbeat&) const = default;
 };

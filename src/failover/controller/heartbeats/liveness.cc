@@ -84,13 +84,7 @@ Liveness::Seen Liveness::on_heartbeat(const Heartbeat& heartbeat, MonotonicMs no
     connections_[heartbeat.connection].push_back(index);
     broker.connection = heartbeat.connection;
   }
-  if (broker.heard && heartbeat.max_offset > broker.max_offset) broker.advanced_at = now;
-  // Of two heartbeats on their way at once the one with less data is the older; a broker that came back may have less.
-  if (!receives_directly(broker, now) || heartbeat.epoch > broker.epoch ||
-      (heartbeat.epoch == broker.epoch && heartbeat.max_offset > broker.max_offset)) {
-    broker.epoch = heartbeat.epoch;
-    broker.max_offset = heartbeat.max_offset;
-  }
+  record_log(broker, heartbeat, now, !receives_directly(broker, now));
   broker.direct = Direct::open;
   broker.direct_seen = now;
   broker.revision = ++revision_;
@@ -100,6 +94,17 @@ Liveness::Seen Liveness::on_heartbeat(const Heartbeat& heartbeat, MonotonicMs no
     broker.sparse_seen = now;
   }
   return seen;
+}
+
+// A running broker loses no message. If it reports less, the heartbeat was overtaken, or it has cut off part of a message.
+void Liveness::record_log(Broker& broker, const Heartbeat& heartbeat, MonotonicMs seen, bool is_back) {
+  if (broker.heard && heartbeat.max_offset > broker.max_offset) broker.advanced_at = seen;
+  if (std::exchange(broker.restarted, false) || is_back ||
+      std::pair(heartbeat.epoch, heartbeat.max_offset) > std::pair(broker.epoch, broker.max_offset)) {
+    broker.epoch = heartbeat.epoch;
+    broker.max_offset = heartbeat.max_offset;
+  }
+  broker.confirmed.record(heartbeat.epoch, heartbeat.max_offset, heartbeat.confirm_offset);
 }
 
 void Liveness::mark_alive(std::uint32_t index, const Heartbeat& heartbeat, MonotonicMs seen) {
@@ -408,7 +413,8 @@ void Liveness::visit_alive_of(std::string_view cluster_name, std::string_view br
 Heartbeat Liveness::latest_heartbeat(const Broker& broker) {
   const auto [cluster_name, broker_name] = set_names(*broker.set);
   return {cluster_name, broker_name,       broker.id,         broker.address,
-          broker.epoch, broker.max_offset, broker.timeout_ms, broker.priority};
+          broker.epoch, broker.max_offset, broker.timeout_ms, broker.priority,
+          0,            broker.confirmed.latest};
 }
 
 LostBroker Liveness::lost(const Broker& broker, LostBroker::Why why) const {

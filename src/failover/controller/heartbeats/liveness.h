@@ -20,6 +20,7 @@
 #include <unordered_map>
 #include <vector>
 
+#include "controller/heartbeats/confirm_offsets.h"
 #include "controller/heartbeats/heartbeat_report.h"
 #include "controller/heartbeats/spread.h"
 #include "replication/facts.h"
@@ -39,6 +40,7 @@ struct Heartbeat {
   std::int64_t timeout_ms = 10'000;
   std::int32_t priority = 2'147'483'647;
   std::uint64_t connection = 0;  // that it came on
+  std::int64_t confirm_offset = -1;
 };
 
 struct LostBroker {
@@ -128,6 +130,10 @@ class Liveness {
     const std::uint32_t index = find(cluster_name, broker_name, broker_id);
     return index == kNone ? 0 : brokers_[index].advanced_at;
   }
+  ConfirmOffsets confirm_offsets(const replication::ReplicaSet& set, std::int64_t broker_id) const {
+    const std::uint32_t index = find(set.cluster_name, set.broker_name, broker_id);
+    return index == kNone ? ConfirmOffsets() : brokers_[index].confirmed;
+  }
   // Alive, and not overdue by several heartbeats.
   bool heard_lately(std::string_view cluster_name, std::string_view broker_name, std::int64_t broker_id,
                     MonotonicMs now) const;
@@ -146,6 +152,11 @@ class Liveness {
   // next change.
   std::optional<BrokerIdentity> identity(std::uint64_t connection) const;
 
+  // The broker has registered, which it does when it starts. Its next heartbeat may show a shorter log.
+  void restarted(const replication::ReplicaSet& set, std::int64_t broker_id) {
+    const std::uint32_t index = find(set.cluster_name, set.broker_name, broker_id);
+    if (index != kNone) brokers_[index].restarted = true;
+  }
   // Registered at another address from now on: it has yet to be heard from there.
   void moved(std::string_view cluster_name, std::string_view broker_name, std::int64_t broker_id, MonotonicMs now);
   void forget(std::string_view cluster_name, std::string_view broker_name, std::int64_t broker_id);
@@ -202,6 +213,8 @@ class Liveness {
     std::string address;
     MonotonicMs due = -1;  // when the wheel looks at it; -1: it does not
     Direct direct = Direct::none;
+    bool restarted = false;  // No heartbeat has come since.
+    ConfirmOffsets confirmed;
     MonotonicMs direct_seen = 0;
     std::uint64_t revision = 0;  // Of the last direct heartbeat or close.
     std::uint64_t sparse_revision = 0;  // The same for HeartbeatQuery::sparse.
@@ -235,6 +248,7 @@ class Liveness {
   static Heartbeat latest_heartbeat(const Broker& broker);
   // Decides whether the heartbeat counts. If it does and `index` is kNone, adds the broker and sets `index`.
   Seen admit(const Heartbeat& heartbeat, std::uint32_t& index, MonotonicMs now);
+  static void record_log(Broker& broker, const Heartbeat& heartbeat, MonotonicMs seen, bool is_back);
   void mark_alive(std::uint32_t index, const Heartbeat& heartbeat, MonotonicMs seen);
   void mark_closed(Broker& broker, std::vector<LostBroker>& lost);
   void await_other_connections(std::uint32_t index, MonotonicMs now);

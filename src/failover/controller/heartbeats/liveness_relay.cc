@@ -16,7 +16,8 @@ ReportedHeartbeat to_reported(const Heartbeat& heartbeat) {
           .epoch = heartbeat.epoch,
           .max_offset = heartbeat.max_offset,
           .timeout_ms = std::clamp(heartbeat.timeout_ms, Liveness::kTimeoutMinMs, Liveness::kTimeoutMaxMs),
-          .priority = heartbeat.priority};
+          .priority = heartbeat.priority,
+          .confirm_offset = heartbeat.confirm_offset};
 }
 
 }  // namespace
@@ -84,11 +85,7 @@ Liveness::Seen Liveness::on_relayed(std::uint64_t controller, const Heartbeat& h
   broker.relays.push_back({controller, seen});
   if (result == Seen::again && seen <= broker.last_seen) return result;
   // First-hand data is never overwritten, or report() would pass relayed data on.
-  if (!direct) {
-    if (broker.heard && heartbeat.max_offset > broker.max_offset) broker.advanced_at = seen;
-    broker.epoch = heartbeat.epoch;
-    broker.max_offset = heartbeat.max_offset;
-  }
+  if (!direct) record_log(broker, heartbeat, seen, result == Seen::back);
   mark_alive(index, heartbeat, seen);
   return result;
 }

@@ -45,8 +45,7 @@ class UsualHeartbeatReader {
     if (take(R"(maxOffset":")")) return integer(heartbeat.max_offset);
     if (take(R"(heartbeatTimeoutMills":")")) return integer(heartbeat.timeout_ms);
     if (take(R"(electionPriority":")")) return integer(heartbeat.priority);
-    std::int64_t unused_offset = 0;
-    if (take(R"(confirmOffset":")")) return integer(unused_offset);
+    if (take(R"(confirmOffset":")")) return integer(heartbeat.confirm_offset);
     std::string_view unused;
     return text(unused) && take(R"(":")") && text(unused);
   }

@@ -167,24 +167,18 @@ class MasterDrain {
 
   // A learner is never in sync. Nor is the former ID of a broker that came back with an empty store.
   std::size_t possible_successors(const SetStatus& set) const {
-    return static_cast<std::size_t>(std::ranges::count_if(set.replicas, [&](const ReplicaStatus& one) {
-      const auto replaces = [&](const ReplicaStatus& other) {
-        return other.id > one.id && other.address == one.address;
-      };
-      return !leaves(one) && !one.learner && (one.alive || std::ranges::none_of(set.replicas, replaces));
-    }));
+    return static_cast<std::size_t>(std::ranges::count_if(
+        set.replicas, [&](const ReplicaStatus& one) { return !leaves(one) && !one.learner && !set.superseded(one); }));
   }
 
   std::string shortage(const SetStatus& set, std::size_t needed) const {
     std::string text =
         fmt::format("{} other brokers must be in sync (--min-in-sync), but {}", needed, what_is_stuck(set));
-    const auto dead =
-        std::ranges::find_if(set.replicas, [this](const auto& one) { return !leaves(one) && !one.alive; });
+    const auto dead = std::ranges::find_if(
+        set.replicas, [&](const auto& one) { return !leaves(one) && !one.alive && !set.superseded(one); });
     if (dead == set.replicas.end()) return text;
-    return text + fmt::format(
-                      "; if broker {0} will not return, remove it: mqadmin cleanBrokerMetadata -a {1} -c {2:?} "
-                      "-bn {3:?} -b {0}",
-                      dead->id, request_.controller_address, set.cluster, set.name);
+    return fmt::format("{}; if broker {} will not return, remove it: {}", text, dead->id,
+                       removal_command(set, dead->id, request_.controller_address));
   }
 
   void show(Task& task, const std::string& progress) {
@@ -213,7 +207,7 @@ class MasterDrain {
         task.deadline = environment_.now() + request_.timeout;
       if (!task.changed) show(task, "waiting: " + task.problem);
     } else if (master && leaves(*master)) {
-      co_return co_await move_master(task, staying[task.refusals % staying.size()]);
+      co_return co_await move_master(task, staying);
     } else if (master && master->alive && set->masters_notified()) {
       task.row = {
           {"set", task.set}, {"changed", task.changed}, {"master_id", master->id}, {"master_address", master->address}};
@@ -222,21 +216,24 @@ class MasterDrain {
     co_return Result<void>();
   }
 
-  asio::awaitable<Result<void>> move_master(Task& task, ReplicaStatus successor) {
+  asio::awaitable<Result<void>> move_master(Task& task, std::vector<ReplicaStatus> staying) {
     constexpr std::chrono::seconds kRefusalPause{5};  // A switch that is given up can interrupt sends.
     if (environment_.now() < task.next_switch) {
       task.problem = task.printed;
       co_return Result<void>();
     }
+    const ReplicaStatus& successor = staying[task.refusals % staying.size()];
+    // A broker that has been refused is no alternative, or one that lacks idle queues could never be chosen.
+    std::vector<std::int64_t> alternatives;
+    for (std::size_t next = task.refusals + 1; next < staying.size(); ++next) alternatives.push_back(staying[next].id);
     show(task, fmt::format("switching to broker {} at {}", successor.id, successor.address));
-    const auto began = environment_.now();
-    const auto elected = co_await environment_.switch_master(task.set, successor.id);
+    const auto elected = co_await environment_.switch_master(task.set, successor.id, std::move(alternatives));
     if (!elected && !may_pass(elected.error())) co_return std::unexpected(elected.error());
     task.changed = task.changed || elected || elected.error().code == Errc::timeout;
     task.settling = elected.has_value();
     if (elected) {
       ++masters_on_[host_of_broker(successor.address)];
-      task.deadline = std::max(*task.deadline, began + request_.timeout);
+      task.deadline = environment_.now() + request_.timeout;
       task.problem = "its new master has only just been elected";
     } else {
       ++task.refusals;

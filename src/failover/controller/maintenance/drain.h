@@ -28,8 +28,9 @@ class DrainEnvironment {
   virtual ~DrainEnvironment() = default;
 
   virtual boost::asio::awaitable<Result<SetStatus>> read_set(std::string name) = 0;
-  // Makes a planned switch. Errors: timeout if the outcome is unknown.
-  virtual boost::asio::awaitable<Result<boost::json::value>> switch_master(std::string set, std::int64_t broker_id) = 0;
+  // Makes a planned switch (see PlannedSwitches::Request). Errors: timeout if the outcome is unknown.
+  virtual boost::asio::awaitable<Result<boost::json::value>> switch_master(std::string set, std::int64_t broker_id,
+                                                                           std::vector<std::int64_t> alternatives) = 0;
   // Sends the request that claims or releases brokers, and returns the response.
   virtual boost::asio::awaitable<Result<boost::json::value>> claim(std::string body) = 0;
   virtual boost::asio::awaitable<void> sleep(std::chrono::milliseconds time) = 0;

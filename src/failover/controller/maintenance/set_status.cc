@@ -4,6 +4,9 @@
 
 #include <algorithm>
 
+#include "controller/elections/alerts.h"
+#include "replication/replica_set.h"
+
 namespace gantry::controller {
 
 namespace json = boost::json;
@@ -11,6 +14,13 @@ namespace json = boost::json;
 const ReplicaStatus* SetStatus::master() const {
   const auto found = std::ranges::find_if(replicas, &ReplicaStatus::master);
   return found == replicas.end() ? nullptr : &*found;
+}
+
+bool SetStatus::superseded(const ReplicaStatus& replica) const {
+  std::vector<replication::Member> members;
+  members.reserve(replicas.size());
+  for (const ReplicaStatus& one : replicas) members.push_back({one.id, one.address, {}});
+  return replication::is_superseded(members, replica.id, replica.alive);
 }
 
 SetStatus set_status_of(const json::value& set) {
@@ -41,6 +51,7 @@ std::string what_is_stuck(const SetStatus& set) {
   if (!set.master()) parts.emplace_back("it has no master");
   if (const auto step = kSteps.find(set.step); step != kSteps.end()) parts.push_back(step->second);
   for (const ReplicaStatus& replica : set.replicas) {
+    if (set.superseded(replica)) continue;
     const std::string broker = fmt::format("broker {} at {}", replica.id, replica.address);
     const auto problem = set.problems.find(replica.id);
     if (!replica.alive) {
@@ -56,12 +67,39 @@ std::string what_is_stuck(const SetStatus& set) {
   return fmt::format("{}", fmt::join(parts, "; "));
 }
 
+std::string removal_command(const SetStatus& set, std::int64_t broker_id, std::string_view controller_address) {
+  return fmt::format("mqadmin cleanBrokerMetadata -a {} -c {} -bn {} -b {}", controller_address,
+                     shell_quoted(set.cluster), shell_quoted(set.name), broker_id);
+}
+
+std::string absent_broker_advice(const SetStatus& set, std::string_view controller_address) {
+  const auto absent = std::ranges::find_if(
+      set.replicas, [&](const ReplicaStatus& one) { return !one.alive && !one.in_sync && !set.superseded(one); });
+  if (absent == set.replicas.end()) return {};
+  return fmt::format(
+      "broker {} at {} is down, and after a restore the set would wait for it; if it will not return, remove it: {}",
+      absent->id, absent->address, removal_command(set, absent->id, controller_address));
+}
+
+Result<void> check_in_sync(const SetStatus& set, std::string_view address) {
+  const auto broker =
+      std::ranges::find_if(set.replicas, [&](const ReplicaStatus& one) { return one.address == address && one.alive; });
+  if (broker == set.replicas.end())
+    return fail(Errc::not_found,
+                "no broker of {} sends heartbeats from {}; gantry controller sets -o json shows the addresses",
+                set.name, address);
+  // Until the handover has come that far, a member of the sync-state set can be a placeholder.
+  if (broker->in_sync && set.master() && set.masters_notified()) return {};
+  return fail(Errc::unavailable, "broker {} of {} is not ready: {}", broker->id, set.name, what_is_stuck(set));
+}
+
 // A learner, or a broker that is down or blocked, cannot catch up. But a master alone may accept no sends.
 bool is_serving(const SetStatus& set) {
   const auto in_sync = std::ranges::count_if(set.replicas, [](const auto& one) { return one.alive && one.in_sync; });
   const auto expected =
       std::ranges::count_if(set.replicas, [](const auto& one) { return one.alive && !one.learner && !one.blocked; });
-  const auto possible = std::ranges::count(set.replicas, false, &ReplicaStatus::learner);
+  const auto possible =
+      std::ranges::count_if(set.replicas, [&](const auto& one) { return !one.learner && !set.superseded(one); });
   return set.master() && set.master()->alive && set.masters_notified() && in_sync == expected &&
          in_sync >= std::min<std::int64_t>(set.min_in_sync.value_or(2), possible);
 }

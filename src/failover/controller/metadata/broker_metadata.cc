@@ -211,6 +211,8 @@ std::vector<MetadataGap> metadata_surplus(const BrokerMetadata& master, const Br
   if (!master.unknown.empty() || !replica.unknown.empty()) return surplus;
   for (const auto& [key, present] : replica.entries) {
     if (master.entries.contains(key) || is_internal(key, system)) continue;
+    // Only removing its whole group would remove an offset of a deleted topic, whose queues the replica has kept too.
+    if (key.table == MetadataTable::consumer_offsets && !master.entries.contains({.topic = key.topic})) continue;
     if (key.table == MetadataTable::topics) {
       // A consumer's heartbeat creates its retry topic on slaves too.
       if (!queueing::is_retry_topic(key.topic)) surplus.push_back({.key = key, .present = present, .essential = true});

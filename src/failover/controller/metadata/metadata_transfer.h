@@ -4,6 +4,7 @@
 #include <cstdint>
 #include <functional>
 #include <memory>
+#include <optional>
 #include <span>
 #include <string>
 #include <vector>
@@ -14,6 +15,8 @@
 namespace gantry::controller {
 
 using MetadataPtr = std::shared_ptr<const BrokerMetadata>;
+
+inline constexpr std::int64_t kMetadataTimeoutMs = 5'000;  // Of each request.
 
 // Sends `requests`, which are among kMetadataRequests and not empty. Fails if the broker does not respond to one.
 void read_metadata(const BrokerCall& call, const std::string& address, std::span<const std::int32_t> requests,
@@ -27,6 +30,8 @@ struct MetadataCopy {
   // A former master remembers an offset reset until a consumer pulls from it. No table shows that, so the offsets that
   // are equal are written too, up to 50,000 of them.
   bool finds_resets = false;
+  // When this is destroyed, the copy ends without a result, but first restores a group that it has removed.
+  std::optional<std::weak_ptr<void>> owner{};
 };
 
 struct MetadataCopied {
@@ -35,8 +40,8 @@ struct MetadataCopied {
   std::string refusal;            // The target's first refusal, if there was one.
 };
 
-// Reads the target, removes its surplus, and writes every gap that a request can close. No message is deleted. Fails
-// if the target does not respond.
+// Reads the target, writes every gap that a request can close, and then removes its surplus. No message is deleted. A
+// group that must lose an offset is removed and restored, one group at a time. Fails if the target does not respond.
 void copy_metadata(const BrokerCall& call, MetadataCopy copy, std::function<void(const Result<MetadataCopied>&)> done);
 
 }  // namespace gantry::controller

@@ -1,11 +1,14 @@
 #include "controller/metadata/queue_comparison.h"
 
+#include <algorithm>
 #include <memory>
 #include <optional>
 #include <utility>
 #include <vector>
 
 #include "base/parse_number.h"
+#include "controller/metadata/log_progress.h"
+#include "controller/metadata/metadata_transfer.h"
 #include "wire/bodies/stats.h"
 
 namespace gantry::controller {
@@ -15,7 +18,17 @@ namespace {
 constexpr std::int64_t kQueueRequestMs = 5'000;
 constexpr std::size_t kQueueRequestsInFlightMax = 8;  // Half of a broker's threads for such requests.
 constexpr std::size_t kFirstMessagesMax = 20'000;
+constexpr int kIndexChecksMax = 10;  // After that, whether a longer queue differs is unknown.
 
+wire::Command topic_stats_request(const std::string& topic) {
+  wire::Command request = wire::make_request(wire::request_code::kGetTopicStatsInfo);
+  request.fields.add("topic", topic);
+  return request;
+}
+
+MetadataKey queue_of_offset(const MetadataKey& offset) { return {.topic = offset.topic, .index = offset.index}; }
+
+// Each step begins the next, in the order in which they are written.
 class QueueComparer : public std::enable_shared_from_this<QueueComparer> {
  public:
   QueueComparer(BrokerCall call, std::string master, std::string slave, const std::set<MetadataKey>& topics)
@@ -25,20 +38,39 @@ class QueueComparer : public std::enable_shared_from_this<QueueComparer> {
         topics_(topics.begin(), topics.end()) {}
 
   void start(std::function<void(const Result<QueueComparison>&)> done) {
-    const auto self = shared_from_this();
-    const TaskDone finish = [self, done = std::move(done)] {
-      if (self->error_) return done(std::unexpected(*self->error_));
-      done(self->result_);
-    };
-    for_each_index(topics_.size(), kQueueRequestsInFlightMax, std::bind_front(&QueueComparer::compare_lengths, self),
-                   [self, finish] {
-                     for_each_index(self->aligned_.size(), kQueueRequestsInFlightMax,
-                                    std::bind_front(&QueueComparer::compare_first_messages, self), finish);
-                   });
+    done_ = std::move(done);
+    for_each(topics_.size(), &QueueComparer::compare_lengths, &QueueComparer::check_first_messages);
   }
 
  private:
   using Compare = std::function<void(const wire::Command& slave, const wire::Command& master)>;
+  using Ranges = std::map<std::int32_t, wire::TopicOffset>;  // By queue ID.
+  struct LongerTopic {
+    std::size_t index = 0;
+    Ranges on_slave;  // Only the queues that are longer there.
+  };
+  struct EmptyQueue {
+    MetadataKey key;
+    QueueComparison::Ends ends;
+    std::int64_t last_stored_ms = 0;  // On the master.
+  };
+
+  void for_each(std::size_t count, void (QueueComparer::*task)(std::size_t, const TaskDone&),
+                void (QueueComparer::*then)()) {
+    const auto self = shared_from_this();
+    for_each_index(count, kQueueRequestsInFlightMax, std::bind_front(task, self), [self, then] {
+      if (self->error_) return self->done_(std::unexpected(*self->error_));
+      std::invoke(then, self);
+    });
+  }
+
+  void ask(const std::string& address, std::int32_t code, BrokerResponse then) {
+    call_(address, wire::make_request(code), kQueueRequestMs,
+          [self = shared_from_this(), then = std::move(then)](const Result<wire::Command>& response) {
+            if (!response) return self->done_(std::unexpected(response.error()));
+            then(response);
+          });
+  }
 
   // The slave is read first, so a queue that grows cannot seem longer there.
   void ask_both(const wire::Command& request, const Compare& compare, const TaskDone& done) {
@@ -61,28 +93,49 @@ class QueueComparer : public std::enable_shared_from_this<QueueComparer> {
     return succeeded(response);
   }
 
+  Ranges ranges_in(const wire::Command& response) {
+    Ranges ranges;
+    if (const auto stats = wire::decode_body<wire::TopicStatsTable>(response.body)) {
+      for (const auto& [queue, range] : stats->offset_table) ranges[queue.queue_id] = range;
+    } else {
+      result_.unknown = stats.error().message;
+    }
+    return ranges;
+  }
+
   void compare_lengths(std::size_t index, const TaskDone& done) {
-    wire::Command request = wire::make_request(wire::request_code::kGetTopicStatsInfo);
-    request.fields.add("topic", topics_[index].topic);
     const auto compare = [this, index](const wire::Command& of_slave, const wire::Command& of_master) {
-      const auto slave = wire::decode_body<wire::TopicStatsTable>(of_slave.body);
-      const auto master = wire::decode_body<wire::TopicStatsTable>(of_master.body);
-      if (!slave || !master) {
-        result_.unknown = (slave ? master : slave).error().message;
-        return;
-      }
-      for (const auto& [queue, range] : master->offset_table) {
-        const auto copy = slave->offset_table.find(queue);
-        if (copy == slave->offset_table.end()) continue;
-        if (copy->second.max_offset > range.max_offset) {
-          result_.differing.insert(topics_[index]);
-        } else if (copy->second.min_offset == range.min_offset && copy->second.max_offset > range.min_offset &&
-                   aligned_.size() < kFirstMessagesMax) {
-          aligned_.emplace_back(index, queue.queue_id);
-        }
+      const Ranges slave = ranges_in(of_slave);
+      for (const auto& [queue, range] : ranges_in(of_master)) {
+        if (slave.contains(queue)) compare_ranges(index, queue, slave.at(queue), range);
       }
     };
-    ask_both(request, compare, done);
+    ask_both(topic_stats_request(topics_[index].topic), compare, done);
+  }
+
+  void compare_ranges(std::size_t index, std::int32_t queue, const wire::TopicOffset& slave,
+                      const wire::TopicOffset& master) {
+    const MetadataKey key{.topic = topics_[index].topic, .index = std::to_string(queue)};
+    const bool slave_is_empty = slave.min_offset >= slave.max_offset;
+    const bool master_is_empty = master.min_offset >= master.max_offset;
+    const QueueComparison::Ends ends{slave.max_offset, master.max_offset};
+    if (slave.max_offset > master.max_offset) {
+      if (slave_is_empty && master_is_empty) return;  // Consumers move on to the slave's end, and miss nothing.
+      if (longer_.empty() || longer_.back().index != index) longer_.push_back({index, {}});
+      longer_.back().on_slave[queue] = slave;
+    } else if (slave.max_offset < master.max_offset && master_is_empty) {
+      result_.short_queues[key] = ends;
+    } else if (slave.max_offset < master.max_offset && slave_is_empty) {
+      empty_.push_back({key, ends, master.last_update_timestamp_ms});
+    }
+    if (slave.min_offset > master.min_offset) later_starts_[key] = slave.min_offset;
+    if (slave.min_offset == master.min_offset && !slave_is_empty && !master_is_empty &&
+        aligned_.size() < kFirstMessagesMax)
+      aligned_.emplace_back(index, queue);
+  }
+
+  void check_first_messages() {
+    for_each(aligned_.size(), &QueueComparer::compare_first_messages, &QueueComparer::check_longer_queues);
   }
 
   void compare_first_messages(std::size_t index, const TaskDone& done) {
@@ -99,17 +152,104 @@ class QueueComparer : public std::enable_shared_from_this<QueueComparer> {
     ask_both(request, compare, done);
   }
 
+  // A master can index a message later than its slave, so it is read again until it has passed that part of the log.
+  void check_longer_queues() {
+    std::erase_if(longer_, [this](const LongerTopic& topic) {
+      return topic.on_slave.empty() || result_.differing.contains(topics_[topic.index]);
+    });
+    if (longer_.empty()) return check_empty_queues();
+    if (++index_checks_ > kIndexChecksMax) {
+      result_.unknown = "the master has not indexed all messages that the slave has";
+      return check_empty_queues();
+    }
+    ask(master_, wire::request_code::kGetBrokerHaStatus, [this](const Result<wire::Command>& status) {
+      const auto log = log_progress_of(status);
+      if (log && !log_end_) log_end_ = log->end;
+      ask(master_, wire::request_code::kGetBrokerRuntimeInfo, [this, log](const Result<wire::Command>& info) {
+        const auto behind = runtime_number(info, "dispatchBehindBytes");  // Counted from the confirm offset.
+        master_has_indexed_ = behind == 0 || (log && behind && log->confirmed - *behind >= log_end_);
+        for_each(longer_.size(), &QueueComparer::read_master_again, &QueueComparer::check_longer_queues);
+      });
+    });
+  }
+
+  void read_master_again(std::size_t index, const TaskDone& done) {
+    if (error_) return done();
+    LongerTopic& topic = longer_[index];
+    call_(master_, topic_stats_request(topics_[topic.index].topic), kQueueRequestMs,
+          [this, &topic, done](const Result<wire::Command>& response) {
+            const Ranges master = accept(response) ? ranges_in(*response) : Ranges();
+            std::erase_if(topic.on_slave, [&](const auto& queue) {
+              return !master.contains(queue.first) || master.at(queue.first).max_offset >= queue.second.max_offset;
+            });
+            if (master_has_indexed_ && !topic.on_slave.empty()) result_.differing.insert(topics_[topic.index]);
+            done();
+          });
+  }
+
+  // A queue that is empty only on the slave may just be behind, unless its messages are older than the slave's log.
+  void check_empty_queues() {
+    if (empty_.empty()) return check_unread_messages();
+    ask(slave_, wire::request_code::kGetBrokerRuntimeInfo, [this](const Result<wire::Command>& info) {
+      const auto log_began_ms = accept(info) ? runtime_number(info, "earliestMessageTimeStamp") : std::nullopt;
+      for (const EmptyQueue& queue : empty_) {
+        if (queue.last_stored_ms > 0 && queue.last_stored_ms < log_began_ms)
+          result_.short_queues[queue.key] = queue.ends;
+      }
+      check_unread_messages();
+    });
+  }
+
+  void check_unread_messages() {
+    if (later_starts_.empty()) return done_(result_);
+    constexpr std::array kOffsets{wire::request_code::kGetAllConsumerOffset};
+    read_metadata(call_, master_, kOffsets, [this, self = shared_from_this()](const Result<MetadataPtr>& master) {
+      if (!master) return done_(std::unexpected(master.error()));
+      if (!(*master)->unknown.empty()) result_.unknown = (*master)->unknown.begin()->second;
+      for (const auto& [key, offset] : (*master)->entries) {
+        const auto start = later_starts_.find(queue_of_offset(key));
+        if (start != later_starts_.end() && offset.is_int64() && offset.get_int64() < start->second)
+          result_.unread.insert({.topic = key.topic});
+      }
+      done_(result_);
+    });
+  }
+
   BrokerCall call_;
+  std::function<void(const Result<QueueComparison>&)> done_;
   std::string master_;
   std::string slave_;
   std::vector<MetadataKey> topics_;
   // The topic's index and the ID of each queue that has messages, and begins at the same offset on both.
   std::vector<std::pair<std::size_t, std::int32_t>> aligned_;
+  std::vector<LongerTopic> longer_;
+  std::vector<EmptyQueue> empty_;
+  std::map<MetadataKey, std::int64_t> later_starts_;  // The slave's first offset, where the master has older messages.
+  std::optional<std::int64_t> log_end_;               // The master's, after all queues of the slave were read.
+  bool master_has_indexed_ = false;
+  int index_checks_ = 0;
   std::optional<Error> error_;
   QueueComparison result_;
 };
 
 }  // namespace
+
+std::set<MetadataKey> QueueComparison::short_topics() const {
+  std::set<MetadataKey> topics;
+  for (const auto& [queue, ends] : short_queues) topics.insert({.topic = queue.topic});
+  return topics;
+}
+
+// An offset beyond the master's end shows that a message has arrived since, which has repaired the queue.
+BrokerMetadata with_offsets_for(const QueueComparison& slave, BrokerMetadata master) {
+  for (auto& [key, offset] : master.entries) {
+    if (key.table != MetadataTable::consumer_offsets || !offset.is_int64()) continue;
+    const auto queue = slave.short_queues.find(queue_of_offset(key));
+    if (queue != slave.short_queues.end() && offset.get_int64() <= queue->second.master)
+      offset = std::min(offset.get_int64(), queue->second.slave);
+  }
+  return master;
+}
 
 std::set<MetadataKey> application_topics(const BrokerMetadata& broker, const SystemTopics& system) {
   std::set<MetadataKey> topics;

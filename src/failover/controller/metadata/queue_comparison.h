@@ -2,9 +2,13 @@
 //
 // When a topic is deleted on the master, an Apache slave removes its definition and keeps its queues. If the topic is
 // created again, the slave serves the deleted messages at the offsets of the new ones.
+//
+// A slave builds its queues from its own log. If it started with an empty store, a queue whose messages are all older
+// than that log begins again at 0, and consumers skip new messages up to their committed offset.
 #pragma once
 
 #include <functional>
+#include <map>
 #include <set>
 #include <string>
 #include <string_view>
@@ -15,15 +19,33 @@
 namespace gantry::controller {
 
 inline constexpr std::string_view kStaleTopicRemedy =
-    "such a topic was deleted only on the master; let its consumers finish, delete it on every replica with `gantry "
-    "topic delete`, and create it again";
+    "such a topic was deleted only on the master, or began again there after a replaced disk; let its consumers "
+    "finish, "
+    "delete it on every replica with `gantry topic delete`, and create it again";
+inline constexpr std::string_view kShortQueueRemedy =
+    "a slave that started with an empty store does not know where idle queues end; send one message to each queue of "
+    "these topics before it becomes the master";
 
 struct QueueComparison {
-  // A queue is longer on the slave, or begins at the same offset with another message. A master can index a message
-  // later than its slave, so only a topic that differs in two comparisons is stale.
+  struct Ends {
+    std::int64_t slave = 0;
+    std::int64_t master = 0;
+  };
+
+  // A queue begins at the same offset with another message, or is longer on the slave although the master has indexed
+  // that part of the log. Messages can expire between two requests, so only a topic that differs twice is stale.
   std::set<MetadataKey> differing;
   std::string unknown;  // Why some topics were not compared. Empty if all were.
+  // By topic and queue ID, the queues whose last messages will never reach the slave.
+  std::map<MetadataKey, Ends> short_queues{};
+  // The topics in which a group has yet to read old messages that only the master has.
+  std::set<MetadataKey> unread{};
+
+  std::set<MetadataKey> short_topics() const;
 };
+
+// `master` with the offsets that groups need on the slave, so that they skip no new message of its short queues.
+BrokerMetadata with_offsets_for(const QueueComparison& slave, BrokerMetadata master);
 
 // The topics that are not the broker's own.
 std::set<MetadataKey> application_topics(const BrokerMetadata& broker, const SystemTopics& system);

@@ -63,8 +63,9 @@ std::size_t SetView::alive() const {
 SetState state_of(const SetView& view) {
   const auto& set = view.set;
   if (!set.master_id) return set.sync_state_set.empty() ? SetState::new_set : SetState::no_master;
-  const bool whole =
-      view.alive() == set.members.size() && set.sync_state_set.size() + view.learners == set.members.size();
+  const auto superseded = std::ranges::count_if(view.facts, [&](const auto& broker) { return set.superseded(broker); });
+  const std::size_t brokers = set.members.size() - static_cast<std::size_t>(superseded);
+  const bool whole = view.alive() == brokers && set.sync_state_set.size() + view.learners == brokers;
   return whole ? SetState::healthy : SetState::degraded;
 }
 

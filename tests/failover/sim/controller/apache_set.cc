@@ -53,7 +53,8 @@ void ApacheSet::tick() {
                           .address = address,
                           .epoch = broker.log_epoch,
                           .max_offset = std::ssize(broker.log),
-                          .connection = static_cast<std::uint64_t>(id)});
+                          .connection = static_cast<std::uint64_t>(id),
+                          .confirm_offset = static_cast<std::int64_t>(broker.confirm_offset)});
     }
     if (broker.blocked_until != 0 && now >= broker.blocked_until) finish_role_change(broker);
     if (broker.blocked_until == 0 && now >= broker.next_poll) poll(broker);
@@ -117,6 +118,7 @@ void ApacheSet::finish_role_change(ModelBroker& broker) {
   if (std::exchange(broker.blocked_until, 0) != 0) acknowledge(broker);
   broker.confirmed = broker.log.size();
   broker.caught_up = {broker.id};
+  broker.stale_connections.clear();
   broker.follows.clear();
   broker.copies_from = broker.master_id;
   broker.next_copy = std::max(broker.next_copy, replica_.now() + 3'000);
@@ -139,6 +141,19 @@ void ApacheSet::kill(ModelBroker& broker) {
   broker.blocked_until = broker.queue_open_until = 0;
   finish_role_change(broker);
   replica_.connection_closed(static_cast<std::uint64_t>(broker.id), true);
+}
+
+void ApacheSet::vanish(ModelBroker& slave) {
+  brokers[slave.source].stale_connections[slave.id] = slave.log.size();
+  slave.dead = true;
+  slave.connected = false;
+}
+
+void ApacheSet::lose_log_end(ModelBroker& broker, std::size_t messages) {
+  broker.log.resize(broker.log.size() - std::min(messages, broker.log.size()));
+  broker.confirmed = broker.log.size();
+  broker.confirm_offset = std::min(broker.confirm_offset, broker.log.size());
+  broker.lost_log_end = true;
 }
 
 void ApacheSet::restart(ModelBroker& broker) {
@@ -169,6 +184,10 @@ void ApacheSet::serve(ModelBroker& master) {
   for (auto count = master.in_sync.size() > 1 && !producers_wait ? random_() % 3 : 0; count > 0; --count)
     master.log.push_back(next_message_++);
   acknowledge(master);
+  master.confirm_offset = master.confirmed;
+  for (const auto& [id, offset] : master.stale_connections) {
+    if (master.in_sync.contains(id)) master.confirm_offset = std::min(master.confirm_offset, offset);
+  }
   if (replica_.now() == master.repeats_at) report(master, master.repeated_report);
   if (replica_.now() < master.next_check) return;
   master.next_check = replica_.now() + 5'000;
@@ -208,7 +227,9 @@ void ApacheSet::replicate(ModelBroker& slave) {
   }
   for (auto count = random_() % 12; count > 0 && slave.log.size() < source.log.size(); --count)
     slave.log.push_back(source.log[slave.log.size()]);
+  slave.confirm_offset = std::min(source.confirm_offset, slave.log.size());
   if (slave.log.size() < source.confirmed) return;
+  slave.lost_log_end = false;
   slave.log_epoch = source.log_epoch;
   slave.has_part_of_message = false;
   slave.confirms_part_of_message = source.confirms_part_of_message;
@@ -308,10 +329,21 @@ wire::Command ApacheSet::respond(ModelBroker& broker, const wire::Command& reque
       }
       break;
     }
-    case request_code::kUpdateAndCreateSubscriptiongroup: broker.groups["g"] = json::parse(request.body); break;
+    case request_code::kUpdateAndCreateSubscriptiongroup: {
+      const json::value group = json::parse(request.body);
+      broker.groups[group.at("groupName").as_string()] = group;
+      break;
+    }
+    case request_code::kDeleteSubscriptiongroup:
+      broker.groups.erase(field("groupName"));
+      for (const auto& offset : json::object(broker.offsets)) {
+        if (field("cleanOffset") == "true" && offset.key().ends_with("@" + field("groupName")))
+          broker.offsets.erase(offset.key());
+      }
+      break;
     case request_code::kUpdateConsumerOffset:
-      if (broker.topics.contains(field("topic")) && broker.groups.contains("g")) {
-        commit_offset(broker, field("topic") + "@g", std::stoi(field("commitOffset")));
+      if (broker.topics.contains(field("topic")) && broker.groups.contains(field("consumerGroup"))) {
+        commit_offset(broker, field("topic") + "@" + field("consumerGroup"), std::stoi(field("commitOffset")));
       } else {
         response.code = wire::response_code::kTopicNotExist;
       }

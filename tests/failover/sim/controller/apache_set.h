@@ -12,6 +12,9 @@
 //   first report is counted apart, because a real broker first has to find those retries.
 // - When replication stops, a confirm offset can lie inside a message. Such a broker hangs if it becomes the master with
 //   others in its sync-state set. After a crash, its log can end inside a message too, which no request shows.
+// - After a power loss, a broker can lack the end of its log.
+// - A master keeps the connection of a slave that has vanished until its own role changes. While that slave is in its
+//   sync-state set, the connection holds the confirm offset back.
 #pragma once
 
 #include <boost/json/object.hpp>
@@ -53,8 +56,11 @@ struct ModelBroker {
   bool has_part_of_message = false;
   Ms promoted_at = 0;
 
-  std::vector<int> log{};     // The messages, by number.
-  std::size_t confirmed = 0;  // As the master.
+  std::vector<int> log{};                                   // The messages, by number.
+  std::size_t confirmed = 0;                                // As the master.
+  std::size_t confirm_offset = 0;                           // What its heartbeats report, and consumers can read.
+  bool lost_log_end = false;                                // Until it has caught up again.
+  std::map<std::int64_t, std::size_t> stale_connections{};  // The last offset of each, by slave.
   std::string follows = "ha:1";
   bool connected = true;
   std::int64_t source = 1;  // The other end of that connection.
@@ -75,6 +81,8 @@ class ApacheSet {
   void tick();
   wire::Command respond(ModelBroker& broker, const wire::Command& request);
   void kill(ModelBroker& broker);
+  void vanish(ModelBroker& slave);  // It dies without closing a socket.
+  static void lose_log_end(ModelBroker& broker, std::size_t messages);
   void restart(ModelBroker& broker);
   // Adds a topic, a group and an offset to the master, as an operator and a consumer would.
   void add_metadata(ModelBroker& master, int number);

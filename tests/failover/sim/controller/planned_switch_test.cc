@@ -10,6 +10,7 @@
 #include "controller/elections/broker_watch.h"
 #include "controller/elections/handovers.h"
 #include "controller/elections/planned_switches.h"
+#include "controller/elections/stall_watch.h"
 #include "sim/controller/apache_set.h"
 #include "sim/seeds.h"
 #include "unit/controller/log_of_one.h"
@@ -28,10 +29,23 @@ struct SwitchTally {
   int incomplete_members = 0;  // Live members of the sync-state set that lacked an acknowledged message.
   int dropped_retries = 0;     // With the recommended haSendHeartbeatInterval.
   MonotonicMs longest_pause_ms = 0;
+  MonotonicMs longest_read_pause_ms = 0;
   int not_serving = 0;  // Rounds after which the set did not recover, or the operator got no response.
 };
 
-enum class Faults : std::uint8_t { none, split_messages, stalls, death_in_switch, master_dies, two_die };
+enum class Faults : std::uint8_t {
+  none,
+  split_messages,
+  stalls,
+  death_in_switch,
+  master_dies,
+  two_die,
+  log_end_lost,
+  power_loss,
+  slave_vanishes,
+  slave_hangs
+};
+enum class Victim : std::uint8_t { master, successor, leader };
 
 class SwitchWorld {
  public:
@@ -54,6 +68,9 @@ class SwitchWorld {
     brokers_.open_transaction = draw(3) == 0;
     pass(draw(13'000));
     if (faults == Faults::master_dies || faults == Faults::two_die) return crash(faults);
+    if (faults == Faults::log_end_lost) return lose_placeholders_log_end();
+    if (faults == Faults::power_loss) return lose_power();
+    if (faults == Faults::slave_vanishes || faults == Faults::slave_hangs) return silence_slave(faults);
     ModelBroker& old_master = brokers_.brokers.at(*set().master_id);
     for (auto count = 1 + draw(12); count > 0; --count) brokers_.add_metadata(old_master, ++number_);
     const ModelBroker before = old_master;
@@ -71,6 +88,36 @@ class SwitchWorld {
     const ModelBroker& master = brokers_.brokers.at(*set().master_id);
     tally_.lost_metadata +=
         before.topics != master.topics || before.groups != master.groups || before.offsets != master.offsets;
+  }
+
+  // Kills the victim once that many requests of a switch from broker 1 to broker 2 have been sent. Returns false if the
+  // switch and its handover needed fewer.
+  bool interrupt_switch(Victim victim, int requests) {
+    report_ms_ = 20'000;
+    add_groups_with_obsolete_offsets();
+    const ModelBroker before = brokers_.brokers.at(1);
+    bool responded = false;
+    requests_left_ = requests;
+    switches_.begin({"", "set", 2, true}, [&](const auto&) { responded = true; });
+    const auto has_ended = [&] { return responded && set().master_id && set().in_sync(3); };
+    while (requests_left_ > 0 && !has_ended()) pass(20);
+    if (requests_left_ > 0) return false;
+    if (victim == Victim::leader) {
+      exchanges_.clear();
+      replica_.on_leadership({raft::Role::follower, ++term_, 2});
+      pass(1'000);
+      EXPECT_GE(brokers_.brokers.at(2).groups.size() + 1, before.groups.size()) << "one group is rebuilt at a time";
+      log_.lead(replica_, ++term_);
+    } else {
+      kill(brokers_.brokers.at(victim == Victim::master ? 1 : 2));
+    }
+    pass(15'000);
+    EXPECT_TRUE(set().master_id && !brokers_.brokers.at(*set().master_id).dead) << "a live broker has taken over";
+    if (!recovers(responded)) return true;
+    const ModelBroker& master = brokers_.brokers.at(*set().master_id);
+    tally_.lost_metadata += before.groups != master.groups;
+    for (const auto& offset : before.offsets) tally_.lost_metadata += !master.offsets.contains(offset.key());
+    return true;
   }
 
  private:
@@ -110,12 +157,72 @@ class SwitchWorld {
 
   void kill_any() {
     pass(draw(2) == 0 ? draw(1'500) : draw(7'000));
-    ModelBroker& victim = brokers_.brokers.at(1 + draw(3));
+    kill(brokers_.brokers.at(1 + draw(3)));
+    pass(20'000);
+  }
+
+  void kill(ModelBroker& victim) {
     // No controller can save what Apache's broker acknowledges alone and then takes with it.
     forgives_lone_acknowledgements_ = (set().stopped_for_switch() && set().previous_master_id == victim.id) ||
                                       (victim.master && victim.in_sync.size() < set().sync_state_set.size());
     brokers_.kill(victim);
-    pass(20'000);
+  }
+
+  // The slaves have offsets in a topic that the master has deleted, and in one that it has created again.
+  void add_groups_with_obsolete_offsets() {
+    for (auto& [id, broker] : brokers_.brokers) {
+      for (const char* topic : {"live", "again"})
+        broker.topics[topic] = {{"topicName", topic}, {"attributes", boost::json::object()}};
+      for (const std::string group : {"g1", "g2", "g3"}) {
+        broker.groups[group] = {{"groupName", group}, {"attributes", boost::json::object()}};
+        for (const std::string topic : {"live@", "again@", "deleted@"}) {
+          if (id != 1 || topic == "live@") broker.offsets[topic + group] = boost::json::object{{"0", 7}};
+        }
+      }
+    }
+  }
+
+  // The master returns with less than it had, before the broker that died after it.
+  void lose_placeholders_log_end() {
+    ModelBroker& master = brokers_.brokers.at(*set().master_id);
+    brokers_.kill(master);
+    ApacheSet::lose_log_end(master, static_cast<std::size_t>(1 + draw(300)));
+    kill_any();
+    brokers_.restart(master);
+    pass(15'000);
+    recovers(true);
+  }
+
+  // Two brokers lose more than was written since the last heartbeat, and all return in any order.
+  void lose_power() {
+    std::vector<std::int64_t> order{1, 2, 3};
+    std::ranges::shuffle(order, random_);
+    brokers_.kill(brokers_.brokers.at(*set().master_id));
+    const std::int64_t whole = 1 + draw(3);
+    for (const std::int64_t id : order) {
+      brokers_.kill(brokers_.brokers.at(id));
+      if (id != whole) ApacheSet::lose_log_end(brokers_.brokers.at(id), static_cast<std::size_t>(150 + draw(300)));
+    }
+    for (const std::int64_t id : order) {
+      pass(1'000 + draw(15'000));
+      brokers_.restart(brokers_.brokers.at(id));
+    }
+    recovers(true);
+  }
+
+  void silence_slave(Faults faults) {
+    ModelBroker& slave = brokers_.brokers.at(1 + ((*set().master_id + draw(2)) % 3));
+    const std::int32_t epoch = set().master_epoch;
+    const MonotonicMs silence_ms = draw(2) == 0 ? 30'000 + draw(60'000) : draw(5'000);
+    if (faults == Faults::slave_hangs) slave.stalled_until = now_ + silence_ms;
+    if (faults == Faults::slave_vanishes) brokers_.vanish(slave);
+    pass(silence_ms);
+    EXPECT_EQ(set().in_sync(slave.id), silence_ms < 5'000);
+    brokers_.restart(slave);
+    pass(90'000);
+    EXPECT_EQ(set().master_epoch, epoch + (faults == Faults::slave_hangs ? 0 : 2))
+        << "only a stale connection needs a switch";
+    recovers(true);
   }
 
   void crash(Faults faults) {
@@ -173,10 +280,15 @@ class SwitchWorld {
     }
     if (brokers_.acknowledged.size() > checked_messages_) acknowledged_at_ = now_;
     tally_.longest_pause_ms = std::max(tally_.longest_pause_ms, now_ - acknowledged_at_);
+    if (const std::size_t readable = brokers_.brokers.at(*set().master_id).confirm_offset; readable > readable_) {
+      readable_ = readable;
+      read_at_ = now_;
+    }
+    tally_.longest_read_pause_ms = std::max(tally_.longest_read_pause_ms, now_ - read_at_);
     const bool changed = std::exchange(checked_sync_epoch_, set().sync_state_set_epoch) != set().sync_state_set_epoch;
     for (const std::int64_t id : set().sync_state_set) {
       const ModelBroker& member = brokers_.brokers.at(id);
-      if (member.dead || now_ - member.dropped_at <= report_ms_) continue;
+      if (member.dead || member.lost_log_end || now_ - member.dropped_at <= report_ms_) continue;
       if (lacked_by(member, changed ? 0 : checked_messages_) == 0) continue;
       if (tally_.incomplete_members++ == 0 && checked_) describe(fmt::format("broker {} lacks a message", id));
     }
@@ -221,6 +333,7 @@ class SwitchWorld {
       switches_.tick(checked_);
       handovers_.tick(true);
       watch_.tick();
+      stalls_.tick(checked_);
       replica_.flush();
       log_.commit(replica_);
       if (set().master_id) check_members();
@@ -237,11 +350,14 @@ class SwitchWorld {
   MonotonicMs report_ms_ = 0;
   std::int32_t checked_epoch_ = 1, checked_sync_epoch_ = 1;
   std::size_t checked_messages_ = 0;
-  MonotonicMs acknowledged_at_ = now_;
+  MonotonicMs acknowledged_at_ = now_, read_at_ = now_;
+  std::size_t readable_ = 0;
+  int requests_left_ = 0;
   bool forgives_lone_acknowledgements_ = false;
   std::list<Exchange> exchanges_;
   controller::BrokerCall call_ = [this](const std::string& address, wire::Command request, MonotonicMs timeout_ms,
                                         controller::BrokerResponse done) {
+    --requests_left_;
     exchanges_.push_back({address, std::move(request), now_ + 1 + draw(30), now_ + timeout_ms, std::move(done)});
   };
   controller::LogOfOne log_;
@@ -251,6 +367,7 @@ class SwitchWorld {
   ApacheSet brokers_{replica_, handovers_, random_, draw(2) == 0, draw(2) == 0};
   controller::PlannedSwitches switches_{replica_, call_};
   controller::BrokerWatch watch_{replica_, call_};
+  controller::StallWatch stalls_{replica_, handovers_, switches_, call_};
 };
 
 void run_switches(std::uint64_t seed, bool checked, SwitchTally& tally, Faults faults = Faults::stalls) {
@@ -282,7 +399,7 @@ SwitchTally expect_complete_members(Faults faults) {
     EXPECT_EQ(std::tuple(tally.incomplete_members, tally.lost_messages, tally.not_serving), std::tuple(0, 0, 0))
         << "incomplete members, lost messages and rounds without recovery, with SEEDS=" << seed << "-" << seed;
   }
-  EXPECT_GT(tally.kept_slaves, 0);
+  EXPECT_EQ(tally.kept_slaves > 0, faults != Faults::slave_hangs);
   return tally;
 }
 
@@ -309,6 +426,39 @@ TEST(CrashSimulation, TheNewMasterIsAloneOnlyUntilItsFirstReport) {
 }
 
 TEST(CrashSimulation, EveryMemberHasEveryMessageWhicheverBrokerDiesNext) { expect_complete_members(Faults::two_die); }
+
+TEST(CrashSimulation, APlaceholderThatLostTheEndOfItsLogIsNotElected) { expect_complete_members(Faults::log_end_lost); }
+
+TEST(CrashSimulation, AfterAPowerLossTheWholeLogWinsInWhateverOrderTheBrokersStart) {
+  expect_complete_members(Faults::power_loss);
+}
+
+TEST(SilentSlaveSimulation, SendsAndReadsResumeAfterASlaveHangsOrVanishesAndReturns) {
+  for (const Faults faults : {Faults::slave_hangs, Faults::slave_vanishes}) {
+    const SwitchTally tally = expect_complete_members(faults);
+    EXPECT_LT(tally.longest_pause_ms, 25'000);
+    EXPECT_LT(tally.longest_read_pause_ms, 25'000);
+    EXPECT_EQ(tally.dropped_retries, 0);
+  }
+}
+
+TEST(PlannedSwitchSimulation, NothingIsLostWhoeverDiesAtWhicheverRequest) {
+  spdlog::set_level(spdlog::level::off);
+  const Seeds range = seeds(3);
+  for (std::uint64_t seed = range.first; seed <= std::min(range.last, range.first + 100); ++seed) {
+    for (const Victim victim : {Victim::master, Victim::successor, Victim::leader}) {
+      int request = 1;
+      for (bool interrupted = true; interrupted; ++request) {
+        SwitchTally tally;
+        interrupted = SwitchWorld(seed, true, tally).interrupt_switch(victim, request);
+        EXPECT_EQ(std::tuple(tally.lost_messages, tally.lost_metadata, tally.not_serving), std::tuple(0, 0, 0));
+        ASSERT_FALSE(HasFailure()) << "victim " << static_cast<int>(victim) << " at request " << request
+                                   << ", with SEEDS=" << seed << "-" << seed;
+      }
+      EXPECT_GT(request, 50);
+    }
+  }
+}
 
 TEST(PlannedSwitchSimulation, WithoutTheChecksMessagesAndMetadataAreLost) {
   SwitchTally tally;

@@ -155,6 +155,7 @@ TEST(BrokerMetadata, WhatOnlyTheTargetHasIsRemovedExceptForTopics) {
       {request_code::kGetAllSubscriptiongroupConfig, R"("subscriptionGroupTable":{)", R"("old":{},)", {207}, 0},
       {request_code::kGetAllSubscriptiongroupConfig, R"("forbiddenTable":{"g":{)", R"("u":4,)", {353}, 0},
       {request_code::kGetAllConsumerOffset, R"("t@g":{)", "2:9,3:9,", {207, 200, 353, 15, 15}, 0},
+      {request_code::kGetAllConsumerOffset, R"("offsetTable":{)", R"("deleted@g":{0:9},)", {}, 0},
   };
   for (const auto& one : cases) {
     Bodies target = writable_copy();
@@ -220,6 +221,57 @@ TEST(QueueComparisonTest, OnlyDeletedMessagesMakeADifference) {
                    [&](const Result<QueueComparison>& queues) { differs = !queues.value().differing.empty(); });
     brokers.run();
     EXPECT_EQ(differs, one.differs) << one.name;
+  }
+}
+
+TEST(QueueComparisonTest, WhatConsumersWouldMissIsFoundAndTrafficIsNoEvidence) {
+  struct Queue {
+    int first, end;
+  };
+  const struct {
+    const char* name;
+    Queue master, slave;
+    std::string finding;
+    int growth = 0;  // Of the master's queue, with each reading.
+    int unindexed_bytes = 0;
+    int slave_log_began_ms = 1;  // The queue's last message was stored at 5, and the group's offset is 20.
+  } cases[] = {{"the master indexes later", {0, 30}, {0, 35}, "", 1, 9'000},
+               {"the master's index stands still", {0, 30}, {0, 35}, "unknown", 0, 9'000},
+               {"created again and empty", {0, 0}, {0, 35}, "differing"},
+               {"the same on a master that is never idle", {0, 0}, {0, 35}, "differing", 0, 250},
+               {"expired before the slave was rebuilt", {100, 100}, {0, 0}, "short"},
+               {"expired before the master was rebuilt", {0, 0}, {100, 100}, ""},
+               {"the first message is on its way", {100, 101}, {0, 0}, ""},
+               {"the slave began with the last file", {0, 30}, {0, 0}, "short", 0, 0, 9},
+               {"the slave lacks what was read", {0, 30}, {20, 30}, ""},
+               {"the slave lacks what was not read", {0, 30}, {21, 30}, "unread"}};
+  for (auto one : cases) {
+    int log_end = 10'000;
+    ScriptedBrokers brokers{[&](const std::string& address, const wire::Command& request) {
+      if (address == "master" && request.code == request_code::kGetTopicStatsInfo) one.master.end += one.growth;
+      const Queue& queue = address == "master" ? one.master : one.slave;
+      const Bodies bodies{
+          {request_code::kGetTopicStatsInfo,
+           R"({"offsetTable":{{"brokerName":"b","queueId":0,"topic":"t"}:{)" +
+               fmt::format(R"("minOffset":{},"maxOffset":{},"lastUpdateTimestamp":5)", queue.first, queue.end) + "}}}"},
+          {request_code::kGetEarliestMsgStoretime, ""},
+          {request_code::kGetAllConsumerOffset, R"({"offsetTable":{"t@g":{0:20}}})"},
+          {request_code::kGetBrokerHaStatus,
+           fmt::format(R"({{"master":true,"masterCommitLogMaxOffset":{},"haConnectionInfo":[]}})", log_end += 30)},
+          {request_code::kGetBrokerRuntimeInfo,
+           fmt::format(R"({{"table":{{"dispatchBehindBytes":"{}","earliestMessageTimeStamp":"{}"}}}})",
+                       one.unindexed_bytes, one.slave_log_began_ms)}};
+      return response_from(bodies, request.code);
+    }};
+    std::optional<std::string> finding;
+    compare_queues(
+        brokers.call(), "master", "slave", {MetadataKey{.topic = "t"}}, [&](const Result<QueueComparison>& queues) {
+          finding = fmt::format("{}{}{}{}", queues.value().differing.empty() ? "" : "differing",
+                                queues->unknown.empty() ? "" : "unknown", queues->short_queues.empty() ? "" : "short",
+                                queues->unread.empty() ? "" : "unread");
+        });
+    brokers.run();
+    EXPECT_EQ(finding, one.finding) << one.name;
   }
 }
 

@@ -25,7 +25,9 @@ class MasterDrainTest : public testing::Test, public DrainEnvironment {
   }
 
   boost::asio::awaitable<Result<SetStatus>> read_set(std::string name) override { co_return sets.at(name); }
-  Response switch_master(std::string set, std::int64_t broker_id) override {
+  Response switch_master(std::string set, std::int64_t broker_id, std::vector<std::int64_t> alternatives) override {
+    elapsed += switch_time;
+    offered.push_back(alternatives);
     switches.push_back(fmt::format("{}{}", set, broker_id));
     if (broker_id == refused_successor) co_return fail(Errc::invalid_argument, "refused");
     for (ReplicaStatus& replica : sets.at(set).replicas) replica.master = replica.id == broker_id;
@@ -63,12 +65,38 @@ class MasterDrainTest : public testing::Test, public DrainEnvironment {
   std::map<std::string, SetStatus> sets;
   std::int64_t refused_successor = 0;
   boost::json::value conflict;
-  std::chrono::milliseconds elapsed{};
+  std::chrono::milliseconds elapsed{}, switch_time{};
+  std::vector<std::vector<std::int64_t>> offered;
   std::vector<std::string> switches;
   std::string shown;
   std::size_t drained = 0;
   bool claimed = false;
 };
+
+TEST_F(MasterDrainTest, ASwitchMayTakeLongerThanTheTimeoutAndIsOfferedTheOtherSlave) {
+  switch_time = std::chrono::minutes(5);
+  EXPECT_EQ(drain(), "done");
+  EXPECT_THAT(offered, testing::ElementsAre(testing::ElementsAre(3), testing::ElementsAre(2)));
+}
+
+TEST_F(MasterDrainTest, OnlyAnAbsentIdThatIsNotSupersededIsNamed) {
+  SetStatus& set = sets["a"];
+  set.replicas[2].alive = set.replicas[2].in_sync = false;
+  set.replicas.push_back({4, "h4:1", true, true});
+  EXPECT_THAT(absent_broker_advice(set, "c:1"), testing::EndsWith("cleanBrokerMetadata -a c:1 -c 'c' -bn 'a' -b 3"));
+  set.replicas[3].address = "h3:1";
+  EXPECT_EQ(absent_broker_advice(set, "c:1") + what_is_stuck(set), "");
+}
+
+TEST_F(MasterDrainTest, ABrokerIsReadyOnlyWhileItFollowsInSync) {
+  SetStatus& set = sets["a"];
+  set.replicas[2].in_sync = false;
+  EXPECT_TRUE(check_in_sync(set, "h2:1"));
+  EXPECT_THAT(check_in_sync(set, "h3:1").error().message, testing::HasSubstr("has not caught up"));
+  EXPECT_EQ(check_in_sync(set, "h9:1").error().code, Errc::not_found);
+  set.step = "reconnect";
+  EXPECT_FALSE(check_in_sync(set, "h2:1"));
+}
 
 TEST_F(MasterDrainTest, MastersAreSpreadOverTheOtherHostsAndTheClaimStays) {
   EXPECT_EQ(drain(), "done");

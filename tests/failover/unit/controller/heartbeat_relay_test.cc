@@ -247,10 +247,13 @@ TEST_F(HeartbeatRelayTest, PagesWithLongNamesFitIntoAFrame) {
 }
 
 TEST(HeartbeatReportCodec, RoundTripsAndRejectsMalformedInput) {
-  HeartbeatReport report{7, 3, {{"c", "set", 2, "a:2", 4, std::int64_t{1} << 40, 10'000, 5, 120, true}}};
+  HeartbeatReport report{7, 3, {{"c", "set", 2, "a:2", 4, std::int64_t{1} << 40, 10'000, 5, 120, true, 9}}};
   const std::string bytes = encode_heartbeat_report(report);
   EXPECT_EQ(decode_heartbeat_report(bytes + "future fields").value().heartbeats, report.heartbeats);
-  for (std::size_t size = 0; size < bytes.size(); ++size) EXPECT_FALSE(decode_heartbeat_report(bytes.substr(0, size)));
+  const std::string of_release_070 = bytes.substr(0, bytes.size() - 1);  // It has no confirm offsets.
+  EXPECT_EQ(decode_heartbeat_report(of_release_070).value().heartbeats.at(0).confirm_offset, -1);
+  for (std::size_t size = 0; size < of_release_070.size(); ++size)
+    EXPECT_FALSE(decode_heartbeat_report(bytes.substr(0, size)));
   const std::string long_name(256, 'x');
   report.heartbeats[0].broker_name = long_name;
   EXPECT_FALSE(decode_heartbeat_report(encode_heartbeat_report(report)));

@@ -22,7 +22,9 @@ class PlannedSwitchTest : public testing::Test {
     for (const MonotonicMs until = now + ms; now < until; now += 20) {
       replica.heartbeat({.cluster_name = "c", .broker_name = "set", .broker_id = 1, .address = "a:1"});
       replica.heartbeat({.cluster_name = "c", .broker_name = "set", .broker_id = 2, .address = "a:2"});
-      for (const auto& send : std::exchange(responses, {})) send();
+      if (now % round_trip_ms == 0) {
+        for (const auto& send : std::exchange(responses, {})) send();
+      }
       replica.tick();
       log.commit(replica);
       switches.tick(true);
@@ -58,6 +60,7 @@ class PlannedSwitchTest : public testing::Test {
   const replication::ReplicaSet& set() const { return *replica.state().find("set"); }
 
   MonotonicMs now = 1'000;
+  MonotonicMs round_trip_ms = 20;
   std::optional<Error> failure;
   bool stopped = false;
   std::string blocked;  // The broker that never finishes becoming a slave.
@@ -111,6 +114,20 @@ TEST_F(PlannedSwitchTest, WhatCannotBeWrittenIsAwaitedWhileTheMasterServes) {
   ASSERT_TRUE(result);
   EXPECT_EQ(set().master_id, 2);
   EXPECT_THAT(result->warnings, testing::ElementsAre(testing::HasSubstr("delivered twice")));
+}
+
+TEST_F(PlannedSwitchTest, AComparisonThatMakesProgressOutlastsItsLimitAndTheClientsTimeout) {
+  round_trip_ms = 400;
+  std::string table = R"({"t":{})";
+  for (int number = 0; number < 1'200; ++number) table += fmt::format(R"(,"t{}":{{}})", number);
+  topics["a:1"] = topics["a:2"] = table + "}";
+  switches.begin({"", "set", 2}, [](const auto&) {});
+  pass(PlannedSwitches::kResponseMs);
+  EXPECT_FALSE(stopped);
+  switches.await("set", [this](const auto& done) { result = done.value(); });
+  pass(60'000);
+  ASSERT_TRUE(result);
+  EXPECT_EQ(result->outcome.master_id, 2);
 }
 
 TEST_F(PlannedSwitchTest, AMasterThatBlocksInItsStopIsNotAwaited) {

@@ -10,6 +10,7 @@
 #include "controller/elections/drain_claims.h"
 #include "controller/elections/handovers.h"
 #include "controller/elections/replica_survey.h"
+#include "controller/elections/stall_watch.h"
 #include "controller/membership/backup.h"
 #include "unit/controller/log_of_one.h"
 #include "wire/codes.h"
@@ -33,6 +34,7 @@ class SuccessionTest : public testing::Test {
     std::string topics = "{}";
     bool blocked = false;
     MonotonicMs response_ms = 0;  // To a probe.
+    std::int64_t confirmed = -1;
   };
 
   void SetUp() override {
@@ -68,7 +70,8 @@ class SuccessionTest : public testing::Test {
                            .address = address,
                            .epoch = broker.epoch,
                            .max_offset = broker.offset += broker.growth,
-                           .connection = static_cast<std::uint64_t>(id)});
+                           .connection = static_cast<std::uint64_t>(id),
+                           .confirm_offset = broker.confirmed});
       }
       for (const auto& respond : std::exchange(responses, {})) respond();
       replica.tick();
@@ -108,7 +111,8 @@ class SuccessionTest : public testing::Test {
       } else if (!broker->listens) {
         response = fail(Errc::unavailable, "Connection refused");
       } else if (request.code == wire::request_code::kGetBrokerConfig) {
-        response->body = fmt::format("brokerName=set\nnamesrvAddr=ns:0\nasyncLearner={}", broker->learner);
+        response->body =
+            fmt::format("brokerName=set\nnamesrvAddr=ns:0\nminInSyncReplicas=2\nasyncLearner={}", broker->learner);
       } else {
         response->body = fmt::format(R"({{"topicConfigTable":{}}})", broker->topics);
       }
@@ -341,6 +345,175 @@ TEST_F(SuccessionTest, RestoredStateNamesNoMasterUntilAllBrokersAreHeard) {
   brokers[2] = {.epoch = 2};
   pass(15'000);
   EXPECT_EQ(set().master_id, 2);
+}
+
+TEST_F(SuccessionTest, RestoreDoesNotWaitForAnIdThatANewOneHasSuperseded) {
+  replica.request(replication::ApplyBrokerId{"c", "set", 4, "a:3;2"}, [](const auto&) {});
+  also_ticked.emplace_back([&] { replica.heartbeat({"c", "set", 4, "a:3", 1, 100}); });
+  brokers[3] = {.heartbeats = false};
+  pass(15'000);
+  restore();
+  pass(10'000);
+  EXPECT_EQ(set().master_id, 1);
+}
+
+// Every broker has confirmed 300 bytes.
+class ShortLogTest : public SuccessionTest {
+ protected:
+  void SetUp() override {
+    SuccessionTest::SetUp();
+    all_ack = true;
+    replica.on_short_master = [this](const auto&, const ShortLog& elected) { alerted = elected.broker_id; };
+    for (auto& [id, broker] : brokers) broker.offset = broker.confirmed = 300;
+    pass(2'000);
+  }
+
+  void kill(const std::vector<std::int64_t>& ids) {
+    for (const std::int64_t id : ids) {
+      brokers[id].running = false;
+      replica.connection_closed(static_cast<std::uint64_t>(id), true);
+    }
+    pass(3'000);
+  }
+  void start(std::int64_t id, std::int64_t offset) {
+    brokers[id] = {.offset = offset, .confirmed = offset};
+    pass(12'000);
+  }
+  void restart_controllers() {
+    replica.on_leadership({raft::Role::follower, 2, 3});
+    for (const auto& [id, broker] : brokers) replica.liveness().forget("c", "set", id);
+    log.lead(replica, 3);
+  }
+  void replace_master_and_keep_it_as_placeholder() {
+    kill({1});
+    replica.write(command_to_alter(set(), {1, 2}), [](const auto&) {});
+    pass(20);
+  }
+
+  std::int64_t alerted = 0;
+};
+
+TEST_F(ShortLogTest, TheLongestWinsWithAnAlertOnlyOnceAllAreBack) {
+  kill({1, 2, 3});
+  restart_controllers();
+  start(1, 100);
+  start(2, 200);
+  designate(2);
+  EXPECT_EQ(set().master_id, std::nullopt);
+  EXPECT_EQ(replica.rejected_log("set").value().required, 300);
+  start(3, 150);
+  EXPECT_EQ(set().master_id, 2);
+  EXPECT_EQ(alerted, 2);
+}
+
+TEST_F(ShortLogTest, APlaceholderWinsOnlyWithItsWholeLogAlsoUnderALeaderThatSawNothing) {
+  replace_master_and_keep_it_as_placeholder();
+  brokers[2].running = false;
+  restart_controllers();
+  pass(15'000);
+  start(1, 299);
+  EXPECT_EQ(set().master_id, std::nullopt);
+  kill({1});
+  start(1, 300);
+  EXPECT_EQ(set().master_id, 1);
+  EXPECT_EQ(alerted, 0);
+}
+
+TEST_F(ShortLogTest, AShortPlaceholderDoesNotPreventAForcedElection) {
+  replace_master_and_keep_it_as_placeholder();
+  kill({2});
+  start(1, 100);
+  replica.force_master("", "set", 3, [](const auto&) {});
+  pass(20);
+  EXPECT_EQ(set().master_id, 3);
+}
+
+TEST_F(ShortLogTest, AnUncleanElectionTakesTheLongestLiveLog) {
+  replace_master_and_keep_it_as_placeholder();
+  kill({2});
+  start(1, 100);
+  replica.allow_unclean_election(true);
+  pass(3'000);
+  EXPECT_EQ(set().master_id, 3);
+}
+
+TEST_F(ShortLogTest, WhatAForcedElectionHasDiscardedIsNoLongerRequired) {
+  kill({1, 2, 3});
+  start(1, 100);
+  replica.force_master("", "set", 1, [](const auto&) {});
+  pass(20);
+  ASSERT_EQ(set().master_id, 1);
+  for (auto& [id, broker] : brokers) broker = {.epoch = set().master_epoch, .offset = 120, .confirmed = 120};
+  replica.write(command_to_alter(set(), {1, 2, 3}), [](const auto&) {});
+  pass(2'000);
+  kill({1});
+  EXPECT_EQ(set().master_id, 2);
+}
+
+TEST_F(ShortLogTest, SlavesOfAMasterThatDoesNotWaitForThemStillTakeOver) {
+  all_ack = false;
+  brokers[1].offset = brokers[1].confirmed = 900;
+  pass(2'000);
+  kill({1});
+  EXPECT_EQ(set().master_id, 2);
+}
+
+TEST_F(ShortLogTest, SlavesThatCannotBeReadStillTakeOver) {
+  denies_probes = true;
+  brokers[1].offset = brokers[1].confirmed = 900;
+  pass(2'000);
+  kill({1});
+  EXPECT_EQ(set().master_id, 2);
+}
+
+TEST_F(ShortLogTest, RunningSlavesThatCutOffPartOfAMessageHaveLostNothing) {
+  brokers[2].offset = brokers[3].offset = 280;
+  pass(2'000);
+  kill({1});
+  EXPECT_EQ(set().master_id, 2);
+}
+
+TEST_F(ShortLogTest, ARestartWithinTheHeartbeatTimeoutIsNoticed) {
+  replica.request(replication::RegisterBroker{"c", "set", 2, "a:2"}, [](const auto&) {});
+  start(2, 100);
+  kill({1, 3});
+  EXPECT_EQ(set().master_id, std::nullopt);
+}
+
+// The master takes sends, and confirms none of them.
+class StallTest : public SuccessionTest {
+ protected:
+  void SetUp() override {
+    SuccessionTest::SetUp();
+    pass(Handovers::kGiveUpAfterMs);
+    also_ticked.emplace_back([&] { stalls.tick(true); });
+    brokers[1] = {.growth = 10, .confirmed = 100};
+  }
+
+  PlannedSwitches switches{replica, reader()};
+  StallWatch stalls{replica, handovers, switches, reader()};
+};
+
+TEST_F(StallTest, ASlaveThatIsCutOffFromItsMasterAloneIsRemoved) {
+  brokers[2].growth = 10;
+  pass(13'000);
+  EXPECT_THAT(set().sync_state_set, testing::ElementsAre(1, 2));
+}
+
+TEST_F(StallTest, TheSetNeverShrinksBelowItsMinimum) {
+  brokers[2].running = brokers[3].running = false;
+  pass(60'000);
+  EXPECT_THAT(set().sync_state_set, testing::SizeIs(3));
+  EXPECT_THAT(stalls.stall(set()).value().stuck_slaves, testing::ElementsAre(2, 3));
+}
+
+TEST_F(StallTest, ASlaveThatIsSlowOrOnlyUnheardStays) {
+  brokers[2].growth = 10;
+  brokers[3].heartbeats = false;
+  also_ticked.emplace_back([&] { brokers[1].confirmed += now % 5'000 == 0 ? 1 : 0; });
+  pass(60'000);
+  EXPECT_THAT(set().sync_state_set, testing::SizeIs(3));
+  EXPECT_FALSE(stalls.stall(set()));
 }
 
 class RestoreUnderTrafficTest : public SuccessionTest, public testing::WithParamInterface<unsigned> {};
