@@ -59,6 +59,7 @@ RUNS = [
     run("embedded_broker/lite_topics --count 100 --idle 1", JSON_LINE),
     run("failover/controller --smoke --output {new}"),
     run("failover/controller_overload --fleet-sets 10 --share 1", JSON_LINE),
+    run("failover/distant_drain --groups 20 --count 1", JSON_LINE, netns.lacking),
     run("failover/failover switches --count 1", JSON_LINE, netns.lacking),
     run("failover/failover faults --faults master-killed", JSON_LINE, netns.lacking),
     run("failover/mass_failover --sets 30 --settle 1", r'"left": 0, "without_present_offsets": 0'),

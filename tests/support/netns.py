@@ -95,6 +95,13 @@ class Network:
     def heal(self, machine):
         self.hub.ip("link", "set", f"port{self.machines.index(machine)}", "master", "bridge")
 
+    def readdress(self, machine):
+        """Gives an IPv4 machine an address that none has had. Nothing responds at its old one."""
+        host = 1 + max(int(one.address.rpartition(".")[2]) for one in self.machines)
+        machine.ip("addr", "del", f"{machine.address}/24", "dev", "cable")
+        machine.address = f"{HUB.rpartition('.')[0]}.{host}"
+        machine.ip("addr", "add", f"{machine.address}/24", "dev", "cable")
+
     def close(self):
         for machine in [*self.machines, self.hub]:
             machine.close()

@@ -1,7 +1,7 @@
 """Three Apache brokers of one replica set under three controllers, each on a machine of its own, with stock producers.
 
 The name server, the producers and the calling thread are on the network's hub. The cluster counts the messages that
-were acknowledged and then lost, those that are stored twice, and the pauses in sends.
+were acknowledged and then lost, those that are stored twice, and the pauses in sends and in reads.
 """
 
 import collections
@@ -11,6 +11,7 @@ import itertools
 import json
 import pathlib
 import subprocess
+import threading
 import time
 
 from . import acl, gantry, java, netns, ports, replica_metadata, replicas, wire
@@ -56,6 +57,7 @@ class Event:
     metadata_lost: list[str] | None = None  # Topics, groups, offsets and the like that a planned switch lost.
     pause_s: float = 0  # The longest gap between two acknowledgements, with routes refreshed every 0.1 s.
     stock_pause_s: float = 0  # The same with the client's default of 30 s.
+    read_pause_s: float = 0  # The longest time in which no new message became readable on the master.
     election_s: float | None = None  # From the kill of a master until a controller names another.
 
 
@@ -253,6 +255,20 @@ class ReplicaCluster(contextlib.ExitStack):
 
         wire.wait_until(arrived, 120, f"{count} more messages")
 
+    def _watch_readable(self, stop):
+        fields, readable = {"topic": TOPIC, "queueId": "0"}, None
+        while not stop.wait(0.25):
+            state = next(filter(None, map(replicas.state, self.addresses)), None)
+            if not state or not state["master"]:
+                continue
+            with contextlib.suppress(OSError):
+                response = wire.call(
+                    state["address"], GET_MAX_OFFSET, fields, timeout_s=1, credentials=self.credentials
+                )
+                if response.code == 0 and response.fields["offset"] != readable:
+                    readable = response.fields["offset"]
+                    self._readable_at_ms.append(_now_ms())
+
     def start_producers(self, bulk=False):
         """`bulk` adds a producer that has up to 64 sends in flight."""
         options = {"namesrv": self.namesrv, "topic": TOPIC, "n": 100_000_000, "timeout_s": 86_400}
@@ -265,6 +281,9 @@ class ReplicaCluster(contextlib.ExitStack):
             options |= {"pause_ms": 400, "threads": 64, "poll_namesrv_ms": 500}
             self._bulk = self.driver.start("send", group="b", key_prefix="b", **options)
         self.wait_for_sends(500)
+        self._readable_at_ms, stop = [], threading.Event()
+        self.callback(stop.set)
+        threading.Thread(target=self._watch_readable, args=(stop,), daemon=True).start()
 
     @contextlib.contextmanager
     def event(self, name, sync_timeout_s=120):
@@ -328,4 +347,5 @@ class ReplicaCluster(contextlib.ExitStack):
         for event in self.events:
             event.pause_s = _longest_gap_s(sorted(quick.values()), event)
             event.stock_pause_s = _longest_gap_s(sorted(stock.values()), event)
+            event.read_pause_s = _longest_gap_s(self._readable_at_ms, event)
         return self.events

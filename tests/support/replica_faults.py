@@ -1,6 +1,8 @@
 """Faults for a ReplicaCluster. Each lasts for a fixed time, so that all controllers face the same, and then heals."""
 
 import contextlib
+import shutil
+import subprocess
 import threading
 import time
 
@@ -104,12 +106,79 @@ def two_brokers_hang(cluster):
     slave.resume()
 
 
+def slave_vanishes(cluster):
+    """Its machine dies without closing a socket, and it returns at another address."""
+    slave = cluster.slaves()[0]
+    cluster.network.cut(slave.machine)
+    slave.kill()
+    time.sleep(30)
+    cluster.network.readdress(slave.machine)
+    cluster.network.heal(slave.machine)
+    slave.start_at_new_address().up()
+    cluster.wait_for_sync(120)
+    time.sleep(2)  # The master adopts the new sync-state set.
+
+
+def master_keeps_only_clients(cluster):
+    master = cluster.master().machine
+    _cut(cluster, [master], [machine for machine in cluster.network.machines if machine is not master], 40)
+
+
+@contextlib.contextmanager
+def _writes_lost(cluster, brokers):
+    """The block must kill these brokers. They then lack their last seconds of writes, as after a power loss."""
+    for broker in brokers:
+        broker.suspend()
+        subprocess.run(["cp", "-a", broker.directory / "store", broker.directory / "flushed"], check=True)
+        broker.resume()
+    cluster.wait_for_sends(200)
+    time.sleep(2)
+    yield
+    for broker in brokers:
+        shutil.rmtree(broker.directory / "store")
+        (broker.directory / "flushed").rename(broker.directory / "store")
+
+
+def master_returns_short(cluster):
+    """The master loses power, and its successor dies before the third broker joins. The old master returns first."""
+    master, slaves = cluster.master(), cluster.slaves()
+    with _writes_lost(cluster, [master]), cluster.partition([slaves[0].machine], [slaves[1].machine]):
+        master.kill()
+        cluster.wait_for(lambda state: state["master"] and state["address"] != master.address, 60, "a successor")
+        successor = cluster.master()
+        time.sleep(2)
+        successor.kill()
+    master.start().up()
+    time.sleep(15)
+    successor.start()
+
+
+def power_loss(cluster):
+    """All brokers stop at once. The two that have lost writes return first."""
+    master, (slave, whole) = cluster.master(), cluster.slaves()
+    with _writes_lost(cluster, [master, slave]):
+        for broker in cluster.brokers:
+            cluster.network.cut(broker.machine)
+        for broker in cluster.brokers:
+            broker.kill()
+    time.sleep(15)
+    for broker in cluster.brokers:
+        cluster.network.heal(broker.machine)
+    for broker in [master.start(), slave.start()]:
+        broker.up()
+    time.sleep(15)
+    whole.start()
+
+
 FAULTS = {
     "master-killed": master_killed,
     "master-terminated": master_terminated,
     "master-hangs": lambda cluster: _hung(cluster.master(), 25),
     "master-isolated": lambda cluster: _isolated(cluster, cluster.master(), 30),
     "slave-killed": lambda cluster: _down(cluster.slaves()[:1], 5),
+    "slave-hangs": lambda cluster: _hung(cluster.slaves()[0], 40),
+    "slave-vanishes": slave_vanishes,
+    "master-keeps-only-clients": master_keeps_only_clients,
     "master-loses-slave": lambda cluster: _cut(cluster, [cluster.master().machine], [cluster.slaves()[0].machine], 25),
     "master-loses-leader": lambda cluster: _cut(cluster, [cluster.master().machine], [cluster.leader().machine], 15),
     "master-loses-controllers": master_loses_controllers,
@@ -120,4 +189,6 @@ FAULTS = {
     "leader-isolated": lambda cluster: _isolated(cluster, cluster.leader(), 15),
     "leader-and-master-killed": lambda cluster: _down([cluster.leader(), cluster.master()], 25),
     "controllers-killed": lambda cluster: _down(cluster.controllers, 5),
+    "master-returns-short": master_returns_short,
+    "power-loss": power_loss,
 }

@@ -151,6 +151,12 @@ class Replica(Server):
         super().__init__("broker-ctl", directory, self.port, namesrv, controllers, f"brokerName={name}", *listen, *settings, env=env,
                          ready="The broker[", machine=machine or contextlib.nullcontext())
 
+    def start_at_new_address(self):
+        """Starts it on the same store, after its machine has been given another address."""
+        self.address = f"{self.machine.address}:{self.port}"
+        self._command += [f"{name}={self.machine.address}" for name in ("brokerIP1", "brokerIP2", "bindAddress")]
+        return self.start()
+
 
 def state(controller, name=SET):
     """What a controller says of a set by 1004: {"master": id, "address", "epoch", "in_sync": [ids], "in_sync_epoch"}; None when it does

@@ -2,26 +2,34 @@
 
 import contextlib
 import json
+import os
+import shutil
 import time
 
 import pytest
 from support import codes, gantry, java, ports, replica_cluster, replica_metadata, replicas, wire
 
 pytestmark = [pytest.mark.long, pytest.mark.seconds(600)]
-RESET_OFFSET = 222
+RESET_OFFSET, DELETE_EXPIRED_COMMITLOG = 222, 329
 
 
 class Pair:
     """Two brokers with the recommended settings, under one controller."""
 
-    def __init__(self, stack, directory):
+    def __init__(self, stack, directory, *settings):
         self.controllers = stack.enter_context(contextlib.closing(replicas.Controllers(directory, "gantry", 1)))
         port = ports.free(1)
         self.namesrv = f"127.0.0.1:{port}"
         stack.callback(java.namesrv(directory / "namesrv", port, version=replica_cluster.NEWEST).kill)
         self.brokers = []
         for name in "ab":
-            arguments = directory / name, self.namesrv, self.controllers.addresses, *replica_cluster.RECOMMENDED
+            arguments = (
+                directory / name,
+                self.namesrv,
+                self.controllers.addresses,
+                *replica_cluster.RECOMMENDED,
+                *settings,
+            )
             self.brokers.append(replicas.Replica(*arguments, env={"ROCKETMQ_VERSION": replica_cluster.NEWEST}))
             stack.callback(self.brokers[-1].kill)
         self.find_master()
@@ -40,11 +48,14 @@ class Pair:
         assert response.code == 0, response.remark
         return response
 
-    def send(self, topic, count):
+    def try_send(self, topic, body=b"m"):
         fields = {"producerGroup": "p", "defaultTopic": "TBW102", "defaultTopicQueueNums": 1, "queueId": 0, "flag": 0}
         fields |= {"topic": topic, "sysFlag": 0, "bornTimestamp": 1, "properties": "KEYS\x01k\x02"}
+        return self.call(self.master, codes.SEND_MESSAGE, fields, body).code
+
+    def send(self, topic, count, body=b"m"):
         for _ in range(count):
-            wire.wait_until(lambda: self.call(self.master, codes.SEND_MESSAGE, fields, b"m").code == 0, 60, "a send")
+            wire.wait_until(lambda: self.try_send(topic, body) == 0, 60, "a send")
 
     def switch(self, check=True):
         options = (
@@ -105,8 +116,25 @@ def test_deletions_lifted_bans_and_old_resets_do_not_come_back(pair):
     pair.change(codes.DELETE_TOPIC_IN_BROKER, topic="topic-3")
     before = replica_metadata.read(pair, pair.master)
     pair.switch()
-    assert replica_metadata.read(pair, pair.master) == before
+    # Only removing its whole group would remove the offset in the deleted topic.
+    assert replica_metadata.read(pair, pair.master) == before | {("offset", "topic-3@group-3", "0"): 4}
     assert pair.change(codes.QUERY_CONSUMER_OFFSET, consumerGroup="group-0", **queue).fields["offset"] == "20"
+
+
+def test_a_hung_slave_that_the_master_cannot_do_without_fails_both_forms_of_doctor(pair):
+    replica_metadata.create_topic(pair, pair.master, "stalled", 1)
+    pair.send("stalled", 1)
+    pair.slave.suspend()
+    try:
+        assert pair.try_send("stalled") != 0
+        by_name_server = gantry.command("doctor", "--namesrv", pair.namesrv, timeout_s=200, check=False)
+        for doctor in by_name_server, pair.doctor():
+            assert doctor.returncode == 1
+            assert "the confirm offset of broker-a stands still" in doctor.stdout
+        assert len(replicas.state(pair.controllers.addresses)["in_sync"]) == 2
+    finally:
+        pair.slave.resume()
+    pair.send("stalled", 1)
 
 
 def test_a_table_of_groups_that_exceeds_one_frame_is_carried_over(pair):
@@ -121,3 +149,42 @@ def test_a_table_of_groups_that_exceeds_one_frame_is_carried_over(pair):
     count = groups_of(pair.master)
     assert "unknown" not in pair.switch().stderr
     assert groups_of(pair.master) == count
+
+
+def test_idle_queues_on_a_replaced_disk_fail_doctor_and_skip_no_message_after_a_switch(peer, tmp_path):
+    def number(code, topic):
+        return int(pair.change(code, topic=topic, queueId=0, consumerGroup="g").fields["offset"])
+
+    with contextlib.ExitStack() as stack:
+        pair = Pair(stack, tmp_path, "mappedFileSizeCommitLog=1048576", "cleanResourceInterval=1000")
+        pair.change(codes.UPDATE_AND_CREATE_SUBSCRIPTIONGROUP, b'{"groupName": "g"}')
+        for topic in "idle", "repaired", "filler":
+            replica_metadata.create_topic(pair, pair.master, topic, 1)
+            pair.send(topic, 100, b"m" * (30_000 if topic == "filler" else 1))
+            pair.change(codes.UPDATE_CONSUMER_OFFSET, consumerGroup="g", topic=topic, queueId=0, commitOffset=100)
+
+        def has_expired():
+            os.utime(min((pair.master.directory / "store/commitlog").iterdir()), (1, 1))
+            pair.change(DELETE_EXPIRED_COMMITLOG)
+            time.sleep(2)
+            return number(codes.GET_MIN_OFFSET, "idle") >= 100
+
+        wire.wait_until(has_expired, 180, "expired messages")
+        pair.slave.kill()
+        shutil.rmtree(pair.slave.directory / "store")
+        pair.slave.start().up()
+        pair.find_master()
+        pair.send("repaired", 1)
+        doctor = pair.doctor()
+        assert doctor.returncode == 1
+        assert 'queues of 1 topic ("idle") end too early' in doctor.stdout
+        assert "every broker is in sync" in doctor.stdout, "its former ID is superseded"
+
+        assert 'idle queues of 1 topic ("idle") begin again' in pair.switch().stderr
+        pair.send("idle", 30)
+        assert number(codes.QUERY_CONSUMER_OFFSET, "repaired") == 100
+        wire.wait_until(
+            lambda: number(codes.GET_MAX_OFFSET, "idle") - number(codes.QUERY_CONSUMER_OFFSET, "idle") >= 30,
+            10,
+            "30 unread messages",
+        )

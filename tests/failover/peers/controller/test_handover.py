@@ -52,6 +52,15 @@ def test_rolling_restart_with_acl_loses_nothing(peer, tmp_path):
         assert_nothing_lost(cluster)
 
 
+@pytest.mark.parametrize("fault", ["slave-vanishes", "master-returns-short", "power-loss"])
+def test_a_set_with_the_recommended_settings_recovers_and_every_message_is_readable(peer, tmp_path, fault):
+    with start_cluster(tmp_path, *replica_cluster.RECOMMENDED, version=replica_cluster.NEWEST) as cluster:
+        cluster.start_producers()
+        with cluster.event(fault):
+            replica_faults.FAULTS[fault](cluster)
+        assert_nothing_lost(cluster)
+
+
 def test_partition_switch_and_restore_lose_nothing_on_the_newest_brokers(peer, tmp_path):
     with start_cluster(tmp_path, version=replica_cluster.NEWEST) as cluster:
         cluster.start_producers()

@@ -140,7 +140,11 @@ def test_a_learner_another_drain_and_a_master_that_shuts_down(peer, tmp_path):
 
 
 @pytest.mark.seconds(3600)  # The released binary may have to be built first.
-@pytest.mark.parametrize(("release", "checks"), [("661a977e", False), ("dbab2ff8", True)], ids=["0.5.0", "0.6.0"])
+@pytest.mark.parametrize(
+    ("release", "checks"),
+    [("661a977e", False), ("dbab2ff8", True), ("47cbde68", True)],
+    ids=["0.5.0", "0.6.0", "0.7.0"],
+)
 def test_a_leader_of_an_older_release_ends_the_stop_of_a_switch(peer, tmp_path, release, checks):
     released = subprocess.check_output([gantry.ROOT / "tools/released-binary", release], text=True).strip()
     with start_cluster(tmp_path, released=released) as cluster, concurrent.futures.ThreadPoolExecutor() as pool:
