@@ -4,18 +4,17 @@ import contextlib
 import json
 import os
 import re
-import shutil
 import subprocess
 from pathlib import Path
 
 import pytest
-import yaml
+from harness import apache_cluster
 from harness import binaries as peers
 from harness.daemon import Daemon, wait_until
-from harness.real_cluster import KEDA_NAMESPACE, REGISTRY_IMAGE, VERSION, RealCluster
+from harness.real_cluster import KEDA_NAMESPACE, VERSION, RealCluster
 from harness.real_node import GATEWAY
 from harness.real_workloads import CHART, NAME_SERVER, add_idle, apply, deployment, lose, send, start_broker
-from support import gantry, java
+from support import gantry
 
 pytestmark = [pytest.mark.long, pytest.mark.seconds(900)]
 INSTALL = f"helm install gantry-scaler {CHART} -n gantry-system --create-namespace --wait"
@@ -159,32 +158,12 @@ def test_the_scaler_runs_in_kedas_pod(cluster):
         cluster.wait_for_keda()
 
 
-def start_apache_brokers(cluster, binary, directory):
-    """With the manual's preStop hook, and a controller from its chart."""
-    assert java.setup(version="5.5.1") is None
-    (directory / "bin").mkdir()
-    shutil.copy(binary, directory / "bin/gantry")
-    cache = Path(os.environ.get("XDG_CACHE_HOME", Path.home() / ".cache")) / "gantry/peers"
-    for source, name in ((java.SCRIPT.parent, "launcher"), (directory / "bin", "gantry"), (cache, "peers")):
-        cluster.nodes[0].share(source, f"/run/{name}")
-    cluster.nodes[1].run("mkdir", "/run/node/controller")
-    brokers, volume = yaml.safe_load_all((peers.MANIFESTS / "apache-brokers.yaml").read_text())
-    hook = yaml.safe_load(printed("docs/failover/controller-maintenance.md", "preStop"))["lifecycle"]
-    brokers["spec"]["template"]["spec"]["containers"][0]["lifecycle"] = hook
-    apply(cluster, cluster.plane.namespace("failover"), volume)
-    values = f"replicas=1,image.repository={REGISTRY_IMAGE},networkPolicy.nameServerPorts={{19876}}"
-    cluster.shell(f"helm install gantry-controller deploy/helm/gantry-controller -n failover --wait --set '{values}'")
-    apply(cluster, "failover", brokers)
-    cluster.kubectl("rollout", "status", "-n", "failover", "statefulset/broker", timeout_s=400)
-
-
-def test_a_rolling_restart_of_brokers_with_the_prestop_hook_loses_nothing(nodes, binary, tmp_path):
-    name_server = java.namesrv(tmp_path / "namesrv", 19876, f"bindAddress={GATEWAY}", version="5.5.1")
+def test_a_rolling_restart_of_the_example_cluster_loses_nothing(nodes, binary, tmp_path):
     with contextlib.ExitStack() as stack:
-        stack.callback(name_server.kill)
-        stack.callback(nodes.kubectl, "delete", "namespace", "failover", "--wait=false")
-        start_apache_brokers(nodes, binary, tmp_path)
-        client = ["-n", f"{GATEWAY}:19876", "-t", "orders"]
+        stack.callback(
+            nodes.kubectl, "delete", "namespace", apache_cluster.NAMESPACE, "--wait=false", "--ignore-not-found"
+        )
+        client = ["-n", apache_cluster.start(nodes, binary, tmp_path), "-t", "orders"]
         create = ["topic", "create", "orders", *client[:2]]
         wait_until(lambda: gantry.command(*create, check=False).returncode == 0, 120, "a master")
         wait_until(lambda: gantry.command("send", *client, check=False).returncode == 0, 120, "a replica in sync")
@@ -192,11 +171,11 @@ def test_a_rolling_restart_of_brokers_with_the_prestop_hook_loses_nothing(nodes,
         producer = Daemon("send", [binary, *load], tmp_path / "sent")
         stack.callback(producer.kill)
         wait_until(lambda: producer.log.read_text(), 60, "messages", watch=[producer])
-        nodes.kubectl("rollout", "restart", "-n", "failover", "statefulset/broker")
-        nodes.kubectl("rollout", "status", "-n", "failover", "statefulset/broker", timeout_s=600)
+        nodes.kubectl("rollout", "restart", "-n", apache_cluster.NAMESPACE, "statefulset/broker-a")
+        nodes.kubectl("rollout", "status", "-n", apache_cluster.NAMESPACE, "statefulset/broker-a", timeout_s=600)
         assert producer.code is None, producer.tail()
         producer.kill()
-        assert "FailedPreStopHook" not in nodes.kubectl("get", "events", "-n", "failover")
+        assert "FailedPreStopHook" not in nodes.kubectl("get", "events", "-n", apache_cluster.NAMESPACE)
 
         def keys(lines):
             return {json.loads(line)["key"] for line in lines.splitlines() if re.fullmatch("{.*}", line)}

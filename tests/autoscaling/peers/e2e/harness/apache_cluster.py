@@ -1,0 +1,67 @@
+"""Runs deploy/rocketmq on the real nodes, under three controllers from their chart.
+
+The nodes can pull no image, so the machine's Java and the tests' jars stand in for Apache's. There are also only two
+small nodes. Commands, settings, hooks, probes and budgets are the file's own.
+"""
+
+import os
+import shutil
+import subprocess
+from pathlib import Path
+
+import yaml
+from support import gantry, java, replica_cluster
+
+from .real_cluster import REGISTRY_IMAGE
+from .real_node import PAUSE_IMAGE
+
+NAMESPACE = "rocketmq"
+_HOST_PATHS = ("/usr", "/etc/alternatives", "/etc/java-17-openjdk", "/run/rocketmq")
+_SMALL_JVM = "-Xmx768m -XX:MaxDirectMemorySize=1g -XX:+UseSerialGC -XX:TieredStopAtLevel=1 -Dtls.server.mode=disabled"
+
+
+def _volume(node, number):
+    path = f"/run/node/volume-{number}"
+    node.run("mkdir", path)
+    on_node = {"matchExpressions": [{"key": "kubernetes.io/hostname", "operator": "In", "values": [node.name]}]}
+    spec = {"capacity": {"storage": "100Gi"}, "accessModes": ["ReadWriteOnce"], "local": {"path": path}}
+    spec["nodeAffinity"] = {"required": {"nodeSelectorTerms": [on_node]}}
+    return {"apiVersion": "v1", "kind": "PersistentVolume", "metadata": {"name": f"volume-{number}"}, "spec": spec}
+
+
+def _replace_image(pod):
+    (container,) = pod["containers"]
+    del pod["affinity"], container["resources"]
+    container["image"] = PAUSE_IMAGE
+    values = {"PATH": "/run/rocketmq:/usr/bin", "ROCKETMQ_HOME": "/run/rocketmq", "JAVA_OPTIONS": _SMALL_JVM}
+    container["env"] = [one for one in container["env"] if one["name"] not in values]
+    container["env"] += [{"name": name, "value": value} for name, value in values.items()]
+    for number, path in enumerate(_HOST_PATHS):
+        pod["volumes"].append({"name": f"host-{number}", "hostPath": {"path": path}})
+        container["volumeMounts"].append({"name": f"host-{number}", "mountPath": path, "readOnly": True})
+
+
+def start(cluster, binary, directory):
+    """Returns the name servers' addresses."""
+    environment = os.environ | {"ROCKETMQ_VERSION": replica_cluster.NEWEST}
+    cache = subprocess.check_output([java.SCRIPT, "setup"], env=environment, text=True).strip()
+    home = directory / "rocketmq"
+    shutil.copytree(Path(cache) / "lib", home / "lib")
+    shutil.copy(binary, home / "gantry")
+    for node in cluster.nodes:
+        node.share(home, "/run/rocketmq")
+    objects = list(yaml.safe_load_all(cluster.kubectl("kustomize", gantry.ROOT / "deploy/rocketmq")))
+    for one in objects:
+        if one["kind"] == "StatefulSet":
+            _replace_image(one["spec"]["template"]["spec"])
+    volumes = [_volume(cluster.nodes[number % 2], number) for number in range(6)]
+    cluster.api.apply(yaml.safe_dump_all(volumes), "default")
+    cluster.shell(
+        "helm install gantry-controller deploy/helm/gantry-controller -n gantry-system --create-namespace --wait "
+        f"--set antiAffinity=preferred,image.repository={REGISTRY_IMAGE}"
+    )
+    cluster.api.apply(yaml.safe_dump_all(objects), NAMESPACE)
+    for name in ("namesrv", "broker-a"):
+        cluster.kubectl("rollout", "status", "-n", NAMESPACE, f"statefulset/{name}", timeout_s=400)
+    pods = (cluster.api.get(f"/api/v1/namespaces/{NAMESPACE}/pods/namesrv-{number}") for number in range(2))
+    return ";".join(f"{pod['status']['podIP']}:9876" for pod in pods)
