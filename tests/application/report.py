@@ -54,8 +54,8 @@ def render(ledger, findings):
 
 
 def lowered_offsets(ledger, findings):
-    """The brokers' warnings that an offset went back, for the groups with repeats. CI keeps no log files."""
-    for group in sorted({finding.subject for finding in findings if finding.kind == "repeated"}):
+    """The brokers' warnings that an offset went back, for groups with repeats or a lag. CI keeps no log files."""
+    for group in sorted({finding.subject for finding in findings if finding.kind in ("repeated", "lag")}):
         for topic, queue, undone in ledger.lowered_offsets[group]:
             yield f"{group}: a broker lowered the offset of {topic} queue {queue} from {undone.stop} to {undone.start}"
 
