@@ -36,6 +36,8 @@ def _replace_image(pod):
     values = {"PATH": "/run/rocketmq:/usr/bin", "ROCKETMQ_HOME": "/run/rocketmq", "JAVA_OPTIONS": _SMALL_JVM}
     container["env"] = [one for one in container["env"] if one["name"] not in values]
     container["env"] += [{"name": name, "value": value} for name, value in values.items()]
+    pod["volumes"].append({"name": "tmp", "emptyDir": {}})  # A broker unpacks RocksDB there.
+    container["volumeMounts"].append({"name": "tmp", "mountPath": "/tmp"})
     for number, path in enumerate(_HOST_PATHS):
         pod["volumes"].append({"name": f"host-{number}", "hostPath": {"path": path}})
         container["volumeMounts"].append({"name": f"host-{number}", "mountPath": path, "readOnly": True})
