@@ -1,5 +1,7 @@
 #include "source_rocketmq/arrival_polls.h"
 
+#include <spdlog/spdlog.h>
+
 #include <algorithm>
 
 #include "base/sweep.h"
@@ -82,7 +84,7 @@ struct ArrivalPolls::State {
     const auto used = connections[connection];
     const auto route = co_await routes->route(poll->topic);
     if (!route) co_return;
-    co_await groups.update(*route);
+    co_await groups.update(*route, false);
     const auto group = co_await groups.group_to_wait_as(*route, poll->consumer_group);
     if (!group || group == poll->consumer_group || connections[connection] != used || scope.is_cancelled()) co_return;
     auto fresh = rocketmq::Cluster::create(io, routes->config());
@@ -96,9 +98,14 @@ struct ArrivalPolls::State {
     return refused == no_pulls_until.end() || refused->second <= std::chrono::steady_clock::now();
   }
 
-  void refrain_from_pulls(const std::string& topic) {
+  void refrain_from_pulls(const std::string& topic, std::int32_t response_code) {
     constexpr std::chrono::minutes kRetryAfter{10};  // Brokers log every request that their ACL denies.
     const auto now = std::chrono::steady_clock::now();
+    if (response_code == wire::response_code::kNoPermission && no_pulls_until.empty()) {
+      spdlog::warn(
+          "scaler: idle external-push triggers download the brokers' long lists of groups every few seconds; to avoid "
+          "that, give their user Sub on the topic and on Group:TOOLS_CONSUMER");
+    }
     sweep_before_insert(no_pulls_until, topic, [now](rocketmq::Deadline until) { return until <= now; });
     no_pulls_until[topic] = now + kRetryAfter;
   }
@@ -179,7 +186,7 @@ bool ArrivalPolls::start_pulls(const std::shared_ptr<State>& state, const std::s
       const bool is_early = std::chrono::steady_clock::now() < early_until;
       const Outcome outcome = response ? outcome_of_pull(*response, is_early) : Outcome::impossible;
       if (response && outcome == Outcome::impossible && response->code != wire::response_code::kSystemBusy)
-        owner->refrain_from_pulls(watched->topic);
+        owner->refrain_from_pulls(watched->topic, response->code);
       for (const auto& waiter : watched->waiting) waiter->add(outcome);
       owner->forget_if_idle(*watched);
     };
@@ -199,8 +206,9 @@ awaitable<ArrivalPolls::Outcome> ArrivalPolls::wait(std::vector<triggers::Subscr
     if (state->scope.is_cancelled() || lag::is_light_queue(subscription.topic)) co_return Outcome::impossible;
     auto route = co_await state->routes->route(subscription.topic);
     if (!route) co_return Outcome::impossible;
-    const bool has_long_list = co_await state->groups.update(*route);
-    if (has_long_list && state->may_pull(subscription.topic)) {
+    const bool may_pull = state->may_pull(subscription.topic);
+    const bool has_long_list = co_await state->groups.update(*route, may_pull);
+    if (has_long_list && may_pull) {
       auto ends = co_await read_queue_ends(state->routes, *route, subscription.group);
       if (!ends || state->scope.is_cancelled()) co_return Outcome::impossible;
       if (ends->has_unconsumed) co_return Outcome::arrived;

@@ -21,7 +21,7 @@ bool GroupLists::List::creates_groups() const {
 
 bool GroupLists::is_checked(const std::string& address) const {
   const auto found = lists_.find(address);
-  return found != lists_.end() && found->second->names && found->second->creates_groups() && !is_long(*found->second);
+  return found != lists_.end() && found->second->names && found->second->creates_groups();
 }
 
 // The count dips whenever many polls end together.
@@ -37,10 +37,10 @@ bool GroupLists::is_long(const List& list) const {
   return list.names && list.creates_groups() && list.bytes > std::max(kBytesMin, triggers_ * kBytesPerTrigger);
 }
 
-boost::asio::awaitable<bool> GroupLists::update(rocketmq::Route route) {
+boost::asio::awaitable<bool> GroupLists::update(rocketmq::Route route, bool may_pull) {
   constexpr std::chrono::hours kLongListKeptFor{6};
   const auto now = std::chrono::steady_clock::now();
-  const auto is_due = [&](const std::shared_ptr<List>& list) {
+  const auto is_outdated = [&](const std::shared_ptr<List>& list) {
     return now >= (is_long(*list) ? list->expires_at + kLongListKeptFor : list->expires_at);
   };
   std::vector<std::shared_ptr<List>> lists;
@@ -48,10 +48,11 @@ boost::asio::awaitable<bool> GroupLists::update(rocketmq::Route route) {
   for (const wire::QueueData& queues : route.queues) {
     const std::string* address = route.master(queues.broker_name);
     if (address == nullptr || !cluster_->may_know(*address, wire::request_code::kNotification)) continue;
-    sweep_before_insert(lists_, *address, is_due);
+    sweep_before_insert(lists_, *address, is_outdated);
     if (!lists_.contains(*address)) lists_[*address] = std::make_shared<List>();
     lists.push_back(lists_[*address]);
-    if (is_due(lists.back())) refreshes.push_back(refresh(queues.broker_name, *address, lists.back()));
+    const bool is_due = may_pull ? is_outdated(lists.back()) : now >= lists.back()->expires_at;
+    if (is_due) refreshes.push_back(refresh(queues.broker_name, *address, lists.back()));
   }
   if (!refreshes.empty()) co_await rocketmq::gather(cluster_->io(), std::move(refreshes));
   co_return std::ranges::any_of(lists, [this](const auto& list) { return list->has_timed_out || is_long(*list); });
@@ -65,7 +66,7 @@ boost::asio::awaitable<std::optional<std::string>> GroupLists::group_to_wait_as(
     if (address == nullptr || !cluster_->may_know(*address, wire::request_code::kNotification)) co_return std::nullopt;
     const auto found = lists_.find(*address);
     const std::shared_ptr<List> list = found == lists_.end() ? nullptr : found->second;
-    if (list && list->names && !is_long(*list)) {
+    if (list && list->names) {
       if (list->creates_groups() && !std::ranges::binary_search(*list->names, group)) name = "TOOLS_CONSUMER";
       continue;
     }

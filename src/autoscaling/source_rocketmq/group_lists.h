@@ -21,11 +21,11 @@ class GroupLists {
  public:
   explicit GroupLists(std::shared_ptr<rocketmq::Cluster> cluster) : cluster_(std::move(cluster)) {}
 
-  // A list may cost a little for each trigger that waits. A longer one consists of other teams' groups, and is not read
-  // again.
+  // A list may cost a little for each trigger that waits. A longer one consists of other teams' groups.
   void set_triggers(std::size_t triggers);
-  // Reads the lists of the route's brokers that are due. Returns whether one is too long to be kept up to date.
-  boost::asio::awaitable<bool> update(rocketmq::Route route);
+  // Reads the lists of the route's brokers that are due. Returns whether one is long. If the caller `may_pull` in
+  // that case (end_pulls.h), it does not need that list, which is then not kept up to date.
+  boost::asio::awaitable<bool> update(rocketmq::Route route, bool may_pull);
 
   // After update(): the group in whose name to wait for the route's messages. That is `group`, or a built-in one without
   // offsets if a broker lacks it. Empty if the caller must poll instead.

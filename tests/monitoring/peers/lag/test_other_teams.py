@@ -2,16 +2,18 @@
 
 import json
 import re
+import time
 
 import pytest
 from lag_brokers import start_apache, start_embedded
-from support import acl, gantry, wire
+from support import acl, gantry, grpc_servers, wire
 from support.codes import (
     GET_ALL_SUBSCRIPTIONGROUP_CONFIG,
     GET_MAX_OFFSET,
     QUERY_SUBSCRIPTION_BY_CONSUMER,
     SEND_MESSAGE_V2,
     UPDATE_AND_CREATE_SUBSCRIPTIONGROUP,
+    UPDATE_CONSUMER_OFFSET,
 )
 from support.scaler_calls import Scaler
 from support.waiting import eventually, settles
@@ -56,3 +58,31 @@ def test_idle_triggers_beside_many_groups_wait_without_naming_their_own(stack, t
     broker.send("orders", 1)
     assert [next(stream).result for stream in streams] == [True, True]
     assert not re.search(rb'"(deleted|typo)"', broker.request(GET_ALL_SUBSCRIPTIONGROUP_CONFIG).body)
+
+
+@pytest.mark.long
+@pytest.mark.seconds(300)
+def test_a_user_who_may_list_groups_but_not_pull_creates_no_deleted_group(stack, java_acl_server):
+    namesrv = java_acl_server.namesrv
+    server = grpc_servers.Server("", namesrv, {"a": java_acl_server.broker}, credentials=acl.ADMIN)
+    as_admin = "-n", namesrv, "--access-key", acl.ADMIN[0], "--secret-key", acl.ADMIN[1]
+    gantry.command("topic", "create", "unpulled", "--queues", 1, *as_admin)
+    for name in "deleted", *(f"other-{number}" for number in range(60)):
+        server.admin(UPDATE_AND_CREATE_SUBSCRIPTIONGROUP, {}, json.dumps({"groupName": name}).encode())
+    server.admin(
+        UPDATE_CONSUMER_OFFSET, {"topic": "unpulled", "consumerGroup": "deleted", "queueId": "0", "commitOffset": "0"}
+    )
+    gantry.command("group", "delete", "deleted", "--keep-offsets", *as_admin)
+    rights = [acl.entry(resource, "Get,Sub") for resource in ("Topic:unpulled", "Group:deleted*")]
+    key = acl.create_user(server, "lister", *rights, acl.entry("Group:*", "Get,List"))
+    trigger = {"nameServers": namesrv, "topic": "unpulled", "consumerGroup": "deleted"}
+    trigger |= {"accessKeyFromEnv": key[0], "secretKeyFromEnv": key[1]}
+    stream = stack.enter_context(Scaler()).watch("deleted", trigger, 200)
+    stack.callback(stream.cancel)
+    assert not next(stream).result
+    time.sleep(5)  # Its pull is denied, and it tries the next kind of long poll.
+    gantry.command("send", "-t", "unpulled", *as_admin)
+    assert next(stream).result
+    groups = wire.call(java_acl_server.broker, GET_ALL_SUBSCRIPTIONGROUP_CONFIG, credentials=acl.ADMIN).body
+    assert b'"other-0"' in groups
+    assert b'"deleted"' not in groups
