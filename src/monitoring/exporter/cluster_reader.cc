@@ -39,6 +39,7 @@ struct ClusterReader::Job {
 struct ClusterReader::Cycle {
   ClusterFacts& facts;
   std::set<std::string> own_topics{};  // brokers' and clusters' own, by their names
+  std::size_t width = 1;               // requests in flight to its broker
 
   void failed(const char* request) { ++facts.errors[request]; }
 };
@@ -73,6 +74,12 @@ bool races(const GroupQueue& queue) {
   facts.delay_ms = queue.delay_ms;
   facts.consumer_offset_before = queue.consumer_offset_before;
   return lag::is_racing(facts);
+}
+
+std::size_t requests_at_each_broker(const Config& config, const ClusterFacts& facts) {
+  const auto brokers = std::ranges::count_if(facts.brokers, [](const BrokerFacts& one) { return !one.failed; });
+  if (!config.shares_requests_in_flight || brokers == 0) return config.requests_in_flight_max;
+  return std::max<std::size_t>(config.requests_in_flight_max / static_cast<std::size_t>(brokers), 1);
 }
 
 }  // namespace
@@ -177,8 +184,9 @@ asio::awaitable<void> ClusterReader::read(ClusterFacts& facts) {
     if (rocketmq::is_refusal(listed.error())) facts.failed->message += "; at a proxy, name each group with --group";
     co_return;
   }
-  const BrokerRuns::ReadBroker read_one = [this, own_topics = cycle.own_topics](ClusterFacts& one) {
-    return read_broker(one, own_topics);
+  const std::size_t width = requests_at_each_broker(config_, facts);
+  const BrokerRuns::ReadBroker read_one = [this, own_topics = cycle.own_topics, width](ClusterFacts& one) {
+    return read_broker(one, own_topics, width);
   };
   co_await runs_.read(facts, read_one);
   const lag::ReportWait wait{false, std::chrono::steady_clock::now() + lag::ReportWait::kFirstReading};
@@ -238,8 +246,9 @@ std::vector<ClusterReader::Job> ClusterReader::delay_jobs(BrokerFacts& broker) c
   return jobs;
 }
 
-asio::awaitable<void> ClusterReader::read_broker(ClusterFacts& facts, std::set<std::string> own_topics) {
-  Cycle cycle{facts, std::move(own_topics)};
+asio::awaitable<void> ClusterReader::read_broker(ClusterFacts& facts, std::set<std::string> own_topics,
+                                                 std::size_t width) {
+  Cycle cycle{facts, std::move(own_topics), width};
   BrokerFacts& broker = facts.brokers.front();
   co_await read_lists(cycle, broker);
 
@@ -296,7 +305,7 @@ asio::awaitable<void> ClusterReader::run(Cycle& cycle, std::vector<Job> jobs) {
     }
     co_return true;
   };
-  const std::size_t width = std::min(config_.requests_in_flight_max, jobs.size());
+  const std::size_t width = std::min(cycle.width, jobs.size());
   std::vector<asio::awaitable<bool>> workers;
   workers.reserve(width);
   for (std::size_t i = 0; i < width; ++i) workers.push_back(work(*this, cycle, jobs, next));

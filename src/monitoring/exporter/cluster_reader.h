@@ -34,7 +34,8 @@ class ClusterReader {
   struct Cycle;
 
   boost::asio::awaitable<Result<void>> list_brokers(Cycle& cycle);
-  boost::asio::awaitable<void> read_broker(ClusterFacts& facts, std::set<std::string> own_topics);  // its only one
+  // Reads the only broker in `facts`, with `width` requests in flight.
+  boost::asio::awaitable<void> read_broker(ClusterFacts& facts, std::set<std::string> own_topics, std::size_t width);
   boost::asio::awaitable<void> read_lists(Cycle& cycle, BrokerFacts& broker);
   std::vector<Job> delay_jobs(BrokerFacts& broker) const;
   // Finds in the routes which topics the failed brokers hold.

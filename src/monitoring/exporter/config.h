@@ -20,6 +20,7 @@ struct Config {
   // minute.
   std::chrono::milliseconds stale_after{0};
   std::size_t requests_in_flight_max = 64;  // at each broker
+  bool shares_requests_in_flight = false;   // That maximum is divided among the brokers instead.
   // Where a group begins that has never committed: as `gantry lag --offset-reset-policy`.
   lag::OffsetResetPolicy policy = lag::OffsetResetPolicy::earliest;
   // By topic and group. These replace the subscriptions that the brokers know.

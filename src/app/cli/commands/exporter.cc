@@ -148,6 +148,15 @@ settings::Table exporter_settings(ExporterOptions& options) {
   };
 }
 
+settings::Integer requests_in_flight(exporter::Config& config) {
+  settings::Integer setting = settings::count_of(config.requests_in_flight_max, 1, 1'024);
+  setting.set = [&config](std::int64_t requests) {
+    config.requests_in_flight_max = static_cast<std::size_t>(requests);
+    config.shares_requests_in_flight = true;
+  };
+  return setting;
+}
+
 settings::Table rocketmq_exporter_settings(exporter::Config& c) {
   using namespace settings;
   const auto set_names = [&c](const std::string& names) -> Result<void> {
@@ -166,7 +175,8 @@ settings::Table rocketmq_exporter_settings(exporter::Config& c) {
        toggle(c.message_sizes)},
       {"--pairs-max", "maximum topic and group pairs to export",
        count_of(c.pairs_max, 1, std::numeric_limits<std::int64_t>::max())},
-      {"--in-flight", "maximum requests in flight at each broker", count_of(c.requests_in_flight_max, 1, 1'024)},
+      {"--in-flight", "maximum requests in flight at all brokers together; the default applies to each broker",
+       requests_in_flight(c)},
       {"--tag-filter", "a group's tags, so that its lag is filtered also without consumers (repeatable)",
        group_filters(lag::MessageFilter::Type::tag, c)},
       {"--sql-filter", "the same for an SQL92 filter (repeatable)", group_filters(lag::MessageFilter::Type::sql, c)},

@@ -239,6 +239,23 @@ TEST_F(ExporterTest, GivenABrokerTooSlowForACycleThenTheOthersAreStillExposed) {
       all, HasSubstr(R"(lag_lower_bound_messages{cluster="DefaultCluster",topic="t",group="g",missing="broker"} 4)"));
 }
 
+TEST_F(ExporterTest, GivenALimitForAllBrokersThenEachGetsItsShare) {
+  for (int i = 0; i < 30; ++i) b->topics.insert("only-b-" + std::to_string(i));
+  int in_flight = 0, most = 0;
+  b->on(code::kGetTopicStatsInfo, [&](remoting::Request& request) {
+    most = std::max(most, ++in_flight);
+    const auto delay = std::make_shared<asio::steady_timer>(io, 20ms);
+    delay->async_wait([&in_flight, delay, request = std::move(request)](auto) mutable {
+      --in_flight;
+      Broker::answer_body(request, "{}");
+    });
+  });
+  config.requests_in_flight_max = 8;
+  config.shares_requests_in_flight = true;
+  text();
+  EXPECT_EQ(most, 4);
+}
+
 TEST_F(ExporterTest, GivenABrokerThatOutlastsACycleThenItsReadingContinues) {
   std::vector<remoting::Request> held;
   b->on(code::kGetAllProducerInfo, [&](remoting::Request& request) { held.push_back(std::move(request)); });
