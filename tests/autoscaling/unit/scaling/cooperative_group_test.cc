@@ -122,6 +122,21 @@ TEST(CooperativeGroup, TakesNoSecondBlindStepWhileItKeepsUp) {
   EXPECT_EQ(most_of(scenario, &Result::scale_outs), 1);
 }
 
+// A reading that sees only the first seconds of a surge takes too small a step. Members commit in its rebalance.
+TEST(CooperativeGroup, TheCommitOfABlindStepDoesNotShowThatItWasEnough) {
+  FlowEstimator estimator({.target_s = 60});
+  const auto need_at = [&](int t, double produced, double lag, int members) {
+    const Flow flow = estimator.update({.at_ms = int64_t{t} * 1'000,
+                                        .partitions = std::vector<PartitionOffsets>(6, {produced, lag}),
+                                        .members = members,
+                                        .cooperative_poll_records = 1'000});
+    return flow.single_step ? flow.single_step->need : SingleStep::Need::none;
+  };
+  for (int t = 0; t <= 300; t += 15) ASSERT_EQ(need_at(t, t, 0, 1), SingleStep::Need::none);
+  ASSERT_EQ(need_at(315, 330, 15, 1), SingleStep::Need::arrivals_rose);
+  EXPECT_EQ(need_at(330, 430, 70, 3), SingleStep::Need::arrivals_rose);
+}
+
 TEST(CooperativeGroup, AProvenRateSurvivesTheScalerButNotThePods) {
   Scenario scenario = streams_application(1e-4);
   scenario.duration = 1'500;

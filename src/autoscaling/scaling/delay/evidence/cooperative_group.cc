@@ -128,8 +128,10 @@ void CooperativeGroup::follow_blind_step(const OffsetHistory& history, const Flo
   const OffsetHistory::Point& now = history.now();
   const double age_s = now.at_s - blind_->at_s;
   if (flow.size.replicas <= blind_->from && age_s > TimeScales::kMinute) return blind_.reset();
+  // Members commit in the step's rebalance, which shows nothing about the load after it.
+  const double uncommitted_max_s = age_s - kReadingSeconds;
   for (size_t i = 0; i < now.partitions.size(); ++i) {
-    if (flow.partitions[i].behind || history.age_at(i, now.partitions[i].consumed) > age_s) return;
+    if (flow.partitions[i].behind || history.age_at(i, now.partitions[i].consumed) > uncommitted_max_s) return;
   }
   blind_->has_kept_up = flow.size.replicas > blind_->from;
 }
