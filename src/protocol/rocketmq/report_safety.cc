@@ -1,6 +1,8 @@
 #include "rocketmq/report_safety.h"
 
 #include <algorithm>
+#include <boost/asio/as_tuple.hpp>
+#include <boost/asio/use_awaitable.hpp>
 #include <vector>
 
 #include "base/sweep.h"
@@ -130,13 +132,28 @@ boost::asio::awaitable<std::optional<NoReport>> ReportSafety::objection(const Re
   } else if (query.has_all_offsets.has_value()) {
     is_safe = *query.has_all_offsets;
   } else {
-    is_safe = co_await has_all_offsets(query.group, list, last_topic);
+    is_safe = co_await check_in_turn(query.group, list, last_topic);
   }
   if (!is_safe) co_return failed_safety_check(is_safe.error(), last_topic);
   if (*is_safe) co_return std::nullopt;
   if (risk == ReportRisk::pulls)
     co_return NoReport{NoReport::Cause::pulls, "a report could block a consumer that pulls"};
   co_return NoReport{NoReport::Cause::unsafe, "a queue of the group has no offset yet, so a report could block it"};
+}
+
+boost::asio::awaitable<Result<bool>> ReportSafety::check_in_turn(const std::string& group, const MemberList& list,
+                                                                 std::string& last_topic) {
+  const bool is_first = !checks_.contains(group);
+  if (is_first)
+    checks_[group] = std::make_shared<boost::asio::steady_timer>(cluster_.io(), cluster_.config().request_timeout / 2);
+  const std::shared_ptr<boost::asio::steady_timer> in_flight = checks_[group];
+  if (!is_first) co_await in_flight->async_wait(boost::asio::as_tuple(boost::asio::use_awaitable));
+  auto result = co_await has_all_offsets(group, list, last_topic);
+  if (is_first) {
+    checks_.erase(group);
+    in_flight->cancel();
+  }
+  co_return result;
 }
 
 boost::asio::awaitable<Result<bool>> ReportSafety::has_all_offsets(const std::string& group, const MemberList& list,

@@ -6,7 +6,9 @@
 #pragma once
 
 #include <boost/asio/awaitable.hpp>
+#include <boost/asio/steady_timer.hpp>
 #include <map>
+#include <memory>
 #include <optional>
 #include <string>
 
@@ -39,9 +41,14 @@ class ReportSafety {
   // Sets `last_topic` to the topic at which the check has ended.
   boost::asio::awaitable<Result<bool>> has_all_offsets(const std::string& group, const MemberList& list,
                                                        std::string& last_topic);
+  // The same, after any check of the group that is in flight. Each of its topics starts one at about the same time, and
+  // the later ones then reuse the routes and the proof.
+  boost::asio::awaitable<Result<bool>> check_in_turn(const std::string& group, const MemberList& list,
+                                                     std::string& last_topic);
 
   Cluster& cluster_;
-  std::map<std::string, Proof> proofs_;  // By group.
+  std::map<std::string, std::shared_ptr<boost::asio::steady_timer>> checks_;  // By group. Cancelled when it ends.
+  std::map<std::string, Proof> proofs_;                                       // By group.
 };
 
 }  // namespace gantry::rocketmq

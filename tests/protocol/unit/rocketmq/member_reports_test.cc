@@ -83,6 +83,17 @@ TEST_F(MemberReportsTest, OneCheckHoldsUntilAQueueIsAdded) {
   EXPECT_EQ(cause_for(), NoReport::Cause::unsafe);
 }
 
+TEST_F(MemberReportsTest, RoundsThatStartTogetherShareOneCheck) {
+  group_.connection_set.push_back({.client_id = "host@1", .version = 477});
+  query_.lists = {{"a", a_.address(), std::make_shared<wire::ConsumerConnection>(group_)}};
+  query_.members = {"host@1"};
+  int reports = 0;
+  for (int round = 0; round < 3; ++round)
+    cluster_->reports().want(query_, [&](const auto&, const MemberReport& report) { reports += report ? 1 : 0; });
+  ASSERT_TRUE(run_until(io_, [&] { return reports == 3; }));
+  EXPECT_EQ(a_.calls[code::kGetConsumeStats], 1);
+}
+
 TEST_F(MemberReportsTest, ANewQueueIsNoticedAlthoughItsRouteIsCached) {
   for (const auto& [topic, added] : {std::pair("t", 2), std::pair("%RETRY%g", 1)}) {
     EXPECT_EQ(cause_for(), std::nullopt);
