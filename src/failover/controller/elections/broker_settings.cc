@@ -56,6 +56,7 @@ DurabilityRisk version_risk(const BrokerProfile& broker) {
     risk.advice = fmt::format("a network partition can lose them; set haHousekeepingInterval={} to limit the loss",
                               recommended_settings().housekeeping_ms);
   }
+  risk.advice += "; a long interval needs Gantry's controller, because a silent slave stops the set under Apache's";
   return risk;
 }
 

@@ -64,6 +64,7 @@ TEST(FailoverAdvice, SurvivalIsPromisedOnlyBefore532) {
     EXPECT_THAT(advice(version), testing::AllOf(HasSubstr("5.4.0"), HasSubstr("set haHousekeepingInterval=3600000")));
   }
   safe["haHousekeepingInterval"] = "3600000";
+  EXPECT_THAT(advice(kV551), HasSubstr("a silent slave stops the set under Apache"));
   EXPECT_THAT(advice(kV551), testing::AllOf(HasSubstr("\"warning\""), HasSubstr("the sends in flight")));
 }
 
