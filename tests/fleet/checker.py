@@ -45,6 +45,8 @@ class Judged:
         self.since = reading.start - READING_AGE_S[reading.reader]
         has_old_reports = self.group.uses_pop and reading.reader != "commands"
         self.low, self.high = self.true_range(self.lag, self.since - (REPORT_AGE_S if has_old_reports else 0))
+        if has_old_reports:
+            self.high = max(self.high, self.lag_with_oldest_reports())
         self.faults = [it for it in fleet.faults if it.start <= reading.end and self.since <= it.end + RECOVERY_S]
         stalled_s = (end - start for start, end in stalls if start <= reading.end and self.since <= end)
         self.is_stalled = sum(stalled_s) >= STALL_S[reading.reader]
@@ -54,6 +56,12 @@ class Judged:
 
     def lag(self, at):
         return self.group.lag(at) * len(self.reading.topics)
+
+    def lag_with_oldest_reports(self):
+        """The offsets are new. They do not show whether the members still hold what they reported, so all of it counts."""
+        reported_at = self.since - REPORT_AGE_S
+        held = self.group.lag(reported_at) - self.group.undelivered(reported_at)
+        return (self.group.undelivered(self.reading.end) + held) * len(self.reading.topics)
 
     def true_range(self, truth, since):
         """Every load only rises or only falls, so the two ends of the period have the extremes."""

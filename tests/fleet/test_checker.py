@@ -19,6 +19,7 @@ BUSY = Group(
     "g", "pop", tuple("wxyz"), ("t",), BROKERS, 1, Queue(1, -600, math.inf), 0, 10, trigger=Trigger(("t",), 20)
 )
 BEHIND = dataclasses.replace(BUSY, wait_s=90)
+SLOWING = dataclasses.replace(BUSY, slows_at=-10)  # 32 messages wait, and the members hold 8 instead of 40.
 IDLE = dataclasses.replace(BUSY, queue=Queue(1, math.inf, 0))
 SIZED = dataclasses.replace(BUSY, trigger=Trigger(("t",), 20, has_delay_target=True))
 WAKING = dataclasses.replace(BUSY, members=(), queue=Queue(1, 50, math.inf))
@@ -41,6 +42,9 @@ CASES = {
     "near": (BUSY, (), said(40, 35, 50), ""),
     "low": (BUSY, (), said(4), "low"),
     "high": (BUSY, (), said(80), "high"),
+    "old reports beside new offsets": (SLOWING, (), said(72), ""),
+    "more than old reports explain": (SLOWING, (), said(110), "high"),
+    "a command has no old reports": (SLOWING, (), said(72, reader="commands"), "high"),
     "no fault excuses a wrong value": (BUSY, (DEAD,), said(4), "low"),
     "a bound that keeps the size": (BUSY, (), at_least(80), ""),
     "a bound that shrinks": (BUSY, (), at_least(4), "low"),
