@@ -1,6 +1,7 @@
 """Planned switches of Apache brokers under load. Messages, topics, groups and offsets must all arrive."""
 
 import concurrent.futures
+import shutil
 import subprocess
 import time
 
@@ -185,4 +186,25 @@ def test_brokers_that_restart_confirm_a_restored_state(peer, tmp_path):
             for broker in cluster.brokers:
                 if broker is not first:
                     broker.start()
+        assert_nothing_lost(cluster)
+
+
+def test_a_restored_set_with_a_replaced_disk_fails_over(peer, tmp_path):
+    with start_cluster(tmp_path, version=replica_cluster.NEWEST) as cluster:
+        cluster.start_producers()
+        with cluster.event("replaced disk"):
+            slave = cluster.slaves()[0]
+            slave.kill()
+            shutil.rmtree(slave.directory / "store")
+            slave.start().up()
+        cluster.command("backup", tmp_path / "backup")
+        with cluster.event("restore"):
+            for node in cluster.controllers:
+                node.kill()
+            cluster.restore(tmp_path / "backup")
+        with cluster.event("killed master"):
+            master = cluster.master()
+            master.kill()
+            cluster.wait_for(lambda state: state["master"] and state["address"] != master.address, 60, "a successor")
+            master.start()
         assert_nothing_lost(cluster)
