@@ -292,7 +292,14 @@ class ReplicaCluster(contextlib.ExitStack):
         A slave of RocketMQ 5.3.3 can hang for 90 s while it truncates its log, so the timeout is longer than that.
         """
         event = Event(name, _now_ms())
-        yield event
+        try:
+            yield event
+            self._recover(event, sync_timeout_s)
+        finally:  # Otherwise the losses of a fault that does not end would count for the one before.
+            event.end_ms = _now_ms()
+            self.events.append(event)
+
+    def _recover(self, event, sync_timeout_s):
         try:
             self.wait_for_sync(sync_timeout_s)
         except AssertionError:
@@ -304,8 +311,6 @@ class ReplicaCluster(contextlib.ExitStack):
                     broker.start()
             self.wait_for_sync(300)
         self.wait_for_sends()
-        event.end_ms = _now_ms()
-        self.events.append(event)
 
     def _read_keys(self):
         master, keys = self.master(), collections.Counter()
