@@ -13,6 +13,7 @@
 #include <string_view>
 
 #include "base/invariant.h"
+#include "net/background_log.h"
 
 namespace gantry::cli {
 namespace {
@@ -41,7 +42,9 @@ void start_bug_reports([[maybe_unused]] const char* program_path) {
   // Abseil treats SIGTERM as a failure too, but it is the normal way to stop a command.
   struct sigaction on_terminate = {};
   sigaction(SIGTERM, nullptr, &on_terminate);
-  absl::InstallFailureSignalHandler({});
+  absl::FailureSignalHandlerOptions options;
+  options.writerfn = [](const char* /*text*/) { net::flush_background_log(); };
+  absl::InstallFailureSignalHandler(options);
   sigaction(SIGTERM, &on_terminate, nullptr);
 #endif
 }

@@ -76,4 +76,12 @@ void add_log_options(CLI::App& command) {
       ->group("Logging");
 }
 
+// `gantry up` shares a terminal between its log and its status lines, which must stay in order.
+bool wants_background_log(const CLI::App& root) {
+  const CLI::App& command = *root.get_subcommands().at(0);
+  const CLI::Option* check = command.get_option_no_throw("--check");
+  const bool is_role = command.get_option_no_throw("--log-level") != nullptr && command.get_name() != "up";
+  return is_role && command.get_subcommands().empty() && (check == nullptr || check->count() == 0);
+}
+
 }  // namespace gantry::cli

@@ -11,4 +11,7 @@ void start_log();
 // Adds --log-level and --log-format to a role. They take effect while the command line is parsed.
 void add_log_options(CLI::App& command);
 
+// Whether the parsed command line starts a server that runs unattended. Its log must never block it.
+bool wants_background_log(const CLI::App& root);
+
 }  // namespace gantry::cli

@@ -17,6 +17,7 @@
 #include "cli/log_sink.h"
 #include "cli/output.h"
 #include "http/metrics_response.h"
+#include "net/background_log.h"
 
 namespace gantry::cli {
 
@@ -56,6 +57,12 @@ int words_of_ours(int argc, char** argv) {
   return argc;
 }
 
+// An ordinary exit would wait for the log's thread, for ever if nobody reads standard error.
+int finish_log(int exit_code) {
+  if (!net::flush_background_log()) std::_Exit(exit_code);
+  return exit_code;
+}
+
 }  // namespace
 
 int main(int words, char** argv, const char* version, const char* commit) {
@@ -91,7 +98,8 @@ int main(int words, char** argv, const char* version, const char* commit) {
       if (is_missing && argc != words) std::fprintf(stderr, "What follows --exec CMD belongs to CMD: put it last.\n");
       return kUsage;
     }
-    const int code = invocation.run ? invocation.run() : kUsage;
+    if (wants_background_log(app)) net::start_background_log();
+    const int code = finish_log(invocation.run ? invocation.run() : kUsage);
     if (code == kForced) {
       // stopped in the middle: what is still held by work that never ended cannot be taken apart in order
       std::fflush(nullptr);
@@ -100,7 +108,7 @@ int main(int words, char** argv, const char* version, const char* commit) {
     return code;
   } catch (const std::exception& error) {
     print_error(error.what());
-    return kFailed;
+    return finish_log(kFailed);
   }
 }
 

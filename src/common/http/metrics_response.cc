@@ -13,6 +13,7 @@
 
 #include "base/invariant.h"
 #include "base/parse_number.h"
+#include "net/background_log.h"
 #include "net/buffer_memory.h"
 #include "net/certificate_expiry.h"
 #include "prometheus/text_writer.h"
@@ -114,6 +115,9 @@ Response metrics_response(std::string series) {
   out.sample(build_labels(), 1);
   out.family("gantry_internal_errors_total", SeriesType::counter, "Broken invariants and escaped exceptions: bugs.");
   out.sample("", static_cast<std::int64_t>(internal_error_count()));
+  out.family("gantry_log_dropped_lines_total", SeriesType::counter,
+             "Log lines dropped because nobody read them in time.");
+  out.sample("", static_cast<std::int64_t>(net::dropped_log_lines()));
   if (const auto certificates = net::served_certificates(); !certificates.empty()) {
     out.family("gantry_certificate_expiry_timestamp_seconds", SeriesType::gauge,
                "When a certificate that this process serves, or the CA that verifies its clients, expires.");

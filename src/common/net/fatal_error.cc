@@ -5,6 +5,7 @@
 #include <cstdio>
 
 #include "base/escape.h"
+#include "net/background_log.h"
 
 namespace gantry::net {
 namespace {
@@ -14,7 +15,7 @@ bool logs_fatal_errors = false;
 }  // namespace
 
 void print_fatal_error(std::string_view command, std::string_view message) {
-  if (logs_fatal_errors) return spdlog::error("{}: {}", command, message);
+  if (logs_fatal_errors || !flush_background_log()) return spdlog::error("{}: {}", command, message);
   std::fputs(fmt::format("{}: {}\n", command, escape_text(message)).c_str(), stderr);
 }
 
