@@ -249,7 +249,9 @@ void Connection::answer(wire::Command&& response, std::size_t frame_bytes) {
   --in_flight_;
   in_flight_bytes_ -= frame_bytes;
   if (state_ == State::closed) {
-    if (const auto hub = left_.lock()) hub->ended_without_client(frame_bytes);
+    const std::size_t freed = orphaned_bytes_ - std::min(orphaned_bytes_, request_bytes());
+    orphaned_bytes_ -= freed;
+    if (const auto hub = left_.lock()) hub->ended_without_client(freed);
     return;
   }
   if (response.is_oneway()) {
@@ -424,7 +426,7 @@ void Connection::written(std::size_t bytes) {
 
 // A client must read responses while its requests are unsent, or both ends could wait for each other.
 std::size_t Connection::wanted_bytes() const {
-  return reads_responses() ? whole_ : whole_ + in_flight_bytes_ + unsent_.held_bytes();
+  return reads_responses() ? whole_ : whole_ + request_bytes() + unsent_.held_bytes();
 }
 
 bool Connection::reserve_frame() {
@@ -444,11 +446,16 @@ void Connection::on_admitted() {
   resume();
 }
 
+void Connection::on_forwarded(std::size_t bytes) {
+  forwarded_bytes_ += bytes;
+  if (!cutting_) recharge();
+}
+
 // An empty read buffer is small, and connections_max bounds their number.
 void Connection::recharge() {
   if (state_ == State::closed) return;
   const std::size_t received = received_.view().empty() ? 0 : std::max(received_.capacity(), reserved_);
-  budget_.charge(*this, received + in_flight_bytes_ + unsent_.held_bytes());
+  budget_.charge(*this, received + request_bytes() + unsent_.held_bytes());
 }
 
 Connection::Clock::time_point Connection::check(Clock::time_point now) {
@@ -532,7 +539,8 @@ void Connection::end(const Closing& closing) {
   socket_.close(ignored);
   auto hub = std::move(hub_);
   left_ = hub;
-  hub->go_on_without_client(in_flight_bytes_);
+  orphaned_bytes_ = request_bytes();
+  hub->go_on_without_client(orphaned_bytes_);
   budget_.remove(*this);
   // A long poll can keep this object alive. A buffer that an operation still uses is freed by its handler.
   if (paused_) received_.discard();

@@ -3,6 +3,7 @@
 // earlier, when that is much), and closes itself on garbage and on every limit. Lives on its hub's io_context.
 #pragma once
 
+#include <algorithm>
 #include <boost/asio/ip/tcp.hpp>
 #include <boost/asio/ssl/stream.hpp>
 #include <cstdint>
@@ -12,6 +13,7 @@
 
 #include "net/certificate_check.h"
 #include "net/tls.h"
+#include "remoting/forwarding_peer.h"
 #include "remoting/hub.h"
 #include "remoting/memory_budget.h"
 #include "remoting/opaque_table.h"
@@ -24,6 +26,7 @@ namespace gantry::remoting {
 
 class Connection final : public Peer,
                          public WorkloadPeer,
+                         public ForwardingPeer,
                          public MemoryUser,
                          public std::enable_shared_from_this<Connection> {
  public:
@@ -52,6 +55,8 @@ class Connection final : public Peer,
   void pause_reading() override;
   void resume_reading() override;
   void leave() override;
+  void on_forwarded(std::size_t bytes) override;
+  void on_forwarding_ended(std::size_t bytes) override { forwarded_bytes_ -= bytes; }
 
   void answer(wire::Command&& response, std::size_t frame_bytes);  // frame_bytes: of the request
   void shut(const Error& why) { end({why, false}); }
@@ -95,6 +100,7 @@ class Connection final : public Peer,
   void end_stream();  // when we leave and all was written
 
   // Memory.
+  std::size_t request_bytes() const { return in_flight_bytes_ - std::min(forwarded_bytes_, in_flight_bytes_); }
   std::size_t wanted_bytes() const override;
   bool reads_responses() const override { return heard_.has_value(); }
   bool waits_for_peer() const override { return frame_begun_ || !unsent_.empty(); }
@@ -130,6 +136,8 @@ class Connection final : public Peer,
   std::size_t reserved_ = 0;  // The same, once the budget has admitted that frame.
   std::size_t in_flight_ = 0;
   std::size_t in_flight_bytes_ = 0;
+  std::size_t forwarded_bytes_ = 0;  // The part of these that is no longer in memory here.
+  std::size_t orphaned_bytes_ = 0;   // What the hub counts for this connection since it was closed.
   bool cutting_ = false;
   bool paused_ = false;
   bool held_ = false;  // by pause_reading()

@@ -34,6 +34,7 @@ Endpoint::Outcome health_outcome(const Result<wire::Command>& result, bool clien
 void UpstreamSession::InFlight::complete(Result<wire::Command>&& result) {
   if (std::exchange(is_complete, true)) return;
   unlink();
+  if (is_forwarded) session->forwarding_->on_forwarding_ended(load.bytes);
   if (on_result) return std::exchange(on_result, nullptr)(std::move(result));
   if (result) return reply.send(std::move(*result));
   // Every consumer that disconnects leaves long polls behind. They are not failures.
@@ -44,6 +45,7 @@ void UpstreamSession::InFlight::complete(Result<wire::Command>&& result) {
 UpstreamSession::UpstreamSession(std::shared_ptr<remoting::Peer> client, BrokerPool& pool)
     : client_(std::move(client)),
       gateway_(dynamic_cast<const remoting::GatewayPeer*>(client_.get())),
+      forwarding_(dynamic_cast<remoting::ForwardingPeer*>(client_.get())),
       pool_(pool),
       registration_(*this, pool) {}
 
@@ -124,6 +126,10 @@ void UpstreamSession::forward(const std::string& address, remoting::Request&& re
   auto call = std::make_unique<InFlight>();
   call->load = load;
   call->reply = std::move(request.reply);
+  // A small body stays counted, and stands for the memory that its request still uses.
+  constexpr std::size_t kLargeBodyBytes = 4 * std::size_t{1024};
+  call->is_forwarded = load.bytes >= kLargeBodyBytes && forwarding_ != nullptr;
+  if (call->is_forwarded) forwarding_->on_forwarded(load.bytes);
   start(address, std::move(request.command), timeout, std::move(call));
 }
 

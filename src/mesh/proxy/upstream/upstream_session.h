@@ -13,6 +13,7 @@
 
 #include "proxy/upstream/broker_pool.h"
 #include "proxy/upstream/registration.h"
+#include "remoting/forwarding_peer.h"
 #include "remoting/gateway_peer.h"
 
 namespace gantry::proxy {
@@ -30,6 +31,7 @@ class UpstreamSession : public std::enable_shared_from_this<UpstreamSession> {
     Endpoint::Load load;
     std::uint32_t epoch = 0;
     bool is_pop = false, is_complete = false;
+    bool is_forwarded = false;                // See remoting::ForwardingPeer.
     std::string topic;                        // Of a send.
     std::optional<std::int64_t> pull_offset;  // Of a long-polling pull.
     remoting::Reply reply;                    // Receives the result, unless `on_result` is set.
@@ -107,6 +109,7 @@ class UpstreamSession : public std::enable_shared_from_this<UpstreamSession> {
 
   const std::shared_ptr<remoting::Peer> client_;
   const remoting::GatewayPeer* const gateway_;  // The same object, or null.
+  remoting::ForwardingPeer* const forwarding_;  // Likewise.
   BrokerPool& pool_;
   routing::Labels client_labels_;
   Connections connections_;
