@@ -39,6 +39,11 @@ class History:
         starts = self.of("start")
         return len(starts) - len({event.key for event in starts})
 
+    def repeated_starts(self):
+        """For a failure's message. Different send times show that the producer has sent a message twice."""
+        counts = collections.Counter(event.key for event in self.of("start"))
+        return "\n".join(str(event) for event in self.of("start") if counts[event.key] > 1)
+
     def longest_pause_s(self):
         """The longest time between the first and the last event in which no handler ran."""
         running, longest_us, last_us = 0, 0, None

@@ -206,18 +206,22 @@ asio::awaitable<bool> Consumer::Impl::rebalance_topic(const wire::SubscriptionDa
     co_return is_retry;  // made by the broker in its own time
   }
   auto members = co_await member_.members(subscription.topic);
+  const auto is_listed = [&] { return std::ranges::count(*members, member_.client_id()) > 0; };
+  if (!stopped_ && members && !is_listed()) {
+    co_await member_.heartbeat();  // the broker forgot us, or was started anew
+    members = co_await member_.members(subscription.topic);
+  }
   if (stopped_) co_return true;
   if (!members) {
     errors_.note(subscription.topic, members.error());
     co_return false;
   }
-  if (std::find(members->begin(), members->end(), member_.client_id()) == members->end()) {
-    co_await member_.heartbeat();  // the broker forgot us, or was started anew
-    co_return false;
-  }
+  if (members->empty()) co_return false;
   errors_.clear(subscription.topic);
   const bool alone = members->size() == 1;
-  const auto mine = queueing::allocate_averagely(member_.client_id(), route->read_queues(), *members);
+  // The listed members share all queues. A proxy leaves a consumer out on purpose when its group is switched.
+  std::vector<MessageQueue> mine;
+  if (is_listed()) mine = queueing::allocate_averagely(member_.client_id(), route->read_queues(), *members);
 
   std::vector<QueuePtr> lost;
   for (const auto& [name, queue] : assigned_) {
@@ -230,7 +234,7 @@ asio::awaitable<bool> Consumer::Impl::rebalance_topic(const wire::SubscriptionDa
     queue = std::make_shared<AssignedQueue>(shared_, name, subscription);
     queue->start(alone ? milliseconds(0) : config_.handover_delay);
   }
-  co_return true;
+  co_return is_listed();
 }
 
 void Consumer::Impl::revoke(const QueuePtr& queue) {

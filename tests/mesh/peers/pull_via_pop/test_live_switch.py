@@ -1,6 +1,7 @@
 """`gantry group switch`, and rolling --pull-via-pop out and back, under running consumers."""
 
 import concurrent.futures
+import re
 import signal
 import subprocess
 import time
@@ -9,6 +10,7 @@ import types
 import pytest
 from support import acl, gantry, grpc_servers, ports, servers, wire
 from support.codes import GET_CONSUMER_LIST_BY_GROUP, POP_MESSAGE, QUERY_CONSUMER_OFFSET, SEND_MESSAGE
+from support.process import Process
 from support.rolling_proxies import RollingProxies
 
 from .matrix import peers
@@ -47,7 +49,7 @@ def switch_back_and_forth(group, proxies, client, mode="push", **options):
         group.wait(lambda pop=target == "pop": all(bool(converted([one], group)) == pop for one in proxies), target)
     group.drain()
     print("longest pause in s:", group.history.longest_pause_s())
-    assert (group.history.repeats(), group.redeliveries()) == (0, 0)
+    assert (group.history.repeats(), group.redeliveries()) == (0, 0), group.history.repeated_starts()
     if mode == "orderly":
         assert group.history.order_violations(group.sent) == []
 
@@ -56,6 +58,25 @@ def switch_back_and_forth(group, proxies, client, mode="push", **options):
 def test_a_switch_in_either_direction_loses_and_repeats_nothing(new_group, client, mode):
     group = new_group(queues=4)
     switch_back_and_forth(group, [group.switchable_proxy() for _ in range(2)], client, mode)
+
+
+@pytest.mark.parametrize("broker", ["embedded", pytest.param("apache", marks=pytest.mark.long)])
+def test_gantry_consume_can_be_switched(new_group):
+    group = new_group(queues=4)
+    command = gantry.path(), "consume", "--namesrv", group.switchable_proxy().address, "-t", group.topic
+    consumers = [Process([*command, "-g", group.name, "-o", "json"]) for _ in range(2)]
+    for consumer in consumers:
+        group.callback(consumer.kill)
+    group.wait_for_members(2)
+
+    def received():
+        return [key for one in consumers for key in re.findall(r"\bround\d-\d+", "\n".join(one.out))]
+
+    for number, target in enumerate(("pop", "pull", "pop")):
+        assert group.switch(target)["consumers"] == 2
+        group.send(40, f"round{number}")
+        group.wait(lambda: set(received()) == group.sent, "delivery")
+    assert len(received()) == len(group.sent)
 
 
 @pytest.fixture(scope="class")
