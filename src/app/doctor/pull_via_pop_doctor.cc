@@ -12,6 +12,7 @@
 #include "queueing/topic_names.h"
 #include "rocketmq/admin.h"
 #include "rocketmq/member_reports.h"
+#include "rocketmq/ordered_ceiling.h"
 #include "wire/bodies/consumer_offsets.h"
 #include "wire/codes.h"
 #include "wire/pop_receipt.h"
@@ -128,6 +129,8 @@ class ConversionCheck {
                         ? "check that its master is running and can be reached from here"
                         : "use the real name server, and an administrator's --access-key and --secret-key");
     }
+    const auto warnings = co_await rocketmq::ordered_ceiling_warnings(cluster_, ordered_topics_);
+    for (const std::string& warning : warnings) findings_.add(Findings::State::warning, "ordered throughput", warning);
     if (!is_known_ && !is_complete) {
       findings_.add(Findings::State::failed, "group " + group_,
                     "not checked: it may be on a broker that could not be checked",
@@ -200,6 +203,8 @@ class ConversionCheck {
       std::optional<wire::ConsumerRunningInfo> report;
       if (reports[i]) report = *reports[i]->info;
       advise_on_consumer(members, client, report, findings_);
+      if (!report || report->properties["PROP_CONSUMEORDERLY"] != "true") continue;
+      for (const std::string& topic : members.subscription_table | std::views::keys) ordered_topics_.insert(topic);
     }
     if (is_first) is_converted_ = co_await check_member_offsets(*cluster_, admin_, address, group_, findings_);
   }
@@ -229,7 +234,7 @@ class ConversionCheck {
   rocketmq::AdminQueries admin_;
   std::string group_;
   Findings findings_;
-  std::set<std::string> seen_clients_;
+  std::set<std::string> seen_clients_, ordered_topics_;
   bool is_known_ = false, is_converted_ = false;
 };
 

@@ -9,5 +9,7 @@ inline constexpr char kSwitchHoldField[] = "gantrySwitchHold";
 inline constexpr char kSwitchUncommittedProperty[] = "gantrySwitchUncommitted";
 // A property of the response on a broker's own port: the brokers of the consumer's topics, separated by line breaks.
 inline constexpr char kSwitchBrokersProperty[] = "gantrySwitchBrokers";
+// A property of the response, present if conversion gives the consumer one message of a queue at a time.
+inline constexpr char kSwitchOrderlyProperty[] = "gantrySwitchOrderly";
 
 }  // namespace gantry::pull_via_pop

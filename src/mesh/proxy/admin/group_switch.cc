@@ -1,5 +1,7 @@
 #include "proxy/admin/group_switch.h"
 
+#include <spdlog/spdlog.h>
+
 #include <set>
 #include <sstream>
 
@@ -12,6 +14,7 @@
 #include "rocketmq/admin.h"
 #include "rocketmq/gather.h"
 #include "rocketmq/identity.h"
+#include "rocketmq/ordered_ceiling.h"
 #include "wire/codes.h"
 #include "wire/headers/group.h"
 #include "wire/headers/offset.h"
@@ -38,6 +41,7 @@ class GroupSwitch {
     const GroupMode target = options_.to == "pop" ? GroupMode::pop : GroupMode::pull;
     if (std::ranges::any_of(*members, [&](const Member& member) { return member.mode != options_.to; })) {
       if (auto safe = co_await check_pop_mode(); !safe) co_return std::unexpected(safe.error());
+      if (is_orderly_ && target == GroupMode::pop) co_await warn_of_ceiling();
       if (const auto left = co_await leave_old_mode(); !left) {
         const bool is_undone = (co_await write(record_.mode, SwitchPhase::serving)).has_value();
         held_.clear();
@@ -86,6 +90,11 @@ class GroupSwitch {
       }
     }
     co_return Result<void>();
+  }
+
+  boost::asio::awaitable<void> warn_of_ceiling() {
+    const auto warnings = co_await rocketmq::ordered_ceiling_warnings(cluster_, topics_);
+    for (const std::string& warning : warnings) spdlog::warn("{}", warning);
   }
 
   Async<void> leave_old_mode() {
@@ -315,6 +324,7 @@ class GroupSwitch {
                      queueing::shown_client_id(id), group_);
     }
     if (!info->properties.contains(pull_via_pop::kSwitchUncommittedProperty)) can_hold_ = false;
+    if (info->properties.contains(pull_via_pop::kSwitchOrderlyProperty)) is_orderly_ = true;
     // With a port for each broker, only that broker reaches the consumer's connection.
     std::istringstream brokers(info->properties[pull_via_pop::kSwitchBrokersProperty]);
     for (std::string broker; std::getline(brokers, broker);) {
@@ -377,6 +387,7 @@ class GroupSwitch {
   std::set<std::string> busy_;                  // The consumers that made the last phase time out.
   std::set<std::string> held_;                  // The consumers that drain while the others are served.
   bool can_hold_ = true;                        // No proxy is too old for that.
+  bool is_orderly_ = false;
   Clock::time_point written_at_, drain_deadline_;
   Clock::duration survey_time_{};
   std::size_t consumers_ = 0;

@@ -65,6 +65,9 @@ FilterStatus PullViaPopFilter::on_running_info(remoting::Request& request, std::
       listed->mode->set_hold(fields.get(pull_via_pop::kSwitchHoldField) == "true");
       info.properties[queueing::kSwitchField] = listed->mode->status();
       info.properties[pull_via_pop::kSwitchUncommittedProperty] = std::to_string(listed->mode->uncommitted());
+      const bool is_push = listed->heartbeat && listed->heartbeat->consume_type == wire::kConsumePassively;
+      if (listed->mode->locks_queues() || (is_push && config_.orderly_groups.contains(listed->group)))
+        info.properties[pull_via_pop::kSwitchOrderlyProperty] = "true";
     }
     if (listed != nullptr && listed->heartbeat && !port_broker_.empty())
       info.properties[pull_via_pop::kSwitchBrokersProperty] =

@@ -45,7 +45,8 @@ class MemberSwitch : public std::enable_shared_from_this<MemberSwitch> {
   void on_virtual_pull(const ActiveRequest& request);
   // The value of queueing::kSwitchField. It also starts a reading.
   std::string status();
-  void set_hold(bool is_held);       // See pull_via_pop::kSwitchHoldField.
+  void set_hold(bool is_held);  // See pull_via_pop::kSwitchHoldField.
+  bool locks_queues() const { return !lock_owner_.empty(); }
   std::int64_t uncommitted() const;  // Of the messages that the consumer has pulled without conversion.
   void close();
 
