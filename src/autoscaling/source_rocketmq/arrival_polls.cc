@@ -133,7 +133,6 @@ awaitable<void> ArrivalPolls::hold(std::shared_ptr<State> state, std::shared_ptr
   header.topic = watched->topic;
   header.queue_id = -1;
   header.poll_time_ms = at_most.count();
-  header.born_time_ms = rocketmq::unix_now_ms();
   header.broker_name = broker;
   wire::Command request = wire::make_request(wire::request_code::kNotification, header);
   auto cluster = state->connections[connection];

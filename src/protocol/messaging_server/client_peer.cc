@@ -118,10 +118,9 @@ void ClientPeer::sign(wire::Command& request) const {
   const bool reads_settings = request.code == wire::request_code::kGetTopicConfig ||
                               request.code == wire::request_code::kGetSubscriptiongroupConfig ||
                               request.code == wire::request_code::kGetConsumerRunningInfo;
-  if (const auto user = reads_settings ? config.users.find(config.metadata_user) : config.users.end();
-      user != config.users.end())
-    return wire::sign(request, {user->first, user->second, {}});
-  if (identity_.user) wire::sign(request, *identity_.user);
+  auto user = reads_settings ? config.users.find(config.metadata_user) : config.users.end();
+  if (user == config.users.end() && identity_.user) user = config.users.find(identity_.user->access_key);
+  if (user != config.users.end()) wire::sign(request, {user->first, user->second, {}});
 }
 
 }  // namespace gantry::messaging_server

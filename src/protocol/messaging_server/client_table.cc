@@ -48,7 +48,8 @@ Outcome<ClientPtr> ClientTable::client_of(const rpc::Call& call) {
   std::string signature;
   if (!users.empty()) {
     const std::string_view date = header_of(call, "x-mq-date-time");
-    signature = fmt::format("{}\n{}", date, authorization);
+    const auto user = users.find(access_key);  // A signature is verified again when its secret changes.
+    signature = fmt::format("{}\n{}\n{}", date, authorization, user == users.end() ? "" : user->second);
     if (!is_known || entry->second.client->verified_signature != signature) {
       if (auto verified = messaging::authenticate(authorization, date, users); !verified)
         return std::unexpected(verified.error());

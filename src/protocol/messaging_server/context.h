@@ -1,6 +1,7 @@
 // What the clients of one front end share.
 #pragma once
 
+#include <algorithm>
 #include <boost/asio/io_context.hpp>
 #include <chrono>
 #include <cstddef>
@@ -14,6 +15,7 @@
 #include "messaging_server/front_end.h"
 #include "net/log_limit.h"
 #include "net/scope.h"
+#include "queueing/broker_clocks.h"
 #include "rpc/budget.h"
 
 namespace gantry::messaging_server {
@@ -28,12 +30,18 @@ class Leases;
 
 struct Context {
   Context(boost::asio::io_context& its_io, Config its_config, Backend its_backend, rpc::BudgetLimits limits)
-      : io(its_io), config(std::move(its_config)), backend(std::move(its_backend)), memory(limits) {}
+      : io(its_io),
+        config(std::move(its_config)),
+        backend(std::move(its_backend)),
+        memory(limits),
+        response_bytes_max(std::min(limits.one_max, limits.all_max)) {}
 
   boost::asio::io_context& io;
   Config config;
   Backend backend;
   rpc::Budget memory;  // Requests in flight, and received messages that wait for their client. Beyond it: 42900.
+  const std::size_t response_bytes_max;  // What one client can have of that.
+  queueing::BrokerClocks broker_clocks;
   net::LogLimit log_limit;
   const std::uint32_t instance = std::random_device()();  // Tells this process from other replicas.
   std::uint64_t members = 0;                              // Member IDs issued.

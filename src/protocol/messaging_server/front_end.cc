@@ -27,14 +27,21 @@ rpc::BudgetLimits memory_limits(const remoting::ServerLimits& limits) {
   return {.all_max = all_max, .one_max = limits.in_flight_bytes_max, .one_sure = 16 * kKiB};
 }
 
+// One response of an Apache broker can have a large message from each queue.
+rpc::BudgetLimits message_limits(const remoting::ServerLimits& limits, bool is_proxy) {
+  rpc::BudgetLimits budget = memory_limits(limits);
+  if (is_proxy) budget.one_max = std::max(budget.one_max, budget.all_max / 4 * 3);
+  return budget;
+}
+
 std::string method_path(std::string_view name) { return fmt::format("/apache.rocketmq.v2.MessagingService/{}", name); }
 
 }  // namespace
 
 class FrontEnd::Impl {
  public:
-  Impl(boost::asio::io_context& io, Config config, const remoting::ServerLimits& limits, Backend backend)
-      : context_(std::make_shared<Context>(io, std::move(config), std::move(backend), memory_limits(limits))),
+  Impl(boost::asio::io_context& io, const Config& config, const remoting::ServerLimits& limits, Backend backend)
+      : context_(std::make_shared<Context>(io, config, std::move(backend), message_limits(limits, config.is_proxy))),
         clients_(context_, limits.connections_max),
         server_(io, server_config(limits)),
         drained_(io, [this] { finish_drain(); }) {
@@ -90,6 +97,8 @@ class FrontEnd::Impl {
     }));
     clients_.end_receives();  // After the GOAWAY, so that the next receive goes elsewhere.
   }
+
+  void use_users(messaging::Secrets users) { context_->config.users = std::move(users); }
 
   void stop() {
     context_->scope.cancel();
@@ -227,7 +236,7 @@ Result<std::unique_ptr<FrontEnd>> FrontEnd::start(boost::asio::io_context& io, C
     return fail(Errc::invalid_argument, "--grpc-message-bytes-max: expected 1 byte to 15mb, got {} bytes",
                 config.body_bytes_max);
   const bool is_default = config.is_default_listen;
-  auto impl = std::make_unique<Impl>(io, std::move(config), limits, std::move(backend));
+  auto impl = std::make_unique<Impl>(io, config, limits, std::move(backend));
   if (auto loaded = impl->load_certificate(); !loaded) return std::unexpected(loaded.error());
   const auto listening = impl->listen();
   if (listening) return std::unique_ptr<FrontEnd>(new FrontEnd(std::move(impl)));
@@ -242,6 +251,7 @@ FrontEnd::~FrontEnd() { stop(); }
 net::Endpoint FrontEnd::address() const { return impl_->address(); }
 std::size_t FrontEnd::connections() const { return impl_->connections(); }
 void FrontEnd::drain(std::function<void()> done) { impl_->drain(std::move(done)); }
+void FrontEnd::use_users(decltype(Config::users) users) { impl_->use_users(std::move(users)); }
 void FrontEnd::stop() { impl_->stop(); }
 
 }  // namespace gantry::messaging_server

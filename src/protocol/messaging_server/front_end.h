@@ -35,6 +35,7 @@ class FrontEnd {
 
   net::Endpoint address() const;
   std::size_t connections() const;
+  void use_users(decltype(Config::users) users);  // Applies to connected clients too.
 
   // Sends the clients elsewhere, and calls `done` within 5 s, once their calls have ended. It can be called again.
   void drain(std::function<void()> done);

@@ -9,6 +9,7 @@
 #include "messaging_server/handlers.h"
 #include "messaging_server/message_stream.h"
 #include "net/alarm.h"
+#include "queueing/pop_size.h"
 #include "wire/codes.h"
 #include "wire/headers/pop.h"
 #include "wire/language.h"
@@ -92,6 +93,7 @@ class Receive : public std::enable_shared_from_this<Receive> {
     std::vector<std::string> brokers;
     for (const messaging::BrokerQueues& broker : route.brokers) {
       if (broker.readable > 0) brokers.push_back(broker.name);
+      limit_batch(broker.readable);
     }
     if (brokers.empty())
       return respond(*call_, Failure{v2::FORBIDDEN, fmt::format("topic {} is not readable", topic())});
@@ -103,6 +105,16 @@ class Receive : public std::enable_shared_from_this<Receive> {
       return respond(*call_, *failure_);
     if (request_->is_lite) return poll_in_rounds(brokers);
     poll_several(brokers);
+  }
+
+  // The embedded broker limits its responses itself.
+  void limit_batch(std::int32_t queues) {
+    const Context& context = client_->peer->context();
+    if (!context.config.is_proxy) return;
+    std::int32_t& size = request_->batch_size;
+    if (request_->queue_id != messaging::kAnyQueue) queues = 1;
+    if (request_->is_lite) queues = size;  // Each lite topic is a queue.
+    size = static_cast<std::int32_t>(queueing::pop_count_within(context.response_bytes_max, queues, size));
   }
 
   // Lite topics have no NOTIFICATION request to wait with.
@@ -173,8 +185,6 @@ class Receive : public std::enable_shared_from_this<Receive> {
   }
 
   wire::Command pop_request(const std::string& broker, bool waits) const {
-    // Apache's brokers skip a POP that seems older than its wait, which a difference of clocks could make of any.
-    constexpr std::int64_t kClockAllowanceMs = 60'000;
     const auto wait_ms = waits ? std::chrono::ceil<milliseconds>(wait_until_ - Clock::now()).count() : 0;
     wire::PopMessageRequestHeader header{.consumer_group = request_->group,
                                          .topic = topic(),
@@ -182,7 +192,6 @@ class Receive : public std::enable_shared_from_this<Receive> {
                                          .max_messages = request_->batch_size,
                                          .invisible_time_ms = request_->invisible_ms,
                                          .poll_time_ms = std::max<std::int64_t>(wait_ms, 0),
-                                         .born_time_ms = unix_ms() + (wait_ms > 0 ? 0 : kClockAllowanceMs),
                                          .init_mode = 1,
                                          .exp_type = request_->subscription.expression_type,
                                          .exp = request_->subscription.sub_string,
@@ -197,7 +206,6 @@ class Receive : public std::enable_shared_from_this<Receive> {
                                                                 .max_messages = header.max_messages,
                                                                 .invisible_time_ms = header.invisible_time_ms,
                                                                 .poll_time_ms = header.poll_time_ms,
-                                                                .born_time_ms = header.born_time_ms,
                                                                 .attempt_id = header.attempt_id,
                                                                 .broker_name = broker});
   }
@@ -205,12 +213,20 @@ class Receive : public std::enable_shared_from_this<Receive> {
   void pop(const std::string& broker, bool waits) {
     is_busy_ = true;
     if (!waits) tried_.insert(broker);
+    send_pop({pop_request(broker, waits), broker}, waits);
+  }
+
+  void send_pop(queueing::TimedPop pop, bool waits) {
     const auto poll = client_->polls.insert(call_->peer().connection);
-    client_->peer->call(pop_request(broker, waits),
-                        [self = shared_from_this(), broker, waits, poll](wire::Command&& response) {
+    wire::Command request = client_->peer->context().broker_clocks.next_attempt(pop, steady_ms());
+    client_->peer->call(std::move(request),
+                        [self = shared_from_this(), pop = std::move(pop), waits, poll](wire::Command&& response) {
                           self->client_->polls.erase(poll);
+                          if (self->client_->peer->context().broker_clocks.on_response(pop, response, steady_ms()) &&
+                              self->call_->is_open())
+                            return self->send_pop(pop, waits);
                           self->is_busy_ = false;
-                          self->on_popped(broker, waits, std::move(response));
+                          self->on_popped(pop.broker, waits, std::move(response));
                         });
   }
 

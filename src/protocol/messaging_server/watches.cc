@@ -23,7 +23,6 @@ void Watches::watch(const Key& key, bool fifo) {
                                                .topic = key.topic,
                                                .queue_id = -1,
                                                .poll_time_ms = kWaitMs,
-                                               .born_time_ms = unix_ms(),
                                                .order = fifo,
                                                .broker_name = key.broker};
   peer_->call(wire::make_request(wire::request_code::kNotification, header),

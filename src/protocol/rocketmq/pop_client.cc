@@ -76,6 +76,16 @@ void fill_receipts(const wire::PopMessageResponseHeader& header, const std::stri
   }
 }
 
+asio::awaitable<Result<wire::Command>> PopClient::send_pop(queueing::TimedPop pop, std::chrono::milliseconds timeout) {
+  const auto now_ms = [] { return std::chrono::steady_clock::now().time_since_epoch() / std::chrono::milliseconds(1); };
+  const wire::Command failure = wire::make_response(pop.request, rc::kSystemError);
+  for (;;) {
+    wire::Command request = clocks_.next_attempt(pop, now_ms());
+    auto response = co_await cluster_->call(pop.broker, std::move(request), timeout);
+    if (!clocks_.on_response(pop, response ? *response : failure, now_ms())) co_return response;
+  }
+}
+
 asio::awaitable<Result<std::vector<ReceivedMessage>>> PopClient::pop(std::string address, PopRequest pop,
                                                                      const wire::SubscriptionData& subscription) {
   wire::PopMessageRequestHeader header;
@@ -85,15 +95,14 @@ asio::awaitable<Result<std::vector<ReceivedMessage>>> PopClient::pop(std::string
   header.max_messages = pop.batch_max;
   header.invisible_time_ms = pop.invisible_time.count();
   header.poll_time_ms = pop.poll_timeout.count();
-  header.born_time_ms = unix_now_ms();
   header.init_mode = pop.from_earliest ? 0 : 1;
   header.exp_type = subscription.expression_type;
   header.exp = subscription.sub_string;
   header.order = false;
   header.broker_name = pop.broker_name;
   constexpr std::chrono::milliseconds kGrace{10'000};
-  auto response =
-      co_await cluster_->call(address, wire::make_request(code::kPopMessage, header), pop.poll_timeout + kGrace);
+  queueing::TimedPop timed{wire::make_request(code::kPopMessage, header), address};
+  auto response = co_await send_pop(std::move(timed), pop.poll_timeout + kGrace);
   if (!response) co_return std::unexpected(response.error());
   switch (response->code) {
     case rc::kSuccess: break;

@@ -7,6 +7,7 @@
 #include <string>
 #include <vector>
 
+#include "queueing/broker_clocks.h"
 #include "rocketmq/cluster.h"
 #include "rocketmq/message.h"
 #include "wire/bodies/heartbeat.h"
@@ -42,6 +43,9 @@ class PopClient {
                                                              std::chrono::milliseconds invisible_time);
 
  private:
+  boost::asio::awaitable<Result<wire::Command>> send_pop(queueing::TimedPop pop, std::chrono::milliseconds timeout);
+
+  queueing::BrokerClocks clocks_;
   std::shared_ptr<Cluster> cluster_;
   std::string group_;
 };
