@@ -7,6 +7,7 @@
 #include "base/trim.h"
 #include "cli/connection.h"
 #include "net/text_file.h"
+#include "net/watched_keys.h"
 #include "wire/key_file.h"
 
 namespace gantry::cli {
@@ -68,6 +69,20 @@ Result<std::vector<wire::Credentials>> read_users(const std::vector<std::string>
     if (!read) return std::unexpected(in_context("--user-file", read.error()));
   }
   return users;
+}
+
+ChangedUsers watch_user_files(std::vector<wire::Credentials> fixed, const std::vector<std::string>& paths) {
+  return [fixed = std::move(fixed), paths, files = net::WatchedKeys("--user-file", paths)]() mutable {
+    std::optional<std::vector<wire::Credentials>> users;
+    files.reload([&]() -> Result<void> {
+      const auto read = read_users({}, paths);
+      if (!read) return std::unexpected(read.error());
+      users = fixed;
+      users->insert(users->end(), read->begin(), read->end());
+      return {};
+    });
+    return users;
+  };
 }
 
 }  // namespace gantry::cli

@@ -28,6 +28,7 @@
 #include "net/alarm.h"
 #include "net/endpoint.h"
 #include "net/resolver.h"
+#include "net/watched_keys.h"
 #include "queueing/lite_topics.h"
 #include "queueing/queue_locks.h"
 #include "queueing/topic_names.h"
@@ -161,6 +162,7 @@ class Broker::Impl {
     transactions_->start();
     pops_->start();
     housekeep();
+    if (config_.changed_users) reload_users();
     return {};
   }
 
@@ -168,6 +170,7 @@ class Broker::Impl {
     if (stopped_) return;
     stopped_ = true;
     housekeeping_.stop();
+    users_alarm_.stop();
     if (messages_) messages_->stop();
     if (transactions_) transactions_->stop();
     if (pops_) pops_->stop();
@@ -314,6 +317,15 @@ class Broker::Impl {
         [this](const std::shared_ptr<remoting::Peer>& peer, const remoting::Closing&) { clients_.closed(peer->id()); });
   }
 
+  void reload_users() {
+    users_alarm_.ring_after(net::WatchedKeys::kInterval);
+    auto users = config_.changed_users();
+    if (!users) return;
+    config_.users = std::move(*users);
+    access_ = AccessControl(config_);
+    if (grpc_) grpc_->use_users(grpc_users(config_));
+  }
+
   void housekeep() {
     const std::int64_t now_ms = store_->now_ms();
     clients_.drop_silent(now_ms);
@@ -351,6 +363,7 @@ class Broker::Impl {
   std::optional<BrokerContext> context_;
   const std::shared_ptr<std::size_t> broker_connections_ = std::make_shared<std::size_t>();  // Of both its ports.
   net::Alarm housekeeping_;
+  net::Alarm users_alarm_{io_, [this] { reload_users(); }};
   bool stopped_ = false;
 };
 

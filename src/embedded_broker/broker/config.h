@@ -3,6 +3,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <functional>
 #include <memory>
 #include <optional>
 #include <string>
@@ -76,6 +77,8 @@ struct Config {
   std::shared_ptr<net::TlsContext> tls;
   messaging_server::Config grpc;                     // its users and its body limit are the broker's
   std::vector<User> users;                           // empty: no access control
+  // Called every second, unless it is null. A result replaces `users`, and is never an empty list.
+  std::function<std::optional<std::vector<User>>()> changed_users;
   std::shared_ptr<rocksdb::FileSystem> file_system;  // tests only: faults under the store
 };
 

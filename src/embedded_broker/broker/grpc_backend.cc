@@ -29,12 +29,18 @@ Result<std::unique_ptr<messaging_server::FrontEnd>> start_grpc(BrokerContext& br
   messaging_server::Config config = broker.config.grpc;
   config.is_proxy = false;
   config.body_bytes_max = broker.config.message_bytes_max;
-  for (const User& user : broker.config.users) config.users.emplace(user.access_key, user.secret_key);
+  config.users = grpc_users(broker.config);
   return messaging_server::FrontEnd::start(
       broker.io, std::move(config), broker.config.limits,
       {.dispatch = [&broker, &access](
                        remoting::Request&& request) { dispatch_grpc_request(broker, access, std::move(request)); },
        .closed = [&broker](std::uint64_t peer_id) { broker.clients.closed(peer_id); }});
+}
+
+decltype(messaging_server::Config::users) grpc_users(const Config& config) {
+  decltype(messaging_server::Config::users) secrets;
+  for (const User& user : config.users) secrets.emplace(user.access_key, user.secret_key);
+  return secrets;
 }
 
 }  // namespace gantry::broker

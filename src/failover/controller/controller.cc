@@ -264,11 +264,8 @@ class Controller::Impl final : public ReplicatedLog {
   remoting::ClientConfig peer_client() const {
     remoting::ClientConfig client;
     client.tls = certificates_.current().peers_out;
-    if (!config_.operators.empty()) {
-      client.sign = [credentials = config_.operators.front()](wire::Command& request) {
-        wire::sign(request, credentials);
-      };
-    }
+    if (!config_.operators.empty())
+      client.sign = [this](wire::Command& request) { wire::sign(request, config_.operators.front()); };
     return client;
   }
 
@@ -279,7 +276,7 @@ class Controller::Impl final : public ReplicatedLog {
     client.idle_timeout = kBrokerIdleTimeout;
     client.connect_timeout = kBrokerConnectTimeout;
     if (config_.broker_user)
-      client.sign = [credentials = *config_.broker_user](wire::Command& request) { wire::sign(request, credentials); };
+      client.sign = [this](wire::Command& request) { wire::sign(request, *config_.broker_user); };
     return client;
   }
 
@@ -465,6 +462,7 @@ class Controller::Impl final : public ReplicatedLog {
   void tick() {
     ticking_.ring_after(kTick);  // whatever happens below
     if (certificates_.look()) use_certificates();
+    if (config_.reload_keys && config_.reload_keys(config_)) guard_ = Guard(config_);
     const std::uint64_t accepted = server_->stats().accepted;
     if (accepted - std::exchange(accepted_, accepted) >= accept_queue_length_) replica_.accept_queue_overflowed();
     replica_.tick(relay_ ? relay_->complete_until() : replica_.now());

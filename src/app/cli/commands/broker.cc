@@ -19,6 +19,13 @@ struct BrokerOptions {
   std::vector<std::string> user_files;
 };
 
+// The first is the administrator.
+std::vector<broker::User> broker_users(const std::vector<wire::Credentials>& keys) {
+  std::vector<broker::User> users;
+  for (const wire::Credentials& key : keys) users.push_back({key.access_key, key.secret_key, users.empty()});
+  return users;
+}
+
 Result<broker::Config> to_config(const BrokerOptions& options) {
   broker::Config config = options.config;
   if (auto set = broker::set_advertised_address(config, options.advertise); !set) return std::unexpected(set.error());
@@ -27,12 +34,10 @@ Result<broker::Config> to_config(const BrokerOptions& options) {
   if (auto set = broker::set_grpc_address(config, grpc_listen); !set) return std::unexpected(set.error());
   auto users = read_users(options.users, options.user_files);
   if (!users) return std::unexpected(users.error());
-  for (wire::Credentials& keys : *users) {
-    broker::User user;
-    user.access_key = std::move(keys.access_key);
-    user.secret_key = std::move(keys.secret_key);
-    user.admin = config.users.empty();  // the first is the administrator
-    config.users.push_back(std::move(user));
+  config.users = broker_users(*users);
+  if (!options.user_files.empty()) {
+    auto changed = watch_user_files({users->begin(), users->begin() + std::ssize(options.users)}, options.user_files);
+    config.changed_users = [changed] { return changed().transform(broker_users); };
   }
   if (config.grpc.tls) {
     auto tls = net::TlsContext::server(*config.grpc.tls);

@@ -15,6 +15,7 @@
 #include "controller/config/peer_list.h"
 #include "controller/preflight.h"
 #include "net/text_file.h"
+#include "net/watched_keys.h"
 
 namespace gantry::cli {
 namespace {
@@ -91,6 +92,18 @@ Result<void> read_broker_user(controller::Config& config) {
   return {};
 }
 
+// The first `fixed` operators do not come from key files.
+void watch_key_files(ControllerOptions& options, std::ptrdiff_t fixed) {
+  controller::Config& config = options.config;
+  auto operators = watch_user_files({config.operators.begin(), config.operators.begin() + fixed}, options.user_files);
+  net::WatchedKeys broker_user("--broker-user-file", {config.broker_user_file});
+  config.reload_keys = [operators, broker_user](controller::Config& running) mutable {
+    const auto changed = operators();
+    if (changed) running.operators = *changed;
+    return broker_user.reload([&] { return read_broker_user(running); }) || changed;
+  };
+}
+
 // Flags override a file; only operators are added to those of the file. Returns FromProperties::misspelt.
 Result<std::size_t> complete_config(CLI::App& command, ControllerOptions& options) {
   controller::Config& config = options.config;
@@ -117,7 +130,9 @@ Result<std::size_t> complete_config(CLI::App& command, ControllerOptions& option
   }
   const auto users = read_users(options.users, options.user_files);
   if (!users) return std::unexpected(users.error());
+  const std::ptrdiff_t fixed = std::ssize(config.operators) + std::ssize(options.users);
   config.operators.insert(config.operators.end(), users->begin(), users->end());
+  watch_key_files(options, fixed);
   if (auto read = read_broker_user(config); !read) return std::unexpected(read.error());
   return misspelt;
 }

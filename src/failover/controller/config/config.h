@@ -3,6 +3,7 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -49,6 +50,8 @@ struct Config {
   std::vector<wire::Credentials> operators;
   std::string broker_user_file;                  // The command reads it into `broker_user`.
   std::optional<wire::Credentials> broker_user;  // Signs requests to brokers, which need that if they use ACL.
+  // Updates `operators` and `broker_user` from their files, and returns whether it has. It never empties them. May be null.
+  std::function<bool(Config&)> reload_keys;
   // Certificate, key and the authority of both sides' certificates: all or none. Between controllers every connection is
   // TLS then, with certificates on both ends; clients may come with TLS and a certificate, with TLS alone, or plain.
   net::TlsFiles tls;
