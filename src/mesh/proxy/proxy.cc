@@ -12,6 +12,7 @@
 #include "proxy/telemetry/request_recorder.h"
 #include "proxy/telemetry/view.h"
 #include "proxy/startup_checks.h"
+#include "proxy/config/key_files.h"
 #include "proxy/discovery/name_server_discovery.h"
 #include "proxy/discovery/xds_discovery.h"
 #include "proxy/downstream/connection_manager.h"
@@ -52,6 +53,7 @@ class Proxy::Impl {
     filters_.factories = std::move(*filters);
     if (auto listening = listeners_.start(); !listening) return listening;
     if (auto listening = grpc_.start(io_, config_, connections_, access_.get()); !listening) return listening;
+    if (!key_files_.is_empty()) reload_keys();
     dispatcher_.start();
     clusters_.refresh([this] { warn_of_settings(config_, clusters_); });
     return config_.admin ? start_admin() : Result<void>();
@@ -109,6 +111,7 @@ class Proxy::Impl {
     if (admin_) admin_->stop();
     if (watched_) watched_->stop();
     tls_alarm_.stop();
+    keys_alarm_.stop();
     grpc_.stop();
     if (access_) access_->users().stop();
     listeners_.stop();
@@ -125,6 +128,11 @@ class Proxy::Impl {
     remoting::ClientConfig client;
     client.frame = config.limits.frame;
     client.frame.header_bytes_max = client.frame.frame_bytes_max;      // A batch's response lists every message ID.
+    // Brokers do not limit the response to a POP for all queues (queueing/pop_size.h). The ceiling keeps the start of a
+    // TLS record from being read as a frame's length.
+    constexpr std::size_t kResponseBytesMax = std::size_t{256} << 20;
+    client.frame.frame_bytes_max =
+        std::max(client.frame.frame_bytes_max, std::min(config.buffer_bytes_max() / 2, kResponseBytesMax));
     client.connections_max = std::numeric_limits<std::size_t>::max();  // the clients' connections bound them
     // What was read of a client is taken: it is held up by not being read, as by its broker, and not by refusals.
     client.unsent_bytes_max = 2 * (config.limits.in_flight_bytes_max + config.limits.frame.frame_bytes_max);
@@ -141,9 +149,11 @@ class Proxy::Impl {
   }
 
   void assign_broker_ports() {
+    PortClaims::Names brokers;
     for (const ClusterPtr& cluster : clusters_.all()) {
-      for (const auto& [name, broker] : cluster->discovery->brokers()) listeners_.assign_port(name);
+      for (const auto& [name, broker] : cluster->discovery->brokers()) brokers.insert(name);
     }
+    listeners_.assign_ports(brokers);
   }
 
   Result<void> start_tls() {
@@ -170,6 +180,11 @@ class Proxy::Impl {
       clusters_.use_tls(upstream_tls_->current());
       if (access_) access_->users().use_tls(upstream_tls_->current());
     }
+  }
+
+  void reload_keys() {
+    keys_alarm_.ring_after(net::WatchedKeys::kInterval);
+    if (key_files_.reload() && access_) access_->users().on_keys_changed();
   }
 
   Result<void> start_admin() {
@@ -278,6 +293,8 @@ class Proxy::Impl {
   std::optional<route_config::WatchedMesh> watched_;
   std::shared_ptr<net::WatchedTls> tls_, upstream_tls_;
   net::Alarm tls_alarm_{io_, [this] { use_tls(); }};
+  KeyFiles key_files_{config_};
+  net::Alarm keys_alarm_{io_, [this] { reload_keys(); }};
   std::unique_ptr<AdminListener> admin_;
 };
 

@@ -1,6 +1,7 @@
 // The settings of --pull-via-pop.
 #pragma once
 
+#include <cstddef>
 #include <cstdint>
 #include <functional>
 #include <set>
@@ -17,6 +18,7 @@ struct Settings {
   std::int64_t concurrency = 0;     // If positive, replaces ClientProfile::concurrency().
   bool is_orderly = false;          // Also for consumers that do not lock their queues.
   bool has_quick_takeover = false;  // A closed connection releases ordered queues, although a handler may still run.
+  std::size_t response_bytes_max = std::size_t{256} << 20;  // No POP asks for more than could fit.
 };
 
 struct Config {
@@ -27,6 +29,7 @@ struct Config {
   std::set<std::string, std::less<>> quick_takeover_groups;
   Settings settings;
   Users users;
+  std::string users_file;
 
   bool lists(std::string_view group) const { return groups.contains(group) || switchable_groups.contains(group); }
   bool has_groups() const { return !groups.empty() || !switchable_groups.empty(); }

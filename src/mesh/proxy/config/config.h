@@ -1,6 +1,7 @@
 // What a proxy is told: where it listens, whose name servers it asks, what it tells clients.
 #pragma once
 
+#include <algorithm>
 #include <chrono>
 #include <cstdint>
 #include <functional>
@@ -11,6 +12,7 @@
 #include <vector>
 
 #include "messaging_server/config.h"
+#include "net/buffer_memory.h"
 #include "net/endpoint.h"
 #include "net/tls.h"
 #include "proxy/config/sections.h"
@@ -46,6 +48,7 @@ struct Config {
   std::map<std::string, std::string, std::less<>> consumer_groups;
   gantry::pull_via_pop::Config pull_via_pop;
   messaging_server::Config grpc;  // Its TLS settings are those below.
+  std::string grpc_users_file;
   // Also listen at each port less 2, where Java clients before 4.5 send: their "VIP channel", which brokers have there.
   bool vip_channel = false;
   // Of this process: each connection is one.
@@ -74,6 +77,7 @@ struct Config {
   // On SIGTERM, where there are other proxies: see proxy/downstream/draining.h. Zero: there are none.
   std::chrono::milliseconds keep_places{0};
 
+  std::size_t buffer_bytes_max() const { return std::min(limits.memory_bytes_max, net::default_buffer_limit()); }
   bool checks_access() const { return acl.is_required || (grpc.listen && !grpc.users.empty()); }
   // The key with which the proxy asks brokers on its own behalf.
   std::optional<wire::Credentials> own_user() const {

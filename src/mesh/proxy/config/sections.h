@@ -31,6 +31,7 @@ struct AdminAccess {
 struct AclConfig {
   bool is_required = false;  // To every client. Otherwise only to gRPC clients, and only with --grpc-credentials.
   std::optional<wire::Credentials> credentials;
+  std::string credentials_file;
   std::optional<authorization::Identities> identities;  // If set, they take the place of clients' keys.
   std::chrono::milliseconds refresh{10'000};
   std::chrono::milliseconds max_age{300'000};  // Of the last reading. After that, requests are denied.

@@ -6,6 +6,7 @@
 
 #include "base/parse_number.h"
 #include "net/text_file.h"
+#include "proxy/config/key_files.h"
 #include "queueing/topic_names.h"
 
 namespace gantry::proxy {
@@ -67,12 +68,11 @@ Result<std::int64_t> parse_invisible_ms(std::int64_t ms) {
   return ms;
 }
 
-Result<gantry::pull_via_pop::Users> read_pop_users(const std::string& file) {
-  const auto text = net::read_text_file(file);
-  if (!text) return std::unexpected(text.error());
-  auto users = gantry::pull_via_pop::Users::parse(*text);
-  if (!users) return std::unexpected(in_context(file, users.error()));
-  return users;
+File key_file(Config& config, std::string& name, Result<void> (*load)(Config&)) {
+  return {[&config, &name, load](const std::string& file) {
+    name = file;
+    return load(config);
+  }};
 }
 
 settings::Table routing_settings(Config& c) {
@@ -136,14 +136,6 @@ settings::Table access_settings(Config& c) {
 
 settings::Table acl_settings(Config& config) {
   auto& c = config.acl;
-  const auto read_own_key = [](const std::string& file) -> Result<wire::Credentials> {
-    const auto users = read_pop_users(file);
-    if (!users) return std::unexpected(users.error());
-    if (users->secrets().size() != 1)
-      return fail(Errc::invalid_argument, "{}: expected one ACCESS_KEY:SECRET_KEY line, got {}", file,
-                  users->secrets().size());
-    return wire::Credentials{users->secrets().begin()->first, users->secrets().begin()->second, {}};
-  };
   const auto read_identities = [](const std::string& file) -> Result<authorization::Identities> {
     const auto text = net::read_text_file(file);
     if (!text) return std::unexpected(text.error());
@@ -160,7 +152,7 @@ settings::Table acl_settings(Config& config) {
        Switch{turn_on(c.is_required)}},
       {"--acl-credentials",
        "file with the proxy's own ACCESS_KEY:SECRET_KEY, a super user, for brokers that authenticate",
-       File{store_parsed(c.credentials, read_own_key)}},
+       key_file(config, c.credentials_file, load_own_key)},
       {.flag = "--acl-identities",
        .help = "file of SPIFFE_ID USER lines; the identity in the PROXY header replaces a client's key",
        .value = File{store_parsed(c.identities, read_identities)},
@@ -185,7 +177,7 @@ settings::Table pull_via_pop_settings(Config& config) {
        "release this group's ordered queues when a connection closes, which can break their order; repeatable",
        List{store_parsed(c.quick_takeover_groups, parse_group_names), "GROUP"}},
       {"--pull-via-pop-credentials", "file of ACCESS_KEY:SECRET_KEY lines, for converted consumers that sign requests",
-       File{store_parsed(c.users, read_pop_users)}},
+       key_file(config, c.users_file, load_consumer_keys)},
       {"--pull-via-pop-invisible", "time until a failed proxy's messages are redelivered (default: 30s)",
        Duration{store_parsed(c.settings.invisible_ms, parse_invisible_ms)}},
       {"--pull-via-pop-concurrency", "messages that one converted consumer processes at once (default: detected)",
@@ -195,17 +187,12 @@ settings::Table pull_via_pop_settings(Config& config) {
 
 settings::Table grpc_settings(Config& config) {
   auto& c = config.grpc;
-  const auto read_secrets = [](const std::string& file) -> Result<decltype(messaging_server::Config::users)> {
-    const auto users = read_pop_users(file);
-    if (!users) return std::unexpected(users.error());
-    return users->secrets();
-  };
   settings::Table table{
       {"--grpc-listen", "address for RocketMQ 5's gRPC clients, plaintext and TLS (default: off)",
        Text{unless_empty(store_parsed(c.listen, net::parse_listen_endpoint))}},
       {"--grpc-credentials",
        "file of ACCESS_KEY:SECRET_KEY lines; makes gRPC clients sign, and applies stored policies",
-       File{store_parsed(c.users, read_secrets)}},
+       key_file(config, config.grpc_users_file, load_grpc_keys)},
       {"--grpc-metadata-user", "the one of them that reads settings, users and policies", Text{store(c.metadata_user)}},
       {"--grpc-lease", "how long a push consumer's message stays invisible after each renewal (default: 1m)",
        Duration{store_parsed(c.lease_ms, parse_invisible_ms)}},

@@ -14,7 +14,7 @@ using messaging_server::Use;
 
 class GrpcGuard final : public messaging_server::Guard {
  public:
-  GrpcGuard(AccessControl& access, const Config& config) : access_(access), config_(config), own_(config.own_user()) {}
+  GrpcGuard(AccessControl& access, const Config& config) : access_(access), config_(config) {}
 
   std::string_view user_of(const rpc::Peer& peer, std::string_view access_key) const override {
     return config_.acl.identities ? config_.acl.identities->user_of(peer.workload) : access_key;
@@ -73,7 +73,7 @@ class GrpcGuard final : public messaging_server::Guard {
     std::uint64_t peer_id;
     CallerPtr caller;
 
-    void operator()(wire::Command& request) const { wire::sign(request, guard->key_for(*caller->account(), request)); }
+    void operator()(wire::Command& request) const { guard->sign(*caller->account(), request); }
   };
 
   Result<void> deny(const GuardedCall& call, const Error& error) {
@@ -101,20 +101,21 @@ class GrpcGuard final : public messaging_server::Guard {
   }
 
   // The proxy makes these queries for itself. Their responses do not reach the client.
-  const wire::Credentials& key_for(const authorization::Account& account, const wire::Command& request) const {
+  void sign(const authorization::Account& account, wire::Command& request) const {
     namespace code = wire::request_code;
     if (request.code == code::kGetTopicConfig || request.code == code::kGetSubscriptiongroupConfig ||
         request.code == code::kViewMessageById || request.code == code::kGetConsumerRunningInfo) {
-      if (own_) return *own_;
+      // During a rotation, the super user has the one of the proxy's keys that the brokers accept.
+      const auto own = config_.own_user();
       const auto& super_user = access_.users().brokers().super_user();
-      if (super_user && account.is_known_everywhere) return *super_user;
+      if (super_user && (own || account.is_known_everywhere)) return wire::sign(request, *super_user);
+      if (own) return wire::sign(request, *own);
     }
-    return access_.signer_of(account, request);
+    wire::sign(request, access_.signer_of(account, request));
   }
 
   AccessControl& access_;
   const Config& config_;
-  const std::optional<wire::Credentials> own_;
 };
 
 }  // namespace

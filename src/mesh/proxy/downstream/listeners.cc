@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "net/endpoint.h"
+#include "proxy/protocol/clock.h"
 
 namespace gantry::proxy {
 
@@ -64,35 +65,54 @@ void Listeners::stop() {
 void Listeners::assign_port(std::string_view broker) {
   if (!config_.broker_port_range || !is_accepting_ || broker.empty() || config_.broker_ports.contains(broker)) return;
   const std::uint16_t port = port_of_broker(broker, *config_.broker_port_range);
-  Claim& claim = claims_.try_emplace(port, Claim{std::string(broker)}).first->second;
-  if (claim.broker != broker) {
-    claim.is_contested = true;
-    return withdraw_port(port, claim.broker, std::string(broker));
+  const auto [rivals, retired] = claims_.claim(port, broker, steady_now_ms());
+  for (const std::string& former : retired) retire(former);
+  const std::string name(broker);
+  if (!rivals.empty()) {
+    // Another replica may have discovered the two in the opposite order, so neither keeps the port.
+    if (!unassigned_.insert(name).second) return;
+    unassigned_.insert(rivals.front());
+    withdraw_port(rivals.front());
+    return spdlog::error(
+        "proxy: --broker-ports: brokers {} and {} collide on port {}, so neither gets it: give the newer one a "
+        "port outside the range with --broker-port NAME=PORT",
+        rivals.front(), name, port);
   }
-  if (claim.is_open || claim.is_contested) return;
-  const auto opened = open(claim.broker, port);
-  claim.is_open = opened.has_value();
-  if (opened) {
-    unassigned_.erase(claim.broker);
-    spdlog::info("proxy: port {} serves broker {}", port, broker);
-  } else if (unassigned_.insert(claim.broker).second) {
-    spdlog::error("proxy: --broker-ports: broker {} has no port: {}", broker, opened.error().message);
+  if (assigned_.contains(name)) return;
+  if (const auto opened = open(name, port)) {
+    assigned_.insert(name);
+    unassigned_.erase(name);
+    spdlog::info("proxy: port {} serves broker {}", port, name);
+  } else if (unassigned_.insert(name).second) {
+    spdlog::error("proxy: --broker-ports: broker {} has no port: {}", name, opened.error().message);
   }
 }
 
-// Another replica may have discovered the two in the opposite order, so neither keeps the port. Open connections stay
-// with the broker that they were made for.
-void Listeners::withdraw_port(std::uint16_t port, const std::string& owner, const std::string& rival) {
-  if (!unassigned_.insert(rival).second) return;
-  unassigned_.insert(owner);
-  addresses_.remove_broker_port(owner);
+void Listeners::assign_ports(const PortClaims::Names& all_brokers) {
+  claims_.on_brokers(all_brokers, steady_now_ms());
+  for (const std::string& broker : all_brokers) assign_port(broker);
+}
+
+// Open connections stay with the broker that they were made for.
+void Listeners::withdraw_port(const std::string& broker) {
+  assigned_.erase(broker);
+  addresses_.remove_broker_port(broker);
   for (Listener& listener : listeners_) {
-    if (listener.broker == owner) listener.server.stop_accepting();
+    if (listener.broker != broker) continue;
+    listener.is_withdrawn = true;
+    listener.server.stop_accepting();
   }
-  spdlog::error(
-      "proxy: --broker-ports: brokers {} and {} collide on port {}, so neither gets it: give the newer one a "
-      "port outside the range with --broker-port NAME=PORT",
-      owner, rival, port);
+}
+
+// A client would use a connection that it still has to this port for the next broker, so it must connect again.
+void Listeners::retire(const std::string& broker) {
+  withdraw_port(broker);
+  unassigned_.erase(broker);
+  for (Listener& listener : listeners_) {
+    if (listener.broker == broker)
+      listener.server.handle_others([](remoting::Request&& request) { request.from->close(); });
+  }
+  listeners_.remove_if([](const Listener& one) { return one.is_withdrawn && one.server.stats().connections == 0; });
 }
 
 std::vector<ListenerView> Listeners::views() const {

@@ -4,9 +4,7 @@
 #include <boost/asio/io_context.hpp>
 #include <cstdint>
 #include <list>
-#include <map>
 #include <memory>
-#include <set>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -14,6 +12,7 @@
 #include "proxy/config/config.h"
 #include "proxy/discovery/advertised_addresses.h"
 #include "proxy/downstream/connection_manager.h"
+#include "proxy/downstream/port_claims.h"
 #include "proxy/telemetry/view.h"
 
 namespace gantry::proxy {
@@ -33,6 +32,7 @@ class Listeners {
   // Opens the broker's port in the range of --broker-ports, unless it already has one. If the port is in use, or if two
   // brokers map to it, they are served on the main port and the problem is logged once.
   void assign_port(std::string_view broker);
+  void assign_ports(const PortClaims::Names& all_brokers);
   std::size_t brokers_without_port() const { return unassigned_.size(); }
   std::vector<ListenerView> views() const;
 
@@ -42,11 +42,13 @@ class Listeners {
         : broker(std::move(broker_name)), server(io, std::move(config)) {}
     std::string broker;  // Empty for the main port.
     remoting::Server server;
+    bool is_withdrawn = false;
   };
   // Opens the port and, if enabled, its VIP channel.
   Result<void> open(const std::string& broker, std::uint16_t port);
   Result<void> listen(const std::string& broker, std::uint16_t port);
-  void withdraw_port(std::uint16_t port, const std::string& owner, const std::string& rival);
+  void withdraw_port(const std::string& broker);
+  void retire(const std::string& broker);
 
   boost::asio::io_context& io_;
   const Config& config_;
@@ -57,13 +59,8 @@ class Listeners {
   std::list<Listener> listeners_;                                                     // The main port comes first.
   bool is_accepting_ = false;
 
-  // A port belongs to its first broker for the life of the process, because clients may still have it in their routes.
-  struct Claim {
-    std::string broker;
-    bool is_open = false, is_contested = false;
-  };
-  std::map<std::uint16_t, Claim> claims_;
-  std::set<std::string> unassigned_;
+  PortClaims claims_;
+  PortClaims::Names assigned_, unassigned_;
 };
 
 }  // namespace gantry::proxy

@@ -6,7 +6,7 @@
 #include "proxy/filters/access/access_control.h"
 #include "proxy/filters/registry.h"
 #include "proxy/upstream/upstream_session.h"
-#include "rocketmq/identity.h"
+#include "wire/codes.h"
 
 namespace gantry::proxy {
 namespace {
@@ -111,15 +111,15 @@ class AuthenticationFilter final : public Filter, public std::enable_shared_from
 };
 
 // `has_key`: the signature of a client's request was verified, and can stay.
-void sign_for_brokers(const AccessControl& access, const authorization::Account& account, bool has_key,
+void sign_for_brokers(AccessControl& access, const authorization::Account& account, bool has_key,
                       ActiveRequest& request) {
+  // Pull via POP reads the broker's settings for itself. The client does not see them.
+  if (request.is_internal && request.command.code == wire::request_code::kGetBrokerConfig) {
+    if (const auto& own = access.users().brokers().super_user()) return wire::sign(request.command, *own);
+  }
   const wire::Credentials& signer = access.signer_of(account, request.command);
   const bool is_signed = (has_key || request.is_internal) && request.command.fields.find(wire::kSignatureField);
   if (is_signed && &signer == &account.credentials) return;
-  // Pull via POP leaves the time to the broker, but one that authorizes reads the field before it has filled it in.
-  wire::Fields& fields = request.command.fields;
-  if (request.is_internal && fields.get("bornTime") == "0")
-    fields.set("bornTime", std::to_string(rocketmq::unix_now_ms()));
   wire::sign(request.command, signer);
 }
 

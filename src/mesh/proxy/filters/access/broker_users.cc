@@ -21,6 +21,17 @@ boost::asio::awaitable<void> discover_brokers_of(ClusterPtr cluster, std::string
       co_await cluster->discovery->route(std::move(topic), std::chrono::steady_clock::now() + kDiscoveryTimeout);
 }
 
+bool is_same_key(const AclReader& one, const AclReader& other) {
+  if (!one || !other) return !one && !other;
+  return one->access_key == other->access_key && one->secret_key == other->secret_key;
+}
+
+// A key file and the brokers never change at the same moment, so the former key stays in use until the new one works.
+bool is_former_key(const AclReader& reader, const Config& config) {
+  const AclReader own = config.own_user();
+  return reader && own && !is_same_key(reader, own);
+}
+
 }  // namespace
 
 int BrokerUsers::Broker::knowledge() const {
@@ -110,7 +121,7 @@ void BrokerUsers::discover() {
 
 BrokerUsers::Clock::time_point BrokerUsers::due_at(const Broker& broker) const {
   if (broker.started_at == Clock::time_point()) return {};
-  if (!broker.error.empty())
+  if (!broker.error.empty() || is_former_key(broker.reader, config_))
     return broker.started_at + std::min<Clock::duration>(config_.acl.refresh, kAclRetryInterval);
   if (broker.knowledge() == 0) return broker.started_at + kAclRecheckInterval;
   return broker.started_at + config_.acl.refresh;
@@ -120,15 +131,16 @@ BrokerUsers::Clock::time_point BrokerUsers::due_at(const Broker& broker) const {
 std::vector<AclReader> BrokerUsers::readers_for(const Broker& broker) const {
   constexpr std::size_t kReadersMax = 64;
   std::vector<AclReader> readers;
-  if (broker.reader) readers.push_back(broker.reader);
-  const auto add = [&](wire::Credentials key) {
-    if (!broker.reader || broker.reader->access_key != key.access_key) readers.emplace_back(std::move(key));
+  const auto add = [&](const AclReader& key) {
+    if (std::ranges::none_of(readers, std::bind_front(is_same_key, key))) readers.push_back(key);
   };
-  readers.emplace_back();
   const auto own = config_.own_user();
-  if (own) add(*own);
+  if (is_former_key(broker.reader, config_)) add(own);
+  add(broker.reader);
+  add(std::nullopt);
+  add(own);
   for (const auto& [name, secret] : config_.grpc.users) {
-    if (!own && readers.size() < kReadersMax) add({name, secret, {}});
+    if (!own && readers.size() < kReadersMax) add(wire::Credentials{name, secret, {}});
   }
   return readers;
 }
@@ -181,6 +193,7 @@ Result<void> BrokerUsers::store(Broker& broker, BrokerAcl acl) {
   }
   requires_policies_ |= state.has_policies;  // Deleting the last policy must not allow everything.
   broker.state = std::move(state);
+  has_new_reader_ |= !is_same_key(broker.reader, acl.reader);
   broker.reader = std::move(acl.reader);
   broker.read_at = broker.started_at;
   broker.read_connection = broker.connection;
@@ -252,7 +265,7 @@ void BrokerUsers::publish() {
   read_at_ = best.first > 0 ? std::optional(best.second) : std::nullopt;
   const bool is_expired = read_at_ && now >= *read_at_ + config_.acl.max_age;
   if (read_at_ && !is_expired) alarm_.ring_at(*read_at_ + config_.acl.max_age);
-  if (states == states_ && is_expired == is_expired_) return;
+  if (states == states_ && is_expired == is_expired_ && !has_new_reader_) return;
   if (is_expired && !is_expired_)
     spdlog::error("proxy: denies all checked requests: {}", problem("the users are older than --acl-max-age"));
   is_expired_ = is_expired;
@@ -267,7 +280,7 @@ void BrokerUsers::publish() {
 
 void BrokerUsers::summarize() {
   std::set<std::string_view> names;
-  has_stored_users_ = any_authenticates_ = false;
+  has_stored_users_ = any_authenticates_ = has_new_reader_ = false;
   super_user_.reset();
   bool is_super = true;
   for (const auto& [name, state] : states_) {

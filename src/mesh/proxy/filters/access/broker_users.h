@@ -30,6 +30,7 @@ class BrokerUsers {
 
   BrokerUsers(boost::asio::io_context& io, const Config& config, const Clusters& clusters, Events events);
   void on_brokers_changed() { alarm_.ring_at(Clock::now()); }
+  void on_keys_changed() { alarm_.ring_at(Clock::now()); }
   void use_tls(std::shared_ptr<net::TlsContext> tls);
   void stop();
 
@@ -97,6 +98,7 @@ class BrokerUsers {
   std::map<std::string, BrokerPtr, std::less<>> brokers_;
   authorization::BrokerStates states_;
   std::optional<Clock::time_point> read_at_;  // Of the newest reading that decides.
+  bool has_new_reader_ = false;               // Since super_user_ was chosen.
   std::optional<wire::Credentials> super_user_;
   std::uint64_t connections_ = 0;
   std::size_t user_count_ = 0;

@@ -25,8 +25,19 @@ UserCache::UserCache(boost::asio::io_context& io, const Config& config, const Cl
                       entries_[user].records.add_deletion(brokers_.states(), broker, connection);
                     },
                 .read = std::bind_front(&UserCache::on_read, this)}) {
-  if (config.acl.is_required) return;
-  for (const auto& [name, secret] : config.grpc.users)
+  read_file_users();
+}
+
+void UserCache::on_keys_changed() {
+  read_file_users();
+  invalidate();
+  brokers_.on_keys_changed();
+}
+
+void UserCache::read_file_users() {
+  if (config_.acl.is_required) return;
+  file_users_.clear();
+  for (const auto& [name, secret] : config_.grpc.users)
     file_users_.emplace(name, std::make_shared<const authorization::Account>(wire::Credentials{name, secret, {}}));
 }
 

@@ -23,6 +23,7 @@ class UserCache {
   UserCache(boost::asio::io_context& io, const Config& config, const Clusters& clusters,
             std::function<void()> on_change);
   void on_brokers_changed() { brokers_.on_brokers_changed(); }
+  void on_keys_changed();  // In the configuration.
   void use_tls(std::shared_ptr<net::TlsContext> tls) { brokers_.use_tls(std::move(tls)); }
   void stop();
 
@@ -67,6 +68,7 @@ class UserCache {
     Resume resume;
   };
 
+  void read_file_users();
   bool has_room_for_unlisted() const;
   void request(const std::string& user);
   void look_up(const std::string& user, Entry& entry, bool is_urgent);
