@@ -28,6 +28,11 @@ class Proxy(gantry.Proxy):
         with opener.open(f"http://{self.admin}{path}", timeout=30) as response:
             return response.read().decode()
 
+    def metric(self, name):
+        """The sum of its series."""
+        lines = self.get("/metrics").splitlines()
+        return sum(float(line.split()[-1]) for line in lines if line.startswith((name + "{", name + " ")))
+
     def converted_groups(self):
         """The dashboard's rows, by group."""
         return {row["group"]: row for row in json.loads(self.get("/api/proxy")).get("pull_via_pop", [])}
@@ -102,8 +107,8 @@ class Group(contextlib.ExitStack):
         """Starts consumers. `client` is go, java or a Java client's version.
 
         Both take mode (push, orderly), tag, work_ms, threads, retries, user, fail (the key of a message that always
-        fails), retry_ms (every message fails once, and each 19th retry takes this long)
-        and start (first, last, or a time in Unix seconds).
+        fails), retry_ms (every message fails once, and each 19th retry takes this long), hang (keys whose
+        handlers never return, separated by |) and start (first, last, or a time in Unix seconds).
         Go adds the option batch and the modes broadcast, pull and suspend (for 8 s). Java adds the modes lite, seek,
         assign, pop and suspend (after a line on its input), and the options sql, consumers (in one JVM),
         also (a second topic), first_work_ms (of the first of those) and ip (the start of the client ID)."""

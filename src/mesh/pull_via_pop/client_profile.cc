@@ -21,6 +21,14 @@ std::string_view property_of(const wire::ConsumerRunningInfo& report, const std:
   return found == report.properties.end() ? std::string_view() : std::string_view(found->second);
 }
 
+// These two cache a pull's messages before they pull again, and remove each when it is finished or sent back. Other
+// clients fill the same fields differently: `gantry consume` reports the highest offset that it has ever received.
+bool is_java_or_go_push(const wire::ConsumerRunningInfo& report) {
+  const bool is_java = report.properties.contains("consumeConcurrentlyMaxSpan");
+  const bool is_go = property_of(report, "PROP_THREADPOOL_CORE_SIZE") == "-1";
+  return (is_java || is_go) && property_of(report, "PROP_CONSUME_TYPE") == wire::kConsumePassively;
+}
+
 }  // namespace
 
 void ClientProfile::apply(const wire::ConsumerData& heartbeat) {
@@ -30,6 +38,7 @@ void ClientProfile::apply(const wire::ConsumerData& heartbeat) {
 
 void ClientProfile::apply(const wire::ConsumerRunningInfo& report) {
   if (property_of(report, "PROP_CONSUMEORDERLY") == "true") is_orderly = true;
+  reports_unfinished = is_java_or_go_push(report);
   commits_by_itself = property_of(report, "autoCommit") == "false";
   const std::int64_t threads =
       parse_number<std::uint16_t>(property_of(report, "PROP_THREADPOOL_CORE_SIZE")).value_or(0);

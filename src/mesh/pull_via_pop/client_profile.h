@@ -31,7 +31,8 @@ struct ClientProfile {
   bool is_push = false;
   bool is_lite = false;
   bool commits_by_itself = false;  // A lite pull consumer without auto-commit.
-  bool signs = false;
+  // Whether its reports give the exact lowest offset, highest offset and number of a queue's unfinished messages.
+  bool reports_unfinished = false;
   bool commits_in_pulls = false;  // Other clients commit on a timer.
   std::optional<std::int64_t> reported_concurrency;
   std::map<std::string, Subscription> subscriptions;  // By topic.

@@ -159,6 +159,8 @@ Actions Consumer::advance(std::int64_t now_ms) {
     entry = !queue.waiting_pull && expire_if_idle(*entry, now_ms) ? queues_.erase(entry) : std::next(entry);
   }
   window_.on_busy(std::min(unfinished(), concurrency()), now_ms);
+  limit_held_messages(now_ms);
+  if (is_stopping_ || is_closed_) leases_.flush();
   actions_.lease_requests = leases_.take_due(now_ms);
   wake_at(leases_.next_due_ms());
   if (!is_closed_) {

@@ -66,8 +66,9 @@ struct Position {
 
 class Consumer {
  public:
-  static constexpr std::size_t kQueuesMax = 4'096;     // Pulls of further queues fail.
-  static constexpr std::int64_t kLeasesMax = 100'000;  // No further POP starts until the client commits.
+  static constexpr std::size_t kQueuesMax = 4'096;  // Pulls of further queues fail.
+  // From here on, the queues that hold more than an equal share pause. At twice as many, all do.
+  static constexpr std::int64_t kLeasesMax = 100'000;
   static constexpr std::int64_t kStoppingPullMs = 100;
 
   // `unique_id` must differ between all consumers of the group, across proxies.
@@ -151,6 +152,7 @@ class Consumer {
     std::int64_t offered_ms = 0;   // Since when the buffered messages have been waiting for a pull.
     std::int64_t responded_ms = 0;
     std::int64_t received_before_report = 0;
+    std::optional<std::int64_t> paused_ms;  // Since when it holds too many messages to get more.
 
     // The first message that a lite pull consumer has received but not handed to the application. 0 without one.
     std::int64_t unpolled_offset = 0;
@@ -234,7 +236,13 @@ class Consumer {
   void relock_if_due(Queues::value_type& entry, std::int64_t now_ms);
   bool waits_for_holder(Queue& queue, std::int64_t now_ms);
 
+  // consumer_slow_messages.cc
+  bool can_prove_finished(const wire::MessageQueue& name) const;
+  bool holds_too_many(const Queues::value_type& entry, std::int64_t now_ms) const;
+  void limit_held_messages(std::int64_t now_ms);
+
   // consumer_reports.cc
+  std::int64_t apply_cache(Queues::value_type& entry, const wire::ProcessQueueInfo& cache);
   void watch_polling(Queue& queue, const wire::ProcessQueueInfo& info, std::int64_t now_ms);
   bool needs_watching(const Queue& queue, std::int64_t now_ms);
   bool commits_hide_progress(std::int64_t now_ms) const;
@@ -253,6 +261,7 @@ class Consumer {
   Reports reports_ = Reports::pending;
   std::int64_t next_report_ms_ = 0;  // kNever while a request is in flight.
   std::int64_t report_interval_ms_ = 0;
+  std::int64_t reported_ms_ = 0;
   std::int64_t patience_ms_;  // How long a lite pull consumer may leave a message unpolled.
   std::int64_t popped_ms_ = 0;
   bool is_stopping_ = false;

@@ -3,6 +3,7 @@
 #include <set>
 
 #include "pull_via_pop/consumer.h"
+#include "queueing/pop_size.h"
 #include "queueing/topic_names.h"
 #include "wire/codes.h"
 #include "wire/headers/pop.h"
@@ -80,8 +81,8 @@ Consumer::Readers Consumer::readers(std::int64_t now_ms) const {
   for (const auto& [name, queue] : queues_) {
     if (!queue.gate || queue.gate->target().is_orderly) continue;
     TopicReaders& topic = all[queue.gate.get()];
-    if (is_long_poll(queue.last_pull) && (queue.waiting_pull || now_ms - queue.responded_ms < kPullingMs))
-      ++topic.pulling;
+    const bool is_pulled = queue.waiting_pull || now_ms - queue.responded_ms < kPullingMs;
+    if (is_long_poll(queue.last_pull) && is_pulled && !queue.paused_ms) ++topic.pulling;
     if (queue.pops_all_queues) topic.is_popping = true;
   }
   for (auto& [gate, topic] : all) topic.is_complete = topic.pulling > 0 && gate->is_open_for_all(topic.pulling);
@@ -121,10 +122,10 @@ void Consumer::start_pops(std::int64_t now_ms) {
   for (auto& entry : queues_) {
     const Queue& queue = entry.second;
     if (queue.is_stalled) return;
-    if (!queue.has_request() && queue.waiting_pull) candidates.push_back(&entry);
+    if (!queue.has_request() && queue.waiting_pull && !queue.paused_ms) candidates.push_back(&entry);
     if (queue.popping > 0 && now_ms < queue.reserved_until_ms) reserved += queue.popping;
   }
-  if (candidates.empty() || std::ssize(leases_) >= kLeasesMax) return;
+  if (candidates.empty() || std::ssize(leases_) >= 2 * kLeasesMax) return;
   // The first report shows whether the client is orderly, even if its lock request went over an earlier connection.
   if (reports_ == Reports::pending) return request_report(now_ms);
   candidates = admit(std::move(candidates), now_ms);
@@ -162,6 +163,7 @@ void Consumer::start_pops(std::int64_t now_ms) {
       if (reserved > 0) wake_at(now_ms + kReservationMs);
       continue;
     }
+    count = queueing::pop_count_within(settings_.response_bytes_max, shares, count);
     if (!start_pop(*entry, count, of_all_queues, now_ms)) request_report(now_ms);
     if (queue.pops_all_queues) topic.is_popping = true;
     if (now_ms < queue.reserved_until_ms) reserved += queue.popping;
@@ -189,7 +191,7 @@ bool Consumer::start_pop(Queues::value_type& entry, std::int64_t count, bool of_
   leases_.use(lease_term());
   if (!queue.pop_failed) queue.attempt = queue.pop_number;
 
-  wire::PopMessageRequestHeader header;  // bornTime stays 0, which makes the broker use its own clock.
+  wire::PopMessageRequestHeader header;
   header.consumer_group = group_->name();
   header.topic = name.topic;
   header.queue_id = of_all_queues ? -1 : name.queue_id;

@@ -18,6 +18,7 @@ constexpr std::int64_t kSlowestAwaitedReportMs = 200;
 
 void Consumer::on_report(const Result<wire::ConsumerRunningInfo>& report, std::int64_t now_ms) {
   next_report_ms_ = now_ms + kSlowestReportMs;
+  reported_ms_ = now_ms;
   if (!report) {
     reports_ = report.error().code == Errc::timeout ? Reports::unknown : Reports::unsupported;
     return;
@@ -30,7 +31,7 @@ void Consumer::on_report(const Result<wire::ConsumerRunningInfo>& report, std::i
   for (const auto& [name, info] : report->mq_table) {
     const auto found = queues_.find(name);
     if (found == queues_.end()) continue;
-    finished += found->second.messages.count_finished(found->second.received_before_report - info.cached_msg_count);
+    finished += apply_cache(*found, info);
     cached += info.cached_msg_count;
     // The client's timer would send this commit seconds later. An orderly queue or a hand-over waits for it.
     if (is_stopping_ || (profile_.is_lite && profile_.is_orderly)) commit(found->second, info.commit_offset, now_ms);
@@ -48,6 +49,20 @@ void Consumer::on_report(const Result<wire::ConsumerRunningInfo>& report, std::i
     report_interval_ms_ = cached == 0 ? kIdleClientReportMs : kBusyClientReportMs;
   }
   next_report_ms_ = now_ms + report_interval_ms_;
+}
+
+// Returns how many more of the queue's messages are known to be finished.
+std::int64_t Consumer::apply_cache(Queues::value_type& entry, const wire::ProcessQueueInfo& cache) {
+  auto& [name, queue] = entry;
+  std::int64_t received = queue.received_before_report;
+  if (can_prove_finished(name)) {
+    queue.messages.acknowledge_finished(cache, received);
+    // A client that has stopped pulling this queue never confirms its last batch, which would fill the window of all
+    // queues. One cached message shows that the batch has arrived.
+    if (cache.cached_msg_count > 0 && cache.cached_msg_max_offset >= queue.messages.received_offset())
+      received = queue.messages.next_offset();
+  }
+  return queue.messages.count_finished(received - cache.cached_msg_count);
 }
 
 // A lite pull consumer keeps pulling and committing when its application has stopped calling poll(). The messages that

@@ -1,6 +1,7 @@
 // Applies the brokers' responses to a Consumer.
 #include "base/parse_number.h"
 #include "pull_via_pop/consumer.h"
+#include "queueing/broker_clocks.h"
 #include "wire/codes.h"
 
 namespace gantry::pull_via_pop {
@@ -40,12 +41,8 @@ void Consumer::on_pop_response(const wire::MessageQueue& name, const wire::Comma
   }
   note_outage(*queues_.find(name), response, now_ms);
   if (queue.pop_failed) return fail_pull(queue, response.code, pop_error(name, response), now_ms);
-  if (is_empty && response.remark.contains("timeout too much")) {
-    // Only a signed POP carries the proxy's time.
-    const char* cause =
-        profile_.signs ? "; the broker is slow, or its clock is ahead of the proxy's" : "; the broker is slow";
-    return fail_pull(queue, status::kSystemError, pop_error(name, response) + cause, now_ms);
-  }
+  if (queueing::is_expired_pop(response))
+    return fail_pull(queue, status::kSystemError, pop_error(name, response) + "; the broker is slow", now_ms);
   if (is_empty) {
     // A POP that does not wait is also empty when it finds the queue locked by another one.
     const bool has_waited = !waits_by_notification(queue);
@@ -96,8 +93,9 @@ void Consumer::accept(Queues::value_type& entry, PoppedBatch batch, bool of_all_
                     receipt.topic, group_->name(), name.topic));
     leases_.acknowledge(leases_.add(std::move(receipt), now_ms));
   }
-  if (source.gate && source.gate->may_lose_on_failover()) {
-    for (Receipt& receipt : batch.receipts) receipt.is_lost_on_failover = true;
+  for (Receipt& receipt : batch.receipts) {
+    receipt.is_lost_on_failover = source.gate && source.gate->may_lose_on_failover();
+    receipt.allows_batch = source.gate && source.gate->allows_ack_batches();
   }
   skip_replayed(batch, now_ms);
   const auto buffer = [&](Queue& queue, PoppedBatch part) {

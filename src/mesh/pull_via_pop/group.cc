@@ -54,7 +54,8 @@ bool Group::add_warning(const std::string& text) {
 GroupStats Group::stats(std::int64_t now_ms) const {
   GroupStats stats = totals_;
   stats.consumers = consumers_.size();
-  for (const Leases* leases : consumers_) {
+  for (const auto& [leases, paused_queues] : consumers_) {
+    stats.paused_queues += paused_queues;
     stats.held_messages += leases->size();
     stats.renewals += leases->renewals();
     stats.releases += leases->releases();

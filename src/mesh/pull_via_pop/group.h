@@ -6,7 +6,6 @@
 #include <map>
 #include <memory>
 #include <optional>
-#include <set>
 #include <string>
 #include <string_view>
 #include <tuple>
@@ -34,7 +33,8 @@ class Group {
   bool admit_plain_pull(std::string_view topic, std::string_view broker, std::int64_t now_ms);
 
   // A consumer's leases count for the group between these calls.
-  void attach(const Leases& leases) { consumers_.insert(&leases); }
+  void attach(const Leases& leases) { consumers_.emplace(&leases, 0); }
+  void set_paused_queues(const Leases& leases, std::size_t count) { consumers_.at(&leases) = count; }
   void detach(const Leases& leases);
   void on_popped(std::size_t messages, std::size_t redeliveries);
   void on_skipped(std::size_t messages) { totals_.skipped += messages; }
@@ -48,7 +48,7 @@ class Group {
  private:
   GroupStats totals_;
   AckHistory history_;
-  std::set<const Leases*> consumers_;
+  std::map<const Leases*, std::size_t> consumers_;  // With the number of their paused queues.
   std::map<std::tuple<std::string, std::string, bool>, std::weak_ptr<PopGate>> gates_;
   std::optional<std::int64_t> quiet_at_ms_;
 };

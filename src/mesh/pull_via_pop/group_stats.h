@@ -13,6 +13,7 @@ struct GroupStats {
   std::uint64_t consumers = 0;
   std::uint64_t held_messages = 0;             // Popped, and neither acknowledged nor released yet.
   std::optional<std::int64_t> oldest_held_ms;  // Since its POP. Empty if none is held.
+  std::uint64_t paused_queues = 0;             // Counted for each consumer that holds too many of their messages.
 
   // Since the proxy started.
   std::uint64_t popped = 0, redeliveries = 0, renewals = 0, releases = 0, refused_consumers = 0;

@@ -43,6 +43,10 @@ void apply_renewal(const wire::Command& response, Receipt& receipt) {
   receipt.handle.revive_queue_id = header->revive_queue_id;
 }
 
+bool is_temporary(const wire::Command& response) {
+  return is_unavailable(response) || response.code == wire::response_code::kSystemBusy;
+}
+
 }  // namespace
 
 wire::Command release_request(const std::string& group, const Receipt& receipt) {
@@ -141,13 +145,19 @@ void Leases::schedule(LeaseId id, Lease& lease, std::int64_t due_ms) {
   due_.emplace(due_ms, id);
 }
 
-std::int64_t Leases::next_due_ms() const {
+std::int64_t Leases::next_lease_due_ms() const {
   return due_.empty() || in_flight_ >= kRequestsMax ? kNever : due_.begin()->first;
+}
+
+std::int64_t Leases::next_due_ms() const {
+  std::int64_t due_ms = next_lease_due_ms();
+  for (const auto& [broker, batch] : open_batches_) due_ms = std::min(due_ms, batch.due_ms);
+  return due_ms;
 }
 
 std::vector<LeaseRequest> Leases::take_due(std::int64_t now_ms) {
   std::vector<LeaseRequest> requests;
-  while (next_due_ms() <= now_ms) {
+  while (next_lease_due_ms() <= now_ms) {
     const LeaseId id = due_.extract(due_.begin()).value().second;
     Lease& lease = leases_.at(id);
     // Apache's broker accepts an expired receipt for a new invisible time, and would redeliver the message twice.
@@ -157,11 +167,61 @@ std::vector<LeaseRequest> Leases::take_due(std::int64_t now_ms) {
     }
     if (lease.next == Operation::acknowledge && history_ != nullptr && !lease.receipt.is_orderly())
       history_->add(lease.receipt, now_ms);
-    lease.in_flight = lease.next;
-    ++in_flight_;
-    requests.push_back({id, lease.receipt.handle.broker_name, request_for(lease)});
+    if (!joins_batch(lease, now_ms)) {
+      requests.push_back(start_request(id));
+      continue;
+    }
+    const std::string& broker = lease.receipt.handle.broker_name;
+    Batch& batch = open_batches_[broker];
+    if (batch.leases.empty()) batch.due_ms = now_ms + kBatchDelayMs;
+    batch.leases.push_back(id);
+    batch.acks.add(group_, lease.receipt);
+    if (batch.acks.is_full()) requests.push_back(start_batch(broker));
   }
+  for (auto next = open_batches_.begin(); next != open_batches_.end();) {
+    const auto& [broker, batch] = *next++;
+    if (is_flushing_ || batch.due_ms <= now_ms) requests.push_back(start_batch(broker));
+  }
+  is_flushing_ = false;
   return requests;
+}
+
+bool Leases::joins_batch(const Lease& lease, std::int64_t now_ms) const {
+  if (lease.next != Operation::acknowledge || !AckBatch::can_contain(lease.receipt)) return false;
+  const auto refused = batch_refused_ms_.find(lease.receipt.handle.broker_name);
+  return refused == batch_refused_ms_.end() || now_ms - refused->second >= kBatchRefusalMs;
+}
+
+LeaseRequest Leases::start_request(LeaseId id) {
+  Lease& lease = leases_.at(id);
+  lease.in_flight = lease.next;
+  ++in_flight_;
+  return {id, lease.receipt.handle.broker_name, request_for(lease)};
+}
+
+LeaseRequest Leases::start_batch(const std::string& broker) {
+  const auto entry = open_batches_.extract(broker);
+  Batch& batch = entry.mapped();
+  const LeaseId first = batch.leases.front();
+  if (batch.leases.size() == 1) return start_request(first);
+  batches_in_flight_[first] = std::move(batch.leases);
+  ++in_flight_;
+  return {first, entry.key(), batch.acks.request()};
+}
+
+// After any failure, each message is acknowledged by a request of its own, which has the usual retries.
+void Leases::on_batch_response(const std::vector<LeaseId>& ids, const wire::Command& response, std::int64_t now_ms) {
+  --in_flight_;
+  if (response.code == wire::response_code::kSuccess) {
+    for (const LeaseId id : ids) leases_.erase(id);
+    return;
+  }
+  if (!is_temporary(response)) batch_refused_ms_[leases_.at(ids.front()).receipt.handle.broker_name] = now_ms;
+  for (const LeaseId id : ids) {
+    Lease& lease = leases_.at(id);
+    lease.receipt.allows_batch = false;
+    schedule(id, lease, 0);
+  }
 }
 
 wire::Command Leases::request_for(const Lease& lease) const {
@@ -174,6 +234,7 @@ wire::Command Leases::request_for(const Lease& lease) const {
 
 void Leases::on_response(LeaseId id, const wire::Command& response, std::int64_t now_ms) {
   namespace code = wire::response_code;
+  if (const auto batch = batches_in_flight_.extract(id)) return on_batch_response(batch.mapped(), response, now_ms);
   Lease& lease = leases_.at(id);
   const Operation operation = std::exchange(lease.in_flight, Operation::none);
   if (!invariant(operation != Operation::none, "a lease gets a response only to its request in flight")) return;
@@ -186,9 +247,8 @@ void Leases::on_response(LeaseId id, const wire::Command& response, std::int64_t
     return schedule(id, lease, lease.next == Operation::renew ? now_ms + term_.renewal_ms : 0);
   }
   const bool is_invalid = response.code == code::kNoMessage || response.code == code::kMessageIllegal;
-  const bool is_temporary = is_unavailable(response) || response.code == code::kSystemBusy;
   if (response.code == code::kSuccess || is_invalid ||
-      now_ms >= (is_temporary ? deadline_ms(lease) : lease.expires_ms)) {
+      now_ms >= (is_temporary(response) ? deadline_ms(lease) : lease.expires_ms)) {
     leases_.erase(id);
   } else {
     schedule(id, lease, now_ms + kLeaseRetryMs);

@@ -5,6 +5,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <limits>
+#include <map>
 #include <optional>
 #include <set>
 #include <string>
@@ -12,6 +13,7 @@
 #include <utility>
 #include <vector>
 
+#include "pull_via_pop/ack_batch.h"
 #include "pull_via_pop/ack_history.h"
 #include "pull_via_pop/popped_batch.h"
 #include "queueing/held_messages.h"
@@ -23,7 +25,7 @@ inline constexpr std::int64_t kNever = std::numeric_limits<std::int64_t>::max();
 using LeaseId = std::uint64_t;
 
 struct LeaseRequest {
-  LeaseId id = 0;
+  LeaseId id = 0;  // For a batch, its first lease.
   std::string broker;
   wire::Command command;
 };
@@ -39,6 +41,8 @@ class Leases {
   static constexpr std::size_t kRequestsMax = 512;  // In flight. Further requests wait.
   // How long an expired lease waits for an unavailable broker, if a new master would not redeliver its message.
   static constexpr std::int64_t kOutageMsMax = 600'000;
+  static constexpr std::int64_t kBatchDelayMs = 100;        // How long an acknowledgement waits for others.
+  static constexpr std::int64_t kBatchRefusalMs = 600'000;  // A broker that refuses a batch gets none for this long.
 
   struct Term {
     std::int64_t invisible_ms = 0;
@@ -68,6 +72,8 @@ class Leases {
   bool is_deferred(LeaseId id) const { return leases_.at(id).is_deferred; }
   bool is_held(LeaseId id) const { return contains(id) && leases_.at(id).next == Operation::renew; }
 
+  // Makes the next take_due() send the acknowledgements that would wait for others.
+  void flush() { is_flushing_ = true; }
   // The requests to send now. Each needs one call of on_response().
   std::vector<LeaseRequest> take_due(std::int64_t now_ms);
   void on_response(LeaseId id, const wire::Command& response, std::int64_t now_ms);
@@ -93,17 +99,31 @@ class Leases {
     Operation in_flight = Operation::none;
     bool is_pinned = false, is_deferred = false;
   };
+  struct Batch {
+    AckBatch acks;
+    std::vector<LeaseId> leases;
+    std::int64_t due_ms = 0;
+  };
 
   static std::int64_t deadline_ms(const Lease& lease);
   void finish(LeaseId id, Operation operation);
   void schedule(LeaseId id, Lease& lease, std::int64_t due_ms);
   wire::Command request_for(const Lease& lease) const;
+  std::int64_t next_lease_due_ms() const;
+  bool joins_batch(const Lease& lease, std::int64_t now_ms) const;
+  LeaseRequest start_request(LeaseId id);
+  LeaseRequest start_batch(const std::string& broker);
+  void on_batch_response(const std::vector<LeaseId>& ids, const wire::Command& response, std::int64_t now_ms);
 
   std::string group_;
   Term term_;
   AckHistory* history_;
   std::unordered_map<LeaseId, Lease> leases_;
-  std::set<std::pair<std::int64_t, LeaseId>> due_;  // The leases without a request in flight.
+  std::set<std::pair<std::int64_t, LeaseId>> due_;  // The leases that are in no request and no batch.
+  std::map<std::string, Batch> open_batches_;       // By broker.
+  std::map<LeaseId, std::vector<LeaseId>> batches_in_flight_;
+  std::map<std::string, std::int64_t> batch_refused_ms_;  // By broker.
+  bool is_flushing_ = false;
   std::size_t in_flight_ = 0;
   LeaseId last_id_ = 0;
   std::uint64_t renewals_ = 0, releases_ = 0;

@@ -148,6 +148,10 @@ Result<void> PopGate::on_response(const wire::Command& response, std::int64_t no
 }
 
 void PopGate::on_config(const wire::Command& response) {
+  // A broker stores acknowledgements as timer messages, and gives all batches for one POP the same ID. Its RocksDB timers
+  // keep only one message for each ID.
+  allows_ack_batches_ = !is_denied(response) && response.version >= wire::kVersion5_2_0 &&
+                        !response.body.contains("timerRocksDBEnable=true");
   if (is_denied(response)) return use_mode(Mode::hidden, false);
   for (const char* setting : {"enableControllerMode=true", "enableDLegerCommitLog=true", "brokerRole=SYNC_MASTER"})
     has_replicas_ = has_replicas_ || response.body.contains(setting);

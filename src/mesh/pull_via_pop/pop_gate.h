@@ -57,6 +57,7 @@ class PopGate {
   bool has_work() const;
   bool is_resetting() const;
   bool is_rocksdb() const { return mode_ == Mode::rocksdb; }
+  bool allows_ack_batches() const { return allows_ack_batches_; }
   bool may_be_rocksdb() const { return may_be_rocksdb_; }
   // RocksDB mode moves the offset past a message when it is popped, and slaves copy only the offset. An orderly POP
   // moves it with the acknowledgement.
@@ -90,6 +91,7 @@ class PopGate {
   Mode mode_ = Mode::pending;
   bool resets_by_itself_ = false;  // `gantry broker` moves the offsets before it tells the clients.
   bool delays_backlog_ = false;
+  bool allows_ack_batches_ = false;
   bool may_be_rocksdb_ = false, has_replicas_ = false;  // These outlast recheck(), for the POPs in flight.
   std::map<std::int32_t, Queue> queues_;
   std::size_t queue_count_ = 0;               // 0 if unknown.

@@ -28,6 +28,7 @@ struct Receipt {
   std::optional<std::int64_t> first_pop_time_ms{};  // Of a redelivery, on the broker's clock.
   bool is_lost_on_failover = false;                 // Only the current master knows that the message is unacknowledged.
   bool is_pulled = false;                           // It was read ahead, so the broker has not issued a receipt yet.
+  bool allows_batch = false;                        // Its broker takes BATCH_ACK_MESSAGE.
 
   bool is_orderly() const { return handle.revive_queue_id == wire::kPopOrderReviveQueue; }
 };

@@ -16,6 +16,12 @@ Result<Users> Users::parse(std::string_view text) {
   return users;
 }
 
+bool Users::is_current(const Signer& signer) const {
+  if (!signer) return false;
+  const auto found = secrets_.find(signer->access_key);
+  return found != secrets_.end() && found->second == signer->secret_key;
+}
+
 Result<Signer> Users::authenticate(const wire::Command& request) const {
   const std::string_view access_key = request.fields.get(wire::kAccessKeyField);
   if (access_key.empty()) return Signer();

@@ -22,6 +22,7 @@ class Users {
 
   // Verifies the request's signature, if it has one. Fails with unauthenticated.
   Result<Signer> authenticate(const wire::Command& request) const;
+  bool is_current(const Signer& signer) const;  // Whether it is one of these keys.
   const std::map<std::string, std::string, std::less<>>& secrets() const { return secrets_; }
 
  private:

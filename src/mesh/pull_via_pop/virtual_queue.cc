@@ -42,16 +42,17 @@ void VirtualQueue::add(PoppedBatch batch, std::int64_t now_ms) {
 
 std::string VirtualQueue::deliver(std::int64_t offset, std::size_t count) {
   if (!last_response_.empty()) return last_response_;
-  if (count >= buffered_.size()) {
+  if (count >= buffered_.size() && buffered_records_.size() <= kResponseBytesMax) {
     respond_with(offset, std::exchange(buffered_records_, {}), std::exchange(buffered_, {}));
     return last_response_;
   }
   std::size_t bytes = 0, seen = 0;
   (void)wire::for_each_message(buffered_records_, [&](const wire::MessageView& message) {
+    if (seen > 0 && bytes + message.record.size() > kResponseBytesMax) return false;
     bytes += message.record.size();
     return ++seen < count;
   });
-  const auto end = buffered_.begin() + static_cast<std::ptrdiff_t>(count);
+  const auto end = buffered_.begin() + static_cast<std::ptrdiff_t>(seen);
   respond_with(offset, buffered_records_.substr(0, bytes), std::vector<LeaseId>(buffered_.begin(), end));
   buffered_records_.erase(0, bytes);
   buffered_.erase(buffered_.begin(), end);
@@ -118,6 +119,7 @@ void VirtualQueue::forget_oldest_copy() {
 }
 
 std::int64_t VirtualQueue::commit(std::int64_t offset) {
+  last_commit_ = offset;
   if (offset > next_) return 0;  // It counts another proxy's messages.
   for (; !delivered_.empty() && delivered_.front().offset < offset; delivered_.pop_front()) {
     leases_.acknowledge(delivered_.front().lease);
@@ -131,6 +133,22 @@ std::int64_t VirtualQueue::count_finished(std::int64_t offset) {
   const std::int64_t count = std::clamp(offset, finished_, next_) - finished_;
   finished_ += count;
   return count;
+}
+
+void VirtualQueue::acknowledge_finished(const wire::ProcessQueueInfo& cache, std::int64_t received) {
+  const std::int64_t lowest = cache.cached_msg_min_offset, highest = cache.cached_msg_max_offset;
+  // A client that drops a queue discards its unfinished messages, and may start a new cache. Only the cache whose first
+  // message holds back this connection's commits has received what was delivered here.
+  if (cache.dropped || cache.cached_msg_count <= 0 || lowest != last_commit_) return;
+  if (lowest <= 0 || highest < lowest || highest - lowest < cache.cached_msg_count - 1) return;
+  const bool names_all = cache.cached_msg_count <= 2;
+  std::erase_if(delivered_, [&](const Delivered& message) {
+    // A message from `received` on may still have been on its way, and is absent from the report for that reason.
+    if (message.offset >= received || message.offset <= lowest) return false;
+    const bool is_finished = message.offset > highest || (names_all && message.offset < highest);
+    if (is_finished) leases_.acknowledge(message.lease);
+    return is_finished;
+  });
 }
 
 void VirtualQueue::release_from(std::int64_t offset) {

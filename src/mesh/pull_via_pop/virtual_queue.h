@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "pull_via_pop/leases.h"
+#include "wire/bodies/consumer.h"
 
 namespace gantry::pull_via_pop {
 
@@ -17,6 +18,8 @@ class VirtualQueue {
   // The limits of keep_history(). A seek to an acknowledged message beyond them is rejected.
   static constexpr std::size_t kHistoryMessagesMax = 128;
   static constexpr std::size_t kHistoryBytesMax = std::size_t{1} << 20;
+  // Further messages wait for the next pull. A Java client closes its connection at a frame of 16 MiB.
+  static constexpr std::size_t kResponseBytesMax = std::size_t{8} << 20;
 
   // `offset` is that of the first pull. `leases` outlives the queue.
   VirtualQueue(Leases& leases, std::int64_t offset)
@@ -48,6 +51,9 @@ class VirtualQueue {
   std::int64_t commit(std::int64_t offset);
   // The client has finished as many messages as lie below `offset`, in any order. Returns as commit() does.
   std::int64_t count_finished(std::int64_t offset);
+  // Acknowledges the messages behind an uncommitted one that the client's report proves finished. `received` is what
+  // received_offset() was when the report was requested. See ClientProfile::reports_unfinished.
+  void acknowledge_finished(const wire::ProcessQueueInfo& cache, std::int64_t received);
   void release_from(std::int64_t offset);  // Of the delivered messages.
   void release_buffered();
   void release_all(std::int64_t delay_ms = 0);  // The delay applies to the delivered messages.
@@ -57,6 +63,9 @@ class VirtualQueue {
   std::int64_t received_offset() const { return received_; }
   std::int64_t first_uncommitted() const { return delivered_.empty() ? next_ : delivered_.front().offset; }
   bool has_uncommitted() const { return !delivered_.empty(); }
+  std::int64_t uncommitted() const { return std::ssize(delivered_); }
+  // How many of these the client has finished. Which ones they are is not known.
+  std::int64_t finished_but_held() const { return uncommitted() - (next_ - finished_); }
   std::int64_t unfinished() const { return next_ - finished_ + std::ssize(buffered_); }
   // Whether the client or the broker has yet to confirm the newest message.
   bool holds_last_message() const { return has_uncommitted() || leases_.contains(last_lease_); }
@@ -79,7 +88,8 @@ class VirtualQueue {
 
   Leases& leases_;
   std::int64_t next_, received_, finished_;
-  std::int64_t acknowledged_;  // No message from here on has been acknowledged.
+  std::int64_t acknowledged_;  // No message from here on has been committed.
+  std::optional<std::int64_t> last_commit_;
   std::deque<Delivered> delivered_;
   std::vector<LeaseId> buffered_;
   std::string buffered_records_;

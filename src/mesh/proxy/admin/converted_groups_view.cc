@@ -23,6 +23,9 @@ void write_converted_group_metrics(prometheus::TextWriter& out, std::span<const 
   write("gantry_proxy_pop_oldest_held_seconds", kGauge,
         "Time since the oldest held message was popped; 0 if none is held.",
         [](const GroupStats& group) { return static_cast<double>(group.oldest_held_ms.value_or(0)) / 1'000; });
+  write("gantry_proxy_pop_paused_queues", kGauge,
+        "Queues from which a consumer has got nothing for 5 s, because too many finished messages are uncommitted.",
+        &GroupStats::paused_queues);
   write("gantry_proxy_pop_messages_total", kCounter, "Messages popped for converted consumers.", &GroupStats::popped);
   write("gantry_proxy_pop_redeliveries_total", kCounter, "Popped messages that had been popped or sent back before.",
         &GroupStats::redeliveries);

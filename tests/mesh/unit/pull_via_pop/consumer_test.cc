@@ -298,16 +298,11 @@ TEST_F(ConsumerTest, ASeekBringsBackAcknowledgedAndUncommittedMessages) {
   EXPECT_TRUE(pull(kStart - 1).responses.at(0).is_refusal);
 }
 
-TEST_F(ConsumerTest, BlamesTheClockOnlyForASignedPop) {
-  wire::Command late = wire::make_response({}, wire::response_code::kPollingTimeout, "timeout too much");
-  for (const bool signs : {false, true}) {
-    consumer_.profile().signs = signs;
-    pull(kStart);
-    consumer_.on_pop_response(queue_, late, now_);
-    const std::string error = consumer_.advance(now_).responses.at(0).error;
-    EXPECT_THAT(error, testing::HasSubstr("the broker is slow"));
-    EXPECT_EQ(error.contains("clock"), signs);
-  }
+TEST_F(ConsumerTest, ReportsAPopThatHasExpiredAtTheBroker) {
+  pull(kStart);
+  consumer_.on_pop_response(queue_, wire::make_response({}, wire::response_code::kPollingTimeout, "timeout too much"),
+                            now_);
+  EXPECT_THAT(consumer_.advance(now_).responses.at(0).error, testing::HasSubstr("the broker is slow"));
 }
 
 TEST_F(ConsumerTest, GivesAnApplicationThatPullsByItselfWhatItAsksFor) {

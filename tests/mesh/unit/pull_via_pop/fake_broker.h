@@ -5,6 +5,7 @@
 #include <string>
 #include <vector>
 
+#include "wire/bodies/batch_ack.h"
 #include "wire/bodies/stats.h"
 #include "wire/codes.h"
 #include "wire/headers/pop.h"
@@ -13,6 +14,23 @@
 #include "wire/pop_receipt.h"
 
 namespace gantry::pull_via_pop {
+
+// What an ACK_MESSAGE or a BATCH_ACK_MESSAGE acknowledges. Empty for any other request.
+inline std::vector<wire::PopReceipt> acknowledged_by(const wire::Command& request) {
+  if (request.code == wire::request_code::kAckMessage)
+    return {wire::decode_receipt(request.fields.get("extraInfo")).value()};
+  std::vector<wire::PopReceipt> receipts;
+  if (request.code != wire::request_code::kBatchAckMessage) return receipts;
+  const auto body = wire::decode_body<wire::BatchAckMessageRequestBody>(request.body).value();
+  for (const wire::BatchAck& ack : body.acks) {
+    for (const std::uint32_t bit : ack.bit_set.ones()) {
+      receipts.push_back({ack.start_offset, ack.pop_time_ms, ack.invisible_time_ms, ack.revive_queue_id,
+                          static_cast<wire::RetryKind>(ack.retry.at(0)), body.broker_name, ack.queue_id,
+                          ack.start_offset + bit});
+    }
+  }
+  return receipts;
+}
 
 class FakeBroker {
  public:
@@ -32,16 +50,18 @@ class FakeBroker {
     if (request.code == wire::request_code::kGetBrokerConfig) {
       wire::Command response;
       response.body = config;
+      response.version = version;
       return response;
     }
+    for (const wire::PopReceipt& receipt : acknowledged_by(request)) {
+      Message& message = queues.at(receipt.queue_id).at(*receipt.queue_offset);
+      if (receipt.pop_time_ms == message.receipt) message.acknowledged = true;
+    }
+    if (request.code != wire::request_code::kChangeMessageInvisibletime) return {};
     const auto receipt = wire::decode_receipt(request.fields.get("extraInfo")).value();
     Message& message = queues.at(receipt.queue_id).at(*receipt.queue_offset);
     wire::Command response;
     if (receipt.pop_time_ms != message.receipt) return response;
-    if (request.code == wire::request_code::kAckMessage) {
-      message.acknowledged = true;
-      return response;
-    }
     const auto header = wire::decode_header<wire::ChangeInvisibleTimeRequestHeader>(request.fields).value();
     message.visible_at_ms = now_ms + header.invisible_time_ms;
     if (receipt.revive_queue_id != wire::kPopOrderReviveQueue) message.receipt = ++receipts_;

@@ -100,6 +100,60 @@ TEST(Conversion, RenewsASlowMessageAndKeepsDeliveringBehindIt) {
   });
 }
 
+TEST(Conversion, AcknowledgesNothingUnfinishedBehindSlowMessages) {
+  const sim::Seeds seeds = sim::seeds(60);
+  for (std::uint64_t seed = seeds.first; seed <= seeds.last && !HasFailure(); ++seed) {
+    SCOPED_TRACE(testing::Message() << "seed " << seed);
+    std::mt19937_64 random(seed);
+    const auto up_to = [&](int most) { return 1 + static_cast<int>(random() % most); };
+    Scenario scenario{.clients = up_to(3), .threads = 5 + up_to(15), .queues = up_to(2), .messages = 400};
+    scenario.work_ms = up_to(400);
+    scenario.client_delay_ms = up_to(300);
+    scenario.slow_ms = 3'000 + up_to(20'000);
+    for (int count = up_to(4); count > 0; --count) scenario.slow_offsets.insert(up_to(200));
+    for (std::int64_t* until_ms : {&scenario.faults_until_ms, &scenario.resets_until_ms, &scenario.drops_until_ms})
+      *until_ms = up_to(3) == 1 ? 30'000 : 0;
+    Simulation(scenario, seed).run();
+  }
+}
+
+TEST(Conversion, RenewalsBehindSlowMessagesDoNotGrowWithTheirTime) {
+  for (const std::set<std::int64_t>& slow : {std::set<std::int64_t>{0}, {0, 1'500}, {0, 1, 2, 3}}) {
+    const Scenario scenario{
+        .clients = 1, .threads = 20, .queues = 1, .messages = 8'000, .work_ms = 10, .slow_offsets = slow};
+    simulate(scenario, 1, [&](const Simulation& run) {
+      ASSERT_EQ(run.completed_ms.size(), 8'000u);
+      EXPECT_LT(run.completed_ms[7'999 - slow.size()], 30'000);
+      EXPECT_LT(run.renewals, 2'000);  // To hold them all would take 160,000.
+      EXPECT_TRUE(run.warnings.empty());
+    });
+  }
+}
+
+TEST(Conversion, WithoutAProofOnlyTheSlowQueuePauses) {
+  Scenario scenario{.clients = 1, .threads = 40, .messages = 5'000, .work_ms = 100, .slow_ms = 60'000};
+  for (std::int64_t offset = 0; offset < 5'000; offset += 250) scenario.slow_offsets.insert(offset);
+  simulate(scenario, 1, [](const Simulation& run) {
+    const auto early = std::ranges::lower_bound(run.completed_ms, 60'000) - run.completed_ms.begin();
+    EXPECT_NEAR(static_cast<double>(early), 5'000 + 2'750, 300);
+    EXPECT_EQ(run.completed_ms.size(), 10'000u);
+    EXPECT_EQ(run.warnings.size(), 1u);
+  });
+}
+
+TEST(Conversion, AcknowledgesInBatchesWhereTheBrokerKeepsThem) {
+  Scenario scenario{.clients = 1, .threads = 20, .messages = 1'000, .work_ms = 2};
+  simulate(scenario, 1, [](const Simulation& run) { EXPECT_LT(run.ack_requests, 50); });
+  const std::function<void(FakeBroker&)> others[] = {
+      [](FakeBroker& broker) { broker.version = wire::kVersion5_0_0; },
+      [](FakeBroker& broker) { broker.config = "timerRocksDBEnable=true"; },
+  };
+  for (const auto& configure : others) {
+    scenario.configure = configure;
+    simulate(scenario, 1, [](const Simulation& run) { EXPECT_EQ(run.ack_requests, 2'000); });
+  }
+}
+
 TEST(Conversion, ASlowRetryDoesNotDelayTheFollowingOnes) {
   simulate({.threads = 20, .queues = 1, .messages = 600, .retries = true}, 5, [](const Simulation& run) {
     EXPECT_EQ(run.completed_ms.size(), 600u);

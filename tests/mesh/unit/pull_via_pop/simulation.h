@@ -29,6 +29,12 @@ struct Scenario {
   std::int64_t restarts_until_ms = 0;  // Until then, proxies hand their clients over at random times.
   std::int64_t resets_until_ms = 0;    // Until then, connections are reset and proxies killed. The clients live on.
   bool retries = false;                // The topic is the group's retry topic, and every 19th message takes 5 s more.
+  std::set<std::int64_t> slow_offsets{};  // These messages of queue 0 take `slow_ms` more.
+  std::int64_t slow_ms = 100'000;
+  // Up to this much for a pull's response and for a report, so that each can overtake the other.
+  std::int64_t client_delay_ms = 0;
+  std::int64_t drops_until_ms =
+      0;  // Until then, clients drop queues with their unfinished messages, and take them again.
   std::function<void(FakeBroker&)> configure{};
 };
 
@@ -50,9 +56,10 @@ class Simulation {
     inject_faults();
     restart_proxies();
     reset_connections();
+    drop_queues();
     while (!broker_.is_drained() && now_ < 300'000 && !events_.empty()) step();
     EXPECT_TRUE(broker_.is_drained());
-    scenario_.faults_until_ms = scenario_.restarts_until_ms = scenario_.resets_until_ms = 0;
+    scenario_.faults_until_ms = scenario_.restarts_until_ms = scenario_.resets_until_ms = scenario_.drops_until_ms = 0;
     for (Client* client : clients_) kill(*client);
     for (Link& link : links_) {
       link.consumer.close();
@@ -68,6 +75,8 @@ class Simulation {
   std::size_t most_held = 0;  // Unfinished messages in one client.
   int hand_overs = 0;
   int broker_pulls = 0;
+  int renewals = 0, ack_requests = 0;
+  std::vector<std::string> warnings;
   int idle_requests = 0;  // To the broker, before the messages arrive.
 
  private:
@@ -76,11 +85,13 @@ class Simulation {
     std::int64_t next = 0;
     PullId pull = 0;
     std::set<std::int64_t> cached;
+    int generation = 0;
     std::int64_t committable() const { return cached.empty() ? next : *cached.begin(); }
   };
   struct Task {
     int queue;
     std::int64_t offset, real_offset;
+    int generation;
   };
   struct Client {
     int index = 0, busy = 0;
@@ -105,6 +116,7 @@ class Simulation {
   std::int64_t below(std::int64_t bound) { return static_cast<std::int64_t>(random_() % bound); }
   bool fault() { return now_ < scenario_.faults_until_ms && below(25) == 0; }
   std::int64_t latency() { return fault() ? below(2 * kInvisibleMs) : 1 + below(3); }
+  std::int64_t client_delay() { return scenario_.client_delay_ms > 0 ? below(scenario_.client_delay_ms) : 0; }
   void after(std::int64_t delay_ms, Event event) { events_.emplace(now_ + delay_ms, std::move(event)); }
   void step() {
     const auto event = events_.extract(events_.begin());
@@ -154,6 +166,18 @@ class Simulation {
     if (below(3) != 0) disconnect(client);  // Otherwise the proxy does not notice.
     connect(client);
     after(below(4'000), [this] { reset_connections(); });
+  }
+
+  // A report can see the new, empty cache before its first pull.
+  void drop_queues() {
+    if (now_ >= scenario_.drops_until_ms) return;
+    Client& client = *clients_[below(scenario_.clients)];
+    const auto queue = static_cast<int>(below(scenario_.queues));
+    Cursor& cursor = client.cursors[queue];
+    cursor = {client.link->consumer.committed_offset(name(queue), now_), 0, {}, cursor.generation + 1};
+    std::erase_if(client.tasks, [&](const Task& task) { return task.queue == queue; });
+    at_client(client, below(3'000), [this, &client, queue] { pull(client, queue); });
+    after(3'000 + below(5'000), [this] { drop_queues(); });
   }
 
   void restart_proxies() {
@@ -230,7 +254,7 @@ class Simulation {
         const std::int64_t real = record.physical_offset;
         EXPECT_TRUE(!scenario_.orderly || real == 0 || processed_.contains({queue, real - 1}));
         cursor.cached.insert(record.queue_offset);
-        client.tasks.push_back({queue, record.queue_offset, real});
+        client.tasks.push_back({queue, record.queue_offset, real, cursor.generation});
       }).value();
       cursor.next = response.next_offset;
     }
@@ -246,11 +270,13 @@ class Simulation {
       started_ms.push_back(now_);
       std::int64_t extra_ms = task.real_offset == 0 ? scenario_.first_message_ms : 0;
       if (scenario_.retries && task.real_offset % 19 == 0) extra_ms += 5'000;
+      if (task.queue == 0 && scenario_.slow_offsets.contains(task.real_offset)) extra_ms += scenario_.slow_ms;
       at_client(client, scenario_.work_ms / 2 + below(scenario_.work_ms) + extra_ms, [this, &client, task] {
         processed_.insert({task.queue, task.real_offset});
         completed_ms.push_back(now_);
         ++shares[client.index];
-        client.cursors[task.queue].cached.erase(task.offset);
+        Cursor& cursor = client.cursors[task.queue];
+        if (cursor.generation == task.generation) cursor.cached.erase(task.offset);
         --client.busy;
         work(client);
       });
@@ -260,22 +286,29 @@ class Simulation {
   void report(Link& link) {
     wire::ConsumerRunningInfo info;
     info.properties["PROP_THREADPOOL_CORE_SIZE"] = std::to_string(scenario_.threads);
+    info.properties["PROP_CONSUME_TYPE"] = scenario_.timer_commits ? wire::kConsumeActively : wire::kConsumePassively;
+    info.properties["consumeConcurrentlyMaxSpan"] = "2147483647";
     for (int queue = 0; queue < scenario_.queues; ++queue) {
       const Cursor& cursor = link.client.cursors[queue];
       info.mq_table[name(queue)].cached_msg_count = static_cast<int>(cursor.cached.size());
       info.mq_table[name(queue)].cached_msg_min_offset = cursor.committable();
+      if (!cursor.cached.empty()) info.mq_table[name(queue)].cached_msg_max_offset = *cursor.cached.rbegin();
       info.mq_table[name(queue)].commit_offset = cursor.committable();
     }
-    link.consumer.on_report(info, now_);
-    advance(link);
+    after(client_delay(), [this, &link, info] {
+      link.consumer.on_report(info, now_);
+      advance(link);
+    });
   }
 
   // Either the request or its response can be lost.
   void call(Link& link, const wire::Command& request, const std::function<void(const wire::Command&)>& done) {
-    if (request.code == wire::request_code::kAckMessage) {
-      const auto header = wire::decode_header<wire::AckMessageRequestHeader>(request.fields).value();
-      EXPECT_TRUE(processed_.contains({header.queue_id, header.offset})) << "acknowledged before it was processed";
-    }
+    const std::vector<wire::PopReceipt> receipts = acknowledged_by(request);
+    for (const wire::PopReceipt& receipt : receipts)
+      EXPECT_TRUE(processed_.contains({receipt.queue_id, *receipt.queue_offset}))
+          << "acknowledged before it was processed";
+    if (!receipts.empty()) ++ack_requests;
+    if (request.code == wire::request_code::kChangeMessageInvisibletime) ++renewals;
     if (request.code == wire::request_code::kPullMessage) ++broker_pulls;
     if (now_ < scenario_.arrival_ms) ++idle_requests;
     const std::int64_t poll_ms = parse_number<std::int64_t>(request.fields.get("pollTime")).value_or(0);
@@ -304,10 +337,11 @@ class Simulation {
   void advance(Link& link) {
     if (link.crashed) return;
     const Actions actions = link.consumer.advance(now_);
+    warnings.insert(warnings.end(), actions.warnings.begin(), actions.warnings.end());
     for (const PullResponse& response : actions.responses) {
       const int queue = link.pulls.at(response.id);
       link.pulls.erase(response.id);
-      at_client(link.client, 1, [=, this, &link] { receive(link.client, queue, response); });
+      at_client(link.client, 1 + client_delay(), [=, this, &link] { receive(link.client, queue, response); });
     }
     for (const PopRequest& pop : actions.pops) {
       call(link, pop.command, [this, &link, queue = pop.queue](const wire::Command& response) {

@@ -115,6 +115,9 @@ public final class Workers {
         if (isRetry && RETRIED.incrementAndGet() % 19 == 1) {
             workMs += retryMs;
         }
+        if (message.getKeys().matches(OPTIONS.getOrDefault("hang", ""))) {
+            workMs = Integer.MAX_VALUE;
+        }
         try {
             Thread.sleep(index == 0 ? number("first_work_ms", workMs) : workMs);
         } catch (InterruptedException e) {

@@ -2,7 +2,9 @@
 
 #include <spdlog/spdlog.h>
 
+#include <algorithm>
 #include <boost/asio/post.hpp>
+#include <iterator>
 #include <random>
 
 #include "base/parse_number.h"
@@ -20,14 +22,6 @@ constexpr std::chrono::milliseconds kStatusReportTimeout{3'000};
 std::string random_consumer_id() {
   std::random_device random;
   return fmt::format("{:08x}{:08x}", random(), random());
-}
-
-// With access control, Apache's broker reads bornTime before it has replaced a 0 with its own time. It rejects a POP
-// half a second after bornTime plus pollTime, so one that does not wait gets an allowance for the clocks' difference.
-void set_born_time(wire::Command& request) {
-  constexpr std::int64_t kClockAllowanceMs = 5'000;
-  const std::int64_t allowance_ms = request.fields.get("pollTime") == "0" ? kClockAllowanceMs : 0;
-  request.fields.set("bornTime", std::to_string(rocketmq::unix_now_ms() + allowance_ms));
 }
 
 bool has_slaves(const Clusters& clusters, const pull_via_pop::PopGate::Target& target) {
@@ -51,9 +45,7 @@ ConsumerDriver::ConsumerDriver(boost::asio::io_context& io, const Clusters& clus
       identity_(std::move(identity)),
       consumer_(identity_.group, random_consumer_id(), settings),
       starts_(std::move(starts)),
-      alarm_(io, [this] { schedule(); }) {
-  consumer_.profile().signs = identity_.signer.has_value();
-}
+      alarm_(io, [this] { schedule(); }) {}
 
 std::int64_t ConsumerDriver::committed_offset(const wire::MessageQueue& queue) {
   return consumer_.committed_offset(queue, rocketmq::unix_now_ms());
@@ -203,22 +195,18 @@ void ConsumerDriver::schedule() {
 
 void ConsumerDriver::advance() {
   pull_via_pop::Actions actions = consumer_.advance(alarm_clock_ms());
-  for (auto& response : actions.responses) respond(std::move(response));
-  for (auto& pop : actions.pops) {
-    if (identity_.signer) set_born_time(pop.command);
-    call(std::move(pop.command), pop.queue.broker_name, [this, queue = pop.queue](wire::Command&& response) {
-      consumer_.on_pop_response(queue, response, alarm_clock_ms());
-    });
-  }
+  std::ranges::move(actions.responses, std::back_inserter(unsent_));
+  actions.wake_at_ms = std::min(actions.wake_at_ms, send_responses());
+  for (auto& pop : actions.pops) send_pop(pop.queue, {std::move(pop.command), pop.queue.broker_name});
   for (auto& wait : actions.notifications) {
-    if (identity_.signer) set_born_time(wait.command);
     call(std::move(wait.command), wait.queue.broker_name, [this, queue = wait.queue](wire::Command&& response) {
       consumer_.on_notification_response(queue, response, alarm_clock_ms());
     });
   }
   for (auto& request : actions.lease_requests) {
-    call(std::move(request.command), request.broker, [this, id = request.id](wire::Command&& response) {
-      if (response.code != wire::response_code::kSuccess)
+    const bool is_batch = request.command.code == wire::request_code::kBatchAckMessage;
+    call(std::move(request.command), request.broker, [this, is_batch, id = request.id](wire::Command&& response) {
+      if (response.code != wire::response_code::kSuccess && !is_batch)
         warn(fmt::format("cannot acknowledge or renew a message, so it may be delivered again: {}", response.remark));
       consumer_.on_lease_response(id, response, alarm_clock_ms());
     });
@@ -237,6 +225,27 @@ void ConsumerDriver::advance() {
   actions.wake_at_ms = std::min(actions.wake_at_ms, advance_report());
   if (actions.wake_at_ms != pull_via_pop::kNever)
     alarm_.ring_at(net::Alarm::Clock::time_point(std::chrono::milliseconds(actions.wake_at_ms)));
+}
+
+void ConsumerDriver::send_pop(const wire::MessageQueue& queue, queueing::TimedPop pop) {
+  const bool is_pop = pop.request.code == wire::request_code::kPopMessage;  // A retry queue also reads ahead by pulls.
+  wire::Command request = is_pop ? clocks_.next_attempt(pop, alarm_clock_ms()) : pop.request;
+  call(std::move(request), queue.broker_name,
+       [this, queue, is_pop, pop = std::move(pop)](wire::Command&& response) mutable {
+         if (is_pop && clocks_.on_response(pop, response, alarm_clock_ms()) && !consumer_.is_closed())
+           return send_pop(queue, std::move(pop));
+         consumer_.on_pop_response(queue, response, alarm_clock_ms());
+       });
+}
+
+// One POP can bring more than the client's connection may buffer. Returns when to continue.
+std::int64_t ConsumerDriver::send_responses() {
+  constexpr std::int64_t kWritableCheckMs = 10;
+  for (; !unsent_.empty(); unsent_.pop_front()) {
+    if (!context_.client()->is_writable() && !consumer_.is_closed()) return alarm_clock_ms() + kWritableCheckMs;
+    respond(std::move(unsent_.front()));
+  }
+  return pull_via_pop::kNever;
 }
 
 void ConsumerDriver::count_queues(const std::shared_ptr<pull_via_pop::PopGate>& gate) {

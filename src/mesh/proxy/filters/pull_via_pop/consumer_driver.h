@@ -14,6 +14,7 @@
 #include "proxy/filters/pull_via_pop/status_report.h"
 #include "pull_via_pop/consumer.h"
 #include "pull_via_pop/queue_starts.h"
+#include "queueing/broker_clocks.h"
 
 namespace gantry::proxy {
 
@@ -31,6 +32,7 @@ class ConsumerDriver : public std::enable_shared_from_this<ConsumerDriver> {
                  pull_via_pop::Settings settings, std::shared_ptr<const pull_via_pop::QueueStarts> starts);
 
   const pull_via_pop::Signer& signer() const { return identity_.signer; }
+  void rotate_key(pull_via_pop::Signer same_user) { identity_.signer = std::move(same_user); }
   pull_via_pop::ClientProfile& profile() { return consumer_.profile(); }
   std::optional<std::int64_t> seek_limit(const wire::MessageQueue& queue) const { return consumer_.seek_limit(queue); }
   queueing::HeldMessages held() const { return consumer_.held(alarm_clock_ms()); }
@@ -73,6 +75,8 @@ class ConsumerDriver : public std::enable_shared_from_this<ConsumerDriver> {
   void count_queues(const std::shared_ptr<pull_via_pop::PopGate>& gate);
   void schedule();
   void advance();
+  void send_pop(const wire::MessageQueue& queue, queueing::TimedPop pop);
+  std::int64_t send_responses();
   void respond(pull_via_pop::PullResponse&& response);
   void call(wire::Command request, const std::string& broker, FilterContext::OnResponse on_response);
   std::int64_t offsets_settled_at_ms();
@@ -83,12 +87,14 @@ class ConsumerDriver : public std::enable_shared_from_this<ConsumerDriver> {
   boost::asio::io_context& io_;
   const Clusters& clusters_;
   const FilterContext context_;
-  const Identity identity_;
+  Identity identity_;
   std::string client_id_ = kAnyClientId;
   pull_via_pop::Consumer consumer_;
   const std::shared_ptr<const pull_via_pop::QueueStarts> starts_;
   std::optional<std::int64_t> report_deadline_ms_;  // Of a status request that has not been sent yet.
   std::unordered_map<pull_via_pop::PullId, remoting::Reply> pulls_;
+  std::list<pull_via_pop::PullResponse> unsent_;  // To some of these pulls.
+  queueing::BrokerClocks clocks_;
   std::list<StartCommit> start_commits_;  // One for each pull that waits. The first is in flight.
   pull_via_pop::PullId last_pull_ = 0;
   net::Alarm alarm_;

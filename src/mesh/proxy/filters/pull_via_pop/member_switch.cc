@@ -74,7 +74,8 @@ bool MemberSwitch::needs_reading(const ActiveRequest& request) const {
 }
 
 FilterStatus MemberSwitch::on_request(ActiveRequest& request) {
-  if (!signer_) signer_ = environment_.config.pull_via_pop.users.authenticate(request.command).value_or(std::nullopt);
+  const pull_via_pop::Users& users = environment_.config.pull_via_pop.users;
+  if (!users.is_current(signer_)) signer_ = users.authenticate(request.command).value_or(signer_);
   if (needs_reading(request)) {
     (has_reading_ && queries_ > 0 ? waiting_for_next_ : waiting_).push_back(context_.take(request));
     read();

@@ -176,9 +176,12 @@ ConsumerDriver& PullViaPopFilter::driver_of(Member& member, pull_via_pop::Signer
   };
   if (member.driver && user(member.driver->signer()) != user(signer))
     std::exchange(member.driver, nullptr)->on_disconnect();
-  if (!member.driver) {
+  if (member.driver) {
+    member.driver->rotate_key(std::move(signer));
+  } else {
     ConsumerDriver::Identity identity{shared(member), client_group_of(member), std::move(signer)};
     pull_via_pop::Settings settings = config_.settings;
+    settings.response_bytes_max = environment_.config.buffer_bytes_max() / 4;  // Conversion copies a response.
     settings.is_orderly = config_.orderly_groups.contains(member.group);
     settings.has_quick_takeover = config_.quick_takeover_groups.contains(member.group);
     member.driver = std::make_shared<ConsumerDriver>(environment_.io, environment_.clusters, context_,

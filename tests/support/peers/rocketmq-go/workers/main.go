@@ -27,6 +27,7 @@ var (
 	mode    = flag.String("mode", "push", "push, orderly, broadcast, suspend or pull")
 	tag     = flag.String("tag", "*", "tag filter")
 	fail    = flag.String("fail", "", "key of a message that always fails")
+	hang    = flag.String("hang", "", "keys of messages whose handlers never return, separated by |")
 	user    = flag.String("user", "", "ACCESS_KEY:SECRET_KEY")
 	retryMs = flag.Int("retry_ms", 0, "every message fails once, and the retry of each 19th takes this long")
 	workMs  = flag.Int("work_ms", 0, "processing time per message")
@@ -54,6 +55,9 @@ var retried atomic.Int32
 
 func processOne(ctx context.Context, message *primitive.MessageExt) consumer.ConsumeResult {
 	event("start", message)
+	if *hang != "" && strings.Contains("|"+*hang+"|", "|"+message.GetKeys()+"|") {
+		time.Sleep(24 * time.Hour)
+	}
 	time.Sleep(time.Duration(*workMs) * time.Millisecond)
 	if message.ReconsumeTimes > 0 && retried.Add(1)%19 == 1 {
 		time.Sleep(time.Duration(*retryMs) * time.Millisecond)
