@@ -65,6 +65,7 @@ RUNS = [
     run("failover/mass_failover --sets 30 --settle 1", r'"left": 0, "without_present_offsets": 0'),
     run("failover/heartbeats --sets 10 --seconds 3", r"per heartbeat: \d"),
     run("mesh/acl {gantry} --rounds 2", r"ratio \d"),
+    run("mesh/conversion_cost --smoke", JSON_LINE),
     run("mesh/grpc_leases --messages 200 --periods 0.2 --proxies gantry --balancers haproxy", JSON_LINE),
     run("mesh/grpc_proxy --smoke --output {new}"),
     run("mesh/instructions {gantry} --rounds 2", r"ratio \d"),
