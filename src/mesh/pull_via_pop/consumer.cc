@@ -42,7 +42,11 @@ bool Consumer::reads(const wire::MessageQueue& name) const {
 }
 
 std::int64_t Consumer::committed_offset(const wire::MessageQueue& name, std::int64_t unix_ms) {
-  if (reads(name)) return queues_.at(name).messages.first_uncommitted();
+  if (reads(name)) {
+    VirtualQueue& messages = queues_.at(name).messages;
+    messages.on_offset_query();
+    return messages.first_uncommitted();
+  }
   if (starts_.size() >= kQueuesMax && !starts_.contains(name)) starts_.erase(starts_.begin());
   return starts_.try_emplace(name, first_virtual_offset(unix_ms, profile_.is_orderly)).first->second;
 }

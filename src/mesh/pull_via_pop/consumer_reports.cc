@@ -56,7 +56,8 @@ std::int64_t Consumer::apply_cache(Queues::value_type& entry, const wire::Proces
   auto& [name, queue] = entry;
   std::int64_t received = queue.received_before_report;
   if (can_prove_finished(name)) {
-    queue.messages.acknowledge_finished(cache, received);
+    // In a hand-over the report also counts as a commit, and must not confirm itself.
+    if (!is_stopping_) queue.messages.on_report(cache, received);
     // A client that has stopped pulling this queue never confirms its last batch, which would fill the window of all
     // queues. One cached message shows that the batch has arrived.
     if (cache.cached_msg_count > 0 && cache.cached_msg_max_offset >= queue.messages.received_offset())

@@ -119,7 +119,10 @@ void VirtualQueue::forget_oldest_copy() {
 }
 
 std::int64_t VirtualQueue::commit(std::int64_t offset) {
-  last_commit_ = offset;
+  // A client that has moved to another proxy still reports here, but about other messages, which can have the same
+  // offsets. This commit shows that it was still reading through this connection.
+  if (const auto proof = std::exchange(proof_, std::nullopt); proof && proof->lowest == offset)
+    acknowledge_finished(*proof);
   if (offset > next_) return 0;  // It counts another proxy's messages.
   for (; !delivered_.empty() && delivered_.front().offset < offset; delivered_.pop_front()) {
     leases_.acknowledge(delivered_.front().lease);
@@ -135,17 +138,19 @@ std::int64_t VirtualQueue::count_finished(std::int64_t offset) {
   return count;
 }
 
-void VirtualQueue::acknowledge_finished(const wire::ProcessQueueInfo& cache, std::int64_t received) {
+void VirtualQueue::on_report(const wire::ProcessQueueInfo& cache, std::int64_t received) {
   const std::int64_t lowest = cache.cached_msg_min_offset, highest = cache.cached_msg_max_offset;
-  // A client that drops a queue discards its unfinished messages, and may start a new cache. Only the cache whose first
-  // message holds back this connection's commits has received what was delivered here.
-  if (cache.dropped || cache.cached_msg_count <= 0 || lowest != last_commit_) return;
+  if (cache.dropped || cache.cached_msg_count <= 0) return;
   if (lowest <= 0 || highest < lowest || highest - lowest < cache.cached_msg_count - 1) return;
-  const bool names_all = cache.cached_msg_count <= 2;
+  proof_ = Proof{lowest, highest, cache.cached_msg_count <= 2, received};
+}
+
+void VirtualQueue::acknowledge_finished(const Proof& proof) {
   std::erase_if(delivered_, [&](const Delivered& message) {
     // A message from `received` on may still have been on its way, and is absent from the report for that reason.
-    if (message.offset >= received || message.offset <= lowest) return false;
-    const bool is_finished = message.offset > highest || (names_all && message.offset < highest);
+    if (message.offset >= proof.received || message.offset <= proof.lowest || message.offset < provable_from_)
+      return false;
+    const bool is_finished = message.offset > proof.highest || (proof.names_all && message.offset < proof.highest);
     if (is_finished) leases_.acknowledge(message.lease);
     return is_finished;
   });

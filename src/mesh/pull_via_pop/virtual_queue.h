@@ -51,9 +51,11 @@ class VirtualQueue {
   std::int64_t commit(std::int64_t offset);
   // The client has finished as many messages as lie below `offset`, in any order. Returns as commit() does.
   std::int64_t count_finished(std::int64_t offset);
-  // Acknowledges the messages behind an uncommitted one that the client's report proves finished. `received` is what
+  // The next commit also acknowledges the later messages that this report proves finished. `received` is what
   // received_offset() was when the report was requested. See ClientProfile::reports_unfinished.
-  void acknowledge_finished(const wire::ProcessQueueInfo& cache, std::int64_t received);
+  void on_report(const wire::ProcessQueueInfo& cache, std::int64_t received);
+  // The client takes the queue again. It has discarded its unfinished messages, so their absence proves nothing.
+  void on_offset_query() { provable_from_ = next_; }
   void release_from(std::int64_t offset);  // Of the delivered messages.
   void release_buffered();
   void release_all(std::int64_t delay_ms = 0);  // The delay applies to the delivered messages.
@@ -82,6 +84,12 @@ class VirtualQueue {
     bool has_lease;
     std::string record;
   };
+  struct Proof {
+    std::int64_t lowest, highest;  // Of the unfinished messages.
+    bool names_all;                // There are no others.
+    std::int64_t received;
+  };
+  void acknowledge_finished(const Proof& proof);
   void respond_with(std::int64_t offset, std::string records, const std::vector<LeaseId>& leases);
   void replay_from(std::int64_t offset);
   void forget_oldest_copy();
@@ -89,7 +97,8 @@ class VirtualQueue {
   Leases& leases_;
   std::int64_t next_, received_, finished_;
   std::int64_t acknowledged_;  // No message from here on has been committed.
-  std::optional<std::int64_t> last_commit_;
+  std::optional<Proof> proof_;
+  std::int64_t provable_from_ = 0;
   std::deque<Delivered> delivered_;
   std::vector<LeaseId> buffered_;
   std::string buffered_records_;

@@ -48,7 +48,7 @@ def test_only_the_slow_messages_stay_held_and_return_after_a_crash(new_group, di
     assert group.history.repeats() == len(slow)
 
 
-@CLIENTS
+@pytest.mark.parametrize("client", ["java", pytest.param("go", marks=pytest.mark.long)])
 def test_consumers_that_are_killed_behind_a_slow_message_lose_nothing(new_group, distant, client):
     group = new_group(distant, queues=1)
     proxy, address = distant_proxy(group, 0.2)

@@ -39,8 +39,8 @@ TEST(Proof, CoversOnlyReceivedMessagesThatTheReportExcludes) {
     std::int32_t count;
     std::int64_t lowest, highest;
     Offsets finished{};
-    std::int64_t commit = 10;
-    bool is_dropped = false;
+    std::optional<std::int64_t> commit = 10;
+    bool is_dropped = false, is_taken_again = false;
   } cases[] = {
       {"one slow message", 1, 10, 10, {11, 12, 13, 14, 15}},
       {"two", 2, 10, 13, {11, 12, 14, 15}},
@@ -48,6 +48,8 @@ TEST(Proof, CoversOnlyReceivedMessagesThatTheReportExcludes) {
       {"a busy queue", 3, 10, 17},
       {"a slow message of an earlier connection", 1, 5, 5, {10, 11, 12, 13, 14, 15}, 5},
       {"a cache that another proxy has filled", 1, 5, 5},
+      {"a client that has moved to another proxy", 1, 10, 10, {}, std::nullopt},
+      {"a queue that was taken again", 1, 10, 10, {}, 10, false, true},
       {"a new cache", 0, 10, 10},
       {"a dropped queue", 1, 10, 10, {}, 10, true},
       {"no offsets", 1, 0, 0, {}, 0},
@@ -60,13 +62,15 @@ TEST(Proof, CoversOnlyReceivedMessagesThatTheReportExcludes) {
     queue.add(batch_of_offsets(10, 18), 0);
     queue.deliver(10, 6);
     queue.on_pull(16);
-    queue.commit(one.commit);
+    queue.commit(one.commit.value_or(10));
+    if (one.is_taken_again) queue.on_offset_query();
     queue.deliver(16, 2);
-    queue.acknowledge_finished({.cached_msg_count = one.count,
-                                .cached_msg_max_offset = one.highest,
-                                .cached_msg_min_offset = one.lowest,
-                                .dropped = one.is_dropped},
-                               queue.received_offset());
+    queue.on_report({.cached_msg_count = one.count,
+                     .cached_msg_max_offset = one.highest,
+                     .cached_msg_min_offset = one.lowest,
+                     .dropped = one.is_dropped},
+                    queue.received_offset());
+    if (one.commit) queue.commit(*one.commit);
     leases.flush();
     EXPECT_EQ(offsets_acknowledged_by(leases.take_due(0)), one.finished) << one.what;
   }

@@ -176,6 +176,7 @@ class Simulation {
     Cursor& cursor = client.cursors[queue];
     cursor = {client.link->consumer.committed_offset(name(queue), now_), 0, {}, cursor.generation + 1};
     std::erase_if(client.tasks, [&](const Task& task) { return task.queue == queue; });
+    if (now_ < scenario_.resets_until_ms && below(2) == 0) connect(client);  // The old connection stays open.
     at_client(client, below(3'000), [this, &client, queue] { pull(client, queue); });
     after(3'000 + below(5'000), [this] { drop_queues(); });
   }
