@@ -15,7 +15,7 @@ using triggers::TriggerDefinition;
 
 constexpr const char* kSourceName = "prometheus";
 constexpr std::size_t kResponseBytesMax = 1 << 20;
-constexpr std::size_t kTlsContextsMax = 64;
+constexpr std::size_t kTlsContextsMax = 512;  // then the cache is cleared
 // An idle push trigger is polled ten times a second, far more often than Prometheus gets new samples.
 constexpr milliseconds kQueryIntervalMin{1'000};
 
@@ -77,7 +77,7 @@ class PrometheusSource : public triggers::Source, public std::enable_shared_from
   }
 
  private:
-  // Contexts are cached because loading the system's CA certificates is slow.
+  // Contexts are cached because only requests with the same one share a response.
   Result<std::shared_ptr<net::TlsContext>> tls_context(const TlsOptions& options) {
     if (const auto found = tls_contexts_.find(options); found != tls_contexts_.end()) return found->second;
     auto context = make_tls_context(options);

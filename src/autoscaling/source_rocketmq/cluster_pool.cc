@@ -1,10 +1,16 @@
 #include "source_rocketmq/cluster_pool.h"
 
+#include <algorithm>
+
 #include "lag/rocketmq_lag.h"
+#include "net/memory_limit.h"
 #include "source_rocketmq/marked_lag.h"
+#include "triggers/user_limit.h"
 
 namespace gantry::source_rocketmq {
 namespace {
+
+constexpr std::size_t kUserBytes = 1 << 20;  // A larger memory limit allows more users than clusters_max.
 
 void disconnect(const PooledCluster& pooled) {
   pooled.lag->stop();
@@ -36,10 +42,9 @@ Result<PooledCluster> ClusterPool::get(const ClusterAddress& address) {
     return entry.pooled;
   }
   close_idle(now);
-  if (clusters_.size() >= config_.clusters_max) {
-    return fail(Errc::resource_exhausted, "{} clusters are being read already, the most that one scaler serves",
-                clusters_.size());
-  }
+  const auto users_max = std::clamp(net::memory_limit_bytes() / kUserBytes, config_.clusters_max, triggers::kUsersMax);
+  if (clusters_.size() >= users_max || (!clusters_.empty() && net::is_memory_nearly_full()))
+    return triggers::no_room_for_user("RocketMQ", clusters_.size());
   if (address.tls && !config_.tls)
     return fail(Errc::invalid_argument, "tls: the scaler has no TLS settings for RocketMQ clusters");
   rocketmq::ClusterConfig config;

@@ -1,0 +1,53 @@
+"""The RocketMQ and Prometheus sources with many sets of credentials. The Kafka suite has its own such tests."""
+
+import pathlib
+import re
+import ssl
+
+import pytest
+from harness.certificates import Authority
+from support.scaler_calls import Scaler
+from support.usage import peak_memory_bytes
+
+
+@pytest.mark.parametrize(("limit_mib", "served"), [(256, 256), (270, 270), (1, 1)])
+def test_rocketmq_users_follow_the_memory_limit(
+    spawn_gantry, gantry, eventually, monkeypatch, tmp_path, limit_mib, served
+):
+    log = spawn_gantry("broker", "--namesrv-listen=127.0.0.1:0", "--listen=127.0.0.1:0", f"--data={tmp_path / 'data'}")
+    address = eventually(lambda: re.search(r"127\.0\.0\.1:\d+", log.read_text()))[0]
+    assert gantry("topic", "create", "orders", f"--namesrv={address}").returncode == 0
+    assert gantry("send", "--topic=orders", "--count=3", f"--namesrv={address}").returncode == 0
+    trigger = {"nameServers": address, "topic": "orders", "consumerGroup": "billing", "secretKeyFromEnv": "secret"}
+    monkeypatch.setenv("GANTRY_MEMORY_LIMIT_MIB", str(limit_mib))
+    with Scaler() as scaler:
+
+        def lag_of(number):
+            return scaler.value(f"app-{number}", trigger | {"accessKeyFromEnv": f"key-{number}"})
+
+        assert {lag_of(number) for number in range(served)} == {3}
+        assert f"raise the scaler's GANTRY_MEMORY_LIMIT_MIB, which is {limit_mib} MiB" in lag_of(served)
+        assert lag_of(0) == 3
+
+
+def test_prometheus_users_share_the_systems_certificates(secured_prometheus, certificate, monkeypatch, tmp_path):
+    system = tmp_path / "system.pem"
+    system.write_text(pathlib.Path(ssl.get_default_verify_paths().cafile).read_text())
+    monkeypatch.setenv("SSL_CERT_FILE", str(system))
+    trigger = secured_prometheus.trigger("7", authModes="tls,basic", username="reader", passwordFromEnv="hunter2")
+    with Scaler() as scaler:
+
+        def value(number, **options):
+            identity = {
+                "cert": f"User {number}\n{certificate.cert.read_text()}",
+                "keyFromEnv": certificate.key.read_text(),
+            }
+            return scaler.value(f"app-{number}", trigger | identity | options, "value")
+
+        assert value(0, ca=certificate.cert.read_text()) == 7
+        assert "certificate" in value(1)
+        system.write_text(system.read_text() + certificate.cert.read_text())
+        assert value(2, ca=Authority(tmp_path, "other").certificate.read_text()) == 7
+        before = peak_memory_bytes(scaler.process.pid)
+        assert {value(number) for number in range(3, 103)} == {7}
+        assert peak_memory_bytes(scaler.process.pid) - before < 20 << 20
