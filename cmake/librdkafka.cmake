@@ -32,7 +32,30 @@ function(gantry_add_librdkafka)
   set(GANTRY_RDKAFKA_SOURCE ${GANTRY_RDKAFKA_SOURCE} PARENT_SCOPE)
 endfunction()
 
+# A client without a group.id dereferences null when OffsetFetch gets NOT_COORDINATOR. A group.id would cost each client
+# a thread and a connection, so this compiles a copy of one file that has the missing check.
+function(gantry_patch_librdkafka)
+  set(call "rd_kafka_cgrp_op(rkb->rkb_rk->rk_cgrp,")
+  set(copy ${PROJECT_BINARY_DIR}/librdkafka/patched/rdkafka_request.c)
+  file(READ ${GANTRY_RDKAFKA_SOURCE}/src/rdkafka_request.c original)
+  string(REPLACE "${call}" "if (rkb->rkb_rk->rk_cgrp) ${call}" patched "${original}")
+  if(patched STREQUAL original)
+    message(FATAL_ERROR "rd_kafka_handle_OffsetFetch has changed; update or remove gantry_patch_librdkafka")
+  endif()
+  file(WRITE ${copy}.new "${patched}")
+  configure_file(${copy}.new ${copy} COPYONLY)  # It keeps the time of an unchanged file.
+  get_target_property(sources rdkafka SOURCES)
+  list(REMOVE_ITEM sources rdkafka_request.c)
+  set_property(TARGET rdkafka PROPERTY SOURCES ${sources} ${copy})
+endfunction()
+
 gantry_add_librdkafka()
+gantry_patch_librdkafka()
+
+# See src/monitoring/kafka/client/shared_heap.h. After an update, check that it frees no memory from other functions.
+foreach(function malloc calloc realloc free strdup strndup)
+  target_compile_definitions(rdkafka PRIVATE ${function}=gantry_shared_${function})
+endforeach()
 
 # Its own include directory also has all its private headers.
 configure_file(${GANTRY_RDKAFKA_SOURCE}/src/rdkafka.h librdkafka/include/librdkafka/rdkafka.h COPYONLY)

@@ -1,5 +1,6 @@
 #include "source_kafka/cluster_readings.h"
 
+#include <algorithm>
 #include <boost/asio/post.hpp>
 #include <boost/asio/redirect_error.hpp>
 #include <boost/asio/use_awaitable.hpp>
@@ -13,7 +14,9 @@ SharedReading ClusterReadings::Entry::result() const {
   return last_success;
 }
 
-void ClusterReadings::start(const kafka::ConnectionSettings& connection, const triggers::SourceSettings& settings) {
+void ClusterReadings::start(const kafka::ConnectionSettings& connection, const triggers::SourceSettings& settings,
+                            std::unique_ptr<kafka::ClientMemory::Reservation> while_connecting) {
+  while_connecting_ = std::move(while_connecting);
   reading_timeout_ = settings.reading_timeout;
   const kafka::Timeouts timeouts{
       .connect = settings.reading_timeout / 2, .request = settings.request_timeout, .probes = settings.request_timeout};
@@ -54,6 +57,8 @@ asio::awaitable<SharedReading> ClusterReadings::read(kafka::LagQuery query, std:
 }
 
 void ClusterReadings::finish(const kafka::LagQuery& query, Result<kafka::GroupLag> result) {
+  has_finished_a_reading_ = true;
+  while_connecting_.reset();
   Entry& entry = *entries_.at(query);
   entry.finished_at = kafka::Clock::now();
   if (result) {
@@ -75,10 +80,19 @@ void ClusterReadings::set_workload(const kafka::LagQuery& query, const scaling::
   if (const auto entry = entries_.find(query); entry != entries_.end()) entry->second->workload = size;
 }
 
+bool ClusterReadings::is_reading() const {
+  return std::ranges::any_of(entries_, [](const auto& entry) { return entry.second->in_flight != nullptr; });
+}
+
 void ClusterReadings::forget_idle() {
+  if (worker_) worker_->close_idle();
   const auto limit = kafka::Clock::now() - kIdleAfter;
   std::erase_if(entries_,
                 [&](const auto& entry) { return !entry.second->in_flight && entry.second->finished_at < limit; });
+}
+
+void ClusterReadings::cancel() {
+  if (worker_) worker_->cancel();
 }
 
 void ClusterReadings::stop() {

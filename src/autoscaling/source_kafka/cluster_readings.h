@@ -24,7 +24,9 @@ class ClusterReadings : public std::enable_shared_from_this<ClusterReadings> {
   static constexpr std::chrono::minutes kRepeatTimeoutFor{2};
 
   explicit ClusterReadings(boost::asio::io_context& io) : io_(io) {}
-  void start(const kafka::ConnectionSettings& connection, const triggers::SourceSettings& settings);
+  // `while_connecting` may be null, and is held until the first reading has finished.
+  void start(const kafka::ConnectionSettings& connection, const triggers::SourceSettings& settings,
+             std::unique_ptr<kafka::ClientMemory::Reservation> while_connecting);
 
   // After a timeout, callers get that error at once while the next reading proceeds in the background. Otherwise an
   // unresponsive cluster would hold up KEDA's polls. The caller keeps this object alive.
@@ -35,7 +37,12 @@ class ClusterReadings : public std::enable_shared_from_this<ClusterReadings> {
 
   void forget_idle();
   bool empty() const { return entries_.empty(); }
-  void stop();  // waits for the request in flight
+  bool is_reading() const;
+  bool has_finished_a_reading() const { return has_finished_a_reading_; }
+  std::size_t client_bytes() const { return worker_ ? worker_->client_bytes() : 0; }  // 0 until it has connected
+
+  void cancel();  // begins to stop, without waiting
+  void stop();    // waits for the request in flight
 
  private:
   struct Entry {
@@ -54,6 +61,8 @@ class ClusterReadings : public std::enable_shared_from_this<ClusterReadings> {
   boost::asio::io_context& io_;
   std::chrono::milliseconds reading_timeout_{};
   std::map<kafka::LagQuery, std::shared_ptr<Entry>> entries_;
+  bool has_finished_a_reading_ = false;
+  std::unique_ptr<kafka::ClientMemory::Reservation> while_connecting_;
   std::unique_ptr<kafka::LagWorker> worker_;
 };
 

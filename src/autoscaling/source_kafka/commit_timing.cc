@@ -24,7 +24,7 @@ CommitTiming::Speeds CommitTiming::speeds_of(const std::shared_ptr<ClusterReadin
 boost::asio::awaitable<void> CommitTiming::measure(std::shared_ptr<ClusterReadings> cluster, kafka::LagQuery query,
                                                    kafka::GroupDescription group, std::shared_ptr<Entry> entry) {
   query.offsets_only = true;
-  query.with_age = query.with_tasks = query.with_compaction = query.fresh_members = false;
+  query.with_age = query.with_waits = query.with_tasks = query.with_compaction = query.fresh_members = false;
   std::vector<std::pair<kafka::Listener, CommitSpeedMeter>> meters;
   for (const kafka::Listener& listener : kafka::listeners_by_assignment(group))
     meters.emplace_back(listener, CommitSpeedMeter(group, listener));

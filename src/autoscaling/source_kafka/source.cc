@@ -1,5 +1,6 @@
 #include "source_kafka/source.h"
 
+#include "kafka/client/shared_heap.h"
 #include "scrape/busy_watch.h"
 #include "source_kafka/cluster_readings.h"
 #include "source_kafka/collector.h"
@@ -7,6 +8,7 @@
 #include "source_kafka/restoring.h"
 #include "source_kafka/stall_cause.h"
 #include "source_kafka/trigger_value.h"
+#include "source_kafka/user_pool.h"
 #include "triggers/known_parts.h"
 
 namespace gantry::source_kafka {
@@ -14,18 +16,19 @@ namespace {
 
 class KafkaSource : public triggers::Source, public std::enable_shared_from_this<KafkaSource> {
  public:
-  static constexpr std::size_t kClustersMax = 128;       // each costs several threads; then resource_exhausted
   static constexpr std::size_t kBusyWatchesMax = 2'000;  // further applications are sized by their offsets
 
   explicit KafkaSource(triggers::SourceContext context, std::optional<kafka::ConnectionSettings> fixed = {})
-      : context_(std::move(context)), fixed_connection_(std::move(fixed)), scraper_(context_.io) {}
+      : context_(std::move(context)),
+        fixed_connection_(std::move(fixed)),
+        users_(context_.io, context_.settings),
+        scraper_(context_.io) {}
 
   triggers::Parsed<std::shared_ptr<triggers::Trigger>> bind(const triggers::TriggerDefinition& definition) override;
-  std::size_t clusters() const override { return clusters_.size(); }
+  std::size_t clusters() const override { return users_.size(); }
 
   void close_idle() override {
-    for (const auto& entry : clusters_) entry.second->forget_idle();
-    std::erase_if(clusters_, [](const auto& entry) { return entry.second->empty(); });
+    users_.close_idle();
     timing_->forget_idle();
     const auto idle_before = kafka::Clock::now() - ClusterReadings::kIdleAfter;
     std::erase_if(busy_watches_, [&](const auto& entry) { return entry.second->started_at() < idle_before; });
@@ -34,27 +37,21 @@ class KafkaSource : public triggers::Source, public std::enable_shared_from_this
   void stop() override {
     stopped_ = true;
     timing_->stop();
-    for (const auto& entry : clusters_) entry.second->stop();
-    clusters_.clear();
+    users_.stop();
     for (const auto& entry : busy_watches_) entry.second->stop();
     busy_watches_.clear();
     scraper_.stop();
   }
 
-  Result<std::shared_ptr<ClusterReadings>> cluster_of(const ConnectionOptions& options,
-                                                      const triggers::TriggerDefinition& definition) {
-    if (stopped_) return fail(Errc::cancelled, "shutting down");
-    const auto connection = fixed_connection_ ? Result<kafka::ConnectionSettings>(*fixed_connection_)
-                                              : resolve_connection(options, definition, *context_.credentials);
-    if (!connection) return std::unexpected(connection.error());
-    if (const auto found = clusters_.find(*connection); found != clusters_.end()) return found->second;
-    if (clusters_.size() >= kClustersMax)
-      return fail(Errc::resource_exhausted, "triggers use more than {} combinations of Kafka cluster and credentials",
-                  kClustersMax);
-    auto cluster = std::make_shared<ClusterReadings>(context_.io);
-    cluster->start(*connection, context_.settings);
-    clusters_.emplace(*connection, cluster);
-    return cluster;
+  // The arguments are those of a trigger, which outlives its readings.
+  boost::asio::awaitable<Result<std::shared_ptr<ClusterReadings>>> cluster_of(
+      const TriggerOptions& options, const triggers::TriggerDefinition& definition) {
+    auto connection = fixed_connection_ ? Result<kafka::ConnectionSettings>(*fixed_connection_)
+                                        : resolve_connection(options.connection, definition, *context_.credentials);
+    if (!connection) co_return std::unexpected(connection.error());
+    UserPool::Application application{definition.object_namespace.value_or(""), connection->bootstrap_servers,
+                                      options.query.group};
+    co_return co_await users_.get(std::move(*connection), std::move(application));
   }
 
   // Null at the limit, and after stop().
@@ -71,7 +68,7 @@ class KafkaSource : public triggers::Source, public std::enable_shared_from_this
  private:
   triggers::SourceContext context_;
   std::optional<kafka::ConnectionSettings> fixed_connection_;
-  std::map<kafka::ConnectionSettings, std::shared_ptr<ClusterReadings>> clusters_;
+  UserPool users_;
   scrape::Scraper scraper_;
   std::map<std::pair<std::string, std::vector<std::string>>, std::shared_ptr<scrape::BusyWatch>> busy_watches_;
   std::shared_ptr<CommitTiming> timing_ = std::make_shared<CommitTiming>(context_.io);
@@ -108,7 +105,7 @@ class KafkaTrigger : public triggers::Trigger {
         options_(std::move(options)) {}
 
   boost::asio::awaitable<Result<triggers::TriggerRead>> read(std::chrono::milliseconds max_age) override {
-    const auto cluster = source_->cluster_of(options_.connection, definition_);
+    const auto cluster = co_await source_->cluster_of(options_, definition_);
     if (!cluster) co_return std::unexpected(cluster.error());
     if (workload_) (*cluster)->set_workload(options_.query, *workload_);
     const SharedReading reading = co_await (*cluster)->read(options_.query, max_age);
@@ -128,7 +125,7 @@ class KafkaTrigger : public triggers::Trigger {
   }
 
   boost::asio::awaitable<Result<lag::HeldLag>> read_per_consumer(std::chrono::milliseconds max_age) override {
-    const auto cluster = source_->cluster_of(options_.connection, definition_);
+    const auto cluster = co_await source_->cluster_of(options_, definition_);
     if (!cluster) co_return std::unexpected(cluster.error());
     kafka::LagQuery query = options_.query;
     query.fresh_members = true;
@@ -242,6 +239,7 @@ triggers::Parsed<triggers::TriggerInfo> describe_trigger(const triggers::Trigger
 }  // namespace
 
 triggers::SourceType source_type() {
+  kafka::use_shared_heap_for_tls();  // A command lists its sources before it loads any certificate.
   const auto create = [](const triggers::SourceContext& context) { return std::make_shared<KafkaSource>(context); };
   return {"kafka", describe_trigger, create, create_collector};
 }

@@ -146,7 +146,8 @@ triggers::Parsed<TriggerOptions> parse_trigger_options(const triggers::TriggerDe
   }
   if (auto problems = reader.finish(); !problems.empty()) return std::unexpected(std::move(problems));
 
-  options.query.with_age = definition.with_details || options.lag_seconds_threshold;
+  options.query.with_age = options.lag_seconds_threshold || (definition.with_details && definition.is_read_once);
+  options.query.with_waits = definition.with_details && !options.query.with_age;
   options.query.fresh_members = options.query.with_compaction = definition.with_details;
   return options;
 }

@@ -43,7 +43,10 @@ std::unexpected<Error> AdminClient::failed(int code) {
 }
 
 Result<std::shared_ptr<const ClusterMetadata>> AdminClient::metadata() {
-  auto metadata = connection_.fresh_metadata();
+  // Another broker can serve it too, but many users must not all connect again after a short pause of this one.
+  constexpr std::chrono::milliseconds kPauseMax{1'000};
+  auto metadata =
+      connection_.fresh_metadata(std::max(connection_.usual_response_time(), std::min(request_timeout(), kPauseMax)));
   ++progress_;
   return metadata;
 }
@@ -155,6 +158,21 @@ Offsets AdminClient::log_offsets(const std::vector<TopicPartition>& partitions, 
     by_leader.insert(by_leader.end(), request.begin(), request.end());
   }
   read_offsets_by_leader(by_leader, edge, offsets);
+  return offsets;
+}
+
+Offsets AdminClient::stable_ends(const std::vector<TopicPartition>& partitions) {
+  const auto requests = split_into_requests(partitions);
+  const auto send = [&](std::size_t i, rd_kafka_AdminOptions_t* options) {
+    rd_kafka_AdminOptions_set_isolation_level(options, RD_KAFKA_ISOLATION_LEVEL_READ_COMMITTED);
+    const PartitionList list = to_partition_list(requests[i], RD_KAFKA_OFFSET_SPEC_LATEST);
+    rd_kafka_ListOffsets(handle().client(), list.get(), options, handle().queue());
+  };
+  Offsets offsets;
+  run_requests(requests.size(), send, [&](std::size_t, rd_kafka_event_t* response) {
+    offsets.merge(to_listed_offsets(response));
+    return Result<void>();
+  });
   return offsets;
 }
 

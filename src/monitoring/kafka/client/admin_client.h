@@ -39,8 +39,11 @@ bool is_retryable(const Error& error);
 class AdminClient {
  public:
   // Connects on first use. `context` must outlive the client.
-  AdminClient(ClientContext& context, std::shared_ptr<KnownBrokers> known, Wait wait)
-      : context_(context), connection_(context, std::move(known)), wait_(wait) {}
+  AdminClient(ClientContext& context, std::shared_ptr<KnownBrokers> known)
+      : context_(context), connection_(context, std::move(known)) {}
+
+  Wait wait() const { return wait_; }
+  void set_wait(Wait wait) { wait_ = wait; }
 
   Result<std::shared_ptr<const ClusterMetadata>> metadata();  // see ClusterConnection::fresh_metadata
 
@@ -49,6 +52,9 @@ class AdminClient {
 
   // One entry for each partition. An unavailable leader affects only its own partitions.
   Offsets log_offsets(const std::vector<TopicPartition>& partitions, LogEdge edge);
+
+  // The last stable offsets: where the first open transaction starts, or else the end. One that fails has no entry.
+  Offsets stable_ends(const std::vector<TopicPartition>& partitions);
 
   // One result for each group. not_found: there is no such group, or librdkafka cannot describe its protocol.
   std::vector<Result<GroupDescription>> describe_groups(const std::vector<std::string>& groups);
@@ -62,6 +68,7 @@ class AdminClient {
   Result<Properties> broker_config(std::int32_t id);
 
   void maintain_login() { connection_.maintain_login(); }
+  void disconnect() { connection_.disconnect(); }  // until the next request
   Clock::time_point connected_at() const { return connection_.connected_at(); }
 
   // From any thread. Grows with every request that ends, successfully or not.
@@ -90,7 +97,7 @@ class AdminClient {
 
   ClientContext& context_;
   ClusterConnection connection_;
-  Wait wait_;
+  Wait wait_ = Wait::until_timeout;
   std::map<std::int32_t, UnresponsiveLeader> unresponsive_;  // by broker id
   std::atomic<std::uint64_t> progress_{0};
 };

@@ -70,6 +70,18 @@ Result<Offsets> to_committed_offsets(const Handle& handle, rd_kafka_event_t* res
   return offsets;
 }
 
+Offsets to_listed_offsets(rd_kafka_event_t* response) {
+  std::size_t count = 0;
+  const auto** results = rd_kafka_ListOffsets_result_infos(rd_kafka_event_ListOffsets_result(response), &count);
+  Offsets offsets;
+  for (const auto* result : items(results, count)) {
+    const auto* entry = rd_kafka_ListOffsetsResultInfo_topic_partition(result);
+    if (entry->err == RD_KAFKA_RESP_ERR_NO_ERROR && entry->offset >= 0)
+      offsets[{entry->topic, entry->partition}] = entry->offset;
+  }
+  return offsets;
+}
+
 Result<GroupDescription> to_group_description(const Handle& handle, rd_kafka_event_t* response) {
   std::size_t count = 0;
   const auto** groups =

@@ -9,6 +9,7 @@ namespace gantry::kafka {
 
 ClusterMetadata to_cluster_metadata(const Handle& handle, const rd_kafka_metadata_t& response);
 Result<Offsets> to_committed_offsets(const Handle& handle, rd_kafka_event_t* response);
+Offsets to_listed_offsets(rd_kafka_event_t* response);  // without the partitions that failed
 Result<GroupDescription> to_group_description(const Handle& handle, rd_kafka_event_t* response);
 Result<Properties> to_resource_config(const Handle& handle, rd_kafka_event_t* response);
 Result<std::set<std::string>> to_group_names(const Handle& handle, rd_kafka_event_t* response);

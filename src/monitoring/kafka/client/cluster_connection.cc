@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "kafka/client/admin_responses.h"
+#include "kafka/client/connect_turn.h"
 #include "kafka/client/handle.h"
 
 namespace gantry::kafka {
@@ -27,7 +28,9 @@ bool has_lost_a_broker(const ClusterMetadata& before, const ClusterMetadata& now
 ClusterConnection::ClusterConnection(ClientContext& context, std::shared_ptr<KnownBrokers> known)
     : context_(context), known_(std::move(known)) {}
 
-ClusterConnection::~ClusterConnection() { closer_.close(std::move(link_.handle)); }
+ClusterConnection::~ClusterConnection() { disconnect(); }
+
+void ClusterConnection::disconnect() { closer_.close(std::move(link_.handle)); }
 
 milliseconds ClusterConnection::usual_response_time() const {
   const auto measured =
@@ -61,6 +64,15 @@ void ClusterConnection::maintain_login() {
 }
 
 Result<ClusterConnection::Link> ClusterConnection::open_cluster() {
+  // Credentials that are new or were rejected take no turn, so that a wrong password delays nobody.
+  const bool has_failed = connect_again_at_ - kReconnectDelay > connected_at_;
+  std::optional<ConnectTurn> turn;
+  if (has_failed ? connect_error_.code == Errc::timeout : known_->last() != nullptr) turn.emplace(context_);
+  if (turn && !turn->has_come()) {
+    if (has_failed) return std::unexpected(connect_error_);
+    return fail(Errc::timeout, "no response from Kafka at {}: other users are still trying to connect",
+                fmt::join(context_.settings.bootstrap_servers, ","));
+  }
   const auto started = Clock::now();
   const std::string bootstrap = fmt::to_string(fmt::join(context_.settings.bootstrap_servers, ","));
   if (const auto known = known_->last(); known && known->addresses() != bootstrap) {
@@ -73,10 +85,7 @@ Result<ClusterConnection::Link> ClusterConnection::open_cluster() {
 }
 
 Result<ClusterConnection::Link> ClusterConnection::open(const std::string& servers, Clock::time_point deadline) {
-  // The group is never joined. Without one, librdkafka has dereferenced null when OffsetFetch gets NOT_COORDINATOR.
-  auto handle = Handle::open(
-      context_,
-      {{"bootstrap.servers", servers}, {"group.id", "gantry-lag-reader"}, {"isolation.level", "read_uncommitted"}});
+  auto handle = Handle::open(context_, {{"bootstrap.servers", servers}, {"isolation.level", "read_uncommitted"}});
   if (!handle) return std::unexpected(handle.error());
   Link link{std::move(*handle), nullptr};
   const auto before_token = Clock::now();
@@ -143,11 +152,11 @@ void ClusterConnection::verify_with_another_broker() {
   closer_.close(std::move(other->handle));
 }
 
-Result<std::shared_ptr<const ClusterMetadata>> ClusterConnection::fresh_metadata() {
+Result<std::shared_ptr<const ClusterMetadata>> ClusterConnection::fresh_metadata(milliseconds timeout) {
   if (auto connected = connect(); !connected) return std::unexpected(connected.error());
   if (Clock::now() < metadata_expires_at_) return link_.metadata;
   const std::shared_ptr<const ClusterMetadata> before = link_.metadata;
-  if (fetch_metadata(link_, usual_response_time()) == RD_KAFKA_RESP_ERR_NO_ERROR) {
+  if (fetch_metadata(link_, timeout) == RD_KAFKA_RESP_ERR_NO_ERROR) {
     metadata_changed();
     replace_handle_ = has_lost_a_broker(*before, metadata());
     unverified_responses_ = metadata().reported_by == before->reported_by ? unverified_responses_ + 1 : 0;

@@ -22,10 +22,12 @@ class ClusterConnection {
 
   Result<void> connect();                            // does nothing while the handle is usable
   void replace_handle() { replace_handle_ = true; }  // at the next connect()
-  void maintain_login();                             // see LagReader::maintain_logins
+  void maintain_login();                             // see LagReader::maintain
+  void disconnect();
 
   // Connects. The result is cached for a millisecond per partition in the cluster, at least 1 s and at most 30 s.
-  Result<std::shared_ptr<const ClusterMetadata>> fresh_metadata();
+  // It connects again if the broker needs longer than `timeout`.
+  Result<std::shared_ptr<const ClusterMetadata>> fresh_metadata(std::chrono::milliseconds timeout);
 
   // These two require a successful connect().
   Handle& handle() { return *link_.handle; }  // NOLINT(clang-analyzer-cplusplus.Move): it misses that check.

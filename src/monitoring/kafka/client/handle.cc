@@ -6,10 +6,10 @@
 
 #include <algorithm>
 #include <array>
-#include <cstdlib>
 
 #include "base/redaction.h"
 #include "kafka/security/kerberos.h"
+#include "kafka/security/shared_trust.h"
 #include "kafka/security/tls_material.h"
 
 namespace gantry::kafka {
@@ -26,27 +26,15 @@ void log_at_debug(const rd_kafka_t* /*client*/, int /*level*/, const char* facil
 // Drops "(after 3ms in state CONNECT)", which would make every repetition of an error look like a new one.
 std::string without_timing(std::string_view reason) { return std::string(reason.substr(0, reason.rfind(" (after "))); }
 
-void add_ca_properties(const ConnectionSettings& settings, std::string pem, Properties& properties) {
-  std::string location = pem.empty() ? settings.ca_directory : "";
-  if (settings.with_system_ca || (pem.empty() && location.empty())) {
-    const SystemCa system = system_ca();
-    pem += system.pem;
-    // librdkafka knows where more systems keep their certificates than a bundled OpenSSL does.
-    location = pem.empty() && std::getenv("SSL_CERT_DIR") == nullptr ? "probe" : system.location;
-  }
-  if (!pem.empty()) properties["ssl.ca.pem"] = std::move(pem);
-  if (!location.empty()) properties["ssl.ca.location"] = std::move(location);
-}
-
-Result<void> add_tls_properties(const ConnectionSettings& settings, Properties& properties) {
+Result<TrustedBundles> add_tls_properties(const ConnectionSettings& settings, Properties& properties) {
   if (!settings.tls) return {};
   const auto material = tls_material(settings);
   if (!material) return std::unexpected(material.error());
-  add_ca_properties(settings, material->ca_pem, properties);
-  if (material->key_pem.empty()) return {};
-  properties["ssl.key.pem"] = material->key_pem;
-  properties["ssl.certificate.pem"] = material->certificate_pem;
-  return {};
+  if (!material->key_pem.empty()) {
+    properties["ssl.key.pem"] = material->key_pem;
+    properties["ssl.certificate.pem"] = material->certificate_pem;
+  }
+  return select_trust(settings, material->ca_pem, properties);
 }
 
 }  // namespace
@@ -69,7 +57,8 @@ PartitionList to_partition_list(std::span<const TopicPartition> partitions, std:
 
 Result<std::unique_ptr<Handle>> Handle::open(ClientContext& context, Properties properties) {
   properties.merge(connection_properties(context.settings));
-  if (auto added = add_tls_properties(context.settings, properties); !added) return std::unexpected(added.error());
+  const auto trusted = add_tls_properties(context.settings, properties);
+  if (!trusted) return std::unexpected(trusted.error());
   if (context.settings.sasl == Sasl::gssapi) {
     if (auto ready = use_kerberos_identity(context.settings); !ready) return std::unexpected(ready.error());
   }
@@ -94,7 +83,9 @@ Result<std::unique_ptr<Handle>> Handle::open(ClientContext& context, Properties 
   if (context.settings.verify_server && !handle->server_name_.empty())
     rd_kafka_conf_set_ssl_cert_verify_cb(config.get(), on_certificate);
   rd_kafka_conf_set_log_cb(config.get(), log_at_debug);
-  handle->client_.reset(rd_kafka_new(RD_KAFKA_CONSUMER, config.get(), reason.data(), reason.size()));
+  with_trust(*trusted, [&] {
+    handle->client_.reset(rd_kafka_new(RD_KAFKA_CONSUMER, config.get(), reason.data(), reason.size()));
+  });
   if (!handle->client_) return fail(Errc::invalid_argument, "cannot create a Kafka client: {}", reason.data());
   (void)config.release();  // the client owns it now
   handle->queue_.reset(rd_kafka_queue_new(handle->client()));

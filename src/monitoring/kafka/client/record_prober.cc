@@ -1,6 +1,8 @@
 #include "kafka/client/record_prober.h"
 
 #include <algorithm>
+#include <thread>
+#include <utility>
 
 #include "kafka/client/admin_responses.h"
 #include "kafka/client/handle_closer.h"
@@ -11,7 +13,10 @@ namespace {
 constexpr std::size_t kPartitionsPerRound = 100;
 constexpr std::size_t kFetchBytes = 16'384;  // of each partition
 constexpr std::size_t kRecordOverheadBytes = 16;
-constexpr std::size_t kOpenTopicsMax = 5'000;  // then the handle is replaced
+constexpr std::size_t kOpenTopicsMax = 5'000;          // then the handle is replaced
+constexpr std::size_t kFetchedRecordsBytes = 2 << 20;  // an estimate of what a client holds while it fetches
+constexpr std::chrono::seconds kFetcherIdleAfter{75};
+constexpr std::chrono::milliseconds kMemoryCheckInterval{20};
 
 using FetchRound = std::map<TopicPartition, std::int64_t>;
 using FetchedMessage = Owned<rd_kafka_message_t, rd_kafka_message_destroy>;
@@ -177,25 +182,63 @@ class RecordProber::Fetcher {
 };
 
 RecordProber::RecordProber(ClientContext& context)
-    : committed_(std::make_unique<Fetcher>(context, brokers_, NextRecord::Kind::committed)),
+    : context_(context),
+      committed_(std::make_unique<Fetcher>(context, brokers_, NextRecord::Kind::committed)),
       uncommitted_(std::make_unique<Fetcher>(context, brokers_, NextRecord::Kind::in_open_transaction)) {}
 
 RecordProber::~RecordProber() = default;
 
-void RecordProber::use_brokers(const std::string& addresses) {
-  if (addresses == brokers_) return;
-  brokers_ = addresses;
-  committed_->close();
-  uncommitted_->close();
+void RecordProber::begin(std::shared_ptr<const ClusterMetadata> cluster, ClientMemory::Use use) {
+  cluster_ = std::move(cluster);
+  use_ = use;
+  if (const std::string before = std::exchange(brokers_, cluster_->addresses()); before != brokers_) close();
 }
 
-void RecordProber::maintain_logins() {
+void RecordProber::end() {
+  if (fetch_memory_) {
+    const bool is_regular = last_needed_at_ && *first_probe_at_ - *last_needed_at_ < kFetcherIdleAfter;
+    last_needed_at_ = Clock::now();
+    fetch_memory_.reset();
+    if (is_regular)
+      idle_memory_ =
+          ClientMemory::of_process().reserve(ClientMemory::Use::spare, client_bytes(*cluster_) + kFetchedRecordsBytes);
+    if (!idle_memory_) close();
+  }
+  first_probe_at_.reset();
+  cluster_.reset();
+}
+
+void RecordProber::close() {
+  committed_->close();
+  uncommitted_->close();
+  idle_memory_.reset();
+}
+
+void RecordProber::maintain() {
+  if (!idle_memory_) return;
+  if (Clock::now() - *last_needed_at_ >= kFetcherIdleAfter || ClientMemory::of_process().is_crowded()) return close();
+  if (context_.settings.sasl == Sasl::none) return;
   committed_->maintain_login();
   uncommitted_->maintain_login();
 }
 
+// A deferred fetch does not wait, because the next reading requests it again.
+bool RecordProber::reserve_memory() {
+  if (!first_probe_at_) first_probe_at_ = Clock::now();
+  if (idle_memory_) fetch_memory_ = std::move(idle_memory_);
+  while (!fetch_memory_) {
+    fetch_memory_ = ClientMemory::of_process().reserve(use_, client_bytes(*cluster_) + kFetchedRecordsBytes);
+    const bool may_wait = use_ == ClientMemory::Use::reading && !context_.cancelled &&
+                          Clock::now() - *first_probe_at_ < context_.timeouts.connect;
+    if (fetch_memory_ || !may_wait) break;
+    std::this_thread::sleep_for(kMemoryCheckInterval);
+  }
+  return fetch_memory_ != nullptr;
+}
+
 NextRecords RecordProber::probe(const std::map<Position, std::int64_t>& log_ends,
                                 std::chrono::milliseconds time_limit) {
+  if (log_ends.empty() || !reserve_memory()) return {};
   const auto deadline = Clock::now() + time_limit;
   std::set<Position> positions;
   for (const auto& entry : log_ends) positions.insert(entry.first);

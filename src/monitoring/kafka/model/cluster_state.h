@@ -84,6 +84,8 @@ struct Position {
   auto operator<=>(const Position&) const = default;
 };
 
+inline constexpr std::int64_t kMarkersMax = 2;  // an offset difference that is often transaction markers only
+
 // What a fetch from a position found. Transaction markers, aborted records and compacted gaps are skipped.
 struct NextRecord {
   enum class Kind { none, committed, in_open_transaction };

@@ -4,6 +4,7 @@
 #include <thread>
 
 #include "kafka/model/topic_pattern.h"
+#include "kafka/reader/reader_caches.h"
 
 namespace gantry::kafka {
 namespace {
@@ -71,33 +72,64 @@ void fill_log_edge(AdminClient& admin, const std::vector<PendingPartition>& part
 
 }  // namespace
 
-void LagReader::maintain_logins() {
-  if (!uses_sasl() || context_.cancelled) return;
-  admin_.maintain_login();
-  prober_.maintain_logins();
+LagReader::LagReader(ConnectionSettings settings, Timeouts timeouts)
+    : LagReader(std::move(settings), timeouts, std::make_shared<ReaderCaches>()) {}
+
+LagReader::LagReader(ConnectionSettings settings, Timeouts timeouts, std::shared_ptr<ReaderCaches> caches)
+    : context_{std::move(settings), timeouts}, caches_(std::move(caches)), admin_(context_, caches_->brokers) {}
+
+void LagReader::maintain() {
+  if (context_.cancelled) return;
+  if (context_.settings.sasl != Sasl::none) admin_.maintain_login();
+  prober_.maintain();
+}
+
+void LagReader::disconnect() {
+  admin_.disconnect();
+  prober_.close();
+}
+
+void LagReader::run_deferred_fetches() {
+  maintain();
+  prober_.begin(caches_->brokers->last(), ClientMemory::Use::background);
+  caches_->waits.run_deferred_probes(prober_, context_.timeouts.probes);
+  caches_->markers.take_deferred_samples(prober_);
+  prober_.end();
+}
+
+// A brief attempt that failed is repeated, and its probes would delay the others.
+bool LagReader::is_worth_probing(const LagAttempt& attempt) const {
+  return attempt.lag && !context_.cancelled && !(attempt.failure && admin_.wait() == Wait::briefly);
 }
 
 std::vector<LagAttempt> LagReader::read_once(const std::vector<LagQuery>& queries) {
-  maintain_logins();
+  maintain();
   const auto metadata = admin_.metadata();
   // Connecting has had its full timeout, so another attempt would only delay the error.
   if (!metadata) return {queries.size(), LagAttempt{std::unexpected(metadata.error()), {}}};
-  prober_.use_brokers((*metadata)->addresses());
+  prober_.begin(*metadata, ClientMemory::Use::reading);
   std::vector<LagAttempt> attempts = read_commits(queries, **metadata);
   const bool postpone =
       read_log_offsets(attempts) >= kManyNewPartitions && std::ranges::all_of(queries, &LagQuery::repeated);
-  probe_records(queries, attempts, postpone ? kFirstProbesTime : context_.timeouts.probes);
+  const auto ends_read_at = Clock::now();
+  const auto probes_time = postpone ? kFirstProbesTime : context_.timeouts.probes;
+  probe_records(queries, attempts, probes_time);
+  std::vector<WaitReader::Reading> with_waits;
   std::vector<GroupLag*> with_tasks;
   std::vector<GroupLag*> with_compaction;
   for (std::size_t i = 0; i < queries.size(); ++i) {
     if (attempts[i].failure) descriptions_.erase(queries[i].group);
     if (attempts[i].lag && queries[i].with_tasks) with_tasks.push_back(&*attempts[i].lag);
     if (attempts[i].lag && queries[i].with_compaction) with_compaction.push_back(&*attempts[i].lag);
+    if (queries[i].with_waits && is_worth_probing(attempts[i])) with_waits.push_back({&queries[i], &*attempts[i].lag});
   }
   layouts_.fill(with_tasks, **metadata);
   compaction_.fill(with_compaction);
+  const auto renewal = with_waits.empty() ? MarkerSampler::Renewal::at_once : MarkerSampler::Renewal::deferred;
   if (std::ranges::none_of(attempts, [](const LagAttempt& one) { return one.failure.has_value(); }))
-    markers_.fill(with_compaction);
+    caches_->markers.fill(with_compaction, prober_, renewal);
+  caches_->waits.fill(with_waits, ends_read_at, admin_, prober_, probes_time);
+  prober_.end();
   return attempts;
 }
 
@@ -245,9 +277,7 @@ void LagReader::probe_records(const std::vector<LagQuery>& queries, std::vector<
   std::vector<PartitionLag*> waiting;
   std::map<Position, std::int64_t> log_ends;
   for (std::size_t i = 0; i < attempts.size(); ++i) {
-    if (queries[i].offsets_only) continue;
-    // A brief attempt that failed is repeated, and its probes would delay the others.
-    if (!attempts[i].lag || (attempts[i].failure && wait_ == Wait::briefly)) continue;
+    if (queries[i].offsets_only || queries[i].with_waits || !is_worth_probing(attempts[i])) continue;
     for (PartitionLag& one : attempts[i].lag->partitions) {
       if (one.lag.value_or(0) == 0) continue;
       const Position position = one.position();

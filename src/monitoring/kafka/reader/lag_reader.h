@@ -12,7 +12,6 @@
 #include "kafka/groups/group_lag.h"
 #include "kafka/reader/compaction_cache.h"
 #include "kafka/reader/layout_cache.h"
-#include "kafka/reader/marker_sampler.h"
 #include "kafka/reader/probe_cache.h"
 #include "kafka/reader/share_groups.h"
 
@@ -29,6 +28,7 @@ struct LagQuery {
   bool with_tasks = false;       // which partitions are assigned together, and the state of a Streams application
   bool with_compaction = false;  // and the share of transaction markers: both leave offsets without a record
   bool offsets_only = false;     // No record is fetched, so the lag may be only markers.
+  bool with_waits = false;       // instead of with_age, for a LagWorker: ages by earlier readings; see wait_tracker.h
 
   auto operator<=>(const LagQuery&) const = default;
 };
@@ -38,24 +38,27 @@ struct LagAttempt {
   std::optional<Errc> failure;  // of one of its requests, if another attempt may succeed
 };
 
+struct ReaderCaches;
+
 class LagReader {
  public:
   static constexpr std::chrono::seconds kGroupsMaxAge{20};
-  static constexpr std::chrono::milliseconds kLoginCheckInterval = TokenProvider::kExpiryMargin / 2;
 
-  LagReader(ConnectionSettings settings, Timeouts timeouts, Wait wait = Wait::until_timeout,
-            std::shared_ptr<KnownBrokers> known = std::make_shared<KnownBrokers>())
-      : context_{std::move(settings), timeouts}, wait_(wait), admin_(context_, std::move(known), wait) {}
+  LagReader(ConnectionSettings settings, Timeouts timeouts);
+  LagReader(ConnectionSettings settings, Timeouts timeouts, std::shared_ptr<ReaderCaches> caches);
 
   // These return one result for each query.
   std::vector<LagAttempt> read_once(const std::vector<LagQuery>& queries);
   std::vector<LagAttempt> read_with_retries(const std::vector<LagQuery>& queries);
   std::vector<Result<GroupLag>> read(const std::vector<LagQuery>& queries);  // with retries
 
+  // Makes the fetches that the readers with the same caches have left for later.
+  void run_deferred_fetches();
+
   // librdkafka logs in again by itself, also while a handle is idle. This gives every handle the current token, and
-  // closes those that cannot log in. With SASL, call it every kLoginCheckInterval between readings.
-  void maintain_logins();
-  bool uses_sasl() const { return context_.settings.sasl != Sasl::none; }
+  // closes those that cannot log in or are no longer needed. Call it twice a second between readings.
+  void maintain();
+  void disconnect();  // until the next reading
 
   AdminClient& admin() { return admin_; }
 
@@ -70,16 +73,16 @@ class LagReader {
   std::size_t read_log_offsets(std::vector<LagAttempt>& attempts);  // returns how many partitions are new
   void probe_records(const std::vector<LagQuery>& queries, std::vector<LagAttempt>& attempts,
                      std::chrono::milliseconds time_limit);
+  bool is_worth_probing(const LagAttempt& attempt) const;
 
   ClientContext context_;
-  Wait wait_;
+  std::shared_ptr<ReaderCaches> caches_;
   AdminClient admin_;
   RecordProber prober_{context_};
   ProbeCache probes_;
   LayoutCache layouts_{admin_};
   CompactionCache compaction_{admin_};
-  MarkerSampler markers_{prober_};
-  ShareGroupCheck share_groups_{admin_, wait_};
+  ShareGroupCheck share_groups_{admin_};
   std::map<std::string, Result<GroupDescription>> descriptions_;
   Clock::time_point groups_expire_at_{};  // applies to the two above
 };

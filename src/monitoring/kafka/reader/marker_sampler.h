@@ -1,7 +1,8 @@
-// Measures how many of a topic's offsets are transaction markers, which are no work. Every call blocks.
+// Measures how many of a topic's offsets are transaction markers, which are no work. Thread-safe; the calls block.
 #pragma once
 
 #include <map>
+#include <mutex>
 #include <span>
 #include <string>
 
@@ -17,10 +18,13 @@ class MarkerSampler {
   static constexpr std::chrono::minutes kMaxAge{5};         // of a sample without markers
   static constexpr std::chrono::seconds kMarkedMaxAge{20};  // Transactions grow with the load.
 
-  explicit MarkerSampler(RecordProber& prober) : prober_(prober) {}
+  enum class Renewal { at_once, deferred };
 
-  // Sets GroupLag::record_shares. A topic that cannot be sampled counts every offset.
-  void fill(std::span<GroupLag* const> groups);
+  // Sets GroupLag::record_shares. A topic that cannot be sampled counts every offset. Its first sample is never deferred.
+  void fill(std::span<GroupLag* const> groups, RecordProber& prober, Renewal renewal);
+
+  bool has_deferred_samples() const;
+  void take_deferred_samples(RecordProber& prober);
 
  private:
   struct Entry {
@@ -28,9 +32,13 @@ class MarkerSampler {
     Clock::time_point expires_at{};
   };
 
-  double sample(const PartitionLag& partition);
+  using Samples = std::map<std::string, Position>;  // by topic: the end of its longest partition
 
-  RecordProber& prober_;
+  Samples select_due(std::span<GroupLag* const> groups, Renewal renewal);
+  void take(const Samples& samples, RecordProber& prober);
+
+  mutable std::mutex mutex_;
+  Samples deferred_;
   std::map<std::string, Entry> entries_;  // by topic
 };
 

@@ -13,7 +13,6 @@ class ProbeCache {
   static constexpr std::chrono::seconds kKeepRecords{120};
   static constexpr std::chrono::seconds kKeepErrors{10};
   static constexpr std::chrono::seconds kQuietAfter{10};  // without a write to the partition
-  static constexpr std::int64_t kMarkersMax = 2;          // an offset difference that is often transaction markers only
 
   // Call with each log end that was read. One that moved back means a recreated or truncated log. Returns whether
   // the partition is new.

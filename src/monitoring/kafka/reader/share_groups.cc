@@ -42,7 +42,8 @@ Result<bool> ShareGroupCheck::is_listed(const std::string& group) {
     auto listed = admin_.list_groups();
     if (!listed) return std::unexpected(listed.error());
     // The group's coordinator has just responded, so its list arrives within the full timeout.
-    if (!listed->complete && wait_ == Wait::briefly) return fail(Errc::timeout, "a broker did not list its groups");
+    if (!listed->complete && admin_.wait() == Wait::briefly)
+      return fail(Errc::timeout, "a broker did not list its groups");
     groups_ = std::move(*listed);
   }
   return groups_->names.contains(group);

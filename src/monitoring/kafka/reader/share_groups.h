@@ -12,7 +12,7 @@ namespace gantry::kafka {
 
 class ShareGroupCheck {
  public:
-  ShareGroupCheck(AdminClient& admin, Wait wait) : admin_(admin), wait_(wait) {}
+  explicit ShareGroupCheck(AdminClient& admin) : admin_(admin) {}
 
   // For a group that cannot be described. Fails with `unimplemented` if it is a share group, or a Streams group
   // (KIP-1071) that cannot be told from one: it has neither a commit nor an internal topic.
@@ -25,7 +25,6 @@ class ShareGroupCheck {
   Result<bool> is_share_group(const std::string& group);
 
   AdminClient& admin_;
-  Wait wait_;
   std::optional<GroupNames> groups_;
   std::optional<std::set<std::string>> consumer_groups_;
 };

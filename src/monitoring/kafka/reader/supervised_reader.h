@@ -1,6 +1,6 @@
 // Runs jobs on a LagReader and replaces the reader when it makes no progress. Several librdkafka calls have no timeout,
-// and a blocked thread cannot be interrupted, so the reader has a thread that can be left behind. Between jobs, that
-// thread maintains the reader's logins.
+// and a blocked thread cannot be interrupted, so each job runs on a worker thread that can be left behind. Between jobs,
+// worker threads maintain the reader's logins.
 #pragma once
 
 #include <functional>
@@ -40,17 +40,16 @@ class SupervisedReader {
     if (!ran) return std::unexpected(ran.error());
     return Result<T>(std::in_place, std::move(**result));
   }
+  Result<void> run_job(std::function<void(LagReader&)> job, const std::stop_token& stop);  // for one without a result
 
  private:
   struct Shared;
 
-  static void serve(const std::shared_ptr<Shared>& shared);
-  Result<void> run_job(std::function<void(LagReader&)> job, const std::stop_token& stop);
+  static void maintain_regularly(const std::shared_ptr<Shared>& shared);
 
   Create create_;
   std::chrono::milliseconds stuck_after_;
   std::shared_ptr<Shared> shared_;  // null until the first job, and after a reader was left behind
-  std::thread thread_;
 };
 
 }  // namespace gantry::kafka

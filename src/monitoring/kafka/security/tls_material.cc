@@ -4,14 +4,11 @@
 #include <openssl/pem.h>
 #include <openssl/pkcs12.h>
 #include <openssl/x509v3.h>
-#include <unistd.h>
 
 #include <algorithm>
-#include <cstdlib>
 
 #include "kafka/model/owned.h"
 #include "kafka/security/jks_store.h"
-#include "net/text_file.h"
 
 namespace gantry::kafka {
 namespace {
@@ -178,18 +175,6 @@ Result<TlsMaterial> tls_material(const ConnectionSettings& settings) {
   if (auto added = add_client_identity(keystore, settings.key_password, material); !added)
     return std::unexpected(added.error());
   return material;
-}
-
-SystemCa system_ca() {
-  SystemCa system;
-  if (const char* file = std::getenv("SSL_CERT_FILE")) system.pem = net::read_text_file(file).value_or("");
-  if (!system.pem.contains("-----BEGIN CERTIFICATE")) system.pem.clear();
-  const char* default_file = system.pem.empty() ? X509_get_default_cert_file() : nullptr;
-  for (const char* path : std::initializer_list<const char*>{std::getenv("SSL_CERT_DIR"), default_file,
-                                                             X509_get_default_cert_dir(), "/etc/ssl/certs"}) {
-    if (system.location.empty() && path != nullptr && access(path, R_OK) == 0) system.location = path;
-  }
-  return system;
 }
 
 bool certificate_names(std::string_view der, const std::string& name) {

@@ -18,13 +18,6 @@ struct TlsMaterial {
 Result<TlsMaterial> tls_material(const ConnectionSettings& settings);
 Result<std::string> trusted_certificates(const KeyStore& truststore);
 
-// The CA certificates that OpenSSL trusts by default, which librdkafka does not find by itself.
-struct SystemCa {
-  std::string pem;       // the content of SSL_CERT_FILE, or empty
-  std::string location;  // SSL_CERT_DIR, or else the system's file or directory; empty when there is none
-};
-SystemCa system_ca();
-
 // Whether a DER certificate is valid for the host name or IP address.
 bool certificate_names(std::string_view der, const std::string& name);
 

@@ -19,12 +19,14 @@ UNCACHED = {"readingMaxAge": "100ms", "requestTimeout": "10s", "readingTimeout":
 
 
 class Gantry:
-    def __init__(self, directory):
-        self.directory = directory
+    def __init__(self, directory, binary=BINARY):
+        self.directory, self.binary = directory, binary
         self.env = dict(os.environ)
 
     def run(self, *arguments, **env):
-        return subprocess.run([BINARY, *arguments], env=self.env | env, capture_output=True, text=True, check=False)
+        return subprocess.run(
+            [self.binary, *arguments], env=self.env | env, capture_output=True, text=True, check=False
+        )
 
     def lag(self, bootstrap, group, *arguments, **env):
         done = self.run("lag", "--bootstrap-server", bootstrap, "-g", group, "-o", "json", *arguments, **env)
@@ -40,7 +42,7 @@ class Gantry:
     def server(self, port, *arguments):
         """Runs a server command, and checks that it survives the block and then stops cleanly."""
         log = self.directory / f"{port}.log"
-        with background([BINARY, *arguments], log, self.env) as process:
+        with background([self.binary, *arguments], log, self.env) as process:
             eventually(lambda: process.poll() is not None or not socket.create_connection(("127.0.0.1", port)).close())
             assert process.poll() is None, log.read_text()
             yield process
