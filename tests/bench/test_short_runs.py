@@ -46,6 +46,7 @@ RUNS = [
     run("autoscaling/java_consumers {new} --kinds heavy-tail --minutes 0.5", TABLE, kubernetes),
     run("autoscaling/kafka_consumers --seeds 1 --named timer franz --minutes 0.5", TABLE, go),
     run("autoscaling/kafka_scaling_cost --only small-kip-1071"),
+    run("autoscaling/kafka_users reading users groups --users 5 --groups 10 --rounds 1 --interval 3", JSON_LINE),
     run("autoscaling/kafka_streams --smoke"),
     run("autoscaling/kafka_streams --real --smoke", r"exact"),
     run("autoscaling/lost_node --rounds 1 --objects 4", TABLE, real_nodes),
