@@ -135,6 +135,7 @@ serviceAccount:
   name: "" # default: the name of the other objects
   annotations: {}
 
+# The memory limit decides how many Kafka and RocketMQ users are served: docs/autoscaling/scaler.md#memory.
 resources:
   requests:
     cpu: 50m
