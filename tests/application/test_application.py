@@ -20,8 +20,6 @@ from .system import System
 MAX_WARNINGS = 20
 # Without these, known faults of RocketMQ lose messages at a change of master. An unattended job would always fail.
 PROTECTING_ROLES = {"controller", "proxy"}
-# The proxy and the controller do not read a changed key file yet.
-FAILING_EVENTS = {"rotate-keys"}
 pytestmark = pytest.mark.seconds(2400)
 
 
@@ -75,7 +73,7 @@ def test_regression(name):
 
 def _can_pass(run):
     can_run = not (run.machines and netns.lacking())
-    return can_run and PROTECTING_ROLES.issubset(run.roles) and FAILING_EVENTS.isdisjoint(run.steps)
+    return can_run and PROTECTING_ROLES.issubset(run.roles)
 
 
 @pytest.mark.long
