@@ -76,6 +76,13 @@ bool races(const GroupQueue& queue) {
   return lag::is_racing(facts);
 }
 
+// Filters and modes need about as many requests as the offsets did since `began`, so their time grows with the groups and
+// the round trip, as far as the last cycle's series stay fresh.
+rocketmq::Deadline details_deadline(const Config& config, rocketmq::Deadline began, rocketmq::Deadline now) {
+  const auto wanted = std::min<rocketmq::Deadline>(now + 2 * (now - began), began + stale_after(config) * 3 / 4);
+  return std::max<rocketmq::Deadline>(wanted, now + config.request_timeout);
+}
+
 std::size_t requests_at_each_broker(const Config& config, const ClusterFacts& facts) {
   const auto brokers = std::ranges::count_if(facts.brokers, [](const BrokerFacts& one) { return !one.failed; });
   if (!config.shares_requests_in_flight || brokers == 0) return config.requests_in_flight_max;
@@ -250,6 +257,7 @@ asio::awaitable<void> ClusterReader::read_broker(ClusterFacts& facts, std::set<s
                                                  std::size_t width) {
   Cycle cycle{facts, std::move(own_topics), width};
   BrokerFacts& broker = facts.brokers.front();
+  const auto began = std::chrono::steady_clock::now();
   co_await read_lists(cycle, broker);
 
   std::vector<Job> jobs;
@@ -281,7 +289,7 @@ asio::awaitable<void> ClusterReader::read_broker(ClusterFacts& facts, std::set<s
   }
 
   jobs.clear();
-  const rocketmq::Deadline until = std::chrono::steady_clock::now() + config_.request_timeout;
+  const rocketmq::Deadline until = details_deadline(config_, began, std::chrono::steady_clock::now());
   for (auto& [group, group_facts] : broker.groups) {
     for (auto& [topic, queues] : group_facts.stats) {
       if (is_own_topic(topic)) continue;
