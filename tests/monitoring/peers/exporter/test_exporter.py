@@ -146,7 +146,7 @@ def test_given_the_text_then_the_parser_of_prometheus_reads_it(server, exporters
     assert read == own
     assert all(family.type in ("gauge", "counter") and family.documentation for family in families)
     for family in families:
-        assert family.name.startswith(("gantry_rocketmq_", "gantry_exporter_", "rocketmq_", "gantry_build_info", "gantry_buffer_", "gantry_internal_errors", "process_"))
+        assert family.name.startswith(("gantry_rocketmq_", "gantry_exporter_", "rocketmq_", "gantry_build_info", "gantry_buffer_", "gantry_internal_errors", "gantry_log_dropped_lines", "process_"))
         # the parser takes _total off the name of a counter
         assert family.type != "counter" or all(s.name.endswith("_total") for s in family.samples)
 
