@@ -58,7 +58,7 @@ class Judged:
         return self.group.lag(at) * len(self.reading.topics)
 
     def lag_with_oldest_reports(self):
-        """The offsets are new. They do not show whether the members still hold what they reported, so all of it counts."""
+        """New offsets do not show whether the members still hold what they reported, so all of it counts."""
         reported_at = self.since - REPORT_AGE_S
         held = self.group.lag(reported_at) - self.group.undelivered(reported_at)
         return (self.group.undelivered(self.reading.end) + held) * len(self.reading.topics)
