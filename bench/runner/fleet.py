@@ -136,6 +136,11 @@ def register(leader: str, names: Sequence[str]) -> None:
     _for_each(_register, leader, names)
 
 
+def bring_in_sync(leader: str, names: Sequence[str]) -> None:
+    """Elects each set's first broker, and adds the others. All must be sending heartbeats."""
+    _for_each(_elect_first, leader, names)
+
+
 @contextlib.contextmanager
 def sets_in_sync(controllers: Any, names: Sequence[str]) -> Iterator[Heartbeats]:
     """Creates replica sets of three brokers that are all in sync, and yields the process of their masters."""
@@ -146,7 +151,7 @@ def sets_in_sync(controllers: Any, names: Sequence[str]) -> Iterator[Heartbeats]
         stack.callback(masters.kill)
         stack.callback(Heartbeats(controllers.list, names, [2, 3]).kill)
         time.sleep(3)  # At least one round of heartbeats.
-        _for_each(_elect_first, leader, names)
+        bring_in_sync(leader, names)
         yield masters
 
 
