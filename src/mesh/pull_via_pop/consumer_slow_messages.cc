@@ -12,7 +12,7 @@ struct HeldLimit {
 };
 // By default, a push consumer stops pulling by itself when its unfinished messages are 2,000 offsets apart.
 constexpr HeldLimit kLimitWithProof{2'500, 5'000};
-// Here only a commit ends the pause, and an application may commit seldom on purpose.
+// Here only a commit ends the pause.
 constexpr HeldLimit kLimitWithoutProof{10'000, 60'000};
 
 constexpr std::int64_t kProofIntervalMs = 2'000;
@@ -28,6 +28,8 @@ bool Consumer::holds_too_many(const Queues::value_type& entry, std::int64_t now_
   const auto& [name, queue] = entry;
   if (std::ssize(leases_) >= kLeasesMax && queue.messages.uncommitted() >= kLeasesMax / std::ssize(queues_))
     return true;
+  // Other applications choose when to commit: at a checkpoint, or after a number of messages that a pause would withhold.
+  if (!profile_.is_push && !profile_.reports_unfinished) return false;
   const HeldLimit limit = can_prove_finished(name) ? kLimitWithProof : kLimitWithoutProof;
   return queue.messages.finished_but_held() >= limit.messages && now_ms - queue.progress_ms >= limit.stalled_ms;
 }

@@ -167,11 +167,22 @@ TEST_F(WaitingAckBatch, IsSentAtOnceWhenTheClientDisconnects) {
   EXPECT_EQ(offsets_acknowledged_by(consumer_.advance(now_).lease_requests), (Offsets{0, 1}));
 }
 
-TEST_F(ConsumerTest, PausesAQueueOfAnApplicationThatStopsCommitting) {
+TEST_F(ConsumerTest, KeepsServingAPullConsumerThatCommitsSeldom) {
   consumer_.on_report(wire::ConsumerRunningInfo(), now_);
   broker_.queues[0].resize(10'100);
   const std::int64_t end = kStart + 10'010;
   for (std::int64_t offset = kStart; offset < end; offset += 2) serve(pull(offset));
+  wait(70'000, kStart);
+  EXPECT_EQ(pull(end).pops.size(), 1u);
+  EXPECT_EQ(stats().paused_queues, 0u);
+}
+
+TEST_F(ConsumerTest, PausesAQueueOfAPushConsumerThatStopsCommitting) {
+  consumer_.on_report(wire::ConsumerRunningInfo(), now_);
+  broker_.queues[0].resize(10'100);
+  const std::int64_t end = kStart + 10'010;
+  for (std::int64_t offset = kStart; offset < end; offset += 2) serve(pull(offset));
+  consumer_.profile().is_push = true;
   wait(70'000, kStart);
   EXPECT_TRUE(pull(end).pops.empty());
   EXPECT_EQ(stats().paused_queues, 1u);
