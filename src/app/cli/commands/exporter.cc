@@ -58,13 +58,28 @@ int serve_exporter(boost::asio::io_context& io, const ExporterOptions& options, 
   return shutdown.forced() ? kForced : kDone;
 }
 
+// Each call of the result reads the files again. It keeps the last good settings while one is missing or invalid.
+auto reloading_kafka_settings(const KafkaExporterSetup& setup, kafka::ConnectionSettings first) {
+  return [&setup, last_good = std::move(first), logged = std::string()]() mutable -> Result<kafka::ConnectionSettings> {
+    if (auto settings = kafka_settings(setup.kafka, setup.connection)) {
+      last_good = std::move(*settings);
+      logged.clear();
+    } else if (logged != settings.error().message) {
+      logged = settings.error().message;
+      spdlog::warn("exporter: keeping the previous credentials: {}", logged);
+    }
+    return last_good;
+  };
+}
+
 int run_kafka_exporter(const ExporterOptions& options) {
   const auto setup = apply_kafka_exporter_flags(options.kafka_flags, options.kafka, options.connection);
   if (!setup) return report(setup.error());
   exporter::KafkaExporterConfig config;
-  config.connection = [&setup] { return kafka_settings(setup->kafka, setup->connection); };
+  const auto settings = kafka_settings(setup->kafka, setup->connection);
+  if (!settings) return report(settings.error());
+  config.connection = reloading_kafka_settings(*setup, *settings);
   config.selection = setup->selection;
-  if (const auto settings = config.connection(); !settings) return report(settings.error());
   config.interval = options.config.interval;
   if (!config.has_valid_interval()) return report({Errc::invalid_argument, "--interval: expected 100ms to 24h"});
   config.status_window = options.status_window;

@@ -767,6 +767,22 @@ def test_the_exporter_with_only_a_ca_and_a_server_name(broker, gantry, ca, tmp_p
     assert ("verify failed" in (gantry.directory / f"{port}.log").read_text()) == (not up)
 
 
+def test_the_exporter_reloads_its_password_and_keeps_the_last_good_one(broker, gantry, tmp_path, name):
+    port, password = reserved.free(1), write(tmp_path / "password", "old")
+    flags = f"""--bootstrap-server={broker.at["SASL"]} --listen=127.0.0.1:{port} --sasl=PLAIN --username=reader
+        --password-file={password} --interval=200ms"""
+    log = gantry.directory / f"{port}.log"
+    with gantry.server(port, "exporter", *flags.split()):
+        eventually(lambda: "authentication failed" in log.read_text())
+        write(tmp_path / "password", PASSWORD)
+        eventually(lambda: scrape(port)["gantry_kafka_up",] == 1)
+        (tmp_path / "password").unlink()
+        eventually(lambda: "keeping the previous credentials" in log.read_text())
+        broker.commit(name, "orders", [4])
+        allow(broker, "describe", "group", name)
+        eventually(lambda: scrape(port).get(("kafka_consumergroup_lag_sum", name, "orders")) == 6)
+
+
 def test_the_exporter_logs_why_it_cannot_read_a_group(broker, gantry, name):
     broker.backlog(name, [3], [1])
     # Describe on the cluster lists every group, also those that the user may not describe.
