@@ -65,7 +65,7 @@ Result<std::shared_ptr<ClusterReadings>> UserPool::add(const kafka::ConnectionSe
   const auto reserve = [&]() -> Reservation {
     if (users_.size() >= triggers::kUsersMax) return nullptr;
     return memory.reserve(is_successor ? Use::successor : Use::user,
-                          std::max(cluster.client_bytes, kafka::client_bytes(1, 0)));
+                          std::max(cluster.client_bytes, kafka::client_bytes(1, 0, connection.tls)));
   };
   Reservation permanent = reserve();
   if (!permanent && is_successor) {
@@ -74,9 +74,9 @@ Result<std::shared_ptr<ClusterReadings>> UserPool::add(const kafka::ConnectionSe
   }
   if (!permanent) return no_room();
 
-  Reservation while_connecting =
-      memory.reserve(Use::spare, cluster.client_bytes > 0 ? kClientsWhileConnecting * cluster.client_bytes
-                                                          : kafka::client_bytes(kUnknownClusterBrokers, 0));
+  Reservation while_connecting = memory.reserve(
+      Use::spare, cluster.client_bytes > 0 ? kClientsWhileConnecting * cluster.client_bytes
+                                           : kafka::client_bytes(kUnknownClusterBrokers, 0, connection.tls));
   if (!while_connecting && cluster.connecting >= kConnectingAtLeast) return nullptr;
   // The estimates do not cover other sources or an exporter in this process.
   if (!is_successor && !users_.empty() && net::is_memory_nearly_full()) return no_room();

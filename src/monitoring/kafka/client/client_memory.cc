@@ -9,16 +9,16 @@ namespace gantry::kafka {
 
 // About a fifth above the results of bench/autoscaling/kafka_users, for the peak in an outage.
 // librdkafka has two threads, and one more for each broker.
-std::size_t client_bytes(std::size_t brokers, std::size_t partitions) {
-  constexpr std::size_t kBaseBytes = 500 << 10, kBrokerBytes = 250 << 10, kPartitionBytes = 150;
-  return kBaseBytes + brokers * kBrokerBytes + partitions * kPartitionBytes;
+std::size_t client_bytes(std::size_t brokers, std::size_t partitions, bool uses_tls) {
+  constexpr std::size_t kBaseBytes = 500 << 10, kBrokerBytes = 110 << 10, kTlsBytes = 140 << 10, kPartitionBytes = 150;
+  return kBaseBytes + brokers * (kBrokerBytes + (uses_tls ? kTlsBytes : 0)) + partitions * kPartitionBytes;
 }
 
-std::size_t client_bytes(const ClusterMetadata& metadata) {
+std::size_t client_bytes(const ClusterMetadata& metadata, bool uses_tls) {
   constexpr std::size_t kPartitionsPerTopic = 3;  // that take as much memory as its entry
   std::size_t partitions = 0;
   for (const auto& topic : metadata.topics) partitions += topic.second.size() + kPartitionsPerTopic;
-  return client_bytes(metadata.brokers.size(), partitions);
+  return client_bytes(metadata.brokers.size(), partitions, uses_tls);
 }
 
 ClientMemory& ClientMemory::of_process() {

@@ -13,9 +13,9 @@
 
 namespace gantry::kafka {
 
-// The estimated memory of one client with a TLS connection to each broker, including the kernel's share.
-std::size_t client_bytes(std::size_t brokers, std::size_t partitions);
-std::size_t client_bytes(const ClusterMetadata& metadata);
+// The estimated memory of one client with a connection to each broker, including the kernel's share.
+std::size_t client_bytes(std::size_t brokers, std::size_t partitions, bool uses_tls);
+std::size_t client_bytes(const ClusterMetadata& metadata, bool uses_tls);
 
 class ClientMemory {
  public:

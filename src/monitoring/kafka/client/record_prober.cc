@@ -200,8 +200,8 @@ void RecordProber::end() {
     last_needed_at_ = Clock::now();
     fetch_memory_.reset();
     if (is_regular)
-      idle_memory_ =
-          ClientMemory::of_process().reserve(ClientMemory::Use::spare, client_bytes(*cluster_) + kFetchedRecordsBytes);
+      idle_memory_ = ClientMemory::of_process().reserve(
+          ClientMemory::Use::spare, client_bytes(*cluster_, context_.settings.tls) + kFetchedRecordsBytes);
     if (!idle_memory_) close();
   }
   first_probe_at_.reset();
@@ -227,7 +227,8 @@ bool RecordProber::reserve_memory() {
   if (!first_probe_at_) first_probe_at_ = Clock::now();
   if (idle_memory_) fetch_memory_ = std::move(idle_memory_);
   while (!fetch_memory_) {
-    fetch_memory_ = ClientMemory::of_process().reserve(use_, client_bytes(*cluster_) + kFetchedRecordsBytes);
+    fetch_memory_ =
+        ClientMemory::of_process().reserve(use_, client_bytes(*cluster_, context_.settings.tls) + kFetchedRecordsBytes);
     const bool may_wait = use_ == ClientMemory::Use::reading && !context_.cancelled &&
                           Clock::now() - *first_probe_at_ < context_.timeouts.connect;
     if (fetch_memory_ || !may_wait) break;

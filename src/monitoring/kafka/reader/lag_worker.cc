@@ -24,6 +24,7 @@ Timeouts deferred_timeouts(Timeouts timeouts) {
 
 LagWorker::LagWorker(const ConnectionSettings& settings, Timeouts timeouts, Deliver deliver)
     : deliver_(std::move(deliver)),
+      uses_tls_(settings.tls),
       caches_(std::make_shared<ReaderCaches>()),
       fast_{lane_reader(settings, timeouts, caches_)},
       slow_{lane_reader(settings, timeouts, caches_)},
@@ -121,7 +122,7 @@ std::vector<LagQuery> LagWorker::read(Lane& lane, Wait wait, std::vector<LagQuer
       stop_.get_token());
   // It never falls, because a broker that has failed will return.
   if (const auto metadata = caches_->brokers->last())
-    client_bytes_ = std::max(client_bytes_.load(), kafka::client_bytes(*metadata));
+    client_bytes_ = std::max(client_bytes_.load(), kafka::client_bytes(*metadata, uses_tls_));
   if (!attempts) attempts = std::vector(batch.size(), LagAttempt{std::unexpected(attempts.error()), {}});
   std::vector<LagQuery> failed;
   std::vector<LagQuery> finished;

@@ -58,6 +58,7 @@ class LagWorker {
   void start_job(Lane& lane, void (LagReader::*job)());  // requires the lock
 
   Deliver deliver_;
+  bool uses_tls_;
   std::shared_ptr<ReaderCaches> caches_;
   std::stop_source stop_;
   std::atomic<std::size_t> client_bytes_{0};
