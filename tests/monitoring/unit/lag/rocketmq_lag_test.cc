@@ -159,6 +159,26 @@ TEST_F(LagTest, GivenAFilterThenScansKeepTheirBudgetAndReadEachMessageOnce) {
   }
 }
 
+TEST_F(LagTest, AFailedScanKeepsTheLastCountOfItsQueue) {
+  for (Broker* broker : {a, b}) {
+    broker->on(code::kQueryConsumeQueue, [](remoting::Request& request) {
+      wire::QueryConsumeQueueResponseBody one_match;
+      one_match.queue_data.emplace_back().tags_code = 'A';
+      Broker::answer_body(request, wire::encode_body(one_match));
+    });
+  }
+  LagQuery query{"t", "g"};
+  query.filter = MessageFilter{MessageFilter::Type::tag, "A"};
+  EXPECT_EQ(await(io, source->read(query))->lag, 8);
+
+  for (int i = 0; i < 100; ++i) a->store("t", 0, "x");
+  a->offsets[{"g", "t", 0}] = 5;
+  a->refuse(code::kQueryConsumeQueue, rc::kSystemBusy);
+  EXPECT_EQ(await(io, source->read(query))->lag, 8);
+  RocketmqLag without_history(cluster);
+  EXPECT_EQ(await(io, without_history.read(query))->lag, 106);
+}
+
 TEST_F(LagTest, AFilterUsesPullsWhereTheIndexHasMovedToTieredStorage) {
   for (Broker* broker : {a, b}) {
     broker->on(code::kQueryConsumeQueue, [](remoting::Request& request) { request.reply.send(rc::kSuccess); });
