@@ -27,7 +27,7 @@ nodeLocalPods:
   # Replaces resources.requests. With zeros, the pods also fit on nodes whose CPU or memory is fully requested.
   requests: {}
   # true: an upgrade starts each new pod beside the old one, and `helm --wait` fails unless every node has room.
-  # false: it restarts all pods at once, and Helm does not wait for them.
+  # false: it restarts all pods at once, and Helm 3 does not wait for them. With Helm 4, omit --wait.
   surge: true
 
 # Runs a broker, workers with a delay target, and a load, all from Gantry's image. KEDA must be installed first.
@@ -142,6 +142,9 @@ resources:
     memory: 64Mi
   limits:
     memory: 256Mi
+# true: Helm reads the namespace's LimitRanges and quotas, and moves every pod's CPU and memory into their bounds. Where
+# they demand a limit and give no default, it is 500m or 256Mi. `helm template` cannot read them, and changes nothing.
+fitResources: false
 
 podDisruptionBudget:
   enabled: true # only with more than one copy

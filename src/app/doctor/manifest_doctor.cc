@@ -135,7 +135,7 @@ class ManifestDoctor {
     }
     if (!scaler.exposure_to_lost_node.empty()) {
       findings_.add(State::warning, object.name + " lost node", scaler.exposure_to_lost_node,
-                    "set the chart value nodeLocal=true");
+                    "add the chart's profiles/recommended.yaml, which sets nodeLocal=true");
     }
   }
 

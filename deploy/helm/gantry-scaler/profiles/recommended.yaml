@@ -1,4 +1,5 @@
-# For a new install beside KEDA: scaling survives a lost node, and the scaler reaches its servers on any port.
+# For production beside KEDA: scaling survives a lost node, and the scaler reaches its servers on any port.
+# Add it to basic.yaml, which raises these requests to a LimitRange's minimum. With Helm 4, omit --wait.
 nodeLocal: true
 nodeLocalPods:
   followKeda: true

@@ -94,7 +94,7 @@ spec:
         {{- if and $onEachNode (.Values.nodeLocalPods).requests }}
         {{- $resources = set (deepCopy ($resources | default dict)) "requests" .Values.nodeLocalPods.requests }}
         {{- end }}
-        {{- toYaml $resources | nindent 8 }}
+        {{- include "gantry-scaler.resources" (list . $resources) | nindent 8 }}
       volumeMounts:
         - name: config
           mountPath: /etc/gantry/scaler.yaml

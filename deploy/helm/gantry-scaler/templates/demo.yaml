@@ -31,6 +31,8 @@ spec:
           args: {{ toJson $arguments }}
           securityContext:
             {{- include "gantry-scaler.containerSecurity" $ | nindent 12 }}
+          resources:
+            {{- include "gantry-scaler.resources" (list $ dict) | nindent 12 }}
           volumeMounts:
             - {name: data, mountPath: /data}
       volumes:

@@ -83,7 +83,7 @@ spec:
           securityContext:
             {{- include "gantry-scaler.containerSecurity" . | nindent 12 }}
           resources:
-            {{- toYaml .Values.exporter.resources | nindent 12 }}
+            {{- include "gantry-scaler.resources" (list . .Values.exporter.resources) | nindent 12 }}
           {{- if or .Values.brokerCa.configMapName .Values.extraVolumeMounts }}
           volumeMounts:
             {{- if .Values.brokerCa.configMapName }}

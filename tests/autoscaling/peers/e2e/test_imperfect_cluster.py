@@ -1,4 +1,4 @@
-"""The README's installation on clusters with full, unreachable and tainted nodes, and what its idle pods cost."""
+"""The README's installation under quotas and with full, lost or tainted nodes, and what its idle pods cost."""
 
 import contextlib
 import json
@@ -7,6 +7,7 @@ import re
 import subprocess
 
 import pytest
+from harness import binaries as peers
 from harness import control_plane, keda
 from harness.daemon import wait_until
 from harness.scaler import Scaler
@@ -14,6 +15,7 @@ from support import gantry, ports
 
 pytestmark = pytest.mark.seconds(600)
 PODS = "/api/v1/namespaces/gantry-system/pods?labelSelector=gantry/node-local"
+RELEASE_0_6_0 = "dbab2ff8"
 UNREACHABLE = [{"key": "node.kubernetes.io/unreachable", "effect": effect} for effect in ("NoSchedule", "NoExecute")]
 
 
@@ -46,10 +48,26 @@ def add_deployment(cluster, namespace, name, replicas=1, **placement):
     cluster.api.request("POST", path, {"metadata": {"name": name}, "spec": spec})
 
 
-def run_readme(cluster, helm, verb, *options):
-    printed = re.search(r"^helm install ((?:.*\\\n)*.*)", (gantry.ROOT / "README.md").read_text(), re.M)[1]
-    command = [helm, verb, *printed.replace("\\", "").split(), "--timeout=150s", *options]
-    subprocess.run(command, cwd=gantry.ROOT, env=os.environ | {"KUBECONFIG": str(cluster.kubeconfig)}, check=True)
+@pytest.fixture(params=["helm", "helm4"])
+def each_helm(binaries, request):
+    path, reason = peers.pinned_helm(request.param)
+    return path or pytest.skip(reason)
+
+
+def run_helm(cluster, helm, *arguments):
+    environment = os.environ | {"KUBECONFIG": str(cluster.kubeconfig)}
+    subprocess.run([helm, *arguments, "--timeout=150s"], cwd=gantry.ROOT, env=environment, check=True)
+
+
+def run_printed(cluster, helm, page, verb, *options):
+    printed = re.search(rf"^helm {verb} ((?:.*\\\n)*.*)", (gantry.ROOT / page).read_text(), re.M)[1]
+    run_helm(cluster, helm, verb, *printed.replace("\\", "").split(), *options)
+
+
+def install_in_two_steps(cluster, helm, *options):
+    run_printed(cluster, helm, "README.md", "install", *options)
+    assert cluster.api.kubectl("get", "daemonset", "-n", "gantry-system", "-o", "name") == ""
+    run_printed(cluster, helm, "docs/autoscaling/keda.md", "upgrade")
 
 
 def served_nodes(cluster, argument="scaler"):
@@ -57,7 +75,7 @@ def served_nodes(cluster, argument="scaler"):
     return {pod["nodeName"] for pod in pods if argument in pod["containers"][0]["args"]}
 
 
-def test_install_and_upgrade_put_a_scaler_wherever_keda_can_run(cluster, helm):
+def test_install_and_upgrade_put_a_scaler_wherever_keda_can_run(cluster, each_helm):
     add_node(cluster, "tainted-later")
     placement = {"nodeSelector": {"pool": "system"}, "tolerations": [{"key": "addons", "operator": "Exists"}]}
     add_deployment(cluster, cluster.namespace("keda"), "keda-operator", **placement)
@@ -73,11 +91,58 @@ def test_install_and_upgrade_put_a_scaler_wherever_keda_can_run(cluster, helm):
     disconnect(cluster, "lost")
     healthy = {"tainted-later", "full", "addons"}
 
-    run_readme(cluster, helm, "install")
+    install_in_two_steps(cluster, each_helm)
     wait_until(lambda: served_nodes(cluster) == healthy | {"lost-later"}, 60, "a scaler on each of KEDA's nodes")
     disconnect(cluster, "lost-later")
-    run_readme(cluster, helm, "upgrade", "--set=extraArgs={--verbose}")
+    run_printed(cluster, each_helm, "docs/upgrade.md", "upgrade", "--set=extraArgs={--verbose}")
     wait_until(lambda: served_nodes(cluster, "--verbose") == healthy, 60, "the upgraded scalers")
+
+
+def amounts(cpu, memory):
+    return {"cpu": cpu, "memory": memory}
+
+
+def limit_range(kind="Container", **bounds):
+    return "LimitRange", {"limits": [{"type": kind, **bounds}]}
+
+
+QUOTA = "ResourceQuota", {"hard": amounts("1", "1Gi") | {"limits.cpu": "4", "limits.memory": "4Gi"}}
+POLICIES = [
+    [limit_range(min=amounts("10m", "16Mi"))],
+    [limit_range(min=amounts("200m", "500Mi"), max=amounts("0.8", "1Gi")), limit_range("Pod", min={"memory": "600M"})],
+    [limit_range("Pod", max=amounts("40m", "128Mi"))],
+    [limit_range(maxLimitRequestRatio=amounts("3", "1.5"))],
+    [QUOTA],
+    [QUOTA, limit_range(default=amounts("20m", "32Mi"))],
+]
+
+
+def test_both_steps_work_under_limit_ranges_and_quotas(cluster, each_helm):
+    cluster.namespace("gantry-system")
+    for policies in POLICIES:
+        for number, (kind, spec) in enumerate(policies):
+            policy = {"apiVersion": "v1", "kind": kind, "metadata": {"name": f"policy-{number}"}, "spec": spec}
+            cluster.api.apply(json.dumps(policy), "gantry-system")
+
+        install_in_two_steps(cluster, each_helm, "--set=exporter.enabled=true,exporter.nameServers=ns:9876")
+
+        wait_until(lambda: "fake" in served_nodes(cluster), 60, f"a node's scaler under {policies}")
+        run_helm(cluster, each_helm, "uninstall", "gantry-scaler", "-n", "gantry-system")
+        cluster.api.kubectl("delete", "limitrange,resourcequota,pod", "--all", "--force", "-n", "gantry-system")
+
+
+def test_the_documented_upgrade_applies_the_profiles_corrections(cluster, each_helm, tmp_path):
+    chart = "deploy/helm/gantry-scaler"
+    archive = subprocess.check_output(["git", "archive", RELEASE_0_6_0, chart], cwd=gantry.ROOT)
+    subprocess.run(["tar", "-x", "-C", tmp_path], input=archive, check=True)
+    add_node(cluster, "full", cpu="1m", memory="1Mi")
+    values = "-f", tmp_path / chart / "profiles/recommended.yaml", "--set=extraArgs={--verbose}"
+    namespace = "-n", "gantry-system", "--create-namespace"
+    run_helm(cluster, each_helm, "install", "gantry-scaler", tmp_path / chart, *namespace, *values)
+
+    run_printed(cluster, each_helm, "docs/upgrade.md", "upgrade")
+
+    wait_until(lambda: "full" in served_nodes(cluster, "--verbose"), 60, "a scaler on the full node")
 
 
 def watches(cluster):
@@ -98,7 +163,8 @@ def test_only_the_polled_scaler_of_200_nodes_watches_500_objects(cluster, helm, 
     """Eight processes stand for the DaemonSet's pods, with their environment."""
     for number in range(200):
         add_node(cluster, f"node-{number}")
-    run_readme(cluster, helm, "install")
+    install_in_two_steps(cluster, helm)
+    wait_until(lambda: served_nodes(cluster), 120, "a node's scaler")
     variables = cluster.api.get(PODS)["items"][0]["spec"]["containers"][0]["env"]
     env = {
         one["name"]: one["value"]

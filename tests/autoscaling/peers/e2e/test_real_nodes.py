@@ -66,8 +66,12 @@ def test_the_readme_scales_a_consumer_and_the_other_pages_follow_on(cluster):
     cluster.shell(printed("README.md", "helm install"))
     assert printed("README.zh-CN.md", "helm install") == printed("README.md", "helm install")
     assert "WARNING" not in (cluster.home / "scaledobject.yaml").read_text()
-    checked = cluster.shell(printed("docs/autoscaling/keda.md", "gantry doctor").splitlines()[0])
-    assert "lost node" not in checked.stdout
+    check = printed("docs/autoscaling/keda.md", "gantry doctor").splitlines()[0]
+    assert "lost node" in cluster.shell(check).stdout
+    cluster.shell(printed("docs/autoscaling/keda.md", "recommended.yaml"))
+    cluster.shell("kubectl -n gantry-system rollout status deploy/gantry-scaler daemonset/gantry-scaler-node")
+    wait_until(lambda: "lost node" not in cluster.shell(check, check=False).stdout, 60, "the new pods", every_s=2)
+    assert "lost node" not in cluster.shell(check).stdout
     send("billing", 2_000)
     wait_for_replicas(cluster, "shop", "billing", 3)
 

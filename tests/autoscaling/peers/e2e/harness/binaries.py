@@ -21,8 +21,13 @@ def helm():
     """(path of helm, None), or (None, why there is none). One on the PATH is taken, else it is built."""
     if found := shutil.which("helm"):
         return pathlib.Path(found), None
-    directory, reason = _setup("helm")
-    return (directory / "helm" if directory else None), reason
+    return pinned_helm("helm")
+
+
+def pinned_helm(name):
+    """As helm(), but never the one on the PATH. `name` is helm, which is version 3, or helm4."""
+    directory, reason = _setup(name)
+    return (directory / name if directory else None), reason
 
 
 def istio():
