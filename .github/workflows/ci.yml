@@ -6,6 +6,7 @@ name: CI
     branches: [main]
     tags: ["v*"]
   pull_request:
+  workflow_dispatch:  # Rehearses a release, and publishes nothing.
 
 permissions:
   contents: read
@@ -41,8 +42,9 @@ jobs:
       - run: make test-unit
 
   release:
-    if: github.ref_type == 'tag'
+    if: github.ref_type == 'tag' || github.event_name == 'workflow_dispatch'
     strategy:
+      fail-fast: false
       matrix:
         include:
           - {architecture: amd64, runner: ubuntu-24.04}
@@ -50,7 +52,7 @@ jobs:
     runs-on: ${{ matrix.runner }}
     container:
       image: debian:12
-      options: --init --privileged  # The release is tested in other Debian releases' file systems.
+      options: --init --privileged  # The release is tested in bare file systems.
     timeout-minutes: 300
     steps:
       - name: Install what the checkout needs
@@ -63,6 +65,7 @@ jobs:
           fetch-depth: 0
           persist-credentials: false
       - run: tools/publish --check "$GITHUB_REF_NAME"
+        if: github.ref_type == 'tag'
       - uses: mamba-org/setup-micromamba@v2
         with:
           init-shell: none
@@ -70,6 +73,7 @@ jobs:
         run: make artifacts IMAGE_REPOSITORY="ghcr.io/$GITHUB_REPOSITORY"
       - name: Test the binaries that it ships
         run: make test-artifacts
+      - run: tools/publish --rehearse
       - uses: actions/upload-artifact@v4
         with:
           name: release-${{ matrix.architecture }}
@@ -77,8 +81,9 @@ jobs:
           if-no-files-found: error
 
   # A job of its own, so that the build and the tests never have a token that can write.
+  # Only a release that has passed its tests is uploaded. That of amd64 is required, and that of arm64 is optional.
   publish:
-    if: github.ref_type == 'tag'
+    if: ${{ !cancelled() && github.event_name == 'push' && github.ref_type == 'tag' && needs.suites.result == 'success' }}
     needs: [suites, arm64, release]
     runs-on: ubuntu-24.04
     timeout-minutes: 20
@@ -91,12 +96,17 @@ jobs:
           persist-credentials: false
       - uses: actions/download-artifact@v4
         with:
-          pattern: release-*
-          path: build
+          name: release-amd64
+          path: build/release-amd64
+      - uses: actions/download-artifact@v4
+        if: needs.arm64.result == 'success' && needs.release.result == 'success'
+        with:
+          name: release-arm64
+          path: build/release-arm64
       - name: Publish
         env:
           GH_TOKEN: ${{ github.token }}
-        run: tools/publish "$GITHUB_REF_NAME" "$GITHUB_REPOSITORY" build/release-amd64 build/release-arm64
+        run: tools/publish "$GITHUB_REF_NAME" "$GITHUB_REPOSITORY" build/release-*
 
   # The manual of the latest release, on GitHub Pages. It is built apart, so that its packages cannot deploy.
   build-site:
@@ -120,6 +130,7 @@ jobs:
           path: build/site
 
   publish-site:
+    if: ${{ !cancelled() && needs.publish.result == 'success' && needs.build-site.result == 'success' }}
     needs: [publish, build-site]
     runs-on: ubuntu-24.04
     timeout-minutes: 20

@@ -51,8 +51,14 @@ jobs:
     container:
       image: debian:12
       options: --init --privileged  # The fault tests create namespaces and mounts.
+      volumes:
+        - /usr/local/lib/android:/unused/android
+        - /usr/share/dotnet:/unused/dotnet
     timeout-minutes: 300
     steps:
+      - name: Make room on the disk
+        if: inputs.tier == '--long' && runner.environment == 'github-hosted'
+        run: rm -rf /unused/*/*
       - name: Install what the checkout needs
         run: |
           apt-get update

@@ -107,11 +107,13 @@ class Checkout:
         (self.directory / name).write_text(text)
 
     def publish(self, tag):
+        return self.call(tag, "Team/Gantry", "build/artifacts", "build/arm")
+
+    def call(self, *arguments):
         """The finished process, and the calls that would have changed something."""
         path = f"{self.directory}/bin:{os.environ['PATH']}"
         environment = {"PATH": path, "GH_TOKEN": TOKEN, "GITHUB_ACTOR": "bot", "REGISTRY": "registry.invalid"}
-        command = "tools/publish", tag, "Team/Gantry", "build/artifacts", "build/arm"
-        done = run(*command, cwd=self.directory, env=environment, stdin=subprocess.DEVNULL)
+        done = run("tools/publish", *arguments, cwd=self.directory, env=environment, stdin=subprocess.DEVNULL)
         return done, (self.directory / "calls").read_text().splitlines()
 
 
@@ -132,6 +134,26 @@ def test_publishing_pushes_first_and_announces_last(tmp_path):
         "gh release create v1.2.3 --repo Team/Gantry --verify-tag --title Gantry 1.2.3 --notes-file - "
         "gantry-1.2.3-image-amd64.tar gantry-1.2.3-image-arm64.tar gantry-proxy-1.2.3.tgz SHA256SUMS < the notes",
     ]
+
+
+def test_amd64_can_be_published_alone(tmp_path):
+    done, calls = Checkout(tmp_path).call("v1.2.3", "Team/Gantry", "build/artifacts")
+
+    assert done.returncode == 0, done.stderr
+    assert calls[-1].startswith("gh release create")
+    assert "arm64" not in "".join(calls)
+
+
+def test_a_rehearsal_checks_the_files_and_publishes_nothing(tmp_path):
+    checkout = Checkout(tmp_path)
+    checkout.write("CHANGELOG.md", "## Unreleased\n")
+
+    done, calls = checkout.call("--rehearse")
+
+    assert (done.returncode, calls) == (0, [])
+    assert "gantry-1.2.3-image-amd64.tar" in done.stdout
+    checkout.write("build/artifacts/gantry-proxy-1.2.3.tgz", "changed")
+    assert "does not match" in checkout.call("--rehearse")[0].stderr
 
 
 @pytest.mark.parametrize(

@@ -1,4 +1,4 @@
-"""Runs the portable release without root in bare file systems of other Debian releases."""
+"""Runs the portable release without root in bare file systems: of its oldest glibc, and of Debian 13."""
 
 import json
 import os
@@ -23,10 +23,22 @@ def release(tmp_path_factory):
     return directory
 
 
-@pytest.fixture(params=["bullseye", "trixie"])
-def bare_root(request):
+def oldest_glibc(root):
+    """Nothing but the C library of the toolchain's sysroot. Debian releases that old have left the usual mirrors."""
+    for name in ("dev", "lib64", "proc", "tmp"):
+        (root / name).mkdir(parents=True)
+    (root / "lib").symlink_to("lib64")
+    copy = 'cp -a "$("$CC" -print-sysroot)"/lib64/*.so* "$0/lib64"'
+    subprocess.run([ROOT / "tools/conda-env", "sh", "-ec", copy, root], check=True)
+    return root
+
+
+@pytest.fixture(params=["glibc-2.28", "trixie"])
+def bare_root(request, tmp_path):
     if os.geteuid() != 0:
         pytest.skip("root is needed, for debootstrap")
+    if request.param == "glibc-2.28":
+        return oldest_glibc(tmp_path / "root")
     root = CACHE / f"rootfs-{request.param}"
     if not (root / "complete").exists():
         # --foreign only unpacks the essential packages, which is all that the release may rely on.
