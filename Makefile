@@ -3,12 +3,19 @@ SHELL := /bin/bash
 JOBS := $(shell JOBS=$(JOBS) tools/jobs)
 export JOBS
 # release builds from system packages, portable from environment.yml.
-PRESET ?= $(shell tools/default-preset)
+PRESET := $(or $(PRESET),$(shell tools/default-preset))
+ifeq ($(PRESET),portable)
+SETUP := true
+TOOLCHAIN := tools/conda-env
+WITH_PEERS := tools/conda-env --peers
+else
+SETUP := tools/setup
+endif
 PREFIX ?= /usr/local
 PRESETS := release debug asan asan-ubsan tsan
 
 .PHONY: help run run-kafka run-mesh test test-changed test-full test-unit e2e istio check-all build $(PRESETS) portable bench soak fuzz chaos sim coverage format \
-        run-delay run-failover run-kafka-delay run-pop test-application test-fleet lint docs dist image deb artifacts test-artifacts install setup clean
+        run-delay run-failover run-kafka-delay run-pop test-application test-fleet lint docs dist image quick-image deb artifacts test-artifacts install setup clean
 
 help:  ## this list
 	@sed -nE 's/^([a-z][a-z0-9 -]*):.*## (.*)/  make \1\t\2/p' $(MAKEFILE_LIST) | expand -t 20
@@ -21,24 +28,26 @@ run-delay: build  ## build and run the demo that holds a delay target while the 
 	@GANTRY=$(CURDIR)/build/$(PRESET)/gantry exec examples/delay-target/run $(ARGS)
 
 run-pop: build  ## build and run the demo that scales a pull consumer past its queue count
-	@GANTRY=$(CURDIR)/build/$(PRESET)/gantry exec examples/pull-via-pop/run $(ARGS)
+	@$(SETUP) python
+	@GANTRY=$(CURDIR)/build/$(PRESET)/gantry exec $(TOOLCHAIN) examples/pull-via-pop/run $(ARGS)
 
 run-kafka: build  ## build and run the Kafka Streams demo
-	@tools/setup kafka
-	@GANTRY=$(CURDIR)/build/$(PRESET)/gantry exec examples/kafka-streams/run $(ARGS)
+	@$(SETUP) kafka
+	@GANTRY=$(CURDIR)/build/$(PRESET)/gantry exec $(WITH_PEERS) examples/kafka-streams/run $(ARGS)
 
 run-kafka-delay: build  ## build and run the Kafka Streams demo with a delay target, beside a twin with a threshold
-	@tools/setup kafka
-	@GANTRY=$(CURDIR)/build/$(PRESET)/gantry exec examples/kafka-streams/run --autoscaler delay $(ARGS)
+	@$(SETUP) kafka
+	@GANTRY=$(CURDIR)/build/$(PRESET)/gantry exec $(WITH_PEERS) examples/kafka-streams/run --autoscaler delay $(ARGS)
 
 run-mesh: build  ## build and run the xDS demo: two brokers, the control plane and a proxy
-	@GANTRY=$(CURDIR)/build/$(PRESET)/gantry exec examples/mesh/run $(ARGS)
+	@$(SETUP) python
+	@GANTRY=$(CURDIR)/build/$(PRESET)/gantry exec $(TOOLCHAIN) examples/mesh/run $(ARGS)
 
 run-failover: build  ## build and run the failover demo: three controllers and Apache's brokers
-	@tools/setup kafka # A JDK, Maven and Python.
-	@GANTRY=$(CURDIR)/build/$(PRESET)/gantry exec examples/failover/run $(ARGS)
+	@$(SETUP) kafka # A JDK, Maven and Python.
+	@GANTRY=$(CURDIR)/build/$(PRESET)/gantry exec $(WITH_PEERS) examples/failover/run $(ARGS)
 
-build: $(PRESET)  ## the binary: build/release/gantry on Debian 12 and 13, otherwise build/portable/gantry
+build: $(PRESET)  ## the binary: build/release/gantry from system packages, or build/portable/gantry from conda's
 
 $(PRESETS): setup
 	@tools/build $@ gantry
@@ -50,8 +59,8 @@ setup:
 	@tools/setup run
 
 test:  ## the quick tests: pure unit tests, and one test of each product against its real peer
-	@tools/setup quick
-	@tools/test
+	@$(SETUP) quick
+	@$(WITH_PEERS) tools/test $(if $(TOOLCHAIN),--portable)
 
 test-changed:  ## lint, and the suites of the folders changed since BASE (default: the upstream branch, or HEAD)
 	@tools/setup test
@@ -105,7 +114,7 @@ bench: release  ## measurements beside the Java broker; results: bench/README.md
 	@bench/failover/controller
 	@bench/autoscaling/activation || echo "no Kubernetes and KEDA here to measure activation with: see tests/autoscaling/peers/e2e/README.md"
 
-soak: release  ## MINUTES=60 of the scaler, exporter and proxy while clients come and go; fails if anything grows
+soak: release  ## MINUTES=60 of four roles while clients and brokers come and go; fails if anything grows
 	@tools/setup test
 	@"$$(tools/venv)/python" bench/app/soak --minutes $(or $(MINUTES),60)
 
@@ -143,6 +152,10 @@ dist:  ## the tuned release for glibc 2.28 or newer: build/dist/gantry-VERSION-l
 
 image: dist  ## a container image of that release, without Docker: build/image/gantry.tar, gantry:VERSION
 	@tools/conda-env tools/image --binary build/dist/gantry/bin/gantry
+
+quick-image: build  ## the same file from the binary of `make run`, without compiling again
+	@$(SETUP) python
+	@$(TOOLCHAIN) tools/image --binary build/$(PRESET)/gantry
 
 deb: release  ## a Debian package with systemd units: build/deb/gantry_VERSION_amd64.deb
 	@tools/setup test

@@ -1,6 +1,6 @@
-# The compiler and libraries of the portable build: `make dist`, `make image`, and `make run` on systems other than
-# Debian 12 and 13. The sysroot sets the oldest glibc that the binary runs on. On arm64, tools/conda-env selects the
-# linux-aarch64 packages.
+# The compiler and libraries of the portable build: `make dist`, `make image`, and whatever runs with PRESET=portable.
+# The sysroot sets the oldest glibc that the binary runs on. On arm64, tools/conda-env selects the linux-aarch64
+# packages.
 name: gantry
 channels:
   - conda-forge
@@ -10,6 +10,7 @@ dependencies:
   - sysroot_linux-64=2.28
   - cmake=4.4.4
   - ninja=1.13.2
+  - ccache=4.14
   - pkg-config=0.29.2
   - patchelf=0.19.2
   - rust=1.96.0
@@ -32,3 +33,7 @@ dependencies:
   - zlib=1.3.2
   - lz4-c=1.10.0
   - zstd=1.5.7
+  # Only the tests link these.
+  - gtest=1.17.0
+  - gmock=1.17.0
+  - libgrpc=1.83.1

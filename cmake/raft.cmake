@@ -11,8 +11,8 @@ if(GANTRY_CARGO AND GANTRY_RUSTC)
   string(REGEX MATCH "[0-9]+\\.[0-9]+\\.[0-9]+" cargo_version "0 ${cargo_version}")
 endif()
 if(NOT cargo_version VERSION_GREATER_EQUAL 1.88)
-  message(FATAL_ERROR "Rust 1.88 or newer is needed to build the consensus core (src/failover/raft/core): install Debian's packages "
-                      "cargo-web and rustc-web (tools/setup does), or put a newer cargo and rustc on the PATH. "
+  message(FATAL_ERROR "Rust 1.88 or newer is needed to build the consensus core (src/failover/raft/core): run tools/setup, "
+                      "or put a newer cargo and rustc on the PATH. "
                       "Found: ${GANTRY_CARGO} ${cargo_version}")
 endif()
 
