@@ -2,6 +2,7 @@
 
 import asyncio
 import os
+import random
 import time
 
 import pytest
@@ -47,3 +48,15 @@ def test_one_seed():
     if scenario not in ("", *plan.SCENARIOS):
         pytest.fail(f"SCENARIO must be one of {', '.join(plan.SCENARIOS)}, not {scenario!r}", pytrace=False)
     _run(seed, scenario)
+
+
+@pytest.mark.long
+@pytest.mark.parametrize("scenario", plan.SCENARIOS)
+def test_scenario(scenario):
+    _run(DEFAULT_SEED, scenario)
+
+
+@pytest.mark.long
+@pytest.mark.parametrize("_number", range(8))
+def test_new_seed(_number):
+    _run(random.randrange(1_000, 1_000_000))

@@ -45,5 +45,19 @@ def cpp_tested_folders(group: str, kind: str) -> tuple[str, ...]:
     return tuple(sorted(units & set(inputs) if kind == "input" else units - set(inputs) | simulated))
 
 
+def cpp_programs() -> dict[str, str]:
+    """Each test program of tests/CMakeLists.txt, with a pattern for the label of its tests."""
+    programs = {}
+    for group in GROUPS:
+        tests = ROOT / "tests" / group
+        for file in sorted(tests.glob("unit/*/*.cc")):
+            programs[f"unit_{file.parent.name}"] = f"(unit|input)-{group}/{file.parent.name}"
+        for file in sorted(tests.glob("sim/*/*.cc")):
+            programs[f"sim_{file.parent.name}"] = f"unit-{group}/{file.parent.name}"
+        for name in sorted(file.stem.removesuffix("_test") for file in tests.glob("integration/*_test.cc")):
+            programs[f"integration_{name}"] = f"integration-{group}/{name}"
+    return programs
+
+
 FOLDERS = read_folders()
 GROUPS = tuple(dict.fromkeys(folder.group for folder in FOLDERS.values()))

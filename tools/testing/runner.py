@@ -76,8 +76,8 @@ def _run(suite: Suite, retry: list[str], deadline: float) -> SuiteResult:
     report.unlink(missing_ok=True)
     print(f"=== {log.stem}: running, log in {log.relative_to(ROOT)}\n", end="", flush=True)
     environment = {**os.environ, **ENVIRONMENT, "PATH": path, "GANTRY_LONG": "1" if suite.long else ""}
-    built = f"{ROOT}/build/{suite.preset if suite.runner == 'pytest' else 'release'}/gantry"
-    environment["GANTRY"] = suite.binary or built
+    preset = suite.preset if suite.runner == "pytest" or suite.preset == "portable" else "release"
+    environment["GANTRY"] = suite.binary or f"{ROOT}/build/{preset}/gantry"
     # A test need not notice that a server has ended with a finding.
     findings = REPORTS / f"{log.stem}-findings"
     shutil.rmtree(findings, ignore_errors=True)
@@ -136,4 +136,9 @@ def run_stage(suites: list[Suite], deadline: float = math.inf, build_ahead: Sequ
     ):
         compiler.submit(_build, build_ahead, deadline, prefix=LOW_PRIORITY)
         results = list(pool.map(lambda suite: _run(suite, [], deadline), suites))
-    return [_retry(suite, result) for suite, result in zip(suites, results, strict=True)]
+    results = [_retry(suite, result) for suite, result in zip(suites, results, strict=True)]
+    for suite, result in zip(suites, results, strict=True):
+        if suite.removes_programs and not result.failed:
+            for target in suite.targets:
+                (ROOT / "build" / suite.preset / "tests" / target).unlink(missing_ok=True)
+    return results

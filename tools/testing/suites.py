@@ -3,7 +3,7 @@
 import dataclasses
 from typing import Literal
 
-from .architecture import FOLDERS, GROUPS, ROOT, cpp_tested_folders
+from .architecture import FOLDERS, GROUPS, ROOT, cpp_programs, cpp_tested_folders
 
 
 @dataclasses.dataclass(frozen=True)
@@ -19,11 +19,13 @@ class Suite:
     alone: bool = True  # Otherwise it runs beside another suite.
     long: bool = False  # Only in `make check-all`. A pytest suite then runs the tests marked long.
     binary: str = ""  # Replaces the preset's binary in a pytest suite.
+    removes_programs: bool = False  # Its targets are deleted once they have passed, to save disk space.
 
 
 # A peer suite uses about half a core. On two cores, more than two overload the Java brokers, which then reject sends.
 SUITES_AT_ONCE = 2
 ALL_CPP = ("-L", "^(unit|input|integration)-")
+PROGRAMS_ON_DISK = 4
 WITHOUT_LONG_SIMULATIONS = ("-E", r"^unit\.(ScenariosLong/|Drawn)")
 # These start clusters of their own. They run apart from the shared Java brokers, which use CPU even when idle.
 PROXY_FAULTS = tuple(
@@ -86,6 +88,23 @@ def _cpp(name: str, kind: str, preset: str = "release", workers: int = 2) -> lis
     ]
 
 
+def _in_batches(name: str, preset: str) -> list[Suite]:
+    """All C++ tests, a few programs at a time. Together, the programs would not fit on a hosted runner's disk."""
+    labels = list(cpp_programs().items())
+    batches = [dict(labels[first : first + PROGRAMS_ON_DISK]) for first in range(0, len(labels), PROGRAMS_ON_DISK)]
+    return [
+        Suite(
+            f"{name}-{number}",
+            "ctest",
+            ("-L", f"^({'|'.join(batch.values())})$"),
+            preset=preset,
+            targets=tuple(batch),
+            removes_programs=True,
+        )
+        for number, batch in enumerate(batches, 1)
+    ]
+
+
 LINT_TARGETS = ("gantry_messages", "gantry_rocketmq_v2", "gantry_version")  # They generate headers.
 LINT = Suite("lint", "command", ("tools/lint",), timeout_minutes=30, targets=LINT_TARGETS)
 CHECKS = [
@@ -140,8 +159,11 @@ STOP = _python("stop", "app/peers/stop", "net http rpc remoting proxy xds_server
 
 # The named regressions. Its tests marked long draw new seeds.
 APPLICATION = _python(
-    "application", "application/test_application.py", "", "-k", "not test_one_seed", minutes=25, alone=True
+    "application", "application/test_application.py", "", "-k", "not test_one_seed", minutes=40, alone=True
 )
+
+# One seed of the fleet test. Its tests marked long run the scenarios and draw new seeds.
+FLEET = _python("fleet", "fleet/test_fleet.py", "lag backlog exporter rocketmq source_rocketmq triggers", alone=True)
 
 # Code that only Python tests reach, on the binary with the address sanitizer.
 SANITIZED = [
@@ -164,6 +186,7 @@ FULL = [
     *_cpp("asan", "input", preset="asan"),
     *SANITIZED,
     Suite("web", "ctest", ("-L", "web"), ("web",), targets=("gantry", "web_test_packages")),
+    FLEET,
     APPLICATION,
 ]
 FUZZ_BUILD = Suite("fuzz-build", "command", ("tests/fuzz/run", "0"), ("fuzz",), timeout_minutes=30, targets=())
@@ -192,13 +215,17 @@ LONG = [
     dataclasses.replace(suite, name=name, long=True, alone=True, timeout_minutes=120)
     for name, suite in {
         **{suite.name: suite for suite in _cpp("input", "input")},
-        "tsan": Suite("", "ctest", ALL_CPP, preset="tsan", targets=("all",)),
-        "ubsan": Suite("", "ctest", ALL_CPP, preset="asan-ubsan", targets=("all",)),
+        **{suite.name: suite for suite in (*_in_batches("tsan", "tsan"), *_in_batches("ubsan", "asan-ubsan"))},
         **{f"long-{suite.name}": suite for suite in PEERS if suite.name not in ("chaos", "deploy")},
+        "long-fleet": FLEET,
         "long-application": APPLICATION,
         "istio": _python("", "mesh/peers/istio", "proxy deploy"),
         "bench": dataclasses.replace(_python("", "bench", ""), targets=("gantry", "scaler_bench")),
-        "portable": _python("", "portable", ""),
+        "portable": _python("", "portable/test_dist.py", ""),
+        **{
+            f"readme-{source}": Suite("", "pytest", ("tests/portable/test_readme.py", "-k", source), targets=())
+            for source in ("apt", "conda")
+        },
         "coverage": Suite("", "command", ("tools/coverage",), targets=()),
         "linters": dataclasses.replace(_python("", "tools/test_planted_faults.py", ""), targets=()),
         "analyzer": dataclasses.replace(LINT, arguments=("tools/lint", "--analyze")),
