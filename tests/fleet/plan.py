@@ -39,6 +39,7 @@ SCENARIOS = {
     "documented-rights": Shape(
         groups=20, members=(4,), clients=("pop",), topics=(1, 2, 2), loads=("busy", "busy", "idle"), has_acl=True
     ),
+    "distant-acl": Shape(2, 80, groups=30, loads=("busy",), filtered_share=0.5, has_acl=True),
     "frozen-pods": Shape(groups=20, members=(24,), clients=("grpc", "grpc", "pop"), faults=("frozen-pods",)),
     "distant-proxies": Shape(round_trip_ms=40, groups=10, members=(24,), clients=("grpc",), loads=("busy", "idle")),
     "lost-broker": Shape(brokers=8, groups=20, faults=("dead-broker",)),

@@ -61,7 +61,8 @@ bool LagCache::Entry::may_tell_unknown(const lag::LagNeeds& wanted) const {
 bool LagCache::Entry::is_due(SteadyClock::time_point now) const {
   constexpr std::chrono::seconds kPartialPause{2};
   const auto next = asks.next();
-  if (unknown && *unknown && (*unknown)->known_part) {  // Each try also costs the brokers that are left.
+  // Each try costs the brokers that respond, and a missing permission for a further figure never ends.
+  if (unknown && *unknown && ((*unknown)->lag || (*unknown)->known_part)) {
     if (!needed.asked_lately(now) || now - read_at < kPartialPause) return false;
     return !next || *next - now <= kAhead + unknown_took;
   }
