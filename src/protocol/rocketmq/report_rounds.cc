@@ -87,10 +87,9 @@ void ReportRounds::queue(const RoundPtr& round, const std::string& member, const
   const ReportQuery& query = round->query;
   Round::Member& open = round->open.at(member);
   // A lag depends on the held messages, so they do not queue behind the same group's other reports.
-  ReportTurns::Target target{query.kind == ReportKind::held ? query.group : query.group + " status",
-                             {},
-                             responding_process(member),
-                             open.retry};
+  const bool is_urgent = query.kind == ReportKind::held;
+  ReportTurns::Target target{
+      is_urgent ? query.group : query.group + " status", {}, responding_process(member), open.retry, is_urgent};
   for (const MemberList& list : query.lists) {
     if (only == nullptr ? list.find(member) != nullptr : &list == only) target.brokers.push_back(list.address);
   }

@@ -15,7 +15,7 @@ void ReportTurns::add(Id id, const Target& target) {
     ++request.brokers.back()->second.queued;
   }
   const auto [named, is_new] = groups_.try_emplace(target.group);
-  if (is_new) named->second = rotation_.insert(rotation_.end(), Group{target.group, {}});
+  if (is_new) named->second = rotation_.insert(rotation_.end(), Group{target.group, {}, target.is_urgent});
   std::list<Queued>& queue = named->second->queue;
   places_[id] = {named->second, queue.insert(queue.end(), std::move(request))};
 }
@@ -54,17 +54,25 @@ std::optional<ReportTurns::Turn> ReportTurns::admit(Queued& request, ReportGate&
 std::optional<ReportTurns::Turn> ReportTurns::next(ReportGate& gate, ReportGate::Time now) {
   for (auto& entry : brokers_) entry.second.is_full = false;
   std::erase_if(last_until_, [now](const auto& entry) { return entry.second <= now; });
-  auto turn = next_among(false, gate, now);
-  if (!turn && !last_until_.empty()) turn = next_among(true, gate, now);
+  const bool prefers_urgent = turns_ % 4 != 3;
+  auto turn = next_among(prefers_urgent ? Rank::urgent : Rank::ordinary, gate, now);
+  if (!turn) turn = next_among(prefers_urgent ? Rank::ordinary : Rank::urgent, gate, now);
+  if (!turn && !last_until_.empty()) turn = next_among(Rank::timed_out, gate, now);
+  if (turn) ++turns_;
   return turn;
 }
 
-std::optional<ReportTurns::Turn> ReportTurns::next_among(bool timed_out, ReportGate& gate, ReportGate::Time now) {
+ReportTurns::Rank ReportTurns::rank_of(const Group& group) const {
+  if (last_until_.contains(group.name)) return Rank::timed_out;
+  return group.is_urgent ? Rank::urgent : Rank::ordinary;
+}
+
+std::optional<ReportTurns::Turn> ReportTurns::next_among(Rank rank, ReportGate& gate, ReportGate::Time now) {
   constexpr int kTriedMax = 32;  // Of one group. It bounds the search while one process has many members.
   const auto may_send = [](const auto& entry) { return entry.second.queued > 0 && !entry.second.is_full; };
   std::set<std::string_view> busy_processes;
   for (auto group = rotation_.begin(); group != rotation_.end() && std::ranges::any_of(brokers_, may_send); ++group) {
-    if (last_until_.contains(group->name) != timed_out) continue;
+    if (rank_of(*group) != rank) continue;
     int tried = 0;
     for (Queued& request : group->queue) {
       if (++tried > kTriedMax) break;

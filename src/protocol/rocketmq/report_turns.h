@@ -24,6 +24,7 @@ class ReportTurns {
     std::vector<std::string> brokers;  // The addresses that reach the member; at least one.
     std::string process;               // That responds.
     ReportGate::Retry retry = ReportGate::Retry::after_suspension;
+    bool is_urgent = false;  // A lag depends on it. Together, such groups get three turns of four.
   };
   struct Turn {
     Id id = 0;
@@ -59,7 +60,9 @@ class ReportTurns {
   struct Group {
     std::string name;
     std::list<Queued> queue;
+    bool is_urgent = false;
   };
+  enum class Rank { urgent, ordinary, timed_out };
   struct Place {
     std::list<Group>::iterator group;
     std::list<Queued>::iterator request;
@@ -68,9 +71,11 @@ class ReportTurns {
   std::optional<Turn> admit(Queued& request, ReportGate& gate, ReportGate::Time now,
                             std::set<std::string_view>& busy_processes);
 
-  std::optional<Turn> next_among(bool timed_out, ReportGate& gate, ReportGate::Time now);
+  Rank rank_of(const Group& group) const;
+  std::optional<Turn> next_among(Rank rank, ReportGate& gate, ReportGate::Time now);
 
   Brokers brokers_;
+  std::uint64_t turns_ = 0;
   std::list<Group> rotation_;  // The first has waited longest.
   std::map<std::string, std::list<Group>::iterator> groups_;
   std::map<Id, Place> places_;

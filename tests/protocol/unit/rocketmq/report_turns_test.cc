@@ -38,6 +38,18 @@ TEST_F(ReportTurnsTest, ALargeGroupDelaysAnotherByOneRequest) {
   EXPECT_TRUE(turns_.empty());
 }
 
+TEST_F(ReportTurnsTest, UrgentGroupsGetThreeTurnsOfFourHoweverManyOthersWait) {
+  for (ReportTurns::Id id = 0; id < 100; ++id) turns_.add(id, {std::to_string(id), {"a"}, "process"});
+  for (ReportTurns::Id id = 100; id < 106; ++id)
+    turns_.add(id, {.group = "pop", .brokers = {"a"}, .process = "process", .is_urgent = true});
+  std::vector<ReportTurns::Id> order;
+  while (order.size() < 9) {
+    order.push_back(turns_.next(gate_, now_).value().id);
+    respond("process");
+  }
+  EXPECT_THAT(order, testing::ElementsAre(100, 101, 102, 0, 103, 104, 105, 1, 2));
+}
+
 TEST_F(ReportTurnsTest, EveryBrokersPlacesAreUsedAndTheNearestFirst) {
   for (const char* process : {"1", "1", "2", "3", "4", "5"}) add("g", process, {"a", "b"});
   turns_.on_response("a", std::chrono::seconds(1));
