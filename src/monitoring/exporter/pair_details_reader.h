@@ -16,7 +16,9 @@ namespace gantry::exporter {
 class PairDetailsReader {
  public:
   // `config` must outlive the reader.
-  PairDetailsReader(boost::asio::io_context& io, const Config& config) : config_(config), scanner_(io) {}
+  // A scan gets more time than in the scaler, because its requests wait behind those of the other pairs.
+  PairDetailsReader(boost::asio::io_context& io, const Config& config)
+      : config_(config), scanner_(io, {.time = std::chrono::seconds(2)}) {}
 
   // Fills in the pair's PairDetails in `broker`, whose offsets must have been read. The references must stay valid
   // until the call completes. After the deadline of `admin`, the results are estimates.
