@@ -46,8 +46,10 @@ class Judged:
         has_old_reports = self.group.uses_pop and reading.reader != "commands"
         self.low, self.high = self.true_range(self.lag, self.since - (REPORT_AGE_S if has_old_reports else 0))
         if has_old_reports:
-            self.high = max(self.high, self.lag_with_oldest_reports())
+            self.high = max(self.high, self.lag_with_oldest_reports(), self.lag_among_other_tags())
         self.faults = [it for it in fleet.faults if it.start <= reading.end and self.since <= it.end + RECOVERY_S]
+        if has_old_reports:
+            self.high += sum(map(self.held_by_frozen_members, self.faults))
         stalled_s = (end - start for start, end in stalls if start <= reading.end and self.since <= end)
         self.is_stalled = sum(stalled_s) >= STALL_S[reading.reader]
         is_concerned = self.is_stalled or any(fault.concerns(self.group) for fault in self.faults)
@@ -62,6 +64,17 @@ class Judged:
         reported_at = self.since - REPORT_AGE_S
         held = self.group.lag(reported_at) - self.group.undelivered(reported_at)
         return (self.group.undelivered(self.reading.end) + held) * len(self.reading.topics)
+
+    def held_by_frozen_members(self, fault):
+        """The truth lets them finish these messages, but a frozen pod still holds what it last reported."""
+        frozen = [number for number, member in enumerate(self.group.members) if member in fault.subjects]
+        held = (sum(self.group.held(number, fault.start - REPORT_AGE_S).values()) for number in frozen)
+        return sum(held) * len(self.reading.topics)
+
+    def lag_among_other_tags(self):
+        """While the broker still reports a delivery rate, a sample cannot rule out one message of each topic."""
+        may_hide_one = self.group.is_filtered and self.group.delivery_rate(self.since - REPORT_AGE_S) > 0
+        return len(self.reading.topics) if may_hide_one else 0
 
     def true_range(self, truth, since):
         """Every load only rises or only falls, so the two ends of the period have the extremes."""
