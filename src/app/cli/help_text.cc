@@ -83,7 +83,9 @@ std::vector<HelpSection> help_sections(const CLI::App& command) {
     add(subcommand->get_group(), {.term = subcommand->get_name(), .description = subcommand->get_description()});
   }
   for (const CLI::Option* option : command.get_options()) {
-    if (!option->get_group().empty()) add(option->get_group(), option_entry(*option));
+    // CLI11 creates a subcommand's --help in its default group, whose name depends on its version.
+    const std::string group = option == command.get_help_ptr() ? "Options" : option->get_group();
+    if (!group.empty()) add(group, option_entry(*option));
   }
   return sections;
 }
