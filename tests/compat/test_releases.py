@@ -1,6 +1,7 @@
 """Each v* folder holds what record.py recorded from one release."""
 
 import json
+import lzma
 import pathlib
 import subprocess
 
@@ -12,7 +13,8 @@ from support import gantry
 @pytest.fixture(params=sorted(pathlib.Path(__file__).parent.glob("v*")), ids=lambda path: path.name)
 def release(request, tmp_path):
     """Unpacks the release's files into tmp_path and returns what it showed of them."""
-    subprocess.run(["tar", "-xf", request.param / "files.tar.xz", "-C", tmp_path], check=True)
+    archive = lzma.decompress((request.param / "files.tar.xz").read_bytes())  # A minimal system has no xz.
+    subprocess.run(["tar", "-x", "-C", tmp_path], input=archive, check=True)
     return json.loads((request.param / "expected.json").read_text())
 
 
