@@ -1,4 +1,4 @@
-"""Reads the logs of Apache's brokers and clients: the evidence of two known races, and the count of requests."""
+"""Reads the logs of Apache's brokers and clients: the evidence of three known races, and the count of requests."""
 
 import collections
 import datetime
@@ -6,6 +6,10 @@ import re
 
 from . import promises
 
+_BUSY_SEND_BACK = re.compile(
+    r"Failed to send message back, consumerGroup=([^,]+),.*? reconsumeTimes=(\d+),.*?\bKEYS=([\w-]+).*\n"
+    r".*\[TIMEOUT_CLEAN_QUEUE\]broker busy"
+)
 _LOWERED_OFFSET = re.compile(
     r"offset less than store.* key=(\S+)@(\S+), queueId=(\d+), requestOffset=(\d+), storeOffset=(\d+)"
 )
@@ -50,3 +54,10 @@ def count_requests(directory):
     lines = _lines(directory, "broker-*/logs/rocketmqlogs/broker_traffic.log")
     tables = (line.partition("RequestCode Distribution:")[2] for line in lines)
     return sum(int(count) for table in tables for count in re.findall(r"\d+:(\d+)", table))
+
+
+def add_busy_send_backs(directory, ledger):
+    """If a busy broker rejects a failed message, Java's client sends it to the retry topic, also after its last try."""
+    for log in directory.glob("*/logs/rocketmqlogs/rocketmq_client.log"):
+        for group, retries, key in _BUSY_SEND_BACK.findall(log.read_text(errors="replace")):
+            ledger.add("busy-send-back", group=group, key=key, retries=retries)

@@ -171,6 +171,8 @@ def _repeats(ledger, group):
         for index, (earlier, call) in enumerate(itertools.pairwise(calls)):
             if earlier.outcome == "failed" and earlier.end <= call.start:
                 continue
+            if (group.name, key, earlier.retries) in ledger.busy_send_backs and call.retries == earlier.retries + 1:
+                continue
             if index < _undone_commits(ledger, group, key):
                 continue
             # A producer's own retry stores a second copy, so the time of the send counts too.

@@ -12,7 +12,7 @@ The test adds what it did and read:
     dead-letter, lag  a message in a dead-letter topic; what a reader reported
     problem           a procedure or a process failed
 
-It also copies `lowered-offset` and `skipped-heartbeat` from Apache's logs; see apache_logs.py.
+It also copies `lowered-offset`, `busy-send-back` and `skipped-heartbeat` from Apache's logs; see apache_logs.py.
 """
 
 import collections
@@ -77,6 +77,7 @@ class Ledger:
         self.allowances = collections.defaultdict(list)
         self.dead_letters = collections.defaultdict(set)
         self.lowered_offsets = collections.defaultdict(list)  # By group: (topic, queue, the range that was undone).
+        self.busy_send_backs = set()  # (group, key, retries)
         self.events, self.problems, self.lags = [], [], []
         self.first_at, self.last_at = math.inf, 0
 
@@ -130,6 +131,8 @@ class Ledger:
             case "allow":
                 costs = float(fields["pause_s"]), float(fields["replay_s"]), fields["overlaps"] == "True"
                 self.allowances[fields["subject"]].append(Allowance(float(fields["start"]), at, *costs))
+            case "busy-send-back":
+                self.busy_send_backs.add((group, key, int(fields["retries"])))
             case "lowered-offset":
                 undone = range(int(fields["to"]), int(fields["before"]))
                 self.lowered_offsets[group].append((fields["topic"], int(fields["queue"]), undone))

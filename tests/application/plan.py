@@ -21,11 +21,11 @@ REGRESSIONS = {
         "reset-connections:meshed,freeze-pod:monolith,remove-flag:go,remove-flag:meshed,wait:10",
     ),
     "masters": ("none", "drain,wait:60,kill-master,wait:10"),
-    "rotated-keys": ("secured,distant", "rotate-keys"),
-    "slow-handler": ("secured,distant", "slow-handler"),
 }
 SCENARIOS = REGRESSIONS | {
     "lost-machine": ("none", "lose-machine:slave,wait:10"),
+    "rotated-keys": ("secured,distant", "rotate-keys"),
+    "slow-handler": ("secured,distant", "slow-handler"),
 }
 
 

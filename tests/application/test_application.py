@@ -49,6 +49,7 @@ def _run(run):
             scenario.run(system, run.steps)
         finally:
             apache_logs.add_lowered_offsets(directory, ledger)
+            apache_logs.add_busy_send_backs(directory, ledger)
             apache_logs.add_skipped_heartbeats(directory, ledger)
             ledger.close()
             findings = checker.check(ledger)

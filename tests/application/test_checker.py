@@ -140,6 +140,23 @@ def test_a_lowered_offset_excuses_one_repeat_by_a_job(
     assert len(list(report.lowered_offsets(ledger, findings))) == (not is_excused and pair == "t@g")
 
 
+@pytest.mark.parametrize(
+    "key, error, retries, is_excused",
+    [
+        ("a", "[TIMEOUT_CLEAN_QUEUE]broker busy", 1, True),
+        ("a", "[TIMEOUT_CLEAN_QUEUE]broker busy", 0, False),
+        ("b", "[TIMEOUT_CLEAN_QUEUE]broker busy", 1, False),
+        ("a", "no permission", 1, False),
+    ],
+)
+def test_a_busy_broker_excuses_one_more_try(tmp_path, key, error, retries, is_excused):
+    line = f"Failed to send message back, consumerGroup=g, reconsumeTimes=0, KEYS={key}, WAIT=false\nDESC: {error}"
+    write_log(tmp_path / "pod/logs/rocketmqlogs/rocketmq_client.log", line)
+    ledger = ledger_of(A + handled("a", 11, outcome="given-up") + handled("a", 41, outcome="given-up", retries=retries))
+    apache_logs.add_busy_send_backs(tmp_path, ledger)
+    assert ("repeated" not in [finding.kind for finding in checker.check(ledger)]) == is_excused
+
+
 SKIPPED = "1970-01-01 08:00:09.000 WARN  [1] [RebalanceService] - lock heartBeat, but failed."
 STALE = "1970-01-01 08:00:{}.000 WARN  [1] [Netty] - the subscription is not latest, group={}, messageQueue=".format
 

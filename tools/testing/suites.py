@@ -159,7 +159,7 @@ STOP = _python("stop", "app/peers/stop", "net http rpc remoting proxy xds_server
 
 # The named regressions. Its tests marked long draw new seeds.
 APPLICATION = _python(
-    "application", "application/test_application.py", "", "-k", "not test_one_seed", minutes=40, alone=True
+    "application", "application/test_application.py", "", "-k", "not test_one_seed", minutes=25, alone=True
 )
 
 # One seed of the fleet test. Its tests marked long run the scenarios and draw new seeds.
