@@ -50,5 +50,6 @@ def test_example_manifests_still_run(release, tmp_path):
 
 @pytest.mark.parametrize("role", ["controller", "proxy"])
 def test_shipped_configuration_is_still_accepted(release, tmp_path, role):
-    done = gantry.command(role, "--config", tmp_path / f"deploy/systemd/{role}.yaml", "--check", check=False)
+    data = ("--data", tmp_path / "new") if role == "controller" else ()  # Only root may write to the file's directory.
+    done = gantry.command(role, "--config", tmp_path / f"deploy/systemd/{role}.yaml", *data, "--check", check=False)
     assert done.returncode == 0, done.stderr
