@@ -230,7 +230,15 @@ def true_lag(ledger, group):
     return sum(message.key not in ledger.calls[group.name] for message in _owed_messages(ledger, group))
 
 
+def _expected_lag(ledger, group):
+    """If the broker has undone a queue's last commit, the handled messages behind it are lag again."""
+    unhandled = true_lag(ledger, group)
+    undone = sum(len(offsets) for _, _, offsets in ledger.lowered_offsets[group.name])
+    stored = ledger.uncommitted.get(group.name, unhandled)
+    return stored if unhandled <= stored <= unhandled + undone else unhandled
+
+
 def _lags(ledger):
     for at, reader, name, value in ledger.lags:
-        if value != str(expected := true_lag(ledger, ledger.groups[name])):
+        if value != str(expected := _expected_lag(ledger, ledger.groups[name])):
             yield Finding(at, "lag", name, f"the {reader} reports {value}, and the ledger {expected}")

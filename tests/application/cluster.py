@@ -20,6 +20,10 @@ DEFAULTS = ("timerFlushIntervalMs=1000", "enablePropertyFilter=false")
 PULL_HAS_SUBSCRIPTION = 4
 
 
+def _texts(fields):
+    return {name: str(value) for name, value in fields.items()}
+
+
 class Cluster:
     def __init__(self, directory, stack, has_gantry_controller, network, security):
         self._directory, self._stack, self._network, self._security = directory, stack, network, security
@@ -40,7 +44,7 @@ class Cluster:
         self.wait_until_in_sync()
 
     def _call(self, address, code, fields=None, body=None):
-        texts = {name: str(value) for name, value in (fields or {}).items()}
+        texts = _texts(fields or {})
         response = wire.call(address, code, texts, json.dumps(body).encode() if body else b"", 30, self._security.admin)
         assert response.code == 0, f"request {code} {texts} to {address}: {response.code} {response.remark}"
         return response
@@ -140,6 +144,16 @@ class Cluster:
     def reset_offsets(self, group, to_ms):
         fields = {"group": group.name, "topic": group.topic, "timestamp": to_ms, "isForce": "true", "queueId": -1}
         self._call(self.master().address, codes.INVOKE_BROKER_TO_RESET_OFFSET, fields)
+
+    def uncommitted(self, group, queues):
+        """How many of the topic's messages follow the offsets that the master has stored for the group."""
+        master, count = self.master().address, 0
+        for number in range(queues):
+            queue = {"consumerGroup": group.name, "topic": group.topic, "queueId": number}
+            stored = wire.call(master, codes.QUERY_CONSUMER_OFFSET, _texts(queue), credentials=self._security.admin)
+            end = self._call(master, codes.GET_MAX_OFFSET, queue)
+            count += int(end.fields["offset"]) - int(stored.fields.get("offset", 0))
+        return count
 
     def dead_letters(self, group):
         """The keys in the group's dead-letter topic."""

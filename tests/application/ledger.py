@@ -10,6 +10,7 @@ The test adds what it did and read:
     group, stopped    a group began or ceased to consume
     event, allow      an event began; what it may cost one group or producer
     dead-letter, lag  a message in a dead-letter topic; what a reader reported
+    uncommitted       a group's final lag by the offsets that the broker has stored
     problem           a procedure or a process failed
 
 It also copies `lowered-offset`, `busy-send-back` and `skipped-heartbeat` from Apache's logs; see apache_logs.py.
@@ -77,6 +78,7 @@ class Ledger:
         self.allowances = collections.defaultdict(list)
         self.dead_letters = collections.defaultdict(set)
         self.lowered_offsets = collections.defaultdict(list)  # By group: (topic, queue, the range that was undone).
+        self.uncommitted = {}
         self.busy_send_backs = set()  # (group, key, retries)
         self.events, self.problems, self.lags = [], [], []
         self.first_at, self.last_at = math.inf, 0
@@ -141,6 +143,8 @@ class Ledger:
                 self.allowances[group].append(Allowance(first, first, last - first))
             case "dead-letter":
                 self.dead_letters[group].add(key)
+            case "uncommitted":
+                self.uncommitted[group] = int(fields["count"])
             case "lag":
                 self.lags.append((at, fields["reader"], group, fields["value"]))
             case "problem":

@@ -28,6 +28,9 @@ def run(system, steps):
     for group in system.groups:
         for key in system.cluster.dead_letters(group):
             system.ledger.add("dead-letter", group=group.name, key=key)
+        if group.commits_each_message:
+            count = system.cluster.uncommitted(group, system.queues[group.topic])
+            system.ledger.add("uncommitted", group=group.name, count=count)
     for pod in system.all_pods():
         if pod.process.code is not None:
             system.ledger.add("problem", subject=pod.name, text=f"it exited: {pod.process.err[:3]}")

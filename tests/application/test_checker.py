@@ -43,6 +43,8 @@ def ledger_of(entries, client="push", file=None):
 
 A, B = sent("a", 10), sent("b", 11)
 STOPPED = entry("stopped", 5)
+UNCOMMITTED = A + handled("a", 11) + entry("uncommitted", 99, count=1)
+UNDONE = UNCOMMITTED + entry("lowered-offset", 99, topic="t", queue=0, to=3, before=6)
 UNORDERED = {
     "delivered": (A + handled("a", 11), ""),
     "never delivered": (A, "lost"),
@@ -80,6 +82,9 @@ UNORDERED = {
     "rejected for long": (STOPPED + sent("a", 10, False) + sent("b", 70) + allowed(9, 70, "shop", pause_s=6), "paused"),
     "true lag": (STOPPED + A + entry("lag", 99, reader="scaler", value=1), ""),
     "false lag": (STOPPED + A + entry("lag", 99, reader="scaler", value=0), "lag"),
+    "lag of an undone commit": (UNDONE + entry("lag", 99, reader="scaler", value=1), ""),
+    "more lag than the broker stores": (UNDONE + entry("lag", 99, reader="scaler", value=2), "lag"),
+    "lag of a lost commit": (UNCOMMITTED + entry("lag", 99, reader="scaler", value=1), "lag"),
     "unknown lag": (entry("lag", 99, reader="exporter", value="no series"), "lag"),
     "failed procedure": (entry("problem", 9, subject="drain", text="exit code 1"), "failed"),
 }

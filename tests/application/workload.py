@@ -31,6 +31,11 @@ class Group:
     def uses_pop(self):
         return self.client == "pop" or self.uses_grpc
 
+    @property
+    def commits_each_message(self):
+        """These groups commit directly at the broker, so Gantry cannot change the order of their commits."""
+        return self.client in ("lite", "job")
+
     def subscribes_to(self, message):
         return message.topic == self.topic and self.tag in ("*", message.tag)
 
