@@ -5,6 +5,7 @@
 #include <malloc.h>
 #include <mimalloc-new-delete.h>
 #include <mimalloc.h>
+#include <sys/prctl.h>
 
 #include <cstdlib>
 
@@ -28,11 +29,18 @@ size_t malloc_usable_size(void* block) noexcept { return mi_malloc_usable_size(b
 #if MI_MALLOC_VERSION >= 30000
 namespace {
 
-// mimalloc asks for transparent huge pages, which add 5 to 10 MiB even to a sidecar. It is initialized first, because
-// it would otherwise disable them with prctl(), and the replicas of `gantry up` would inherit that.
+bool had_huge_pages = false;
+
+// mimalloc asks for transparent huge pages, which add 5 to 10 MiB even to a sidecar. This runs before glibc has
+// initialized itself, so it must not start mimalloc: with glibc 2.28, reading the clock here crashes.
 void use_small_pages() {
-  mi_process_init();
+  had_huge_pages = prctl(PR_GET_THP_DISABLE, 0, 0, 0, 0) == 0;
   mi_option_disable(mi_option_allow_thp);
+}
+
+// mimalloc then disables them for the whole process, and the replicas of `gantry up` would inherit that.
+[[gnu::constructor]] void restore_huge_pages() {
+  if (had_huge_pages) prctl(PR_SET_THP_DISABLE, 0, 0, 0, 0);
 }
 
 // The libraries allocate before main() and before this file's constructors.

@@ -73,6 +73,17 @@ def test_no_library_uses_the_allocator_of_glibc(release):
     assert {pathlib.Path(path).name for path in providers} == {"gantry"}
 
 
+def test_it_asks_for_no_huge_pages_and_leaves_them_to_its_children(release):
+    command = [release / "bin/gantry", "proxy", "--namesrv", "127.0.0.1:9", "--listen", "127.0.0.1:0"]
+    with subprocess.Popen(command, stderr=subprocess.PIPE) as proxy:
+        proxy.stderr.readline()
+        status, mappings = (pathlib.Path(f"/proc/{proxy.pid}/{name}").read_text() for name in ("status", "smaps"))
+        proxy.kill()
+
+    assert re.search(r"THP_enabled.*", status)[0] in pathlib.Path("/proc/self/status").read_text()
+    assert not re.search(r"VmFlags.* hg", mappings)
+
+
 def test_archive_has_completions_man_page_and_licences(release):
     for name in ("bash-completion/completions/gantry", "man/man1/gantry.1", "doc/gantry/LICENSE"):
         assert (release / "share" / name).stat().st_size > 1000
