@@ -22,7 +22,6 @@ constexpr std::size_t kScansInFlightMax = 1'024;  // Further queues of a broker 
 constexpr std::chrono::minutes kScanKeptFor{10};
 constexpr std::chrono::seconds kScanValidatedEvery{10};
 constexpr std::chrono::minutes kScanRetryAfterDenial{1};  // Brokers log every denied request.
-constexpr std::chrono::seconds kCountKeptFor{45};         // While scans fail, the last count stands for this long.
 // Beyond either limit, all scans start again.
 constexpr std::size_t kScannedQueuesMax = 100'000;
 constexpr std::size_t kScannedMatchesMax = 4'000'000;
@@ -49,8 +48,8 @@ struct BacklogScanner::QueueState {
   // The index entry at marker_offset. It changes only if the queue is replaced.
   std::optional<wire::ConsumeQueueData> marker;
   std::int64_t marker_offset = 0;
-  std::int64_t last_count = 0;  // Of the last reading without a failure.
-  steady_clock::time_point last_count_expires_at{};
+  std::optional<std::int64_t> last_count;  // Of the last reading without a failure, until it expires.
+  std::optional<steady_clock::time_point> failing_since;
   steady_clock::time_point used_at{}, scan_after{}, read_age_after{}, validate_after{};
 };
 
@@ -151,10 +150,16 @@ class BacklogScanner::QueueScan {
     return state_->first->store_time_ms + *age_ms_;
   }
 
-  void remember_count() {
-    if (!state_->failure.empty()) return;
-    state_->last_count = count_from(begin_);
-    state_->last_count_expires_at = steady_clock::now() + kCountKeptFor;
+  // The time runs from the first failure, so that one timeout is also bridged for a group that is read rarely.
+  void remember_count(steady_clock::duration kept_for) {
+    if (state_->failure.empty()) {
+      state_->last_count = count_from(begin_);
+      state_->failing_since.reset();
+    } else if (!state_->failing_since) {
+      state_->failing_since = steady_clock::now();
+    } else if (steady_clock::now() - *state_->failing_since >= kept_for) {
+      state_->last_count.reset();
+    }
   }
 
   ScannedBacklog result(bool with_age, std::int64_t now_ms) const {
@@ -188,7 +193,7 @@ class BacklogScanner::QueueScan {
     state_->index = {};
     state_->index.set_backlog(begin_, end_);
     state_->oldest = state_->first = std::nullopt;
-    state_->last_count_expires_at = {};
+    state_->last_count.reset();
   }
 
   asio::awaitable<bool> read_store_time(std::int64_t offset, std::optional<rocketmq::PeekedMessage>& result) {
@@ -258,9 +263,8 @@ class BacklogScanner::QueueScan {
     if (state_->failure.empty()) return state_->index.count(from, end_);
     const std::int64_t scanned_to = std::min(std::max(state_->index.scanned_to(), from), end_);
     const std::int64_t known = state_->index.count(from, scanned_to), at_most = known + end_ - scanned_to;
-    const auto now = steady_clock::now();
-    if (now >= state_->last_count_expires_at || now < state_->scan_after) return at_most;
-    return std::min(at_most, std::max(known + 1, state_->last_count));
+    if (!state_->last_count || steady_clock::now() < state_->scan_after) return at_most;
+    return std::min(at_most, std::max(known + 1, *state_->last_count));
   }
 
   // The first message that matches, or else the first that might.
@@ -311,7 +315,7 @@ asio::awaitable<std::map<std::int32_t, ScannedBacklog>> BacklogScanner::scan(roc
     co_await rocketmq::gather(io_, std::move(validations));
     const auto matches_max = target.filter.type == MessageFilter::Type::sql ? limits_.sql_matches : limits_.tag_matches;
     co_await find_matches(scans, matches_max);
-    for (QueueScan& scan : scans) scan.remember_count();
+    for (QueueScan& scan : scans) scan.remember_count(limits_.count_kept_for);
   }
   std::int64_t now_ms = 0;
   if (with_age && !scans.empty()) now_ms = co_await read_ages(scans);

@@ -27,6 +27,7 @@ struct ScanLimits {
   // The sample of new messages: so many queues in turn, and so many messages of each.
   std::size_t sampled_queues = 8;
   std::int64_t sampled_messages = 256;
+  std::chrono::seconds count_kept_for{45};  // While a queue's scans fail, its last count stands for this long.
 };
 
 struct ScanTarget {

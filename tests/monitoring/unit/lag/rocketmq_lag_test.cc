@@ -170,11 +170,15 @@ TEST_F(LagTest, AFailedScanKeepsTheLastCountOfItsQueue) {
   LagQuery query{"t", "g"};
   query.filter = MessageFilter{MessageFilter::Type::tag, "A"};
   EXPECT_EQ(await(io, source->read(query))->lag, 8);
+  RocketmqLag read_rarely(cluster, {.scan = {.count_kept_for = {}}});
+  EXPECT_EQ(await(io, read_rarely.read(query))->lag, 8);
 
   for (int i = 0; i < 100; ++i) a->store("t", 0, "x");
   a->offsets[{"g", "t", 0}] = 5;
-  a->refuse(code::kQueryConsumeQueue, rc::kSystemBusy);
-  EXPECT_EQ(await(io, source->read(query))->lag, 8);
+  a->on(code::kQueryConsumeQueue, [](remoting::Request& request) { request.reply.send(rc::kSystemBusy); });
+  for (int i = 0; i < 2; ++i) EXPECT_EQ(await(io, source->read(query))->lag, 8);
+  EXPECT_EQ(await(io, read_rarely.read(query))->lag, 8);
+  EXPECT_EQ(await(io, read_rarely.read(query))->lag, 106) << "the failure has lasted";
   RocketmqLag without_history(cluster);
   EXPECT_EQ(await(io, without_history.read(query))->lag, 106);
 }
