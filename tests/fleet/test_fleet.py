@@ -57,6 +57,12 @@ def test_scenario(scenario):
 
 
 @pytest.mark.long
+@pytest.mark.parametrize("seed", [112, 121], ids=["pop-groups-elsewhere", "filtered-groups"])
+def test_a_slow_broker_lengthens_the_exporters_cycle(seed):
+    _run(seed)
+
+
+@pytest.mark.long
 @pytest.mark.parametrize("_number", range(8))
 def test_new_seed(_number):
     _run(random.randrange(1_000, 1_000_000))

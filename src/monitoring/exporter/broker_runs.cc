@@ -9,6 +9,7 @@ namespace gantry::exporter {
 boost::asio::awaitable<void> BrokerRuns::run(std::shared_ptr<Run> run, ReadBroker read_broker) {
   co_await read_broker(run->facts);
   run->ended_at = Clock::now();
+  run->facts.brokers.front().ended_at = run->ended_at;
   has_ended_.notify();
 }
 

@@ -2,6 +2,7 @@
 // Compact, because a cluster may have ten thousand pairs of topic and group with many queues each.
 #pragma once
 
+#include <chrono>
 #include <cstdint>
 #include <map>
 #include <memory>
@@ -85,6 +86,8 @@ struct BrokerFacts {
   bool lists_all_groups = false;                              // 201 was read in full
   bool fails_only_in_bulk = false;                            // it responds, but not with its list of topics
   bool is_being_read = false;                                 // it is up but slow: its facts are earlier ones, or `failed`
+  // When its reading ended. The cycle can end much later, because it waits for slower brokers.
+  std::optional<std::chrono::steady_clock::time_point> ended_at{};
   std::set<std::string_view> unanswered;                      // requests for details that are not repeated in this cycle
   std::optional<Error> failed;                                // nothing of it is known
   std::optional<std::map<std::string, std::string>> runtime;  // 28

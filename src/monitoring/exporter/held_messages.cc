@@ -28,6 +28,7 @@ boost::asio::awaitable<void> HeldMessagesReader::read(ClusterFacts& facts, lag::
         if (broker.failed || is_own_topic(topic) || !lacks_held_messages(broker, topic, name)) continue;
         Pair& pair = pairs.try_emplace({topic, name}, Pair{{.topic = topic, .group = name}}).first->second;
         pair.query.lists.push_back({broker.name, broker.address, group.listed});
+        pair.query.offsets_at = std::max(pair.query.offsets_at, broker.ended_at);
         for (const GroupQueue& queue : queues)
           pair.query.offsets[broker.name] += static_cast<std::uint64_t>(queue.consumer_offset);
         const auto details = group.details.find(topic);

@@ -14,9 +14,10 @@ std::int64_t whole_messages(double messages) { return std::llround(std::ceil(std
 
 }  // namespace
 
-void Deliveries::add(const Offsets& offsets, double own_share, ReportTime now) {
+void Deliveries::add(const Offsets& offsets, double own_share, ReportTime read_at) {
   constexpr std::chrono::minutes kKeptFor{15};
   constexpr std::size_t kPointsMax = 512;
+  const ReportTime now = points_.empty() ? read_at : std::max(read_at, points_.back().at);
   double delivered = points_.empty() ? 0 : points_.back().delivered;
   for (const auto& [broker, offset] : offsets) {
     const auto before = offsets_.find(broker);

@@ -17,7 +17,7 @@ class Deliveries {
   using Offsets = std::map<std::string, std::uint64_t>;  // The sum of the group's offsets, by broker.
 
   // Call it with each reading. `own_share` of the offsets' advance are the group's own messages.
-  void add(const Offsets& offsets, double own_share, ReportTime now);
+  void add(const Offsets& offsets, double own_share, ReportTime read_at);
   // Every member of the last reading was accounted for, and together they hold this many messages. No report is older
   // than `reported_at`.
   void confirm(std::int64_t held, ReportTime reported_at);

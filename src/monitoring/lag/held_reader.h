@@ -21,7 +21,8 @@ struct HeldQuery {
   // These two are of the brokers whose figures lack the held messages.
   std::vector<rocketmq::MemberList> lists{};
   Deliveries::Offsets offsets{};
-  std::optional<double> own_share = 1;  // Of the topic's new messages. Empty if a filter's share is unknown.
+  std::optional<double> own_share = 1;     // Of the topic's new messages. Empty if a filter's share is unknown.
+  std::optional<ReportTime> offsets_at{};  // When the last of them had been read, if that was not just now.
 };
 
 // Use it on the thread of the cluster's io_context; it must outlive its calls.
