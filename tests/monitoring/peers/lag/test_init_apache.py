@@ -101,4 +101,4 @@ def test_lists_every_broker_and_refuses_while_one_is_silent(peer, tmp_path):
         refused = group.init(check=False, timeout_s=90)
         assert (refused.returncode, refused.stdout) == (1, "") and "broker-b" in refused.stderr
         code, findings = doctor(tmp_path / "object.yaml", done.stdout)
-        assert code == 1 and "lag is unknown: broker-b" in findings, findings
+        assert code == 1 and "failed worker value: the lag is a lower bound: broker-b" in findings, findings
