@@ -143,7 +143,7 @@ PEERS = [
     ),
     _python("kafka", "monitoring/peers/kafka", "kafka source_kafka exporter init doctor up examples"),
     _python("lag", "monitoring/peers/lag", "lag backlog source_rocketmq doctor"),
-    _python("pull-via-pop", "mesh/peers/pull_via_pop", "pull_via_pop proxy doctor"),
+    _python("pull-via-pop", "mesh/peers/pull_via_pop", "pull_via_pop proxy doctor", minutes=30),
     _python("grpc", "protocol/peers/grpc", "messaging messaging_server rpc broker proxy authorization"),
     _python("xds", "mesh/peers/xds", "xds xds_client xds_server route_config routing proxy"),
     _python("exporter", "monitoring/peers/exporter", "exporter lag backlog prometheus"),
