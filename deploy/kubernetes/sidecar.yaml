@@ -9,7 +9,7 @@ metadata:
     app.kubernetes.io/component: sidecar
     app.kubernetes.io/instance: gantry-sidecar
     app.kubernetes.io/name: gantry-sidecar
-    app.kubernetes.io/version: "0.8.0"
+    app.kubernetes.io/version: "0.9.0-dev"
 spec:
   failurePolicy: Fail
   # A second run would undo what webhooks have changed in the sidecar, such as its image.
@@ -181,7 +181,7 @@ spec:
         variables.conflicts.filter(problem, problem != '')[?0].orValue('')
     - name: image
       expression: |-
-        "gantry:0.8.0"
+        "gantry:0.9.0-dev"
     - name: secrets
       expression: |-
         ['xds-tls', 'upstream-ca', 'credentials'].filter(name, variables.settings[name + '-secret'] != '' &&
@@ -337,7 +337,7 @@ metadata:
     app.kubernetes.io/component: sidecar
     app.kubernetes.io/instance: gantry-sidecar
     app.kubernetes.io/name: gantry-sidecar
-    app.kubernetes.io/version: "0.8.0"
+    app.kubernetes.io/version: "0.9.0-dev"
 spec:
   policyName: gantry-sidecar
 ---
@@ -349,7 +349,7 @@ metadata:
     app.kubernetes.io/component: sidecar
     app.kubernetes.io/instance: gantry-sidecar
     app.kubernetes.io/name: gantry-sidecar
-    app.kubernetes.io/version: "0.8.0"
+    app.kubernetes.io/version: "0.9.0-dev"
 spec:
   failurePolicy: Fail
   matchConstraints:
@@ -543,7 +543,7 @@ metadata:
     app.kubernetes.io/component: sidecar
     app.kubernetes.io/instance: gantry-sidecar
     app.kubernetes.io/name: gantry-sidecar
-    app.kubernetes.io/version: "0.8.0"
+    app.kubernetes.io/version: "0.9.0-dev"
 spec:
   failurePolicy: Ignore
   matchConstraints:
@@ -688,7 +688,7 @@ metadata:
     app.kubernetes.io/component: sidecar
     app.kubernetes.io/instance: gantry-sidecar
     app.kubernetes.io/name: gantry-sidecar
-    app.kubernetes.io/version: "0.8.0"
+    app.kubernetes.io/version: "0.9.0-dev"
 spec:
   policyName: gantry-sidecar
   validationActions: [Deny]
@@ -701,7 +701,7 @@ metadata:
     app.kubernetes.io/component: sidecar
     app.kubernetes.io/instance: gantry-sidecar
     app.kubernetes.io/name: gantry-sidecar
-    app.kubernetes.io/version: "0.8.0"
+    app.kubernetes.io/version: "0.9.0-dev"
 spec:
   policyName: gantry-sidecar-warnings
   validationActions: [Warn]

@@ -20,6 +20,7 @@ RELEASES = {
     "0.5.0": "661a977e",
     "0.6.0": "dbab2ff8",
     "0.7.0": "47cbde68",
+    "0.8.0": "66702e70",
 }
 WORKLOADS = ("Deployment", "StatefulSet")
 EXPORTER = {"exporter": {"enabled": True, "nameServers": "ns:9876"}}
