@@ -49,6 +49,10 @@ CASES = {
         {"name": "a"},
     ),
     "GantryScalerMetricMissing": ({'gantry_scaler_object_metric_missing{name="a"}': OFF}, {"name": "a"}),
+    "GantryScalerScaleInBlocked": (
+        {'gantry_scaler_trigger_scale_in_blocked{name="a"}': ("0x80", "1x80")},
+        {"name": "a"},
+    ),
     "GantryScalerBacklogGrowing": (
         {
             'gantry_scaler_trigger_lag_messages{name="a"}': ("9000-100x60", "2000+100x60"),
@@ -126,7 +130,8 @@ def promtool_case(rule, is_faulty):
     alert = {"alertname": rule["alert"], "alertstate": "firing", **rule["labels"], **labels}
     matchers = ",".join(f'{name}="{value}"' for name, value in alert.items())
     expected = [{"labels": f"ALERTS{{{matchers}}}", "value": 1}] if is_faulty else []
-    check = {"expr": f'ALERTS{{alertname="{rule["alert"]}"}}', "eval_time": "50m", "exp_samples": expected}
+    eval_time = "70m" if rule.get("for") == "1h" else "50m"
+    check = {"expr": f'ALERTS{{alertname="{rule["alert"]}"}}', "eval_time": eval_time, "exp_samples": expected}
     return {"interval": "1m", "input_series": inputs, "promql_expr_test": [check]}
 
 
