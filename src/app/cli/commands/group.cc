@@ -15,6 +15,7 @@
 #include "queueing/member_id.h"
 #include "rocketmq/admin.h"
 #include "rocketmq/identity.h"
+#include "rocketmq/system_groups.h"
 #include "wire/codes.h"
 
 namespace gantry::cli {
@@ -34,14 +35,6 @@ struct GroupOptions {
   bool keep_offsets = false;
   GroupSettings settings;
 };
-
-// Groups that brokers keep for themselves. Rule: org.apache.rocketmq.common.MixAll and TopicValidator.
-bool is_system_group(std::string_view group) {
-  return group.starts_with("CID_RMQ_SYS_") || group.starts_with("CID_ONS") || group == "TOOLS_CONSUMER" ||
-         group == "SELF_TEST_C_GROUP" || group == "SELF_TEST_P_GROUP" || group == "FILTERSRV_CONSUMER" ||
-         group == "DEFAULT_CONSUMER" || group == "DEFAULT_PRODUCER" || group == "__MONITOR_CONSUMER" ||
-         group == "CLIENT_INNER_PRODUCER" || group == "CID_DefaultHeartBeatSyncerTopic";
-}
 
 Error no_such_group(const std::string& group) {
   return Error{Errc::not_found, fmt::format("group {} does not exist: groups are made by the first consumer; see them "
@@ -63,7 +56,7 @@ asio::awaitable<int> list_groups(const GroupOptions& options, ClusterPtr cluster
     auto known = co_await admin.groups(address);
     if (!known) co_return report(known.error());
     for (const auto& [group, config] : known->subscription_group_table) {
-      if (is_system_group(group)) continue;
+      if (rocketmq::is_system_group(group)) continue;
       groups[group].brokers.insert(name);
       groups[group].retries = config.retry_max_times;
       auto connection = co_await admin.consumer_connection(address, group);
