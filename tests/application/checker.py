@@ -18,6 +18,8 @@ ORDERED_RETRY_DELAY_S = 1
 TRANSACTION_CHECK_S = 36
 TIMER_PRECISION_S = 1
 BETWEEN_JOBS_S = 10
+# A rolling deployment of two pods rebalances four times, which is the most that any event does.
+REPEATS_PER_EVENT_MAX = 4
 
 
 @dataclasses.dataclass(frozen=True, order=True)
@@ -168,6 +170,7 @@ def _undone_commits(ledger, group, key):
 def _repeats(ledger, group):
     allowances = [allowance for allowance in ledger.allowances[group.name] if allowance.replay_s]
     for key, calls in ledger.calls[group.name].items():
+        repeats_left = dict.fromkeys(allowances, REPEATS_PER_EVENT_MAX)
         for index, (earlier, call) in enumerate(itertools.pairwise(calls)):
             if earlier.outcome == "failed" and earlier.end <= call.start:
                 continue
@@ -178,7 +181,10 @@ def _repeats(ledger, group):
             # A producer's own retry stores a second copy, so the time of the send counts too.
             times = [before.start for before in calls[: index + 1]]
             times += [ledger.messages[key].sent_at] if key in ledger.messages else []
-            if not any(call.start >= it.start and _is_within(it, at) for it in allowances for at in times):
+            unspent = (it for it in allowances if repeats_left[it] and call.start >= it.start)
+            if excuse := next((it for it in unspent if any(_is_within(it, at) for at in times)), None):
+                repeats_left[excuse] -= 1
+            else:
                 text = f"{key} at {call.pod}, {call.start - earlier.start:.1f} s after {earlier.pod}"
                 yield Finding(call.start, "repeated", group.name, text)
 

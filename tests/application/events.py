@@ -77,6 +77,12 @@ def wait(system, seconds):
     time.sleep(float(seconds))
 
 
+@event(0, weight=0)
+def stop_failures(system):
+    """No new message fails from now on. A master that is killed while a consumer sends one back can lose its retry."""
+    system.message_changes["fails"] = "never"
+
+
 # The application's own life
 
 

@@ -20,7 +20,8 @@ REGRESSIONS = {
         "switch-to-pop:meshed,switch-to-pop:go,wait:20,switch-to-pull:meshed,switch-to-pull:go,wait:20,"
         "reset-connections:meshed,freeze-pod:monolith,remove-flag:go,remove-flag:meshed,wait:10",
     ),
-    "masters": ("none", "drain,wait:60,kill-master,wait:10"),
+    # The kill comes after the drain's allowances have ended, so that the two do not add up.
+    "masters": ("none", "drain,wait:80,stop-failures,wait:40,kill-master,wait:10"),
 }
 SCENARIOS = REGRESSIONS | {
     "lost-machine": ("none", "lose-machine:slave,wait:10"),

@@ -46,6 +46,7 @@ class System:
         self.random = random.Random(f"{seed} targets")
         self.groups, self.queues = list(workload.GROUPS), dict(workload.QUEUES)
         self.without_flag = set()  # The deployments whose new proxies lack --pull-via-pop.
+        self.message_changes = {}  # These replace the drawn fields of every new message.
         (directory / "failures").mkdir()
 
         network = Network(stack, "distant" in run.conditions, run.machines)
@@ -142,7 +143,7 @@ class System:
 
     def send(self, topic, **changes):
         with self._sending:
-            message = next(self._streams[topic]) | changes
+            message = next(self._streams[topic]) | self.message_changes | changes
             self.pods["shop"][0].command("send", **message)
             return message["key"]
 

@@ -5,7 +5,7 @@ import io
 
 import pytest
 
-from . import apache_logs, checker, plan, report
+from . import apache_logs, checker, plan, promises, report
 from .events import EVENTS
 from .ledger import Ledger
 from .workload import Group
@@ -73,6 +73,10 @@ UNORDERED = {
     "late before an event": (A + handled("a", 30) + allowed(40, 41, pause_s=20), "paused"),
     "twice": (A + handled("a", 11) + handled("a", 20), "repeated"),
     "twice as promised": (A + handled("a", 11) + handled("a", 20) + allowed(15, 16, replay_s=10), ""),
+    "six times in one event": (
+        sent("a", 14) + [call for at in range(15, 21) for call in handled("a", at)] + allowed(15, 16, replay_s=10),
+        "repeated",
+    ),
     "an old one twice": (A + handled("a", 11) + handled("a", 60) + allowed(55, 56, replay_s=10), "repeated"),
     "given up": (A + handled("a", 11, outcome="given-up") + entry("dead-letter", 99, key="a"), ""),
     "given up and dropped": (A + handled("a", 11, outcome="given-up"), "lost"),
@@ -105,6 +109,42 @@ def test_findings(case):
     entries, expected = (UNORDERED | ORDERED)[case]
     findings = checker.check(ledger_of(entries, "orderly" if case in ORDERED else "push"))
     assert " ".join(finding.kind for finding in findings) == expected
+
+
+def masters_allowances(client):
+    """What the scenario `masters` allows, if its drain at 100 s and its kill each take 10 s."""
+    outages = {"drain": promises.PLANNED_SWITCH_S, "kill-master": promises.FAILOVER_S}
+    entries, at = [], 100
+    for name, _, seconds in (step.partition(":") for step in plan.choose(scenario="masters").steps):
+        if name in outages:
+            cost = promises.broker_outage([Group("g", "direct", client, "t")], outages[name], True)["g"]
+            entries += allowed(at, at + 10, **dataclasses.asdict(cost))
+        at += 10 if name in outages else int(seconds or 0)
+    return entries
+
+
+@pytest.mark.parametrize(
+    "client, stopped_s, deliveries, expected",
+    [
+        ("push", 65, 2, set()),
+        ("orderly", 115, 2, set()),
+        ("push", 90, 1, {"paused"}),
+        ("push", 145, 1, {"paused"}),
+        ("orderly", 145, 1, {"paused"}),
+        ("orderly", 245, 1, {"paused"}),
+        ("push", 0, 10, {"repeated"}),
+        ("pop", 0, 10, {"repeated"}),
+    ],
+)
+def test_a_lasting_fault_fails_the_change_of_masters(client, stopped_s, deliveries, expected):
+    """A message is sent every 5 s. The group stops with the drain, and repeats the messages of the next minute."""
+    entries = masters_allowances(client)
+    for at in range(100, 400, 5):
+        entries += sent(f"m{at}", at)
+        first = max(at, 100 + stopped_s) + at / 1000
+        for number in range(deliveries if at < 160 else 1):
+            entries += handled(f"m{at}", first + number / 2)
+    assert {finding.kind for finding in checker.check(ledger_of(entries, client))} == expected
 
 
 def test_a_saved_ledger_gives_the_same_timeline():
@@ -195,7 +235,7 @@ def test_seeds_draw_every_event_and_each_procedure_with_its_rollback():
         for index, (name, _, target) in enumerate(step.partition(":") for step in steps):
             drawn.add(name)
             assert not EVENTS[name].rollback or f"{EVENTS[name].rollback}:{target}" in steps[index:]
-    assert drawn == set(EVENTS)
+    assert drawn == set(EVENTS) - {"stop-failures"}
 
 
 @pytest.mark.parametrize(
