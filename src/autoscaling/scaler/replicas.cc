@@ -100,6 +100,15 @@ std::map<std::string, triggers::Scale> metric_identities(const json::object* spe
   return identities;
 }
 
+// The cluster's own default cannot be read, and is taken to be that of Kubernetes.
+double scale_down_tolerance(const json::object* spec) {
+  const json::object* behavior = spec == nullptr ? nullptr : object_in(*spec, "behavior");
+  const json::object* rules = behavior == nullptr ? nullptr : object_in(*behavior, "scaleDown");
+  if (rules == nullptr) return scaling::kDefaultHpaTolerance;
+  const auto quantity = kube::parse_quantity(text_in(*rules, "tolerance"));
+  return quantity ? quantity->value : scaling::kDefaultHpaTolerance;
+}
+
 std::vector<const json::object*> objects_in(const json::object* parent, std::string_view key) {
   std::vector<const json::object*> objects;
   const json::value* items = parent == nullptr ? nullptr : parent->if_contains(key);
@@ -201,6 +210,7 @@ void Replicas::put_hpa(const json::object& object) {
   const json::object& metadata = *object_in(object, "metadata");
   to.uid = text_in(metadata, "uid");
   to.max = count_in(object_in(object, "spec"), "maxReplicas");
+  to.tolerance = scale_down_tolerance(object_in(object, "spec"));
   to.metrics = metric_identities(object_in(object, "spec"));
   const auto metrics = objects_in(object_in(object, "spec"), "metrics");
   to.has_only_resources =
@@ -225,6 +235,7 @@ void Replicas::put_hpa(const json::object& object) {
     if (able.reason.ends_with("Stabilized")) to.limit = able.message.substr(0, kProblemCharsMax);
   }
   to.size = active.status == "True" ? to.desired : to.current;
+  if (active.status == "False") to.desired = to.current;  // It keeps the size.
   if (able.status == "False") to.size = before.uid == to.uid ? before.size : std::nullopt;
   if (on_resize_ && before.uid == to.uid) report_resize(metadata, before, to);
 }
@@ -284,6 +295,10 @@ triggers::Scale Replicas::scale_of(const std::string& namespace_, const std::str
     return unknown_.empty() ? triggers::Scale{triggers::Scale::Kind::jobs} : triggers::Scale();
   triggers::Scale scale{object->second.scale_kind};
   if (const auto size = workload_of(namespace_, name); size && unknown_.empty()) scale.replicas = size->desired;
+  const auto hpa = hpas_.kept.find(Name(namespace_, object->second.hpa));
+  if (hpa != hpas_.kept.end()) scale.tolerance = hpa->second.tolerance;
+  scale.awaits_hpa = unknown_.empty() && (hpa == hpas_.kept.end() || !hpa->second.current);
+  if (!object->second.formula.empty()) scale.formula_object = fmt::format("{}/{}", namespace_, name);
   return scale;
 }
 
@@ -294,6 +309,8 @@ std::optional<triggers::Scale> Replicas::scale_by_metric(const std::string& name
   if (found == nullptr) return std::nullopt;
   triggers::Scale scale = found->metrics.at(identity);
   scale.replicas = found->size;
+  scale.tolerance = found->tolerance;
+  scale.awaits_hpa = !found->current;
   return scale;
 }
 

@@ -123,6 +123,7 @@ class Replicas {
     std::optional<std::int32_t> current, desired;
     std::optional<std::int32_t> size;  // of the workload, after the HPA's last decision
     std::optional<std::int32_t> max;
+    double tolerance = scaling::kDefaultHpaTolerance;  // for a scale-down
     std::string uid, problem, limit;
     std::map<std::string, triggers::Scale> metrics;  // by "NAME?SELECTOR", unless KEDA serves them
     bool has_only_resources = false;   // all its metrics are cpu or memory

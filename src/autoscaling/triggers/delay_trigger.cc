@@ -49,7 +49,9 @@ class DelayTrigger : public Trigger {
   boost::asio::awaitable<Result<TriggerRead>> read(std::chrono::milliseconds max_age) override {
     const auto workload = std::exchange(workload_, std::nullopt);
     auto result = co_await lag_->read(std::min(max_age, kFlowReadingMaxAge));
-    if (result && !result->value.metrics.empty() && result->value.metrics.front().value) resize(*result, workload);
+    // A trigger whose topics are all retired has no readings, and keeps its 0.
+    const bool has_lag = result && !result->value.metrics.empty() && result->value.metrics.front().value;
+    if (has_lag && !result->readings.empty()) resize(*result, workload);
     co_return result;
   }
 
@@ -65,6 +67,8 @@ class DelayTrigger : public Trigger {
     workload_ = size;
     lag_->set_workload(size);
   }
+
+  void set_scale(const std::function<Scale()>& find) override { scale_ = find(); }
 
  private:
   using Workload = std::optional<scaling::WorkloadSize>;
@@ -87,6 +91,8 @@ class DelayTrigger : public Trigger {
     sample->reports = member_reports(readings, *sample);
     // An HPA shows a start from zero only at its next sync.
     if (workload && (workload->desired > 0 || sample->members.value_or(0) == 0)) sample->workload = workload;
+    sample->awaits_workload = scale_.awaits_hpa && !workload;
+    sample->hpa_tolerance = scale_.tolerance;
     const auto unix_ms = std::chrono::system_clock::now().time_since_epoch() / std::chrono::milliseconds(1);
     const scaling::Guard::Now now{history.read_at_ms, unix_ms};
     GuardRecords& records = histories_->records();
@@ -124,6 +130,7 @@ class DelayTrigger : public Trigger {
   TriggerDefinition definition_;
   std::string key_ = flow_history_key(definition_, info());
   std::optional<scaling::WorkloadSize> workload_;  // for the next read
+  Scale scale_;
 };
 
 }  // namespace

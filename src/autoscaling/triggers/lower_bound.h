@@ -16,10 +16,20 @@ struct LastResponse {
   std::vector<std::optional<double>> values;  // In the order of its metrics.
   bool is_active = false;
   bool was_held = false;
+  scaling::KeptSize kept{};  // It lasts from one hold to the next, because one rolling update can cause several.
 };
 
-// `read` must have a gap. Replaces its values by those that may be given to the autoscaler. Returns whether they hold the
-// workload at its size.
-bool settle_lower_bound(const TriggerInfo& info, const Scale& scale, const LastResponse& last, TriggerRead& read);
+struct Settlement {
+  bool is_held = false;  // The values keep the workload at its size.
+  bool grows = false;    // A value asks for more replicas.
+  scaling::KeptSize kept{};
+};
+
+// `read` must have a gap. Replaces its values by those that may be given to the autoscaler.
+//
+// One error makes KEDA give up a whole formula. So if `formula_grows`, because one of its triggers has just asked for
+// more replicas, a lost server gives no error.
+Settlement settle_lower_bound(const TriggerInfo& info, const Scale& scale, const LastResponse& last, TriggerRead& read,
+                              bool formula_grows = false);
 
 }  // namespace gantry::triggers

@@ -41,9 +41,28 @@ class LowerBoundTrigger : public Trigger {
     lag_->set_workload(size);
   }
 
-  void set_scale(const std::function<Scale()>& find) override { find_scale_ = find; }
+  void set_scale(const std::function<Scale()>& find) override {
+    find_scale_ = find;
+    lag_->set_scale(find);
+  }
 
  private:
+  using TimePoint = std::chrono::steady_clock::time_point;
+
+  // A formula's result is unknown here, so its triggers repeat their values until the HPA has had time to follow them.
+  Settlement settle_gap(const Scale& scale, const LastResponse& last, TriggerRead& read, TimePoint now) {
+    auto& growth = responses_->growth_by_formula;
+    const auto has_ended = [now](TimePoint at) { return now - at > kResponseKeptFor; };
+    const auto found = growth.find(scale.formula_object);
+    const bool formula_grows = found != growth.end() && !has_ended(found->second);
+    const Settlement settled = settle_lower_bound(info(), scale, last, read, formula_grows);
+    if (settled.grows && !scale.formula_object.empty()) {
+      sweep_before_insert(growth, scale.formula_object, has_ended);
+      growth[scale.formula_object] = now;
+    }
+    return settled;
+  }
+
   void settle(TriggerRead& read) {
     const auto now = std::chrono::steady_clock::now();
     const auto is_old = [now](const LastResponses::Entry& entry) { return now - entry.at > kResponseKeptFor; };
@@ -54,7 +73,9 @@ class LowerBoundTrigger : public Trigger {
     if (read.gap) {
       const Scale scale = find_scale_ ? find_scale_() : Scale{.replicas = replicas_};
       if (is_old(entry) && scale.kind != Scale::Kind::opaque) last = {};
-      is_held = settle_lower_bound(info(), scale, last, read);
+      const Settlement settled = settle_gap(scale, last, read, now);
+      is_held = settled.is_held;
+      last.kept = settled.kept;
     }
     const auto& metrics = read.value.metrics;
     last.values.resize(metrics.size());

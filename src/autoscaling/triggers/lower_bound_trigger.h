@@ -3,6 +3,7 @@
 
 #include <chrono>
 #include <memory>
+#include <string>
 #include <unordered_map>
 
 #include "triggers/lower_bound.h"
@@ -16,6 +17,8 @@ struct LastResponses {
     std::chrono::steady_clock::time_point at;
   };
   std::unordered_map<std::size_t, Entry> by_trigger;  // By a hash of the options.
+  // When a lower bound last asked for more replicas, by Scale::formula_object.
+  std::unordered_map<std::string, std::chrono::steady_clock::time_point> growth_by_formula;
 };
 
 std::shared_ptr<Trigger> with_lower_bounds(std::shared_ptr<Trigger> lag, const TriggerDefinition& definition,

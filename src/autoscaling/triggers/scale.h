@@ -3,6 +3,9 @@
 
 #include <cstdint>
 #include <optional>
+#include <string>
+
+#include "scaling/kept_size.h"
 
 namespace gantry::triggers {
 
@@ -15,8 +18,11 @@ struct Scale {
   };
 
   Kind kind = Kind::per_replica;
-  std::optional<std::int32_t> replicas{};  // Empty if it is unknown.
-  std::optional<double> target{};          // Replaces the trigger's own.
+  std::optional<std::int32_t> replicas{};            // Empty if it is unknown.
+  std::optional<double> target{};                    // Replaces the trigger's own.
+  double tolerance = scaling::kDefaultHpaTolerance;  // The HPA's, for a scale-down.
+  bool awaits_hpa = false;                           // The replicas are unknown only until a new HPA's first sync.
+  std::string formula_object{};                      // Names the ScaledObject, if a formula combines its triggers.
 };
 
 }  // namespace gantry::triggers

@@ -42,6 +42,12 @@ Flow DelayTarget::apply(const FlowSample& sample, double lag_threshold, double a
     sizing.replicas = std::max(1, by_threshold);
   guard_.check(sample, estimator_.history(), flow, current, by_threshold, sizing);
   const int32_t requested = requested_ = sizing.replicas.value_or(by_threshold);
+  const int32_t kept = kept_.update(current, asked_, sample.hpa_tolerance);
+  asked_ = sizing.replicas && sample.workload && requested <= current ? std::min(requested, kept) : requested;
+  if (asked_ < requested) {
+    sizing.lines.push_back(fmt::format(
+        "asking for {}: the HPA keeps {} for that, and adds no surge of a rolling update", asked_, current));
+  }
   // An HPA may scale to zero on the value alone, so an idle group keeps its 0.
   const bool is_idle = reading.active == false && by_threshold == 0 && sample.incomplete.empty();
   metric.sizing = std::move(sizing.lines);
@@ -65,12 +71,12 @@ Flow DelayTarget::apply(const FlowSample& sample, double lag_threshold, double a
   }
   if (!sizing.replicas || is_idle) return flow;
   if (!metric.measured) metric.measured = *metric.value;
-  metric.value = requested * lag_threshold;
+  metric.value = asked_ * lag_threshold;
   const char* option = options_.target_s ? "targetDelaySeconds" : "rebalanceCostSeconds";
   const bool is_held = sizing.limited_by == MissCause::bottleneck;
   metric.why_short = (is_held ? "bottleneck: held at " : "sized for ") + plural(requested, "replica");
   metric.why_counted =
-      fmt::format("{} x {} ({})", plural(requested, "replica"), lag_threshold, is_held ? "detectBottleneck" : option);
+      fmt::format("{} x {} ({})", plural(asked_, "replica"), lag_threshold, is_held ? "detectBottleneck" : option);
   return flow;
 }
 

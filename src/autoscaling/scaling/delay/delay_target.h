@@ -35,6 +35,8 @@ class DelayTarget {
   Guard guard_;
   MissTracker misses_;
   CurrentSizeTracker current_;
+  KeptSize kept_;
+  int32_t asked_ = 0;      // the replicas that the last metric stood for
   int32_t requested_ = 0;  // these two for the last sample
   int32_t size_ = 0;
 };

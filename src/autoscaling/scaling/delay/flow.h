@@ -10,6 +10,7 @@
 
 #include "scaling/delay/time_scales.h"
 #include "scaling/delay_status.h"
+#include "scaling/kept_size.h"
 
 namespace gantry::scaling {
 
@@ -80,6 +81,8 @@ struct FlowSample {
   std::string incomplete{};               // why the arrivals and the lag are only lower bounds; empty: they are whole
   std::vector<uint64_t> member_hashes{};  // one for each member, which changes with its pod; empty: unknown
   bool busy_share_may_overcount = false;  // Its timer may count a batch once for each record.
+  bool awaits_workload = false;           // A new HPA will show the workload's size after its first sync.
+  double hpa_tolerance = kDefaultHpaTolerance;  // for a scale-down
 };
 
 // Why a partition's messages are older than more replicas could make them.

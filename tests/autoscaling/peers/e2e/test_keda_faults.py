@@ -355,3 +355,21 @@ def test_a_known_backlog_does_not_shrink_pods_that_are_not_connected(request, fi
 
     wait_until(lambda: "broker-b" in json.dumps(scaler.page()), 30, "a reading without broker-b")
     assert not workload.recorder.falls_below(3, SILENCE_S), workload.recorder.replicas()
+
+
+def test_a_known_backlog_starts_a_workload_with_a_formula(scaler_with_access, plane, keda, brokers, namespace):
+    cluster, name = brokers("gantry"), f"formula-{next(_numbers)}"
+    topics = {"busy": cluster.topic("busy"), "quiet": cluster.topic("quiet")}
+    options = {"scalerAddress": scaler_with_access.address, "nameServers": cluster.namesrv, "consumerGroup": name}
+    options |= {"expectedBrokers": "broker-a,broker-b"}
+    triggers = [{"type": "external", "name": key, "metadata": options | {"topic": topic}} for key, topic in topics.items()]
+    advanced = {"scalingModifiers": {"formula": "busy + quiet", "target": "100"}}
+    spec = {"scaleTargetRef": {"name": name}, "pollingInterval": 1, "advanced": advanced, "triggers": triggers}
+    deployment = Deployment(plane, namespace, name)
+    scaled_object = {"apiVersion": "keda.sh/v1alpha1", "kind": "ScaledObject", "metadata": {"name": name}, "spec": spec}
+    plane.api.apply(json.dumps(scaled_object), namespace)
+    wait_until(lambda: "broker-b" in json.dumps(scaler_with_access.page()), 30, "a reading without broker-b")
+
+    cluster.send(topics["busy"], 400)
+
+    deployment.wait_for(4, 90)

@@ -30,6 +30,25 @@ TEST(ScaleOfAnObject, FollowsItsTargetTypeAndItsHpa) {
   }
   EXPECT_EQ(replicas.scale_by_metric("shop", "lag", "").value().target, 2'000);
   EXPECT_FALSE(replicas.scale_by_metric("shop", "other", ""));
+  EXPECT_EQ(replicas.scale_of("shop", "a").formula_object, "shop/a") << "the last object has a formula";
+}
+
+TEST(ScaleOfAnObject, AwaitsTheFirstSyncOfItsHpaAndHasItsTolerance) {
+  const auto parse = [](const std::string& name, const std::string& rest) {
+    return boost::json::parse(R"({"metadata": {"namespace": "shop", "name": ")" + name + R"("}, )" + rest + "}");
+  };
+  Replicas replicas;
+  replicas.put_scaled_object(parse("a", R"("spec": {})").as_object());
+  EXPECT_FALSE(replicas.scale_of("shop", "a").awaits_hpa) << "without the API, the size will stay unknown";
+  replicas.set_unknown("");
+  EXPECT_TRUE(replicas.scale_of("shop", "a").awaits_hpa);
+  const std::string spec = R"("spec": {"behavior": {"scaleDown": {"tolerance": "50m"}}})";
+  replicas.put_hpa(parse("keda-hpa-a", spec).as_object());
+  EXPECT_TRUE(replicas.scale_of("shop", "a").awaits_hpa);
+  const std::string status = R"(, "status": {"conditions": [{"type": "AbleToScale", "status": "True"}]})";
+  replicas.put_hpa(parse("keda-hpa-a", spec + status).as_object());
+  EXPECT_FALSE(replicas.scale_of("shop", "a").awaits_hpa);
+  EXPECT_DOUBLE_EQ(replicas.scale_of("shop", "a").tolerance, 0.05);
 }
 
 }  // namespace

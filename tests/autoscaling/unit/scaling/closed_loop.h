@@ -47,9 +47,9 @@ class Loop {
     for (int t = 0; t < scenario_.duration; ++t) {
       if (scenario_.script && policy_ == Policy::fixed) replicas_ = scenario_.script(t);
       group_.advance(t, replicas_);
-      result_.replica_hours += group_.running() / 3'600.0;
-      if (t == 0 || t == scenario_.restart_at) start_scalers();
-      if (t % kSyncSeconds == kSyncSeconds - 1 && policy_ != Policy::fixed) sync(t + 1);
+      if (t >= scenario_.counts_from) result_.replica_hours += group_.running() / 3'600.0;
+      if (t == 0 || scenario_.restarts_at(t)) start_scalers();
+      if (t % scenario_.sync == scenario_.sync - 1 && policy_ != Policy::fixed) sync(t + 1);
     }
     result_.late_share = group_.finish_late_share();
     result_.last = replicas_;
@@ -57,13 +57,13 @@ class Loop {
   }
 
  private:
-  static constexpr int kSyncSeconds = 15;
-
   struct Scaler {
     DelayTarget target;
     std::vector<DelayTarget> listeners;
     std::map<int, PodReport> reports{};  // by pod
     std::vector<double> produced{};      // at its last reading
+    KeptSize kept{};
+    double proposed = 0;  // the same, for a threshold
   };
 
   struct Commit {
@@ -102,6 +102,8 @@ class Loop {
     sample.assigns_ranges = scenario_.co_partitioned;
     sample.retries = group_.lag(group_.retry_queue());
     sample.omits_held = scenario_.hidden_cache > 0;
+    if (scenario_.is_incomplete && scenario_.is_incomplete(t)) sample.incomplete = "a member has not reported";
+    if (result_.events > 0) sample.pause_s = sample.scale_in_pause_s = scenario_.measured_pause;
     sample.partitions.resize(scenario_.shared ? 1 : scenario_.queues);
     for (int queue = 0; queue < scenario_.queues; ++queue) {
       PartitionOffsets& offsets = sample.partitions[scenario_.shared ? 0 : queue];
@@ -169,7 +171,7 @@ class Loop {
       if (now.consumed() != last.offsets.consumed() || last.offsets.lag == 0)
         last = {.seen_s = t, .left = std::max(0.0, last.offsets.produced - now.consumed())};
       last.offsets = now;
-      lag += std::max(t - last.seen_s, kSyncSeconds) < 1.25 * scenario_.commit ? last.left : now.lag;
+      lag += std::max(t - last.seen_s, scenario_.sync) < 1.25 * scenario_.commit ? last.left : now.lag;
     }
     return std::max(1.0, lag);
   }
@@ -178,6 +180,13 @@ class Loop {
     if (scenario_.is_from_init && policy_ == Policy::learned)
       return std::max(100.0, std::round(scenario_.rate(0) / scenario_.initial * scenario_.target / 2));
     return std::max(1.0, std::round(scenario_.capacity * scenario_.target / 2));
+  }
+
+  // A lower bound keeps the size, as in triggers/lower_bound.h.
+  double threshold_proposal(Scaler& scaler, const FlowSample& sample, double by_lag) const {
+    const double kept =
+        sample.incomplete.empty() ? 0 : scaler.kept.update(replicas_, round_up_replicas(scaler.proposed));
+    return scaler.proposed = std::max(by_lag, kept);
   }
 
   double main_proposal(Scaler& scaler, int t) {
@@ -190,7 +199,7 @@ class Loop {
         lag += sample.partitions[queue].lag;
     }
     if (scenario_.cooperative_poll > 0) lag = lag_at_commits(sample, t);
-    if (policy_ == Policy::threshold) return lag / threshold;
+    if (policy_ == Policy::threshold) return threshold_proposal(scaler, sample, lag / threshold);
     if (scenario_.reported_threads > 0) exchange_reports(scaler, sample, t);
     TriggerReading reading{.metrics = {{"lag", lag}}, .active = lag > 0};
     const Flow flow = apply_with_record(scaler.target, sample, threshold, reading);
@@ -198,7 +207,7 @@ class Loop {
     result_.held_readings += metric.why_short.starts_with("bottleneck") ? 1 : 0;
     if (metric.delay->missed) {
       result_.causes.insert(metric.delay->cause);
-      result_.missed_share += static_cast<double>(kSyncSeconds) / scenario_.duration;
+      result_.missed_share += static_cast<double>(scenario_.sync) / scenario_.duration;
     }
     if (group_.longest_wait_s(t) > 1.5 * scenario_.target) {
       ++result_.overdue_readings;
@@ -216,7 +225,7 @@ class Loop {
     for (PartitionOffsets& one : offsets) one.lag = 0;
     const double rate = scenario_.listeners[listener];
     double lag = 0, age_s = random_.exponential(1 / rate);
-    while (age_s < kSyncSeconds) {
+    while (age_s < scenario_.sync) {
       PartitionOffsets& one = offsets[random_.below(scenario_.slots())];
       const double uncommitted = age_s < 5 * random_.uniform() ? 1 : 0;
       one = {one.produced + 1, one.lag + uncommitted};
@@ -242,11 +251,11 @@ class Loop {
     for (size_t i = 0; i < scenario_.listeners.size(); ++i)
       recommended = std::max(recommended, within_tolerance(listener_proposal(scaler, i, t)));
     recommendations_.emplace_back(t, recommended);
-    while (recommendations_.front().first <= t - 300) recommendations_.pop_front();
+    while (recommendations_.front().first <= t - scenario_.window) recommendations_.pop_front();
     const int highest = std::ranges::max(recommendations_, {}, &std::pair<int, int>::second).second;
     // `gantry init` lets a cooperative group take a step of any size.
     const int step_max = scenario_.cooperative_poll > 0 ? scenario_.slots() : std::max(4, 2 * replicas_);
-    const int replicas = std::clamp(highest, 1, std::min(step_max, scenario_.slots()));
+    const int replicas = std::clamp(highest, scenario_.minimum, std::min(step_max, scenario_.slots()));
     result_.events += replicas != replicas_ ? 1 : 0;
     result_.scale_outs += replicas > replicas_ ? 1 : 0;
     if (replicas != replicas_) result_.changed_s = t;

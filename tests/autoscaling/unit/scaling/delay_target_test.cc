@@ -24,6 +24,8 @@ struct Group {
     sample.partitions.assign(partitions, {produced / partitions, lag / partitions});
     sample.partitions.front().lag += hot_lag;
     sample.workload = workload;
+    sample.awaits_workload = awaits_workload;
+    sample.hosts = hosts;
     sample.warming_up = warming_up;
     sample.is_rebalancing = is_rebalancing;
     sample.is_serial = is_serial;
@@ -51,6 +53,8 @@ struct Group {
 
   DelayTarget target;
   std::optional<WorkloadSize> workload;
+  bool awaits_workload = false;
+  std::optional<int32_t> hosts;
   std::string warming_up;
   std::string incomplete;
   std::optional<double> busy_share;
@@ -68,6 +72,35 @@ struct Group {
 
 constexpr DelayOptions kConfigured{.target_s = 30, .replica_capacity = 100, .commit_interval_s = 0};
 constexpr DelayOptions kLearning{.target_s = 30};
+
+TEST(DelayTarget, AFirstReadingWithoutABacklogAddsNoReplicaForTheMembersOfOnePod) {
+  Group group(kLearning);
+  group.hosts = 1;
+  group.awaits_workload = true;
+  EXPECT_EQ(group.read(0, 0, 1, 3), 1);
+  EXPECT_EQ(group.read(15, 75, 1, 3), 1);
+  group.awaits_workload = false;
+  group.workload = WorkloadSize{1};
+  for (int t = 30; t <= 120; t += 15) {
+    EXPECT_EQ(group.read(t, 5 * t, 1, 3), 1) << t;
+    EXPECT_FALSE(group.flow.size.has_departed) << t;
+  }
+  Group without_kubernetes(kLearning);
+  without_kubernetes.hosts = 1;
+  EXPECT_EQ(without_kubernetes.read(0, 0, 1, 3), 3) << "they may be pods on their node's network";
+}
+
+TEST(DelayTarget, AHoldFollowsAnOperatorButNotTheSurgeOfARollingUpdate) {
+  Group group(kLearning);
+  group.incomplete = "a member has not reported";
+  int at_s = 0;
+  for (const auto& [size, asked] : {std::pair{12, 12}, {13, 12}, {13, 12}, {20, 20}, {21, 20}, {8, 8}}) {
+    group.workload = WorkloadSize{size};
+    at_s += 15;
+    EXPECT_EQ(group.read(at_s, 5 * at_s, 1, size + 1), asked) << size;
+    EXPECT_EQ(group.status().requested, size);
+  }
+}
 
 TEST(DelayTarget, SpendsTheBudgetBeforeItScalesOut) {
   DelayOptions loose = kConfigured;

@@ -35,7 +35,7 @@ class ModelledGroup {
       if (pod.stops_s == t && scenario_.cooperative_poll > 0) {
         for (const int queue : pod.queues) commit(queue, t);
       }
-      if (pod.stops_s || !pod.is_member) continue;
+      if (pod.stops_s || !pod.is_member || (scenario_.is_paused && scenario_.is_paused(t, pod))) continue;
       if (scenario_.cooperative_poll > 0) {
         consume_polls(pod, t);
       } else {
@@ -140,6 +140,7 @@ class ModelledGroup {
   void produce(int t) {
     const int size = scenario_.queues_per_topic();
     const auto send = [&](double at) {
+      if (scenario_.is_round_robin) return queues_[sent_++ % scenario_.queues].log.push_back(at);
       if (!scenario_.pick_topic) return queues_[arrivals_.below(scenario_.queues)].log.push_back(at);
       const int first = scenario_.pick_topic(t, arrivals_) * size;
       queues_[first + pick_queue()].log.push_back(at);
@@ -166,7 +167,7 @@ class ModelledGroup {
   }
 
   void reconcile(int t, int replicas) {
-    if (t == scenario_.deploy_at) ++version_;
+    if (scenario_.deploys_at(t)) ++version_;
     int old = 0, current = 0, available = 0;
     for (Pod& pod : pods_) {
       if (pod.stops_s) continue;
@@ -182,7 +183,8 @@ class ModelledGroup {
       pod.stops_s = t;
       --available;
     }
-    for (; current < replicas && old + current < replicas + (replicas + 3) / 4; ++current)
+    const int surge = scenario_.surge > 0 ? scenario_.surge : (replicas + 3) / 4;
+    for (; current < replicas && old + current < replicas + surge; ++current)
       create_pod(t, scenario_.startup + random_.below(4));
   }
 
@@ -263,6 +265,7 @@ class ModelledGroup {
 
   void record(int queue, double arrived_s, double started_s) {
     if (scenario_.blocked && scenario_.blocked(static_cast<int>(arrived_s), queue)) return;
+    if (arrived_s < scenario_.counts_from) return;
     ++counted_;
     late_ += started_s - arrived_s > scenario_.target ? 1 : 0;
   }
@@ -396,6 +399,7 @@ class ModelledGroup {
   std::vector<Pod> pods_;
   int pod_count_ = 0;
   int version_ = 0;
+  size_t sent_ = 0;
   int paused_until_s_ = 0;
   double counted_ = 0;
   double late_ = 0;

@@ -1,6 +1,7 @@
 // Describes a workload for the closed loop in closed_loop.h. Times are in seconds.
 #pragma once
 
+#include <algorithm>
 #include <cmath>
 #include <cstdint>
 #include <deque>
@@ -123,6 +124,21 @@ struct Scenario {
   std::function<bool(int)> is_unreadable{};  // Nobody can read at this time, and the messages still count as late.
   bool shows_transaction = false;            // The brokers show an open transaction as the cause of that.
 
+  int minimum = 1;                                   // minReplicaCount
+  int surge = 0;                                     // The pods of maxSurge. 0: a quarter, which is the default.
+  std::vector<int> deploys{};                        // The times of further rolling updates.
+  std::vector<int> restarts{};                       // The same for restarts of the scaler.
+  std::function<bool(int, const Pod&)> is_paused{};  // Its process is suspended, but it stays a member.
+  std::function<bool(int)> is_incomplete{};          // A member has not reported, so the lag is a lower bound.
+  std::optional<double> measured_pause{};            // What the Kafka source reports after a change of size.
+  int counts_from = 0;                               // The cost and the late share leave out the time before this.
+
+  bool is_round_robin = false;  // Producers take the queues in turn, and not at random.
+  int sync = 15;                // The HPA's period.
+  int window = 300;             // Its stabilization window for a scale-in.
+
+  bool deploys_at(int t) const { return t == deploy_at || std::ranges::count(deploys, t) > 0; }
+  bool restarts_at(int t) const { return t == restart_at || std::ranges::count(restarts, t) > 0; }
   int queues_per_topic() const { return queues / topics; }
   int topic_of(int queue) const { return queue / queues_per_topic(); }
   int slots() const { return co_partitioned ? queues_per_topic() : queues; }

@@ -42,6 +42,9 @@ TEST(LowerBound, GrowsAWorkloadAndNeverShrinksIt) {
       {"a Value target is held at itself", reports, 3, {total, 4}, 4, {}, 10, true},
       {"a formula keeps its input", reports, 3, {opaque, 4}, 4, {{77}}, 77, true},
       {"the HPA's target applies", broker, 90, {per_replica, 4, 100}, 4, {}, {}, true},
+      {"a new HPA gets one replica for one address", reports, 0, {.awaits_hpa = true}, 3, {}, 10, true},
+      {"a surge that the HPA has adopted is not requested", reports, 0, {per_replica, 13}, 14, {{120}}, 120, true},
+      {"unless it would shrink the workload", reports, 0, {per_replica, 13, {}, 0.05}, 14, {{120}}, 130, true},
       {"jobs start for the known part", broker, 3, {jobs}, 4, {{50}}, 3, true},
       {"and for nothing else", reports, 0, {jobs}, 4, {{50}, true}, 0, false},
   };
@@ -49,11 +52,30 @@ TEST(LowerBound, GrowsAWorkloadAndNeverShrinksIt) {
   for (const BoundCase& one : cases) {
     TriggerRead read{.value = {.metrics = {{"lag", one.bound}}, .active = one.bound > 0}, .gap = one.gap};
     read.readings.emplace_back()->consumers = one.members;
+    read.readings.back()->consumer_hosts = 1;
     settle_lower_bound(info, one.scale, one.last, read);
     const auto& value = read.value.metrics.front().value;
     EXPECT_EQ(value ? std::optional(*value) : std::nullopt, one.value) << one.name;
     EXPECT_EQ(read.value.active, one.active) << one.name;
     EXPECT_EQ(read.notice, "the lag is a lower bound: " + one.gap.reason);
+  }
+}
+
+TEST(LowerBound, TheQuietTriggerOfAFormulaFailsOnlyWhileNoOtherGrows) {
+  const TriggerInfo info{.metrics = {{"lag", scaling::TargetType::average_value, 10}}};
+  const auto read_of = [](double bound) {
+    return TriggerRead{.value = {.metrics = {{"lag", bound}}, .active = bound > 0},
+                       .gap = lag::Gap{lag::Gap::Kind::broker, "b"}};
+  };
+  for (const std::int32_t replicas : {0, 1}) {
+    const Scale formula{Scale::Kind::opaque, replicas};
+    TriggerRead busy = read_of(400), quiet = read_of(0), alone = read_of(0);
+    EXPECT_TRUE(settle_lower_bound(info, formula, {{0}}, busy).grows);
+    EXPECT_FALSE(settle_lower_bound(info, formula, {{0}}, quiet, true).grows);
+    EXPECT_EQ(quiet.value.metrics.front().value, 0);
+    EXPECT_TRUE(quiet.value.active.has_value());
+    settle_lower_bound(info, formula, {{0}}, alone);
+    EXPECT_FALSE(alone.value.metrics.front().value) << "the object's fallback needs an error";
   }
 }
 

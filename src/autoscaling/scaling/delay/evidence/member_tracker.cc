@@ -63,6 +63,8 @@ bool MemberTracker::has_new_pods(const FlowSample& sample) {
 
 // Without the workload's size, members that have only just joined exceed `current` too.
 bool MemberTracker::has_departed(const FlowSample& sample, int32_t listed, int32_t current) {
+  // A surplus that is there when the workload's size first becomes known has not begun just now.
+  if (sample.awaits_workload) return false;
   const bool has_surplus = sample.workload ? listed > sample.workload->desired
                                            : last_ && current > 0 && std::min(listed, last_->listed) > current;
   if (!has_surplus) no_surplus_ms_ = sample.at_ms;

@@ -16,7 +16,6 @@ namespace {
 
 constexpr double kScaleInReserve = 1.2;    // so that a scale-in is not undone by the next small rise
 constexpr double kCatchUpFactorMax = 1.5;  // times backlog / target, for messages that cannot all meet their deadlines
-constexpr double kHpaTolerance = 0.1;      // the default of Kubernetes
 constexpr double kBusyRate = 4;            // A replica that handles fewer messages a second is likely to be idle.
 constexpr double kSerialBusyRate = 1;      // the same without a thread pool
 constexpr double kQuickRate = 67;          // A replica this fast finishes its polls and a rebalance within seconds.
@@ -368,7 +367,7 @@ class GroupSizer {
 
   int32_t beyond_tolerance(int32_t proposed) {
     const int32_t running = flow_.size.replicas.value_or(current_);
-    const int32_t least = static_cast<int32_t>(running * (1 + kHpaTolerance) + 1e-9) + 1;
+    const int32_t least = static_cast<int32_t>(running * (1 + kDefaultHpaTolerance) + 1e-9) + 1;
     if (proposed >= least || proposed <= running) return proposed;
     say("asking for {} instead of {}: the HPA ignores a change of up to 10 %", least, proposed);
     return least;
