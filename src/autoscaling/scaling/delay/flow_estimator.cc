@@ -47,7 +47,7 @@ Flow FlowEstimator::update(const FlowSample& sample, int32_t requested, int32_t 
   const bool measures = flow.rates_known && !sample.counts_gaps;
   ThroughputEvidence evidence = measures ? measure_throughput(options_, history_, flow) : ThroughputEvidence{};
   // What was consumed is a lower bound in any case.
-  if (!shows_backlog) evidence = {.at_least = evidence.at_least};
+  if (!shows_backlog) evidence = {.at_least = evidence.at_least, .replicas = evidence.replicas};
   // replicaCapacity counts messages, whatever their weight.
   auto configured = options_.replica_capacity;
   if (configured) *configured *= std::max(1.0, flow.mean_weight);

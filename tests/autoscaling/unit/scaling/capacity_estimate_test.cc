@@ -12,14 +12,20 @@ using Basis = Capacity::Basis;
 
 // Feeds one kind of evidence every 15 s.
 struct Estimate {
-  const Capacity& after(int seconds, const ThroughputEvidence& evidence) {
+  const Capacity& after(int seconds, ThroughputEvidence evidence) {
+    evidence.replicas = replicas;
     for (int i = 0; i < seconds; i += 15) estimate.update(now_s += 15, scales, evidence, bounds);
     return estimate.capacity();
   }
   const Capacity& keeps_up(int seconds, double load) {
     return after(seconds, {.load = load, .at_least = load, .worst = {}, .keeps_up = true, .can_shrink = true});
   }
+  // After a scale-in.
   const Capacity& is_saturated(double rate, int seconds = 45) {
+    --replicas;
+    return slows_down_to(rate, seconds);
+  }
+  const Capacity& slows_down_to(double rate, int seconds = 45) {
     return after(seconds, {.load = rate, .at_least = rate, .worst = {{rate, rate, true}}});
   }
 
@@ -27,6 +33,7 @@ struct Estimate {
   TimeScales scales{DelayOptions{.target_s = 60, .replica_capacity = {}, .rebalance_cost_s = {}}};
   CapacityEstimate estimate{};
   double now_s = 0;
+  int32_t replicas = 100;
 };
 
 TEST(CapacityEstimate, IsOnlyALowerBoundWhileTheGroupKeepsUp) {
@@ -93,6 +100,69 @@ TEST(CapacityEstimate, RepeatsNoTrialIfReplicasStartTooSlowlyToCorrectIt) {
   EXPECT_EQ(slow.keeps_up(7'200, 8).rate, 10);
   EXPECT_EQ(pausing.keeps_up(7'200, 8).rate, 10);
   EXPECT_GT(quick.keeps_up(7'200, 8).rate, 20);
+  EXPECT_GT(slow.keeps_up(7 * 86'400, 8).rate, 20) << "once a week";
+}
+
+TEST(CapacityEstimate, ASlowdownAtTheSameSizeLeavesNoLimit) {
+  Estimate one;
+  one.scales.startup = 90;
+  one.keeps_up(600, 8);
+  for (int slowdown = 0; slowdown < 5; ++slowdown) {
+    EXPECT_EQ(one.slows_down_to(2).rate, 2);
+    const Capacity capacity = one.keeps_up(900, 4);
+    EXPECT_EQ(capacity.basis, Basis::unknown) << slowdown;
+    EXPECT_EQ(capacity.best.at_least, 8);
+  }
+}
+
+TEST(CapacityEstimate, ASlowdownThatOutlastsTheReturnIsALimit) {
+  Estimate one;
+  one.keeps_up(600, 8);
+  one.slows_down_to(4);
+  ASSERT_EQ(one.keeps_up(600, 3).basis, Basis::unknown);
+  one.is_saturated(4);
+  EXPECT_NEAR(one.keeps_up(360, 3).rate.value(), 4 * std::sqrt(2), 0.01) << "it recovers four times more slowly";
+  EXPECT_TRUE(one.keeps_up(7'200, 3).is_known());
+}
+
+TEST(CapacityEstimate, ASlowdownDoesNotEndALimitThatATrialHasShown) {
+  Estimate one;
+  one.scales.startup = 90;
+  one.keeps_up(600, 8);
+  one.is_saturated(10);
+  one.keeps_up(3'600, 8);
+  one.slows_down_to(2);
+  EXPECT_EQ(one.keeps_up(7'200, 8).rate, 10);
+}
+
+TEST(CapacityEstimate, AProvenRateIsNoLimitAfterAPauseAndOtherwiseEnds) {
+  constexpr int kDay = 86'400;
+  const struct {
+    double recent;
+    bool has_shrunk;
+    int lasts_s;
+  } cases[] = {{5, false, 0}, {8, false, kDay}, {5, true, 7 * kDay}};
+  for (const auto& backlog : cases) {
+    Estimate one;
+    one.scales.pause = 90;
+    one.keeps_up(600, 8);
+    one.replicas -= backlog.has_shrunk ? 1 : 0;
+    EXPECT_EQ(one.after(15, {.is_fragile = true, .outgrown = 8, .recent = backlog.recent}).rate, 8);
+    const ThroughputEvidence calm{.load = 4, .keeps_up = true, .can_shrink = true, .is_fragile = true};
+    EXPECT_EQ(one.after(backlog.lasts_s - 15, calm).rate, 8);
+    EXPECT_GT(one.after(600, calm).rate.value_or(HUGE_VAL), 8) << backlog.lasts_s;
+  }
+}
+
+TEST(CapacityEstimate, FailedRecoveriesAreForgottenAfterADay) {
+  Estimate one{{.configured = 10}};
+  for (int failure = 0; failure < 4; ++failure) {
+    one.is_saturated(2);
+    one.keeps_up(300, 2);
+  }
+  one.keeps_up(86'400, 2);
+  one.is_saturated(2);
+  EXPECT_NEAR(one.keeps_up(180, 2).rate.value(), 4, 0.01);
 }
 
 TEST(CapacityEstimate, TriesAThirdTimeOnlyWithAnotherLoadOrOtherPods) {

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <cmath>
 #include <limits>
+#include <utility>
 
 namespace gantry::scaling {
 namespace {
@@ -17,6 +18,10 @@ constexpr double kTrialSeconds = 300;  // The HPA scales in only after this time
 constexpr double kLateRecoverySeconds = 3 * kTrialSeconds;
 constexpr double kRecoveredShare = 0.8;  // of the best throughput
 constexpr double kSettledSeconds = 86'400;
+constexpr double kCostlyTrialAfterSeconds = 7 * kSettledSeconds;
+constexpr double kScaleInFailsWithinSeconds = 600;
+constexpr double kPausedShare =
+    0.85;  // of the proven rate; a pause that leaves a backlog lowers the throughput further
 constexpr double kSameLoadShare = 0.25;
 constexpr double kExploredLoadMax = 2.6;  // times the busiest replica's load, which is enough to halve the group
 
@@ -25,8 +30,9 @@ constexpr double kExploredLoadMax = 2.6;  // times the busiest replica's load, w
 bool CapacityEstimate::may_explore(const TimeScales& scales, const ThroughputEvidence& evidence) const {
   if (!evidence.can_shrink) return false;
   if (failed_trials_ == 0) return true;
-  // If new replicas need longer than the target to take over, each failed trial makes messages late. One is enough.
-  if (scales.startup + scales.pause > scales.target) return false;
+  // If new replicas need longer than the target to take over, each failed trial makes messages late.
+  if (scales.startup + scales.pause > scales.target)
+    return kept_up_s_ >= (backlog_.follows_scale_in ? kCostlyTrialAfterSeconds : kSettledSeconds);
   if (kept_up_s_ >= kSettledSeconds) return true;
   if (evidence.is_fragile) return false;
   // A second failure rules out chance, so the next trial waits for another load or day.
@@ -35,8 +41,11 @@ bool CapacityEstimate::may_explore(const TimeScales& scales, const ThroughputEvi
 
 void CapacityEstimate::on_kept_up(double step_s, const TimeScales& scales, const ThroughputEvidence& evidence) {
   kept_up_s_ += step_s;
+  since_scale_in_s_ += step_s;
+  if (kept_up_s_ >= kSettledSeconds) failed_recoveries_ = 0;
   if (phase_ == Phase::unmeasured) return;
   const bool recovers = limit_ < capacity_.best.at_least;
+  if (is_temporary_ && !recovers) return drop_limit();
   const double back_off = std::pow(kTrialBackOff, recovers ? failed_recoveries_ : failed_trials_);
   const double doubling_s = std::min(kDoublingSecondsMax, kDoublingReactions * scales.reaction() * back_off);
   double highest = capacity_.best.at_least;
@@ -48,8 +57,14 @@ void CapacityEstimate::on_kept_up(double step_s, const TimeScales& scales, const
 // If the reports explain the measurement, they will also show when it no longer holds.
 void CapacityEstimate::on_reports_renewed(double reported) {
   if (reported >= kHiddenLimitFactor * measured_) return;
+  drop_limit();
+  measured_ = 0;
+}
+
+void CapacityEstimate::drop_limit() {
   phase_ = Phase::unmeasured;
   limit_ = std::numeric_limits<double>::infinity();
+  is_temporary_ = false;
 }
 
 void CapacityEstimate::count_failure(double rate) {
@@ -57,17 +72,38 @@ void CapacityEstimate::count_failure(double rate) {
   // The size follows the limit only after the HPA's delay, so the limit may have passed the best throughput by now.
   const bool was_recovering = limit_ < capacity_.best.at_least ||
                               (kept_up_s_ < kLateRecoverySeconds && rate < kRecoveredShare * capacity_.best.at_least);
-  const bool was_slow = phase_ != Phase::unmeasured && measured_ < kRecoveredShare * capacity_.best.at_least;
-  if (was_trial && was_slow && was_recovering) ++failed_recoveries_;
+  const bool was_slow = measured_ > 0 && measured_ < kRecoveredShare * capacity_.best.at_least;
+  if (was_trial && was_slow && was_recovering && backlog_.follows_scale_in) ++failed_recoveries_;
   // A scaler that has never seen the group keep up may have started during a slowdown, so that is no failed trial.
   if (failed_trials_ == 0 ? kept_up_s_ > 0 : was_trial && capacity_.rate > capacity_.best.at_least) ++failed_trials_;
 }
 
 void CapacityEstimate::on_measured(double rate) {
+  if (kept_up_s_ > 0 || phase_ == Phase::unmeasured) {
+    backlog_ = {.best = capacity_.best.at_least,
+                .failed_trials = failed_trials_,
+                .had_limit = phase_ != Phase::unmeasured && !is_temporary_,
+                .follows_scale_in = since_scale_in_s_ < kScaleInFailsWithinSeconds};
+    is_temporary_ = false;
+  }
   count_failure(rate);
   phase_ = Phase::measured;
   kept_up_s_ = 0;
   limit_ = measured_ = rate;
+  if (rate < kRecoveredShare * backlog_.best) on_slowdown();
+}
+
+// Members that meet their limit still handle what they have proven.
+void CapacityEstimate::on_outgrown(double proven, std::optional<double> recent) {
+  on_measured(proven);
+  if (recent && *recent < kPausedShare * proven) on_slowdown();
+}
+
+// A pause or a slowdown does not show what healthy replicas handle, so what was known before it must return.
+void CapacityEstimate::on_slowdown() {
+  if (backlog_.follows_scale_in) return;
+  failed_trials_ = backlog_.failed_trials;
+  is_temporary_ = !backlog_.had_limit;
 }
 
 void CapacityEstimate::on_throughput_seen(double rate, Bounds bounds) {
@@ -98,7 +134,8 @@ void CapacityEstimate::update(double now_s, const TimeScales& scales, const Thro
   const double step_s = now_s - updated_s_.value_or(now_s);
   updated_s_ = now_s;
   if (bounds.configured) capacity_.best.at_least = *bounds.configured;
-  if (evidence.is_replacing || evidence.has_new_pods) failed_trials_ = 0;
+  if (evidence.replicas < std::exchange(replicas_, evidence.replicas) && evidence.replicas > 0) since_scale_in_s_ = 0;
+  if (evidence.is_replacing || evidence.has_new_pods) failed_trials_ = failed_recoveries_ = backlog_.failed_trials = 0;
   // New pods have yet to show that they handle more than their load.
   if (evidence.has_new_pods && !capacity_.is_known())
     capacity_.best.at_least = std::min(capacity_.best.at_least, evidence.load);
@@ -115,7 +152,7 @@ void CapacityEstimate::update(double now_s, const TimeScales& scales, const Thro
   } else if (evidence.falls_behind && phase_ == Phase::exploring) {
     on_measured(capacity_.best.at_least);
   } else if (evidence.outgrown && (!capacity_.is_known() || phase_ == Phase::exploring)) {
-    on_measured(*evidence.outgrown);
+    on_outgrown(*evidence.outgrown, evidence.recent);
   }
   if (phase_ == Phase::measured) failed_rate_ = evidence.arrival_rate;
 

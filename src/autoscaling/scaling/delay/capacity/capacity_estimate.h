@@ -10,7 +10,8 @@
 //   exploring   The limit, above the best     A measurement lowers it, or the group falls behind.
 //
 // The limit rises because the cause of a low throughput may have passed, and only a higher load can show that. Each
-// rise that ends in a backlog makes the next one slower.
+// rise that ends in a backlog makes the next one slower. If the first limit comes from a pause or a slowdown, it is
+// dropped once it has recovered, because the best throughput until then was only a lower bound.
 #pragma once
 
 #include <limits>
@@ -37,8 +38,19 @@ class CapacityEstimate {
   // The state of the measured limit, whether or not it is the lowest bound.
   enum class Phase { unmeasured, measured, recovering, exploring };
 
+  // What was known when the last backlog began.
+  struct Backlog {
+    double best = 0;
+    int failed_trials = 0;
+    bool had_limit = false;  // other than a temporary one
+    bool follows_scale_in = false;
+  };
+
   // The transitions.
   void on_measured(double rate);
+  void on_outgrown(double proven, std::optional<double> recent);
+  void on_slowdown();
+  void drop_limit();
   void on_kept_up(double step_s, const TimeScales& scales, const ThroughputEvidence& evidence);
   void on_reports_renewed(double reported);
   void on_throughput_seen(double rate, Bounds bounds);
@@ -55,6 +67,10 @@ class CapacityEstimate {
   double failed_rate_ = 0;                                  // the group's arrivals at that time
   int failed_recoveries_ = 0;
   int failed_trials_ = 0;
+  Backlog backlog_;
+  bool is_temporary_ = false;                                          // The limit ends once it has recovered.
+  int32_t replicas_ = 0;                                               // at the last update
+  double since_scale_in_s_ = std::numeric_limits<double>::infinity();  // in which the group kept up
   std::optional<double> updated_s_;
 };
 

@@ -69,6 +69,7 @@ class ThroughputMeter {
     evidence_.is_replacing = flow_.size.is_replacing;
     evidence_.has_new_pods = flow_.size.has_new_pods;
     evidence_.can_shrink = flow_.size.joined > 1;
+    evidence_.replicas = flow_.size.joined;
     evidence_.is_fragile = flow_.single_step.has_value();
     if (flow_.single_step && flow_.single_step->need == SingleStep::Need::falling_behind)
       evidence_.outgrown = flow_.single_step->proven.at_least;
@@ -149,7 +150,10 @@ class ThroughputMeter {
       if (partition.steady_s > now_.at_s - from.at_s && partition.wait_s >= worst_wait_s_ / 2)
         worst.add(from, now_, i, partition);
     }
-    if (is_shortest) evidence_.falls_behind = flow_.is_mostly_behind() && all.produced > all.consumed;
+    if (is_shortest) {
+      evidence_.falls_behind = flow_.is_mostly_behind() && all.produced > all.consumed;
+      evidence_.recent = all.rate * busiest_share_;
+    }
     if (from.at_s < changed_s_ + scales_.pause) return;
     const double mean = all.rate * mean_share();
     if (busy_share >= kSaturatedShare) add_measurement(all, from, mean);

@@ -28,6 +28,8 @@ struct ThroughputEvidence {
   bool is_fragile = false;    // A backlog breaks the group's rebalances, so one failed trial is enough.
   // Such a group is scaled out before it can be measured. This is what it had proven when it began to fall behind.
   std::optional<double> outgrown{};
+  std::optional<double> recent{};  // what the busiest replica's share of the group's throughput has just been
+  int32_t replicas = 0;            // that have joined the group
 };
 
 ThroughputEvidence measure_throughput(const DelayOptions& options, const OffsetHistory& history, const Flow& flow);
