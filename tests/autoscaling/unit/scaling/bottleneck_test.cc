@@ -19,6 +19,7 @@ struct WatchedGroup {
       BottleneckDetector::Reading reading{now_s += 15, replicas, is_busy, is_busy && now_s > 300, 400};
       if (t >= 30 || replicas == last_replicas) reading.measured = {rate, rate, t >= 60, had_work};
       if (t >= 75 || replicas == last_replicas) reading.handling_s = handling_s;
+      reading.is_strained = is_strained;
       found = detector.update(reading);
     }
     last_replicas = replicas;
@@ -37,6 +38,7 @@ struct WatchedGroup {
   double now_s = 0;
   int last_replicas = 0;
   bool had_work = true;
+  bool is_strained = false;
   double handling_s = 0;
 };
 
@@ -98,6 +100,16 @@ TEST(Bottleneck, SlowerConsumersAreNoBottleneck) {
   EXPECT_EQ(group.run(30, 8, 400), 16);
   EXPECT_EQ(group.run(300, 16, 800), 32);
   EXPECT_FALSE(group.found->tried);
+}
+
+TEST(Bottleneck, AStepFromASlightBacklogGetsAVerdictToo) {
+  for (const auto& [rate, has_limit] : {std::pair{360, true}, {700, false}}) {
+    WatchedGroup group;
+    group.is_strained = true;
+    group.run(45, 4, 360, false);
+    group.run(45, 8, rate);
+    EXPECT_EQ(group.detector.state().has_limit(), has_limit) << rate;
+  }
 }
 
 TEST(Bottleneck, ColdPodsDelayTheNextStepOnlyUntilTheyAreWarm) {

@@ -2,6 +2,7 @@
 #include <gmock/gmock.h>
 
 #include "named_workloads.h"
+#include "noisy_demo.h"
 
 namespace gantry::scaling::loop {
 namespace {
@@ -91,6 +92,13 @@ TEST(ClosedLoopSize, DoesNotGrowToDivideAHotQueue) {
     EXPECT_LE(hours / threshold_hours, 2) << one.name;
     EXPECT_LE(late_share, one.late_max) << one.name;
   }
+}
+
+TEST(ClosedLoopSize, TakesBackAStepThatASlightOverloadCaused) {
+  int stay_large = 0;
+  for (unsigned seed = 1; seed <= 100; ++seed)
+    stay_large += Loop(draw_noisy_demo(seed), Policy::learned, seed).run().last > 4 ? 1 : 0;
+  EXPECT_LE(stay_large, 10);
 }
 
 TEST(ClosedLoopSize, FindsTheCapacityOfAnOversizedGroup) {

@@ -144,6 +144,13 @@ void BottleneckDetector::measure(const Reading& reading, const Measurement& meas
     state_.best = std::lerp(calm->per_replica(), state_.best, kBestKept);
   }
   if (reading.is_busy && !measured.had_work) return;
+  // A slight overload brings a scale-out before the group is busy, and that step needs a verdict too.
+  if (reading.is_busy) {
+    if (!base && strained_ && strained_->replicas < reading.replicas) base = strained_;
+    strained_.reset();
+  } else if (reading.is_strained && (!strained_ || strained_->replicas >= reading.replicas)) {
+    strained_ = lower;
+  }
   // A group that has caught up can show that a scale-out paid, but not that it failed.
   if (base && (reading.is_busy || reading.replicas > base->replicas)) judge_step(reading, measured);
   if (!reading.is_busy) return;
@@ -227,6 +234,7 @@ std::optional<Bottleneck> BottleneckDetector::update(const Reading& reading) {
   if (reading.is_busy || (state_.has_limit() && reading.is_late == true)) busy_s_ = now_s;
   if (now_s - busy_s_ > (state_.has_limit() ? kLimitKeptSeconds : TimeScales::kMinute)) on_caught_up(now_s);
   if (state_.suggested && now_s - state_.suggested->at_s > kSuggestionKeptSeconds) state_.suggested.reset();
+  if (!reading.is_strained || reading.is_replacing || state_.has_limit()) strained_.reset();
   if (reading.is_replacing) on_pods_replaced();
   if (reading.has_new_pods) on_new_pods(now_s);
   if (reading.measured) measure(reading, *reading.measured);

@@ -36,6 +36,7 @@ class BottleneckDetector {
     double handling_s = 0;
     bool is_replacing = false;  // as in a rolling update
     bool has_new_pods = false;  // that update is complete
+    bool is_strained = false;   // A backlog has shown the capacity, and lasts. It can be too small to count as busy.
   };
 
   explicit BottleneckDetector(double probe_interval_s) : probe_interval_s_(probe_interval_s) {}
@@ -76,7 +77,8 @@ class BottleneckDetector {
   std::optional<Reading> first_;
   double busy_s_ = 0;  // these two are the times of the last such reading
   double measured_s_ = 0;
-  double limit_rate_ = 0;  // the most that the group consumed at the limit, until it had settled there
+  std::optional<Throughput> strained_;  // of the size at which the group became strained, while it is not yet busy
+  double limit_rate_ = 0;               // the most that the group consumed at the limit, until it had settled there
 };
 
 }  // namespace gantry::scaling

@@ -70,6 +70,7 @@ BottleneckDetector::Reading GuardReadings::read(const FlowSample& sample, const 
   BottleneckDetector::Reading reading{history.now().at_s, std::min(flow.size.joined, useful)};
   reading.is_replacing = flow.size.is_replacing;
   reading.has_new_pods = flow.size.has_new_pods;
+  reading.is_strained = flow.capacity.basis == Capacity::Basis::measured;
   reading.is_busy = is_mostly_busy(flow, reading.replicas);
   if (is_busy_ != reading.is_busy) busy_changed_s_ = reading.at_s;
   is_busy_ = reading.is_busy;
