@@ -27,24 +27,44 @@ from local_kafka import WORD_COUNT, background, free_ports, wait_for_log  # noqa
 from support.waiting import eventually  # noqa: E402
 
 [HOST_PORT] = free_ports(1)
-# A replica: it runs an instance in the shared JVM, and ends when that has closed.
-INSTANCE = [
-    "bash",
-    "-c",
-    f"exec 3<>/dev/tcp/127.0.0.1/{HOST_PORT}; trap 'echo stop >&3' TERM; env >&3; echo >&3; "
-    "(trap '' TERM; exec cat <&3) & wait; wait",
-]
+Host = contextlib.AbstractContextManager[subprocess.Popen[bytes]]
 
 
-def shared_jvm(directory: Path) -> contextlib.AbstractContextManager[None]:
+def instance_at(port: int) -> list[str]:
+    """A replica: it runs an instance in the shared JVM, and ends when that has closed."""
+    script = (
+        f"exec 3<>/dev/tcp/127.0.0.1/{port}; trap 'echo stop >&3' TERM; env >&3; echo >&3; "
+        "(trap '' TERM; exec cat <&3) & wait; wait"
+    )
+    return ["bash", "-c", script]
+
+
+INSTANCE = instance_at(HOST_PORT)
+
+
+def shared_jvm(directory: Path) -> Host:
     """Hosts Kafka Streams applications."""
     home = subprocess.check_output([WORD_COUNT, "setup"], text=True).strip()
     libraries = f"{home}/classes:{home}/lib/*"
     return hosting(directory, libraries, "gantry.wordcount.ReplicaHost", ["ReplicaHost.java"])
 
 
+def kafka_client_host(directory: Path, port: int = HOST_PORT) -> Host:
+    """Hosts the Java clients of the folder kafka_clients."""
+    clients = Path(__file__).resolve().with_name("kafka_clients")
+    build = 'source examples/kafka-streams/maven-cache.sh; cached_build kafka-clients "$0" compile'
+    home = subprocess.check_output(["bash", "-c", build, clients / "java"], cwd=ROOT, text=True).strip()
+    services = directory / "META-INF/services"
+    services.mkdir(parents=True)
+    (services / "org.apache.kafka.connect.sink.SinkConnector").write_text("gantry.wordcount.ConnectWorker$Sink\n")
+    sources = [str(source.relative_to(clients.parent)) for source in clients.glob("*.java")]
+    return hosting(directory, f"{home}/lib/*", "gantry.wordcount.ClientHost", sources, port)
+
+
 @contextlib.contextmanager
-def hosting(directory: Path, libraries: str, main: str, files: list[str]) -> Iterator[None]:
+def hosting(
+    directory: Path, libraries: str, main: str, files: list[str], port: int = HOST_PORT
+) -> Iterator[subprocess.Popen[bytes]]:
     classes = f"{directory}:{libraries}"
     sources = [Path(__file__).parent / name for name in ("ReplicaServer.java", *files)]
     subprocess.run(["javac", "-cp", classes, "-d", directory, *sources], check=True)
@@ -52,9 +72,9 @@ def hosting(directory: Path, libraries: str, main: str, files: list[str]) -> Ite
     options += ["-Dorg.slf4j.simpleLogger.defaultLogLevel=warn", f"-Duser.home={directory}"]
     options += ["-Drmq.logback.configurationFile=rmq.client.logback.xml"]  # The servers' jars have their own.
     log = directory / "host.log"
-    with background(["java", *options, "-cp", classes, main, str(HOST_PORT)], log) as host:
+    with background(["java", *options, "-cp", classes, main, str(port)], log) as host:
         wait_for_log(host, log, "listening")
-        yield
+        yield host
 
 
 @contextlib.contextmanager

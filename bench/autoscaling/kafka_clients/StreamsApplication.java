@@ -39,6 +39,7 @@ final class StreamsApplication {
     Properties settings = new Properties();
     settings.put("bootstrap.servers", environment.get("CONSUMER_BOOTSTRAP_SERVERS"));
     settings.put("application.id", environment.get("CONSUMER_GROUP_ID"));
+    settings.put("processing.guarantee", environment.getOrDefault("GUARANTEE", "at_least_once"));
     settings.put("state.dir", Files.createTempDirectory("state").toString());
     KafkaStreams streams = new KafkaStreams(builder.build(), settings);
     streams.setStateListener((state, previous) -> output.println("state " + state));
