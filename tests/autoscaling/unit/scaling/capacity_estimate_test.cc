@@ -221,6 +221,10 @@ TEST(StartupTimer, MeasuresFromTheRequestUntilAllReplicasWork) {
   for (int t = 20; t <= 250; t += 10) timer.update(t, 8, t < 100 ? 4 : 6);
   timer.update(260, 8, 8);
   EXPECT_EQ(timer.seconds(), 245);
+  timer.update(7.5 * 86'400, 8, 8);
+  EXPECT_EQ(timer.seconds(), 245) << "a weekly peak needs it";
+  timer.update(8.5 * 86'400, 8, 8);
+  EXPECT_EQ(timer.seconds(), std::nullopt);
 }
 
 TEST(StartupTimer, IgnoresAScaleOutThatIsWithdrawnOrNeverGranted) {

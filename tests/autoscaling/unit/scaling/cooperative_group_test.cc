@@ -137,6 +137,29 @@ TEST(CooperativeGroup, TheCommitOfABlindStepDoesNotShowThatItWasEnough) {
   EXPECT_EQ(need_at(330, 430, 70, 3), SingleStep::Need::arrivals_rose);
 }
 
+TEST(CooperativeGroup, MayTakeAnotherBlindStepAfterADayAtTheLargerSize) {
+  for (const int hours : {2, 25}) {
+    FlowEstimator estimator({.target_s = 60});
+    int t = 0;
+    double produced = 0;
+    const auto need_after = [&](int seconds, double rate, bool commits, int members) {
+      Flow flow;
+      for (const int end = t + seconds; t < end; t += 15) {
+        produced += 15 * rate;
+        flow = estimator.update({.at_ms = int64_t{t} * 1'000,
+                                 .partitions = std::vector<PartitionOffsets>(6, {produced, commits ? 0 : 15 * rate}),
+                                 .members = members,
+                                 .cooperative_poll_records = 1'000});
+      }
+      return flow.single_step.value().need;
+    };
+    need_after(300, 1, true, 1);
+    ASSERT_EQ(need_after(15, 2, false, 1), SingleStep::Need::arrivals_rose);
+    need_after(hours * kHour, 2, true, 2);
+    EXPECT_EQ(need_after(15, 8, false, 2) == SingleStep::Need::arrivals_rose, hours > 24) << hours;
+  }
+}
+
 TEST(CooperativeGroup, AProvenRateSurvivesTheScalerButNotThePods) {
   Scenario scenario = streams_application(1e-4);
   scenario.duration = 1'500;

@@ -19,6 +19,7 @@ constexpr double kReadingSeconds = 15;      // the HPA's period
 // The work that members with short polls may hold. It exceeds the target, because the expected rate counts a rise twice.
 constexpr double kHarmlessTargets = 1.5;
 constexpr int32_t kBlindStepMax = 6;  // A group that has proven far less than it needs may just have been idle.
+constexpr double kBlindStepKeptSeconds = 86'400;  // The larger size is then the usual one.
 constexpr double kChanceDeviations = 2;
 constexpr double kEarlyWaitSeconds = 8;
 constexpr double kWaitingShare = 0.3;  // of the work; one slow record holds back less
@@ -127,7 +128,8 @@ void CooperativeGroup::follow_blind_step(const OffsetHistory& history, const Flo
   if (!blind_) return;
   const OffsetHistory::Point& now = history.now();
   const double age_s = now.at_s - blind_->at_s;
-  if (flow.size.replicas <= blind_->from && age_s > TimeScales::kMinute) return blind_.reset();
+  const bool has_returned = flow.size.replicas <= blind_->from && age_s > TimeScales::kMinute;
+  if (has_returned || age_s > kBlindStepKeptSeconds) return blind_.reset();
   // Members commit in the step's rebalance, which shows nothing about the load after it.
   const double uncommitted_max_s = age_s - kReadingSeconds;
   for (size_t i = 0; i < now.partitions.size(); ++i) {

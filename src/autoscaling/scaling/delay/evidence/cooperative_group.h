@@ -43,7 +43,7 @@ class CooperativeGroup {
   int32_t consumers_per_replica_;
   int32_t poll_records_ = 0;
   ProvenRate proven_;
-  std::optional<BlindStep> blind_;  // until the group is back at its earlier size
+  std::optional<BlindStep> blind_;  // until the group is back at its earlier size, or for a day
   Batch batch_;                     // the largest recent one
 };
 
