@@ -28,14 +28,6 @@ std::string_view name_in(const Table& table, Value value) {
   return "unknown";
 }
 
-template <class Table>
-auto value_in(const Table& table, std::string_view text) -> std::optional<typename Table::value_type::first_type> {
-  for (const auto& [value, name] : table) {
-    if (name == text) return value;
-  }
-  return std::nullopt;
-}
-
 // The limits of autoscaling/v2 validation.
 constexpr int32_t kStabilizationWindowMax_s = 3600;
 constexpr int32_t kPolicyPeriodMax_s = 1800;
@@ -160,12 +152,5 @@ std::string_view to_string(TargetType type) {
 std::string_view to_string(FallbackBehavior behavior) { return name_in(kFallbackBehaviors, behavior); }
 std::string_view to_string(PolicyType type) { return name_in(kPolicyTypes, type); }
 std::string_view to_string(SelectPolicy policy) { return name_in(kSelectPolicies, policy); }
-
-std::optional<TargetType> parse_target_type(std::string_view text) { return value_in(kTargetTypes, text); }
-std::optional<FallbackBehavior> parse_fallback_behavior(std::string_view text) {
-  return value_in(kFallbackBehaviors, text);
-}
-std::optional<PolicyType> parse_policy_type(std::string_view text) { return value_in(kPolicyTypes, text); }
-std::optional<SelectPolicy> parse_select_policy(std::string_view text) { return value_in(kSelectPolicies, text); }
 
 }  // namespace gantry::scaling

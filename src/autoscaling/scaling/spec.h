@@ -132,10 +132,4 @@ std::string_view to_string(FallbackBehavior behavior);
 std::string_view to_string(PolicyType type);
 std::string_view to_string(SelectPolicy policy);
 
-// The inverse, of YAML's exact spelling; nothing for any other text.
-std::optional<TargetType> parse_target_type(std::string_view text);
-std::optional<FallbackBehavior> parse_fallback_behavior(std::string_view text);
-std::optional<PolicyType> parse_policy_type(std::string_view text);
-std::optional<SelectPolicy> parse_select_policy(std::string_view text);
-
 }  // namespace gantry::scaling

@@ -285,6 +285,43 @@ TEST(Manifest, GivenAMalformedScaledObjectWhenParsedThenTheProblemNamesLinePathE
   }
 }
 
+TEST(Manifest, OnlyAWrittenFalseTurnsAKedaFlagOff) {
+  const auto is_paused = [](const std::string& value) {
+    const std::string annotation = "autoscaling.keda.sh/paused: \"" + value + "\"";
+    const auto parsed = parse_manifest(replaced(std::string(kScaledObject), "other/thing: x", annotation), "f.yaml");
+    return parsed.value().scaled_objects.at(0).keda.paused;
+  };
+  for (const char* value : {"true", "1", "T", "", "yes", "fAlse"}) EXPECT_TRUE(is_paused(value)) << value;
+  for (const char* value : {"false", "False", "FALSE", "f", "F", "0"}) EXPECT_FALSE(is_paused(value)) << value;
+}
+
+TEST(Manifest, PausedReplicasMustBeACount) {
+  for (const std::string value : {"", "x", "-1", "2x", "1.5", "99999999999"}) {
+    const std::string annotation = "autoscaling.keda.sh/paused-replicas: \"" + value + "\"";
+    EXPECT_THAT(problems_of(replaced(std::string(kScaledObject), "other/thing: x", annotation)),
+                ElementsAre(HasSubstr("paused-replicas")))
+        << value;
+  }
+}
+
+TEST(Manifest, TheHpasChoicesNeedTheirExactSpelling) {
+  const auto problems_with = [](const std::string& field) {
+    return problems_of(replaced(std::string(kScaledObject), "pollingInterval: 2", field));
+  };
+  const auto fallback = [](const std::string& name) {
+    return "fallback: {failureThreshold: 3, replicas: 2, behavior: " + name + "}";
+  };
+  const auto scale_up = [](const std::string& select, const std::string& type) {
+    return "advanced: {horizontalPodAutoscalerConfig: {behavior: {scaleUp: {selectPolicy: " + select +
+           ", policies: [{type: " + type + ", value: 1, periodSeconds: 15}]}}}}";
+  };
+  for (const char* name : {"static", "currentReplicas", "currentReplicasIfHigher", "currentReplicasIfLower"})
+    EXPECT_THAT(problems_with(fallback(name)), IsEmpty()) << name;
+  for (const char* select : {"Max", "Min", "Disabled"}) EXPECT_THAT(problems_with(scale_up(select, "Pods")), IsEmpty());
+  for (const std::string& field : {fallback("Static"), scale_up("max", "Percent"), scale_up("Max", "pods")})
+    EXPECT_THAT(problems_with(field), Not(IsEmpty())) << field;
+}
+
 TEST(Manifest, GivenSeveralFaultsWhenParsedThenAllAreReportedInTheOrderOfTheFile) {
   std::string text = replaced(std::string(kDeployment), "replicas: 2", "replicas: x");
   text = replaced(text, "[sleep, \"5\"]", "[1]") + "---\n" +

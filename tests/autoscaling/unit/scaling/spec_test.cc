@@ -86,17 +86,10 @@ TEST(Spec, GivenIdleZeroBesideMinZero_WhenValidated_ThenAcceptedAsByKeda) {
   EXPECT_TRUE(validate(spec));
 }
 
-TEST(Spec, GivenEachName_WhenParsed_ThenItComesBack) {
-  for (const char* name : {"AverageValue", "Value"}) EXPECT_EQ(to_string(*parse_target_type(name)), name);
-  for (const char* name : {"static", "currentReplicas", "currentReplicasIfHigher", "currentReplicasIfLower"}) {
-    EXPECT_EQ(to_string(*parse_fallback_behavior(name)), name);
-  }
-  for (const char* name : {"Pods", "Percent"}) EXPECT_EQ(to_string(*parse_policy_type(name)), name);
-  for (const char* name : {"Max", "Min", "Disabled"}) EXPECT_EQ(to_string(*parse_select_policy(name)), name);
-  EXPECT_EQ(parse_target_type("Utilization"), std::nullopt);
-  EXPECT_EQ(parse_fallback_behavior("Static"), std::nullopt);
-  EXPECT_EQ(parse_policy_type(""), std::nullopt);
-  EXPECT_EQ(parse_select_policy("max"), std::nullopt);
+TEST(Spec, NamesItsValuesAsManifestsDo) {
+  EXPECT_EQ(to_string(TargetType::average_value), "AverageValue");
+  EXPECT_EQ(to_string(FallbackBehavior::current_replicas_if_higher), "currentReplicasIfHigher");
+  EXPECT_EQ(to_string(SelectPolicy::disabled), "Disabled");
   EXPECT_EQ(to_string(static_cast<PolicyType>(99)), "unknown");
 }
 
