@@ -1,5 +1,6 @@
 #include "policy_file/objects.h"
 
+#include "base/letter_case.h"
 #include "kube/hpa.h"
 #include "yaml/kubectl_yaml.h"
 
@@ -44,6 +45,10 @@ class ObjectCollector {
   void add_other(const yaml::Node& node, const std::string& kind) {
     kube::Manifest& manifest = objects_.manifest;
     objects_.other_kinds.insert(kind);
+    for (const std::string known : {"ScaledObject", "ScaledJob", "HorizontalPodAutoscaler"}) {
+      if (kind != known && lowered(kind) == lowered(known))
+        reading_.problem(node.find("kind")->line, fmt::format("expected the kind {}, got \"{}\"", known, kind));
+    }
     yaml::Reading own(reading_.file());
     if (kind == "Deployment") read(own, node, kube::deployment_schema(), manifest.deployments);
     if (kind == "StatefulSet") read(own, node, kube::stateful_set_schema(), manifest.deployments);

@@ -29,6 +29,12 @@ bool is_summary_row(const Row& row) {
   return RE2::FullMatch(row.cells.front(), summary);
 }
 
+// `characters` is the inside of a character class.
+bool has_character(const Row& row, const std::string& characters) {
+  const RE2 any("[" + characters + "]");
+  return std::ranges::any_of(row.cells, [&any](const std::string& cell) { return RE2::PartialMatch(cell, any); });
+}
+
 struct Table {
   Row header;
   std::vector<Row> rows;
@@ -70,6 +76,13 @@ Result<Table> find_table(std::vector<Row> rows) {
   }
   for (Row& row : std::span(body, rows.end())) {
     if (row.cells == table.header.cells || is_summary_row(row)) continue;
+    // The first row decides the format of the times, so a row of units there would make a valid row look wrong.
+    if (table.rows.empty() && !has_character(row, "0-9")) {
+      if (!has_character(row, "\\pL")) continue;
+      return fail(Errc::invalid_argument,
+                  "line {}: expected a time and a value; if this row has units, remove it and pass --load-unit",
+                  row.line);
+    }
     if (row.cells.size() > table.header.cells.size()) {
       return fail(Errc::invalid_argument,
                   "line {}: expected {} columns, got {}; name each column in a header, and quote numbers with commas",

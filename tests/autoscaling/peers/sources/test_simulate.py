@@ -124,6 +124,13 @@ def test_runs_a_year_of_counts(gantry, write):
     assert "messages per row (one per day)" in done.stderr
 
 
+def test_names_a_kind_in_the_wrong_letter_case(gantry, write):
+    policy = write("policy.yaml", "apiVersion: keda.sh/v1alpha1\nkind: scaledobject\n")
+    done = gantry("simulate", "--policy", policy, "--load", "daily", "--capacity", 100)
+    assert done.returncode == 2
+    assert 'policy.yaml:2: expected the kind ScaledObject, got "scaledobject"' in done.stderr
+
+
 def test_refuses_a_huge_range_result_within_a_gibibyte(gantry, write):
     load = write("huge.json", '{"data":{"result":[{"values":[' + "[1,1]," * 10_500_000 + "[1,1]]}]}}")
     command = ["prlimit", f"--as={1 << 30}", gantry("version").args[0], "simulate", "--policy", DELAY, "--load", load]
