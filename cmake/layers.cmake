@@ -74,6 +74,7 @@ gantry_layer(scaler EDGE base wire net http rpc kube kube_api metrics_api scalin
 gantry_group(simulation common autoscaling)
 gantry_layer(timeseries PURE base)
 gantry_layer(simulator PURE base scaling workload_model timeseries)
+gantry_layer(survey PURE base scaling timeseries simulator)
 gantry_layer(policy_file EDGE base yaml scaling simulator kube triggers autoscaler)
 
 gantry_group(app common protocol embedded_broker failover mesh monitoring autoscaling simulation)
@@ -87,4 +88,4 @@ gantry_layer(bench EDGE base wire net remoting rocketmq)
 gantry_layer(cli EDGE base settings wire pull_via_pop queueing net remoting http kube scaling backlog lag rocketmq workload
              triggers autoscaler broker controller proxy xds_server up scaler bench exporter source_rocketmq
              source_prometheus source_cron kafka source_kafka timeseries simulator policy_file init injection
-             capture doctor yaml)
+             capture doctor yaml survey)

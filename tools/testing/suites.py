@@ -129,7 +129,7 @@ QUICK = [
 PROXY = "proxy routing route_config settings authorization"
 CONTROLLER = "controller raft replication"
 SOURCES = "scaling triggers scrape source_cron source_prometheus source_rocketmq"
-SIMULATOR = "simulator workload_model timeseries policy_file"
+SIMULATOR = "simulator survey workload_model timeseries policy_file"
 
 # Suites with real peers. They start in this order, so the longest come first.
 PEERS = [

@@ -26,6 +26,7 @@ std::span<const Command> commands() {
       Command{"lag", kTools, "show the lag of a consumer group", &declare_lag},
       Command{"topic", kTools, "list, create, update, delete and describe topics", &declare_topic},
       Command{"group", kTools, "list, create, describe, reset, switch and delete consumer groups", &declare_group},
+      Command{"survey", kTools, "rank all consumer groups by what a delay target would save", &declare_survey},
       Command{"init", kTools, "write a ScaledObject or HPA for a running consumer group", &declare_init},
       Command{"explain", kTools, "explain a scaling decision or a proxy route", &declare_explain},
       Command{"simulate", kTools, "try scaling policies on a recorded or built-in load", &declare_simulate},

@@ -197,18 +197,11 @@ class InitRun {
     if (prometheus.url.empty()) return {};
     if (!prometheus.query.empty())
       return keep_load(prometheus.query, read_prometheus_load(prometheus, prometheus.query, {}));
-    std::vector<std::string> metrics;
-    for (const init::LoadQuery& candidate : init::load_queries(facts, prometheus.step_ms())) {
-      auto load = read_prometheus_load(prometheus, candidate.query, {.unit = "per-second", .sum = true});
-      // A load without one of the topics would understate the cost.
-      const bool is_incomplete =
-          load ? load->matched_series < facts.input_topics().size() : load.error().code == Errc::not_found;
-      if (!is_incomplete) return keep_load(candidate.query, std::move(load));
-      metrics.push_back(candidate.metric);
-    }
-    return fail(Errc::not_found,
-                "Prometheus has no {} for {}; pass --query with the arrival rate, or let it scrape gantry exporter",
-                fmt::join(metrics, " or "), facts.topics.size() == 1 ? facts.topics.begin()->first : "all the topics");
+    auto found = read_exporter_load(prometheus, facts.is_kafka, facts.input_topics());
+    if (found) return keep_load(found->query, std::move(found->load));
+    if (found.error().code != Errc::already_exists) return std::unexpected(found.error());
+    warn("not simulated: " + found.error().message);
+    return {};
   }
 
   Result<void> keep_load(const std::string& query, Result<PrometheusLoad> load) {

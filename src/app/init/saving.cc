@@ -10,18 +10,7 @@
 namespace gantry::init {
 namespace {
 
-constexpr std::int64_t kRateWindowSecondsMin = 120;  // two scrapes at Prometheus' default interval
 constexpr double kTargetPercentile = 99;
-
-// Of the characters in a topic's name, only these two are special in a regular expression.
-std::string topics_expression(const GroupFacts& facts) {
-  std::string expression;
-  for (const std::string& name : facts.input_topics()) {
-    if (!expression.empty()) expression += '|';
-    for (const char c : name) expression += c == '.' || c == '|' ? fmt::format("[{}]", c) : std::string(1, c);
-  }
-  return expression;
-}
 
 std::string outcome_text(const simulator::Outcome& outcome) {
   return fmt::format("{:.1f} replica-hours, p99 delay {:.1f} s, worst {:.1f} s", outcome.replica_hours,
@@ -34,18 +23,6 @@ simulator::Policy with_fixed_size(simulator::Policy policy, std::int32_t replica
 }
 
 }  // namespace
-
-std::vector<LoadQuery> load_queries(const GroupFacts& facts, std::int64_t step_ms) {
-  const std::int64_t window_s = std::max(kRateWindowSecondsMin, step_ms / 1'000);
-  // With max, a series counts once although several exporters, such as the scaler's replicas, serve it.
-  const auto rate_of = [&](const char* metric, const char* part) {
-    return LoadQuery{metric, fmt::format(R"(sum by (topic) (max by (topic, {}) (rate({}{{topic=~"{}"}}[{}s]))))", part,
-                                         metric, topics_expression(facts), window_s)};
-  };
-  if (facts.is_kafka) return {rate_of("kafka_topic_partition_current_offset", "partition")};
-  return {rate_of("gantry_rocketmq_topic_produced_messages_total", "broker"),
-          rate_of("rocketmq_producer_offset", "broker")};
-}
 
 std::vector<std::string> describe_saving(const simulator::Policy& policy, const timeseries::Series& load,
                                          const GroupFacts& facts, const Measurements& measured,

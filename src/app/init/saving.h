@@ -7,14 +7,6 @@
 
 namespace gantry::init {
 
-struct LoadQuery {
-  std::string metric;
-  std::string query;  // returns one series for each topic, in messages per second
-};
-
-// For the metrics of the known exporters, the preferred one first. The topics must be valid names.
-std::vector<LoadQuery> load_queries(const GroupFacts& facts, std::int64_t step_ms);
-
 // Sentences for the user. They say so if too little is known for a simulation.
 std::vector<std::string> describe_saving(const simulator::Policy& policy, const timeseries::Series& load,
                                          const GroupFacts& facts, const Measurements& measured,

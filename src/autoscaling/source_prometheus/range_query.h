@@ -2,6 +2,9 @@
 #pragma once
 
 #include <boost/asio/awaitable.hpp>
+#include <boost/json/value.hpp>
+#include <functional>
+#include <set>
 
 #include "base/error.h"
 #include "source_prometheus/options.h"
@@ -23,6 +26,18 @@ struct RangeResult {
   std::size_t series = 0;
   std::vector<std::string> warnings;  // of the server, such as a partial response
 };
+
+// Gets a series' labels, and its array of times and values in one response.
+using SeriesSink = std::function<void(const boost::json::value& labels, const boost::json::array& values)>;
+
+struct RangeLimits {
+  std::int64_t points_per_request = kPointsPerQueryMax;
+  std::size_t bytes = kRangeBytesMax;  // of all responses
+};
+
+// Passes on the series of each response as it arrives, and returns the server's warnings.
+boost::asio::awaitable<Result<std::set<std::string>>> stream_range(Options options, TimeRange range, RangeLimits limits,
+                                                                   SeriesSink sink);
 
 // If any request fails, so does the whole: a hole in the history would go unnoticed.
 boost::asio::awaitable<Result<RangeResult>> query_range(Options options, TimeRange range);

@@ -8,6 +8,7 @@
 #include <functional>
 #include <span>
 
+#include "simulator/html.h"
 #include "simulator/report.h"
 
 namespace gantry::simulator {
@@ -56,13 +57,6 @@ constexpr std::array kCharts = {
     Chart{"Lag in messages", "#d9730d", false, [](const Sample& s) { return s.lag; }},
 };
 
-// For element content, not for attributes.
-std::string escape_html(std::string_view text) {
-  std::string out;
-  for (const char c : text) out += c == '<' || c == '>' || c == '&' ? fmt::format("&#{};", int{c}) : std::string(1, c);
-  return out;
-}
-
 // A round number at or above every policy's values; nothing if there are none.
 std::optional<double> axis_top(const Chart& chart, const std::vector<Outcome>& outcomes) {
   std::optional<double> peak;
@@ -71,9 +65,7 @@ std::optional<double> axis_top(const Chart& chart, const std::vector<Outcome>& o
     if (chart.shows_target && outcome.target_ms) peak = std::max(peak.value_or(0), *outcome.target_ms / 1'000 * 1.15);
   }
   if (!peak) return std::nullopt;
-  const double top = std::max(2.0, *peak);
-  const double step = std::max(2.0, std::pow(10, std::floor(std::log10(top / 2))));
-  return std::ceil(top / step) * step;
+  return round_axis_top(*peak);
 }
 
 std::string axis_label(double value) {

@@ -19,6 +19,7 @@ void declare_group(CLI::App& command, Invocation& invocation);
 void declare_exporter(CLI::App& command, Invocation& invocation);
 void declare_explain(CLI::App& command, Invocation& invocation);
 void declare_init(CLI::App& command, Invocation& invocation);
+void declare_survey(CLI::App& command, Invocation& invocation);
 void declare_simulate(CLI::App& command, Invocation& invocation);
 void declare_inject(CLI::App& command, Invocation& invocation);
 void declare_sidecar(CLI::App& command, Invocation& invocation);

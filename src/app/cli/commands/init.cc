@@ -150,6 +150,8 @@ void declare_init(CLI::App& command, Invocation& invocation) {
       ->needs(options->kafka.selector);
   add_prometheus_options(command, options->prometheus, "simulate the manifest on the load that this server recorded",
                          "the arrivals in messages a second (default: from a known exporter's series)");
+  add_selector_option(command, options->prometheus);
+  command.get_option("--selector")->excludes("--query");
   command.callback([options, &invocation] {
     check_init_options(*options);
     invocation.run = [options] {

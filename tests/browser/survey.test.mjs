@@ -1,0 +1,86 @@
+// The page of `gantry survey --report` in Chromium, with markup in the names that Prometheus returns.
+import assert from 'node:assert/strict';
+import { execFile } from 'node:child_process';
+import { once } from 'node:events';
+import { mkdtempSync, rmSync } from 'node:fs';
+import { createServer } from 'node:http';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { after, before, describe, test } from 'node:test';
+import { pathToFileURL } from 'node:url';
+import { promisify } from 'node:util';
+import { launch } from './browser.mjs';
+import { binary, without } from './real.mjs';
+
+const MARKUP = '"><img src=x onerror="document.title=1"></script><b>&amp;';
+
+/** A Prometheus with one group of 8 members, which is busy for one hour in four. */
+function answer(request, response) {
+  const parameters = new URL(request.url, 'http://127.0.0.1').searchParams;
+  const [query, start, end, step] = ['query', 'start', 'end', 'step'].map((name) => parameters.get(name));
+  const offset = (time) => 10 * time + 390 * (Math.floor(time / 14400) * 3600 + Math.min(3600, time % 14400));
+  const [group, topic] = [{ consumergroup: MARKUP }, { topic: MARKUP }];
+  const known = [
+    ['count by', topic, () => 8],
+    ['sum without (partition)', { ...group, ...topic, cluster: MARKUP }, offset],
+    ['kafka_consumergroup_members', group, () => 8],
+    ['kafka_consumergroup_current_offset', { ...group, ...topic }, offset],
+    ['kafka_topic_partition_current_offset', topic, offset],
+  ].find(([text]) => query.includes(text));
+  const times = Array.from({ length: (end - start) / step + 1 }, (_, index) => Number(start) + index * step);
+  const result = known ? [{ metric: known[1], values: times.map((time) => [time, `${known[2](time)}`]) }] : [];
+  response.end(JSON.stringify({ status: 'success', warnings: [MARKUP], data: { resultType: 'matrix', result } }));
+}
+
+describe('the survey page', { skip: without }, () => {
+  let browser, directory;
+  before(async () => {
+    browser = await launch();
+    directory = mkdtempSync(join(tmpdir(), 'survey-'));
+  });
+  after(async () => {
+    await browser.close();
+    rmSync(directory, { recursive: true });
+  });
+
+  async function report(flags, width = 1280) {
+    const file = join(directory, 'page.html');
+    await promisify(execFile)(binary, ['survey', ...flags, '--report', file]);
+    const page = await browser.newPage({ viewport: { width, height: 860 } });
+    const problems = [];
+    page.on('request', (request) => request.isNavigationRequest() || problems.push(request.url()));
+    page.on('pageerror', (error) => problems.push(error.message));
+    page.on('console', (message) => problems.push(message.text()));
+    await page.goto(pathToFileURL(file).href);
+    return { page, problems };
+  }
+
+  test('the example has a total, charts and a table that sorts, and fits a phone', async () => {
+    const { page, problems } = await report(['--example'], 390);
+    assert.match(await page.locator('h1').innerText(), /would have saved at least [\d,]+ of [\d,]+ replica-hours/);
+    assert.equal(await page.locator('section h3').first().innerText(), 'order-fulfilment kafka');
+    assert.ok((await page.locator('path.predicted').count()) >= 4);
+    const column = (number) => page.locator(`#groups td:nth-child(${number})`).allInnerTexts();
+    await page.getByRole('button', { name: 'Replica-hours' }).click();
+    assert.deepEqual(await column(3), ['4,032', '2,688', '2,016', '1,344', '672', '504']);
+    await page.getByRole('button', { name: 'Replica-hours' }).press('Enter');
+    assert.equal((await column(3))[0], '504');
+    await page.getByRole('button', { name: 'Group' }).click();
+    assert.equal((await column(1))[0].trim(), 'audit-log');
+    assert.ok(await page.evaluate(() => document.documentElement.scrollWidth <= window.innerWidth));
+    assert.deepEqual(problems, []);
+  });
+
+  test('markup in names stays text', async () => {
+    const server = createServer(answer).listen(0, '127.0.0.1');
+    await once(server, 'listening');
+    const flags = ['--prometheus', `http://127.0.0.1:${server.address().port}`, '--range', '1d'];
+    const { page, problems } = await report(flags).finally(() => server.close());
+    assert.equal(await page.locator('summary').innerText(), MARKUP);
+    assert.equal(await page.locator('#groups td').first().getAttribute('data-key'), MARKUP);
+    assert.equal(await page.locator('section h3').innerText(), `${MARKUP} ${MARKUP}`);
+    assert.equal(await page.locator('img').count(), 0);
+    assert.equal(await page.title(), 'Consumer group survey');
+    assert.deepEqual(problems, []);
+  });
+});
