@@ -6,7 +6,7 @@
 #include "base/list_text.h"
 #include "base/words.h"
 #include "simulator/report.h"
-#include "simulator/simulation.h"
+#include "survey/thinning.h"
 
 namespace gantry::survey {
 namespace {
@@ -15,6 +15,7 @@ constexpr double kCoveredSecondsMin = 1'800;
 constexpr double kMemberlessShareMax = 0.05;  // of the consumed messages
 constexpr double kSkippedFactor = 1.5;        // Offsets that advance this much faster than proven show no work.
 constexpr double kMajorTopicShare = 0.1;
+constexpr double kSavingShareMin = 0.01;
 constexpr std::int32_t kDefaultReplicasMax = 100;  // as in `gantry init`
 constexpr std::int32_t kModelledQueuesMax = 10'000;
 constexpr double kLagThresholdMin = 10;
@@ -128,7 +129,7 @@ class Predictor {
 
   // One topic's messages can cost far more than another's. A topic that arrives as fast as the members have ever
   // handled it therefore counts as a full load.
-  Values arrivals() const {
+  Values covered_rates() const {
     Values arrived = flow_.total.arrived;
     const double major_messages = kMajorTopicShare * sum_of(arrived);
     for (const auto& [name, topic] : flow_.topics) {
@@ -138,17 +139,10 @@ class Predictor {
       for (const std::size_t i : covered_)
         arrived[i] = std::max(arrived[i], topic.arrived[i] * result_.rate.per_member / own_rate);
     }
-    return arrived;
-  }
-
-  // The covered steps follow each other, without the gaps.
-  timeseries::Series load() const {
-    const Values arrived = arrivals();
-    timeseries::Series series;
-    for (const std::size_t i : covered_)
-      series.points.push_back({std::ssize(series.points) * flow_.grid.step_ms, arrived[i] / step_s()});
-    series.points.push_back({std::ssize(series.points) * flow_.grid.step_ms, series.points.back().value});
-    return series;
+    Values rates;
+    rates.reserve(covered_.size());
+    for (const std::size_t i : covered_) rates.push_back(arrived[i] / step_s());
+    return rates;
   }
 
   void simulate() {
@@ -161,25 +155,23 @@ class Predictor {
                                        .partitions = result_.queues,
                                        .initial_replicas = std::clamp(first_members, 1, replicas_max),
                                        .commit_interval_ms = kCommitIntervalMs};
-    const simulator::Outcome outcome = simulator::simulate(delay_target(result_, replicas_max, target_s()), load(),
-                                                           workload, {target_s() * 1'000, std::ssize(covered_)});
+    const Simulated simulated = simulate_thinned(delay_target(result_, replicas_max, target_s()), workload,
+                                                 covered_rates(), flow_.grid, target_s() * 1'000);
     // If the rate is only a lower bound, the history cannot show that the group needs more than it has.
-    const bool shows_change = result_.rate.is_measured || outcome.replica_hours < result_.real->replica_hours;
-    result_.predicted = shows_change ? Usage{outcome.replica_hours, outcome.late_share.value_or(0)} : result_.real;
-    if (shows_change) draw_chart(outcome.samples);
+    const bool shows_change =
+        result_.rate.is_measured || simulated.replica_hours < (1 - kSavingShareMin) * result_.real->replica_hours;
+    result_.predicted = shows_change ? Usage{simulated.replica_hours, simulated.late_share} : result_.real;
+    if (shows_change) draw_chart(simulated.replicas);
   }
 
-  void draw_chart(const std::vector<simulator::Sample>& samples) {
+  void draw_chart(const Values& replicas) {
     const std::size_t steps = flow_.members.size(), points = std::min(kChartPointsMax, steps);
     std::vector<ChartPoint> sums(points);
     Values counts(points);
-    auto sample = samples.begin();
-    for (std::int64_t at_ms = 0; const std::size_t i : covered_) {
-      while (sample + 1 != samples.end() && (sample + 1)->at_ms <= at_ms) ++sample;
-      at_ms += flow_.grid.step_ms;
-      const std::size_t point = i * points / steps;
-      sums[point].members += flow_.members[i];
-      sums[point].predicted_replicas += sample->replicas;
+    for (std::size_t i = 0; i < covered_.size(); ++i) {
+      const std::size_t point = covered_[i] * points / steps;
+      sums[point].members += flow_.members[covered_[i]];
+      sums[point].predicted_replicas += replicas[i];
       ++counts[point];
     }
     result_.chart.resize(points);

@@ -28,6 +28,21 @@ def history(name, labels, end):
         yield f"{name}{{{labels}}} {total} {end + 60 * minute}\n"
 
 
+def steady_day(labels, end, rate=50, change=lambda _: 0):
+    for minute in range(1450):
+        offset = 80_000_000 + 60 * rate * minute + change(minute)
+        yield f'rocketmq_producer_offset{{broker="broker-a",{labels}}} {offset} {end + 60 * (minute - 1449)}\n'
+
+
+FAULTS = {
+    "steady": lambda _: 0,
+    "stepped-back": lambda minute: -3020 * (minute == 700),
+    "failed-over": lambda minute: -5000 * (minute >= 700),
+    "dipped": lambda minute: -40_000_000 * (700 <= minute < 710),
+    "recreated": lambda minute: -82_100_000 * (minute >= 700),
+}
+
+
 @pytest.fixture(scope="module")
 def recorded(prometheus, tmp_path_factory, pages):
     """Two exporters serve `orders`, and Apache's exporter serves `a|b`."""
@@ -36,6 +51,10 @@ def recorded(prometheus, tmp_path_factory, pages):
         for pod in "ab":
             file.writelines(history(METRIC, f'topic="orders",broker="broker-a",pod="{pod}"', end))
         file.writelines(history("rocketmq_producer_offset", 'topic="a|b",broker="broker-a"', end))
+        for topic, change in FAULTS.items():
+            file.writelines(steady_day(f'topic="{topic}"', end, change=change))
+        for env, rate in (("prod", 50), ("staging", 900)):
+            file.writelines(steady_day(f'topic="twice",env="{env}"', end, rate))
         file.write("# EOF\n")
     backfill = "promtool tsdb create-blocks-from --quiet --max-block-duration=1000h openmetrics samples data"
     subprocess.run(backfill.split(), cwd=directory, check=True)
@@ -170,3 +189,18 @@ def test_init_says_what_the_simulation_lacks(recorded, group):
     done = group.init("--prometheus", recorded, check=False)
     assert (done.returncode, done.stdout) == (1, "") and "pass --query" in done.stderr
     assert "up to 7 messages" in group.init("--prometheus", recorded, "--query", "vector(7)").stdout
+
+
+@pytest.mark.parametrize("topic", FAULTS)
+def test_init_is_not_misled_by_a_backward_step(recorded, group, topic):
+    group.commit(group.topic(4, topic))
+    text = group.init("--prometheus", recorded, "--range=1d", "--capacity=40", "--replicas=4").stdout
+    assert "up to 50 messages a second" in text and "(50 % fewer replica-hours)" in text, text
+
+
+def test_init_does_not_mix_two_clusters(recorded, group):
+    group.commit(group.topic(4, "twice"))
+    flags = ["--prometheus", recorded, "--range=1d", "--capacity=40"]
+    text = group.init(*flags).stdout
+    assert "Load:" not in text and """'env=~"prod"'""" in text and """'env=~"staging"'""" in text
+    assert "up to 50 messages a second" in group.init(*flags, "--selector", 'env=~"prod"').stdout
