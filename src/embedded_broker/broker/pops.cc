@@ -107,6 +107,9 @@ void Pops::write(const Key& key, State& state) {
     state.saved_next_offset = state.queue.next_offset();
     pop_settings::put_position(store_, key, state.saved_next_offset);
   }
+  // A batch from before the group became ordered must not move it back over what it has consumed in order since.
+  if (state.moved && state.ordered && offsets_.find(key.group, key.topic, key.queue_id) > state.queue.commit_offset())
+    state.moved = false;
   // Committing past the messages that were handed out would lose the ones in between.
   if (std::exchange(state.moved, false) &&
       invariant(state.queue.commit_offset() <= state.queue.next_offset(), "a POP commit is not past the next message"))
@@ -309,7 +312,10 @@ std::optional<std::int64_t> Pops::in_flight(const Key& key) const {
 std::optional<std::int64_t> Pops::next_offset(const Key& key) const {
   auto found = states_.find(key);
   if (found == states_.end()) return std::nullopt;
-  return found->second.queue.next_offset();
+  const State& state = found->second;
+  // An ordered POP starts at the committed offset, and does not move the position of unordered ones.
+  if (state.ordered && state.ordered->in_flight(store_.now_ms()) > 0) return state.ordered->end_offset();
+  return std::max(state.queue.next_offset(), offsets_.find(key.group, key.topic, key.queue_id).value_or(0));
 }
 
 void Pops::reset(const Key& key, std::int64_t offset) {
@@ -465,15 +471,16 @@ Result<void> Pops::revive(const Key& key, std::int64_t offset, std::int64_t pop_
 
   const auto* group = groups_.find(key.group);
   const std::int32_t times_max = group != nullptr ? group->retry_max_times : 16;
-  const bool dead = view->reconsume_times + 1 > times_max;
+  // A dead letter's count is that of the group that gave it up. The group that reads it starts again.
+  const std::int32_t times = queueing::is_dead_letter_topic(key.topic) ? 0 : view->reconsume_times;
+  const bool dead = times >= times_max;
   const std::string name = dead                                  ? queueing::dead_letter_topic(key.group)
                            : queueing::is_retry_topic(key.topic) ? key.topic
                                                                  : queueing::pop_retry_topic(key.topic, key.group);
-  const bool fresh = topics_.find(name) == nullptr;
   auto topic = topics_.ensure(name, 1);
   if (!topic) return std::unexpected(topic.error());
   // shows that the retry topic is of this group: see lag/rocketmq_lag.h
-  if (fresh && !dead && !offsets_.find(key.group, name, 0)) offsets_.commit(key.group, name, 0, 0);
+  if (!dead && !offsets_.find(key.group, name, 0)) offsets_.commit(key.group, name, 0, 0);
   std::string properties(view->properties);
   if (!view->property(wire::property::kFirstPopTime)) {
     (void)wire::set_property(properties, wire::property::kFirstPopTime, std::to_string(pop_time_ms));
@@ -482,7 +489,7 @@ Result<void> Pops::revive(const Key& key, std::int64_t offset, std::int64_t pop_
     (void)wire::set_property(properties, wire::property::kRetryTopic, queueing::pop_origin_topic(key.topic, key.group));
   wire::MessageView again = *view;
   again.properties = properties;
-  again.reconsume_times = view->reconsume_times + 1;
+  again.reconsume_times = times + 1;
   auto stored = messages_.put_now(**topic, 0, again);
   if (!stored) return std::unexpected(stored.error());
   return {};

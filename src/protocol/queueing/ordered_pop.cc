@@ -59,6 +59,11 @@ std::optional<std::int64_t> OrderedPop::next_offset() const {
   for (std::size_t i = 0; i < offsets_.size(); ++i) {
     if (!acked(i)) return offsets_[i];
   }
+  return end_offset();
+}
+
+std::optional<std::int64_t> OrderedPop::end_offset() const {
+  if (offsets_.empty()) return std::nullopt;
   return offsets_.back() + 1;
 }
 

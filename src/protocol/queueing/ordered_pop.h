@@ -29,6 +29,8 @@ class OrderedPop {
 
   // Where the group stands: the first message not acknowledged, or behind the batch. nullopt before any batch.
   std::optional<std::int64_t> next_offset() const;
+  // Behind the batch. nullopt before any batch.
+  std::optional<std::int64_t> end_offset() const;
   std::size_t in_flight(std::int64_t now_ms) const;  // 0 once the batch's time is over
   // When blocked() may change by time alone.
   std::optional<std::int64_t> next_visible_ms() const;

@@ -12,6 +12,9 @@ namespace {
 
 constexpr std::size_t kTopicBytesMax = 127;
 constexpr std::size_t kGroupBytesMax = 255;
+constexpr std::size_t kDeadLetterTopicBytesMax = kDeadLetterPrefix.size() + kGroupBytesMax;
+// The longest is the POP retry topic of a group that reads another group's dead letters.
+constexpr std::size_t kRetryTopicBytesMax = kRetryPrefix.size() + kGroupBytesMax + 1 + kDeadLetterTopicBytesMax;
 
 bool is_name_character(char c) {
   return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9') || c == '%' || c == '|' ||
@@ -59,7 +62,9 @@ std::string with_namespace(std::string_view name_space, std::string_view name) {
 }
 
 bool is_valid_topic(std::string_view topic) {
-  return !topic.empty() && topic.size() <= kTopicBytesMax && std::all_of(topic.begin(), topic.end(), is_name_character);
+  const bool fits = topic.size() <= kTopicBytesMax || (is_retry_topic(topic) && topic.size() <= kRetryTopicBytesMax) ||
+                    (is_dead_letter_topic(topic) && topic.size() <= kDeadLetterTopicBytesMax);
+  return !topic.empty() && fits && std::all_of(topic.begin(), topic.end(), is_name_character);
 }
 
 bool is_valid_group(std::string_view group) {

@@ -32,7 +32,7 @@ bool is_system_topic(std::string_view topic);
 // or already in front of it. Rule: NamespaceUtil.wrapNamespace.
 std::string with_namespace(std::string_view name_space, std::string_view name);
 
-// Rule: TopicValidator: letters, digits, % | - _ ; 1 to 127 characters.
+// Rule: TopicValidator: letters, digits, % | - _ ; 1 to 127 characters, or more for a group's retries and dead letters.
 bool is_valid_topic(std::string_view topic);
 // Rule: Validators.checkGroup: the same characters, 1 to 255.
 bool is_valid_group(std::string_view group);

@@ -1,5 +1,6 @@
 // DELETE_TOPIC_IN_BROKER (215). Rule: AdminBrokerProcessor.deleteTopic.
 #include "broker/handlers/handlers.h"
+#include "broker/pop_retry_topics.h"
 #include "broker/topics.h"
 #include "wire/headers/admin.h"
 
@@ -12,6 +13,7 @@ void handle_delete_topic(BrokerContext& broker, remoting::Request request) {
     return request.reply.send(wire::response_code::kInvalidParameter,
                               fmt::format("topic {} belongs to the broker and cannot be deleted", header->topic));
   }
+  remove_pop_retries_of_topic(broker, header->topic);
   // as Java: gone is gone; but whoever removed it may still wait for the disk, and so does who asks again
   (void)broker.topics.remove(header->topic);
   broker.reply_when_durable(std::move(request.reply));

@@ -33,10 +33,11 @@ void serve(BrokerContext& broker, std::shared_ptr<Waiting> waiting, Arrivals::Cl
   if (!waiting->from->is_open()) return;
   waiting->wanted.pop_time_ms = broker.now_ms();
   wire::NotificationResponseHeader header;
+  const Pops::Wanted& wanted = waiting->wanted;
+  // An ordered POP does not read the retry topic.
+  Topic* retries = wanted.order ? nullptr : broker.topics.find(queueing::pop_retry_topic(wanted.topic, wanted.group));
   header.has_msg =
-      any_in(broker, broker.topics.find(waiting->wanted.topic), waiting->queue_id, waiting->wanted) ||
-      any_in(broker, broker.topics.find(queueing::pop_retry_topic(waiting->wanted.topic, waiting->wanted.group)), -1,
-             waiting->wanted);
+      any_in(broker, broker.topics.find(wanted.topic), waiting->queue_id, wanted) || any_in(broker, retries, -1, wanted);
   if (!header.has_msg && Arrivals::Clock::now() < deadline) {
     auto waits =
         broker.arrivals.wait(waiting->wanted.topic, waiting->queue_id < 0 ? Arrivals::kAnyQueue : waiting->queue_id,

@@ -57,6 +57,12 @@ TEST(TopicNames, GivenAGroupThenItsTopicsAreNamedAsApacheNamesThem) {
 TEST(TopicNames, GivenNamesThenOnlyTheAllowedCharactersAndLengthsAreValid) {
   EXPECT_TRUE(is_valid_topic("%RETRY%a-b_c|d9"));
   EXPECT_TRUE(is_valid_topic(std::string(127, 'a')));
+  const std::string longest_group(255, 'g');
+  const std::string longest_dead_letters = dead_letter_topic(longest_group);
+  for (const std::string& longest : {longest_dead_letters, pop_retry_topic(longest_dead_letters, longest_group)}) {
+    EXPECT_TRUE(is_valid_topic(longest));
+    EXPECT_FALSE(is_valid_topic(longest + "x"));
+  }
   EXPECT_TRUE(is_valid_group(std::string(255, 'a')));
   for (const std::string& bad : {std::string(), std::string("a b"), std::string("ä"), std::string(128, 'a')}) {
     EXPECT_FALSE(is_valid_topic(bad)) << bad;
