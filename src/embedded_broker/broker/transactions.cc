@@ -4,6 +4,7 @@
 
 #include <algorithm>
 #include <charconv>
+#include <ranges>
 
 #include "broker/setting_keys.h"
 #include "broker/stored_settings.h"
@@ -74,9 +75,8 @@ Result<Messages::Stored> Transactions::put_half(Topic& topic, std::int32_t queue
 Result<void> Transactions::end(std::int64_t queue_offset, std::uint64_t physical_offset,
                                std::string_view producer_group, Outcome outcome) {
   auto found = halves_.find(queue_offset);
-  if (found == halves_.end() || found->second.physical_offset != physical_offset) {
-    return fail(Errc::not_found, "find prepared transaction message failed");
-  }
+  if (found == halves_.end() || found->second.physical_offset != physical_offset)
+    return end_again(queue_offset, physical_offset, outcome);
   auto record = store_.log().record_of(physical_offset);
   if (!record) {
     if (record.error().code == Errc::not_found) forget(queue_offset);
@@ -100,8 +100,44 @@ Result<void> Transactions::end(std::int64_t queue_offset, std::uint64_t physical
     auto stored = messages_.put(*topic, std::clamp(queue_id, 0, topic->queue_count() - 1), message);
     if (!stored) return std::unexpected(stored.error());
   }
-  forget(queue_offset);
+  settle(queue_offset, found->second, outcome);
   return {};
+}
+
+void Transactions::settle(std::int64_t queue_offset, const Half& half, Outcome outcome) {
+  if (settled_.size() == kSettledMax) settled_.pop_front();
+  settled_.push_back({queue_offset, half.physical_offset, outcome, half.checks > 0});
+  forget(queue_offset);
+  // A commit that was not written has not happened, so repeating it must not succeed.
+  store_.when_durable([this, queue_offset, alive = alive_](const Result<void>& result) {
+    if (result || !*alive) return;
+    std::erase_if(settled_, [&](const Settled& settled) { return settled.queue_offset == queue_offset; });
+  });
+}
+
+// The gRPC front end recognizes these errors by the words "prepared transaction".
+Result<void> Transactions::end_again(std::int64_t queue_offset, std::uint64_t physical_offset, Outcome outcome) {
+  const auto newest_first = std::views::reverse(settled_);
+  const auto settled = std::ranges::find_if(newest_first, [&](const Settled& one) {
+    return one.queue_offset == queue_offset && one.physical_offset == physical_offset;
+  });
+  if (settled == newest_first.end()) {
+    return fail(Errc::not_found,
+                "find prepared transaction message failed: it is unknown, or it was settled long ago or before the "
+                "broker restarted");
+  }
+  if (settled->outcome == outcome) return {};
+  std::string reason = fmt::format("the prepared transaction is already {}",
+                                   settled->outcome == Outcome::commit ? "committed" : "rolled back");
+  if (settled->was_checked) {
+    reason += fmt::format(
+        ": a transaction check has settled it. Checks begin {} ms after the send, and the checker must return UNKNOWN "
+        "while the local transaction runs",
+        config_.transaction_timeout_ms);
+  }
+  // Remoting producers do not wait for the response, so only the log can tell them.
+  if (contrary_log_.admit()) spdlog::warn("broker: half message at offset {}: {}", queue_offset, reason);
+  return fail(Errc::invalid_argument, "{}", reason);
 }
 
 void Transactions::forget(std::int64_t queue_offset) {
@@ -120,7 +156,7 @@ void Transactions::check() {
           "broker: half message at offset {} is discarded: no producer committed or rolled it back in {} "
           "checks",
           half->first, half->second.checks);
-      forget(half->first);
+      settle(half->first, half->second, Outcome::rollback);
     } else if (!ask(half->first, half->second)) {
       forget(half->first);
     }

@@ -5,6 +5,7 @@
 
 #include <boost/asio/io_context.hpp>
 #include <cstdint>
+#include <deque>
 #include <map>
 #include <memory>
 #include <string_view>
@@ -15,6 +16,7 @@
 #include "broker/messages.h"
 #include "broker/topics.h"
 #include "net/alarm.h"
+#include "net/log_limit.h"
 #include "store/store.h"
 
 namespace gantry::broker {
@@ -23,6 +25,7 @@ class Transactions {
  public:
   Transactions(boost::asio::io_context& io, store::Store& store, Topics& topics, Messages& messages, Clients& clients,
                const Config& config);
+  ~Transactions() { *alive_ = false; }
 
   Result<void> load();
   void start();  // begins to ask, as long as something waits
@@ -33,7 +36,8 @@ class Transactions {
 
   enum class Outcome { commit, rollback };
   // queue_offset and physical_offset name the half message. not_found: there is none any more; invalid_argument: it is
-  // of another producer group. Durable when Store::when_durable says so.
+  // of another producer group, or has the other outcome already. Repeating an outcome succeeds. Durable when
+  // Store::when_durable says so.
   Result<void> end(std::int64_t queue_offset, std::uint64_t physical_offset, std::string_view producer_group,
                    Outcome outcome);
 
@@ -47,6 +51,16 @@ class Transactions {
     std::int32_t checks = 0;
     std::int64_t next_check_ms = 0;
   };
+  struct Settled {
+    std::int64_t queue_offset = 0;
+    std::uint64_t physical_offset = 0;
+    Outcome outcome = Outcome::rollback;
+    bool was_checked = false;
+  };
+  static constexpr std::size_t kSettledMax = 100'000;  // The outcomes of older transactions are forgotten.
+
+  void settle(std::int64_t queue_offset, const Half& half, Outcome outcome);
+  Result<void> end_again(std::int64_t queue_offset, std::uint64_t physical_offset, Outcome outcome);
   void forget(std::int64_t queue_offset);
   bool ask(std::int64_t queue_offset, Half& half);
 
@@ -56,7 +70,10 @@ class Transactions {
   Clients& clients_;
   const Config& config_;
   std::map<std::int64_t, Half> halves_;  // by queue offset in the half topic
+  std::deque<Settled> settled_;          // Since the start, the oldest first.
   net::Alarm alarm_;
+  net::LogLimit contrary_log_{std::chrono::seconds(10)};
+  std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);  // The store can call back after the destructor.
 };
 
 }  // namespace gantry::broker

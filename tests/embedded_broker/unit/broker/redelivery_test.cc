@@ -150,7 +150,10 @@ TEST(Transaction, GivenHalfMessagesThenOnlyTheCommittedAreSeen) {
   EXPECT_EQ(f.end(two, wire::sys_flag::kTransactionRollback).code, code::kSuccess);
   EXPECT_EQ(f.end(three, 0).code, code::kSuccess);  // does not know
   EXPECT_THAT(f.bodies("t", 1), ElementsAre("one"));
-  EXPECT_EQ(f.end(one, wire::sys_flag::kTransactionCommit).code, code::kSystemError);  // decided
+  EXPECT_EQ(f.end(one, wire::sys_flag::kTransactionCommit).code, code::kSuccess);
+  EXPECT_EQ(f.end(two, wire::sys_flag::kTransactionRollback).code, code::kSuccess);
+  EXPECT_EQ(f.end(one, wire::sys_flag::kTransactionRollback).remark, "the prepared transaction is already committed");
+  EXPECT_EQ(f.end(two, wire::sys_flag::kTransactionCommit).remark, "the prepared transaction is already rolled back");
   EXPECT_EQ(f.end(three, wire::sys_flag::kTransactionCommit, "others").code, code::kSystemError);
   f.restart();
   EXPECT_EQ(f.end(three, wire::sys_flag::kTransactionCommit).code, code::kSuccess);
