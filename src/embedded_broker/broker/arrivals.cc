@@ -1,6 +1,7 @@
 #include "broker/arrivals.h"
 
 #include <algorithm>
+#include <tuple>
 
 namespace gantry::broker {
 
@@ -9,7 +10,8 @@ Arrivals::Arrivals(boost::asio::io_context& io, std::size_t waiters_max)
 
 Arrivals::~Arrivals() { stop(); }
 
-Result<void> Arrivals::wait(std::string_view topic, std::int32_t queue_id, Clock::time_point deadline, Woken woken) {
+Result<void> Arrivals::wait(std::string_view topic, std::int32_t queue_id, Clock::time_point deadline, Woken woken,
+                            Consumer consumer) {
   if (waiters_.size() >= waiters_max_)
     return fail(Errc::resource_exhausted, "more than {} requests wait for messages", waiters_max_);
   const std::uint64_t id = next_id_++;
@@ -17,7 +19,7 @@ Result<void> Arrivals::wait(std::string_view topic, std::int32_t queue_id, Clock
   if (found == by_topic_.end()) found = by_topic_.emplace(std::string(topic), QueueWaiters()).first;
   found->second[queue_id].push_back(id);
   auto at = deadlines_.emplace(deadline, id);
-  waiters_.emplace(id, Waiter{std::string(topic), queue_id, at, std::move(woken)});
+  waiters_.emplace(id, Waiter{std::string(topic), queue_id, at, std::move(woken), consumer});
   arm();
   return {};
 }
@@ -33,7 +35,30 @@ void Arrivals::arrived(std::string_view topic, std::int32_t queue_id) {
     found->second.erase(waiting);
   }
   if (found->second.empty()) by_topic_.erase(found);
+  if (ids.size() > 1) prefer_newest_polls(ids);
   wake(std::move(ids), true);
+}
+
+void Arrivals::prefer_newest_polls(std::vector<std::uint64_t>& ids) const {
+  struct Poll {
+    Consumer consumer;
+    std::size_t place;
+    std::uint64_t id;
+  };
+  std::vector<Poll> by_place;
+  for (std::size_t place = 0; place < ids.size(); ++place) {
+    const auto found = waiters_.find(ids[place]);
+    if (found != waiters_.end() && found->second.consumer.connection != 0)
+      by_place.push_back({found->second.consumer, place, ids[place]});
+  }
+  std::vector<Poll> by_age = by_place;
+  std::ranges::sort(by_place, {}, [](const Poll& poll) {
+    return std::tuple(poll.consumer.connection, poll.consumer.group_hash, poll.place);
+  });
+  std::ranges::sort(by_age, {}, [](const Poll& poll) {
+    return std::tuple(poll.consumer.connection, poll.consumer.group_hash, -poll.consumer.polled_at.time_since_epoch());
+  });
+  for (std::size_t i = 0; i < by_place.size(); ++i) ids[by_place[i].place] = by_age[i].id;
 }
 
 void Arrivals::expire(std::string_view topic) {

@@ -25,11 +25,20 @@ class Arrivals {
 
   static constexpr std::int32_t kAnyQueue = -1;
 
+  // A consumer behind a proxy cannot cancel a poll. It sends another, which must then get the messages. So waiters are
+  // woken oldest first, except that those of one consumer take its places in the line newest first.
+  struct Consumer {
+    std::uint64_t connection;
+    std::size_t group_hash;
+    Clock::time_point polled_at;
+  };
+
   Arrivals(boost::asio::io_context& io, std::size_t waiters_max);
   ~Arrivals();
 
   // Fails with resource_exhausted when too many wait; `woken` is then destroyed uncalled.
-  Result<void> wait(std::string_view topic, std::int32_t queue_id, Clock::time_point deadline, Woken woken);
+  Result<void> wait(std::string_view topic, std::int32_t queue_id, Clock::time_point deadline, Woken woken,
+                    Consumer consumer = {});
 
   // Messages came. Waiters are called from here, and may wait again.
   void arrived(std::string_view topic, std::int32_t queue_id);
@@ -49,10 +58,12 @@ class Arrivals {
     std::int32_t queue_id;
     std::multimap<Clock::time_point, std::uint64_t>::iterator deadline;
     Woken woken;
+    Consumer consumer;
   };
   // by queue id; ids of waiters that are gone are skipped
   using QueueWaiters = std::unordered_map<std::int32_t, std::vector<std::uint64_t>>;
 
+  void prefer_newest_polls(std::vector<std::uint64_t>& ids) const;
   void wake(std::vector<std::uint64_t> ids, bool arrived);
   void forget(const Waiter& waiter, std::uint64_t id);
   void arm();

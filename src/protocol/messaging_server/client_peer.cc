@@ -61,6 +61,11 @@ void ClientPeer::oneway(wire::Command request) {
   dispatch(std::move(request), [](wire::Command&&) {});
 }
 
+std::int32_t ClientPeer::next_poll_id() {
+  if (last_poll_id_ == std::numeric_limits<std::int32_t>::max()) last_poll_id_ = 0;
+  return ++last_poll_id_;
+}
+
 void ClientPeer::close_when_idle() {
   closes_when_idle_ = true;
   if (in_flight_ == 0) close();

@@ -4,9 +4,11 @@
 #include <functional>
 #include <memory>
 #include <optional>
+#include <set>
 #include <string>
 
 #include "messaging_server/context.h"
+#include "remoting/cancelling_peer.h"
 #include "remoting/workload.h"
 #include "rpc/call.h"
 #include "wire/signature.h"
@@ -22,6 +24,7 @@ struct Identity {
 };
 
 class ClientPeer final : public remoting::GatewayPeer,
+                         public remoting::CancellingPeer,
                          public remoting::WorkloadPeer,
                          public std::enable_shared_from_this<ClientPeer> {
  public:
@@ -36,7 +39,12 @@ class ClientPeer final : public remoting::GatewayPeer,
   // `done` runs in a later turn of the event loop, unless the front end has stopped by then.
   void call(wire::Command request, Done done);
   void oneway(wire::Command request);
-  // Closes it once only long polls are in flight. Closing is the only way to cancel those.
+  // The opaque for a long poll that may have to be cancelled. Never 0, which other requests have.
+  std::int32_t next_poll_id();
+  // The embedded broker takes no messages for a cancelled poll. Call forget_poll() when its response has arrived.
+  void cancel_poll(std::int32_t poll_id) { cancelled_polls_.insert(poll_id); }
+  void forget_poll(std::int32_t poll_id) { cancelled_polls_.erase(poll_id); }
+  // Closes it once only long polls are in flight. Closing is the only way to cancel those at a remote broker.
   void close_when_idle();
   // Whether the backend's guard has withdrawn its permission to consume.
   bool is_revoked(const std::string& group, const std::string& topic) const;
@@ -65,6 +73,7 @@ class ClientPeer final : public remoting::GatewayPeer,
   void pause_reading() override {}
   void resume_reading() override {}
   void sign(wire::Command& request) const override;
+  bool has_cancelled(std::int32_t opaque) const override { return cancelled_polls_.contains(opaque); }
 
  private:
   void dispatch(wire::Command request, remoting::Reply::Send send);
@@ -76,6 +85,8 @@ class ClientPeer final : public remoting::GatewayPeer,
   const Identity identity_;
   rpc::Share memory_;
   std::size_t in_flight_ = 0;  // Without long polls.
+  std::int32_t last_poll_id_ = 0;
+  std::set<std::int32_t> cancelled_polls_;  // In flight, so the memory budget limits them.
   bool is_open_ = true, closes_when_idle_ = false;
 };
 

@@ -55,6 +55,7 @@ class Receive : public std::enable_shared_from_this<Receive> {
 
   void detach() {
     client_->receives.erase(call_.get());
+    if (poll_id_ != 0) client_->peer->cancel_poll(poll_id_);
     alarm_.stop();
   }
 
@@ -219,9 +220,11 @@ class Receive : public std::enable_shared_from_this<Receive> {
   void send_pop(queueing::TimedPop pop, bool waits) {
     const auto poll = client_->polls.insert(call_->peer().connection);
     wire::Command request = client_->peer->context().broker_clocks.next_attempt(pop, steady_ms());
+    request.opaque = poll_id_ = client_->peer->next_poll_id();
     client_->peer->call(std::move(request),
                         [self = shared_from_this(), pop = std::move(pop), waits, poll](wire::Command&& response) {
                           self->client_->polls.erase(poll);
+                          self->client_->peer->forget_poll(std::exchange(self->poll_id_, 0));
                           if (self->client_->peer->context().broker_clocks.on_response(pop, response, steady_ms()) &&
                               self->call_->is_open())
                             return self->send_pop(pop, waits);
@@ -269,6 +272,7 @@ class Receive : public std::enable_shared_from_this<Receive> {
   net::Alarm alarm_;
   std::set<std::string> tried_, failed_;  // Brokers.
   std::optional<Failure> failure_;        // The last one.
+  std::int32_t poll_id_ = 0;              // Of the POP in flight, or 0.
   bool is_busy_ = false;                  // A lookup or a POP is in flight.
   bool is_subscribed_ = false;            // To the watches.
 };

@@ -14,7 +14,7 @@ namespace {
 
 struct LitePop {
   remoting::Reply reply;
-  std::shared_ptr<remoting::Peer> from;
+  Poller poller;
   wire::PopLiteMessageRequestHeader header;
   Arrivals::Clock::time_point deadline;
 };
@@ -37,7 +37,7 @@ void respond_to_lite_pop(BrokerContext& broker, LitePop& pop, LiteTopics::Found 
 // It also waits if the client has no subscription yet.
 void serve_lite_pop(BrokerContext& broker, const std::shared_ptr<LitePop>& pop) {
   namespace code = wire::response_code;
-  if (!pop->from->is_open()) return;
+  if (!pop->poller.peer->is_open()) return;
   const wire::PopLiteMessageRequestHeader& header = pop->header;
   const std::int64_t now_ms = broker.now_ms();
   LiteTopics::Found found;
@@ -52,8 +52,13 @@ void serve_lite_pop(BrokerContext& broker, const std::shared_ptr<LitePop>& pop) 
   if (found.error) return pop->reply.send(code::kSystemError, found.error->message);
   if (Arrivals::Clock::now() >= pop->deadline)
     return respond_to_lite_pop(broker, *pop, {}, now_ms, code::kPollingTimeout);
+  auto woken = [&broker, pop](bool) {
+    if (pop->poller.has_cancelled())
+      return respond_to_lite_pop(broker, *pop, {}, broker.now_ms(), code::kPollingTimeout);
+    serve_lite_pop(broker, pop);
+  };
   const auto waits = broker.arrivals.wait(LiteSubscribers::key_of(header.consumer_group, header.client_id), 0,
-                                          pop->deadline, [&broker, pop](bool) { serve_lite_pop(broker, pop); });
+                                          pop->deadline, std::move(woken), pop->poller.consumer);
   if (!waits) respond_to_lite_pop(broker, *pop, {}, now_ms, code::kPollingFull);
 }
 
@@ -66,8 +71,9 @@ void handle_pop_lite_message(BrokerContext& broker, remoting::Request request) {
       group_to_pop(broker, request.reply, header->consumer_group) == nullptr)
     return;
   const auto wait = std::chrono::milliseconds(std::clamp<std::int64_t>(header->poll_time_ms, 0, kPollMsMax));
-  serve_lite_pop(broker, std::make_shared<LitePop>(std::move(request.reply), std::move(request.from),
-                                                   std::move(*header), Arrivals::Clock::now() + wait));
+  Poller poller(request, header->consumer_group);
+  serve_lite_pop(broker, std::make_shared<LitePop>(std::move(request.reply), std::move(poller), std::move(*header),
+                                                   Arrivals::Clock::now() + wait));
 }
 
 }  // namespace gantry::broker

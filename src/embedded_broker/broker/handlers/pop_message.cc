@@ -24,7 +24,7 @@ constexpr std::uint32_t kRetryFirstPercent = 20;  // popFromRetryProbability
 // One pop, as long as it waits.
 struct Pop {
   remoting::Reply reply;
-  std::shared_ptr<remoting::Peer> from;
+  Poller poller;
   std::int32_t queue_id = -1;
   Pops::Wanted wanted;
   bool by_priority = false;
@@ -89,7 +89,7 @@ void answer(BrokerContext& broker, Pop& pop, Pops::Found found, std::int32_t res
 }
 
 void serve(BrokerContext& broker, std::shared_ptr<Pop> pop, Arrivals::Clock::time_point deadline) {
-  if (!pop->from->is_open()) return;  // what it would get nobody would acknowledge
+  if (!pop->poller.peer->is_open()) return;  // what it would get nobody would acknowledge
   Topic* topic = broker.topics.find(pop->wanted.topic);
   if (topic == nullptr)
     return pop->reply.send(code::kTopicNotExist, fmt::format("topic[{}] not exist", pop->wanted.topic));
@@ -104,8 +104,12 @@ void serve(BrokerContext& broker, std::shared_ptr<Pop> pop, Arrivals::Clock::tim
   if (Arrivals::Clock::now() >= deadline) return answer(broker, *pop, std::move(found), code::kPollingTimeout);
   // An interrupted scan continues in the next turn of the event loop, without waiting for a new message.
   const auto wake_at = found.interrupted ? Arrivals::Clock::now() : deadline;
+  auto woken = [&broker, pop, deadline](bool) {
+    if (pop->poller.has_cancelled()) return answer(broker, *pop, {}, code::kPollingTimeout);
+    serve(broker, pop, deadline);
+  };
   auto waits = broker.arrivals.wait(pop->wanted.topic, pop->queue_id < 0 ? Arrivals::kAnyQueue : pop->queue_id,
-                                    wake_at, [&broker, pop, deadline](bool) { serve(broker, pop, deadline); });
+                                    wake_at, std::move(woken), pop->poller.consumer);
   if (!waits) answer(broker, *pop, std::move(found), code::kPollingFull);
 }
 
@@ -127,9 +131,7 @@ void handle_pop_message(BrokerContext& broker, remoting::Request request) {
  auto filter = has_filter ? parse_filter(header->exp_type.value_or(""), *header->exp) : MessageFilter{};
   if (!filter) return request.reply.send(code::kSubscriptionParseFailed, filter.error().message);
 
-  auto pop = std::make_shared<Pop>();
-  pop->reply = std::move(request.reply);
-  pop->from = std::move(request.from);
+  auto pop = std::make_shared<Pop>(std::move(request.reply), Poller(request, header->consumer_group));
   pop->queue_id = header->queue_id;
   pop->wanted.group = std::move(header->consumer_group);
   pop->wanted.topic = std::move(header->topic);
@@ -142,7 +144,8 @@ void handle_pop_message(BrokerContext& broker, remoting::Request request) {
   pop->wanted.filter = std::move(*filter);
   pop->wanted.broker_name = broker.config.broker_name;
   const auto wait = std::chrono::milliseconds(std::clamp<std::int64_t>(header->poll_time_ms, 0, kPollMsMax));
-  serve(broker, std::move(pop), Arrivals::Clock::now() + wait);
+  const auto deadline = pop->poller.consumer.polled_at + wait;
+  serve(broker, std::move(pop), deadline);
 }
 
 }  // namespace gantry::broker

@@ -1,6 +1,7 @@
 #include "broker/handlers/pop_support.h"
 
 #include "broker/topics.h"
+#include "remoting/cancelling_peer.h"
 
 namespace gantry::broker {
 
@@ -33,6 +34,16 @@ const wire::SubscriptionGroupConfig* group_to_pop(BrokerContext& broker, remotin
     return *group;
   }
   return nullptr;
+}
+
+Poller::Poller(remoting::Request& request, std::string_view group)
+    : peer(std::move(request.from)),
+      opaque(request.command.opaque),
+      consumer{peer->id(), std::hash<std::string_view>{}(group), Arrivals::Clock::now()} {}
+
+bool Poller::has_cancelled() const {
+  const auto* cancelling = dynamic_cast<const remoting::CancellingPeer*>(peer.get());
+  return cancelling != nullptr && cancelling->has_cancelled(opaque);
 }
 
 std::optional<Pops::Key> key_of_receipt(BrokerContext& broker, remoting::Reply& reply, const std::string& group,

@@ -36,6 +36,19 @@ TEST(Arrivals, GivenAnArrivalThenItsQueueAndAnyQueueWake) {
   EXPECT_THAT(w.log, ElementsAre("zero+", "any+", "one-"));
 }
 
+TEST(Arrivals, AConsumersNewestPollTakesThePlaceOfItsOldest) {
+  const auto now = Arrivals::Clock::now();
+  // The second poll is of another connection, or of another group on the same one.
+  for (const Arrivals::Consumer other : {Arrivals::Consumer{2, 7, now + 1s}, Arrivals::Consumer{1, 8, now + 1s}}) {
+    Waiting w;
+    ASSERT_TRUE(w.arrivals.wait("t", 0, now + 10s, w.note("old"), {1, 7, now}));
+    ASSERT_TRUE(w.arrivals.wait("t", 0, now + 10s, w.note("other"), other));
+    ASSERT_TRUE(w.arrivals.wait("t", 0, now + 10s, w.note("new"), {1, 7, now + 2s}));
+    w.arrivals.arrived("t", 0);
+    EXPECT_THAT(w.log, ElementsAre("new+", "other+", "old+"));
+  }
+}
+
 TEST(Arrivals, GivenDeadlinesThenTheyPassInOrder) {
   Waiting w;
   ASSERT_TRUE(w.wait("late", 0, 30ms));
