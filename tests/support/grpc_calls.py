@@ -30,7 +30,18 @@ def duration(seconds):
 class Client:
     """One client ID on a connection of its own, or on that of `shares`."""
 
-    def __init__(self, address, *, user=None, namespace="", shares=None, tls=None, window_bytes=None, authority=None):
+    def __init__(
+        self,
+        address,
+        *,
+        user=None,
+        namespace="",
+        shares=None,
+        tls=None,
+        window_bytes=None,
+        authority=None,
+        language="PYTHON",
+    ):
         self.address, self.namespace = address, namespace
         pool()  # Threads that filled the cache at the same time would get incompatible classes.
         options = [("grpc.use_local_subchannel_pool", 1), ("grpc.max_receive_message_length", -1)]
@@ -47,7 +58,7 @@ class Client:
         else:
             self.channel = grpc.insecure_channel(address, options)
         date = "20260101T000000Z"
-        self.metadata = [("x-mq-client-id", uuid.uuid4().hex), ("x-mq-language", "PYTHON"), ("x-mq-date-time", date)]
+        self.metadata = [("x-mq-client-id", uuid.uuid4().hex), ("x-mq-language", language), ("x-mq-date-time", date)]
         if user:
             signature = hmac.digest(user[1].encode(), date.encode(), "sha1").hex().upper()
             header = f"MQv2-HMAC-SHA1 Credential={user[0]}, SignedHeaders=x-mq-date-time, Signature={signature}"

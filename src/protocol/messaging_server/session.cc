@@ -3,6 +3,7 @@
 
 #include "messaging/client_settings.h"
 #include "messaging/lite.h"
+#include "messaging/retry_policy.h"
 #include "messaging_server/handlers.h"
 
 namespace gantry::messaging_server {
@@ -14,17 +15,12 @@ Outcome<void> check_endpoints(const v2::Endpoints& endpoints) {
   return reject(v2::ILLEGAL_ACCESS_POINT, "expected the client's endpoints, in at most {} bytes", kBytesMax);
 }
 
-bool is_node(const rpc::Call& call) { return rpc::find_metadata(call.metadata(), "x-mq-language") == "HTTP"; }
+std::string_view language_of(const rpc::Call& call) {
+  return rpc::find_metadata(call.metadata(), "x-mq-language").value_or("");
+}
 
-// The Node client ignores a list of delays together with its number of attempts, and would give a FIFO message up at its
-// first failure.
-void make_exponential(v2::RetryPolicy& policy) {
-  if (policy.customized_backoff().next().empty()) return;
-  const v2::CustomizedBackoff delays = policy.customized_backoff();
-  v2::ExponentialBackoff& backoff = *policy.mutable_exponential_backoff();
-  *backoff.mutable_initial() = delays.next(0);
-  *backoff.mutable_max() = delays.next(delays.next_size() - 1);
-  backoff.set_multiplier(2);
+std::string_view version_of(const rpc::Call& call) {
+  return rpc::find_metadata(call.metadata(), "x-mq-client-version").value_or("");
 }
 
 // The Node client waits for ever at start-up if its settings arrive before its last route.
@@ -37,13 +33,15 @@ void repeat_settings(Context& context, rpc::Call& call, const std::string& setti
 }
 
 void send_settings(Client& client, rpc::Call& call, v2::Settings settings) {
-  if (is_node(call)) make_exponential(*settings.mutable_backoff_policy());
+  if (settings.client_type() != v2::PRODUCER)
+    messaging::adapt_retry_policy(*settings.mutable_backoff_policy(), language_of(call), version_of(call));
   v2::TelemetryCommand command;
   messaging::set_ok(*command.mutable_status());
   *command.mutable_settings() = std::move(settings);
   const std::string bytes = command.SerializeAsString();
   call.send(bytes);
-  if (is_node(call) && !std::exchange(client.has_settings, true)) repeat_settings(client.peer->context(), call, bytes);
+  if (language_of(call) == messaging::kNodeLanguage && !std::exchange(client.has_settings, true))
+    repeat_settings(client.peer->context(), call, bytes);
 }
 
 Outcome<void> on_producer_settings(Client& client, rpc::Call& call, v2::Settings& settings) {
@@ -105,9 +103,7 @@ Outcome<void> query_route(const ClientPtr& client, const CallPtr& call, v2::Quer
   const auto topic = client->topic_name(request.topic());
   if (!topic) return std::unexpected(topic.error());
   if (auto valid = check_endpoints(request.endpoints()); !valid) return valid;
-  const v2::MessageType newest_known =
-      messaging::newest_type_known_to(rpc::find_metadata(call->metadata(), "x-mq-language").value_or(""),
-                                      rpc::find_metadata(call->metadata(), "x-mq-client-version").value_or(""));
+  const v2::MessageType newest_known = messaging::newest_type_known_to(language_of(*call), version_of(*call));
   client->metadata->route(*topic, Freshness::current,
                           [call, newest_known, request = std::move(request)](const Metadata::Route& route) {
                             if (!route) return respond(*call, route.error());

@@ -26,7 +26,7 @@ def test_a_groups_settings_reach_its_consumers_and_survive_other_changes(server,
     topic = server.topic()
     options = "--ordered", "--retries", 3, "--retry-backoff", "2s,1m,3", "--consume-timeout", "5m"
     assert run(server, "group", "create", topic, *options)["created"]
-    settings = told(connect(server), topic, topic)
+    settings = told(connect(server, language="JAVA"), topic, topic)
     backoff = settings.backoff_policy.exponential_backoff
     assert (settings.subscription.fifo, settings.backoff_policy.max_attempts) == (True, 4)
     assert (backoff.initial.seconds, backoff.max.seconds, backoff.multiplier) == (2, 60, 3)
