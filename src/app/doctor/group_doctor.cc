@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "base/list_text.h"
+#include "doctor/stranded_retries.h"
 #include "lag/rocketmq_lag.h"
 #include "queueing/topic_names.h"
 #include "wire/bodies/consumer_offsets.h"
@@ -90,6 +91,7 @@ boost::asio::awaitable<void> check_consumer_groups(std::shared_ptr<rocketmq::Clu
                  "connect them through a current gantry proxy, or set minReplicaCount to at least 1");
   }
   if (!losing_retries.empty()) warn_of_lost_retries(losing_retries, findings);
+  co_await check_stranded_retries(cluster, findings);
 }
 
 }  // namespace gantry::doctor

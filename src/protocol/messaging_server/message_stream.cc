@@ -77,7 +77,7 @@ class MessageStream : public std::enable_shared_from_this<MessageStream> {
     client_->has_warned_of_order = true;
     spdlog::warn(
         "gRPC: group {0} receives the FIFO messages of topic {1} out of order, because it is not a FIFO group; run "
-        "gantry group create {0} --ordered",
+        "gantry group create {0} --ordered once gantry lag shows no retries and nothing in flight",
         request_->group, request_->subscription.topic);
   }
 
