@@ -14,32 +14,45 @@ namespace {
 
 using messaging::Popped;
 
+Outcome<std::vector<Popped>> decode_response(const ReceiveRequest& request, const std::string& broker,
+                                             const wire::Command& response) {
+  if (request.is_lite) return messaging::decode_lite_popped(response, broker, request.subscription.topic);
+  return messaging::decode_popped(response, broker);
+}
+
 // Owned by its call's callbacks.
 class MessageStream : public std::enable_shared_from_this<MessageStream> {
  public:
-  MessageStream(ClientPtr client, CallPtr call, std::shared_ptr<const ReceiveRequest> request, wire::Command response)
+  MessageStream(ClientPtr client, CallPtr call, std::shared_ptr<const ReceiveRequest> request,
+                std::vector<wire::Command> responses)
       : client_(std::move(client)),
         call_(std::move(call)),
         request_(std::move(request)),
-        response_(std::move(response)),
+        responses_(std::move(responses)),
         timer_(client_->peer->context().io) {}
   ~MessageStream() { client_->peer->memory().give_back(charged_bytes_); }
   MessageStream(const MessageStream&) = delete;
   MessageStream& operator=(const MessageStream&) = delete;
 
   void start(const std::string& broker) {
-    auto popped = request_->is_lite ? messaging::decode_lite_popped(response_, broker, request_->subscription.topic)
-                                    : messaging::decode_popped(response_, broker);
-    if (!popped) return respond(*call_, popped.error());
-    for (Popped& message : *popped) {
-      if (is_deliverable(message)) messages_.push_back(std::move(message));
+    std::size_t bytes = 0;
+    for (const wire::Command& response : responses_) {
+      auto popped = decode_response(*request_, broker, response);
+      if (!popped) {
+        release();
+        return respond(*call_, popped.error());
+      }
+      for (Popped& message : *popped) {
+        if (is_deliverable(message)) messages_.push_back(std::move(message));
+      }
+      bytes += response.body.size();
     }
     if (messages_.empty()) return respond_without_messages(*call_);
-    if (!call_->is_open() || !client_->peer->memory().take(response_.body.size())) {
+    if (!call_->is_open() || !client_->peer->memory().take(bytes)) {
       release();
       return respond(*call_, Failure{v2::TOO_MANY_REQUESTS, "too many received messages wait to be read"});
     }
-    charged_bytes_ = response_.body.size();
+    charged_bytes_ = bytes;
     batch_ = client_->leases->begin_batch(*request_, broker);
     v2::ReceiveMessageResponse first;
     messaging::set_ok(*first.mutable_status());
@@ -138,9 +151,9 @@ class MessageStream : public std::enable_shared_from_this<MessageStream> {
   const ClientPtr client_;
   const CallPtr call_;
   const std::shared_ptr<const ReceiveRequest> request_;
-  const wire::Command response_;
+  const std::vector<wire::Command> responses_;
   boost::asio::steady_timer timer_;
-  std::vector<Popped> messages_;  // Views of response_.
+  std::vector<Popped> messages_;  // Views of responses_.
   std::shared_ptr<messaging::Batch> batch_;
   std::size_t next_ = 0;
   std::size_t charged_bytes_ = 0;
@@ -150,8 +163,16 @@ class MessageStream : public std::enable_shared_from_this<MessageStream> {
 }  // namespace
 
 void stream_messages(const ClientPtr& client, const CallPtr& call, std::shared_ptr<const ReceiveRequest> request,
-                     const std::string& broker, wire::Command response) {
-  std::make_shared<MessageStream>(client, call, std::move(request), std::move(response))->start(broker);
+                     const std::string& broker, std::vector<wire::Command> responses) {
+  std::make_shared<MessageStream>(client, call, std::move(request), std::move(responses))->start(broker);
+}
+
+void release_messages(const ClientPtr& client, const ReceiveRequest& request, const std::string& broker,
+                      const wire::Command& response) {
+  const auto popped = decode_response(request, broker, response);
+  if (!popped) return;
+  for (const Popped& message : *popped)
+    client->leases->release(*client->peer, {request.group, request.subscription.topic, message.receipt});
 }
 
 void respond_without_messages(rpc::Call& call) { respond(call, Failure{v2::MESSAGE_NOT_FOUND, "no new message"}); }

@@ -1,8 +1,9 @@
-// Streams the messages of one POP response to a ReceiveMessage call, as fast as the client reads them.
+// Streams the messages of POP responses to a ReceiveMessage call, as fast as the client reads them.
 #pragma once
 
 #include <memory>
 #include <string>
+#include <vector>
 
 #include "messaging_server/client.h"
 #include "wire/bodies/subscription_group.h"
@@ -26,7 +27,11 @@ struct ReceiveRequest {
 
 // Ends the call. Messages that cannot be handed over, also because the call has ended, are released.
 void stream_messages(const ClientPtr& client, const CallPtr& call, std::shared_ptr<const ReceiveRequest> request,
-                     const std::string& broker, wire::Command response);
+                     const std::string& broker, std::vector<wire::Command> responses);
+
+// For a POP response that has come too late for its call.
+void release_messages(const ClientPtr& client, const ReceiveRequest& request, const std::string& broker,
+                      const wire::Command& response);
 
 void respond_without_messages(rpc::Call& call);
 

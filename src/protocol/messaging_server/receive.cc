@@ -6,8 +6,8 @@
 
 #include "messaging/client_settings.h"
 #include "messaging/strict_limits.h"
+#include "messaging_server/batch_fill.h"
 #include "messaging_server/handlers.h"
-#include "messaging_server/message_stream.h"
 #include "net/alarm.h"
 #include "queueing/pop_size.h"
 #include "wire/codes.h"
@@ -69,6 +69,7 @@ class Receive : public std::enable_shared_from_this<Receive> {
     // Go's push consumer goes on with a batch while it retries a FIFO message.
     if (is_fifo() && request_->is_push && client_->peer->identity().language == wire::language_of("GO"))
       request_->batch_size = 1;
+    wanted_ = request_->batch_size;
   }
 
   void on_alarm() {
@@ -185,12 +186,13 @@ class Receive : public std::enable_shared_from_this<Receive> {
     return false;
   }
 
-  wire::Command pop_request(const std::string& broker, bool waits) const {
+  // `fill` numbers the further POPs for one batch. With the same attempt ID, they would return the same FIFO messages.
+  wire::Command pop_request(const std::string& broker, bool waits, std::int32_t count, int fill = 0) const {
     const auto wait_ms = waits ? std::chrono::ceil<milliseconds>(wait_until_ - Clock::now()).count() : 0;
     wire::PopMessageRequestHeader header{.consumer_group = request_->group,
                                          .topic = topic(),
                                          .queue_id = request_->queue_id,
-                                         .max_messages = request_->batch_size,
+                                         .max_messages = count,
                                          .invisible_time_ms = request_->invisible_ms,
                                          .poll_time_ms = std::max<std::int64_t>(wait_ms, 0),
                                          .init_mode = 1,
@@ -199,6 +201,7 @@ class Receive : public std::enable_shared_from_this<Receive> {
                                          .order = is_fifo(),
                                          .broker_name = broker};
     if (!request_->attempt_id.empty()) header.attempt_id = request_->attempt_id;
+    if (header.attempt_id && fill > 0) *header.attempt_id += fmt::format("-{}", fill);
     if (!request_->is_lite) return wire::make_request(wire::request_code::kPopMessage, header);
     return wire::make_request(wire::request_code::kPopLiteMessage,
                               wire::PopLiteMessageRequestHeader{.client_id = client_->peer->identity().client_id,
@@ -214,7 +217,7 @@ class Receive : public std::enable_shared_from_this<Receive> {
   void pop(const std::string& broker, bool waits) {
     is_busy_ = true;
     if (!waits) tried_.insert(broker);
-    send_pop({pop_request(broker, waits), broker}, waits);
+    send_pop({pop_request(broker, waits, request_->batch_size), broker}, waits);
   }
 
   void send_pop(queueing::TimedPop pop, bool waits) {
@@ -241,7 +244,10 @@ class Receive : public std::enable_shared_from_this<Receive> {
       // The poll may have outlasted the permission. The stream releases the messages of a call that has ended.
       if (client_->peer->is_revoked(request_->group, topic()))
         respond(*call_, Failure{v2::FORBIDDEN, fmt::format("the permission to consume topic {} was revoked", topic())});
-      return stream_messages(client_, call_, request_, broker, std::move(response));
+      const auto next_pop = [self = shared_from_this(), broker](std::int32_t count, int number) {
+        return self->pop_request(broker, false, count, number);
+      };
+      return fill_and_stream(client_, call_, {request_, broker, wanted_, next_pop}, std::move(response));
     }
     const bool is_empty = response.code == rc::kSuccess || response.code == rc::kPollingTimeout ||
                           response.code == rc::kPullNotFound || response.code == rc::kNoMessage;
@@ -273,6 +279,7 @@ class Receive : public std::enable_shared_from_this<Receive> {
   std::set<std::string> tried_, failed_;  // Brokers.
   std::optional<Failure> failure_;        // The last one.
   std::int32_t poll_id_ = 0;              // Of the POP in flight, or 0.
+  std::int32_t wanted_ = 0;               // The batch size before limit_batch().
   bool is_busy_ = false;                  // A lookup or a POP is in flight.
   bool is_subscribed_ = false;            // To the watches.
 };
