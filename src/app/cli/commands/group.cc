@@ -9,6 +9,7 @@
 #include "cli/output.h"
 #include "cli/values.h"
 #include "cli/verb.h"
+#include "doctor/stranded_retries.h"
 #include "lag/disabled_groups.h"
 #include "queueing/client_id.h"
 #include "queueing/lite_topics.h"
@@ -100,6 +101,9 @@ asio::awaitable<int> create_group(const GroupOptions& options, ClusterPtr cluste
     if (!stored) co_return report(stored.error());
     if (*stored) existing[name] = std::move(**stored);
   }
+  std::vector<std::string> warnings;
+  if (options.settings.is_ordered && !existing.empty())
+    warnings = co_await doctor::warnings_before_ordering(cluster, options.group);
   wire::SubscriptionGroupConfig model;
   model.group_name = options.group;
   if (!existing.empty()) model = existing.begin()->second;
@@ -121,6 +125,7 @@ asio::awaitable<int> create_group(const GroupOptions& options, ClusterPtr cluste
                 fmt::format("broker {} has ignored some settings: they need RocketMQ 5, and lite groups 5.5", name)});
     for (auto& [key, value] : group_settings_json(**stored)) result[key] = value;
   }
+  for (const std::string& warning : warnings) fmt::print(stderr, "warning: {}\n", warning);
   print_object(result, options.format);
   co_return kDone;
 }
