@@ -98,20 +98,24 @@ def pytest_environment(home):
     return environment
 
 
-def start_tour(client, endpoint, prefix, home):
-    """Starts the tour of tour.py with a client such as "java-5.2.0". Go's version is that of its go.mod."""
+def start_program(client, program, arguments, home):
+    """Starts "tour" or "failing" with a client such as "java-5.2.0". Go's version is that of its go.mod."""
     language, version = client.split("-")
     environment = {"HOME": str(home)}
     if language == "python":
-        command, environment = [*PYTHON, SOURCES / "tour.py"], python_environment(home, version)
+        command, environment = [*PYTHON, SOURCES / f"{program}.py"], python_environment(home, version)
     elif language == "java":
-        command = java_command(version, SOURCES / "Tour.java", home)
+        command = java_command(version, SOURCES / f"{program.capitalize()}.java", home)
     elif language == "node":
         install = "npm", "install", "--ignore-scripts", "--no-audit", f"rocketmq-client-nodejs@{version}", "--prefix"
         environment["NODE_PATH"] = str(_cached(client, lambda to: _run(*install, to)) / "node_modules")
-        command = ["node", SOURCES / "tour.cjs"]
+        command = ["node", SOURCES / f"{program}.cjs"]
     else:
         build, module = ("go", "build", "-buildvcs=false", "-mod=readonly", "-o"), SOURCES / "go"
-        built = _cached(client, lambda to: _run(*build, to / "tour", ".", cwd=module), *sorted(module.iterdir()))
-        command = [built / "tour"]
-    return Process([*command, endpoint, prefix], env=environment)
+        inputs = sorted(path for path in module.rglob("*") if path.is_file())
+        command = [_cached(client, lambda to: _run(*build, to, "./...", cwd=module), *inputs) / program]
+    return Process([*command, *arguments], env=environment)
+
+
+def start_tour(client, endpoint, prefix, home):
+    return start_program(client, "tour", [endpoint, prefix], home)
