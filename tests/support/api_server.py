@@ -6,17 +6,18 @@ import json
 import threading
 
 SCALED_OBJECTS = "/apis/keda.sh/v1alpha1/scaledobjects"
+HPAS = "/apis/autoscaling/v2/horizontalpodautoscalers"
 
 
 @contextlib.contextmanager
-def serving(directory, scaled_objects=(), replicas=2):
+def serving(directory, scaled_objects=(), replicas=2, hpas=()):
     """Yields a kubeconfig file. Every workload has `replicas`."""
     stopping = threading.Event()
 
     class Handler(http.server.BaseHTTPRequestHandler):
         def do_GET(self):
             path, _, query = self.path.partition("?")
-            items = list(scaled_objects) if path == SCALED_OBJECTS else []
+            items = list({SCALED_OBJECTS: scaled_objects, HPAS: hpas}.get(path, []))
             body = {"kind": "List", "metadata": {"resourceVersion": "1"}, "items": items}
             if path == "/apis/apps/v1":
                 body = {"resources": [{"name": "deployments", "kind": "Deployment"}]}

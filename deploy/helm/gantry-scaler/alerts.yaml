@@ -1,4 +1,5 @@
-# Prometheus alerts. The chart replaces the job matcher with that of its release. See docs/monitoring/alerts.md.
+# Prometheus alerts. The chart replaces the job matcher, and the commands' namespace and Deployment, with those of its
+# release. See docs/monitoring/alerts.md.
 groups:
   - name: gantry-scaler
     rules:
@@ -28,15 +29,37 @@ groups:
           description: Search its log for "internal error at", and report that line.
       - alert: GantryScalerTriggerFailing
         expr: |
-          sum by (namespace, exported_namespace, name) (rate(gantry_scaler_trigger_errors_total{job="gantry"}[5m]))
-          / sum by (namespace, exported_namespace, name) (rate(gantry_scaler_trigger_questions_total{job="gantry"}[5m])) > 0.5
+          max by (namespace, exported_namespace, name) (
+            sum by (namespace, exported_namespace, name, topics, group, name_servers, source, subject, address) (
+              rate(gantry_scaler_trigger_errors_total{job="gantry"}[5m])
+            )
+            / sum by (namespace, exported_namespace, name, topics, group, name_servers, source, subject, address) (
+              rate(gantry_scaler_trigger_questions_total{job="gantry"}[5m])
+            ) > 0.5
+          )
         for: 5m
         labels: {severity: warning}
         annotations:
           summary: "{{ or $labels.exported_namespace $labels.namespace }}/{{ $labels.name }} is not being scaled"
           description: >-
-            Most readings fail, so it is not scaled in, and lag does not scale it out. The scaler's log and dashboard
-            give the reason.
+            Most readings of one of its triggers fail, so it is not scaled in, and that trigger does not scale it out.
+            For the reason, run `kubectl --namespace=gantry-system exec deploy/gantry-scaler --
+            gantry explain {{ or $labels.exported_namespace $labels.namespace }}/{{ $labels.name }}`.
+      - alert: GantryScalerScaleInBlocked
+        expr: |
+          max by (namespace, exported_namespace, name) (
+            avg_over_time(gantry_scaler_trigger_scale_in_blocked{job="gantry"}[5m])
+          ) > 0.5
+        for: 1h
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ or $labels.exported_namespace $labels.namespace }}/{{ $labels.name }} cannot be scaled in"
+          description: >-
+            Its lag has been only a lower bound for an hour, because a broker, a partition, a permission or a consumer's
+            report is missing. To see which, run `kubectl --namespace=gantry-system exec deploy/gantry-scaler --
+            gantry explain {{ or $labels.exported_namespace $labels.namespace }}/{{ $labels.name }}`.
+            If a broker or topic was removed on purpose, add it to the chart value config.retired.brokers or
+            config.retired.topics.
       - alert: GantryScalerObjectNotPolled
         expr: min by (namespace, exported_namespace, name) (gantry_scaler_object_silent{job="gantry"}) == 1
         for: 5m
@@ -68,6 +91,8 @@ groups:
           summary: The backlog of {{ or $labels.exported_namespace $labels.namespace }}/{{ $labels.name }} keeps growing
           description: >-
             Lag is above ten times lagThreshold and has grown for 30 minutes. Check the consumers and maxReplicaCount.
+            For the present size and its limits, run `kubectl --namespace=gantry-system exec deploy/gantry-scaler --
+            gantry explain {{ or $labels.exported_namespace $labels.namespace }}/{{ $labels.name }}`.
       - alert: GantryScalerDelayTargetMissed
         expr: max by (namespace, exported_namespace, name) (gantry_scaler_trigger_target_missed{job="gantry"}) == 1
         for: 5m
@@ -75,4 +100,6 @@ groups:
         annotations:
           summary: "{{ or $labels.exported_namespace $labels.namespace }}/{{ $labels.name }} misses its delay target"
           description: >-
-            Messages wait longer than targetDelaySeconds. `gantry explain` and the ScaledObject's Events name the cause.
+            Messages wait longer than targetDelaySeconds. For the cause, run
+            `kubectl --namespace=gantry-system exec deploy/gantry-scaler --
+            gantry explain {{ or $labels.exported_namespace $labels.namespace }}/{{ $labels.name }}`.

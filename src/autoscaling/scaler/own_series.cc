@@ -1,9 +1,11 @@
 #include "scaler/own_series.h"
 
+#include <algorithm>
 #include <map>
 #include <utility>
 
 #include "prometheus/text_writer.h"
+#include "scaler/arithmetic.h"
 #include "triggers/definition.h"
 #include "triggers/delay_report.h"
 
@@ -47,6 +49,17 @@ std::map<std::string, ExportedTrigger> exported_triggers(const ScaledObjects& ob
       entry = {&record, is_stale};
   }
   return exported;
+}
+
+// Whether a lower bound is what keeps the workload at its size. Without that size, any active workload counts.
+bool blocks_scale_in(const TriggerRecord& record, const Replicas& replicas) {
+  if (!record.missing || record.observed) return false;
+  const ObjectReplicas sizes = replicas.find(record.namespace_, record.name);
+  if (!sizes.current) return !record.reading || record.reading->active != false;
+  const auto asks_for_more = [&](const scaling::MetricSpec& spec) {
+    return replicas_for(spec, record.find(spec.name)) > sizes.current;
+  };
+  return *sizes.current > sizes.min.value_or(0) && std::ranges::none_of(record.metrics, asks_for_more);
 }
 
 }  // namespace
@@ -109,6 +122,9 @@ std::string own_series(const ScaledObjects& objects, const OwnCounts& counts, st
     if (trigger.is_stale || !trigger.record->missing) continue;
     writer.sample(labels + "," + prometheus::labels({{"missing", to_string(*trigger.record->missing)}}), 1);
   }
+  each("gantry_scaler_trigger_scale_in_blocked", SeriesType::gauge,
+       "1 while a lower bound keeps the workload above its minimum, without asking for more replicas.",
+       [&](const TriggerRecord& record) { return std::optional(blocks_scale_in(record, replicas) ? 1.0 : 0.0); });
   each("gantry_scaler_trigger_questions_total", SeriesType::counter, "Questions of KEDA about the trigger.",
        [](const TriggerRecord& record) { return std::optional(static_cast<double>(record.asked)); });
   each("gantry_scaler_trigger_errors_total", SeriesType::counter,

@@ -1,4 +1,7 @@
 {{- if (.Values.prometheusRule).enabled }}
 {{- /* No namespace matcher: with honorLabels, that label is the workload's. */}}
-{{- include "gantry-scaler.prometheusRule" (list . (printf "job=%q" (include "gantry-scaler.name" .))) }}
+{{- $name := include "gantry-scaler.name" . }}
+{{- $rule := include "gantry-scaler.prometheusRule" (list . (printf "job=%q" $name)) }}
+{{- $rule = replace "--namespace=gantry-system" (printf "--namespace=%s" .Release.Namespace) $rule }}
+{{- replace "deploy/gantry-scaler" (printf "deploy/%s" $name) $rule }}
 {{- end }}

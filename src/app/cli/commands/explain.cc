@@ -5,6 +5,7 @@
 #include <boost/json/array.hpp>
 #include <boost/json/parse.hpp>
 #include <cstdio>
+#include <cstdlib>
 
 #include "cli/commands/declarations.h"
 #include "cli/commands/explain_route.h"
@@ -96,11 +97,20 @@ void declare_explain(CLI::App& command, Invocation& invocation) {
   auto options = std::make_shared<ExplainOptions>();
   add_output_option(command, options->format);
   command.add_option("name", options->name, "ScaledObject, ScaledJob or HPA, as NAME or NAMESPACE/NAME (default: all)");
-  command.add_option("--http", options->url, "dashboard address of a running gantry up or gantry scaler, http://host:port");
+  command
+      .add_option("--http", options->url,
+                  "dashboard address of a running gantry up or gantry scaler, http://host:port (default: port 8088, or "
+                  "in the scaler's pod its own dashboard)")
+      ->envname("GANTRY_SCALER_PAGE");
   declare_explain_route(command, invocation);
   command.callback([options, &command, &invocation] {
     if (!command.get_subcommands().empty()) return;  // it has its own
-    invocation.run = [options] {
+    const bool lacks_page = command.count("--http") == 0 && std::getenv("GANTRY_SCALER_CONFIG") != nullptr;
+    invocation.run = [options, lacks_page] {
+      if (lacks_page) {
+        return report({Errc::unavailable, "this scaler has no dashboard to read: see its log, or set the chart's value "
+                                          "page.enabled=true"});
+      }
       options->url = page_url(options->url);
       return run_to_end(run_explain(*options));
     };
