@@ -12,6 +12,15 @@ namespace gantry::triggers {
 using boost::asio::awaitable;
 using SteadyClock = std::chrono::steady_clock;
 
+namespace {
+
+ReadSchedule::Outcome outcome_of(const Result<lag::LagReading>& reading) {
+  if (reading && std::ranges::all_of(reading->unknown, lag::is_normal_state)) return ReadSchedule::Outcome::complete;
+  return reading && reading->lag_at_least() ? ReadSchedule::Outcome::partial : ReadSchedule::Outcome::no_lag;
+}
+
+}  // namespace
+
 // The mark of a reading under way. However its coroutine ends, destroyed with its io_context too, the mark goes and
 // all who wait for it wake up.
 class LagCache::UnderWay {
@@ -38,11 +47,10 @@ class LagCache::UnderWay {
     Entry& entry = state_->entries[key_];
     entry.reading = reading;
     entry.read_at = SteadyClock::now();
-    const bool unknown = !reading || !std::ranges::all_of(reading->unknown, lag::is_normal_state);
-    if (!unknown || entry.read_at - begun_at_ < state_->slow) return entry.unknown.reset();
+    entry.schedule.ended(outcome_of(reading), begun_at_, entry.read_at, state_->slow);
+    if (!entry.schedule.hangs()) return entry.unknown.reset();
     if (!entry.unknown) entry.unknown_since = entry.read_at;
     entry.unknown = reading;
-    entry.unknown_took = entry.read_at - begun_at_;
     entry.unknown_needs = entry.needs;
   }
 
@@ -57,25 +65,12 @@ bool LagCache::Entry::may_tell_unknown(const lag::LagNeeds& wanted) const {
   return unknown && unknown_needs.covers(wanted) && SteadyClock::now() - read_at < kUnknownFor;
 }
 
-// To be read ahead of the question. What hangs is tried again and again for as long as somebody asks.
-bool LagCache::Entry::is_due(SteadyClock::time_point now) const {
-  constexpr std::chrono::seconds kPartialPause{2};
-  const auto next = asks.next();
-  // Each try costs the brokers that respond, and a missing permission for a further figure never ends.
-  if (unknown && *unknown && ((*unknown)->lag || (*unknown)->known_part)) {
-    if (!needed.asked_lately(now) || now - read_at < kPartialPause) return false;
-    return !next || *next - now <= kAhead + unknown_took;
-  }
-  if (unknown) return needed.asked_lately(now);
-  return next && *next >= now && *next - now <= kAhead && now - read_at > kAhead;
-}
-
 LagCache::LagCache(boost::asio::io_context& io, std::shared_ptr<lag::LagSource> source,
                    std::chrono::milliseconds max_age, ReadAhead read_ahead,
                    std::chrono::milliseconds slow)
     : state_(std::make_shared<State>(io, std::move(source), max_age, slow)) {
   // With a shorter maximum age, the reading would be too old when it is asked for.
-  if (read_ahead == ReadAhead::on && max_age > kAhead) read_ahead_after(kAheadInterval);
+  if (read_ahead == ReadAhead::on && max_age > ReadSchedule::kAhead) read_ahead_after(kAheadInterval);
 }
 
 awaitable<Result<lag::LagReading>> LagCache::read(lag::LagQuery query, std::chrono::milliseconds max_age) {
@@ -87,7 +82,7 @@ awaitable<Result<lag::LagReading>> LagCache::read(lag::LagQuery query, std::chro
     constexpr std::chrono::minutes kUnusedFor{15};
     return !old.under_way && SteadyClock::now() - old.read_at > kUnusedFor;
   });
-  if (usual) state->entries[key].asks.asked(SteadyClock::now());
+  if (usual) state->entries[key].schedule.polled(SteadyClock::now());
   state->entries[key].needed.asked(query.needs, SteadyClock::now());
   const std::uint64_t number_min = max_age > max_age.zero() ? 0 : state->readings_begun + 1;
   // one that is under way for less, or too early, is waited for too: never two at a time
@@ -101,7 +96,8 @@ awaitable<Result<lag::LagReading>> LagCache::read(lag::LagQuery query, std::chro
           return fetch_for_later(state, key, std::move(mark));
         });
       }
-      if (const auto from = entry.unknown_since + state->slow; SteadyClock::now() < from) {
+      const auto moment_time = std::min(state->slow, ReadSchedule::kQuick);
+      if (const auto from = entry.unknown_since + moment_time; SteadyClock::now() < from) {
         boost::asio::steady_timer moment(state->io, from);
         boost::system::error_code cancelled;
         co_await moment.async_wait(boost::asio::redirect_error(boost::asio::use_awaitable, cancelled));
@@ -174,7 +170,7 @@ void LagCache::read_ahead() {
   const auto now = SteadyClock::now();
   for (auto& [key, entry] : state_->entries) {
     if (state_->ahead_under_way >= kAheadAtOnceMax) return read_ahead_after(kAheadInterval / 10);
-    if (entry.under_way || !entry.is_due(now)) continue;
+    if (entry.under_way || !entry.schedule.take_turn(now, state_->max_age)) continue;
     ++state_->ahead_under_way;
     state_->scope.spawn("a reading ahead", [state = state_, pair = key] { return fetch_ahead(state, pair); });
   }

@@ -25,7 +25,7 @@
 
 #include "lag/source.h"
 #include "net/scope.h"
-#include "triggers/ask_pattern.h"
+#include "source_rocketmq/read_schedule.h"
 #include "source_rocketmq/recent_needs.h"
 
 namespace gantry::triggers {
@@ -34,10 +34,9 @@ class LagCache {
  public:
   static constexpr std::size_t kEntriesMax = 10'000;  // topic and group pairs; older readings go first
   static constexpr std::chrono::milliseconds kAheadInterval{250};
-  static constexpr std::chrono::milliseconds kAhead{500};  // before the question, at most
-  static constexpr std::size_t kAheadAtOnceMax = 32;       // so that other work of the thread is not held up
+  static constexpr std::size_t kAheadAtOnceMax = 32;  // so that other work of the thread is not held up
 
-  static constexpr std::chrono::milliseconds kSlow{50};  // a reading of this time; and the moment after the first one
+  static constexpr std::chrono::milliseconds kSlow{1'000};  // half of the default timeout of a request
   static constexpr std::chrono::minutes kUnknownFor{2};  // what a slow reading did not find is told for so long
 
   enum class ReadAhead { off, on };
@@ -69,14 +68,12 @@ class LagCache {
     std::uint64_t number = 0;        // of that reading: counted over all pairs as they begin
     std::chrono::steady_clock::time_point read_at;
     std::shared_ptr<boost::asio::steady_timer> under_way;  // cancelled when the reading has come
-    std::optional<Result<lag::LagReading>> unknown;        // the last reading when it was slow and lacked something
+    std::optional<Result<lag::LagReading>> unknown;        // the last reading, while a broker hangs
     lag::LagNeeds unknown_needs = kNoNeeds;
     std::chrono::steady_clock::time_point unknown_since;  // the first of them in a row
-    std::chrono::steady_clock::duration unknown_took{};
-    AskPattern asks;
+    ReadSchedule schedule;
 
     bool may_tell_unknown(const lag::LagNeeds& wanted) const;
-    bool is_due(std::chrono::steady_clock::time_point now) const;
   };
 
   using Entries = std::map<Key, Entry>;

@@ -2,8 +2,9 @@
 // minutes is not read for any more. Pure.
 #pragma once
 
+#include <chrono>
+
 #include "lag/source.h"
-#include "triggers/ask_pattern.h"
 
 namespace gantry::triggers {
 
@@ -11,8 +12,8 @@ inline constexpr lag::LagNeeds kNoNeeds{false, false, false, false, false};
 
 class RecentNeeds {
  public:
-  using Clock = AskPattern::Clock;
-  static constexpr Clock::duration kPeriod = AskPattern::kGapMax;
+  using Clock = std::chrono::steady_clock;
+  static constexpr Clock::duration kPeriod = std::chrono::minutes(2);
 
   void asked(const lag::LagNeeds& needs, Clock::time_point now) {
     if (now - since_ > kPeriod) {
@@ -21,9 +22,6 @@ class RecentNeeds {
       since_ = now;
     }
     now_ = now_.with(needs);
-  }
-  bool asked_lately(Clock::time_point now) const {
-    return since_ != Clock::time_point{} && now - since_ <= 2 * kPeriod;
   }
   lag::LagNeeds all() const { return now_.with(before_); }
 
