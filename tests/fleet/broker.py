@@ -35,12 +35,12 @@ def queue_count(group, topic):
 
 
 @functools.cache
-def _connection_list(group):
+def _connection_list(group, listed):
     is_grpc = group.client == "grpc"
     client = {"language": "CPP" if is_grpc else "JAVA", "version": VERSION}
     connections = [
         client | {"clientId": member, "clientAddr": f"{'198.19.0.1' if is_grpc else member.partition('@')[0]}:{port}"}
-        for port, member in enumerate(group.members, 40000)
+        for port, member in enumerate(listed, 40000)
     ]
     body = {"connectionSet": connections, "consumeFromWhere": "CONSUME_FROM_LAST_OFFSET", "messageModel": "CLUSTERING"}
     body["consumeType"] = "CONSUME_POP" if is_grpc else "CONSUME_PASSIVELY"
@@ -200,7 +200,7 @@ class Broker:
         name = fields["consumerGroup"]
         if name not in self._groups or not self._groups[name].members:
             return Response(code=codes.CONSUMER_NOT_ONLINE, remark=f"the consumer group[{name}] not online")
-        return Response(_connection_list(self._groups[name]))
+        return Response(_connection_list(self._groups[name], self._groups[name].members_at(at)))
 
     @handles(codes.QUERY_SUBSCRIPTION_BY_CONSUMER)
     def _subscription(self, fields, at):
@@ -216,9 +216,9 @@ class Broker:
     @handles(codes.GET_CONSUMER_RUNNING_INFO)
     def _forward_to_member(self, fields, at):
         name, member = fields["consumerGroup"], fields["clientId"]
-        if name not in self._groups or member not in self._groups[name].members:
+        if name not in self._groups or member not in self._groups[name].members_at(at):
             return Response(code=codes.SYSTEM_ERROR, remark=f"The Consumer <{name}> <{member}> not online")
-        if self._fleet.fault_of(member, at):
+        if self._fleet.fault_of(member, at) == "frozen-pods":
             remark = f"consumer <{name}> <{member}> Timeout: RemotingTimeoutException"
             return Response(code=codes.CONSUME_MSG_TIMEOUT, remark=remark, after_s=CLIENT_TIMEOUT_S)
         covers_group = "gantryHeldGroup" in fields and not self._fleet.has_old_proxies

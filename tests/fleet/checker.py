@@ -11,6 +11,8 @@ from .truth import OLD_MESSAGES
 
 # A value is near the truth if it is within these factors of a true value of the time that it may describe.
 NEAR_BELOW, NEAR_ABOVE = 0.7, 1.4
+# The median of a healthy group's complete lags is much nearer, if it has this many.
+BIAS_MAX, BIAS_READINGS_MIN = 0.1, 5
 AGE_ERROR_S = 15
 # The scaler reuses a reading for 2 s, and the exporter serves a cycle for a minute after its end.
 READING_AGE_S = {"scaler": 5, "exporter": 75, "commands": 0}
@@ -19,12 +21,16 @@ REPORT_AGE_S = 30
 STALL_S = {"scaler": 1, "exporter": 5, "commands": 1}
 RECOVERY_S = 15
 PUSH_ACTIVATION_S = 30
-# This many readings in a row make a state lasting. Those of the servers are 15 s apart.
+# By this time after the end of its last fault, a group has had a complete reading.
+RECOVERED_AFTER_S = 80
+# This many readings in a row make a state lasting. A server's must also take as long as the HPA's polls would.
 LASTING = {"scaler": 4, "exporter": 5, "commands": 3}
 LASTING_BACKLOG = 2
+READINGS_APART_S = {"scaler": 14, "exporter": 14, "commands": 0}
 # The share of the other groups' readings that a fault may make incomplete, and how many are needed to tell.
 SPREAD_MAX, SPREAD_READINGS_MIN = 0.2, 20
 BASELINE_S = 30
+LOST = ("dead-broker", "silent-broker")
 
 
 @dataclasses.dataclass(frozen=True, order=True)
@@ -34,6 +40,11 @@ class Finding:
     reader: str
     subject: str  # A group, a broker, a fault or a request.
     text: str
+
+
+def _recovered_at(fault):
+    """The pause before a frozen pod is asked again doubles, so it can be as long as the freeze has been."""
+    return fault.end + RECOVERY_S + (fault.end - fault.start if fault.kind == "frozen-pods" else 0)
 
 
 class Judged:
@@ -47,13 +58,14 @@ class Judged:
         self.low, self.high = self.true_range(self.lag, self.since - (REPORT_AGE_S if has_old_reports else 0))
         if has_old_reports:
             self.high = max(self.high, self.lag_with_oldest_reports(), self.lag_among_other_tags())
-        self.faults = [it for it in fleet.faults if it.start <= reading.end and self.since <= it.end + RECOVERY_S]
+        self.faults = [it for it in fleet.faults if it.start <= reading.end and self.since <= _recovered_at(it)]
         if has_old_reports:
-            self.high += sum(map(self.held_by_frozen_members, self.faults))
+            self.high += sum(self.held_by_frozen_members(it) for it in self.faults if it.kind == "frozen-pods")
         stalled_s = (end - start for start, end in stalls if start <= reading.end and self.since <= end)
         self.is_stalled = sum(stalled_s) >= STALL_S[reading.reader]
         is_concerned = self.is_stalled or any(fault.concerns(self.group) for fault in self.faults)
         self.is_healthy = not is_concerned and not permissions.lacks_a_right(fleet, reading.reader, self.group)
+        self.lacks_a_broker = any(fleet.fault_of(name, reading.start) in LOST for name in self.group.brokers)
         self.verdict = self._verdict()
 
     def lag(self, at):
@@ -92,8 +104,10 @@ class Judged:
         if reading.reader == "scaler":
             replicas = self.replicas(reading.value)
             if self.group.trigger.has_delay_target:
-                # The value is a size. Such groups keep up with a steady load, so they need members, but no more.
-                is_low, is_high = replicas == 0, replicas > max(members + 1, members * NEAR_ABOVE)
+                # The value is a size. Such groups keep up with a steady load, so they need no more members.
+                # gRPC clients report no handling time, so Gantry tries fewer of them until a backlog appears.
+                is_low = replicas < (1 if self.group.client == "grpc" else self.group.busy_members * NEAR_BELOW)
+                is_high = replicas > max(members + 1, members * NEAR_ABOVE)
             if reading.is_lower_bound:
                 # The HPA does not see the mark, so the value must not move the size in the wrong direction.
                 is_low, is_high = is_low and replicas < self.size, is_high and replicas > self.size
@@ -102,6 +116,13 @@ class Judged:
         if is_low or is_high:
             return "low" if is_low else "high"
         return "incomplete" if reading.is_lower_bound else "right"
+
+    def relative_error(self):
+        """From the nearest true value. None unless this is a complete lag, and the truth is not 0."""
+        is_size = self.reading.reader == "scaler" and self.group.trigger.has_delay_target
+        if is_size or self.verdict != "right" or self.low == 0:
+            return None
+        return self.reading.value / min(max(self.reading.value, self.low), self.high) - 1
 
     def ignores_a_backlog(self):
         """Whether the scaler adds no replica, although the offsets of the healthy brokers need 1.5 times the size."""
@@ -139,7 +160,9 @@ def stalled_share(fleet, record):
 def check(fleet, record):
     judged = judge(fleet, record)
     findings = [finding for one in judged for rule in (_value, _activity, _age) for finding in rule(one)]
-    findings += [*_lasting_states(judged), *_spread(fleet, judged)]
+    for series in _series(judged):
+        findings += [*_lasting_states(series), *_bias(series), *_recovery(fleet, series)]
+    findings += _spread(fleet, judged)
     return sorted([*findings, *_brokers(fleet, record), *_activations(fleet, record)])
 
 
@@ -147,9 +170,8 @@ def _value(one):
     if one.verdict not in ("low", "high"):
         return
     if one.reading.reader == "scaler" and one.group.trigger.has_delay_target:
-        yield one.finding(
-            "size", f"{one.replicas(one.reading.value)} replicas where {len(one.group.members)} keep up: "
-        )
+        need = f"{len(one.group.members)} keep up, and {one.group.busy_members:.1f} are busy"
+        yield one.finding("size", f"{one.replicas(one.reading.value)} replicas where {need}: ")
     else:
         yield one.finding(one.verdict, "")
 
@@ -169,19 +191,47 @@ def _age(one):
         yield one.finding("age", f"an age of {age_s:.0f} s instead of {high:.0f} s, with ")
 
 
-def _lasting_states(judged):
+def _series(judged):
     series = collections.defaultdict(list)
     for one in judged:
         series[one.reading.reader, one.reading.group, one.reading.topics].append(one)
-    for (reader, *_), readings in series.items():
-        for kind, count, holds in (
-            ("unknown", LASTING[reader], lambda one: one.is_healthy and one.verdict == "incomplete"),
-            ("active", LASTING[reader], lambda one: one.is_healthy and bool(one.reading.is_active) and one.high == 0),
-            ("no-growth", LASTING_BACKLOG, Judged.ignores_a_backlog),
-        ):
-            for is_held, run in itertools.groupby(readings, holds):
-                if is_held and len(run := list(run)) >= count:
-                    yield run[count - 1].finding(kind, f"{len(run)} readings in a row, such as ")
+    return series.values()
+
+
+def _lasting_states(series):
+    reader = series[0].reading.reader
+    for kind, count, holds in (
+        ("unknown", LASTING[reader], lambda one: one.is_healthy and one.verdict == "incomplete"),
+        ("active", LASTING[reader], lambda one: one.is_healthy and bool(one.reading.is_active) and one.high == 0),
+        ("no-growth", LASTING_BACKLOG, Judged.ignores_a_backlog),
+    ):
+        for run in (list(run) for is_held, run in itertools.groupby(series, holds) if is_held):
+            seconds = run[-1].reading.start - run[0].reading.start
+            if len(run) >= count and seconds >= (count - 1) * READINGS_APART_S[reader]:
+                yield run[count - 1].finding(kind, f"{len(run)} readings in a row, such as ")
+
+
+def _bias(series):
+    """An outage is judged apart: one of many brokers holds less than a single reading may be off by."""
+    for readings in [one for one in series if one.is_healthy], [one for one in series if one.lacks_a_broker]:
+        measured = [(error, one) for one in readings if (error := one.relative_error()) is not None]
+        if len(measured) < BIAS_READINGS_MIN:
+            continue
+        error, middle = sorted(measured, key=lambda entry: entry[0])[len(measured) // 2]
+        if abs(error) > BIAS_MAX:
+            yield middle.finding("bias", f"the median of {len(measured)} readings is off by {error:+.0%}: ")
+
+
+def _recovery(fleet, series):
+    """The allowances of the other rules outlast the run for the exporter, and after frozen pods."""
+    last = series[-1]
+    ended = max((fault.end for fault in fleet.faults if fault.concerns(last.group)), default=math.inf)
+    if last.reading.reader == "commands" or last.reading.start < ended + RECOVERED_AFTER_S:
+        return
+    later = [one for one in series if one.reading.start >= ended]
+    is_excused = last.is_stalled or permissions.lacks_a_right(fleet, last.reading.reader, last.group)
+    if not is_excused and all(one.verdict == "incomplete" for one in later):
+        yield last.finding("unrecovered", f"{last.reading.start - ended:.0f} s after the fault's end, still ")
 
 
 def _spread(fleet, judged):

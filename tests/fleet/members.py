@@ -7,9 +7,7 @@ import re
 from support import codes
 
 from .bodies import compact, queue_key, recorded, subscribed_topics, subscription, table
-
-THREADS = 20
-UTILIZATION = 0.6  # Of the busiest member's threads, while messages arrive.
+from .truth import THREADS
 
 
 def process_of(member):
@@ -21,7 +19,7 @@ def report(group, member, at, now_ms, covers_group):
     """With `covers_group`, a proxy also reports for its other members of the group."""
     if group.client == "grpc":
         return _proxy_report(group, member, at, covers_group)
-    return _java_report(group, group.members.index(member), at, now_ms)
+    return _java_report(group, group.members_at(at).index(member), at, now_ms)
 
 
 def _pop_table(group, held, queue_id, now_ms):
@@ -38,13 +36,13 @@ def _held_text(group, held, at):
 
 
 def _held_at_proxy(group, member, at):
-    return {broker: count for broker, count in group.held(group.members.index(member), at).items() if count}
+    return {broker: count for broker, count in group.held(group.members_at(at).index(member), at).items() if count}
 
 
 def _proxy_report(group, member, at, covers_group):
     held = _held_at_proxy(group, member, at)
     properties = {"PROP_CONSUME_TYPE": "CONSUME_POP", "gantryHeld": _held_text(group, held, at)}
-    for other in group.members if covers_group else ():
+    for other in group.members_at(at) if covers_group else ():
         if other != member and process_of(other) == process_of(member):
             properties[f"gantryHeld:{other}"] = _held_text(group, _held_at_proxy(group, other, at), at)
     rest = compact({"mqTable": {}, "properties": properties, "statusTable": {}, "subscriptionSet": []})
@@ -64,10 +62,6 @@ def _assigned_queues(group, index):
     return [(group.brokers[n // group.queues_per_broker], n % group.queues_per_broker) for n in numbers]
 
 
-def _queue_share(group, index):
-    return group.queues / len(group.members) if group.uses_pop else len(_assigned_queues(group, index))
-
-
 def _pull_table(group, index, at, now_ms):
     committed, count = group.committed_offset(at), group.delivered(at) - group.finished(at)
     first, last = (committed, group.queue.offset_of(group.delivered(at) - 1, at)) if count else (0, 0)
@@ -78,10 +72,9 @@ def _pull_table(group, index, at, now_ms):
 
 
 def _java_report(group, index, at, now_ms):
-    rate = group.delivery_rate(at - group.hold_s) * _queue_share(group, index)
-    handling_s = UTILIZATION * THREADS / (group.queue.rate * _queue_share(group, 0) * len(group.topics))
+    rate = group.delivery_rate(at - group.hold_s) * group.queue_share(index)
     status = dict.fromkeys(("consumeFailedMsgs", "consumeFailedTPS", "pullRT", "pullTPS"), 0)
-    status |= {"consumeOKTPS": rate, "consumeRT": 1000 * min(handling_s, group.hold_s) if rate else 0}
+    status |= {"consumeOKTPS": rate, "consumeRT": 1000 * group.handling_s if rate else 0}
     popped = _pop_table(group, group.held(index, at), -1, now_ms) if group.uses_pop else "{}"
     pulled = "{}" if group.uses_pop else _pull_table(group, index, at, now_ms)
     statuses = compact(dict.fromkeys(group.topics, status))

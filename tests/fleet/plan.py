@@ -6,8 +6,10 @@ import random
 
 from .truth import Fault, Fleet, Group, Queue, Trigger
 
-RUN_S = 161  # Between two of the exporter's cycles, so that its counts do not depend on a second.
+# It ends 90 s after the last fault, and between two of the exporter's cycles, so that no count depends on a second.
+RUN_S = 236
 BROKER_FAULT_AT_S, FAULT_S = 80, 60
+FREEZE_S = 75  # Longer than a report counts, and shorter than a broker lists a silent member.
 CLIENTS = ("push", "pop", "grpc")
 BROKER_FAULTS = ("dead-broker", "silent-broker", "slow-broker")
 SCALED_GROUPS_MAX = 48  # The exporter reads all groups, and the scaler these.
@@ -44,6 +46,7 @@ SCENARIOS = {
     "distant-proxies": Shape(round_trip_ms=40, groups=10, members=(24,), clients=("grpc",), loads=("busy", "idle")),
     "lost-broker": Shape(brokers=8, groups=20, faults=("dead-broker",)),
     "many-groups": Shape(8, 80, 400, (1, 2), ("push",), topics=(1,), loads=("behind",), filtered_share=0.5),
+    "rolling-deployment": Shape(2, 20, 16, (2, 4, 8), loads=("busy", "busy", "behind"), faults=("rolling-deployment",)),
     "wide-pop": Shape(8, 80, members=(6,), clients=("pop",), topics=(3,), loads=("busy", "idle")),
     "other-tags": Shape(
         brokers=2, groups=30, loads=("busy", "behind"), filtered_share=0.8, faults=("other-tag", "wrong-clock")
@@ -54,6 +57,7 @@ SCENARIOS = {
 def draw_shape(seed):
     choices = random.Random(f"{seed} shape")
     faults = [choices.choice(BROKER_FAULTS), "frozen-pods", "wrong-clock", "other-tag"]
+    rollout = ("rolling-deployment",) if random.Random(f"{seed} rollout").random() < 0.6 else ()
     return Shape(
         brokers=choices.choice((1, 2, 4, 8, 8, 8, 12, 16)),
         round_trip_ms=choices.choice((0, 2, 20, 40, 60, 80, 80, 80)),
@@ -61,7 +65,7 @@ def draw_shape(seed):
         members=choices.choice(((1, 2, 4, 8), (2, 4, 16, 24), (1, 4, 8, 24, 64))),
         filtered_share=choices.choice((0.1, 0.3, 0.5)),
         has_acl=choices.random() < 0.5,
-        faults=tuple(fault for fault in faults if choices.random() < 0.6),
+        faults=tuple(fault for fault in faults if choices.random() < 0.6) + rollout,
         has_old_proxies=choices.random() < 0.25,
     )
 
@@ -152,6 +156,17 @@ def _draw_frozen_pods(choices, groups):
     return choices.sample(pods, min(len(pods), choices.randint(6, 20)))
 
 
+def _draw_rollout(choices, groups, faults):
+    """Replaces the pods of a third of the scaled groups, one at a time. Frozen pods stay as they are."""
+    frozen = [fault for fault in faults if fault.kind == "frozen-pods"]
+    candidates = [it for it in groups if it.trigger and it.members and not any(one.concerns(it) for one in frozen)]
+    start, pods = choices.randint(40, 80), set()
+    for group in choices.sample(candidates, math.ceil(len(candidates) / 3)):
+        group.replaced_at = tuple(start + FAULT_S * (n + 1) / len(group.members) for n in range(len(group.members)))
+        pods.update(group.members)
+    return Fault("rolling-deployment", start, start + FAULT_S, frozenset(pods))
+
+
 def draw_fleet(seed, shape):
     choices = random.Random(f"{seed} fleet")
     brokers = tuple(f"broker-{number:02}" for number in range(shape.brokers))
@@ -162,8 +177,11 @@ def draw_fleet(seed, shape):
         if kind in BROKER_FAULTS:
             start = BROKER_FAULT_AT_S + choices.randint(-5, 5)
             faults.append(Fault(kind, start, start + FAULT_S, frozenset([choices.choice(brokers)])))
-        elif kind == "frozen-pods":  # A broker lists a silent member for two minutes.
-            faults.append(Fault(kind, choices.randint(45, 60), math.inf, frozenset(_draw_frozen_pods(choices, groups))))
+        elif kind == "frozen-pods":
+            start = choices.randint(45, 60)
+            faults.append(Fault(kind, start, start + FREEZE_S, frozenset(_draw_frozen_pods(choices, groups))))
+        elif kind == "rolling-deployment":
+            faults.append(_draw_rollout(random.Random(f"{seed} rollout"), groups, faults))
     clock_error_s = choices.choice((-300, 300)) if "wrong-clock" in shape.faults else 0
     by_name = {group.name: group for group in groups}
     return Fleet(

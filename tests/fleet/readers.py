@@ -16,6 +16,7 @@ from support.scaler_calls import Scaler
 from .record import Reading
 
 POLL_INTERVAL_S = 15  # Of the HPA, and of Prometheus.
+KEDA_INTERVAL_S = 30
 POLLS_AT_ONCE = 10
 COMMAND_INTERVAL_S = 4
 COMMAND_REPEATS = 3
@@ -35,6 +36,8 @@ class Readers:
     def __init__(self, fleet, cluster, record):
         self._fleet, self._cluster, self._record = fleet, cluster, record
         self._stopping = threading.Event()
+        # A poll is three calls, and another poller's reading between them would give a value the wrong mark.
+        self._polling = {group.name: threading.Lock() for group in fleet.scaled_groups}
 
     def run(self, seed, seconds, directory):
         with contextlib.ExitStack() as stack:
@@ -60,16 +63,17 @@ class Readers:
     def _read(self, seed, seconds):
         groups = self._fleet.scaled_groups
         streams = {it.name: self._scaler.watch(it.name, self._metadata(it)) for it in groups if not it.members}
-        with contextlib.closing(self._scaler), concurrent.futures.ThreadPoolExecutor(2 * len(groups) + 3) as pool:
+        with contextlib.closing(self._scaler), concurrent.futures.ThreadPoolExecutor(3 * len(groups) + 3) as pool:
             tasks = [
                 pool.submit(self._repeat, 10, POLL_INTERVAL_S, self._scrape),
                 pool.submit(self._repeat, 0, COMMAND_INTERVAL_S, self._run_lag, random.Random(f"{seed} commands")),
                 *(pool.submit(self._await_activation, name, stream) for name, stream in streams.items()),
             ]
+            offsets = random.Random(f"{seed} pollers")
             for index, group in enumerate(groups):
-                tasks.append(
-                    pool.submit(self._repeat, 3 * (index // POLLS_AT_ONCE), POLL_INTERVAL_S, self._poll, group)
-                )
+                hpa_at, keda_at = 3 * (index // POLLS_AT_ONCE), offsets.uniform(0, KEDA_INTERVAL_S)
+                tasks.append(pool.submit(self._repeat, hpa_at, POLL_INTERVAL_S, self._poll, group))
+                tasks.append(pool.submit(self._repeat, keda_at, KEDA_INTERVAL_S, self._poll, group))
             self._stopping.wait(seconds)
             self.stop()
             for stream in streams.values():
@@ -105,6 +109,10 @@ class Readers:
         self._record.readings.append(Reading(reader, group.name, topics, start, self._cluster.now(), value, **details))
 
     def _poll(self, group):
+        with self._polling[group.name]:
+            self._call_scaler(group)
+
+    def _call_scaler(self, group):
         start, metadata = self._cluster.now(), self._metadata(group)
         value = self._scaler.value(group.name, metadata)
         value, error = (None, value) if isinstance(value, str) else (value, "")

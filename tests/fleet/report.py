@@ -41,10 +41,9 @@ def _examples(findings):
 def describe(fleet):
     for fault in fleet.faults:
         groups = [group.name for group in fleet.groups.values() if fault.concerns(group)]
-        subjects = (
-            f"{len(fault.subjects)} in {', '.join(groups)}" if fault.kind == "frozen-pods" else min(fault.subjects)
-        )
-        yield f"{fault.start:7.1f} s  {fault.kind}: {subjects}"
+        is_at_broker = fault.subjects <= set(fleet.brokers)
+        subjects = ", ".join(fault.subjects) if is_at_broker else f"{len(fault.subjects)} in {', '.join(groups)}"
+        yield f"{fault.start:7.1f} s  {fault.kind} until {fault.end:.0f} s: {subjects}"
 
 
 def render(fleet, record, findings):

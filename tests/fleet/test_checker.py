@@ -1,6 +1,7 @@
 """Each rule finds its fault in written readings, and accepts the nearest harmless case."""
 
 import dataclasses
+import itertools
 import math
 import random
 
@@ -13,6 +14,7 @@ from .truth import OLD_MESSAGES, OWN_TAG, Fault, Fleet, Group, Queue, Trigger
 
 BROKERS = ("a", "b", "c", "d")
 DEAD = Fault("dead-broker", 0, math.inf, frozenset("a"))
+RETURNED = Fault("dead-broker", 0, 5, frozenset("a"))
 ELSEWHERE = Fault("frozen-pods", 20, math.inf, frozenset(["a pod of another group"]))
 # Four members hold 40 messages, which ask for two replicas.
 BUSY = Group(
@@ -25,8 +27,9 @@ SIZED = dataclasses.replace(BUSY, trigger=Trigger(("t",), 20, has_delay_target=T
 WAKING = dataclasses.replace(BUSY, members=(), queue=Queue(1, 50, math.inf))
 
 
-def said(*values, reader="scaler", **details):
-    return {"readings": [Reading(reader, "g", ("t",), 15 * n, 15 * n, it, **details) for n, it in enumerate(values)]}
+def said(*values, reader="scaler", apart_s=15, **details):
+    times = itertools.count(0, apart_s)
+    return {"readings": [Reading(reader, "g", ("t",), at := next(times), at, it, **details) for it in values]}
 
 
 def at_least(*values, **details):
@@ -53,6 +56,11 @@ CASES = {
     "an exported bound above the truth": (BUSY, (), at_least(80, reader="exporter"), "high"),
     "unknown for a while": (BUSY, (), said(None, None, None, 40, None), ""),
     "stays unknown": (BUSY, (), NEVER_KNOWN, "unknown"),
+    "unknown briefly, to two pollers": (BUSY, (), said(*[None] * 4, apart_s=10), ""),
+    "recovers": (BUSY, (RETURNED,), said(*[None] * 6, 40, reader="exporter"), ""),
+    "does not recover": (BUSY, (RETURNED,), said(*[None] * 7, reader="exporter"), "unrecovered"),
+    "sometimes a quarter too low": (BUSY, (), said(30, 40, 30, 40, 42), ""),
+    "mostly a quarter too low": (BUSY, (), said(30, 40, 30, 30, 42), "bias"),
     "stays a bound": (BUSY, (), at_least(80, 80, 80, 80), "unknown"),
     "unknown in its own fault": (BUSY, (DEAD,), NEVER_KNOWN, ""),
     "unknown in another group's fault": (BUSY, (ELSEWHERE,), NEVER_KNOWN, "unknown"),
@@ -67,6 +75,8 @@ CASES = {
     "the replicas have been added before": (BEHIND, (DEAD,), said(400, None, None, None), ""),
     "a bound takes them back": (BEHIND, (DEAD,), at_least(400, 200), "low"),
     "a delay target keeps its size": (SIZED, (), said(60, 80, 100), ""),
+    "a delay target shrinks to its work": (SIZED, (), said(40), ""),
+    "a delay target shrinks below its work": (SIZED, (), said(20), "size"),
     "a delay target doubles": (SIZED, (), said(160), "size"),
     "right age": (BEHIND, (), said(400, age_s=100), ""),
     "age by another clock": (BEHIND, (), said(400, age_s=400), "age"),
@@ -127,4 +137,7 @@ def test_seeds_draw_the_largest_cluster_and_every_fault():
     shapes = [plan.draw_shape(seed) for seed in range(300)]
     assert (16, 80, 400) in {(it.brokers, it.round_trip_ms, it.groups) for it in shapes}
     faults = {fault for shape in shapes for fault in shape.faults}
-    assert faults == {*plan.BROKER_FAULTS, "frozen-pods", "wrong-clock", "other-tag"}
+    assert faults == {*plan.BROKER_FAULTS, "frozen-pods", "wrong-clock", "other-tag", "rolling-deployment"}
+    assert (
+        max(fault.end for seed in range(30) for fault in plan.draw_fleet(seed, shapes[seed]).faults) <= plan.RUN_S - 90
+    )

@@ -10,6 +10,8 @@ OWN_TAG, OTHER_TAG = "A", "B"
 OLD_MESSAGES = 100  # Every queue began with these, long ago, and its group has consumed them.
 LONG_AGO_S = -3600
 SLOW_SHARE = 0.2
+THREADS = 20
+UTILIZATION = 0.6  # Of the busiest member's threads, while messages arrive.
 
 
 class Queue:
@@ -81,6 +83,7 @@ class Group:
     is_filtered: bool = False
     trigger: Trigger | None = None
     slows_at: float = math.inf  # From then on, its members consume only a part of what arrives.
+    replaced_at: tuple = ()  # In a rolling deployment, when each member's successor takes its place and its messages.
 
     @functools.cached_property
     def retry_topic(self):
@@ -94,6 +97,26 @@ class Group:
     def queues(self):
         """Of one topic."""
         return len(self.brokers) * self.queues_per_broker
+
+    def members_at(self, at):
+        replaced = bisect.bisect_right(self.replaced_at, at)
+        successors = (it.replace("198.18.", "198.20.").replace("pod-", "next-pod-") for it in self.members[:replaced])
+        return (*successors, *self.members[replaced:])
+
+    def queue_share(self, member):
+        """How many queues of one topic the member with this index serves."""
+        if self.uses_pop:
+            return self.queues / len(self.members)
+        return len(range(member, self.queues, len(self.members)))
+
+    @property
+    def handling_s(self):
+        return min(UTILIZATION * THREADS / (self.queue.rate * self.queue_share(0) * len(self.topics)), self.hold_s)
+
+    @property
+    def busy_members(self):
+        """The fewest that could handle the arrivals."""
+        return self.queue.rate * self.queues * len(self.topics) * self.handling_s / THREADS
 
     def delivered(self, at):
         wait_s = self.wait_s + max(0, at - self.slows_at) * (1 - SLOW_SHARE)
@@ -134,7 +157,7 @@ class Group:
 
 @dataclasses.dataclass(frozen=True)
 class Fault:
-    kind: str  # dead-broker, silent-broker, slow-broker or frozen-pods
+    kind: str  # dead-broker, silent-broker, slow-broker, frozen-pods or rolling-deployment
     start: float
     end: float
     subjects: frozenset  # Names of brokers, or client IDs.
