@@ -77,6 +77,13 @@ groups:
         annotations:
           summary: A slave lacks topics or subscription groups of its master
           description: A failover can lose them. Run gantry controller status.
+      - alert: GantryControllerQueueMismatch
+        expr: max(gantry_controller_slaves_with_mismatched_queues{job="gantry"}) > 0
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: Queues end at different offsets on a master and its slave
+          description: Changes of master can lose their messages. Run gantry controller status for the remedy.
       - alert: GantryControllerSetStalled
         expr: max(gantry_controller_sets_stalled{job="gantry"}) > 0
         for: 1m

@@ -134,6 +134,11 @@ void advise_on_replicas(const std::string& set, const DifferenceBySlave& differe
                                controller::describe_keys(keys), slave),
                    std::string(controller::kShortQueueRemedy));
     }
+    if (const auto& keys = difference->queues.renumbered; !keys.empty()) {
+      const controller::Alert alert = controller::queue_mismatch_alert(set, slave, controller::describe_keys(keys),
+                                                                       "later", controller::kRenumberedQueueRemedy);
+      findings.add(Findings::State::failed, check, alert.message, alert.advice);
+    }
     if (const auto& keys = difference->queues.unread; !keys.empty()) {
       findings.add(Findings::State::warning, check,
                    fmt::format("the slave {} lacks old messages of {} that a group has not read", slave,

@@ -119,11 +119,12 @@ class Controller::Impl final : public ReplicatedLog {
         member_changes_(config_, replica_, directory_, member_changes_env()),
         member_watch_(client_, replica_, directory_, group_status()),
         survey_(replica_, std::bind_front(&Impl::call_broker, this)),
+        queue_survey_(replica_, std::bind_front(&Impl::call_broker, this)),
         handovers_(replica_, std::bind_front(&Impl::call_broker, this), config_.tune_brokers),
         switches_(replica_, std::bind_front(&Impl::call_broker, this)),
         broker_watch_(replica_, std::bind_front(&Impl::call_broker, this)),
         stalls_(replica_, handovers_, switches_, std::bind_front(&Impl::call_broker, this)),
-        monitor_(replica_, config_, find_java_store(config_), &survey_, &stalls_),
+        monitor_(replica_, config_, find_java_store(config_), &survey_, &stalls_, &queue_survey_),
         context_{replica_,
                  forwarder_,
                  directory_,
@@ -471,6 +472,7 @@ class Controller::Impl final : public ReplicatedLog {
     handovers_.tick(settings_.notify_role_changed());
     if (!replica_.probes_queued() && !handovers_.queued()) {  // Sets that cannot serve come first.
       survey_.tick();
+      queue_survey_.tick();
       broker_watch_.tick();
     }
     stalls_.tick(settings_.notify_role_changed());
@@ -512,6 +514,7 @@ class Controller::Impl final : public ReplicatedLog {
   MemberChanges member_changes_;
   MemberWatch member_watch_;
   ReplicaSurvey survey_;
+  QueueSurvey queue_survey_;
   Handovers handovers_;
   PlannedSwitches switches_;
   BrokerWatch broker_watch_;

@@ -21,7 +21,7 @@ struct MasterOptions {
   ControllersOptions controllers;
   std::string set, cluster;
   std::int64_t broker_id = -1;
-  bool wait = false, force = false;
+  bool wait = false, force = false, abort_on_loss = false;
   std::chrono::microseconds timeout = std::chrono::seconds(60);
 };
 
@@ -60,7 +60,8 @@ asio::awaitable<int> elect_master(const MasterOptions& options, ClientPtr client
   } else {
     LeaderRequests leader(client);
     const std::vector<std::int64_t> no_alternatives;
-    elected = co_await leader.elect(options.cluster, options.set, options.broker_id, no_alternatives);
+    elected = co_await leader.elect(options.cluster, options.set, options.broker_id, no_alternatives,
+                                    on_loss_of(options.abort_on_loss));
   }
   if (!elected) co_return report(elected.error());
   json::object result{{"set", options.set}};
@@ -90,6 +91,7 @@ void declare_controller_masters(CLI::App& controller, Invocation& invocation) {
           "elect --broker-id at once, without waiting for its data; if no in-sync broker is alive, also one that is "
           "out of sync (can lose messages)")
       ->needs(broker_id);
+  add_abort_on_loss(*elect, options->abort_on_loss)->needs(broker_id)->excludes("--force");
   auto* wait = elect->add_flag("--wait", options->wait,
                                "return when the master accepts sends and all live replicas are in sync");
   add_duration(*elect, "--timeout", options->timeout, "how long --wait waits")->needs(wait);

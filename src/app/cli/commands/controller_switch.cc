@@ -1,9 +1,13 @@
 #include "cli/commands/controller_switch.h"
 
 #include <fmt/ranges.h>
+#include <poll.h>
+#include <unistd.h>
 
 #include <algorithm>
 #include <boost/json/serialize.hpp>
+#include <cstdio>
+#include <iostream>
 
 #include "controller/elections/planned_switches.h"
 #include "wire/gantry_codes.h"
@@ -35,7 +39,42 @@ asio::awaitable<Result<json::value>> request_election(ClientPtr client, std::str
   co_return json::value(std::move(result));
 }
 
+// Why the leader did not make a switch that was to abort on loss. Empty if it did, or failed for another reason.
+std::vector<std::string> losses_in(const Result<json::value>& response) {
+  std::vector<std::string> losses;
+  if (response && response->as_object().contains("losses")) {
+    for (const json::value& loss : response->at("losses").as_array()) losses.emplace_back(loss.as_string());
+  }
+  // Releases 0.6.0 to 0.8.0 reject the request with these words.
+  if (!response && (response.error().code == Errc::unimplemented ||
+                    response.error().message.contains("expected a JSON object with cluster, set and broker_id")))
+    losses.emplace_back("the leader cannot stop before a loss: that needs controllers newer than Gantry 0.8.0");
+  return losses;
+}
+
+// The event loop keeps running, so that it notices connections that close while the operator thinks.
+asio::awaitable<bool> confirm_switch(std::string set) {
+  std::fprintf(stderr, "Switch the master of %s anyway? [y/N] ", set.c_str());
+  pollfd input{.fd = STDIN_FILENO, .events = POLLIN, .revents = 0};
+  while (::poll(&input, 1, 0) == 0) co_await wait_for(controller::kMasterPoll);
+  std::string answer;
+  std::getline(std::cin, answer);
+  co_return answer == "y" || answer == "Y" || answer == "yes";
+}
+
 }  // namespace
+
+OnLoss on_loss_of(bool abort_on_loss) {
+  if (abort_on_loss) return OnLoss::abort;
+  const bool is_interactive = ::isatty(STDERR_FILENO) == 1 && ::tcgetpgrp(STDIN_FILENO) == ::getpgrp();
+  return is_interactive ? OnLoss::ask : OnLoss::warn;
+}
+
+CLI::Option* add_abort_on_loss(CLI::App& command, bool& abort_on_loss) {
+  return command.add_flag("--abort-on-loss", abort_on_loss,
+                          "fail before a switch that would lose unread messages or renumber a queue, or that cannot be "
+                          "checked (default: ask on a terminal, otherwise switch and warn)");
+}
 
 asio::awaitable<Result<json::value>> LeaderRequests::call(std::int32_t code, std::string body,
                                                           std::chrono::milliseconds timeout) {
@@ -71,14 +110,11 @@ asio::awaitable<Result<controller::SetStatus>> LeaderRequests::read_set(std::str
   co_return status;
 }
 
-asio::awaitable<Result<json::value>> LeaderRequests::elect(std::string cluster, std::string set, std::int64_t broker_id,
-                                                           std::vector<std::int64_t> alternatives) {
-  if (broker_id < 0) co_return co_await request_election(client_, cluster, set, broker_id);
+asio::awaitable<Result<json::value>> LeaderRequests::request_switch(json::object request) {
   constexpr int kAttempts = 3;   // The leader may just have changed.
   constexpr int kWaitsMax = 36;  // An hour. The switch goes on without this command after that.
   const std::chrono::milliseconds timeout(controller::PlannedSwitches::kResponseMs);
-  json::object request{{"cluster", cluster}, {"set", set}, {"broker_id", broker_id}};
-  request["alternatives"] = json::array(alternatives.begin(), alternatives.end());
+  const std::string set(request.at("set").as_string());
   Result<json::value> elected;
   for (int attempts = 0, waits = 0; attempts < kAttempts && waits < kWaitsMax;) {
     const auto sent = std::chrono::steady_clock::now();
@@ -91,6 +127,31 @@ asio::awaitable<Result<json::value>> LeaderRequests::elect(std::string cluster, 
     if (is_slow) print_error(fmt::format("{}: still waiting for the switch", set));
     request["resume"] = is_slow;
     ++(is_slow ? waits : attempts);
+  }
+  co_return elected;
+}
+
+asio::awaitable<Result<json::value>> LeaderRequests::elect(std::string cluster, std::string set, std::int64_t broker_id,
+                                                           std::vector<std::int64_t> alternatives, OnLoss on_loss) {
+  if (broker_id < 0) co_return co_await request_election(client_, cluster, set, broker_id);
+  json::object request{{"cluster", cluster}, {"set", set}};
+  request["alternatives"] = json::array(alternatives.begin(), alternatives.end());
+  Result<json::value> elected;
+  bool accepts_loss = on_loss == OnLoss::warn;
+  if (!accepts_loss) {
+    json::object guarded = request;
+    guarded["broker_id_unless_loss"] = broker_id;
+    elected = co_await request_switch(std::move(guarded));
+    const std::vector<std::string> losses = losses_in(elected);
+    if (!losses.empty()) {
+      for (const std::string& loss : losses) print_error(fmt::format("{}: {}", set, loss));
+      if (on_loss == OnLoss::ask) accepts_loss = co_await confirm_switch(set);
+      if (!accepts_loss) co_return fail(Errc::cancelled, "{} keeps its master, because a switch could lose messages", set);
+    }
+  }
+  if (accepts_loss) {
+    request["broker_id"] = broker_id;
+    elected = co_await request_switch(std::move(request));
   }
   if (elected) {
     for (const json::value& warning : elected->at("warnings").as_array())

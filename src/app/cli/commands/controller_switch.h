@@ -13,6 +13,12 @@
 
 namespace gantry::cli {
 
+// What to do before a switch that would lose unread messages or renumber a queue, or that cannot be checked.
+enum class OnLoss : std::uint8_t { warn, ask, abort };
+// Without --abort-on-loss, a command asks only if it runs in the foreground of a terminal.
+OnLoss on_loss_of(bool abort_on_loss);
+CLI::Option* add_abort_on_loss(CLI::App& command, bool& abort_on_loss);
+
 // Sends requests to the controllers' leader, and looks for it again after one fails.
 class LeaderRequests {
  public:
@@ -23,11 +29,15 @@ class LeaderRequests {
   boost::asio::awaitable<Result<controller::SetStatus>> read_set(std::string name);
   // A planned switch to `broker_id`, or an ordinary election if that is negative. Prints the leader's warnings.
   // `alternatives`: see PlannedSwitches::Request.
-  // Returns {"changed", "master_id", "master_address", "master_epoch"}.
+  // Returns {"changed", "master_id", "master_address", "master_epoch"}. Fails with cancelled if `on_loss` has prevented
+  // the switch.
   boost::asio::awaitable<Result<boost::json::value>> elect(std::string cluster, std::string set, std::int64_t broker_id,
-                                                           std::vector<std::int64_t> alternatives);
+                                                           std::vector<std::int64_t> alternatives, OnLoss on_loss);
 
  private:
+  // Sends the request of a planned switch, and waits for its end.
+  boost::asio::awaitable<Result<boost::json::value>> request_switch(boost::json::object request);
+
   ClientPtr client_;
   std::string leader_;
 };

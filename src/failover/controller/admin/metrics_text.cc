@@ -116,6 +116,9 @@ class Text {
       gauge("gantry_controller_slaves_lacking_metadata",
             "In-sync slaves that are known to lack topics or subscription groups of their master.", {},
             health.slaves_lacking_metadata);
+      gauge("gantry_controller_slaves_with_mismatched_queues",
+            "In-sync slaves whose queues are known to end at other offsets than their master's.", {},
+            health.slaves_with_mismatched_queues);
       gauge("gantry_controller_sets_stalled", "Replica sets whose confirm offset stands still below the end of the log.",
             {}, health.sets_stalled);
     }

@@ -36,6 +36,7 @@ struct FailoverHealth {
   std::size_t sets_behind_brokers = 0;      // A live broker has a higher epoch than the set, or it is unconfirmed.
   std::size_t elections_withheld = 0;       // Known only to the leader.
   std::size_t slaves_lacking_metadata = 0;  // Known only to the leader.
+  std::size_t slaves_with_mismatched_queues = 0;  // Known only to the leader.
   std::size_t sets_stalled = 0;             // Known only to the leader.
   bool elected_short_log = false;           // This node has done so in the last hour.
   std::vector<Alert> alerts;                // Critical ones first.
@@ -58,6 +59,9 @@ Alert state_behind_alert(const replication::ReplicaSet& set, const std::vector<r
 Alert state_unconfirmed_alert(const replication::ReplicaSet& set);
 // `lacked`: from describe_keys().
 Alert metadata_missing_alert(std::string_view set, std::string_view slave_address, std::string_view lacked);
+// `topics`: from describe_keys(). `where`: "earlier" or "later".
+Alert queue_mismatch_alert(std::string_view set, std::string_view slave_address, std::string_view topics,
+                           std::string_view where, std::string_view remedy);
 Alert caught_up_alert(const replication::ReplicaSet& set, std::int32_t stored_epoch);
 Alert election_withheld_alert(const replication::ReplicaSet& set, std::int64_t candidate);
 Alert short_log_alert(const replication::ReplicaSet& set, const ShortLog& log);

@@ -26,8 +26,13 @@ std::string broker_label(const Heartbeat& broker) {
 }  // namespace
 
 FailoverMonitor::FailoverMonitor(const Replica& replica, const Config& config, std::optional<JavaStore> java_store,
-                                 const ReplicaSurvey* survey, const StallWatch* stalls)
-    : replica_(replica), config_(config), java_store_(std::move(java_store)), survey_(survey), stalls_(stalls) {}
+                                 const ReplicaSurvey* survey, const StallWatch* stalls, const QueueSurvey* queues)
+    : replica_(replica),
+      config_(config),
+      java_store_(std::move(java_store)),
+      survey_(survey),
+      stalls_(stalls),
+      queues_(queues) {}
 
 FailoverHealth FailoverMonitor::health() const {
   FailoverHealth health = health_;
@@ -121,6 +126,21 @@ void FailoverMonitor::scan_set(const replication::ReplicaSet& set) {
   if (const auto stall = stalls_ ? stalls_->stall(set) : std::nullopt;
       stall && ++found.sets_stalled <= kAlertExamplesMax)
     found.alerts.push_back(stall_alert(set.broker_name, stall->confirm_offset, stall->stuck_slaves));
+  if (queues_) scan_queues(set);
+}
+
+void FailoverMonitor::scan_queues(const replication::ReplicaSet& set) {
+  for (const QueueSurvey::Mismatch& slave : queues_->mismatches(set.broker_name)) {
+    if (++scan_.found.slaves_with_mismatched_queues > kAlertExamplesMax) continue;
+    const auto raise = [&](const std::set<MetadataKey>& topics, std::string_view where, std::string_view remedy) {
+      if (topics.empty()) return;
+      scan_.found.alerts.push_back(
+          queue_mismatch_alert(set.broker_name, slave.slave_address, describe_keys(topics), where, remedy));
+    };
+    raise(slave.short_topics, "earlier", kShortQueueRemedy);
+    raise(slave.renumbered, "later", kRenumberedQueueRemedy);
+    raise(slave.differing, "later", kStaleTopicRemedy);
+  }
 }
 
 void FailoverMonitor::publish() {

@@ -11,6 +11,7 @@
 #include <vector>
 
 #include "controller/elections/alerts.h"
+#include "controller/elections/queue_survey.h"
 #include "controller/elections/replica.h"
 #include "controller/elections/replica_survey.h"
 #include "controller/elections/stall_watch.h"
@@ -22,7 +23,8 @@ class FailoverMonitor {
  public:
   // What the arguments refer to must outlive the monitor.
   FailoverMonitor(const Replica& replica, const Config& config, std::optional<JavaStore> java_store,
-                  const ReplicaSurvey* survey = nullptr, const StallWatch* stalls = nullptr);
+                  const ReplicaSurvey* survey = nullptr, const StallWatch* stalls = nullptr,
+                  const QueueSurvey* queues = nullptr);
 
   void tick();
   // The result of the last complete scan. Scans pause while there is no leader, because the state may be stale.
@@ -67,6 +69,7 @@ class FailoverMonitor {
   void scan_refused();
   bool scan_sets();  // True when the last set was visited.
   void scan_set(const replication::ReplicaSet& set);
+  void scan_queues(const replication::ReplicaSet& set);
   void publish();
   void raise_for_an_hour(const Alert& alert);
 
@@ -75,6 +78,7 @@ class FailoverMonitor {
   std::optional<JavaStore> java_store_;
   const ReplicaSurvey* survey_;
   const StallWatch* stalls_;
+  const QueueSurvey* queues_;
   Scan scan_;
   MonotonicMs next_scan_at_ = 0;
   bool unknown_in_previous_scan_ = false;

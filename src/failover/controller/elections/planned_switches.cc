@@ -31,6 +31,10 @@ replication::ElectMaster designation(const PlannedSwitches::Request& request) {
           .broker_id = request.successor};
 }
 
+PlannedSwitches::Switched aborted_for(std::vector<std::string> losses) {
+  return {.outcome = {.verdict = replication::Verdict::elect_master_failed}, .losses = std::move(losses)};
+}
+
 }  // namespace
 
 // Each step sends its requests and sets `busy_`. The response chooses the next step, which runs when it is due.
@@ -245,6 +249,8 @@ class PlannedSwitches::Switch : public std::enable_shared_from_this<Switch> {
     }
     if ((!queues_.short_queues.empty() || !queues_.unread.empty()) && take_next_successor()) return;
     if (!queues->unknown.empty()) queues_.unknown = queues->unknown;
+    if (auto losses = losses_of(queues_); request_.abort_on_loss && !losses.empty())
+      return finish(aborted_for(std::move(losses)));
     warnings_ = warnings_of(queues_);
     next(Step::keep_up);
   }
@@ -400,6 +406,7 @@ class PlannedSwitches::Switch : public std::enable_shared_from_this<Switch> {
         fmt::format("whether the new master has all messages, topics and offsets is unknown, because the "
                     "leader cannot read the old master at {}: {}",
                     master_address_, problem_)};
+    if (request_.abort_on_loss) return finish(aborted_for(warnings_));
     elect({});
   }
 
@@ -505,12 +512,14 @@ void PlannedSwitches::begin(Request request, Done done) {
   }
   const replication::ReplicaSet* set = replica_.state().find(request.broker_name);
   const auto facts = replica_.facts(request.broker_name);
-  const bool planned = enabled_ && replica_.judges() && set != nullptr && set->master_id &&
+  const bool planned = replica_.judges() && set != nullptr && set->master_id &&
                        set->master_id != request.successor && set->in_sync(request.successor) &&
                        (request.cluster_name.empty() || request.cluster_name == set->cluster_name) &&
                        replication::is_alive(facts, *set->master_id) &&
                        replication::is_alive(facts, request.successor) && replica_.state_age(*set) != StateAge::old;
-  if (!planned) {
+  if (planned && !enabled_ && request.abort_on_loss)
+    return done(aborted_for({"no switch is checked while the leader has notifyBrokerRoleChanged=false"}));
+  if (!planned || !enabled_) {
     return replica_.request(designation(request),
                             [done = std::move(done)](const Result<replication::Applied>& applied) mutable {
                               if (!applied) return done(std::unexpected(applied.error()));

@@ -49,10 +49,13 @@ class PlannedSwitches {
     bool patient = false;
     // If consumers would miss messages on the successor, these take its place in turn. The last is elected with a warning.
     std::vector<std::int64_t> alternatives{};
+    // Instead of that warning, the switch ends before it changes a role. So does one that cannot be checked.
+    bool abort_on_loss = false;
   };
   struct Switched {
     replication::Outcome outcome;  // Its verdict is elect_master_failed if the switch was given up.
     std::vector<std::string> warnings{};
+    std::vector<std::string> losses{};  // The reasons, if `abort_on_loss` has ended the switch.
   };
   // Errors: unavailable if no role was changed, and timeout if the outcome is unknown.
   using Done = std::move_only_function<void(const Result<Switched>&)>;

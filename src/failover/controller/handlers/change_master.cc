@@ -20,10 +20,13 @@ struct MasterChange : PlannedSwitches::Request {
 Result<MasterChange> parse_master_change(std::string_view text) {
   try {
     const boost::json::object body = boost::json::parse(text).as_object();
+    // A leader that cannot abort must reject the request. It would ignore a flag, so the ID has another name instead.
+    const bool abort_on_loss = body.contains("broker_id_unless_loss");
     MasterChange change{{.cluster_name = std::string(body.at("cluster").as_string()),
                          .broker_name = std::string(body.at("set").as_string()),
-                         .successor = body.at("broker_id").as_int64(),
-                         .patient = true},
+                         .successor = body.at(abort_on_loss ? "broker_id_unless_loss" : "broker_id").as_int64(),
+                         .patient = true,
+                         .abort_on_loss = abort_on_loss},
                         body.contains("resume") && body.at("resume").as_bool()};
     if (const boost::json::value* alternatives = body.if_contains("alternatives")) {
       for (const boost::json::value& id : alternatives->as_array()) {
@@ -68,6 +71,10 @@ void handle_switch_master(ControllerContext& controller, remoting::Request&& req
   if (!change) return refuse(request.reply, change.error());
   auto respond = [reply = std::move(request.reply)](const Result<PlannedSwitches::Switched>& done) mutable {
     if (!done) return refuse(reply, done.error());
+    if (!done->losses.empty()) {
+      const boost::json::object aborted{{"losses", boost::json::array(done->losses.begin(), done->losses.end())}};
+      return send_body(reply, boost::json::serialize(aborted));
+    }
     report_master(reply, done->outcome,
                   {{"warnings", boost::json::array(done->warnings.begin(), done->warnings.end())}});
   };

@@ -235,6 +235,9 @@ class MasterDrain {
       ++masters_on_[host_of_broker(successor.address)];
       task.deadline = environment_.now() + request_.timeout;
       task.problem = "its new master has only just been elected";
+    } else if (elected.error().code == Errc::cancelled) {
+      task.problem = elected.error().message;
+      task.given_up = true;
     } else {
       ++task.refusals;
       task.next_switch = environment_.now() + (elected.error().code == Errc::unavailable ? kMasterPoll : kRefusalPause);

@@ -28,7 +28,8 @@ class DrainEnvironment {
   virtual ~DrainEnvironment() = default;
 
   virtual boost::asio::awaitable<Result<SetStatus>> read_set(std::string name) = 0;
-  // Makes a planned switch (see PlannedSwitches::Request). Errors: timeout if the outcome is unknown.
+  // Makes a planned switch (see PlannedSwitches::Request). Errors: timeout if the outcome is unknown, and cancelled if
+  // the operator does not accept what the switch would lose.
   virtual boost::asio::awaitable<Result<boost::json::value>> switch_master(std::string set, std::int64_t broker_id,
                                                                            std::vector<std::int64_t> alternatives) = 0;
   // Sends the request that claims or releases brokers, and returns the response.

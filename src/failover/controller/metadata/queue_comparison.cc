@@ -31,11 +31,16 @@ MetadataKey queue_of_offset(const MetadataKey& offset) { return {.topic = offset
 // Each step begins the next, in the order in which they are written.
 class QueueComparer : public std::enable_shared_from_this<QueueComparer> {
  public:
-  QueueComparer(BrokerCall call, std::string master, std::string slave, const std::set<MetadataKey>& topics)
+  enum class Scope : std::uint8_t { ends, everything };
+
+  QueueComparer(BrokerCall call, std::string master, std::string slave, const std::set<MetadataKey>& topics, Scope scope)
       : call_(std::move(call)),
         master_(std::move(master)),
         slave_(std::move(slave)),
-        topics_(topics.begin(), topics.end()) {}
+        topics_(topics.begin(), topics.end()),
+        scope_(scope) {
+    result_.absent = topics;
+  }
 
   void start(std::function<void(const Result<QueueComparison>&)> done) {
     done_ = std::move(done);
@@ -105,6 +110,7 @@ class QueueComparer : public std::enable_shared_from_this<QueueComparer> {
 
   void compare_lengths(std::size_t index, const TaskDone& done) {
     const auto compare = [this, index](const wire::Command& of_slave, const wire::Command& of_master) {
+      result_.absent.erase(topics_[index]);
       const Ranges slave = ranges_in(of_slave);
       for (const auto& [queue, range] : ranges_in(of_master)) {
         if (slave.contains(queue)) compare_ranges(index, queue, slave.at(queue), range);
@@ -120,7 +126,10 @@ class QueueComparer : public std::enable_shared_from_this<QueueComparer> {
     const bool master_is_empty = master.min_offset >= master.max_offset;
     const QueueComparison::Ends ends{slave.max_offset, master.max_offset};
     if (slave.max_offset > master.max_offset) {
-      if (slave_is_empty && master_is_empty) return;  // Consumers move on to the slave's end, and miss nothing.
+      if (slave_is_empty && master_is_empty) {
+        result_.renumbered.insert(topics_[index]);
+        return;
+      }
       if (longer_.empty() || longer_.back().index != index) longer_.push_back({index, {}});
       longer_.back().on_slave[queue] = slave;
     } else if (slave.max_offset < master.max_offset && master_is_empty) {
@@ -128,6 +137,7 @@ class QueueComparer : public std::enable_shared_from_this<QueueComparer> {
     } else if (slave.max_offset < master.max_offset && slave_is_empty) {
       empty_.push_back({key, ends, master.last_update_timestamp_ms});
     }
+    if (scope_ == Scope::ends) return;
     if (slave.min_offset > master.min_offset) later_starts_[key] = slave.min_offset;
     if (slave.min_offset == master.min_offset && !slave_is_empty && !master_is_empty &&
         aligned_.size() < kFirstMessagesMax)
@@ -193,8 +203,10 @@ class QueueComparer : public std::enable_shared_from_this<QueueComparer> {
     ask(slave_, wire::request_code::kGetBrokerRuntimeInfo, [this](const Result<wire::Command>& info) {
       const auto log_began_ms = accept(info) ? runtime_number(info, "earliestMessageTimeStamp") : std::nullopt;
       for (const EmptyQueue& queue : empty_) {
-        if (queue.last_stored_ms > 0 && queue.last_stored_ms < log_began_ms)
-          result_.short_queues[queue.key] = queue.ends;
+        const bool is_older = queue.last_stored_ms > 0 && queue.last_stored_ms < log_began_ms;
+        if (!is_older) continue;
+        result_.short_queues[queue.key] = queue.ends;
+        if (scope_ == Scope::everything) later_starts_[queue.key] = queue.ends.master;
       }
       check_unread_messages();
     });
@@ -220,6 +232,7 @@ class QueueComparer : public std::enable_shared_from_this<QueueComparer> {
   std::string master_;
   std::string slave_;
   std::vector<MetadataKey> topics_;
+  Scope scope_;
   // The topic's index and the ID of each queue that has messages, and begins at the same offset on both.
   std::vector<std::pair<std::size_t, std::int32_t>> aligned_;
   std::vector<LongerTopic> longer_;
@@ -261,7 +274,12 @@ std::set<MetadataKey> application_topics(const BrokerMetadata& broker, const Sys
 
 void compare_queues(const BrokerCall& call, const std::string& master, const std::string& slave,
                     const std::set<MetadataKey>& topics, std::function<void(const Result<QueueComparison>&)> done) {
-  std::make_shared<QueueComparer>(call, master, slave, topics)->start(std::move(done));
+  std::make_shared<QueueComparer>(call, master, slave, topics, QueueComparer::Scope::everything)->start(std::move(done));
+}
+
+void compare_queue_ends(const BrokerCall& call, const std::string& master, const std::string& slave,
+                        const std::set<MetadataKey>& topics, std::function<void(const Result<QueueComparison>&)> done) {
+  std::make_shared<QueueComparer>(call, master, slave, topics, QueueComparer::Scope::ends)->start(std::move(done));
 }
 
 }  // namespace gantry::controller

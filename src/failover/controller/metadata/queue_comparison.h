@@ -25,6 +25,9 @@ inline constexpr std::string_view kStaleTopicRemedy =
 inline constexpr std::string_view kShortQueueRemedy =
     "a slave that started with an empty store does not know where idle queues end; send one message to each queue of "
     "these topics before it becomes the master";
+inline constexpr std::string_view kRenumberedQueueRemedy =
+    "these idle queues began again on the master; switch back to that slave before a message arrives in them, and then "
+    "send one message to each";
 
 struct QueueComparison {
   struct Ends {
@@ -40,6 +43,11 @@ struct QueueComparison {
   std::map<MetadataKey, Ends> short_queues{};
   // The topics in which a group has yet to read old messages that only the master has.
   std::set<MetadataKey> unread{};
+  // The topics with a queue that is empty on both, and ends later on the slave. The slave is a safe master now, but it
+  // will not index the queue's next messages.
+  std::set<MetadataKey> renumbered{};
+  // The topics that one of the two does not have, and that were not compared.
+  std::set<MetadataKey> absent{};
 
   std::set<MetadataKey> short_topics() const;
 };
@@ -54,5 +62,8 @@ std::set<MetadataKey> application_topics(const BrokerMetadata& broker, const Sys
 // Without topics, `done` is called from within.
 void compare_queues(const BrokerCall& call, const std::string& master, const std::string& slave,
                     const std::set<MetadataKey>& topics, std::function<void(const Result<QueueComparison>&)> done);
+// The same with one request for each topic and broker. It reads no first messages, and leaves `unread` empty.
+void compare_queue_ends(const BrokerCall& call, const std::string& master, const std::string& slave,
+                        const std::set<MetadataKey>& topics, std::function<void(const Result<QueueComparison>&)> done);
 
 }  // namespace gantry::controller

@@ -66,4 +66,18 @@ std::vector<std::string> warnings_of(const QueueComparison& queues) {
   return warnings;
 }
 
+std::vector<std::string> losses_of(const QueueComparison& queues) {
+  std::vector<std::string> losses;
+  if (!queues.unknown.empty()) losses.push_back("whether the successor's queues match is unknown: " + queues.unknown);
+  if (!queues.unread.empty()) {
+    losses.push_back(fmt::format("the successor lacks old messages of {} that a group has not read: let it catch up",
+                                 describe_keys(queues.unread)));
+  }
+  if (!queues.short_queues.empty()) {
+    losses.push_back(fmt::format("idle queues of {} would begin again at a lower offset on the successor: {}",
+                                 describe_keys(queues.short_topics()), kShortQueueRemedy));
+  }
+  return losses;
+}
+
 }  // namespace gantry::controller
