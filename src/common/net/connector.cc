@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <boost/asio/post.hpp>
 
+#include "net/refusal.h"
 #include "net/resolver.h"
 #include "net/socket_options.h"
 
@@ -101,8 +102,9 @@ void Connector::try_next() {
       return self->finish(std::move(self->socket_));
     }
     const bool timed_out = !error || error == asio::error::operation_aborted;
-    self->note_failure(timed_out ? fmt::format("no answer within {} ms", self->timeout_.count()) : error.message(),
-                       is_own_shortage(error));
+    std::string reason = error == asio::error::connection_refused ? std::string(kConnectionRefused) : error.message();
+    if (timed_out) reason = fmt::format("no answer within {} ms", self->timeout_.count());
+    self->note_failure(std::move(reason), is_own_shortage(error));
     error_code ignored;
     self->socket_.close(ignored);
     self->try_next();

@@ -14,7 +14,6 @@
 #include "controller/config/guard.h"
 #include "controller/config/listen_address.h"
 #include "controller/config/live_settings.h"
-#include "controller/elections/broker_requests.h"
 #include "controller/elections/broker_watch.h"
 #include "controller/elections/drain_claims.h"
 #include "controller/elections/durability_check.h"
@@ -62,7 +61,6 @@ constexpr std::size_t kBrokerConnectionsMax = 4'096;
 constexpr std::chrono::milliseconds kBrokerIdleTimeout{15'000};
 // Shorter than the timeouts of requests, so that an unreachable broker can be told from an unresponsive one.
 constexpr std::chrono::milliseconds kBrokerConnectTimeout{2'000};
-constexpr MonotonicMs kProbeTimeoutMs = 3'000;
 
 // How many connections the kernel queues for a listening socket.
 std::uint64_t accept_queue_length() {
@@ -287,19 +285,6 @@ class Controller::Impl final : public ReplicatedLog {
         scope_.guard([done = std::move(done)](const Result<wire::Command>& response) { done(response); }));
   }
 
-  // The end of the log is read last, so that it is as recent as possible.
-  void probe_broker(const std::string& address, std::function<void(std::optional<BrokerProfile>)> done) {
-    call_broker(address, wire::make_request(wire::request_code::kGetBrokerConfig), kProbeTimeoutMs,
-                [this, address, done = std::move(done)](const Result<wire::Command>& config) {
-                  if (!config) return done(std::nullopt);
-                  call_broker(address, wire::make_request(wire::request_code::kGetBrokerEpochCache), kProbeTimeoutMs,
-                              [done, profile = broker_profile_of(*config)](const Result<wire::Command>& log) mutable {
-                                if (const auto end = log_end_of(log)) profile.log_end.emplace(end->epoch, end->offset);
-                                done(std::move(profile));
-                              });
-                });
-  }
-
   bool take_heartbeat(std::uint32_t kind, std::string_view frame, const remoting::Peer& from) {
     std::optional<Heartbeat> heartbeat = read_usual_heartbeat(frame);
     if (!heartbeat) return false;
@@ -392,7 +377,8 @@ class Controller::Impl final : public ReplicatedLog {
       const MetadataPtr planned = switches_.inheritance(set->broker_name);
       handovers_.begin(*set, planned ? planned : survey_.inheritance(*set));
     };
-    replica_.probe = std::bind_front(&Impl::probe_broker, this);
+    replica_.probe = std::bind_front(&BrokerWatch::probe, &broker_watch_);
+    stalls_.on_switched = std::bind_front(&FailoverMonitor::on_automatic_switch, &monitor_);
     replica_.on_caught_up = std::bind_front(&FailoverMonitor::on_caught_up, &monitor_);
     replica_.on_short_master = std::bind_front(&FailoverMonitor::on_short_master, &monitor_);
     replica_.on_leadership_changed = [this] { tell_leadership(); };
@@ -475,7 +461,8 @@ class Controller::Impl final : public ReplicatedLog {
       queue_survey_.tick();
       broker_watch_.tick();
     }
-    stalls_.tick(settings_.notify_role_changed());
+    const bool remedies = settings_.automatic_remedies();
+    stalls_.tick({.removes_slaves = remedies, .switches = remedies && settings_.notify_role_changed()});
     drains_.tick();
     monitor_.tick();
     durability_.tick();

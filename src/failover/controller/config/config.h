@@ -37,6 +37,7 @@ struct Config {
   std::string data_directory;
   bool unclean_election = false;    // enableElectUncleanMaster: a master out of the sync-state set loses messages
   bool notify_role_changed = true;  // notifyBrokerRoleChanged: 1008 to brokers
+  bool automatic_remedies = true;   // The leader may free a stalled set (stall_watch.h). Its alert is raised anyway.
   // The leader answers reads without asking the others while a majority has lately heard it: safe only while no clock of
   // the group runs a tenth faster than another one, and every clock goes on while its machine is paused.
   bool lease_reads = false;

@@ -82,6 +82,7 @@ settings::Table settings_of(Config& c) {
        "with the files accessKey and secretKey",
        File{store(c.broker_user_file)}, "brokerUserFile"},
       {"", "", toggle(c.notify_role_changed), "notifyBrokerRoleChanged"},
+      {"", "", toggle(c.automatic_remedies), "automaticRemedies"},
       {"", "", Duration{store_parsed(c.heartbeat_timeout_ms, parse_heartbeat_timeout)}, "heartbeatTimeout"},
       {"", "", List{store_list(c.config_black_list)}, "configBlackList"},
       {"", "", count_of(c.connections_max, 16, 1'000'000), "connectionsMax"},

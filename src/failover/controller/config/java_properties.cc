@@ -194,7 +194,7 @@ void warn_of_embedded_mode(Taker& properties, std::vector<std::string>& warnings
 
 constexpr std::string_view kTaken[] = {"controllerType",           "controllerStorePath", "enableElectUncleanMaster",
                                        "notifyBrokerRoleChanged",  "configBlackList",     "bindAddress",
-                                       "enableControllerInNamesrv"};
+                                       "enableControllerInNamesrv", "automaticRemedies"};
 
 // Where there is something of ours in its place.
 std::string advice_on(std::string_view name, std::string_view value) {
@@ -256,6 +256,9 @@ Result<JavaConfig> read_java_properties(std::string_view text, std::string_view 
   auto notify = properties.take_bool("notifyBrokerRoleChanged", config.notify_role_changed);
   if (!notify) return std::unexpected(notify.error());
   config.notify_role_changed = *notify;
+  auto remedies = properties.take_bool("automaticRemedies", config.automatic_remedies);
+  if (!remedies) return std::unexpected(remedies.error());
+  config.automatic_remedies = *remedies;
   const std::string black_list = properties.take("configBlackList");
   for (const std::string_view name : split(black_list, ";")) config.config_black_list.emplace_back(name);
 

@@ -11,7 +11,7 @@ namespace gantry::controller {
 
 namespace {
 
-constexpr std::string_view kBooleans[] = {"enableElectUncleanMaster", "notifyBrokerRoleChanged"};
+constexpr std::string_view kBooleans[] = {"automaticRemedies", "enableElectUncleanMaster", "notifyBrokerRoleChanged"};
 // Rule: ControllerRequestProcessor.initConfigBlackList; who the peers are and where the data is cannot change at run time.
 constexpr std::string_view kNever[] = {"configBlackList",       "configStorePath",       "rocketmqHome",
                                        "controllerDLegerGroup", "controllerDLegerPeers", "controllerDLegerSelfId",
@@ -22,7 +22,8 @@ std::string to_text(bool value) { return value ? "true" : "false"; }
 }  // namespace
 
 LiveSettings::LiveSettings(const Config& config) : black_list_(std::begin(kNever), std::end(kNever)) {
-  values_ = {{"controllerDLegerGroup", config.group},
+  values_ = {{"automaticRemedies", to_text(config.automatic_remedies)},
+             {"controllerDLegerGroup", config.group},
              {"controllerDLegerPeers", peers_text(config)},
              {"controllerDLegerSelfId", config.self},
              {"controllerStorePath", config.data_directory},

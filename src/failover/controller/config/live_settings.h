@@ -26,6 +26,7 @@ class LiveSettings {
 
   bool unclean_election() const { return get_bool("enableElectUncleanMaster"); }
   bool notify_role_changed() const { return get_bool("notifyBrokerRoleChanged"); }
+  bool automatic_remedies() const { return get_bool("automaticRemedies"); }
   std::function<void()> on_change;
 
  private:

@@ -162,6 +162,14 @@ Alert stall_alert(std::string_view set, std::int64_t confirm_offset, const std::
                         fmt::join(stuck_slaves, " and "))};
 }
 
+Alert automatic_switch_alert(const replication::ReplicaSet& set) {
+  return {"automatic_switch", false,
+          fmt::format("the leader, and no operator, made broker {} the master of {} at epoch {}, because a stale "
+                      "replication connection held back new messages",
+                      set.master_id.value_or(0), set.broker_name, set.master_epoch),
+          "check the network between its brokers; automaticRemedies=false turns such switches off"};
+}
+
 std::optional<Alert> certificate_alert(const std::vector<net::CertificateExpiry>& certificates, std::int64_t now_s,
                                        const Config& config) {
   constexpr std::int64_t kDayS = 86'400;

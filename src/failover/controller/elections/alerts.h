@@ -68,6 +68,7 @@ Alert short_log_alert(const replication::ReplicaSet& set, const ShortLog& log);
 Alert short_master_alert(const replication::ReplicaSet& set, const ShortLog& log);
 // `stuck_slaves`: the IDs of those that the master is known to wait for.
 Alert stall_alert(std::string_view set, std::int64_t confirm_offset, const std::vector<std::int64_t>& stuck_slaves);
+Alert automatic_switch_alert(const replication::ReplicaSet& set);
 // Empty unless one of the certificates expires within three weeks.
 std::optional<Alert> certificate_alert(const std::vector<net::CertificateExpiry>& certificates, std::int64_t now_s,
                                        const Config& config);

@@ -81,6 +81,13 @@ bool names_master(std::string_view member_group_body, std::string_view address) 
   return brokers.contains(0) && brokers.at(0) == address;
 }
 
+bool names_broker(std::string_view member_group_body, std::string_view address) {
+  const auto decoded = wire::decode_body<wire::ElectMasterResponseBody>(member_group_body);
+  return decoded && decoded->broker_member_group &&
+         std::ranges::any_of(decoded->broker_member_group->broker_addrs,
+                             [&](const auto& broker) { return broker.second == address; });
+}
+
 std::optional<BrokerSettings> settings_in(const Result<wire::Command>& response) {
   return response ? broker_profile_of(*response).settings : std::nullopt;
 }

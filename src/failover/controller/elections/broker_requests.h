@@ -35,6 +35,7 @@ wire::Command follow_request(std::string_view replication_address, std::string_v
 // GET_BROKER_MEMBER_GROUP, for a name server.
 wire::Command member_group_request(const replication::ReplicaSet& set);
 bool names_master(std::string_view member_group_body, std::string_view address);
+bool names_broker(std::string_view member_group_body, std::string_view address);  // In any role.
 
 // Empty unless the broker responded to GET_BROKER_CONFIG with its settings.
 std::optional<BrokerSettings> settings_in(const Result<wire::Command>& response);

@@ -35,6 +35,7 @@ class FailoverMonitor {
   // Each of these raises an alert for an hour.
   void on_short_master(const replication::ReplicaSet& set, const ShortLog& log);
   void on_caught_up(const replication::ReplicaSet& set, std::int32_t stored_epoch);
+  void on_automatic_switch(const replication::ReplicaSet& set) { raise_for_an_hour(automatic_switch_alert(set)); }
 
   // Records a registration refused for an unknown set or id. Such a broker retries but sends no heartbeats.
   void on_unknown_registration(const Heartbeat& broker);

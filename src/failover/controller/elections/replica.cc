@@ -153,6 +153,7 @@ void Replica::tick(MonotonicMs relayed_until) {
   writes_.expire(now());
   reads_.expire(now());
   probe_turns_.tick(now());
+  std::erase_if(stopping_until_, [this](const auto& entry) { return entry.second <= now(); });
   if (leading_) {
     judge_vacancies();
     audit();
@@ -404,13 +405,18 @@ void Replica::apply(const replication::Command& command, Writes::Done* done) {
       liveness_.expect(change.cluster_name, change.broker_name, *change.master_id, settings_.heartbeat_timeout_ms,
                        now());
     }
-    if (change.master_id) vacancies_.erase(change.broker_name);
+    if (change.master_id) {
+      vacancies_.erase(change.broker_name);
+      stopping_until_.erase({change.broker_name, *change.master_id});
+    }
     if (on_role_changed) on_role_changed(change, leading_);
   }
   if (before) forget_cleaned(*before);
   const auto* registered = std::get_if<replication::RegisterBroker>(&command);
-  if (registered && applied.outcome.verdict == replication::Verdict::success)
+  if (registered && applied.outcome.verdict == replication::Verdict::success) {
     liveness_.restarted(*state_.find(registered->broker_name), registered->broker_id);
+    stopping_until_.erase({registered->broker_name, registered->broker_id});
+  }
   if (registered && applied.outcome.changed)
     liveness_.moved(state_.find(registered->broker_name)->cluster_name, registered->broker_name, registered->broker_id,
                     now());

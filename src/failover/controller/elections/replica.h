@@ -73,6 +73,8 @@ class Replica final : public LogListener {
   void end_switch(std::string_view broker_name);
   // Replaces the master of that epoch although it still sends heartbeats.
   void master_shut_down(std::string_view broker_name, std::int32_t master_epoch);
+  // The broker is shutting down, and is no candidate until it registers again, or for kStoppingMs.
+  void broker_stopping(const std::string& broker_name, std::int64_t broker_id);
   void set_learner(const std::string& broker_name, std::int64_t broker_id, bool learner);
   // Whether the broker is outside the sync-state set, and had asyncLearner=true when this node last read its settings.
   bool is_learner(const replication::ReplicaSet& set, std::int64_t broker_id) const;
@@ -137,7 +139,8 @@ class Replica final : public LogListener {
 
   // Asks a broker for a sign of life, so that an election need not wait for its next heartbeat. `done` gets nothing if
   // the broker does not respond, and must not be called from within. Optional.
-  std::function<void(const std::string& address, std::function<void(std::optional<BrokerProfile>)> done)> probe;
+  using Probed = std::function<void(std::optional<BrokerProfile>)>;
+  std::function<void(const std::string& broker_name, const std::string& address, Probed done)> probe;
   // This leader has moved a set, which was at `stored_epoch`, past the epochs of its brokers.
   std::function<void(const replication::ReplicaSet& set, std::int32_t stored_epoch)> on_caught_up;
   // This leader has elected a master that lacks acknowledged messages, because no better one could return.
@@ -163,6 +166,8 @@ class Replica final : public LogListener {
   void on_failed(const Error& error) override;
 
  private:
+  static constexpr MonotonicMs kStoppingMs = 30'000;  // A stopping broker sends heartbeats for about 9 s.
+
   struct Probe {
     std::uint64_t round = 0;
     bool in_flight = false;
@@ -177,7 +182,6 @@ class Replica final : public LogListener {
     replication::ElectionReason reason = replication::ElectionReason::expired;
     bool old_state = false;
     bool master_kept = false;
-    bool master_shut_down = false;
     MonotonicMs since = 0;  // The start of the round. Earlier signs of life do not count.
     std::uint64_t round = 0;
     bool queued = false;       // The round's probes wait for their turn.
@@ -273,6 +277,7 @@ class Replica final : public LogListener {
   // The sets whose sync-state set has not changed since a planned switch elected their master.
   std::set<std::string, std::less<>> just_switched_;
   std::set<std::pair<std::string, std::int64_t>> learners_;  // Members only.
+  std::map<std::pair<std::string, std::int64_t>, MonotonicMs> stopping_until_;  // See broker_stopping().
   std::string audited_;                          // the last set that was
   std::map<std::string, Vacancy, std::less<>> vacancies_;
   std::uint64_t rounds_ = 0;

@@ -42,9 +42,8 @@ std::string short_log_refusal(const ReplicaSet& set, const ShortLog& log) {
 
 std::vector<replication::BrokerFacts> Replica::election_facts(const ReplicaSet& set) const {
   auto all = liveness_.facts(set, now());
-  const auto vacancy = vacancies_.find(set.broker_name);
-  if (vacancy == vacancies_.end() || !vacancy->second.master_shut_down) return all;
-  for (auto& facts : all) facts.alive &= facts.broker_id != set.master_id;
+  if (stopping_until_.empty()) return all;
+  for (auto& facts : all) facts.alive &= !stopping_until_.contains({set.broker_name, facts.broker_id});
   return all;
 }
 
@@ -309,7 +308,7 @@ void Replica::send_probes(const ReplicaSet& set, Vacancy& vacancy, const std::ve
              .ended = asked.ended && asked.round == vacancy.round,
              .sent_at = now(),
              .profile = std::move(asked.profile)};
-    probe(broker.address,
+    probe(set.broker_name, broker.address,
           [this, turn, name = set.broker_name, id = broker.facts.broker_id, was_heard = broker.heard,
            round = vacancy.round, stopped = set.stopped_for_switch()](std::optional<BrokerProfile> profile) {
             const auto open = vacancies_.find(name);
@@ -471,12 +470,13 @@ void Replica::end_switch(std::string_view broker_name) {
 void Replica::master_shut_down(std::string_view broker_name, std::int32_t master_epoch) {
   const ReplicaSet* set = state_.find(broker_name);
   if (!leading_ || !set || !set->master_id || set->master_epoch != master_epoch) return;
-  const auto [place, is_new] = vacancies_.try_emplace(set->broker_name);
-  if (!is_new) return;
-  spdlog::info("controller: the master of {} has closed its port and left the name servers", broker_name);
-  place->second.master_shut_down = true;
-  begin_round(place->second);
+  broker_stopping(set->broker_name, *set->master_id);
   judge(*set, ElectionReason::connection_closed);
+}
+
+void Replica::broker_stopping(const std::string& broker_name, std::int64_t broker_id) {
+  if (!leading_ || !stopping_until_.try_emplace({broker_name, broker_id}, now() + kStoppingMs).second) return;
+  spdlog::info("controller: broker {} of {} has closed its port and left the name servers", broker_id, broker_name);
 }
 
 // A broker registers before its first heartbeat, so this master has restarted unseen, as when the controllers were down.

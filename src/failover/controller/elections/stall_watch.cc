@@ -6,6 +6,7 @@
 #include <algorithm>
 
 #include "controller/elections/broker_requests.h"
+#include "controller/metadata/log_progress.h"
 #include "wire/codes.h"
 
 namespace gantry::controller {
@@ -21,8 +22,8 @@ constexpr MonotonicMs kStallRetryMs = 5'000;
 
 }  // namespace
 
-void StallWatch::tick(bool may_switch) {
-  may_switch_ = may_switch;
+void StallWatch::tick(Remedies remedies) {
+  remedies_ = remedies;
   // While heartbeats are read late, the offsets in them show nothing.
   if (!replica_.judges() || !replica_.settled()) return watched_.clear();
   const auto& sets = replica_.state().sets();
@@ -92,22 +93,29 @@ void StallWatch::remedy(const ReplicaSet& set, const std::optional<BrokerSetting
   if (!found->stuck_slaves.empty())
     return remove_slaves(set, found->stuck_slaves, master ? master->min_in_sync : recommended_settings().min_in_sync);
   // A switch from a master that cannot be read is not checked, so only an operator may make it.
-  if (!may_switch_ || !master || !master->acts_as_master) return;
+  if (!remedies_.switches || !master || !master->acts_as_master) return;
   call_(std::string(set.master_address()), wire::make_request(wire::request_code::kGetBrokerHaStatus), kStallRequestMs,
         [this, name = set.broker_name](const Result<wire::Command>& response) {
           const ReplicaSet* same = replica_.state().find(name);
-          const auto status = replication_status_of(response);
-          // A master with a larger set has yet to poll.
-          if (same && stall(*same) && status && status->awaited == std::ssize(same->sync_state_set))
-            switch_master(*same);
+          if (same && stall(*same) && has_stale_connection(*same, response)) switch_master(*same);
         });
+}
+
+// The master's heartbeat can be a second older than that of a slave which has just caught up, so only the master's
+// present state is evidence. Under load its confirm offset always trails its log, but not the end of kStallMs ago.
+bool StallWatch::has_stale_connection(const ReplicaSet& set, const Result<wire::Command>& ha_status) const {
+  const auto status = replication_status_of(ha_status);
+  const auto log = log_progress_of(ha_status);
+  if (!status || !log) return false;
+  if (status->awaited != std::ssize(set.sync_state_set)) return false;  // It has yet to poll.
+  return log->confirmed < watched_.at(set.broker_name).log_end;
 }
 
 // A master below its minimum acknowledges its pending sends alone, and drops the retries that fall due.
 void StallWatch::remove_slaves(const ReplicaSet& set, const std::vector<std::int64_t>& stuck, std::int64_t minimum) {
   std::vector<std::int64_t> staying = set.sync_state_set;
   for (const std::int64_t id : stuck) std::erase(staying, id);
-  if (std::ssize(staying) < minimum) return;
+  if (!remedies_.removes_slaves || std::ssize(staying) < minimum) return;
   replica_.write(command_to_alter(set, std::move(staying)),
                  [name = set.broker_name, stuck](const Result<replication::Applied>& applied) {
                    if (!applied || !applied->outcome.changed) return;
@@ -134,7 +142,10 @@ void StallWatch::switch_master(const ReplicaSet& set) {
       "controller: the master of {} confirms no new message although its slaves have them; switching to "
       "broker {} to close its stale replication connections",
       set.broker_name, request.successor);
-  switches_.begin(std::move(request), [](const Result<PlannedSwitches::Switched>&) {});
+  switches_.begin(std::move(request), [this, name = set.broker_name](const Result<PlannedSwitches::Switched>& done) {
+    const ReplicaSet* switched = replica_.state().find(name);
+    if (done && done->outcome.changed && switched && on_switched) on_switched(*switched);
+  });
 }
 
 }  // namespace gantry::controller

@@ -11,6 +11,7 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <map>
 #include <optional>
 #include <string>
@@ -37,8 +38,15 @@ class StallWatch {
   StallWatch(Replica& replica, const Handovers& handovers, PlannedSwitches& switches, BrokerCall call)
       : replica_(replica), handovers_(handovers), switches_(switches), call_(std::move(call)) {}
 
-  // `may_switch`: the leader may notify brokers.
-  void tick(bool may_switch);
+  // What the leader may do. A stall is reported in any case.
+  struct Remedies {
+    bool removes_slaves = true;
+    bool switches = true;
+  };
+  void tick(Remedies remedies);
+
+  // A planned switch that this object began has changed the set's master. Optional.
+  std::function<void(const replication::ReplicaSet& set)> on_switched;
 
   // Empty unless the set's confirm offset has stood still for kStallMs.
   std::optional<Stall> stall(const replication::ReplicaSet& set) const;
@@ -57,6 +65,7 @@ class StallWatch {
 
   void visit(const replication::ReplicaSet& set);
   void remedy(const replication::ReplicaSet& set, const std::optional<BrokerSettings>& master);
+  bool has_stale_connection(const replication::ReplicaSet& set, const Result<wire::Command>& ha_status) const;
   void remove_slaves(const replication::ReplicaSet& set, const std::vector<std::int64_t>& stuck, std::int64_t minimum);
   void switch_master(const replication::ReplicaSet& set);
 
@@ -64,7 +73,7 @@ class StallWatch {
   const Handovers& handovers_;
   PlannedSwitches& switches_;
   BrokerCall call_;
-  bool may_switch_ = false;
+  Remedies remedies_;
   std::string last_set_;
   MonotonicMs pass_began_ = 0;
   std::map<std::string, Watched, std::less<>> watched_;  // By set.

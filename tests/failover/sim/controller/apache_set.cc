@@ -282,7 +282,10 @@ wire::Command ApacheSet::respond(ModelBroker& broker, const wire::Command& reque
         if (reports_to(slave, broker))
           connections.push_back({{"inSync", broker.in_sync.contains(id)}, {"slaveAckOffset", slave.log.size()}});
       }
+      for (const auto& [id, offset] : broker.stale_connections)
+        connections.push_back({{"inSync", broker.in_sync.contains(id)}, {"slaveAckOffset", offset}});
       body({{"master", broker.master},
+            {"masterCommitLogMaxOffset", broker.log.size()},
             {"inSyncSlaveNums", std::ssize(broker.in_sync) - 1},
             {"haConnectionInfo", connections}});
       break;

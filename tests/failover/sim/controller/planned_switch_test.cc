@@ -52,7 +52,7 @@ class SwitchWorld {
   // Without `checked`, the successor is elected at once, as the Java controller does it.
   SwitchWorld(std::uint64_t seed, bool checked, SwitchTally& tally) : random_(seed), checked_(checked), tally_(tally) {
     log_.lead(replica_, term_);
-    replica_.probe = [this](const std::string& address, const auto& done) { probe(address, done); };
+    replica_.probe = [this](const std::string&, const std::string& address, const auto& done) { probe(address, done); };
     replica_.on_role_changed = [this](const auto&, bool) { handovers_.begin(set(), switches_.inheritance("set")); };
     replication::ImportReplicaSet imported{"c", "set", 5, 1, 1, 1, {1, 2, 3}};
     for (const auto& [id, broker] : brokers_.brokers) imported.members.push_back({id, fmt::format("a:{}", id), ""});
@@ -333,7 +333,7 @@ class SwitchWorld {
       switches_.tick(checked_);
       handovers_.tick(true);
       watch_.tick();
-      stalls_.tick(checked_);
+      stalls_.tick({.switches = checked_});
       replica_.flush();
       log_.commit(replica_);
       if (set().master_id) check_members();

@@ -22,7 +22,7 @@ class HeartbeatRelayTest : public testing::Test {
     raft::Members members;
     for (raft::NodeId id = 1; id <= 3; ++id) members.list.push_back({id, "node:1", true});
     leader.on_members(members);
-    leader.probe = [this](const std::string&, auto done) { probes.push_back(std::move(done)); };
+    leader.probe = [this](const std::string&, const std::string&, auto done) { probes.push_back(std::move(done)); };
     log.lead(leader);
     leader.request(replication::ImportReplicaSet{"c", "set", 3, 1, 1, 1, {1, 2}, {{1, "a:1", ""}, {2, "a:2", ""}}},
                    [](const auto&) {});

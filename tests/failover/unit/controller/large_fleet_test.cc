@@ -14,7 +14,7 @@ class LargeFleetTest : public testing::Test {
 
   void SetUp() override {
     log.lead(replica);
-    replica.probe = [this](const std::string& address, const auto& done) {
+    replica.probe = [this](const std::string&, const std::string& address, const auto& done) {
       probes.emplace_back([=] { done(BrokerProfile{.log_end = LogPosition(1, address == "a:3" ? 200 : 100)}); });
     };
     for (int set = 0; set < kSets; ++set) {

@@ -39,7 +39,7 @@ class SuccessionTest : public testing::Test {
 
   void SetUp() override {
     log.lead(replica);
-    replica.probe = [this](const std::string& address, const auto& done) {
+    replica.probe = [this](const std::string&, const std::string& address, const auto& done) {
       const Broker& broker = brokers[std::stoi(address.substr(2))];
       const BrokerSettings settings{.all_ack = all_ack,
                                     .min_in_sync = 2,
@@ -112,7 +112,10 @@ class SuccessionTest : public testing::Test {
         response = fail(Errc::unavailable, "Connection refused");
       } else if (request.code == wire::request_code::kGetBrokerConfig) {
         response->body =
-            fmt::format("brokerName=set\nnamesrvAddr=ns:0\nminInSyncReplicas=2\nasyncLearner={}", broker->learner);
+            fmt::format("brokerName=set\nnamesrvAddr=ns:0\nminInSyncReplicas=2\nasyncLearner={}\nbrokerRole={}",
+                        broker->learner, broker->acts_as_master ? "SYNC_MASTER" : "SLAVE");
+      } else if (request.code == wire::request_code::kGetBrokerHaStatus) {
+        response->body = ha_status;
       } else {
         response->body = fmt::format(R"({{"topicConfigTable":{}}})", broker->topics);
       }
@@ -149,6 +152,7 @@ class SuccessionTest : public testing::Test {
   std::vector<std::string> requests;
   std::vector<std::function<void()>> also_ticked;
   std::string registered = R"({0:"a:1"})";
+  std::string ha_status;
   LogOfOne log;
   Replica replica{{.imported_timeout_ms = 5'000}, log, {[this] { return now; }, [] { return std::int64_t{1}; }, [] {}}};
   Handovers handovers{replica, [this](const std::string& address, const wire::Command& request, MonotonicMs timeout_ms,
@@ -203,6 +207,49 @@ TEST_F(SuccessionTest, MasterThatRefusesConnectionsIsReplacedOnlyOnceItHasLeftTh
   registered = "{}";
   pass(1'000);
   EXPECT_EQ(set().master_id, 2);
+}
+
+class StoppingBrokerTest : public SuccessionTest {
+ protected:
+  void SetUp() override {
+    SuccessionTest::SetUp();
+    replica.probe = std::bind_front(&BrokerWatch::probe, &watch);
+    also_ticked.emplace_back([&] { watch.tick(); });
+    pass(2'000);
+  }
+
+  void close_all_ports() {
+    for (auto& [id, broker] : brokers) broker.listens = false;
+  }
+
+  BrokerWatch watch{replica, reader()};
+};
+
+TEST_F(StoppingBrokerTest, BrokersThatStopTogetherKeepTheirSetAndTheFirstToReturnServes) {
+  close_all_ports();
+  registered = "{}";
+  pass(5'000);
+  replica.request(replication::ElectMaster{.broker_name = "set", .broker_id = 2}, [](const auto&) {});
+  pass(4'000);
+  EXPECT_EQ(set().master_id, std::nullopt);
+  EXPECT_THAT(set().sync_state_set, testing::ElementsAre(1, 2, 3));
+  for (auto& [id, broker] : brokers) {
+    broker.running = false;
+    replica.connection_closed(static_cast<std::uint64_t>(id), true);
+  }
+  pass(5'000);
+  replica.request(replication::RegisterBroker{.cluster_name = "c", .broker_name = "set", .broker_id = 1, .address = "a:1"},
+                  [](const auto&) {});
+  brokers[1].running = true;
+  pass(3'000);
+  EXPECT_EQ(set().master_id, 1) << "a starting broker does not listen either, and is in no name server";
+}
+
+TEST_F(StoppingBrokerTest, ASlaveBehindAFirewallIsElectedBeforeOneThatStops) {
+  close_all_ports();
+  registered = R"({3:"a:3"})";
+  pass(3'000);
+  EXPECT_EQ(set().master_id, 3);
 }
 
 TEST_F(SuccessionTest, SurveyReportsOnlyWhatASlaveKeepsLackingAndRemembersIt) {
@@ -486,10 +533,26 @@ class StallTest : public SuccessionTest {
   void SetUp() override {
     SuccessionTest::SetUp();
     pass(Handovers::kGiveUpAfterMs);
-    also_ticked.emplace_back([&] { stalls.tick(true); });
+    also_ticked.emplace_back([&] { stalls.tick(remedies); });
     brokers[1] = {.growth = 10, .confirmed = 100};
   }
 
+  // Both slaves report the master's whole log, while its heartbeats report a confirm offset that stands still.
+  bool begins_a_switch(std::int64_t confirmed_by_connections) {
+    brokers[2].growth = brokers[3].growth = 10;
+    brokers[1].acts_as_master = true;
+    ha_status = fmt::format(R"({{"master":true,"inSyncSlaveNums":2,"masterCommitLogMaxOffset":999,)"
+                            R"("haConnectionInfo":[{{"inSync":true,"slaveAckOffset":{}}}]}})",
+                            confirmed_by_connections);
+    bool has_begun = false;
+    for (int ticks = 0; ticks < 1'000 && !has_begun; ++ticks) {
+      pass(20);
+      has_begun = switches.in_progress("set");
+    }
+    return has_begun;
+  }
+
+  StallWatch::Remedies remedies;
   PlannedSwitches switches{replica, reader()};
   StallWatch stalls{replica, handovers, switches, reader()};
 };
@@ -497,6 +560,23 @@ class StallTest : public SuccessionTest {
 TEST_F(StallTest, ASlaveThatIsCutOffFromItsMasterAloneIsRemoved) {
   brokers[2].growth = 10;
   pass(13'000);
+  EXPECT_THAT(set().sync_state_set, testing::ElementsAre(1, 2));
+}
+
+TEST_F(StallTest, OnlyAConnectionThatStillHoldsTheConfirmOffsetBackCausesASwitch) {
+  EXPECT_FALSE(begins_a_switch(990)) << "the slave has caught up since the master's heartbeat";
+  EXPECT_TRUE(begins_a_switch(100));
+}
+
+TEST_F(StallTest, WithoutRemediesAStallIsOnlyReported) {
+  remedies = {.removes_slaves = false, .switches = false};
+  EXPECT_FALSE(begins_a_switch(100));
+  brokers[3].running = false;
+  pass(30'000);
+  EXPECT_THAT(set().sync_state_set, testing::SizeIs(3));
+  EXPECT_THAT(stalls.stall(set()).value().stuck_slaves, testing::ElementsAre(3));
+  remedies = {};
+  pass(6'000);
   EXPECT_THAT(set().sync_state_set, testing::ElementsAre(1, 2));
 }
 
