@@ -30,6 +30,7 @@ CASES = {
     **{f"Gantry{role.title()}InternalError": ({"gantry_internal_errors_total{}": OFF}, {}) for role in ROLES},
     **{f"Gantry{r.title()}CertificateExpiring": ({EXPIRY + "{}": ("9000000x60", "90000x60")}, {}) for r in ROLES},
     "GantryControllerSlaveLacksMetadata": ({"gantry_controller_slaves_lacking_metadata{}": OFF}, {}),
+    "GantryControllerQueueMismatch": ({"gantry_controller_slaves_with_mismatched_queues{}": OFF}, {}),
     "GantryControllerSetStalled": ({"gantry_controller_sets_stalled{}": OFF}, {}),
     "GantryControllerMessagesLost": ({"gantry_controller_short_log_elected{}": OFF}, {}),
     "GantryControllerStateOutOfDate": ({"gantry_controller_sets_behind_brokers{}": OFF}, {}),

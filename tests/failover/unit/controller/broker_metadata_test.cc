@@ -242,7 +242,8 @@ TEST(QueueComparisonTest, WhatConsumersWouldMissIsFoundAndTrafficIsNoEvidence) {
                {"expired before the slave was rebuilt", {100, 100}, {0, 0}, "short"},
                {"expired before the master was rebuilt", {0, 0}, {100, 100}, ""},
                {"the first message is on its way", {100, 101}, {0, 0}, ""},
-               {"the slave began with the last file", {0, 30}, {0, 0}, "short", 0, 0, 9},
+               {"the slave began with the last file", {0, 20}, {0, 0}, "short", 0, 0, 9},
+               {"the same, and the group had not finished", {0, 30}, {0, 0}, "shortunread", 0, 0, 9},
                {"the slave lacks what was read", {0, 30}, {20, 30}, ""},
                {"the slave lacks what was not read", {0, 30}, {21, 30}, "unread"}};
   for (auto one : cases) {

@@ -29,6 +29,7 @@ class MasterDrainTest : public testing::Test, public DrainEnvironment {
     elapsed += switch_time;
     offered.push_back(alternatives);
     switches.push_back(fmt::format("{}{}", set, broker_id));
+    if (set == lossy_set) co_return fail(Errc::cancelled, "it could lose messages");
     if (broker_id == refused_successor) co_return fail(Errc::invalid_argument, "refused");
     for (ReplicaStatus& replica : sets.at(set).replicas) replica.master = replica.id == broker_id;
     co_return boost::json::value();
@@ -64,6 +65,7 @@ class MasterDrainTest : public testing::Test, public DrainEnvironment {
   boost::asio::io_context io;
   std::map<std::string, SetStatus> sets;
   std::int64_t refused_successor = 0;
+  std::string lossy_set;
   boost::json::value conflict;
   std::chrono::milliseconds elapsed{}, switch_time{};
   std::vector<std::vector<std::int64_t>> offered;
@@ -108,6 +110,14 @@ TEST_F(MasterDrainTest, ARefusedSuccessorIsFollowedByAnother) {
   refused_successor = 2;
   EXPECT_EQ(drain(), "done");
   EXPECT_THAT(switches, testing::ElementsAre("a2", "b2", "a3", "b3"));
+}
+
+TEST_F(MasterDrainTest, ASwitchThatIsAbortedForALossIsNotRepeated) {
+  lossy_set = "a";
+  EXPECT_THAT(drain(), testing::HasSubstr("do not stop the broker: 1 of 2"));
+  EXPECT_THAT(switches, testing::ElementsAre("a2", "b2"));
+  EXPECT_THAT(shown, testing::HasSubstr("it could lose messages"));
+  EXPECT_FALSE(claimed);
 }
 
 TEST_F(MasterDrainTest, ASetThatIsNotReadyFailsAloneAndReleasesTheClaim) {

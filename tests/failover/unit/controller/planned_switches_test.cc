@@ -43,6 +43,9 @@ class PlannedSwitchTest : public testing::Test {
       response.body = fmt::format(R"({{"brokerName":"set","brokerId":{},"maxOffset":5}})", id);
     } else if (code == wire::request_code::kGetBrokerConfig) {
       response.body = fmt::format("brokerId={}\nbrokerRole={}\n", id, is_master ? "SYNC_MASTER" : "SLAVE");
+    } else if (code == wire::request_code::kGetTopicStatsInfo && queue_ends.contains(address)) {
+      response.body = R"({"offsetTable":{{"brokerName":"set","queueId":0,"topic":"t"}:{)" +
+                      fmt::format(R"("minOffset":{0},"maxOffset":{0})", queue_ends.at(address)) + "}}}";
     } else if (code == wire::request_code::kUpdateAndCreateTopic) {
       response.code = wire::response_code::kNoPermission;
     } else {
@@ -57,6 +60,11 @@ class PlannedSwitchTest : public testing::Test {
     result.reset();
     switches.begin({"", "set", 3 - *set().master_id, patient}, [this](const auto& done) { result = done.value(); });
   }
+  void begin_unless_loss() {
+    result.reset();
+    switches.begin({.broker_name = "set", .successor = 2, .abort_on_loss = true},
+                   [this](const auto& done) { result = done.value(); });
+  }
   const replication::ReplicaSet& set() const { return *replica.state().find("set"); }
 
   MonotonicMs now = 1'000;
@@ -66,6 +74,7 @@ class PlannedSwitchTest : public testing::Test {
   std::string blocked;  // The broker that never finishes becoming a slave.
   std::map<std::string, std::string> topics{{"a:1", "{}"}, {"a:2", "{}"}};
   std::map<std::string, int> delay_offsets;
+  std::map<std::string, int> queue_ends;  // Of an empty queue.
   std::vector<std::function<void()>> responses;
   std::optional<PlannedSwitches::Switched> result;
   LogOfOne log;
@@ -100,6 +109,40 @@ TEST_F(PlannedSwitchTest, ASuccessorThatCannotBeGivenATopicIsRefusedAndTheMaster
   ASSERT_TRUE(result);
   EXPECT_EQ(result->outcome.verdict, replication::Verdict::elect_master_failed);
   EXPECT_THAT(result->outcome.remark, testing::HasSubstr(R"(it lacks 1 topic ("t"))"));
+  EXPECT_EQ(set().master_epoch, 1);
+}
+
+TEST_F(PlannedSwitchTest, ASwitchThatWouldRenumberAQueueAbortsOnlyIfAsked) {
+  topics["a:1"] = topics["a:2"] = R"({"t":{}})";
+  queue_ends = {{"a:1", 100}, {"a:2", 0}};
+  begin_unless_loss();
+  pass(2'000);
+  EXPECT_THAT(result.value().losses, testing::ElementsAre(testing::HasSubstr("send one message to each queue")));
+  EXPECT_FALSE(stopped);
+  EXPECT_EQ(set().master_epoch, 1);
+  begin(false);
+  pass(2'000);
+  EXPECT_THAT(result.value().warnings, testing::ElementsAre(testing::HasSubstr("begin again")));
+  EXPECT_EQ(set().master_id, 2);
+}
+
+TEST_F(PlannedSwitchTest, ASwitchBackToTheBrokerThatKnowsTheEndOfAQueueIsNoLoss) {
+  topics["a:1"] = topics["a:2"] = R"({"t":{}})";
+  queue_ends = {{"a:1", 0}, {"a:2", 100}};
+  begin_unless_loss();
+  pass(2'000);
+  EXPECT_EQ(set().master_id, 2);
+}
+
+TEST_F(PlannedSwitchTest, ASwitchThatCannotBeCheckedAbortsToo) {
+  switches.tick(false);
+  begin_unless_loss();
+  EXPECT_THAT(result.value().losses, testing::ElementsAre(testing::HasSubstr("notifyBrokerRoleChanged")));
+  switches.tick(true);
+  failure = Error{Errc::unavailable, "refused"};
+  begin_unless_loss();
+  pass(400);
+  EXPECT_THAT(result.value().losses, testing::ElementsAre(testing::HasSubstr("is unknown")));
   EXPECT_EQ(set().master_epoch, 1);
 }
 
