@@ -150,6 +150,10 @@ std::string help_text(const CLI::App& command) {
   return text + "\n" + command.get_footer() + "\n";
 }
 
+std::string short_usage(const CLI::App& command) {
+  return fmt::format("Usage: {}\n\n{}\n\nRun with --help for the options.\n", usage_line(command), command.get_footer());
+}
+
 std::string man_page(const CLI::App& root, std::string_view version) {
   return fmt::format(R"(.TH GANTRY 1 "" "gantry {}" "User Commands"
 .nh

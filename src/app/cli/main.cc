@@ -14,6 +14,7 @@
 #include "base/near_name.h"
 #include "cli/bug_reports.h"
 #include "cli/command_table.h"
+#include "cli/help_text.h"
 #include "cli/log_sink.h"
 #include "cli/output.h"
 #include "http/metrics_response.h"
@@ -57,6 +58,14 @@ int words_of_ours(int argc, char** argv) {
   return argc;
 }
 
+// The chosen subcommand, if the command line has nothing but its name. Otherwise null.
+const CLI::App* command_without_arguments(const CLI::App& root, int argc) {
+  const CLI::App* command = &root;
+  int names = 0;
+  for (; !command->get_subcommands().empty(); ++names) command = command->get_subcommands().front();
+  return names > 0 && names == argc - 1 ? command : nullptr;
+}
+
 // An ordinary exit would wait for the log's thread, for ever if nobody reads standard error.
 int finish_log(int exit_code) {
   if (!net::flush_background_log()) std::_Exit(exit_code);
@@ -92,6 +101,11 @@ int main(int words, char** argv, const char* version, const char* commit) {
       const bool is_unknown = dynamic_cast<const CLI::ExtrasError*>(&error) != nullptr;
       if (const auto why = is_missing || is_unknown ? unknown_option(app, argc, argv) : ""; !why.empty()) {
         print_error(why);
+        return kUsage;
+      }
+      if (const CLI::App* command = is_missing ? command_without_arguments(app, argc) : nullptr) {
+        print_error(error.what());
+        std::fprintf(stderr, "\n%s", short_usage(*command).c_str());
         return kUsage;
       }
       app.exit(error);
