@@ -48,8 +48,9 @@ spec:
           env:
             - {name: JAVA_OPTIONS, value: -Xmx512m}
           resources: {requests: {cpu: 100m, memory: 1Gi}}
-          # A new name server knows no route until the brokers register again, which they do every 30 s.
-          readinessProbe: {tcpSocket: {port: 9876}, initialDelaySeconds: 45, periodSeconds: 5}
+          # A new name server knows no route until the brokers register again, which they do every 30 s. Their JVMs
+          # can keep its old address for 30 s before that.
+          readinessProbe: {tcpSocket: {port: 9876}, initialDelaySeconds: 70, periodSeconds: 5}
           volumeMounts: [{name: data, mountPath: /data}]
       volumes: [{name: data, emptyDir: {}}]
 ---
@@ -115,7 +116,8 @@ spec:
           lifecycle:
             preStop:
               exec:
-                command: [sh, -c, "gantry controller drain --host $POD_IP --timeout 240s"]
+                # No broker can take over while the whole set stops, so that procedure creates this file first.
+                command: [sh, -c, "test -e /tmp/skip-drain || gantry controller drain --host $POD_IP --timeout 240s"]
           # Ready means in sync, so an update or an eviction waits until this broker has caught up.
           readinessProbe:
             exec:
