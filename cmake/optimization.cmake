@@ -21,7 +21,7 @@ set(GANTRY_COLD_SOURCES
     "controller/config/(certificates|config_file|java_|listen_address|live_settings|peer_list|properties)"
     "controller/(status/set_json|elections/alerts|maintenance/|metadata/|handlers/change_master|handlers/claim_drain)"
     "controller/elections/(broker_|drain_claims|durability_|handovers|planned_switches|replica_survey|stall_)"
-    "controller/elections/(queue_survey)"
+    "controller/elections/(queue_survey|startup_grace)"
     "controller/handlers/(bootstrap|change_members|get_config|import_sets|list_|node_|take_snapshot|update_config)")
 # Their small functions run for every header field, where the stack protector would add about 2 % to a proxied send.
 set(GANTRY_WITHOUT_STACK_PROTECTOR gantry_wire_hot gantry_remoting_hot)

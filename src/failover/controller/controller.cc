@@ -22,6 +22,7 @@
 #include "controller/elections/heartbeat_relay.h"
 #include "controller/elections/planned_switches.h"
 #include "controller/elections/replica.h"
+#include "controller/elections/startup_grace.h"
 #include "controller/forwarding/directory.h"
 #include "controller/forwarding/doors.h"
 #include "controller/forwarding/forwarder.h"
@@ -152,6 +153,7 @@ class Controller::Impl final : public ReplicatedLog {
 
   Result<void> start(Controller& owner) {
     if (auto checked = check_config(config_); !checked) return checked;
+    if (may_change_address(config_)) startup_grace_.emplace(replica_, std::bind_front(&Impl::call_broker, this));
     const ListenAddress listen = choose_listen_address(config_);
     if (!listen.note.empty()) spdlog::info("controller: {}", listen.note);
     remoting::ServerConfig server;
@@ -454,6 +456,7 @@ class Controller::Impl final : public ReplicatedLog {
     if (accepted - std::exchange(accepted_, accepted) >= accept_queue_length_) replica_.accept_queue_overflowed();
     replica_.tick(relay_ ? relay_->complete_until() : replica_.now());
     if (relay_) relay_->tick();
+    if (startup_grace_) startup_grace_->tick();
     switches_.tick(settings_.notify_role_changed());
     handovers_.tick(settings_.notify_role_changed());
     if (!replica_.probes_queued() && !handovers_.queued()) {  // Sets that cannot serve come first.
@@ -509,6 +512,7 @@ class Controller::Impl final : public ReplicatedLog {
   FailoverMonitor monitor_;
   DrainClaims drains_{replica_};
   std::optional<HeartbeatRelay> relay_;  // Set once this node is a member of a group.
+  std::optional<StartupGrace> startup_grace_;
   ControllerContext context_;
   std::optional<remoting::Server> server_;
   std::unique_ptr<HttpListener> http_;

@@ -19,6 +19,14 @@ bool is_local_address(const std::string& address) {
   return !error;
 }
 
+bool may_change_address(const Config& config) {
+  const Peer* own = config.own();
+  if (own == nullptr) return false;
+  boost::system::error_code not_literal;
+  boost::asio::ip::make_address(own->endpoint.host, not_literal);
+  return not_literal && lowered(own->endpoint.host) != "localhost";
+}
+
 ListenAddress choose_listen_address(const Config& config, const std::function<bool(const std::string&)>& is_local) {
   const net::Endpoint& own = config.own()->endpoint;
   if (!config.listen_host.empty()) return {{config.listen_host, own.port}, {}};

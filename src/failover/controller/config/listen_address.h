@@ -19,6 +19,9 @@ struct ListenAddress {
 // Whether this machine can bind the literal IP address.
 bool is_local_address(const std::string& address);
 
+// Whether a restart can give this node another address, because its own peer entry is a host name.
+bool may_change_address(const Config& config);
+
 // `config` must have passed check_config().
 ListenAddress choose_listen_address(const Config& config,
                                     const std::function<bool(const std::string&)>& is_local = is_local_address);

@@ -274,6 +274,15 @@ void Liveness::returning(std::string_view cluster_name, std::string_view broker_
   if (index != kNone && !alive(brokers_[index], now)) presume(index, now + brokers_[index].timeout_ms);
 }
 
+void Liveness::renew_presumption(const replication::ReplicaSet& set, std::int64_t broker_id, MonotonicMs limit,
+                                 MonotonicMs now) {
+  const std::uint32_t index = find(set.cluster_name, set.broker_name, broker_id);
+  if (index == kNone) return;
+  const Broker& broker = brokers_[index];
+  const MonotonicMs until = std::min(now + broker.timeout_ms, limit);
+  if (now <= deadline(broker) && until > broker.presumed_until) presume(index, until);
+}
+
 void Liveness::follow() {
   leading_ = false;
   for (Broker& broker : brokers_) broker.presumed_until = 0;

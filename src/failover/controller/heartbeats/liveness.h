@@ -115,6 +115,8 @@ class Liveness {
               std::int64_t default_timeout_ms, MonotonicMs now);
   // One of them that was heard before but not lately has spoken otherwise: it has a full timeout of its own to be heard.
   void returning(std::string_view cluster_name, std::string_view broker_name, std::int64_t broker_id, MonotonicMs now);
+  // A broker that is alive or presumed so gets a full timeout from now, but not beyond `limit`. A lost one stays lost.
+  void renew_presumption(const replication::ReplicaSet& set, std::int64_t broker_id, MonotonicMs limit, MonotonicMs now);
   void follow();
 
   bool alive(std::string_view cluster_name, std::string_view broker_name, std::int64_t broker_id,
@@ -141,6 +143,11 @@ class Liveness {
   bool heard(std::string_view cluster_name, std::string_view broker_name, std::int64_t broker_id) const {
     const std::uint32_t index = find(cluster_name, broker_name, broker_id);
     return index != kNone && brokers_[index].heard;
+  }
+  // Whether it has ever sent a heartbeat to this process from its present address.
+  bool heard_directly(const replication::ReplicaSet& set, std::int64_t broker_id) const {
+    const std::uint32_t index = find(set.cluster_name, set.broker_name, broker_id);
+    return index != kNone && brokers_[index].direct != Direct::none;
   }
   // Of every member. The master also counts as alive while the leader only presumes it.
   std::vector<replication::BrokerFacts> facts(const replication::ReplicaSet& set, MonotonicMs now) const;

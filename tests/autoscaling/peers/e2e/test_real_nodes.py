@@ -162,12 +162,30 @@ def test_the_scaler_runs_in_kedas_pod(cluster):
         cluster.wait_for_keda()
 
 
-def test_a_rolling_restart_of_the_example_cluster_loses_nothing(nodes, binary, tmp_path):
+@pytest.fixture(scope="module")
+def example(nodes, binary, tmp_path_factory):
+    """The name servers of deploy/rocketmq."""
+    try:
+        yield apache_cluster.start(nodes, binary, tmp_path_factory.mktemp("example"))
+    finally:
+        nodes.kubectl("delete", "namespace", apache_cluster.NAMESPACE, "--wait=false", "--ignore-not-found")
+
+
+def roll_controllers(nodes):
+    nodes.kubectl("rollout", "restart", "-n", "gantry-system", "statefulset/gantry-controller")
+    nodes.kubectl("rollout", "status", "-n", "gantry-system", "statefulset/gantry-controller", timeout_s=300)
+
+
+def test_a_rollout_of_the_controllers_changes_no_master_of_a_quiet_cluster(nodes, example):
+    before = apache_cluster.wait_until_healthy(nodes)
+    for _ in range(2):
+        roll_controllers(nodes)
+        assert apache_cluster.wait_until_healthy(nodes)["master_epoch"] == before["master_epoch"]
+
+
+def test_a_rolling_restart_of_the_example_cluster_loses_nothing(nodes, example, binary, tmp_path):
     with contextlib.ExitStack() as stack:
-        stack.callback(
-            nodes.kubectl, "delete", "namespace", apache_cluster.NAMESPACE, "--wait=false", "--ignore-not-found"
-        )
-        client = ["-n", apache_cluster.start(nodes, binary, tmp_path), "-t", "orders"]
+        client = ["-n", example, "-t", "orders"]
         create = ["topic", "create", "orders", *client[:2]]
         wait_until(lambda: gantry.command(*create, check=False).returncode == 0, 120, "a master")
         wait_until(lambda: gantry.command("send", *client, check=False).returncode == 0, 120, "a replica in sync")
@@ -189,3 +207,13 @@ def test_a_rolling_restart_of_the_example_cluster_loses_nothing(nodes, binary, t
         stack.callback(consumer.kill)
         wait_until(lambda: sent <= keys(consumer.log.read_text()), 120, f"all {len(sent)} messages", every_s=1)
         print(len(sent), "acknowledged, none lost")
+
+
+def test_the_manual_stops_the_whole_set_without_waiting_for_its_hooks(nodes, example):
+    apache_cluster.wait_until_healthy(nodes)
+    nodes.shell(printed("docs/failover/brokers-on-kubernetes.md", "--replicas=0"))
+    assert "FailedPreStopHook" not in nodes.kubectl("get", "events", "-n", apache_cluster.NAMESPACE)
+    stopped = apache_cluster.replica_set(nodes)
+    assert (stopped["master_id"], len(stopped["in_sync"])) == (None, 3)
+    nodes.kubectl("scale", "-n", apache_cluster.NAMESPACE, "statefulset/broker-a", "--replicas=3")
+    apache_cluster.wait_until_healthy(nodes)

@@ -153,6 +153,16 @@ TEST(JavaProperties, BooleansAndTheTypeMayHaveAnyLetterCase) {
   EXPECT_TRUE(settings.notify_role_changed());
 }
 
+TEST(LiveSettings, AutomaticRemediesAreOnUnlessTheFileOrAnOperatorTurnsThemOff) {
+  LiveSettings settings(read_java_properties(kDledger, "f")->config);
+  EXPECT_TRUE(settings.automatic_remedies());
+  ASSERT_TRUE(settings.update("automaticRemedies=false"));
+  EXPECT_FALSE(settings.automatic_remedies());
+  const JavaConfig java = read_java_properties(std::string(kDledger) + "automaticRemedies=false", "f").value();
+  EXPECT_FALSE(LiveSettings(java.config).automatic_remedies());
+  EXPECT_THAT(java.unknown, IsEmpty());
+}
+
 TEST(JavaProperties, FileWithBothFormsSelectsTheOneThatJavaRuns) {
   const std::string jraft = "controllerType=JRAFT\njRaftInitConf=a:1\njRaftControllerRPCAddr=a:2\njRaftServerId=a:1\n";
   EXPECT_EQ(read_java_properties(jraft, "f").value().config.self, "a:1");

@@ -4,6 +4,7 @@ The nodes can pull no image, so the machine's Java and the tests' jars stand in 
 small nodes. Commands, settings, hooks, probes and budgets are the file's own.
 """
 
+import json
 import os
 import shutil
 import subprocess
@@ -12,6 +13,7 @@ from pathlib import Path
 import yaml
 from support import gantry, java, replica_cluster
 
+from .daemon import wait_until
 from .real_cluster import REGISTRY_IMAGE
 from .real_node import PAUSE_IMAGE
 
@@ -41,6 +43,23 @@ def _replace_image(pod):
     for number, path in enumerate(_HOST_PATHS):
         pod["volumes"].append({"name": f"host-{number}", "hostPath": {"path": path}})
         container["volumeMounts"].append({"name": f"host-{number}", "mountPath": path, "readOnly": True})
+
+
+def replica_set(cluster):
+    """As `gantry controller sets` reports it."""
+    command = "exec", "-n", "gantry-system", "gantry-controller-0", "--", "gantry", "controller", "sets", "-o", "json"
+    return json.loads(cluster.kubectl(*command))[0]
+
+
+def wait_until_healthy(cluster):
+    """Returns the set once all three brokers are heard and in sync."""
+
+    def healthy():
+        found = replica_set(cluster)
+        is_whole = len(found["in_sync"]) == 3 and all(broker["alive"] for broker in found["replicas"])
+        return found if is_whole and found["master_id"] else None
+
+    return wait_until(healthy, 400, "three brokers in sync", every_s=3)
 
 
 def start(cluster, binary, directory):
