@@ -151,7 +151,8 @@ std::string help_text(const CLI::App& command) {
 }
 
 std::string short_usage(const CLI::App& command) {
-  return fmt::format("Usage: {}\n\n{}\n\nRun with --help for the options.\n", usage_line(command), command.get_footer());
+  return fmt::format("Usage: {}\n\n{}\n\nRun with --help for the options.\n", usage_line(command),
+                     command.get_footer());
 }
 
 std::string man_page(const CLI::App& root, std::string_view version) {

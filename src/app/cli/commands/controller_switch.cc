@@ -146,7 +146,8 @@ asio::awaitable<Result<json::value>> LeaderRequests::elect(std::string cluster, 
     if (!losses.empty()) {
       for (const std::string& loss : losses) print_error(fmt::format("{}: {}", set, loss));
       if (on_loss == OnLoss::ask) accepts_loss = co_await confirm_switch(set);
-      if (!accepts_loss) co_return fail(Errc::cancelled, "{} keeps its master, because a switch could lose messages", set);
+      if (!accepts_loss)
+        co_return fail(Errc::cancelled, "{} keeps its master, because a switch could lose messages", set);
     }
   }
   if (accepts_loss) {

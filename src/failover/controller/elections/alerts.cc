@@ -110,11 +110,12 @@ Alert metadata_missing_alert(std::string_view set, std::string_view slave_addres
 
 Alert queue_mismatch_alert(std::string_view set, std::string_view slave_address, std::string_view topics,
                            std::string_view where, std::string_view remedy) {
-  return {"queue_mismatch", true,
-          fmt::format("queues of {} end {} on the slave {} of {} than on its master, so changes of master can lose their "
-                      "messages",
-                      topics, where, slave_address, set),
-          std::string(remedy)};
+  return {
+      "queue_mismatch", true,
+      fmt::format("queues of {} end {} on the slave {} of {} than on its master, so changes of master can lose their "
+                  "messages",
+                  topics, where, slave_address, set),
+      std::string(remedy)};
 }
 
 Alert caught_up_alert(const replication::ReplicaSet& set, std::int32_t stored_epoch) {

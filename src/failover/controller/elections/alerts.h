@@ -37,9 +37,9 @@ struct FailoverHealth {
   std::size_t elections_withheld = 0;       // Known only to the leader.
   std::size_t slaves_lacking_metadata = 0;  // Known only to the leader.
   std::size_t slaves_with_mismatched_queues = 0;  // Known only to the leader.
-  std::size_t sets_stalled = 0;             // Known only to the leader.
-  bool elected_short_log = false;           // This node has done so in the last hour.
-  std::vector<Alert> alerts;                // Critical ones first.
+  std::size_t sets_stalled = 0;                   // Known only to the leader.
+  bool elected_short_log = false;                 // This node has done so in the last hour.
+  std::vector<Alert> alerts;                      // Critical ones first.
 };
 
 // Brokers choose their own names, and operators paste the advice into a shell.

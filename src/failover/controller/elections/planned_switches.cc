@@ -512,8 +512,8 @@ void PlannedSwitches::begin(Request request, Done done) {
   }
   const replication::ReplicaSet* set = replica_.state().find(request.broker_name);
   const auto facts = replica_.facts(request.broker_name);
-  const bool planned = replica_.judges() && set != nullptr && set->master_id &&
-                       set->master_id != request.successor && set->in_sync(request.successor) &&
+  const bool planned = replica_.judges() && set != nullptr && set->master_id && set->master_id != request.successor &&
+                       set->in_sync(request.successor) &&
                        (request.cluster_name.empty() || request.cluster_name == set->cluster_name) &&
                        replication::is_alive(facts, *set->master_id) &&
                        replication::is_alive(facts, request.successor) && replica_.state_age(*set) != StateAge::old;

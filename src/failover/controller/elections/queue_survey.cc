@@ -79,16 +79,16 @@ void QueueSurvey::visit_if_due(const replication::ReplicaSet& set) {
 void QueueSurvey::read_topics(Visit& visit, const replication::ReplicaSet& set) {
   static constexpr std::array kTopicRequest{wire::request_code::kGetAllTopicConfig};
   const SystemTopics system{set.cluster_name, set.broker_name};
-  read_metadata(visit.call, visit.master_address, kTopicRequest,
-                [this, &visit, system](const Result<MetadataPtr>& master) {
-                  if (!master || (*master)->unknown.contains(MetadataTable::topics)) return end_visit(visit, false);
-                  const Watched& watched = watched_.at(visit.set);
-                  visit.topics = application_topics(**master, system);
-                  std::erase_if(visit.topics, [&](const MetadataKey& topic) {
-                    return !visit.has_all_topics && !watched.suspects.contains(topic) && !watched.absent.contains(topic);
-                  });
-                  compare_next_slave(visit);
-                });
+  read_metadata(
+      visit.call, visit.master_address, kTopicRequest, [this, &visit, system](const Result<MetadataPtr>& master) {
+        if (!master || (*master)->unknown.contains(MetadataTable::topics)) return end_visit(visit, false);
+        const Watched& watched = watched_.at(visit.set);
+        visit.topics = application_topics(**master, system);
+        std::erase_if(visit.topics, [&](const MetadataKey& topic) {
+          return !visit.has_all_topics && !watched.suspects.contains(topic) && !watched.absent.contains(topic);
+        });
+        compare_next_slave(visit);
+      });
 }
 
 void QueueSurvey::compare_next_slave(Visit& visit) {

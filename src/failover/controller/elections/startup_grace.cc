@@ -61,7 +61,8 @@ void StartupGrace::ask_in_turn(const std::string& set, std::int32_t master_epoch
   call_(address, wire::make_request(wire::request_code::kGetBrokerEpochCache), kGraceRequestMs,
         [this, set, master_epoch, addresses, reach](const Result<wire::Command>& response) {
           const bool has_responded = is_response_of(set, response);
-          if (!has_responded && !addresses.empty()) return ask_in_turn(set, master_epoch, addresses, Reach::only_slaves);
+          if (!has_responded && !addresses.empty())
+            return ask_in_turn(set, master_epoch, addresses, Reach::only_slaves);
           --in_flight_;
           const auto found = unheard_.find(set);
           if (found == unheard_.end() || found->second.master_epoch != master_epoch) return;

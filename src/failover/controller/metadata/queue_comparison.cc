@@ -33,7 +33,8 @@ class QueueComparer : public std::enable_shared_from_this<QueueComparer> {
  public:
   enum class Scope : std::uint8_t { ends, everything };
 
-  QueueComparer(BrokerCall call, std::string master, std::string slave, const std::set<MetadataKey>& topics, Scope scope)
+  QueueComparer(BrokerCall call, std::string master, std::string slave, const std::set<MetadataKey>& topics,
+                Scope scope)
       : call_(std::move(call)),
         master_(std::move(master)),
         slave_(std::move(slave)),
@@ -274,7 +275,8 @@ std::set<MetadataKey> application_topics(const BrokerMetadata& broker, const Sys
 
 void compare_queues(const BrokerCall& call, const std::string& master, const std::string& slave,
                     const std::set<MetadataKey>& topics, std::function<void(const Result<QueueComparison>&)> done) {
-  std::make_shared<QueueComparer>(call, master, slave, topics, QueueComparer::Scope::everything)->start(std::move(done));
+  std::make_shared<QueueComparer>(call, master, slave, topics, QueueComparer::Scope::everything)
+      ->start(std::move(done));
 }
 
 void compare_queue_ends(const BrokerCall& call, const std::string& master, const std::string& slave,

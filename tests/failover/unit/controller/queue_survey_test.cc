@@ -60,8 +60,9 @@ class QueueSurveyTest : public testing::Test {
 
   void set_in_sync(std::vector<std::int64_t> ids) {
     const replication::ReplicaSet& set = *replica.state().find("set");
-    replica.request(replication::AlterSyncStateSet{"set", 1, set.master_epoch, set.sync_state_set_epoch, std::move(ids)},
-                    [](const auto&) {});
+    replica.request(
+        replication::AlterSyncStateSet{"set", 1, set.master_epoch, set.sync_state_set_epoch, std::move(ids)},
+        [](const auto&) {});
   }
 
   MonotonicMs now = 1'000;

@@ -68,7 +68,8 @@ class StartupGraceTest : public testing::Test {
   std::map<std::int64_t, Broker> brokers{{1, {.finds_controller_at = 36'000}}, {2, {.finds_controller_at = 5'000}}};
   std::multimap<MonotonicMs, std::function<void()>> responses;
   LogOfOne log;
-  Replica replica{{.imported_timeout_ms = 10'000}, log, {[this] { return now; }, [] { return std::int64_t{1}; }, [] {}}};
+  Replica replica{
+      {.imported_timeout_ms = 10'000}, log, {[this] { return now; }, [] { return std::int64_t{1}; }, [] {}}};
   StartupGrace grace{replica, std::bind_front(&StartupGraceTest::call, this)};
 };
 

@@ -238,8 +238,9 @@ TEST_F(StoppingBrokerTest, BrokersThatStopTogetherKeepTheirSetAndTheFirstToRetur
     replica.connection_closed(static_cast<std::uint64_t>(id), true);
   }
   pass(5'000);
-  replica.request(replication::RegisterBroker{.cluster_name = "c", .broker_name = "set", .broker_id = 1, .address = "a:1"},
-                  [](const auto&) {});
+  replica.request(
+      replication::RegisterBroker{.cluster_name = "c", .broker_name = "set", .broker_id = 1, .address = "a:1"},
+      [](const auto&) {});
   brokers[1].running = true;
   pass(3'000);
   EXPECT_EQ(set().master_id, 1) << "a starting broker does not listen either, and is in no name server";
