@@ -232,12 +232,12 @@ awaitable<void> run_fleet(ControllerSession& session, std::size_t, Window& windo
   for (std::uint64_t sent = 0; !window.over();) {
     const double elapsed_s = std::chrono::duration<double>(SteadyClock::now() - started).count();
     const auto due = static_cast<std::uint64_t>(elapsed_s * static_cast<double>(brokers));
+    if (sent < due && SteadyClock::now() >= window.begin) {
+      const double oldest_due_s = static_cast<double>(sent + 1) / static_cast<double>(brokers);
+      count.behind_ms = std::max(count.behind_ms, (elapsed_s - oldest_due_s) * 1e3);
+    }
     for (std::uint64_t turn = 0; turn < turn_max && sent < due; ++turn, ++sent) {
       fleet_turn(session, executor, sent / brokers, sent % brokers, window, count, open);
-    }
-    if (SteadyClock::now() >= window.begin) {
-      const double late_s = elapsed_s - static_cast<double>(sent) / static_cast<double>(brokers);
-      count.behind_ms = std::max(count.behind_ms, late_s * 1e3);
     }
     timer.expires_after(sent < due ? std::chrono::milliseconds(0) : kFleetTick);
     co_await timer.async_wait(boost::asio::use_awaitable);
