@@ -30,6 +30,7 @@ struct WorkloadProposal {
   std::vector<Proposal> groups;  // as in Workload::groups
   std::vector<std::string> warnings;
   bool grows_in_one_step = false;  // The HPA must not divide a scale-out.
+  bool shrinks_quickly = false;    // The HPA follows a lower request after one minute instead of five.
 };
 
 // Why a `cpu` or `memory` trigger is a risk beside a trigger of Gantry's scaler, and what prevents it.

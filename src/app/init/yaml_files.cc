@@ -112,9 +112,16 @@ void write_lag_trigger(YamlLines& out, const Request& request, const Reasoned<st
 void write_behavior(YamlLines& out, std::size_t indent, const std::optional<ExistingHpa>& hpa,
                     const WorkloadProposal& proposal) {
   if (hpa && hpa->behavior) return out.entry(indent, {"behavior", 0, *hpa->behavior});
-  if (!proposal.grows_in_one_step) return;
+  if (!proposal.grows_in_one_step && !proposal.shrinks_quickly) return;
   out.add(indent, "behavior:");
-  out.add(indent + 2, "scaleUp:", "in one step, because each further one starts the cooperative rebalance again");
+  if (proposal.shrinks_quickly) {
+    out.add(indent + 2, "scaleDown:", "from --quick-scale-in: the size changes more often, and batches can be late");
+    out.add(indent + 4, "stabilizationWindowSeconds: 60");
+    out.add(indent + 4, "policies: [{type: Percent, value: 25, periodSeconds: 60}]");
+  }
+  out.add(indent + 2, "scaleUp:",
+          proposal.grows_in_one_step ? "in one step, because each further one starts the cooperative rebalance again"
+                                     : "in one step, because fewer replicas are in reserve");
   out.add(indent + 4,
           fmt::format("policies: [{{type: Pods, value: {}, periodSeconds: 15}}]", proposal.max_replicas.value));
 }
@@ -133,7 +140,7 @@ void write_scaled_object(YamlLines& out, const Request& request, const std::opti
   // With a minimum above 0, it is safer that a deleted object leaves the replicas as they are.
   const bool restores = proposal.min_replicas.value == 0;
   const bool names_hpa = hpa || ("keda-hpa-" + request.name).size() > kHpaNameMax;
-  const bool configures_hpa = names_hpa || proposal.grows_in_one_step;
+  const bool configures_hpa = names_hpa || proposal.grows_in_one_step || proposal.shrinks_quickly;
   if (restores || configures_hpa) out.add(2, "advanced:");
   if (restores) out.add(4, "restoreToOriginalReplicaCount: true", "deleting this object restores today's replicas");
   if (configures_hpa) out.add(4, "horizontalPodAutoscalerConfig:");
