@@ -59,6 +59,8 @@ class Predictor {
     result_.real = {sum_of(flow_.members) * step_s() / 3'600, late_share_of(flow_, target_s())};
     if (result_.rate.per_member == 0)
       return fail(Errc::not_found, "it consumed too rarely or too briefly to prove a rate");
+    if (result_.rate.rests_on_one_backlog)
+      note("Its rate rests on one backlog. If the members skipped those messages, the saving is too high.");
     simulate();
     return {};
   }

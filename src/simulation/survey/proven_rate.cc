@@ -83,11 +83,12 @@ ProvenRate proven_rate(const Flow& flow, const Values& workers, const Grid& grid
   const double reached =
       has_two_days ? recurring_rate(windows.all, grid).value_or(0) : rate_at_share(windows.all, kShortHistoryShare);
   // A limit that the members meet again and again holds, although cheaper messages may pass faster at other times.
-  if (const auto limit = recurring_rate(windows.behind, grid); limit && *limit * kSameRateFactor < reached)
-    return {*limit, true};
+  const auto limit = recurring_rate(windows.behind, grid);
+  if (limit && *limit * kSameRateFactor < reached) return {*limit, true};
   const double in_backlog = rate_at_share(windows.behind, 0.5);
   const double best_in_backlog = rate_at_share(windows.behind, 0);
-  return {std::max(reached, in_backlog), best_in_backlog > 0 && best_in_backlog * kSameRateFactor >= reached};
+  return {std::max(reached, in_backlog), best_in_backlog > 0 && best_in_backlog * kSameRateFactor >= reached,
+          in_backlog > 2 * reached};
 }
 
 }  // namespace gantry::survey

@@ -7,8 +7,9 @@
 namespace gantry::survey {
 
 struct ProvenRate {
-  double per_member = 0;     // messages a second; 0: the history proves none
-  bool is_measured = false;  // The members were behind at this rate. Otherwise it is a lower bound.
+  double per_member = 0;              // messages a second; 0: the history proves none
+  bool is_measured = false;           // The members were behind at this rate. Otherwise it is a lower bound.
+  bool rests_on_one_backlog = false;  // Nothing else shows half of this rate.
 };
 
 // `workers` has the members that could work in each step, or NaN.

@@ -1,6 +1,7 @@
 #include "survey/queries.h"
 
 #include <fmt/ranges.h>
+#include <re2/re2.h>
 
 #include <algorithm>
 
@@ -29,6 +30,14 @@ std::string matcher(std::string_view label, const Names& values) {
   return fmt::format("{}=~{}", label, alternatives(values));
 }
 
+// Changes each matcher `label="x"` or `label=~"x"` of a selector so that a series without the label matches too.
+std::string allowing_absence(std::string selector, std::string_view label) {
+  const std::string name = fmt::format(R"((^|,)\s*{}\s*)", label), text = R"re(\s*"((?:[^"\\]|\\.)*)")re";
+  RE2::GlobalReplace(&selector, name + "=~" + text, fmt::format(R"(\1{}=~"\2|")", label));
+  RE2::GlobalReplace(&selector, name + "=" + text, fmt::format(R"(\1{}=~"\\\\Q\2\\\\E|")", label));
+  return selector;
+}
+
 std::string series(const Scope& scope, std::string_view metric, std::vector<std::string> matchers) {
   const Exporter& exporter = *scope.exporter;
   const bool lacks_cluster = exporter.groups_lack_cluster && (metric == exporter.lag || metric == exporter.members);
@@ -38,7 +47,11 @@ std::string series(const Scope& scope, std::string_view metric, std::vector<std:
   }
   if (!exporter.is_kafka && (metric == exporter.committed || metric == exporter.lag))
     matchers.emplace_back(kWithoutRetries);
-  if (!scope.selector.empty()) matchers.push_back(scope.selector);
+  std::string selector = scope.selector;
+  if (lacks_cluster) selector = allowing_absence(allowing_absence(selector, "cluster"), "exported_cluster");
+  if (metric == exporter.produced || metric == exporter.queues)
+    selector = allowing_absence(selector, exporter.group_label);
+  if (!selector.empty()) matchers.push_back(std::move(selector));
   return fmt::format("{}{{{}}}", metric, fmt::join(matchers, ","));
 }
 

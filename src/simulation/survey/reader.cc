@@ -19,11 +19,11 @@ Grid coarse_grid(const Grid& grid, std::size_t steps) {
 }
 
 // Prometheus may keep less than the range, and a coarse grid over all of it could miss a short history.
-Result<Grid> recorded_part(const RunQuery& run, const Grid& range, const std::string& selector) {
+Result<Grid> recorded_part(const RunQuery& run, const Grid& range, const std::vector<std::string>& presence_queries) {
   const Grid coarse = coarse_grid(range, kPresenceSteps);
   std::int64_t first_ms = range.time_ms(range.points), last_ms = 0;
-  for (const Exporter& exporter : kExporters) {
-    const auto presence = run({Scope{&exporter, selector}.presence(), coarse});
+  for (const std::string& query : presence_queries) {
+    const auto presence = run({query, coarse});
     if (!presence) return std::unexpected(presence.error());
     for (const auto& [labels, counts] : *presence) {
       for (std::size_t i = 0; i < counts.size(); ++i) {
@@ -116,7 +116,11 @@ Result<std::vector<GroupHistory>> read_together(const RunQuery& run, const Batch
 }  // namespace
 
 Result<Plan> plan_survey(const RunQuery& run, const Grid& range, const Selection& selection) {
-  const auto grid = recorded_part(run, range, selection.selector);
+  std::vector<std::string> presence_queries;
+  presence_queries.reserve(kExporters.size());
+  for (const Exporter& exporter : kExporters)
+    presence_queries.push_back(Scope{&exporter, selection.selector}.presence());
+  const auto grid = recorded_part(run, range, presence_queries);
   if (!grid) return std::unexpected(grid.error());
   Plan plan{*grid};
   const Grid coarse = coarse_grid(*grid, kDiscoverySteps);
@@ -161,7 +165,9 @@ std::vector<GroupHistory> read_batch(const RunQuery& run, const Batch& batch) {
 
 Result<std::vector<Cluster>> clusters_with_topics(const RunQuery& run, const Scope& scope, const Grid& range,
                                                   const Names& topics) {
-  const Grid coarse = coarse_grid(range, kDiscoverySteps);
+  const auto grid = recorded_part(run, range, {scope.produced(topics)});
+  if (!grid) return std::unexpected(grid.error());
+  const Grid coarse = coarse_grid(*grid, kDiscoverySteps);
   auto offsets = run({scope.produced_by_source(topics), coarse});
   if (!offsets) return std::unexpected(offsets.error());
   return find_clusters(sources_of(*scope.exporter, std::move(*offsets)), coarse, "");

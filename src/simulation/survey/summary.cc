@@ -118,9 +118,9 @@ std::vector<std::string> basis_sentences(const Survey& survey) {
       "work.",
       "Each group is simulated on its recorded arrivals, at the rate for each member that its history proves.",
       "\"At least\" marks a group without a recorded backlog. Its members may be much faster; observe mode can tell.",
-      fmt::format(
-          "A message is late after {}. Bursts shorter than {} are averaged away, so both late shares can be too low.",
-          ms_text(assumed.target_delay_ms), ms_text(survey.grid.step_ms)),
+      fmt::format("A message is late after {}. Bursts shorter than {} are averaged away, which can hide cost and late "
+                  "messages.",
+                  ms_text(assumed.target_delay_ms), ms_text(survey.grid.step_ms)),
       fmt::format("Assumed: a replica starts in {}, a rebalance pauses the group for {}, and one replica always runs.",
                   ms_text(assumed.startup_ms), ms_text(assumed.rebalance_pause_ms)),
   };

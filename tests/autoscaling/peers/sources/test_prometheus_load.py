@@ -55,6 +55,9 @@ def recorded(prometheus, tmp_path_factory, pages):
             file.writelines(steady_day(f'topic="{topic}"', end, change=change))
         for env, rate in (("prod", 50), ("staging", 900)):
             file.writelines(steady_day(f'topic="twice",env="{env}"', end, rate))
+        for pod, ahead in (("a", 0), ("b", 700)):
+            lines = steady_day(f'topic="new",pod="{pod}"', end, change=lambda _, ahead=ahead: ahead)
+            file.writelines(list(lines)[-120:])
         file.write("# EOF\n")
     backfill = "promtool tsdb create-blocks-from --quiet --max-block-duration=1000h openmetrics samples data"
     subprocess.run(backfill.split(), cwd=directory, check=True)
@@ -196,6 +199,11 @@ def test_init_is_not_misled_by_a_backward_step(recorded, group, topic):
     group.commit(group.topic(4, topic))
     text = group.init("--prometheus", recorded, "--range=1d", "--capacity=40", "--replicas=4").stdout
     assert "up to 50 messages a second" in text and "(50 % fewer replica-hours)" in text, text
+
+
+def test_init_merges_two_exporters_with_a_short_history(recorded, group):
+    group.commit(group.topic(4, "new"))
+    assert "up to 50 messages a second" in group.init("--prometheus", recorded, "--capacity=40").stdout
 
 
 def test_init_does_not_mix_two_clusters(recorded, group):

@@ -163,6 +163,19 @@ def test_the_table_says_what_it_rests_on(url):
     assert "--queues" not in text
 
 
+@pytest.mark.parametrize(
+    ("selector", "groups"),
+    [
+        ('env="prod", consumergroup=~"fl.t|gaps"', {"flat", "gaps"}),
+        (f"consumergroup={json.dumps(ODD_NAME)}", {ODD_NAME}),
+        ('cluster="DefaultCluster",group="mailer"', {"mailer"}),
+    ],
+)
+def test_a_selector_may_name_labels_that_only_some_series_have(url, selector, groups):
+    found = rows_of(survey(url, "--selector", selector, "--range=2h", "-o", "json"))
+    assert {group: row["reason"] for (_, group), row in found.items()} == dict.fromkeys(groups)
+
+
 def test_a_failed_query_costs_only_its_group(url):
     class Handler(http.server.BaseHTTPRequestHandler):
         def do_GET(self):

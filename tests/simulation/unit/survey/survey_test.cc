@@ -55,6 +55,7 @@ TEST(SurveyRate, OneBacklogIsAMeasurement) {
   const auto result = predict(group_with(topic_with([](std::size_t m) { return m / 20 == 100 ? 800 : 20; })), {});
   EXPECT_DOUBLE_EQ(result.rate.per_member, 100);
   EXPECT_TRUE(result.rate.is_measured);
+  EXPECT_THAT(result.notes.at(0), HasSubstr("one backlog"));
   // Of 960,000 messages in the burst, all but those of its first minute are late. 5.2 million others arrive.
   EXPECT_NEAR(result.real->late_share, 0.153, 0.005);
 }
@@ -122,6 +123,17 @@ TEST(SurveyPrediction, MissingSeriesGiveAReason) {
     EXPECT_FALSE(result.predicted);
     EXPECT_THAT(result.reason, HasSubstr(reason));
   }
+}
+
+TEST(SurveyPrediction, ThinningALongLoadIsCautiousAndClose) {
+  const TopicHistory topic =
+      topic_with([](std::size_t m) { return 200 - 170 * std::cos(static_cast<double>(m) / 229.2); });
+  GroupHistory history = group_with(topic);
+  const double thinned = predict(history, {}).saving_share();
+  std::fill(history.members.begin() + 2 * 1'440, history.members.end(), kGap);  // Two days are simulated in full.
+  const double full = predict(history, {}).saving_share();
+  EXPECT_GT(full, 0.2);
+  EXPECT_NEAR(thinned, full - 0.01, 0.02);
 }
 
 TEST(SurveyClusters, ReplacedPodsJoinTheirOwnCluster) {
