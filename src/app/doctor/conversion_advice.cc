@@ -19,7 +19,12 @@ void advise_on_pop_mode(const ConversionBroker& broker, Findings& findings) {
   using enum Findings::State;
   const std::string check = fmt::format("broker {} POP mode", broker.name);
   if (broker.release.starts_with("V3_") || broker.release.starts_with("V4_"))
-    return findings.add(failed, check, broker.release + " has no POP", "upgrade to RocketMQ 5");
+    return findings.add(failed, check, broker.release + " has no POP", "upgrade to RocketMQ 5.1 or later");
+  if (broker.release.starts_with("V5_0_")) {
+    return findings.add(failed, check,
+                        broker.release + " cannot renew an orderly POP, so slow retries and ordered messages repeat",
+                        "upgrade to RocketMQ 5.1 or later");
+  }
   if (value_or_empty(broker.settings, "timerWheelEnable") == "false")
     return findings.add(failed, check, "timerWheelEnable is false, so POP is rejected", "set timerWheelEnable=true");
   if (value_or_empty(broker.settings, "popConsumerKVServiceEnable") != "true")

@@ -1,5 +1,6 @@
 // Applies the brokers' responses to a Consumer.
 #include "base/parse_number.h"
+#include "pull_via_pop/broker_version.h"
 #include "pull_via_pop/consumer.h"
 #include "queueing/broker_clocks.h"
 #include "wire/codes.h"
@@ -11,7 +12,7 @@ namespace status = wire::response_code;
 
 std::string pop_error(const wire::MessageQueue& queue, const wire::Command& response) {
   if (response.code == status::kRequestCodeNotSupported)
-    return fmt::format("broker {} does not support POP; --pull-via-pop needs RocketMQ 5", queue.broker_name);
+    return fmt::format("broker {} does not support POP; --pull-via-pop needs RocketMQ 5.1", queue.broker_name);
   if (response.code == status::kServiceNotAvailable)
     return fmt::format("POP needs the master of broker {}: {}", queue.broker_name, response.remark);
   return fmt::format("POP from broker {} failed: {}", queue.broker_name, response.remark);
@@ -127,6 +128,7 @@ void Consumer::skip_replayed(PoppedBatch& batch, std::int64_t now_ms) {
 void Consumer::on_gate_response(PopGate& gate, const wire::Command& response, std::int64_t now_ms) {
   if (is_unavailable(response)) group_->history().on_unavailable(gate.target().broker, now_ms);
   const Result<void> result = gate.on_response(response, now_ms);
+  if (result && is_broker_too_old(response.version)) warn(old_broker_problem(gate.target().broker));
   if (result && gate.may_lose_on_failover()) {
     warn(
         fmt::format("broker {} has replicas and {} RocksDB POP mode, where a failover can lose the messages in "

@@ -84,8 +84,11 @@ class BatchReader {
       }
     }
     const wire::RetryKind kind = wire::retry_kind_of(message.topic);
+    // Before 5.2, a broker marks the topic that the POP names as normal, even if it is the group's retry topic.
+    const bool is_named_topic = message.topic == queue_.topic;
     const auto start = std::ranges::find_if(starts_, [&](const wire::PopStartOffset& entry) {
-      return entry.retry == kind && entry.queue_id == message.queue_id;
+      const bool is_of_topic = entry.retry == kind || (is_named_topic && entry.retry == wire::RetryKind::normal);
+      return is_of_topic && entry.queue_id == message.queue_id;
     });
     if (start == starts_.end())
       return fail(Errc::corrupt, "the POP response has no start offset for queue {}", message.queue_id);

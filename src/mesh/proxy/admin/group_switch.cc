@@ -6,6 +6,7 @@
 #include <sstream>
 
 #include "base/parse_number.h"
+#include "pull_via_pop/broker_version.h"
 #include "pull_via_pop/switch_status.h"
 #include "queueing/client_id.h"
 #include "queueing/member_id.h"
@@ -35,6 +36,7 @@ class GroupSwitch {
   // Returns the number of consumers.
   Async<std::size_t> run() {
     if (auto found = co_await find_masters(); !found) co_return std::unexpected(found.error());
+    if (auto usable = co_await check_versions(); !usable) co_return std::unexpected(usable.error());
     if (auto idle = co_await await_other_switch(); !idle) co_return std::unexpected(idle.error());
     auto members = co_await survey();
     if (!members) co_return std::unexpected(members.error());
@@ -74,6 +76,20 @@ class GroupSwitch {
     std::string mode{}, state{};  // Empty if it has not responded.
     std::optional<std::int64_t> uncommitted{};
   };
+
+  // Every response states the broker's version, and this request needs no further permission.
+  Async<void> check_versions() {
+    if (options_.to != "pop") co_return Result<void>();
+    for (const auto& [name, address] : masters_) {
+      const wire::QueryConsumerOffsetRequestHeader header{group_, retry_topic_, queueing::kModeQueueId, false, name};
+      wire::Command request = wire::make_request(wire::request_code::kQueryConsumerOffset, header);
+      const auto response = co_await cluster_->call(address, std::move(request));
+      if (!response) co_return std::unexpected(response.error());
+      if (pull_via_pop::is_broker_too_old(response->version))
+        co_return fail(Errc::invalid_argument, "{}", pull_via_pop::old_broker_problem(name));
+    }
+    co_return Result<void>();
+  }
 
   // In RocksDB mode, pulls and POPs share one position. A long poll that ends after the switch would move it past messages.
   Async<void> check_pop_mode() {

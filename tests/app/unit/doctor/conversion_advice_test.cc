@@ -15,6 +15,8 @@ TEST(ConversionAdvice, FailsForBrokersThatCannotServeAConvertedGroup) {
       {{"b", {{"popConsumerKVServiceEnable", "true"}, {"enableControllerMode", "true"}}, "V5_5_0"}, true},
       {{"b", {{"enableControllerMode", "true"}}, "V5_5_0", true}, false},
       {{"b", {}, "V4_9_8"}, true},
+      {{"b", {}, "V5_0_0"}, true},
+      {{"b", {}, "V5_1_0"}, false},
       {{"b", {{"timerWheelEnable", "false"}}, "V5_3_3"}, true},
   };
   for (const auto& [broker, fails] : cases) {

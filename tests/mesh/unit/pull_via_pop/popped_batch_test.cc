@@ -56,6 +56,22 @@ TEST(PoppedBatch, GivesEachMessageTheReceiptThatAcknowledgesIt) {
   }
 }
 
+TEST(PoppedBatch, ReadsTheGroupsRetryTopicUnderEitherMark) {
+  for (const wire::RetryKind mark : {wire::RetryKind::normal, wire::RetryKind::retry_v1}) {
+    const auto response = with_field(popped("%RETRY%g", ""), "startOffsetInfo", wire::encode_start_offsets({{mark, 0, 7}}));
+    EXPECT_EQ(read_popped_batch(response, "g", {"b", 0, "%RETRY%g"}).value().receipts.at(0).handle.start_offset, 7);
+  }
+}
+
+TEST(PoppedBatch, TellsQueueZeroFromThePopRetryQueue) {
+  const std::string starts =
+      wire::encode_start_offsets({{wire::RetryKind::normal, 0, 3}, {wire::RetryKind::retry_v1, 0, 8}});
+  for (const auto& [topic, start] : {std::pair("t", 3), std::pair("%RETRY%g_t", 8)}) {
+    const PoppedBatch batch = batch_of(with_field(popped(topic, ""), "startOffsetInfo", starts)).value();
+    EXPECT_EQ(batch.receipts.at(0).handle.start_offset, start);
+  }
+}
+
 TEST(PoppedBatch, ARedeliveryLooksLikeItsOriginal) {
   const Receipt original = batch_of(popped("t", "UNIQ_KEY=id;")).value().receipts.at(0);
   EXPECT_NE(original.identity, 0U);

@@ -1,0 +1,59 @@
+"""Conversion on the oldest Apache broker that the manual allows, and on one of each later minor version."""
+
+import pytest
+from support import servers
+from support.codes import QUERY_CONSUMER_OFFSET
+
+pytestmark = [pytest.mark.long, pytest.mark.seconds(300)]
+
+
+@pytest.fixture(scope="module", params=["5.1.0", "5.1.4", "5.2.0", "5.3.3", "5.4.0", "5.5.1"])
+def apache(request, tmp_path_factory):
+    with servers.java_running(None, tmp_path_factory.mktemp("broker"), version=request.param) as server:
+        yield server
+
+
+def test_each_failed_message_is_retried_once_after_a_switch(new_group, apache):
+    group = new_group(apache)
+    group.start("go", group.switchable_proxy().address, retry_ms=1, start="first")
+    group.wait_for_members(1)
+    group.switch("pop")
+    group.drain(group.send(100))
+    retries = {"consumerGroup": group.name, "topic": f"%RETRY%{group.name}", "queueId": 0}
+    group.wait(lambda: group.request(QUERY_CONSUMER_OFFSET, **retries).fields.get("offset") == "100", "acknowledgements")
+    assert (len(group.history.of("failed")), len(group.history.of("done"))) == (100, 100)
+
+
+def test_an_ordered_message_outlasts_the_invisible_time(new_group, apache):
+    group = new_group(apache, queues=1)
+    for _ in range(2):
+        group.start("go", group.proxy("--pull-via-pop-invisible=3s").address, mode="orderly", work_ms=9_000, start="first")
+    group.drain(group.send(2, ordered=True))
+    assert group.history.repeats() == 0
+    assert group.history.order_violations(group.sent) == []
+
+
+def test_the_messages_of_a_killed_consumer_go_to_another(new_group, apache):
+    group = new_group(apache)
+    proxy = group.proxy()
+    group.send(10)
+    stuck = group.start("go", proxy.address, work_ms=600_000, start="first")
+    group.wait(lambda: len(group.history.of("start")) == 10, "delivery")
+    stuck.kill()
+    group.start("go", proxy.address)
+    group.drain()
+    assert group.history.repeats() == 10
+
+
+def test_rocketmq_5_0_is_refused_and_a_running_group_gets_a_warning(new_group, tmp_path):
+    with servers.java_running(None, tmp_path / "broker", version="5.0.0") as server:
+        group = new_group(server)
+        proxy = group.switchable_proxy(convert=True)
+        group.start("go", proxy.address, start="first")
+        group.drain(group.send(10))
+        assert "older than RocketMQ 5.1" in proxy.tail()
+        doctor = group.command("doctor", "--pull-via-pop", group.name, check=False, timeout_s=60)
+        assert doctor.returncode == 1 and "upgrade to RocketMQ 5.1" in doctor.stdout
+        group.switch("pull")
+        refused = group.command("group", "switch", group.name, "--to", "pop", check=False)
+        assert refused.returncode != 0 and "older than RocketMQ 5.1" in refused.stderr
