@@ -58,7 +58,8 @@ TEST(PoppedBatch, GivesEachMessageTheReceiptThatAcknowledgesIt) {
 
 TEST(PoppedBatch, ReadsTheGroupsRetryTopicUnderEitherMark) {
   for (const wire::RetryKind mark : {wire::RetryKind::normal, wire::RetryKind::retry_v1}) {
-    const auto response = with_field(popped("%RETRY%g", ""), "startOffsetInfo", wire::encode_start_offsets({{mark, 0, 7}}));
+    const auto response =
+        with_field(popped("%RETRY%g", ""), "startOffsetInfo", wire::encode_start_offsets({{mark, 0, 7}}));
     EXPECT_EQ(read_popped_batch(response, "g", {"b", 0, "%RETRY%g"}).value().receipts.at(0).handle.start_offset, 7);
   }
 }
