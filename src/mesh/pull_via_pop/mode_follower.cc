@@ -44,6 +44,20 @@ SwitchPhase ModeFollower::phase() const {
   return held_ms_ && group_phase() == SwitchPhase::serving ? SwitchPhase::draining : group_phase();
 }
 
+void KeptQueues::on_real_offset(const std::string& queue) {
+  if (queues_.size() < kQueuesMax) queues_.insert(queue);
+  evictions_ = 0;
+}
+
+bool KeptQueues::take_eviction() {
+  if (evictions_ >= kEvictionsMax) {
+    queues_.clear();
+    return false;
+  }
+  ++evictions_;
+  return true;
+}
+
 void Deliveries::on_pull(const std::string& queue, std::int64_t offset, std::optional<std::int64_t> commit,
                          std::int64_t now_ms) {
   if (queues_.size() >= kQueuesMax && !queues_.contains(queue)) return;

@@ -9,6 +9,7 @@
 #include <cstdint>
 #include <map>
 #include <optional>
+#include <set>
 #include <string>
 
 #include "queueing/mode_record.h"
@@ -30,6 +31,11 @@ class ModeFollower {
     active_ms_ = now_ms;
     has_pulled_ = true;
   }
+  // A pull whose offset belongs to the present mode. An evicted client can get its queues back from another connection,
+  // so such a pull does not prolong the eviction.
+  void on_current_pull(std::int64_t now_ms) {
+    if (!evicted_ms_ || group_phase() != queueing::SwitchPhase::serving) on_pull(now_ms);
+  }
   // Makes this consumer drain while the rest of the group is served. It lasts as long as a record that is not renewed.
   void hold(bool is_held, std::int64_t now_ms) { held_ms_ = is_held ? std::optional(now_ms) : std::nullopt; }
   void evict(std::int64_t now_ms);
@@ -38,6 +44,7 @@ class ModeFollower {
 
   const queueing::ModeRecord& record() const { return record_; }
   bool is_pop() const { return is_pop_; }
+  bool is_evicted() const { return evicted_ms_.has_value(); }
   queueing::SwitchPhase phase() const;
   // Whether the phase is that of the record, apart from a hold.
   bool follows_record() const { return group_phase() == record_.phase && !evicted_ms_; }
@@ -55,6 +62,26 @@ class ModeFollower {
   bool is_pop_;
   bool has_pulled_ = false;
   bool is_undone_ = false;
+};
+
+// The queues for which a client got a real offset before its group was switched to POP. A client that was paused during the
+// release looks like one that has dropped its queues, but continues with those offsets.
+class KeptQueues {
+ public:
+  static constexpr std::size_t kQueuesMax = 4'096;  // A real offset of a further one counts as a seek.
+  // An application that assigns its own queues, or seeks whenever it gets one, must get its error in the end.
+  static constexpr int kEvictionsMax = 3;
+
+  void on_real_offset(const std::string& queue);
+  // The client queries the offset of each queue that it takes.
+  void on_taken_again(const std::string& queue) { queues_.erase(queue); }
+  bool contains(const std::string& queue) const { return queues_.contains(queue); }
+  // Whether another eviction is worth trying. If not, all queues are forgotten.
+  bool take_eviction();
+
+ private:
+  std::set<std::string> queues_;
+  int evictions_ = 0;
 };
 
 // What an unconverted consumer has received but not committed.

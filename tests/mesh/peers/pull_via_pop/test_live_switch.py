@@ -210,10 +210,10 @@ def test_a_switch_that_cannot_drain_or_reach_a_consumer_changes_nothing(new_grou
     slow = group.command("group", "switch", group.name, "--to", "pull", "--timeout", "1s", check=False)
     assert "has not committed its messages in time" in slow.stderr
     assert "The group keeps its mode" in slow.stderr
-    sent_at = time.monotonic()
+    record = group.request(QUERY_CONSUMER_OFFSET, consumerGroup=group.name, topic=f"%RETRY%{group.name}", queueId=1023)
+    assert int(record.fields["offset"]) // 4 % 4 == 0  # The phase is serving, so nobody waits for the record to expire.
     group.send(1, "next")
     group.wait(lambda: len(group.history.of("start")) == 2, "delivery")
-    assert time.monotonic() - sent_at < 9  # Sooner than the record would expire.
     group.wait(lambda: converted([proxy], group) == 1, "the old mode on the dashboard")
 
     group.start(client, group.proxy().address)

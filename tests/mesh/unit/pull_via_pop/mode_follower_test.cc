@@ -78,6 +78,32 @@ TEST(ModeFollowerTest, EvictsAConsumerThatMissedTheSwitchForALimitedTime) {
   }
 }
 
+TEST(ModeFollowerTest, PullsOfQueuesThatWereTakenAgainDoNotProlongAnEviction) {
+  ModeFollower follower(true);
+  follower.evict(0);
+  follower.on_current_pull(600);
+  EXPECT_TRUE(follower.advance(ModeFollower::kQuietMs));
+  EXPECT_FALSE(follower.is_evicted());
+
+  follower.on_record({1, GroupMode::unset, SwitchPhase::releasing}, 1'000, 1);
+  follower.on_current_pull(1'600);
+  EXPECT_FALSE(follower.has_released(1'000 + ModeFollower::kQuietMs)) << "a switch waits for every pull";
+}
+
+TEST(KeptQueuesTest, EndsWithAQueryOrAfterAFewEvictions) {
+  KeptQueues kept;
+  kept.on_real_offset("a");
+  kept.on_real_offset("b");
+  kept.on_taken_again("a");
+  EXPECT_FALSE(kept.contains("a"));
+  for (int i = 0; i < KeptQueues::kEvictionsMax; ++i) EXPECT_TRUE(kept.take_eviction());
+  EXPECT_TRUE(kept.contains("b"));
+  EXPECT_FALSE(kept.take_eviction());
+  EXPECT_FALSE(kept.contains("b"));
+  kept.on_real_offset("b");
+  EXPECT_TRUE(kept.take_eviction()) << "the next switch starts a new count";
+}
+
 TEST(DeliveriesTest, IsDrainedWhenEveryAssignedQueueHasCommittedItsLastDelivery) {
   Deliveries deliveries;
   deliveries.on_pull("lite", 50, std::nullopt, 0);

@@ -24,6 +24,7 @@ using queueing::SwitchPhase;
 
 constexpr std::chrono::milliseconds kSwitchTick{100};
 constexpr std::int64_t kSwitchingReadMs = 200, kServingReadMs = 5'000;
+constexpr std::int64_t kRepeatedNoticeMs = 500;
 constexpr char kStandInMember[] = "gantry-switch";  // The Java client keeps its queues if the member list is empty.
 
 std::int64_t number_in(const wire::Command& request, std::string_view field) {
@@ -85,6 +86,7 @@ FilterStatus MemberSwitch::on_request(ActiveRequest& request) {
     case wire::request_code::kPullMessage:
     case wire::request_code::kLitePullMessage: return on_pull(request);
     case wire::request_code::kUpdateConsumerOffset: return on_commit(request);
+    case wire::request_code::kQueryConsumerOffset: on_offset_query(request); break;
     case wire::request_code::kLockBatchMq: note_locks(request.command); break;
     case wire::request_code::kGetConsumerListByGroup: {
       if (phase() != SwitchPhase::releasing) break;
@@ -102,10 +104,20 @@ FilterStatus MemberSwitch::on_pull(ActiveRequest& request) {
   const std::int64_t offset = number_in(request.command, "queueOffset");
   const bool has_commit = (number_in(request.command, "sysFlag") & wire::pull_flag::kCommitOffset) != 0;
   const std::int64_t committed = has_commit ? number_in(request.command, "commitOffset") : -1;
-  follower_.on_pull(now_ms);
   note_broker(request);
-  const bool is_stray = !is_pop() && pull_via_pop::is_virtual(std::max(offset, committed));
-  if (is_stray) on_virtual_pull(request);
+  const bool is_stray =
+      is_pop() ? has_kept_real_offset(request, offset) : pull_via_pop::is_virtual(std::max(offset, committed));
+  if (!is_stray) {
+    follower_.on_current_pull(now_ms);
+    if (!is_pop()) kept_.on_real_offset(delivery_key(request));
+  } else {
+    follower_.on_pull(now_ms);
+    if (is_pop()) {
+      evict();
+    } else {
+      on_virtual_pull(request);
+    }
+  }
   if (is_stray || phase() == SwitchPhase::releasing) {
     hold(request, offset);
     return FilterStatus::stop;
@@ -123,9 +135,36 @@ FilterStatus MemberSwitch::on_pull(ActiveRequest& request) {
   return FilterStatus::next;
 }
 
+bool MemberSwitch::has_kept_real_offset(const ActiveRequest& pull, std::int64_t offset) {
+  if (pull_via_pop::is_virtual(offset) || !kept_.contains(delivery_key(pull))) return false;
+  return follower_.is_evicted() || kept_.take_eviction();
+}
+
+// The client gets its member list from one random broker of each topic. With a port for each broker, it may have to ask
+// several times before it asks on this connection.
+void MemberSwitch::evict() {
+  follower_.evict(alarm_clock_ms());
+  update();
+  if (alarm_clock_ms() - notified_ms_ >= kRepeatedNoticeMs) notify_client();
+}
+
+void MemberSwitch::notify_client() {
+  notified_ms_ = alarm_clock_ms();
+  wire::Command notice = wire::make_request(wire::request_code::kNotifyConsumerIdsChanged);
+  notice.fields.add("consumerGroup", group_);
+  context_.client()->send_oneway(std::move(notice));
+}
+
+void MemberSwitch::on_offset_query(const ActiveRequest& request) {
+  if (is_pop()) return kept_.on_taken_again(delivery_key(request));
+  kept_.on_real_offset(delivery_key(request));
+}
+
 FilterStatus MemberSwitch::on_commit(ActiveRequest& request) {
   const std::int64_t offset = number_in(request.command, "commitOffset");
-  if (pull_via_pop::is_virtual(offset) && (!is_pop() || phase() == SwitchPhase::releasing)) {
+  const bool is_of_old_mode = pull_via_pop::is_virtual(offset) ? !is_pop() || phase() == SwitchPhase::releasing
+                                                               : is_pop() && kept_.contains(delivery_key(request));
+  if (is_of_old_mode) {
     context_.take(request).reply.send(wire::response_code::kSuccess);
     return FilterStatus::stop;
   }
@@ -212,9 +251,7 @@ void MemberSwitch::unlock() {
 
 // After an error, the Go client pulls once more for a queue that it has dropped and taken again since.
 void MemberSwitch::on_virtual_pull(const ActiveRequest& request) {
-  if (deliveries_.contains(delivery_key(request))) return;
-  follower_.evict(alarm_clock_ms());
-  update();
+  if (!deliveries_.contains(delivery_key(request))) evict();
 }
 
 void MemberSwitch::set_hold(bool is_held) {
@@ -310,11 +347,7 @@ void MemberSwitch::update() {
     }
     if (phase() == SwitchPhase::releasing) deliveries_.clear();
     if (conversion_) conversion_->on_change();
-    if (is_new_mode || before == SwitchPhase::releasing || phase() == SwitchPhase::releasing) {
-      wire::Command notice = wire::make_request(wire::request_code::kNotifyConsumerIdsChanged);
-      notice.fields.add("consumerGroup", group_);
-      context_.client()->send_oneway(std::move(notice));
-    }
+    if (is_new_mode || before == SwitchPhase::releasing || phase() == SwitchPhase::releasing) notify_client();
   }
   if (follower_.has_released(now_ms)) unlock();
   if (now_ms >= next_reading_ms_) read();

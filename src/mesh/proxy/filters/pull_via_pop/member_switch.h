@@ -58,6 +58,10 @@ class MemberSwitch : public std::enable_shared_from_this<MemberSwitch> {
 
   bool needs_reading(const ActiveRequest& request) const;
   FilterStatus on_pull(ActiveRequest& request);
+  bool has_kept_real_offset(const ActiveRequest& pull, std::int64_t offset);
+  void evict();
+  void notify_client();
+  void on_offset_query(const ActiveRequest& request);
   FilterStatus on_commit(ActiveRequest& request);
   void note_broker(const ActiveRequest& pull);
   void note_locks(const wire::Command& request);
@@ -81,6 +85,7 @@ class MemberSwitch : public std::enable_shared_from_this<MemberSwitch> {
   pull_via_pop::Signer signer_;
   pull_via_pop::ModeFollower follower_;
   pull_via_pop::Deliveries deliveries_;
+  pull_via_pop::KeptQueues kept_;
   std::set<std::string> pulled_brokers_;
   std::map<std::string, std::int64_t> stored_records_;  // By broker, from the reading in flight.
 
@@ -95,6 +100,7 @@ class MemberSwitch : public std::enable_shared_from_this<MemberSwitch> {
   std::size_t writes_ = 0;   // Commits and unlocks in flight.
   std::size_t queries_ = 0;  // Of the reading in flight.
   std::int64_t next_reading_ms_ = 0;
+  std::int64_t notified_ms_ = 0;
   bool has_reading_ = false;
   bool is_replaying_ = false;
   bool is_closed_ = false;
