@@ -108,10 +108,11 @@ class Group(contextlib.ExitStack):
 
         Both take mode (push, orderly), tag, work_ms, threads, retries, user, fail (the key of a message that always
         fails), retry_ms (every message fails once, and each 19th retry takes this long), hang (keys whose
-        handlers never return, separated by |) and start (first, last, or a time in Unix seconds).
-        Go adds the option batch and the modes broadcast, pull and suspend (for 8 s). Java adds the modes lite, seek,
-        assign, pop and suspend (after a line on its input), and the options sql, consumers (in one JVM),
-        also (a second topic), first_work_ms (of the first of those) and ip (the start of the client ID)."""
+        handlers never return, separated by |), start (first, last, or a time in Unix seconds), also (a second topic),
+        batch (messages for each call) and call_ms (replaces work_ms for the first topic, for a call of any size).
+        Go adds the option panic (a prefix of keys) and the modes broadcast, pull and suspend (for 8 s). Java adds the
+        modes lite, seek, assign, pop and suspend (after a line on its input), and the options sql, consumers (in one
+        JVM), first_work_ms (of the first of those) and ip (the start of the client ID)."""
         options = {"namesrv": address, "topic": self.topic, "group": self.name, **options}
         arguments = [f"-{name}={value}" for name, value in options.items()]
         home = self.directory / f"{self.name}-{len(self.processes)}"

@@ -43,7 +43,10 @@ void ClientProfile::apply(const wire::ConsumerRunningInfo& report) {
   const std::int64_t threads =
       parse_number<std::uint16_t>(property_of(report, "PROP_THREADPOOL_CORE_SIZE")).value_or(0);
   const std::int64_t batch = parse_number<std::uint16_t>(property_of(report, "consumeMessageBatchMaxSize")).value_or(1);
-  if (threads * batch > 0) reported_concurrency = threads * batch;
+  if (threads * batch > 0) {
+    reported_concurrency = threads * batch;
+    reported_batch = batch;
+  }
   replace_subscriptions(report.subscription_set, subscriptions);
 }
 

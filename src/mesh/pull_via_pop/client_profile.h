@@ -26,6 +26,8 @@ struct ClientProfile {
   std::optional<Subscription> subscription_for(const wire::PullMessageRequestHeader& pull) const;
   // How many messages the client processes at once.
   std::int64_t concurrency() const;
+  // The Go push consumer has. It is recognised without a report, which it cannot always give.
+  bool has_handlers_per_topic() const { return commits_in_pulls && !is_lite && !reported_concurrency; }
 
   bool is_orderly = false;
   bool is_push = false;
@@ -35,6 +37,7 @@ struct ClientProfile {
   bool reports_unfinished = false;
   bool commits_in_pulls = false;  // Other clients commit on a timer.
   std::optional<std::int64_t> reported_concurrency;
+  std::int64_t reported_batch = 1;                    // Messages for each call of the listener.
   std::map<std::string, Subscription> subscriptions;  // By topic.
 };
 

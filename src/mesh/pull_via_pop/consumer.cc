@@ -56,6 +56,11 @@ std::optional<std::int64_t> Consumer::seek_limit(const wire::MessageQueue& name)
   return queues_.at(name).messages.next_offset();
 }
 
+// Returns the existing queue, if there is one.
+Consumer::Queue& Consumer::add_queue(const wire::MessageQueue& name, std::int64_t offset) {
+  return queues_.try_emplace(name, topics_[name.topic], leases_, offset).first->second;
+}
+
 void Consumer::on_pull(PullId id, const wire::MessageQueue& name, wire::PullMessageRequestHeader header,
                        std::int64_t now_ms) {
   const auto reject = [&](std::string error) {
@@ -71,7 +76,7 @@ void Consumer::on_pull(PullId id, const wire::MessageQueue& name, wire::PullMess
   if (has_commit) profile_.commits_in_pulls = true;
   if ((header.sys_flag & wire::pull_flag::kLitePull) != 0) profile_.is_lite = true;
   if (is_orderly(offset)) profile_.is_orderly = true;
-  Queue& queue = queues_.try_emplace(name, leases_, offset).first->second;
+  Queue& queue = add_queue(name, offset);
   starts_.erase(name);
   const bool is_repeated = offset == queue.last_pull.queue_offset;
   if (!has_commit && !is_repeated && !queue.messages.can_rewind_to(offset)) {
@@ -89,11 +94,20 @@ void Consumer::on_pull(PullId id, const wire::MessageQueue& name, wire::PullMess
     commit(queue, header.commit_offset, now_ms);
   } else if (reports_ == Reports::unsupported) {
     // An application that pulls by itself asks for more when it has finished the last batch.
-    window_.on_finished(queue.messages.count_finished(queue.messages.received_offset()), now_ms);
+    on_finished(queue.topic, queue.messages.count_finished(queue.messages.received_offset()), now_ms);
   }
   queue.last_pull = std::move(header);
   queue.waiting_pull = id;
-  queue.respond_by_ms = now_ms + hold_time_ms(queue, now_ms);
+  queue.busy_respond_by_ms = now_ms + hold_time_ms(queue, now_ms);
+  queue.respond_by_ms = std::max(queue.busy_respond_by_ms, now_ms + relaxed_hold_time_ms(name, queue, now_ms));
+}
+
+// While a handler is free, no delivery waits for the commit of an unordered queue. 0 for the other queues.
+std::int64_t Consumer::relaxed_hold_time_ms(const wire::MessageQueue& name, const Queue& queue,
+                                            std::int64_t now_ms) const {
+  const auto popped_ms = queue.messages.first_uncommitted_popped_ms();
+  if (!popped_ms || is_stopping_ || uses_orderly_pop(name) || !is_long_poll(queue.last_pull)) return 0;
+  return std::min(queue.last_pull.suspend_timeout_ms, queue.topic.commits.hold_ms(now_ms - *popped_ms));
 }
 
 // While a commit is expected, the hold time backs off with the time since the queue last made progress.
@@ -117,8 +131,11 @@ void Consumer::on_commit(const wire::MessageQueue& name, std::int64_t offset, st
 
 void Consumer::commit(Queue& queue, std::int64_t offset, std::int64_t now_ms) {
   const std::int64_t before = queue.messages.first_uncommitted();
-  window_.on_finished(queue.messages.commit(offset), now_ms);
-  if (queue.messages.first_uncommitted() != before) queue.progress_ms = now_ms;
+  const auto popped_ms = queue.messages.first_uncommitted_popped_ms();
+  on_finished(queue.topic, queue.messages.commit(offset), now_ms);
+  if (queue.messages.first_uncommitted() == before) return;
+  queue.progress_ms = now_ms;
+  if (popped_ms) queue.topic.commits.on_commit(now_ms - *popped_ms);
 }
 
 bool Consumer::on_reset(const wire::MessageQueue& name, std::int64_t offset, std::int64_t now_ms) {
@@ -150,10 +167,12 @@ void Consumer::close() {
 }
 
 Actions Consumer::advance(std::int64_t now_ms) {
+  count_messages();
   for (auto entry = queues_.begin(); entry != queues_.end();) {
     Queue& queue = entry->second;
     // An orderly acknowledgement moves the group's offset, and would undo the reset.
     if (queue.gate && queue.gate->target().is_orderly && queue.gate->is_resetting()) queue.messages.release_all();
+    if (!has_free_handler(queue)) queue.respond_by_ms = std::min(queue.respond_by_ms, queue.busy_respond_by_ms);
     if (queue.waiting_pull && (queue.messages.has_records() || now_ms >= queue.respond_by_ms)) respond(queue, now_ms);
     if (queue.waiting_pull) wake_at(queue.respond_by_ms);
     release_if_not_pulled(queue, now_ms);
@@ -162,7 +181,7 @@ Actions Consumer::advance(std::int64_t now_ms) {
     if (needs_watching(queue, now_ms)) request_report(now_ms);
     entry = !queue.waiting_pull && expire_if_idle(*entry, now_ms) ? queues_.erase(entry) : std::next(entry);
   }
-  window_.on_busy(std::min(unfinished(), concurrency()), now_ms);
+  update_windows(now_ms);
   limit_held_messages(now_ms);
   if (is_stopping_ || is_closed_) leases_.flush();
   actions_.lease_requests = leases_.take_due(now_ms);
@@ -226,16 +245,6 @@ bool Consumer::expire_if_idle(Queues::value_type& entry, std::int64_t now_ms) {
 // An application that calls pull() itself does not prefetch, so it needs no window.
 bool Consumer::pulls_on_demand() const {
   return reports_ == Reports::unsupported && !profile_.is_push && !profile_.is_lite && !profile_.commits_in_pulls;
-}
-
-std::int64_t Consumer::concurrency() const {
-  return settings_.concurrency > 0 ? settings_.concurrency : profile_.concurrency();
-}
-
-std::int64_t Consumer::unfinished() const {
-  std::int64_t sum = 0;
-  for (const auto& [name, queue] : queues_) sum += queue.messages.unfinished();
-  return sum;
 }
 
 // The proxy cannot tell whether the application depends on these, so it does not refuse the consumer.

@@ -15,12 +15,14 @@
 
 #include "pull_via_pop/arrival_watch.h"
 #include "pull_via_pop/client_profile.h"
+#include "pull_via_pop/commit_forecast.h"
 #include "pull_via_pop/config.h"
 #include "pull_via_pop/group.h"
 #include "pull_via_pop/leases.h"
 #include "pull_via_pop/prefetch_window.h"
 #include "pull_via_pop/read_ahead.h"
 #include "pull_via_pop/virtual_queue.h"
+#include "pull_via_pop/window_probe.h"
 
 namespace gantry::pull_via_pop {
 
@@ -135,24 +137,48 @@ class Consumer {
   // Bounds the share of its time that a handler waits for a slow commit.
   static constexpr std::int64_t kCommitChecksPerJob = 16;
 
+  // What the queues of one topic share, on all brokers.
+  struct Topic {
+    struct Counts {
+      std::int64_t in_window() const { return unfinished - overtaken; }
+
+      std::int64_t queues = 0, unfinished = 0, overtaken = 0, backlog = 0;  // Sums over the queues.
+      std::int64_t reserved = 0;                                            // By the POPs in flight.
+    };
+
+    Counts counts;
+    PrefetchWindow speed;
+    CommitForecast commits;
+    WindowProbe probe;
+    std::optional<std::int64_t> held_before_probe;  // Until a report shows what has finished first.
+    bool needs_report = false;
+  };
   struct Queue {
-    Queue(Leases& leases, std::int64_t offset) : messages(leases, offset) {}
+    Queue(Topic& its_topic, Leases& leases, std::int64_t offset)
+        : topic(its_topic), messages(leases, offset), probe_from(offset) {}
     ArrivalWatch& watch_of(bool all_queues) { return all_queues ? *topic_watch : watch; }
     bool has_request() const { return popping > 0 || waits_for_all_queues || watch.is_waiting(); }
     bool reads_ahead() const { return read_ahead && read_ahead->is_active(); }
     void release_after(std::int64_t delay_ms) { messages.release_all(is_unlocked ? 0 : delay_ms); }
 
+    Topic& topic;
     VirtualQueue messages;
     std::unique_ptr<ReadAhead> read_ahead;  // Of the last POP, if this is a retry queue.
     wire::PullMessageRequestHeader last_pull;
     std::optional<PullId> waiting_pull;
     std::int64_t respond_by_ms = 0;
-    std::int64_t active_ms = 0;    // The last commit or pull response.
-    std::int64_t progress_ms = 0;  // Since when the oldest uncommitted message has been the oldest.
-    std::int64_t offered_ms = 0;   // Since when the buffered messages have been waiting for a pull.
+    std::int64_t busy_respond_by_ms = 0;  // Applies instead once no handler is free.
+    std::int64_t active_ms = 0;           // The last commit or pull response.
+    std::int64_t progress_ms = 0;         // Since when the oldest uncommitted message has been the oldest.
+    std::int64_t offered_ms = 0;          // Since when the buffered messages have been waiting for a pull.
     std::int64_t responded_ms = 0;
     std::int64_t received_before_report = 0;
     std::optional<std::int64_t> paused_ms;  // Since when it holds too many messages to get more.
+
+    std::int64_t
+        probe_from;  // The messages from this offset on were delivered after the topic's last probe had started.
+    // So many unfinished messages below that offset were overtaken by a probe, and do not count against the window.
+    std::int64_t overtaken = 0, overtaken_below = 0;
 
     // The first message that a lite pull consumer has received but not handed to the application. 0 without one.
     std::int64_t unpolled_offset = 0;
@@ -175,7 +201,7 @@ class Consumer {
     std::uint64_t pop_number = 0;        // Of the last POP. Queues take turns by it.
     std::uint64_t attempt = 0;           // Repeated after a lost response, so that the broker returns the same message.
     bool pops_all_queues = false;        // The POP in flight is for the whole topic on this broker.
-    bool has_backlog = false;
+    std::int64_t backlog = 0;            // What the last POP has left on the broker.
     bool pop_failed = false;
     bool is_recovering = false;
   };
@@ -189,19 +215,36 @@ class Consumer {
   using Readers = std::map<const PopGate*, TopicReaders>;  // Of unordered topics.
 
   // consumer.cc
+  Queue& add_queue(const wire::MessageQueue& name, std::int64_t offset);
   void commit(Queue& queue, std::int64_t offset, std::int64_t now_ms);
   void respond(Queue& queue, std::int64_t now_ms);
   void fail_pull(Queue& queue, std::int32_t code, const std::string& error, std::int64_t now_ms);
   std::int64_t hold_time_ms(const Queue& queue, std::int64_t now_ms) const;
+  std::int64_t relaxed_hold_time_ms(const wire::MessageQueue& name, const Queue& queue, std::int64_t now_ms) const;
   bool expire_if_idle(Queues::value_type& entry, std::int64_t now_ms);
   void release_if_not_pulled(Queue& queue, std::int64_t now_ms);
-  std::int64_t concurrency() const;
-  std::int64_t unfinished() const;
   bool pulls_on_demand() const;
   void warn_of_differences(const wire::MessageQueue& name);
   void warn(const std::string& text);
   void wake_at(std::int64_t time_ms);
   static bool is_long_poll(const wire::PullMessageRequestHeader& pull);
+
+  // consumer_window.cc
+  std::int64_t concurrency() const;
+  bool assumes_concurrency() const;
+  bool has_window_per_topic() const;
+  const PrefetchWindow& speed_of(const Topic& topic) const;
+  void count_messages();
+  void update_windows(std::int64_t now_ms);
+  void on_finished(Topic& topic, std::int64_t count, std::int64_t now_ms);
+  std::int64_t window_of(const Topic& topic) const;
+  std::int64_t beyond_spare(const Topic& topic) const;
+  std::int64_t room_of(const Topic& topic) const;
+  std::int64_t batch_of(const Queue& queue) const;
+  std::int64_t backlog_batch_of(const Queue& queue) const;
+  bool has_free_handler(const Queue& queue) const;
+  void advance_probes(std::int64_t now_ms);
+  void judge_probe(const std::string& name, Topic& topic, const wire::ConsumerRunningInfo& report);
 
   // consumer_pops.cc
   PopGate& gate_of(Queues::value_type& entry, std::int64_t now_ms);
@@ -211,6 +254,7 @@ class Consumer {
   std::vector<Queues::value_type*> admit(std::vector<Queues::value_type*> candidates, std::int64_t now_ms);
   Readers readers(std::int64_t now_ms) const;
   void start_pops(std::int64_t now_ms);
+  std::int64_t pop_count(const Queue& queue, std::int64_t shares, std::int64_t room) const;
   bool start_pop(Queues::value_type& entry, std::int64_t count, bool of_all_queues, std::int64_t now_ms);
   bool waits_by_notification(const Queue& queue) const;
   void wait_for_arrival(Queues::value_type& entry, bool of_all_queues, std::int64_t now_ms);
@@ -253,9 +297,11 @@ class Consumer {
   Settings settings_;
   ClientProfile profile_;
   Leases leases_;
+  std::map<std::string, Topic> topics_;  // Those that have a queue.
   Queues queues_;
   std::map<wire::MessageQueue, std::int64_t> starts_;  // Returned by committed_offset(), and not pulled yet.
-  PrefetchWindow window_;
+  PrefetchWindow speed_;                               // Over all topics.
+  std::int64_t unfinished_ = 0, beyond_spare_ = 0;     // Sums over the topics, as of the last advance().
   Actions actions_;
   std::uint64_t pops_ = 0;
   Reports reports_ = Reports::pending;

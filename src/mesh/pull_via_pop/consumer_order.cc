@@ -61,7 +61,7 @@ void Consumer::reclaim(const wire::MessageQueue& name, Position position, std::i
                    wire::retry_kind_of(name.topic), name.broker_name, name.queue_id, real}};
   if (position.is_finished()) return leases_.acknowledge(leases_.add(std::move(receipt), now_ms));
   if (is_closed_ || queues_.size() >= kQueuesMax) return;
-  Queue& queue = queues_.try_emplace(name, leases_, offset).first->second;
+  Queue& queue = add_queue(name, offset);
   queue.active_ms = queue.progress_ms = now_ms;
   queue.messages.reclaim(offset, std::move(receipt), now_ms);
 }

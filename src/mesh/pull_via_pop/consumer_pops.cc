@@ -113,31 +113,34 @@ void Consumer::wait_for_arrival(Queues::value_type& entry, bool of_all_queues, s
 }
 
 void Consumer::start_pops(std::int64_t now_ms) {
-  // The Go client does not report its concurrency, which may be higher than assumed.
-  const bool is_assumed = settings_.concurrency <= 0 && !profile_.reported_concurrency && !profile_.is_lite;
-  const std::int64_t window = std::max(window_.size(concurrency()), is_assumed ? (3 * concurrency() + 1) / 2 : 0);
-  const std::int64_t room = window - unfinished();
-  std::int64_t reserved = 0;
+  std::int64_t reserved_in_all = 0;
+  const auto reserved_for = [&](const Queue& queue) -> std::int64_t& {
+    return has_window_per_topic() ? queue.topic.counts.reserved : reserved_in_all;
+  };
   std::vector<Queues::value_type*> candidates;
   for (auto& entry : queues_) {
     const Queue& queue = entry.second;
     if (queue.is_stalled) return;
     if (!queue.has_request() && queue.waiting_pull && !queue.paused_ms) candidates.push_back(&entry);
-    if (queue.popping > 0 && now_ms < queue.reserved_until_ms) reserved += queue.popping;
+    if (queue.popping > 0 && now_ms < queue.reserved_until_ms) reserved_for(queue) += queue.popping;
   }
   if (candidates.empty() || std::ssize(leases_) >= 2 * kLeasesMax) return;
   // The first report shows whether the client is orderly, even if its lock request went over an earlier connection.
   if (reports_ == Reports::pending) return request_report(now_ms);
+  const bool is_any_full = std::ranges::any_of(
+      candidates, [&](const auto* entry) { return room_of(entry->second.topic) < batch_of(entry->second); });
+  if (is_any_full && !pulls_on_demand() && !profile_.is_orderly && commits_hide_progress(now_ms))
+    request_report(now_ms);
   candidates = admit(std::move(candidates), now_ms);
 
-  // A queue without a known backlog is asked only for its share of the window.
-  const std::int64_t share = (window - 1) / std::ssize(queues_) + 1;
   Readers topics = readers(now_ms);
   std::ranges::sort(candidates, {}, [](const auto* entry) { return entry->second.pop_number; });
   for (auto* entry : candidates) {
     const Queue& queue = entry->second;
+    const std::int64_t room = room_of(queue.topic);
+    std::int64_t& reserved = reserved_for(queue);
     if (queue.reads_ahead()) {
-      reserved += pull_ahead(*entry, room - reserved, now_ms);
+      if (room >= batch_of(queue)) reserved += pull_ahead(*entry, room - reserved, now_ms);
       continue;
     }
     if (queue.gate->target().is_orderly && queue.messages.holds_last_message()) continue;
@@ -149,17 +152,12 @@ void Consumer::start_pops(std::int64_t now_ms) {
     if (watch.is_waiting()) continue;
     if (waits_by_notification(queue) && !watch.should_pop(now_ms)) {
       // A full consumer does not wait, because it would take the wake-up from one that has room.
-      if (room > 0) wait_for_arrival(*entry, of_all_queues, now_ms);
+      if (room >= batch_of(queue)) wait_for_arrival(*entry, of_all_queues, now_ms);
       continue;
     }
     const auto shares = static_cast<std::int64_t>(of_all_queues ? topic.pulling : 1);
-    const std::int64_t wanted = std::max<std::int64_t>(queue.last_pull.max_messages, 1) * shares;
-    std::int64_t count = std::min({queue.has_backlog ? wanted : share * shares, wanted, room - reserved});
-    if (pulls_on_demand()) {
-      count = wanted;
-    } else if (profile_.is_orderly) {
-      count = profile_.is_lite ? kPopMessagesMax : 1;  // Lite pull consumers commit rarely.
-    } else if (count <= 0) {
+    std::int64_t count = pop_count(queue, shares, room - reserved);
+    if (count == 0) {
       if (reserved > 0) wake_at(now_ms + kReservationMs);
       continue;
     }
@@ -168,7 +166,21 @@ void Consumer::start_pops(std::int64_t now_ms) {
     if (queue.pops_all_queues) topic.is_popping = true;
     if (now_ms < queue.reserved_until_ms) reserved += queue.popping;
   }
-  if (room <= 0 && !pulls_on_demand() && !profile_.is_orderly && commits_hide_progress(now_ms)) request_report(now_ms);
+}
+
+// How many messages a POP requests from `shares` queues. 0 if it must wait for room.
+std::int64_t Consumer::pop_count(const Queue& queue, std::int64_t shares, std::int64_t room) const {
+  const std::int64_t wanted = std::max<std::int64_t>(queue.last_pull.max_messages, 1) * shares;
+  if (pulls_on_demand()) return wanted;
+  if (profile_.is_orderly) return profile_.is_lite ? kPopMessagesMax : 1;  // Lite pull consumers commit rarely.
+  const std::int64_t batch = batch_of(queue);
+  if (room < batch) return 0;
+  // A queue without a known backlog is asked only for its share of the window.
+  const std::int64_t queues = has_window_per_topic() ? queue.topic.counts.queues : std::ssize(queues_);
+  const std::int64_t share = ((window_of(queue.topic) - 1) / queues + 1) * shares;
+  const std::int64_t count =
+      queue.backlog > 0 ? std::max(room, backlog_batch_of(queue)) : std::clamp(share, batch, room);
+  return std::min({count, wanted, kPopMessagesMax}) / batch * batch;
 }
 
 std::int64_t Consumer::poll_time_ms(const Queues::value_type& entry, std::int64_t now_ms) const {
@@ -199,7 +211,7 @@ bool Consumer::start_pop(Queues::value_type& entry, std::int64_t count, bool of_
   header.max_messages = static_cast<std::int32_t>(queue.popping);
   header.invisible_time_ms = lease_term().invisible_ms;
   header.poll_time_ms = poll_time_ms(entry, now_ms);
-  queue.reserved_until_ms = now_ms + (header.poll_time_ms == 0 ? kHungPopMs : queue.has_backlog ? kReservationMs : 0);
+  queue.reserved_until_ms = now_ms + (header.poll_time_ms == 0 ? kHungPopMs : queue.backlog > 0 ? kReservationMs : 0);
   header.init_mode = 0;  // The oldest message. A client's choice of a later start has been committed by now.
   header.exp_type = subscription->type.empty() ? "TAG" : std::move(subscription->type);
   header.exp = subscription->expression.empty() ? "*" : std::move(subscription->expression);

@@ -19,6 +19,7 @@ constexpr std::int64_t kSlowestAwaitedReportMs = 200;
 void Consumer::on_report(const Result<wire::ConsumerRunningInfo>& report, std::int64_t now_ms) {
   next_report_ms_ = now_ms + kSlowestReportMs;
   reported_ms_ = now_ms;
+  for (auto& [name, topic] : topics_) topic.needs_report = false;
   if (!report) {
     reports_ = report.error().code == Errc::timeout ? Reports::unknown : Reports::unsupported;
     return;
@@ -28,18 +29,24 @@ void Consumer::on_report(const Result<wire::ConsumerRunningInfo>& report, std::i
     warn("a custom allocation strategy sees no other member, so queues that it reserves for some consumers go to all");
   reports_ = report->mq_table.empty() ? Reports::unsupported : Reports::supported;
   std::int64_t finished = 0, cached = 0;
+  std::map<Topic*, std::int64_t> finished_by_topic;
   for (const auto& [name, info] : report->mq_table) {
     const auto found = queues_.find(name);
     if (found == queues_.end()) continue;
-    finished += apply_cache(*found, info);
+    const std::int64_t count = apply_cache(*found, info);
+    finished_by_topic[&found->second.topic] += count;
+    finished += count;
     cached += info.cached_msg_count;
     // The client's timer would send this commit seconds later. An orderly queue or a hand-over waits for it.
     if (is_stopping_ || (profile_.is_lite && profile_.is_orderly)) commit(found->second, info.commit_offset, now_ms);
     if (profile_.is_lite) watch_polling(found->second, info, now_ms);
   }
-  window_.on_finished(finished, now_ms);
+  for (auto& [name, topic] : topics_) {
+    on_finished(topic, finished_by_topic[&topic], now_ms);
+    if (topic.held_before_probe && profile_.reports_unfinished) judge_probe(name, topic, *report);
+  }
   if (finished == 0) {
-    const std::int64_t waited_ms = now_ms - std::max(window_.last_finished_ms(), popped_ms_);
+    const std::int64_t waited_ms = now_ms - std::max(speed_.last_finished_ms(), popped_ms_);
     const std::int64_t slowest =
         profile_.is_orderly || is_stopping_
             ? kSlowestAwaitedReportMs

@@ -18,6 +18,12 @@ std::string pop_error(const wire::MessageQueue& queue, const wire::Command& resp
   return fmt::format("POP from broker {} failed: {}", queue.broker_name, response.remark);
 }
 
+// The limit keeps the sum over all queues from overflowing.
+std::int64_t rest_of(const wire::Command& response) {
+  constexpr std::int64_t kRestMax = 1'000'000'000;
+  return std::clamp<std::int64_t>(parse_number<std::int64_t>(response.fields.get("restNum")).value_or(0), 0, kRestMax);
+}
+
 }  // namespace
 
 void Consumer::on_pop_response(const wire::MessageQueue& name, const wire::Command& response, std::int64_t now_ms) {
@@ -28,8 +34,10 @@ void Consumer::on_pop_response(const wire::MessageQueue& name, const wire::Comma
   ArrivalWatch& watch = queue.watch_of(of_all_queues);
   queue.popping = 0;
   queue.pop_failed = !is_empty && response.code != status::kSuccess;
-  const std::int64_t rest = is_empty ? 0 : parse_number<std::int64_t>(response.fields.get("restNum")).value_or(0);
-  queue.has_backlog = rest > 0;
+  const std::int64_t rest = is_empty ? 0 : rest_of(response);
+  const auto is_popped = [&](const auto& entry) { return entry.second.gate == queue.gate; };
+  const std::int64_t popped_queues = of_all_queues ? std::ranges::count_if(queues_, is_popped) : 1;
+  queue.backlog = (rest + popped_queues - 1) / popped_queues;
   if (of_all_queues && rest > kPopMessagesMax) {
     for (auto& [other, sibling] : queues_) {
       if (sibling.gate == queue.gate) sibling.watch.on_backlog();
@@ -38,7 +46,7 @@ void Consumer::on_pop_response(const wire::MessageQueue& name, const wire::Comma
   if (is_empty) {
     watch.on_empty_pop(now_ms);
   } else {
-    watch.on_pop(queue.has_backlog || queue.pop_failed, now_ms);
+    watch.on_pop(rest > 0 || queue.pop_failed, now_ms);
   }
   note_outage(*queues_.find(name), response, now_ms);
   if (queue.pop_failed) return fail_pull(queue, response.code, pop_error(name, response), now_ms);
@@ -106,12 +114,12 @@ void Consumer::accept(Queues::value_type& entry, PoppedBatch batch, bool of_all_
   if (!of_all_queues) return buffer(entry.second, std::move(batch));
   for (auto& [queue_id, part] : split_by_queue(std::move(batch))) {
     // A queue that was just added to the topic gets its offsets with the client's first pull.
-    const auto [found, is_new] = queues_.try_emplace({name.broker_name, queue_id, name.topic}, leases_, 0);
-    if (is_new) found->second.active_ms = now_ms;
-    buffer(found->second, std::move(part));
+    const wire::MessageQueue target{name.broker_name, queue_id, name.topic};
+    if (!queues_.contains(target)) add_queue(target, 0).active_ms = now_ms;
+    buffer(queues_.at(target), std::move(part));
   }
   for (auto& [other, queue] : queues_) {
-    if (queue.gate == source.gate) queue.has_backlog = source.has_backlog;
+    if (queue.gate == source.gate) queue.backlog = source.backlog;
   }
 }
 

@@ -38,6 +38,7 @@ class Group {
   void detach(const Leases& leases);
   void on_popped(std::size_t messages, std::size_t redeliveries);
   void on_skipped(std::size_t messages) { totals_.skipped += messages; }
+  void on_window_widened() { ++totals_.widened_windows; }
   void on_refusal(std::string reason, bool is_first_of_consumer);
   // Returns whether the warning is new.
   bool add_warning(const std::string& text);

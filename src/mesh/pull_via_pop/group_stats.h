@@ -18,6 +18,7 @@ struct GroupStats {
   // Since the proxy started.
   std::uint64_t popped = 0, redeliveries = 0, renewals = 0, releases = 0, refused_consumers = 0;
   std::uint64_t skipped = 0;  // Replayed by a failover, and not delivered again.
+  std::uint64_t widened_windows = 0;
   std::string last_refusal;
   std::vector<std::string> warnings;
 };

@@ -80,6 +80,11 @@ Receipt* Leases::receipt_of(LeaseId id) {
   return found == leases_.end() ? nullptr : &found->second.receipt;
 }
 
+std::optional<std::int64_t> Leases::began_ms(LeaseId id) const {
+  const auto found = leases_.find(id);
+  return found == leases_.end() ? std::nullopt : std::optional(found->second.began_ms);
+}
+
 void Leases::release_after(LeaseId id, std::int64_t delay_ms) {
   if (const auto found = leases_.find(id); found != leases_.end()) found->second.release_delay_ms = delay_ms;
   release(id);

@@ -59,6 +59,7 @@ class Leases {
   LeaseId take_over(Receipt receipt, std::int64_t now_ms);
   // Null once the lease has ended.
   Receipt* receipt_of(LeaseId id);
+  std::optional<std::int64_t> began_ms(LeaseId id) const;  // Likewise empty.
   // Call one of these once per lease. A failed request is retried until the broker redelivers the message anyway.
   void acknowledge(LeaseId id) { finish(id, Operation::acknowledge); }
   void release(LeaseId id) { finish(id, Operation::release); }

@@ -64,6 +64,9 @@ class VirtualQueue {
   // The client has received everything below this offset.
   std::int64_t received_offset() const { return received_; }
   std::int64_t first_uncommitted() const { return delivered_.empty() ? next_ : delivered_.front().offset; }
+  std::optional<std::int64_t> first_uncommitted_popped_ms() const {
+    return delivered_.empty() ? std::nullopt : leases_.began_ms(delivered_.front().lease);
+  }
   bool has_uncommitted() const { return !delivered_.empty(); }
   std::int64_t uncommitted() const { return std::ssize(delivered_); }
   // How many of these the client has finished. Which ones they are is not known.

@@ -35,6 +35,9 @@ void write_converted_group_metrics(prometheus::TextWriter& out, std::span<const 
   write("gantry_proxy_pop_renewals_total", kCounter, "Extensions of a held message's invisible time.",
         &GroupStats::renewals);
   write("gantry_proxy_pop_releases_total", kCounter, "Held messages given back to the group.", &GroupStats::releases);
+  write("gantry_proxy_pop_widened_windows_total", kCounter,
+        "Times that a consumer had free handlers although its window of assumed size was full.",
+        &GroupStats::widened_windows);
   write("gantry_proxy_pop_refused_consumers_total", kCounter,
         "Consumer connections that were refused for their behaviour or credentials.", &GroupStats::refused_consumers);
 }

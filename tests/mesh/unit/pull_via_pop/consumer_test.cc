@@ -340,16 +340,39 @@ TEST_F(ConsumerTest, PopsAnOrderlyQueueAgainOnlyWhenItsLastMessageIsAcknowledged
   EXPECT_NE(second.pops.at(0).command.fields.get("attemptId"), first.pops.at(0).command.fields.get("attemptId"));
 }
 
-TEST_F(ConsumerTest, ReturnsAPullSoonWhileItWaitsForACommit) {
+TEST_F(ConsumerTest, ReturnsAPullSoonWhileAnOrderedQueueWaitsForItsCommit) {
+  const std::int64_t start = first_virtual_offset(1, true);
+  pull_flags_ = wire::pull_flag::kSuspend | wire::pull_flag::kCommitOffset;
+  commit_in_pulls_ = start;
+  const std::int64_t next = serve(pull(start)).responses.at(0).next_offset;
+  commit_in_pulls_ = next - 1;
+  EXPECT_EQ(pull(next).wake_at_ms, now_ + 1);
+  now_ += 2'000;
+  EXPECT_EQ(pull(next).wake_at_ms, now_ + 250);
+}
+
+TEST_F(ConsumerTest, HoldsAPullForUpToASecondWhileHandlersAreFreeButNotInADrain) {
+  pull_flags_ = wire::pull_flag::kSuspend | wire::pull_flag::kCommitOffset;
+  commit_in_pulls_ = kStart;
+  serve(pull(kStart));
+  now_ += 8'000;
+  EXPECT_EQ(pull(kStart + 2).wake_at_ms, now_ + 1'000);
+  consumer_.stop_delivering(now_);
+  EXPECT_EQ(consumer_.advance(now_).wake_at_ms, now_ + Consumer::kStoppingPullMs);
+}
+
+TEST_F(ConsumerTest, ReturnsAPullSoonWhileEveryHandlerWaitsForACommit) {
   pull_flags_ = wire::pull_flag::kSuspend | wire::pull_flag::kCommitOffset;
   commit_in_pulls_ = kStart;
   now_ = 10'000;
-  serve(pull(kStart));
-  EXPECT_EQ(pull(kStart + 2).wake_at_ms, now_ + 25);
+  broker_ = FakeBroker(1, 20);
+  for (std::int64_t offset = 0; offset < 10; offset += 2) serve(pull(kStart + offset));
+  EXPECT_EQ(pull(kStart + 10).wake_at_ms, now_ + 25);
   now_ += 8'000;
-  EXPECT_EQ(pull(kStart + 2).wake_at_ms, now_ + 250);
+  EXPECT_EQ(pull(kStart + 10).wake_at_ms, now_ + 250);
   commit_in_pulls_ = kStart + 1;
-  EXPECT_EQ(pull(kStart + 2).wake_at_ms, now_ + 25);
+  serve(pull(kStart + 10));
+  EXPECT_EQ(pull(kStart + 11).wake_at_ms, now_ + 25);
 }
 
 TEST_F(ConsumerTest, AsksOnlyALitePullConsumerWhetherItStillPolls) {

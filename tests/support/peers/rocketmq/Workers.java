@@ -45,6 +45,7 @@ public final class Workers {
         consumer.setClientIP(OPTIONS.getOrDefault("ip", consumer.getClientIP()));
         consumer.setNamesrvAddr(OPTIONS.get("namesrv"));
         consumer.setConsumeThreadMin(number("threads", consumer.getConsumeThreadMin()));
+        consumer.setConsumeMessageBatchMaxSize(number("batch", 1));
         consumer.setMaxReconsumeTimes(number("retries", consumer.getMaxReconsumeTimes()));
         consumer.setConsumeFromWhere(startPosition());
         consumer.setConsumeTimestamp(startTime());
@@ -58,12 +59,12 @@ public final class Workers {
         }
         if (isMode("orderly")) {
             consumer.registerMessageListener((MessageListenerOrderly) (messages, context) ->
-                process(index, messages.get(0))
+                processAll(index, messages)
                     ? ConsumeOrderlyStatus.SUCCESS : ConsumeOrderlyStatus.SUSPEND_CURRENT_QUEUE_A_MOMENT);
         } else {
             consumer.registerMessageListener((MessageListenerConcurrently) (messages, context) -> {
                 context.setDelayLevelWhenNextConsume(1);
-                return process(index, messages.get(0))
+                return processAll(index, messages)
                     ? ConsumeConcurrentlyStatus.CONSUME_SUCCESS : ConsumeConcurrentlyStatus.RECONSUME_LATER;
             });
         }
@@ -101,10 +102,36 @@ public final class Workers {
         }
         new Thread(() -> {
             while (consumer.isRunning()) {
-                consumer.poll().forEach(message -> process(index, message));
+                processAll(index, consumer.poll());
             }
         }).start();
         return consumer::shutdown;
+    }
+
+    private static boolean processAll(int index, List<MessageExt> messages) {
+        if (messages.isEmpty()) {
+            return true;
+        }
+        if (number("call_ms", 0) > 0 && messages.get(0).getTopic().equals(OPTIONS.get("topic"))) {
+            return processInOneCall(index, messages);
+        }
+        boolean succeeded = true;
+        for (MessageExt message : messages) {
+            succeeded &= process(index, message);
+        }
+        return succeeded;
+    }
+
+    private static boolean processInOneCall(int index, List<MessageExt> messages) {
+        System.out.println("call " + messages.size());
+        messages.forEach(message -> log("start", index, message));
+        try {
+            Thread.sleep(number("call_ms", 0));
+        } catch (InterruptedException e) {
+            return false;
+        }
+        messages.forEach(message -> log("done", index, message));
+        return true;
     }
 
     private static boolean process(int index, MessageExt message) {

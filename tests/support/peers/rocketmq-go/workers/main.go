@@ -31,6 +31,9 @@ var (
 	user    = flag.String("user", "", "ACCESS_KEY:SECRET_KEY")
 	retryMs = flag.Int("retry_ms", 0, "every message fails once, and the retry of each 19th takes this long")
 	workMs  = flag.Int("work_ms", 0, "processing time per message")
+	callMs  = flag.Int("call_ms", 0, "processing time per call of the listener, for the first topic")
+	also    = flag.String("also", "", "a second topic")
+	panics  = flag.String("panic", "", "prefix of the keys whose handlers panic")
 	batch   = flag.Int("batch", 1, "messages per call of the listener")
 	start   = flag.String("start", "last", "start of a new group: first, last, or a time in Unix seconds")
 	threads = flag.Int("threads", 0, "handlers that run at once")
@@ -43,6 +46,9 @@ func event(kind string, m *primitive.MessageExt) {
 }
 
 func process(ctx context.Context, messages ...*primitive.MessageExt) (consumer.ConsumeResult, error) {
+	if *callMs > 0 && messages[0].Topic == *topic {
+		return processInOneCall(messages), nil
+	}
 	for _, message := range messages {
 		if result := processOne(ctx, message); result != consumer.ConsumeSuccess {
 			return result, nil
@@ -51,10 +57,25 @@ func process(ctx context.Context, messages ...*primitive.MessageExt) (consumer.C
 	return consumer.ConsumeSuccess, nil
 }
 
+func processInOneCall(messages []*primitive.MessageExt) consumer.ConsumeResult {
+	fmt.Println("call", len(messages))
+	for _, message := range messages {
+		event("start", message)
+	}
+	time.Sleep(time.Duration(*callMs) * time.Millisecond)
+	for _, message := range messages {
+		event("done", message)
+	}
+	return consumer.ConsumeSuccess
+}
+
 var retried atomic.Int32
 
 func processOne(ctx context.Context, message *primitive.MessageExt) consumer.ConsumeResult {
 	event("start", message)
+	if *panics != "" && strings.HasPrefix(message.GetKeys(), *panics) {
+		panic("the handler of " + message.GetKeys() + " panics")
+	}
 	if *hang != "" && strings.Contains("|"+*hang+"|", "|"+message.GetKeys()+"|") {
 		time.Sleep(24 * time.Hour)
 	}
@@ -128,6 +149,9 @@ func main() {
 	client, err := rocketmq.NewPushConsumer(options...)
 	check(err)
 	check(client.Subscribe(*topic, selector, process))
+	if *also != "" {
+		check(client.Subscribe(*also, consumer.MessageSelector{}, process))
+	}
 	check(client.Start())
 	stop := make(chan os.Signal, 1)
 	signal.Notify(stop, syscall.SIGTERM)
