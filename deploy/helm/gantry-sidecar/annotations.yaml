@@ -10,6 +10,7 @@ parts:
 forms:
   addresses: {pattern: '<address>( *[;,] *<address>)*', expected: 'host:port;host:port'}
   boolean: {pattern: 'true|false', expected: 'true or false'}
+  count: {pattern: '[1-9][0-9]{0,3}|10000', expected: 'a number from 1 to 10000'}
   cpu: {pattern: '[0-9]{1,3}(\.[0-9]{1,3})?|[0-9]{1,6}m', expected: 'a CPU quantity, such as 100m or 0.5'}
   duration:
     pattern: '([3-9]|[1-9][0-9]{1,2})s|([1-9]|[1-5][0-9]|60)m|1h'
@@ -43,6 +44,7 @@ settings:
   name-servers: {form: addresses}
   port: {form: port, default: "19876", required: true}
   pull-via-pop: {form: groups}
+  pull-via-pop-concurrency: {form: count}
   pull-via-pop-switchable: {form: groups}
   pull-via-pop-orderly: {form: groups}
   pull-via-pop-quick-takeover: {form: groups}

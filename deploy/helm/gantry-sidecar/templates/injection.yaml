@@ -47,6 +47,8 @@ spec:
         variables.switchableGroups.map(group, '--pull-via-pop-switchable=' + group) +
         variables.orderlyGroups.map(group, '--pull-via-pop-orderly=' + group) +
         variables.quickTakeoverGroups.map(group, '--pull-via-pop-quick-takeover=' + group) +
+        (variables.settings['pull-via-pop-concurrency'] == '' ? [] :
+          ['--pull-via-pop-concurrency=' + variables.settings['pull-via-pop-concurrency']]) +
         (size(variables.popGroups) > 0 && 'credentials' in variables.secrets ?
           ['--pull-via-pop-credentials=/etc/gantry/credentials/credentials'] : []) +
         (variables.settings['grpc-port'] == '' ? [] :

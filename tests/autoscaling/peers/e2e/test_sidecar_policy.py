@@ -39,6 +39,7 @@ EVERYTHING = {
     "name-servers": "",
     "port": "1024",
     "pull-via-pop": "a-canary,--check",
+    "pull-via-pop-concurrency": "100",
     "pull-via-pop-orderly": "a-canary",
     "pull-via-pop-quick-takeover": "a-canary",
     "pull-via-pop-switchable": "a-live",
