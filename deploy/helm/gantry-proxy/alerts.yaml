@@ -64,3 +64,19 @@ groups:
         annotations:
           summary: A proxy's routes file is invalid
           description: Running pods keep the previous routes, but new pods will not start. The log gives the reason.
+      - alert: GantryProxyConsumersFailing
+        expr: |
+          sum by (topic) (rate(
+            gantry_proxy_failures_total{job="gantry",request=~"(LITE_)?PULL_MESSAGE|QUERY_CONSUMER_OFFSET"}[5m]
+          )) > 0.02
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: Consumers of topic {{ $labels.topic }} keep getting errors from a proxy
+          description: The log gives the reason. With a second broker, clients that name no broker need --broker-ports.
+      - alert: GantryProxyPopWindowWidened
+        expr: sum by (group) (increase(gantry_proxy_pop_widened_windows_total{job="gantry"}[30m])) > 0
+        labels: {severity: warning}
+        annotations:
+          summary: A consumer of group {{ $labels.group }} had free handlers, but got no messages
+          description: Look for handlers that panic, or set --pull-via-pop-concurrency. The log names the topic.

@@ -2,8 +2,12 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
+
 #include "pull_via_pop/client_profile.h"
 #include "queueing/client_id.h"
+#include "queueing/member_id.h"
+#include "wire/codes.h"
 #include "wire/pop_receipt.h"
 
 namespace gantry::doctor {
@@ -13,6 +17,14 @@ template <class Map>
 std::string_view value_or_empty(const Map& values, const std::string& name) {
   const auto found = values.find(name);
   return found == values.end() ? std::string_view() : std::string_view(found->second);
+}
+
+// Java 4.9.8 and 5.1.4 are the oldest releases of their lines that are known to do so.
+bool names_its_broker(const wire::Connection& client) {
+  constexpr std::int32_t kVersion4_9_8 = 409, kVersion5_1_4 = 441;
+  if (queueing::is_proxy_member(client.client_id)) return true;                                        // It uses gRPC.
+  if (client.language != "JAVA") return client.language == "CPP" && client.version == wire::kVersion;  // Gantry's own.
+  return client.version >= (client.version < wire::kVersion5_0_0 ? kVersion4_9_8 : kVersion5_1_4);
 }
 
 void advise_on_pop_mode(const ConversionBroker& broker, Findings& findings) {
@@ -125,7 +137,8 @@ void advise_on_consumer(const wire::ConsumerConnection& group, const wire::Conne
   } else if (is_lite) {
     findings.add(warning, check,
                  "lite pull consumer: it loses the order within a queue, and can seek only to its latest messages",
-                 "add --pull-via-pop-orderly if it needs the order");
+                 "add --pull-via-pop-orderly if it needs the order; if one call handles a whole poll and takes over "
+                 "a second, set --pull-via-pop-concurrency to its pullBatchSize");
   } else if (group.consume_type == "CONSUME_ACTIVELY") {
     findings.add(warning, check,
                  "pull consumer: it loses the order within a queue, and is refused if it keeps its own offsets",
@@ -140,6 +153,16 @@ void advise_on_consumer(const wire::ConsumerConnection& group, const wire::Conne
   } else {
     findings.add(ok, check, "push consumer");
   }
+}
+
+void advise_on_unnamed_broker(const wire::ConsumerConnection& group, Findings& findings) {
+  const auto unnamed = std::ranges::find_if_not(group.connection_set, names_its_broker);
+  if (unnamed == group.connection_set.end()) return;
+  findings.add(
+      Findings::State::warning, fmt::format("consumer {:?}", queueing::shown_client_id(unnamed->client_id)),
+      "its client may name no broker in its requests, so a second broker would stop it behind a proxy that "
+      "has only one port",
+      "start the proxy with --broker-ports FROM-TO, or give a sidecar the annotation gantry-sidecar/broker-ports");
 }
 
 void advise_on_unasked_consumer(const wire::ConsumerConnection& group, const wire::Connection& client,

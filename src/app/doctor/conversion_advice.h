@@ -38,7 +38,10 @@ bool advise_on_retry_topics(const ConversionBroker& broker, const std::string& g
 void advise_on_consumer(const wire::ConsumerConnection& group, const wire::Connection& client,
                         const std::optional<wire::ConsumerRunningInfo>& report, Findings& findings);
 
-// The same from the heartbeats alone, for a consumer whose report was not requested.
+// For a group on only one broker: warns if one of its clients would stop behind a proxy when a second broker is added.
+void advise_on_unnamed_broker(const wire::ConsumerConnection& group, Findings& findings);
+
+// Like advise_on_consumer(), from the heartbeats alone, for a consumer whose report was not requested.
 void advise_on_unasked_consumer(const wire::ConsumerConnection& group, const wire::Connection& client,
                                 const std::string& why, Findings& findings);
 

@@ -68,13 +68,17 @@ rocketmq::ReportQuery query_for_members(const std::string& address, const std::s
           .wait = std::chrono::seconds(5)};
 }
 
+struct Conversion {
+  bool is_converted = false;      // Any consumer is.
+  bool has_broker_ports = false;  // Every consumer is connected to a proxy's port for this broker.
+};
+
 // A proxy responds for a consumer that it converts, or else the consumer's report shows which kind of offset it uses.
-// Returns whether any is converted.
-boost::asio::awaitable<bool> check_member_offsets(rocketmq::Cluster& cluster, rocketmq::AdminQueries& admin,
-                                                  std::string address, std::string group, Findings& findings) {
+boost::asio::awaitable<Conversion> check_member_offsets(rocketmq::Cluster& cluster, rocketmq::AdminQueries& admin,
+                                                        std::string address, std::string group, Findings& findings) {
   const auto members = co_await admin.consumer_connection(address, group);
-  if (!members) co_return false;
-  std::size_t converted = 0;
+  if (!members) co_return Conversion();
+  std::size_t converted = 0, on_broker_port = 0;
   std::vector<std::string> native;
   rocketmq::ReportQuery query = query_for_members(address, group, *members);
   query.kind = rocketmq::ReportKind::held;
@@ -84,6 +88,7 @@ boost::asio::awaitable<bool> check_member_offsets(rocketmq::Cluster& cluster, ro
   for (std::size_t i = 0; i < reports.size(); ++i) {
     if (!reports[i] || !reports[i]->info->mq_pop_table.empty()) continue;
     const auto& info = reports[i]->info;
+    if (info->properties.contains(queueing::kHeldBrokerField)) ++on_broker_port;
     const auto is_virtual = [](const auto& queue) { return pull_via_pop::is_virtual(queue.second.commit_offset); };
     if (info->properties.contains(queueing::kHeldField) || std::ranges::any_of(info->mq_table, is_virtual)) {
       ++converted;
@@ -91,7 +96,7 @@ boost::asio::awaitable<bool> check_member_offsets(rocketmq::Cluster& cluster, ro
       native.push_back(queueing::shown_client_id(query.members[i]));
     }
   }
-  if (converted == 0) co_return false;
+  if (converted == 0) co_return Conversion();
   const std::string found = fmt::format("{} of {} consumers pull via POP", converted, members->connection_set.size());
   const std::string advice = "give every proxy the same --pull-via-pop groups, and connect every consumer to a proxy";
   if (!native.empty()) {
@@ -102,7 +107,8 @@ boost::asio::awaitable<bool> check_member_offsets(rocketmq::Cluster& cluster, ro
   } else {
     findings.add(Findings::State::ok, "group " + group, found);
   }
-  co_return true;
+  const Conversion conversion{.is_converted = true, .has_broker_ports = on_broker_port == reports.size()};
+  co_return conversion;
 }
 
 bool is_outage(const Error& error) { return error.code == Errc::timeout || error.code == Errc::unavailable; }
@@ -129,6 +135,8 @@ class ConversionCheck {
                         ? "check that its master is running and can be reached from here"
                         : "use the real name server, and an administrator's --access-key and --secret-key");
     }
+    if (members_by_broker_.size() == 1 && !has_broker_ports_)
+      advise_on_unnamed_broker(members_by_broker_.front(), findings_);
     const auto warnings = co_await rocketmq::ordered_ceiling_warnings(cluster_, ordered_topics_);
     for (const std::string& warning : warnings) findings_.add(Findings::State::warning, "ordered throughput", warning);
     if (!is_known_ && !is_complete) {
@@ -177,6 +185,7 @@ class ConversionCheck {
     const bool collides = advise_on_retry_topics(broker, group_, topics, findings_);
     if (!collides) findings_.add(Findings::State::ok, "broker " + broker.name + " retry topics", "no name collides");
     if (members) co_await check_consumers(*master, *members);
+    if (members) members_by_broker_.push_back(*members);
     for (const std::string& topic : topics[group_]) {
       if (!collides) co_await check_leftovers(*master, wire::pop_retry_topic_v1(topic, group_), *stored);
       co_await check_leftovers(*master, wire::pop_retry_topic_v2(topic, group_), *stored);
@@ -206,7 +215,10 @@ class ConversionCheck {
       if (!report || report->properties["PROP_CONSUMEORDERLY"] != "true") continue;
       for (const std::string& topic : members.subscription_table | std::views::keys) ordered_topics_.insert(topic);
     }
-    if (is_first) is_converted_ = co_await check_member_offsets(*cluster_, admin_, address, group_, findings_);
+    if (!is_first) co_return;
+    const Conversion found = co_await check_member_offsets(*cluster_, admin_, address, group_, findings_);
+    is_converted_ = found.is_converted;
+    has_broker_ports_ = found.has_broker_ports;
   }
 
   // Only an unordered POP reads a POP retry topic.
@@ -235,7 +247,8 @@ class ConversionCheck {
   std::string group_;
   Findings findings_;
   std::set<std::string> seen_clients_, ordered_topics_;
-  bool is_known_ = false, is_converted_ = false;
+  std::vector<wire::ConsumerConnection> members_by_broker_;
+  bool is_known_ = false, is_converted_ = false, has_broker_ports_ = false;
 };
 
 }  // namespace
@@ -264,8 +277,8 @@ boost::asio::awaitable<void> check_converted_groups(std::shared_ptr<rocketmq::Cl
                    fmt::format("the --pull-via-pop check timed out before group {}", group.first));
       break;
     }
-    const bool is_converted = co_await check_member_offsets(*cluster, admin, group.second, group.first, findings);
-    if (!is_converted) continue;
+    const Conversion found = co_await check_member_offsets(*cluster, admin, group.second, group.first, findings);
+    if (!found.is_converted) continue;
     for (const auto& [broker, topics] : brokers) {
       advise_on_retry_topics(broker, group.first, topics, findings);
       if (topics.contains(group.first) && checked_brokers.insert(broker.name).second)

@@ -46,6 +46,7 @@ FilterFactory send_back_filter(const Clusters& clusters);
 FilterFactory store_host_filter(const AdvertisedAddresses& addresses);
 FilterFactory topic_deletion_filter(const FilterEnvironment& environment);
 FilterFactory transaction_check_filter();
+FilterFactory unnamed_broker_filter();
 FilterFactory virtual_offset_guard_filter(const FilterEnvironment& environment);
 
 // The factory of a filter without per-connection state.

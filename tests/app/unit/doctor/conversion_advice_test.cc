@@ -37,6 +37,23 @@ TEST(ConversionAdvice, FindsBothKindsOfCollidingRetryTopic) {
   EXPECT_FALSE(collides({{"g", {"t"}}, {"g_t", {}}}, "true"));
 }
 
+TEST(ConversionAdvice, WarnsOfClientsThatNameNoBroker) {
+  const struct {
+    const char* language;
+    std::int32_t version;
+    std::size_t warnings;
+  } cases[] = {{"GO", 317, 1}, {"JAVA", 401, 1}, {"JAVA", 409, 0}, {"JAVA", 413, 1}, {"JAVA", 441, 0}};
+  for (const auto& one : cases) {
+    wire::ConsumerConnection group;
+    wire::Connection& client = group.connection_set.emplace_back();
+    client.language = one.language;
+    client.version = one.version;
+    Findings findings;
+    advise_on_unnamed_broker(group, findings);
+    EXPECT_EQ(findings.list().size(), one.warnings) << one.language << " " << one.version;
+  }
+}
+
 TEST(ConversionAdvice, FailsForUnknownConsumersAndForAssignedQueues) {
   const auto fails = [](const std::optional<wire::ConsumerRunningInfo>& report) {
     Findings findings;
