@@ -122,6 +122,23 @@ def test_large_messages_reach_a_grpc_consumer_at_their_first_attempt(new_group, 
     assert {message.system_properties.delivery_attempt for message in messages} == {1}
 
 
+@pytest.mark.parametrize("broker", ["embedded", "apache"])
+@pytest.mark.parametrize("fifo", [False, True])
+def test_small_messages_reach_a_grpc_consumer_in_whole_batches(new_group, fifo):
+    """One POP may take only seven messages here. A FIFO group gets at most that many from one queue."""
+    group, endpoint = new_group(queues=32), ports.free_address()
+    group.command("group", "create", group.name, *(["--ordered"] if fifo else []))
+    group.proxy("--grpc-listen", endpoint, "--buffer-mib-max=128", convert=False)
+    with contextlib.closing(grpc_calls.Client(endpoint)) as consumer:
+        assert consumer.receive(group.topic, group.name) == []
+        group.send(128, "m", "--size=8")
+        batches = [consumer.receive(group.topic, group.name, attempt_id=f"attempt{n}") for n in range(2)]
+        messages = [message for batch in batches for message in batch]
+        assert [len(batch) for batch in batches] == [32, 32]
+        assert len({message.system_properties.keys[0] for message in messages}) == 64
+        assert {consumer.ack(group.name, message).code for message in messages} == {grpc_calls.OK}
+
+
 @pytest.mark.parametrize("client", ["java"])
 def test_doctor_and_the_switch_warn_of_an_ordered_queue_near_its_ceiling(new_group, distant, client):
     def warnings():
