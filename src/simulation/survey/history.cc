@@ -17,9 +17,10 @@ constexpr double kLeftAfterSeconds = 86'400;  // without a commit; or half of a 
 // out partitions without a commit.
 Values lag_of(const TopicHistory& topic, const Grid& grid) {
   Values lag = topic.lag;
-  if (lag.empty()) {
-    lag.resize(grid.points);
-    std::ranges::transform(topic.produced, topic.committed, lag.begin(), std::minus<>());
+  lag.resize(grid.points, kNotCovered);
+  bridge_gaps(lag, grid);
+  for (std::size_t i = 0; i < lag.size(); ++i) {
+    if (std::isnan(lag[i])) lag[i] = topic.produced[i] - topic.committed[i];
   }
   bridge_gaps(lag, grid);
   lag.pop_back();
