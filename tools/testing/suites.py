@@ -108,7 +108,11 @@ def _in_batches(name: str, preset: str) -> list[Suite]:
 LINT_TARGETS = ("gantry_messages", "gantry_rocketmq_v2", "gantry_version")  # They generate headers.
 LINT = Suite("lint", "command", ("tools/lint",), timeout_minutes=30, targets=LINT_TARGETS)
 CHECKS = [
-    _python("tools", "architecture tools bench application/test_checker.py fleet/test_checker.py", "tools"),
+    _python(
+        "tools",
+        "architecture tools bench application/test_checker.py fleet/test_checker.py fleet/test_wrong_readers.py",
+        "tools",
+    ),
     _python("compat", "compat", "compat cli broker store controller raft"),
     _python("docs", "docs", "docs cli examples", "--ignore=tests/docs/test_site.py"),
 ]

@@ -23,7 +23,7 @@ std::span<const Command> commands() {
       Command{"broker", kServers, "run a single-node RocketMQ name server and broker", &declare_broker},
       Command{"send", kTools, "send messages to a topic", &declare_send},
       Command{"consume", kTools, "consume messages from a topic", &declare_consume},
-      Command{"lag", kTools, "show the lag of a consumer group", &declare_lag},
+      Command{"lag", kTools, "list the consumer groups that are behind, or show one group's lag", &declare_lag},
       Command{"topic", kTools, "list, create, update, delete and describe topics", &declare_topic},
       Command{"group", kTools, "list, create, describe, reset, switch and delete consumer groups", &declare_group},
       Command{"survey", kTools, "rank all consumer groups by what a delay target would save", &declare_survey},

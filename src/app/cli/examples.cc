@@ -50,6 +50,7 @@ constexpr auto kUsageExamples = std::to_array<UsageExample>({
     {"send", "gantry send --topic orders --count 1000 --body 'order {n}'"},
     {"consume", "gantry consume --topic orders --group billing --count 10 -o json"},
     {"consume", "gantry consume --topic orders --group jobs --one --exec ./process-order"},
+    {"lag", "gantry lag --namesrv ns1:9876 --watch 30s"},
     {"lag", "gantry lag --namesrv ns1:9876 --topic orders --group billing"},
     {"lag", "gantry lag --bootstrap-server kafka:9092 --group billing"},
     {"topic", "gantry topic list"},
