@@ -83,6 +83,14 @@ CASES = {
         },
         {},
     ),
+    "GantryProxyConsumersFailing": (
+        {'gantry_proxy_failures_total{request="PULL_MESSAGE",topic="a"}': ("0x30 100x30", "0+3x60")},
+        {"topic": "a"},
+    ),
+    "GantryProxyPopWindowWidened": (
+        {'gantry_proxy_pop_widened_windows_total{group="a"}': ("0 1x59", "0x40 1x20")},
+        {"group": "a"},
+    ),
     "GantryProxyConnectionsRefused": ({"gantry_proxy_connections_refused_total{}": ("5x60", "0+1x60")}, {}),
     "GantryProxyConfigInvalid": ({"gantry_proxy_config_valid{}": ON}, {}),
     "GantryXdsNameServersDown": ({'gantry_xds_name_servers_up{cluster="a"}': ON}, {"cluster": "a"}),
@@ -208,8 +216,10 @@ def query(binary, tmp_path_factory):
             ],
         ):
             stack.callback(Process(command).stop)
-        proxy = stack.enter_context(gantry.Proxy(binary, broker.namesrv, "--admin-listen", metrics["proxy"]))
+        options = ("--admin-listen", metrics["proxy"], "--pull-via-pop", "converted")
+        proxy = stack.enter_context(gantry.Proxy(binary, broker.namesrv, *options))
         gantry.command("send", "--namesrv", proxy.address, "--topic", "orders", "--count", 9)
+        gantry.command("consume", "--namesrv", proxy.address, "--topic", "orders", "--group", "reader", "--count", 9)
         read_trigger(scaler, broker.namesrv)
 
         def evaluate(expression):
