@@ -7,7 +7,9 @@ import concurrent.futures
 import contextlib
 import dataclasses
 import itertools
+import json
 import shutil
+import threading
 import uuid
 
 import pytest
@@ -56,6 +58,7 @@ class Deployment:
         self.kind, self.directory, self.apache = kind, directory, apache
         self.ports = {"namesrv_port": ports.free(1), "broker_port": ports.free(1)}
         self.running = contextlib.ExitStack()
+        self.commands = threading.Semaphore(4)  # Dozens at once would overload Apache's brokers.
         self.restart()
 
     def restart(self):
@@ -67,8 +70,9 @@ class Deployment:
         if self.kind != "embedded":
             self.server = self.running.enter_context(grpc_servers.proxied(self.server, *lease))
 
-    def run(self, *arguments):
-        return gantry.document(*arguments, "--namesrv", self.server.namesrv)
+    def run(self, *arguments, check=True):
+        with self.commands:
+            return gantry.command(*arguments, "--namesrv", self.server.namesrv, check=check)
 
 
 class Run:
@@ -102,13 +106,16 @@ class Run:
         self.consumer.wait_for(lambda _: len(self.calls(name)) >= count, 150, f"call {count} of {name}")
 
     def backlog(self):
-        """(unfinished messages, dead letters)"""
-        lag = self.deployment.run("lag", "--topic", self.topic, "--group", self.group)
+        """(unfinished messages, dead letters), or the error of a reading that a busy broker has failed."""
+        done = self.deployment.run("lag", "--topic", self.topic, "--group", self.group, "-o", "json", check=False)
+        if done.returncode != 0:
+            return done.stderr
+        lag = json.loads(done.stdout)
         return None if None in (lag["lag"], lag["retry"]) else (lag["lag"] + lag["retry"], lag["dlq"])
 
     def wait_for_backlog(self, unfinished):
         expected = unfinished, int(self.case.is_dead_letter)
-        waiting.eventually(lambda: self.backlog() == expected, f"a backlog of {expected}", timeout_s=90, every_s=1)
+        waiting.settles(self.backlog, expected, timeout_s=90)
 
     def prepare(self):
         self.create()
@@ -153,9 +160,9 @@ class Run:
         assert names == old + NEW if self.is_ordered else sorted(names) == sorted(old + NEW), names
 
 
-def in_all(runs, step):
-    """Takes the step in all runs at once, and reports every run that fails."""
-    with concurrent.futures.ThreadPoolExecutor(len(runs)) as pool:
+def in_all(runs, step, at_once=None):
+    """Takes the step in all runs, by default at once, and reports every run that fails."""
+    with concurrent.futures.ThreadPoolExecutor(at_once or len(runs)) as pool:
         errors = {run.name: future.exception() for run, future in [(run, pool.submit(step, run)) for run in runs]}
     failures = [f"{name}: {error!r:.600}" for name, error in errors.items() if error]
     assert not failures, "\n".join([step.__name__, *failures])
@@ -192,11 +199,11 @@ def test_the_life_of_a_retry(kind, clients, cases, request, tmp_path):
     deployment = Deployment(kind, tmp_path / "broker", apache)
     runs = [Run(deployment, *row) for row in itertools.product(clients, cases, (False, True))]
     with deployment.running:
-        in_all(runs, Run.prepare)
+        in_all(runs, Run.prepare, at_once=2)
         with consuming(runs, "fail", tmp_path):
             in_all(runs, Run.follow_retries)
-        in_all(runs, Run.delete)
+        in_all(runs, Run.delete, at_once=2)
         deployment.restart()
-        in_all(runs, Run.recreate)
+        in_all(runs, Run.recreate, at_once=2)
         with consuming(runs, "succeed", tmp_path):
             in_all(runs, Run.follow_next_consumer)
