@@ -31,9 +31,14 @@ auto topics_of(const Readings& readings, bool derived) {
                         [=](const auto& one) { return !one->background && (has_input && one->internal) == derived; });
 }
 
+// The lag without what cannot be waiting.
+std::int64_t waiting_in(const lag::QueueReading& queue) {
+  return std::max<std::int64_t>(0, *queue.lag - queue.nominal);
+}
+
 // Excluded messages after the last own one are no backlog.
 std::int64_t committed_of(const lag::QueueReading& queue) {
-  return *queue.broker_offset - (*queue.lag > 0 ? *queue.lag + queue.excluded : 0);
+  return *queue.broker_offset - (waiting_in(queue) > 0 ? waiting_in(queue) + queue.excluded : 0);
 }
 
 // Compaction spares the newest records, so it can have reached only those that are old, or of unknown age because they
@@ -48,8 +53,8 @@ double own_share_of(const lag::LagReading& reading) {
   if (!reading.filter || reading.own_share) return reading.own_share.value_or(1);
   std::int64_t own = 0, all = 0;
   for (const lag::QueueReading& queue : reading.queues) {
-    own += *queue.lag;
-    all += *queue.lag + queue.excluded;
+    own += waiting_in(queue);
+    all += waiting_in(queue) + queue.excluded;
   }
   return all > 0 ? static_cast<double>(own) / static_cast<double>(all) : 1;
 }
@@ -172,7 +177,7 @@ void FlowSampler::advance(Queue& queue, const lag::QueueReading& reading, double
       own_share =
           std::clamp((reading.sampled.matching - before.matching) / (reading.sampled.all - before.all), 0.0, 1.0);
   }
-  const auto input_lag = static_cast<double>(*reading.lag) * lag_share;
+  const auto input_lag = static_cast<double>(waiting_in(reading)) * lag_share;
   const double derived_lag = std::round(static_cast<double>(derived.lag) * inputs_per_output_ * lag_share);
   const double lag = std::max(input_lag, derived_lag);
   // The stages commit at different times, and a commit can make the other stage's backlog the larger one.
@@ -255,7 +260,7 @@ std::optional<scaling::FlowSample> FlowSampler::sample(const Readings& readings,
       last = {.end = *queue.broker_offset,
               .committed = committed_of(queue),
               .first_end = *queue.broker_offset,
-              .consumed = -static_cast<double>(*queue.lag) * lag_share_of(*reading),
+              .consumed = -static_cast<double>(waiting_in(queue)) * lag_share_of(*reading),
               .sampled = queue.sampled,
               .topic = static_cast<std::size_t>(&reading - readings.data()),
               .broker = queue.broker,

@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "queueing/topic_names.h"
+#include "queueing/grpc_members.h"
 
 namespace gantry::lag {
 
@@ -17,13 +17,11 @@ GroupProfile profile_of(const wire::ConsumerConnection& consumers, const std::st
 }
 
 bool has_grpc_members(const wire::ConsumerConnection& consumers) {
-  const auto is_retry = [](const auto& entry) { return queueing::is_retry_topic(entry.first); };
-  if (std::ranges::any_of(consumers.subscription_table, is_retry)) return false;
+  if (queueing::subscribes_to_retries(consumers)) return false;
   if (consumers.consume_type == wire::kConsumePassively && !consumers.subscription_table.empty())
     return consumers.message_model != wire::kBroadcasting;
-  return std::ranges::any_of(consumers.connection_set, [](const wire::Connection& member) {
-    return std::ranges::count(member.client_id, '@') == 3 && !member.client_id.ends_with("@STREAM");
-  });
+  return std::ranges::any_of(consumers.connection_set,
+                             [&](const wire::Connection& one) { return queueing::is_grpc_member(consumers, one); });
 }
 
 MessageFilter filter_of(const wire::SubscriptionData& subscription) {

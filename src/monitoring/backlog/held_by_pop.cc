@@ -15,6 +15,11 @@ std::int64_t guess_missing(const Held& held) {
   return held.missing * std::max<std::int64_t>(1, held.messages() / std::max<std::int64_t>(1, held.counted));
 }
 
+std::int64_t nominal_guess(const Held& held) {
+  const bool is_extrapolated = held.counted > 0 && held.messages() >= held.counted;
+  return is_extrapolated ? 0 : guess_missing(held);
+}
+
 std::int64_t add_held(const Held& held, std::int64_t guessed, bool is_complete, std::vector<QueueReading>& queues) {
   if (queues.empty()) return 0;
   std::map<std::int32_t, queueing::HeldInQueue> by_id;

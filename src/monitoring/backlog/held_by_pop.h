@@ -29,5 +29,7 @@ std::int64_t add_held(const Held& held, std::int64_t guessed, bool is_complete, 
 // What the missing consumers are taken to hold: as many as the others on average, and at least one each. It is also one
 // if the reports show nothing, but are older than a delivery.
 std::int64_t guess_missing(const Held& held);
+// The part of that guess which only keeps the group active, and which no reported message supports.
+std::int64_t nominal_guess(const Held& held);
 
 }  // namespace gantry::lag

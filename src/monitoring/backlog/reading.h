@@ -47,6 +47,8 @@ struct QueueReading {
 
   SampledTotals sampled{};
   bool is_lost = false;  // only holds the place of a queue that could not be read (triggers/flow_sampler.h)
+  // Of the lag: a guessed message, or Kafka's offsets before the first record. These have no age, and are never late.
+  std::int64_t nominal = 0;
 
   bool operator==(const QueueReading&) const = default;
 };

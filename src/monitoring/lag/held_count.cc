@@ -29,7 +29,10 @@ std::optional<queueing::HeldMessages> held_in(const wire::ConsumerRunningInfo& i
 class HeldCount {
  public:
   HeldCount(const GroupReports& reports, Deliveries& deliveries, ReportTime now)
-      : reports_(reports), deliveries_(deliveries), now_(now), oldest_report_(now) {}
+      : reports_(reports), deliveries_(deliveries), now_(now), oldest_report_(now) {
+    has_reporters_ =
+        std::ranges::any_of(reports.members, [](const auto& one) { return one.second.report.has_value(); });
+  }
 
   void add(const MemberState& member, const std::string& topic) {
     if (member.failure && member.failure->cause == rocketmq::NoReport::Cause::disconnected) return;
@@ -69,8 +72,19 @@ class HeldCount {
  private:
   bool can_never_report(const rocketmq::NoReport& failure) const {
     using enum rocketmq::NoReport::Cause;
-    if (failure.cause == denied) return deliveries_.since(now_ - kReportAwaitedFor) == 0;
-    return failure.cause == switched_off || failure.cause == pulls || failure.cause == failed;
+    if (failure.cause == denied) return is_idle();
+    return failure.cause == switched_off || failure.cause == pulls || failure.cause == unsupported ||
+           failure.cause == failed;
+  }
+
+  // Whatever was delivered earlier has been acknowledged, or is waiting at the broker again.
+  bool is_idle() const { return deliveries_.since(now_ - kReportAwaitedFor) == 0; }
+
+  bool is_overdue(const MemberState& member) const {
+    const auto has_passed = [&](ReportTime since) { return now_ - since >= kReportAwaitedFor; };
+    if (member.failure && has_passed(member.failing_since)) return true;
+    if (member.report || !reports_.silent_since || !has_passed(*reports_.silent_since)) return false;
+    return member.failure || !has_reporters_;
   }
 
   void add_without_report(const MemberState& member, bool holds_nothing) {
@@ -79,11 +93,11 @@ class HeldCount {
       ++held_.uncounted;
     } else if (holds_nothing) {
       ++held_.counted;
+    } else if (!is_denied && is_overdue(member)) {
+      ++(has_reporters_ && !is_idle() ? held_.missing : held_.uncounted);
     } else if (!member.failure) {
       ++queued_;
       is_first_round_ = is_first_round_ || (!member.absent_at && !member.report);
-    } else if (!is_denied && now_ - member.failing_since >= kReportAwaitedFor) {
-      ++held_.missing;
     } else {
       ++failed_;
       if (failure_ == nullptr || is_denied) failure_ = &*member.failure;
@@ -107,6 +121,7 @@ class HeldCount {
   Held held_;
   std::int64_t queued_ = 0, failed_ = 0;  // Members without a usable report.
   bool is_first_round_ = false;           // A member of the first reading has not had its turn.
+  bool has_reporters_ = false;            // Without any report, there is nothing to extrapolate from.
   const rocketmq::NoReport* failure_ = nullptr;
 };
 

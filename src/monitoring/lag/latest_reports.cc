@@ -41,6 +41,7 @@ class LatestReports::Group : public GroupReports, public std::enable_shared_from
   void on_reading(rocketmq::ReportQuery query, const ReportWait& wait, ReportTime now) {
     if (!read_at_) first_read_at = now;
     if (!read_at_ || wait.is_command) wait_until_ = wait.until;
+    track_silence();
     auto before = std::exchange(members, {});
     for (std::string& id : std::exchange(query.members, {})) {
       if (auto known = before.extract(id)) {

@@ -1,6 +1,7 @@
 // What is known of one consumer's reports.
 #pragma once
 
+#include <algorithm>
 #include <chrono>
 #include <map>
 #include <optional>
@@ -27,6 +28,21 @@ struct GroupReports {
   std::map<std::string, MemberState> members;  // Those that the brokers list.
   ReportTime first_read_at;
   ReportTime previous_read_at;
+  // Since when the group has had failing members that never reported. It outlasts them, so that each pod of a rolling
+  // update is not awaited again.
+  std::optional<ReportTime> silent_since;
+
+  // Call it after the members or their states have changed.
+  void track_silence() {
+    bool has_reports = false, has_silent = false;
+    for (const auto& [id, member] : members) {
+      has_reports = has_reports || member.report;
+      if (member.report || !member.failure) continue;
+      has_silent = true;
+      silent_since = std::min(silent_since.value_or(member.failing_since), member.failing_since);
+    }
+    if (has_reports && !has_silent) silent_since.reset();
+  }
 
   // Whether the member's last report may stand for the present. A group that is read rarely has no newer ones.
   bool has_recent_report(const MemberState& member, ReportTime now) const {

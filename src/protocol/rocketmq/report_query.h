@@ -47,6 +47,7 @@ struct NoReport {
   enum class Cause {
     switched_off,
     pulls,         // The application pulls, and no proxy responds for it.
+    unsupported,   // This kind of client has no report.
     unsafe,        // The client may lack an offset.
     suspended,     // Its process has timed out lately.
     late,          // The request was never sent, which says nothing about the consumer.
@@ -61,7 +62,10 @@ struct NoReport {
   std::string resource{};  // With `denied`: what needs the permission Get, if that is not the group.
 
   // Whether Gantry chose not to ask, which is no failure.
-  bool is_withheld() const { return cause == Cause::switched_off || cause == Cause::pulls || cause == Cause::unsafe; }
+  bool is_withheld() const {
+    return cause == Cause::switched_off || cause == Cause::pulls || cause == Cause::unsupported ||
+           cause == Cause::unsafe;
+  }
 };
 
 struct ReceivedReport {

@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "base/sweep.h"
+#include "queueing/grpc_members.h"
 #include "queueing/member_id.h"
 #include "queueing/topic_names.h"
 #include "rocketmq/admin.h"
@@ -116,6 +117,9 @@ NoReport failed_safety_check(const Error& error, const std::string& topic) {
 ReportRisk report_risk(const wire::ConsumerConnection& group, const wire::Connection& member) {
   const bool is_gantry = member.language == "CPP" && member.version == wire::kVersion;
   if (is_gantry || queueing::is_proxy_member(member.client_id)) return ReportRisk::none;
+  // Gantry's broker responds for its own gRPC consumers, and lists them as POP consumers.
+  if (group.consume_type != wire::kConsumePop && queueing::is_grpc_member(group, member))
+    return ReportRisk::never_responds;
   if (group.consume_type == wire::kConsumeActively) return ReportRisk::pulls;
   const bool can_block = member.language == "JAVA" && member.version >= wire::kVersion5_0_0;
   return can_block && group.message_model != wire::kBroadcasting ? ReportRisk::needs_offsets : ReportRisk::none;
@@ -124,6 +128,8 @@ ReportRisk report_risk(const wire::ConsumerConnection& group, const wire::Connec
 boost::asio::awaitable<std::optional<NoReport>> ReportSafety::objection(const ReportQuery& query,
                                                                         const MemberList& list, ReportRisk risk) {
   if (risk == ReportRisk::none) co_return std::nullopt;
+  if (risk == ReportRisk::never_responds)
+    co_return NoReport{NoReport::Cause::unsupported, "a gRPC consumer behind Apache's proxy gives no report"};
   std::string last_topic;
   Result<bool> is_safe = false;
   if (risk == ReportRisk::pulls) {

@@ -17,7 +17,12 @@
 
 namespace gantry::rocketmq {
 
-enum class ReportRisk { none, needs_offsets, pulls };
+enum class ReportRisk {
+  none,
+  needs_offsets,
+  pulls,
+  never_responds,  // Apache's proxy drops the request for a gRPC consumer, and the broker's thread waits for 10 s.
+};
 
 // By the heartbeats alone. Pure.
 ReportRisk report_risk(const wire::ConsumerConnection& group, const wire::Connection& member);

@@ -52,6 +52,20 @@ TEST(FlowSampler, CountsOnlyTheMessagesThatTheFilterAccepts) {
   EXPECT_EQ(only_others.lag, 0);
 }
 
+TEST(FlowSampler, AGuessedMessageOrAMarkerDoesNotWait) {
+  FlowSampler sampler;
+  const auto with_nominal = [](QueueOffsets offsets) {
+    lag::LagReading reading = topic({offsets});
+    reading.queues.front().nominal = 1;
+    return reading;
+  };
+  EXPECT_EQ(first_of(sampler, {with_nominal({2, 1})}).lag, 0);
+  const auto later = first_of(sampler, {with_nominal({4, 3})});
+  EXPECT_EQ(later.lag, 2);
+  EXPECT_EQ(later.consumed(), 0);
+  EXPECT_EQ(first_of(sampler, {topic({{4, 4}})}).consumed(), -2) << "a reset of the offsets";
+}
+
 TEST(FlowSampler, AFilteredQueueAdvancesOnlyWithItsOffset) {
   FlowSampler sampler;
   const double consumed = first_of(sampler, {filtered({1'000, 10, 90}, 0.1)}).consumed();

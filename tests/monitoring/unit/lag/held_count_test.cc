@@ -49,13 +49,63 @@ TEST_F(HeldCountTest, AFrozenMemberCountsWithItsLastReportThenIsAGapAndAtLastAGu
   fail_with("frozen", ReportCause::unresponsive);
   EXPECT_EQ(read(0).messages(), 20);
   EXPECT_EQ(read(0, seconds(60)).gap.value().kind, Gap::Kind::reports);
-  const Held never = read(0, seconds(240));
+  const Held never = read(3, seconds(240));
   EXPECT_FALSE(never.gap);
   EXPECT_EQ(guess_missing(never), 1);
+  EXPECT_EQ(nominal_guess(never), 1);
+  EXPECT_EQ(guess_missing(read(0, seconds(285))), 1);
+  const Held idle = read(0);
+  EXPECT_FALSE(idle.gap);
+  EXPECT_EQ(guess_missing(idle), 0) << "the broker has taken back whatever it held";
+}
+
+TEST_F(HeldCountTest, ASilentMemberOfABusyGroupHoldsAsManyAsTheOthers) {
+  fail_with("silent", ReportCause::unresponsive);
+  for (int i = 1; i <= 40; ++i) {
+    report("busy", 20);
+    const Held held = read(100);
+    ASSERT_EQ(held.gap.has_value(), i < 20) << i;
+    ASSERT_EQ(guess_missing(held), i < 20 ? 0 : 20);
+    ASSERT_EQ(nominal_guess(held), 0);
+  }
+}
+
+TEST_F(HeldCountTest, ARollingUpdateOfSilentMembersIsAwaitedOnlyOnce) {
+  for (int i = 0; i < 3; ++i) fail_with(std::to_string(i), ReportCause::unresponsive);
+  for (int i = 1; i <= 60; ++i) {
+    group_.members.erase(std::to_string(i - 1));
+    fail_with(std::to_string(i + 1), ReportCause::unresponsive);
+    group_.members[std::to_string(i + 2)].absent_at = now_;
+    group_.track_silence();
+    const Held held = read(100);
+    ASSERT_EQ(held.gap.has_value(), i < 20) << i;
+    ASSERT_EQ(guess_missing(held), 0);
+  }
+}
+
+TEST_F(HeldCountTest, AMemberThatFreezesBesideASilentOneIsStillAwaited) {
+  fail_with("silent", ReportCause::unresponsive);
+  group_.track_silence();
+  read(100, seconds(600));
+  report("frozen", 20);
+  fail_with("frozen", ReportCause::unresponsive);
+  EXPECT_TRUE(read(100, seconds(90)).gap);
+}
+
+TEST_F(HeldCountTest, ANewSilenceIsAwaitedAgainOnceAllHaveReported) {
+  fail_with("slow", ReportCause::unsafe);
+  group_.track_silence();
+  read(100, seconds(600));
+  report("slow", 20);
+  group_.track_silence();
+  fail_with("new", ReportCause::unresponsive);
+  group_.track_silence();
+  EXPECT_TRUE(read(100).gap);
 }
 
 TEST_F(HeldCountTest, AMemberThatCannotReportLeavesNoGap) {
-  for (const ReportCause cause : {ReportCause::switched_off, ReportCause::pulls, ReportCause::failed}) {
+  for (const ReportCause cause :
+       {ReportCause::switched_off, ReportCause::pulls, ReportCause::unsupported, ReportCause::failed}) {
     fail_with("one", cause);
     const Held held = read(500);
     EXPECT_FALSE(held.gap);

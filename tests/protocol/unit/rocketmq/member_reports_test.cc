@@ -176,6 +176,16 @@ TEST(ReportRiskTest, FollowsFromTheHeartbeats) {
   EXPECT_EQ(report_risk(pull, {.language = "GO"}), ReportRisk::pulls);
 }
 
+TEST(ReportRiskTest, OnlyGrpcMembersBehindApachesProxyNeverRespond) {
+  wire::ConsumerConnection group{.consume_type = "CONSUME_PASSIVELY"};
+  const wire::Connection member{.client_id = "pod@7@0@k3x", .version = 409};
+  EXPECT_EQ(report_risk(group, member), ReportRisk::never_responds);
+  EXPECT_EQ(report_risk(group, {.client_id = "pod@7@0@k3x@gantry-p-1"}), ReportRisk::none);
+  EXPECT_EQ(report_risk({.consume_type = "CONSUME_POP"}, member), ReportRisk::none) << "on Gantry's broker";
+  group.subscription_table["%RETRY%g"];
+  EXPECT_EQ(report_risk(group, member), ReportRisk::none) << "a remoting client with '@' in its instance name";
+}
+
 TEST(ReportGateTest, ASlowResponseSuspendsAProcessAndALostOneKeepsItsPlace) {
   using enum ReportGate::Admission;
   const ReportGate::Time start;
