@@ -35,6 +35,7 @@ class InstalledScaler {
   static doctor::ScalerProblem problem_of(const std::string& namespace_name, const std::string& name);
 
   bool requires_client_certificate() const { return !settings_.grpc_tls.client_ca_file.empty(); }
+  const lag::Retired& retired() const { return settings_.sources.at("rocketmq").retired; }
 
  private:
   explicit InstalledScaler(scaler::Settings settings) : settings_(std::move(settings)) {}

@@ -10,6 +10,8 @@
 namespace gantry::doctor {
 namespace {
 
+constexpr std::string_view kRetiredOnlyInScaler = "this command knows what is retired only in the scaler's pod";
+
 std::string filter_text(const lag::MessageFilter& filter) {
   return fmt::format("{} \"{}\"", filter.type == lag::MessageFilter::Type::sql ? "sqlFilter" : "tagFilter",
                      filter.expression);
@@ -65,7 +67,7 @@ void advise_on_read_failure(const std::string& check, const Error& error, Findin
         "check the address and `tls`; if only pods can reach it, pass --namesrv or --bootstrap-server, or run kubectl "
         "-n gantry-system exec -i deploy/gantry-scaler -- gantry doctor -f - < FILE";
   } else if (error.code == Errc::not_found) {
-    advice = "check the names in the trigger";
+    advice = fmt::format("check the names in the trigger; {}", kRetiredOnlyInScaler);
   }
   findings.add(Findings::State::failed, check, error.message, std::move(advice));
 }
@@ -85,7 +87,8 @@ bool advise_on_trigger_value(const TriggerPlace& place, const triggers::TriggerI
       findings.add(warning, check, "an estimate: " + estimate, "this matters if it names a permission or a setting");
   }
   if (read.gap && read.gap->is_outage()) {
-    findings.add(failed, check, read.notice, "the workload is not scaled in until the whole lag is known");
+    findings.add(failed, check, read.notice,
+                 fmt::format("the workload is not scaled in until the whole lag is known; {}", kRetiredOnlyInScaler));
     return false;
   }
   if (!read.notice.empty()) findings.add(warning, check, read.notice);

@@ -14,6 +14,7 @@
 #include "source_kafka/source.h"
 #include "source_kafka/trigger_options.h"
 #include "source_rocketmq/source.h"
+#include "triggers/default_settings.h"
 #include "triggers/formula.h"
 #include "triggers/group_share.h"
 #include "triggers/manifest_trigger.h"
@@ -322,7 +323,9 @@ class ManifestDoctor {
   // Returns the topics that were read, or nothing if the reading failed.
   std::optional<init::Topics> read_trigger(const TriggerPlace& place, const triggers::TriggerDefinition& definition,
                                            triggers::SourceType source) {
-    triggers::TriggerReader reader(io_, triggers::SourceTable({std::move(source)}));
+    triggers::SourceSettings settings = triggers::default_settings(source.name);
+    if (options_.scaler) settings.retired = options_.scaler->retired;
+    triggers::TriggerReader reader(io_, triggers::SourceTable({std::move(source)}), {{definition.source, settings}});
     const auto trigger = reader.bind(definition);
     if (!trigger) {
       findings_.add(State::failed, place.name + " options", triggers::to_string(trigger.error()));

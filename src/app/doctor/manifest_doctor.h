@@ -28,6 +28,7 @@ struct ScalerChecks {
   bool requires_client_certificate = false;
   std::function<ScalerProblem(const std::string& namespace_name, const std::string& name)> problem_of{};
   std::string exposure_to_lost_node{};
+  lag::Retired retired{};
 };
 
 struct ManifestDoctorOptions {

@@ -224,6 +224,19 @@ const Schema<Settings::Events>& events_schema() {
   return schema;
 }
 
+void read_retired_entry(kube::Reading& reading, const kube::Node& node, std::string& out) {
+  if (!lag::is_valid_retired_entry(node.text)) return reading.expected(node, "NAME or NAME@HOST:PORT");
+  out = node.text;
+}
+
+const Schema<lag::Retired>& retired_schema() {
+  static const Schema<lag::Retired> schema =
+      Schema<lag::Retired>()
+          .optional("brokers", &lag::Retired::brokers, kube::set_of(kube::Reader<std::string>(read_retired_entry)))
+          .optional("topics", &lag::Retired::topics, kube::set_of(kube::Reader<std::string>(read_retired_entry)));
+  return schema;
+}
+
 void read_observed(kube::Reading& configuration, const kube::Node& node, ObservedEntry& out) {
   kube::Reading reading(configuration.file());
   out.object.file = reading.file();
@@ -246,6 +259,7 @@ struct Document {
   GrpcPart grpc;
   Settings::Rocketmq rocketmq;
   CredentialsPart credentials;
+  lag::Retired retired;
   std::optional<metrics_api::Config> metrics_api;
 };
 
@@ -257,6 +271,7 @@ Schema<Document> document_schema(const triggers::SourceTable& sources) {
       .optional("exporter", &Document::exporter, exporter_schema().reader())
       .optional("rocketmq", &Document::rocketmq, rocketmq_schema().reader())
       .optional("credentials", &Document::credentials, credentials_schema().reader())
+      .optional("retired", &Document::retired, retired_schema().reader())
       .optional("metricsApi", &Document::metrics_api, metrics_api::config_reader(sources))
       .optional("sources", &Document::sources, sources_reader(sources));
 }
@@ -284,10 +299,15 @@ Result<Settings> parse_settings(std::string_view text, std::string_view file, co
     part.apply_to(settings.sources.try_emplace(name, triggers::default_settings(name)).first->second);
     if (part.exporter) settings.source_exporters[name] = *part.exporter;
   }
+  settings.sources["rocketmq"].retired = document.retired;
+  if (!document.retired.topics.empty()) settings.sources["kafka"].retired = document.retired;
   settings.credentials = std::move(document.credentials.clusters);
   settings.credentials_directory = std::move(document.credentials.directory);
   settings.metrics_api = std::move(document.metrics_api);
-  if (document.exporter) settings.exporter = to_exported(*document.exporter);
+  if (document.exporter) {
+    settings.exporter = to_exported(*document.exporter);
+    settings.exporter->config.retired_brokers = document.retired.brokers;
+  }
   return settings;
 }
 

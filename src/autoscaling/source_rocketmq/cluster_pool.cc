@@ -59,6 +59,7 @@ Result<PooledCluster> ClusterPool::get(const ClusterAddress& address) {
   lag::RocketmqLagConfig reading;
   reading.timeout = config_.reading_timeout;
   reading.is_server = true;
+  reading.retired_brokers = config_.retired_brokers;
   auto source = std::make_shared<triggers::MarkedLag>(std::make_shared<lag::RocketmqLag>(*cluster, reading),
                                                       config_.persistent_after);
   PooledCluster pooled{*cluster,

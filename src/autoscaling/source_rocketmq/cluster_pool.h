@@ -8,6 +8,7 @@
 #include <compare>
 #include <map>
 #include <memory>
+#include <set>
 #include <string>
 #include <tuple>
 #include <vector>
@@ -42,6 +43,7 @@ struct ClusterPoolConfig {
   std::chrono::milliseconds persistent_after = triggers::kPersistentAfter;  // see marked_lag.h
   std::chrono::milliseconds idle_after{600'000};  // a cluster that nobody asked for is disconnected
   std::size_t clusters_max = 256;                 // then resource_exhausted
+  std::set<std::string> retired_brokers{};        // see backlog/retired.h
 };
 
 struct PooledCluster {

@@ -53,15 +53,20 @@ Parsed<triggers::TriggerInfo> describe(const TriggerDefinition& definition) {
 // A source that knows which cluster a trigger reads.
 class RocketmqSource : public triggers::Source, public std::enable_shared_from_this<RocketmqSource> {
  public:
-  explicit RocketmqSource(boost::asio::io_context& io) : io_(io) {}
+  explicit RocketmqSource(const triggers::SourceContext& context)
+      : io_(context.io), retired_topics_(context.settings.retired.topics) {}
 
   Parsed<std::shared_ptr<triggers::Trigger>> bind(const TriggerDefinition& definition) override;
   // Called for every reading, so that rotated credentials take effect.
   virtual Result<PooledCluster> cluster_of(const RocketmqTriggerMetadata& options) = 0;
+  // Only `gantry up` shows them, and the scaler's user may lack the permission to read them.
+  virtual bool reads_dead_letters() const { return false; }
   boost::asio::io_context& io() const { return io_; }
+  const std::set<std::string>& retired_topics() const { return retired_topics_; }
 
  private:
   boost::asio::io_context& io_;
+  std::set<std::string> retired_topics_;
 };
 
 class RocketmqTrigger : public triggers::Trigger {
@@ -81,6 +86,7 @@ class RocketmqTrigger : public triggers::Trigger {
     for (lag::LagQuery& query : lag_queries(options_)) {
       if (!with_details_) query.needs = needs_of(options_);
       query.needs.own_share = query.needs.reports = with_details_;
+      query.needs.dead_letter = with_details_ && source_->reads_dead_letters();
       query.needs.waits_for_reports = is_read_once_;
       reads.push_back(cluster->lag->read(std::move(query), max_age));
     }
@@ -90,6 +96,7 @@ class RocketmqTrigger : public triggers::Trigger {
     } else {
       result.readings = co_await rocketmq::gather(source_->io(), std::move(reads));
     }
+    settle_missing_topics(result.readings);
     result.value = trigger_value(options_, result.readings);
     result.gap = gap_of(options_, result.readings);
     if (result.gap && result.gap->is_outage()) {
@@ -112,6 +119,7 @@ class RocketmqTrigger : public triggers::Trigger {
       topics.push_back(reading->topic);
       readings.push_back(std::move(*reading));
     }
+    if (readings.empty()) co_return fail(Errc::not_found, "all the topics of the trigger are retired");
     auto cluster = source_->cluster_of(options_);
     if (!cluster) co_return std::unexpected(cluster.error());
     const lag::GroupClientsConfig config{.asks_consumers = options_.consumer_reports, .history = cluster->assignments};
@@ -124,10 +132,30 @@ class RocketmqTrigger : public triggers::Trigger {
   awaitable<Arrival> wait_for_arrival(milliseconds at_most) override {
     const auto cluster = source_->cluster_of(options_);
     if (!cluster) co_return Arrival::impossible;
-    co_return co_await cluster->arrivals->wait(info().subscriptions, at_most);
+    std::vector<triggers::Subscription> subscriptions;
+    for (std::size_t i = 0; i < options_.topics.size(); ++i) {
+      if (!is_retired(i)) subscriptions.push_back(info().subscriptions[i]);
+    }
+    if (subscriptions.empty()) co_return Arrival::impossible;
+    co_return co_await cluster->arrivals->wait(std::move(subscriptions), at_most);
   }
 
  private:
+  // A topic can be retired with or without its namespace.
+  bool is_retired(std::size_t topic) const {
+    const auto retired = lag::retired_names(source_->retired_topics(), options_.name_servers);
+    return retired.contains(options_.topics[topic]) || retired.contains(info().subscriptions[topic].topic);
+  }
+
+  // Removes the readings of the missing topics that are retired, and names the remedy for the others.
+  void settle_missing_topics(std::vector<Result<lag::LagReading>>& readings) const {
+    for (std::size_t i = readings.size(); i-- > 0;) {
+      if (readings[i] || readings[i].error().code != Errc::not_found) continue;
+      readings[i].error().message += fmt::format("; {}", lag::kRetireTopicAdvice);
+      if (is_retired(i)) readings.erase(readings.begin() + static_cast<std::ptrdiff_t>(i));
+    }
+  }
+
   std::shared_ptr<RocketmqSource> source_;
   RocketmqTriggerMetadata options_;
   bool with_details_;
@@ -148,13 +176,14 @@ ClusterPoolConfig pool_config(const triggers::SourceSettings& settings, const ne
   config.request_timeout = config.connect_timeout = settings.request_timeout;
   config.reading_timeout = settings.reading_timeout;
   config.persistent_after = settings.persistent_after.value_or(config.persistent_after);
+  config.retired_brokers = settings.retired.brokers;
   return config;
 }
 
 class PooledSource : public RocketmqSource {
  public:
   PooledSource(const triggers::SourceContext& context, const net::TlsFiles& tls)
-      : RocketmqSource(context.io),
+      : RocketmqSource(context),
         pool_(context.io, pool_config(context.settings, tls)),
         credentials_(context.credentials) {}
 
@@ -186,8 +215,8 @@ class PooledSource : public RocketmqSource {
 class SingleClusterSource : public RocketmqSource {
  public:
   SingleClusterSource(const triggers::SourceContext& context, const std::shared_ptr<rocketmq::Cluster>& cluster)
-      : RocketmqSource(context.io) {
-    const lag::RocketmqLagConfig config{.is_server = true};
+      : RocketmqSource(context) {
+    const lag::RocketmqLagConfig config{.is_server = true, .retired_brokers = context.settings.retired.brokers};
     auto lag = std::make_shared<triggers::MarkedLag>(std::make_shared<lag::RocketmqLag>(cluster, config));
     cluster_.assignments = std::make_shared<lag::LatestReports>(cluster);
     cluster_.cluster = cluster;
@@ -196,6 +225,7 @@ class SingleClusterSource : public RocketmqSource {
   }
 
   Result<PooledCluster> cluster_of(const RocketmqTriggerMetadata&) override { return cluster_; }
+  bool reads_dead_letters() const override { return true; }
   std::size_t clusters() const override { return 1; }
   void stop() override {
     cluster_.lag->stop();

@@ -13,6 +13,7 @@
 
 #include "backlog/held.h"
 #include "backlog/reading.h"
+#include "backlog/retired.h"
 #include "base/error.h"
 #include "scaling/reading.h"
 #include "triggers/credentials.h"
@@ -56,7 +57,7 @@ class Trigger {
   // Gives the following reads the size of the scale target. Only a delay target uses it.
   virtual void set_workload(const scaling::WorkloadSize&) {}
 
-  // `find` is called only for a lower bound, because it may start watches at the API server.
+  // `find` is called only for a lower bound or a delay target, because it may start watches at the API server.
   virtual void set_scale(const std::function<Scale()>& /*find*/) {}
 
  private:
@@ -85,6 +86,7 @@ struct SourceSettings {
   std::optional<std::chrono::milliseconds> persistent_after{};  // for excludePersistentLag; empty: the source's default
   // "host:port" that untrusted triggers may name; empty: any. TriggerReader enforces it.
   std::set<std::string> allowed_addresses{};
+  lag::Retired retired{};  // the top-level section of that name
 };
 
 struct SourceContext {

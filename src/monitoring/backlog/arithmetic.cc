@@ -4,6 +4,8 @@
 
 #include <algorithm>
 
+#include "backlog/retired.h"
+
 namespace gantry::lag {
 namespace {
 
@@ -174,14 +176,18 @@ LagReading known_part_of(const LagReading& reading) {
 void mark_read_from_slave(LagReading& reading, const std::string& broker) {
   if (reading.lag == 0) {
     sum_up(reading, false);
-    reading.unknown.push_back(broker + ": it has no master now, and a slave cannot confirm that nothing is waiting");
+    reading.unknown.push_back(
+        fmt::format("{}: it has no master now, and a slave cannot confirm that nothing is waiting; {}", broker,
+                    kRetireBrokerAdvice));
   } else {
     reading.estimates.push_back(broker + ": it has no master now, so the offsets are a slave's");
   }
 }
 
 void mark_disputed_master(LagReading& reading, const std::string& broker) {
-  std::string reason = broker + ": the name servers list different masters, so its offsets may be out of date";
+  std::string reason = broker +
+                       ": the name servers list different masters, so its offsets may be out of date; "
+                       "gantry doctor names the one to restart or reconnect";
   if (reading.lag == 0) {
     sum_up(reading, false);
     reading.unknown.push_back(std::move(reason));

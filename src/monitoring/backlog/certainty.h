@@ -16,14 +16,14 @@ enum class Certainty {
 
 // Why a lag is only a lower bound.
 struct Gap {
-  enum class Kind { broker, partition, permission, reports };  // The most serious is first.
+  enum class Kind { broker, partition, topic, permission, reports };  // The most serious is first.
 
   Kind kind = Kind::broker;
   std::string reason;                          // For people.
   std::optional<std::int64_t> messages_max{};  // That it can hide, if the offsets show a limit.
 
-  // Whether a server is lost. Only that counts as a failure, and sets off an object's fallback.
-  bool is_outage() const { return kind == Kind::broker || kind == Kind::partition; }
+  // Whether a server or a topic is lost. Only that counts as a failure, and sets off an object's fallback.
+  bool is_outage() const { return kind == Kind::broker || kind == Kind::partition || kind == Kind::topic; }
   bool operator==(const Gap&) const = default;
 };
 
@@ -41,6 +41,7 @@ constexpr std::string_view to_string(Gap::Kind kind) {
   switch (kind) {
     case Gap::Kind::broker: return "broker";
     case Gap::Kind::partition: return "partition";
+    case Gap::Kind::topic: return "topic";
     case Gap::Kind::permission: return "permission";
     case Gap::Kind::reports: break;
   }

@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "backlog/consumer_reports.h"
+#include "backlog/retired.h"
 #include "base/invariant.h"
 #include "queueing/member_id.h"
 
@@ -78,6 +79,7 @@ class Combination {
     sum_up(reading_, is_complete_);
     if (sample_.all > 0) reading_.own_share = sample_.matching / sample_.all;
     add_gap_in_reports();
+    for (const std::string& broker : facts_.drained) add_drained(broker);
     count_consumers(unlisted, now_ms);
     for (const FactsAtBroker& broker : facts_.brokers) {
       if (broker.is_slave && is_complete_) mark_read_from_slave(reading_, broker.name);
@@ -105,6 +107,13 @@ class Combination {
 
   void add_estimate(std::string reason) {
     if (std::ranges::count(reading_.estimates, reason) == 0) reading_.estimates.push_back(std::move(reason));
+  }
+
+  void add_drained(const std::string& broker) {
+    add_estimate(broker + ": it is gone, and had nothing left to consume");
+    reading_.warnings.push_back(
+        fmt::format("{} is gone, and counts as empty because it was drained; a restart forgets that, so {}", broker,
+                    kRetireBrokerAdvice));
   }
 
   void add_profile(FactsAtBroker& broker) {
@@ -163,6 +172,7 @@ class Combination {
     }
     if (facts_.held->outdated > 0)
       add_estimate(fmt::format("{} of the consumers count with an earlier report", facts_.held->outdated));
+    if (guessed_held_ > 0 && queues.front().lag) queues.front().nominal = nominal_guess(*facts_.held);
     const std::int64_t retried = add_held(*facts_.held, std::exchange(guessed_held_, 0), knows_all_held_, queues);
     if (broker.retries && *broker.retries) {
       Retries& retries = **broker.retries;
@@ -318,6 +328,7 @@ LagReading combine(PairFacts facts, GroupMemory& memory, std::int64_t now_ms) {
   auto known_part = combine_known_part(facts, now_ms);
   LagReading reading = combine_brokers(facts, memory.unlisted, now_ms);
   reading.known_part = std::move(known_part);
+  memory.drained.learn(facts, reading, now_ms);
   return reading;
 }
 

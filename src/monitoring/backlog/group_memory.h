@@ -6,6 +6,7 @@
 #include <string>
 #include <utility>
 
+#include "backlog/drained_brokers.h"
 #include "backlog/group_profile.h"
 #include "backlog/unlisted_members.h"
 
@@ -29,6 +30,7 @@ class RecentModes {
 struct GroupMemory {
   RecentModes modes;
   UnlistedMembers unlisted;
+  DrainedBrokers drained;
 };
 
 }  // namespace gantry::lag

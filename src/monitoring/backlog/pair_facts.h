@@ -49,6 +49,13 @@ struct DelayedCounts {
   std::int64_t of_retries = 0;
 };
 
+// Whether a broker can get more messages of the topic for the group.
+enum class Inflow {
+  unknown,
+  open,    // The topic is writable there, or retries or delayed messages are waiting.
+  closed,  // Its master has shown that neither is the case.
+};
+
 struct FactsAtBroker {
   std::string name;
   std::optional<Error> failed;  // Its offsets could not be read, so the rest is ignored.
@@ -56,6 +63,7 @@ struct FactsAtBroker {
   bool is_disputed = false;         // The name servers list different masters.
   bool is_behind_endpoint = false;  // It was read with the requests of a client.
   bool is_embedded = false;         // Gantry's broker, which counts the messages that POP consumers hold.
+  Inflow inflow = Inflow::unknown;
 
   FactsByQueue queues;
   Fact<LiteLag> lite;  // It replaces the queues. An error: the group may be a lite group.
@@ -69,6 +77,9 @@ struct FactsAtBroker {
   FilterShare sample;
   std::vector<std::string> warnings;
 
+  bool lacks_master() const {
+    return is_slave || (failed && (failed->code == Errc::unavailable || failed->code == Errc::timeout));
+  }
   bool is_lite() const { return lite && lite->has_value(); }
   bool knows_members() const { return members && members->has_value() && !profile.unlisted_consumers; }
   bool has_members() const { return knows_members() && **members && !(**members)->connection_set.empty(); }
@@ -82,6 +93,10 @@ struct PairFacts {
   bool needs_consumers = true;
   std::vector<FactsAtBroker> brokers;  // All that may hold the topic.
   std::optional<Held> held;            // From the consumers, if they were asked.
+
+  std::optional<MessageFilter> given_filter{};  // It has replaced the group's subscription.
+  std::vector<std::string> without_topic{};     // Brokers whose masters have said that they do not hold the topic.
+  std::vector<std::string> drained{};           // Brokers that are gone and hide no backlog; see drained_brokers.h.
 };
 
 }  // namespace gantry::lag

@@ -79,6 +79,7 @@ bool races(const GroupQueue& queue) {
 // Filters and modes need about as many requests as the offsets did since `began`, so their time grows with the groups and
 // the round trip, as far as the last cycle's series stay fresh.
 rocketmq::Deadline details_deadline(const Config& config, rocketmq::Deadline began, rocketmq::Deadline now) {
+  if (config.single_run_time.count() > 0) return now + config.single_run_time;
   const auto wanted = std::min<rocketmq::Deadline>(now + 2 * (now - began), began + stale_after(config) * 3 / 4);
   return std::max<rocketmq::Deadline>(wanted, now + config.request_timeout);
 }
@@ -171,7 +172,9 @@ asio::awaitable<Result<void>> ClusterReader::list_brokers(Cycle& cycle) {
     BrokerFacts& broker = facts.brokers.emplace_back();
     broker.name = name;
     broker.cluster = facts.brokers.front().cluster;
-    broker.failed = Error{Errc::unavailable, "it is expected, but not registered with the name servers"};
+    broker.failed = Error{Errc::unavailable,
+                          "it is expected, but not registered with the name servers; if it was removed on purpose, "
+                          "add it to --retired-brokers"};
   }
   co_return Result<void>();
 }
@@ -196,11 +199,17 @@ asio::awaitable<void> ClusterReader::read(ClusterFacts& facts) {
     return read_broker(one, own_topics, width);
   };
   co_await runs_.read(facts, read_one);
-  const lag::ReportWait wait{false, std::chrono::steady_clock::now() + lag::ReportWait::kFirstReading};
+  std::erase_if(facts.brokers, [&](const BrokerFacts& broker) {
+    return config_.retired_brokers.contains(broker.name) && (broker.failed || broker.is_slave);
+  });
+  lag::ReportWait wait;
+  if (config_.single_run_time.count() == 0)
+    wait = {false, std::chrono::steady_clock::now() + lag::ReportWait::kFirstReading};
   std::vector<asio::awaitable<bool>> reports;
   reports.push_back(done_when(held_.read(facts, wait)));
   reports.push_back(done_when(read_client_details(*cluster_, config_, client_reports_, wait, facts)));
   co_await rocketmq::gather(cluster_->io(), std::move(reports));
+  for (const std::string& name : config_.retired_brokers) facts.unread_topics.erase(name);
   co_await find_unread_topics(cycle);
   co_await pop_pairs_.read(facts);
 }
@@ -259,6 +268,7 @@ asio::awaitable<void> ClusterReader::read_broker(ClusterFacts& facts, std::set<s
   BrokerFacts& broker = facts.brokers.front();
   const auto began = std::chrono::steady_clock::now();
   co_await read_lists(cycle, broker);
+  co_await check_write_permission(broker);
 
   std::vector<Job> jobs;
   for (auto& [topic, topic_facts] : broker.topics) {
@@ -361,7 +371,19 @@ asio::awaitable<void> ClusterReader::read_topics(Cycle& cycle, BrokerFacts& brok
     TopicFacts& topic = broker.topics[name];
     topic.read_queues = config.read_queue_nums;
     topic.write_queues = config.write_queue_nums;
+    topic.is_read_only = (config.perm & wire::perm::kWrite) == 0 || config.write_queue_nums == 0;
   }
+}
+
+asio::awaitable<void> ClusterReader::check_write_permission(BrokerFacts& broker) {
+  const auto sample = std::ranges::find_if(
+      broker.topics, [](const auto& one) { return !one.second.is_read_only && !is_own_topic(one.first); });
+  if (broker.failed || broker.is_slave || sample == broker.topics.end()) co_return;
+  const rocketmq::Deadline deadline = std::chrono::steady_clock::now() + config_.client_timeout;
+  const auto route = co_await cluster_->route(sample->first, rocketmq::Freshness::cached, deadline);
+  const wire::QueueData* queues = route ? route->find_queues(broker.name) : nullptr;
+  if (queues == nullptr || (queues->perm & wire::perm::kWrite) != 0) co_return;
+  for (auto& [name, topic] : broker.topics) topic.is_read_only = true;
 }
 
 asio::awaitable<void> ClusterReader::read_group_names(Cycle& cycle, BrokerFacts& broker) {

@@ -40,6 +40,8 @@ class ClusterReader {
   std::vector<Job> delay_jobs(BrokerFacts& broker) const;
   // Finds in the routes which topics the failed brokers hold.
   boost::asio::awaitable<void> find_unread_topics(Cycle& cycle);
+  // brokerPermission and `mqadmin wipeWritePerm` show only in the routes, so this looks at one of them.
+  boost::asio::awaitable<void> check_write_permission(BrokerFacts& broker);
   boost::asio::awaitable<void> read_runtime(Cycle& cycle, BrokerFacts& broker);
   boost::asio::awaitable<void> read_topics(Cycle& cycle, BrokerFacts& broker);
   boost::asio::awaitable<void> read_group_names(Cycle& cycle, BrokerFacts& broker);

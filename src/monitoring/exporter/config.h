@@ -5,6 +5,7 @@
 #include <chrono>
 #include <cstddef>
 #include <map>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -19,6 +20,9 @@ struct Config {
   // Without a complete cycle for so long, no series but the exporter's own are given. 0: three intervals, at least a
   // minute.
   std::chrono::milliseconds stale_after{0};
+  // For a command, which has no next cycle: the time that it gives to modes and filters, and again to single pairs.
+  // It also waits for the consumers' reports. 0 in a server.
+  std::chrono::milliseconds single_run_time{0};
   std::size_t requests_in_flight_max = 64;  // at each broker
   bool shares_requests_in_flight = false;   // That maximum is divided among the brokers instead.
   // Where a group begins that has never committed: as `gantry lag --offset-reset-policy`.
@@ -26,6 +30,7 @@ struct Config {
   // By topic and group. These replace the subscriptions that the brokers know.
   std::map<std::pair<std::string, std::string>, lag::MessageFilter> filters{};
   std::vector<std::string> expected_brokers{};
+  std::set<std::string> retired_brokers{};  // See backlog/retired.h.
   // Topic and group. These are read where the name server's admin requests are refused.
   std::vector<std::pair<std::string, std::string>> named_pairs{};
 

@@ -9,6 +9,7 @@
 #include <chrono>
 #include <mutex>
 
+#include "backlog/retired.h"
 #include "exporter/cluster_reader.h"
 #include "exporter/snapshot.h"
 #include "net/log_limit.h"
@@ -233,6 +234,9 @@ Result<std::unique_ptr<Exporter>> Exporter::start(asio::io_context& io, std::sha
     return fail(Errc::invalid_argument, "exporter: requests in flight: {} is not from 1 to 1024",
                 config.requests_in_flight_max);
   }
+  config.retired_brokers = lag::retired_names(config.retired_brokers, cluster->name_servers());
+  std::erase_if(config.expected_brokers,
+                [&](const std::string& name) { return config.retired_brokers.contains(name); });
   auto impl = std::make_shared<Impl>(io, std::move(cluster), config);
   impl->start();
   return std::unique_ptr<Exporter>(new Exporter(std::move(impl)));

@@ -27,6 +27,7 @@ using lag::TopicQueue;
 struct TopicFacts {
   std::int32_t read_queues = 0;
   std::int32_t write_queues = 0;
+  bool is_read_only = false;                      // by its own settings, or those of the whole broker
   std::optional<std::vector<TopicQueue>> queues;  // 202, by queue id
   std::int64_t last_store_ms = 0;                 // Unix time of the newest message; 0: there is none
   std::optional<double> put_bytes_per_second;     // 315, over the last minute

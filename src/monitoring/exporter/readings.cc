@@ -87,8 +87,24 @@ std::pair<std::string_view, std::string_view> split_key(std::string_view key) {
 }
 void split_key(Temporary<std::string> auto&& key) = delete;
 
+lag::Inflow inflow_at(const BrokerFacts& broker, const std::string& topic, const std::string& group) {
+  if (broker.is_slave) return lag::Inflow::unknown;
+  if (!broker.topics.at(topic).is_read_only) return lag::Inflow::open;
+  std::optional<std::int64_t> retries = pending_in(broker, queueing::retry_topic(group), group);
+  add(retries, pending_in(broker, wire::pop_retry_topic_v2(topic, group), group));
+  if (const std::string v1 = wire::pop_retry_topic_v1(topic, group); committed_in(broker, v1, group))
+    add(retries, pending_in(broker, v1, group));
+  if (!retries) return lag::Inflow::unknown;
+  return *retries > 0 ? lag::Inflow::open : lag::Inflow::closed;
+}
+
+lag::FactsAtBroker unread_broker(const std::string& name) {
+  return {.name = name, .failed = Error{Errc::unavailable, "a broker's offsets were not read"}};
+}
+
 lag::FactsAtBroker facts_at(const BrokerFacts& broker, const std::string& topic, const std::string& group) {
   lag::FactsAtBroker facts{.name = broker.name, .is_slave = broker.is_slave, .is_disputed = broker.is_disputed};
+  facts.inflow = inflow_at(broker, topic, group);
   facts.queues = queue_facts(broker, topic, group);
   facts.members.emplace();
   if (const GroupFacts* known = group_of(broker, group)) {
@@ -199,8 +215,10 @@ void for_each_pair(const ClusterFacts& facts, const std::function<void(std::stri
 
 void Memory::learn(const ClusterFacts& facts, std::int64_t now_ms, const Config& config) {
   now_ms_ = now_ms;
-  std::set<std::string_view> answered, reachable;
+  std::set<std::string_view> answered, reachable, registered;
+  for (const std::string& retired : config.retired_brokers) brokers_.erase(retired);
   for (const BrokerFacts& broker : facts.brokers) {
+    if (!broker.address.empty() && !broker.is_slave) registered.insert(broker.name);
     if (!broker.failed || broker.fails_only_in_bulk) reachable.insert(broker.name);
     if (broker.failed) continue;
     answered.insert(broker.name);
@@ -229,9 +247,17 @@ void Memory::learn(const ClusterFacts& facts, std::int64_t now_ms, const Config&
   missing_.clear();
   unreachable_.clear();
   for (const auto& [broker, held] : brokers_) {
-    if (!answered.contains(broker)) missing_.insert(held.topics.begin(), held.topics.end());
+    if (answered.contains(broker)) continue;
+    for (const std::string& topic : held.topics) missing_[topic].insert(registered.contains(broker) ? "" : broker);
     if (!reachable.contains(broker)) unreachable_.insert(held.topics.begin(), held.topics.end());
   }
+}
+
+std::set<std::string> Memory::missing_holders(std::string_view topic) const {
+  const auto found = missing_.find(topic);
+  std::set<std::string> names = found == missing_.end() ? std::set<std::string>() : found->second;
+  if (unread_broker_) names.emplace();
+  return names;
 }
 
 Readings::Readings(const ClusterFacts& facts, Memory& memory, const Config& config)
@@ -275,14 +301,14 @@ void Readings::read_next_pair() {
   pair.topic = topic;
   pair.group = group;
   lag::PairFacts facts{std::string(topic), std::string(group), config_.policy};
-  bool complete = !memory_.held_elsewhere(topic);
+  std::set<std::string> unread = memory_.missing_holders(topic);
   bool is_earlier = false, is_mode_unread = false;
   if (const auto holders = holders_.find(topic); holders != holders_.end()) {
     facts.brokers.reserve(holders->second.size());
     for (const auto& [broker, topic_facts] : holders->second) {
       if (pair.cluster.empty()) pair.cluster = broker->cluster;
       if (lacks_offsets(facts_, *broker, facts.topic, facts.group)) {
-        complete = false;
+        unread.emplace();
         continue;
       }
       facts.brokers.push_back(facts_at(*broker, facts.topic, facts.group));
@@ -292,7 +318,10 @@ void Readings::read_next_pair() {
       if (!broker->is_slave) pair.shares.push_back({broker});
     }
   }
-  if (!complete) facts.brokers.emplace_back().failed = Error{Errc::unavailable, "a broker's offsets were not read"};
+  for (const std::string& name : unread) facts.brokers.push_back(unread_broker(name));
+  memory_.groups().drained.leave_out(facts, memory_.now_ms());
+  for (const std::string& name : facts.drained) drained_[group].insert(name);
+  const bool complete = std::ranges::none_of(facts.brokers, [](const auto& one) { return one.failed.has_value(); });
   pair.offsets_known = complete && !facts_.is_at_endpoint;
   add_reports(group, facts);
   pair.lag = lag::combine(std::move(facts), memory_.groups(), memory_.now_ms());
@@ -349,6 +378,12 @@ void Readings::finish() {
   for (const std::string_view group : all) read_group(group);
 }
 
+bool Readings::may_hide_retries(std::string_view topic, std::string_view group) const {
+  const auto drained = drained_.find(group);
+  if (drained == drained_.end()) return memory_.held_elsewhere(topic);
+  return !std::ranges::includes(drained->second, memory_.missing_holders(topic));
+}
+
 void Readings::read_group(std::string_view name) {
   if (name.size() > config_.label_bytes_max || !queueing::is_valid_group(name) || is_deleted(facts_, name)) return;
   GroupReading group;
@@ -360,7 +395,7 @@ void Readings::read_group(std::string_view name) {
   const std::string own(name);
   const std::string retry = queueing::retry_topic(own), dead_letters = queueing::dead_letter_topic(own);
   group.retry = group.classic_retry = group.dead_letter = clients_known ? std::optional<std::int64_t>(0) : std::nullopt;
-  if (memory_.held_elsewhere(retry)) group.retry = group.classic_retry = std::nullopt;
+  if (may_hide_retries(retry, name)) group.retry = group.classic_retry = std::nullopt;
   if (memory_.held_elsewhere(dead_letters)) group.dead_letter = std::nullopt;
   for (const BrokerFacts& broker : facts_.brokers) {
     if (broker.failed) continue;
@@ -400,7 +435,7 @@ void Readings::read_group(std::string_view name) {
   }
   if (const auto held = held_retries_.find(name); held != held_retries_.end()) add(group.retry, held->second);
   for (auto& [topic, messages] : group.pop_retry) {
-    if (!group.retry || memory_.held_elsewhere(topic)) messages.reset();
+    if (!group.retry || may_hide_retries(topic, name)) messages.reset();
   }
   if (clients_known && !groups_with_unknown_members_.contains(name)) group.consumers = std::ssize(clients);
   if (exists) groups_.push_back(std::move(group));

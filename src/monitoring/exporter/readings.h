@@ -72,7 +72,9 @@ class Memory {
 
   // Whether a broker that does not answer now held the topic lately, or might.
   bool held_elsewhere(std::string_view topic) const { return unread_broker_ || missing_.contains(topic); }
-  // The same, without the brokers that can still be read a pair at a time.
+  // The brokers that make it so. The name is empty for one that is still registered, or was never read.
+  std::set<std::string> missing_holders(std::string_view topic) const;
+  // As held_elsewhere(), without the brokers that can still be read a pair at a time.
   bool is_out_of_reach(std::string_view topic) const { return unread_broker_ || unreachable_.contains(topic); }
   lag::GroupMemory& groups() { return groups_; }
   std::int64_t now_ms() const { return now_ms_; }
@@ -83,7 +85,7 @@ class Memory {
     std::set<std::string> topics;
   };
   std::map<std::string, Held> brokers_;
-  std::set<std::string, std::less<>> missing_;
+  std::map<std::string, std::set<std::string>, std::less<>> missing_;  // By topic.
   bool unread_broker_ = false;  // An expected broker was never read, so it might hold any topic.
   std::set<std::string, std::less<>> unreachable_;
   lag::GroupMemory groups_;
@@ -111,6 +113,7 @@ class Readings {
   void add_reports(std::string_view group, lag::PairFacts& facts);
   void use_pop_reading(PairReading& pair, const PopPair& pop);
   void read_group(std::string_view group);
+  bool may_hide_retries(std::string_view topic, std::string_view group) const;
 
   const ClusterFacts& facts_;
   Memory& memory_;
@@ -121,6 +124,7 @@ class Readings {
   std::vector<GroupReading> groups_;
   std::map<std::string_view, bool> group_complete_;
   std::set<std::string_view> groups_with_unknown_members_;
+  std::map<std::string_view, std::set<std::string>> drained_;  // by group: the brokers that its pairs have left out
   std::map<std::string_view, std::int64_t> held_retries_;  // by group: retries that its consumers hold
   std::size_t dropped_pairs_ = 0;
   std::size_t unusable_names_ = 0;

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "backlog/combine.h"
+#include "backlog/retired.h"
 #include "lag/client_facts.h"
 #include "rocketmq/client_endpoint.h"
 #include "rocketmq/gather.h"
@@ -49,6 +50,11 @@ bool any_unconsumed(const FactsByQueue& facts) {
       facts, [](const auto& entry) { return entry.second.consumer_offset != entry.second.broker_offset; });
 }
 
+bool is_behind(const FactsByQueue::value_type& entry) {
+  const QueueFacts& queue = entry.second;
+  return queue.committed != false && std::max(queue.consumer_offset, queue.min_offset) < queue.broker_offset;
+}
+
 // An awaitable<bool> that puts its result where it belongs, so that requests of different kinds can be gathered.
 template <class T, class Target>
 asio::awaitable<bool> into(asio::awaitable<Result<T>> request, Target& result) {
@@ -76,7 +82,7 @@ RocketmqLag::RocketmqLag(std::shared_ptr<rocketmq::Cluster> cluster, RocketmqLag
     : cluster_(cluster),
       config_(config),
       delayed_(cluster, config.delayed),
-      brokers_(cluster, config.remember_broker),
+      brokers_(cluster, config.remember_broker, retired_names(config.retired_brokers, cluster->name_servers())),
       scanner_(cluster->io(), config.scan),
       member_modes_(cluster),
       held_(cluster),
@@ -252,6 +258,7 @@ asio::awaitable<RocketmqLag::BrokerPart> RocketmqLag::read_broker(AdminQueries a
   part.address = address;
   part.is_slave = broker.is_slave;
   part.is_disputed = broker.is_disputed;
+  if (broker.is_writable == true) part.inflow = Inflow::open;
   part.is_behind_endpoint = rocketmq::split_endpoint(address).has_value();
   if (address.empty()) {
     part.failed = Error{Errc::unavailable, fmt::format("{}: {}", name, broker.why_missing)};
@@ -306,7 +313,36 @@ asio::awaitable<RocketmqLag::BrokerPart> RocketmqLag::read_broker(AdminQueries a
   if (!needs.consumers && any_unconsumed(part.queues)) co_await read_members(admin, address, query, part);
   if (told && told->pop) part.profile.pop = true;
   co_await read_details(admin, broker, query, part);
+  // Only a server has a later reading that could use this. An endpoint does not show whether the master is real.
+  const bool may_be_drained = broker.is_writable == false && !broker.is_slave && !part.is_behind_endpoint;
+  if (may_be_drained && config_.is_server) part.inflow = co_await read_inflow(admin, query, part);
   co_return part;
+}
+
+asio::awaitable<Inflow> RocketmqLag::read_inflow(AdminQueries admin, const LagQuery& query, const BrokerPart& part) {
+  const bool is_filtered = part.profile.filter && !part.profile.filter->matches_everything();
+  if (!is_filtered && !part.is_lite() && std::ranges::any_of(part.queues, is_behind)) co_return Inflow::open;
+  Fact<Retries> retries = part.retries;
+  if (!retries) retries = co_await retries_of(admin, part.address, query);
+  if (!*retries) co_return Inflow::unknown;
+  if ((*retries)->messages > 0) co_return Inflow::open;
+  std::vector<std::string> topics{query.topic, rocketmq::retry_topic(query.group)};
+  const auto delayed = co_await delayed_.read(part.address, std::move(topics));
+  if (delayed) co_return delayed->at(0) + delayed->at(1) > 0 ? Inflow::open : Inflow::closed;
+  // A user who may not count them does not scale on them while the broker runs either.
+  co_return rocketmq::is_refusal(delayed.error()) ? Inflow::closed : Inflow::unknown;
+}
+
+void RocketmqLag::leave_out_retired(const std::vector<TopicBroker>& brokers, std::vector<BrokerPart>& parts) const {
+  std::erase_if(parts, [&](const BrokerPart& part) { return brokers_.is_retired(part.name) && part.lacks_master(); });
+  for (BrokerPart& part : parts) {
+    if (!brokers_.is_retired(part.name)) continue;
+    if (std::ranges::find(brokers, part.name, &TopicBroker::name)->is_writable != true) continue;
+    part.warnings.push_back(
+        fmt::format("{} is in retired.brokers, but accepts messages, so its outage would hide a backlog; remove it "
+                    "there, or limit the entry to its cluster with NAME@HOST:PORT",
+                    part.name));
+  }
 }
 
 asio::awaitable<void> RocketmqLag::read_details(AdminQueries admin, const TopicBroker& broker, const LagQuery& query,
@@ -350,10 +386,13 @@ asio::awaitable<void> RocketmqLag::read_details(AdminQueries admin, const TopicB
   part.sample = sample.value_or(FilterShare{});
 }
 
-asio::awaitable<LagReading> RocketmqLag::finish(const LagQuery& query, std::vector<BrokerPart> parts) {
+asio::awaitable<LagReading> RocketmqLag::finish(const LagQuery& query, std::vector<BrokerPart> parts,
+                                                const RouteNotes& notes) {
   const LagNeeds& needs = query.needs;
   const bool wants_reports = needs.reports && std::ranges::none_of(parts, &BrokerPart::is_behind_endpoint);
   PairFacts facts{query.topic, query.group, query.policy, needs.age, needs.consumers};
+  facts.given_filter = query.filter;
+  facts.without_topic = notes.without_topic;
   facts.brokers.reserve(parts.size());
   HeldQuery holders{query.topic, query.group};
   FilterShare sample;
@@ -372,6 +411,7 @@ asio::awaitable<LagReading> RocketmqLag::finish(const LagQuery& query, std::vect
   const bool has_holders = !holders.lists.empty();
   const ReportWait wait{is_command(query), query.reports_until};
   if (query.asks_consumers && has_holders) facts.held = co_await held_.read(std::move(holders), wait);
+  memory_.drained.leave_out(facts, reading_clock_ms());
   LagReading reading = combine(std::move(facts), memory_, reading_clock_ms());
 
   if (!query.asks_consumers) {
@@ -398,13 +438,13 @@ asio::awaitable<Result<LagReading>> RocketmqLag::read(LagQuery query) {
   const auto deadline = now + config_.timeout;
   query.reports_until = is_command(query) ? deadline : now + ReportWait::kFirstReading;
   const AdminQueries admin(cluster_, deadline);
-  std::string disagreement;
-  auto brokers = co_await brokers_.find(query, deadline, disagreement);
+  RouteNotes notes;
+  auto brokers = co_await brokers_.find(query, deadline, notes);
   if (!brokers) co_return std::unexpected(brokers.error());
   auto parts = co_await read_brokers(admin, *brokers, query);
   if (std::ranges::any_of(parts, &BrokerPart::stale_route)) {
     cluster_->forget_route(query.topic);
-    auto current = co_await brokers_.find(query, deadline, disagreement);
+    auto current = co_await brokers_.find(query, deadline, notes);
     if (!current) co_return std::unexpected(current.error());
     if (*current != *brokers) parts = co_await read_brokers(admin, *current, query);
     brokers = std::move(current);
@@ -414,14 +454,16 @@ asio::awaitable<Result<LagReading>> RocketmqLag::read(LagQuery query) {
   }
   const auto is_in_doubt = [](const BrokerPart& part) { return part.failed || part.is_slave || part.is_disputed; };
   if (std::ranges::any_of(parts, is_in_doubt)) cluster_->forget_route(query.topic);
+  leave_out_retired(*brokers, parts);
+  if (parts.empty()) co_return fail(Errc::not_found, "only retired brokers have topic {}", query.topic);
   const bool any_routed = std::ranges::any_of(*brokers, [](const auto& broker) { return !broker.address.empty(); });
   if (any_routed && std::ranges::all_of(parts, [](const BrokerPart& part) { return part.failed.has_value(); }))
     co_return std::unexpected(*parts.front().failed);
 
-  LagReading reading = co_await finish(query, std::move(parts));
+  LagReading reading = co_await finish(query, std::move(parts), notes);
   reading.topic = std::move(topic);
   reading.group = std::move(group);
-  if (!disagreement.empty()) reading.warnings.push_back("the name servers disagree: " + disagreement);
+  if (!notes.disagreement.empty()) reading.warnings.push_back("the name servers disagree: " + notes.disagreement);
   co_return reading;
 }
 

@@ -39,6 +39,7 @@ struct RocketmqLagConfig {
   DelayedReaderConfig delayed{};
   ScanLimits scan{};
   bool is_server = false;  // Readings use the reports that were collected in the background.
+  std::set<std::string> retired_brokers{};  // See backlog/retired.h.
 };
 
 class RocketmqLag : public LagSource {
@@ -61,8 +62,14 @@ class RocketmqLag : public LagSource {
   // The requests that depend on what the offsets show: the group's mode, its filter, and the scan.
   boost::asio::awaitable<void> read_details(rocketmq::AdminQueries admin, const TopicBroker& broker,
                                             const LagQuery& query, BrokerPart& part);
+  // For a broker at which the topic is read-only: whether retries or delayed messages are still to come.
+  boost::asio::awaitable<Inflow> read_inflow(rocketmq::AdminQueries admin, const LagQuery& query,
+                                             const BrokerPart& part);
+  // Removes the retired brokers that have no master, and warns of those that are still in use.
+  void leave_out_retired(const std::vector<TopicBroker>& brokers, std::vector<BrokerPart>& parts) const;
   // Adds what the consumers report, and combines all.
-  boost::asio::awaitable<LagReading> finish(const LagQuery& query, std::vector<BrokerPart> parts);
+  boost::asio::awaitable<LagReading> finish(const LagQuery& query, std::vector<BrokerPart> parts,
+                                            const RouteNotes& notes);
   boost::asio::awaitable<Result<FactsByQueue>> read_facts(rocketmq::AdminQueries admin, TopicBroker broker,
                                                           LagQuery query, std::optional<Retries>* told,
                                                           BrokerPart* part);

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "backlog/retired.h"
 #include "base/sweep.h"
 #include "queueing/member_id.h"
 #include "rocketmq/gather.h"
@@ -52,10 +53,39 @@ asio::awaitable<std::vector<TopicBroker>> possible_holders(asio::io_context& io,
   co_return holders;
 }
 
+// With enableSlaveActingMaster, a route lists the slave of a dead master as a read-only master. Only the list of all
+// brokers has their real IDs.
+asio::awaitable<void> check_master(rocketmq::AdminQueries admin, TopicBroker& broker) {
+  const auto info = co_await admin.cluster_info();
+  if (!info || !info->broker_addr_table.contains(broker.name)) {
+    broker.is_writable.reset();
+    co_return;
+  }
+  const std::string* master = rocketmq::master_of(info->broker_addr_table.at(broker.name));
+  broker.is_slave = master == nullptr;
+  if (master != nullptr && *master != broker.address) broker.is_writable.reset();
+}
+
+asio::awaitable<std::vector<TopicBroker>> brokers_in(rocketmq::AdminQueries admin, rocketmq::Route route) {
+  std::vector<TopicBroker> brokers;
+  for (const wire::QueueData& data : route.queues) {
+    const wire::BrokerData* replicas = route.find_broker(data.broker_name);
+    TopicBroker broker = topic_broker(data.broker_name, replicas, data.read_queue_nums);
+    broker.is_readable = (data.perm & wire::perm::kRead) != 0;
+    broker.is_disputed = route.disputed_masters.contains(data.broker_name);
+    const bool is_writable = (data.perm & wire::perm::kWrite) != 0 && data.write_queue_nums > 0;
+    if (is_writable || route.disagreement.empty()) broker.is_writable = is_writable;
+    if (!is_writable && !broker.is_slave && replicas != nullptr && replicas->enable_acting_master)
+      co_await check_master(admin, broker);
+    brokers.push_back(std::move(broker));
+  }
+  co_return brokers;
+}
+
 }  // namespace
 
 asio::awaitable<Result<std::vector<TopicBroker>>> TopicBrokers::find(LagQuery query, rocketmq::Deadline deadline,
-                                                                     std::string& disagreement) {
+                                                                     RouteNotes& notes) {
   const rocketmq::AdminQueries admin(cluster_, deadline);
   Result<std::vector<TopicBroker>> routed;
   if (is_light_queue(query.topic)) {
@@ -63,12 +93,8 @@ asio::awaitable<Result<std::vector<TopicBroker>>> TopicBrokers::find(LagQuery qu
   } else {
     const auto route = co_await cluster_->route(query.topic, rocketmq::Freshness::cached, deadline);
     if (route) {
-      for (const wire::QueueData& data : route->queues) {
-        routed->push_back(topic_broker(data.broker_name, route->find_broker(data.broker_name), data.read_queue_nums));
-        routed->back().is_readable = (data.perm & wire::perm::kRead) != 0;
-        routed->back().is_disputed = route->disputed_masters.contains(data.broker_name);
-      }
-      disagreement = route->disagreement;
+      routed = co_await brokers_in(admin, *route);
+      notes.disagreement = route->disagreement;
     } else {
       routed = std::unexpected(route.error());
     }
@@ -98,8 +124,10 @@ asio::awaitable<Result<std::vector<TopicBroker>>> TopicBrokers::find(LagQuery qu
     for (const auto& [name, at] : seen) absent.insert(name);
   }
   for (const TopicBroker& broker : brokers) absent.erase(broker.name);
+  for (const std::string& name : retired_) absent.erase(name);
+  notes.without_topic.clear();
   if (!absent.empty()) {
-    auto missing = co_await confirm_missing(admin, query, std::move(absent));
+    auto missing = co_await confirm_missing(admin, query, std::move(absent), notes);
     std::ranges::move(missing, std::back_inserter(brokers));
   }
   if (brokers.empty()) co_return routed;
@@ -160,14 +188,15 @@ asio::awaitable<void> TopicBrokers::find_assigned(rocketmq::AdminQueries admin, 
 }
 
 asio::awaitable<std::vector<TopicBroker>> TopicBrokers::confirm_missing(rocketmq::AdminQueries admin, LagQuery query,
-                                                                        std::set<std::string> names) {
+                                                                        std::set<std::string> names,
+                                                                        RouteNotes& notes) {
   const auto info = co_await admin.cluster_info();
   std::vector<TopicBroker> absent;
   for (const std::string& name : names) {
     const bool registered = info && info->broker_addr_table.contains(name);
     absent.push_back(topic_broker(name, registered ? &info->broker_addr_table.at(name) : nullptr, 0));
   }
-  auto missing = co_await possible_holders(cluster_->io(), admin, std::move(absent), query.topic);
+  auto missing = co_await possible_holders(cluster_->io(), admin, absent, query.topic);
   for (TopicBroker& broker : missing) {
     if (!broker.address.empty()) {
       broker.why_missing = "it is registered, but missing from the topic's route";
@@ -176,10 +205,15 @@ asio::awaitable<std::vector<TopicBroker>> TopicBrokers::confirm_missing(rocketmq
     } else {
       broker.why_missing = "it is expected, but not registered with the name servers";
     }
+    broker.why_missing += fmt::format("; {}", kRetireBrokerAdvice);
     broker.address.clear();
     names.erase(broker.name);
   }
   for (const std::string& name : names) seen_[query.topic].erase(name);
+  for (const TopicBroker& broker : absent) {
+    if (names.contains(broker.name) && !broker.is_slave && query.expected_brokers.contains(broker.name))
+      notes.without_topic.push_back(broker.name);
+  }
   co_return missing;
 }
 

@@ -7,6 +7,7 @@
 #include <chrono>
 #include <map>
 #include <memory>
+#include <optional>
 #include <set>
 #include <string>
 #include <vector>
@@ -24,20 +25,30 @@ struct TopicBroker {
   std::string why_missing;
   bool is_readable = true;   // The topic's permission lets consumers read.
   bool is_disputed = false;  // The name servers list different masters.
+  // Whether producers may send to it. Empty if it is in no route, or the name servers leave a doubt.
+  std::optional<bool> is_writable{};
 
   bool operator==(const TopicBroker&) const = default;
 };
 
+// What the search for a topic's brokers has shown besides them.
+struct RouteNotes {
+  std::string disagreement;                // How the name servers' routes differ.
+  std::vector<std::string> without_topic;  // Expected brokers whose masters do not have the topic.
+};
+
 class TopicBrokers {
  public:
-  // A missing broker is forgotten after `remember_for`, unless a query expects it.
-  TopicBrokers(std::shared_ptr<rocketmq::Cluster> cluster, std::chrono::seconds remember_for)
-      : cluster_(std::move(cluster)), remember_for_(remember_for) {}
+  // A missing broker is forgotten after `remember_for`, unless a query expects it. A `retired` one is never missing.
+  TopicBrokers(std::shared_ptr<rocketmq::Cluster> cluster, std::chrono::seconds remember_for,
+               std::set<std::string> retired)
+      : cluster_(std::move(cluster)), remember_for_(remember_for), retired_(std::move(retired)) {}
+
+  bool is_retired(const std::string& broker) const { return retired_.contains(broker); }
 
   // Errors: those of the name servers; not_found if no broker has or had the topic.
-  // Sets `disagreement` to how the name servers' routes differ.
   boost::asio::awaitable<Result<std::vector<TopicBroker>>> find(LagQuery query, rocketmq::Deadline deadline,
-                                                                std::string& disagreement);
+                                                                RouteNotes& notes);
 
  private:
   using LastSeen = std::map<std::string, std::chrono::steady_clock::time_point>;
@@ -49,10 +60,11 @@ class TopicBrokers {
   boost::asio::awaitable<std::set<std::string>> unrouted_slaves(rocketmq::AdminQueries admin);
   boost::asio::awaitable<void> find_assigned(rocketmq::AdminQueries admin, std::string address, LagQuery query);
   boost::asio::awaitable<std::vector<TopicBroker>> confirm_missing(rocketmq::AdminQueries admin, LagQuery query,
-                                                                   std::set<std::string> names);
+                                                                   std::set<std::string> names, RouteNotes& notes);
 
   std::shared_ptr<rocketmq::Cluster> cluster_;
   std::chrono::seconds remember_for_;
+  std::set<std::string> retired_;
   std::shared_ptr<SeenByTopic> shared_seen_ = std::make_shared<SeenByTopic>();  // Reports can outlive this object.
   SeenByTopic& seen_ = *shared_seen_;
 };

@@ -37,6 +37,9 @@ spec:
             - --listen=:{{ .Values.exporter.port }}
             - --interval={{ .Values.exporter.interval }}
             - --names={{ .Values.exporter.names }}
+            {{- with ((.Values.config).retired).brokers }}
+            - {{ printf "--retired-brokers=%s" (join "," .) | quote }}
+            {{- end }}
             {{- if .Values.exporter.tls }}
             - --tls
             {{- if .Values.brokerCa.configMapName }}

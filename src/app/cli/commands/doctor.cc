@@ -105,7 +105,8 @@ Result<doctor::Findings> check_manifest(const DoctorOptions& options) {
                        scaler->need_of_certificates(),
                        scaler->requires_client_certificate(),
                        &InstalledScaler::problem_of,
-                       InstalledScaler::exposure_to_lost_node()};
+                       InstalledScaler::exposure_to_lost_node(),
+                       scaler->retired()};
   }
   if (options.kafka.cluster.selected()) {
     auto settings = kafka_settings(options.kafka.cluster, options.connection);

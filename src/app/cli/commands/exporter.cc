@@ -4,6 +4,7 @@
 #include <boost/asio/io_context.hpp>
 #include <cstdio>
 
+#include "backlog/retired.h"
 #include "cli/commands/declarations.h"
 #include "cli/connection.h"
 #include "cli/kafka_connection.h"
@@ -137,6 +138,14 @@ settings::List named_pairs(exporter::Config& config) {
   return {set, "TOPIC@GROUP"};
 }
 
+Result<std::set<std::string>> to_retired_entries(const std::vector<std::string>& entries) {
+  for (const std::string& entry : entries) {
+    if (!lag::is_valid_retired_entry(entry))
+      return fail(Errc::invalid_argument, "expected a broker's name, got {}", entry);
+  }
+  return std::set(entries.begin(), entries.end());
+}
+
 Result<std::chrono::milliseconds> to_milliseconds(std::int64_t ms) { return std::chrono::milliseconds(ms); }
 
 settings::Table exporter_settings(ExporterOptions& options) {
@@ -198,6 +207,8 @@ settings::Table rocketmq_exporter_settings(exporter::Config& c) {
       {"--group", "a group to read at a proxy or hosted endpoint, which lists none (repeatable)", named_pairs(c)},
       {"--expected-brokers", "omit lag that a missing one of these brokers might hold",
        List{store_parsed(c.expected_brokers, to_names), "NAME,NAME", true}},
+      {"--retired-brokers", "brokers that were removed on purpose, and hide no lag",
+       List{store_parsed(c.retired_brokers, to_retired_entries), "NAME,NAME", true}},
   };
   for (Setting& setting : table) setting.excludes = "--bootstrap-server";
   return table;

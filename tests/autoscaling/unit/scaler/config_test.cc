@@ -19,6 +19,17 @@ TEST(ScalerSettings, GivenNothingThenDefaultsApply) {
   EXPECT_FALSE(settings->rocketmq.tls);
 }
 
+TEST(ScalerSettings, GivenRetiredNamesThenBothSourcesAndTheExporterHaveThem) {
+  const auto settings = parse_settings(
+      "retired: {brokers: [broker-b], topics: ['old@kafka:9092']}\nexporter: {nameServers: 'ns:9876'}", "scaler.yaml");
+  ASSERT_TRUE(settings) << settings.error().message;
+  EXPECT_THAT(settings->sources.at("rocketmq").retired.brokers, testing::ElementsAre("broker-b"));
+  EXPECT_THAT(settings->sources.at("kafka").retired.topics, testing::ElementsAre("old@kafka:9092"));
+  EXPECT_THAT(settings->exporter->config.retired_brokers, testing::ElementsAre("broker-b"));
+  EXPECT_THAT(parse_settings("retired: {brokers: ['a,b']}", "scaler.yaml").error().message,
+              HasSubstr("expected NAME or NAME@HOST:PORT"));
+}
+
 TEST(ScalerSettings, GivenEverythingThenItArrives) {
   const auto settings = parse_settings(R"(
 grpc:

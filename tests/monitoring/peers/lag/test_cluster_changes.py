@@ -5,7 +5,7 @@ import pytest
 from lag_readers import Readers
 from stock_clients import Clients
 from support import java, ports, wire
-from support.codes import DELETE_TOPIC_IN_BROKER, DELETE_TOPIC_IN_NAMESRV
+from support.codes import DELETE_TOPIC_IN_BROKER, DELETE_TOPIC_IN_NAMESRV, GET_ROUTEINFO_BY_TOPIC
 from support.process import Process
 from support.waiting import settles
 
@@ -67,6 +67,37 @@ def test_a_broker_loses_a_topic_then_its_master_then_its_slave(stack, tmp_path):
     restarted.expect(None, "mails", GROUP, expectedBrokers="broker-a,broker-b")
     assert "broker-b: it is expected" in restarted.scaler_error
     settles(lambda: readers.scaler("mails", GROUP, expectedBrokers="broker-a"), 0)
+
+
+def test_only_a_real_master_shows_that_its_broker_is_drained(stack, tmp_path):
+    assert java.setup() is None
+    port = ports.free(1)
+    stack.callback(java.namesrv(tmp_path / "namesrv", port, "supportActingMaster=true").kill)
+    namesrv, acting = f"127.0.0.1:{port}", ("brokerName=broker-b", "enableSlaveActingMaster=true")
+    first = lag_brokers.add_apache(stack, tmp_path / "first", namesrv, "brokerName=broker-a")
+    master = lag_brokers.add_apache(stack, tmp_path / "master", namesrv, *acting)
+    slave = lag_brokers.add_apache(stack, tmp_path / "slave", namesrv, *acting, "brokerId=1", "brokerRole=SLAVE")
+    settles(lambda: len(lag_brokers.registered(namesrv)), 3)
+    for topic in ("drained", "crashed"):
+        create(topic, first, master)
+    master.update_topic("drained", perm=4)
+    wait_for_replica(slave.address, "crashed", 0)
+    expected = {"expectedBrokers": "broker-a,broker-b"}
+    readers = Readers(stack, namesrv, "--expected-brokers=broker-a,broker-b")
+    for topic in ("drained", "crashed"):
+        readers.expect(0, topic, GROUP, **expected)
+
+    def read(topic):
+        return readers.scaler(topic, GROUP, **expected), readers.exporter("lag_messages", topic=topic, group=GROUP)
+
+    for stopped in (master, slave):
+        kill(stopped)
+        settles(lambda: readers.exporter("lag_estimated", topic="drained"), 1)
+        settles(lambda: (read("drained"), read("crashed")), ((0, 0), (None, None)))
+        assert "retired.brokers" in readers.scaler_error
+        if stopped is master:
+            route = wire.quote_keys(wire.call(namesrv, GET_ROUTEINFO_BY_TOPIC, {"topic": "crashed"}).body.decode())
+            assert f'"0":"{slave.address}"' in route, "the name server lists the slave as the master"
 
 
 def test_consumers_reveal_a_broker_that_died_before_the_first_reading(stack, tmp_path):

@@ -164,6 +164,35 @@ TEST_F(ExporterTest, GivenABrokerThatLeftTheClusterThenItsTopicsAreUnknownAndNot
   EXPECT_EQ(value(all, R"(gantry_rocketmq_broker_up{cluster="DefaultCluster",broker="broker-b"})"), std::nullopt);
 }
 
+TEST_F(ExporterTest, GivenADrainedBrokerThatLeftThenOnlyGroupsWithABacklogThereAreUnknown) {
+  config.expected_brokers = {"broker-a", "broker-b"};
+  servers.routes["t"].queue_datas[1].perm = wire::perm::kRead;
+  servers.add_topic("%RETRY%g", 1);
+  for (int queue = 0; queue < 2; ++queue) {
+    b->offsets[{"g", "t", queue}] = 5;
+    a->offsets[{"slow", "t", queue}] = b->offsets[{"slow", "t", queue}] = 4;
+  }
+  EXPECT_EQ(value(text(), pair("lag_messages", "t", "slow")), 4);
+  servers.brokers.pop_back();
+  const std::string all = text();
+  EXPECT_EQ(value(all, pair("lag_messages")), 4);
+  EXPECT_EQ(value(all, pair("lag_estimated")), 1);
+  EXPECT_EQ(value(all, of_group("retry_messages")), 0);
+  EXPECT_EQ(value(all, pair("lag_messages", "t", "slow")), std::nullopt);
+}
+
+TEST_F(ExporterTest, GivenARetiredBrokerThenItCountsOnlyWhileItRuns) {
+  config.expected_brokers = {"broker-a", "broker-b", "broker-c"};
+  config.retired_brokers = {"broker-b", "broker-c"};
+  EXPECT_EQ(value(text(), pair("lag_messages")), 8);
+  b->server.stop();
+  EXPECT_EQ(value(text(), pair("lag_messages")), 4);
+  servers.brokers.pop_back();
+  const std::string all = text();
+  EXPECT_EQ(value(all, pair("lag_messages")), 4);
+  EXPECT_THAT(all, Not(HasSubstr("broker-b")));
+}
+
 TEST_F(ExporterTest, GivenNoNameServerThenOnlyTheExporterSpeaks) {
   EXPECT_TRUE(value(text(), pair("lag_messages")));
   servers.server.stop();
