@@ -110,17 +110,18 @@ class KafkaTrigger : public triggers::Trigger {
     if (workload_) (*cluster)->set_workload(options_.query, *workload_);
     const SharedReading reading = co_await (*cluster)->read(options_.query, max_age);
     triggers::TriggerRead read = to_trigger_read(reading);
-    if (!reading || !definition_.with_details) co_return read;
-    if (const auto watch = start_scrape()) {
+    if (!reading) co_return read;
+    if (const auto watch = definition_.with_details ? start_scrape() : nullptr) {
       if (definition_.is_read_once) co_await watch->wait_for_scrape();
       add_busy_share(*watch, **reading, read);
     }
-    if (times_commits()) {
+    if (definition_.with_details && times_commits()) {
       const auto speeds = source_->timing().speeds_of(*cluster, options_.query, (*reading)->group);
       for (auto& topic : read.readings) {
         if (speeds.contains(topic->topic)) topic->commit_speed = speeds.at(topic->topic);
       }
     }
+    add_missing_topics((*reading)->group, read);
     co_return read;
   }
 
@@ -131,6 +132,8 @@ class KafkaTrigger : public triggers::Trigger {
     query.fresh_members = true;
     const SharedReading reading = co_await (*cluster)->read(query, max_age);
     if (!reading) co_return std::unexpected(reading.error());
+    if (const auto missing = missing_topics((*reading)->group); !missing.empty())
+      co_return std::unexpected(missing.begin()->second);
     co_return kafka::lag_per_member(settled_lag(options_, **reading));
   }
 
@@ -151,7 +154,7 @@ class KafkaTrigger : public triggers::Trigger {
     const bool is_one_too_low = (*reading)->commits_one_too_low();
     const std::vector<std::uint64_t> member_hashes = member_hashes_of(group);
     auto progress = (*reading)->progress.begin();
-    for (lag::LagReading& topic : kafka::to_topic_readings(group, restoring, options_.background_topics)) {
+    for (lag::LagReading& topic : kafka::to_topic_readings(group, restoring, options_.background_topics_in(group))) {
       if (is_one_too_low) leave_out_committed_records(topic);
       for (lag::QueueReading& queue : topic.queues)
         queue.uncommitted = (progress++)->uncommitted(queue.lag.value_or(0), options_.commit_interval);
@@ -171,9 +174,37 @@ class KafkaTrigger : public triggers::Trigger {
     if (read.gap)
       read.value = trigger_value(options_, **reading, source_->settings().persistent_after, Offline::left_out);
     if (is_one_too_low && read.notice.empty()) read.notice = kafka::kLowCommitAdvice;
-    if (!group.has_commits())
+    if (!group.has_commits() && !group.partitions.empty())
       read.notice = fmt::format("group {} has not committed an offset yet, so offsetResetPolicy applies", group.group);
     return read;
+  }
+
+  // Those that are not retired.
+  std::map<std::string, Error> missing_topics(const kafka::GroupLag& group) const {
+    std::map<std::string, Error> missing;
+    for (const std::string& topic : group.missing_topics) {
+      if (lag::retired_names(source_->settings().retired.topics, info().addresses).contains(topic)) continue;
+      Error error = kafka::missing_topic_error(topic);
+      error.message += fmt::format("; {}", lag::kRetireTopicAdvice);
+      missing.emplace(topic, std::move(error));
+    }
+    return missing;
+  }
+
+  // The other topics then give a lower bound, unless their lag is unknown too.
+  void add_missing_topics(const kafka::GroupLag& group, triggers::TriggerRead& read) const {
+    const auto missing = missing_topics(group);
+    if (missing.empty()) return;
+    const std::set<std::string>& named = options_.query.topics;
+    for (const auto& [topic, error] : missing) {
+      const auto index = std::min(std::distance(named.begin(), named.find(topic)), std::ssize(read.readings));
+      read.readings.emplace(read.readings.begin() + index, std::unexpected(error));
+    }
+    read.gap = triggers::gap_in(read.readings);
+    if (read.gap) return;
+    const bool has_work = read.value.active == true;
+    read.value = unknown_value(options_, missing.begin()->second.message);
+    if (has_work) read.value.active = true;
   }
 
   bool times_commits() const {

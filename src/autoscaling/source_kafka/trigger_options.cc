@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "base/parse_number.h"
+#include "kafka/groups/background_topics.h"
 #include "kafka/model/topic_pattern.h"
 #include "scrape/gauge.h"
 
@@ -29,7 +30,8 @@ kafka::LagQuery read_query(triggers::OptionReader& reader) {
     if (!query.topics.empty()) reader.problem("topicPattern", "cannot be combined with topic");
     query.topic_pattern = *pattern;
   }
-  query.repeated = query.with_tasks = true;
+  query.follows_assignment = reader.boolean("followAssignment").value_or(false);
+  query.repeated = query.with_tasks = query.allows_missing_topics = true;
   const bool earliest = reader.choice("offsetResetPolicy", {"latest", "earliest"}) == "earliest";
   query.policy = earliest ? kafka::ResetPolicy::earliest : kafka::ResetPolicy::latest;
   return query;
@@ -112,6 +114,17 @@ bool TriggerOptions::covers(std::int32_t partition) const {
   if (partition_limitation.empty() || query.topics.empty()) return true;  // KEDA also ignores it without a topic
   return std::ranges::any_of(partition_limitation,
                              [&](PartitionRange range) { return range.first <= partition && partition <= range.last; });
+}
+
+std::optional<std::set<std::string>> TriggerOptions::background_topics_in(const kafka::GroupLag& group) const {
+  const bool wants_none = background_topics && background_topics->empty();
+  if (!query.follows_assignment || wants_none) return background_topics;
+  std::set<std::string> background = background_topics.value_or(std::set<std::string>());
+  const std::set<std::string> topics = group.topics();
+  for (const std::string& topic : topics) {
+    if (!query.topics.contains(topic) && kafka::is_retry_topic(topic, topics)) background.insert(topic);
+  }
+  return background.empty() ? std::nullopt : std::optional(std::move(background));
 }
 
 triggers::Parsed<TriggerOptions> parse_trigger_options(const triggers::TriggerDefinition& definition) {

@@ -34,6 +34,8 @@ struct TriggerOptions {
   bool ensure_even_distribution = false;
 
   bool covers(std::int32_t partition) const;
+  // `background_topics`, with the retry topics that followAssignment has added to the reading.
+  std::optional<std::set<std::string>> background_topics_in(const kafka::GroupLag& group) const;
 };
 
 triggers::Parsed<TriggerOptions> parse_trigger_options(const triggers::TriggerDefinition& definition);

@@ -57,8 +57,8 @@ LagTotals sum_partitions(const TriggerOptions& options, const TrackedLag& readin
   const auto passed_over =
       options.exclude_persistent_lag ? kafka::passed_over_partitions(reading.group) : std::set<kafka::TopicPartition>();
   // As in KEDA, a threshold counts every topic, so detected background topics do not apply.
-  const auto background =
-      kafka::background_topics_of(reading.group, options.background_topics.value_or(std::set<std::string>()));
+  const auto background = kafka::background_topics_of(
+      reading.group, options.background_topics_in(reading.group).value_or(std::set<std::string>()));
   for (std::size_t i = 0; i < reading.progress.size(); ++i) {
     const kafka::PartitionLag& one = reading.group.partitions[i];
     if (!options.covers(one.partition.id)) continue;
@@ -85,7 +85,8 @@ LagTotals sum_partitions(const TriggerOptions& options, const TrackedLag& readin
       if (!settled.age_ms) keep_first_reason(totals.age_unknown, one);
     }
   }
-  if (totals.partitions == 0) totals.lag_unknown = "partitionLimitation matches no partition of the topic";
+  if (totals.partitions == 0 && !reading.group.partitions.empty())
+    totals.lag_unknown = "partitionLimitation matches no partition of the topic";
   return totals;
 }
 

@@ -83,6 +83,10 @@ std::vector<std::span<const PartitionLag>> GroupLag::by_topic() const {
   return topics;
 }
 
+Error missing_topic_error(const std::string& topic) {
+  return {Errc::not_found, fmt::format("topic {} does not exist, or this user lacks Describe permission on it", topic)};
+}
+
 void compute_lag(PartitionLag& partition) {
   if (!partition.unknown.empty() || !partition.log_end) return;
   const std::int64_t end = *partition.log_end;
@@ -100,6 +104,8 @@ void compute_lag(PartitionLag& partition) {
 }
 
 void apply_probe(PartitionLag& partition, const Result<NextRecord>& record, std::int64_t now_unix_ms) {
+  if (record && record->offset < partition.log_end)
+    partition.before_record = std::max<std::int64_t>(0, record->offset - partition.position().offset);
   if (!record) {
     partition.unknown = "the age is unknown and the lag is an upper bound: " + record.error().message;
   } else if (record->offset >= partition.log_end) {
@@ -171,6 +177,7 @@ lag::LagReading to_reading(const GroupLag& group, std::span<const PartitionLag> 
     queue.broker_offset = one.log_end;
     queue.consumer_offset = one.committed;
     queue.lag = one.lag;
+    queue.nominal = one.before_record;
     queue.oldest_age_ms = one.age_ms;
     queue.never_committed = one.never_committed;
     queue.in_open_transaction = one.open_transaction;

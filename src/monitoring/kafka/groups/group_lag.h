@@ -37,6 +37,7 @@ struct PartitionLag {
   std::optional<std::int64_t> age_ms;  // of the oldest unconsumed record; 0 without lag
   bool open_transaction = false;       // that record is not yet visible to read_committed consumers
   std::string unknown;                 // why the lag is empty, or else the age
+  std::int64_t before_record = 0;      // of the lag: offsets before that record, such as a transaction marker
 
   // Where the group will continue. Requires a known lag.
   Position position() const { return {partition, *log_end - *lag}; }
@@ -58,11 +59,15 @@ struct GroupLag {
   // With LagQuery::with_compaction. A topic is missing if it is internal, or its settings could not be read.
   std::map<std::string, bool> is_compacted{};
   std::map<std::string, double> record_shares{};  // the same; only topics with many transaction markers are listed
+  // With LagQuery::allows_missing_topics. They have no partitions here, so the lag is only a lower bound.
+  std::set<std::string> missing_topics{};
 
   bool has_commits() const;
   std::set<std::string> topics() const;
   std::vector<std::span<const PartitionLag>> by_topic() const;
 };
+
+Error missing_topic_error(const std::string& topic);
 
 // Sets `lag` from the offsets. The commit must have been read before the log end.
 void compute_lag(PartitionLag& partition);

@@ -151,6 +151,7 @@ void WaitTracker::apply(GroupLag& group, std::int64_t now_unix_ms) {
     }
     had_lag_ = true;
     partition.set_age(one, now_unix_ms);
+    one.before_record = partition.next_offset() - partition.position;
     one.open_transaction = partition.is_in_open_transaction();
   }
 }

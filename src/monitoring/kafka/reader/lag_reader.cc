@@ -35,8 +35,7 @@ std::vector<TopicPartition> partitions_of(const std::set<std::string>& topics, c
   return partitions;
 }
 
-Result<std::set<std::string>> consumed_topics(const GroupLag& group, const Offsets& commits,
-                                              const ClusterMetadata& metadata) {
+std::set<std::string> consumed_topics(const GroupLag& group, const Offsets& commits) {
   std::set<std::string> topics;
   for (const auto& commit : commits) topics.insert(commit.first.topic);
   if (group.description) {
@@ -44,11 +43,7 @@ Result<std::set<std::string>> consumed_topics(const GroupLag& group, const Offse
       for (const TopicPartition& partition : member.assignment) topics.insert(partition.topic);
     }
   }
-  // Commits and assignments can outlive their topic.
-  std::erase_if(topics, [&](const std::string& topic) { return !metadata.topics.contains(topic); });
-  if (!topics.empty()) return topics;
-  return fail(Errc::not_found,
-              "group {} has no committed offsets or assigned partitions; check its name, or name a topic", group.group);
+  return topics;
 }
 
 struct PendingPartition {
@@ -187,7 +182,10 @@ std::vector<LagAttempt> LagReader::read_commits(const std::vector<LagQuery>& que
       continue;
     }
     asked.push_back(i);
-    requests.push_back({queries[i].group, partitions_of(*named, metadata)});
+    std::set<std::string> wanted = *named;
+    if (queries[i].follows_assignment && !wanted.empty())
+      wanted.merge(generated_topics(queries[i].group, *named, metadata));
+    requests.push_back({queries[i].group, partitions_of(wanted, metadata)});
     topics.push_back(std::move(*named));
   }
   const auto commits = admin_.committed_offsets(requests);
@@ -219,18 +217,41 @@ void LagReader::refresh_descriptions(const std::vector<LagQuery>& queries) {
   for (std::size_t i = 0; i < names.size(); ++i) descriptions_[names[i]] = std::move(described[i]);
 }
 
+Result<std::set<std::string>> LagReader::select_topics(const LagQuery& query, std::set<std::string> named,
+                                                       const GroupLag& group, const Offsets& commits,
+                                                       const ClusterMetadata& metadata) {
+  if (!named.empty() && !query.follows_assignment) return named;
+  std::optional<std::set<std::string>> current;
+  if (query.follows_assignment) current = caches_->current_topics.update(query.group, group.description, Clock::now());
+  // Commits and assignments can outlive their topic.
+  const auto is_deleted = [&](const std::string& topic) { return !metadata.topics.contains(topic); };
+  if (!current || std::ranges::all_of(*current, is_deleted)) current = consumed_topics(group, commits);
+  std::erase_if(*current, is_deleted);
+  if (named.empty() && current->empty()) {
+    return fail(Errc::not_found,
+                "group {} has no committed offsets or assigned partitions; check its name, or name a topic",
+                group.group);
+  }
+  if (named.empty()) return std::move(*current);
+  for (const std::string& topic : generated_topics(query.group, named, metadata)) {
+    if (current->contains(topic)) named.insert(topic);
+  }
+  return named;
+}
+
 // Lists the partitions that the query covers, each with its commit.
-Result<GroupLag> LagReader::lay_out(const LagQuery& query, Result<std::set<std::string>> topics, const Offsets& commits,
+Result<GroupLag> LagReader::lay_out(const LagQuery& query, std::set<std::string> named, const Offsets& commits,
                                     const ClusterMetadata& metadata) {
   GroupLag group{query.group, {}, descriptions_.at(query.group)};
   if (commits.empty() && !group.description && group.description.error().code == Errc::not_found) {
     if (auto checked = share_groups_.refuse(query.group, metadata); !checked) return std::unexpected(checked.error());
   }
-  if (topics->empty()) topics = consumed_topics(group, commits, metadata);
+  const auto topics = select_topics(query, std::move(named), group, commits, metadata);
   if (!topics) return std::unexpected(topics.error());
   for (const std::string& topic : *topics) {
-    if (!metadata.topics.contains(topic))
-      return fail(Errc::not_found, "topic {} does not exist, or this user lacks Describe permission on it", topic);
+    if (metadata.topics.contains(topic)) continue;
+    if (!query.allows_missing_topics) return std::unexpected(missing_topic_error(topic));
+    group.missing_topics.insert(topic);
   }
   for (const TopicPartition& partition : partitions_of(*topics, metadata)) {
     PartitionLag& one = group.partitions.emplace_back();

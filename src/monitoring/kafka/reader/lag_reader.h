@@ -29,6 +29,9 @@ struct LagQuery {
   bool with_compaction = false;  // and the share of transaction markers: both leave offsets without a record
   bool offsets_only = false;     // No record is fetched, so the lag may be only markers.
   bool with_waits = false;       // instead of with_age, for a LagWorker: ages by earlier readings; see wait_tracker.h
+  // Adds the group's current repartition and retry topics to `topics`. Without those, it leaves out abandoned topics.
+  bool follows_assignment = false;
+  bool allows_missing_topics = false;  // They are then listed in GroupLag::missing_topics, and are no error.
 
   auto operator<=>(const LagQuery&) const = default;
 };
@@ -68,7 +71,9 @@ class LagReader {
  private:
   std::vector<LagAttempt> read_commits(const std::vector<LagQuery>& queries, const ClusterMetadata& metadata);
   void refresh_descriptions(const std::vector<LagQuery>& queries);
-  Result<GroupLag> lay_out(const LagQuery& query, Result<std::set<std::string>> topics, const Offsets& commits,
+  Result<std::set<std::string>> select_topics(const LagQuery& query, std::set<std::string> named, const GroupLag& group,
+                                              const Offsets& commits, const ClusterMetadata& metadata);
+  Result<GroupLag> lay_out(const LagQuery& query, std::set<std::string> named, const Offsets& commits,
                            const ClusterMetadata& metadata);
   std::size_t read_log_offsets(std::vector<LagAttempt>& attempts);  // returns how many partitions are new
   void probe_records(const std::vector<LagQuery>& queries, std::vector<LagAttempt>& attempts,

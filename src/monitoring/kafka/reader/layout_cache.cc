@@ -1,6 +1,16 @@
 #include "kafka/reader/layout_cache.h"
 
 namespace gantry::kafka {
+namespace {
+
+// An assignment keeps its time although the rebalance never comes, such as when the instance that planned it hangs.
+bool is_long_overdue(std::optional<std::int64_t> rebalance_at_ms) {
+  constexpr std::chrono::minutes kOverdueMax{10};
+  const auto limit = std::chrono::system_clock::now() - kOverdueMax;
+  return rebalance_at_ms && *rebalance_at_ms < limit.time_since_epoch() / std::chrono::milliseconds(1);
+}
+
+}  // namespace
 
 // A group that was emptied may come back with another assignor, so only a rebalance keeps the last result.
 void LayoutCache::update_plain_group(const GroupLag& group, Clock::time_point now) {
@@ -46,8 +56,9 @@ void LayoutCache::fill(std::span<GroupLag* const> groups, const ClusterMetadata&
   for (GroupLag* group : groups) {
     const auto entry = entries_.find(group->group);
     if (entry == entries_.end()) continue;
-    if (!group->description || group->description->members.empty())
-      entry->second.layout.probing_rebalance_at_ms.reset();
+    auto& probing_at_ms = entry->second.layout.probing_rebalance_at_ms;
+    if (!group->description || group->description->members.empty() || is_long_overdue(probing_at_ms))
+      probing_at_ms.reset();
     group->streams = entry->second.layout;
     group->assigned_together = entry->second.assigned_together;
   }

@@ -4,6 +4,7 @@
 #include <memory>
 
 #include "kafka/model/known_brokers.h"
+#include "kafka/reader/current_topics.h"
 #include "kafka/reader/marker_sampler.h"
 #include "kafka/reader/wait_reader.h"
 
@@ -11,6 +12,7 @@ namespace gantry::kafka {
 
 struct ReaderCaches {
   std::shared_ptr<KnownBrokers> brokers = std::make_shared<KnownBrokers>();
+  CurrentTopics current_topics;
   MarkerSampler markers;
   WaitReader waits;
 

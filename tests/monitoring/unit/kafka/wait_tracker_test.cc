@@ -130,6 +130,18 @@ TEST_F(KafkaWaits, NeverCountMarkersOrAbortedRecordsAlone) {
   EXPECT_EQ(read(110).lag, 0);
 }
 
+TEST_F(KafkaWaits, TellTheMarkerBeforeTheFirstRecordApart) {
+  write(1);
+  write_gap(1);
+  EXPECT_EQ(read(1).lag, 0);
+  write(1);
+  write_gap(1);
+  const PartitionLag next = read(1, 110s);
+  EXPECT_EQ(next.lag, 3);
+  EXPECT_EQ(next.before_record, 1);
+  EXPECT_EQ(read(0).before_record, 0);  // The offsets were reset.
+}
+
 TEST_F(KafkaWaits, CheckANewLagAtOnceWithoutMembersAndOtherwiseWhenItStalls) {
   read(0);
   write_gap(50);
