@@ -12,6 +12,7 @@ namespace {
 // Two triggers of a group become one. Where they differ, it gets KEDA's default, which leaves no record waiting.
 void merge_group(const ExistingScaledObject::Group& other, int line, ExistingScaledObject::Group& group,
                  std::vector<std::string>& warnings) {
+  group.omits_topics |= other.omits_topics;
   if (other.topics.empty()) group.topics.clear();
   if (!group.topics.empty()) group.topics.insert(other.topics.begin(), other.topics.end());
   kube::StringMap differing;
@@ -37,7 +38,8 @@ Result<void> add_group(const kube::Trigger& trigger, ExistingScaledObject& out) 
   const ExistingScaledObject::Group group{.topics = std::set<std::string>(topics.begin(), topics.end()),
                                           .options = converted->kept,
                                           .offset_reset_policy = policy.empty() ? "latest" : policy,
-                                          .trigger_name = trigger.name};
+                                          .trigger_name = trigger.name,
+                                          .omits_topics = !names_a_topic(trigger)};
   const auto [entry, is_new] = out.groups.try_emplace(option_of(trigger, "consumerGroup"), group);
   if (!is_new) merge_group(group, trigger.line, entry->second, out.warnings);
   return {};

@@ -18,6 +18,7 @@ struct ExistingScaledObject {
     kube::StringMap options;          // that mean the same in Gantry's trigger, and that `init` does not choose
     std::string offset_reset_policy;  // with KEDA's default resolved
     std::string trigger_name;
+    bool omits_topics = false;  // It names none, also not through the environment.
   };
 
   std::string name;

@@ -25,6 +25,7 @@ struct TopicFacts {
   bool internal = false;
   std::int32_t task_group = 0;
   bool background = false;
+  bool is_generated = false;              // a repartition, retry or dead-letter topic, whose name a release can change
   std::optional<bool> compacted = false;  // empty: the topic's settings could not be read
   std::optional<double> retention_s{};    // infinite if records never expire; empty: as above
 };
@@ -56,9 +57,11 @@ struct GroupFacts {
   bool may_poll_batches = false;  // Kafka: a member may be Java's consumer, which handles many records between polls
   std::int32_t cooperative_poll_records = 0;  // Kafka: as in lag::LagReading
   bool members_share_a_host = false;
-  std::int32_t hosts = 1;       // Kafka: the members' addresses; at least 1
-  std::int32_t even_hosts = 0;  // Kafka: the members' addresses, if each has the same client IDs; otherwise 0
-  bool is_connect = false;      // Kafka: the members are the tasks of a Kafka Connect sink
+  std::int32_t hosts = 1;               // Kafka: the members' addresses; at least 1
+  std::int32_t even_hosts = 0;          // Kafka: the members' addresses, if each has the same client IDs; otherwise 0
+  std::int32_t members_per_host = 1;    // Kafka: at each of `even_hosts`, without the listeners of background topics
+  bool has_default_client_ids = false;  // Kafka: Java's, which each process numbers from 1
+  bool is_connect = false;              // Kafka: the members are the tasks of a Kafka Connect sink
   // Kafka: partitions, as topic and id, that have records but no commit, although their member commits in others.
   std::set<std::pair<std::string, std::int32_t>> passed_over;
   std::optional<double> offsets_retention_s{};  // Kafka: for a group without members; empty: it could not be read

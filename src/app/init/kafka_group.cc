@@ -14,17 +14,31 @@ namespace {
 
 // Pods of one workload number their consumers alike, so a client ID that repeats at an address shows several pods behind
 // it. Members with different topics belong to different listeners, which are sized by themselves.
-std::int32_t count_even_hosts(const std::vector<kafka::GroupMember>& members) {
+void count_even_hosts(const std::vector<kafka::GroupMember>& members, const Topics& background, GroupFacts& facts) {
   std::map<std::string, std::set<std::string>> clients;
+  std::set<std::string> main_clients;  // A member that is idle in one pod has a partition in another.
   std::set<Topics> listeners;
+  bool has_retry_listeners = false;
   for (const kafka::GroupMember& member : members) {
-    if (!clients[member.host].insert(member.client_id).second) return 0;
+    if (!clients[member.host].insert(member.client_id).second) return;
     Topics topics;
-    for (const kafka::TopicPartition& partition : member.assignment) topics.insert(partition.topic);
-    if (!topics.empty()) listeners.insert(std::move(topics));
+    for (const kafka::TopicPartition& partition : member.assignment) {
+      if (!background.contains(partition.topic)) topics.insert(partition.topic);
+    }
+    has_retry_listeners |= topics.empty() && !member.assignment.empty();
+    if (topics.empty()) continue;
+    listeners.insert(std::move(topics));
+    main_clients.insert(member.client_id);
   }
   const auto is_alike = [&](const auto& host) { return host.second == clients.begin()->second; };
-  return listeners.size() == 1 && std::ranges::all_of(clients, is_alike) ? static_cast<int>(clients.size()) : 0;
+  if (listeners.size() != 1 || !std::ranges::all_of(clients, is_alike)) return;
+  const std::set<std::string>& ids = clients.begin()->second;
+  facts.even_hosts = static_cast<std::int32_t>(clients.size());
+  facts.members_per_host = static_cast<std::int32_t>(has_retry_listeners ? main_clients.size() : ids.size());
+  const std::string prefix = fmt::format("consumer-{}-", facts.group);
+  facts.has_default_client_ids = std::ranges::all_of(ids, [&](const std::string& id) {
+    return id.starts_with(prefix) && parse_number<std::int32_t>(id.substr(prefix.size()));
+  });
 }
 
 void add_kafka_members(const kafka::GroupLag& group, GroupFacts& facts) {
@@ -43,10 +57,11 @@ void add_kafka_members(const kafka::GroupLag& group, GroupFacts& facts) {
     hosts.insert(member.host);
     for (const kafka::TopicPartition& partition : member.assignment) assigned.insert(partition.topic);
   }
-  const auto main_members = kafka::count_main_members(group, kafka::find_background_topics(group));
+  const Topics background = kafka::find_background_topics(group);
+  const auto main_members = kafka::count_main_members(group, background);
   facts.members_share_a_host = main_members && std::ssize(hosts) < main_members->all;
   facts.hosts = std::max(1, static_cast<std::int32_t>(hosts.size()));
-  if (!facts.is_connect) facts.even_hosts = count_even_hosts(members);
+  if (!facts.is_connect) count_even_hosts(members, background, facts);
   if (group.description->rebalancing || assigned.empty()) return;
   facts.has_subscription = true;
   Topics abandoned;
@@ -112,11 +127,13 @@ class KafkaGroup : public LiveGroup {
     background_ = kafka::find_background_topics(*group);
     for (const lag::LagReading& reading : kafka::to_topic_readings(*group, 0, background_)) {
       if (!reading.lag) return fail(Errc::unavailable, "{}", reading.unknown.front());
-      facts.topics[reading.topic] = {.queues = static_cast<std::int32_t>(reading.queues.size()),
-                                     .internal = reading.internal,
-                                     .task_group = reading.task_group,
-                                     .background = reading.background,
-                                     .compacted = reading.compacted};
+      facts.topics[reading.topic] = {
+          .queues = static_cast<std::int32_t>(reading.queues.size()),
+          .internal = reading.internal,
+          .task_group = reading.task_group,
+          .background = reading.background,
+          .is_generated = reading.internal || kafka::is_retry_topic(reading.topic, query_.topics),
+          .compacted = reading.compacted};
       if (!reading.internal && !group->is_compacted.contains(reading.topic))
         facts.topics[reading.topic].compacted.reset();
       facts.consumers = reading.consumers;

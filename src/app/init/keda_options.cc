@@ -68,15 +68,9 @@ bool is_switched_off(const kube::Trigger& trigger, const std::string& flag) {
   return triggers::OptionReader(definition).boolean(flag) == false;
 }
 
-bool names_a_topic(const kube::Trigger& trigger) {
-  return !option_of(trigger, "topic").empty() || !option_of(trigger, "topicFromEnv").empty();
-}
-
 // The changes of meaning that do not come from one option in `metadata`.
 std::vector<std::string> other_trigger_changes(const kube::Trigger& trigger) {
   std::vector<std::string> changes;
-  if (!names_a_topic(trigger))
-    changes.emplace_back("has no topic, but the new one lists today's; add those that the group subscribes to later");
   if (trigger.metric_type == kube::Trigger::MetricType::value)
     changes.emplace_back("loses metricType: with Value, the HPA would multiply the requested size by the current one");
   if (trigger.use_cached_metrics)
@@ -93,6 +87,10 @@ std::vector<std::string> other_trigger_changes(const kube::Trigger& trigger) {
 std::string option_of(const kube::Trigger& trigger, const std::string& name) {
   const auto found = trigger.metadata.find(name);
   return found == trigger.metadata.end() ? std::string() : std::string(trimmed(found->second));
+}
+
+bool names_a_topic(const kube::Trigger& trigger) {
+  return !option_of(trigger, "topic").empty() || !option_of(trigger, "topicFromEnv").empty();
 }
 
 Result<ConvertedOptions> convert_keda_options(const kube::Trigger& trigger) {

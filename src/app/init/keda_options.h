@@ -17,6 +17,9 @@ struct ConvertedOptions {
 // The option without outer spaces, as KEDA reads it. Empty if it is not set.
 std::string option_of(const kube::Trigger& trigger, const std::string& name);
 
+// Whether it has `topic` or `topicFromEnv`.
+bool names_a_topic(const kube::Trigger& trigger);
+
 // Errors: invalid_argument, if a delay target would count other records than the trigger does.
 Result<ConvertedOptions> convert_keda_options(const kube::Trigger& trigger);
 

@@ -20,11 +20,11 @@ constexpr std::int32_t kAssumedPopGrowth = 4;  // times today's replicas
 constexpr std::int64_t kCommitIntervalSecondsMax = 3'600;
 
 // Pods on their node's network share its address. So the addresses count as pods only if they match the replicas, or if
-// there are several and the replicas are unknown.
+// the replicas are unknown and there are several. So does a single one whose client IDs come from one process.
 int members_per_pod(const Request& request, const GroupFacts& facts) {
-  const bool are_pods = request.replicas ? facts.even_hosts == *request.replicas : facts.even_hosts > 1;
-  if (!are_pods || facts.even_hosts == 0 || facts.is_streams) return 1;
-  return std::max(1, static_cast<int>(facts.consumers.value_or(0) / facts.even_hosts));
+  const bool are_pods =
+      request.replicas ? facts.even_hosts == *request.replicas : facts.even_hosts > 1 || facts.has_default_client_ids;
+  return are_pods && !facts.is_streams ? facts.members_per_host : 1;
 }
 
 std::int32_t replicas_of(std::int64_t consumers, int per_replica) {
@@ -46,6 +46,7 @@ class Proposer {
     out_.min_replicas = choose_minimum();
     out_.max_replicas = choose_maximum();
     warn_of_topics();
+    warn_of_held_messages();
     for (const GroupFacts& part : facts_.split_by_filter()) add_trigger(part);
     // The triggers of a group share their causes for a warning.
     std::set<std::string> seen;
@@ -60,6 +61,7 @@ class Proposer {
     add_cluster();
     add_topics(part);
     if (facts_.is_kafka) {
+      add_follow_assignment();
       add_background_topics();
       add_reset_policy();
     } else {
@@ -178,22 +180,60 @@ class Proposer {
       warn(fmt::format("the group also consumes {}, which is not counted", list_text(uncounted)));
   }
 
+  void warn_of_held_messages() {
+    if (!facts_.hides_in_flight) return;
+    warn(fmt::format(
+        "the lag leaves out the messages that the POP consumers hold, so they can be stopped while busy; it includes "
+        "them if the consumers connect through a current gantry proxy. Unless they report their work, as gRPC "
+        "consumers "
+        "do not, a delay target cannot be held: the wait is unknown, and the group {}; a smaller maxCacheMessageCount "
+        "hides fewer messages",
+        request_.capacity ? "is sized by its arrivals and replicaCapacity"
+                          : "shrinks only with replicaCapacity, so pass --capacity with the messages that one replica "
+                            "handles in a second"));
+  }
+
+  // A list that the user gave is written as it is, and so is one that would have no other topic.
+  bool follows_assignment() const {
+    if (!facts_.is_kafka || request_.names_topics) return false;
+    const auto is_generated = [](const auto& one) { return one.second.is_generated; };
+    if (request_.omits_topics) return true;
+    return (facts_.is_streams || std::ranges::any_of(facts_.topics, is_generated)) &&
+           !std::ranges::all_of(facts_.topics, is_generated);
+  }
+
+  bool is_named(const TopicFacts& topic) const { return !topic.is_generated || !follows_assignment(); }
+
+  void add_follow_assignment() {
+    if (!follows_assignment()) return;
+    add("followAssignment", "true",
+        request_.omits_topics ? "a topic that the group has abandoned does not count"
+                              : "the group's repartition and retry topics count, whatever a release names them");
+  }
+
   void add_topics(const GroupFacts& part) {
+    if (request_.omits_topics && !request_.names_topics)
+      return add("topic", std::nullopt, "as for KEDA's trigger, all the group's topics count");
     Topics topics;
-    for (const auto& [name, topic] : part.topics) topics.insert(name);
+    for (const auto& [name, topic] : part.topics) {
+      if (is_named(topic)) topics.insert(name);
+    }
     const char* reason = facts_.is_kafka ? "assigned to the group's members" : "the group's subscription";
     if (!facts_.has_subscription) reason = "ASSUMED: the group has offsets here, but no consumer reports its topics";
-    if (facts_.has_subscription &&
-        std::ranges::any_of(part.topics, [](const auto& one) { return one.second.internal; }))
-      reason = "the input is the demand; a backlog in a repartition topic is only delay";
     if (request_.names_topics) reason = "from --topic";
     add(facts_.is_kafka || topics.size() == 1 ? "topic" : "topics", fmt::format("{}", fmt::join(topics, ",")), reason);
   }
 
   void add_background_topics() {
+    const auto is_background = [](const auto& one) { return one.second.background; };
     Topics background;
     for (const auto& [name, topic] : facts_.topics) {
-      if (topic.background) background.insert(name);
+      if (topic.background && is_named(topic)) background.insert(name);
+    }
+    if (background.empty() && follows_assignment() && std::ranges::any_of(facts_.topics, is_background)) {
+      return add("backgroundTopics", std::nullopt,
+                 "ASSUMED: retry and dead-letter records wait on purpose, so they only keep a replica running; set "
+                 "\"none\" if they need more");
     }
     if (background.empty()) return;
     add("backgroundTopics", fmt::format("{}", fmt::join(background, ",")),
@@ -245,7 +285,7 @@ class Proposer {
     const auto is_listable = [](const std::string& name) { return name.find_first_of(",:; \n") == std::string::npos; };
     if (std::ranges::all_of(facts_.brokers, is_listable)) {
       return add("expectedBrokers", fmt::format("{}", fmt::join(facts_.brokers, ",")),
-                 "they hold the topics now; while one is missing, replicas are kept");
+                 "they hold the topics now; while one is missing and not retired, replicas are kept");
     }
     add("expectedBrokers", std::nullopt, "a broker's name has a separator in it");
     warn("without expectedBrokers, a scaler that starts during a broker's outage misses that broker's backlog");

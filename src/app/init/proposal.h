@@ -28,6 +28,7 @@ struct Request {
   bool is_cluster_authentication = false;
   ClusterAccess access;
   bool names_topics = false;
+  bool omits_topics = false;  // as the trigger of KEDA that is replaced
   std::optional<std::int64_t> target_delay_ms;
   std::optional<double> capacity;
   std::optional<std::int32_t> min_replicas;

@@ -226,13 +226,7 @@ class RocketmqGroup : public LiveGroup {
         subscriptions.committed.contains(reading.topic) ||
         std::ranges::any_of(reading.queues, [](const auto& queue) { return queue.consumer_offset > 0; });
     if (reading.consumers) facts.consumers = std::max(facts.consumers.value_or(0), *reading.consumers);
-    if (reading.pop && !reading.in_flight && !std::exchange(facts.hides_in_flight, true)) {
-      facts.warnings.emplace_back(
-          "the lag leaves out the messages that the POP consumers hold, so they can be stopped while busy; "
-          "it includes them if the consumers connect through a current gantry proxy. Unless they report their work, "
-          "as gRPC consumers do not, a delay target cannot be held: the wait is unknown, and the group shrinks only "
-          "with replicaCapacity; a smaller maxCacheMessageCount hides fewer messages");
-    }
+    facts.hides_in_flight |= reading.pop && !reading.in_flight;
     std::ranges::copy(reading.warnings, std::back_inserter(facts.warnings));
   }
 

@@ -144,6 +144,8 @@ Result<Proposal> propose_replacement(Request request, const WatchedGroup& group,
                                      const ExistingScaledObject::Group& replaced) {
   const bool keeps_policy = request.offset_reset_policy.empty();
   if (keeps_policy) request.offset_reset_policy = replaced.offset_reset_policy;
+  request.names_topics |= !replaced.topics.empty();
+  request.omits_topics = replaced.omits_topics;
   auto proposal = propose(request, group.facts, group.measured);
   if (!proposal) return proposal;
   proposal->trigger_name = replaced.trigger_name;

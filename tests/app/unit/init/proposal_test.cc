@@ -16,11 +16,23 @@ TEST(ConsumersPerReplica, AddressesCountAsPodsOnlyWhereNothingContradictsIt) {
     GroupFacts facts;
     facts.consumers = 6;
     facts.even_hosts = even_hosts;
+    facts.members_per_host = even_hosts > 0 ? 6 / even_hosts : 1;
     Request request;
     request.replicas = replicas;
     request.consumers_per_replica = flag;
     EXPECT_EQ(consumers_per_replica(request, facts), expected) << even_hosts << " " << replicas.value_or(-1);
   }
+}
+
+TEST(ConsumersPerReplica, JavasDefaultClientIdsShowThatOneAddressIsOneProcess) {
+  GroupFacts facts;
+  facts.even_hosts = 1;
+  facts.members_per_host = 3;
+  facts.has_default_client_ids = true;
+  Request request;
+  EXPECT_EQ(consumers_per_replica(request, facts), 3);
+  request.replicas = 3;
+  EXPECT_EQ(consumers_per_replica(request, facts), 1);
 }
 
 }  // namespace

@@ -80,7 +80,8 @@ def test_kedas_defaults_stay(gantry, tmp_path, manifest, bounds):
     options_of(manifest)["partitionLimitation"] = "0"
     done = take_over(gantry, tmp_path, manifest)
     assert spec_of(done)["maxReplicaCount"] == 4
-    for change in ("raise it when you add partitions", "has no topic", "KEDA also ignores it"):
+    assert "topic" not in trigger_of(done)
+    for change in ("raise it when you add partitions", "KEDA also ignores it"):
         assert change in done.stderr
 
 

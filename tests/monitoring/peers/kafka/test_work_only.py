@@ -19,13 +19,17 @@ def test_records_in_a_retry_topic_ask_for_no_replicas(gantry, broker, scaler, na
         broker.commit(name, topic, [1] * 4)
     done = init(gantry, broker, name)
     written = trigger_of(done) | {"replicaCapacity": "1", "targetDelaySeconds": "10"}
-    assert (written["backgroundTopics"], spec_of(done)["maxReplicaCount"]) == (f"{dead},{retry}", 3)
+    assert (written["topic"], written["followAssignment"], spec_of(done)["maxReplicaCount"]) == (name, "true", 3)
+    assert retry not in done.stdout and dead not in done.stdout
     threshold = int(written["lagThreshold"])
 
     as_work = scaler.trigger(broker.bootstrap, name, **written | {"backgroundTopics": "none"})
     as_written = scaler.trigger(broker.bootstrap, name, **written)
+    listed = {"topic": f"{name},{retry},{dead}", "backgroundTopics": f"{dead},{retry}", "followAssignment": "false"}
+    as_listed = scaler.trigger(broker.bootstrap, name, **written | listed)
     eventually(lambda: as_written.value() is not None and as_work.value() == 11 * threshold, "a replica per partition")
     assert 0 < as_written.value() <= threshold
+    assert 0 < as_listed.value() <= threshold
     assert as_written.active() is True
 
 

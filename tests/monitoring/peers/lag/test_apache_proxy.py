@@ -152,7 +152,10 @@ def test_what_grpc_consumers_hold_is_unknown_and_init_says_so(server):
         expected = {"lag": 0, "in_flight": None, "consumers": 1, "mode": "pop"}
         settles(lambda: {name: lag(server.remoting, topic, group)[name] for name in expected}, expected)
         init = ["init", "--group", group, "--deployment", "workers", "--namesrv", server.remoting, "--watch", "1s"]
-        assert "a delay target cannot be held" in gantry.command(*init, timeout_s=60).stderr
+        warnings = gantry.command(*init, timeout_s=60).stderr
+        assert "a delay target cannot be held" in warnings and "pass --capacity" in warnings
+        sized = gantry.command(*init, "--capacity", "20", timeout_s=60)
+        assert 'replicaCapacity: "20"' in sized.stdout and "pass --capacity" not in sized.stderr
 
 
 @pytest.mark.long
@@ -170,8 +173,7 @@ def test_in_local_mode_the_broker_gives_the_lag(stack, tmp_path, version):
         reading = lag(server.namesrv, topic, group)
         print(reading)
         assert (reading["mode"], reading["consumers"]) == ("pop", 1)
-        assert reading["in_flight"] in (None, 4)
-        assert 3 <= reading["lag"] <= 7
+        assert (reading["certainty"], reading["lag"], reading["in_flight"]) == ("complete", 3, None)
         at_proxy = gantry.command("lag", "-n", server.remoting, "-t", topic, "-g", group, "-o", "json", check=False)
         print(at_proxy.stdout, at_proxy.stderr)
         assert at_proxy.returncode != 0 or json.loads(at_proxy.stdout)["lag"] in (None, reading["lag"])
