@@ -141,5 +141,7 @@ def test_a_marker_before_the_first_record_has_not_waited(broker: Broker, scaler:
     broker.produce(name, [1], producer)
     producer.commit_transaction(60)
     eventually(lambda: trigger.value() > 0, "the record")
-    (wait_s,) = (value for key, value in scrape(scaler.metrics_port).items() if "trigger_wait" in key[0] and name in key)
+    (wait_s,) = (
+        value for key, value in scrape(scaler.metrics_port).items() if "trigger_wait" in key[0] and name in key
+    )
     assert wait_s <= time.monotonic() - quiet_until
