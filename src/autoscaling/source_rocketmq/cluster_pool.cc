@@ -62,10 +62,11 @@ Result<PooledCluster> ClusterPool::get(const ClusterAddress& address) {
   reading.retired_brokers = config_.retired_brokers;
   auto source = std::make_shared<triggers::MarkedLag>(std::make_shared<lag::RocketmqLag>(*cluster, reading),
                                                       config_.persistent_after);
-  PooledCluster pooled{*cluster,
-                       std::make_shared<triggers::LagCache>(io_, std::move(source), config_.reading_max_age,
-                                                            triggers::LagCache::ReadAhead::on),
-                       std::make_shared<ArrivalPolls>(io_, *cluster), std::make_shared<lag::LatestReports>(*cluster)};
+  PooledCluster pooled{
+      *cluster,
+      std::make_shared<triggers::LagCache>(io_, std::move(source), config_.reading_max_age,
+                                           triggers::LagCache::ReadAhead::on, config_.request_timeout / 2),
+      std::make_shared<ArrivalPolls>(io_, *cluster), std::make_shared<lag::LatestReports>(*cluster)};
   clusters_.emplace(std::move(key), Entry{pooled, address.access_key, address.secret_key, now});
   return pooled;
 }
