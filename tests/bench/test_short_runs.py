@@ -77,6 +77,7 @@ RUNS = [
     # These two peers are in no package registry.
     run("monitoring/exporter --smoke --without-peers --output {new}"),
     run("monitoring/kafka_exporter --smoke --without-peers --output {new}"),
+    run("monitoring/group_list --groups 4 --topics 2 --rounds 1"),
     run("monitoring/kafka partitions groups silent --seconds 5 --thousands 1 --groups 10", JSON_LINE),
     run("monitoring/kafka keda --seconds 5 --scaled-objects 2", JSON_LINE, kubernetes),
     run("monitoring/lag_reading"),

@@ -38,8 +38,10 @@ bool is_on_unresponsive_broker(const ClusterFacts& facts, const std::string& top
 PopPairReader::PopPairReader(const std::shared_ptr<rocketmq::Cluster>& cluster, const Config& config)
     : io_(cluster->io()),
       config_(config),
-      lag_(cluster, {.remember_broker = config.remember_broker, .timeout = config.request_timeout, .is_server = true}) {
-}
+      lag_(cluster, {.remember_broker = config.remember_broker,
+                     .timeout = config.request_timeout,
+                     .is_server = config.single_run_time.count() == 0,
+                     .retired_brokers = config.retired_brokers}) {}
 
 boost::asio::awaitable<void> PopPairReader::read(ClusterFacts& facts) {
   constexpr std::size_t kPairsAtOnce = 8;  // Each sends a broker several requests at once.
@@ -48,7 +50,8 @@ boost::asio::awaitable<void> PopPairReader::read(ClusterFacts& facts) {
     for (const auto& pair : config_.named_pairs) facts.pop_pairs.try_emplace(pair);
   }
   std::size_t left = facts.pop_pairs.size();
-  const rocketmq::Deadline deadline = std::chrono::steady_clock::now() + config_.request_timeout;
+  const rocketmq::Deadline deadline =
+      std::chrono::steady_clock::now() + std::max(config_.request_timeout, config_.single_run_time);
   std::vector<boost::asio::awaitable<bool>> workers;
   while (workers.size() < std::min(kPairsAtOnce, facts.pop_pairs.size())) {
     workers.push_back(read_until(facts, left, deadline));

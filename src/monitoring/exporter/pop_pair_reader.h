@@ -16,7 +16,8 @@ class PopPairReader {
   // `config` must outlive the reader.
   PopPairReader(const std::shared_ptr<rocketmq::Cluster>& cluster, const Config& config);
 
-  // Fills in `facts.pop_pairs`, after the brokers have been read. No reading starts after Config::request_timeout.
+  // Fills in `facts.pop_pairs`, after the brokers have been read. No reading starts after Config::request_timeout,
+  // or after Config::single_run_time if that is longer.
   boost::asio::awaitable<void> read(ClusterFacts& facts);
 
  private:

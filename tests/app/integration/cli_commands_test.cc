@@ -135,7 +135,7 @@ TEST_F(Commands, GivenAMistypedOptionThenItIsNamedAndNotWhatIsMissing) {
   const Ended ended = run({"lag", "--topik", "t", "--group", "g"});
   EXPECT_EQ(ended.code, 2);
   EXPECT_THAT(ended.err, HasSubstr("there is no option --topik"));
-  EXPECT_THAT(run({"lag", "--topic", "t"}).err, HasSubstr("--group is required"));
+  EXPECT_THAT(run({"consume", "--topic", "t"}).err, HasSubstr("--group is required"));
 }
 
 TEST_F(Commands, GivenASenderWhenInterruptedThenItSaysHowManyItSent) {

@@ -1,13 +1,21 @@
-// gantry lag: one reading of how far a group is behind in a topic.
+// gantry lag: how far one group is behind, or a list of all groups.
+#include <boost/asio/steady_timer.hpp>
+#include <boost/asio/use_awaitable.hpp>
 #include <boost/json/array.hpp>
 #include <cstdio>
+#include <ranges>
+#include <thread>
 
 #include "base/escape.h"
 #include "cli/commands/declarations.h"
 #include "cli/connection.h"
 #include "cli/kafka_group.h"
+#include "cli/lag_list.h"
 #include "cli/output.h"
 #include "cli/values.h"
+#include "exporter/list/cluster_list.h"
+#include "exporter/list/kafka_list.h"
+#include "exporter/list/named_group.h"
 #include "lag/rocketmq_lag.h"
 
 namespace gantry::cli {
@@ -32,7 +40,16 @@ struct LagOptions {
   bool delayed = false;
   std::optional<lag::MessageFilter> filter;
   std::vector<std::string> expected_brokers;
+
+  bool watches() const { return watch.count() > 0; }
+  bool names_one_pair() const { return !group.empty() && !topic.empty() && !topic.contains(','); }
 };
+
+std::set<std::string> split_topics(const std::string& list) {
+  std::set<std::string> topics;
+  for (const auto item : std::views::split(list, ',')) topics.emplace(item.begin(), item.end());
+  return topics;
+}
 
 json::value or_null(std::optional<std::int64_t> value) { return value ? json::value(*value) : json::value(nullptr); }
 
@@ -70,12 +87,14 @@ json::object to_json(const lag::LagReading& reading, bool delayed) {
   return object;
 }
 
-void print_reading(const lag::LagReading& reading, Format format, bool delayed) {
+void print_reading(const lag::LagReading& reading, const std::optional<exporter::LagTrend>& trend, Format format,
+                   bool delayed) {
   json::object object = to_json(reading, delayed);
   object["mode"] = reading.broadcasting ? "broadcast" : reading.pop ? "pop" : "classic";
   object["filter"] = reading.filter ? json::value(reading.filter->expression) : json::value(nullptr);
   object["estimates"] = json::array(reading.estimates.begin(), reading.estimates.end());
   object["warnings"] = json::array(reading.warnings.begin(), reading.warnings.end());
+  if (trend) add_trend(*trend, object);
   if (format != Format::table) return print_object(object, format);
   print_list(object["queues"].as_array(), {"broker", "queue_id", "broker_offset", "consumer_offset", "lag"}, format);
   print("\n");
@@ -88,19 +107,23 @@ void print_reading(const lag::LagReading& reading, Format format, bool delayed) 
   if (delayed) {
     for (const char* name : {"delayed", "delayed_retry"}) sums[name] = object[name];
   }
+  if (trend) add_trend_cells(*trend, sums);
   print_object(sums, format);
   for (const std::string& reason : reading.unknown) print("unknown: " + escape_line(reason) + "\n");
   for (const std::string& reason : reading.estimates) print("estimate: " + escape_line(reason) + "\n");
   for (const std::string& warning : reading.warnings) print("warning: " + escape_line(warning) + "\n");
 }
 
-asio::awaitable<int> run_lag(const LagOptions& options, std::shared_ptr<rocketmq::Cluster> cluster) {
+lag::RocketmqLagConfig single_reading_config(const LagOptions& options) {
   lag::RocketmqLagConfig config;
   config.delayed.read_at_once_max = config.delayed.waiting_max;  // it reads once, so it waits for all of them
   config.delayed.time_max = kDelayedTimeMax;
   if (options.delayed) config.timeout += kDelayedTimeMax;
   config.scan = kSingleReadingScan;
-  lag::RocketmqLag source(cluster, config);
+  return config;
+}
+
+lag::LagQuery rocketmq_query(const LagOptions& options) {
   lag::LagQuery query;
   query.topic = options.topic;
   query.group = options.group;
@@ -108,9 +131,64 @@ asio::awaitable<int> run_lag(const LagOptions& options, std::shared_ptr<rocketmq
   query.needs.delayed = options.delayed;
   query.filter = options.filter;
   query.expected_brokers.insert(options.expected_brokers.begin(), options.expected_brokers.end());
+  return query;
+}
+
+asio::awaitable<void> wait_for_second_reading(asio::io_context& io, std::chrono::steady_clock::time_point at) {
+  asio::steady_timer timer(io, at);
+  co_await timer.async_wait(asio::use_awaitable);
+}
+
+using ReadList = std::function<asio::awaitable<Result<exporter::GroupList>>()>;
+
+asio::awaitable<int> print_rocketmq_list(const LagOptions& options, asio::io_context& io, ReadList read) {
+  auto list = co_await read();
+  if (list && options.watches()) {
+    const exporter::GroupList first = std::move(*list);
+    co_await wait_for_second_reading(io, first.read_at + options.watch);
+    list = co_await read();
+    if (list) exporter::add_trends(first, *list);
+  }
+  if (!list) co_return report(list.error());
+  const ListStyle style{.by_topic = !options.group.empty(), .with_retries = true, .with_trends = options.watches()};
+  print_group_list(*list, style, options.format);
+  co_return kDone;
+}
+
+asio::awaitable<int> run_cluster_lag(const LagOptions& options, std::shared_ptr<rocketmq::Cluster> cluster) {
+  exporter::Config config;
+  config.policy = rocketmq_query(options).policy;
+  config.expected_brokers = options.expected_brokers;
+  exporter::ClusterLister lister(cluster, std::move(config), split_topics(options.topic));
+  const ReadList read = [&] { return lister.read(); };
+  const int code = co_await print_rocketmq_list(options, cluster->io(), read);
+  co_await lister.stop();
+  co_return code;
+}
+
+asio::awaitable<int> run_group_lag(const LagOptions& options, std::shared_ptr<rocketmq::Cluster> cluster) {
+  lag::RocketmqLag source(cluster, single_reading_config(options));
+  const ReadList read = [&] {
+    return exporter::read_named_group(cluster, source, rocketmq_query(options), split_topics(options.topic));
+  };
+  co_return co_await print_rocketmq_list(options, cluster->io(), read);
+}
+
+asio::awaitable<int> run_lag(const LagOptions& options, std::shared_ptr<rocketmq::Cluster> cluster) {
+  lag::RocketmqLag source(cluster, single_reading_config(options));
+  const lag::LagQuery query = rocketmq_query(options);
+  const auto began = std::chrono::steady_clock::now();
   auto reading = co_await source.read(query);
+  std::optional<exporter::LagTrend> trend;
+  if (reading && options.watches()) {
+    const exporter::LagRow first = exporter::to_row(options.topic, *reading);
+    co_await wait_for_second_reading(cluster->io(), began + options.watch);
+    const auto elapsed = std::chrono::steady_clock::now() - began;
+    reading = co_await source.read(query);
+    if (reading) trend = exporter::trend_between(first, exporter::to_row(options.topic, *reading), elapsed);
+  }
   if (!reading) co_return report(reading.error());
-  print_reading(*reading, options.format, options.delayed);
+  print_reading(*reading, trend, options.format, options.delayed);
   const bool never = !reading->queues.empty() && std::ranges::all_of(reading->queues, [](const auto& queue) {
     return queue.never_committed || queue.broker_offset == 0;
   });
@@ -138,6 +216,7 @@ void print_kafka_lag(const WatchedGroup& watched, bool with_status, Format forma
     queue["never_committed"] = one.never_committed;
   }
   if (with_status) object["status"] = watched.status ? json::value(kafka::to_string(*watched.status)) : nullptr;
+  if (with_status) add_trend(watched.trend, object);
   if (format != Format::table) return print_object(object, format);
   print_list(queues, {"topic", "partition", "broker", "broker_offset", "consumer_offset", "lag", "oldest_age_ms"},
              format);
@@ -146,6 +225,7 @@ void print_kafka_lag(const WatchedGroup& watched, bool with_status, Format forma
   for (const char* name : {"lag", "oldest_age_ms", "consumers"}) sums[name] = object[name];
   if (reading.certainty() == lag::Certainty::lower_bound) sums["lag_at_least"] = object["lag_at_least"];
   if (with_status) sums["status"] = object["status"];
+  if (with_status) add_trend_cells(watched.trend, sums);
   print_object(sums, format);
   for (const std::string& reason : reading.unknown) print("unknown: " + escape_line(reason) + "\n");
 }
@@ -159,12 +239,50 @@ int run_kafka_lag(const LagOptions& options) {
   kafka::LagReader reader(*settings, {});
   const auto group = watch_kafka_group(reader, *query, options.watch);
   if (!group) return report(group.error());
-  print_kafka_lag(*group, options.watch.count() > 0, options.format);
+  print_kafka_lag(*group, options.watches(), options.format);
   if (!group->lag.has_commits()) {
     print_error(fmt::format("group {} has no committed offset here: counted from {} (is the name right?)",
                             options.group, options.policy));
   }
   return kDone;
+}
+
+int run_kafka_cluster_lag(const LagOptions& options) {
+  const auto settings = kafka_settings(options.kafka, options.connection);
+  if (!settings) return report(settings.error());
+  auto selection = kafka_topics_query(options.topic, options.topic_pattern);
+  if (!selection) return report(selection.error());
+  if (options.policy == "latest") selection->policy = kafka::ResetPolicy::latest;
+  kafka::LagReader reader(*settings, {.probes = exporter::ClusterLister::kSingleRunTime});
+  auto list = exporter::list_kafka_groups(reader, *selection);
+  if (list && options.watches()) {
+    const exporter::GroupList first = std::move(*list);
+    std::this_thread::sleep_until(first.read_at + options.watch);
+    list = exporter::list_kafka_groups(reader, *selection);
+    if (list) exporter::add_trends(first, *list);
+  }
+  if (!list) return report(list.error());
+  print_group_list(*list, {.with_trends = options.watches()}, options.format);
+  return kDone;
+}
+
+int run_any_lag(const LagOptions& options) {
+  if (options.kafka.selected()) return options.group.empty() ? run_kafka_cluster_lag(options) : run_kafka_lag(options);
+  auto* body = options.group.empty() ? run_cluster_lag : run_group_lag;
+  if (options.names_one_pair()) body = run_lag;
+  return run_with_cluster(options.connection, std::bind_front(body, std::cref(options)));
+}
+
+// Applies the option's check to each item of a comma-separated list.
+CLI::Option* check_each_item(CLI::Option* list) {
+  CLI::Validator* validator = list->get_validator(0);
+  validator->operation([check = *validator](std::string& text) {
+    for (const std::string& item : split_topics(text)) {
+      if (std::string error = check(item); !error.empty()) return error;
+    }
+    return std::string();
+  });
+  return list;
 }
 
 // Kafka allows names that RocketMQ does not; kafka_query checks those.
@@ -192,36 +310,40 @@ void declare_lag(CLI::App& command, Invocation& invocation) {
   add_reports_option(command);
   add_output_option(command, options->format);
   add_kafka_options(command, options->kafka);
-  check_only_for_rocketmq(
-      add_topic(command, "--topic,-t", options->topic,
-                "topic (required for RocketMQ; for Kafka a comma-separated list, by default all that the group consumes)"),
-      options->kafka);
-  check_only_for_rocketmq(add_group(command, "--group,-g", options->group, "consumer group"), options->kafka)
-      ->required();
+  CLI::Option* topic = add_topic(command, "--topic,-t", options->topic,
+                                 "topic, or a comma-separated list (default: all that a group consumes)");
+  check_only_for_rocketmq(check_each_item(topic), options->kafka);
+  CLI::Option* group = add_group(command, "--group,-g", options->group, "consumer group (default: list all groups)");
+  check_only_for_rocketmq(group, options->kafka);
+  add_duration(command, "--watch", options->watch,
+               "watch for this long, such as 30s, and add the rates and the time to catch up; for one Kafka group, add "
+               "its status and end once that is known");
   command.add_option("--offset-reset-policy", options->policy, "start position of a group with no committed offset")
       ->check(CLI::IsMember({"earliest", "latest"}))
       ->capture_default_str();
   command.add_flag("--delayed", options->delayed,
                    "include delayed messages (reads the delay-level queues of Apache brokers)");
   add_filter(command, "--tag-filter", lag::MessageFilter::Type::tag, *options,
-             "count only these tags, such as 'A || B' (default: the group's subscription)");
+             "count only these tags, such as 'A || B' (default: the group's subscription)")
+      ->needs(group);
   add_filter(command, "--sql-filter", lag::MessageFilter::Type::sql, *options,
              "count only messages that match this SQL92 expression")
+      ->needs(group)
       ->excludes("--tag-filter");
   command.add_option("--expected-brokers", options->expected_brokers, "the lag is unknown while one of these is missing")
       ->delimiter(',')
       ->type_name("NAME,NAME");
   add_topic_pattern_option(command, options->kafka, options->topic_pattern);
-  add_duration(command, "--watch", options->watch, "watch the group for up to this long, such as 70s, and add its status")
-      ->group("Kafka")
-      ->needs(options->kafka.selector);
+  command.get_option("--topic-pattern")->remove_needs(group);
   options->kafka.selector->excludes("--delayed", "--tag-filter", "--sql-filter", "--expected-brokers");
-  command.callback([options, &invocation] {
-    if (!options->kafka.selected() && options->topic.empty()) throw CLI::RequiredError("--topic");
-    invocation.run = [options] {
-      if (options->kafka.selected()) return run_kafka_lag(*options);
-      return run_with_cluster(options->connection, std::bind_front(run_lag, std::cref(*options)));
-    };
+  command.callback([options, topic, group, &invocation] {
+    // An empty name is usually a shell variable that is not set.
+    if (group->count() > 0 && options->group.empty()) throw CLI::ValidationError("--group", "the name is empty");
+    if (topic->count() > 0 && options->topic.empty() && !options->kafka.selected())
+      throw CLI::ValidationError("--topic", "the name is empty");
+    if (options->delayed && !options->names_one_pair())
+      throw CLI::ValidationError("--delayed", "it needs --group and a single --topic");
+    invocation.run = [options] { return run_any_lag(*options); };
   });
 }
 
