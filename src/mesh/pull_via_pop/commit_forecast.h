@@ -12,13 +12,17 @@ class CommitForecast {
   static constexpr std::int64_t kShortestHoldMs = 25;
   static constexpr std::int64_t kLongestHoldMs = 1'000;  // A crash repeats the messages that finished in this time.
 
-  // A commit has covered a message `age_ms` after its POP. The steps settle where five of six commits are in time.
+  // A pull has left a message of this age uncommitted. The age of a commit would not show that the forecast was too early,
+  // because it includes the round trip to the client.
+  void on_unfinished(std::int64_t age_ms) {
+    if (static_cast<double>(age_ms) >= expected_ms_) expected_ms_ *= 1.1;
+  }
+
+  // A commit has covered a message of this age. The two steps settle where five of six pulls bring their commit, and the
+  // upper bound lets the forecast follow at once when jobs become much shorter.
   void on_commit(std::int64_t age_ms) {
-    const auto age = static_cast<double>(age_ms);
-    if (expected_ms_ == 0) expected_ms_ = age;
-    expected_ms_ *= age > expected_ms_ + kShortestHoldMs ? 1.1 : 0.98;
-    // A guess that is far off moves at once. Otherwise it would take many messages after the jobs have changed.
-    expected_ms_ = std::clamp(expected_ms_, age / 4, age * 4 + kShortestHoldMs);
+    const auto shortest = static_cast<double>(kShortestHoldMs);
+    expected_ms_ = std::max(std::min(expected_ms_ * 0.98, 4 * static_cast<double>(age_ms)), shortest);
   }
 
   // How long to hold a pull whose queue's oldest uncommitted message has this age.
@@ -28,7 +32,7 @@ class CommitForecast {
   }
 
  private:
-  double expected_ms_ = 0;
+  double expected_ms_ = kShortestHoldMs;
 };
 
 }  // namespace gantry::pull_via_pop

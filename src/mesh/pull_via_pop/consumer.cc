@@ -92,6 +92,8 @@ void Consumer::on_pull(PullId id, const wire::MessageQueue& name, wire::PullMess
     if (header.commit_offset > queue.messages.next_offset() && header.commit_offset < kVirtualOffsetMax)
       queue.messages.on_pull(header.commit_offset);
     commit(queue, header.commit_offset, now_ms);
+    if (const auto popped_ms = queue.messages.first_uncommitted_popped_ms())
+      queue.topic.commits.on_unfinished(now_ms - *popped_ms);
   } else if (reports_ == Reports::unsupported) {
     // An application that pulls by itself asks for more when it has finished the last batch.
     on_finished(queue.topic, queue.messages.count_finished(queue.messages.received_offset()), now_ms);
