@@ -45,6 +45,7 @@ public final class Workers {
         consumer.setClientIP(OPTIONS.getOrDefault("ip", consumer.getClientIP()));
         consumer.setNamesrvAddr(OPTIONS.get("namesrv"));
         consumer.setConsumeThreadMin(number("threads", consumer.getConsumeThreadMin()));
+        consumer.setConsumeThreadMax(Math.max(consumer.getConsumeThreadMin(), consumer.getConsumeThreadMax()));
         consumer.setConsumeMessageBatchMaxSize(number("batch", 1));
         consumer.setMaxReconsumeTimes(number("retries", consumer.getMaxReconsumeTimes()));
         consumer.setConsumeFromWhere(startPosition());
