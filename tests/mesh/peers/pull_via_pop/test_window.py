@@ -1,4 +1,4 @@
-"""The window does not stop a Go consumer whose handlers are free. bench/mesh/conversion_twin measures the throughput."""
+"""The window does not stop a Go consumer whose handlers are free."""
 
 import pytest
 
