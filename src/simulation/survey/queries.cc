@@ -68,7 +68,8 @@ std::string Scope::committed(const Names& groups) const {
 }
 
 std::string Scope::lag(const Names& groups) const {
-  return fmt::format("max by ({}, topic) ({})", exporter->group_label,
+  // The offsets are the latest exporter's. An earlier, higher lag beside them would look like late messages.
+  return fmt::format("min by ({}, topic) ({})", exporter->group_label,
                      series(*this, exporter->lag, {matcher(exporter->group_label, groups)}));
 }
 
