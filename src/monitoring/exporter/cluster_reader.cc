@@ -174,7 +174,7 @@ asio::awaitable<Result<void>> ClusterReader::list_brokers(Cycle& cycle) {
     broker.cluster = facts.brokers.front().cluster;
     broker.failed = Error{Errc::unavailable,
                           "it is expected, but not registered with the name servers; if it was removed on purpose, "
-                          "add it to --retired-brokers"};
+                          "add it to the exporter's --retired-brokers"};
   }
   co_return Result<void>();
 }
