@@ -136,6 +136,7 @@ def test_remoting_consumers_are_counted_at_the_proxy_and_unknown_at_the_brokers(
 @contextlib.contextmanager
 def grpc_consumer_that_holds_four(server, broker, topic, group):
     with contextlib.closing(grpc_calls.Client(server.endpoint)) as client:
+        client.metadata[0] = ("x-mq-client-id", "pod@7@0@k3x9a2zp")  # As the stock clients name themselves.
         subscription = {"topic": {"name": topic}, "expression": {"type": "TAG", "expression": "*"}}
         stream = client.telemetry(
             client_type="PUSH_CONSUMER", subscription={"group": {"name": group}, "subscriptions": [subscription]}

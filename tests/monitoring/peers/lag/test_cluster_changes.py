@@ -94,7 +94,9 @@ def test_only_a_real_master_shows_that_its_broker_is_drained(stack, tmp_path):
         kill(stopped)
         settles(lambda: readers.exporter("lag_estimated", topic="drained"), 1)
         settles(lambda: (read("drained"), read("crashed")), ((0, 0), (None, None)))
-        assert "retired.brokers" in readers.scaler_error
+        # The first reading after the kill still has the old route.
+        settles(lambda: (read("crashed"), "retired.brokers" in readers.scaler_error), ((None, None), True))
+        assert read("drained") == (0, 0)
         if stopped is master:
             route = wire.quote_keys(wire.call(namesrv, GET_ROUTEINFO_BY_TOPIC, {"topic": "crashed"}).body.decode())
             assert f'"0":"{slave.address}"' in route, "the name server lists the slave as the master"
