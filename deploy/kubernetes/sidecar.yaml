@@ -33,6 +33,7 @@ spec:
         {
           'addresses': {'pattern': r'^(([A-Za-z0-9_][A-Za-z0-9_.-]{0,252}|\[[0-9A-Fa-f:.]{2,45}\]):([1-9][0-9]{0,3}|(102[4-9]|10[3-9][0-9]|1[1-9][0-9]{2}|[2-9][0-9]{3}|[1-5][0-9]{4}|6[0-4][0-9]{3}|65[0-4][0-9]{2}|655[0-2][0-9]|6553[0-5]))( *[;,] *([A-Za-z0-9_][A-Za-z0-9_.-]{0,252}|\[[0-9A-Fa-f:.]{2,45}\]):([1-9][0-9]{0,3}|(102[4-9]|10[3-9][0-9]|1[1-9][0-9]{2}|[2-9][0-9]{3}|[1-5][0-9]{4}|6[0-4][0-9]{3}|65[0-4][0-9]{2}|655[0-2][0-9]|6553[0-5])))*)$', 'expected': 'host:port;host:port'},
           'boolean': {'pattern': r'^(true|false)$', 'expected': 'true or false'},
+          'count': {'pattern': r'^([1-9][0-9]{0,3}|10000)$', 'expected': 'a number from 1 to 10000'},
           'cpu': {'pattern': r'^([0-9]{1,3}(\.[0-9]{1,3})?|[0-9]{1,6}m)$', 'expected': 'a CPU quantity, such as 100m or 0.5'},
           'duration': {'pattern': r'^(([3-9]|[1-9][0-9]{1,2})s|([1-9]|[1-5][0-9]|60)m|1h)$', 'expected': 'a duration from 3s to 1h, such as 90s or 5m'},
           'groups': {'pattern': r'^([A-Za-z0-9%|_+-]{1,255}( *, *[A-Za-z0-9%|_+-]{1,255})*)$', 'expected': 'consumer groups, separated by commas'},
@@ -63,6 +64,7 @@ spec:
           'name-servers': {'form': 'addresses', 'default': '', 'required': 'false'},
           'port': {'form': 'port', 'default': '19876', 'required': 'true'},
           'pull-via-pop': {'form': 'groups', 'default': '', 'required': 'false'},
+          'pull-via-pop-concurrency': {'form': 'count', 'default': '', 'required': 'false'},
           'pull-via-pop-orderly': {'form': 'groups', 'default': '', 'required': 'false'},
           'pull-via-pop-quick-takeover': {'form': 'groups', 'default': '', 'required': 'false'},
           'pull-via-pop-switchable': {'form': 'groups', 'default': '', 'required': 'false'},
@@ -202,6 +204,8 @@ spec:
         variables.switchableGroups.map(group, '--pull-via-pop-switchable=' + group) +
         variables.orderlyGroups.map(group, '--pull-via-pop-orderly=' + group) +
         variables.quickTakeoverGroups.map(group, '--pull-via-pop-quick-takeover=' + group) +
+        (variables.settings['pull-via-pop-concurrency'] == '' ? [] :
+          ['--pull-via-pop-concurrency=' + variables.settings['pull-via-pop-concurrency']]) +
         (size(variables.popGroups) > 0 && 'credentials' in variables.secrets ?
           ['--pull-via-pop-credentials=/etc/gantry/credentials/credentials'] : []) +
         (variables.settings['grpc-port'] == '' ? [] :
@@ -381,6 +385,7 @@ spec:
         {
           'addresses': {'pattern': r'^(([A-Za-z0-9_][A-Za-z0-9_.-]{0,252}|\[[0-9A-Fa-f:.]{2,45}\]):([1-9][0-9]{0,3}|(102[4-9]|10[3-9][0-9]|1[1-9][0-9]{2}|[2-9][0-9]{3}|[1-5][0-9]{4}|6[0-4][0-9]{3}|65[0-4][0-9]{2}|655[0-2][0-9]|6553[0-5]))( *[;,] *([A-Za-z0-9_][A-Za-z0-9_.-]{0,252}|\[[0-9A-Fa-f:.]{2,45}\]):([1-9][0-9]{0,3}|(102[4-9]|10[3-9][0-9]|1[1-9][0-9]{2}|[2-9][0-9]{3}|[1-5][0-9]{4}|6[0-4][0-9]{3}|65[0-4][0-9]{2}|655[0-2][0-9]|6553[0-5])))*)$', 'expected': 'host:port;host:port'},
           'boolean': {'pattern': r'^(true|false)$', 'expected': 'true or false'},
+          'count': {'pattern': r'^([1-9][0-9]{0,3}|10000)$', 'expected': 'a number from 1 to 10000'},
           'cpu': {'pattern': r'^([0-9]{1,3}(\.[0-9]{1,3})?|[0-9]{1,6}m)$', 'expected': 'a CPU quantity, such as 100m or 0.5'},
           'duration': {'pattern': r'^(([3-9]|[1-9][0-9]{1,2})s|([1-9]|[1-5][0-9]|60)m|1h)$', 'expected': 'a duration from 3s to 1h, such as 90s or 5m'},
           'groups': {'pattern': r'^([A-Za-z0-9%|_+-]{1,255}( *, *[A-Za-z0-9%|_+-]{1,255})*)$', 'expected': 'consumer groups, separated by commas'},
@@ -411,6 +416,7 @@ spec:
           'name-servers': {'form': 'addresses', 'default': '', 'required': 'false'},
           'port': {'form': 'port', 'default': '19876', 'required': 'true'},
           'pull-via-pop': {'form': 'groups', 'default': '', 'required': 'false'},
+          'pull-via-pop-concurrency': {'form': 'count', 'default': '', 'required': 'false'},
           'pull-via-pop-orderly': {'form': 'groups', 'default': '', 'required': 'false'},
           'pull-via-pop-quick-takeover': {'form': 'groups', 'default': '', 'required': 'false'},
           'pull-via-pop-switchable': {'form': 'groups', 'default': '', 'required': 'false'},
@@ -573,6 +579,7 @@ spec:
         {
           'addresses': {'pattern': r'^(([A-Za-z0-9_][A-Za-z0-9_.-]{0,252}|\[[0-9A-Fa-f:.]{2,45}\]):([1-9][0-9]{0,3}|(102[4-9]|10[3-9][0-9]|1[1-9][0-9]{2}|[2-9][0-9]{3}|[1-5][0-9]{4}|6[0-4][0-9]{3}|65[0-4][0-9]{2}|655[0-2][0-9]|6553[0-5]))( *[;,] *([A-Za-z0-9_][A-Za-z0-9_.-]{0,252}|\[[0-9A-Fa-f:.]{2,45}\]):([1-9][0-9]{0,3}|(102[4-9]|10[3-9][0-9]|1[1-9][0-9]{2}|[2-9][0-9]{3}|[1-5][0-9]{4}|6[0-4][0-9]{3}|65[0-4][0-9]{2}|655[0-2][0-9]|6553[0-5])))*)$', 'expected': 'host:port;host:port'},
           'boolean': {'pattern': r'^(true|false)$', 'expected': 'true or false'},
+          'count': {'pattern': r'^([1-9][0-9]{0,3}|10000)$', 'expected': 'a number from 1 to 10000'},
           'cpu': {'pattern': r'^([0-9]{1,3}(\.[0-9]{1,3})?|[0-9]{1,6}m)$', 'expected': 'a CPU quantity, such as 100m or 0.5'},
           'duration': {'pattern': r'^(([3-9]|[1-9][0-9]{1,2})s|([1-9]|[1-5][0-9]|60)m|1h)$', 'expected': 'a duration from 3s to 1h, such as 90s or 5m'},
           'groups': {'pattern': r'^([A-Za-z0-9%|_+-]{1,255}( *, *[A-Za-z0-9%|_+-]{1,255})*)$', 'expected': 'consumer groups, separated by commas'},
@@ -603,6 +610,7 @@ spec:
           'name-servers': {'form': 'addresses', 'default': '', 'required': 'false'},
           'port': {'form': 'port', 'default': '19876', 'required': 'true'},
           'pull-via-pop': {'form': 'groups', 'default': '', 'required': 'false'},
+          'pull-via-pop-concurrency': {'form': 'count', 'default': '', 'required': 'false'},
           'pull-via-pop-orderly': {'form': 'groups', 'default': '', 'required': 'false'},
           'pull-via-pop-quick-takeover': {'form': 'groups', 'default': '', 'required': 'false'},
           'pull-via-pop-switchable': {'form': 'groups', 'default': '', 'required': 'false'},
