@@ -114,8 +114,8 @@ std::string period_text(const Grid& grid) {
 std::vector<std::string> basis_sentences(const Survey& survey) {
   const Assumptions& assumed = survey.assumptions;
   return {
-      "A replica here is a member of the group, and not a pod. A pod can hold several members, and may have other "
-      "work.",
+      ("A replica here is a member of the group, and not a pod. A pod can hold several members, and may have other "
+       "work."),
       "Each group is simulated on its recorded arrivals, at the rate for each member that its history proves.",
       "\"At least\" marks a group without a recorded backlog. Its members may be much faster; observe mode can tell.",
       fmt::format("A message is late after {}. Bursts shorter than {} are averaged away, which can hide cost and late "

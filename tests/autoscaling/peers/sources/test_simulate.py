@@ -126,7 +126,7 @@ def test_runs_a_year_of_counts(gantry, write):
 
 def test_names_a_kind_in_the_wrong_letter_case(gantry, write):
     policy = write("policy.yaml", "apiVersion: keda.sh/v1alpha1\nkind: scaledobject\n")
-    done = gantry("simulate", "--policy", policy, "--load", "daily", "--capacity", 100)
+    done = gantry("simulate", "--policy", policy, "--load", "daily", "--capacity=100")
     assert done.returncode == 2
     assert 'policy.yaml:2: expected the kind ScaledObject, got "scaledobject"' in done.stderr
 

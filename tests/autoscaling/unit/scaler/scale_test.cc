@@ -27,10 +27,10 @@ TEST(ScaleOfAnObject, FollowsItsTargetTypeAndItsHpa) {
     replicas.put_scaled_object(object.as_object());
     EXPECT_EQ(replicas.scale_of("shop", "a").kind, kind) << spec;
     EXPECT_EQ(replicas.scale_of("shop", "a").replicas, 4);
+    EXPECT_EQ(replicas.scale_of("shop", "a").formula_object, spec.contains("formula") ? "shop/a" : "");
   }
   EXPECT_EQ(replicas.scale_by_metric("shop", "lag", "").value().target, 2'000);
   EXPECT_FALSE(replicas.scale_by_metric("shop", "other", ""));
-  EXPECT_EQ(replicas.scale_of("shop", "a").formula_object, "shop/a") << "the last object has a formula";
 }
 
 TEST(ScaleOfAnObject, AwaitsTheFirstSyncOfItsHpaAndHasItsTolerance) {

@@ -79,12 +79,15 @@ TEST(LowerBound, TheQuietTriggerOfAFormulaFailsOnlyWhileNoOtherGrows) {
   }
 }
 
-TEST(LowerBound, OnlyAnOutageOfOneOfSeveralTopicsGivesOne) {
+TEST(LowerBound, OnlyTheOutageOrLossOfOneOfSeveralTopicsGivesOne) {
   const Result<lag::LagReading> read = lag::LagReading{.lag = 5}, lost = fail(Errc::timeout, "no response");
   EXPECT_TRUE(gap_in({read, lost}));
   EXPECT_FALSE(gap_in({read, read}));
   EXPECT_FALSE(gap_in({lost}));
-  EXPECT_FALSE(gap_in({read, fail(Errc::not_found, "a misspelt topic")}));
+  const Result<lag::LagReading> missing = fail(Errc::not_found, "a misspelt topic");
+  EXPECT_EQ(gap_in({read, missing}).value().kind, lag::Gap::Kind::topic);
+  EXPECT_FALSE(gap_in({missing}));
+  EXPECT_FALSE(gap_in({read, fail(Errc::invalid_argument, "a broadcasting group")}));
 }
 
 TEST(LowerBound, ALostBrokersQueuesKeepTheirPlacesAndReturnWithoutABurst) {
