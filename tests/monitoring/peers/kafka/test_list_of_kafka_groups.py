@@ -43,7 +43,7 @@ def test_watching_a_stopped_group_shows_that_it_does_not_catch_up(broker, gantry
 
 def test_a_silent_broker_makes_the_list_incomplete(cluster, gantry, name):
     cluster.wait_until_healthy()
-    cluster.direct.create_topic(name, -1, replica_assignment=[[1], [2]])
+    cluster.direct.create_topic(name, 2, replica_assignment=[[1], [2]])
     cluster.direct.produce(name, [10, 20])
     for coordinator in 1, 2:
         cluster.direct.commit(group_at(coordinator, name), name, [1, 1])
