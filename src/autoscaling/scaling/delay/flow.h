@@ -155,6 +155,8 @@ struct Capacity {
 // For a group that must grow in one early step, because it cannot rebalance under a backlog.
 struct SingleStep {
   static constexpr double kSettlingSeconds = 60;  // A failed rebalance starts again within this time.
+  // Of the proven rate. A pause that leaves a backlog lowers the throughput further.
+  static constexpr double kPausedShare = 0.85;
 
   enum class Need { none, arrivals_rose, falling_behind };
 

@@ -63,5 +63,31 @@ TEST(RollingUpdate, AddsAtMostOneReplicaToTwelve) {
   }
 }
 
+// Each eager rebalance waits for the longest poll, so a backlog makes the next one longer.
+TEST(RollingUpdate, GrowsBeforeItsRebalancesMakeRecordsLate) {
+  Scenario scenario{.capacity = 1, .duration = 1'140, .startup = 3, .initial = 12, .rate = [](int) { return 10; }};
+  scenario.knows_workload = scenario.in_turns = scenario.awaits_polls = scenario.is_from_init = true;
+  scenario.states_options = false;
+  scenario.minimum = 12;
+  scenario.surge = 1;
+  scenario.ready_after = 30;
+  scenario.deploys = {240};
+  for (unsigned seed = 1; seed <= 20; ++seed)
+    EXPECT_LE(Loop(scenario, Policy::learned, seed).run().late_share, 0.02) << seed;
+  scenario.capacity = 2;
+  for (unsigned seed = 1; seed <= 20; ++seed) EXPECT_LE(Loop(scenario, Policy::learned, seed).run().peak, 13) << seed;
+}
+
+TEST(Pauses, AddNoReplicaToAFastStreamsApplication) {
+  for (unsigned seed = 1; seed <= 20; ++seed) {
+    Scenario scenario = streams_application(1e-4);
+    scenario.commit = 1;  // exactly-once
+    scenario.rate = even_rise(10, 130, 930, 900);
+    scenario.is_paused = [first = 240 + static_cast<int>(seed), seconds = 20 + static_cast<int>(seed) % 10](
+                             int t, const Pod&) { return t >= first && t < 900 && (t - first) % 92 < seconds; };
+    EXPECT_EQ(Loop(scenario, Policy::learned, seed).run().peak, 1) << seed;
+  }
+}
+
 }  // namespace
 }  // namespace gantry::scaling::loop

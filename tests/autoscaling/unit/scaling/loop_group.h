@@ -51,7 +51,7 @@ class ModelledGroup {
   }
   double produced(int queue) const { return static_cast<double>(queues_[queue].log.size()); }
   double lag(int queue) const { return produced(queue) - static_cast<double>(queues_[queue].committed); }
-  bool is_rebalancing() const { return coordinator_.is_rebalancing(); }
+  bool is_rebalancing() const { return coordinator_.is_rebalancing() || is_joining_; }
   int retry_queue() const { return scenario_.queues; }
 
   // How long the oldest message has waited for its handler.
@@ -207,7 +207,11 @@ class ModelledGroup {
         pod.joined_s = t;
       }
     }
-    if (changed && scenario_.cooperative_poll == 0) rebalance(t);
+    is_joining_ = is_joining_ || (changed && scenario_.cooperative_poll == 0);
+    const auto is_in_poll = [t](const Pod& pod) { return !pod.stops_s && (!pod.fetched.empty() || pod.free_s[0] > t); };
+    if (!is_joining_ || (scenario_.awaits_polls && std::ranges::any_of(pods_, is_in_poll))) return;
+    is_joining_ = false;
+    rebalance(t);
   }
 
   void rebalance(int t) {
@@ -248,6 +252,7 @@ class ModelledGroup {
   int next_queue(Pod& pod, int t) {
     int oldest = -1;
     const bool fetches = scenario_.in_turns && pod.fetched.empty();
+    if (fetches && is_joining_) return -1;
     const auto head = [this](int queue) {
       return std::max(queues_[queue].log[queues_[queue].next], queues_[queue].free_s);
     };
@@ -401,6 +406,7 @@ class ModelledGroup {
   int version_ = 0;
   size_t sent_ = 0;
   int paused_until_s_ = 0;
+  bool is_joining_ = false;
   double counted_ = 0;
   double late_ = 0;
 };

@@ -131,6 +131,7 @@ struct Scenario {
   std::function<bool(int, const Pod&)> is_paused{};  // Its process is suspended, but it stays a member.
   std::function<bool(int)> is_incomplete{};          // A member has not reported, so the lag is a lower bound.
   std::optional<double> measured_pause{};            // What the Kafka source reports after a change of size.
+  bool awaits_polls = false;                         // An eager rebalance begins once all pods have ended their polls.
   int counts_from = 0;                               // The cost and the late share leave out the time before this.
 
   bool is_round_robin = false;  // Producers take the queues in turn, and not at random.

@@ -20,8 +20,6 @@ constexpr double kRecoveredShare = 0.8;  // of the best throughput
 constexpr double kSettledSeconds = 86'400;
 constexpr double kCostlyTrialAfterSeconds = 7 * kSettledSeconds;
 constexpr double kScaleInFailsWithinSeconds = 600;
-constexpr double kPausedShare =
-    0.85;  // of the proven rate; a pause that leaves a backlog lowers the throughput further
 constexpr double kSameLoadShare = 0.25;
 constexpr double kExploredLoadMax = 2.6;  // times the busiest replica's load, which is enough to halve the group
 
@@ -96,7 +94,7 @@ void CapacityEstimate::on_measured(double rate) {
 // Members that meet their limit still handle what they have proven.
 void CapacityEstimate::on_outgrown(double proven, std::optional<double> recent) {
   on_measured(proven);
-  if (recent && *recent < kPausedShare * proven) on_slowdown();
+  if (recent && *recent < SingleStep::kPausedShare * proven) on_slowdown();
 }
 
 // A pause or a slowdown does not show what healthy replicas handle, so what was known before it must return.

@@ -44,13 +44,15 @@ std::vector<Arrivals> latest_arrivals(const OffsetHistory& history) {
   return periods;
 }
 
-// Whether a good part of the work certainly waits, and is consumed more slowly than it arrives.
-bool is_falling_behind(const OffsetHistory& history, const Flow& flow) {
+// Whether a good part of the work certainly waits, and is consumed more slowly than it arrives. `proven` is the rate
+// of the whole group.
+bool is_falling_behind(const OffsetHistory& history, const Flow& flow, double proven) {
   const OffsetHistory::Point& now = history.now();
   const OffsetHistory::Point* from = history.before(now, flow.scales.throughput_window());
   if (from == nullptr || from->at_s < flow.undisturbed_since_s()) return false;
   const double error_s = std::min(flow.scales.commit, now.at_s - (&now - 1)->at_s) / 2;
   double share = 0, arriving = 0, consuming = 0;
+  bool has_left_records = false;
   for (size_t i = 0; i < flow.partitions.size(); ++i) {
     const OffsetHistory::Offsets& offsets = now.partitions[i];
     const double wait_s = history.age_at(i, offsets.consumed) - offsets.commit_age_s - error_s;
@@ -59,8 +61,13 @@ bool is_falling_behind(const OffsetHistory& history, const Flow& flow) {
     share += flow.partitions[i].share;
     arriving += (offsets.produced - from->partitions[i].produced) / (now.at_s - from->at_s);
     consuming += rate;
+    has_left_records |= offsets.idle_s == 0 && offsets.consumed < (&now - 1)->partitions[i].produced;
   }
-  return share >= kWaitingShare && arriving > consuming;
+  // Members at their limit still handle what they have proven. Less can be a pause of fast members, who will catch up
+  // alone, until a commit leaves records of the previous reading behind.
+  const bool may_be_fast = !flow.capacity.is_known() && flow.capacity.best.at_least > kAssumedRateMin;
+  const bool may_be_paused = may_be_fast && consuming < SingleStep::kPausedShare * proven * share && !has_left_records;
+  return share >= kWaitingShare && arriving > consuming && !may_be_paused;
 }
 
 }  // namespace
@@ -149,9 +156,9 @@ std::optional<SingleStep> CooperativeGroup::read(const FlowSample& sample, const
   const double proven = step.proven.at_least;
   if (!has_long_polls(poll_records_, proven / consumers_per_replica_, flow.scales.target)) return std::nullopt;
 
-  double covered = proven / busiest_share(flow, *flow.size.replicas);
+  const double share = busiest_share(flow, *flow.size.replicas);
   // A trial with fewer replicas exceeds the proven capacity on purpose.
-  covered = std::max(covered, flow.average_rate) * (flow.capacity.is_known() ? 1 : kUnprovenRise);
+  const double covered = std::max(proven / share, flow.average_rate) * (flow.capacity.is_known() ? 1 : kUnprovenRise);
   std::optional<double> rate = risen_rate(history, covered, flow.average_rate);
   if (rate && !flow.capacity.is_known()) {
     // A scaler that has just started knows too little of the usual arrivals to see a rise.
@@ -165,7 +172,7 @@ std::optional<SingleStep> CooperativeGroup::read(const FlowSample& sample, const
   if (rate) {
     step.need = SingleStep::Need::arrivals_rose;
     step.arrival_rate = std::max(step.arrival_rate, *rate);
-  } else if (flow.size.joined == flow.size.replicas && is_falling_behind(history, flow)) {
+  } else if (flow.size.joined == flow.size.replicas && is_falling_behind(history, flow, proven / share)) {
     step.need = SingleStep::Need::falling_behind;
   }
   const double poll_s = poll_records_ * consumers_per_replica_ / proven;

@@ -196,13 +196,15 @@ class GroupSizer {
   }
 
   // A hand-over delays commits at any speed. Only a commit that leaves old messages behind shows too few replicas.
+  bool has_left_messages() const {
+    return std::ranges::any_of(flow_.partitions, [](const PartitionFlow& one) { return one.behind && one.idle_s == 0; });
+  }
+
   bool awaits_commits() const {
     const double settled_s = static_cast<double>(sample_.at_ms - flow_.size.changed_ms) / 1'000;
     const bool is_handing_over = flow_.interruption.cause == Interruption::Cause::departed_members ||
                                  (sample_.is_serial && sample_.incomplete.empty() && settled_s < scales_.commit_gap());
-    return is_handing_over && std::ranges::none_of(flow_.partitions, [](const PartitionFlow& one) {
-             return one.behind && one.idle_s == 0;
-           });
+    return is_handing_over && !has_left_messages();
   }
 
   // Only a higher load can show the capacity. If it is too high, the backlog gives a measurement.
@@ -212,9 +214,11 @@ class GroupSizer {
       say("keeping {}: {}", plural(current_, "replica"), result_.reason);
       return current_;
     }
-    // A change of size would end the measurement, and the same trial would fail again and again.
-    const int32_t size_max = is_urgent() ? std::max(current_, by_threshold) : current_;
-    if (flow_.average_known && sample_.at_ms - flow_.size.changed_ms >= kTrialAfterMs) {
+    // A change of size would end the measurement, and the same trial would fail again and again. But the rebalances of
+    // a rolling update allow no measurement, and lagThreshold can be far too high for slow members.
+    const bool is_overloaded = !flow_.single_step && is_urgent() && flow_.is_mostly_behind() && has_left_messages();
+    const int32_t size_max = is_urgent() ? std::max(is_overloaded ? 2 * current_ : current_, by_threshold) : current_;
+    if (!is_overloaded && flow_.average_known && sample_.at_ms - flow_.size.changed_ms >= kTrialAfterMs) {
       const int32_t size = std::max(flow_.is_mostly_behind() ? current_ : smallest_trial(),
                                     flow_.partitions_behind == 0 ? 1 : std::min(by_threshold, size_max));
       say("capacity is not measured yet, and a replica has handled {}: {} {}", rate_text(flow_.capacity.best.at_least),
