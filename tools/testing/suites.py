@@ -25,7 +25,6 @@ class Suite:
 # A peer suite uses about half a core. On two cores, more than two overload the Java brokers, which then reject sends.
 SUITES_AT_ONCE = 2
 ALL_CPP = ("-L", "^(unit|input|integration)-")
-PROGRAMS_ON_DISK = 4
 WITHOUT_LONG_SIMULATIONS = ("-E", r"^unit\.(ScenariosLong/|Drawn)")
 # These start clusters of their own. They run apart from the shared Java brokers, which use CPU even when idle.
 PROXY_FAULTS = tuple(
@@ -88,20 +87,18 @@ def _cpp(name: str, kind: str, preset: str = "release", workers: int = 2) -> lis
     ]
 
 
-def _in_batches(name: str, preset: str) -> list[Suite]:
-    """All C++ tests, a few programs at a time. Together, the programs would not fit on a hosted runner's disk."""
-    labels = list(cpp_programs().items())
-    batches = [dict(labels[first : first + PROGRAMS_ON_DISK]) for first in range(0, len(labels), PROGRAMS_ON_DISK)]
+def _by_folder(name: str, preset: str) -> list[Suite]:
+    """All C++ tests, one program at a time. Together, the programs would not fit on a hosted runner's disk."""
     return [
         Suite(
-            f"{name}-{number}",
+            f"{name}-{program.removeprefix('unit_')}",
             "ctest",
-            ("-L", f"^({'|'.join(batch.values())})$"),
+            ("-L", f"^{label}$"),
             preset=preset,
-            targets=tuple(batch),
+            targets=(program,),
             removes_programs=True,
         )
-        for number, batch in enumerate(batches, 1)
+        for program, label in cpp_programs().items()
     ]
 
 
@@ -219,7 +216,7 @@ LONG = [
     dataclasses.replace(suite, name=name, long=True, alone=True, timeout_minutes=120)
     for name, suite in {
         **{suite.name: suite for suite in _cpp("input", "input")},
-        **{suite.name: suite for suite in (*_in_batches("tsan", "tsan"), *_in_batches("ubsan", "asan-ubsan"))},
+        **{suite.name: suite for suite in (*_by_folder("tsan", "tsan"), *_by_folder("ubsan", "asan-ubsan"))},
         **{f"long-{suite.name}": suite for suite in PEERS if suite.name not in ("chaos", "deploy")},
         "long-fleet": FLEET,
         "long-application": APPLICATION,
