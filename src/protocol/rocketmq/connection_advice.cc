@@ -1,5 +1,6 @@
 #include "rocketmq/connection_advice.h"
 
+#include "net/refusal.h"
 #include "rocketmq/client_endpoint.h"
 
 namespace gantry::rocketmq {
@@ -14,7 +15,7 @@ Observed observed_in(const Error& error) {
   if (text.contains("TLS")) return text.contains("certificate") ? Observed::untrusted : Observed::no_tls;
   if (error.code == Errc::permission_denied || error.code == Errc::unauthenticated) return Observed::denied;
   if (error.code == Errc::corrupt || text.contains("unreadable frame")) return Observed::other_protocol;
-  if (error.code == Errc::unavailable && text.contains("Connection refused")) return Observed::refused;
+  if (net::is_refusal(error)) return Observed::refused;
   return text.contains("cannot connect") || text.contains("cannot resolve") ? Observed::unreachable
                                                                             : Observed::no_response;
 }
