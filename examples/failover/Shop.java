@@ -14,11 +14,10 @@ import org.apache.rocketmq.common.message.MessageExt;
 
 /**
  * Sends and receives each kind of message with Apache's client. The arguments are the name server and the kinds,
- * each of which is also a topic and a group. It prints "sent|received KIND NUMBER TIME_MS", and stops
+ * each of which is also a topic and a group. It prints "sent|failed|received KIND NUMBER TIME_MS", and stops
  * sending at a line of input.
  */
 public final class Shop {
-    private static final int ROUTE_REFRESH_MS = 200; // The default of 30 s would hide the pause of the brokers.
     private static final AtomicBoolean SENDING = new AtomicBoolean(true);
 
     /** Leaves every tenth transaction open until the broker asks for its outcome. */
@@ -38,7 +37,6 @@ public final class Shop {
     public static void main(String[] args) throws Exception {
         TransactionMQProducer producer = new TransactionMQProducer("shop");
         producer.setNamesrvAddr(args[0]);
-        producer.setPollNameServerInterval(ROUTE_REFRESH_MS);
         producer.setTransactionListener(new Transactions());
         producer.start();
         for (String kind : args[1].split(",")) {
@@ -75,7 +73,6 @@ public final class Shop {
         boolean pops = kind.equals("pop-retry");
         DefaultMQPushConsumer consumer = new DefaultMQPushConsumer(kind);
         consumer.setNamesrvAddr(nameServer);
-        consumer.setPollNameServerInterval(ROUTE_REFRESH_MS);
         consumer.setConsumeFromWhere(ConsumeFromWhere.CONSUME_FROM_FIRST_OFFSET);
         consumer.setClientRebalance(!pops);
         consumer.subscribe(kind, "*");

@@ -67,6 +67,7 @@ RUNS = [
     run("failover/failover switches --count 1", JSON_LINE, netns.lacking),
     run("failover/failover faults --faults master-killed", JSON_LINE, netns.lacking),
     run("failover/mass_failover --sets 30 --settle 1", r'"left": 0, "without_present_offsets": 0'),
+    run("failover/proxied_switch --count 1", TABLE, netns.lacking, go),
     run("failover/heartbeats --sets 10 --seconds 3", r"per heartbeat: \d"),
     run("mesh/acl {gantry} --rounds 2", r"ratio \d"),
     run("mesh/conversion_cost --smoke", JSON_LINE),

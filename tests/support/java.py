@@ -58,14 +58,20 @@ def mqadmin(directory, *arguments, timeout_s=60, version=None):
     return done.stdout + done.stderr
 
 
+def build(source, version=None, env=None):
+    """Compiles a program for program(). The first call downloads the client, which a network namespace cannot do."""
+    env = _environment(version, env)
+    built = subprocess.run([SCRIPT, "compile", source], capture_output=True, text=True, timeout=600, env=env)
+    if built.returncode != 0:
+        raise RuntimeError(f"cannot compile {source}:\n{built.stderr}")
+
+
 def program(source, directory, *arguments, version=None, env=None, prefix=(), **options):
     """Starts a Java program of one file with the stock client of `version`, and returns its Process.
 
     `prefix` goes before the command, such as `ip netns exec NAME`. `options` are those of Process."""
     env = _environment(version, env)
-    built = subprocess.run([SCRIPT, "compile", source], capture_output=True, text=True, timeout=600, env=env)
-    if built.returncode != 0:
-        raise RuntimeError(f"cannot compile {source}:\n{built.stderr}")
+    build(source, env=env)
     return Process([*prefix, SCRIPT, "run", directory, source, *arguments], env=env, **options)
 
 

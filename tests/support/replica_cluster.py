@@ -312,10 +312,11 @@ class ReplicaCluster(contextlib.ExitStack):
             self.wait_for_sync(300)
         self.wait_for_sends()
 
-    def _read_keys(self):
-        master, keys = self.master(), collections.Counter()
+    def read_keys(self, master, topic):
+        """The keys of a topic's messages, in the order of each queue."""
+        keys = []
         for queue in map(str, range(QUEUES)):
-            fields = {"topic": TOPIC, "queueId": queue}
+            fields = {"topic": topic, "queueId": queue}
             offset, end = 0, int(self.call(master, GET_MAX_OFFSET, fields).fields["offset"])
             fields |= {"consumerGroup": "TOOLS_CONSUMER", "maxMsgNums": "32", "sysFlag": "4", "commitOffset": "0"}
             fields |= {"suspendTimeoutMillis": "0", "subscription": "*", "subVersion": "0", "expressionType": "TAG"}
@@ -324,7 +325,7 @@ class ReplicaCluster(contextlib.ExitStack):
                 assert response.code == 0, f"pull at {offset} of {end}: {response.code} {response.remark}"
                 for record in wire.records(response.body):
                     pairs = (pair.partition(b"\x01") for pair in wire.properties(record).split(b"\x02"))
-                    keys.update(value.decode(errors="replace") for name, _, value in pairs if name == b"KEYS")
+                    keys.extend(value.decode(errors="replace") for name, _, value in pairs if name == b"KEYS")
                 offset = int(response.fields["nextBeginOffset"])
         return keys
 
@@ -343,7 +344,7 @@ class ReplicaCluster(contextlib.ExitStack):
             for producer in producers
         )
         time.sleep(1)  # The last messages have yet to reach the consume queues.
-        stored = self._read_keys()
+        stored = collections.Counter(self.read_keys(self.master(), TOPIC))
         for key, at_ms in collections.ChainMap(quick, stock, *bulk).items():
             event = next((event for event in reversed(self.events) if event.start_ms <= at_ms), self.events[0])
             event.acknowledged += 1

@@ -13,6 +13,7 @@
 #include "proxy/telemetry/view.h"
 #include "proxy/startup_checks.h"
 #include "proxy/config/key_files.h"
+#include "proxy/discovery/master_search.h"
 #include "proxy/discovery/name_server_discovery.h"
 #include "proxy/discovery/xds_discovery.h"
 #include "proxy/downstream/connection_manager.h"
@@ -54,6 +55,8 @@ class Proxy::Impl {
     if (auto listening = listeners_.start(); !listening) return listening;
     if (auto listening = grpc_.start(io_, config_, connections_, access_.get()); !listening) return listening;
     if (!key_files_.is_empty()) reload_keys();
+    pool_.on_send_failed =
+        scope_.guard([this](const std::string& address) { master_search_.on_send_failed(address); });
     dispatcher_.start();
     clusters_.refresh([this] { warn_of_settings(config_, clusters_); });
     return config_.admin ? start_admin() : Result<void>();
@@ -274,13 +277,15 @@ class Proxy::Impl {
                    .endpoints = Endpoints(config_.endpoint_limits),
                    .transport = {io_, broker_client(config_)},
                    .shared = {io_, broker_client(config_)}};
-  Dispatcher dispatcher_{io_, scope_, pool_, config_.request_timeout};
+  MasterSearch master_search_{io_, clusters_};
+  HeldMessages held_{io_, config_.failover_hold.value_or(HeldMessages::kDefaultHold)};
+  Dispatcher dispatcher_{io_, scope_, pool_, held_, config_.request_timeout};
   RouteRules rules_{clusters_, config_.consumers_know_after};
   NameService names_{io_, clusters_, rules_, [this](const remoting::Peer& client, std::string_view broker) {
                        listeners_.assign_port(broker);  // A route can name a broker before discovery does.
                        return addresses_.address(client, broker);
                      }};
-  Router router_{{io_, scope_, config_, clusters_, rules_, pool_, dispatcher_, recorder_}, names_};
+  Router router_{{io_, scope_, config_, clusters_, rules_, pool_, held_, dispatcher_, recorder_}, names_};
   FilterStage filters_{{}, recorder_, [this](ActiveRequest&& request) { router_.route(std::move(request)); }};
   ConnectionManager connections_{io_, filters_, pool_, config_.client_rate_max};
   Listeners listeners_{io_, config_, connections_, addresses_};

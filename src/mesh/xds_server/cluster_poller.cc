@@ -50,6 +50,15 @@ const TopicQueues* ClusterPoller::find(const std::string& topic) const {
   return found == topics_.end() || !found->second.queues ? nullptr : &*found->second.queues;
 }
 
+void ClusterPoller::seek_masters() {
+  if (!name_servers_.is_available() || Clock::now() < next_seek_) return;
+  next_seek_ = Clock::time_point::max();
+  name_servers_.seek_masters([this, began = Clock::now()](bool has_changed) {
+    next_seek_ = began + kSeekInterval;
+    if (has_changed) on_cluster_changed();
+  });
+}
+
 void ClusterPoller::start_round() {
   name_servers_.refresh([this, before = name_servers_.brokers()] { on_refreshed(before != name_servers_.brokers()); });
 }

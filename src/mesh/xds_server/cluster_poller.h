@@ -33,6 +33,7 @@ class ClusterPoller {
 
   static constexpr std::size_t kInFlightMax = 32;
   static constexpr std::chrono::seconds kDownAfter{10};
+  static constexpr std::chrono::milliseconds kSeekInterval{50};
 
   // Starts with the next turn of the event loop. Set the callbacks and the name servers' addresses before that.
   ClusterPoller(boost::asio::io_context& io, std::string name, PollerConfig config);
@@ -43,6 +44,8 @@ class ClusterPoller {
   // Starts polling the topic. Unless it is known to exist, it becomes unknown and is queried at once.
   void watch(const std::string& topic);
   void unwatch(const std::string& topic);
+  // Looks for new masters before the next round, at most every kSeekInterval.
+  void seek_masters();
   // Null while the topic is unknown. A failed query leaves the last result in place.
   const TopicQueues* find(const std::string& topic) const;
 
@@ -79,6 +82,7 @@ class ClusterPoller {
   bool round_active_ = false;
   std::optional<bool> was_available_;
   Clock::time_point available_at_ = Clock::now();
+  Clock::time_point next_seek_;
   bool down_ = false;
   std::uint64_t queries_ = 0;
   std::uint64_t failed_queries_ = 0;

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "rocketmq/cluster.h"
+#include "rocketmq/new_masters.h"
 #include "rocketmq/route.h"
 #include "wire/codes.h"
 #include "wire/headers/route.h"
@@ -86,6 +87,14 @@ void NameServers::refresh(std::function<void()> done) {
           error_ = listed ? "" : listed.error().message;
           if (!listed) return done();
           update_brokers(std::move(*listed), done);
+        });
+}
+
+void NameServers::seek_masters(std::function<void(bool)> done) {
+  query(wire::make_request(wire::request_code::kGetBrokerClusterInfo),
+        [this, addresses = addresses_, done = std::move(done)](const Result<rocketmq::MergedResponse>& merged) {
+          const auto listed = decode_brokers(merged);
+          done(listed && addresses == addresses_ && rocketmq::adopt_new_masters(brokers_, *listed));
         });
 }
 

@@ -40,6 +40,8 @@ class NameServers {
 
   // Lists the brokers again. If no name server lists any, the known brokers stay and error() says why.
   void refresh(std::function<void()> done);
+  // Lists the brokers again, but takes only the new masters. `done` learns whether there was one.
+  void seek_masters(std::function<void(bool)> done);
   // Gives a SUCCESS or TOPIC_NOT_EXIST response, or an error. Requires is_available().
   void query_route(const std::string& topic, OnResponse done);
   // Adds a broker that a route named before the next refresh. Returns whether it is new.

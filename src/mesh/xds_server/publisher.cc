@@ -28,10 +28,16 @@ Publisher::Publisher(boost::asio::io_context& io, ResourceCache& cache, PollerCo
       tick_alarm_(io, [this] { tick(); }) {
   cache_.on_topic_subscribed = [this](const std::string& topic) { on_subscribed(topic); };
   cache_.on_topic_unused = [this](const std::string& topic) { on_unused(topic); };
+  cache_.on_brokers_requested = [this] {
+    for (const auto& poller : pollers_) poller->seek_masters();
+  };
   tick_alarm_.ring_after(kTickInterval);
 }
 
-Publisher::~Publisher() { cache_.on_topic_subscribed = cache_.on_topic_unused = nullptr; }
+Publisher::~Publisher() {
+  cache_.on_topic_subscribed = cache_.on_topic_unused = nullptr;
+  cache_.on_brokers_requested = nullptr;
+}
 
 Result<void> Publisher::configure(const route_config::Mesh& mesh) {
   std::vector<std::string> names;

@@ -49,7 +49,10 @@ Result<void> ResourceCache::watch(Type type, const std::string& name, Watcher& w
   if (subscriptions_ >= limits_.subscriptions_max)
     return fail(Errc::resource_exhausted, "this replica serves at most {} subscriptions: add replicas",
                 limits_.subscriptions_max);
-  if (entries[name].watchers.insert(&watcher).second) ++subscriptions_;
+  const bool is_new = entries[name].watchers.insert(&watcher).second;
+  if (is_new) ++subscriptions_;
+  if (!is_new && type == Type::endpoints && name == xds::kAllBrokersCluster && on_brokers_requested)
+    on_brokers_requested();
   if (type == Type::route && on_topic_subscribed) on_topic_subscribed(name);
   return {};
 }

@@ -50,6 +50,7 @@ class ResourceCache {
 
   std::function<void(const std::string& topic)> on_topic_subscribed;  // for every subscription, even a repeated one
   std::function<void(const std::string& topic)> on_topic_unused;      // its last subscriber has left
+  std::function<void()> on_brokers_requested;  // A subscriber to the list of all brokers has subscribed again.
 
   // Valid until the next change. An unknown name gives a resource that does not exist.
   const Resource& get(xds::Type type, const std::string& name) const;

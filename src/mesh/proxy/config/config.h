@@ -68,6 +68,8 @@ struct Config {
   std::optional<AccessLogConfig> access_log;
   // Of a request that waits for no message; of one that does, this beside its own time. Clients have given up long before.
   std::chrono::milliseconds request_timeout{15'000};
+  // How long a send waits while its replica set changes its master. Empty: it does not wait.
+  std::optional<std::chrono::milliseconds> failover_hold;
   // After a broker was restarted. Clients tell brokers every 30 s of what groups they are, and we hear of a broker within 5 s.
   std::chrono::milliseconds members_known_after{45'000};
   // Of new queues: they ask for them every 30 s, and share them every 20 s. See routing/live_routes.h.

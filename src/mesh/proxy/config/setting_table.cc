@@ -68,6 +68,11 @@ Result<std::int64_t> parse_invisible_ms(std::int64_t ms) {
   return ms;
 }
 
+Result<std::chrono::milliseconds> parse_failover_hold(std::int64_t ms) {
+  if (ms < 100 || ms > 10'000) return fail(Errc::invalid_argument, "expected 100ms to 10s, below the clients' timeout");
+  return std::chrono::milliseconds(ms);
+}
+
 File key_file(Config& config, std::string& name, Result<void> (*load)(Config&)) {
   return {[&config, &name, load](const std::string& file) {
     name = file;
@@ -100,6 +105,8 @@ settings::Table routing_settings(Config& c) {
        Switch{turn_on(c.keep_store_hosts)}},
       {"--vip-channel", "also listen on each port minus 2, for Java clients before 4.5",
        Switch{turn_on(c.vip_channel)}},
+      {"--failover-hold", "how long a send waits for a new master; use 2s if clients wait for 3s (default: off)",
+       Duration{store_parsed(c.failover_hold, parse_failover_hold)}},
       {"--consumer-group", "GROUP=OTHER: rename a consumer group, so that a canary gets every message",
        List{store_parsed(c.consumer_groups, parse_renamed_groups)}},
       {"--config", "routes in Gantry's or Envoy's YAML; reloaded when they change", File{store(c.mesh_file)}},

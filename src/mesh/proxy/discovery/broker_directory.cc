@@ -10,6 +10,7 @@
 #include "proxy/protocol/probe.h"
 #include "rocketmq/gather.h"
 #include "rocketmq/identity.h"
+#include "rocketmq/new_masters.h"
 #include "rocketmq/route.h"
 #include "wire/body.h"
 #include "wire/codes.h"
@@ -85,6 +86,28 @@ asio::awaitable<void> BrokerDirectory::ask() {
                         : answer.error().message);
   }
   end_round(false);  // what they said last stays when they say nothing: the brokers are mostly still there
+}
+
+void BrokerDirectory::seek_masters() {
+  if (scope_.is_cancelled() || !answered_ || inherited_ || std::exchange(is_seeking_, true)) return;
+  scope_.spawn("the lookup of new masters", [self = shared_from_this()] { return self->look_up_masters(); });
+}
+
+asio::awaitable<void> BrokerDirectory::look_up_masters() {
+  auto request = wire::make_request(wire::request_code::kGetBrokerClusterInfo);
+  const auto response =
+      co_await cluster_->ask_name_server(std::move(request), std::chrono::steady_clock::now() + kDiscoveryTimeout);
+  is_seeking_ = false;
+  if (scope_.is_cancelled() || !response || response->code != wire::response_code::kSuccess) co_return;
+  const auto info = wire::decode_body<wire::ClusterInfo>(response->body);
+  if (!info) co_return;
+  without_master_.clear();
+  for (const auto& [name, broker] : info->broker_addr_table) {
+    if (rocketmq::master_of(broker) == nullptr) without_master_.insert(name);
+  }
+  if (!rocketmq::adopt_new_masters(brokers_, info->broker_addr_table)) co_return;
+  ++version_;
+  on_answer_();
 }
 
 BrokerDirectory::Brokers BrokerDirectory::masters_missing_in(const Brokers& named) {
@@ -173,6 +196,7 @@ void BrokerDirectory::take(Brokers brokers, Brokers unnamed) {
   };
   if (!std::ranges::equal(brokers_, brokers, same)) ++version_;
   brokers_ = std::move(brokers);
+  without_master_.clear();
 }
 
 bool BrokerDirectory::comes_back(const wire::Command& request) {

@@ -9,6 +9,7 @@
 #include <map>
 #include <memory>
 #include <optional>
+#include <set>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -59,9 +60,13 @@ class BrokerDirectory : public std::enable_shared_from_this<BrokerDirectory> {
   // Called once the name servers were asked anew; at once when they just were.
   using Done = std::move_only_function<void()>;
   void refresh(Done done);
+  // See Discovery. One such lookup is in flight at a time.
+  void seek_masters();
+  bool was_seen_without_master(std::string_view broker) const { return without_master_.contains(broker); }
 
  private:
   boost::asio::awaitable<void> ask();
+  boost::asio::awaitable<void> look_up_masters();
   // Brokers whose master is known, and is not in what the name servers say now.
   Brokers masters_missing_in(const Brokers& named);
   bool was_unnamed_for_long(std::string_view broker) const;
@@ -91,6 +96,8 @@ class BrokerDirectory : public std::enable_shared_from_this<BrokerDirectory> {
   const std::string mark_;                       // of the questions from here
   bool came_back_ = false, leads_back_ = false;  // the question that is under way; the last one
   bool asking_ = false, was_asked_ = false, answered_ = false;
+  bool is_seeking_ = false;
+  std::set<std::string, std::less<>> without_master_;  // at the last seek_masters(), unless a refresh has followed it
   net::Scope scope_{cluster_->io()};
 };
 

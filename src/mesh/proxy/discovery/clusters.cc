@@ -116,6 +116,11 @@ const std::string* Clusters::master(std::string_view broker) const {
   return data == nullptr ? nullptr : rocketmq::master_of(*data);
 }
 
+bool Clusters::has_slaves(std::string_view broker) const {
+  const wire::BrokerData* data = find(broker);
+  return data != nullptr && data->broker_addrs.size() > (rocketmq::master_of(*data) == nullptr ? 0U : 1U);
+}
+
 std::vector<std::string> Clusters::masters() const {
   std::vector<std::string> addresses;
   for (const ClusterPtr& cluster : all_) std::ranges::move(cluster->masters(), std::back_inserter(addresses));

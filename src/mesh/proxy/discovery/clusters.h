@@ -59,6 +59,7 @@ class Clusters {
   const std::string* address(std::string_view broker, bool reads) const;  // See broker_address().
   const std::string* master(std::string_view broker) const;               // Never an acting master.
   std::vector<std::string> masters() const;
+  bool has_slaves(std::string_view broker) const;
   struct Location {
     std::string cluster, broker;  // Empty for an unknown address.
   };

@@ -79,6 +79,10 @@ class Discovery {
   virtual bool has_missing_brokers() const { return false; }
   // Calls `done` when brokers() is as current as it can be: possibly at once, but never while the state is pending.
   virtual void refresh(Done done) = 0;
+  // Starts a lookup that changes brokers() only where there is a new master. The implementation limits its rate.
+  virtual void seek_masters() {}
+  // Whether the last seek_masters() found the broker without a master, which brokers() may not show yet.
+  virtual bool was_seen_without_master(std::string_view /*broker*/) const { return false; }
 
   // A topic's brokers and queues, possibly cached. Callers for one topic resume in call order. The error not_found
   // means that the topic is absent. Any other error means that nothing is known about it.

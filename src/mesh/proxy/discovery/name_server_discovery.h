@@ -35,6 +35,10 @@ class NameServerDiscovery final : public Discovery {
   BrokerPresence presence(std::string_view broker) const override;
   bool has_missing_brokers() const override { return directory_->misses_some(); }
   void refresh(Done done) override { directory_->refresh(std::move(done)); }
+  void seek_masters() override { directory_->seek_masters(); }
+  bool was_seen_without_master(std::string_view broker) const override {
+    return directory_->was_seen_without_master(broker);
+  }
   boost::asio::awaitable<Result<rocketmq::Route>> route(std::string topic, Deadline deadline) override;
   bool has_cached_route(std::string_view topic, std::string_view broker) const override;
   boost::asio::awaitable<Result<wire::Command>> query(wire::Command request) override;

@@ -95,8 +95,19 @@ DiscoveryState XdsDiscovery::state() const {
 }
 
 void XdsDiscovery::refresh(Done done) {
-  if (!starting_) return done();  // the control plane pushes every change
-  waiting_for_startup_.push_back(std::move(done));
+  if (starting_) return waiting_for_startup_.push_back(std::move(done));
+  seek_masters();
+  done();  // The control plane pushes every change.
+}
+
+// Gantry's control plane takes a repeated subscription to the list of brokers as a request to look for new masters.
+void XdsDiscovery::seek_masters() {
+  constexpr std::int64_t kSeekIntervalMs = 90;
+  if (stopped_ || !cache_.has_broker_list() || steady_now_ms() < next_seek_ms_) return;
+  if (session_.protocol() != xds_client::Protocol::delta || !session_.server_reports_missing()) return;
+  next_seek_ms_ = steady_now_ms() + kSeekIntervalMs;
+  session_.request_again(xds::Type::endpoints, std::string(xds::kAllBrokersCluster));
+  connection_.flush_soon();
 }
 
 bool XdsDiscovery::is_pending(std::string_view name, const wire::Command& request) {

@@ -30,6 +30,7 @@ class XdsDiscovery final : public Discovery, public OnDemandTopics {
   DiscoveryState state() const override;
   const Brokers& brokers() const override { return cache_.brokers(); }
   void refresh(Done done) override;
+  void seek_masters() override;
   boost::asio::awaitable<Result<rocketmq::Route>> route(std::string topic, Deadline deadline) override;
   bool has_cached_route(std::string_view topic, std::string_view broker) const override;
   boost::asio::awaitable<Result<wire::Command>> query(wire::Command request) override;
@@ -63,6 +64,7 @@ class XdsDiscovery final : public Discovery, public OnDemandTopics {
   net::Alarm fetch_alarm_, sweep_alarm_, startup_alarm_;
   std::function<void()> notify_;
   std::vector<Done> waiting_for_startup_;
+  std::int64_t next_seek_ms_ = 0;
   std::uint64_t fetch_timeouts_ = 0;
   bool starting_ = true;  // until the broker list arrives, the first connection fails or kDiscoveryTimeout passes
   bool stopped_ = false;

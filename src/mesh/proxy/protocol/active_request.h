@@ -31,6 +31,7 @@ struct ActiveRequest : remoting::Request {
   bool is_recorded = false;        // Already counted in the metrics and the access log.
   bool is_internal = false;        // Issued by a filter, not by the client.
   bool is_shared = false;          // Sent over the proxy's own connection, which does not register the client.
+  bool is_copied = false;          // The proxy keeps its body until the response, so that stays counted as memory.
 
   const RequestKind& kind() const { return kind_of(command.code); }
   // The topic in the header, or empty. Valid until the header changes.

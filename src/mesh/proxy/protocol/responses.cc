@@ -13,6 +13,16 @@ bool was_not_executed(const Error& error) {
   return error.code == Errc::unavailable || error.code == Errc::resource_exhausted;
 }
 
+bool may_be_master_change(const wire::Command& response) {
+  switch (response.code) {
+    case rc::kServiceNotAvailable:
+    case rc::kGoAway: return true;
+    case rc::kSystemBusy: return response.remark.starts_with("[REJECTREQUEST]");  // also from an overloaded master
+    case rc::kSystemError: return response.remark.starts_with("in-sync replicas not enough");
+    default: return false;
+  }
+}
+
 wire::Command transport_failure(std::string_view peer, const Error& error) {
   // A timeout must not become SYSTEM_BUSY, which tells a proxy in front of this one that nothing was stored.
   const bool is_unknown = !was_not_executed(error);

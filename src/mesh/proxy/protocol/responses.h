@@ -13,6 +13,9 @@ namespace gantry::proxy {
 // Whether a transport error proves that the peer did not execute the request.
 bool was_not_executed(const Error& error);
 
+// Whether the response to a send can mean that the master is changing. Such a send has certainly not been stored.
+bool may_be_master_change(const wire::Command& response);
+
 // The retryable response for a request that `peer` ("broker" or "client") did not respond to.
 wire::Command transport_failure(std::string_view peer, const Error& error);
 

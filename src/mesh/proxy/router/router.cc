@@ -39,8 +39,10 @@ void Router::route_loaded(ActiveRequest&& request) {
   if (request.broker && request.is_barred_from(*request.broker)) [[unlikely]]
     return request.reply.fail(barred_from(*request.broker));
   // A filter sends only retries, which stay on their broker whatever the routes say.
-  if (routing::routed_as(request_code) == routing::kSends && !request.is_internal)
+  if (routing::routed_as(request_code) == routing::kSends && !request.is_internal) {
+    if (context_.config.failover_hold) return failover_hold_.send(std::move(request));
     return route_send(std::move(request), true);
+  }
 
   const AnsweredBy answered_by = request.kind().answered_by;
   if (answered_by == AnsweredBy::name_server) {

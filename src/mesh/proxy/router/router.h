@@ -5,10 +5,13 @@
 //   sends that may change broker    Balancer
 //   requests that name no broker    TopicRouter
 //   everything else                 the named broker
+//
+// With --failover-hold, a send first passes through FailoverHold.
 #pragma once
 
 #include "net/log_limit.h"
 #include "proxy/router/balancer.h"
+#include "proxy/router/failover_hold.h"
 #include "proxy/router/group_router.h"
 #include "proxy/router/name_service.h"
 #include "proxy/router/router_context.h"
@@ -19,7 +22,12 @@ namespace gantry::proxy {
 class Router {
  public:
   Router(const RouterContext& context, NameService& names)
-      : context_(context), names_(names), balancer_(context, names), groups_(context), topics_(context) {}
+      : context_(context),
+        names_(names),
+        balancer_(context, names),
+        groups_(context),
+        topics_(context),
+        failover_hold_(context, [this](ActiveRequest&& send) { route_send(std::move(send), true); }) {}
 
   void route(ActiveRequest&& request);
 
@@ -36,6 +44,7 @@ class Router {
   Balancer balancer_;
   GroupRouter groups_;
   TopicRouter topics_;
+  FailoverHold failover_hold_;
   net::LogLimit unknown_broker_log_;
 };
 

@@ -19,6 +19,7 @@ struct RouterContext {
   Clusters& clusters;
   const RouteRules& rules;
   BrokerPool& pool;
+  HeldMessages& held;
   Dispatcher& dispatcher;
   RequestRecorder& recorder;
 };

@@ -2,7 +2,9 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <memory>
+#include <string>
 #include <unordered_map>
 
 #include "proxy/discovery/clusters.h"
@@ -25,6 +27,8 @@ struct BrokerPool {
   remoting::Client shared;
   std::size_t cleanup_requests = 0;  // In flight for filters whose client has disconnected.
   std::unordered_map<std::uint64_t, std::weak_ptr<UpstreamSession>> session_by_connection{};
+  // A send to this address has failed in a way that a change of master would explain.
+  std::function<void(const std::string& address)> on_send_failed = [](const std::string&) {};
 };
 
 }  // namespace gantry::proxy

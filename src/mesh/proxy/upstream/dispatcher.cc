@@ -33,15 +33,15 @@ remoting::ResponseCallback relay_to(remoting::Reply reply) {
 
 }  // namespace
 
-Dispatcher::Dispatcher(boost::asio::io_context& io, net::Scope& scope, BrokerPool& pool,
+Dispatcher::Dispatcher(boost::asio::io_context& io, net::Scope& scope, BrokerPool& pool, HeldMessages& held,
                        std::chrono::milliseconds timeout)
     : scope_(scope),
       pool_(pool),
       timeout_(timeout),
-      held_(io),
+      held_(held),
       health_checks_(
           io, scope, pool.endpoints, pool.transport, [this](const std::string& address) { on_ejected(address); },
-          [this](const std::string& address) { held_.answers(address); },
+          [this](const std::string& address) { held_.release(address); },
           [this](const std::string& address) { on_sends_stalled(address); },
           [this](const std::string& address) { return oldest_connection(address); }) {}
 
@@ -51,7 +51,8 @@ void Dispatcher::forward(const std::string& address, ActiveRequest&& request) {
   const bool is_send = routing::routed_as(request.command.code) == routing::kSends;
   const auto wait = is_send ? std::chrono::milliseconds(0) : long_poll_time(request);
   if (is_foreign_retry_topic(address, request)) return hide_foreign_retries(std::move(request), wait);
-  if (is_send && !request.command.is_oneway() && admit(address, request.command) != Admission::send)
+  if (is_send && !request.command.is_oneway() &&
+      (request.is_copied || admit(address, request.command) != Admission::send))
     return send(address, request.session, std::move(request.command), relay_to(std::move(request.reply)));
   const Endpoint::Load load{.bytes = request.command.body.size(), .waits = wait.count() > 0, .stores = is_send};
   session.forward(address, std::move(request), timeout_ + wait, load);
@@ -67,12 +68,12 @@ void Dispatcher::send(const std::string& address, const std::shared_ptr<Upstream
     return on_result(fail(Errc::unavailable, "broker {} answers, but stores no messages", address));
   }
   std::string id = unique_id_of(message);
-  held_.hold(address, std::move(id),
-             [this, address, session, busy = session->keep_busy(), message = std::move(message),
-              on_result = std::move(on_result)](bool has_recovered) mutable {
-               if (has_recovered) return send(address, session, std::move(message), std::move(on_result));
-               on_result(std::unexpected(Error{Errc::unavailable, no_answers(address)}));
-             });
+  auto resume = [this, address, session, busy = session->keep_busy(), message = std::move(message),
+                 on_result = std::move(on_result)](bool has_recovered) mutable {
+    if (has_recovered) return send(address, session, std::move(message), std::move(on_result));
+    on_result(std::unexpected(Error{Errc::unavailable, no_answers(address)}));
+  };
+  held_.hold({.waits_for = address, .id = std::move(id), .resume = std::move(resume)});
   if (admission == Admission::verify) health_checks_.verify(address);
 }
 
@@ -86,7 +87,7 @@ Dispatcher::Admission Dispatcher::admit(const std::string& address, const wire::
   if (!sends_stall && !hangs) return Admission::send;
   if (has_healthy_alternative(message.fields.get(kind_of(message.code).topic_field), address))
     return sends_stall ? Admission::reject : Admission::send;
-  return hangs && !held_.was_in_vain(unique_id_of(message)) ? Admission::hold : Admission::send;
+  return hangs && !held_.has_expired(unique_id_of(message)) ? Admission::hold : Admission::send;
 }
 
 bool Dispatcher::has_healthy_alternative(std::string_view topic, std::string_view address) const {

@@ -19,7 +19,8 @@ namespace gantry::proxy {
 class Dispatcher {
  public:
   // A long poll gets `timeout` in addition to its own wait.
-  Dispatcher(boost::asio::io_context& io, net::Scope& scope, BrokerPool& pool, std::chrono::milliseconds timeout);
+  Dispatcher(boost::asio::io_context& io, net::Scope& scope, BrokerPool& pool, HeldMessages& held,
+             std::chrono::milliseconds timeout);
 
   void start() { health_checks_.start(); }
 
@@ -45,7 +46,7 @@ class Dispatcher {
   net::Scope& scope_;
   BrokerPool& pool_;
   const std::chrono::milliseconds timeout_;
-  HeldMessages held_;
+  HeldMessages& held_;
   HealthChecks health_checks_;
 };
 

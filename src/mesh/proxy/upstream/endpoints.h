@@ -40,6 +40,7 @@ class Endpoint {
   Result<void> may_be_asked();  // as begin, of its health alone
   void end(const Load& load, Outcome outcome);
 
+  const std::string& address() const { return address_; }
   void connected();  // by another client
   // Since when there have been connections without a break: it has not been restarted since. nullopt: there is none.
   std::optional<std::int64_t> up_since_ms() const {

@@ -1,14 +1,18 @@
-// Messages for a broker that gives no answers, while no other one has their topic. Refused at once they would come again at once; so they wait
-// here, for less time than their producers do, and go on in their order when the broker answers. Lives on the thread of its io_context.
+// Sends that wait in the proxy, for an unresponsive broker or for a replica set's new master. If they failed at once,
+// their producers would use up their retries at once. Runs on the thread of its io_context.
+//
+// A message has one deadline, however often it is held and its producer retries it. Otherwise it could be stored after
+// the producer has reported it as failed.
 #pragma once
 
 #include <boost/asio/io_context.hpp>
 #include <chrono>
 #include <deque>
 #include <functional>
+#include <map>
 #include <string>
 #include <string_view>
-#include <unordered_set>
+#include <unordered_map>
 
 #include "net/alarm.h"
 
@@ -16,33 +20,44 @@ namespace gantry::proxy {
 
 class HeldMessages {
  public:
-  // Producers wait for 3 s, and close their connection then, which is their only one.
-  static constexpr std::chrono::milliseconds kPatience{2'400};
+  using Clock = std::chrono::steady_clock;
+
+  // Producers wait for 3 s, and then close their only connection.
+  static constexpr std::chrono::milliseconds kDefaultHold{2'400};
   static constexpr std::size_t kMax = 65'536;
-  static constexpr std::size_t kIdBytesMax = 64;  // of a longer one, which no client makes, nothing is remembered
+  static constexpr std::size_t kIdBytesMax = 64;  // No client makes a longer ID, and it is not remembered.
+  // An application that sends a message again this long after its deadline has a new timeout.
+  static constexpr std::chrono::seconds kDeadlineKept{10};
 
-  explicit HeldMessages(boost::asio::io_context& io) : alarm_(io, [this] { end(); }) {}
+  HeldMessages(boost::asio::io_context& io, std::chrono::milliseconds hold)
+      : hold_(hold), alarm_(io, [this] { expire(); }) {}
 
-  // answers: the broker does again. False: the time is over, or there are too many, of which the oldest goes.
-  using GoOn = std::move_only_function<void(bool answers)>;
-  // id: the message's own, which it has again when it is tried again; may be empty.
-  void hold(std::string address, std::string id, GoOn go_on);
-  // It was held lately, and its time was over. Its producer has none left for another wait.
-  bool was_in_vain(const std::string& id) const { return in_vain_.contains(id); }
-  void answers(std::string_view address);
+  struct Message {
+    std::string waits_for;  // as given to release()
+    std::string id;         // the same in each retry; may be empty
+    Clock::time_point arrived = Clock::now();
+    bool is_oneway = false;
+    // The argument is false if the deadline has passed, or too many messages wait and this is the oldest.
+    std::move_only_function<void(bool is_released)> resume;
+  };
+  void hold(Message message);
+  bool has_expired(const std::string& id) const;
+
+  // Messages resume in the order of their first arrival.
+  void release(std::string_view waited_for);
+  // Releases the oldest message that will get a response. Returns false if there is none.
+  bool release_one(std::string_view waited_for);
 
  private:
-  struct Held {
-    std::string address, id;
-    GoOn go_on;
-    std::chrono::steady_clock::time_point until;
-  };
-  void end();
-  void let_oldest_go();
+  const Clock::time_point* deadline_of(const std::string& id) const;
+  void remember(const std::string& id, Clock::time_point deadline);
+  void expire();
+  void expire_oldest();
 
-  std::deque<Held> held_;          // as they came
-  std::deque<std::string> ended_;  // ids of the last kMax that waited in vain
-  std::unordered_set<std::string> in_vain_;
+  const std::chrono::milliseconds hold_;
+  std::multimap<Clock::time_point, Message> held_;  // by deadline
+  std::unordered_map<std::string, Clock::time_point> deadlines_;
+  std::deque<std::string> remembered_;  // the keys of `deadlines_`, oldest first
   net::Alarm alarm_;
 };
 

@@ -145,7 +145,10 @@ void UpstreamSession::start(const std::string& address, wire::Command&& request,
                             std::unique_ptr<InFlight> call) {
   call->session = shared_from_this();
   auto connected = connect(address);
-  if (!connected) return call->complete(std::unexpected(connected.error()));
+  if (!connected) {
+    if (call->load.stores) pool_.on_send_failed(address);
+    return call->complete(std::unexpected(connected.error()));
+  }
   call->connection = std::move(*connected);
   Connection& connection = *call->connection;
   if (auto admitted = connection.endpoint->begin(call->load, connection.requests); !admitted)
@@ -185,6 +188,8 @@ void UpstreamSession::finish(InFlight& call, Result<wire::Command>&& result) {
     connection.bytes -= call.load.bytes;
     if (call.load.stores) --connection.messages;
   }
+  if (call.load.stores && (result ? result->code != rc::kSuccess && may_be_master_change(*result) : has_client()))
+    pool_.on_send_failed(connection.endpoint->address());
   call.complete(std::move(result));
   if (!client_->is_writable()) pause_reading();
   if (!call.load.waits) release_active();
