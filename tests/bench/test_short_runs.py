@@ -56,6 +56,7 @@ RUNS = [
     run("autoscaling/scaler_events --objects 50 --seconds 2 --variants dashboard events", JSON_LINE),
     run("autoscaling/scaling_policies --short"),
     run("autoscaling/shared_limits --minutes 0.5", TABLE, go),
+    run("autoscaling/shortened_day {new} --minutes 0.5 --thresholds 100", TABLE, kubernetes),
     run("autoscaling/simulator_accuracy"),
     run("autoscaling/survey accuracy --groups 3"),
     run("autoscaling/survey_twin {new} --minutes 1"),

@@ -4,6 +4,7 @@ A message's body is its number and its handling time in milliseconds. For each m
 the file `handled`: its number and the Unix time in milliseconds.
 """
 
+import math
 import subprocess
 import time
 
@@ -70,3 +71,8 @@ class TimedWorkload:
             number, at_ms = map(int, line.split())
             first.setdefault(number, at_ms / 1000)
         return first
+
+    def waits_s(self, since):
+        """The waits of the messages that were sent since that Unix time. An unhandled message's is infinite."""
+        began = self.handled()
+        return [began.get(number, math.inf) - at for number, (at, _) in enumerate(self.sent) if at >= since]

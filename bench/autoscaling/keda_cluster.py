@@ -1,0 +1,49 @@
+"""Starts Kubernetes, KEDA and scalers for a benchmark, with the HPA's default timing. The tests' is much shorter.
+
+Importing this module makes the harness of the end-to-end tests importable.
+"""
+
+import contextlib
+import dataclasses
+import sys
+from pathlib import Path
+from typing import Any
+
+ROOT = Path(__file__).resolve().parents[2]
+sys.path[:0] = [str(ROOT / folder) for folder in ("tests", "tests/autoscaling/peers/e2e")]
+
+from harness import binaries, control_plane, keda  # noqa: E402
+from harness.daemon import Daemon  # noqa: E402
+from harness.kubelet import Kubelet  # noqa: E402
+from support import ports  # noqa: E402
+
+HPA_SYNC_S = 15
+
+
+@dataclasses.dataclass(frozen=True)
+class Scaler:
+    binary: str
+    address: str
+    http: str
+
+
+def start_cluster(stack: contextlib.ExitStack, directory: Path, namespace: str) -> Any:
+    """Returns the control plane. The namespace's pods run as local processes. Exits if the binaries are missing."""
+    peers, reason = binaries.locate()
+    if reason:
+        sys.exit(reason)
+    plane = control_plane.ControlPlane(
+        peers, directory / "plane", ports.free(control_plane.PORTS), hpa_sync_s=HPA_SYNC_S, hpa_downscale="5m"
+    )
+    stack.callback(plane.stop)
+    keda.Keda(plane, ports.free(keda.PORTS), None)
+    stack.callback(Kubelet(plane, plane.namespace(namespace, runs_pods=True), directory).stop)
+    return plane
+
+
+def start_scaler(stack: contextlib.ExitStack, plane: Any, binary: str, log: Path) -> Scaler:
+    scaler = Scaler(binary, ports.free_address(), ports.free_address())
+    flags = ["--kubeconfig", plane.kubeconfig, "--grpc-listen", scaler.address, "--http", scaler.http]
+    flags += ["--metrics-listen", ports.free_address()]
+    stack.callback(Daemon(log.stem, [binary, "scaler", *flags], log).kill)
+    return scaler
