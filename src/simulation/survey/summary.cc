@@ -118,6 +118,7 @@ std::vector<std::string> basis_sentences(const Survey& survey) {
        "work."),
       "Each group is simulated on its recorded arrivals, at the rate for each member that its history proves.",
       "\"At least\" marks a group without a recorded backlog. Its members may be much faster; observe mode can tell.",
+      "\"None proven\" does not promise an equal cost: for short, frequent batches, a delay target can cost more.",
       fmt::format("A message is late after {}. Bursts shorter than {} are averaged away, which can hide cost and late "
                   "messages.",
                   ms_text(assumed.target_delay_ms), ms_text(survey.grid.step_ms)),
