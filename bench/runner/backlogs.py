@@ -44,11 +44,11 @@ def create(
     }
     created = (topic | {"topic": name, "readQueueNums": n, "writeQueueNums": n} for name, n in queues.items())
     sends = (send | {"b": name, "e": n % queue_count} for name in topics for n in range(queue_count * messages))
-    commits = (
+    commits = [
         {"consumerGroup": group, "topic": name, "queueId": queue, "commitOffset": offset}
         for (group, name), committed in offsets.items()
         for queue, offset in enumerate(committed)
-    )
+    ]
     with wire.Connection(address, 120) as connection:
         call_all(connection, UPDATE_AND_CREATE_TOPIC, ((fields, b"") for fields in created))
         call_all(
@@ -57,4 +57,5 @@ def create(
             (({}, json.dumps({"groupName": group}).encode()) for group in groups),
         )
         call_all(connection, SEND_MESSAGE_V2, ((fields, bytes(100)) for fields in sends))
-        call_all(connection, UPDATE_CONSUMER_OFFSET, ((fields, b"") for fields in commits))
+        # Apache's broker can lose one of a group's first commits to a topic, if they are in flight together.
+        call_all(connection, UPDATE_CONSUMER_OFFSET, ((dict(fields), b"") for fields in commits * 2))
