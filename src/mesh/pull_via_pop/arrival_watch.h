@@ -16,8 +16,13 @@ class ArrivalWatch {
 
   // Apache's broker wakes one waiting consumer for each message. If that one has become busy meanwhile, the others find
   // the message when their wait ends. A consumer with many queues waits longer, to stay near 100 requests per second.
-  static std::int64_t wait_ms(std::size_t queues) {
-    return std::clamp<std::int64_t>(static_cast<std::int64_t>(queues) * 10, 750, kQuietMs);
+  // From RocketMQ 5.3 on, the wait that ends last is woken. That would be the same consumer's until its window is full,
+  // so a wait there shrinks, down to half, with the share of the handlers that are busy.
+  std::int64_t wait_ms(std::size_t queues, double busy_share) const {
+    constexpr std::int32_t kVersion5_3_0 = 473;
+    const auto idle_ms = std::clamp<double>(static_cast<double>(queues) * 10, 750, kQuietMs);
+    const double saved_share = broker_version_ >= kVersion5_3_0 ? std::min(busy_share, 1.0) / 2 : 0;
+    return static_cast<std::int64_t>(idle_ms * (1 - saved_share));
   }
 
   bool is_waiting() const { return is_waiting_; }
@@ -33,6 +38,7 @@ class ArrivalWatch {
     began_ms_ = now_ms;
     next_wait_ms_ = now_ms + wait_ms * 2 / 3;  // In case the broker fails, or does not wait.
   }
+  void on_broker_version(std::int32_t version) { broker_version_ = version; }
   void on_backlog() { may_have_messages_ = true; }
   void on_nothing() { is_waiting_ = false; }
   void on_arrival() {
@@ -63,6 +69,7 @@ class ArrivalWatch {
 
   bool may_have_messages_ = true;
   bool is_waiting_ = false;
+  std::int32_t broker_version_ = 0;
   std::int64_t began_ms_ = 0, next_wait_ms_ = 0, popped_ms_ = 0, eventful_ms_ = 0;
 };
 

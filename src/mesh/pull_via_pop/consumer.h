@@ -242,6 +242,7 @@ class Consumer {
   std::int64_t room_of(const Topic& topic) const;
   std::int64_t batch_of(const Queue& queue) const;
   std::int64_t backlog_batch_of(const Queue& queue) const;
+  std::int64_t busy_handlers(const Queue& queue) const;
   bool has_free_handler(const Queue& queue) const;
   void advance_probes(std::int64_t now_ms);
   void judge_probe(const std::string& name, Topic& topic, const wire::ConsumerRunningInfo& report);

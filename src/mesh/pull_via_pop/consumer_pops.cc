@@ -106,7 +106,8 @@ void Consumer::wait_for_arrival(Queues::value_type& entry, bool of_all_queues, s
   header.topic = name.topic;
   header.queue_id = of_all_queues ? -1 : name.queue_id;
   header.broker_name = name.broker_name;
-  header.poll_time_ms = ArrivalWatch::wait_ms(queues_.size());
+  const double busy_share = static_cast<double>(busy_handlers(queue)) / static_cast<double>(concurrency());
+  header.poll_time_ms = watch.wait_ms(queues_.size(), busy_share);
   header.order = uses_orderly_pop(name);
   watch.on_wait(header.poll_time_ms, now_ms);
   actions_.notifications.push_back({name, wire::make_request(wire::request_code::kNotification, header)});

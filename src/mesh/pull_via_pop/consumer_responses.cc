@@ -71,6 +71,7 @@ void Consumer::on_notification_response(const wire::MessageQueue& name, const wi
   ArrivalWatch& watch = queue.watch_of(std::exchange(queue.waits_for_all_queues, false));
   note_outage(*queues_.find(name), response, now_ms);
   if (response.code != status::kSuccess) return watch.on_wait_failed();
+  watch.on_broker_version(response.version);
   if (response.fields.get("hasMsg") == "true") return watch.on_arrival();
   watch.on_nothing();
 }

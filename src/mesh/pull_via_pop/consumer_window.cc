@@ -102,9 +102,12 @@ std::int64_t Consumer::backlog_batch_of(const Queue& queue) const {
   return std::min(batch, queue.topic.counts.backlog / kBatchesPerBacklog);
 }
 
+std::int64_t Consumer::busy_handlers(const Queue& queue) const {
+  return has_window_per_topic() ? queue.topic.counts.in_window() : unfinished_;
+}
+
 bool Consumer::has_free_handler(const Queue& queue) const {
-  const std::int64_t busy = has_window_per_topic() ? queue.topic.counts.in_window() : unfinished_;
-  return busy + batch_of(queue) <= concurrency();
+  return busy_handlers(queue) + batch_of(queue) <= concurrency();
 }
 
 // The pulls of a consumer with a full window call this often enough, so it sets no timer.
