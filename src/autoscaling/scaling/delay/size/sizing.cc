@@ -197,7 +197,8 @@ class GroupSizer {
 
   // A hand-over delays commits at any speed. Only a commit that leaves old messages behind shows too few replicas.
   bool has_left_messages() const {
-    return std::ranges::any_of(flow_.partitions, [](const PartitionFlow& one) { return one.behind && one.idle_s == 0; });
+    return std::ranges::any_of(flow_.partitions,
+                               [](const PartitionFlow& one) { return one.behind && one.idle_s == 0; });
   }
 
   bool awaits_commits() const {
