@@ -51,9 +51,14 @@ def gauges(text, prefix):
     return {name: float(value) for name, value in re.findall(rf"^{prefix}_trigger_(\w+){{.*}} (\S+)$", text, re.M)}
 
 
-@pytest.mark.parametrize(("caller", "replicas"), [("keda", 1), ("hpa", 1), ("keda", None)])
-def test_the_current_size_is_the_replicas_if_known(binary, start_scaler, pages, trigger, eventually, caller, replicas):
-    pages.hpas = [hpa("keda-hpa-orders" if caller == "keda" else "plain", replicas)] if replicas else []
+@pytest.mark.parametrize(
+    ("caller", "api", "size"),
+    [("keda", "has the HPA", 1), ("hpa", "has the HPA", 1), ("keda", "is silent", 3), ("keda", "has no HPA yet", 1)],
+)
+def test_the_current_size_is_the_replicas_if_known(binary, start_scaler, pages, trigger, eventually, caller, api, size):
+    """Three members share one address. Before a new HPA's first sync, they count as one pod."""
+    pages.hpas = [hpa("keda-hpa-orders" if caller == "keda" else "plain", 1)] if api == "has the HPA" else []
+    pages.lists = api != "is silent"
     trigger["targetDelaySeconds"] = "600"
     flags = ["--topic", "orders", "--group", "workers", "--namesrv", trigger["nameServers"]]
     scaler = start_scaler({"metrics": [{"name": "orders-lag", "metadata": trigger}]})
@@ -64,7 +69,7 @@ def test_the_current_size_is_the_replicas_if_known(binary, start_scaler, pages, 
 
         value = scaler.value(trigger, "lag") if caller == "keda" else int(scaler.api(EXTERNAL)["items"][0]["value"])
 
-    assert value == 100 * (replicas or 3)
+    assert value == 100 * size
     assert gauges(scaler.series(), "gantry_scaler")["target_delay_seconds"] == 600
 
 
