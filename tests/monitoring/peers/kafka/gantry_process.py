@@ -15,6 +15,7 @@ from support.scaler_calls import ScalerClient
 from support.waiting import eventually
 
 BINARY = os.environ.get("GANTRY", Path(__file__).resolve().parents[4] / "build/release/gantry")
+NEW_TOPIC_S = 5  # The scaler caches metadata for 1 ms per partition, and for at least a second.
 UNCACHED = {"readingMaxAge": "100ms", "requestTimeout": "10s", "readingTimeout": "60s"}
 
 
@@ -91,11 +92,20 @@ class Trigger:
 
     def __init__(self, client, name, metadata):
         self._client, self._name, self._metadata = client, name, metadata
+        self._is_new = True
 
     def active(self):
-        time.sleep(self.pause_s)
-        return self._client.active(self._name, self._metadata)
+        return self._call(self._client.active)
 
     def value(self, metric="lag"):
-        time.sleep(self.pause_s)
-        return self._client.value(self._name, self._metadata, metric)
+        return self._call(self._client.value, metric)
+
+    def _call(self, method, *arguments):
+        """The scaler's cached metadata may be older than a test's topic, so the first call waits for it."""
+        deadline = time.monotonic() + (NEW_TOPIC_S if self._is_new else 0)
+        self._is_new = False
+        while True:
+            time.sleep(self.pause_s)
+            result = method(self._name, self._metadata, *arguments)
+            if "does not exist" not in str(result) or time.monotonic() >= deadline:
+                return result

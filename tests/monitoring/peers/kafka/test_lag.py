@@ -17,12 +17,6 @@ from support.waiting import eventually
 EARLIEST = {"offsetResetPolicy": "earliest"}
 
 
-def first_value(trigger):
-    """The scaler's metadata may be a second older than the topic."""
-    eventually(lambda: "does not exist" not in str(trigger.value()))
-    return trigger.value()
-
-
 def seconds_ago(seconds):
     return int((time.time() - seconds) * 1000)
 
@@ -72,7 +66,7 @@ def test_a_drained_transactional_topic_scales_to_zero(broker, gantry, scaler, na
     broker.commit(name, name, [5])
     trigger = scaler.trigger(broker.bootstrap, name)
     assert gantry.lag(broker.bootstrap, name)["lag"] == 0
-    assert (first_value(trigger), trigger.active()) == (0, False)
+    assert (trigger.value(), trigger.active()) == (0, False)
     broker.produce(name, [1])
     assert trigger.active() is True
 
@@ -93,7 +87,7 @@ def test_deleted_records_do_not_count(broker, scaler, name, committed):
     broker.backlog(name, [100], committed)
     trigger = scaler.trigger(broker.bootstrap, name, **EARLIEST)
     broker.delete_records(name, 60)
-    assert first_value(trigger) == 40
+    assert trigger.value() == 40
     broker.delete_records(name, 100)
     assert (trigger.value(), trigger.active()) == (0, False)
 
@@ -102,7 +96,7 @@ def test_deleted_records_do_not_count(broker, scaler, name, committed):
 def test_empty_partitions_without_a_commit_count_only_if_records_would_be_skipped(broker, scaler, name, policy, value):
     """kedacore/keda#3149"""
     broker.backlog(name, [5, 0, 0], [5])
-    assert first_value(scaler.trigger(broker.bootstrap, name, offsetResetPolicy=policy)) == value
+    assert scaler.trigger(broker.bootstrap, name, offsetResetPolicy=policy).value() == value
 
 
 @pytest.mark.parametrize(("policy", "lag", "value"), [("earliest", 30, 30), ("latest", 0, 2)])
@@ -112,7 +106,7 @@ def test_a_missing_commit_follows_the_options(broker, gantry, scaler, name, poli
     reading = gantry.lag(broker.bootstrap, name, "-t", name, "--offset-reset-policy", policy)
     assert reading["lag"] == lag
     assert all(q["never_committed"] and q["consumer_offset"] is None for q in reading["queues"])
-    assert first_value(scaler.trigger(broker.bootstrap, name, offsetResetPolicy=policy)) == value
+    assert scaler.trigger(broker.bootstrap, name, offsetResetPolicy=policy).value() == value
     to_zero = scaler.trigger(broker.bootstrap, name, offsetResetPolicy=policy, scaleToZeroOnInvalidOffset="true")
     assert (to_zero.value(), to_zero.active()) == (0, False)
 
@@ -122,7 +116,7 @@ def test_a_commit_beyond_the_end_is_unknown(broker, gantry, scaler, name):
     broker.backlog(name, [5], [50])
     assert gantry.lag(broker.bootstrap, name)["lag"] is None
     trigger = scaler.trigger(broker.bootstrap, name)
-    assert "50 is beyond the log end 5" in first_value(trigger)
+    assert "50 is beyond the log end 5" in trigger.value()
     assert "50 is beyond the log end 5" in trigger.active()
 
 
@@ -133,7 +127,7 @@ def test_the_age_is_that_of_the_oldest_waiting_record(broker, scaler, name):
     broker.produce(name, [1000], timestamp=seconds_ago(600))
     broker.commit(name, name, [1])
     trigger = scaler.trigger(broker.bootstrap, name, lagSecondsThreshold="60")
-    assert first_value(trigger) == 1000
+    assert trigger.value() == 1000
     assert 600 <= trigger.value("lag-seconds") < 900
 
 
@@ -148,7 +142,7 @@ def test_the_age_of_records_larger_than_a_probes_fetch(broker, gantry, name, cod
 def test_a_deleted_group_is_unknown_or_follows_the_reset_policy(broker, scaler, name):
     broker.backlog(name, [10], [10])
     trigger = scaler.trigger(broker.bootstrap, name, **EARLIEST)
-    assert first_value(trigger) == 0
+    assert trigger.value() == 0
     results(broker.admin.delete_consumer_groups([name]))
     assert trigger.value() == 10
     assert "no committed offsets" in scaler.trigger(broker.bootstrap, name, topic="").value()
@@ -157,11 +151,12 @@ def test_a_deleted_group_is_unknown_or_follows_the_reset_policy(broker, scaler, 
 def test_a_topic_that_is_deleted_recreated_and_extended(broker, scaler, name):
     broker.backlog(name, [10], [8])
     trigger = scaler.trigger(broker.bootstrap, name, lagSecondsThreshold="60", **EARLIEST)
-    assert first_value(trigger) == 2
+    assert trigger.value() == 2
     broker.delete_topic(name)
     eventually(lambda: "does not exist" in str(trigger.value()))
     broker.backlog(name, [3, 4])  # fails if Gantry's requests made the broker create the topic
-    assert first_value(trigger) == 7
+    eventually(lambda: "does not exist" not in str(trigger.value()))
+    assert trigger.value() == 7
     results(broker.admin.create_partitions([NewPartitions(name, 3)]))
     eventually(lambda: len(broker.admin.list_topics(name, timeout=30).topics[name].partitions) == 3)
     broker.produce(name, [0, 0, 5], timestamp=seconds_ago(600))
@@ -173,7 +168,7 @@ def test_records_since_the_last_commit_of_a_live_group_count_once_it_leaves_them
     broker.backlog(name, [0], [0])
     with broker.member(name) as consumer:
         trigger = scaler.trigger(broker.bootstrap, name, commitIntervalSeconds="300")
-        assert first_value(trigger) == 0
+        assert trigger.value() == 0
         broker.produce(name, [500])
         assert (trigger.value(), trigger.active()) == (1, True)
         assert scaler.trigger(broker.bootstrap, name, commitIntervalSeconds="0").value() == 500
@@ -246,7 +241,7 @@ def test_a_group_whose_commits_advance_has_consumers(broker, scaler, name):
     """Flink assigns its partitions itself, so its group has no members."""
     broker.backlog(name, [0], [0])
     trigger = scaler.trigger(broker.bootstrap, name, commitIntervalSeconds="300")
-    assert first_value(trigger) == 0
+    assert trigger.value() == 0
     values = []
     for written in (100, 200, 300):
         broker.produce(name, [100])
@@ -262,7 +257,7 @@ def test_an_implausible_timestamp_makes_the_age_unknown(broker, gantry, scaler, 
     broker.produce(name, [1], timestamp=timestamp())
     broker.commit(name, name, [0, 0])
     trigger = scaler.trigger(broker.bootstrap, name, lagSecondsThreshold="60")
-    assert first_value(trigger) == 1
+    assert trigger.value() == 1
     assert "the age is unknown" in trigger.value("lag-seconds")
     assert diagnose(gantry, broker, name) == (0, {"record probe"})
 
