@@ -281,7 +281,8 @@ class Proxy::Impl {
   HeldMessages held_{io_, config_.failover_hold.value_or(HeldMessages::kDefaultHold)};
   Dispatcher dispatcher_{io_, scope_, pool_, held_, config_.request_timeout};
   RouteRules rules_{clusters_, config_.consumers_know_after};
-  NameService names_{io_, clusters_, rules_, [this](const remoting::Peer& client, std::string_view broker) {
+  NameService names_{io_, clusters_, rules_, config_.failover_hold.has_value(),
+                     [this](const remoting::Peer& client, std::string_view broker) {
                        listeners_.assign_port(broker);  // A route can name a broker before discovery does.
                        return addresses_.address(client, broker);
                      }};

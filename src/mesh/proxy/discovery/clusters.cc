@@ -23,6 +23,17 @@ void update_labels(Cluster& cluster) {
   }
 }
 
+void note_lost_masters(Cluster& cluster) {
+  const auto before = std::exchange(cluster.had_master_until, {});
+  for (const auto& [name, broker] : cluster.discovery->brokers()) {
+    if (rocketmq::master_of(broker) != nullptr) {
+      cluster.had_master_until[name] = std::chrono::steady_clock::time_point::max();
+    } else if (const auto found = before.find(name); found != before.end()) {
+      cluster.had_master_until[name] = std::min(found->second, std::chrono::steady_clock::now());
+    }
+  }
+}
+
 }  // namespace
 
 routing::Labels Cluster::labels_of(std::string_view broker) const {
@@ -121,6 +132,13 @@ bool Clusters::has_slaves(std::string_view broker) const {
   return data != nullptr && data->broker_addrs.size() > (rocketmq::master_of(*data) == nullptr ? 0U : 1U);
 }
 
+bool Clusters::had_master_within(std::string_view broker, std::chrono::seconds period) const {
+  const Cluster* cluster = owner(broker);
+  if (cluster == nullptr) return false;
+  const auto found = cluster->had_master_until.find(broker);
+  return found != cluster->had_master_until.end() && found->second > std::chrono::steady_clock::now() - period;
+}
+
 std::vector<std::string> Clusters::masters() const {
   std::vector<std::string> addresses;
   for (const ClusterPtr& cluster : all_) std::ranges::move(cluster->masters(), std::back_inserter(addresses));
@@ -195,6 +213,7 @@ void Clusters::warn_of_hidden_brokers() {
 
 void Clusters::updated(Cluster& cluster) {
   update_labels(cluster);
+  note_lost_masters(cluster);
   warn_of_hidden_brokers();
   on_update_();
   std::vector<Discovery::Done> ready;

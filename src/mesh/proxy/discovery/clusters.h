@@ -2,6 +2,7 @@
 // the event loop runs again.
 #pragma once
 
+#include <chrono>
 #include <functional>
 #include <list>
 #include <map>
@@ -28,6 +29,8 @@ struct Cluster {
   std::string name;  // As used in routes.
   std::shared_ptr<Discovery> discovery;
   std::map<std::string, routing::Labels, std::less<>> labels;  // By broker. Clusters keeps them current.
+  // By broker: when it was first listed without its master, or max() while it has one. Clusters keeps it current.
+  std::map<std::string, std::chrono::steady_clock::time_point, std::less<>> had_master_until;
 };
 // A lookup in flight holds one, because a configuration reload can remove the cluster.
 using ClusterPtr = std::shared_ptr<Cluster>;
@@ -60,6 +63,7 @@ class Clusters {
   const std::string* master(std::string_view broker) const;               // Never an acting master.
   std::vector<std::string> masters() const;
   bool has_slaves(std::string_view broker) const;
+  bool had_master_within(std::string_view broker, std::chrono::seconds period) const;
   struct Location {
     std::string cluster, broker;  // Empty for an unknown address.
   };

@@ -112,6 +112,17 @@ std::string name_of(const json::value& data) {
   return object == nullptr ? std::string() : text_of(*object, "brokerName");
 }
 
+// The address is a placeholder, which replace_addresses() fills in.
+void show_awaited_masters(Part& part, const View& view) {
+  auto* brokers = list_of(part.body, "brokerDatas");
+  if (brokers == nullptr || !view.awaits_master) return;
+  for (json::value& broker : *brokers) {
+    const std::string name = name_of(broker);
+    if (!name.empty() && lowest_id(broker.get_object()) > kMasterId && view.awaits_master(name))
+      broker.get_object()["brokerAddrs"] = json::object{{std::to_string(kMasterId), ""}};
+  }
+}
+
 Result<std::vector<routing::Queues>> queues_in(std::vector<Part>& parts, const View& view) {
   std::vector<routing::Queues> all;
   for (Part& part : parts) {
@@ -202,6 +213,7 @@ Result<std::string> merge_routes(std::span<const ClusterAnswer> answers, const V
                                  const routing::Route* reads) {
   auto parts = parse(answers);
   if (!parts) return std::unexpected(parts.error());
+  for (Part& part : *parts) show_awaited_masters(part, view);
   auto queues = queues_in(*parts, view);
   if (!queues) return std::unexpected(queues.error());
   if (sends != nullptr) weigh_strict_order(*parts, *queues, *sends);

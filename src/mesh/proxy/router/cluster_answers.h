@@ -24,6 +24,8 @@ struct View {
   std::function<std::string(std::string_view broker)> address;
   // Whether the broker of that name is this cluster's: another may have one that is called the same.
   std::function<bool(std::string_view broker, std::string_view cluster)> is_reached;
+  // Whether routes show a master for a broker that has none at the moment. Null: never.
+  std::function<bool(std::string_view broker)> awaits_master{};
 };
 
 // Bodies of GET_ROUTEINFO_BY_TOPIC (105), at least one. Of each broker one id stays: the master's, or without one the lowest, so that

@@ -108,6 +108,9 @@ asio::awaitable<void> NameService::answer(ActiveRequest request) {
     co_return request.reply.send(std::move(asked->last));
   }
   View view = view_for(request.from.get());
+  if (holds_sends_) {
+    view.awaits_master = [this](std::string_view name) { return clusters_.had_master_within(name, kMasterAwaitedFor); };
+  }
   if (is_routed && request.barred_brokers) {
     view.is_reached = [&request, is_reached = view.is_reached](std::string_view broker, std::string_view cluster) {
       return is_reached(broker, cluster) && !request.is_barred_from(broker);

@@ -45,8 +45,13 @@ class NameService {
  public:
   // Where a client that asks finds a broker.
   using Address = std::function<std::string(const remoting::Peer& client, std::string_view broker)>;
-  NameService(boost::asio::io_context& io, const Clusters& clusters, const RouteRules& rules, Address address)
-      : io_(io), clusters_(clusters), rules_(rules), address_(std::move(address)) {}
+  // With --failover-hold, routes show a master for this long after its loss. A client that refreshed its routes during a
+  // switch would otherwise have no queues there until its next refresh, which is 30 s later.
+  static constexpr std::chrono::seconds kMasterAwaitedFor{5};
+
+  NameService(boost::asio::io_context& io, const Clusters& clusters, const RouteRules& rules, bool holds_sends,
+              Address address)
+      : io_(io), clusters_(clusters), rules_(rules), holds_sends_(holds_sends), address_(std::move(address)) {}
 
   boost::asio::awaitable<void> answer(ActiveRequest request);
   struct Writable {
@@ -78,6 +83,7 @@ class NameService {
   boost::asio::io_context& io_;
   const Clusters& clusters_;
   const RouteRules& rules_;
+  const bool holds_sends_;
   Address address_;
 };
 

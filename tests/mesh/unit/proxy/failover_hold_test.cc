@@ -113,6 +113,15 @@ class ReplicaSetTest : public testing::Test {
     EXPECT_TRUE(test::run_until(io_, [&] { return pending->has_value(); }));
     return pending->value_or(-1);
   }
+  bool route_shows_master() {
+    auto request = wire::make_request(wire::request_code::kGetRouteinfoByTopic);
+    request.fields.add("topic", "only-a");
+    std::optional<std::string> body;
+    client_.call(address(), std::move(request), std::chrono::seconds(20),
+                 [&](Result<wire::Command>&& response) { body = response.value().body; });
+    EXPECT_TRUE(test::run_until(io_, [&] { return body.has_value(); }));
+    return body.value_or("").contains(fmt::format(R"("0":"{}")", address()));
+  }
   void await_lookups(int count) {
     const int wanted = lookups_ + count;
     ASSERT_TRUE(test::run_until(io_, [&] { return lookups_ >= wanted; }));
@@ -140,6 +149,22 @@ TEST_F(ReplicaSetTest, ARefusedSendFindsTheNewMasterAndRedirectsNothing) {
   EXPECT_LE(lookups_ - before, 2);
   EXPECT_THAT(second_.stored, testing::ElementsAre("3"));
   EXPECT_EQ(other_.sends, 0);
+}
+
+TEST_F(ReplicaSetTest, WithoutTheHoldRoutesShowALostMasterAtOnce) {
+  start(std::nullopt);
+  ASSERT_TRUE(route_shows_master());
+  stop_master();
+  EXPECT_FALSE(route_shows_master());
+}
+
+TEST_F(ReplicaSetTest, WithTheHoldRoutesKeepAMasterThroughASwitchButNotAnOutage) {
+  start(kHold);
+  ASSERT_TRUE(route_shows_master());
+  stop_master();
+  EXPECT_TRUE(route_shows_master());
+  await_lookups(1);
+  EXPECT_TRUE(test::run_until(io_, [&] { return !route_shows_master(); }));
 }
 
 TEST_F(ReplicaSetTest, RefusedSendsCauseFewLookups) {
