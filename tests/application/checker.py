@@ -18,8 +18,6 @@ ORDERED_RETRY_DELAY_S = 1
 TRANSACTION_CHECK_S = 36
 TIMER_PRECISION_S = 1
 BETWEEN_JOBS_S = 10
-# A rolling deployment of two pods rebalances four times, which is the most that any event does.
-REPEATS_PER_EVENT_MAX = 4
 
 
 @dataclasses.dataclass(frozen=True, order=True)
@@ -170,7 +168,7 @@ def _undone_commits(ledger, group, key):
 def _repeats(ledger, group):
     allowances = [allowance for allowance in ledger.allowances[group.name] if allowance.replay_s]
     for key, calls in ledger.calls[group.name].items():
-        repeats_left = dict.fromkeys(allowances, REPEATS_PER_EVENT_MAX)
+        repeats_left = {allowance: allowance.repeats for allowance in allowances}
         for index, (earlier, call) in enumerate(itertools.pairwise(calls)):
             if earlier.outcome == "failed" and earlier.end <= call.start:
                 continue

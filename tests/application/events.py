@@ -227,13 +227,13 @@ def switch_to_pull(system, deployment):
 @event(30, targets=MESHED, role="conversion", rollback="add-flag", weight=4)
 def remove_flag(system, deployment):
     system.without_flag.add(deployment)
-    return roll(system, deployment)
+    return promises.mixed_conversion(roll(system, deployment), system.groups_of(deployment))
 
 
 @event(30, targets=MESHED, weight=0)
 def add_flag(system, deployment):
     system.without_flag.discard(deployment)
-    return roll(system, deployment)
+    return promises.mixed_conversion(roll(system, deployment), system.groups_of(deployment))
 
 
 # Brokers and name servers

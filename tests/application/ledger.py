@@ -65,6 +65,7 @@ class Allowance:
     pause_s: float = 0  # How much longer than usual a message may wait.
     replay_s: float = 0  # Unless 0, messages may repeat that were handled from this long before the event on.
     overlaps: bool = False  # An ordered queue may have two handlers.
+    repeats: int = 0  # How often one message may repeat.
 
 
 class Ledger:
@@ -132,7 +133,8 @@ class Ledger:
                 self.events.append((at, fields["name"]))
             case "allow":
                 costs = float(fields["pause_s"]), float(fields["replay_s"]), fields["overlaps"] == "True"
-                self.allowances[fields["subject"]].append(Allowance(float(fields["start"]), at, *costs))
+                allowance = Allowance(float(fields["start"]), at, *costs, int(fields["repeats"]))
+                self.allowances[fields["subject"]].append(allowance)
             case "busy-send-back":
                 self.busy_send_backs.add((group, key, int(fields["retries"])))
             case "lowered-offset":

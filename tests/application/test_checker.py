@@ -25,7 +25,7 @@ def handled(key, start, end=None, outcome="done", **changes):
 
 
 def allowed(start, end, subject="g", **cost):
-    return [("allow", end, {"subject": subject, "start": start, "pause_s": 0, "replay_s": 0, "overlaps": 0, **cost})]
+    return [("allow", end, {"subject": subject, "start": start, **dataclasses.asdict(promises.Cost(**cost))})]
 
 
 def entry(kind, at, **fields):
