@@ -64,12 +64,13 @@ groups:
         annotations:
           summary: A proxy's routes file is invalid
           description: Running pods keep the previous routes, but new pods will not start. The log gives the reason.
+      # Each restart of a broker fails some pulls. The window is short, so that the restarts of a rollout do not add up.
       - alert: GantryProxyConsumersFailing
         expr: |
           sum by (topic) (rate(
-            gantry_proxy_failures_total{job="gantry",request=~"(LITE_)?PULL_MESSAGE|QUERY_CONSUMER_OFFSET"}[5m]
+            gantry_proxy_failures_total{job="gantry",request=~"(LITE_)?PULL_MESSAGE|QUERY_CONSUMER_OFFSET"}[2m]
           )) > 0.02
-        for: 10m
+        for: 15m
         labels: {severity: warning}
         annotations:
           summary: Consumers of topic {{ $labels.topic }} keep getting errors from a proxy
