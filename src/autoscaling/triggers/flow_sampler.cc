@@ -162,15 +162,16 @@ std::vector<FlowSampler::Derived> FlowSampler::read_derived(const Readings& read
 
 // Arrivals are estimated, but the lag is counted. A queue's position therefore moves only when its offset does, which
 // keeps a blocked queue recognizable.
-void FlowSampler::advance(Queue& queue, const lag::QueueReading& reading, double own_share, double lag_share,
-                          Derived derived) const {
+double FlowSampler::advance(Queue& queue, const lag::QueueReading& reading, double own_share, double lag_share,
+                            Derived derived) const {
   const bool was_lost = std::exchange(queue.is_lost, reading.is_lost);
   if (reading.is_lost) {
     queue.consumed = queue.produced;
-    return;
+    return 0;
   }
   // What a lost queue has received meanwhile is no burst.
-  const auto added = was_lost ? 0 : static_cast<double>(*reading.broker_offset - queue.end);
+  const auto growth = static_cast<double>(*reading.broker_offset - queue.end);
+  const double added = was_lost ? 0 : growth;
   if (reading.sampled.all > 0) {
     const lag::SampledTotals before = std::exchange(queue.sampled, reading.sampled);
     if (reading.sampled.all > before.all)
@@ -199,6 +200,7 @@ void FlowSampler::advance(Queue& queue, const lag::QueueReading& reading, double
   queue.end = *reading.broker_offset;
   queue.committed = committed_of(reading);
   queue.derived_committed = derived.committed;
+  return was_lost ? std::max(0.0, growth) * own_share : 0;
 }
 
 FlowSampler::Readings FlowSampler::with_lost_queues(const Readings& readings) const {
@@ -280,8 +282,12 @@ std::optional<scaling::FlowSample> FlowSampler::sample(const Readings& readings,
       // The step from the last position also counts, because it may have crossed the last gaps.
       sample.counts_gaps |=
           reading->compacted && may_be_cleaned(queue, std::min(own.committed, committed_of(queue)), own.first_end);
-      advance(own, queue, own_share, lag_share_of(*reading), derived.empty() ? Derived{} : derived[index]);
-      scaling::PartitionOffsets& offsets = sample.partitions[sample.shared ? 0 : index];
+      const double unseen =
+          advance(own, queue, own_share, lag_share_of(*reading), derived.empty() ? Derived{} : derived[index]);
+      const std::size_t partition = sample.shared ? 0 : index;
+      if (unseen > 0 && own.read_at_ms) sample.unseen.push_back({partition, unseen, *own.read_at_ms});
+      if (!queue.is_lost) own.read_at_ms = now_ms;
+      scaling::PartitionOffsets& offsets = sample.partitions[partition];
       offsets.produced += own.produced;
       offsets.lag += own.produced - own.consumed;
       offsets.in_open_transaction = queue.in_open_transaction;

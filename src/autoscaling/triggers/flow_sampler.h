@@ -33,8 +33,9 @@ class FlowSampler {
     std::int64_t derived_committed = 0;
     double produced = 0;  // these two count the group's own messages
     double consumed = 0;
-    bool derived_was_larger = false;  // of the two backlogs, at the last reading
-    bool is_lost = false;             // at the last reading
+    bool derived_was_larger = false;           // of the two backlogs, at the last reading
+    bool is_lost = false;                      // at the last reading
+    std::optional<std::int64_t> read_at_ms{};  // of its last reading in which it was not lost
     lag::SampledTotals sampled{};
     std::size_t topic = 0;  // these three name it
     std::string broker{};
@@ -55,8 +56,9 @@ class FlowSampler {
 
   void measure_inputs_per_output(const Readings& readings, std::int64_t now_ms);
   static std::vector<Derived> read_derived(const Readings& readings, std::size_t queues);
-  void advance(Queue& queue, const lag::QueueReading& reading, double own_share, double lag_share,
-               Derived derived) const;
+  // Returns the group's own messages that the queue received while it was lost.
+  double advance(Queue& queue, const lag::QueueReading& reading, double own_share, double lag_share,
+                 Derived derived) const;
 
   std::vector<Queue> queues_;
   std::optional<Totals> first_;         // at the first reading

@@ -27,6 +27,13 @@ struct PartitionOffsets {
   double consumed() const { return produced - lag; }
 };
 
+// Messages that arrived in a partition while it could not be read. They are not part of its `produced`.
+struct UnseenArrivals {
+  size_t partition = 0;  // an index of FlowSample::partitions
+  double messages = 0;
+  int64_t since_ms = 0;  // its last reading before that
+};
+
 // What a member said about its own work. It is checked for plausible values, but may be out of date.
 struct MemberReport {
   // Means over the minute before the report.
@@ -83,6 +90,7 @@ struct FlowSample {
   bool busy_share_may_overcount = false;  // Its timer may count a batch once for each record.
   bool awaits_workload = false;           // A new HPA will show the workload's size after its first sync.
   double hpa_tolerance = kDefaultHpaTolerance;  // for a scale-down
+  std::vector<UnseenArrivals> unseen{};         // of the partitions that can be read again
 };
 
 // Why a partition's messages are older than more replicas could make them.

@@ -2,6 +2,7 @@
 
 #include <gtest/gtest.h>
 
+#include "scaling/delay/flow_estimator.h"
 #include "triggers/flow_sampler.h"
 #include "triggers/known_parts.h"
 
@@ -109,6 +110,37 @@ TEST(LowerBound, ALostBrokersQueuesKeepTheirPlacesAndReturnWithoutABurst) {
       sampler.sample({lag::LagReading{.lag = 4, .queues = {queue("a", 900), queue("b", 30)}}}, false, 2).value();
   EXPECT_EQ(after.partitions.at(0).produced, 0);
   EXPECT_EQ(after.partitions.at(0).lag, 2);
+}
+
+// Two brokers get ten messages a second each, and one of them cannot be read for a while.
+TEST(LowerBound, TheArrivalRateIsRightAsSoonAsALostBrokerReturns) {
+  struct Outage {
+    const char* name;
+    std::int64_t from_s, until_s;
+    bool producers_move;
+  };
+  for (const Outage& outage : {Outage{"only the scaler cannot reach it", 300, 360, false},
+                               {"the same for an hour", 300, 3'900, false},
+                               {"it is down", 300, 600, true},
+                               {"it is down at the first reading", 0, 300, true}}) {
+    FlowSampler sampler;
+    scaling::FlowEstimator estimator({.target_s = 60});
+    lag::QueueReading a{.broker = "a", .broker_offset = 1'000'000, .lag = 0}, b = a;
+    b.broker = "b";
+    for (std::int64_t at_s = 0; at_s < outage.until_s + 300; at_s += 15) {
+      const bool is_lost = at_s >= outage.from_s && at_s < outage.until_s;
+      // Producers return to a broker only with their next route.
+      const bool has_moved = outage.producers_move && at_s >= outage.from_s && at_s <= outage.until_s;
+      *(has_moved ? b : a).broker_offset += 150;
+      *b.broker_offset += 150;
+      lag::LagReading reading{.lag = 0, .queues = {a, b}};
+      if (is_lost) reading.queues.front() = {.broker = "a", .broker_offset = 0, .lag = 0, .is_lost = true};
+      const scaling::Flow flow = estimator.update(sampler.sample({reading}, false, at_s * 1'000).value());
+      if (at_s < outage.until_s) continue;
+      EXPECT_NEAR(flow.arrival_rate, 20, 0.01) << outage.name << " at " << at_s;
+      EXPECT_NEAR(flow.average_rate, 20, 0.01) << outage.name << " at " << at_s;
+    }
+  }
 }
 
 }  // namespace

@@ -54,9 +54,18 @@ bool OffsetHistory::add(const FlowSample& sample, const Flow& flow) {
   const auto middle = gaps_s.begin() + (std::ssize(gaps_s) - 1) / 2;
   std::ranges::nth_element(gaps_s, middle);
   typical_gap_s_ = std::max<double>(*middle, typical_gap_s_ * std::exp(-step_s / scales.history()));
+  for (const UnseenArrivals& unseen : sample.unseen)
+    add_unseen(unseen, flow.partitions[unseen.partition].weight, point.at_s);
   points_.push_back(std::move(point));
   thin_out(scales);
   return continued;
+}
+
+// Spreads them over their time. It lowers the earlier points, so that nobody who kept one of their values sees a burst.
+void OffsetHistory::add_unseen(const UnseenArrivals& unseen, double weight, double at_s) {
+  const double span_s = at_s - static_cast<double>(unseen.since_ms) / 1'000;
+  if (span_s <= 0) return;
+  for (Point& point : points_) point.work -= unseen.messages * weight * std::min(1.0, (at_s - point.at_s) / span_s);
 }
 
 void OffsetHistory::thin_out(const TimeScales& scales) {

@@ -22,7 +22,7 @@ class OffsetHistory {
   struct Point {
     double at_s = 0;
     double produced = 0;  // in all partitions
-    double work = 0;      // the same since the history began, each message with its weight
+    double work = 0;      // the same with each message's weight, and the unseen arrivals; only differences count
     std::vector<Offsets> partitions;
   };
 
@@ -53,6 +53,7 @@ class OffsetHistory {
  private:
   const Point* newest_until(double at_s) const;
   bool continues(const FlowSample& sample, double at_s) const;
+  void add_unseen(const UnseenArrivals& unseen, double weight, double at_s);
   double mean_rate(size_t partition) const;
   void thin_out(const TimeScales& scales);
 
