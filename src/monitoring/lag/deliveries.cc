@@ -4,6 +4,7 @@
 #include <cmath>
 #include <functional>
 #include <iterator>
+#include <utility>
 
 namespace gantry::lag {
 namespace {
@@ -14,17 +15,18 @@ std::int64_t whole_messages(double messages) { return std::llround(std::ceil(std
 
 }  // namespace
 
-void Deliveries::add(const Offsets& offsets, double own_share, ReportTime read_at) {
+void Deliveries::add(const Offsets& offsets, std::optional<double> own_share, ReportTime read_at) {
   constexpr std::chrono::minutes kKeptFor{15};
   constexpr std::size_t kPointsMax = 512;
   const ReportTime now = points_.empty() ? read_at : std::max(read_at, points_.back().at);
   double delivered = points_.empty() ? 0 : points_.back().delivered;
+  own_share_ = own_share.value_or(own_share_);
   for (const auto& [broker, offset] : offsets) {
-    const auto before = offsets_.find(broker);
-    if (before != offsets_.end() && offset > before->second)
-      delivered += static_cast<double>(offset - before->second) * own_share;
+    const std::uint64_t before = std::exchange(offsets_.try_emplace(broker, offset).first->second, offset);
+    if (offset <= before) continue;
+    delivered += static_cast<double>(offset - before) * own_share_;
+    if (!own_share) unmeasured_at_ = now;
   }
-  offsets_ = offsets;
   // A time without deliveries needs only its start, and the last readings.
   if (points_.size() >= 3 && points_[points_.size() - 3].delivered == delivered) points_.erase(points_.end() - 2);
   points_.push_back({now, delivered});

@@ -16,15 +16,18 @@ class Deliveries {
  public:
   using Offsets = std::map<std::string, std::uint64_t>;  // The sum of the group's offsets, by broker.
 
-  // Call it with each reading. `own_share` of the offsets' advance are the group's own messages.
-  void add(const Offsets& offsets, double own_share, ReportTime read_at);
+  // Call it with each reading. `own_share` of the offsets' advance are the group's own messages. If that is
+  // unknown, the last known share counts, or else none: other groups' messages must not keep this one active.
+  void add(const Offsets& offsets, std::optional<double> own_share, ReportTime read_at);
   // Every member of the last reading was accounted for, and together they hold this many messages. No report is older
   // than `reported_at`.
   void confirm(std::int64_t held, ReportTime reported_at);
 
   // The most that can have been delivered after `time`. Empty if no reading is that old.
   std::optional<std::int64_t> since(ReportTime time) const;
-  // The part of those beyond twice what the group usually finishes in that time.
+  // Whether it is certain that nothing was delivered after `time`.
+  bool is_none_since(ReportTime time) const { return since(time) == 0 && !(unmeasured_at_ > time); }
+  // The part of since() beyond twice what the group usually finishes in that time.
   std::int64_t unusual_since(ReportTime time) const;
 
  private:
@@ -37,7 +40,9 @@ class Deliveries {
   const Point* point_before(ReportTime time) const;
   double usual_rate() const;
 
-  Offsets offsets_;
+  Offsets offsets_;  // Also of brokers that could not be read since, because they may have kept delivering.
+  double own_share_ = 0;
+  std::optional<ReportTime> unmeasured_at_;  // The last reading in which offsets had advanced by an unknown share.
   std::vector<Point> points_;
   std::optional<Point> confirmed_;           // The last reading that all reports have followed.
   std::int64_t held_ = 0, held_before_ = 0;  // At the last two such readings.

@@ -47,7 +47,7 @@ class HeldCount {
     } else {
       auto empty_at = member.absent_at;
       if (stated) empty_at = stated->empty() ? std::optional(member.report->requested_at) : std::nullopt;
-      add_without_report(member, empty_at && deliveries_.since(*empty_at) == 0);
+      add_without_report(member, empty_at && deliveries_.is_none_since(*empty_at));
     }
   }
 

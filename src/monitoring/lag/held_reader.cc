@@ -12,8 +12,7 @@ boost::asio::awaitable<Held> HeldReader::read(HeldQuery query, ReportWait wait) 
   sweep_before_insert(pairs_, key, [&](const Pair& old) { return now - old.read_at > kUnusedFor; });
   Pair& pair = pairs_[key];
   pair.read_at = now;
-  pair.own_share = query.own_share.value_or(pair.own_share);
-  pair.deliveries.add(query.offsets, pair.own_share, query.offsets_at.value_or(now));
+  pair.deliveries.add(query.offsets, query.own_share, query.offsets_at.value_or(now));
 
   rocketmq::ReportQuery wanted{.group = query.group,
                                .lists = std::move(query.lists),

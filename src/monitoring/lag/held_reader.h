@@ -36,7 +36,6 @@ class HeldReader {
  private:
   struct Pair {
     Deliveries deliveries;
-    double own_share = 0;  // The last that was known. Other groups' messages must not keep this one active.
     ReportTime read_at;
   };
 

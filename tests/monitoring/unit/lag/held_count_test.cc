@@ -139,6 +139,24 @@ TEST_F(HeldCountTest, NewMembersAreExtrapolatedUnlessTheyAreTheMajority) {
   EXPECT_TRUE(read(5).gap);
 }
 
+TEST_F(HeldCountTest, MembersThatJoinedWhileTheBrokerWasUnreachableMayHoldItsDeliveries) {
+  deliveries_.add({}, 1, now_ += seconds(15));
+  group_.members["new"].absent_at = now_;
+  EXPECT_TRUE(read(500).gap);
+}
+
+TEST(HeldCount, ANewMemberHoldsNothingOnlyIfItsFilterIsKnownToHaveMatchedNothing) {
+  for (const std::optional<double> own_share : {std::optional(0.0), std::optional<double>()}) {
+    const ReportTime joined, now = joined + seconds(15);
+    Deliveries deliveries;
+    deliveries.add({{"a", 0}}, own_share, joined);
+    deliveries.add({{"a", 500}}, own_share, now);
+    GroupReports group;
+    group.members["new"].absent_at = joined;
+    EXPECT_EQ(count_held("t", "g", group, deliveries, now).gap.has_value(), !own_share);
+  }
+}
+
 TEST_F(HeldCountTest, ABurstIsUnusualUntilTheGroupHasFinishedThree) {
   for (const std::int64_t unusual : {900, 900, 900, 0, 0}) {
     for (int i = 0; i < 16; ++i) {
