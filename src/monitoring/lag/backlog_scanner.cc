@@ -403,7 +403,7 @@ asio::awaitable<std::optional<FilterShare>> BacklogScanner::sample(rocketmq::Adm
 // first. They get twice the time, because the estimate can be far off without them.
 asio::awaitable<void> BacklogScanner::find_matches(std::vector<QueueScan>& scans, std::size_t matches_max) {
   const auto began = steady_clock::now();
-  std::size_t budget = std::max(limits_.requests, scans.size());
+  std::size_t budget = std::max(limits_.requests, limits_.requests_per_queue * scans.size());
   for (steady_clock::duration spent{}; spent <= 2 * limits_.time; spent = steady_clock::now() - began) {
     const bool may_scan = spent <= limits_.time;
     std::vector<asio::awaitable<bool>> pages;

@@ -19,11 +19,13 @@ namespace gantry::lag {
 
 // The cost of one reading of one broker. What is left unscanned is estimated, and the next reading continues there.
 struct ScanLimits {
-  std::size_t requests = 64;  // Of up to 1,024 messages each. Every lagging queue gets at least one.
+  std::size_t requests = 64;  // Of up to 1,024 messages each.
   std::chrono::milliseconds time{500};
   // A queue's scan pauses while this many matches are waiting. SQL matches cost more: the broker sends their bodies.
   std::size_t tag_matches = 1'024;
   std::size_t sql_matches = 128;
+  // The least that each lagging queue gets. With one request, an estimate would miss one end of another tag's burst.
+  std::size_t requests_per_queue = 4;
   // The sample of new messages: so many queues in turn, and so many messages of each.
   std::size_t sampled_queues = 8;
   std::int64_t sampled_messages = 256;

@@ -137,7 +137,7 @@ TEST_F(LagTest, GivenAFilterThenScansKeepTheirBudgetAndReadEachMessageOnce) {
       Broker::answer_body(request, wire::encode_body(one_untagged_message));
     });
   }
-  RocketmqLag bounded(cluster, {.scan = {.requests = 2}});
+  RocketmqLag bounded(cluster, {.scan = {.requests = 2, .requests_per_queue = 1}});
   LagQuery query{"t", "g"};
   query.filter = MessageFilter{MessageFilter::Type::tag, "A"};
   auto reading = await(io, bounded.read(query));
