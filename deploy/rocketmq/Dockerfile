@@ -14,4 +14,6 @@ FROM eclipse-temurin:17-jre
 COPY --from=unpack /opt/rocketmq /opt/rocketmq
 COPY gantry /opt/gantry
 ENV ROCKETMQ_HOME=/opt/rocketmq PATH=/opt/gantry/bin:/opt/rocketmq/bin:$PATH
+# mqadmin writes its log into the user's home.
+RUN groupadd --gid 3000 rocketmq && useradd --uid 3000 --gid 3000 --create-home rocketmq
 USER 3000:3000
