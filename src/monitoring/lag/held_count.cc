@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <vector>
 
 namespace gantry::lag {
 namespace {
@@ -47,12 +48,16 @@ class HeldCount {
     } else {
       auto empty_at = member.absent_at;
       if (stated) empty_at = stated->empty() ? std::optional(member.report->requested_at) : std::nullopt;
-      add_without_report(member, empty_at && deliveries_.is_none_since(*empty_at));
+      const bool seems_empty = empty_at && deliveries_.since(*empty_at) == 0;
+      if (seems_empty && !deliveries_.is_none_since(*empty_at)) return unmeasured_.push_back(&member);
+      add_without_report(member, seems_empty);
     }
   }
 
   Held finish(const std::string& group) {
     constexpr std::int64_t kSampleMin = 4;
+    const bool are_others_empty = held_.counted > 0 && held_.messages() == 0;
+    for (const MemberState* member : unmeasured_) add_without_report(*member, are_others_empty);
     // A group that is too large for one round is extrapolated, once the rounds have had their time.
     const std::int64_t sample = held_.counted + held_.uncounted;
     const bool is_large = sample >= kSampleMin && now_ - reports_.first_read_at >= GroupReports::kReportKeptFor;
@@ -123,6 +128,8 @@ class HeldCount {
   bool is_first_round_ = false;           // A member of the first reading has not had its turn.
   bool has_reporters_ = false;            // Without any report, there is nothing to extrapolate from.
   const rocketmq::NoReport* failure_ = nullptr;
+  // Members that were empty before deliveries which may all have been other groups' messages. The others show which.
+  std::vector<const MemberState*> unmeasured_;
 };
 
 }  // namespace

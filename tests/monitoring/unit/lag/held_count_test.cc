@@ -157,6 +157,21 @@ TEST(HeldCount, ANewMemberHoldsNothingOnlyIfItsFilterIsKnownToHaveMatchedNothing
   }
 }
 
+TEST(HeldCount, WhileAFiltersShareIsUnknownANewMemberHoldsAsManyAsTheOthers) {
+  for (const std::int32_t messages : {0, 20}) {
+    const ReportTime joined, now = joined + seconds(15);
+    Deliveries deliveries;
+    deliveries.add({{"a", 0}}, std::nullopt, joined);
+    deliveries.add({{"a", 500}}, std::nullopt, now);
+    GroupReports group;
+    group.members["new"].absent_at = joined;
+    group.members["old"].report = report_holding(messages, now);
+    const Held held = count_held("t", "g", group, deliveries, now);
+    EXPECT_FALSE(held.gap);
+    EXPECT_EQ(guess_missing(held), messages);
+  }
+}
+
 TEST_F(HeldCountTest, ABurstIsUnusualUntilTheGroupHasFinishedThree) {
   for (const std::int64_t unusual : {900, 900, 900, 0, 0}) {
     for (int i = 0; i < 16; ++i) {
