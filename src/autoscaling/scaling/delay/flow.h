@@ -204,6 +204,7 @@ struct Flow {
   LowerBound timed;                          // by a timer that may count a batch once for each record
   bool has_idle_threads = false;             // Even the busiest member reports that most of its threads have no work.
   std::optional<double> saturated_capacity;  // the last measurement in which most partitions were behind
+  bool follows_scale_in = false;             // The group has not yet kept up for long with fewer replicas.
   std::optional<double> startup_s;           // measured
   double handling_s = 0;                     // in the warm members' latest reports; 0: unknown
   std::optional<double> unbatched_capacity;  // of a batch listener, if each call had one message

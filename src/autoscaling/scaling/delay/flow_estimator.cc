@@ -53,6 +53,7 @@ Flow FlowEstimator::update(const FlowSample& sample, int32_t requested, int32_t 
   if (configured) *configured *= std::max(1.0, flow.mean_weight);
   capacity_.update(history_.now().at_s, flow.scales, evidence, {configured, flow.reported_capacity});
   flow.capacity = capacity_.capacity();
+  flow.follows_scale_in = capacity_.follows_scale_in();
   if (!flow.capacity.is_known())
     flow.capacity.best.at_least = std::max(flow.capacity.best.at_least, proven().proof().rate.at_least);
   if (evidence.worst && evidence.worst->of_most) saturated_capacity_ = evidence.worst->capacity;

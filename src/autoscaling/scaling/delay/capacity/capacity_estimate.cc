@@ -76,12 +76,14 @@ void CapacityEstimate::count_failure(double rate) {
   if (failed_trials_ == 0 ? kept_up_s_ > 0 : was_trial && capacity_.rate > capacity_.best.at_least) ++failed_trials_;
 }
 
+bool CapacityEstimate::follows_scale_in() const { return since_scale_in_s_ < kScaleInFailsWithinSeconds; }
+
 void CapacityEstimate::on_measured(double rate) {
   if (kept_up_s_ > 0 || phase_ == Phase::unmeasured) {
     backlog_ = {.best = capacity_.best.at_least,
                 .failed_trials = failed_trials_,
                 .had_limit = phase_ != Phase::unmeasured && !is_temporary_,
-                .follows_scale_in = since_scale_in_s_ < kScaleInFailsWithinSeconds};
+                .follows_scale_in = follows_scale_in()};
     is_temporary_ = false;
   }
   count_failure(rate);

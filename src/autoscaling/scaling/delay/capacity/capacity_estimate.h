@@ -33,6 +33,8 @@ class CapacityEstimate {
   void update(double now_s, const TimeScales& scales, const ThroughputEvidence& evidence, Bounds bounds);
 
   const Capacity& capacity() const { return capacity_; }
+  // Whether a backlog would now count as the failure of a scale-in.
+  bool follows_scale_in() const;
 
  private:
   // The state of the measured limit, whether or not it is the lowest bound.
