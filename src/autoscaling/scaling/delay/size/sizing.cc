@@ -216,8 +216,9 @@ class GroupSizer {
       return current_;
     }
     // A change of size would end the measurement, and the same trial would fail again and again. But the rebalances of
-    // a rolling update allow no measurement, and lagThreshold can be far too high for slow members.
-    const bool may_skip_measurement = !flow_.single_step && !flow_.follows_scale_in;
+    // a rolling update allow no measurement, and lagThreshold can be far too high for slow members. A thread pool's
+    // offsets are no such evidence, because they also trail behind its slow messages.
+    const bool may_skip_measurement = sample_.is_serial && !flow_.single_step && !flow_.follows_scale_in;
     const bool is_overloaded = may_skip_measurement && is_urgent() && flow_.is_mostly_behind() && has_left_messages();
     const int32_t size_max = is_urgent() ? std::max(is_overloaded ? 2 * current_ : current_, by_threshold) : current_;
     if (!is_overloaded && flow_.average_known && sample_.at_ms - flow_.size.changed_ms >= kTrialAfterMs) {
