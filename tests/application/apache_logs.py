@@ -1,4 +1,4 @@
-"""Reads the logs of Apache's brokers and clients: the evidence of three known races, and the count of requests."""
+"""Reads the logs of Apache's brokers and clients: the evidence of four known races, and the count of requests."""
 
 import collections
 import datetime
@@ -13,6 +13,7 @@ _BUSY_SEND_BACK = re.compile(
 _LOWERED_OFFSET = re.compile(
     r"offset less than store.* key=(\S+)@(\S+), queueId=(\d+), requestOffset=(\d+), storeOffset=(\d+)"
 )
+_POP_AT_SLAVE = re.compile(r"put ck to store fail.*? cid=([^,]+),.*? reviveTime=(\d+),.*SERVICE_NOT_AVAILABLE")
 _STALE_SUBSCRIPTION = re.compile(r"the subscription is not latest, group=(\S+),")
 _SKIPPED_HEARTBEAT = "lock heartBeat, but failed"
 
@@ -33,6 +34,16 @@ def add_lowered_offsets(directory, ledger):
         if found := _LOWERED_OFFSET.search(line):
             topic, group, queue, to, before = found.groups()
             ledger.add("lowered-offset", topic=topic, group=group, queue=queue, to=to, before=before)
+
+
+def add_pops_at_slaves(directory, ledger):
+    """Until its next route, a Java client pops from a master that has returned as a slave.
+
+    The slave serves it, but stores no acknowledgement, and each copy of the master's offsets replays the messages.
+    """
+    for line in _lines(directory, "broker-*/logs/rocketmqlogs/pop.log"):
+        if found := _POP_AT_SLAVE.search(line):
+            ledger.add("pop-at-slave", group=found[1], popped_at=int(found[2]) / 1000 - promises.POP_INVISIBLE_S)
 
 
 def add_skipped_heartbeats(directory, ledger):

@@ -165,6 +165,11 @@ def _undone_commits(ledger, group, key):
     )
 
 
+def _came_from_a_slave(ledger, group, call):
+    """Only a direct client is excused. Gantry's proxy must not pop from a slave."""
+    return group.client == "pop" and any(0 <= call.start - at < 1 for at in ledger.pops_at_slaves[group.name])
+
+
 def _repeats(ledger, group):
     allowances = [allowance for allowance in ledger.allowances[group.name] if allowance.replay_s]
     for key, calls in ledger.calls[group.name].items():
@@ -174,7 +179,7 @@ def _repeats(ledger, group):
                 continue
             if (group.name, key, earlier.retries) in ledger.busy_send_backs and call.retries == earlier.retries + 1:
                 continue
-            if index < _undone_commits(ledger, group, key):
+            if index < _undone_commits(ledger, group, key) or _came_from_a_slave(ledger, group, call):
                 continue
             # A producer's own retry stores a second copy, so the time of the send counts too.
             times = [before.start for before in calls[: index + 1]]

@@ -13,7 +13,8 @@ The test adds what it did and read:
     uncommitted       a group's final lag by the offsets that the broker has stored
     problem           a procedure or a process failed
 
-It also copies `lowered-offset`, `busy-send-back` and `skipped-heartbeat` from Apache's logs; see apache_logs.py.
+It also copies `lowered-offset`, `busy-send-back`, `pop-at-slave` and `skipped-heartbeat` from Apache's logs; see
+apache_logs.py.
 """
 
 import collections
@@ -81,6 +82,7 @@ class Ledger:
         self.lowered_offsets = collections.defaultdict(list)  # By group: (topic, queue, the range that was undone).
         self.uncommitted = {}
         self.busy_send_backs = set()  # (group, key, retries)
+        self.pops_at_slaves = collections.defaultdict(list)  # By group: their times.
         self.events, self.problems, self.lags = [], [], []
         self.first_at, self.last_at = math.inf, 0
 
@@ -137,6 +139,8 @@ class Ledger:
                 self.allowances[fields["subject"]].append(allowance)
             case "busy-send-back":
                 self.busy_send_backs.add((group, key, int(fields["retries"])))
+            case "pop-at-slave":
+                self.pops_at_slaves[group].append(float(fields["popped_at"]))
             case "lowered-offset":
                 undone = range(int(fields["to"]), int(fields["before"]))
                 self.lowered_offsets[group].append((fields["topic"], int(fields["queue"]), undone))

@@ -202,6 +202,18 @@ def test_a_busy_broker_excuses_one_more_try(tmp_path, key, error, retries, is_ex
     assert ("repeated" not in [finding.kind for finding in checker.check(ledger)]) == is_excused
 
 
+@pytest.mark.parametrize(
+    "client, group, repeated_at, is_excused",
+    [("pop", "g", 20.1, True), ("pop", "g", 25, False), ("pop", "other", 20.1, False), ("push", "g", 20.1, False)],
+)
+def test_a_pop_at_a_slave_excuses_only_its_own_deliveries(tmp_path, client, group, repeated_at, is_excused):
+    line = f"put ck to store fail: [topic=t, cid={group}, num=1, reviveTime=80000, ], SERVICE_NOT_AVAILABLE"
+    write_log(tmp_path / "broker-0/logs/rocketmqlogs/pop.log", line)
+    ledger = ledger_of(A + handled("a", 11) + handled("a", repeated_at), client)
+    apache_logs.add_pops_at_slaves(tmp_path, ledger)
+    assert [finding.kind for finding in checker.check(ledger)] == ([] if is_excused else ["repeated"])
+
+
 SKIPPED = "1970-01-01 08:00:09.000 WARN  [1] [RebalanceService] - lock heartBeat, but failed."
 STALE = "1970-01-01 08:00:{}.000 WARN  [1] [Netty] - the subscription is not latest, group={}, messageQueue=".format
 
