@@ -25,8 +25,8 @@ class Deliveries {
 
   // The most that can have been delivered after `time`. Empty if no reading is that old.
   std::optional<std::int64_t> since(ReportTime time) const;
-  // Whether it is certain that nothing was delivered after `time`.
-  bool is_none_since(ReportTime time) const { return since(time) == 0 && !(unmeasured_at_ > time); }
+  // Whether the offsets have advanced by an unknown share after `time`, so that since() can be too low.
+  bool has_unmeasured_since(ReportTime time) const { return unmeasured_at_ > time; }
   // The part of since() beyond twice what the group usually finishes in that time.
   std::int64_t unusual_since(ReportTime time) const;
 

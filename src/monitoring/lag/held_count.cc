@@ -49,7 +49,7 @@ class HeldCount {
       auto empty_at = member.absent_at;
       if (stated) empty_at = stated->empty() ? std::optional(member.report->requested_at) : std::nullopt;
       const bool seems_empty = empty_at && deliveries_.since(*empty_at) == 0;
-      if (seems_empty && !deliveries_.is_none_since(*empty_at)) return unmeasured_.push_back(&member);
+      if (seems_empty && deliveries_.has_unmeasured_since(*empty_at)) return unmeasured_.push_back(&member);
       add_without_report(member, seems_empty);
     }
   }
