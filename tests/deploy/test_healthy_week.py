@@ -1,12 +1,10 @@
 """No alert fires in a drawn week of deployments, broker restarts and stray errors."""
 
 import itertools
-import json
 import random
-import subprocess
 
 import pytest
-from support import gantry
+from alert_rules import assert_rules_pass
 
 DAY, WEEK = 24 * 60, 7 * 24 * 60  # In minutes. Each series has one value a minute.
 POLLS_PER_MINUTE = 6
@@ -70,9 +68,4 @@ def test_no_alert_fires(role, draw_series, seed, tmp_path):
         "exp_samples": [],
     }
     test = {"interval": "1m", "input_series": [*of_replaced_pods(draw, draw_series(draw))], "promql_expr_test": [fired]}
-    rules = gantry.ROOT / f"deploy/helm/gantry-{role}/alerts.yaml"
-    (tmp_path / "tests.yaml").write_text(json.dumps({"rule_files": [str(rules)], "tests": [test]}))
-
-    done = subprocess.run(["promtool", "test", "rules", tmp_path / "tests.yaml"], capture_output=True, text=True)
-
-    assert done.returncode == 0, done.stdout + done.stderr
+    assert_rules_pass(role, [test], tmp_path)

@@ -4,12 +4,12 @@ import contextlib
 import json
 import re
 import socket
-import subprocess
 import urllib.parse
 import urllib.request
 
 import pytest
 import yaml
+from alert_rules import assert_rules_pass, rules_file
 from support import api_server, gantry, ports, wire
 from support.process import Process
 from support.scaler_calls import ScalerClient
@@ -123,10 +123,6 @@ CASES = {
 }
 
 
-def rules_file(role):
-    return ROOT / f"deploy/helm/gantry-{role}/alerts.yaml"
-
-
 def rules_of(role):
     return yaml.safe_load(rules_file(role).read_text())["groups"][0]["rules"]
 
@@ -147,11 +143,7 @@ def promtool_case(rule, is_faulty):
 @pytest.mark.parametrize("role", ROLES)
 def test_each_alert_fires_for_its_fault_and_not_otherwise(role, tmp_path):
     tests = [promtool_case(rule, is_faulty) for rule in rules_of(role) for is_faulty in (False, True)]
-    (tmp_path / "tests.yaml").write_text(json.dumps({"rule_files": [str(rules_file(role))], "tests": tests}))
-
-    for command in (["check", "rules", rules_file(role)], ["test", "rules", tmp_path / "tests.yaml"]):
-        done = subprocess.run(["promtool", *command], capture_output=True, text=True)
-        assert done.returncode == 0, done.stdout + done.stderr
+    assert_rules_pass(role, tests, tmp_path)
 
 
 def read_trigger(scaler, namesrv, **changes):

@@ -1,7 +1,6 @@
 """The scaler's alerts notice one bad trigger, and the commands that they advise name its cause."""
 
 import contextlib
-import json
 import os
 import re
 import shlex
@@ -10,6 +9,7 @@ import urllib.request
 
 import pytest
 import yaml
+from alert_rules import assert_rules_pass
 from support import api_server, gantry
 from support.scaler_calls import Scaler
 from support.waiting import eventually
@@ -58,9 +58,7 @@ def test_only_a_lasting_fault_fires(case, tmp_path):
         "exp_samples": [{"labels": f'{{alertname="GantryScaler{alert}"}}', "value": 1} for alert in alerts],
     }
     test = {"interval": "1m", "input_series": inputs, "promql_expr_test": [check]}
-    (tmp_path / "tests.yaml").write_text(json.dumps({"rule_files": [str(CHART / "alerts.yaml")], "tests": [test]}))
-    done = subprocess.run(["promtool", "test", "rules", tmp_path / "tests.yaml"], capture_output=True, text=True)
-    assert done.returncode == 0, done.stdout + done.stderr
+    assert_rules_pass("scaler", [test], tmp_path)
 
 
 def install(helm, release, namespace, *values):  # noqa: F811
