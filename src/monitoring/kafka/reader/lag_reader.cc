@@ -223,16 +223,19 @@ Result<std::set<std::string>> LagReader::select_topics(const LagQuery& query, st
   if (!named.empty() && !query.follows_assignment) return named;
   std::optional<std::set<std::string>> current;
   if (query.follows_assignment) current = caches_->current_topics.update(query.group, group.description, Clock::now());
-  // Commits and assignments can outlive their topic.
-  const auto is_deleted = [&](const std::string& topic) { return !metadata.topics.contains(topic); };
-  if (!current || std::ranges::all_of(*current, is_deleted)) current = consumed_topics(group, commits);
-  std::erase_if(*current, is_deleted);
-  if (named.empty() && current->empty()) {
-    return fail(Errc::not_found,
-                "group {} has no committed offsets or assigned partitions; check its name, or name a topic",
-                group.group);
+  // Commits and assignments can outlive their topic, or name one that is newer than the metadata.
+  const auto is_missing = [&](const std::string& topic) { return !metadata.topics.contains(topic); };
+  if (!current || std::ranges::all_of(*current, is_missing)) current = consumed_topics(group, commits);
+  if (named.empty()) {
+    if (current->empty()) {
+      return fail(Errc::not_found,
+                  "group {} has no committed offsets or assigned partitions; check its name, or name a topic",
+                  group.group);
+    }
+    if (std::ranges::all_of(*current, is_missing)) return std::unexpected(missing_topic_error(*current->begin()));
+    std::erase_if(*current, is_missing);
+    return std::move(*current);
   }
-  if (named.empty()) return std::move(*current);
   for (const std::string& topic : generated_topics(query.group, named, metadata)) {
     if (current->contains(topic)) named.insert(topic);
   }

@@ -82,6 +82,15 @@ def test_a_takeover_adds_no_list_and_counts_no_abandoned_topic(
         assert scaler.trigger(broker.bootstrap, name, **as_threshold(done) | {"topic": ""}).value() == 3
 
 
+def test_a_group_whose_topic_is_newer_than_the_metadata_is_not_called_empty(
+    broker: Broker, scaler: KafkaTriggers, name: str
+):
+    """Each reading renews the cached metadata just before the next topic is created."""
+    for group in (f"{name}.{n}" for n in range(8)):
+        broker.backlog(group, [10], [7])
+        assert scaler.trigger(broker.bootstrap, group, topic="").value() == 3
+
+
 def test_a_missing_topic_leaves_a_lower_bound_until_it_is_retired(
     gantry: Gantry, broker: Broker, scaler: KafkaTriggers, name: str, tmp_path: Path
 ):
