@@ -307,7 +307,8 @@ void Readings::read_next_pair() {
     facts.brokers.reserve(holders->second.size());
     for (const auto& [broker, topic_facts] : holders->second) {
       if (pair.cluster.empty()) pair.cluster = broker->cluster;
-      if (lacks_offsets(facts_, *broker, facts.topic, facts.group)) {
+      // A broker that failed halfway has offsets but no filter scans, so it would count other tags as lag.
+      if (broker->failed || lacks_offsets(facts_, *broker, facts.topic, facts.group)) {
         unread.emplace();
         continue;
       }

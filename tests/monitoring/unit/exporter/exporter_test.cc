@@ -156,6 +156,28 @@ TEST_F(ExporterTest, GivenABrokerThatStopsThenWhatItHeldIsAbsentAndTheErrorIsCou
   EXPECT_THAT(all, HasSubstr("gantry_exporter_errors_total{request="));
 }
 
+TEST_F(ExporterTest, GivenABrokerThatFailsBeforeItsFilterScansThenOtherTagsAreNotInTheLowerBound) {
+  config.filters[{"t", "g"}] = *lag::tag_filter("A");
+  config.request_timeout = 500ms;
+  a->on(code::kQueryConsumeQueue, [](remoting::Request& request) {
+    wire::QueryConsumeQueueResponseBody one_match;
+    one_match.queue_data.emplace_back().tags_code = 'A';
+    Broker::answer_body(request, wire::encode_body(one_match));
+  });
+  b->topics.insert("unanswered");
+  const auto unanswered = std::make_shared<std::vector<remoting::Request>>();
+  b->on(code::kGetTopicStatsInfo, [this, unanswered](remoting::Request& request) {
+    if (Broker::header_of<wire::GetTopicStatsInfoRequestHeader>(request).topic != "t")
+      return unanswered->push_back(std::move(request));
+    wire::TopicStatsTable table;
+    for (int queue = 0; queue < 2; ++queue) table.offset_table[{b->name, queue, "t"}].max_offset = 5;
+    Broker::answer_body(request, wire::encode_body(table));
+  });
+  const std::string lower_bound = R"(gantry_rocketmq_group_lag_lower_bound_messages{cluster="DefaultCluster",)"
+                                  R"(topic="t",group="g",missing="broker"})";
+  EXPECT_EQ(value(text(), lower_bound), 4) << "only the matches on broker-a";
+}
+
 TEST_F(ExporterTest, GivenABrokerThatLeftTheClusterThenItsTopicsAreUnknownAndNotSmaller) {
   EXPECT_EQ(value(text(), pair("lag_messages")), 8);
   servers.brokers.pop_back();
