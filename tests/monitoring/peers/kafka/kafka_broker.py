@@ -25,6 +25,27 @@ def until_accepted(request):
     return eventually(attempt, "successful admin request")
 
 
+@contextlib.contextmanager
+def closing_together(consumers):
+    """Closes the members of one group after all have left it.
+
+    librdkafka's close can block for good if it finds a new assignment, which another member's departure causes."""
+
+    def have_left():
+        for consumer in consumers:
+            consumer.poll(0.05)
+        return not any(consumer.assignment() for consumer in consumers)
+
+    try:
+        yield consumers
+    finally:
+        for consumer in consumers:
+            consumer.unsubscribe()
+        eventually(have_left, "revocation")
+        for consumer in consumers:
+            consumer.close()
+
+
 class Broker:
     def __init__(self, directory):
         directory.mkdir(exist_ok=True)

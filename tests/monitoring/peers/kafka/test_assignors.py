@@ -5,6 +5,7 @@ import contextlib
 import pytest
 import yaml
 from confluent_kafka import Consumer
+from kafka_broker import closing_together
 from support.init_groups import comment_on, doctor, spec_of
 from support.waiting import eventually
 
@@ -32,8 +33,7 @@ def topics(broker, name):
 @contextlib.contextmanager
 def members(broker, group, subscriptions, settings):
     common = {"bootstrap.servers": broker.bootstrap, "group.id": group, "enable.auto.commit": False}
-    with contextlib.ExitStack() as stack:
-        consumers = [stack.enter_context(contextlib.closing(Consumer(common | settings))) for _ in subscriptions]
+    with closing_together([Consumer(common | settings) for _ in subscriptions]) as consumers:
         for consumer, subscription in zip(consumers, subscriptions, strict=True):
             consumer.subscribe(subscription)
 

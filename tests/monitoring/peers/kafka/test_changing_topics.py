@@ -9,7 +9,7 @@ from pathlib import Path
 import yaml
 from confluent_kafka import Consumer
 from gantry_process import Gantry, KafkaTriggers, scrape
-from kafka_broker import Broker
+from kafka_broker import Broker, closing_together
 from support.init_groups import doctor, spec_of, trigger_of
 from support.waiting import eventually
 
@@ -30,11 +30,9 @@ def as_threshold(done: subprocess.CompletedProcess) -> dict[str, str]:
 def members(broker: Broker, group: str, subscriptions: dict[str, list[str]]) -> Iterator[None]:
     """Joins with a member for each client ID. They commit nothing."""
     settings = {"bootstrap.servers": broker.bootstrap, "group.id": group, "enable.auto.commit": False}
-    with contextlib.ExitStack() as stack:
-        consumers = []
-        for client, topics in subscriptions.items():
-            consumers.append(stack.enter_context(contextlib.closing(Consumer(settings | {"client.id": client}))))
-            consumers[-1].subscribe(topics)
+    with closing_together([Consumer(settings | {"client.id": client}) for client in subscriptions]) as consumers:
+        for consumer, topics in zip(consumers, subscriptions.values(), strict=True):
+            consumer.subscribe(topics)
 
         def is_stable() -> bool:
             for consumer in consumers:
