@@ -134,7 +134,7 @@ serviceAccount:
   name: "" # default: the name of the other objects
   annotations: {}
 
-# A pod uses one core at most. 1,000 clients take about 41 MiB; what waits for a broker that hangs, up to 256 MiB for each.
+# A pod uses one core at most. 1,000 clients take about 43 MiB; what waits for a broker that hangs, up to 256 MiB for each.
 resources:
   requests:
     cpu: 100m
