@@ -17,7 +17,7 @@ metadata:
     app.kubernetes.io/component: scaler
     app.kubernetes.io/instance: gantry-scaler
     app.kubernetes.io/name: gantry-scaler
-    app.kubernetes.io/version: "0.9.0"
+    app.kubernetes.io/version: "0.10.0-dev"
 spec:
   podSelector:
     matchLabels:
@@ -64,7 +64,7 @@ metadata:
     app.kubernetes.io/component: scaler
     app.kubernetes.io/instance: gantry-scaler
     app.kubernetes.io/name: gantry-scaler
-    app.kubernetes.io/version: "0.9.0"
+    app.kubernetes.io/version: "0.10.0-dev"
 spec:
   maxUnavailable: 1
   selector:
@@ -82,7 +82,7 @@ metadata:
     app.kubernetes.io/component: scaler
     app.kubernetes.io/instance: gantry-scaler
     app.kubernetes.io/name: gantry-scaler
-    app.kubernetes.io/version: "0.9.0"
+    app.kubernetes.io/version: "0.10.0-dev"
 # the pods that need a token say so
 automountServiceAccountToken: false
 ---
@@ -95,7 +95,7 @@ metadata:
     app.kubernetes.io/component: scaler
     app.kubernetes.io/instance: gantry-scaler
     app.kubernetes.io/name: gantry-scaler
-    app.kubernetes.io/version: "0.9.0"
+    app.kubernetes.io/version: "0.10.0-dev"
 data:
   scaler.yaml: |
     metricsApi:
@@ -117,7 +117,7 @@ metadata:
     app.kubernetes.io/component: scaler
     app.kubernetes.io/instance: gantry-scaler
     app.kubernetes.io/name: gantry-scaler
-    app.kubernetes.io/version: "0.9.0"
+    app.kubernetes.io/version: "0.10.0-dev"
 ---
 # A pod's lag is that of the queues whose consumer connects from the pod's address.
 apiVersion: rbac.authorization.k8s.io/v1
@@ -128,7 +128,7 @@ metadata:
     app.kubernetes.io/component: scaler
     app.kubernetes.io/instance: gantry-scaler
     app.kubernetes.io/name: gantry-scaler
-    app.kubernetes.io/version: "0.9.0"
+    app.kubernetes.io/version: "0.10.0-dev"
 rules:
   - apiGroups: [""]
     resources: [pods]
@@ -143,7 +143,7 @@ metadata:
     app.kubernetes.io/component: scaler
     app.kubernetes.io/instance: gantry-scaler
     app.kubernetes.io/name: gantry-scaler
-    app.kubernetes.io/version: "0.9.0"
+    app.kubernetes.io/version: "0.10.0-dev"
 rules:
   - apiGroups:
       - custom.metrics.k8s.io
@@ -159,7 +159,7 @@ metadata:
     app.kubernetes.io/component: scaler
     app.kubernetes.io/instance: gantry-scaler
     app.kubernetes.io/name: gantry-scaler
-    app.kubernetes.io/version: "0.9.0"
+    app.kubernetes.io/version: "0.10.0-dev"
 roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: ClusterRole
@@ -177,7 +177,7 @@ metadata:
     app.kubernetes.io/component: scaler
     app.kubernetes.io/instance: gantry-scaler
     app.kubernetes.io/name: gantry-scaler
-    app.kubernetes.io/version: "0.9.0"
+    app.kubernetes.io/version: "0.10.0-dev"
 roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: ClusterRole
@@ -196,7 +196,7 @@ metadata:
     app.kubernetes.io/component: scaler
     app.kubernetes.io/instance: gantry-scaler
     app.kubernetes.io/name: gantry-scaler
-    app.kubernetes.io/version: "0.9.0"
+    app.kubernetes.io/version: "0.10.0-dev"
 rules:
   - apiGroups: [""]
     resources: [configmaps]
@@ -213,7 +213,7 @@ metadata:
     app.kubernetes.io/component: scaler
     app.kubernetes.io/instance: gantry-scaler
     app.kubernetes.io/name: gantry-scaler
-    app.kubernetes.io/version: "0.9.0"
+    app.kubernetes.io/version: "0.10.0-dev"
 roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: Role
@@ -232,7 +232,7 @@ metadata:
     app.kubernetes.io/component: scaler
     app.kubernetes.io/instance: gantry-scaler
     app.kubernetes.io/name: gantry-scaler
-    app.kubernetes.io/version: "0.9.0"
+    app.kubernetes.io/version: "0.10.0-dev"
 roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: Role
@@ -251,7 +251,7 @@ metadata:
     app.kubernetes.io/component: scaler
     app.kubernetes.io/instance: gantry-scaler
     app.kubernetes.io/name: gantry-scaler
-    app.kubernetes.io/version: "0.9.0"
+    app.kubernetes.io/version: "0.10.0-dev"
 spec:
   selector:
     app.kubernetes.io/name: gantry-scaler
@@ -278,7 +278,7 @@ metadata:
     app.kubernetes.io/component: scaler
     app.kubernetes.io/instance: gantry-scaler
     app.kubernetes.io/name: gantry-scaler
-    app.kubernetes.io/version: "0.9.0"
+    app.kubernetes.io/version: "0.10.0-dev"
 spec:
   replicas: 2
   selector:
@@ -297,7 +297,7 @@ spec:
         app.kubernetes.io/component: scaler
         app.kubernetes.io/instance: gantry-scaler
         app.kubernetes.io/name: gantry-scaler
-        app.kubernetes.io/version: "0.9.0"
+        app.kubernetes.io/version: "0.10.0-dev"
       annotations:
         # a changed configuration is a new pod
         gantry/config-sha256: 294f912b15a7b8c24f75d45e9e5aae87358ce8ae7ca652ad3b1162a41a3c5ec1
@@ -316,7 +316,7 @@ spec:
           type: RuntimeDefault
       containers:
         - name: scaler
-          image: "gantry:0.9.0"
+          image: "gantry:0.10.0-dev"
           imagePullPolicy: IfNotPresent
           args:
             - scaler
@@ -408,7 +408,7 @@ metadata:
     app.kubernetes.io/component: scaler
     app.kubernetes.io/instance: gantry-scaler
     app.kubernetes.io/name: gantry-scaler
-    app.kubernetes.io/version: "0.9.0"
+    app.kubernetes.io/version: "0.10.0-dev"
 spec:
   group: external.metrics.k8s.io
   version: v1beta1
@@ -428,7 +428,7 @@ metadata:
     app.kubernetes.io/component: scaler
     app.kubernetes.io/instance: gantry-scaler
     app.kubernetes.io/name: gantry-scaler
-    app.kubernetes.io/version: "0.9.0"
+    app.kubernetes.io/version: "0.10.0-dev"
 spec:
   group: custom.metrics.k8s.io
   version: v1beta2

@@ -18,7 +18,7 @@ metadata:
     app.kubernetes.io/component: exporter
     app.kubernetes.io/instance: gantry-scaler
     app.kubernetes.io/name: gantry-scaler
-    app.kubernetes.io/version: "0.9.0"
+    app.kubernetes.io/version: "0.10.0-dev"
 spec:
   podSelector:
     matchLabels:
@@ -56,7 +56,7 @@ metadata:
     app.kubernetes.io/component: scaler
     app.kubernetes.io/instance: gantry-scaler
     app.kubernetes.io/name: gantry-scaler
-    app.kubernetes.io/version: "0.9.0"
+    app.kubernetes.io/version: "0.10.0-dev"
 spec:
   podSelector:
     matchLabels:
@@ -115,7 +115,7 @@ metadata:
     app.kubernetes.io/component: scaler
     app.kubernetes.io/instance: gantry-scaler
     app.kubernetes.io/name: gantry-scaler
-    app.kubernetes.io/version: "0.9.0"
+    app.kubernetes.io/version: "0.10.0-dev"
 spec:
   maxUnavailable: 1
   selector:
@@ -133,7 +133,7 @@ metadata:
     app.kubernetes.io/component: scaler
     app.kubernetes.io/instance: gantry-scaler
     app.kubernetes.io/name: gantry-scaler
-    app.kubernetes.io/version: "0.9.0"
+    app.kubernetes.io/version: "0.10.0-dev"
 # the pods that need a token say so
 automountServiceAccountToken: false
 ---
@@ -146,7 +146,7 @@ metadata:
     app.kubernetes.io/component: scaler
     app.kubernetes.io/instance: gantry-scaler
     app.kubernetes.io/name: gantry-scaler
-    app.kubernetes.io/version: "0.9.0"
+    app.kubernetes.io/version: "0.10.0-dev"
 data:
   scaler.yaml: |
     credentials:
@@ -170,7 +170,7 @@ metadata:
     app.kubernetes.io/component: scaler
     app.kubernetes.io/instance: gantry-scaler
     app.kubernetes.io/name: gantry-scaler
-    app.kubernetes.io/version: "0.9.0"
+    app.kubernetes.io/version: "0.10.0-dev"
 ---
 # The page shows what scales on us: only reading, and only these.
 apiVersion: rbac.authorization.k8s.io/v1
@@ -181,7 +181,7 @@ metadata:
     app.kubernetes.io/component: scaler
     app.kubernetes.io/instance: gantry-scaler
     app.kubernetes.io/name: gantry-scaler
-    app.kubernetes.io/version: "0.9.0"
+    app.kubernetes.io/version: "0.10.0-dev"
 rules:
   - apiGroups: [keda.sh]
     resources: [scaledobjects]
@@ -202,7 +202,7 @@ metadata:
     app.kubernetes.io/component: scaler
     app.kubernetes.io/instance: gantry-scaler
     app.kubernetes.io/name: gantry-scaler
-    app.kubernetes.io/version: "0.9.0"
+    app.kubernetes.io/version: "0.10.0-dev"
 roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: ClusterRole
@@ -221,7 +221,7 @@ metadata:
     app.kubernetes.io/component: scaler
     app.kubernetes.io/instance: gantry-scaler
     app.kubernetes.io/name: gantry-scaler
-    app.kubernetes.io/version: "0.9.0"
+    app.kubernetes.io/version: "0.10.0-dev"
 rules:
   - apiGroups: [""]
     resources: [configmaps]
@@ -237,7 +237,7 @@ metadata:
     app.kubernetes.io/component: scaler
     app.kubernetes.io/instance: gantry-scaler
     app.kubernetes.io/name: gantry-scaler
-    app.kubernetes.io/version: "0.9.0"
+    app.kubernetes.io/version: "0.10.0-dev"
 roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: Role
@@ -256,7 +256,7 @@ metadata:
     app.kubernetes.io/component: exporter
     app.kubernetes.io/instance: gantry-scaler
     app.kubernetes.io/name: gantry-scaler
-    app.kubernetes.io/version: "0.9.0"
+    app.kubernetes.io/version: "0.10.0-dev"
 spec:
   selector:
     app.kubernetes.io/name: gantry-scaler
@@ -276,7 +276,7 @@ metadata:
     app.kubernetes.io/component: scaler
     app.kubernetes.io/instance: gantry-scaler
     app.kubernetes.io/name: gantry-scaler
-    app.kubernetes.io/version: "0.9.0"
+    app.kubernetes.io/version: "0.10.0-dev"
 spec:
   selector:
     app.kubernetes.io/name: gantry-scaler
@@ -304,7 +304,7 @@ metadata:
     app.kubernetes.io/component: scaler
     app.kubernetes.io/instance: gantry-scaler
     app.kubernetes.io/name: gantry-scaler
-    app.kubernetes.io/version: "0.9.0"
+    app.kubernetes.io/version: "0.10.0-dev"
 spec:
   clusterIP: None
   selector:
@@ -325,7 +325,7 @@ metadata:
     app.kubernetes.io/component: scaler
     app.kubernetes.io/instance: gantry-scaler
     app.kubernetes.io/name: gantry-scaler
-    app.kubernetes.io/version: "0.9.0"
+    app.kubernetes.io/version: "0.10.0-dev"
 spec:
   replicas: 2
   selector:
@@ -344,7 +344,7 @@ spec:
         app.kubernetes.io/component: scaler
         app.kubernetes.io/instance: gantry-scaler
         app.kubernetes.io/name: gantry-scaler
-        app.kubernetes.io/version: "0.9.0"
+        app.kubernetes.io/version: "0.10.0-dev"
       annotations:
         # a changed configuration is a new pod
         gantry/config-sha256: dec5b5dfc4e3933152f8283a53e4f5638e2867ab3224be1963124a36af14eb9f
@@ -363,7 +363,7 @@ spec:
           type: RuntimeDefault
       containers:
         - name: scaler
-          image: "gantry:0.9.0"
+          image: "gantry:0.10.0-dev"
           imagePullPolicy: IfNotPresent
           args:
             - scaler
@@ -474,7 +474,7 @@ metadata:
     app.kubernetes.io/component: exporter
     app.kubernetes.io/instance: gantry-scaler
     app.kubernetes.io/name: gantry-scaler
-    app.kubernetes.io/version: "0.9.0"
+    app.kubernetes.io/version: "0.10.0-dev"
 spec:
   replicas: 1
   selector:
@@ -488,7 +488,7 @@ spec:
         app.kubernetes.io/component: exporter
         app.kubernetes.io/instance: gantry-scaler
         app.kubernetes.io/name: gantry-scaler
-        app.kubernetes.io/version: "0.9.0"
+        app.kubernetes.io/version: "0.10.0-dev"
     spec:
       serviceAccountName: gantry-scaler
       automountServiceAccountToken: false
@@ -503,7 +503,7 @@ spec:
           type: RuntimeDefault
       containers:
         - name: exporter
-          image: "gantry:0.9.0"
+          image: "gantry:0.10.0-dev"
           imagePullPolicy: IfNotPresent
           args:
             - exporter

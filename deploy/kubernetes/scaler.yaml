@@ -17,7 +17,7 @@ metadata:
     app.kubernetes.io/component: scaler
     app.kubernetes.io/instance: gantry-scaler
     app.kubernetes.io/name: gantry-scaler
-    app.kubernetes.io/version: "0.9.0"
+    app.kubernetes.io/version: "0.10.0-dev"
 spec:
   podSelector:
     matchLabels:
@@ -72,7 +72,7 @@ metadata:
     app.kubernetes.io/component: scaler
     app.kubernetes.io/instance: gantry-scaler
     app.kubernetes.io/name: gantry-scaler
-    app.kubernetes.io/version: "0.9.0"
+    app.kubernetes.io/version: "0.10.0-dev"
 spec:
   maxUnavailable: 1
   selector:
@@ -90,7 +90,7 @@ metadata:
     app.kubernetes.io/component: scaler
     app.kubernetes.io/instance: gantry-scaler
     app.kubernetes.io/name: gantry-scaler
-    app.kubernetes.io/version: "0.9.0"
+    app.kubernetes.io/version: "0.10.0-dev"
 # the pods that need a token say so
 automountServiceAccountToken: false
 ---
@@ -103,7 +103,7 @@ metadata:
     app.kubernetes.io/component: scaler
     app.kubernetes.io/instance: gantry-scaler
     app.kubernetes.io/name: gantry-scaler
-    app.kubernetes.io/version: "0.9.0"
+    app.kubernetes.io/version: "0.10.0-dev"
 data:
   scaler.yaml: |
     {}
@@ -118,7 +118,7 @@ metadata:
     app.kubernetes.io/component: scaler
     app.kubernetes.io/instance: gantry-scaler
     app.kubernetes.io/name: gantry-scaler
-    app.kubernetes.io/version: "0.9.0"
+    app.kubernetes.io/version: "0.10.0-dev"
 ---
 # The page shows what scales on us: only reading, and only these.
 apiVersion: rbac.authorization.k8s.io/v1
@@ -129,7 +129,7 @@ metadata:
     app.kubernetes.io/component: scaler
     app.kubernetes.io/instance: gantry-scaler
     app.kubernetes.io/name: gantry-scaler
-    app.kubernetes.io/version: "0.9.0"
+    app.kubernetes.io/version: "0.10.0-dev"
 rules:
   - apiGroups: [keda.sh]
     resources: [scaledobjects]
@@ -150,7 +150,7 @@ metadata:
     app.kubernetes.io/component: scaler
     app.kubernetes.io/instance: gantry-scaler
     app.kubernetes.io/name: gantry-scaler
-    app.kubernetes.io/version: "0.9.0"
+    app.kubernetes.io/version: "0.10.0-dev"
 roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: ClusterRole
@@ -169,7 +169,7 @@ metadata:
     app.kubernetes.io/component: scaler
     app.kubernetes.io/instance: gantry-scaler
     app.kubernetes.io/name: gantry-scaler
-    app.kubernetes.io/version: "0.9.0"
+    app.kubernetes.io/version: "0.10.0-dev"
 rules:
   - apiGroups: [""]
     resources: [configmaps]
@@ -185,7 +185,7 @@ metadata:
     app.kubernetes.io/component: scaler
     app.kubernetes.io/instance: gantry-scaler
     app.kubernetes.io/name: gantry-scaler
-    app.kubernetes.io/version: "0.9.0"
+    app.kubernetes.io/version: "0.10.0-dev"
 roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: Role
@@ -204,7 +204,7 @@ metadata:
     app.kubernetes.io/component: scaler
     app.kubernetes.io/instance: gantry-scaler
     app.kubernetes.io/name: gantry-scaler
-    app.kubernetes.io/version: "0.9.0"
+    app.kubernetes.io/version: "0.10.0-dev"
 spec:
   selector:
     app.kubernetes.io/name: gantry-scaler
@@ -232,7 +232,7 @@ metadata:
     app.kubernetes.io/component: scaler
     app.kubernetes.io/instance: gantry-scaler
     app.kubernetes.io/name: gantry-scaler
-    app.kubernetes.io/version: "0.9.0"
+    app.kubernetes.io/version: "0.10.0-dev"
 spec:
   clusterIP: None
   selector:
@@ -253,7 +253,7 @@ metadata:
     app.kubernetes.io/component: scaler
     app.kubernetes.io/instance: gantry-scaler
     app.kubernetes.io/name: gantry-scaler
-    app.kubernetes.io/version: "0.9.0"
+    app.kubernetes.io/version: "0.10.0-dev"
 spec:
   replicas: 2
   selector:
@@ -272,7 +272,7 @@ spec:
         app.kubernetes.io/component: scaler
         app.kubernetes.io/instance: gantry-scaler
         app.kubernetes.io/name: gantry-scaler
-        app.kubernetes.io/version: "0.9.0"
+        app.kubernetes.io/version: "0.10.0-dev"
       annotations:
         # a changed configuration is a new pod
         gantry/config-sha256: 44136fa355b3678a1146ad16f7e8649e94fb4fc21fe77e8310c060f61caaff8a
@@ -291,7 +291,7 @@ spec:
           type: RuntimeDefault
       containers:
         - name: scaler
-          image: "gantry:0.9.0"
+          image: "gantry:0.10.0-dev"
           imagePullPolicy: IfNotPresent
           args:
             - scaler

@@ -9,7 +9,7 @@ metadata:
     app.kubernetes.io/component: sidecar
     app.kubernetes.io/instance: gantry-sidecar
     app.kubernetes.io/name: gantry-sidecar
-    app.kubernetes.io/version: "0.9.0"
+    app.kubernetes.io/version: "0.10.0-dev"
 spec:
   failurePolicy: Fail
   # A second run would undo what webhooks have changed in the sidecar, such as its image.
@@ -183,7 +183,7 @@ spec:
         variables.conflicts.filter(problem, problem != '')[?0].orValue('')
     - name: image
       expression: |-
-        "gantry:0.9.0"
+        "gantry:0.10.0-dev"
     - name: secrets
       expression: |-
         ['xds-tls', 'upstream-ca', 'credentials'].filter(name, variables.settings[name + '-secret'] != '' &&
@@ -341,7 +341,7 @@ metadata:
     app.kubernetes.io/component: sidecar
     app.kubernetes.io/instance: gantry-sidecar
     app.kubernetes.io/name: gantry-sidecar
-    app.kubernetes.io/version: "0.9.0"
+    app.kubernetes.io/version: "0.10.0-dev"
 spec:
   policyName: gantry-sidecar
 ---
@@ -353,7 +353,7 @@ metadata:
     app.kubernetes.io/component: sidecar
     app.kubernetes.io/instance: gantry-sidecar
     app.kubernetes.io/name: gantry-sidecar
-    app.kubernetes.io/version: "0.9.0"
+    app.kubernetes.io/version: "0.10.0-dev"
 spec:
   failurePolicy: Fail
   matchConstraints:
@@ -549,7 +549,7 @@ metadata:
     app.kubernetes.io/component: sidecar
     app.kubernetes.io/instance: gantry-sidecar
     app.kubernetes.io/name: gantry-sidecar
-    app.kubernetes.io/version: "0.9.0"
+    app.kubernetes.io/version: "0.10.0-dev"
 spec:
   failurePolicy: Ignore
   matchConstraints:
@@ -696,7 +696,7 @@ metadata:
     app.kubernetes.io/component: sidecar
     app.kubernetes.io/instance: gantry-sidecar
     app.kubernetes.io/name: gantry-sidecar
-    app.kubernetes.io/version: "0.9.0"
+    app.kubernetes.io/version: "0.10.0-dev"
 spec:
   policyName: gantry-sidecar
   validationActions: [Deny]
@@ -709,7 +709,7 @@ metadata:
     app.kubernetes.io/component: sidecar
     app.kubernetes.io/instance: gantry-sidecar
     app.kubernetes.io/name: gantry-sidecar
-    app.kubernetes.io/version: "0.9.0"
+    app.kubernetes.io/version: "0.10.0-dev"
 spec:
   policyName: gantry-sidecar-warnings
   validationActions: [Warn]
