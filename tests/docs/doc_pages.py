@@ -30,13 +30,9 @@ def page_name(page):
     return str(page.relative_to(ROOT))
 
 
-def has_moved(page):
-    return page.read_text().startswith("# Moved\n")
-
-
 def manual_pages():
     """The pages that the index and the site's navigation must list."""
-    return [page for page in (*ROOT.glob("docs/*.md"), *ROOT.glob("docs/*/*.md")) if not has_moved(page)]
+    return [*ROOT.glob("docs/*.md"), *ROOT.glob("docs/*/*.md")]
 
 
 def prose(page):

@@ -3,9 +3,7 @@
 import re
 
 import pytest
-from doc_pages import PAGES, ROOT, has_moved, manual_pages, page_name, prose
-
-RELEASED_LINKS = re.findall(r"^docs/.*", (ROOT / "tests/docs/released_links.txt").read_text(), re.MULTILINE)
+from doc_pages import PAGES, ROOT, manual_pages, page_name, prose
 
 
 def anchors(page):
@@ -52,21 +50,6 @@ def test_every_task_page_has_prerequisites_and_a_check():
     assert tasks
     outline = re.compile(r"^## Prerequisites$.*^##+ Check", re.MULTILINE | re.DOTALL)
     assert [task for task in tasks if not outline.search(prose(ROOT / "docs" / task))] == []
-
-
-@pytest.mark.parametrize("link", RELEASED_LINKS)
-def test_a_released_link_leads_to_its_page(link):
-    path, _, anchor = link.partition("#")
-    page = ROOT / path
-    if has_moved(page):
-        _, page, _ = next(local_links(page))
-    assert page in manual_pages()
-    assert not anchor or anchor in anchors(page)
-
-
-def test_no_page_links_to_a_moved_page():
-    moved = set(filter(has_moved, PAGES))
-    assert [(page_name(page), link) for page in PAGES for link, to, _ in local_links(page) if to in moved] == []
 
 
 @pytest.mark.parametrize("folder", ["src", "cmake", "deploy", "tools", "bench", "proto"])

@@ -44,15 +44,10 @@ def uri_of(source: Path) -> str:
     return name if source.suffix in (".md", *IMAGES) or inside else f"{name}.md"
 
 
-def has_moved(page: Path) -> bool:
-    """Whether the page only points to another. It exists because a release names its path."""
-    return page.read_text().startswith("# Moved\n")
-
-
 def markdown_of(source: Path) -> str:
     """A page's text, a folder's listing, or any other file as a code block."""
     if source.suffix == ".md":
-        return (NOT_SEARCHED if has_moved(source) else "") + source.read_text()
+        return source.read_text()
     title = f"# {source.relative_to(ROOT)}\n\n"
     if source.is_dir():
         names = sorted(entry.name for entry in source.iterdir())
@@ -102,7 +97,7 @@ def navigation() -> list[Any]:
         entries = [{kind: pages} for kind, pages in kinds.items()] if len(kinds) > 1 else sum(kinds.values(), [])
         nav.append({topic.strip(): entries})
     pages = sorted(uri_of(page) for page in DOCS.glob("*/*.md")) + sorted(uri_of(page) for page in DOCS.glob("*.md"))
-    unlisted = [uri for uri in pages if f"({uri})" not in text and uri != "README.md" and not has_moved(DOCS / uri)]
+    unlisted = [uri for uri in pages if f"({uri})" not in text and uri != "README.md"]
     return nav + [{"More": unlisted}] if unlisted else nav
 
 
