@@ -55,8 +55,6 @@ asio::awaitable<int> elect_master(const MasterOptions& options, ClientPtr client
         json::object{{"cluster", options.cluster}, {"set", options.set}, {"broker_id", options.broker_id}});
     elected =
         co_await change_by_any_controller(client, wire::request_code::kGantryControllerForceMaster, std::move(body));
-    if (!elected && elected.error().code == Errc::unimplemented)
-      co_return report({Errc::unimplemented, "--force needs controllers of Gantry 0.5.0 or later"});
   } else {
     LeaderRequests leader(client);
     const std::vector<std::int64_t> no_alternatives;

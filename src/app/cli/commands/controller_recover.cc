@@ -150,8 +150,6 @@ asio::awaitable<Result<std::string>> download_backup(ClientPtr client, std::stri
     request.body = next_page;
     auto page = co_await client->remoting().call(address, std::move(request), kAnswerWithin);
     if (!page) co_return std::unexpected(page.error());
-    if (page->code == wire::response_code::kRequestCodeNotSupported)
-      co_return fail(Errc::unimplemented, "{} cannot make backups: that needs Gantry 0.5.0 or later", address);
     if (page->code != wire::response_code::kSuccess)
       co_return std::unexpected(rocketmq::error_of_response(*page, "controller " + address));
     bytes += page->body;

@@ -21,13 +21,12 @@ namespace {
 
 constexpr std::chrono::milliseconds kMasterPollTimeout{3'000};
 
-asio::awaitable<Result<json::value>> request_election(ClientPtr client, std::string cluster, std::string set,
-                                                      std::int64_t broker_id) {
+asio::awaitable<Result<json::value>> request_election(ClientPtr client, std::string cluster, std::string set) {
   wire::ElectMasterRequestHeader header;
   header.cluster_name = std::move(cluster);
   header.broker_name = std::move(set);
-  header.broker_id = broker_id;
-  header.designate_elect = broker_id >= 0;
+  header.broker_id = -1;
+  header.designate_elect = false;
   auto elected = co_await client->elect_master(std::move(header));
   if (!elected) co_return std::unexpected(elected.error().error);
   const auto& master = elected->master;
@@ -45,10 +44,6 @@ std::vector<std::string> losses_in(const Result<json::value>& response) {
   if (response && response->as_object().contains("losses")) {
     for (const json::value& loss : response->at("losses").as_array()) losses.emplace_back(loss.as_string());
   }
-  // Releases 0.6.0 to 0.8.0 reject the request with these words.
-  if (!response && (response.error().code == Errc::unimplemented ||
-                    response.error().message.contains("expected a JSON object with cluster, set and broker_id")))
-    losses.emplace_back("the leader cannot stop before a loss: that needs controllers newer than Gantry 0.8.0");
   return losses;
 }
 
@@ -133,7 +128,7 @@ asio::awaitable<Result<json::value>> LeaderRequests::request_switch(json::object
 
 asio::awaitable<Result<json::value>> LeaderRequests::elect(std::string cluster, std::string set, std::int64_t broker_id,
                                                            std::vector<std::int64_t> alternatives, OnLoss on_loss) {
-  if (broker_id < 0) co_return co_await request_election(client_, cluster, set, broker_id);
+  if (broker_id < 0) co_return co_await request_election(client_, cluster, set);
   json::object request{{"cluster", cluster}, {"set", set}};
   request["alternatives"] = json::array(alternatives.begin(), alternatives.end());
   Result<json::value> elected;
@@ -158,14 +153,6 @@ asio::awaitable<Result<json::value>> LeaderRequests::elect(std::string cluster, 
     for (const json::value& warning : elected->at("warnings").as_array())
       print_error(fmt::format("warning: {}: {}", set, std::string_view(warning.as_string())));
     elected->as_object().stable_erase("warnings");
-  } else if (elected.error().code == Errc::unimplemented) {
-    elected = co_await request_election(client_, cluster, set, broker_id);
-    if (elected && elected->at("changed") == true) {
-      print_error(
-          fmt::format("warning: {}: whether the new master has all messages, topics and offsets is unknown, "
-                      "because only a leader of Gantry 0.6.0 or later checks that",
-                      set));
-    }
   }
   co_return elected;
 }

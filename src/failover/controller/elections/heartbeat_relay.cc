@@ -27,7 +27,6 @@ void HeartbeatRelay::tick() {
     if (poll->in_flight || now < poll->due) continue;
     poll->in_flight = true;
     poll->query.sparse = !replica_.liveness().depends_on_relays(now);
-    poll->query.large_pages = true;
     fetch_(member, encode_heartbeat_query(poll->query),
            [this, peer = member.id, weak = std::weak_ptr(poll), now](const Result<std::string>& body) {
              if (const auto pending = weak.lock()) on_response(peer, *pending, now, body);

@@ -20,15 +20,15 @@ void reported_fields(auto& codec, auto& heartbeat) {
 std::string encode_heartbeat_query(const HeartbeatQuery& query) {
   std::string bytes;
   replication::FieldWriter write(bytes, kReportFormat);
-  write(query.after_revision, query.offset, query.sparse, query.large_pages);
+  constexpr bool kAcceptsFullPages = true;  // Part of the format, and always set.
+  write(query.after_revision, query.offset, query.sparse, kAcceptsFullPages);
   return bytes;
 }
 
 Result<HeartbeatQuery> decode_heartbeat_query(std::string_view bytes) {
   HeartbeatQuery query;
   replication::FieldReader read(bytes, kReportFormat);
-  read(query.after_revision, query.offset);
-  if (!read.at_end()) read(query.sparse, query.large_pages);
+  read(query.after_revision, query.offset, query.sparse);
   if (!read.ok()) return fail(Errc::invalid_argument, "malformed heartbeat query");
   return query;
 }
@@ -47,7 +47,7 @@ Result<HeartbeatQuery> decode_heartbeat_query(std::string_view bytes) {
   std::size_t count = 0;
   replication::FieldReader read(bytes, kReportFormat);
   read(report.revision, report.next_offset, count);
-  if (count > HeartbeatReport::kLargePageSize)
+  if (count > HeartbeatReport::kPageSize)
     return fail(Errc::invalid_argument, "a heartbeat report with {} entries is over the limit", count);
   report.heartbeats.resize(count);
   for (ReportedHeartbeat& heartbeat : report.heartbeats) {
@@ -58,9 +58,7 @@ Result<HeartbeatQuery> decode_heartbeat_query(std::string_view bytes) {
       return fail(Errc::invalid_argument, "a heartbeat report has a name over the limit");
     }
   }
-  if (!read.at_end()) {
-    for (ReportedHeartbeat& heartbeat : report.heartbeats) read(heartbeat.confirm_offset);
-  }
+  for (ReportedHeartbeat& heartbeat : report.heartbeats) read(heartbeat.confirm_offset);
   if (!read.ok()) return fail(Errc::invalid_argument, "malformed heartbeat report");
   return report;
 }

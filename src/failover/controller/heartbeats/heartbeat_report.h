@@ -23,9 +23,9 @@ struct ReportedHeartbeat {
   std::int64_t max_offset = -1;
   std::int64_t timeout_ms = 0;
   std::int32_t priority = 0;
-  std::uint32_t age_ms = 0;          // An age instead of a time, because controllers share no clock.
-  bool closed = false;               // The broker has closed the connection since.
-  std::int64_t confirm_offset = -1;  // Releases before 0.8.0 neither send nor read it.
+  std::uint32_t age_ms = 0;  // An age instead of a time, because controllers share no clock.
+  bool closed = false;       // The broker has closed the connection since.
+  std::int64_t confirm_offset = -1;
 
   bool operator==(const ReportedHeartbeat&) const = default;
 };
@@ -34,15 +34,12 @@ struct HeartbeatQuery {
   std::uint64_t after_revision = 0;  // Selects brokers that changed after this revision. 0 selects all.
   std::uint32_t offset = 0;          // `next_offset` of the previous page.
   // Selects only new and closed connections, and four heartbeats in each timeout. That is enough for a controller that
-  // receives the same heartbeats itself. Releases before 0.4.0 neither send nor read it.
+  // receives the same heartbeats itself.
   bool sparse = false;
-  // Allows pages of kLargePageSize, which releases before 0.4.0 reject. Under overload each page takes seconds.
-  bool large_pages = false;
 };
 
 struct HeartbeatReport {
-  static constexpr std::size_t kPageSize = 2'000;
-  static constexpr std::size_t kLargePageSize = 50'000;
+  static constexpr std::size_t kPageSize = 50'000;         // Large, because under overload each page takes seconds.
   static constexpr std::size_t kPageNameBytes = 4 << 20;  // Ends a page early, so that it fits into a frame.
 
   std::uint64_t revision = 0;

@@ -35,7 +35,6 @@ void Liveness::remember_misplaced(const Heartbeat& heartbeat, MonotonicMs now) {
   const std::uint64_t after = query.after_revision > revision_ ? 0 : query.after_revision;
   HeartbeatReport page{.revision = revision_};
   if (after == revision_) return page;
-  const std::size_t page_size = query.large_pages ? HeartbeatReport::kLargePageSize : HeartbeatReport::kPageSize;
   std::size_t name_bytes = 0;
   const auto include = [&](ReportedHeartbeat heartbeat, MonotonicMs seen, bool closed) {
     if (now - seen > heartbeat.timeout_ms || (!closed && seen < backlog_until_)) return;
@@ -56,7 +55,7 @@ void Liveness::remember_misplaced(const Heartbeat& heartbeat, MonotonicMs now) {
     const Broker& broker = brokers_[index];
     const std::uint64_t revision = query.sparse ? broker.sparse_revision : broker.revision;
     if (revision <= after || !broker.set || broker.direct == Direct::none) continue;
-    if (page.heartbeats.size() == page_size || name_bytes >= HeartbeatReport::kPageNameBytes) {
+    if (page.heartbeats.size() == HeartbeatReport::kPageSize || name_bytes >= HeartbeatReport::kPageNameBytes) {
       page.next_offset = index;
       break;
     }

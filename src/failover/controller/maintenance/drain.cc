@@ -89,11 +89,10 @@ class MasterDrain {
                 request_.broker, request_.host);
   }
 
-  // Returns the conflict, or null. A leader before 0.6.0 knows no claims.
+  // Returns the conflict, or null.
   asio::awaitable<Result<json::value>> send_claim(bool release) {
     std::string body = json::serialize(json::object{{"brokers", leaving_}, {"release", release}});
     auto response = co_await environment_.claim(std::move(body));
-    if (!response && response.error().code == Errc::unimplemented) co_return json::value();
     if (!response) co_return response;
     co_return response->at("conflict");
   }

@@ -188,11 +188,10 @@ TEST_F(HeartbeatRelayTest, ReportsAreSparseOnlyWhileTheLeaderReceivesEveryBroker
   EXPECT_EQ(set().master_epoch, 1);
 }
 
-TEST_F(HeartbeatRelayTest, QueryOfAnOlderReleaseGetsEveryHeartbeat) {
-  std::string query = encode_heartbeat_query({.after_revision = 7, .sparse = true});
-  EXPECT_TRUE(decode_heartbeat_query(query)->sparse);
-  query.resize(query.size() - 2);
-  EXPECT_FALSE(decode_heartbeat_query(query).value().sparse);
+TEST_F(HeartbeatRelayTest, AQueryAsksTheLastReleaseForFullPages) {
+  const std::string query = encode_heartbeat_query({.after_revision = 7, .sparse = true});
+  EXPECT_TRUE(decode_heartbeat_query(query).value().sparse);
+  EXPECT_TRUE(query.ends_with("\1\1"));
 }
 
 TEST_F(HeartbeatRelayTest, PeerIsUsedOnceItIsUpgraded) {
@@ -222,7 +221,7 @@ TEST_F(HeartbeatRelayTest, BacklogOfAStalledFollowerIsNotReported) {
 }
 
 TEST_F(HeartbeatRelayTest, LargeReportsArriveInPages) {
-  const std::size_t brokers = HeartbeatReport::kLargePageSize + 1;
+  const std::size_t brokers = HeartbeatReport::kPageSize + 1;
   for (std::size_t i = 0; i < brokers; ++i) {
     const std::string name = std::to_string(i);
     followers[2].on_heartbeat({.cluster_name = "c", .broker_name = name, .connection = i + 1},
@@ -230,34 +229,27 @@ TEST_F(HeartbeatRelayTest, LargeReportsArriveInPages) {
   }
   pass(400);
   EXPECT_EQ(leader.liveness().alive_count(now), brokers);
-  // A query of 0.3.0 ends before the last two fields.
-  const std::string query = encode_heartbeat_query({.sparse = true, .large_pages = true});
-  const auto page =
-      followers[2].report(*decode_heartbeat_query(query.substr(0, query.size() - 2)), now + kFollowerClockOffset);
-  EXPECT_EQ(page.heartbeats.size(), HeartbeatReport::kPageSize);
+  EXPECT_EQ(followers[2].report({}, now + kFollowerClockOffset).heartbeats.size(), HeartbeatReport::kPageSize);
 }
 
 TEST_F(HeartbeatRelayTest, PagesWithLongNamesFitIntoAFrame) {
   const std::string cluster(250, 'c');
-  for (std::size_t i = 0; i < HeartbeatReport::kLargePageSize; ++i) {
+  for (std::size_t i = 0; i < HeartbeatReport::kPageSize; ++i) {
     const std::string name = cluster + std::to_string(i);
     followers[2].on_heartbeat({.cluster_name = cluster, .broker_name = name, .connection = i + 1}, now);
   }
-  EXPECT_LT(encode_heartbeat_report(followers[2].report({.large_pages = true}, now)).size(), 8u << 20);
+  EXPECT_LT(encode_heartbeat_report(followers[2].report({}, now)).size(), 8u << 20);
 }
 
 TEST(HeartbeatReportCodec, RoundTripsAndRejectsMalformedInput) {
   HeartbeatReport report{7, 3, {{"c", "set", 2, "a:2", 4, std::int64_t{1} << 40, 10'000, 5, 120, true, 9}}};
   const std::string bytes = encode_heartbeat_report(report);
   EXPECT_EQ(decode_heartbeat_report(bytes + "future fields").value().heartbeats, report.heartbeats);
-  const std::string of_release_070 = bytes.substr(0, bytes.size() - 1);  // It has no confirm offsets.
-  EXPECT_EQ(decode_heartbeat_report(of_release_070).value().heartbeats.at(0).confirm_offset, -1);
-  for (std::size_t size = 0; size < of_release_070.size(); ++size)
-    EXPECT_FALSE(decode_heartbeat_report(bytes.substr(0, size)));
+  for (std::size_t size = 0; size < bytes.size(); ++size) EXPECT_FALSE(decode_heartbeat_report(bytes.substr(0, size)));
   const std::string long_name(256, 'x');
   report.heartbeats[0].broker_name = long_name;
   EXPECT_FALSE(decode_heartbeat_report(encode_heartbeat_report(report)));
-  report.heartbeats.assign(HeartbeatReport::kLargePageSize + 1, {});
+  report.heartbeats.assign(HeartbeatReport::kPageSize + 1, {});
   EXPECT_FALSE(decode_heartbeat_report(encode_heartbeat_report(report)));
   EXPECT_FALSE(decode_heartbeat_query(""));
 }
