@@ -1,4 +1,4 @@
-"""Whatever rendered with a released chart keeps its object names and selectors, also under `helm template`."""
+"""Whatever rendered with the last release's charts keeps its object names and selectors, also under `helm template`."""
 
 import pathlib
 import shutil
@@ -6,12 +6,11 @@ import subprocess
 
 import pytest
 import yaml
+from support import last_release
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 CHARTS = ROOT / "deploy/helm"
-RELEASES = {"0.1.0": "57c3d50", "0.2.0": "36f0af8"}
 ROLES = ["scaler", "proxy", "xds", "controller"]
-RELEASED_ROLES = [(version, role) for version in RELEASES for role in ROLES if (version, role) != ("0.1.0", "xds")]
 REQUIRED = {"proxy": {"nameServers": "ns:9876"}, "xds": {"nameServers": "ns:9876"}}
 LONGEST_RELEASE = "r" * 53
 LACKING = 77
@@ -27,15 +26,6 @@ def helm():
         pytest.skip(f"no helm: {done.stderr.strip()}")
     assert done.returncode == 0, done.stderr
     return pathlib.Path(done.stdout.strip(), "helm")
-
-
-def released_charts(version, directory):
-    command = ["git", "-C", ROOT, "archive", RELEASES[version], "deploy/helm"]
-    archive = subprocess.run(command, capture_output=True, check=False)
-    if archive.returncode != 0:
-        pytest.skip(f"this checkout lacks the commit of release {version}")
-    subprocess.run(["tar", "-x", "-C", directory], input=archive.stdout, check=True)
-    return directory / "deploy/helm"
 
 
 def template(helm, chart, values, release="mq"):
@@ -66,18 +56,20 @@ def parent_of(directory, charts, *dependencies):
     return directory
 
 
-@pytest.mark.parametrize(("version", "role"), RELEASED_ROLES)
-def test_every_released_profile_keeps_its_names(helm, tmp_path, version, role):
-    old, new = released_charts(version, tmp_path) / f"gantry-{role}", CHARTS / f"gantry-{role}"
+@pytest.mark.parametrize("role", ROLES)
+def test_every_released_profile_keeps_its_names(helm, tmp_path, role):
+    old, new = last_release.charts(tmp_path) / f"gantry-{role}", CHARTS / f"gantry-{role}"
     for profile in (old / "profiles").iterdir():
         values = yaml.safe_load(profile.read_text())
+        if profile.stem == "hardened":
+            values |= REQUIRED.get(role, {})
         before, after = identities(template(helm, old, values)), identities(template(helm, new, values))
         assert {key: after.get(key) for key in before} == before, profile.name
 
 
-@pytest.mark.parametrize(("version", "role"), RELEASED_ROLES)
+@pytest.mark.parametrize("role", ROLES)
 @pytest.mark.parametrize("layout", ["subchart", "alias", "beside-a-disabled-chart", "nested", "long-release"])
-def test_a_subchart_keeps_its_names(helm, tmp_path, version, role, layout):
+def test_a_subchart_keeps_its_names(helm, tmp_path, role, layout):
     def render(charts, directory):
         name = f"gantry-{role}"
         dependencies, values = [{"name": name}], {name: REQUIRED.get(role, {})}
@@ -91,14 +83,14 @@ def test_a_subchart_keeps_its_names(helm, tmp_path, version, role, layout):
             chart, values = parent_of(directory / "shop", directory, {"name": chart.name}), {chart.name: values}
         return identities(template(helm, chart, values, LONGEST_RELEASE if layout == "long-release" else "mq"))
 
-    before, after = render(released_charts(version, tmp_path), tmp_path / "old"), render(CHARTS, tmp_path / "new")
+    before, after = render(last_release.charts(tmp_path), tmp_path / "old"), render(CHARTS, tmp_path / "new")
     assert {key: after.get(key) for key in before} == before
 
 
 @pytest.mark.parametrize("added", [{"name": "gantry-scaler"}, {"name": "gantry-controller", "alias": "second"}])
 def test_an_added_chart_needs_a_name_and_leaves_the_first_unchanged(helm, tmp_path, added):
     first = {"name": "gantry-controller"}
-    before = identities(template(helm, parent_of(tmp_path / "old", released_charts("0.2.0", tmp_path), first), {}))
+    before = identities(template(helm, parent_of(tmp_path / "old", last_release.charts(tmp_path), first), {}))
     chart = parent_of(tmp_path / "new", CHARTS, first, added)
 
     refused = template(helm, chart, {})

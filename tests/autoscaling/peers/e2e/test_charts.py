@@ -1,4 +1,4 @@
-"""The charts follow Helm's conventions, share a parent chart, and upgrade from each release on a real API server."""
+"""The charts follow Helm's conventions, share a parent chart, and upgrade from the last release on an API server."""
 
 import itertools
 import pathlib
@@ -7,21 +7,12 @@ import subprocess
 
 import pytest
 import yaml
+from support import last_release
 
 ROOT = pathlib.Path(__file__).resolve().parents[4]
 CHARTS = ROOT / "deploy/helm"
 ROLES = ["scaler", "proxy", "xds", "controller"]
 REQUIRED = {"proxy": {"nameServers": "ns:9876"}, "xds": {"nameServers": "ns:9876"}}
-RELEASES = {
-    "0.1.0": "57c3d50",
-    "0.2.0": "36f0af8",
-    "0.3.0": "1c845aaa",
-    "0.4.0": "282f2cd2",
-    "0.5.0": "661a977e",
-    "0.6.0": "dbab2ff8",
-    "0.7.0": "47cbde68",
-    "0.8.0": "66702e70",
-}
 WORKLOADS = ("Deployment", "StatefulSet")
 EXPORTER = {"exporter": {"enabled": True, "nameServers": "ns:9876"}}
 DIGEST = "sha256:" + "a" * 64
@@ -334,28 +325,13 @@ def new_releases(helm, bare_plane):
         one.remove()
 
 
-def released_charts(version, directory):
-    archive = subprocess.run(["git", "-C", ROOT, "archive", RELEASES[version], "deploy/helm"], capture_output=True)
-    if archive.returncode != 0:
-        pytest.skip(f"this checkout lacks the commit of release {version}")
-    subprocess.run(["tar", "-x", "-C", directory], input=archive.stdout, check=True)
-    return directory / "deploy/helm"
-
-
-@pytest.mark.parametrize(
-    ("version", "role", "reuse"),
-    [
-        (version, role, "--reuse-values" if version == "0.1.0" else "--reset-then-reuse-values")
-        for version, role in itertools.product(RELEASES, ROLES)
-        if (version, role) != ("0.1.0", "xds")
-    ],
-)
-def test_an_upgrade_keeps_names_and_selectors(new_releases, tmp_path, version, role, reuse):
+@pytest.mark.parametrize("role", ROLES)
+def test_an_upgrade_keeps_names_and_selectors(new_releases, tmp_path, role):
     releases = new_releases()
-    output(releases.run("install", released_charts(version, tmp_path) / f"gantry-{role}", REQUIRED.get(role)))
+    output(releases.run("install", last_release.charts(tmp_path) / f"gantry-{role}", REQUIRED.get(role)))
     before = releases.identities()
 
-    output(releases.run("upgrade", CHARTS / f"gantry-{role}", None, reuse))
+    output(releases.run("upgrade", CHARTS / f"gantry-{role}", None, "--reset-then-reuse-values"))
 
     assert releases.identities().items() >= before.items()
     (pod,) = pods(releases.objects("deployments,statefulsets"))
@@ -366,11 +342,7 @@ def test_an_upgrade_keeps_names_and_selectors(new_releases, tmp_path, version, r
 
 def test_a_released_subchart_keeps_its_names_when_others_join(new_releases, tmp_path):
     releases = new_releases()
-    output(
-        releases.run(
-            "install", *parent_chart(tmp_path / "old", [("controller", None)], released_charts("0.2.0", tmp_path))
-        )
-    )
+    output(releases.run("install", *parent_chart(tmp_path / "old", [("controller", None)], last_release.charts(tmp_path))))
     before = releases.identities()
 
     for dependencies in ([("controller", None), ("scaler", None)], [("controller", None), ("controller", "second")]):

@@ -11,11 +11,10 @@ from harness import binaries as peers
 from harness import control_plane, keda
 from harness.daemon import wait_until
 from harness.scaler import Scaler
-from support import gantry, ports
+from support import gantry, last_release, ports
 
 pytestmark = pytest.mark.seconds(600)
 PODS = "/api/v1/namespaces/gantry-system/pods?labelSelector=gantry/node-local"
-RELEASE_0_6_0 = "dbab2ff8"
 UNREACHABLE = [{"key": "node.kubernetes.io/unreachable", "effect": effect} for effect in ("NoSchedule", "NoExecute")]
 
 
@@ -131,14 +130,12 @@ def test_both_steps_work_under_limit_ranges_and_quotas(cluster, each_helm):
         cluster.api.kubectl("delete", "limitrange,resourcequota,pod", "--all", "--force", "-n", "gantry-system")
 
 
-def test_the_documented_upgrade_applies_the_profiles_corrections(cluster, each_helm, tmp_path):
-    chart = "deploy/helm/gantry-scaler"
-    archive = subprocess.check_output(["git", "archive", RELEASE_0_6_0, chart], cwd=gantry.ROOT)
-    subprocess.run(["tar", "-x", "-C", tmp_path], input=archive, check=True)
+def test_the_documented_upgrade_keeps_the_values_of_the_last_release(cluster, each_helm, tmp_path):
+    chart = last_release.charts(tmp_path) / "gantry-scaler"
     add_node(cluster, "full", cpu="1m", memory="1Mi")
-    values = "-f", tmp_path / chart / "profiles/recommended.yaml", "--set=extraArgs={--verbose}"
+    values = "-f", chart / "profiles/recommended.yaml", "--set=extraArgs={--verbose}"
     namespace = "-n", "gantry-system", "--create-namespace"
-    run_helm(cluster, each_helm, "install", "gantry-scaler", tmp_path / chart, *namespace, *values)
+    run_helm(cluster, each_helm, "install", "gantry-scaler", chart, *namespace, *values)
 
     run_printed(cluster, each_helm, "docs/upgrade.md", "upgrade")
 

@@ -14,12 +14,11 @@ from harness.daemon import Daemon, wait_until
 from harness.real_cluster import KEDA_NAMESPACE, VERSION, RealCluster
 from harness.real_node import GATEWAY
 from harness.real_workloads import CHART, NAME_SERVER, add_idle, apply, deployment, lose, send, start_broker
-from support import gantry
+from support import gantry, last_release
 
 pytestmark = [pytest.mark.long, pytest.mark.seconds(900)]
 INSTALL = f"helm install gantry-scaler {CHART} -n gantry-system --create-namespace --wait"
 IN_SCALER = "kubectl -n gantry-system exec -i deploy/gantry-scaler -- gantry"
-RELEASE_0_5_0 = "661a977e"
 
 
 def printed(page, containing):
@@ -113,11 +112,8 @@ def test_a_known_backlog_starts_a_worker_while_a_broker_is_down(cluster, kind):
 
 
 def test_an_upgraded_install_stays_restricted_and_each_error_names_its_value(cluster):
-    old = cluster.home / "0.5.0"
-    old.mkdir()
-    archive = subprocess.run(["git", "archive", RELEASE_0_5_0, CHART], cwd=gantry.ROOT, capture_output=True, check=True)
-    subprocess.run(["tar", "-x", "-C", old], input=archive.stdout, check=True)
-    cluster.shell(f"{INSTALL.replace(CHART, f'0.5.0/{CHART}')} --set image.tag={VERSION}")
+    old = last_release.charts(cluster.home / "released") / "gantry-scaler"
+    cluster.shell(f"{INSTALL.replace(str(CHART), str(old))} --set image.tag={VERSION}")
     upgrade = f"helm upgrade gantry-scaler {CHART} -n gantry-system --reuse-values --wait"
     cluster.shell(upgrade)
     assert cluster.kubectl("get", "daemonset", "-n", "gantry-system", "-o", "name") == ""

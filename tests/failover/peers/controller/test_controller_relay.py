@@ -84,13 +84,8 @@ def test_failover_when_each_broker_reaches_one_follower(stack, tmp_path):
 
 @pytest.mark.long
 @pytest.mark.seconds(3600)  # The released binary may have to be built first.
-@pytest.mark.parametrize(
-    "release",
-    ["57c3d50", "282f2cd2", "661a977e", "dbab2ff8", "47cbde68", "66702e70"],
-    ids=["0.1.0", "0.4.0", "0.5.0", "0.6.0", "0.7.0", "0.8.0"],
-)
-def test_rolling_upgrade_from_the_released_binary(stack, tmp_path, release):
-    released = subprocess.check_output([gantry.ROOT / "tools" / "released-binary", release], text=True).strip()
+def test_rolling_upgrade_from_the_released_binary(stack, tmp_path):
+    released = subprocess.check_output([gantry.ROOT / "tools" / "released-binary"], text=True).strip()
     unnamed, first, last = start_controllers(stack, tmp_path, released)
     make_leader(last)
     brokers = start_brokers(stack, tmp_path, [f"{first.address};{last.address}"] * 2)

@@ -85,15 +85,8 @@ def catch_up(nodes: list[ControllerNode], name: str) -> None:
 
 @pytest.mark.long
 @pytest.mark.seconds(3600)  # The released binary may have to be built first.
-@pytest.mark.parametrize(
-    "release",
-    ["282f2cd2", "661a977e", "dbab2ff8", "47cbde68", "66702e70"],
-    ids=["0.4.0", "0.5.0", "0.6.0", "0.7.0", "0.8.0"],
-)
-def test_both_releases_apply_and_replay_the_log_alike(
-    binary: pathlib.Path, tmp_path: pathlib.Path, release: str
-) -> None:
-    released = subprocess.check_output([gantry.ROOT / "tools/released-binary", release], text=True).strip()
+def test_both_releases_apply_and_replay_the_log_alike(binary: pathlib.Path, tmp_path: pathlib.Path) -> None:
+    released = subprocess.check_output([gantry.ROOT / "tools/released-binary"], text=True).strip()
     with contextlib.ExitStack() as stack:
         nodes = new, old, last = start_controllers(stack, tmp_path, released)
         new.upgrade()

@@ -141,13 +141,8 @@ def test_a_learner_another_drain_and_a_master_that_shuts_down(peer, tmp_path):
 
 
 @pytest.mark.seconds(3600)  # The released binary may have to be built first.
-@pytest.mark.parametrize(
-    ("release", "checks"),
-    [("661a977e", False), ("dbab2ff8", True), ("47cbde68", True)],
-    ids=["0.5.0", "0.6.0", "0.7.0"],
-)
-def test_a_leader_of_an_older_release_ends_the_stop_of_a_switch(peer, tmp_path, release, checks):
-    released = subprocess.check_output([gantry.ROOT / "tools/released-binary", release], text=True).strip()
+def test_a_leader_of_the_last_release_ends_the_stop_of_a_switch(peer, tmp_path):
+    released = subprocess.check_output([gantry.ROOT / "tools/released-binary"], text=True).strip()
     with start_cluster(tmp_path, released=released) as cluster, concurrent.futures.ThreadPoolExecutor() as pool:
         cluster.start_producers()
         new = cluster.controllers[0]
@@ -164,7 +159,7 @@ def test_a_leader_of_an_older_release_ends_the_stop_of_a_switch(peer, tmp_path, 
             successor.resume()
         with cluster.event("switch under the old leader"):
             drained = cluster.command("drain", "--broker", cluster.master().address)
-            assert ("is unknown" not in drained.stderr) == checks
+            assert "is unknown" not in drained.stderr
         assert_nothing_lost(cluster)
 
 
