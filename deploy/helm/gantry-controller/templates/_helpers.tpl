@@ -45,11 +45,6 @@ app.kubernetes.io/component: controller
 {{- toYaml (mergeOverwrite $own (deepCopy .Values.config)) -}}
 {{- end -}}
 
-{{- /* Images before 0.3.0 lack --user-file, and a release can still pin one. */ -}}
-{{- define "gantry-controller.keyInArguments" -}}
-{{- if and .Values.operator.secretName (regexMatch "^v?0[.][12][.]" .Values.image.tag) -}}true{{- end -}}
-{{- end -}}
-
 {{- /* Refuses an upgrade that leaves fewer pods than a majority of the running ones. */ -}}
 {{- define "gantry-controller.checkQuorum" -}}
 {{- if .Release.IsUpgrade -}}

@@ -1,7 +1,5 @@
 {{- include "gantry-controller.checkQuorum" . }}
-{{- $keyInArguments := include "gantry-controller.keyInArguments" . }}
-{{- $brokerUser := (.Values.brokerUser).secretName }}
-{{- $keyInFiles := and .Values.operator.secretName (not $keyInArguments) -}}
+{{- $brokerUser := (.Values.brokerUser).secretName -}}
 apiVersion: apps/v1
 kind: StatefulSet
 metadata:
@@ -92,10 +90,8 @@ spec:
             - controller
             - --config=/etc/gantry/controller.yaml
             - --self=n$(POD_INDEX)
-            {{- if $keyInFiles }}
+            {{- if .Values.operator.secretName }}
             - --user-file=/etc/gantry/operator
-            {{- else if $keyInArguments }}
-            - --user=$(OPERATOR_ACCESS_KEY):$(OPERATOR_SECRET_KEY)
             {{- end }}
             {{- if $brokerUser }}
             - --broker-user-file=/etc/gantry/broker-user
@@ -108,14 +104,6 @@ spec:
               valueFrom:
                 fieldRef:
                   fieldPath: metadata.labels['apps.kubernetes.io/pod-index']
-            {{- with and $keyInArguments .Values.operator.secretName }}
-            - name: OPERATOR_ACCESS_KEY
-              valueFrom:
-                secretKeyRef: {name: {{ . }}, key: accessKey}
-            - name: OPERATOR_SECRET_KEY
-              valueFrom:
-                secretKeyRef: {name: {{ . }}, key: secretKey}
-            {{- end }}
             {{- with .Values.extraEnv }}
             {{- toYaml . | nindent 12 }}
             {{- end }}
@@ -150,7 +138,7 @@ spec:
               readOnly: true
             - name: data
               mountPath: /var/lib/gantry
-            {{- if $keyInFiles }}
+            {{- if .Values.operator.secretName }}
             - name: operator
               mountPath: /etc/gantry/operator
               readOnly: true
@@ -172,7 +160,7 @@ spec:
         - name: config
           configMap:
             name: {{ include "gantry-controller.name" . }}
-        {{- if $keyInFiles }}
+        {{- if .Values.operator.secretName }}
         - name: operator
           secret:
             secretName: {{ .Values.operator.secretName }}

@@ -1,9 +1,6 @@
 {{- /* The longest name that leaves room for the suffixes of other objects. */ -}}
 {{- define "gantry-sidecar.nameLengthMax" -}}54{{- end -}}
 
-{{- /* The common templates look for a workload of an older release. This chart has never had one. */ -}}
-{{- define "gantry-sidecar.workloadKind" -}}Deployment{{- end -}}
-
 {{- define "gantry-sidecar.selector" -}}
 app.kubernetes.io/name: gantry-sidecar
 app.kubernetes.io/instance: {{ include "gantry-sidecar.instance" . }}

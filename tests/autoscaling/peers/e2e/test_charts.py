@@ -276,13 +276,6 @@ def test_one_value_switches_the_consumers_reports_off_in_every_pod(helm, is_on):
     assert [switch in pod["containers"][0].get("env", []) for pod in pods] == [not is_on] * 3
 
 
-def test_a_pinned_old_controller_image_still_gets_its_key(helm):
-    objects = render_role(helm, "controller", {"image": {"tag": "0.1.0"}, "operator": {"secretName": "ops"}})
-
-    assert "--user=$(OPERATOR_ACCESS_KEY):$(OPERATOR_SECRET_KEY)" in arguments_of(objects)
-    assert "OPERATOR_SECRET_KEY" in [one["name"] for one in pods(objects)[0]["containers"][0]["env"]]
-
-
 class Releases:
     """Helm releases on the real API server, in a namespace of their own."""
 
