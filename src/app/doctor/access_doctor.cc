@@ -45,7 +45,7 @@ void advise_on_open_gauges(const std::string& address, std::string_view metrics,
     }
   }
   findings.add(Findings::State::failed, address, "its metrics do not say who may use it",
-               "expected a proxy or a scaler of version 0.3.0 or later");
+               "expected a proxy or a scaler");
 }
 
 boost::asio::awaitable<Findings> diagnose_access(std::vector<std::string> addresses) {

@@ -140,7 +140,7 @@ void advise_on_maximum(const TriggerWidth& widest, Findings& findings) {
                                         plural(queues, is_kafka ? "partition" : "queue"), plural(useful, "replica"));
   if (place.max_replicas < useful && place.max_replicas == joined) {
     return findings.add(warning, place.name + " maximum", found,
-                        fmt::format("it fits only topics that are assigned together, as gantry init 0.4.0 assumed; "
+                        fmt::format("it fits only topics that are assigned together; "
                                     "unless the group uses the range assignor or joins them, raise it to {}",
                                     useful));
   }
