@@ -145,7 +145,7 @@ void declare_simulate(CLI::App& command, Invocation& invocation) {
   command.get_option("--observed")->excludes("--rate", "--duration", "--suggest", "--target-delay");
   add_output_option(command, options->format);
   command.add_flag("--no-samples", options->without_samples, "leave the samples out of JSON and YAML");
-  add_file(command, "--report,--html", options->report_file, "write an HTML report with charts to this file");
+  add_file(command, "--report", options->report_file, "write an HTML report with charts to this file");
   command.callback([options, &command, &invocation] {
     if (options->load.empty() && options->readings.empty() && options->prometheus.url.empty())
       throw CLI::RequiredError("--load or --readings or --prometheus");
