@@ -66,7 +66,6 @@ spec:
           'pull-via-pop': {'form': 'groups', 'default': '', 'required': 'false'},
           'pull-via-pop-concurrency': {'form': 'count', 'default': '', 'required': 'false'},
           'pull-via-pop-orderly': {'form': 'groups', 'default': '', 'required': 'false'},
-          'pull-via-pop-quick-takeover': {'form': 'groups', 'default': '', 'required': 'false'},
           'pull-via-pop-switchable': {'form': 'groups', 'default': '', 'required': 'false'},
           'run-as-user': {'form': 'user', 'default': '19876', 'required': 'false'},
           'upstream-ca-secret': {'form': 'secret', 'default': '', 'required': 'false'},
@@ -128,8 +127,6 @@ spec:
       expression: variables.settings['pull-via-pop'].split(',').filter(group, group != '') + variables.switchableGroups
     - name: orderlyGroups
       expression: variables.settings['pull-via-pop-orderly'].split(',').filter(group, group != '')
-    - name: quickTakeoverGroups
-      expression: variables.settings['pull-via-pop-quick-takeover'].split(',').filter(group, group != '')
     - name: portSettings
       expression: |-
         (['port', 'admin-port', 'grpc-port'] + (variables.captures ? ['capture-port', 'capture-grpc-port'] : []))
@@ -155,8 +152,6 @@ spec:
             'original groups; remove the variable or set gantry-sidecar/capture' : '',
           variables.orderlyGroups.exists(group, !(group in variables.popGroups)) ?
             'annotation gantry-sidecar/pull-via-pop-orderly: each group must also be in gantry-sidecar/pull-via-pop' : '',
-          variables.quickTakeoverGroups.exists(group, !(group in variables.popGroups)) ?
-            'annotation gantry-sidecar/pull-via-pop-quick-takeover: each group must also be in gantry-sidecar/pull-via-pop' : '',
           variables.captures && variables.settings['capture-grpc-port'] != '' && variables.settings['grpc-port'] == '' ?
             'annotation gantry-sidecar/capture-grpc-port needs gantry-sidecar/grpc-port' : '',
           variables.captures && (variables.settings['run-as-user'] == '' || variables.applications.exists(c,
@@ -203,7 +198,6 @@ spec:
         variables.settings['pull-via-pop'].split(',').filter(group, group != '').map(group, '--pull-via-pop=' + group) +
         variables.switchableGroups.map(group, '--pull-via-pop-switchable=' + group) +
         variables.orderlyGroups.map(group, '--pull-via-pop-orderly=' + group) +
-        variables.quickTakeoverGroups.map(group, '--pull-via-pop-quick-takeover=' + group) +
         (variables.settings['pull-via-pop-concurrency'] == '' ? [] :
           ['--pull-via-pop-concurrency=' + variables.settings['pull-via-pop-concurrency']]) +
         (size(variables.popGroups) > 0 && 'credentials' in variables.secrets ?
@@ -418,7 +412,6 @@ spec:
           'pull-via-pop': {'form': 'groups', 'default': '', 'required': 'false'},
           'pull-via-pop-concurrency': {'form': 'count', 'default': '', 'required': 'false'},
           'pull-via-pop-orderly': {'form': 'groups', 'default': '', 'required': 'false'},
-          'pull-via-pop-quick-takeover': {'form': 'groups', 'default': '', 'required': 'false'},
           'pull-via-pop-switchable': {'form': 'groups', 'default': '', 'required': 'false'},
           'run-as-user': {'form': 'user', 'default': '19876', 'required': 'false'},
           'upstream-ca-secret': {'form': 'secret', 'default': '', 'required': 'false'},
@@ -480,8 +473,6 @@ spec:
       expression: variables.settings['pull-via-pop'].split(',').filter(group, group != '') + variables.switchableGroups
     - name: orderlyGroups
       expression: variables.settings['pull-via-pop-orderly'].split(',').filter(group, group != '')
-    - name: quickTakeoverGroups
-      expression: variables.settings['pull-via-pop-quick-takeover'].split(',').filter(group, group != '')
     - name: portSettings
       expression: |-
         (['port', 'admin-port', 'grpc-port'] + (variables.captures ? ['capture-port', 'capture-grpc-port'] : []))
@@ -507,8 +498,6 @@ spec:
             'original groups; remove the variable or set gantry-sidecar/capture' : '',
           variables.orderlyGroups.exists(group, !(group in variables.popGroups)) ?
             'annotation gantry-sidecar/pull-via-pop-orderly: each group must also be in gantry-sidecar/pull-via-pop' : '',
-          variables.quickTakeoverGroups.exists(group, !(group in variables.popGroups)) ?
-            'annotation gantry-sidecar/pull-via-pop-quick-takeover: each group must also be in gantry-sidecar/pull-via-pop' : '',
           variables.captures && variables.settings['capture-grpc-port'] != '' && variables.settings['grpc-port'] == '' ?
             'annotation gantry-sidecar/capture-grpc-port needs gantry-sidecar/grpc-port' : '',
           variables.captures && (variables.settings['run-as-user'] == '' || variables.applications.exists(c,
@@ -612,7 +601,6 @@ spec:
           'pull-via-pop': {'form': 'groups', 'default': '', 'required': 'false'},
           'pull-via-pop-concurrency': {'form': 'count', 'default': '', 'required': 'false'},
           'pull-via-pop-orderly': {'form': 'groups', 'default': '', 'required': 'false'},
-          'pull-via-pop-quick-takeover': {'form': 'groups', 'default': '', 'required': 'false'},
           'pull-via-pop-switchable': {'form': 'groups', 'default': '', 'required': 'false'},
           'run-as-user': {'form': 'user', 'default': '19876', 'required': 'false'},
           'upstream-ca-secret': {'form': 'secret', 'default': '', 'required': 'false'},

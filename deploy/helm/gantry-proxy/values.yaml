@@ -115,7 +115,6 @@ pullViaPop:
   groups: []
   switchable: [] # Groups that `gantry group switch` can turn on and off while they run.
   orderly: [] # Those of the groups that keep the order within each queue, even without queue locks.
-  quickTakeover: [] # Those whose ordered queues move on when a connection closes, which can break their order.
   secretName: "" # A Secret whose key `credentials` holds ACCESS_KEY:SECRET_KEY lines.
   invisible: "" # Default: 30s.
   concurrency: 0 # Default: detected.

@@ -47,7 +47,6 @@ settings:
   pull-via-pop-concurrency: {form: count}
   pull-via-pop-switchable: {form: groups}
   pull-via-pop-orderly: {form: groups}
-  pull-via-pop-quick-takeover: {form: groups}
   run-as-user: {form: user, default: "19876"}
   upstream-ca-secret: {form: secret}
   wait-for-routes: {form: boolean, default: "true", required: true}

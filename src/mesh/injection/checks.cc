@@ -48,12 +48,9 @@ Result<void> check_orderly_groups(const Settings& s) {
   std::vector<std::string> converted = s.list("pull-via-pop");
   std::ranges::copy(s.list("pull-via-pop-switchable"), std::back_inserter(converted));
   const auto is_converted = [&](const std::string& group) { return std::ranges::count(converted, group) > 0; };
-  for (const char* name : {"pull-via-pop-orderly", "pull-via-pop-quick-takeover"}) {
-    if (std::ranges::all_of(s.list(name), is_converted)) continue;
-    return fail(Errc::invalid_argument,
-                "annotation gantry-sidecar/{}: each group must also be in gantry-sidecar/pull-via-pop", name);
-  }
-  return {};
+  if (std::ranges::all_of(s.list("pull-via-pop-orderly"), is_converted)) return {};
+  return fail(Errc::invalid_argument,
+              "annotation gantry-sidecar/pull-via-pop-orderly: each group must also be in gantry-sidecar/pull-via-pop");
 }
 
 Result<void> check_capture(const yaml::Node& spec, const Settings& s) {

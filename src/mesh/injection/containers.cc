@@ -41,8 +41,6 @@ Texts proxy_args(const Settings& s, const Options& options) {
   for (const std::string& group : s.list("pull-via-pop-switchable"))
     args.push_back("--pull-via-pop-switchable=" + group);
   for (const std::string& group : s.list("pull-via-pop-orderly")) args.push_back("--pull-via-pop-orderly=" + group);
-  for (const std::string& group : s.list("pull-via-pop-quick-takeover"))
-    args.push_back("--pull-via-pop-quick-takeover=" + group);
   if (s.has("pull-via-pop-concurrency")) args.push_back("--pull-via-pop-concurrency=" + s["pull-via-pop-concurrency"]);
   if (may_convert(s) && s.has("credentials-secret"))
     args.emplace_back("--pull-via-pop-credentials=/etc/gantry/credentials/credentials");

@@ -17,7 +17,6 @@ struct Settings {
   std::int64_t invisible_ms = 30'000;
   std::int64_t concurrency = 0;     // If positive, replaces ClientProfile::concurrency().
   bool is_orderly = false;          // Also for consumers that do not lock their queues.
-  bool has_quick_takeover = false;  // A closed connection releases ordered queues, although a handler may still run.
   std::size_t response_bytes_max = std::size_t{256} << 20;  // No POP asks for more than could fit.
 };
 
@@ -26,7 +25,6 @@ struct Config {
   // Their mode follows `gantry group switch`. Until the first switch, those that are also in `groups` are converted.
   std::set<std::string, std::less<>> switchable_groups;
   std::set<std::string, std::less<>> orderly_groups;  // Those of the above that always get orderly POP.
-  std::set<std::string, std::less<>> quick_takeover_groups;
   Settings settings;
   Users users;
   std::string users_file;

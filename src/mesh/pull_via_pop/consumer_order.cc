@@ -18,7 +18,7 @@ constexpr std::int64_t kRelockGraceMs = 5'000;
 
 // How long the queues stay with a consumer that shows no sign of life.
 std::int64_t Consumer::keep_ms() const {
-  if (!profile_.is_orderly || settings_.has_quick_takeover) return 0;
+  if (!profile_.is_orderly) return 0;
   return std::min(settings_.invisible_ms * 4 / 3, kQueueLockMs);
 }
 

@@ -84,9 +84,6 @@ routes:
 {{- range .orderly }}
 - --pull-via-pop-orderly={{ . }}
 {{- end }}
-{{- range .quickTakeover }}
-- --pull-via-pop-quick-takeover={{ . }}
-{{- end }}
 {{- if .secretName }}
 - --pull-via-pop-credentials=/etc/gantry/pull-via-pop/credentials
 {{- end }}

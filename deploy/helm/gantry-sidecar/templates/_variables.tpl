@@ -83,8 +83,6 @@ evaluated on first use, so one that converts a setting is safe as long as `malfo
   expression: variables.settings['pull-via-pop'].split(',').filter(group, group != '') + variables.switchableGroups
 - name: orderlyGroups
   expression: variables.settings['pull-via-pop-orderly'].split(',').filter(group, group != '')
-- name: quickTakeoverGroups
-  expression: variables.settings['pull-via-pop-quick-takeover'].split(',').filter(group, group != '')
 - name: portSettings
   expression: |-
     (['port', 'admin-port', 'grpc-port'] + (variables.captures ? ['capture-port', 'capture-grpc-port'] : []))
@@ -110,8 +108,6 @@ evaluated on first use, so one that converts a setting is safe as long as `malfo
         'original groups; remove the variable or set gantry-sidecar/capture' : '',
       variables.orderlyGroups.exists(group, !(group in variables.popGroups)) ?
         'annotation gantry-sidecar/pull-via-pop-orderly: each group must also be in gantry-sidecar/pull-via-pop' : '',
-      variables.quickTakeoverGroups.exists(group, !(group in variables.popGroups)) ?
-        'annotation gantry-sidecar/pull-via-pop-quick-takeover: each group must also be in gantry-sidecar/pull-via-pop' : '',
       variables.captures && variables.settings['capture-grpc-port'] != '' && variables.settings['grpc-port'] == '' ?
         'annotation gantry-sidecar/capture-grpc-port needs gantry-sidecar/grpc-port' : '',
       variables.captures && (variables.settings['run-as-user'] == '' || variables.applications.exists(c,

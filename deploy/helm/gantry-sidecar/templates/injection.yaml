@@ -46,7 +46,6 @@ spec:
         variables.settings['pull-via-pop'].split(',').filter(group, group != '').map(group, '--pull-via-pop=' + group) +
         variables.switchableGroups.map(group, '--pull-via-pop-switchable=' + group) +
         variables.orderlyGroups.map(group, '--pull-via-pop-orderly=' + group) +
-        variables.quickTakeoverGroups.map(group, '--pull-via-pop-quick-takeover=' + group) +
         (variables.settings['pull-via-pop-concurrency'] == '' ? [] :
           ['--pull-via-pop-concurrency=' + variables.settings['pull-via-pop-concurrency']]) +
         (size(variables.popGroups) > 0 && 'credentials' in variables.secrets ?

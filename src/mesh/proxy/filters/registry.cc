@@ -8,10 +8,6 @@ Result<std::vector<FilterFactory>> make_filters(const FilterEnvironment& environ
     if (!config.pull_via_pop.lists(group))
       return fail(Errc::invalid_argument, "--pull-via-pop-orderly {0} needs --pull-via-pop {0}", group);
   }
-  for (const std::string& group : config.pull_via_pop.quick_takeover_groups) {
-    if (!config.pull_via_pop.lists(group))
-      return fail(Errc::invalid_argument, "--pull-via-pop-quick-takeover {0} needs --pull-via-pop {0}", group);
-  }
   std::vector<FilterFactory> filters;
   filters.push_back(offset_query_filter());
   filters.push_back(send_back_failure_filter(environment.scope));

@@ -41,7 +41,6 @@ EVERYTHING = {
     "pull-via-pop": "a-canary,--check",
     "pull-via-pop-concurrency": "100",
     "pull-via-pop-orderly": "a-canary",
-    "pull-via-pop-quick-takeover": "a-canary",
     "pull-via-pop-switchable": "a-live",
     "run-as-user": "1000680000",
     "upstream-ca-secret": "mq.ca",
@@ -127,7 +126,6 @@ REJECTED = [
     *((pod({"consumer-groups": text}), "one new name of its own") for text in ("a=a", "a=b,a=c", "a=c,b=c")),
     (pod({"consumer-groups": "a=b"}, containers=[container(env=[OWN_ADDRESS])]), "stay in their original groups"),
     (pod({"pull-via-pop-orderly": "a"}), "must also be in gantry-sidecar/pull-via-pop"),
-    (pod({"pull-via-pop-quick-takeover": "a"}), "must also be in gantry-sidecar/pull-via-pop"),
     (pod({"pull-via-pop": "a,bc", "pull-via-pop-orderly": "a,b"}), "must also be in gantry-sidecar/pull-via-pop"),
     (pod({"capture": "true", "capture-grpc-port": "8081"}), "needs gantry-sidecar/grpc-port"),
     (pod({"capture": "true", "run-as-user": ""}), "a user ID that only the sidecar has"),
@@ -271,8 +269,8 @@ def test_a_group_named_like_a_flag_stays_a_value(release, binary):
     assert done.returncode == 0, done.stderr
 
 
-@pytest.mark.parametrize("option", ["pull-via-pop-orderly", "pull-via-pop-quick-takeover"])
-def test_an_option_for_ordered_queues_reaches_the_proxy(release, binary, option):
+def test_the_option_for_ordered_queues_reaches_the_proxy(release, binary):
+    option = "pull-via-pop-orderly"
     arguments = sidecar_of(release.admit(pod({"pull-via-pop": "a, b", option: "b"})))["args"]
 
     assert [one for one in arguments if option in one] == [f"--{option}=b"]

@@ -41,11 +41,10 @@ def wait_until_working(group, process):
 
 
 @peers("apache-go")
-@pytest.mark.parametrize("end", ["stop", "quick", pytest.param("kill", marks=pytest.mark.long)])
+@pytest.mark.parametrize("end", ["stop", pytest.param("kill", marks=pytest.mark.long)])
 def test_another_consumer_takes_over(new_group, client, end):
     group = new_group(queues=1)
-    options = ("--pull-via-pop-quick-takeover", group.name) if end == "quick" else ()
-    first, second = (group.proxy("--pull-via-pop-invisible=10m", *options) for _ in range(2))
+    first, second = (group.proxy("--pull-via-pop-invisible=10m") for _ in range(2))
     group.send(50, ordered=True)
     stuck = group.start(client, first.address, mode="orderly", work_ms=600_000)
     group.wait(lambda: group.history.events, "delivery")
@@ -166,10 +165,10 @@ def test_a_failing_message_blocks_its_queue_until_it_is_dead_lettered(new_group,
 
 
 @peers("apache-raw", "embedded-raw", clients=["raw"])
-@pytest.mark.parametrize("end", ["unregister", "quick", "disconnect"])
+@pytest.mark.parametrize("end", ["unregister", "disconnect"])
 def test_a_native_orderly_pop_consumer_is_replaced_only_if_it_has_left(new_group, end):
     group = new_group(queues=1)
-    proxy = group.proxy(*(("--pull-via-pop-quick-takeover", group.name) if end == "quick" else ()))
+    proxy = group.proxy()
     group.send(4, ordered=True)
     group.wait(
         lambda: group.request(GET_MAX_OFFSET, topic=group.topic, queueId=0).fields["offset"] == "4", "stored messages"
@@ -182,9 +181,8 @@ def test_a_native_orderly_pop_consumer_is_replaced_only_if_it_has_left(new_group
         with wire.Connection(proxy.address) as holder:
             held = holder.call(POP_MESSAGE, pop)
             assert successor.call(POP_MESSAGE, pop | {"pollTime": "200"}).code == POLLING_TIMEOUT
-            if end != "disconnect":
-                successor.socket.sendall(wire.request(POP_MESSAGE, pop))
             if end == "unregister":
+                successor.socket.sendall(wire.request(POP_MESSAGE, pop))
                 holder.call(UNREGISTER_CLIENT, {"clientID": "holder", "consumerGroup": group.name})
         if end == "disconnect":
             assert successor.call(POP_MESSAGE, pop | {"pollTime": "2000"}).code == POLLING_TIMEOUT

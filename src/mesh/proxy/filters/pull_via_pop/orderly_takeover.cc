@@ -1,5 +1,5 @@
 // Unlocks the queues of a native orderly POP consumer when it unregisters, so that another member of a --pull-via-pop
-// group need not wait for the invisible time. With --pull-via-pop-quick-takeover, a closed connection is enough.
+// group need not wait for the invisible time.
 // Acknowledgements need no tracking: brokers ignore the release of a message that is acknowledged, or that has been
 // delivered again since.
 #include <map>
@@ -33,11 +33,6 @@ class OrderlyTakeoverFilter final : public Filter, public std::enable_shared_fro
     return FilterStatus::next;
   }
 
-  void on_close() override {
-    is_closed_ = true;
-    for (const std::string& group : config_.quick_takeover_groups) release(group);
-  }
-
  private:
   struct Batch {
     pull_via_pop::Signer signer;
@@ -66,14 +61,12 @@ class OrderlyTakeoverFilter final : public Filter, public std::enable_shared_fro
       if (batches_.size() >= pull_via_pop::Consumer::kQueuesMax) batches_.erase(batches_.begin());
       batches_[{group, queue}] = {signer, std::move(receipts)};
     }
-    if (is_closed_) on_close();
   }
 
   const FilterContext context_;
   const pull_via_pop::Config& config_;
   // The last batch of each group and queue. One that is evicted at the limit waits for its invisible time.
   std::map<std::pair<std::string, wire::MessageQueue>, Batch> batches_;
-  bool is_closed_ = false;
 };
 
 }  // namespace

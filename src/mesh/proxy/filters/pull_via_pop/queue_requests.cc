@@ -183,7 +183,6 @@ ConsumerDriver& PullViaPopFilter::driver_of(Member& member, pull_via_pop::Signer
     pull_via_pop::Settings settings = config_.settings;
     settings.response_bytes_max = environment_.config.buffer_bytes_max() / 4;  // Conversion copies a response.
     settings.is_orderly = config_.orderly_groups.contains(member.group);
-    settings.has_quick_takeover = config_.quick_takeover_groups.contains(member.group);
     member.driver = std::make_shared<ConsumerDriver>(environment_.io, environment_.clusters, context_,
                                                      std::move(identity), settings, member.starts);
     member.driver->use_client_id(client_id_);
