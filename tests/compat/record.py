@@ -73,11 +73,12 @@ def main(version, commit):
         expected = {
             "broker": write_broker(files / "broker"),
             "controller": write_controller(files / "controller"),
-            "examples": [str(file.relative_to(files)) for file in examples],
-            "commands": commands(),
         }
         subprocess.run(["tar", "-cJf", release / "files.tar.xz", "-C", files, "."], check=True)
     (release / "expected.json").write_text(json.dumps(expected, indent=1) + "\n")
+    interface = {"examples": [str(file.relative_to(files)) for file in examples], "commands": commands()}
+    (HERE / "last-interface.json").write_text(json.dumps({"version": version, **interface}, indent=1) + "\n")
+    (HERE / "last-release").write_text(commit + "\n")
 
 
 if __name__ == "__main__":
