@@ -171,15 +171,12 @@ class InitRun {
 
   // Validates the options as the scaler will.
   Result<void> check_triggers(const init::Proposal& proposal) {
-    for (const init::TriggerOptions& options : proposal.triggers) {
-      triggers::TriggerDefinition definition = init::trigger_definition(options);
-      definition.object_namespace = request_.namespace_;
-      const auto info = sources_.describe(definition);
-      if (!info)
-        return fail(Errc::invalid_argument, "no trigger can describe this group: {}",
-                    triggers::to_string(info.error()));
-      if (scaler_ && !request_.hpa) warn(scaler_->refusal_of(*info));
-    }
+    triggers::TriggerDefinition definition = init::trigger_definition(proposal.trigger);
+    definition.object_namespace = request_.namespace_;
+    const auto info = sources_.describe(definition);
+    if (!info)
+      return fail(Errc::invalid_argument, "no trigger can describe this group: {}", triggers::to_string(info.error()));
+    if (scaler_ && !request_.hpa) warn(scaler_->refusal_of(*info));
     return {};
   }
 
@@ -265,7 +262,6 @@ class InitRun {
     const init::WatchedGroup& group = workload_.groups.front();
     if (proposal.groups.size() > 1) notes.push_back("The simulation covers only group " + group.facts.group);
     proposal.groups.resize(1);
-    proposal.groups.front().triggers.resize(1);
     const auto policies = policy_file::read_policies(init::manifest_yaml(request_, workload_, proposal, {}),
                                                      "the manifest", sources_, {});
     if (!policies) return std::unexpected(policies.error());

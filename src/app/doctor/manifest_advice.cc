@@ -36,13 +36,10 @@ void advise_on_filter(const TriggerPlace& place, const std::optional<lag::Messag
                       Findings& findings) {
   using enum Findings::State;
   const std::string check = fmt::format("{} filter of {}", place.name, topic);
+  if (!written) return;
   if (!subscribed) {
-    if (written && !written->matches_everything())
+    if (!written->matches_everything())
       findings.add(warning, check, "not compared: the subscription is unknown", "check again while a consumer runs");
-  } else if (!written) {
-    if (!subscribed->matches_everything() && place.min_replicas == 0) {
-      findings.add(warning, check, "none, so any message wakes the group from zero", "set " + filter_text(*subscribed));
-    }
   } else if (!init::covers(*written, *subscribed)) {
     findings.add(failed, check,
                  fmt::format("{}, but the group subscribes to {}", filter_text(*written), filter_text(*subscribed)),

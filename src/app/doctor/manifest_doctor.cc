@@ -348,7 +348,6 @@ class ManifestDoctor {
       return std::nullopt;
     }
     advise_on_trigger_group(place, *facts, findings_);
-    if (place.min_replicas == 0) warn_of(place, init::risks_of_expired_offsets(*facts));
     TriggerWidth width = width_of(place, info, *facts);
     const std::int32_t joined = std::max(width.joined_replicas, widest_ ? widest_->joined_replicas : 0);
     if (!widest_ || width.useful_replicas > widest_->useful_replicas) widest_ = std::move(width);

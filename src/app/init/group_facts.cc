@@ -1,9 +1,7 @@
 #include "init/group_facts.h"
 
 #include <algorithm>
-#include <boost/json/parse.hpp>
 
-#include "base/json_text.h"
 #include "base/trim.h"
 #include "queueing/subscription.h"
 
@@ -52,22 +50,6 @@ std::size_t GroupFacts::pop_topics() const {
   return std::ranges::count_if(topics, [](const auto& entry) { return entry.second.pop; });
 }
 
-std::vector<GroupFacts> GroupFacts::split_by_filter() const {
-  std::vector<GroupFacts> parts;
-  for (const auto& entry : topics) {
-    const auto has_same_filter = [&filter = entry.second.filter](const GroupFacts& part) {
-      const auto& other = part.topics.begin()->second.filter;
-      return filter && other ? covers(*filter, *other) && covers(*other, *filter) : !filter && !other;
-    };
-    if (const auto part = std::ranges::find_if(parts, has_same_filter); part != parts.end()) {
-      part->topics.insert(entry);
-    } else {
-      parts.emplace_back(*this).topics = {entry};
-    }
-  }
-  return parts;
-}
-
 bool covers(const lag::MessageFilter& filter, const lag::MessageFilter& subscription) {
   if (filter.matches_everything()) return true;
   if (subscription.matches_everything() || filter.type != subscription.type) return false;
@@ -76,18 +58,6 @@ bool covers(const lag::MessageFilter& filter, const lag::MessageFilter& subscrip
   const queueing::Subscription counted = queueing::subscribe("", filter.expression, 0);
   const queueing::Subscription wanted = queueing::subscribe("", subscription.expression, 0);
   return std::ranges::all_of(wanted.tags_set, [&](const auto& tag) { return queueing::matches_tag(counted, tag); });
-}
-
-std::optional<std::string> filter_option_value(const lag::MessageFilter& filter) {
-  constexpr std::size_t kOptionBytesMax = 4'096;
-  // A tag that contains a comma is accepted only with a separator after it.
-  for (const std::string& text : {filter.expression, filter.expression + " ||"}) {
-    // Invalid UTF-8 would be replaced in the manifest.
-    const std::string written(boost::json::parse(json_text(boost::json::value(text))).as_string());
-    const auto read = lag::parse_filter(filter.type, written);
-    if (text.size() <= kOptionBytesMax && read && covers(*read, filter) && covers(filter, *read)) return text;
-  }
-  return std::nullopt;
 }
 
 }  // namespace gantry::init

@@ -27,7 +27,6 @@ struct TopicFacts {
   bool background = false;
   bool is_generated = false;              // a repartition, retry or dead-letter topic, whose name a release can change
   std::optional<bool> compacted = false;  // empty: the topic's settings could not be read
-  std::optional<double> retention_s{};    // infinite if records never expire; empty: as above
 };
 
 struct GroupFacts {
@@ -45,7 +44,6 @@ struct GroupFacts {
   std::set<std::string> brokers;        // RocketMQ: the names of those that hold the topics
   bool starts_at_first_offset = false;  // RocketMQ: the consumers report CONSUME_FROM_FIRST_OFFSET
   bool hides_start = false;             // RocketMQ: pull consumers, whose heartbeats ignore their start position
-  bool hides_in_flight = false;         // RocketMQ: nobody counts the messages that POP consumers hold
 
   std::optional<std::int32_t> stream_threads;  // Kafka Streams: of one instance
   bool is_streams = false;
@@ -64,7 +62,6 @@ struct GroupFacts {
   bool is_connect = false;              // Kafka: the members are the tasks of a Kafka Connect sink
   // Kafka: partitions, as topic and id, that have records but no commit, although their member commits in others.
   std::set<std::pair<std::string, std::int32_t>> passed_over;
-  std::optional<double> offsets_retention_s{};  // Kafka: for a group without members; empty: it could not be read
 
   std::int32_t most_queues() const;  // of one topic
   std::int32_t all_queues() const;
@@ -72,14 +69,9 @@ struct GroupFacts {
   std::int32_t tasks_if_inputs_joined() const;  // the same, if all input topics were assigned together
   Topics input_topics() const;  // without background topics, and without repartition topics unless there are no others
   std::size_t pop_topics() const;
-  // Copies of these facts, each with the topics that have one filter, or an unknown one.
-  std::vector<GroupFacts> split_by_filter() const;
 };
 
 // Whether `filter` certainly matches every message that `subscription` matches.
 bool covers(const lag::MessageFilter& filter, const lag::MessageFilter& subscription);
-
-// The value of tagFilter or sqlFilter that means exactly `filter`. Empty if there is none.
-std::optional<std::string> filter_option_value(const lag::MessageFilter& filter);
 
 }  // namespace gantry::init

@@ -116,12 +116,7 @@ void GroupWatch::track_topic(const lag::LagReading& reading, std::chrono::millis
                        at);
     if (!facts_.is_kafka) facts_.brokers.insert(queue.broker);
   }
-  TopicFacts& topic = facts_.topics[reading.topic];
-  topic.pop |= reading.pop;
-  if (!topic.filter || reading.consumers.value_or(0) == 0) return;
-  if (*topic.filter == reading.filter.value_or(lag::MessageFilter{})) return;
-  topic.filter.reset();
-  facts_.warnings.push_back(fmt::format("the filter for {} changed during the watch", reading.topic));
+  facts_.topics[reading.topic].pop |= reading.pop;
 }
 
 bool GroupWatch::skips_old_records() const {

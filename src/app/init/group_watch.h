@@ -35,7 +35,7 @@ class GroupWatch {
   // An incomplete reading is left out, with a warning. Fails if the group turns out to broadcast.
   Result<void> add(const Readings& readings, std::chrono::milliseconds at);
 
-  // With what has changed meanwhile: a filter that varies is unknown.
+  // With what has changed meanwhile: its brokers, and whether it uses POP.
   const GroupFacts& facts() const { return facts_; }
   Measurements measurements() const;
 

@@ -1,5 +1,4 @@
 #include <algorithm>
-#include <limits>
 
 #include "base/list_text.h"
 #include "base/parse_number.h"
@@ -71,35 +70,6 @@ void add_kafka_members(const kafka::GroupLag& group, GroupFacts& facts) {
     facts.warnings.push_back(fmt::format("the group has offsets in {}, but no assignment", list_text(abandoned)));
 }
 
-std::optional<std::int64_t> integer_setting(const Result<kafka::Properties>& config, const std::string& name) {
-  if (!config || !config->contains(name)) return std::nullopt;
-  return parse_number<std::int64_t>(config->at(name));
-}
-
-// Without the policy `delete`, a compacted topic keeps the last record of each key forever.
-std::optional<double> record_retention_s(const Result<kafka::Properties>& config) {
-  const auto retention_ms = integer_setting(config, "retention.ms");
-  if (!retention_ms) return std::nullopt;
-  const auto policy = config->find("cleanup.policy");
-  const bool deletes = *retention_ms >= 0 && (policy == config->end() || policy->second.contains("delete"));
-  return deletes ? static_cast<double>(*retention_ms) / 1'000 : std::numeric_limits<double>::infinity();
-}
-
-void add_retentions(kafka::AdminClient& admin, const kafka::ClusterMetadata& metadata, GroupFacts& facts) {
-  std::vector<std::string> topics;
-  topics.reserve(facts.topics.size());
-  for (const auto& [name, topic] : facts.topics) topics.push_back(name);
-  const auto configs = admin.topic_configs(topics);
-  for (std::size_t i = 0; i < topics.size(); ++i)
-    facts.topics.at(topics[i]).retention_s = record_retention_s(configs[i]);
-  if (metadata.brokers.empty()) return;
-  // The broker that has just responded is the least likely to be unavailable.
-  const std::int32_t broker =
-      metadata.brokers.contains(metadata.reported_by) ? metadata.reported_by : metadata.brokers.begin()->first;
-  if (const auto minutes = integer_setting(admin.broker_config(broker), "offsets.retention.minutes"))
-    facts.offsets_retention_s = 60 * static_cast<double>(*minutes);
-}
-
 class KafkaGroup : public LiveGroup {
  public:
   KafkaGroup(kafka::ConnectionSettings settings, std::string group)
@@ -155,7 +125,6 @@ class KafkaGroup : public LiveGroup {
       if (!largest) facts.warnings.push_back("the size of the state is unknown: " + largest.error().message);
       facts.changelog_records = largest.value_or(std::nullopt).value_or(0);
     }
-    add_retentions(reader_.admin(), **metadata, facts);
     facts.broker_addresses = broker_addresses_;
     return facts;
   }

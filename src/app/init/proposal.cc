@@ -46,27 +46,23 @@ class Proposer {
     out_.min_replicas = choose_minimum();
     out_.max_replicas = choose_maximum();
     warn_of_topics();
-    warn_of_held_messages();
-    for (const GroupFacts& part : facts_.split_by_filter()) add_trigger(part);
-    // The triggers of a group share their causes for a warning.
+    add_trigger();
+    // The topics of a group share their causes for a warning.
     std::set<std::string> seen;
     std::erase_if(out_.warnings, [&](const std::string& warning) { return !seen.insert(warning).second; });
     return std::move(out_);
   }
 
  private:
-  // Each trigger gets the capacity of the whole group, which is the most that one of its filters can have.
-  void add_trigger(const GroupFacts& part) {
-    out_.triggers.emplace_back();
+  // The scaler reads a group's filter and mode from the cluster, where they cannot become outdated.
+  void add_trigger() {
     add_cluster();
-    add_topics(part);
+    add_topics();
     if (facts_.is_kafka) {
       add_follow_assignment();
       add_background_topics();
       add_reset_policy();
     } else {
-      add_mode(part);
-      add_filter(part);
       add_expected_brokers();
     }
     add_commit_interval();
@@ -75,7 +71,7 @@ class Proposer {
   }
 
   void add(std::string name, std::optional<std::string> value, std::string reason = "") {
-    out_.triggers.back().push_back({std::move(name), std::move(value), std::move(reason)});
+    out_.trigger.push_back({std::move(name), std::move(value), std::move(reason)});
   }
   void warn(std::string text) { out_.warnings.push_back(std::move(text)); }
   const char* queue_noun() const { return facts_.is_kafka ? "partition" : "queue"; }
@@ -100,7 +96,6 @@ class Proposer {
       return {1, "0 is safe only with auto.offset.reset=earliest; see --offset-reset-policy"};
     if (!uncounted_topics().empty()) return {1, "a backlog in a topic that is not counted would start no replica"};
     if (facts_.is_kafka) return {0, "with auto.offset.reset=earliest, a late start skips nothing"};
-    if (facts_.hides_in_flight) return {1, "the lag can read 0 while the consumers still hold messages"};
     if (facts_.hides_start)
       return {1, "pull consumers do not report their start; with CONSUME_FROM_FIRST_OFFSET, use --min-replicas 0"};
     if (!starts_at_first) return {1, "0 is safe only if the consumers report CONSUME_FROM_FIRST_OFFSET"};
@@ -180,19 +175,6 @@ class Proposer {
       warn(fmt::format("the group also consumes {}, which is not counted", list_text(uncounted)));
   }
 
-  void warn_of_held_messages() {
-    if (!facts_.hides_in_flight) return;
-    warn(fmt::format(
-        "the lag leaves out the messages that the POP consumers hold, so they can be stopped while busy; it includes "
-        "them if the consumers connect through a current gantry proxy. Unless they report their work, as gRPC "
-        "consumers "
-        "do not, a delay target cannot be held: the wait is unknown, and the group {}; a smaller maxCacheMessageCount "
-        "hides fewer messages",
-        request_.capacity ? "is sized by its arrivals and replicaCapacity"
-                          : "shrinks only with replicaCapacity, so pass --capacity with the messages that one replica "
-                            "handles in a second"));
-  }
-
   // A list that the user gave is written as it is, and so is one that would have no other topic.
   bool follows_assignment() const {
     if (!facts_.is_kafka || request_.names_topics) return false;
@@ -211,11 +193,11 @@ class Proposer {
                               : "the group's repartition and retry topics count, whatever a release names them");
   }
 
-  void add_topics(const GroupFacts& part) {
+  void add_topics() {
     if (request_.omits_topics && !request_.names_topics)
       return add("topic", std::nullopt, "as for KEDA's trigger, all the group's topics count");
     Topics topics;
-    for (const auto& [name, topic] : part.topics) {
+    for (const auto& [name, topic] : facts_.topics) {
       if (is_named(topic)) topics.insert(name);
     }
     const char* reason = facts_.is_kafka ? "assigned to the group's members" : "the group's subscription";
@@ -243,6 +225,7 @@ class Proposer {
   }
 
   // With a consumer that keeps running, `earliest` can only overstate the lag, whereas `latest` would hide a backlog.
+  // At zero replicas, only `latest` keeps a consumer until its first commit.
   void add_reset_policy() {
     if (!request_.offset_reset_policy.empty())
       return add("offsetResetPolicy", request_.offset_reset_policy, "from --offset-reset-policy");
@@ -251,6 +234,8 @@ class Proposer {
       return add("offsetResetPolicy", "latest",
                  fmt::format("measured: the members keep up, and leave the old records of {} unread", partitions));
     }
+    if (request_.min_replicas == 0)
+      return add("offsetResetPolicy", "latest", "ASSUMED: a replica runs while a partition has no commit");
     if (!facts_.passed_over.empty()) {
       warn(
           fmt::format("the members commit, but not in {} with records; if they use auto.offset.reset=latest, set "
@@ -258,27 +243,8 @@ class Proposer {
                       partitions));
     }
     add("offsetResetPolicy", "earliest",
-        facts_.is_streams ? "ASSUMED: the default of Kafka Streams; brokers do not know auto.offset.reset"
-                          : "ASSUMED: it hides no backlog; brokers do not know auto.offset.reset");
-  }
-
-  void add_mode(const GroupFacts& part) {
-    if (part.pop_topics() == part.topics.size()) return add("mode", "pop", "the group consumes by POP");
-    if (part.pop_topics() > 0) return add("mode", "auto", "the group consumes only some topics by POP");
-    if (facts_.has_subscription) return add("mode", "classic", "each queue has one pull or push consumer");
-    add("mode", "auto", "ASSUMED: no consumer reports its mode, so the scaler detects it");
-  }
-
-  // Without the option the scaler applies the live subscription, and counts everything while there is none.
-  void add_filter(const GroupFacts& part) {
-    const auto& filter = part.topics.begin()->second.filter;
-    if (filter && filter->matches_everything()) return add("tagFilter", std::nullopt, "the group takes all messages");
-    if (const auto value = filter ? filter_option_value(*filter) : std::nullopt) {
-      return add(filter->type == lag::MessageFilter::Type::sql ? "sqlFilter" : "tagFilter", value,
-                 "the group's subscription; change both together (gantry doctor -f compares them)");
-    }
-    const char* cause = filter ? "an option cannot express the group's filter" : "the group's filter could not be read";
-    add("tagFilter", std::nullopt, fmt::format("{}, so all messages count while no consumer runs", cause));
+        fmt::format("ASSUMED: {}; for a minimum of 0, it must equal auto.offset.reset",
+                    facts_.is_streams ? "the default of Kafka Streams" : "it hides no backlog"));
   }
 
   void add_expected_brokers() {
@@ -411,11 +377,6 @@ Result<void> check_request(const Request& request, const GroupFacts& facts) {
     return fail(Errc::invalid_argument, "--min-replicas is above --max-replicas");
   if (request.min_replicas == 0 && request.hpa)
     return fail(Errc::invalid_argument, "--hpa needs --min-replicas of at least 1; KEDA can scale to zero");
-  if (request.min_replicas == 0 && facts.is_kafka && request.offset_reset_policy.empty()) {
-    return fail(Errc::invalid_argument,
-                "--min-replicas 0 needs --offset-reset-policy with the consumers' auto.offset.reset; a wrong guess "
-                "would skip records");
-  }
   if (!facts.has_commits && !facts.has_subscription) {
     return fail(Errc::not_found,
                 "the group has no consumers and no committed offsets in these topics; check the names, or start a "

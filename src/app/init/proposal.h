@@ -62,8 +62,8 @@ struct Proposal {
   std::int64_t commit_interval_s = 0;
   std::optional<double> capacity;
   std::optional<std::int32_t> replicas_today;
-  std::vector<TriggerOptions> triggers;  // one for each filter
-  std::string trigger_name;              // of the trigger that a takeover replaces; may be empty
+  TriggerOptions trigger;
+  std::string trigger_name;  // of the trigger that a takeover replaces; may be empty
   std::vector<std::string> warnings;
 };
 

@@ -218,15 +218,12 @@ class RocketmqGroup : public LiveGroup {
       topic.filter = reading.filter;  // RocketMQ 5 remembers the filter of recent POP and pull requests.
     } else if (filters->second.size() == 1) {
       topic.filter = *filters->second.begin();
-    } else {
-      facts.warnings.push_back(fmt::format("the brokers report different filters for {}", reading.topic));
     }
     for (const lag::QueueReading& queue : reading.queues) facts.brokers.insert(queue.broker);
     facts.has_commits |=
         subscriptions.committed.contains(reading.topic) ||
         std::ranges::any_of(reading.queues, [](const auto& queue) { return queue.consumer_offset > 0; });
     if (reading.consumers) facts.consumers = std::max(facts.consumers.value_or(0), *reading.consumers);
-    facts.hides_in_flight |= reading.pop && !reading.in_flight;
     std::ranges::copy(reading.warnings, std::back_inserter(facts.warnings));
   }
 

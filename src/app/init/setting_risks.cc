@@ -3,17 +3,14 @@
 #include <algorithm>
 
 #include "autoscaler/scaled_object_spec.h"
-#include "base/list_text.h"
 #include "base/words.h"
 #include "scaling/fallback.h"
 #include "scaling/policies.h"
-#include "simulator/report.h"
 #include "triggers/option_reader.h"
 
 namespace gantry::init {
 namespace {
 
-constexpr double kDefaultOffsetsRetentionSeconds = 7 * 86'400;
 // The parts of the target that these waits may take. The rest is needed to start the replicas and to catch up.
 constexpr double kScaleUpWindowShareMax = 0.25;
 constexpr double kPollingShareMax = 0.5;
@@ -120,29 +117,6 @@ SettingRisks risks_of_skipping(const triggers::TriggerDefinition& definition) {
   if (triggers::OptionReader(definition).boolean("scaleToZeroOnInvalidOffset") != true) return {};
   return {{"scaleToZeroOnInvalidOffset", "messages in a queue without a committed offset start no replica",
            "consumers that start at the end skip them; remove the option"}};
-}
-
-SettingRisks risks_of_expired_offsets(const GroupFacts& facts) {
-  if (!facts.is_kafka) return {};
-  const double offsets_s = facts.offsets_retention_s.value_or(kDefaultOffsetsRetentionSeconds);
-  Topics longer, unknown;
-  for (const auto& [name, topic] : facts.topics) {
-    if (topic.internal) continue;  // Kafka Streams deletes what it has consumed of a repartition topic.
-    if (!topic.retention_s) unknown.insert(name);
-    if (topic.retention_s > offsets_s) longer.insert(name);
-  }
-  if (longer.empty() && unknown.empty()) return {};
-  const std::string records =
-      longer.empty() ? fmt::format("the records of {} may stay longer (the permission DescribeConfigs shows that)",
-                                   list_text(unknown))
-                     : fmt::format("the records of {} stay longer", list_text(longer));
-  return {
-      {"offsets.retention.minutes",
-       fmt::format("the offsets of {} expire after {} at zero replicas{}, but {}, so consumers with "
-                   "auto.offset.reset=earliest would handle them all again",
-                   facts.group, simulator::duration_text(offsets_s),
-                   facts.offsets_retention_s ? "" : " (Kafka's default; the setting could not be read)", records),
-       "if the workload can be idle for that long, keep one replica running, or raise that setting of the brokers"}};
 }
 
 }  // namespace gantry::init

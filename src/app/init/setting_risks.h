@@ -1,11 +1,10 @@
-// The settings of an autoscaler that can make messages late, skipped or repeated. `gantry init` and `gantry doctor -f`
+// The settings of an autoscaler that can make messages late or skipped. `gantry init` and `gantry doctor -f`
 // both warn of them. Pure.
 #pragma once
 
 #include <string>
 #include <vector>
 
-#include "init/group_facts.h"
 #include "kube/scaled_object.h"
 #include "triggers/source.h"
 
@@ -27,8 +26,7 @@ std::int32_t idle_replicas(const kube::ScaledObject& object);
 SettingRisks risks_to_target(const kube::ScaledObject& object, const kube::Trigger& trigger,
                              const triggers::TriggerDefinition& definition);
 
-// These two apply to a workload that scales to zero.
+// Applies to a workload that scales to zero.
 SettingRisks risks_of_skipping(const triggers::TriggerDefinition& definition);
-SettingRisks risks_of_expired_offsets(const GroupFacts& facts);
 
 }  // namespace gantry::init

@@ -119,13 +119,10 @@ void warn_of_settings(const Workload& workload, WorkloadProposal& out) {
   const kube::ScaledObject object = resulting_object(workload, out);
   kube::Trigger trigger;
   trigger.type = out.trigger_type.value;
-  for (std::size_t i = 0; i < out.groups.size(); ++i) {
-    for (const TriggerOptions& options : out.groups[i].triggers) {
-      const triggers::TriggerDefinition definition = trigger_definition(options);
-      warn(risks_to_target(object, trigger, definition));
-      if (idle_replicas(object) == 0) warn(risks_of_skipping(definition));
-    }
-    if (idle_replicas(object) == 0) warn(risks_of_expired_offsets(workload.groups[i].facts));
+  for (const Proposal& group : out.groups) {
+    const triggers::TriggerDefinition definition = trigger_definition(group.trigger);
+    warn(risks_to_target(object, trigger, definition));
+    if (idle_replicas(object) == 0) warn(risks_of_skipping(definition));
   }
 }
 
@@ -150,13 +147,11 @@ Result<Proposal> propose_replacement(Request request, const WatchedGroup& group,
   if (!proposal) return proposal;
   proposal->trigger_name = replaced.trigger_name;
   const std::string topics = fmt::format("{}", fmt::join(replaced.topics, ","));
-  for (TriggerOptions& trigger : proposal->triggers) {
-    for (TriggerOption& option : trigger) {
-      if ((option.name == "offsetResetPolicy" && keeps_policy) || (option.name == "topic" && option.value == topics))
-        option.reason = "as for KEDA's trigger";
-    }
-    for (const auto& [name, value] : replaced.options) trigger.push_back({name, value, "from KEDA's trigger"});
+  for (TriggerOption& option : proposal->trigger) {
+    if ((option.name == "offsetResetPolicy" && keeps_policy) || (option.name == "topic" && option.value == topics))
+      option.reason = "as for KEDA's trigger";
   }
+  for (const auto& [name, value] : replaced.options) proposal->trigger.push_back({name, value, "from KEDA's trigger"});
   return proposal;
 }
 

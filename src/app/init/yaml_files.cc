@@ -61,10 +61,8 @@ std::vector<LagMetric> lag_metrics(const Request& request, const WorkloadProposa
       fmt::format("{}{}{}-lag", request.namespace_, request.namespace_.empty() ? "" : ".", request.name);
   std::vector<LagMetric> metrics;
   for (const Proposal& group : proposal.groups) {
-    for (const TriggerOptions& options : group.triggers) {
-      metrics.push_back({metrics.empty() ? name : fmt::format("{}-{}", name, metrics.size() + 1), options,
-                         group.lag_threshold, group.trigger_name});
-    }
+    metrics.push_back({metrics.empty() ? name : fmt::format("{}-{}", name, metrics.size() + 1), group.trigger,
+                       group.lag_threshold, group.trigger_name});
   }
   return metrics;
 }

@@ -239,7 +239,7 @@ def test_each_listener_starts_the_service_from_zero(cluster):
     manifest = cluster.init("--deployment", "shop")
     spec = manifest["spec"]
     counted = [(one["metadata"]["consumerGroup"], one["metadata"].get("tagFilter")) for one in spec["triggers"]]
-    assert counted == [("shop-pay", "card"), ("shop-refund", None)]
+    assert counted == [("shop-pay", None), ("shop-refund", None)]
     assert (spec["minReplicaCount"], spec["maxReplicaCount"]) == (0, 4)
     spec |= {"cooldownPeriod": 5, "pollingInterval": 2}  # Only to shorten the test.
     with cluster.applied(manifest):

@@ -106,7 +106,7 @@ def test_an_apache_rocketmq_group_with_a_tag_filter(plane, autoscale, brokers, t
         wait_until(lambda: len(handled()) == 3, 120, "running consumer", every_s=0.5)
         target = ["-g", "billing", "--deployment", "billing", "--watch", "2s", "--target-delay", "15s"]
         trigger = autoscale(namespace, [cluster.namesrv, cluster.broker], *connection, *target)
-        assert (trigger["topic"], trigger["tagFilter"], trigger["mode"]) == (topic, "paid", "classic")
+        assert trigger["topic"] == topic and not {"tagFilter", "mode"} & set(trigger)
 
         send("ignored", 3000, "ignored")
         send("paid", 3, "second")

@@ -34,8 +34,6 @@ def test_fills_in_the_facts_of_a_live_group(group, broker, tmp_path):
         "nameServers": broker.namesrv,
         "consumerGroup": group.name,
         "topic": topic,
-        "mode": "classic",
-        "tagFilter": "paid || refunded",
         "expectedBrokers": broker.identity()[0],
         "consumersPerReplica": "1",
         "targetDelaySeconds": "45",
@@ -44,7 +42,7 @@ def test_fills_in_the_facts_of_a_live_group(group, broker, tmp_path):
     assert (spec_of(done)["minReplicaCount"], spec_of(done)["maxReplicaCount"]) == (1, 6)
     assert "2 consumers" in done.stdout and "a pod cannot reach" in done.stderr
     assert comment_on(done, "lagThreshold").startswith("ASSUMED")
-    assert "ASSUMED" not in comment_on(done, "tagFilter") + comment_on(done, "targetDelaySeconds")
+    assert "ASSUMED" not in comment_on(done, "topic") + comment_on(done, "targetDelaySeconds")
     allowed = yaml.safe_load((tmp_path / "values.yaml").read_text())["networkPolicy"]["rocketmqPorts"]
     assert {int(address.split(":")[1]) for address in (broker.namesrv, broker.broker)} <= set(allowed)
     code, findings = doctor(tmp_path / "object.yaml", done.stdout)
@@ -62,26 +60,13 @@ def test_scales_to_zero_only_if_a_late_start_skips_nothing(group):
     group.join({topic: "*"}, consumeFromWhere="CONSUME_FROM_FIRST_OFFSET")
     spec = spec_of(group.init())
     assert (spec["minReplicaCount"], spec["triggers"][0]["type"]) == (0, "external-push")
-    assert "tagFilter" not in spec["triggers"][0]["metadata"]
 
 
-@pytest.mark.parametrize(
-    ("kind", "subscribed", "written"),
-    [
-        ("TAG", 'a: b # "c" || {d} || 订单', {"tagFilter": 'a: b # "c" || {d} || 订单'}),
-        ("TAG", "no", {"tagFilter": "no"}),
-        ("TAG", "a\u2028b\x1b[2J\x85c", {"tagFilter": "a\u2028b\x1b[2J\x85c"}),
-        ("TAG", "a,b", {"tagFilter": "a,b ||"}),
-        ("TAG", "a\nkind: Secret", {}),
-        ("TAG", "x" * 5000, {}),
-        ("SQL92", "total > 100\nAND region = 'eu'", {"sqlFilter": "total > 100\nAND region = 'eu'"}),
-    ],
-    ids=["syntax", "boolean", "controls", "comma", "line break", "too long", "sql"],
-)
-def test_a_filter_is_written_exactly_or_not_at_all(group, kind, subscribed, written):
+@pytest.mark.parametrize(("kind", "subscribed"), [("TAG", "a\u2028b\x1b[2J\x85c"), ("SQL92", "total > 100")])
+def test_a_filter_is_left_to_the_scaler(group, kind, subscribed):
     group.join({group.topic(): subscribed}, kind)
     done = group.init()
-    assert {key: value for key, value in trigger_of(done).items() if key.endswith("Filter")} == written
+    assert "topic" in trigger_of(done) and "Filter" not in done.stdout
     assert not set(done.stdout) & set("\x1b\x85\u2028")
 
 
@@ -91,15 +76,13 @@ def test_names_that_look_like_other_types_stay_strings(group):
     assert (trigger_of(group.init())["consumerGroup"], trigger_of(group.init())["topic"]) == ("1e3", "0x10")
 
 
-def test_each_filter_gets_a_trigger(group, tmp_path):
+def test_topics_with_different_filters_share_a_trigger(group, tmp_path):
     first, second, third = group.topic(2, "a-topic"), group.topic(8, "b-topic"), group.topic(2, "c-topic")
     abandoned = group.topic()
     group.commit(abandoned)
     group.join({first: "x", second: "y||z", third: "x"}, consumeFromWhere="CONSUME_FROM_FIRST_OFFSET")
     done = group.init()
-    triggers = [one["metadata"] for one in spec_of(done)["triggers"]]
-    counted = [(one.get("topic") or one["topics"], one["tagFilter"]) for one in triggers]
-    assert counted == [("a-topic,c-topic", "x"), ("b-topic", "y||z")]
+    assert [one["metadata"]["topics"] for one in spec_of(done)["triggers"]] == ["a-topic,b-topic,c-topic"]
     assert (spec_of(done)["minReplicaCount"], spec_of(done)["maxReplicaCount"]) == (0, 8)
     assert f"offsets in {abandoned}, but no subscription" in done.stdout
     code, findings = doctor(tmp_path / "object.yaml", done.stdout)
@@ -108,30 +91,30 @@ def test_each_filter_gets_a_trigger(group, tmp_path):
     assert "also consumes b-topic" in partial.stdout and spec_of(partial)["minReplicaCount"] == 1
 
 
-def test_a_filter_that_changes_during_the_watch_is_left_out(group):
+def test_the_manifest_counts_a_tag_that_is_added_later(group, tmp_path):
     topic = group.topic()
-    group.join({topic: "old"})
-    command = [commands.path(), "init", "-n", group.server.namesrv, "-g", group.name, "--deployment=a", "--watch=6s"]
-    running = Process(command)
-    running.wait_for(lambda process: process.err, 30, "start of the watch")
-    group.join({topic: "old || new"})
-    assert running.wait(60) == 0
-    assert "tagFilter" not in yaml.safe_load("\n".join(running.out))["spec"]["triggers"][0]["metadata"]
-    assert any("changed during the watch" in line for line in running.out)
+    group.join({topic: "created"}, client_id="10.0.0.1@1")
+    manifest = yaml.safe_load(group.init().stdout)
+    del manifest["spec"]["triggers"][0]["metadata"]["targetDelaySeconds"]
+    group.join({topic: "created || cancelled"}, client_id="10.0.0.1@1")
+    group.run("send", "-t", topic, "-c", 60, "--tag", "cancelled")
+    group.run("send", "-t", topic, "-c", 7, "--tag", "other")
+    code, findings = doctor(tmp_path / "object.yaml", manifest)
+    assert code == 0 and "lag = 60," in findings, findings
 
 
 def test_a_stopped_group_is_described_by_its_offsets(group):
     topic = group.topic()
     group.commit(topic)
     done = group.init()
-    assert (trigger_of(done)["topic"], trigger_of(done)["mode"], spec_of(done)["minReplicaCount"]) == (topic, "auto", 1)
-    assert comment_on(done, "topic").startswith("ASSUMED") and "filter could not be read" in done.stdout
+    assert (trigger_of(done)["topic"], spec_of(done)["minReplicaCount"]) == (topic, 1)
+    assert comment_on(done, "topic").startswith("ASSUMED")
 
 
 def test_pop_has_no_queue_limit(group):
     group.join({group.topic(2): "*"}, consumeType="CONSUME_POP")
     done = group.init()
-    assert (trigger_of(done)["mode"], spec_of(done)["maxReplicaCount"]) == ("pop", 10)
+    assert "mode" not in trigger_of(done) and spec_of(done)["maxReplicaCount"] == 10
     assert comment_on(done, "maxReplicaCount").startswith("ASSUMED")
 
 
@@ -185,7 +168,7 @@ def test_an_hpa_comes_with_its_metric(group, tmp_path):
     external = spec_of(done)["metrics"][0]["external"]
     assert (external["metric"]["name"], metric["namespaces"]) == (metric["name"], ["shop"])
     assert external["target"]["averageValue"] == metric["metadata"]["lagThreshold"] == "1500"
-    assert metric["metadata"]["tagFilter"] == "paid"
+    assert metric["metadata"]["consumerGroup"] == group.name
     assert doctor(tmp_path / "hpa.yaml", done.stdout)[0] == 0
     code, findings = doctor(tmp_path / "hpa.yaml", done.stdout.replace('averageValue: "1500"', 'averageValue: "9"'))
     assert code == 1 and "the target is 9, but lagThreshold is 1500" in findings
@@ -233,7 +216,6 @@ def scaled_object(group, topic, maximum=4, **options):
     ("options", "code", "expected"),
     [
         ({}, 0, "ok worker value: lag = 25, target 10: 3 replicas, active"),
-        ({}, 0, 'any message wakes the group from zero (set tagFilter "paid || refunded")'),
         ({"lagThreshold": "2"}, 0, "lag = 8, target 2: 4 replicas, active; measured 25"),
         ({"tagFilter": "refunded||paid"}, 0, "equals the subscription"),
         (

@@ -2,7 +2,6 @@
 
 import pytest
 import yaml
-from kafka_broker import Broker
 from support.init_groups import doctor, spec_of, trigger_of
 
 KEPT = {
@@ -208,42 +207,6 @@ def test_the_behavior_of_an_hpa_is_checked_too(gantry, broker, name, tmp_path):
         done = run_on(gantry, tmp_path, hpa, *command, *flags, "--from-hpa")
         assert "each scale-out waits 300 s" in done.stderr
         assert "each scale-out waits 300 s" in doctor(tmp_path / "after.yaml", done.stdout)[1]
-
-
-def outputs_for_topic(gantry, broker, name, tmp_path, config):
-    """What `init` and `doctor -f` print for a minimum of 0, and then for one of 1."""
-    broker.create_topic(name, config=config)
-    broker.commit(name, name, [0])
-    command = ["init", "--bootstrap-server", broker.bootstrap, "-g", name, "--deployment=worker", "--watch=0s"]
-    for flags in ([], ["--min-replicas=1"]):
-        done = gantry.run(*command, "--offset-reset-policy=earliest", *flags)
-        yield done.stderr
-        yield doctor(tmp_path / "after.yaml", done.stdout)[1]
-
-
-@pytest.mark.parametrize(
-    "config",
-    [
-        {},
-        {"cleanup.policy": "compact,delete"},
-        {"cleanup.policy": "compact"},
-        {"retention.ms": "-1"},
-        {"retention.ms": str(8 * 86_400_000)},
-    ],
-)
-def test_records_that_outlive_the_offsets_are_named(gantry, broker, name, tmp_path, config):
-    outlive = "retention.ms" in config or config.get("cleanup.policy") == "compact"
-    outputs = outputs_for_topic(gantry, broker, name, tmp_path, config)
-    assert ["expire after 7 d at zero replicas, but" in one for one in outputs] == [outlive, outlive, False, False]
-
-
-@pytest.mark.long
-def test_the_brokers_own_retention_of_offsets_counts(gantry, name, tmp_path):
-    broker = Broker(tmp_path / "broker")
-    broker.settings["offsets.retention.minutes"] = 5
-    with broker:
-        outputs = outputs_for_topic(gantry, broker, name, tmp_path, {})
-        assert ["expire after 5 min" in one for one in outputs] == [True, True, False, False]
 
 
 def test_what_cannot_be_carried_over_is_named(gantry, broker, name, tmp_path, manifest):

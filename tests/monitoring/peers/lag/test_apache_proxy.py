@@ -147,16 +147,13 @@ def grpc_consumer_that_holds_four(server, broker, topic, group):
         yield
 
 
-def test_what_grpc_consumers_hold_is_unknown_and_init_says_so(server):
+def test_what_grpc_consumers_hold_is_unknown(server):
     topic, group = server.topic(message_type="NORMAL"), server.group()
     with grpc_consumer_that_holds_four(server, "broker-a", topic, group):
         expected = {"lag": 0, "in_flight": None, "consumers": 1, "mode": "pop"}
         settles(lambda: {name: lag(server.remoting, topic, group)[name] for name in expected}, expected)
         init = ["init", "--group", group, "--deployment", "workers", "--namesrv", server.remoting, "--watch", "1s"]
-        warnings = gantry.command(*init, timeout_s=60).stderr
-        assert "a delay target cannot be held" in warnings and "pass --capacity" in warnings
-        sized = gantry.command(*init, "--capacity", "20", timeout_s=60)
-        assert 'replicaCapacity: "20"' in sized.stdout and "pass --capacity" not in sized.stderr
+        assert 'replicaCapacity: "20"' in gantry.command(*init, "--capacity", "20", timeout_s=60).stdout
 
 
 @pytest.mark.long

@@ -14,28 +14,27 @@ def init(group, **options):
     return group.command("init", "-g", group.name, "--deployment", "worker", "--watch", "1s", **options)
 
 
-@pytest.mark.parametrize(
-    ("mode", "expected", "maximum"), [("push", "classic", 3), ("lite", "classic", 3), ("pop", "pop", 10)]
-)
-def test_reads_a_stock_consumer(java_server, tmp_path, mode, expected, maximum):
+@pytest.mark.parametrize(("mode", "maximum"), [("push", 3), ("lite", 3), ("pop", 10)])
+def test_reads_a_stock_consumer(java_server, tmp_path, mode, maximum):
     with workers.Group(java_server, tmp_path, queues=3) as group:
         if mode == "pop":
             java_server.admin(
                 "setConsumeMode", "-b", java_server.broker, "-t", group.topic, "-g", group.name, "-m", "POP"
             )
         group.start("java", java_server.namesrv, mode=mode, tag="paid || refunded")
-        group.wait(lambda: "tagFilter:" in init(group, check=False).stdout.replace("No tagFilter:", ""), "subscription")
+        group.wait(lambda: "the group's subscription" in init(group, check=False).stdout, "subscription")
         # What a POP consumer holds is estimated until its group's retry queue has an offset.
         lag = ("lag", "-t", group.topic, "-g", group.name)
         eventually(lambda: "estimate:" not in group.command(*lag).stdout)
         done = init(group)
         trigger = trigger_of(done)
-        assert (trigger["topic"], trigger["mode"], trigger["tagFilter"]) == (group.topic, expected, "paid || refunded")
+        assert trigger["topic"] == group.topic and not {"mode", "tagFilter"} & set(trigger)
         assert (spec_of(done)["minReplicaCount"], spec_of(done)["maxReplicaCount"]) == (1, maximum)
         assert trigger["expectedBrokers"] == java_server.broker_name
         code, findings = doctor(tmp_path / "object.yaml", done.stdout)
         assert code == 0 and "warning" not in findings, findings
-        assert doctor(tmp_path / "object.yaml", done.stdout.replace("paid || ", ""))[0] == 1
+        filtered = done.stdout + '        tagFilter: "refunded || paid"\n'
+        assert "equals the subscription" in doctor(tmp_path / "object.yaml", filtered)[1]
         at_zero = done.stdout.replace("minReplicaCount: 1", "minReplicaCount: 0")
         assert "can skip the first messages" in doctor(tmp_path / "object.yaml", at_zero)[1]
 
