@@ -30,7 +30,7 @@ set(GANTRY_USES_up gantry_web_assets gantry_example)
 set(GANTRY_USES_rpc PkgConfig::NGHTTP2 gantry_messages OpenSSL::SSL)
 set(GANTRY_USES_messaging gantry_rocketmq_v2 OpenSSL::Crypto)
 set(GANTRY_USES_scaler gantry_messages gantry_web_assets)
-set(GANTRY_USES_cli ${RE2_LINK_LIBRARIES} absl::failure_signal_handler absl::stacktrace absl::symbolize)
+set(GANTRY_USES_cli ${RE2_LINK_LIBRARIES} absl::failure_signal_handler absl::stacktrace absl::symbolize absl::time)
 set(GANTRY_USES_controller gantry_web_assets gantry_broker_conf)
 set(GANTRY_USES_proxy gantry_web_assets)
 

@@ -22,6 +22,7 @@ def pytest_addoption(parser):
 def pytest_configure(config):
     matrix.pytest_configure(config)
     os.environ["GANTRY_ABORT_ON_INTERNAL_ERROR"] = "1"
+    os.environ["GANTRY_NEW_SET_WAIT"] = "0s"  # test_unknown_sets.py tests the default.
     # A background job starts with SIGINT ignored. Its children would inherit that, and ignore a test's Ctrl-C.
     signal.signal(signal.SIGINT, signal.default_int_handler)
 

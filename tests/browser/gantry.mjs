@@ -6,7 +6,7 @@ import { spawn } from 'node:child_process';
  * this machine says where an API server is.
  */
 export async function startGantry(binary, args, ready) {
-  const env = { ...process.env, HOME: '/nonexistent' };
+  const env = { ...process.env, HOME: '/nonexistent', GANTRY_NEW_SET_WAIT: '0s' };
   for (const name of ['KUBECONFIG', 'KUBERNETES_SERVICE_HOST']) delete env[name];
   const child = spawn(binary, args, { env });
   const ended = new Promise((done) => child.on('exit', done));

@@ -29,7 +29,8 @@ def broker(directory):
 
 @contextlib.contextmanager
 def controller(directory):
-    process = Process([gantry.path(), "controller", "--peers", f"n0-{CONTROLLER}", "--data", directory])
+    command = [gantry.path(), "controller", "--peers", f"n0-{CONTROLLER}", "--data", directory]
+    process = Process(command, env={"GANTRY_NEW_SET_WAIT": "0s"})
     try:
         wire.wait_until(lambda: controller_call(CONTROLLER_GET_NEXT_BROKER_ID, "none").code == 0, 30, "controller")
         yield

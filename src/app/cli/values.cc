@@ -1,5 +1,8 @@
 #include "cli/values.h"
 
+#include <absl/time/civil_time.h>
+#include <absl/time/time.h>
+
 #include <charconv>
 #include <ctime>
 #include <optional>
@@ -25,6 +28,28 @@ std::optional<double> take_microseconds(std::string_view& text) {
     text.remove_prefix(unit.size());
     return number * scale;
   }
+  return std::nullopt;
+}
+
+// The first moment at which the local clock shows `civil`; nullopt if the clock skips it. Abseil's local zone would
+// read a POSIX value of TZ, such as CST-8, as UTC.
+std::optional<std::int64_t> local_time_ms(absl::CivilSecond civil) {
+  const absl::TimeZone utc = absl::UTCTimeZone();
+  const std::tm shown = absl::ToTM(absl::FromCivil(civil, utc), utc);
+  std::optional<std::int64_t> first_ms;
+  for (const int is_summer : {0, 1}) {
+    std::tm date = shown;
+    date.tm_isdst = is_summer;
+    const std::int64_t time_ms = std::int64_t{std::mktime(&date)} * 1000;
+    const bool is_unchanged = absl::ToCivilSecond(absl::FromTM(date, utc), utc) == civil;
+    if (is_unchanged) first_ms = std::min(time_ms, first_ms.value_or(time_ms));
+  }
+  return first_ms;
+}
+
+std::optional<std::int64_t> parse_date_ms(const std::string& text) {
+  if (absl::Time time; absl::ParseTime(absl::RFC3339_full, text, &time, nullptr)) return absl::ToUnixMillis(time);
+  if (absl::CivilSecond civil; absl::ParseCivilTime(text, &civil)) return local_time_ms(civil);
   return std::nullopt;
 }
 
@@ -63,20 +88,22 @@ Result<std::int64_t> parse_time(std::string_view text, std::int64_t now_ms) {
   }
   const auto number = parse_number<std::int64_t>(text);
   constexpr std::int64_t kYear2001Ms = 978'307'200'000;
-  if (number.value_or(-1) >= 0) {
-    if (*number == 0 || *number >= kYear2001Ms) return *number;
+  if (number && *number > 0 && *number < kYear2001Ms) {
     return fail(Errc::invalid_argument, "{} ms is in the year {}: Unix time in ms has 13 digits today{}", *number,
                 1970 + *number / (365LL * 24 * 3600 * 1000),
                 *number >= kYear2001Ms / 1000 ? "; this may be in seconds" : "");
   }
-  std::tm date{};
-  const std::string copy(text);
-  const char* rest = strptime(copy.c_str(), "%Y-%m-%dT%H:%M:%S", &date);
-  if (rest != nullptr && (std::string_view(rest) == "Z" || *rest == '\0')) {
-    return static_cast<std::int64_t>(*rest == 'Z' ? timegm(&date) : mktime(&date)) * 1000;
+  const std::optional<std::int64_t> time_ms = number ? number : parse_date_ms(std::string(text));
+  if (time_ms.value_or(-1) < 0) {
+    return fail(Errc::invalid_argument,
+                "expected now, earliest, an existing time such as 2026-01-31T12:00:00Z, -10m, or Unix ms, got \"{}\"",
+                text);
   }
-  return fail(Errc::invalid_argument,
-              "expected now, earliest, a time such as 2026-01-31T12:00:00Z, -10m, or Unix ms, got \"{}\"", text);
+  if (*time_ms > now_ms) {
+    return fail(Errc::invalid_argument, "{} is in the future: check its time zone, or use latest to skip all messages",
+                text);
+  }
+  return *time_ms;
 }
 
 CLI::Option* add_count(CLI::App& command, const std::string& name, std::uint64_t& value,

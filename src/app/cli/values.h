@@ -13,8 +13,9 @@ namespace gantry::cli {
 // "5ms", "2s", "1.5m", "1h", "3d", "250us", "1m30s". A number without unit is refused, so that nobody has to guess.
 Result<std::chrono::microseconds> parse_duration(std::string_view text);
 
-// Unix time in ms of "now" (-1, which RocketMQ reads as the newest), "earliest" (0), "2026-01-31T12:00:00Z", a number
-// of ms since 2001 (Unix seconds would be a day in 1970), or a duration ago: "-10m".
+// Unix time in ms of "now" (-1, which RocketMQ reads as the newest), "earliest" (0), "2026-01-31T12:00:00Z" (or with
+// an offset, or local without either), a number of ms since 2001 (Unix seconds would be a day in 1970), or a duration
+// ago: "-10m". A time that does not exist or is after `now_ms` is an error.
 Result<std::int64_t> parse_time(std::string_view text, std::int64_t now_ms);
 
 // A whole number of at least 1; anything else is wrong usage.

@@ -147,6 +147,9 @@ class Controller::Impl final : public ReplicatedLog {
                    NodeView view;
                    participation_.describe(view, replica_.members());
                    return view.waits_for;
+                 },
+                 [this](MonotonicMs delay_ms, std::move_only_function<void()> call) {
+                   scope_.after(std::chrono::milliseconds(delay_ms), std::move(call));
                  }},
         ticking_(io, [this] { tick(); }),
         retiring_(io) {}
@@ -291,6 +294,7 @@ class Controller::Impl final : public ReplicatedLog {
     std::optional<Heartbeat> heartbeat = read_usual_heartbeat(frame);
     if (!heartbeat) return false;
     heartbeat->connection = from.id();
+    heartbeat->source = from.address();
     replica_.heartbeat(*heartbeat);
     meters_.requests.count_success(kind);
     return true;

@@ -28,6 +28,7 @@ struct Broker {
 class Controllers : public testing::Test {
  protected:
   void SetUp() override {
+    setenv("GANTRY_NEW_SET_WAIT", "0s", 1);
     directory = std::filesystem::temp_directory_path() / ("gantry-controllers-" + std::to_string(getpid()));
     std::filesystem::create_directories(directory);
     const auto [a, b] = free_ports();

@@ -46,6 +46,9 @@ struct Config {
   bool spread_brokers = false;
   bool tune_brokers = false;  // The leader may lower haSendHeartbeatInterval, which rewrites a broker's configuration file.
   std::int64_t heartbeat_timeout_ms = 10'000;  // of a broker that this leader never heard
+  // How long a new leader listens for the brokers of an unknown set before it creates that set. A broker that cannot
+  // register tries again within 8 s.
+  std::int64_t new_set_wait_ms = 9'000;
   // Operators: who signs with one of these (ACL), or shows a certificate of the authority below. What they alone may do is
   // in kOperatorsMay. With neither, everybody may, as with the Java controller.
   std::vector<wire::Credentials> operators;

@@ -38,6 +38,13 @@ Result<std::int64_t> parse_heartbeat_timeout(std::int64_t ms) {
   return ms;
 }
 
+auto store_milliseconds(std::int64_t& target) {
+  return [&target](std::int64_t ms) -> Result<void> {
+    target = ms;
+    return {};
+  };
+}
+
 }  // namespace
 
 settings::Table settings_of(Config& c) {
@@ -71,6 +78,10 @@ settings::Table settings_of(Config& c) {
        "shorten each change of master by about 4 s: set haSendHeartbeatInterval=200 on the brokers, which then rewrite "
        "their configuration files",
        toggle(c.tune_brokers), "tuneBrokers"},
+      {"--new-set-wait",
+       "how long a new leader listens for running brokers before it creates a replica set; 0s is for tests, because an "
+       "empty broker can then take over a set that holds messages",
+       Duration{store_milliseconds(c.new_set_wait_ms), "9s"}, "newSetWait", "", "", "GANTRY_NEW_SET_WAIT"},
       required({"--tls-cert", "PEM certificate; enables TLS between controllers and optional TLS for clients",
                 File{store(c.tls.certificate_file)}, "tls.certificate"}),
       required({"--tls-key", "PEM private key for --tls-cert", File{store(c.tls.key_file)}, "tls.key"}),

@@ -177,7 +177,7 @@ void FailoverMonitor::on_broker_id_assigned(std::string_view broker_name) {
 }
 
 bool FailoverMonitor::awaits_import(std::string_view cluster_name, std::string_view broker_name) const {
-  if (!java_store_ || replica_.state().find(broker_name)) return false;
+  if (replica_.state().find(broker_name)) return false;
   return replica_.liveness().any_alive(cluster_name, broker_name, replica_.now()) ||
          std::ranges::any_of(refused_, [&](const auto& entry) { return std::get<1>(entry.first) == broker_name; });
 }

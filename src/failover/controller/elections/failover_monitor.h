@@ -41,8 +41,8 @@ class FailoverMonitor {
   void on_unknown_registration(const Heartbeat& broker);
   // Warns at once if the set is near the limit of broker ids.
   void on_broker_id_assigned(std::string_view broker_name);
-  // Whether the set has running brokers from the Java controller and is not imported. Creating the set for a new
-  // broker would give it a second master.
+  // Whether the set is unknown although it has running brokers, which other controllers have managed. Creating the set
+  // for a new broker would give it a second master.
   bool awaits_import(std::string_view cluster_name, std::string_view broker_name) const;
 
   // Logs `message` at most once a minute per `cause`, which must come from a fixed set.

@@ -126,6 +126,7 @@ class Replica final : public LogListener {
 
   bool leads() const { return leadership_.role == raft::Role::leader; }
   bool judges() const { return leading_; }  // It leads, and has applied all entries of earlier terms.
+  MonotonicMs led_for_ms() const { return leading_ ? now() - leading_since_ : 0; }
   const raft::Output::Leadership& leadership() const { return leadership_; }
   const raft::Members& members() const { return members_; }
   raft::Index applied() const { return applied_; }

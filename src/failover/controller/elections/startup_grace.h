@@ -20,8 +20,9 @@ class StartupGrace {
  public:
   // Both count from the start of the process.
   static constexpr MonotonicMs kUnreachableMs = 40'000;  // For a set of which the leader reaches no broker.
-  static constexpr MonotonicMs kRespondingMs = 90'000;   // For a master that responds. DNS may cache the address too.
-  static constexpr std::size_t kSetsAtOnce = 128;        // Others are presumed alive while they wait for their turn.
+  // For a master that responds. With fetchControllerAddrByDnsLookup, it looks the controllers up every two minutes.
+  static constexpr MonotonicMs kRespondingMs = 150'000;
+  static constexpr std::size_t kSetsAtOnce = 128;  // Others are presumed alive while they wait for their turn.
 
   // `replica` must outlive this object, and `call` must not respond after it is destroyed.
   StartupGrace(Replica& replica, BrokerCall call)

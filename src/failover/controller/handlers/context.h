@@ -45,6 +45,7 @@ struct ControllerContext {
   DrainClaims& drains;
   std::function<Result<void>()> bootstrap;  // forms a group although peers are silent; founding.h
   std::function<std::string()> waits_for;   // why this controller is of no group yet, and what to do; empty: it is
+  std::function<void(MonotonicMs, std::move_only_function<void()>)> after;  // Drops the call if the controller stops.
   PendingBackup backup{};
 };
 

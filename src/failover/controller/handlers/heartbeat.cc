@@ -28,6 +28,7 @@ void handle_heartbeat(ControllerContext& controller, remoting::Request&& request
   heartbeat.timeout_ms = header->heartbeat_timeout_ms.value_or(heartbeat.timeout_ms);
   heartbeat.priority = header->election_priority.value_or(heartbeat.priority);
   heartbeat.connection = request.from->id();
+  heartbeat.source = request.from->address();
   controller.replica.heartbeat(heartbeat);
   request.reply.send(wire::response_code::kSuccess);
 }

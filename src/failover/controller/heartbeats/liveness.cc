@@ -18,6 +18,10 @@ std::pair<std::string_view, std::string_view> set_names(std::string_view key) {
 }
 void set_names(Temporary<std::string> auto&& key) = delete;
 
+bool have_same_host(std::string_view one, std::string_view other) {
+  return one.substr(0, one.rfind(':')) == other.substr(0, other.rfind(':'));
+}
+
 }  // namespace
 
 std::string_view Liveness::key(std::string_view cluster_name, std::string_view broker_name) const {
@@ -83,6 +87,7 @@ Liveness::Seen Liveness::on_heartbeat(const Heartbeat& heartbeat, MonotonicMs no
     take_off(index);
     connections_[heartbeat.connection].push_back(index);
     broker.connection = heartbeat.connection;
+    broker.source = heartbeat.source;
   }
   record_log(broker, heartbeat, now, !receives_directly(broker, now));
   broker.direct = Direct::open;
@@ -346,6 +351,24 @@ std::optional<BrokerIdentity> Liveness::identity(std::uint64_t connection) const
   const Broker& broker = brokers_[found->second.front()];
   const auto [cluster_name, broker_name] = set_names(*broker.set);
   return BrokerIdentity{cluster_name, broker_name, broker.id};
+}
+
+bool Liveness::may_be_stranger(const replication::ReplicaSet& set, std::uint64_t connection, std::string_view source,
+                               MonotonicMs now) const {
+  bool shares_host = false;
+  if (const auto indices = sets_.find(key(set.cluster_name, set.broker_name)); indices != sets_.end()) {
+    for (const std::uint32_t index : indices->second) {
+      const Broker& broker = brokers_[index];
+      if (!receives_directly(broker, now)) continue;
+      const bool is_member = set.address_of(broker.id) == broker.address;
+      if (broker.connection == connection) return !is_member;
+      shares_host |= !is_member && have_same_host(broker.source, source);
+    }
+  }
+  return shares_host || std::ranges::any_of(misplaced_, [&](const Misplaced& one) {
+           return now <= one.seen + one.heartbeat.timeout_ms && one.broker_name == set.broker_name &&
+                  set.address_of(one.heartbeat.broker_id) != one.address && have_same_host(one.source, source);
+         });
 }
 
 void Liveness::moved(std::string_view cluster_name, std::string_view broker_name, std::int64_t broker_id,

@@ -41,6 +41,7 @@ struct Heartbeat {
   std::int32_t priority = 2'147'483'647;
   std::uint64_t connection = 0;  // that it came on
   std::int64_t confirm_offset = -1;
+  std::string_view source{};  // The far end of `connection`, as host:port.
 };
 
 struct LostBroker {
@@ -159,6 +160,12 @@ class Liveness {
   // next change.
   std::optional<BrokerIdentity> identity(std::uint64_t connection) const;
 
+  // Whether a request may come from a running broker that claims to belong to the set, but whose ID and address are not
+  // those of a member. A broker can send its requests and its heartbeats on different connections, so a connection
+  // without a member's heartbeats is judged by its host. `source` is its far end.
+  bool may_be_stranger(const replication::ReplicaSet& set, std::uint64_t connection, std::string_view source,
+                       MonotonicMs now) const;
+
   // The broker has registered, which it does when it starts. Its next heartbeat may show a shorter log.
   void restarted(const replication::ReplicaSet& set, std::int64_t broker_id) {
     const std::uint32_t index = find(set.cluster_name, set.broker_name, broker_id);
@@ -195,7 +202,7 @@ class Liveness {
   };
   // A heartbeat with Standing::elsewhere. The leader needs it to correct an outdated registration.
   struct Misplaced {
-    std::string cluster_name, broker_name, address;
+    std::string cluster_name, broker_name, address, source;
     ReportedHeartbeat heartbeat;  // Without its texts.
     MonotonicMs seen = 0;
     std::uint64_t revision = 0;
@@ -218,6 +225,7 @@ class Liveness {
     std::uint64_t connection = 0;
     const std::string* set = nullptr;  // the key in sets_; null: free
     std::string address;
+    std::string source;    // The far end of `connection`.
     MonotonicMs due = -1;  // when the wheel looks at it; -1: it does not
     Direct direct = Direct::none;
     bool restarted = false;  // No heartbeat has come since.

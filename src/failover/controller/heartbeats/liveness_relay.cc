@@ -27,7 +27,7 @@ void Liveness::remember_misplaced(const Heartbeat& heartbeat, MonotonicMs now) {
   ReportedHeartbeat numbers = to_reported(heartbeat);
   numbers.cluster_name = numbers.broker_name = numbers.address = {};
   misplaced_.push_back({std::string(heartbeat.cluster_name), std::string(heartbeat.broker_name),
-                        std::string(heartbeat.address), numbers, now, ++revision_});
+                        std::string(heartbeat.address), std::string(heartbeat.source), numbers, now, ++revision_});
 }
 
 [[gnu::flatten]] HeartbeatReport Liveness::report(const HeartbeatQuery& query, MonotonicMs now) const {

@@ -35,22 +35,44 @@ TEST(Duration, GivenTextThenMicroseconds) {
 }
 
 TEST(Time, GivenTextThenUnixMilliseconds) {
-  constexpr std::int64_t kNow = 1'000'000'000;
+  constexpr std::int64_t kNow = 1'800'000'000'000;
   const std::vector<std::pair<const char*, std::int64_t>> good = {{"now", -1},
                                                                   {"latest", -1},
                                                                   {"earliest", 0},
                                                                   {"0", 0},
                                                                   {"1767225600123", 1767225600123},
                                                                   {"-10m", kNow - 600'000},
+                                                                  {"1970-01-02T08:00:00+08:00", 86'400'000},
                                                                   {"1970-01-02T00:00:00Z", 86'400'000}};
   for (const auto& [text, ms] : good) {
     auto parsed = parse_time(text, kNow);
     ASSERT_TRUE(parsed) << text;
     EXPECT_EQ(*parsed, ms) << text;
   }
-  for (const char* text : {"", "yesterday", "-10", "-5x", "2026-13-01T00:00:00Z", "12x", "1767225600", "99"}) {
+  for (const char* text : {"", "yesterday", "-10", "-5x", "2026-13-01T00:00:00Z", "12x", "1767225600", "99",
+                           "2026-02-31T12:00:00Z", "2026-02-31T12:00:00", "2030-01-01T00:00:00Z", "2030-01-01T00:00:00",
+                           "1800000000001", "1969-12-31T23:59:59.999Z", "infinite-future", "infinite-past"}) {
     EXPECT_FALSE(parse_time(text, kNow)) << text;
   }
+}
+
+TEST(Time, GivenNoZoneThenItIsTheFirstMomentAtWhichTheLocalClockShowsIt) {
+  constexpr std::int64_t kNow = 1'800'000'000'000;
+  constexpr const char* kBerlin = "CET-1CEST,M3.5.0,M10.5.0/3";
+  const std::vector<std::tuple<const char*, const char*, const char*>> cases = {
+      {kBerlin, "2026-01-15T12:00:00", "2026-01-15T11:00:00Z"},
+      {kBerlin, "2026-07-15T12:00:00", "2026-07-15T10:00:00Z"},
+      {kBerlin, "2026-10-25T02:30:00", "2026-10-25T00:30:00Z"},
+      {kBerlin, "2026-03-29T02:30:00", "skipped"},
+      {"CST-8", "2026-07-15T12:00:00", "2026-07-15T04:00:00Z"},
+      {"UTC0", "2026-07-15T12:00:00", "2026-07-15T12:00:00Z"}};
+  const char* zone_before = std::getenv("TZ");
+  const std::optional<std::string> restored = zone_before ? std::optional<std::string>(zone_before) : std::nullopt;
+  for (const auto& [zone, local, utc] : cases) {
+    setenv("TZ", zone, 1);
+    EXPECT_EQ(parse_time(local, kNow).value_or(-2), parse_time(utc, kNow).value_or(-2)) << zone << " " << local;
+  }
+  restored ? setenv("TZ", restored->c_str(), 1) : unsetenv("TZ");
 }
 
 TEST(Table, GivenRowsThenColumnsAlignAndNumbersStandRight) {

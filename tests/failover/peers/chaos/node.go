@@ -57,7 +57,7 @@ func (n *Node) start(wrapper ...string) error {
 	defer output.Close()
 	arguments := append(wrapper, n.command(n)...)
 	command := exec.Command(arguments[0], arguments[1:]...)
-	command.Env = append(os.Environ(), n.env...)
+	command.Env = append(append(os.Environ(), "GANTRY_NEW_SET_WAIT=0s"), n.env...)
 	command.Stdout, command.Stderr = output, output
 	command.SysProcAttr = &syscall.SysProcAttr{Pdeathsig: syscall.SIGKILL}
 	n.Host.Do(func() { err = command.Start() })

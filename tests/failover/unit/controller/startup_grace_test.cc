@@ -81,6 +81,11 @@ TEST_F(StartupGraceTest, AMasterThatWasHeardOnlyThroughAReplacedControllerStays)
   EXPECT_EQ(deposed_at_s(), -1);
 }
 
+TEST_F(StartupGraceTest, AMasterThatLooksTheControllersUpEveryTwoMinutesStays) {
+  brokers[1].finds_controller_at = brokers[2].finds_controller_at = 125'000;
+  EXPECT_EQ(deposed_at_s(), -1);
+}
+
 TEST_F(StartupGraceTest, AMasterStaysAlthoughTheLeaderReachesNoBroker) {
   brokers[1].is_reachable = brokers[2].is_reachable = false;
   EXPECT_EQ(deposed_at_s(), -1);
@@ -106,7 +111,7 @@ TEST_F(StartupGraceTest, ADeadMasterOfAnUnreachableSetIsReplacedAtTheShorterLimi
 
 TEST_F(StartupGraceTest, AMasterThatRespondsButNeverSendsAHeartbeatIsReplacedAtTheLongerLimit) {
   brokers[1].finds_controller_at = kNever;
-  EXPECT_EQ(deposed_at_s(), 91);
+  EXPECT_EQ(deposed_at_s(), 151);
 }
 
 TEST_F(StartupGraceTest, AMasterThatHasFoundThisControllerGetsOnlyItsTimeout) {
