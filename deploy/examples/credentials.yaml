@@ -9,7 +9,7 @@ stringData:
   accessKey: orders-reader
   secretKey: change-me
   namespaces: default # whose ScaledObjects may use the name; without it all may
-  nameServers: rocketmq-namesrv.rocketmq:9876 # to whom alone signed requests go; without it to whom a trigger names
+  nameServers: rocketmq-namesrv.rocketmq:9876 # the only servers that a trigger may name with these keys
 ---
 apiVersion: keda.sh/v1alpha1
 kind: ScaledObject

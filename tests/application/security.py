@@ -35,6 +35,9 @@ class Open:
     def options(self, role):
         return ()
 
+    def allow_scaler(self, namesrv):
+        pass
+
 
 class Secured:
     """The servers also accept plaintext, which brokers, controllers and Go clients use."""
@@ -65,6 +68,9 @@ class Secured:
             {"accessKey": self.admin[0], "secretKey": self.admin[1]}
         )
         self.apache_proxy_settings = (json.dumps(proxy)[1:-1],)
+
+    def allow_scaler(self, namesrv):
+        (self._directory / "scaler/cluster/nameServers").write_text(namesrv)
 
     def _create_certificate(self, hosts):
         names = "subjectAltName=" + ",".join(f"IP:{host}" for host in sorted(hosts))

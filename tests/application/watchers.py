@@ -20,6 +20,7 @@ class Watchers:
     def __init__(self, roles, namesrv, directory, stack, security):
         self._roles, self._namesrv, self._directory = roles, namesrv, directory
         self._security = security
+        security.allow_scaler(namesrv)
         self._servers = stack.enter_context(contextlib.ExitStack())
         self._pool = stack.enter_context(concurrent.futures.ThreadPoolExecutor(8))
         self._exporter_address = ports.free_address()

@@ -106,8 +106,8 @@ consumerReports: true
 # The configuration file (docs/autoscaling/scaler.md), as YAML.
 config: {}
 
-# Credentials of RocketMQ clusters that a trigger refers to by name. Secrets with the keys accessKey and secretKey,
-# and optionally namespaces and nameServers: who may use the name, and with which name servers. A changed Secret is
+# Credentials of RocketMQ clusters that a trigger refers to by name. Secrets with the keys accessKey, secretKey and
+# nameServers, which a trigger may name with them, and optionally namespaces: who may use the name. A changed Secret is
 # taken over without a restart. For Kafka and Prometheus, the keys are the trigger's authentication parameters (sasl,
 # username, password, ...) and addresses, the servers they may be sent to.
 credentials: []

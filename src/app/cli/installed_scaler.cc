@@ -72,8 +72,9 @@ Result<void> InstalledScaler::complete(ConnectionOptions& connection, const std:
     connection.insecure = !tls->verify_peer;
   }
   if (credentials.empty()) return {};
-  const auto keys =
-      this->credentials().find(credentials, {object_namespace, net::split_address_list(connection.name_servers)});
+  const triggers::CredentialsUse use{object_namespace, net::split_address_list(connection.name_servers),
+                                     settings_.sources.at("rocketmq").allowed_addresses};
+  const auto keys = this->credentials().find(credentials, use);
   if (!keys) return std::unexpected(keys.error());
   connection.access_key = keys->access_key;
   connection.secret_key = keys->secret_key;

@@ -244,7 +244,8 @@ void write_credentials(YamlLines& out, const ClusterAccess& access, bool is_kafk
     out.comment(0, "  addresses: the trigger's bootstrap servers, one per line");
     out.comment(0, "  client.properties and its stores, or options such as sasl, username, password and ca");
   } else {
-    out.comment(0, "  accessKey and secretKey; optionally namespaces and nameServers, which limit their use");
+    out.comment(0, "  nameServers: the trigger's name servers, one per line");
+    out.comment(0, "  accessKey and secretKey; optionally namespaces, which limits their use");
   }
   out.add(0, "credentials:");
   out.string(2, "- name", access.credentials);

@@ -185,7 +185,8 @@ class PooledSource : public RocketmqSource {
   PooledSource(const triggers::SourceContext& context, const net::TlsFiles& tls)
       : RocketmqSource(context),
         pool_(context.io, pool_config(context.settings, tls)),
-        credentials_(context.credentials) {}
+        credentials_(context.credentials),
+        allowed_addresses_(context.settings.allowed_addresses) {}
 
   Result<PooledCluster> cluster_of(const RocketmqTriggerMetadata& options) override {
     ClusterAddress address{triggers::normal_addresses(options.name_servers),
@@ -195,7 +196,8 @@ class PooledSource : public RocketmqSource {
                            options.secret_key,
                            options.namespace_v2};
     if (!options.credentials.empty()) {
-      auto keys = credentials_->find(options.credentials, {options.object_namespace, options.name_servers});
+      auto keys =
+          credentials_->find(options.credentials, {options.object_namespace, options.name_servers, allowed_addresses_});
       if (!keys) return std::unexpected(keys.error());
       address.access_key = std::move(keys->access_key);
       address.secret_key = std::move(keys->secret_key);
@@ -210,6 +212,7 @@ class PooledSource : public RocketmqSource {
  private:
   ClusterPool pool_;
   std::shared_ptr<const triggers::Credentials> credentials_;
+  std::set<std::string> allowed_addresses_;
 };
 
 class SingleClusterSource : public RocketmqSource {

@@ -103,8 +103,15 @@ Result<wire::Credentials> Credentials::find(const std::string& name, const Crede
   const auto configured = configured_.find(name);
   auto found = configured == configured_.end() ? read_named(directory_, name, read_keys) : configured->second;
   if (!found) return std::unexpected(found.error());
+  if (use.namespace_ && found->name_servers.empty()) found->name_servers = use.allowed_addresses;
   if (auto allowed = check_use(name, *found, use); !allowed) return std::unexpected(allowed.error());
   if (found->keys.access_key.empty()) return fail(Errc::not_found, "credentials: {} have no accessKey", name);
+  if (use.namespace_ && found->name_servers.empty()) {
+    return fail(Errc::permission_denied,
+                "credentials: {} must list the `nameServers` that they may be sent to before a ScaledObject can use "
+                "them; add that key to their Secret, or set sources.rocketmq.allowedAddresses",
+                name);
+  }
   return std::move(found->keys);
 }
 

@@ -19,7 +19,7 @@ namespace gantry::triggers {
 struct NamedCredentials {
   wire::Credentials keys;
   std::set<std::string> namespaces;                 // of the objects that may use them; empty: any
-  std::set<std::string> name_servers;               // "host:port" that they may be shown to; empty: any
+  std::set<std::string> name_servers;               // "host:port" that they may be shown to; empty: see find()
   std::map<std::string, std::string> parameters{};  // for sources other than RocketMQ: username, password, ca, ...
 };
 
@@ -27,6 +27,7 @@ struct NamedCredentials {
 struct CredentialsUse {
   std::optional<std::string> namespace_;  // of the object that asks; nullopt: the scaler's own configuration, which may
   std::vector<std::string> name_servers;  // "host:port"
+  std::set<std::string> allowed_addresses{};  // The scaler's own list for the source. Only find() uses it.
 };
 
 // Errors: permission_denied, which does not tell who else may.
@@ -44,7 +45,7 @@ class Credentials {
 
   // Small files are read at each call for a name that is not configured: a call is made once a reading, not once a
   // request. not_found: no such name; unavailable: a file that is missing, empty or too large; permission_denied. No error
-  // holds a secret.
+  // holds a secret. A ScaledObject gets the keys only for their `nameServers`, or else for the allowed addresses.
   Result<wire::Credentials> find(const std::string& name, const CredentialsUse& use) const;
 
   // The authentication parameters of a name, under the keys that a TriggerAuthentication would use. In the directory,

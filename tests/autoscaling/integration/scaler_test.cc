@@ -411,6 +411,7 @@ TEST_F(ScalerTest, GivenCredentialsByNameThenTheyAreReadWhereTheyAreAndNobodyIsS
   };
   put("accessKey", "admin");
   put("secretKey", "wrong-hunter2");
+  put("nameServers", name_server.c_str());
   start_scaler(fmt::format("rocketmq: {{readingMaxAge: 100ms}}\ncredentials: {{directory: {}}}\n",
                            (directory / "credentials").string()));
   const auto object = ref({{"authMode", "acl"}, {"credentials", "orders-cluster"}});

@@ -86,7 +86,8 @@ def test_each_example_reaches_its_count(binary, plane, names, service_names, tmp
     client = dict(zip(("tls.crt", "tls.key"), authority.issue("keda", "/CN=keda"), strict=True))
     client["ca.crt"] = authority.certificate
     config = {"rocketmq": {"tls": {"ca": str(authority.certificate)}}}
-    config["credentials"] = {"clusters": {"orders-cluster": {"accessKey": "orders-reader", "secretKey": "change-me"}}}
+    keys = {"accessKey": "orders-reader", "secretKey": "change-me", "nameServers": ["rocketmq-namesrv.rocketmq:9876"]}
+    config["credentials"] = {"clusters": {"orders-cluster": keys}}
     mtls = {"grpc": {"tls": {"certificate": certificate, "key": key, "clientCa": str(authority.certificate)}}}
     with contextlib.ExitStack() as stack:
         tls = ["--tls-cert", certificate, "--tls-key", key]

@@ -36,6 +36,7 @@ def test_GivenAMountedSecret_WhenItIsRotated_ThenTheScalerTakesItWithoutARestart
     mounted.mkdir(parents=True)
     (mounted / "accessKey").write_text(ACCESS_KEY)
     (mounted / "secretKey").write_text("of-yesterday")
+    (mounted / "nameServers").write_text(cluster.namesrv)
     scaler = Scaler(binary, tmp_path / "scaler", names, *next(service_names), config={
         "credentials": {"directory": str(mounted.parent)}, "rocketmq": {"tls": {"ca": str(authority.certificate)}}}).start()
     try:
@@ -135,7 +136,7 @@ def test_GivenAJavaBrokerThatGrantsNoMore_WhenLagComes_ThenTheRightsOfTheGuideAr
     java_acl.as_admin("topic", "create", name)
     java_acl.grant({resource.format(topic=name, group=name): actions for resource, actions in rights.items()})
     scaler = Scaler(binary, tmp_path / "scaler", names, *next(service_names), config={
-        "credentials": {"clusters": {"java": {"accessKey": USER, "secretKey": PASSWORD}}}}).start()
+        "credentials": {"clusters": {"java": {"accessKey": USER, "secretKey": PASSWORD, "nameServers": [java_acl.namesrv]}}}}).start()
     try:
         deployment = Deployment(plane, namespace, name)
         ScaledObject(plane, namespace, name, scaler.address, {

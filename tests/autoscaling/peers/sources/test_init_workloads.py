@@ -148,7 +148,7 @@ def test_uses_the_named_credentials_of_its_scaler(binary, tmp_path, monkeypatch)
         flags = ["-n", broker.namesrv, "--access-key", keys[0], "--secret-key", keys[1]]
         for command in (["topic", "create", "t"], ["send", "-t", "t"], ["consume", "-t", "t", "-g", "g", "-c", "1"]):
             gantry.command(*command, *flags)
-        named = {"accessKey": keys[0], "secretKey": keys[1], "namespaces": ["shop"]}
+        named = {"accessKey": keys[0], "secretKey": keys[1], "namespaces": ["shop"], "nameServers": [broker.namesrv]}
         (tmp_path / "scaler.yaml").write_text(json.dumps({"credentials": {"clusters": {"orders": named}}}))
         monkeypatch.setenv("GANTRY_SCALER_CONFIG", str(tmp_path / "scaler.yaml"))
         init = ["init", "-n", broker.namesrv, "-g", "g", "--deployment", "a", "--watch", "0s"]

@@ -55,6 +55,22 @@ TEST_F(CredentialsTest, GivenParametersThenAScaledObjectGetsThemOnlyForListedAdd
   EXPECT_EQ(credentials.parameters("../orders", kOwn).error().code, Errc::invalid_argument);
 }
 
+TEST_F(CredentialsTest, AScaledObjectGetsKeysOnlyForTheirNameServersOrElseForTheAllowedAddresses) {
+  put("orders/accessKey", "reader");
+  put("orders/secretKey", "hunter2");
+  EXPECT_TRUE(credentials.find("orders", kOwn));
+  EXPECT_TRUE(credentials.find("orders", {std::nullopt, {"c:3"}, {"a:1"}})) << "the list limits only ScaledObjects";
+  const auto unlisted = credentials.find("orders", {"shop", {"a:1"}});
+  ASSERT_FALSE(unlisted);
+  EXPECT_EQ(unlisted.error().code, Errc::permission_denied);
+  EXPECT_THAT(unlisted.error().message, HasSubstr("must list the `nameServers`"));
+  EXPECT_TRUE(credentials.find("orders", {"shop", {"a:1"}, {"a:1", "b:2"}}));
+  EXPECT_FALSE(credentials.find("orders", {"shop", {"a:1", "c:3"}, {"a:1", "b:2"}}));
+  put("orders/nameServers", "b:2");
+  EXPECT_TRUE(credentials.find("orders", {"shop", {"b:2"}}));
+  EXPECT_FALSE(credentials.find("orders", {"shop", {"a:1"}, {"a:1", "b:2"}})) << "their own list wins";
+}
+
 TEST_F(CredentialsTest, GivenConfiguredOnesThenTheyComeFirst) {
   NamedCredentials own;
   own.keys.access_key = "own";
@@ -83,7 +99,6 @@ TEST_F(CredentialsTest, GivenSomethingWrongThenTheErrorSaysWhatAndHoldsNoSecret)
 TEST_F(CredentialsTest, GivenNamespacesAndNameServersThenNobodyElseMayUseThem) {
   put("orders/accessKey", "reader");
   put("orders/secretKey", "hunter2");
-  EXPECT_TRUE(credentials.find("orders", {"anybody", {"anywhere:1"}})) << "a name that is for everybody";
   put("orders/namespaces", "shop, billing\n");
   put("orders/nameServers", "a:9876;b:9876");
   struct Case {
