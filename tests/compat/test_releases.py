@@ -15,6 +15,7 @@ LAST = json.loads((HERE / "last-interface.json").read_text())
 REMOVED = None
 CHANGED_FLAGS = {
     ("proxy", "--pull-via-pop-quick-takeover"): REMOVED,
+    ("scaler", "--grpc-listen"): "127.0.0.1:6000",
     ("simulate", "--html"): REMOVED,
 }
 

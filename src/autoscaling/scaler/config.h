@@ -55,7 +55,7 @@ Result<Settings> parse_settings(std::string_view text, std::string_view file,
 struct Config {
   Settings settings;
   triggers::SourceTable sources;  // has every source that `settings` names
-  net::Endpoint grpc{"", 6000};
+  net::Endpoint grpc{"127.0.0.1", 6000};
   std::optional<net::Endpoint> metrics;  // for Prometheus
   std::optional<net::Endpoint> api;      // the metrics API; settings.metrics_api is then set
   std::string kubeconfig;                // empty: see kube_api::find_access

@@ -41,7 +41,8 @@ settings::Table scaler_settings(ScalerOptions& options) {
   return {
       {"--config", "YAML file: TLS, credentials, time limits; see docs/autoscaling/scaler.md",
        text_of(options.config_file)},
-      {"--grpc-listen", "address of the KEDA external scaler (port 0: any)", Text{listener(c.grpc), ":6000"}},
+      {"--grpc-listen", "address of the KEDA external scaler; :6000 is every interface (port 0: any)",
+       Text{listener(c.grpc), "127.0.0.1:6000"}},
       {"--metrics-listen", "address of /metrics for Prometheus (default: none)", Text{listener(c.metrics)}},
       {"--api-listen", "address of the metrics API for the HPA (default: none); see docs/autoscaling/metrics-api.md",
        Text{listener(c.api)}},
