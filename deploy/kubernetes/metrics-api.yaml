@@ -40,20 +40,7 @@ spec:
     - ports:
         - {port: metrics-api, protocol: TCP}
   egress:
-    - ports: # DNS
-        - {port: 53, protocol: UDP}
-        - {port: 53, protocol: TCP}
-        - {port: 5353, protocol: UDP}
-        - {port: 5353, protocol: TCP}
-    - ports: # name servers and brokers
-        - {port: 9876, protocol: TCP}
-        - {port: 10909, protocol: TCP}
-        - {port: 10911, protocol: TCP}
-    - ports: # servers that the values name
-        - {port: 9876, protocol: TCP}
-    - ports: # the API server
-        - {port: 443, protocol: TCP}
-        - {port: 6443, protocol: TCP}
+    - {}
 ---
 apiVersion: policy/v1
 kind: PodDisruptionBudget
@@ -333,12 +320,6 @@ spec:
               value: "false"
             - name: GANTRY_SCALER_KEDA_NAMESPACE
               value: "keda"
-            - name: GANTRY_SCALER_ROCKETMQ_PORTS
-              value: "9876,10909,10911,9876"
-            - name: GANTRY_SCALER_SOURCE_PORTS
-              value: "9876"
-            - name: GANTRY_SCALER_API_PORTS
-              value: "443,6443"
             - name: GANTRY_SCALER_STATE
               value: gantry-system/gantry-scaler-state
           ports:

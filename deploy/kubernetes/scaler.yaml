@@ -42,26 +42,7 @@ spec:
       ports:
         - {port: http, protocol: TCP}
   egress:
-    - ports: # DNS
-        - {port: 53, protocol: UDP}
-        - {port: 53, protocol: TCP}
-        - {port: 5353, protocol: UDP}
-        - {port: 5353, protocol: TCP}
-    - ports: # name servers and brokers
-        - {port: 9876, protocol: TCP}
-        - {port: 10909, protocol: TCP}
-        - {port: 10911, protocol: TCP}
-    - to: # the other replicas
-        - podSelector:
-            matchLabels:
-              app.kubernetes.io/name: gantry-scaler
-              app.kubernetes.io/instance: gantry-scaler
-              app.kubernetes.io/component: scaler
-      ports:
-        - {port: 8090, protocol: TCP}
-    - ports: # the API server
-        - {port: 443, protocol: TCP}
-        - {port: 6443, protocol: TCP}
+    - {}
 ---
 apiVersion: policy/v1
 kind: PodDisruptionBudget
@@ -310,12 +291,6 @@ spec:
               value: 127.0.0.1:8090
             - name: GANTRY_SCALER_KEDA_NAMESPACE
               value: "keda"
-            - name: GANTRY_SCALER_ROCKETMQ_PORTS
-              value: "9876,10909,10911"
-            - name: GANTRY_SCALER_SOURCE_PORTS
-              value: ""
-            - name: GANTRY_SCALER_API_PORTS
-              value: "443,6443"
             - name: GANTRY_SCALER_PEERS
               value: gantry-scaler-peers.gantry-system.svc:8090
             - name: GANTRY_SCALER_STATE

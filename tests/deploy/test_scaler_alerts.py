@@ -64,7 +64,7 @@ def test_only_a_lasting_fault_fires(case, tmp_path):
 def install(helm, release, namespace, *values):  # noqa: F811
     """Renders the README's install with alerts. Returns the Deployment, and the commands in each alert."""
     settings = [f"--set={value}" for value in ("serviceMonitor.enabled=true", "prometheusRule.enabled=true", *values)]
-    command = [helm, "template", release, CHART, "-n", namespace, "-f", CHART / "profiles/basic.yaml", *settings]
+    command = [helm, "template", release, CHART, "-n", namespace, *settings]
     objects = {it["kind"]: it for it in yaml.safe_load_all(subprocess.check_output(command)) if it}
     advice = {}
     for rule in objects["PrometheusRule"]["spec"]["groups"][0]["rules"]:

@@ -23,12 +23,12 @@ nodeLocal: false
 nodeLocalPods:
   # Copies the nodeSelector, node affinity and tolerations of KEDA's operator, where this chart's own are empty.
   # Run `helm upgrade` again after you change those of KEDA.
-  followKeda: false
+  followKeda: true
   # Replaces resources.requests. With zeros, the pods also fit on nodes whose CPU or memory is fully requested.
-  requests: {}
+  requests: {cpu: "0", memory: "0"}
   # true: an upgrade starts each new pod beside the old one, and `helm --wait` fails unless every node has room.
   # false: it restarts all pods at once, and Helm 3 does not wait for them. With Helm 4, omit --wait.
-  surge: true
+  surge: false
 
 # Runs a broker, workers with a delay target, and a load, all from Gantry's image. KEDA must be installed first.
 demo:
@@ -144,7 +144,7 @@ resources:
     memory: 256Mi
 # true: Helm reads the namespace's LimitRanges and quotas, and moves every pod's CPU and memory into their bounds. Where
 # they demand a limit and give no default, it is 500m or 256Mi. `helm template` cannot read them, and changes nothing.
-fitResources: false
+fitResources: true
 
 podDisruptionBudget:
   enabled: true # only with more than one copy
@@ -156,11 +156,12 @@ istio: ""
 networkPolicy:
   enabled: true
   # Who may call the scaler: pods of KEDA's operator. "": Helm looks up where KEDA runs, and assumes keda if it cannot.
-  kedaNamespace: keda
+  kedaNamespace: ""
   # Namespaces that may scrape metrics; empty: all.
   metricsNamespaces: []
   # false: the pods may connect to any port. true: only to the ports below, and those of the servers in these values.
-  restrictEgress: true
+  # auto: true if sourcePorts or a source's allowedAddresses in `config` is set.
+  restrictEgress: auto
   # Ports of name servers and brokers, anywhere.
   rocketmqPorts: [9876, 10909, 10911]
   # Ports of other trigger sources: Kafka brokers, OAuth token endpoints, Prometheus, and pods that are scraped.

@@ -103,7 +103,7 @@ Result<void> InitCluster::connect_to_kafka(const std::string& object_namespace) 
                                 !kafka_.certificate_pem.empty() || !kafka_.keystore.bytes.empty();
   set_credentials(kafka_.sasl != kafka::Sasl::none || has_tls_material, "kafka");
   if (kafka_.uses_token() && !scaler_)
-    warnings_.emplace_back("add the port of the token service to the chart value networkPolicy.sourcePorts");
+    warnings_.emplace_back("if the chart restricts egress, add the token service's port to networkPolicy.sourcePorts");
   if (kafka_.sasl == kafka::Sasl::gssapi) warnings_.emplace_back("the container image cannot use Kerberos");
   return set_addresses(fmt::format("{}", fmt::join(kafka_.bootstrap_servers, ",")), ',');
 }

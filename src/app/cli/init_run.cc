@@ -282,7 +282,8 @@ class InitRun {
       warn(fmt::format("{} has the credentials {} already; if this cluster needs other keys, pass --credentials NAME",
                        path, credentials));
     }
-    auto merged = init::merge_values(*existing, init::chart_values_yaml(request_, workload_, proposal), path);
+    const std::string added = init::chart_values_yaml(request_, workload_, proposal, *existing);
+    auto merged = init::merge_values(*existing, added, path);
     if (!merged) return std::unexpected(in_context("--values", merged.error()));
     return merged;
   }

@@ -136,7 +136,7 @@ class ManifestDoctor {
     }
     if (!scaler.exposure_to_lost_node.empty()) {
       findings_.add(State::warning, object.name + " lost node", scaler.exposure_to_lost_node,
-                    "add the chart's profiles/recommended.yaml, which sets nodeLocal=true");
+                    "upgrade the scaler's chart with --set nodeLocal=true");
     }
   }
 

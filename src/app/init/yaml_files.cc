@@ -217,7 +217,7 @@ void write_hpa(YamlLines& out, const Request& request, const Workload& workload,
   if (hpa) write_existing_metrics(out, *hpa, metrics);
 }
 
-void write_ports(YamlLines& out, const Request& request, const GroupFacts& facts) {
+void write_ports(YamlLines& out, const Request& request, const GroupFacts& facts, bool has_source_ports) {
   // A list replaces the chart's default, whose ports other triggers may need.
   std::set<std::uint16_t> ports;
   if (!facts.is_kafka) ports = {9876, 10909, 10911};
@@ -226,6 +226,10 @@ void write_ports(YamlLines& out, const Request& request, const GroupFacts& facts
   for (const std::string& address : addresses) {
     if (const auto endpoint = net::parse_endpoint(address); endpoint && endpoint->port > 0)
       ports.insert(endpoint->port);
+  }
+  if (facts.is_kafka && !has_source_ports) {  // The first such list would close the ports of other triggers.
+    return out.comment(
+        0, fmt::format("If the chart restricts egress, add {} to networkPolicy.sourcePorts.", fmt::join(ports, ", ")));
   }
   out.add(0, "networkPolicy:");
   out.add(2, fmt::format("{}: [{}]", facts.is_kafka ? "sourcePorts" : "rocketmqPorts", fmt::join(ports, ", ")),
@@ -288,12 +292,13 @@ std::string manifest_yaml(const Request& request, const Workload& workload, cons
   return out.text();
 }
 
-std::string chart_values_yaml(const Request& request, const Workload& workload, const WorkloadProposal& proposal) {
+std::string chart_values_yaml(const Request& request, const Workload& workload, const WorkloadProposal& proposal,
+                              std::string_view earlier_values) {
   const GroupFacts& facts = workload.groups.front().facts;
   YamlLines out;
   out.add(0, fmt::format("{}: values for the chart gantry-scaler.", kGeneratedMark));
   out.comment(0, "Pass this file to --values for each further workload, because Helm does not merge lists.");
-  write_ports(out, request, facts);
+  write_ports(out, request, facts, earlier_values.contains("sourcePorts:"));
   write_credentials(out, request.access, facts.is_kafka);
   if (request.hpa) {
     write_metrics_api(out, request, proposal);

@@ -13,6 +13,7 @@ std::string manifest_yaml(const Request& request, const Workload& workload, cons
                           const std::vector<std::string>& notes);
 
 // Values for the chart gantry-scaler.
-std::string chart_values_yaml(const Request& request, const Workload& workload, const WorkloadProposal& proposal);
+std::string chart_values_yaml(const Request& request, const Workload& workload, const WorkloadProposal& proposal,
+                              std::string_view earlier_values = {});
 
 }  // namespace gantry::init

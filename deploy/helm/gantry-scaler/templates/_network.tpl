@@ -19,7 +19,14 @@ from:
 {{- end -}}
 
 {{- define "gantry-scaler.restrictsEgress" -}}
-{{- if ne (toString .Values.networkPolicy.restrictEgress) "false" -}}true{{- end -}}
+{{- $restricts := .Values.networkPolicy.restrictEgress -}}
+{{- if not (kindIs "bool" $restricts) -}}
+  {{- $restricts = .Values.networkPolicy.sourcePorts -}}
+  {{- range (.Values.config).sources -}}
+    {{- $restricts = or $restricts (. | default dict).allowedAddresses -}}
+  {{- end -}}
+{{- end -}}
+{{- if $restricts -}}true{{- end -}}
 {{- end -}}
 
 {{- /* The ports of the servers in the scaler's configuration, as a JSON list. */ -}}

@@ -51,7 +51,8 @@ def start(site, helm, chart, *values):
 
 
 def test_the_scaler_and_the_exporter_reach_the_brokers(site, helm):
-    pods = start(site, helm, "scaler", "exporter.enabled=true", f"exporter.nameServers={NAME_SERVERS}")
+    exporting = "exporter.enabled=true", f"exporter.nameServers={NAME_SERVERS}"
+    pods = start(site, helm, "scaler", "networkPolicy.restrictEgress=true", *exporting)
     scaler, exporter = pods
     done = scaler.exec("lag", "-n", NAME_SERVERS, "-t", "orders", "-g", "billing", "-o", "json")
     assert json.loads(done.stdout)["lag"] == 7, done.stderr

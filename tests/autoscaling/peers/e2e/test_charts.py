@@ -248,7 +248,37 @@ def test_the_network_policy_opens_just_the_servers_that_the_values_name(helm, ro
         rules = [rule for policy in of_kind(objects, "NetworkPolicy") for rule in policy["spec"]["egress"]]
         return {port["port"] for rule in rules for port in rule["ports"]}
 
-    assert open_ports(render_role(helm, role, values)) - open_ports(render_role(helm, role)) == ports
+    restricted = {"networkPolicy": {"restrictEgress": True}} if role == "scaler" else {}
+    named, plain = render_role(helm, role, values | restricted), render_role(helm, role, restricted)
+    assert open_ports(named) - open_ports(plain) == ports
+
+
+LISTED = {"sources": {"cron": None, "kafka": {"allowedAddresses": ["k:9092"]}, "rocketmq": {"requestTimeout": "3s"}}}
+
+
+@pytest.mark.parametrize(
+    ("policy", "config", "is_restricted"),
+    [
+        ({}, {}, False),
+        ({}, {"sources": {"kafka": {"requestTimeout": "3s"}}}, False),
+        ({}, LISTED, True),
+        ({"sourcePorts": [9092]}, {}, True),
+        ({"restrictEgress": True}, {}, True),
+        ({"restrictEgress": False, "sourcePorts": [9092]}, LISTED, False),
+    ],
+)
+def test_the_scalers_egress_is_restricted_where_its_servers_are_listed(helm, policy, config, is_restricted):
+    objects = render_role(helm, "scaler", EXPORTER | {"networkPolicy": policy, "config": config})
+
+    assert [{} not in one["spec"]["egress"] for one in of_kind(objects, "NetworkPolicy")] == [is_restricted] * 2
+
+
+@pytest.mark.parametrize(("profiles", "values"), [(["basic"], {}), (["basic", "recommended"], {"nodeLocal": True})])
+def test_the_defaults_replace_the_last_releases_profiles(helm, tmp_path, profiles, values):
+    folder = last_release.charts(tmp_path) / "gantry-scaler/profiles"
+    files = [f"--values={folder / name}.yaml" for name in profiles]
+
+    assert render_role(helm, "scaler", values) == render_role(helm, "scaler", {}, *files)
 
 
 def test_only_the_deployment_observes_and_has_a_disruption_budget(helm):

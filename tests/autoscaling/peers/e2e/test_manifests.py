@@ -94,9 +94,15 @@ def test_GivenAProfile_WhenInstalled_ThenTheApiServerTakesItAndPodsOfTheRestrict
     scaler_namespace.api.wait_for_definitions("servicemonitors.monitoring.coreos.com")
     needs_cluster = profile.stem == "hardened" and profile.parents[1] in (PROXY_CHART, XDS_CHART)
     values = ["--set", "nameServers=ns:9876"] if needs_cluster else []
-    if profile.stem == "recommended":  # Nothing runs pods on the other node.
-        values = ["--set", "nodeSelector.e2e/pods=fake"]
     text = render(helm, "-f", profile, *values, chart=profile.parents[1])
+
+    apply_and_wait(scaler_namespace, text)
+
+    remove(scaler_namespace, text)
+
+
+def test_a_scaler_on_each_node_runs_in_a_restricted_namespace(scaler_namespace, helm):
+    text = render(helm, "--set", "nodeLocal=true,nodeSelector.e2e/pods=fake")  # Nothing runs pods on the other node.
 
     apply_and_wait(scaler_namespace, text)
 

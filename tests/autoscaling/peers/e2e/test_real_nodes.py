@@ -67,7 +67,7 @@ def test_the_readme_scales_a_consumer_and_the_other_pages_follow_on(cluster):
     assert "WARNING" not in (cluster.home / "scaledobject.yaml").read_text()
     check = printed("docs/autoscaling/keda.md", "gantry doctor").splitlines()[0]
     assert "lost node" in cluster.shell(check).stdout
-    cluster.shell(printed("docs/autoscaling/keda.md", "recommended.yaml"))
+    cluster.shell(printed("docs/autoscaling/keda.md", "nodeLocal=true"))
     cluster.shell("kubectl -n gantry-system rollout status deploy/gantry-scaler daemonset/gantry-scaler-node")
     wait_until(lambda: "lost node" not in cluster.shell(check, check=False).stdout, 60, "the new pods", every_s=2)
     assert "lost node" not in cluster.shell(check).stdout
@@ -88,7 +88,7 @@ def test_the_keda_page_notices_a_shared_group_and_mistyped_names(cluster):
     init = f"{IN_SCALER} init -g orders-workers --namespace shop --watch 0s"
     assert "ordres was not found" in cluster.shell(f"{init} -n {NAME_SERVER} --deployment ordres").stderr
     assert "ns1.shop:9876" in cluster.shell(f"{init} -n ns1:9876 --deployment other", check=False).stderr
-    # The profile blocks no port, so the closed port refuses the connection.
+    # The defaults block no port, so the closed port refuses the connection.
     kafka = cluster.shell(f"{init} --bootstrap-server {GATEWAY}:9092 --deployment other", check=False)
     assert "refused" in kafka.stderr
     assert "networkPolicy" not in kafka.stderr
@@ -103,7 +103,7 @@ def test_the_demo_scales(cluster):
 
 @pytest.mark.parametrize("kind", ["external", "external-push"])
 def test_a_known_backlog_starts_a_worker_while_a_broker_is_down(cluster, kind):
-    cluster.shell(f"{INSTALL} -f {CHART}/profiles/recommended.yaml")
+    cluster.shell(f"{INSTALL} --set nodeLocal=true")
     add_idle(cluster, "shop", {kind: 0}, kind=kind, expectedBrokers="broker-a")
     patch = [{"op": "add", "path": "/spec/triggers/0/metadata/expectedBrokers", "value": "broker-a,broker-b"}]
     cluster.kubectl("patch", "-n", "shop", "scaledobject", kind, "--type=json", "-p", json.dumps(patch))
@@ -130,16 +130,16 @@ def test_an_upgraded_install_stays_restricted_and_each_error_names_its_value(clu
     assert "networkPolicy.kedaNamespace" in checked.stdout
     assert "nodeLocal=true" in checked.stdout
 
-    cluster.shell(f"{upgrade} -f {CHART}/profiles/recommended.yaml")
+    cluster.shell(f"{upgrade} --set nodeLocal=true,networkPolicy.kedaNamespace={KEDA_NAMESPACE}")
     send("upgraded", 2_000)
     wait_for_replicas(cluster, "shop", "upgraded", 2)
 
 
 def test_scaling_survives_the_loss_of_either_node(cluster):
-    cluster.shell(f"{INSTALL} -f {CHART}/profiles/recommended.yaml")
+    cluster.shell(f"{INSTALL} --set nodeLocal=true")
     other = next(node for node in cluster.nodes if node is not cluster.keda_leader())
     for label, node in (("other", other), ("leader", cluster.keda_leader())):
-        # Without the profile, scaling stops for 16 minutes. bench/autoscaling/lost_node measures the times.
+        # Without nodeLocal, scaling stops for 16 minutes. bench/autoscaling/lost_node measures the times.
         seconds = lose(cluster, node, "shop", label, 300)
         print(label, seconds)
         assert None not in seconds

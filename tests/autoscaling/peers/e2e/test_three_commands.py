@@ -33,7 +33,7 @@ def release(helm, plane, values, *arguments):
     try:
         config = plane.api.get(f"/api/v1/namespaces/{namespace}/configmaps/gantry-scaler")["data"]["scaler.yaml"]
         policy = plane.api.get(f"/apis/networking.k8s.io/v1/namespaces/{namespace}/networkpolicies/gantry-scaler")
-        yield yaml.safe_load(config), {port["port"] for rule in policy["spec"]["egress"] for port in rule["ports"]}
+        yield yaml.safe_load(config), policy["spec"]["egress"]
     finally:
         subprocess.run([*command, "uninstall", "gantry-scaler"], check=True)
         plane.api.kubectl("delete", "namespace", namespace, "--wait=false")
@@ -49,7 +49,7 @@ def check_stored(plane, collection, directory):
 
 @pytest.fixture
 def autoscale(plane, keda, helm, binary, names, service_names, tmp_path):
-    """Runs the three commands. `addresses` are those that the network policy must admit."""
+    """Runs the three commands. `addresses` are those whose ports the values must name."""
     with contextlib.ExitStack() as stack:
 
         def run(namespace, addresses, *arguments):
@@ -60,8 +60,9 @@ def autoscale(plane, keda, helm, binary, names, service_names, tmp_path):
             )
             print(done.stdout)
             manifest.write_text(done.stdout)
-            config, allowed_ports = stack.enter_context(release(helm, plane, values))
-            assert {int(address.split(":")[1]) for address in addresses} <= allowed_ports
+            config, egress = stack.enter_context(release(helm, plane, values))
+            assert egress == [{}]
+            assert all(address.split(":")[1] in values.read_text() for address in addresses)
             scaler.configure(config)
             stack.callback(scaler.start().kill)
             plane.api.apply(manifest, namespace)

@@ -37,8 +37,9 @@ def test_measures_the_commit_interval_of_a_live_group(gantry, broker, name, tmp_
         assert (spec_of(done)["minReplicaCount"], spec_of(done)["maxReplicaCount"]) == (1, 3)
         code, findings = doctor(tmp_path / "object.yaml", done.stdout)
         assert code == 0 and "warning" not in findings, findings
-    values = yaml.safe_load((tmp_path / "values.yaml").read_text())
-    assert values == {"networkPolicy": {"sourcePorts": [broker.port]}, "events": {"enabled": True}}
+    values = (tmp_path / "values.yaml").read_text()
+    assert yaml.safe_load(values) == {"events": {"enabled": True}}  # A list of ports would close all others.
+    assert f"add {broker.port} to networkPolicy.sourcePorts" in values
 
 
 def test_scales_to_zero_only_with_a_stated_reset_policy(gantry, broker, name):
