@@ -155,7 +155,9 @@ triggers::Parsed<Options> parse_options(const triggers::TriggerDefinition& defin
     reader.expected("threshold", fmt::format("a number of at least {}", kThresholdMin));
   options.activation_threshold = reader.number("activationThreshold").value_or(0);
   // An HPA that reads the metrics API does not expect KEDA's rule that a missing series is zero.
-  options.ignore_null_values = reader.boolean("ignoreNullValues").value_or(!definition.target_in_hpa);
+  const std::optional<bool> ignores_nulls = reader.boolean("ignoreNullValues");
+  options.ignore_null_values = ignores_nulls.value_or(!definition.target_in_hpa);
+  options.holds_after_activity = !ignores_nulls.has_value() && !definition.target_in_hpa && !definition.is_kedas_type;
   options.timeout = read_timeout(reader);
   options.credentials = reader.text("credentials").value_or("");
   const std::set<std::string> modes = read_auth_modes(reader, options);

@@ -29,6 +29,7 @@ struct Options {
   double threshold = 1;
   double activation_threshold = 0;
   bool ignore_null_values = true;
+  bool holds_after_activity = false;  // An empty result that follows an active value is unknown, not 0.
   std::string credentials;  // the name of credentials that still have to be applied; empty: none
 };
 

@@ -63,23 +63,29 @@ Result<std::optional<double>> parse_query_result(int status, std::string_view bo
   }
   const auto value = prometheus::parse_sample_value(string_at(*result, type == "vector" ? "/0/value/1" : "/1"));
   if (!value) return fail(Errc::corrupt, "the query's result is not a number");
-  return std::isfinite(*value) ? value : std::nullopt;
+  return value;
 }
 
-triggers::TriggerRead reading_of(const Options& options, const Result<std::optional<double>>& result) {
+triggers::TriggerRead reading_of(const Options& options, const Result<std::optional<double>>& result, bool is_held) {
   constexpr std::string_view kNoValue = "the query's result is empty, NaN or infinite";
+  constexpr std::string_view kHeld =
+      "the query's series disappeared while the trigger was active, so the size is kept until it returns; if that "
+      "means no load, set ignoreNullValues: \"true\"";
   triggers::TriggerRead read;
   scaling::MetricReading& metric = read.value.metrics.emplace_back();
   metric.name = kValueMetric;
-  if (!result || (!*result && !options.ignore_null_values)) {
-    const std::string_view cause = result ? kNoValue : result.error().message;
+  const auto unknown = [&](std::string_view cause) {
     metric.value = std::unexpected(fmt::format("Prometheus at {}: {}", options.address, cause));
     return read;
-  }
-  const double value = result->value_or(0);
+  };
+  if (!result) return unknown(result.error().message);
+  if (is_held) return unknown(kHeld);
+  const bool is_null = !*result || !std::isfinite(**result);
+  if (is_null && !options.ignore_null_values) return unknown(kNoValue);
+  const double value = is_null ? 0 : **result;
   metric.value = std::max(0.0, value);
   read.value.active = value > options.activation_threshold;
-  if (!*result)
+  if (is_null)
     read.notice = fmt::format("{}, which counts as 0 (ignoreNullValues: \"false\" makes it an error)", kNoValue);
   if (value < 0) {
     metric.measured = value;

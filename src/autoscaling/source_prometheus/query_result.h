@@ -14,10 +14,12 @@ namespace gantry::source_prometheus {
 // Errors quote only Prometheus' own error field, never the body of some other server.
 Result<boost::json::value> parse_query_response(int status, std::string_view body);
 
-// The one value of a vector or scalar result. Empty when the vector is empty, or the value is NaN or infinite.
+// The one value of a vector or scalar result, which can be NaN or infinite. Empty when the vector is empty.
 Result<std::optional<double>> parse_query_result(int status, std::string_view body);
 
-triggers::TriggerRead reading_of(const Options& options, const Result<std::optional<double>>& result);
+// `is_held`: the series has disappeared while the workload was busy, so an empty result is unknown.
+triggers::TriggerRead reading_of(const Options& options, const Result<std::optional<double>>& result,
+                                 bool is_held = false);
 
 // Adds what a successful response says of its own completeness. Thanos reports a failed store as a warning, and
 // VictoriaMetrics as isPartial.

@@ -1,6 +1,7 @@
 #include "source_prometheus/source.h"
 
 #include "scrape/response_cache.h"
+#include "source_prometheus/active_queries.h"
 #include "source_prometheus/options.h"
 #include "source_prometheus/query_result.h"
 #include "source_prometheus/tls_context.h"
@@ -58,7 +59,8 @@ class PrometheusSource : public triggers::Source, public std::enable_shared_from
                 triggers::to_string(applied.error()));
   }
 
-  awaitable<Result<triggers::TriggerRead>> query(Options options, milliseconds max_age) {
+  awaitable<Result<triggers::TriggerRead>> query(Options options, milliseconds max_age, std::size_t key,
+                                                 std::function<triggers::Scale()> find_scale) {
     http::GetOptions request;
     request.timeout = options.timeout.value_or(context_.settings.request_timeout);
     request.body_bytes_max = kResponseBytesMax;
@@ -70,9 +72,15 @@ class PrometheusSource : public triggers::Source, public std::enable_shared_from
     }
     const auto response =
         co_await responses_->get(options.url, std::move(request), std::max(max_age, kQueryIntervalMin));
-    if (!response) co_return reading_of(options, std::unexpected(response.error()));
-    triggers::TriggerRead read = reading_of(options, parse_query_result((*response)->status, (*response)->body));
-    note_partial_response(options, (*response)->body, read);
+    Result<std::optional<double>> result;
+    if (response) {
+      result = parse_query_result((*response)->status, (*response)->body);
+    } else {
+      result = std::unexpected(response.error());
+    }
+    const bool is_held = active_.holds(key, options, result, find_scale, std::chrono::steady_clock::now());
+    triggers::TriggerRead read = reading_of(options, result, is_held);
+    if (response) note_partial_response(options, (*response)->body, read);
     co_return read;
   }
 
@@ -90,6 +98,7 @@ class PrometheusSource : public triggers::Source, public std::enable_shared_from
   triggers::SourceContext context_;
   std::shared_ptr<scrape::ResponseCache> responses_;
   std::map<TlsOptions, std::shared_ptr<net::TlsContext>> tls_contexts_;
+  ActiveQueries active_;
 };
 
 class PrometheusTrigger : public triggers::Trigger {
@@ -103,13 +112,17 @@ class PrometheusTrigger : public triggers::Trigger {
   awaitable<Result<triggers::TriggerRead>> read(milliseconds max_age) override {
     auto options = source_->apply_credentials(definition_, options_);
     if (!options) co_return std::unexpected(options.error());
-    co_return co_await source_->query(std::move(*options), max_age);
+    const std::size_t key = ActiveQueries::key_of(definition_.object_namespace.value_or(""), options_);
+    co_return co_await source_->query(std::move(*options), max_age, key, find_scale_);
   }
+
+  void set_scale(const std::function<triggers::Scale()>& find) override { find_scale_ = find; }
 
  private:
   std::shared_ptr<PrometheusSource> source_;
   TriggerDefinition definition_;
   Options options_;
+  std::function<triggers::Scale()> find_scale_;
 };
 
 Parsed<std::shared_ptr<triggers::Trigger>> PrometheusSource::bind(const TriggerDefinition& definition) {

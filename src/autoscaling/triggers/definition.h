@@ -39,6 +39,7 @@ struct TriggerDefinition {
   bool with_details = false;
   bool is_read_once = false;     // by a command, so a reading waits for what a server would request in the background
   bool learns_capacity = false;  // It has a delay target without replicaCapacity.
+  bool is_kedas_type = false;    // Its `type` names one of KEDA's own scalers, whose rules then apply.
 
   // Only a trusted trigger may name local files. Anyone who can create a ScaledObject can write an untrusted one.
   bool trusted() const { return !object_namespace; }

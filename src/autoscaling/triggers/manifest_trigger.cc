@@ -49,6 +49,7 @@ bool is_authentication_parameter(const std::string& name) {
 TriggerDefinition definition_of(const kube::Trigger& trigger, const Parameters& environment,
                                 Parameters authentication) {
   TriggerDefinition definition{.source = trigger.source, .authentication = std::move(authentication)};
+  definition.is_kedas_type = trigger.type == trigger.source;
   for (const auto& [key, value] : trigger.metadata) {
     if (key == "source") continue;
     if (!key.ends_with("FromEnv")) {

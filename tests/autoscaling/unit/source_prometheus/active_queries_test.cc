@@ -1,0 +1,71 @@
+#include "source_prometheus/active_queries.h"
+
+#include <gtest/gtest.h>
+
+#include <cmath>
+#include <vector>
+
+namespace gantry::source_prometheus {
+namespace {
+
+using QueryValue = Result<std::optional<double>>;
+using triggers::Scale;
+
+const QueryValue kEmptyResult = std::optional<double>();
+const QueryValue kFailedQuery = fail(Errc::unavailable, "down");
+
+class ActiveQueriesTest : public testing::Test {
+ protected:
+  bool holds(const QueryValue& result, const Scale& scale = {}) {
+    return queries.holds(1, options, result, [&] { return scale; }, now);
+  }
+
+  ActiveQueries queries;
+  Options options = [] {
+    Options holding;
+    holding.activation_threshold = 5;
+    holding.holds_after_activity = true;
+    return holding;
+  }();
+  ActiveQueries::TimePoint now;
+};
+
+TEST_F(ActiveQueriesTest, OnlyAnEmptyResultAfterAnActiveValueHolds) {
+  struct Case {
+    std::vector<QueryValue> before;
+    bool is_held;
+  };
+  const std::vector<Case> cases = {{{}, false},
+                                   {{6.0}, true},
+                                   {{5.0}, false},
+                                   {{6.0, kEmptyResult}, true},
+                                   {{6.0, kFailedQuery}, true},
+                                   {{6.0, kEmptyResult, 0.0}, false},
+                                   {{6.0, std::nan("")}, false},
+                                   {{6.0, HUGE_VAL}, false}};
+  for (std::size_t i = 0; i < cases.size(); ++i) {
+    queries = {};
+    for (const QueryValue& result : cases[i].before) holds(result);
+    EXPECT_EQ(holds(kEmptyResult), cases[i].is_held) << "case " << i;
+  }
+}
+
+TEST_F(ActiveQueriesTest, JobsAndEmptyWorkloadsAreNotHeld) {
+  holds(6.0);
+  EXPECT_FALSE(holds(kEmptyResult, {.kind = Scale::Kind::jobs}));
+  EXPECT_FALSE(holds(kEmptyResult, {.replicas = 0}));
+  EXPECT_TRUE(holds(kEmptyResult, {.replicas = 1}));
+}
+
+TEST_F(ActiveQueriesTest, TheHoldLastsAsLongAsTheQueryIsRead) {
+  holds(6.0);
+  for (const QueryValue& result : {kFailedQuery, kFailedQuery, kEmptyResult, kEmptyResult}) {
+    now += ActiveQueries::kKeptFor;
+    EXPECT_EQ(holds(result), result.has_value());
+  }
+  now += 2 * ActiveQueries::kKeptFor;
+  EXPECT_FALSE(holds(kEmptyResult));
+}
+
+}  // namespace
+}  // namespace gantry::source_prometheus
