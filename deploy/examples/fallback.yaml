@@ -1,5 +1,5 @@
-# When the lag cannot be read (name server or scaler gone): after more than three failures in a row, as many workers as there
-# are, at least four. Without a fallback the HPA keeps what it has. Then how fast workers come and go.
+# When the lag cannot be read more than three times in a row, run 12 workers, which is enough for the peak. Without a
+# fallback, the HPA keeps the size. Then how fast workers come and go.
 apiVersion: keda.sh/v1alpha1
 kind: ScaledObject
 metadata:
@@ -12,8 +12,7 @@ spec:
   maxReplicaCount: 20
   fallback:
     failureThreshold: 3
-    replicas: 4
-    behavior: currentReplicasIfHigher
+    replicas: 12
   advanced:
     horizontalPodAutoscalerConfig:
       behavior:

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "base/list_text.h"
+#include "doctor/fallback_advice.h"
 #include "doctor/manifest_advice.h"
 #include "init/blocking.h"
 #include "init/live_group.h"
@@ -117,6 +118,7 @@ class ManifestDoctor {
         });
     for (const kube::HpaMetric& metric : object.hpa_metrics) check_hpa_metric(object, metric);
     check_triggers(autoscaler);
+    advise_on_fallback(object, findings_);
     const auto is_ours = [](const kube::Trigger& trigger) { return !gantry_source_of(trigger, false).empty(); };
     if (options_.scaler && std::ranges::any_of(object.triggers, is_ours)) check_running_scaler(object.metadata);
     if (!autoscaler.has_formula && std::ranges::any_of(object.triggers, is_ours) &&

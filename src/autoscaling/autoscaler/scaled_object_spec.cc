@@ -55,7 +55,9 @@ Result<scaling::ScaledObjectSpec> spec_of(const kube::ScaledObject& object,
   spec.min_replica_count = object.min_replica_count.value_or(0);
   spec.max_replica_count = object.max_replica_count;
   spec.idle_replica_count = object.idle_replica_count;
-  if (object.fallback) spec.fallback = fallback_of(*object.fallback);
+  // A formula's fallback names no replicas. Only `gantry doctor` reads objects that have a formula.
+  if (object.fallback && object.fallback->behavior != kube::Fallback::Behavior::formula)
+    spec.fallback = fallback_of(*object.fallback);
   if (object.gantry.hpa_sync_period_ms) spec.hpa_sync_period_ms = *object.gantry.hpa_sync_period_ms;
   spec.scale_up = rules_of(object.behavior.scale_up, spec.scale_up);
   spec.scale_down = rules_of(object.behavior.scale_down, spec.scale_down);

@@ -71,7 +71,8 @@ const Schema<Fallback>& fallback_schema() {
                     choice<Behavior>({{"static", Behavior::fixed},
                                       {"currentReplicas", Behavior::current_replicas},
                                       {"currentReplicasIfHigher", Behavior::current_replicas_if_higher},
-                                      {"currentReplicasIfLower", Behavior::current_replicas_if_lower}}));
+                                      {"currentReplicasIfLower", Behavior::current_replicas_if_lower},
+                                      {"scalingModifiers", Behavior::formula}}));
   return schema;
 }
 
@@ -109,6 +110,16 @@ void check_fallback(Reading& reading, const Node& node, ScaledObject& out) {
   reading.problem(line_of(node, {"fallback"}), "expected a trigger other than cpu and memory, got none");
 }
 
+void check_fallback_formula(Reading& reading, const Node& node, ScaledObject& out) {
+  if (!out.fallback || out.fallback->behavior != Behavior::formula) return;
+  const Node* advanced = node.find("advanced");
+  const Node* modifiers = advanced != nullptr ? advanced->find("scalingModifiers") : nullptr;
+  if (modifiers != nullptr && modifiers->find("formula") != nullptr) return;
+  Reading::Scope scope(reading, "fallback");
+  reading.problem(line_of(node, {"fallback", "behavior"}),
+                  "expected advanced.scalingModifiers.formula for the behavior scalingModifiers, got nothing");
+}
+
 const Schema<ScaledObject>& scaled_object_spec_schema() {
   static const Schema<ScaledObject> schema =
       Schema<ScaledObject>()
@@ -124,7 +135,8 @@ const Schema<ScaledObject>& scaled_object_spec_schema() {
           .optional("fallback", &ScaledObject::fallback, fallback_schema().reader())
           .rule(check_replica_counts)
           .rule([](Reading& reading, const Node&, ScaledObject& out) { check_trigger_names(reading, out.triggers); })
-          .rule(check_fallback);
+          .rule(check_fallback)
+          .rule(check_fallback_formula);
   return schema;
 }
 

@@ -32,7 +32,7 @@ struct HpaBehavior {
 };
 
 struct Fallback {
-  enum class Behavior { fixed, current_replicas, current_replicas_if_higher, current_replicas_if_lower };
+  enum class Behavior { fixed, current_replicas, current_replicas_if_higher, current_replicas_if_lower, formula };
   std::int32_t failure_threshold = 0;
   std::int32_t replicas = 0;
   Behavior behavior = Behavior::fixed;  // "static"

@@ -242,6 +242,8 @@ TEST(Manifest, GivenAMalformedScaledObjectWhenParsedThenTheProblemNamesLinePathE
       {"  pollingInterval: 2", "  fallback: {replicas: 1}",
        "f.yaml:10: spec.fallback.failureThreshold: expected a value, got nothing"},
       {"  pollingInterval: 2", "  fallback: {failureThreshold: 1, replicas: 1, behavior: scalingModifiers}",
+       "f.yaml:10: spec.fallback: expected advanced.scalingModifiers.formula"},
+      {"  pollingInterval: 2", "  fallback: {failureThreshold: 1, replicas: 1, behavior: highest}",
        "f.yaml:10: spec.fallback.behavior: expected one of static"},
       {"  pollingInterval: 2", "  advanced: {scalingModifiers: {formula: a}}",
        "f.yaml:10: spec.advanced.scalingModifiers: expected nothing, because scalingModifiers is not supported here"},
