@@ -14,9 +14,10 @@ def reference():
 
 
 @pytest.fixture(scope="module")
-def helps(reference):
+def helps():
     """Maps each command, such as "gantry topic create", to its help text."""
-    return dict(re.findall(r"^#+ (gantry[^\n]*)\n\n```text\n(.*?)```", reference, re.MULTILINE | re.DOTALL))
+    whole = subprocess.check_output([ROOT / "tools/cli-reference", GANTRY, "--whole"], text=True, timeout=300)
+    return dict(re.findall(r"^#+ (gantry[^\n]*)\n\n```text\n(.*?)```", whole, re.MULTILINE | re.DOTALL))
 
 
 def unknown_words(line, helps):
@@ -31,6 +32,16 @@ def unknown_words(line, helps):
 
 def test_the_reference_is_current(reference):
     assert (ROOT / "docs/cli.md").read_text() == reference, f"run: tools/cli-reference {GANTRY} > docs/cli.md"
+
+
+def test_a_section_and_its_shared_options_are_the_commands_help(reference, helps):
+    def indented(text):
+        return sorted(line for line in text.splitlines() if line.startswith("  ") and "-h,--help" not in line)
+
+    sections = dict(re.findall(r"^##+ ([^\n]*)\n(.*?)(?=^##|\Z)", reference, re.MULTILINE | re.DOTALL))
+    for command, text in helps.items():
+        shared = [sections[f"{name} options"] for name in re.findall(r"\[([\w ]+)\]\(#", sections[command])]
+        assert indented("".join([sections[command], *shared])) == indented(text), command
 
 
 def test_help_groups_servers_and_tools(helps):
