@@ -365,7 +365,9 @@ def test_an_upgrade_keeps_names_and_selectors(new_releases, tmp_path, role):
 
 def test_a_released_subchart_keeps_its_names_when_others_join(new_releases, tmp_path):
     releases = new_releases()
-    output(releases.run("install", *parent_chart(tmp_path / "old", [("controller", None)], last_release.charts(tmp_path))))
+    output(
+        releases.run("install", *parent_chart(tmp_path / "old", [("controller", None)], last_release.charts(tmp_path)))
+    )
     before = releases.identities()
 
     for dependencies in ([("controller", None), ("scaler", None)], [("controller", None), ("controller", "second")]):

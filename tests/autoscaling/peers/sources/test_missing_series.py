@@ -49,14 +49,20 @@ def workload(name, trigger, directory):
     script = f"file=$(mktemp {directory}/{name}.XXXX); trap 'rm $file; kill $!; exit' TERM; sleep 300 & wait"
     labels = {"app": name}
     pod = {"containers": [{"name": "app", "image": "app", "command": ["sh", "-c", script]}]}
-    spec = {"replicas": 0, "selector": {"matchLabels": labels}, "template": {"metadata": {"labels": labels}, "spec": pod}}
+    spec = {
+        "replicas": 0,
+        "selector": {"matchLabels": labels},
+        "template": {"metadata": {"labels": labels}, "spec": pod},
+    }
     yield {"apiVersion": "apps/v1", "kind": "Deployment", "metadata": {"name": name}, "spec": spec}
     spec = {"scaleTargetRef": {"name": name}, "pollingInterval": 1, "cooldownPeriod": 3, "triggers": [trigger]}
     metadata = {"name": name, "annotations": {"gantry/hpa-sync-period": "1s"}}
     yield {"apiVersion": "keda.sh/v1alpha1", "kind": "ScaledObject", "metadata": metadata, "spec": spec}
 
 
-def test_a_busy_workload_keeps_its_size_except_with_kedas_own_type(spawn_gantry, prometheus, pages, eventually, tmp_path):
+def test_a_busy_workload_keeps_its_size_except_with_kedas_own_type(
+    spawn_gantry, prometheus, pages, eventually, tmp_path
+):
     options = {"serverAddress": prometheus.url, "query": QUERY, "threshold": "100"}
     ours = {"type": "external", "metadata": options | {"scalerAddress": "scaler:6000", "source": "prometheus"}}
     kedas = {"type": "prometheus", "metadata": options}

@@ -39,7 +39,9 @@ def test_keys_reach_only_a_listed_server(namesrv, tmp_path, monkeypatch, listed_
         assert own == 7 if listed_in else "must list the `nameServers`" in own
 
         address = f"127.0.0.1:{other.getsockname()[1]}"
-        assert (address if listed_in else "`nameServers`") in scaler.value("workers", trigger | {"nameServers": address})
+        assert (address if listed_in else "`nameServers`") in scaler.value(
+            "workers", trigger | {"nameServers": address}
+        )
         monkeypatch.setenv("GANTRY_SCALER_CONFIG", str(tmp_path / "scaler.yaml"))
         init = ["init", "-n", address, "-g", "g", "--deployment", "a", "--watch", "0s", "--credentials", "orders"]
         assert "credentials: orders" in gantry.command(*init, check=False).stderr
