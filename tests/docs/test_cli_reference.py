@@ -78,7 +78,7 @@ def test_unknown_commands_and_options_are_detected(helps, line, word):
 
 
 def test_help_shows_defaults_and_constraints(helps):
-    assert "--flush TEXT:{async,sync}=async\n" in helps["gantry broker"]
+    assert "--flush TEXT:{async,sync}=sync\n" in helps["gantry broker"]
     assert "(needs --tls-cert)" in helps["gantry broker"]
     assert re.search(r"--topic TEXT\S* REQUIRED", helps["gantry send"])
     assert "Usage: gantry topic create [OPTIONS] topic\n" in helps["gantry topic create"]

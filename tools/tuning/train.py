@@ -60,7 +60,7 @@ def train_broker_and_proxy(directory: str) -> None:
     namesrv, broker, broker_grpc, proxy, proxy_grpc = free_addresses(5)
     listen = ["--namesrv-listen", namesrv, "--listen", broker, "--grpc-listen", broker_grpc]
     with (
-        server(broker_grpc, "broker", *listen, "--data", f"{directory}/broker"),
+        server(broker_grpc, "broker", *listen, "--data", f"{directory}/broker", "--flush", "async"),
         server(proxy_grpc, "proxy", "--namesrv", namesrv, "--listen", proxy, "--grpc-listen", proxy_grpc),
     ):
         cases = ["--case", "send,batch,pull,pop", "--in-flight", "1,64", "--size", "1024"]

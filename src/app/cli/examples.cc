@@ -19,7 +19,7 @@ constexpr auto kUsageExamples = std::to_array<UsageExample>({
     {"up", "gantry up"},
     {"up", "gantry up -f app.yaml --namesrv ns1:9876"},
     {"up", "gantry up --duration 90s --report report.json"},
-    {"broker", "gantry broker --data ./data --flush sync"},
+    {"broker", "gantry broker --data ./data"},
     {"controller", "gantry controller --properties controller.properties"},
     {"controller", "gantry controller --self n0 --peers 'n0-ctl0:9878;n1-ctl1:9878;n2-ctl2:9878'"},
     {"controller status", "gantry controller status --endpoints 'ctl0:9878;ctl1:9878;ctl2:9878'"},

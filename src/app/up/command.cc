@@ -55,6 +55,7 @@ class EmbeddedBroker {
     // The dashboard starts later, and must get the port that it was given.
     if (config.grpc.is_default_listen && config.grpc.listen->port == options.http_port) config.grpc.listen.reset();
     config.data_directory = options.data_dir;
+    config.flush = options.data_dir.empty() ? store::Flush::async : store::Flush::sync;
     if (options.data_dir.empty()) {
       auto temporary = TemporaryDirectory::create();
       if (!temporary) return std::unexpected(temporary.error());

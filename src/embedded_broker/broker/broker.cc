@@ -41,6 +41,12 @@ namespace {
 
 bool is_wildcard(const std::string& host) { return host.empty() || host == "0.0.0.0" || host == "::"; }
 
+bool is_loopback(const std::string& host) {
+  if (is_wildcard(host)) return false;
+  const auto addresses = net::resolve_blocking(host);
+  return addresses && std::ranges::all_of(*addresses, [](const auto& one) { return one.is_loopback(); });
+}
+
 // The address of this machine that others most likely reach: where its own name points to.
 Result<std::string> machine_address() {
   boost::system::error_code error;
@@ -139,8 +145,8 @@ class Broker::Impl {
 
     // the ports first: a second broker on this machine should hear of the port, not of the lock
     broker_server_ = make_broker_server(config_.port);
-    namesrv_server_ = std::make_unique<remoting::Server>(
-        io_, remoting::ServerConfig{config_.namesrv_host, config_.namesrv_port, config_.limits, config_.tls});
+    namesrv_server_ =
+        std::make_unique<remoting::Server>(io_, server_config(config_.namesrv_host, config_.namesrv_port));
     if (auto started = namesrv_server_->start(); !started)
       return std::unexpected(in_context("name server", started.error()));
     if (auto started = broker_server_->start(); !started) return std::unexpected(in_context("broker", started.error()));
@@ -158,6 +164,7 @@ class Broker::Impl {
     if (!grpc) return std::unexpected(grpc.error());
     grpc_ = std::move(*grpc);
     if (auto opened = open_vip_channel(); !opened) return opened;  // Last, so that it takes no other listener's port.
+    warn_of_open_ports();
     messages_->start();
     transactions_->start();
     pops_->start();
@@ -273,8 +280,26 @@ class Broker::Impl {
                          });
   }
 
+  // All ports have the same TLS settings.
+  remoting::ServerConfig server_config(const std::string& host, std::uint16_t port) const {
+    return {host, port, config_.limits, config_.tls, config_.grpc.tls_required};
+  }
+
+  void warn_of_open_ports() const {
+    if (access_.enabled() || config_.grpc.tls_required) return;
+    const auto warn = [](std::string_view name, const std::string& host, std::uint16_t port) {
+      if (is_loopback(host)) return;
+      spdlog::warn("broker: the {} port {} is open to other machines without credentials; set --user-file or --tls-ca",
+                   name, port);
+    };
+    warn("name server", config_.namesrv_host, namesrv_server_->port());
+    warn("broker", config_.host, broker_server_->port());
+    if (vip_server_) warn("VIP", config_.host, vip_server_->port());
+    if (grpc_) warn("gRPC", config_.grpc.listen->host, grpc_->address().port);
+  }
+
   std::unique_ptr<remoting::Server> make_broker_server(std::uint16_t port) {
-    remoting::ServerConfig server{config_.host, port, config_.limits, config_.tls};
+    remoting::ServerConfig server = server_config(config_.host, port);
     server.open = broker_connections_;
     return std::make_unique<remoting::Server>(io_, std::move(server));
   }

@@ -37,8 +37,6 @@ int run_broker(const Config& config) {
                config.flush == store::Flush::sync ? "sync" : "async");
   if (const std::string grpc = (*broker)->grpc_address(); !grpc.empty())
     spdlog::info("broker: serves gRPC clients on {}", grpc);
-  if (config.flush == store::Flush::async)
-    spdlog::info("broker: acknowledged messages survive a process crash; use --flush sync to survive power loss");
   net::UnusedMemory unused(io);
   shutdown.emplace(io, [&](int signal) {
     spdlog::info("broker: signal {}, stopping", signal);

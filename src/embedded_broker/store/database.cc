@@ -6,6 +6,7 @@
 #include <rocksdb/filter_policy.h>
 #include <rocksdb/listener.h>
 #include <rocksdb/table.h>
+#include <sys/stat.h>
 
 #include <filesystem>
 #include <string>
@@ -123,7 +124,9 @@ Result<std::unique_ptr<Database>> Database::open(const Options& options) {
   use_fast_checksums();
   if (!options.file_system) {
     std::error_code error;
-    std::filesystem::create_directories(options.directory, error);
+    const bool is_new = std::filesystem::create_directories(options.directory, error);
+    // One that exists may be shared, as /tmp is. Some volumes have no modes, so a failure is no error.
+    if (is_new) (void)::chmod(options.directory.c_str(), S_IRWXU);
     if (error) {
       return fail(error == std::errc::permission_denied ? Errc::permission_denied : Errc::unavailable,
                   "data directory {} cannot be created: {}; choose another one with --data", options.directory,

@@ -3,6 +3,7 @@
 #include <spdlog/spdlog.h>
 
 #include <algorithm>
+#include <filesystem>
 
 #include "base/parse_number.h"
 #include "store/database.h"
@@ -56,6 +57,10 @@ std::string LogFiles::path(std::uint64_t base) const { return log_file_path(dire
 
 Result<void> LogFiles::load(std::uint64_t begin) {
   auto status = file_system_->CreateDirIfMissing(directory_, {}, nullptr);
+  // Other users may be able to read a data directory that the broker has not created. Its group keeps its access.
+  std::error_code ignored;
+  std::filesystem::permissions(directory_, std::filesystem::perms::others_all, std::filesystem::perm_options::remove,
+                               ignored);
   std::vector<std::string> names;
   if (status.ok()) status = file_system_->GetChildren(directory_, {}, &names, nullptr);
   if (!status.ok()) return std::unexpected(to_error(status, fmt::format("listing {}", directory_)));

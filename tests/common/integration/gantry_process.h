@@ -154,6 +154,7 @@ class WithBroker : public testing::Test {
   void start_broker(std::vector<std::string> more = {}) {
     std::vector<std::string> arguments = {
         "broker", "--namesrv-listen", name_server, "--listen", broker_address, "--data", (directory / "data").string()};
+    arguments.insert(arguments.end(), {"--flush", "async"});
     arguments.insert(arguments.end(), more.begin(), more.end());
     broker = std::make_unique<Running>(directory, arguments);
     const bool up = eventually([&] { return broker->ended() || run({"topic", "list"}).code != 1; });

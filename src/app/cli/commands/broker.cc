@@ -43,6 +43,7 @@ Result<broker::Config> to_config(const BrokerOptions& options) {
     auto tls = net::TlsContext::server(*config.grpc.tls);
     if (!tls) return std::unexpected(tls.error());
     config.tls = std::move(*tls);
+    config.grpc.tls_required = !config.grpc.tls->ca_file.empty();
   }
   return config;
 }
@@ -85,9 +86,10 @@ settings::Table broker_settings(BrokerOptions& options) {
   const auto become_fixture = [&c] {
     c.is_fixture = true;
     c.port = c.namesrv_port = 0;
+    c.flush = store::Flush::async;
   };
   return {
-      // Settings are applied in this order, so the addresses below override its ports.
+      // Settings are applied in this order, so the addresses and --flush below override its values.
       {"--fixture", "for tests: use free ports and temporary data, print the addresses, and stop when stdin closes",
        Switch{become_fixture}},
       {"--topic", "create this topic at the start; repeatable", List{store_parsed(c.initial_topics, parse_topics), "NAME[:TYPE]"}},
@@ -107,8 +109,8 @@ settings::Table broker_settings(BrokerOptions& options) {
        grpc_time(c.grpc.client_timeout_ms, "50s")},
       {"--advertise", "HOST[:PORT] advertised to clients (default: the listen address)", text_of(options.advertise)},
       {"--data", "data directory (default: the user's state directory)", text_of(c.data_directory)},
-      {"--flush", "acknowledge after the write (async) or after fsync (sync)",
-       Text{store_parsed(c.flush, parse_flush), "async", {"async", "sync"}}},
+      {"--flush", "acknowledge after fsync (sync), or after the write (async; the default of --fixture)",
+       Text{store_parsed(c.flush, parse_flush), "sync", {"async", "sync"}}},
       {"--cluster", "cluster name", text_of(c.cluster_name)},
       {"--name", "broker name", text_of(c.broker_name)},
       {"--no-auto-create", "do not create topics and groups automatically",
@@ -117,7 +119,7 @@ settings::Table broker_settings(BrokerOptions& options) {
        List{store_list(options.users)}},
       user_file_setting(options.user_files),
       {.flag = "--tls-cert",
-       .help = "server certificate (PEM); plaintext is still accepted",
+       .help = "server certificate (PEM); without --tls-ca, plaintext is still accepted",
        .value = tls_file(&net::TlsFiles::certificate_file),
        .needs = "--tls-key"},
       {.flag = "--tls-key",
@@ -125,7 +127,7 @@ settings::Table broker_settings(BrokerOptions& options) {
        .value = tls_file(&net::TlsFiles::key_file),
        .needs = "--tls-cert"},
       {.flag = "--tls-ca",
-       .help = "CA certificate used to verify TLS clients (mTLS)",
+       .help = "CA certificate used to verify clients; requires mTLS on every port",
        .value = tls_file(&net::TlsFiles::ca_file),
        .needs = "--tls-cert"},
       {"--proxy-protocol-from", "load balancers that may send a PROXY protocol header (v1 or v2)",
@@ -158,6 +160,7 @@ settings::Table broker_limits(broker::Config& c) {
 
 void declare_broker(CLI::App& command, Invocation& invocation) {
   auto options = std::make_shared<BrokerOptions>();
+  options->config.flush = store::Flush::sync;
   add_settings(command, broker_settings(*options));
   add_settings(command, broker_limits(options->config));
   command.callback([options, &invocation] {

@@ -25,7 +25,7 @@ def test_a_taken_port_is_an_error_only_if_it_was_asked_for(tmp_path):
     both = [broker(), broker()]  # At most one of them gets the default port.
     try:
         for process in both:
-            process.wait_for(lambda p: "acknowledged messages survive" in p.tail(), 30, "start")
+            process.wait_for(lambda p: "broker: name server" in p.tail(), 30, "start")
         assert any("gRPC clients are not served" in process.tail() for process in both)
     finally:
         assert [process.stop() for process in both] == [0, 0]
