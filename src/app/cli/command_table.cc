@@ -27,7 +27,7 @@ std::span<const Command> commands() {
       Command{"topic", kTools, "list, create, update, delete and describe topics", &declare_topic},
       Command{"group", kTools, "list, create, describe, reset, switch and delete consumer groups", &declare_group},
       Command{"survey", kTools, "rank all consumer groups by what a delay target would save", &declare_survey},
-      Command{"init", kTools, "write a ScaledObject or HPA for a running consumer group", &declare_init},
+      Command{"init", kTools, "write ScaledObjects or an HPA for running consumer groups", &declare_init},
       Command{"explain", kTools, "explain a scaling decision or a proxy route", &declare_explain},
       Command{"simulate", kTools, "try scaling policies on a recorded or built-in load", &declare_simulate},
       Command{"doctor", kTools, "check a cluster's connectivity and configuration", &declare_doctor},

@@ -70,6 +70,7 @@ constexpr auto kUsageExamples = std::to_array<UsageExample>({
     {"explain route", "gantry explain route --topic orders --code SEND_MESSAGE_V2 --admin 127.0.0.1:9901"},
     {"survey", "gantry survey --prometheus http://prometheus:9090 --range 14d --report survey.html"},
     {"survey", "gantry survey --example --report survey.html"},
+    {"init", "gantry init --bootstrap-server kafka:9092 --all --workloads cluster.json --namespace shop"},
     {"init", "gantry init --namesrv ns1:9876 -g billing --deployment billing --values gantry-values.yaml"},
     {"init", "gantry init --bootstrap-server kafka:9092 -g word-count --statefulset word-count"},
     {"init", "gantry init -g billing --deployment billing --prometheus http://prometheus:9090"},

@@ -1,5 +1,6 @@
 #include "cli/init_cluster.h"
 
+#include "init/workload.h"
 #include "net/address_list.h"
 #include "net/endpoint.h"
 #include "queueing/topic_names.h"
@@ -29,20 +30,51 @@ std::string qualified_name_advice(const std::string& addresses, const std::strin
 
 }  // namespace
 
-Result<init::ClusterAccess> InitCluster::connect(const std::string& object_namespace) {
-  const auto connected =
-      options_.kafka.selected() ? connect_to_kafka(object_namespace) : connect_to_rocketmq(object_namespace);
+InitCluster::~InitCluster() {
+  if (rocketmq_) init::close(*rocketmq_);
+}
+
+Result<init::ClusterAccess> InitCluster::connect(const std::vector<std::string>& object_namespaces) {
+  Result<void> connected;
+  for (const std::string& name : object_namespaces) {
+    connected = options_.kafka.selected() ? connect_to_kafka(name) : connect_to_rocketmq(name);
+    if (connected || rocketmq_ || !scaler_ || options_.credentials.empty()) break;
+  }
   if (!connected) return std::unexpected(connected.error());
+  live_ = rocketmq_ ? init::rocketmq_cluster(rocketmq_) : init::kafka_cluster(kafka_);
   access_.namespace_v2 = options_.connection.namespace_v2;
   return access_;
 }
 
-std::unique_ptr<init::LiveGroup> InitCluster::open(const std::string& group) {
-  return rocketmq_ ? init::rocketmq_group(rocketmq_, group) : init::kafka_group(kafka_, group);
+void InitCluster::warn(std::string text) {
+  if (!text.empty() && std::ranges::count(warnings_, text) == 0) warnings_.push_back(std::move(text));
 }
 
-void InitCluster::close() {
-  if (rocketmq_) init::close(*rocketmq_);
+Result<void> InitCluster::check_credentials(const std::string& object_namespace) const {
+  if (!scaler_ || options_.credentials.empty()) return {};
+  ConnectionOptions connection = options_.connection;
+  if (rocketmq_) return scaler_->complete(connection, options_.credentials, object_namespace);
+  triggers::TriggerDefinition definition = kafka_login_;
+  definition.object_namespace = object_namespace;
+  const auto settings = scaler_->kafka_connection(definition);
+  if (!settings) return std::unexpected(settings.error());
+  return {};
+}
+
+Result<void> InitCluster::check_trigger(const init::Request& request, const init::Proposal& proposal) {
+  triggers::TriggerDefinition definition = init::trigger_definition(proposal.trigger);
+  definition.object_namespace = request.namespace_;
+  const auto info = sources_.describe(definition);
+  if (!info)
+    return fail(Errc::invalid_argument, "no trigger can describe this group: {}", triggers::to_string(info.error()));
+  if (scaler_ && !request.hpa) warn(scaler_->refusal_of(*info));
+  return {};
+}
+
+Result<void> InitCluster::check_group(const init::Request& request, const init::GroupFacts& facts) {
+  const auto proposal = init::propose(request, facts, {});
+  if (!proposal) return std::unexpected(proposal.error());
+  return check_trigger(request, *proposal);
 }
 
 Result<void> InitCluster::set_addresses(const std::string& used, char separator) {
@@ -91,10 +123,11 @@ Result<void> InitCluster::connect_to_kafka(const std::string& object_namespace) 
   if (settings && scaler_ && !options_.credentials.empty()) {
     triggers::TriggerDefinition definition{.source = "kafka", .object_namespace = object_namespace};
     definition.metadata = {{"bootstrapServers", fmt::format("{}", fmt::join(settings->bootstrap_servers, ","))},
-                           {"consumerGroup", options_.groups.front()},
+                           {"consumerGroup", "any"},
                            {"credentials", options_.credentials}};
     if (settings->tls) definition.metadata["tls"] = "enable";
     settings = scaler_->kafka_connection(definition);
+    kafka_login_ = std::move(definition);
   }
   if (!settings) return std::unexpected(settings.error());
   kafka_ = std::move(*settings);
@@ -113,12 +146,12 @@ std::string InitCluster::closed_ports(std::set<std::string> addresses) const {
   return scaler_ ? InstalledScaler::closed_ports(addresses, !rocketmq_) : std::string();
 }
 
-Error InitCluster::with_remedy(Error error, const std::set<std::string>& brokers) const {
+Error InitCluster::with_remedy(Error error) const {
   std::string remedy;
   const bool is_unreachable = error.code == Errc::unavailable || error.code == Errc::timeout;
   const bool is_denied = error.code == Errc::unauthenticated || error.code == Errc::permission_denied;
   if (scaler_ && is_unreachable) {
-    remedy = closed_ports(brokers);
+    remedy = closed_ports(live_->broker_addresses());
     if (remedy.empty()) remedy = qualified_name_advice(access_.addresses, options_.request.namespace_);
   } else if (scaler_ && is_denied && options_.credentials.empty()) {
     remedy = "pass --credentials with a name from the chart value `credentials`";
@@ -131,7 +164,8 @@ Error InitCluster::with_remedy(Error error, const std::set<std::string>& brokers
   return error;
 }
 
-void InitCluster::warn_of_unreachable(const std::set<std::string>& brokers) {
+void InitCluster::warn_of_unreachable() {
+  const std::set<std::string> brokers = live_->broker_addresses();
   if (std::string closed = closed_ports(brokers); !closed.empty()) warnings_.push_back(std::move(closed));
   if (scaler_) return;
   if (std::ranges::any_of(net::split_address_list(access_.addresses), names_this_machine))

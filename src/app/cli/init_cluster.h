@@ -3,7 +3,8 @@
 
 #include "cli/init_run.h"
 #include "cli/installed_scaler.h"
-#include "init/live_group.h"
+#include "cli/sources.h"
+#include "init/live_cluster.h"
 
 namespace gantry::cli {
 
@@ -13,15 +14,25 @@ class InitCluster {
   InitCluster(const InitOptions& options, const std::optional<InstalledScaler>& scaler,
               std::vector<std::string>& warnings)
       : options_(options), scaler_(scaler), warnings_(warnings) {}
+  ~InitCluster();
+  InitCluster(const InitCluster&) = delete;
+  InitCluster& operator=(const InitCluster&) = delete;
 
-  // Sends no request yet.
-  Result<init::ClusterAccess> connect(const std::string& object_namespace);
-  std::unique_ptr<init::LiveGroup> open(const std::string& group);
-  void close();  // Call it before the groups are destroyed.
+  // Sends no request yet. The scaler's credentials must be allowed in one of the namespaces.
+  Result<init::ClusterAccess> connect(const std::vector<std::string>& object_namespaces);
 
-  // Adds what to do about a failed request. `brokers` are those that the cluster has named.
-  Error with_remedy(Error error, const std::set<std::string>& brokers) const;
-  void warn_of_unreachable(const std::set<std::string>& brokers);
+  // These need a connection.
+  init::LiveCluster& live() const { return *live_; }
+  Result<void> check_credentials(const std::string& object_namespace) const;
+  // Validates the trigger's options as the scaler will.
+  Result<void> check_trigger(const init::Request& request, const init::Proposal& proposal);
+  // Whether the group can get a valid trigger.
+  Result<void> check_group(const init::Request& request, const init::GroupFacts& facts);
+  Error with_remedy(Error error) const;  // for a failed request
+  void warn_of_unreachable();
+
+  void warn(std::string text);  // once, and not if it is empty
+  const triggers::SourceTable& sources() const { return sources_; }
 
  private:
   Result<void> connect_to_rocketmq(const std::string& object_namespace);
@@ -37,6 +48,9 @@ class InitCluster {
   boost::asio::io_context io_{1};
   std::shared_ptr<rocketmq::Cluster> rocketmq_;  // null for Kafka
   kafka::ConnectionSettings kafka_;
+  triggers::TriggerDefinition kafka_login_;  // for which the scaler's credentials are looked up
+  std::unique_ptr<init::LiveCluster> live_;
+  triggers::SourceTable sources_ = trigger_sources({});
 };
 
 }  // namespace gantry::cli

@@ -1,23 +1,14 @@
 #include "cli/init_run.h"
 
-#include <filesystem>
-#include <fstream>
-#include <thread>
-
 #include "base/escape.h"
-#include "base/list_text.h"
-#include "base/words.h"
 #include "cli/init_cluster.h"
+#include "cli/init_steps.h"
 #include "cli/output.h"
-#include "cli/sources.h"
 #include "cli/values.h"
 #include "init/cluster_hpas.h"
 #include "init/saving.h"
-#include "init/values_merge.h"
 #include "init/yaml_files.h"
-#include "net/text_file.h"
 #include "policy_file/policies.h"
-#include "simulator/report.h"
 
 namespace gantry::cli {
 namespace {
@@ -32,36 +23,77 @@ class InitRun {
     workload_.scaled_object = std::move(replaced);
     request_.names_topics = !options.topics.empty();
   }
-  ~InitRun() { cluster_.close(); }
-  InitRun(const InitRun&) = delete;
-  InitRun& operator=(const InitRun&) = delete;
 
   Result<void> run() {
-    if (auto read = options_.hpa_file.empty() ? find_hpa() : read_hpa(); !read) return read;
-    find_replicas();
-    auto access = cluster_.connect(object_namespace());
-    if (!access) return std::unexpected(access.error());
-    request_.access = std::move(*access);
-    if (workload_.scaled_object && workload_.scaled_object->needs_credentials && request_.access.credentials.empty())
-      request_.access.credentials = "kafka";
-    if (auto inspected = inspect_named_groups(); !inspected) return inspected;
-    add_found_groups();
+    if (auto inspected = options_.workloads_file.empty() ? inspect() : inspect_with_inventory(); !inspected)
+      return inspected;
     // A first proposal shows the user's mistakes before the watch.
     const auto first = checked_proposal();
     if (!first) return std::unexpected(first.error());
-    if (const auto values = values_text(*first); !values) return std::unexpected(values.error());
+    if (const auto values = values_text(options_, request_, workload_, *first, warnings_); !values)
+      return std::unexpected(values.error());
     if (auto read = read_load(workload_.groups.front().facts); !read) return read;
-    cluster_.warn_of_unreachable(workload_.groups.front().facts.broker_addresses);
+    cluster_.warn_of_unreachable();
     if (scaler_ && !request_.hpa && request_.authentication.empty()) warn(scaler_->need_of_certificates());
-    if (auto watched = watch_groups(); !watched) return watched;
+    if (auto watched = watch(); !watched) return watched;
     return print_files();
   }
 
  private:
-  std::string object_namespace() const { return request_.namespace_.empty() ? "default" : request_.namespace_; }
+  void warn(std::string text) { cluster_.warn(std::move(text)); }
 
-  void warn(std::string text) {
-    if (!text.empty() && std::ranges::count(warnings_, text) == 0) warnings_.push_back(std::move(text));
+  Result<void> connect(const std::vector<std::string>& object_namespaces) {
+    auto access = cluster_.connect(object_namespaces);
+    if (!access) return std::unexpected(access.error());
+    request_.access = std::move(*access);
+    return {};
+  }
+
+  Result<void> inspect() {
+    if (auto read = options_.hpa_file.empty() ? find_hpa() : read_hpa(); !read) return read;
+    find_replicas();
+    if (auto connected = connect({request_.namespace_.empty() ? "default" : request_.namespace_}); !connected)
+      return connected;
+    if (workload_.scaled_object && workload_.scaled_object->needs_credentials && request_.access.credentials.empty())
+      request_.access.credentials = "kafka";
+    if (auto inspected = inspect_named_groups(); !inspected) return inspected;
+    add_siblings();
+    return {};
+  }
+
+  Result<void> inspect_with_inventory() {
+    const auto inventory = read_workloads(options_);
+    if (!inventory) return std::unexpected(inventory.error());
+    if (auto connected = connect(workload_namespaces(options_, *inventory)); !connected) return connected;
+    const auto members = cluster_.live().read_members();
+    if (!members && request_.name.empty())
+      return std::unexpected(cluster_.with_remedy(in_context("listing the groups", members.error())));
+    if (members) matches_ = init::match_groups(*inventory, *members, options_.kafka.selected());
+    const auto id = init::find_workload(*inventory, matches_, request_, options_.groups.front());
+    if (!id) return std::unexpected(id.error());
+    if (auto allowed = cluster_.check_credentials(id->namespace_name); !allowed) return allowed;
+    const init::AdoptionRules rules = adoption_rules(options_, request_.access, cluster_.live().broker_addresses());
+    auto adoption = init::plan_adoption(*inventory, *id, matches_, request_, rules, std::nullopt);
+    if (!adoption) {
+      const init::Refusal& refusal = adoption.error();
+      return fail(Errc::invalid_argument, "{}: {}{}", init::to_string(*id), refusal.reason,
+                  refusal.next_input.empty()
+                      ? ""
+                      : "; run " + next_command(options_, refusal.next_arguments, refusal.next_input));
+    }
+    request_ = std::move(adoption->request);
+    workload_ = std::move(adoption->workload);
+    if (!members) workload_.unchecked = members.error().message;
+    if (auto inspected = inspect_named_groups(); !inspected) return inspected;
+    for (const std::string& group : options_.groups) {
+      const auto match = matches_.find(group);
+      if (match != matches_.end() && match->second.doubt.empty() && !match->second.workloads.contains(*id))
+        warn(fmt::format("group {} seems to run in {}", group, init::to_string(*match->second.workloads.begin())));
+    }
+    std::erase_if(adoption->groups,
+                  [&](const init::GroupQuery& one) { return rules.named_groups.contains(one.group); });
+    add_found_groups(adoption->groups);
+    return {};
   }
 
   Result<void> read_hpa() {
@@ -129,55 +161,62 @@ class InitRun {
     return {options_.topics.begin(), options_.topics.end()};
   }
 
+  std::vector<Result<init::GroupFacts>> inspect_groups(const std::vector<init::GroupQuery>& queries) {
+    std::vector<Result<init::GroupFacts>> all = cluster_.live().inspect(queries);
+    const init::ObjectId id{request_.namespace_, request_.name, request_.kind};
+    for (Result<init::GroupFacts>& facts : all) {
+      const auto match = facts ? matches_.find(facts->group) : matches_.end();
+      if (match != matches_.end() && match->second.workloads.contains(id)) init::add_match(match->second, *facts);
+    }
+    return all;
+  }
+
   Result<void> inspect_named_groups() {
-    for (const std::string& name : options_.groups) {
-      init::LiveGroup& group = *groups_.emplace_back(cluster_.open(name));
-      auto facts = group.inspect(topics_of(name));
-      if (!facts)
-        return std::unexpected(
-            cluster_.with_remedy(in_context("group " + name, facts.error()), group.broker_addresses()));
-      workload_.groups.push_back({std::move(*facts)});
+    std::vector<init::GroupQuery> queries;
+    queries.reserve(options_.groups.size());
+    for (const std::string& name : options_.groups) queries.push_back({name, topics_of(name)});
+    std::vector<Result<init::GroupFacts>> all = inspect_groups(queries);
+    for (std::size_t i = 0; i < all.size(); ++i) {
+      if (!all[i])
+        return std::unexpected(cluster_.with_remedy(in_context("group " + queries[i].group, all[i].error())));
+      workload_.groups.push_back({std::move(*all[i])});
     }
     return {};
   }
 
-  void add_found_groups() {
+  void add_siblings() {
     for (const std::string& group : options_.excluded_groups) workload_.left_out[group] = "from --exclude-group";
-    const auto processes = groups_.front()->read_all_processes();
-    if (!processes) {
-      workload_.unchecked = processes.error().message;
+    const auto members = cluster_.live().read_members();
+    if (!members) {
+      workload_.unchecked = members.error().message;
       return;
     }
-    for (const init::Sibling& sibling : find_siblings(*processes, {options_.groups.begin(), options_.groups.end()})) {
+    std::vector<init::GroupQuery> found;
+    const std::set<std::string> named(options_.groups.begin(), options_.groups.end());
+    for (const init::Sibling& sibling : find_siblings(init::processes_of(*members), named)) {
       if (workload_.left_out.contains(sibling.group)) continue;
       if (!sibling.doubt.empty()) {
         workload_.left_out[sibling.group] = sibling.doubt + "; if this workload runs it, add it with -g";
-      } else if (const auto added = add_found_group(sibling.group); !added) {
-        workload_.left_out[sibling.group] = added.error().message;
+      } else if (named.size() + found.size() >= kGroupsMax) {
+        workload_.left_out[sibling.group] = fmt::format("only {} groups are added", kGroupsMax);
+      } else {
+        found.push_back({sibling.group});
       }
     }
+    add_found_groups(found);
   }
 
-  Result<void> add_found_group(const std::string& name) {
-    if (groups_.size() >= kGroupsMax) return fail(Errc::resource_exhausted, "only {} groups are added", kGroupsMax);
-    auto facts = left_out_.emplace_back(cluster_.open(name))->inspect({});
-    const auto proposal =
-        facts ? propose(init::request_for_found_groups(request_), *facts, {}) : std::unexpected(facts.error());
-    if (auto valid = proposal ? check_triggers(*proposal) : std::unexpected(proposal.error()); !valid) return valid;
-    groups_.push_back(std::move(left_out_.back()));
-    workload_.groups.push_back({.facts = std::move(*facts), .is_named = false});
-    return {};
-  }
-
-  // Validates the options as the scaler will.
-  Result<void> check_triggers(const init::Proposal& proposal) {
-    triggers::TriggerDefinition definition = init::trigger_definition(proposal.trigger);
-    definition.object_namespace = request_.namespace_;
-    const auto info = sources_.describe(definition);
-    if (!info)
-      return fail(Errc::invalid_argument, "no trigger can describe this group: {}", triggers::to_string(info.error()));
-    if (scaler_ && !request_.hpa) warn(scaler_->refusal_of(*info));
-    return {};
+  void add_found_groups(const std::vector<init::GroupQuery>& queries) {
+    if (queries.empty()) return;
+    const init::Request request = init::request_for_found_groups(request_);
+    std::vector<Result<init::GroupFacts>> all = inspect_groups(queries);
+    for (std::size_t i = 0; i < all.size(); ++i) {
+      if (const auto valid = all[i] ? cluster_.check_group(request, *all[i]) : std::unexpected(all[i].error()); valid) {
+        workload_.groups.push_back({.facts = std::move(*all[i]), .is_named = false});
+      } else {
+        init::leave_out(queries[i].group, valid.error(), workload_);
+      }
+    }
   }
 
   Result<init::WorkloadProposal> checked_proposal() {
@@ -187,7 +226,7 @@ class InitRun {
     if (options_.quick_scale_in && workload_.hpa && workload_.hpa->behavior)
       warn("--quick-scale-in is not applied, because the HPA has a behavior of its own; remove that first");
     for (const init::Proposal& group : proposal->groups) {
-      if (const auto valid = check_triggers(group); !valid) return std::unexpected(valid.error());
+      if (const auto valid = cluster_.check_trigger(request_, group); !valid) return std::unexpected(valid.error());
     }
     return proposal;
   }
@@ -212,49 +251,16 @@ class InitRun {
     return {};
   }
 
-  Result<void> watch_groups() {
-    using Clock = std::chrono::steady_clock;
-    constexpr std::chrono::milliseconds kReadingInterval{500};
-    if (options_.watch.count() == 0) return {};
-    std::vector<init::GroupWatch> watches;
-    std::set<std::string> names;
-    for (const init::WatchedGroup& group : workload_.groups) {
-      const init::Request request = group.is_named ? request_ : init::request_for_found_groups(request_);
-      watches.emplace_back(group.facts, init::consumers_per_replica(request, group.facts), request.replicas);
-      names.insert(group.facts.group);
+  Result<void> watch() {
+    std::vector<std::pair<const init::Request*, init::WatchedGroup*>> groups;
+    groups.reserve(workload_.groups.size());
+    for (init::WatchedGroup& group : workload_.groups) groups.emplace_back(&request_, &group);
+    const std::vector<Result<void>> results = watch_groups(options_, cluster_.live(), groups);
+    for (std::size_t i = 0; i < results.size(); ++i) {
+      if (!results[i])
+        return std::unexpected(in_context("group " + workload_.groups[i].facts.group, results[i].error()));
     }
-    print_error(escape_line(
-        fmt::format("watching group{} {} for {}", names.size() > 1 ? "s" : "", list_text(names), watch_text())));
-    const auto start = Clock::now(), end = start + options_.watch;
-    for (auto round = start;; round = Clock::now()) {
-      for (std::size_t i = 0; i < watches.size(); ++i) {
-        const auto at = std::chrono::round<std::chrono::milliseconds>(Clock::now() - start);
-        if (const auto added = watches[i].add(groups_[i]->read(), at); !added)
-          return std::unexpected(in_context("group " + watches[i].facts().group, added.error()));
-      }
-      if (Clock::now() >= end) break;
-      std::this_thread::sleep_until(std::min<Clock::time_point>(round + kReadingInterval, end));
-    }
-    for (std::size_t i = 0; i < watches.size(); ++i)
-      workload_.groups[i] = {watches[i].facts(), watches[i].measurements(), workload_.groups[i].is_named};
     return {};
-  }
-
-  std::string watch_text() const {
-    return simulator::duration_text(std::chrono::duration<double>(options_.watch).count());
-  }
-
-  std::string watch_summary(const init::WatchedGroup& group) const {
-    const auto& [facts, measured, is_named] = group;
-    std::string name = workload_.groups.size() > 1 ? " " + facts.group : "";
-    if (!is_named) name += ", which the same processes run,";
-    std::string text = fmt::format("Watched{} for {}: {}", name, watch_text(),
-                                   facts.consumers ? plural(*facts.consumers, "consumer") : "consumers unknown");
-    text += measured.arrival_rate ? fmt::format(", {:.1f} messages a second", *measured.arrival_rate)
-                                  : ", arrival rate unknown";
-    text += measured.commit_interval_s ? fmt::format(", a commit every {} s", *measured.commit_interval_s)
-                                       : ", commit interval unknown";
-    return text;
   }
 
   // The simulator models one group. Its policy is read from the text, so it is exactly what is printed.
@@ -262,8 +268,9 @@ class InitRun {
     const init::WatchedGroup& group = workload_.groups.front();
     if (proposal.groups.size() > 1) notes.push_back("The simulation covers only group " + group.facts.group);
     proposal.groups.resize(1);
+    if (workload_.scaled_object && workload_.scaled_object->groups.empty()) proposal.kept_triggers.clear();
     const auto policies = policy_file::read_policies(init::manifest_yaml(request_, workload_, proposal, {}),
-                                                     "the manifest", sources_, {});
+                                                     "the manifest", cluster_.sources(), {});
     if (!policies) return std::unexpected(policies.error());
     std::ranges::copy(load_notes_, std::back_inserter(notes));
     std::ranges::move(init::describe_saving(policies->policies.front().policy, *load_, group.facts, group.measured,
@@ -272,63 +279,36 @@ class InitRun {
     return {};
   }
 
-  Result<std::string> values_text(const init::WorkloadProposal& proposal) {
-    const std::string& path = options_.values_file;
-    std::error_code missing;
-    const auto existing = std::filesystem::is_regular_file(path, missing) ? net::read_text_file(path) : std::string();
-    if (!existing) return std::unexpected(in_context("--values", existing.error()));
-    const std::string& credentials = request_.access.credentials;
-    if (options_.credentials.empty() && !credentials.empty() && existing->contains("gantry-" + credentials)) {
-      warn(fmt::format("{} has the credentials {} already; if this cluster needs other keys, pass --credentials NAME",
-                       path, credentials));
-    }
-    const std::string added = init::chart_values_yaml(request_, workload_, proposal, *existing);
-    auto merged = init::merge_values(*existing, added, path);
-    if (!merged) return std::unexpected(in_context("--values", merged.error()));
-    return merged;
-  }
-
-  Result<void> write_values(const init::WorkloadProposal& proposal) {
-    const auto text = values_text(proposal);
+  Result<void> save_values(const init::WorkloadProposal& proposal) {
+    const auto text = values_text(options_, request_, workload_, proposal, warnings_);
     if (!text) return std::unexpected(text.error());
-    std::ofstream file(options_.values_file);
-    file << *text;
-    file.close();
-    if (file) return {};
-    return fail(Errc::unavailable, "cannot write {}: {}", options_.values_file, std::generic_category().message(errno));
+    return write_values(options_, *text);
   }
 
   Result<void> print_files() {
     const auto proposal = checked_proposal();
     if (!proposal) return std::unexpected(proposal.error());
-    std::vector<std::string> notes;
-    notes.reserve(workload_.groups.size());
-    for (const init::WatchedGroup& group : workload_.groups) notes.push_back(watch_summary(group));
+    std::vector<std::string> notes = watch_notes(options_, workload_);
     if (!request_.replicas && !workload_.replicas && workload_.groups.front().facts.consumers > 1)
       notes.emplace_back("ASSUMED: all consumers belong to this workload; pass --replicas to check that");
     if (auto added = load_ ? add_saving(*proposal, notes) : Result<void>(); !added) return added;
-    if (auto written = options_.values_file.empty() ? Result<void>() : write_values(*proposal); !written)
-      return written;
+    if (auto written = options_.values_file.empty() ? Result<void>() : save_values(*proposal); !written) return written;
     std::ranges::copy(proposal->warnings, std::back_inserter(warnings_));
-    for (const std::string& warning : warnings_) notes.push_back("WARNING: " + warning);
+    for (const std::string& warning : warnings_) notes.push_back(std::string(init::kWarningMark) + warning);
     // On a terminal the manifest's comments show them.
     if (isatty(STDOUT_FILENO) == 0) {
       for (const std::string& note : notes) print_error(escape_line(note));
     }
-    print(init::manifest_yaml(request_, workload_, *proposal, notes));
-    if (std::ferror(stdout) != 0) return fail(Errc::unavailable, "cannot write the manifest to standard output");
-    return {};
+    return print_manifests(init::manifest_yaml(request_, workload_, *proposal, notes));
   }
 
   const InitOptions& options_;
   init::Request request_;
-  triggers::SourceTable sources_ = trigger_sources({});
   std::optional<InstalledScaler> scaler_;
   std::vector<std::string> warnings_;
   InitCluster cluster_{options_, scaler_, warnings_};
   init::Workload workload_;
-  std::vector<std::unique_ptr<init::LiveGroup>> groups_;    // as in workload_
-  std::vector<std::unique_ptr<init::LiveGroup>> left_out_;  // their requests can still be in flight
+  init::GroupMatches matches_;  // with --workloads
   std::optional<timeseries::Series> load_;
   std::vector<std::string> load_notes_;
 };

@@ -12,6 +12,11 @@ struct InitOptions {
   KafkaOptions kafka;
   std::vector<std::string> groups;
   std::vector<std::string> excluded_groups;
+  bool all = false;
+  std::string workloads_file;
+  std::vector<std::string> names;  // patterns for the workloads that `all` selects
+  bool take_over = false;
+  std::string output_directory;
   std::string hpa_file;
   std::string scaled_object_file;
   std::vector<std::string> topics;

@@ -5,6 +5,7 @@
 #include "init/existing_hpa.h"
 #include "init/keda_options.h"
 #include "net/address_list.h"
+#include "yaml/writer.h"
 
 namespace gantry::init {
 namespace {
@@ -83,7 +84,7 @@ void keep_the_rest(const yaml::Node& node, ExistingScaledObject& out) {
 
 }  // namespace
 
-Result<ExistingScaledObject> read_existing_scaled_object(std::string_view text, const std::string& file) {
+Result<ExistingScaledObject> read_scaled_object_to_extend(std::string_view text, const std::string& file) {
   const auto node = read_only_object(text, file, "ScaledObject", "scaledobject");
   if (!node) return std::unexpected(node.error());
   if (node_at(&*node, {"spec", "advanced", "scalingModifiers", "formula"}) != nullptr) {
@@ -109,23 +110,33 @@ Result<ExistingScaledObject> read_existing_scaled_object(std::string_view text, 
   out.min_replicas = object.min_replica_count.value_or(0);
   keep_the_rest(checked, out);
   for (std::size_t i = 0; i < object.triggers.size(); ++i) {
-    if (object.triggers[i].source != "kafka" || object.triggers[i].type.starts_with("external")) {
-      out.other_triggers.push_back(node_at(&*node, {"spec", "triggers"})->items[i]);
-    } else if (const auto added = add_kafka_trigger(object.triggers[i], out); !added) {
-      return std::unexpected(in_context(file, added.error()));
-    }
+    KeptTrigger& kept = out.other_triggers.emplace_back(object.triggers[i]);
+    yaml::write_block(node_at(&*node, {"spec", "triggers"})->items[i], "    - ", kept.yaml);
   }
-  if (out.groups.empty())
-    return fail(Errc::invalid_argument, "{}: expected a trigger of type kafka or apache-kafka in {}", file, out.name);
+  out.max_replicas = object.max_replica_count;
+  out.states_maximum = node_at(&*node, {"spec", "maxReplicaCount"}) != nullptr;
+  out.parsed = std::move(object);
+  return out;
+}
+
+Result<ExistingScaledObject> read_existing_scaled_object(std::string_view text, const std::string& file) {
+  auto out = read_scaled_object_to_extend(text, file);
+  if (!out) return out;
+  for (const kube::Trigger& trigger : out->parsed.triggers) {
+    if (!is_kafka_trigger_of_keda(trigger)) continue;
+    if (const auto added = add_kafka_trigger(trigger, *out); !added)
+      return std::unexpected(in_context(file, added.error()));
+  }
+  if (out->groups.empty())
+    return fail(Errc::invalid_argument, "{}: expected a trigger of type kafka or apache-kafka in {}", file, out->name);
+  std::erase_if(out->other_triggers, [](const KeptTrigger& one) { return is_kafka_trigger_of_keda(one.parsed); });
   // Another trigger can ask for more replicas than there are partitions, up to KEDA's default maximum.
-  if (node_at(&*node, {"spec", "maxReplicaCount"}) != nullptr || !out.other_triggers.empty())
-    out.max_replicas = object.max_replica_count;
-  if (object.fallback) {
-    out.warnings.emplace_back(
+  if (!out->states_maximum && out->other_triggers.empty()) out->max_replicas.reset();
+  if (out->parsed.fallback) {
+    out->warnings.emplace_back(
         "fallback applies while Kafka cannot be read, but not while KEDA cannot reach Gantry's scaler; the workload "
         "then keeps its replicas");
   }
-  out.parsed = std::move(object);
   return out;
 }
 

@@ -1,4 +1,5 @@
-// A ScaledObject with KEDA's own Kafka triggers, which the generated object replaces under the same name. Pure.
+// A ScaledObject that the generated one replaces under the same name, with more triggers or with Gantry's in the place
+// of KEDA's own Kafka triggers. Pure.
 #pragma once
 
 #include <map>
@@ -8,6 +9,7 @@
 #include <vector>
 
 #include "base/error.h"
+#include "init/kept_trigger.h"
 #include "kube/scaled_object.h"
 
 namespace gantry::init {
@@ -26,6 +28,7 @@ struct ExistingScaledObject {
   kube::ScaleTargetRef target;
   std::int32_t min_replicas = 0;
   std::optional<std::int32_t> max_replicas;  // empty: only the partitions limited it
+  bool states_maximum = false;
   kube::ScaledObject parsed;
 
   // What the Kafka triggers state. A value that comes from the pod's environment is missing.
@@ -37,12 +40,15 @@ struct ExistingScaledObject {
   // These are written again as they are.
   std::vector<yaml::Entry> metadata;  // labels and annotations
   std::vector<yaml::Entry> spec;      // without the bounds and the triggers
-  std::vector<yaml::Node> other_triggers;
+  std::vector<KeptTrigger> other_triggers;
 
   std::vector<std::string> warnings;  // what must be moved by hand, and what is dropped
 };
 
 // Reads one ScaledObject from a manifest, or from the output of `kubectl get`. Errors: invalid_argument.
 Result<ExistingScaledObject> read_existing_scaled_object(std::string_view text, const std::string& file);
+
+// The same for an object that only gains triggers: it has no `groups`, and keeps all its triggers.
+Result<ExistingScaledObject> read_scaled_object_to_extend(std::string_view text, const std::string& file);
 
 }  // namespace gantry::init

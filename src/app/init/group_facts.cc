@@ -7,6 +7,12 @@
 
 namespace gantry::init {
 
+Topics GroupFacts::topic_names() const {
+  Topics names;
+  for (const auto& [name, topic] : topics) names.insert(name);
+  return names;
+}
+
 std::int32_t GroupFacts::most_queues() const {
   std::int32_t most = 0;
   for (const auto& [name, topic] : topics) most = std::max(most, topic.queues);

@@ -40,6 +40,7 @@ struct GroupFacts {
   std::optional<std::int64_t> consumers;   // empty: the brokers cannot count them
   std::set<std::string> broker_addresses;  // "host:port"
   std::vector<std::string> warnings;
+  std::optional<std::int32_t> members_per_pod{};  // that do the main work; empty: the pods were not matched
 
   std::set<std::string> brokers;        // RocketMQ: the names of those that hold the topics
   bool starts_at_first_offset = false;  // RocketMQ: the consumers report CONSUME_FROM_FIRST_OFFSET
@@ -63,6 +64,7 @@ struct GroupFacts {
   // Kafka: partitions, as topic and id, that have records but no commit, although their member commits in others.
   std::set<std::pair<std::string, std::int32_t>> passed_over;
 
+  Topics topic_names() const;
   std::int32_t most_queues() const;  // of one topic
   std::int32_t all_queues() const;
   std::int32_t tasks() const;  // the members that can have work: queues that are assigned together count once

@@ -97,6 +97,7 @@ Result<void> GroupWatch::add(const Readings& readings, std::chrono::milliseconds
   }
   if (!facts_.consumers && replicas_) sample->members = *replicas_ * consumers_per_replica_;
   for (const auto& reading : readings) track_topic(*reading, at);
+  if (!samples_.empty() && at.count() - samples_.back().at_ms < sample_interval_.count()) return {};
   for (const auto& part : split_.split(readings, consumers_per_replica_, replicas_)) {
     Listener& listener = listeners_[part.name];
     listener.consumers_per_replica = part.consumers_per_replica;

@@ -35,6 +35,9 @@ class GroupWatch {
   // An incomplete reading is left out, with a warning. Fails if the group turns out to broadcast.
   Result<void> add(const Readings& readings, std::chrono::milliseconds at);
 
+  // Saves memory: of readings that are closer together, only the commits are looked at.
+  void set_sample_interval(std::chrono::milliseconds interval) { sample_interval_ = interval; }
+
   // With what has changed meanwhile: its brokers, and whether it uses POP.
   const GroupFacts& facts() const { return facts_; }
   Measurements measurements() const;
@@ -46,6 +49,7 @@ class GroupWatch {
   GroupFacts facts_;
   int consumers_per_replica_;
   std::optional<std::int32_t> replicas_;
+  std::chrono::milliseconds sample_interval_{0};
   CommitTimer commits_;
   triggers::FlowSampler sampler_;
   std::vector<scaling::FlowSample> samples_;  // the caller limits their number

@@ -2,7 +2,7 @@
 
 #include "base/list_text.h"
 #include "base/parse_number.h"
-#include "init/live_group.h"
+#include "init/live_cluster.h"
 #include "kafka/groups/background_topics.h"
 #include "kafka/groups/group_status.h"
 #include "kafka/reader/lag_reader.h"
@@ -70,90 +70,153 @@ void add_kafka_members(const kafka::GroupLag& group, GroupFacts& facts) {
     facts.warnings.push_back(fmt::format("the group has offsets in {}, but no assignment", list_text(abandoned)));
 }
 
-class KafkaGroup : public LiveGroup {
- public:
-  KafkaGroup(kafka::ConnectionSettings settings, std::string group)
-      : reader_(std::move(settings), {}),
-        query_{.group = std::move(group),
-               .with_age = false,
-               .repeated = true,
-               .with_tasks = true,
-               .with_compaction = true} {}
+kafka::LagQuery lag_query(const std::string& group, Topics topics) {
+  return {.group = group,
+          .topics = std::move(topics),
+          .with_age = false,
+          .repeated = true,
+          .with_tasks = true,
+          .with_compaction = true};
+}
 
-  Result<GroupFacts> inspect(Topics topics) override {
-    GroupFacts facts;
-    facts.is_kafka = true;
-    facts.group = query_.group;
-    const auto metadata = reader_.admin().metadata();
-    if (!metadata) return std::unexpected(metadata.error());
-    for (const auto& [id, address] : (*metadata)->brokers) broker_addresses_.insert(address);
-    query_.topics.clear();
-    auto group = std::move(reader_.read({query_}).front());
-    if (!group && (topics.empty() || group.error().code != Errc::not_found)) return std::unexpected(group.error());
-    if (group) add_kafka_members(*group, facts);
-    query_.topics = topics.empty() ? facts.consumed : std::move(topics);
-    group = std::move(reader_.read({query_}).front());
-    if (!group) return std::unexpected(group.error());
-    background_ = kafka::find_background_topics(*group);
-    for (const lag::LagReading& reading : kafka::to_topic_readings(*group, 0, background_)) {
-      if (!reading.lag) return fail(Errc::unavailable, "{}", reading.unknown.front());
-      facts.topics[reading.topic] = {
-          .queues = static_cast<std::int32_t>(reading.queues.size()),
-          .internal = reading.internal,
-          .task_group = reading.task_group,
-          .background = reading.background,
-          .is_generated = reading.internal || kafka::is_retry_topic(reading.topic, query_.topics),
-          .compacted = reading.compacted};
-      if (!reading.internal && !group->is_compacted.contains(reading.topic))
-        facts.topics[reading.topic].compacted.reset();
-      facts.consumers = reading.consumers;
+Result<void> add_kafka_topics(const kafka::GroupLag& group, GroupFacts& facts) {
+  const Topics names = group.topics();
+  for (const lag::LagReading& reading : kafka::to_topic_readings(group, 0, kafka::find_background_topics(group))) {
+    if (!reading.lag) return fail(Errc::unavailable, "{}", reading.unknown.front());
+    facts.topics[reading.topic] = {.queues = static_cast<std::int32_t>(reading.queues.size()),
+                                   .internal = reading.internal,
+                                   .task_group = reading.task_group,
+                                   .background = reading.background,
+                                   .is_generated = reading.internal || kafka::is_retry_topic(reading.topic, names),
+                                   .compacted = reading.compacted};
+    if (!reading.internal && !group.is_compacted.contains(reading.topic)) facts.topics[reading.topic].compacted.reset();
+    facts.consumers = reading.consumers;
+  }
+  facts.has_commits = group.has_commits();
+  for (const kafka::TopicPartition& partition : kafka::passed_over_partitions(group))
+    facts.passed_over.emplace(partition.topic, partition.id);
+  if (std::string awaited = kafka::what_group_awaits(group); !awaited.empty())
+    facts.warnings.push_back(std::move(awaited));
+  facts.knows_tasks = !group.streams.subtopology_of.empty() || !group.assigned_together.empty();
+  if (group.description) facts.assignor = group.description->assignor;
+  return {};
+}
+
+Readings readings_of(const Result<kafka::GroupLag>& group, const GroupFacts& facts) {
+  if (!group) return {std::unexpected(group.error())};
+  Topics background;
+  for (const auto& [name, topic] : facts.topics) {
+    if (topic.background) background.insert(name);
+  }
+  const std::vector<lag::LagReading> topics = kafka::to_topic_readings(*group, 0, background);
+  return {topics.begin(), topics.end()};
+}
+
+class KafkaGroups : public LiveCluster {
+ public:
+  explicit KafkaGroups(kafka::ConnectionSettings settings) : reader_(std::move(settings), {}) {}
+
+  std::vector<Result<GroupFacts>> inspect(const std::vector<GroupQuery>& queries) override {
+    const auto metadata = read_metadata();
+    if (!metadata) return std::vector<Result<GroupFacts>>(queries.size(), std::unexpected(metadata.error()));
+    std::vector<Result<GroupFacts>> all = inspect_members(queries);
+    std::vector<kafka::LagQuery> counted;
+    for (std::size_t i = 0; i < queries.size(); ++i) {
+      if (all[i])
+        counted.push_back(
+            lag_query(queries[i].group, queries[i].topics.empty() ? all[i]->consumed : queries[i].topics));
     }
-    facts.has_commits = group->has_commits();
-    for (const kafka::TopicPartition& partition : kafka::passed_over_partitions(*group))
-      facts.passed_over.emplace(partition.topic, partition.id);
-    if (std::string awaited = kafka::what_group_awaits(*group); !awaited.empty())
-      facts.warnings.push_back(std::move(awaited));
-    facts.knows_tasks = !group->streams.subtopology_of.empty() || !group->assigned_together.empty();
-    if (group->description) facts.assignor = group->description->assignor;
-    facts.uses_streams_protocol = uses_streams_protocol(*group);
-    facts.is_streams = facts.stream_threads || facts.uses_streams_protocol ||
-                       std::ranges::any_of(facts.consumed, [&](const std::string& topic) {
-                         return kafka::is_repartition_topic(topic, facts.group);
-                       });
-    if (facts.is_streams) {
-      const auto largest = kafka::largest_changelog(reader_.admin(), facts.group, **metadata);
-      if (!largest) facts.warnings.push_back("the size of the state is unknown: " + largest.error().message);
-      facts.changelog_records = largest.value_or(std::nullopt).value_or(0);
+    if (counted.empty()) return all;
+    const std::vector<Result<kafka::GroupLag>> groups = reader_.read(counted);
+    auto next = groups.begin();
+    for (Result<GroupFacts>& facts : all) {
+      if (!facts) continue;
+      const Result<kafka::GroupLag>& group = *next++;
+      const auto added = group ? add_kafka_topics(*group, *facts) : std::unexpected(group.error());
+      if (added) {
+        add_streams(*group, **metadata, *facts);
+      } else {
+        facts = std::unexpected(added.error());
+      }
     }
-    facts.broker_addresses = broker_addresses_;
-    return facts;
+    return all;
   }
 
-  Readings read() override {
-    const auto group = std::move(reader_.read({query_}).front());
-    if (!group) return {std::unexpected(group.error())};
-    const std::vector<lag::LagReading> topics = kafka::to_topic_readings(*group, 0, background_);
-    return {topics.begin(), topics.end()};
+  std::vector<TimedReadings> read(const std::vector<const GroupFacts*>& groups) override {
+    std::vector<kafka::LagQuery> queries;
+    queries.reserve(groups.size());
+    for (const GroupFacts* facts : groups) queries.push_back(lag_query(facts->group, facts->topic_names()));
+    const auto started_at = std::chrono::steady_clock::now();
+    const std::vector<Result<kafka::GroupLag>> lags = reader_.read(queries);
+    std::vector<TimedReadings> all;
+    all.reserve(groups.size());
+    for (std::size_t i = 0; i < groups.size(); ++i) all.push_back({readings_of(lags[i], *groups[i]), started_at});
+    return all;
   }
 
   // A coordinator knows a member's address, but not its process.
-  Result<GroupProcesses> read_all_processes() override {
+  Result<GroupMembers> read_members() override {
+    if (const auto metadata = read_metadata(); !metadata) return std::unexpected(metadata.error());
     const auto listed = reader_.admin().list_consumer_groups();
     if (!listed) return std::unexpected(listed.error());
     const std::vector<std::string> groups(listed->begin(), listed->end());
     const auto descriptions = reader_.admin().describe_groups(groups);
-    GroupProcesses all;
+    GroupMembers all;
     for (std::size_t i = 0; i < groups.size(); ++i) {
       if (!descriptions[i] && descriptions[i].error().code == Errc::not_found) continue;
       if (!descriptions[i]) return std::unexpected(in_context("group " + groups[i], descriptions[i].error()));
-      for (const kafka::GroupMember& member : descriptions[i]->members) all[groups[i]].insert({member.host, ""});
+      for (const kafka::GroupMember& member : descriptions[i]->members)
+        all[groups[i]].push_back({{member.host, ""}, member.client_id});
     }
+    for (const std::string& group : groups) all.try_emplace(group);
+    // The members of other protocols, such as KIP-1071, cannot be listed.
+    const kafka::GroupNames others = reader_.admin().list_groups().value_or(kafka::GroupNames());
+    for (const std::string& group : others.names) all.try_emplace(group);
     return all;
   }
 
   std::set<std::string> broker_addresses() override { return broker_addresses_; }
 
  private:
+  Result<std::shared_ptr<const kafka::ClusterMetadata>> read_metadata() {
+    auto metadata = reader_.admin().metadata();
+    if (!metadata) return metadata;
+    for (const auto& [id, address] : (*metadata)->brokers) broker_addresses_.insert(address);
+    return metadata;
+  }
+
+  // Reads all that each group consumes. A new group can be inspected only if its topics are named.
+  std::vector<Result<GroupFacts>> inspect_members(const std::vector<GroupQuery>& queries) {
+    std::vector<kafka::LagQuery> whole;
+    whole.reserve(queries.size());
+    for (const GroupQuery& query : queries) whole.push_back(lag_query(query.group, {}));
+    const std::vector<Result<kafka::GroupLag>> groups = reader_.read(whole);
+    std::vector<Result<GroupFacts>> all(queries.size());
+    for (std::size_t i = 0; i < queries.size(); ++i) {
+      all[i]->is_kafka = true;
+      all[i]->group = queries[i].group;
+      all[i]->broker_addresses = broker_addresses_;
+      if (groups[i]) {
+        add_kafka_members(*groups[i], *all[i]);
+      } else if (queries[i].topics.empty() || groups[i].error().code != Errc::not_found) {
+        all[i] = std::unexpected(groups[i].error());
+      }
+    }
+    return all;
+  }
+
+  void add_streams(const kafka::GroupLag& group, const kafka::ClusterMetadata& metadata, GroupFacts& facts) {
+    facts.uses_streams_protocol = uses_streams_protocol(group);
+    facts.is_streams = facts.stream_threads || facts.uses_streams_protocol ||
+                       std::ranges::any_of(facts.consumed, [&](const std::string& topic) {
+                         return kafka::is_repartition_topic(topic, facts.group);
+                       });
+    if (!facts.is_streams) return;
+    const auto largest = kafka::largest_changelog(reader_.admin(), facts.group, metadata);
+    if (!largest) facts.warnings.push_back("the size of the state is unknown: " + largest.error().message);
+    facts.changelog_records = largest.value_or(std::nullopt).value_or(0);
+  }
+
   // librdkafka neither describes a KIP-1071 group nor lists it among the consumer groups.
   bool uses_streams_protocol(const kafka::GroupLag& group) {
     if (group.description || group.description.error().code != Errc::not_found || !group.has_commits()) return false;
@@ -162,15 +225,13 @@ class KafkaGroup : public LiveGroup {
   }
 
   kafka::LagReader reader_;
-  kafka::LagQuery query_;
-  Topics background_;
   std::set<std::string> broker_addresses_;
 };
 
 }  // namespace
 
-std::unique_ptr<LiveGroup> kafka_group(kafka::ConnectionSettings settings, std::string group) {
-  return std::make_unique<KafkaGroup>(std::move(settings), std::move(group));
+std::unique_ptr<LiveCluster> kafka_cluster(kafka::ConnectionSettings settings) {
+  return std::make_unique<KafkaGroups>(std::move(settings));
 }
 
 }  // namespace gantry::init

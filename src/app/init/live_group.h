@@ -1,38 +1,37 @@
-// Reads a consumer group of a RocketMQ or Kafka cluster, and changes nothing there. Every call blocks.
+// One consumer group with a client of its own, as a trigger describes it. Every call blocks.
 #pragma once
 
-#include <memory>
-
-#include "init/group_facts.h"
-#include "init/siblings.h"
-#include "kafka/config/connection_settings.h"
-#include "rocketmq/cluster.h"
+#include "init/live_cluster.h"
 
 namespace gantry::init {
 
 class LiveGroup {
  public:
-  virtual ~LiveGroup() = default;
+  LiveGroup(std::unique_ptr<LiveCluster> cluster, std::string group)
+      : cluster_(std::move(cluster)), group_(std::move(group)) {}
 
-  // With no `topics`, inspects all that the group consumes. Fails if the group broadcasts, or a lag is unknown: the
-  // facts would be incomplete.
-  virtual Result<GroupFacts> inspect(Topics topics) = 0;
-
-  // The offsets and consumers of the topics that were last inspected.
-  virtual Readings read() = 0;
+  // These are as in LiveCluster.
+  Result<GroupFacts> inspect(Topics topics) { return std::move(cluster_->inspect({{group_, std::move(topics)}})[0]); }
+  std::set<std::string> broker_addresses() { return cluster_->broker_addresses(); }
 
   // The processes of every group in the cluster. Fails if some groups cannot be read.
-  virtual Result<GroupProcesses> read_all_processes() = 0;
+  Result<GroupProcesses> read_all_processes() {
+    const auto members = cluster_->read_members();
+    if (!members) return std::unexpected(members.error());
+    return processes_of(*members);
+  }
 
-  // "host:port" of the brokers that the cluster has named so far, also in a call that failed.
-  virtual std::set<std::string> broker_addresses() = 0;
+ private:
+  std::unique_ptr<LiveCluster> cluster_;
+  std::string group_;
 };
 
-// Runs the cluster's io_context during its calls.
-std::unique_ptr<LiveGroup> rocketmq_group(std::shared_ptr<rocketmq::Cluster> cluster, std::string group);
-// Stops the cluster, and lets its requests end while the objects that sent them still exist.
-void close(rocketmq::Cluster& cluster);
+inline std::unique_ptr<LiveGroup> rocketmq_group(std::shared_ptr<rocketmq::Cluster> cluster, std::string group) {
+  return std::make_unique<LiveGroup>(rocketmq_cluster(std::move(cluster)), std::move(group));
+}
 
-std::unique_ptr<LiveGroup> kafka_group(kafka::ConnectionSettings settings, std::string group);
+inline std::unique_ptr<LiveGroup> kafka_group(kafka::ConnectionSettings settings, std::string group) {
+  return std::make_unique<LiveGroup>(kafka_cluster(std::move(settings)), std::move(group));
+}
 
 }  // namespace gantry::init

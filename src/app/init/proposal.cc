@@ -22,6 +22,7 @@ constexpr std::int64_t kCommitIntervalSecondsMax = 3'600;
 // Pods on their node's network share its address. So the addresses count as pods only if they match the replicas, or if
 // the replicas are unknown and there are several. So does a single one whose client IDs come from one process.
 int members_per_pod(const Request& request, const GroupFacts& facts) {
+  if (facts.members_per_pod) return *facts.members_per_pod;
   const bool are_pods =
       request.replicas ? facts.even_hosts == *request.replicas : facts.even_hosts > 1 || facts.has_default_client_ids;
   return are_pods && !facts.is_streams ? facts.members_per_host : 1;
@@ -234,7 +235,7 @@ class Proposer {
       return add("offsetResetPolicy", "latest",
                  fmt::format("measured: the members keep up, and leave the old records of {} unread", partitions));
     }
-    if (request_.min_replicas == 0)
+    if (request_.min_replicas == 0 || request_.idles_at_zero)
       return add("offsetResetPolicy", "latest", "ASSUMED: a replica runs while a partition has no commit");
     if (!facts_.passed_over.empty()) {
       warn(
@@ -275,6 +276,7 @@ class Proposer {
     const std::string value = std::to_string(per_replica_);
     if (request_.consumers_per_replica) return add("consumersPerReplica", value, "from --consumers-per-replica");
     if (facts_.stream_threads) return add("consumersPerReplica", value, "the stream threads of one instance");
+    if (facts_.members_per_pod) return add("consumersPerReplica", value, "each ready pod has this many members");
     if (facts_.is_streams) {
       warn("the stream threads cannot be counted; with num.stream.threads above 1, set --consumers-per-replica");
       return add("consumersPerReplica", value, "ASSUMED: the default of num.stream.threads");

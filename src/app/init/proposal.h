@@ -36,6 +36,7 @@ struct Request {
   std::optional<std::int32_t> replicas;  // today's
   std::optional<std::int32_t> consumers_per_replica;
   std::string offset_reset_policy;  // of Kafka consumers
+  bool idles_at_zero = false;       // The existing ScaledObject has an idleReplicaCount of 0.
 };
 
 template <class T>

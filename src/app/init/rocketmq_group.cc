@@ -2,11 +2,12 @@
 
 #include "base/list_text.h"
 #include "init/blocking.h"
-#include "init/live_group.h"
+#include "init/live_cluster.h"
 #include "lag/rocketmq_lag.h"
 #include "queueing/topic_names.h"
 #include "rocketmq/client_endpoint.h"
-#include "rocketmq/gather.h"
+#include "rocketmq/cluster_groups.h"
+#include "rocketmq/for_each.h"
 
 namespace gantry::init {
 namespace {
@@ -29,47 +30,6 @@ boost::asio::awaitable<Result<BrokerView>> read_broker_view(rocketmq::AdminQueri
   if (!topics) co_return std::unexpected(in_context(name, topics.error()));
   view.committed_topics = std::move(*topics);
   co_return view;
-}
-
-boost::asio::awaitable<Result<GroupProcesses>> read_processes(rocketmq::AdminQueries admin, std::string address,
-                                                              std::vector<std::string> groups) {
-  GroupProcesses found;
-  for (const std::string& group : groups) {
-    const auto consumers = co_await admin.consumer_connection(address, group);
-    if (!consumers && consumers.error().code == Errc::not_found) continue;
-    if (!consumers) co_return std::unexpected(in_context("group " + group, consumers.error()));
-    for (const wire::Connection& connection : consumers->connection_set)
-      found[group].insert(process_of_client(connection.client_id));
-  }
-  co_return found;
-}
-
-void merge_processes(Result<GroupProcesses>& all, Result<GroupProcesses> part) {
-  if (!all) return;
-  if (!part) {
-    all = std::unexpected(part.error());
-    return;
-  }
-  for (auto& [group, processes] : *part) (*all)[group].merge(processes);
-}
-
-// Brokers have no request for the members of all groups, so each group is queried.
-boost::asio::awaitable<Result<GroupProcesses>> read_broker_processes(std::shared_ptr<rocketmq::Cluster> cluster,
-                                                                     std::string address) {
-  constexpr std::size_t kInFlightMax = 16;
-  rocketmq::AdminQueries admin(cluster);
-  const auto groups = co_await admin.groups(address);
-  if (!groups) co_return std::unexpected(groups.error());
-  std::vector<std::vector<std::string>> shares(kInFlightMax);
-  std::size_t count = 0;
-  for (const auto& [group, config] : groups->subscription_group_table) shares[count++ % kInFlightMax].push_back(group);
-  std::vector<boost::asio::awaitable<Result<GroupProcesses>>> reads;
-  reads.reserve(shares.size());
-  for (auto& share : shares) reads.push_back(read_processes(admin, address, std::move(share)));
-  auto parts = co_await rocketmq::gather(cluster->io(), std::move(reads));
-  Result<GroupProcesses> all;
-  for (auto& part : parts) merge_processes(all, std::move(part));
-  co_return all;
 }
 
 // The views of all brokers, merged.
@@ -100,45 +60,81 @@ struct Subscriptions {
   }
 };
 
-class RocketmqGroup : public LiveGroup {
+class RocketmqGroups : public LiveCluster {
  public:
-  RocketmqGroup(std::shared_ptr<rocketmq::Cluster> cluster, std::string group)
-      : cluster_(std::move(cluster)), group_(std::move(group)), lag_(cluster_) {}
+  explicit RocketmqGroups(std::shared_ptr<rocketmq::Cluster> cluster) : cluster_(std::move(cluster)), lag_(cluster_) {}
 
-  Result<GroupFacts> inspect(Topics topics) override {
-    GroupFacts facts;
-    facts.group = group_;
-    const auto subscriptions = read_subscriptions();
-    facts.broker_addresses = broker_addresses_;
-    if (!subscriptions) return std::unexpected(subscriptions.error());
-    if (subscriptions->broadcasts) return fail(Errc::unimplemented, "{}", lag::kBroadcasts);
-    list_consumed_topics(*subscriptions, facts);
-    if (subscriptions->failure) {
-      if (topics.empty() && !facts.has_subscription) return std::unexpected(*subscriptions->failure);
-      facts.warnings.push_back("a broker could not be read: " + subscriptions->failure->message);
-    }
-    topics_ = topics.empty() ? facts.consumed : Topics();
-    for (const std::string& topic : topics) topics_.insert(cluster_->full_name(topic));
-    if (topics_.empty()) {
-      if (is_at_endpoint_) return fail(Errc::not_found, "this endpoint lists no topics of the group; pass --topic");
-      return fail(Errc::not_found,
-                  "the group has no consumers and no committed offsets; check its name with `gantry group list`, or "
-                  "start a consumer");
-    }
-    const Readings readings = read();
-    for (const auto& reading : readings) {
-      if (!reading && reading.error().code == Errc::not_found && topics_.size() > 1)
-        return fail(Errc::not_found, "{}; --topic selects the others", reading.error().message);
-      if (!reading) return std::unexpected(reading.error());
-      if (!reading->lag) return fail(Errc::unavailable, "topic {}: {}", reading->topic, reading->unknown.front());
-      add_topic(*reading, *subscriptions, facts);
-    }
-    facts.starts_at_first_offset = subscriptions->start_positions == std::set<std::string>{"CONSUME_FROM_FIRST_OFFSET"};
-    facts.hides_start = subscriptions->hides_start;
-    return facts;
+  std::vector<Result<GroupFacts>> inspect(const std::vector<GroupQuery>& queries) override {
+    rocketmq::AdminQueries admin(cluster_);
+    const auto info = run_blocking(cluster_->io(), admin.cluster_info());
+    if (!info && !rocketmq::is_refusal(info.error()))
+      return std::vector<Result<GroupFacts>>(queries.size(), std::unexpected(info.error()));
+    const wire::ClusterInfo* brokers = info ? &*info : nullptr;
+    return for_each_group<Result<GroupFacts>>(queries.size(),
+                                              [&](std::size_t i) { return inspect_group(queries[i], brokers); });
   }
 
-  Readings read() override {
+  std::vector<TimedReadings> read(const std::vector<const GroupFacts*>& groups) override {
+    return for_each_group<TimedReadings>(
+        groups.size(), [&](std::size_t i) { return read_topics(groups[i]->group, groups[i]->topic_names()); });
+  }
+
+  Result<GroupMembers> read_members() override {
+    const auto groups = run_blocking(cluster_->io(), rocketmq::read_cluster_groups(cluster_));
+    if (!groups) return std::unexpected(groups.error());
+    GroupMembers all;
+    for (const auto& [name, group] : *groups) {
+      std::vector<Member>& members = all[name];
+      for (const std::string& id : group.client_ids()) members.push_back({process_of_client(id), id});
+    }
+    return all;
+  }
+
+  std::set<std::string> broker_addresses() override { return broker_addresses_; }
+
+ private:
+  template <class T>
+  std::vector<T> for_each_group(std::size_t count, rocketmq::IndexedWork<T> work) {
+    boost::asio::io_context& io = cluster_->io();
+    return run_blocking(io, rocketmq::for_each(io, count, rocketmq::kGroupsInFlightMax, std::move(work)));
+  }
+
+  // `brokers` is null at an endpoint, which refuses admin requests.
+  boost::asio::awaitable<Result<GroupFacts>> inspect_group(const GroupQuery& query, const wire::ClusterInfo* brokers) {
+    GroupFacts facts;
+    facts.group = query.group;
+    const Subscriptions subscriptions = co_await read_subscriptions(cluster_->full_name(query.group), brokers);
+    facts.broker_addresses = broker_addresses_;
+    if (subscriptions.broadcasts) co_return fail(Errc::unimplemented, "{}", lag::kBroadcasts);
+    list_consumed_topics(subscriptions, facts);
+    if (subscriptions.failure) {
+      if (query.topics.empty() && !facts.has_subscription) co_return std::unexpected(*subscriptions.failure);
+      facts.warnings.push_back("a broker could not be read: " + subscriptions.failure->message);
+    }
+    Topics topics = query.topics.empty() ? facts.consumed : Topics();
+    for (const std::string& topic : query.topics) topics.insert(cluster_->full_name(topic));
+    if (topics.empty()) {
+      if (brokers == nullptr)
+        co_return fail(Errc::not_found, "this endpoint lists no topics of the group; pass --topic");
+      co_return fail(Errc::not_found,
+                     "the group has no consumers and no committed offsets; check its name with `gantry group list`, or "
+                     "start a consumer");
+    }
+    const TimedReadings first = co_await read_topics(query.group, topics);
+    for (const auto& reading : first.readings) {
+      if (!reading && reading.error().code == Errc::not_found && topics.size() > 1)
+        co_return fail(Errc::not_found, "{}; --topic selects the others", reading.error().message);
+      if (!reading) co_return std::unexpected(reading.error());
+      if (!reading->lag) co_return fail(Errc::unavailable, "topic {}: {}", reading->topic, reading->unknown.front());
+      add_topic(*reading, subscriptions, facts);
+    }
+    facts.starts_at_first_offset = subscriptions.start_positions.size() == 1 &&
+                                   subscriptions.start_positions.contains("CONSUME_FROM_FIRST_OFFSET");
+    facts.hides_start = subscriptions.hides_start;
+    co_return facts;
+  }
+
+  boost::asio::awaitable<TimedReadings> read_topics(std::string group, Topics topics) {
     constexpr lag::LagNeeds kNeeds{.age = false,
                                    .retry = true,
                                    .dead_letter = false,
@@ -146,53 +142,35 @@ class RocketmqGroup : public LiveGroup {
                                    .own_share = true,
                                    .reports = true,
                                    .waits_for_reports = true};
+    TimedReadings out;
+    out.started_at = std::chrono::steady_clock::now();
     std::vector<boost::asio::awaitable<Result<lag::LagReading>>> reads;
-    for (const std::string& topic : topics_)
-      reads.push_back(lag_.read({topic, group_, lag::OffsetResetPolicy::earliest, kNeeds}));
-    return run_blocking(cluster_->io(), rocketmq::gather(cluster_->io(), std::move(reads)));
+    for (const std::string& topic : topics)
+      reads.push_back(lag_.read({topic, group, lag::OffsetResetPolicy::earliest, kNeeds}));
+    out.readings = co_await rocketmq::gather(cluster_->io(), std::move(reads));
+    co_return out;
   }
 
-  Result<GroupProcesses> read_all_processes() override {
-    rocketmq::AdminQueries admin(cluster_);
-    const auto masters = run_blocking(cluster_->io(), admin.masters());
-    if (!masters) return std::unexpected(masters.error());
-    std::vector<boost::asio::awaitable<Result<GroupProcesses>>> reads;
-    for (const auto& [name, address] : *masters) reads.push_back(read_broker_processes(cluster_, address));
-    Result<GroupProcesses> all;
-    for (auto& part : run_blocking(cluster_->io(), rocketmq::gather(cluster_->io(), std::move(reads))))
-      merge_processes(all, std::move(part));
-    return all;
-  }
-
-  std::set<std::string> broker_addresses() override { return broker_addresses_; }
-
- private:
-  Result<Subscriptions> read_subscriptions() {
-    rocketmq::AdminQueries admin(cluster_);
-    const auto info = run_blocking(cluster_->io(), admin.cluster_info());
-    is_at_endpoint_ = !info && rocketmq::is_refusal(info.error());
-    if (!info && !is_at_endpoint_) return std::unexpected(info.error());
+  boost::asio::awaitable<Subscriptions> read_subscriptions(std::string group, const wire::ClusterInfo* brokers) {
+    const rocketmq::AdminQueries admin(cluster_);
     Subscriptions subscriptions;
-    if (is_at_endpoint_) {  // It knows the consumers itself, so the request needs no broker's name.
-      const std::string& address = cluster_->name_servers().front();
-      const auto view = run_blocking(
-          cluster_->io(),
-          read_broker_view(admin, address, rocketmq::behind_endpoint(address, ""), cluster_->full_name(group_)));
-      subscriptions.add(view);
-      return subscriptions;
-    }
     std::vector<boost::asio::awaitable<Result<BrokerView>>> reads;
-    for (const auto& [name, broker] : info->broker_addr_table) {
-      for (const auto& [id, address] : broker.broker_addrs) broker_addresses_.insert(address);
-      if (const std::string* master = rocketmq::master_of(broker)) {
-        reads.push_back(read_broker_view(admin, name, *master, cluster_->full_name(group_)));
-      } else {
-        subscriptions.add(fail(Errc::unavailable, "{} has no master", name));
+    if (brokers == nullptr) {  // An endpoint knows the consumers itself, so the request needs no broker's name.
+      const std::string& address = cluster_->name_servers().front();
+      reads.push_back(read_broker_view(admin, address, rocketmq::behind_endpoint(address, ""), group));
+    } else {
+      for (const auto& [name, broker] : brokers->broker_addr_table) {
+        for (const auto& [id, address] : broker.broker_addrs) broker_addresses_.insert(address);
+        if (const std::string* master = rocketmq::master_of(broker)) {
+          reads.push_back(read_broker_view(admin, name, *master, group));
+        } else {
+          subscriptions.add(fail(Errc::unavailable, "{} has no master", name));
+        }
       }
     }
-    for (const auto& view : run_blocking(cluster_->io(), rocketmq::gather(cluster_->io(), std::move(reads))))
-      subscriptions.add(view);
-    return subscriptions;
+    const auto views = co_await rocketmq::gather(cluster_->io(), std::move(reads));
+    for (const Result<BrokerView>& view : views) subscriptions.add(view);
+    co_return subscriptions;
   }
 
   static void list_consumed_topics(const Subscriptions& subscriptions, GroupFacts& facts) {
@@ -228,17 +206,14 @@ class RocketmqGroup : public LiveGroup {
   }
 
   std::shared_ptr<rocketmq::Cluster> cluster_;
-  std::string group_;
   lag::RocketmqLag lag_;
-  Topics topics_;
-  bool is_at_endpoint_ = false;
   std::set<std::string> broker_addresses_;
 };
 
 }  // namespace
 
-std::unique_ptr<LiveGroup> rocketmq_group(std::shared_ptr<rocketmq::Cluster> cluster, std::string group) {
-  return std::make_unique<RocketmqGroup>(std::move(cluster), std::move(group));
+std::unique_ptr<LiveCluster> rocketmq_cluster(std::shared_ptr<rocketmq::Cluster> cluster) {
+  return std::make_unique<RocketmqGroups>(std::move(cluster));
 }
 
 void close(rocketmq::Cluster& cluster) {

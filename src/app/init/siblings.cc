@@ -6,8 +6,16 @@
 
 namespace gantry::init {
 
+GroupProcesses processes_of(const GroupMembers& groups) {
+  GroupProcesses all;
+  for (const auto& [group, members] : groups) {
+    for (const Member& member : members) all[group].insert(member.process);
+  }
+  return all;
+}
+
 ClientProcess process_of_client(std::string_view client_id) {
-  return {queueing::host_of_client(client_id), queueing::pid_of_client(client_id)};
+  return {queueing::host_of_client(queueing::shown_client_id(client_id)), queueing::pid_of_client(client_id)};
 }
 
 std::vector<Sibling> find_siblings(const GroupProcesses& all, const std::set<std::string>& groups) {

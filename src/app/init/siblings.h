@@ -21,6 +21,15 @@ struct ClientProcess {
 // The processes of each group that has members.
 using GroupProcesses = std::map<std::string, std::set<ClientProcess>>;
 
+struct Member {
+  ClientProcess process;
+  std::string client_id;  // It can hold a secret, so it is never printed.
+};
+
+using GroupMembers = std::map<std::string, std::vector<Member>>;
+
+GroupProcesses processes_of(const GroupMembers& groups);
+
 // Reads the client IDs of RocketMQ's clients, such as HOST@PID#TIME and HOST@PID@INDEX@TIME.
 ClientProcess process_of_client(std::string_view client_id);
 

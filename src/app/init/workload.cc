@@ -19,6 +19,61 @@ Result<void> check_hpa(const Request& request, const ExistingHpa& hpa) {
               hpa.name, hpa.other_metrics.front().find("type")->text);
 }
 
+bool converts_triggers(const Workload& workload) {
+  return workload.scaled_object && !workload.scaled_object->groups.empty();
+}
+
+Result<void> check_converted_groups(const Workload& workload) {
+  for (const auto& [name, replaced] : workload.scaled_object->groups) {
+    const auto has_name = [&name](const WatchedGroup& group) { return group.facts.group == name; };
+    if (!name.empty() && std::ranges::none_of(workload.groups, has_name))
+      return fail(Errc::invalid_argument, "the ScaledObject would lose its trigger for group {}", name);
+  }
+  return {};
+}
+
+// An earlier file is newer than the object in the cluster, so its triggers win.
+void keep_triggers(const Request& request, const Workload& workload, WorkloadProposal& out) {
+  const auto is_written = [&](const KeptTrigger& kept) {
+    return is_trigger_of_gantry(kept.parsed) && std::ranges::any_of(workload.groups, [&](const WatchedGroup& group) {
+             return counts_group(kept.parsed, {group.facts.is_kafka, request.access.addresses}, group.facts.group);
+           });
+  };
+  std::vector<KeptTrigger> earlier = workload.earlier ? workload.earlier->triggers : std::vector<KeptTrigger>();
+  std::erase_if(earlier, is_written);
+  if (workload.scaled_object) out.kept_triggers = workload.scaled_object->other_triggers;
+  std::erase_if(out.kept_triggers, [&](const KeptTrigger& kept) {
+    const auto replaces_it = [&](const KeptTrigger& newer) { return is_same_trigger(newer.parsed, kept.parsed); };
+    return is_written(kept) || std::ranges::any_of(earlier, replaces_it);
+  });
+  out.extends_earlier_file = !earlier.empty();
+  std::ranges::move(earlier, std::back_inserter(out.kept_triggers));
+  if (!out.extends_earlier_file) return;
+  out.grows_in_one_step |= workload.earlier->grows_in_one_step;
+  out.shrinks_quickly |= workload.earlier->shrinks_quickly;
+}
+
+void raise_to(const Reasoned<std::int32_t>& lowest, Reasoned<std::int32_t>& bound) {
+  if (lowest.value > bound.value) bound = lowest;
+}
+
+// The maximum of an existing autoscaler stays, because it may protect what the workload calls.
+void raise_bounds(const Request& request, const Workload& workload, WorkloadProposal& out) {
+  const bool has_autoscaler = workload.hpa || workload.scaled_object;
+  const std::int32_t today = workload.replicas.value_or(0);
+  if (!request.min_replicas) {
+    for (const Reasoned<std::int32_t>& lowest : workload.lowest_minimums) raise_to(lowest, out.min_replicas);
+    if (out.extends_earlier_file) raise_to({workload.earlier->min_replicas, "from an earlier run"}, out.min_replicas);
+    if (!has_autoscaler && !workload.unmeasured.empty()) {
+      raise_to({today, "today's replicas: no trigger counts " + list_text(workload.unmeasured)}, out.min_replicas);
+    }
+  }
+  if (request.max_replicas || workload.hpa || (workload.scaled_object && workload.scaled_object->max_replicas)) return;
+  raise_to({today, "today's replicas, although not all of them get work"}, out.max_replicas);
+  if (out.extends_earlier_file) raise_to({workload.earlier->max_replicas, "from an earlier run"}, out.max_replicas);
+  raise_to({out.min_replicas.value, "the minimum"}, out.max_replicas);
+}
+
 // Returns why the workload must keep a replica. Empty: the triggers cover all its groups.
 std::string warn_of_left_out(const Workload& workload, std::vector<std::string>& warnings) {
   std::set<std::string> names;
@@ -50,10 +105,16 @@ void choose_bounds(const Request& request, const Workload& workload, WorkloadPro
   out.max_replicas = with_group(largest, largest->max_replicas);
   const std::string uncovered = warn_of_left_out(workload, out.warnings);
   if (!request.min_replicas && out.min_replicas.value == 0 && !uncovered.empty()) out.min_replicas = {1, uncovered};
-  if (!workload.hpa && !widest->maximum_warning.empty()) out.warnings.push_back(widest->maximum_warning);
+  const bool keeps_size = !request.max_replicas && workload.is_from_inventory;
+  if (!workload.hpa && !keeps_size && !widest->maximum_warning.empty()) out.warnings.push_back(widest->maximum_warning);
   if (const auto& object = workload.scaled_object) {
     const std::string reason = "from the ScaledObject " + object->name;
-    if (!request.min_replicas) out.min_replicas = {object->min_replicas, reason};
+    if (!request.min_replicas && (converts_triggers(workload) || object->min_replicas >= out.min_replicas.value))
+      out.min_replicas = {object->min_replicas, reason};
+    if (!request.max_replicas && !converts_triggers(workload) && out.max_replicas.value > object->max_replicas) {
+      out.warnings.push_back(fmt::format("the object keeps its maxReplicaCount, although the new triggers could use {}",
+                                         plural(out.max_replicas.value, "replica")));
+    }
     if (!request.max_replicas && object->max_replicas) out.max_replicas = {*object->max_replicas, reason};
     if (!request.max_replicas && out.max_replicas.value < out.min_replicas.value) out.max_replicas = out.min_replicas;
     if (!request.max_replicas && !object->max_replicas) {
@@ -72,7 +133,7 @@ void choose_bounds(const Request& request, const Workload& workload, WorkloadPro
 void warn_of_other_members(const Request& request, std::int32_t replicas, const GroupFacts& facts,
                            std::vector<std::string>& warnings) {
   const std::int64_t own = std::int64_t{replicas} * consumers_per_replica(request, facts);
-  if (facts.consumers <= own) return;
+  if (facts.consumers <= own || facts.members_per_pod) return;
   const std::string share = own > 0 ? fmt::format("{:.2g}", static_cast<double>(own) / *facts.consumers) : "0.5";
   warnings.push_back(fmt::format(
       "group {} has {}, but the workload has {}; if another workload shares the group, add groupShare: \"{}\" to "
@@ -175,11 +236,13 @@ Request request_for_found_groups(Request request) {
 Result<WorkloadProposal> propose_workload(const Request& request, const Workload& workload) {
   if (const auto valid = workload.hpa ? check_hpa(request, *workload.hpa) : Result<void>(); !valid)
     return std::unexpected(valid.error());
+  if (const auto valid = converts_triggers(workload) ? check_converted_groups(workload) : Result<void>(); !valid)
+    return std::unexpected(valid.error());
   WorkloadProposal out;
   for (const WatchedGroup& group : workload.groups) {
     const Request own = group.is_named ? request : request_for_found_groups(request);
-    auto proposal = workload.scaled_object ? propose_replacement(own, group, replaced_group(workload, group))
-                                           : propose(own, group.facts, group.measured);
+    auto proposal = converts_triggers(workload) ? propose_replacement(own, group, replaced_group(workload, group))
+                                                : propose(own, group.facts, group.measured);
     const bool is_alone = workload.groups.size() == 1;
     if (!proposal)
       return std::unexpected(is_alone ? proposal.error() : in_context("group " + group.facts.group, proposal.error()));
@@ -189,7 +252,9 @@ Result<WorkloadProposal> propose_workload(const Request& request, const Workload
     out.grows_in_one_step = out.grows_in_one_step || group.facts.cooperative_poll_records > 0;
   }
   if (workload.scaled_object) std::ranges::copy(workload.scaled_object->warnings, std::back_inserter(out.warnings));
+  keep_triggers(request, workload, out);
   choose_bounds(request, workload, out);
+  if (workload.is_from_inventory) raise_bounds(request, workload, out);
   warn_of_operations(request, workload, out.warnings);
   if (out.min_replicas.value > out.max_replicas.value) {
     return fail(Errc::invalid_argument, "the minimum of {} ({}) is above the maximum of {} ({}); set both",
@@ -199,6 +264,10 @@ Result<WorkloadProposal> propose_workload(const Request& request, const Workload
   if (!workload.groups.front().facts.is_kafka && out.min_replicas.value == 0)
     out.trigger_type = {"external-push", "starts the first replica as soon as a message arrives"};
   warn_of_settings(workload, out);
+  if (!out.extends_earlier_file) return out;
+  for (const std::string& warning : workload.earlier->warnings) {
+    if (std::ranges::count(out.warnings, warning) == 0) out.warnings.push_back(warning);
+  }
   return out;
 }
 

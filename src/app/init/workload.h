@@ -14,6 +14,16 @@ struct WatchedGroup {
   bool is_named = true;  // by the user; otherwise it was found in the same processes
 };
 
+// What an earlier run has written for the workload, perhaps for another cluster.
+struct EarlierFile {
+  std::vector<KeptTrigger> triggers;  // Gantry's
+  std::int32_t min_replicas = 0;
+  std::int32_t max_replicas = 0;
+  bool grows_in_one_step = false;
+  bool shrinks_quickly = false;
+  std::vector<std::string> warnings;
+};
+
 struct Workload {
   std::vector<WatchedGroup> groups;             // at least one; the named ones first
   std::map<std::string, std::string> left_out;  // groups that it runs, or may run, with the reason why they are
@@ -21,6 +31,14 @@ struct Workload {
   std::optional<ExistingHpa> hpa;
   std::optional<std::int32_t> replicas{};  // by the API server
   std::optional<ExistingScaledObject> scaled_object{};
+
+  // These are known with --workloads.
+  bool is_from_inventory = false;
+  std::string object_name{};  // of a new ScaledObject; empty: the workload's
+  std::int64_t cpu_request_millicores = 0;
+  std::vector<Reasoned<std::int32_t>> lowest_minimums{};
+  std::set<std::string> unmeasured{};  // of `left_out`: groups that may need all of today's replicas
+  std::optional<EarlierFile> earlier{};
 };
 
 struct WorkloadProposal {
@@ -28,6 +46,8 @@ struct WorkloadProposal {
   Reasoned<std::int32_t> max_replicas;
   Reasoned<std::string> trigger_type;
   std::vector<Proposal> groups;  // as in Workload::groups
+  std::vector<KeptTrigger> kept_triggers;
+  bool extends_earlier_file = false;  // Some of those are from Workload::earlier.
   std::vector<std::string> warnings;
   bool grows_in_one_step = false;  // The HPA must not divide a scale-out.
   bool shrinks_quickly = false;    // The HPA follows a lower request after one minute instead of five.

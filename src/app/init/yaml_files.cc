@@ -42,6 +42,7 @@ class YamlLines {
   void item(std::size_t indent, const yaml::Node& node) {
     yaml::write_block(node, std::string(indent, ' ') + "- ", text_);
   }
+  void lines(std::string_view text) { text_ += text; }
   const std::string& text() const { return text_; }
 
  private:
@@ -124,49 +125,88 @@ void write_behavior(YamlLines& out, std::size_t indent, const std::optional<Exis
           fmt::format("policies: [{{type: Pods, value: {}, periodSeconds: 15}}]", proposal.max_replicas.value));
 }
 
-void write_scaled_object(YamlLines& out, const Request& request, const std::optional<ExistingHpa>& hpa,
+// Empty if it is unknown.
+std::string cpu_request_text(const Workload& workload) {
+  const std::int64_t millicores = workload.cpu_request_millicores;
+  if (millicores == 0) return {};
+  return millicores % 1'000 == 0 ? std::to_string(millicores / 1'000) : fmt::format("{}m", millicores);
+}
+
+constexpr std::string_view kCpuRequestAnnotation = "gantry/cpu-request";
+
+// `existing` is null if the object has no annotations yet.
+void write_annotations(YamlLines& out, const Workload& workload, const yaml::Node* existing) {
+  const std::string cpu = cpu_request_text(workload);
+  if (existing == nullptr && cpu.empty() && !workload.hpa) return;
+  out.add(2, "annotations:");
+  if (existing != nullptr) {
+    for (const yaml::Entry& entry : existing->entries) {
+      if (cpu.empty() || entry.key != kCpuRequestAnnotation) out.entry(4, entry);
+    }
+  }
+  if (!cpu.empty()) out.string(4, kCpuRequestAnnotation, cpu, "of one pod; gantry survey -f counts core-hours with it");
+  if (workload.hpa)
+    out.string(4, "scaledobject.keda.sh/transfer-hpa-ownership", "true", "deleting this object also deletes the HPA");
+}
+
+// Added triggers come last, because KEDA names each metric by its trigger's position.
+void write_triggers(YamlLines& out, const Request& request, const WorkloadProposal& proposal, bool are_added) {
+  const auto write_kept = [&] {
+    for (const KeptTrigger& trigger : proposal.kept_triggers) out.lines(trigger.yaml);
+  };
+  out.add(2, "triggers:");
+  if (are_added) write_kept();
+  for (const LagMetric& metric : lag_metrics(request, proposal))
+    write_lag_trigger(out, request, proposal.trigger_type, metric);
+  if (!are_added) write_kept();
+}
+
+void write_scaled_object(YamlLines& out, const Request& request, const Workload& workload,
                          const WorkloadProposal& proposal) {
   constexpr std::size_t kHpaNameMax = 63;
-  write_object_head(out, "keda.sh/v1alpha1", "ScaledObject", request.name, request);
-  if (hpa) {
-    out.add(2, "annotations:");
-    out.string(4, "scaledobject.keda.sh/transfer-hpa-ownership", "true", "deleting this object also deletes the HPA");
-  }
+  const std::optional<ExistingHpa>& hpa = workload.hpa;
+  const std::string& name = workload.object_name.empty() ? request.name : workload.object_name;
+  write_object_head(out, "keda.sh/v1alpha1", "ScaledObject", name, request);
+  write_annotations(out, workload, nullptr);
   write_scale_target(out, request);
   out.number(2, "minReplicaCount", proposal.min_replicas);
   out.number(2, "maxReplicaCount", proposal.max_replicas);
   // With a minimum above 0, it is safer that a deleted object leaves the replicas as they are.
   const bool restores = proposal.min_replicas.value == 0;
-  const bool names_hpa = hpa || ("keda-hpa-" + request.name).size() > kHpaNameMax;
+  const bool names_hpa = hpa || ("keda-hpa-" + name).size() > kHpaNameMax;
   const bool configures_hpa = names_hpa || proposal.grows_in_one_step || proposal.shrinks_quickly;
   if (restores || configures_hpa) out.add(2, "advanced:");
   if (restores) out.add(4, "restoreToOriginalReplicaCount: true", "deleting this object restores today's replicas");
   if (configures_hpa) out.add(4, "horizontalPodAutoscalerConfig:");
   if (names_hpa) {
-    out.string(6, "name", hpa ? hpa->name : request.name,
+    out.string(6, "name", hpa ? hpa->name : name,
                hpa ? "KEDA takes over this HPA" : "KEDA's default name would be too long");
   }
   write_behavior(out, 6, hpa, proposal);
-  out.add(2, "triggers:");
-  for (const LagMetric& metric : lag_metrics(request, proposal))
-    write_lag_trigger(out, request, proposal.trigger_type, metric);
+  write_triggers(out, request, proposal, true);
   if (!hpa) return;
   for (const kube::HpaMetric& metric : hpa->resource_metrics) write_resource_trigger(out, metric);
 }
 
 // Everything but the bounds and the Kafka triggers stays as it was, so that applying this replaces the object in place.
-void write_replacement(YamlLines& out, const Request& request, const ExistingScaledObject& object,
+void write_replacement(YamlLines& out, const Request& request, const Workload& workload,
                        const WorkloadProposal& proposal) {
+  const ExistingScaledObject& object = *workload.scaled_object;
   write_object_head(out, "keda.sh/v1alpha1", "ScaledObject", object.name, request);
-  for (const yaml::Entry& entry : object.metadata) out.entry(2, entry);
+  const yaml::Node* annotations = nullptr;
+  for (const yaml::Entry& entry : object.metadata) {
+    if (entry.key == "annotations") {
+      annotations = &entry.value;
+    } else {
+      out.entry(2, entry);
+    }
+  }
+  write_annotations(out, workload, annotations);
   out.add(0, "spec:");
   for (const yaml::Entry& entry : object.spec) out.entry(2, entry);
   out.number(2, "minReplicaCount", proposal.min_replicas);
   out.number(2, "maxReplicaCount", proposal.max_replicas);
-  out.add(2, "triggers:");
-  for (const LagMetric& metric : lag_metrics(request, proposal))
-    write_lag_trigger(out, request, proposal.trigger_type, metric);
-  for (const yaml::Node& trigger : object.other_triggers) out.item(4, trigger);
+  write_triggers(out, request, proposal, object.groups.empty());
 }
 
 void write_existing_metrics(YamlLines& out, const ExistingHpa& hpa, const std::vector<LagMetric>& own) {
@@ -285,9 +325,9 @@ std::string manifest_yaml(const Request& request, const Workload& workload, cons
   if (request.hpa) {
     write_hpa(out, request, workload, proposal);
   } else if (workload.scaled_object) {
-    write_replacement(out, request, *workload.scaled_object, proposal);
+    write_replacement(out, request, workload, proposal);
   } else {
-    write_scaled_object(out, request, workload.hpa, proposal);
+    write_scaled_object(out, request, workload, proposal);
   }
   return out.text();
 }

@@ -40,6 +40,9 @@ void read_metric_sources(Reading& reading, const Node& node, GantryAnnotations& 
   list_of(trigger_schema().reader())(reading, node, out.metrics);
 }
 
+// For one that only `gantry survey -f` reads.
+void skip_annotation(Reading& /*reading*/, const Node& /*node*/, GantryAnnotations& /*out*/) {}
+
 // A ScaledJob's annotations, and the template that one of them changes.
 struct OfJob {
   GantryAnnotations& annotations;
@@ -54,7 +57,8 @@ void read_gantry_annotations_of_scaled_object(Reading& reading, const Node& obje
                                                                    {"gantry/embedded-broker", read_embedded_broker},
                                                                    {"gantry/load-command", read_load_command},
                                                                    {"gantry/watch", read_watch},
-                                                                   {"gantry/metrics", read_metric_sources}};
+                                                                   {"gantry/metrics", read_metric_sources},
+ {"gantry/cpu-request", skip_annotation}};
   read_gantry_annotations(reading, object, table, out);
 }
 

@@ -13,10 +13,9 @@
 #include "lag/disabled_groups.h"
 #include "queueing/client_id.h"
 #include "queueing/lite_topics.h"
-#include "queueing/member_id.h"
 #include "rocketmq/admin.h"
+#include "rocketmq/cluster_groups.h"
 #include "rocketmq/identity.h"
-#include "rocketmq/system_groups.h"
 #include "wire/codes.h"
 
 namespace gantry::cli {
@@ -44,35 +43,14 @@ Error no_such_group(const std::string& group) {
 }
 
 asio::awaitable<int> list_groups(const GroupOptions& options, ClusterPtr cluster) {
-  AdminQueries admin(cluster);
-  auto masters = co_await admin.masters();
-  if (!masters) co_return report(masters.error());
-  struct Known {
-    std::set<std::string> clients;
-    std::set<std::string> brokers;
-    std::int32_t retries = 0;
-  };
-  std::map<std::string, Known> groups;
-  for (const auto& [name, address] : *masters) {
-    auto known = co_await admin.groups(address);
-    if (!known) co_return report(known.error());
-    for (const auto& [group, config] : known->subscription_group_table) {
-      if (rocketmq::is_system_group(group)) continue;
-      groups[group].brokers.insert(name);
-      groups[group].retries = config.retry_max_times;
-      auto connection = co_await admin.consumer_connection(address, group);
-      if (!connection && connection.error().code == Errc::not_found) continue;  // nobody is connected
-      if (!connection) co_return report(connection.error());
-      for (const auto& client : connection->connection_set)
-        groups[group].clients.emplace(queueing::client_of_member(client.client_id));
-    }
-  }
+  const auto groups = co_await rocketmq::read_cluster_groups(cluster);
+  if (!groups) co_return report(groups.error());
   json::array list;
-  for (const auto& [group, known] : groups) {
+  for (const auto& [group, known] : *groups) {
     list.push_back(json::object{{"group", group},
-                                {"consumers", known.clients.size()},
-                                {"brokers", known.brokers.size()},
-                                {"retry_max_times", known.retries}});
+                                {"consumers", known.client_ids().size()},
+                                {"brokers", known.brokers},
+                                {"retry_max_times", known.retry_max_times}});
   }
   print_list(list, {"group", "consumers", "brokers", "retry_max_times"}, options.format);
   co_return kDone;

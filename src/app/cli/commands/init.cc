@@ -1,9 +1,10 @@
-// gantry init: writes a ScaledObject or an HPA for the running consumer groups of a workload.
+// gantry init: writes a ScaledObject or an HPA for the running consumer groups of a workload, or of all workloads.
 #include <re2/re2.h>
 
 #include "cli/commands/declarations.h"
-#include "cli/init_run.h"
+#include "cli/init_all.h"
 #include "cli/simulation_values.h"
+#include "init/discovery/inventory.h"
 #include "kube/schema.h"
 #include "net/endpoint.h"
 
@@ -112,12 +113,44 @@ void declare_init_sizing(CLI::App& command, InitOptions& options) {
                    "remove replicas after one minute instead of five: cheaper, but with more rebalances");
 }
 
+// Call it last: it refers to the options for a single workload.
+void declare_init_discovery(CLI::App& command, InitOptions& options) {
+  constexpr const char* kSection = "Finding the workloads";
+  CLI::Option* workloads =
+      add_file(command, "--workloads", options.workloads_file,
+               fmt::format("the output of kubectl get {} -A -o json; - is standard input", init::kInventoryKinds))
+          ->group(kSection)
+          ->excludes("--from-hpa", "--from-scaled-object");
+  CLI::Option* all =
+      command
+          .add_flag("--all", options.all, "write a ScaledObject for each workload that runs a group of this cluster")
+          ->group(kSection)
+          ->needs(workloads)
+          ->excludes("--group", "--deployment", "--statefulset", "--scale-target", "--topic", "--hpa", "--capacity",
+                     "--replicas", "--consumers-per-replica", "--prometheus");
+  command.add_option("--name", options.names, "only the workloads with this name; * is a wildcard; may be repeated")
+      ->type_name("PATTERN")
+      ->allow_extra_args(false)
+      ->group(kSection)
+      ->needs(all);
+  command.add_flag("--take-over", options.take_over, "convert an HPA, or a ScaledObject without Gantry's triggers")
+      ->group(kSection)
+      ->needs(workloads);
+  add_file(command, "--output-dir", options.output_directory,
+           "write a file for each workload and a kustomization.yaml here; edited files stay")
+      ->type_name("DIRECTORY")
+      ->group(kSection)
+      ->needs(all);
+}
+
 void check_init_options(InitOptions& options) {
   init::Request& request = options.request;
   const bool replaces = !options.scaled_object_file.empty();
-  if (options.groups.empty() && !replaces) throw CLI::RequiredError("--group");
-  if (request.name.empty() && options.hpa_file.empty() && !replaces)
-    throw CLI::RequiredError("--deployment or --statefulset, or --scale-target or --from-hpa,");
+  if (options.groups.empty() && !replaces && !options.all) throw CLI::RequiredError("--group");
+  if (request.name.empty() && options.hpa_file.empty() && options.workloads_file.empty() && !replaces)
+    throw CLI::RequiredError("--deployment or --statefulset, or --scale-target, --from-hpa or --workloads,");
+  if (options.all && request.min_replicas && request.max_replicas && request.min_replicas > request.max_replicas)
+    throw CLI::ValidationError("--min-replicas", "expected at most --max-replicas");
   if (options.watch > std::chrono::minutes(10)) throw CLI::ValidationError("--watch", "expected at most 10m");
   if (options.groups.size() > 1 && !options.topics.empty())
     throw CLI::ValidationError("--topic", "expected one --group with it");
@@ -154,10 +187,11 @@ void declare_init(CLI::App& command, Invocation& invocation) {
                          "the arrivals in messages a second (default: from a known exporter's series)");
   add_selector_option(command, options->prometheus);
   command.get_option("--selector")->excludes("--query");
+  declare_init_discovery(command, *options);
   command.callback([options, &invocation] {
     check_init_options(*options);
     invocation.run = [options] {
-      const auto done = run_init(*options);
+      const auto done = options->all ? run_init_all(*options) : run_init(*options);
       return done ? kDone : report(done.error());
     };
   });
