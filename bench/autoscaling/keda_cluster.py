@@ -27,7 +27,7 @@ class Scaler:
     http: str
 
 
-def start_cluster(stack: contextlib.ExitStack, directory: Path, namespace: str) -> Any:
+def start_cluster(stack: contextlib.ExitStack, directory: Path, namespace: str, identity: Path | None = None) -> Any:
     """Returns the control plane. The namespace's pods run as local processes. Exits if the binaries are missing."""
     peers, reason = binaries.locate()
     if reason:
@@ -37,7 +37,7 @@ def start_cluster(stack: contextlib.ExitStack, directory: Path, namespace: str) 
     )
     stack.callback(plane.stop)
     keda.Keda(plane, ports.free(keda.PORTS), None)
-    stack.callback(Kubelet(plane, plane.namespace(namespace, runs_pods=True), directory).stop)
+    stack.callback(Kubelet(plane, plane.namespace(namespace, runs_pods=True), directory, identity=identity).stop)
     return plane
 
 

@@ -43,6 +43,8 @@ RUNS = [
     run("autoscaling/delay_targets --targets 20 --period 1"),
     run("autoscaling/disturbed_readings lost-broker --seconds 30"),
     run("autoscaling/init --queues 16 --groups 10 --runs 1", r"median \d"),
+    run("autoscaling/init_all cluster --workloads 6 --minutes 0.5", TABLE, kubernetes),
+    run("autoscaling/init_all memory --pods 200 --groups 4 --watch 1"),
     run("autoscaling/java_consumers {new} --kinds heavy-tail --minutes 0.5", TABLE, kubernetes),
     run("autoscaling/kafka_consumers --seeds 1 --named timer franz --minutes 0.5", TABLE, go),
     run("autoscaling/kafka_scaling_cost --only small-kip-1071"),

@@ -4,6 +4,8 @@ import json
 
 import yaml
 
+from . import pod_identity
+
 SECRET = "hunter2-in-the-environment"
 
 
@@ -28,7 +30,7 @@ class Objects:
         name = name or f"{owner['metadata']['name']}-{self._pods:05}"
         environment = [{"name": "PASSWORD", "value": SECRET}]
         container = {"name": "app", "image": image, "env": environment, "resources": {"requests": {"cpu": "250m"}}}
-        address = f"127.1.{self._pods // 250}.{self._pods % 250 + 1}"
+        address = pod_identity.address(self._pods)
         status = {"phase": "Running", "podIP": address, "conditions": [{"type": "Ready", "status": "True"}]}
         spec = {"containers": [container]}
         pod = self.add("v1", "Pod", name, owner["metadata"]["namespace"], owner, spec=spec, status=status)

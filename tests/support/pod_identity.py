@@ -1,4 +1,4 @@
-"""Makes a process look like a pod to the servers on this machine: it gets a host name and a loopback address of its own."""
+"""Makes a process look like a pod to local servers: it gets a host name and a loopback address of its own."""
 
 import pathlib
 import subprocess
@@ -26,6 +26,10 @@ def build(directory):
     library = pathlib.Path(directory) / "pod_identity.so"
     subprocess.run(["cc", "-shared", "-fPIC", "-x", "c", "-", "-o", library], input=SOURCE, text=True, check=True)
     return library
+
+
+def address(number):
+    return f"127.1.{number // 250}.{number % 250 + 1}"
 
 
 def environment(library, name, address):

@@ -121,10 +121,10 @@ def test_applying_everything_takes_away_no_replica_that_may_be_needed(site, obje
 
 def test_pods_with_ports_keep_their_replicas_while_the_services_are_unknown(site, objects):
     objects.items.clear()
-    for name, ports in {"api": [{"containerPort": 8080}], "worker": []}.items():
+    for name, declared in {"api": [{"containerPort": 8080}], "worker": []}.items():
         pods = objects.workload(name, 3)
         for pod in pods:
-            pod["spec"]["containers"][0]["ports"] = ports
+            pod["spec"]["containers"][0]["ports"] = declared
         site.run(name, pods)
     assert [bounds_of(one) for one in objects_of(site.init("--all")).values()] == [(3, 8), (1, 8)]
 

@@ -8,6 +8,8 @@ import re
 import threading
 import time
 
+from support import pod_identity
+
 from .api import ApiError
 from .daemon import Daemon
 
@@ -17,8 +19,11 @@ NODE = "local"
 class Kubelet:
     """Runs from construction to `stop`. Logs are DIRECTORY/POD.log."""
 
-    def __init__(self, plane, namespace, directory, *, names=None, path="", env=None):
-        """`path`: directories where commands are looked for first."""
+    def __init__(self, plane, namespace, directory, *, names=None, path="", env=None, identity=None):
+        """`path`: directories where commands are looked for first. `identity`: the library of support.pod_identity, which
+        gives each pod its own host name and loopback address."""
+        self._identity = identity
+        self._addresses = {}  # by the pod's name
         self._api = plane.api
         self._pods = f"/api/v1/namespaces/{namespace}/pods"
         self._namespace = namespace
@@ -48,6 +53,7 @@ class Kubelet:
             return
         if meta["uid"] not in self._seen and pod["status"]["phase"] == "Pending":
             self._seen[meta["uid"]] = threading.Event()
+            self._addresses[meta["name"]] = pod_identity.address(len(self._seen)) if self._identity else "127.0.0.1"
             threading.Thread(target=self._run, args=(pod,), daemon=True).start()
         elif meta.get("deletionTimestamp") and meta["uid"] in self._seen:
             self._seen[meta["uid"]].set()
@@ -56,8 +62,9 @@ class Kubelet:
         name, spec = pod["metadata"]["name"], pod["spec"]
         container, wanted_gone = spec["containers"][0], self._seen[pod["metadata"]["uid"]]
         restarts = 0
+        own = pod_identity.environment(self._identity, name, self._addresses[name]) if self._identity else {}
         while not wanted_gone.is_set():
-            daemon = Daemon(name, self._command(container), self._directory / f"{name}.log", env=self._environment(container), names=self._names)
+            daemon = Daemon(name, self._command(container), self._directory / f"{name}.log", env=self._environment(container) | own, names=self._names)
             self.started += 1
             self._report(name, container, "Running", {"running": {"startedAt": _now()}}, restarts)
             while daemon.code is None and not wanted_gone.wait(0.02):
@@ -90,8 +97,8 @@ class Kubelet:
             pass
 
     def _report(self, name, container, phase, state, restarts):
-        running = phase == "Running"
-        status = {"phase": phase, "startTime": _now(), "hostIP": "127.0.0.1", "podIP": "127.0.0.1", "podIPs": [{"ip": "127.0.0.1"}],
+        running, address = phase == "Running", self._addresses[name]
+        status = {"phase": phase, "startTime": _now(), "hostIP": "127.0.0.1", "podIP": address, "podIPs": [{"ip": address}],
                   "conditions": [{"type": kind, "status": str(running), "lastTransitionTime": _now()} for kind in ("Initialized", "Ready", "ContainersReady")],
                   "containerStatuses": [{"name": container["name"], "image": container["image"], "imageID": "", "ready": running,
                                          "restartCount": restarts, "state": state}]}
