@@ -16,7 +16,7 @@ spec:
         topic: orders
         consumerGroup: orders-workers
         lagThreshold: "300"
-        # The workers' subscription. For an SQL92 filter, use sqlFilter: "total > 100".
+        # Applies until the scaler has seen the workers' subscription. For SQL92, use sqlFilter: "total > 100".
         tagFilter: "paid || refunded"
         # Replicas are kept while one of these is down, even if the scaler restarts meanwhile.
         expectedBrokers: broker-a,broker-b

@@ -14,6 +14,5 @@ spec:
         nameServers: rocketmq-namesrv.rocketmq:9876
         topic: orders
         consumerGroup: orders-workers
-        mode: classic
         lagThreshold: "300"
         allowIdleConsumers: "true"

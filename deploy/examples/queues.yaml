@@ -14,7 +14,6 @@ spec:
         nameServers: rocketmq-namesrv.rocketmq:9876
         topic: orders
         consumerGroup: orders-workers
-        mode: classic
         lagThreshold: "300"
         limitToQueuesWithLag: "true"
         excludePersistentLag: "true"

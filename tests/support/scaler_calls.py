@@ -70,11 +70,11 @@ class ScalerClient:
 class Scaler(ScalerClient):
     """Up when the constructor returns."""
 
-    def __init__(self, *arguments):
+    def __init__(self, *arguments, env=None):
         port = ports.free(3)
         address, self.metrics, self.dashboard = (f"127.0.0.1:{port + n}" for n in range(3))
         listeners = ["--grpc-listen", address, "--metrics-listen", self.metrics, "--http", self.dashboard]
-        self.process = Process([gantry.path(), "scaler", *listeners, *arguments])
+        self.process = Process([gantry.path(), "scaler", *listeners, *arguments], env=env)
         self.process.wait_for(lambda process: any("scaler: page" in line for line in process.err), 60, "start")
         super().__init__(address)
 

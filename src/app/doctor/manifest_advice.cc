@@ -36,15 +36,12 @@ void advise_on_filter(const TriggerPlace& place, const std::optional<lag::Messag
                       Findings& findings) {
   using enum Findings::State;
   const std::string check = fmt::format("{} filter of {}", place.name, topic);
-  if (!written) return;
-  if (!subscribed) {
-    if (!written->matches_everything())
-      findings.add(warning, check, "not compared: the subscription is unknown", "check again while a consumer runs");
-  } else if (!init::covers(*written, *subscribed)) {
-    findings.add(failed, check,
+  if (!written || !subscribed) return;
+  if (!lag::covers(*written, *subscribed)) {
+    findings.add(warning, check,
                  fmt::format("{}, but the group subscribes to {}", filter_text(*written), filter_text(*subscribed)),
-                 "the lag can read 0 while messages wait; copy the subscription, or remove the option");
-  } else if (!init::covers(*subscribed, *written)) {
+                 "after a restart of the scaler, the other messages wait for the daily visit; remove the option");
+  } else if (!lag::covers(*subscribed, *written)) {
     findings.add(warning, check,
                  fmt::format("{} is wider than the subscription, {}", filter_text(*written), filter_text(*subscribed)),
                  "messages that the group ignores count as lag");
@@ -174,9 +171,6 @@ void advise_on_rocketmq_trigger(const TriggerPlace& place, const source_rocketmq
                                 const init::GroupFacts& facts, Findings& findings) {
   using enum Findings::State;
   for (const auto& [name, topic] : facts.topics) advise_on_filter(place, options.filter, name, topic.filter, findings);
-  if (options.mode == source_rocketmq::ConsumeMode::classic && facts.pop_topics() > 0)
-    findings.add(warning, place.name + " mode", "classic, but the group uses POP",
-                 "set mode: pop to lift the queue cap");
   if (options.mode == source_rocketmq::ConsumeMode::pop && facts.pop_topics() == 0 && facts.has_subscription) {
     findings.add(warning, place.name + " mode", "pop, but the brokers see classic consumers",
                  "replicas beyond the queue count would be idle");

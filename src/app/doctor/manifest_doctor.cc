@@ -201,7 +201,7 @@ class ManifestDoctor {
       if (coverage.consumed.empty()) continue;
       findings_.add(State::warning, autoscaler.metadata.name + " topics",
                     fmt::format("{} also consumes {}", group, list_text(coverage.consumed)),
-                    "a backlog there starts no replica; add the topics to the trigger");
+                    "a backlog there only keeps one replica; add the topics to the trigger");
     }
   }
 

@@ -2,9 +2,6 @@
 
 #include <algorithm>
 
-#include "base/trim.h"
-#include "queueing/subscription.h"
-
 namespace gantry::init {
 
 Topics GroupFacts::topic_names() const {
@@ -54,16 +51,6 @@ Topics GroupFacts::input_topics() const {
 
 std::size_t GroupFacts::pop_topics() const {
   return std::ranges::count_if(topics, [](const auto& entry) { return entry.second.pop; });
-}
-
-bool covers(const lag::MessageFilter& filter, const lag::MessageFilter& subscription) {
-  if (filter.matches_everything()) return true;
-  if (subscription.matches_everything() || filter.type != subscription.type) return false;
-  if (filter.type == lag::MessageFilter::Type::sql)
-    return trimmed(filter.expression) == trimmed(subscription.expression);
-  const queueing::Subscription counted = queueing::subscribe("", filter.expression, 0);
-  const queueing::Subscription wanted = queueing::subscribe("", subscription.expression, 0);
-  return std::ranges::all_of(wanted.tags_set, [&](const auto& tag) { return queueing::matches_tag(counted, tag); });
 }
 
 }  // namespace gantry::init

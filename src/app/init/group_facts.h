@@ -73,7 +73,4 @@ struct GroupFacts {
   std::size_t pop_topics() const;
 };
 
-// Whether `filter` certainly matches every message that `subscription` matches.
-bool covers(const lag::MessageFilter& filter, const lag::MessageFilter& subscription);
-
 }  // namespace gantry::init

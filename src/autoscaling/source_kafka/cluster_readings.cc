@@ -31,20 +31,34 @@ void ClusterReadings::start(const kafka::ConnectionSettings& connection, const t
   worker_ = std::make_unique<kafka::LagWorker>(connection, timeouts, std::move(deliver));
 }
 
-asio::awaitable<SharedReading> ClusterReadings::read(kafka::LagQuery query, std::chrono::milliseconds max_age) {
-  if (!worker_) co_return fail(Errc::cancelled, "shutting down");
+Result<std::shared_ptr<ClusterReadings::Entry>> ClusterReadings::refresh(const kafka::LagQuery& query,
+                                                                         std::chrono::milliseconds max_age) {
+  if (!worker_) return fail(Errc::cancelled, "shutting down");
   if (!entries_.contains(query)) {
     if (entries_.size() >= kQueriesMax)
-      co_return fail(Errc::resource_exhausted, "more than {} different triggers read this Kafka cluster", kQueriesMax);
+      return fail(Errc::resource_exhausted, "more than {} different triggers read this Kafka cluster", kQueriesMax);
     entries_.emplace(query, std::make_shared<Entry>());
   }
-  const std::shared_ptr<Entry> entry = entries_.at(query);
-  const auto now = kafka::Clock::now();
-  if (entry->finished_at && now - *entry->finished_at < max_age) co_return entry->result();
-  if (!entry->in_flight) {
+  std::shared_ptr<Entry> entry = entries_.at(query);
+  if (!entry->in_flight && !entry->is_fresh(max_age)) {
     entry->in_flight = std::make_shared<asio::steady_timer>(io_, reading_timeout_);
     worker_->submit(query);
   }
+  return entry;
+}
+
+std::shared_ptr<const TrackedLag> ClusterReadings::poll(const kafka::LagQuery& query,
+                                                        std::chrono::milliseconds max_age) {
+  const auto entry = refresh(query, max_age);
+  return entry ? (*entry)->result().value_or(nullptr) : nullptr;
+}
+
+asio::awaitable<SharedReading> ClusterReadings::read(kafka::LagQuery query, std::chrono::milliseconds max_age) {
+  const auto found = refresh(query, max_age);
+  if (!found) co_return std::unexpected(found.error());
+  const std::shared_ptr<Entry>& entry = *found;
+  if (!entry->in_flight || entry->is_fresh(max_age)) co_return entry->result();
+  const auto now = kafka::Clock::now();
   if (entry->error && entry->error->code == Errc::timeout && now - *entry->finished_at < kRepeatTimeoutFor)
     co_return entry->result();
 

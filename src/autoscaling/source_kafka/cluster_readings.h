@@ -32,6 +32,9 @@ class ClusterReadings : public std::enable_shared_from_this<ClusterReadings> {
   // unresponsive cluster would hold up KEDA's polls. The caller keeps this object alive.
   boost::asio::awaitable<SharedReading> read(kafka::LagQuery query, std::chrono::milliseconds max_age);
 
+  // The last reading, without waiting; null if there is none, or it failed. Starts another after `max_age`.
+  std::shared_ptr<const TrackedLag> poll(const kafka::LagQuery& query, std::chrono::milliseconds max_age);
+
   // The size of the query's scale target, which its next readings carry. Does nothing before its first reading.
   void set_workload(const kafka::LagQuery& query, const scaling::WorkloadSize& size);
 
@@ -54,8 +57,13 @@ class ClusterReadings : public std::enable_shared_from_this<ClusterReadings> {
     PauseMeter pauses;
 
     SharedReading result() const;
+    bool is_fresh(std::chrono::milliseconds max_age) const {
+      return finished_at && kafka::Clock::now() - *finished_at < max_age;
+    }
   };
 
+  // Starts a reading unless one is in flight, or the last is younger than `max_age`.
+  Result<std::shared_ptr<Entry>> refresh(const kafka::LagQuery& query, std::chrono::milliseconds max_age);
   void finish(const kafka::LagQuery& query, Result<kafka::GroupLag> result);
 
   boost::asio::io_context& io_;

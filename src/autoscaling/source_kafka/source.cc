@@ -10,6 +10,8 @@
 #include "source_kafka/trigger_value.h"
 #include "source_kafka/user_pool.h"
 #include "triggers/known_parts.h"
+#include "triggers/named_topics.h"
+#include "triggers/visits.h"
 
 namespace gantry::source_kafka {
 namespace {
@@ -62,6 +64,7 @@ class KafkaSource : public triggers::Source, public std::enable_shared_from_this
     return busy_watches_[key] = std::make_shared<scrape::BusyWatch>(context_.io, scraper_, group);
   }
 
+  triggers::NamedTopics& named_topics() { return named_topics_; }
   CommitTiming& timing() { return *timing_; }
   const triggers::SourceSettings& settings() const { return context_.settings; }
 
@@ -72,6 +75,7 @@ class KafkaSource : public triggers::Source, public std::enable_shared_from_this
   scrape::Scraper scraper_;
   std::map<std::pair<std::string, std::vector<std::string>>, std::shared_ptr<scrape::BusyWatch>> busy_watches_;
   std::shared_ptr<CommitTiming> timing_ = std::make_shared<CommitTiming>(context_.io);
+  triggers::NamedTopics named_topics_;
   bool stopped_ = false;
 };
 
@@ -122,6 +126,8 @@ class KafkaTrigger : public triggers::Trigger {
       }
     }
     add_missing_topics((*reading)->group, read);
+    if (!definition_.is_read_once)
+      triggers::keep_replica_for(unnamed_backlogs(**cluster, (*reading)->group), info(), read);
     co_return read;
   }
 
@@ -174,9 +180,26 @@ class KafkaTrigger : public triggers::Trigger {
     if (read.gap)
       read.value = trigger_value(options_, **reading, source_->settings().persistent_after, Offline::left_out);
     if (is_one_too_low && read.notice.empty()) read.notice = kafka::kLowCommitAdvice;
-    if (!group.has_commits() && !group.partitions.empty())
-      read.notice = fmt::format("group {} has not committed an offset yet, so offsetResetPolicy applies", group.group);
+    if (std::string notice = commit_notice(group); !notice.empty()) read.notice = std::move(notice);
+    read.keeps_replica = expiring_commit(options_, group);
+    if (group.offsets_retention) read.visit_period = std::min(triggers::kDailyVisit, *group.offsets_retention / 3);
     return read;
+  }
+
+  // The topics that the group consumes beside the trigger's, and that would keep a replica.
+  std::set<std::string> unnamed_backlogs(ClusterReadings& cluster, const kafka::GroupLag& group) const {
+    const triggers::NamedTopics::Reader reader{info(), definition_.object_namespace, definition_.is_observed};
+    const auto unnamed =
+        source_->named_topics().unnamed(reader, group.topics(), group.assigned_topics, kafka::Clock::now());
+    std::set<std::string> backlogs;
+    for (const std::string& topic : unnamed) {
+      const TriggerOptions options = options_.for_unnamed_topic(topic);
+      const auto reading = cluster.poll(options.query, triggers::kUnnamedTopicMaxAge);
+      if (!reading) continue;
+      if (trigger_value(options, *reading).active == true || !expiring_commit(options, reading->group).empty())
+        backlogs.insert(topic);
+    }
+    return backlogs;
   }
 
   // Those that are not retired.

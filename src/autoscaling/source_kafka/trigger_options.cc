@@ -31,7 +31,8 @@ kafka::LagQuery read_query(triggers::OptionReader& reader) {
     query.topic_pattern = *pattern;
   }
   query.follows_assignment = reader.boolean("followAssignment").value_or(false);
-  query.repeated = query.with_tasks = query.allows_missing_topics = true;
+  query.repeated = query.with_tasks = query.for_trigger = true;
+  query.with_expiry = reader.boolean("dailyVisit").value_or(true);
   const bool earliest = reader.choice("offsetResetPolicy", {"latest", "earliest"}) == "earliest";
   query.policy = earliest ? kafka::ResetPolicy::earliest : kafka::ResetPolicy::latest;
   return query;
@@ -114,6 +115,17 @@ bool TriggerOptions::covers(std::int32_t partition) const {
   if (partition_limitation.empty() || query.topics.empty()) return true;  // KEDA also ignores it without a topic
   return std::ranges::any_of(partition_limitation,
                              [&](PartitionRange range) { return range.first <= partition && partition <= range.last; });
+}
+
+TriggerOptions TriggerOptions::for_unnamed_topic(const std::string& topic) const {
+  TriggerOptions options;
+  options.query = {query.group, {topic}, query.policy};
+  options.query.with_age = options.query.fresh_members = false;
+  options.query.repeated = options.query.for_trigger = true;
+  options.query.with_expiry = query.with_expiry;
+  options.activation_lag_threshold = activation_lag_threshold;
+  options.scale_to_zero_on_invalid_offset = scale_to_zero_on_invalid_offset;
+  return options;
 }
 
 std::optional<std::set<std::string>> TriggerOptions::background_topics_in(const kafka::GroupLag& group) const {

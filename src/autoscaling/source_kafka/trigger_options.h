@@ -34,6 +34,8 @@ struct TriggerOptions {
   bool ensure_even_distribution = false;
 
   bool covers(std::int32_t partition) const;
+  // For a topic that the group consumes beside the trigger's. They only find out whether it needs a consumer.
+  TriggerOptions for_unnamed_topic(const std::string& topic) const;
   // `background_topics`, with the retry topics that followAssignment has added to the reading.
   std::optional<std::set<std::string>> background_topics_in(const kafka::GroupLag& group) const;
 };

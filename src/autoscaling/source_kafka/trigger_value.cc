@@ -46,6 +46,9 @@ bool needs_a_consumer(const kafka::PartitionLag& partition) {
   return partition.lag == 0 && partition.committed && partition.committed < partition.log_start;
 }
 
+// Only a running consumer can show which topics such a group reads.
+bool has_no_topics(const kafka::GroupLag& group) { return group.partitions.empty() && group.missing_topics.empty(); }
+
 void keep_first_reason(std::string& reason, const kafka::PartitionLag& one) {
   if (reason.empty()) reason = fmt::format("{} partition {}: {}", one.partition.topic, one.partition.id, one.unknown);
 }
@@ -87,6 +90,7 @@ LagTotals sum_partitions(const TriggerOptions& options, const TrackedLag& readin
   }
   if (totals.partitions == 0 && !reading.group.partitions.empty())
     totals.lag_unknown = "partitionLimitation matches no partition of the topic";
+  if (has_no_topics(reading.group) && !options.scale_to_zero_on_invalid_offset) totals.keep_alive = 1;
   return totals;
 }
 
@@ -108,7 +112,7 @@ void adjust(scaling::MetricReading& metric, double value, std::string_view summa
 }
 
 void cap_at_partitions(scaling::MetricReading& metric, const TriggerOptions& options, const LagTotals& totals) {
-  if (options.allow_idle_consumers) return;
+  if (options.allow_idle_consumers || totals.partitions == 0) return;
   const std::int64_t threshold = options.lag_threshold;
   const bool with_lag = options.limit_to_partitions_with_lag;
   const std::int64_t consumers = with_lag ? totals.partitions_with_lag : totals.partitions;
@@ -133,7 +137,8 @@ void count_messages(scaling::MetricReading& metric, const TriggerOptions& option
   adjust(metric, *metric.value - totals.without_offset, "reduced from",
          "scaleToZeroOnInvalidOffset: partitions without a commit do not count");
   adjust(metric, *metric.value + totals.keep_alive, "raised from",
-         "offsetResetPolicy latest: a partition without a valid commit counts 1");
+         totals.partitions == 0 ? "a group without members or commits counts 1"
+                                : "offsetResetPolicy latest: a partition without a valid commit counts 1");
   adjust(metric, *metric.value - totals.persistent, "reduced from",
          "excludePersistentLag: stalled partitions do not count");
   if (*metric.value == 0) return;
@@ -182,6 +187,30 @@ scaling::TriggerReading trigger_value(const TriggerOptions& options, const Track
   if (options.lag_seconds_threshold && totals.age_unknown.empty())
     value.metrics.back().value = static_cast<double>(totals.oldest_age_ms) / 1'000;
   return value;
+}
+
+std::string commit_notice(const kafka::GroupLag& group) {
+  for (const kafka::PartitionLag& one : group.partitions) {
+    if (!one.invalid_commit) continue;
+    return fmt::format(
+        "{} partition {}: committed offset {} is beyond the log end {}, so a consumer runs to replace it; to reset the "
+        "offsets yourself, pause the object",
+        one.partition.topic, one.partition.id, *one.invalid_commit, one.log_end.value_or(0));
+  }
+  if (has_no_topics(group))
+    return fmt::format("group {} has no members and no committed offsets; unless it is new, check its name",
+                       group.group);
+  if (group.has_commits() || group.partitions.empty()) return {};
+  return fmt::format("group {} has not committed an offset yet, so offsetResetPolicy applies", group.group);
+}
+
+std::string expiring_commit(const TriggerOptions& options, const kafka::GroupLag& group) {
+  for (const kafka::PartitionLag& one : group.partitions) {
+    if (!one.commit_may_expire || !options.covers(one.partition.id)) continue;
+    return fmt::format("without a member, the offset of {} partition {} could expire (dailyVisit)", one.partition.topic,
+                       one.partition.id);
+  }
+  return {};
 }
 
 kafka::GroupLag settled_lag(const TriggerOptions& options, const TrackedLag& reading) {

@@ -18,6 +18,12 @@ scaling::TriggerReading trigger_value(const TriggerOptions& options, const Track
 // A reading in which every metric of the trigger is unknown.
 scaling::TriggerReading unknown_value(const TriggerOptions& options, const std::string& reason);
 
+// Why the group's commits do not show its lag, or an empty string.
+std::string commit_notice(const kafka::GroupLag& group);
+
+// Why a member must stay to keep the group's offsets, or an empty string. See kafka/reader/offset_expiry.h.
+std::string expiring_commit(const TriggerOptions& options, const kafka::GroupLag& group);
+
 // The partitions that the trigger covers. Those that are between two commits have their lag and age of the last one.
 kafka::GroupLag settled_lag(const TriggerOptions& options, const TrackedLag& reading);
 

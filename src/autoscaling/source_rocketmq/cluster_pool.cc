@@ -58,7 +58,7 @@ Result<PooledCluster> ClusterPool::get(const ClusterAddress& address) {
   if (!cluster) return std::unexpected(cluster.error());
   lag::RocketmqLagConfig reading;
   reading.timeout = config_.reading_timeout;
-  reading.is_server = true;
+  reading.is_server = reading.for_triggers = true;
   reading.retired_brokers = config_.retired_brokers;
   auto source = std::make_shared<triggers::MarkedLag>(std::make_shared<lag::RocketmqLag>(*cluster, reading),
                                                       config_.persistent_after);

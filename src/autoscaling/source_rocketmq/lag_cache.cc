@@ -73,17 +73,37 @@ LagCache::LagCache(boost::asio::io_context& io, std::shared_ptr<lag::LagSource> 
   if (read_ahead == ReadAhead::on && max_age > ReadSchedule::kAhead) read_ahead_after(kAheadInterval);
 }
 
-awaitable<Result<lag::LagReading>> LagCache::read(lag::LagQuery query, std::chrono::milliseconds max_age) {
-  const Key key{query.topic, query.group, query.policy, query.filter, query.expected_brokers, query.asks_consumers};
-  const auto state = state_;
-  // who takes older or only new readings is none of those whose questions are foreseen, and has the patience
-  const bool usual = max_age == state->max_age;
-  sweep_before_insert(state->entries, key, [](const Entry& old) {
+LagCache::Key LagCache::add_entry(const lag::LagQuery& query) {
+  Key key{query.topic, query.group, query.policy, query.filter, query.expected_brokers, query.asks_consumers};
+  sweep_before_insert(state_->entries, key, [](const Entry& old) {
     constexpr std::chrono::minutes kUnusedFor{15};
     return !old.under_way && SteadyClock::now() - old.read_at > kUnusedFor;
   });
+  state_->entries[key].needed.asked(query.needs, SteadyClock::now());
+  return key;
+}
+
+void LagCache::fetch_in_background(const std::shared_ptr<State>& state, const Key& key) {
+  state->scope.spawn("a reading for later", [state, key, mark = std::make_unique<UnderWay>(state, key)]() mutable {
+    return fetch_for_later(state, key, std::move(mark));
+  });
+}
+
+std::optional<Result<lag::LagReading>> LagCache::poll(const lag::LagQuery& query, std::chrono::milliseconds max_age) {
+  const Key key = add_entry(query);
+  Entry& entry = state_->entries[key];
+  if (entry.reading) entry.polled = entry.reading;
+  const bool is_fresh = entry.reading && SteadyClock::now() - entry.read_at < max_age;
+  if (!is_fresh && !entry.under_way) fetch_in_background(state_, key);
+  return entry.polled;
+}
+
+awaitable<Result<lag::LagReading>> LagCache::read(lag::LagQuery query, std::chrono::milliseconds max_age) {
+  const Key key = add_entry(query);
+  const auto state = state_;
+  // who takes older or only new readings is none of those whose questions are foreseen, and has the patience
+  const bool usual = max_age == state->max_age;
   if (usual) state->entries[key].schedule.polled(SteadyClock::now());
-  state->entries[key].needed.asked(query.needs, SteadyClock::now());
   const std::uint64_t number_min = max_age > max_age.zero() ? 0 : state->readings_begun + 1;
   // one that is under way for less, or too early, is waited for too: never two at a time
   while (true) {
@@ -91,11 +111,7 @@ awaitable<Result<lag::LagReading>> LagCache::read(lag::LagQuery query, std::chro
     const bool covered = entry.needs.covers(query.needs) && entry.number >= number_min;
     const bool fresh = covered && entry.reading && SteadyClock::now() - entry.read_at < max_age;
     if (usual && entry.may_tell_unknown(query.needs)) {
-      if (!fresh && !entry.under_way) {
-        state->scope.spawn("a reading for later", [state, key, mark = std::make_unique<UnderWay>(state, key)]() mutable {
-          return fetch_for_later(state, key, std::move(mark));
-        });
-      }
+      if (!fresh && !entry.under_way) fetch_in_background(state, key);
       const auto moment_time = std::min(state->slow, ReadSchedule::kQuick);
       if (const auto from = entry.unknown_since + moment_time; SteadyClock::now() < from) {
         boost::asio::steady_timer moment(state->io, from);

@@ -55,6 +55,9 @@ class LagCache {
   }
   boost::asio::awaitable<Result<lag::LagReading>> read(lag::LagQuery query, std::chrono::milliseconds max_age);
 
+  // The last reading, without waiting; empty until there is one. Starts another if that is older than `max_age`.
+  std::optional<Result<lag::LagReading>> poll(const lag::LagQuery& query, std::chrono::milliseconds max_age);
+
   // Cancels the readings in the background, and starts no more.
   void stop() { state_->scope.cancel(); }
 
@@ -63,6 +66,7 @@ class LagCache {
                          std::set<std::string>, bool>;
   struct Entry {
     std::optional<Result<lag::LagReading>> reading;
+    std::optional<Result<lag::LagReading>> polled;  // What poll() returned last.
     RecentNeeds needed;
     lag::LagNeeds needs = kNoNeeds;  // what the reading, or the one under way, was for
     std::uint64_t number = 0;        // of that reading: counted over all pairs as they begin
@@ -95,6 +99,8 @@ class LagCache {
     net::Scope scope{io};
   };
 
+  Key add_entry(const lag::LagQuery& query);
+  static void fetch_in_background(const std::shared_ptr<State>& state, const Key& key);
   static boost::asio::awaitable<Result<lag::LagReading>> fetch(std::shared_ptr<State> state, Key key);
   static boost::asio::awaitable<Result<lag::LagReading>> fetch(std::shared_ptr<State> state, Key key,
                                                                std::unique_ptr<UnderWay> under_way);

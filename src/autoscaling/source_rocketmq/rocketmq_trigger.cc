@@ -146,8 +146,7 @@ class Parser {
     out_.lag_threshold = reader_.integer("lagThreshold", 1).value_or(out_.lag_threshold);
     out_.activation_lag_threshold = reader_.integer("activationLagThreshold", 0).value_or(0);
     out_.lag_seconds_threshold = reader_.integer("lagSecondsThreshold", 1);
-    const auto mode = reader_.choice("mode", {"auto", "classic", "pop"});
-    if (mode && mode != "auto") out_.mode = mode == "pop" ? ConsumeMode::pop : ConsumeMode::classic;
+    if (reader_.choice("mode", {"auto", "classic", "pop"}) == "pop") out_.mode = ConsumeMode::pop;
     if (reader_.choice("offsetResetPolicy", {"earliest", "latest"}) == "latest")
       out_.offset_reset_policy = OffsetResetPolicy::latest;
     const auto read_flag = [&](const char* name, bool& flag) { flag = reader_.boolean(name).value_or(flag); };
@@ -155,6 +154,7 @@ class Parser {
     read_flag("includeInFlight", out_.include_in_flight);
     read_flag("includeDelayed", out_.include_delayed);
     read_flag("consumerReports", out_.consumer_reports);
+    read_flag("dailyVisit", out_.daily_visit);
     read_flag("allowIdleConsumers", out_.allow_idle_consumers);
     read_flag("limitToQueuesWithLag", out_.limit_to_queues_with_lag);
     read_flag("excludePersistentLag", out_.exclude_persistent_lag);

@@ -15,7 +15,8 @@
 
 namespace gantry::source_rocketmq {
 
-enum class ConsumeMode { automatic, classic, pop };
+// The option `classic` means `auto`: a group is classic unless its brokers show POP.
+enum class ConsumeMode { automatic, pop };
 
 // What a queue without a committed offset counts as: its whole backlog (earliest) or nothing (latest).
 enum class OffsetResetPolicy { earliest, latest };
@@ -37,6 +38,7 @@ struct RocketmqTriggerMetadata {
   bool include_in_flight = true;
   bool include_delayed = false;
   bool consumer_reports = true;
+  bool daily_visit = true;
   OffsetResetPolicy offset_reset_policy = OffsetResetPolicy::earliest;  // else a new group never wakes from zero
   bool allow_idle_consumers = false;  // false: no more replicas than queues, for classic consumers
   bool limit_to_queues_with_lag = false;

@@ -7,6 +7,8 @@
 #include "source_rocketmq/rocketmq_trigger.h"
 #include "source_rocketmq/trigger_value.h"
 #include "triggers/known_parts.h"
+#include "triggers/named_topics.h"
+#include "triggers/visits.h"
 
 namespace gantry::source_rocketmq {
 namespace {
@@ -63,10 +65,12 @@ class RocketmqSource : public triggers::Source, public std::enable_shared_from_t
   virtual bool reads_dead_letters() const { return false; }
   boost::asio::io_context& io() const { return io_; }
   const std::set<std::string>& retired_topics() const { return retired_topics_; }
+  triggers::NamedTopics& named_topics() { return named_topics_; }
 
  private:
   boost::asio::io_context& io_;
   std::set<std::string> retired_topics_;
+  triggers::NamedTopics named_topics_;
 };
 
 class RocketmqTrigger : public triggers::Trigger {
@@ -77,6 +81,7 @@ class RocketmqTrigger : public triggers::Trigger {
         source_(std::move(source)),
         options_(std::move(options)),
         with_details_(definition.with_details),
+        is_observed_(definition.is_observed),
         is_read_once_(definition.is_read_once) {}
 
   awaitable<Result<triggers::TriggerRead>> read(milliseconds max_age) override {
@@ -105,7 +110,11 @@ class RocketmqTrigger : public triggers::Trigger {
     }
     for (const auto& reading : result.readings) {
       if (result.notice.empty() && reading) result.notice = trigger_notice(options_, *reading);
+      if (reading && reading->may_hold_messages && options_.include_in_flight)
+        result.keeps_replica = "POP consumers that report nothing may be at work";
     }
+    if (!is_read_once_) triggers::keep_replica_for(unnamed_backlogs(*cluster->lag, result), info(), result);
+    if (options_.daily_visit) result.visit_period = triggers::kDailyVisit;
     co_return result;
   }
 
@@ -141,6 +150,23 @@ class RocketmqTrigger : public triggers::Trigger {
   }
 
  private:
+  // The topics that the group consumes beside the trigger's, and that would activate it.
+  std::set<std::string> unnamed_backlogs(triggers::LagCache& cache, const triggers::TriggerRead& read) const {
+    std::set<std::string> counted, consumed, backlogs;
+    for (const triggers::Subscription& subscription : info().subscriptions) counted.insert(subscription.topic);
+    for (const auto& reading : read.readings) {
+      if (reading) consumed.insert(reading->subscribed_topics.begin(), reading->subscribed_topics.end());
+    }
+    const triggers::NamedTopics::Reader reader{info(), options_.object_namespace, is_observed_};
+    const auto now = std::chrono::steady_clock::now();
+    for (const std::string& topic : source_->named_topics().unnamed(reader, counted, std::move(consumed), now)) {
+      const auto reading = cache.poll(unnamed_topic_query(options_, topic), triggers::kUnnamedTopicMaxAge);
+      if (!reading || !*reading) continue;
+      if ((*reading)->may_hold_messages || trigger_value(options_, {*reading}).active == true) backlogs.insert(topic);
+    }
+    return backlogs;
+  }
+
   // A topic can be retired with or without its namespace.
   bool is_retired(std::size_t topic) const {
     const auto retired = lag::retired_names(source_->retired_topics(), options_.name_servers);
@@ -159,6 +185,7 @@ class RocketmqTrigger : public triggers::Trigger {
   std::shared_ptr<RocketmqSource> source_;
   RocketmqTriggerMetadata options_;
   bool with_details_;
+  bool is_observed_;
   bool is_read_once_;
 };
 
@@ -219,7 +246,8 @@ class SingleClusterSource : public RocketmqSource {
  public:
   SingleClusterSource(const triggers::SourceContext& context, const std::shared_ptr<rocketmq::Cluster>& cluster)
       : RocketmqSource(context) {
-    const lag::RocketmqLagConfig config{.is_server = true, .retired_brokers = context.settings.retired.brokers};
+    const lag::RocketmqLagConfig config{
+        .is_server = true, .retired_brokers = context.settings.retired.brokers, .for_triggers = true};
     auto lag = std::make_shared<triggers::MarkedLag>(std::make_shared<lag::RocketmqLag>(cluster, config));
     cluster_.assignments = std::make_shared<lag::LatestReports>(cluster);
     cluster_.cluster = cluster;

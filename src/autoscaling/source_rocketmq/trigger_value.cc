@@ -52,7 +52,7 @@ struct Messages {
 bool needs_first_commit(const RocketmqTriggerMetadata& trigger, const lag::QueueReading& queue) {
   if (!queue.never_committed || trigger.scale_to_zero_on_invalid_offset) return false;
   if (trigger.offset_reset_policy == OffsetResetPolicy::latest) return true;
-  return queue.lag == 0 && queue.excluded == 0 && queue.broker_offset > 0;
+  return queue.lag == 0 && queue.broker_offset > 0;
 }
 
 bool any_needs_first_commit(const RocketmqTriggerMetadata& trigger, const Result<lag::LagReading>& reading) {
@@ -224,7 +224,7 @@ std::expected<Messages, std::string> messages_of(const RocketmqTriggerMetadata& 
     }
   }
   const bool shares = reading.pop && !lag::keeps_order(reading);
-  const bool classic = trigger.mode == ConsumeMode::classic || (trigger.mode == ConsumeMode::automatic && !shares);
+  const bool classic = trigger.mode == ConsumeMode::automatic && !shares;
   messages.before_limits = messages.counted;
   if (classic) limit_to_queues(trigger, reading, messages);
   return messages;
@@ -330,9 +330,17 @@ lag::LagNeeds needs_of(const RocketmqTriggerMetadata& trigger) {
   needs.retry = trigger.include_retry;
   needs.dead_letter = false;
   needs.delayed = trigger.include_delayed;
-  // only they say whether a group pops, and in whose hands messages are
-  needs.consumers = trigger.mode != ConsumeMode::classic || !trigger.include_in_flight;
   return needs;
+}
+
+lag::LagQuery unnamed_topic_query(const RocketmqTriggerMetadata& trigger, std::string topic) {
+  lag::LagQuery query = lag_queries(trigger).front();
+  query.topic = std::move(topic);
+  query.needs = needs_of(trigger);
+  query.needs.age = false;
+  query.filter.reset();
+  query.expected_brokers.clear();
+  return query;
 }
 
 std::optional<lag::Gap> gap_of(const RocketmqTriggerMetadata& trigger,
@@ -345,8 +353,8 @@ std::optional<lag::Gap> gap_of(const RocketmqTriggerMetadata& trigger,
 std::string trigger_notice(const RocketmqTriggerMetadata& trigger, const lag::LagReading& reading) {
   if (!reading.warnings.empty()) return reading.warnings.front();
   if (!trigger.include_in_flight || !reading.omits_held_messages() || !reading.estimates.empty()) return {};
-  return "the lag omits the messages that the POP consumers hold: connect them through a current gantry proxy, or set "
-         "minReplicaCount to at least 1; a ScaledJob needs the strategy accurate and includeInFlight: \"false\"";
+  return "the lag omits the messages that the POP consumers hold, so they only keep one replica: connect them through "
+         "a current gantry proxy; a ScaledJob needs the strategy accurate and includeInFlight: \"false\"";
 }
 
 scaling::TriggerReading trigger_value(const RocketmqTriggerMetadata& trigger,

@@ -25,6 +25,9 @@ std::vector<lag::LagQuery> lag_queries(const RocketmqTriggerMetadata& trigger);
 // What the trigger's options need of a reading.
 lag::LagNeeds needs_of(const RocketmqTriggerMetadata& trigger);
 
+// For a topic that the group consumes beside the trigger's, under the name that the broker uses.
+lag::LagQuery unnamed_topic_query(const RocketmqTriggerMetadata& trigger, std::string topic);
+
 // One reading for each query, in its order. Anything that the options need and that is unknown makes the
 // metric unknown, with the reason. The trigger is active all the same when what is known exceeds the activation threshold
 // alone; it is inactive only when all is known.

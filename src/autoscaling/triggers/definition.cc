@@ -2,6 +2,8 @@
 
 #include <fmt/ranges.h>
 
+#include <boost/container_hash/hash.hpp>
+
 #include "base/letter_case.h"
 #include "net/address_list.h"
 
@@ -10,6 +12,12 @@ namespace gantry::triggers {
 TriggerDefinition external_definition(Parameters metadata) {
   const auto source = metadata.extract("source");
   return {.source = source ? source.mapped() : std::string(kDefaultSource), .metadata = std::move(metadata)};
+}
+
+std::size_t hash_of(const TriggerDefinition& definition) {
+  std::size_t hash = boost::hash_range(definition.metadata.begin(), definition.metadata.end());
+  boost::hash_combine(hash, definition.object_namespace.value_or(""));
+  return hash;
 }
 
 std::string to_string(const std::vector<OptionProblem>& problems) {

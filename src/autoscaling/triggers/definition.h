@@ -38,6 +38,7 @@ struct TriggerDefinition {
   // Read everything that a dashboard shows (ages, consumers), not only what the trigger's options need.
   bool with_details = false;
   bool is_read_once = false;     // by a command, so a reading waits for what a server would request in the background
+  bool is_observed = false;      // It scales nothing.
   bool learns_capacity = false;  // It has a delay target without replicaCapacity.
   bool is_kedas_type = false;    // Its `type` names one of KEDA's own scalers, whose rules then apply.
 
@@ -47,6 +48,9 @@ struct TriggerDefinition {
 
 // The definition of an external trigger or a configured metric, which selects its source with the `source` option.
 TriggerDefinition external_definition(Parameters metadata);
+
+// Identifies a trigger from one request to the next, without keeping the credentials in its options.
+std::size_t hash_of(const TriggerDefinition& definition);
 
 struct OptionProblem {
   std::string key;      // the option as written; empty when the problem is about no single option

@@ -1,6 +1,5 @@
 #include "triggers/lower_bound_trigger.h"
 
-#include <boost/container_hash/hash.hpp>
 #include <utility>
 
 #include "base/sweep.h"
@@ -15,12 +14,7 @@ class LowerBoundTrigger : public Trigger {
  public:
   LowerBoundTrigger(std::shared_ptr<Trigger> lag, const TriggerDefinition& definition,
                     std::shared_ptr<LastResponses> responses)
-      : Trigger(lag->info()),
-        lag_(std::move(lag)),
-        responses_(std::move(responses)),
-        key_(boost::hash_range(definition.metadata.begin(), definition.metadata.end())) {
-    boost::hash_combine(key_, definition.object_namespace.value_or(""));
-  }
+      : Trigger(lag->info()), lag_(std::move(lag)), responses_(std::move(responses)), key_(hash_of(definition)) {}
 
   boost::asio::awaitable<Result<TriggerRead>> read(std::chrono::milliseconds max_age) override {
     auto result = co_await lag_->read(max_age);

@@ -28,6 +28,9 @@ struct TriggerRead {
   std::vector<Result<lag::LagReading>> readings;
   std::string notice{};           // a hint for the dashboard about something that may be a mistake but is no error
   std::optional<lag::Gap> gap{};  // set if the lag is only a lower bound; lower_bound.h then decides the values
+  // one_replica_trigger.h applies these two.
+  std::string keeps_replica{};  // a doubt that only a running consumer can settle; empty: none
+  std::optional<std::chrono::milliseconds> visit_period{};  // see visits.h; empty: no visits
 };
 
 enum class Arrival {
@@ -57,7 +60,7 @@ class Trigger {
   // Gives the following reads the size of the scale target. Only a delay target uses it.
   virtual void set_workload(const scaling::WorkloadSize&) {}
 
-  // `find` is called only for a lower bound or a delay target, because it may start watches at the API server.
+  // `find` is called only when the scale decides something, because it may start watches at the API server.
   virtual void set_scale(const std::function<Scale()>& /*find*/) {}
 
  private:

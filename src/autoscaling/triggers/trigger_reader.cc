@@ -5,6 +5,7 @@
 #include "triggers/delay_trigger.h"
 #include "triggers/group_share.h"
 #include "triggers/lower_bound_trigger.h"
+#include "triggers/one_replica_trigger.h"
 
 namespace gantry::triggers {
 
@@ -12,7 +13,8 @@ TriggerReader::TriggerReader(boost::asio::io_context& io, SourceTable table,
                              std::map<std::string, SourceSettings> settings, Credentials credentials)
     : table_(std::move(table)),
       histories_(std::make_shared<FlowHistories>()),
-      responses_(std::make_shared<LastResponses>()) {
+      responses_(std::make_shared<LastResponses>()),
+      visits_(std::make_shared<VisitsByTrigger>()) {
   const auto shared_credentials = std::make_shared<const Credentials>(std::move(credentials));
   for (const std::string& name : table_.names()) {
     const SourceContext context{io, settings.try_emplace(name, default_settings(name)).first->second, shared_credentials};
@@ -41,6 +43,7 @@ Parsed<std::shared_ptr<Trigger>> TriggerReader::bind(const TriggerDefinition& de
   if (running == sources_.end()) return std::unexpected(table_.describe(definition).error());
   auto trigger = bind_to(*running->second.source, definition);
   if (trigger) trigger = with_lower_bounds(std::move(*trigger), definition, responses_);
+  if (trigger) trigger = with_one_replica(std::move(*trigger), definition, visits_);
   const std::set<std::string>& allowed = running->second.settings.allowed_addresses;
   if (!trigger || definition.trusted() || allowed.empty()) return trigger;
   for (const std::string& address : (*trigger)->info().addresses) {

@@ -13,6 +13,7 @@ namespace gantry::triggers {
 class FlowHistories;
 class GuardRecords;
 struct LastResponses;
+struct VisitsByTrigger;
 
 class TriggerReader {
  public:
@@ -43,6 +44,7 @@ class TriggerReader {
   SourceTable table_;
   std::shared_ptr<FlowHistories> histories_;
   std::shared_ptr<LastResponses> responses_;
+  std::shared_ptr<VisitsByTrigger> visits_;
   std::map<std::string, Running> sources_;
 };
 

@@ -15,8 +15,8 @@ namespace gantry::pull_via_pop {
 struct Settings {
   // The POP invisible time. A queue without pulls or commits for two thirds of it gives up its messages.
   std::int64_t invisible_ms = 30'000;
-  std::int64_t concurrency = 0;     // If positive, replaces ClientProfile::concurrency().
-  bool is_orderly = false;          // Also for consumers that do not lock their queues.
+  std::int64_t concurrency = 0;                             // If positive, replaces ClientProfile::concurrency().
+  bool is_orderly = false;                                  // Also for consumers that do not lock their queues.
   std::size_t response_bytes_max = std::size_t{256} << 20;  // No POP asks for more than could fit.
 };
 

@@ -300,8 +300,7 @@ void settle_mode(const std::string& topic, const std::string& group, FactsAtBrok
   GroupProfile& profile = broker.profile;
   // A second time, the recalled mode would count as new evidence, and never be forgotten.
   if (!std::exchange(broker.has_recalled_mode, true)) {
-    const bool has_pop_retries = broker.retries && *broker.retries && (*broker.retries)->pop;
-    profile.pop = profile.pop || broker.is_lite() || tells_pop(broker.queues) || has_pop_retries;
+    profile.pop = profile.pop || broker.is_lite() || tells_pop(broker.queues) || broker.has_pop_retries();
     memory.modes.update(topic, group, profile, now_ms);
   }
   if (broker.member_mode != MemberMode::classic) return;

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "base/trim.h"
 #include "queueing/subscription.h"
 #include "sql92/expression.h"
 
@@ -32,6 +33,25 @@ Result<MessageFilter> parse_filter(MessageFilter::Type type, std::string_view ex
   }
   if (auto filter = tag_filter(one_line)) return *filter;
   return fail(Errc::invalid_argument, "'*', or tags separated by '||'");
+}
+
+bool covers(const MessageFilter& filter, const MessageFilter& subscription) {
+  if (filter.matches_everything()) return true;
+  if (subscription.matches_everything() || filter.type != subscription.type) return false;
+  if (filter.type == MessageFilter::Type::sql) return trimmed(filter.expression) == trimmed(subscription.expression);
+  const queueing::Subscription counted = queueing::subscribe("", filter.expression, 0);
+  const queueing::Subscription wanted = queueing::subscribe("", subscription.expression, 0);
+  return std::ranges::all_of(wanted.tags_set, [&](const auto& tag) { return queueing::matches_tag(counted, tag); });
+}
+
+std::optional<MessageFilter> filter_to_count(const std::optional<MessageFilter>& written,
+                                             const std::optional<MessageFilter>& subscribed, bool live) {
+  if (!written) return subscribed;
+  if (!subscribed || covers(*written, *subscribed)) return written;
+  if (live || covers(*subscribed, *written)) return subscribed;
+  if (written->type != subscribed->type) return MessageFilter{};
+  if (written->type == MessageFilter::Type::tag) return tag_filter(written->expression + "||" + subscribed->expression);
+  return MessageFilter{written->type, fmt::format("({}) OR ({})", written->expression, subscribed->expression)};
 }
 
 }  // namespace gantry::lag

@@ -28,4 +28,12 @@ std::optional<MessageFilter> tag_filter(std::string_view expression);
 // Checks an expression that a user wrote. The error's message says what was expected.
 Result<MessageFilter> parse_filter(MessageFilter::Type type, std::string_view expression);
 
+// Whether `filter` accepts every message that `subscription` accepts. SQL expressions are compared as text.
+bool covers(const MessageFilter& filter, const MessageFilter& subscription);
+
+// The filter that a trigger counts with, given its option and the group's subscription. Empty if both are.
+// A subscription that is not `live` may be older or newer than the option, so the messages of both count.
+std::optional<MessageFilter> filter_to_count(const std::optional<MessageFilter>& written,
+                                             const std::optional<MessageFilter>& subscribed, bool live);
+
 }  // namespace gantry::lag

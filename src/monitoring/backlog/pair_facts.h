@@ -81,6 +81,7 @@ struct FactsAtBroker {
     return is_slave || (failed && (failed->code == Errc::unavailable || failed->code == Errc::timeout));
   }
   bool is_lite() const { return lite && lite->has_value(); }
+  bool has_pop_retries() const { return retries && *retries && (*retries)->pop; }
   bool knows_members() const { return members && members->has_value() && !profile.unlisted_consumers; }
   bool has_members() const { return knows_members() && **members && !(**members)->connection_set.empty(); }
 };
@@ -94,7 +95,7 @@ struct PairFacts {
   std::vector<FactsAtBroker> brokers;  // All that may hold the topic.
   std::optional<Held> held;            // From the consumers, if they were asked.
 
-  std::optional<MessageFilter> given_filter{};  // It has replaced the group's subscription.
+  std::optional<MessageFilter> given_filter{};  // The query's own.
   std::vector<std::string> without_topic{};     // Brokers whose masters have said that they do not hold the topic.
   std::vector<std::string> drained{};           // Brokers that are gone and hide no backlog; see drained_brokers.h.
 };

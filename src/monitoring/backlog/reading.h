@@ -6,6 +6,7 @@
 #include <map>
 #include <memory>
 #include <optional>
+#include <set>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -97,6 +98,10 @@ struct LagReading {
   std::vector<Gap> gaps{};  // what makes the lag a lower bound, the most serious first
   // While a broker or partition is lost, the sums above are empty. This has those of the rest, without its queues.
   std::shared_ptr<const LagReading> known_part{};
+
+  // RocketMQ, read for a trigger
+  std::set<std::string> subscribed_topics{};  // all that the group's members were last seen to consume
+  bool may_hold_messages = false;             // omits_held_messages(), and nothing shows that the consumers are idle
 
   // Kafka
   bool internal = false;            // a repartition topic: a Streams application's own output

@@ -549,20 +549,12 @@ asio::awaitable<void> ClusterReader::read_pair_details(Cycle& cycle, Job job) {
 
 asio::awaitable<std::optional<wire::BrokerStatsItem>> ClusterReader::last_minute(Cycle& cycle, BrokerFacts& broker,
                                                                                  const char* stats, std::string key) {
-  wire::ViewBrokerStatsDataRequestHeader header;
-  header.stats_name = stats;
-  header.stats_key = std::move(key);
-  ++cycle.facts.requests;
-  // not through ask(): a broker refuses what it has no numbers of
-  auto response = co_await cluster_->call_ok(broker.address, wire::make_request(code::kViewBrokerStatsData, header),
-                                             config_.request_timeout);
-  if (!response) co_return std::nullopt;
-  auto body = wire::decode_body<wire::BrokerStatsData>(response->body);
-  if (!body) {
-    cycle.failed("message_sizes");
-    co_return std::nullopt;
-  }
-  co_return body->stats_minute;
+  const auto deadline = std::chrono::steady_clock::now() + config_.request_timeout;
+  rocketmq::AdminQueries admin(cluster_, deadline, &cycle.facts.requests);
+  const auto item = co_await admin.last_minute(broker.address, stats, std::move(key));
+  if (item) co_return *item;
+  if (item.error().code == Errc::corrupt) cycle.failed("message_sizes");
+  co_return std::nullopt;
 }
 
 asio::awaitable<void> ClusterReader::read_topic_sizes(Cycle& cycle, Job job) {

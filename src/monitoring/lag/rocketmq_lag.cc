@@ -5,6 +5,7 @@
 #include "backlog/combine.h"
 #include "backlog/retired.h"
 #include "lag/client_facts.h"
+#include "lag/pop_activity.h"
 #include "rocketmq/client_endpoint.h"
 #include "rocketmq/gather.h"
 #include "rocketmq/member_reports.h"
@@ -345,6 +346,14 @@ void RocketmqLag::leave_out_retired(const std::vector<TopicBroker>& brokers, std
   }
 }
 
+std::optional<MessageFilter> RocketmqLag::choose_filter(const LagQuery& query, const BrokerPart& part) {
+  const std::optional<MessageFilter>& shown = part.profile.filter;
+  if (!config_.for_triggers) return query.filter ? query.filter : shown;
+  if (part.has_members()) subscriptions_.learn(query.group, ***part.members, reading_clock_ms());
+  const auto subscribed = subscriptions_.filter_of(query.group, query.topic, shown, reading_clock_ms());
+  return filter_to_count(query.filter, subscribed, shown && part.profile.connected);
+}
+
 asio::awaitable<void> RocketmqLag::read_details(AdminQueries admin, const TopicBroker& broker, const LagQuery& query,
                                                 BrokerPart& part) {
   const std::string &name = broker.name, &address = broker.address;
@@ -355,7 +364,7 @@ asio::awaitable<void> RocketmqLag::read_details(AdminQueries admin, const TopicB
     const std::uint64_t progress = part.is_embedded ? 0 : progress_of(part.queues);
     profile = co_await probe_.complete(admin, address, query.topic, query.group, profile, progress);
   }
-  if (query.filter) profile.filter = query.filter;
+  profile.filter = choose_filter(query, part);
   if (!broker.is_readable) part.warnings.push_back(write_only_warning(name, query.topic));
   if (any_unconsumed(part.queues)) {
     if (disabled_.is_due(address)) co_await disabled_.refresh(admin, address);
@@ -460,7 +469,18 @@ asio::awaitable<Result<LagReading>> RocketmqLag::read(LagQuery query) {
   if (any_routed && std::ranges::all_of(parts, [](const BrokerPart& part) { return part.failed.has_value(); }))
     co_return std::unexpected(*parts.front().failed);
 
+  std::vector<PopBroker> pop_brokers;
+  for (const BrokerPart& part : parts) {
+    if (part.profile.pop) pop_brokers.push_back({part.address, part.delivery_rate > 0, part.has_pop_retries()});
+  }
   LagReading reading = co_await finish(query, std::move(parts), notes);
+  if (config_.for_triggers) {
+    reading.subscribed_topics = subscriptions_.topics_of(query.group);
+    // Members that have left look like unlisted ones for a while, and must not be started again for that.
+    const bool have_left = !reading.consumers && subscriptions_.had_members_lately(query.group, reading_clock_ms());
+    if (reading.omits_held_messages() && reading.gaps.empty() && !have_left)
+      reading.may_hold_messages = co_await may_be_busy(cluster_->io(), admin, std::move(pop_brokers), query);
+  }
   reading.topic = std::move(topic);
   reading.group = std::move(group);
   if (!notes.disagreement.empty()) reading.warnings.push_back("the name servers disagree: " + notes.disagreement);

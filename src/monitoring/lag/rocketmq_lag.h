@@ -13,6 +13,7 @@
 
 #include "backlog/group_memory.h"
 #include "backlog/pair_facts.h"
+#include "backlog/recent_subscriptions.h"
 #include "lag/backlog_scanner.h"
 #include "lag/delayed_reader.h"
 #include "lag/disabled_groups.h"
@@ -40,6 +41,9 @@ struct RocketmqLagConfig {
   ScanLimits scan{};
   bool is_server = false;  // Readings use the reports that were collected in the background.
   std::set<std::string> retired_brokers{};  // See backlog/retired.h.
+  // The members' last subscriptions are remembered, and filter_to_count() weighs them against LagQuery::filter.
+  // Otherwise that filter replaces the subscription.
+  bool for_triggers = false;
 };
 
 class RocketmqLag : public LagSource {
@@ -62,6 +66,7 @@ class RocketmqLag : public LagSource {
   // The requests that depend on what the offsets show: the group's mode, its filter, and the scan.
   boost::asio::awaitable<void> read_details(rocketmq::AdminQueries admin, const TopicBroker& broker,
                                             const LagQuery& query, BrokerPart& part);
+  std::optional<MessageFilter> choose_filter(const LagQuery& query, const BrokerPart& part);
   // For a broker at which the topic is read-only: whether retries or delayed messages are still to come.
   boost::asio::awaitable<Inflow> read_inflow(rocketmq::AdminQueries admin, const LagQuery& query,
                                              const BrokerPart& part);
@@ -98,6 +103,7 @@ class RocketmqLag : public LagSource {
   ReportReader reports_;
   LiteGroups lite_;
   GroupMemory memory_;
+  RecentSubscriptions subscriptions_;
   // The addresses that have refused the admin requests, with the time at which those are tried again.
   std::map<std::string, std::chrono::steady_clock::time_point> client_endpoints_;
   std::set<std::string> tell_retries_;  // addresses of brokers that told them when last asked

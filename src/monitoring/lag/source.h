@@ -41,7 +41,7 @@ struct LagQuery {
   std::string group;
   OffsetResetPolicy policy = OffsetResetPolicy::earliest;
   LagNeeds needs{};
-  std::optional<MessageFilter> filter{};     // Replaces the subscription that the brokers know.
+  std::optional<MessageFilter> filter{};     // See RocketmqLagConfig::for_triggers.
   std::set<std::string> expected_brokers{};  // The lag is unknown while one of them is missing.
   bool asks_consumers = true;                // False: no consumer is asked for its report.
   // Set by the reader: a reading that has no earlier reports waits for them until then.

@@ -103,7 +103,7 @@ asio::awaitable<Result<std::vector<TopicBroker>>> TopicBrokers::find(LagQuery qu
   std::vector<TopicBroker> brokers = routed.value_or(std::vector<TopicBroker>{});
 
   std::set<std::string> known;
-  if (!seen_.contains(query.topic) && !brokers.empty() && query.expected_brokers.empty()) {
+  if (!seen_.contains(query.topic) && !brokers.empty()) {
     known = co_await unrouted_slaves(admin);
     co_await find_assigned(admin, brokers.front().address, query);
   }
@@ -118,11 +118,8 @@ asio::awaitable<Result<std::vector<TopicBroker>>> TopicBrokers::find(LagQuery qu
   for (const std::string& name : known) seen[name] = now;
   std::erase_if(seen, [&](const auto& entry) { return now - entry.second > remember_for_; });
 
-  // An explicit list replaces the remembered brokers, so that taking a broker off the list retires it at once.
   std::set<std::string> absent = query.expected_brokers;
-  if (absent.empty()) {
-    for (const auto& [name, at] : seen) absent.insert(name);
-  }
+  for (const auto& [name, at] : seen) absent.insert(name);
   for (const TopicBroker& broker : brokers) absent.erase(broker.name);
   for (const std::string& name : retired_) absent.erase(name);
   notes.without_topic.clear();
@@ -200,7 +197,7 @@ asio::awaitable<std::vector<TopicBroker>> TopicBrokers::confirm_missing(rocketmq
   for (TopicBroker& broker : missing) {
     if (!broker.address.empty()) {
       broker.why_missing = "it is registered, but missing from the topic's route";
-    } else if (query.expected_brokers.empty()) {
+    } else if (!query.expected_brokers.contains(broker.name)) {
       broker.why_missing = "it held the topic and is gone from the name servers";
     } else {
       broker.why_missing = "it is expected, but not registered with the name servers";

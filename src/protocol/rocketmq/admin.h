@@ -107,6 +107,9 @@ class AdminQueries {
                                                                         std::size_t* list_bytes = nullptr);
   // RocketMQ 5 only. The pairs of topic and group that are switched to POP.
   boost::asio::awaitable<Result<std::set<std::pair<std::string, std::string>>>> pop_groups(std::string address);
+  // VIEW_BROKER_STATS_DATA: the last minute of one of the broker's statistics. not_found if it never counted `key`.
+  boost::asio::awaitable<Result<wire::BrokerStatsItem>> last_minute(std::string address, std::string statistic,
+                                                                    std::string key);
 
  private:
   boost::asio::awaitable<Result<wire::TopicStatsTable>> topic_stats_of_client(std::string address, std::string topic);

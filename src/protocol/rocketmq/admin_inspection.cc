@@ -176,6 +176,24 @@ boost::asio::awaitable<Result<bool>> AdminQueries::has_popped_lately(std::string
   co_return false;
 }
 
+boost::asio::awaitable<Result<wire::BrokerStatsItem>> AdminQueries::last_minute(std::string address,
+                                                                                std::string statistic,
+                                                                                std::string key) {
+  wire::ViewBrokerStatsDataRequestHeader header;
+  header.stats_name = std::move(statistic);
+  header.stats_key = std::move(key);
+  const auto response = co_await call(address, wire::make_request(wire::request_code::kViewBrokerStatsData, header));
+  if (!response) co_return std::unexpected(response.error());
+  if (response->code != wire::response_code::kSuccess) {
+    Error error = error_of_response(*response, "broker " + address);
+    if (response->remark.starts_with("The stats <")) error.code = Errc::not_found;  // Its code is SYSTEM_ERROR.
+    co_return std::unexpected(std::move(error));
+  }
+  const auto body = wire::decode_body<wire::BrokerStatsData>(response->body);
+  if (!body) co_return std::unexpected(body.error());
+  co_return body->stats_minute;
+}
+
 boost::asio::awaitable<Result<std::set<std::pair<std::string, std::string>>>> AdminQueries::pop_groups(
     std::string address) {
   const auto response = co_await call_ok(address, wire::make_request(wire::request_code::kGetAllMessageRequestMode));

@@ -17,7 +17,7 @@ Result<std::shared_ptr<triggers::Trigger>> parse_trigger(Questions& questions, c
   }
   triggers::TriggerDefinition definition = triggers::external_definition(ref.metadata);
   definition.object_namespace = ref.namespace_;
-  definition.with_details = ref.observed;
+  definition.with_details = definition.is_observed = ref.observed;
   if (!ref.observed && questions.replicas) {
     const auto threshold = questions.replicas->formula_threshold(ref.namespace_, ref.name);
     if (threshold && triggers::takes_formula_threshold(definition))

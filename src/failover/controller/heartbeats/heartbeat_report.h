@@ -39,7 +39,7 @@ struct HeartbeatQuery {
 };
 
 struct HeartbeatReport {
-  static constexpr std::size_t kPageSize = 50'000;         // Large, because under overload each page takes seconds.
+  static constexpr std::size_t kPageSize = 50'000;        // Large, because under overload each page takes seconds.
   static constexpr std::size_t kPageNameBytes = 4 << 20;  // Ends a page early, so that it fits into a frame.
 
   std::uint64_t revision = 0;

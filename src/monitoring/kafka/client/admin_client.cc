@@ -162,10 +162,18 @@ Offsets AdminClient::log_offsets(const std::vector<TopicPartition>& partitions, 
 }
 
 Offsets AdminClient::stable_ends(const std::vector<TopicPartition>& partitions) {
+  return list_committed(partitions, RD_KAFKA_OFFSET_SPEC_LATEST);
+}
+
+Offsets AdminClient::offsets_since(const std::vector<TopicPartition>& partitions, std::int64_t unix_ms) {
+  return list_committed(partitions, unix_ms);
+}
+
+Offsets AdminClient::list_committed(const std::vector<TopicPartition>& partitions, std::int64_t which) {
   const auto requests = split_into_requests(partitions);
   const auto send = [&](std::size_t i, rd_kafka_AdminOptions_t* options) {
     rd_kafka_AdminOptions_set_isolation_level(options, RD_KAFKA_ISOLATION_LEVEL_READ_COMMITTED);
-    const PartitionList list = to_partition_list(requests[i], RD_KAFKA_OFFSET_SPEC_LATEST);
+    const PartitionList list = to_partition_list(requests[i], which);
     rd_kafka_ListOffsets(handle().client(), list.get(), options, handle().queue());
   };
   Offsets offsets;

@@ -56,6 +56,9 @@ class AdminClient {
   // The last stable offsets: where the first open transaction starts, or else the end. One that fails has no entry.
   Offsets stable_ends(const std::vector<TopicPartition>& partitions);
 
+  // The first offsets whose records are no older than a Unix time. One that fails, or has no such record, has no entry.
+  Offsets offsets_since(const std::vector<TopicPartition>& partitions, std::int64_t unix_ms);
+
   // One result for each group. not_found: there is no such group, or librdkafka cannot describe its protocol.
   std::vector<Result<GroupDescription>> describe_groups(const std::vector<std::string>& groups);
 
@@ -92,6 +95,8 @@ class AdminClient {
   std::vector<Result<void>> run_requests(std::size_t count, const Send& send, const Receive& receive);
   // `type` is an rd_kafka_ResourceType_t.
   std::vector<Result<Properties>> describe_configs(int type, const std::vector<std::string>& names);
+  // `which` is a Unix time in milliseconds, or an rd_kafka_OffsetSpec_t.
+  Offsets list_committed(const std::vector<TopicPartition>& partitions, std::int64_t which);
   Result<void> read_offsets(std::span<const TopicPartition> partitions, LogEdge edge, Offsets& offsets);
   void read_offsets_by_leader(std::span<const TopicPartition> partitions, LogEdge edge, Offsets& offsets);
 

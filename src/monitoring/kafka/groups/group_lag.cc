@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <limits>
 #include <set>
+#include <utility>
 
 #include "base/words.h"
 #include "kafka/groups/background_topics.h"
@@ -85,6 +86,13 @@ std::vector<std::span<const PartitionLag>> GroupLag::by_topic() const {
 
 Error missing_topic_error(const std::string& topic) {
   return {Errc::not_found, fmt::format("topic {} does not exist, or this user lacks Describe permission on it", topic)};
+}
+
+void set_aside_invalid_commit(PartitionLag& partition) {
+  if (!partition.log_end || partition.committed <= partition.log_end) return;
+  partition.invalid_commit = std::exchange(partition.committed, std::nullopt);
+  partition.never_committed = true;
+  partition.policy = ResetPolicy::latest;
 }
 
 void compute_lag(PartitionLag& partition) {

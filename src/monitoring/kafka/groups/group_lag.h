@@ -39,6 +39,10 @@ struct PartitionLag {
   std::string unknown;                 // why the lag is empty, or else the age
   std::int64_t before_record = 0;      // of the lag: offsets before that record, such as a transaction marker
 
+  // With LagQuery::for_trigger: a commit beyond the log's end. The partition then counts as one without a commit.
+  std::optional<std::int64_t> invalid_commit{};
+  bool commit_may_expire = false;  // with LagQuery::with_expiry; see reader/offset_expiry.h
+
   // Where the group will continue. Requires a known lag.
   Position position() const { return {partition, *log_end - *lag}; }
 };
@@ -59,8 +63,10 @@ struct GroupLag {
   // With LagQuery::with_compaction. A topic is missing if it is internal, or its settings could not be read.
   std::map<std::string, bool> is_compacted{};
   std::map<std::string, double> record_shares{};  // the same; only topics with many transaction markers are listed
-  // With LagQuery::allows_missing_topics. They have no partitions here, so the lag is only a lower bound.
+  // With LagQuery::for_trigger. They have no partitions here, so the lag is only a lower bound.
   std::set<std::string> missing_topics{};
+  std::set<std::string> assigned_topics{};                       // the same; of the last assignment that was seen
+  std::optional<std::chrono::milliseconds> offsets_retention{};  // with LagQuery::with_expiry
 
   bool has_commits() const;
   std::set<std::string> topics() const;
@@ -68,6 +74,10 @@ struct GroupLag {
 };
 
 Error missing_topic_error(const std::string& topic);
+
+// A consumer does not use a commit beyond the log's end, so this moves it to `invalid_commit`. Where the consumer will
+// start instead is unknown, so no record counts.
+void set_aside_invalid_commit(PartitionLag& partition);
 
 // Sets `lag` from the offsets. The commit must have been read before the log end.
 void compute_lag(PartitionLag& partition);

@@ -74,6 +74,7 @@ struct GroupDescription {
   bool rebalancing = false;
   std::vector<GroupMember> members;
   std::string assignor{};  // such as "range" or "cooperative-sticky"; may be empty unless the group is stable
+  bool is_classic = true;  // otherwise it uses the protocol of KIP-848
 };
 
 // An offset in a partition.

@@ -1,5 +1,5 @@
-// Finds the topics that a group reads now, for LagQuery::follows_assignment. The names of repartition and retry topics
-// change with a release, and commits outlive a subscription, so the members' assignments decide. Thread-safe.
+// Finds the topics that a group reads now. Its topics change with a release, and commits outlive a subscription, so the
+// members' assignments decide. Thread-safe.
 #pragma once
 
 #include <chrono>

@@ -46,6 +46,10 @@ std::set<std::string> consumed_topics(const GroupLag& group, const Offsets& comm
   return topics;
 }
 
+bool has_no_members(const GroupLag& group) {
+  return group.description ? group.description->members.empty() : group.description.error().code == Errc::not_found;
+}
+
 struct PendingPartition {
   PartitionLag* lag;
   LagAttempt* attempt;
@@ -105,21 +109,24 @@ std::vector<LagAttempt> LagReader::read_once(const std::vector<LagQuery>& querie
   prober_.begin(*metadata, ClientMemory::Use::reading);
   std::vector<LagAttempt> attempts = read_commits(queries, **metadata);
   const bool postpone =
-      read_log_offsets(attempts) >= kManyNewPartitions && std::ranges::all_of(queries, &LagQuery::repeated);
+      read_log_offsets(queries, attempts) >= kManyNewPartitions && std::ranges::all_of(queries, &LagQuery::repeated);
   const auto ends_read_at = Clock::now();
   const auto probes_time = postpone ? kFirstProbesTime : context_.timeouts.probes;
   probe_records(queries, attempts, probes_time);
   std::vector<WaitReader::Reading> with_waits;
   std::vector<GroupLag*> with_tasks;
   std::vector<GroupLag*> with_compaction;
+  std::vector<GroupLag*> with_expiry;
   for (std::size_t i = 0; i < queries.size(); ++i) {
     if (attempts[i].failure) descriptions_.erase(queries[i].group);
     if (attempts[i].lag && queries[i].with_tasks) with_tasks.push_back(&*attempts[i].lag);
     if (attempts[i].lag && queries[i].with_compaction) with_compaction.push_back(&*attempts[i].lag);
+    if (queries[i].with_expiry && is_worth_probing(attempts[i])) with_expiry.push_back(&*attempts[i].lag);
     if (queries[i].with_waits && is_worth_probing(attempts[i])) with_waits.push_back({&queries[i], &*attempts[i].lag});
   }
   layouts_.fill(with_tasks, **metadata);
   compaction_.fill(with_compaction);
+  expiry_.fill(with_expiry, **metadata);
   const auto renewal = with_waits.empty() ? MarkerSampler::Renewal::at_once : MarkerSampler::Renewal::deferred;
   if (std::ranges::none_of(attempts, [](const LagAttempt& one) { return one.failure.has_value(); }))
     caches_->markers.fill(with_compaction, prober_, renewal);
@@ -218,16 +225,23 @@ void LagReader::refresh_descriptions(const std::vector<LagQuery>& queries) {
 }
 
 Result<std::set<std::string>> LagReader::select_topics(const LagQuery& query, std::set<std::string> named,
-                                                       const GroupLag& group, const Offsets& commits,
+                                                       GroupLag& group, const Offsets& commits,
                                                        const ClusterMetadata& metadata) {
-  if (!named.empty() && !query.follows_assignment) return named;
   std::optional<std::set<std::string>> current;
-  if (query.follows_assignment) current = caches_->current_topics.update(query.group, group.description, Clock::now());
+  if (query.follows_assignment || query.for_trigger)
+    current = caches_->current_topics.update(query.group, group.description, Clock::now());
   // Commits and assignments can outlive their topic, or name one that is newer than the metadata.
   const auto is_missing = [&](const std::string& topic) { return !metadata.topics.contains(topic); };
-  if (!current || std::ranges::all_of(*current, is_missing)) current = consumed_topics(group, commits);
+  group.assigned_topics = current.value_or(std::set<std::string>());
+  std::erase_if(group.assigned_topics, is_missing);
+  if (!named.empty() && !query.follows_assignment) return named;
+  if (!query.follows_assignment || group.assigned_topics.empty()) {
+    current = consumed_topics(group, commits);
+    current->insert(group.assigned_topics.begin(), group.assigned_topics.end());
+  }
   if (named.empty()) {
     if (current->empty()) {
+      if (query.for_trigger && has_no_members(group)) return named;
       return fail(Errc::not_found,
                   "group {} has no committed offsets or assigned partitions; check its name, or name a topic",
                   group.group);
@@ -253,7 +267,7 @@ Result<GroupLag> LagReader::lay_out(const LagQuery& query, std::set<std::string>
   if (!topics) return std::unexpected(topics.error());
   for (const std::string& topic : *topics) {
     if (metadata.topics.contains(topic)) continue;
-    if (!query.allows_missing_topics) return std::unexpected(missing_topic_error(topic));
+    if (!query.for_trigger) return std::unexpected(missing_topic_error(topic));
     group.missing_topics.insert(topic);
   }
   for (const TopicPartition& partition : partitions_of(*topics, metadata)) {
@@ -273,7 +287,7 @@ Result<GroupLag> LagReader::lay_out(const LagQuery& query, std::set<std::string>
   return group;
 }
 
-std::size_t LagReader::read_log_offsets(std::vector<LagAttempt>& attempts) {
+std::size_t LagReader::read_log_offsets(const std::vector<LagQuery>& queries, std::vector<LagAttempt>& attempts) {
   std::vector<PendingPartition> all;
   for (LagAttempt& attempt : attempts) {
     if (!attempt.lag) continue;
@@ -290,7 +304,10 @@ std::size_t LagReader::read_log_offsets(std::vector<LagAttempt>& attempts) {
     if (one.committed.value_or(0) < *one.log_end) behind.push_back(pending);
   }
   fill_log_edge(admin_, behind, LogEdge::start);
-  for (const PendingPartition& pending : all) compute_lag(*pending.lag);
+  for (const auto& [one, attempt] : all) {
+    if (queries[attempt - attempts.data()].for_trigger) set_aside_invalid_commit(*one);
+    compute_lag(*one);
+  }
   return first_seen;
 }
 

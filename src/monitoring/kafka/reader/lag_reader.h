@@ -12,6 +12,7 @@
 #include "kafka/groups/group_lag.h"
 #include "kafka/reader/compaction_cache.h"
 #include "kafka/reader/layout_cache.h"
+#include "kafka/reader/offset_expiry.h"
 #include "kafka/reader/probe_cache.h"
 #include "kafka/reader/share_groups.h"
 
@@ -31,7 +32,10 @@ struct LagQuery {
   bool with_waits = false;       // instead of with_age, for a LagWorker: ages by earlier readings; see wait_tracker.h
   // Adds the group's current repartition and retry topics to `topics`. Without those, it leaves out abandoned topics.
   bool follows_assignment = false;
-  bool allows_missing_topics = false;  // They are then listed in GroupLag::missing_topics, and are no error.
+  // The last assignment is remembered. Missing topics, commits beyond the log's end and a group that does not exist are
+  // no errors; see GroupLag::missing_topics and PartitionLag::invalid_commit.
+  bool for_trigger = false;
+  bool with_expiry = false;  // see offset_expiry.h
 
   auto operator<=>(const LagQuery&) const = default;
 };
@@ -71,11 +75,12 @@ class LagReader {
  private:
   std::vector<LagAttempt> read_commits(const std::vector<LagQuery>& queries, const ClusterMetadata& metadata);
   void refresh_descriptions(const std::vector<LagQuery>& queries);
-  Result<std::set<std::string>> select_topics(const LagQuery& query, std::set<std::string> named, const GroupLag& group,
+  Result<std::set<std::string>> select_topics(const LagQuery& query, std::set<std::string> named, GroupLag& group,
                                               const Offsets& commits, const ClusterMetadata& metadata);
   Result<GroupLag> lay_out(const LagQuery& query, std::set<std::string> named, const Offsets& commits,
                            const ClusterMetadata& metadata);
-  std::size_t read_log_offsets(std::vector<LagAttempt>& attempts);  // returns how many partitions are new
+  // Returns how many partitions are new.
+  std::size_t read_log_offsets(const std::vector<LagQuery>& queries, std::vector<LagAttempt>& attempts);
   void probe_records(const std::vector<LagQuery>& queries, std::vector<LagAttempt>& attempts,
                      std::chrono::milliseconds time_limit);
   bool is_worth_probing(const LagAttempt& attempt) const;
@@ -87,6 +92,7 @@ class LagReader {
   ProbeCache probes_;
   LayoutCache layouts_{admin_};
   CompactionCache compaction_{admin_};
+  OffsetExpiry expiry_{admin_};
   ShareGroupCheck share_groups_{admin_};
   std::map<std::string, Result<GroupDescription>> descriptions_;
   Clock::time_point groups_expire_at_{};  // applies to the two above

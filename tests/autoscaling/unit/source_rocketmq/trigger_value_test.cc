@@ -323,8 +323,7 @@ TEST(TriggerValue, GivenAQueueWithoutAnOffsetWhoseMessagesHaveExpiredThenAConsum
   EXPECT_EQ(value(trigger_value(t, {r})), 1);
   EXPECT_EQ(trigger_value(t, {r}).active, true) << "a consumer that starts later begins after the new messages";
   r.queues[1].excluded = 900;
-  EXPECT_EQ(trigger_value(t, {r}).active, false) << "they are only filtered out";
-  r.queues[1].excluded = 0;
+  EXPECT_EQ(trigger_value(t, {r}).active, true) << "it also does if they are only filtered out";
   t.scale_to_zero_on_invalid_offset = true;
   EXPECT_EQ(trigger_value(t, {r}).active, false);
 }
@@ -354,19 +353,14 @@ TEST(TriggerValue, GivenMessagesInFlightInAQueueThatIsLeftOutThenTheyAreLeftOutO
 
 TEST(NeedsOf, GivenATriggerThenOnlyWhatItsOptionsUseIsAskedFor) {
   auto t = trigger();
-  t.mode = ConsumeMode::classic;
   t.include_retry = false;
   const lag::LagNeeds least = needs_of(t);
-  EXPECT_FALSE(least.age || least.retry || least.dead_letter || least.consumers || least.delayed);
+  EXPECT_FALSE(least.age || least.retry || least.dead_letter || least.delayed);
+  EXPECT_TRUE(least.consumers) << "only they show the group's mode, filter and topics";
   t.include_retry = true;
   EXPECT_TRUE(needs_of(t).retry);
   t.lag_seconds_threshold = 30;
   EXPECT_TRUE(needs_of(t).age);
-  t.include_in_flight = false;
-  EXPECT_TRUE(needs_of(t).consumers) << "what was fetched is nobody's once nobody is connected";
-  t.include_in_flight = true;
-  t.mode = ConsumeMode::automatic;
-  EXPECT_TRUE(needs_of(t).consumers);
   t.include_delayed = true;
   EXPECT_TRUE(needs_of(t).delayed && lag_queries(t)[0].needs.delayed);
 }
@@ -430,10 +424,9 @@ TEST(TriggerValue, GivenPopThenThereIsNoCapByQueues) {
   auto r = reading(10'000);
   r.pop = true;
   EXPECT_EQ(value(trigger_value(t, {r})), 10'000);
-  t.mode = ConsumeMode::classic;
+  r.pop = false;
   EXPECT_EQ(value(trigger_value(t, {r})), 400);
   t.mode = ConsumeMode::pop;
-  r.pop = false;
   EXPECT_EQ(value(trigger_value(t, {r})), 10'000);
 }
 

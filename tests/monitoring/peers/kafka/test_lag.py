@@ -111,13 +111,14 @@ def test_a_missing_commit_follows_the_options(broker, gantry, scaler, name, poli
     assert (to_zero.value(), to_zero.active()) == (0, False)
 
 
-def test_a_commit_beyond_the_end_is_unknown(broker, gantry, scaler, name):
+def test_a_commit_beyond_the_end_is_unknown_and_starts_a_replica(broker, gantry, scaler, name):
     """danielqsj/kafka_exporter#76"""
     broker.backlog(name, [5], [50])
     assert gantry.lag(broker.bootstrap, name)["lag"] is None
-    trigger = scaler.trigger(broker.bootstrap, name)
-    assert "50 is beyond the log end 5" in trigger.value()
-    assert "50 is beyond the log end 5" in trigger.active()
+    for options in ({}, {"offsetResetPolicy": "earliest"}, {"targetDelaySeconds": "30"}):
+        trigger = scaler.trigger(broker.bootstrap, name, **options)
+        assert trigger.active() is True
+        assert 1 <= trigger.value() <= 100_000  # One replica.
 
 
 def test_the_age_is_that_of_the_oldest_waiting_record(broker, scaler, name):
@@ -139,13 +140,13 @@ def test_the_age_of_records_larger_than_a_probes_fetch(broker, gantry, name, cod
     assert 600_000 <= gantry.lag(broker.bootstrap, name, "-t", name)["oldest_age_ms"] < 900_000
 
 
-def test_a_deleted_group_is_unknown_or_follows_the_reset_policy(broker, scaler, name):
+def test_a_deleted_group_starts_a_replica_or_follows_the_reset_policy(broker, scaler, name):
     broker.backlog(name, [10], [10])
     trigger = scaler.trigger(broker.bootstrap, name, **EARLIEST)
     assert trigger.value() == 0
     results(broker.admin.delete_consumer_groups([name]))
     assert trigger.value() == 10
-    assert "no committed offsets" in scaler.trigger(broker.bootstrap, name, topic="").value()
+    assert scaler.trigger(broker.bootstrap, name, topic="").value() == 1
 
 
 def test_a_topic_that_is_deleted_recreated_and_extended(broker, scaler, name):

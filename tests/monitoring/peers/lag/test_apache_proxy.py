@@ -156,6 +156,21 @@ def test_what_grpc_consumers_hold_is_unknown(server):
         assert 'replicaCapacity: "20"' in gantry.command(*init, "--capacity", "20", timeout_s=60).stdout
 
 
+def test_grpc_consumers_keep_a_replica_for_as_long_as_they_acknowledge(server, stack):
+    topic, group = server.topic(message_type="NORMAL"), server.group()
+    readers = Readers(stack, server.namesrv)
+    with contextlib.closing(grpc_calls.Client(server.endpoint)) as client:
+        client.receive(topic, group, broker="broker-a", invisible_s=600)
+        broker_of(server, "broker-a").send(topic, 20)
+        held = client.collect(topic, group, 20, acknowledge=False, broker="broker-a", invisible_s=600)
+        for message in held:  # It takes longer than the broker shows the deliveries.
+            assert (readers.scaler(topic, group), readers.active(topic, group)) == (1, True)
+            assert client.ack(group, message).code == grpc_calls.OK
+            time.sleep(5)
+        assert readers.cli(topic, group)["lag"] == 0
+        settles(lambda: (readers.scaler(topic, group), readers.active(topic, group)), (0, False))
+
+
 @pytest.mark.long
 @pytest.mark.parametrize("version", ["5.3.3", "5.5.1"])
 def test_in_local_mode_the_broker_gives_the_lag(stack, tmp_path, version):

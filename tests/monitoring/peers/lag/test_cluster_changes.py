@@ -66,7 +66,7 @@ def test_a_broker_loses_a_topic_then_its_master_then_its_slave(stack, tmp_path):
     settles(lambda: restarted.series("gantry_rocketmq_broker_up", broker="broker-b"), 0)
     restarted.expect(None, "mails", GROUP, expectedBrokers="broker-a,broker-b")
     assert "broker-b: it is expected" in restarted.scaler_error
-    settles(lambda: readers.scaler("mails", GROUP, expectedBrokers="broker-a"), 0)
+    assert readers.scaler("mails", GROUP, expectedBrokers="broker-a") is None
 
 
 def test_only_a_real_master_shows_that_its_broker_is_drained(stack, tmp_path):

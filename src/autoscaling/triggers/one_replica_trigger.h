@@ -1,0 +1,19 @@
+// If only a running consumer can settle a doubt, one replica runs. This applies that rule to a lag trigger, after all
+// its options, so a doubt never sizes a workload. It starts no job, because KEDA would start another at each poll.
+#pragma once
+
+#include <memory>
+#include <unordered_map>
+
+#include "triggers/source.h"
+#include "triggers/visits.h"
+
+namespace gantry::triggers {
+
+// They have to outlive their triggers: the scaler binds a trigger again for each request.
+struct VisitsByTrigger : std::unordered_map<std::size_t, Visits> {};  // By hash_of() the definition.
+
+std::shared_ptr<Trigger> with_one_replica(std::shared_ptr<Trigger> lag, const TriggerDefinition& definition,
+                                          std::shared_ptr<VisitsByTrigger> visits);
+
+}  // namespace gantry::triggers
