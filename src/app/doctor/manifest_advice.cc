@@ -38,7 +38,7 @@ void advise_on_filter(const TriggerPlace& place, const std::optional<lag::Messag
   const std::string check = fmt::format("{} filter of {}", place.name, topic);
   if (!written || !subscribed) return;
   if (!lag::covers(*written, *subscribed)) {
-    findings.add(warning, check,
+    findings.add(failed, check,
                  fmt::format("{}, but the group subscribes to {}", filter_text(*written), filter_text(*subscribed)),
                  "after a restart of the scaler, the other messages wait for the daily visit; remove the option");
   } else if (!lag::covers(*subscribed, *written)) {

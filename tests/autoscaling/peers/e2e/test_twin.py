@@ -100,11 +100,19 @@ class RocketmqTwins(Twins):
 
     def broker(self):
         self.set_queues(self.first_topic, "broker-b", 2)
+        if self.options["mode"] == "pop":
+            self.set_pop_mode("broker-b")
 
-    def pop(self):
+    def set_pop_mode(self, broker):
         for group in (self.name, self.twin):
             body = {"topic": self.first_topic, "consumerGroup": group, "mode": "POP", "popShareQueueNum": -1}
-            self.server.admin(SET_MESSAGE_REQUEST_MODE, body=json.dumps(body).encode())
+            request = SET_MESSAGE_REQUEST_MODE, {}, json.dumps(body).encode()
+            assert wire.call(self.server.brokers[broker], *request, 60).code == 0
+
+    def pop(self):
+        for topic, broker in self.queues:
+            if topic == self.first_topic:
+                self.set_pop_mode(broker)
         self.newest = [(self.first_topic, "broker-a", queue) for queue in range(2)]
         self.options["mode"] = "pop"
         self.release()

@@ -43,7 +43,8 @@ class Twins:
         self.is_paused = False
 
     def handled(self, group):
-        lines = (line for log in self.directory.glob(f"{group}-*.log") for line in log.read_text().splitlines())
+        logs = self.directory.glob(f"{group}-*.log")
+        lines = (line for log in logs for line in log.read_text().split("\n")[:-1])  # The last may be incomplete.
         return collections.Counter(line.split()[3] for line in lines if line.startswith("event done "))
 
     def pods(self, group):
