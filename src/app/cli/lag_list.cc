@@ -42,6 +42,7 @@ boost::json::object lag_row_json(const char* kind, const LagRow& row, const List
   add_lag_fields(row.lag, object);
   object["oldest_age_ms"] = count_or_null(row.oldest_age_ms.exact());
   object["oldest_age_at_least_ms"] = count_or_null(row.oldest_age_ms.at_least);
+  object["never_committed"] = row.never_committed;
   if (style.with_trends) add_trend(row.trend, object);
   object["unknown"] = boost::json::array(row.unknown.begin(), row.unknown.end());
   object["estimates"] = boost::json::array(row.estimates.begin(), row.estimates.end());
@@ -61,13 +62,14 @@ std::string short_duration(double seconds) {
 
 std::string lag_cell(const Figure& lag, bool is_estimate) {
   if (!lag.at_least) return "unknown";
-  const char* mark = is_estimate ? "~" : "";
-  return fmt::format("{}{}", lag.is_complete ? mark : ">=", *lag.at_least);
+  if (const auto exact = lag.exact()) return fmt::format("{}{}", is_estimate ? "~" : "", *exact);
+  return fmt::format(">={}", *lag.at_least);
 }
 
 std::string wait_cell(const Figure& age_ms) {
-  if (!age_ms.at_least || (!age_ms.is_complete && age_ms.at_least == 0)) return "unknown";
-  return (age_ms.is_complete ? "" : ">=") + short_duration(static_cast<double>(*age_ms.at_least) / 1'000);
+  if (const auto exact = age_ms.exact()) return short_duration(static_cast<double>(*exact) / 1'000);
+  if (age_ms.at_least.value_or(0) == 0) return "unknown";
+  return ">=" + short_duration(static_cast<double>(age_ms.at_least.value_or(0)) / 1'000);
 }
 
 std::string count_cell(std::optional<std::int64_t> count) { return count ? std::to_string(*count) : "-"; }
@@ -79,7 +81,7 @@ std::string rate_cell(std::optional<double> per_s) {
 std::string catch_up_cell(const LagTrend& trend) {
   if (trend.catch_up_s) return short_duration(*trend.catch_up_s);
   if (!trend.out_per_s) return "-";
-  return trend.in_per_s > trend.out_per_s ? "growing" : "steady";
+  return trend.is_growing ? "growing" : "steady";
 }
 
 std::string first_names(std::vector<std::string_view> names, std::string_view separator) {
@@ -99,7 +101,17 @@ std::string topics_cell(const GroupRow& group) {
 std::string note_cell(const GroupRow& group) {
   if (group.broadcasts) return "broadcasts";
   if (group.is_unused()) return "no topics";
-  return group.consumers == 0 ? "no consumers" : "";
+  std::vector<std::string> notes;
+  if (group.consumers == 0) notes.emplace_back("no consumers");
+  if (group.never_committed) notes.emplace_back("never committed");
+  std::vector<std::string_view> left, without_commits;
+  for (const LagRow& topic : group.topics) {
+    if (topic.is_left) left.emplace_back(topic.name);
+    if (topic.never_committed && !group.never_committed) without_commits.emplace_back(topic.name);
+  }
+  if (!left.empty()) notes.push_back("left " + first_names(std::move(left), ","));
+  if (!without_commits.empty()) notes.push_back("never committed in " + first_names(std::move(without_commits), ","));
+  return fmt::format("{}", fmt::join(notes, "; "));
 }
 
 ListCells figure_headings(const ListStyle& style) {
@@ -188,6 +200,7 @@ void add_trend(const LagTrend& trend, boost::json::object& object) {
   object["in_per_second"] = rounded_or_null(trend.in_per_s);
   object["out_per_second"] = rounded_or_null(trend.out_per_s);
   object["catch_up_seconds"] = rounded_or_null(trend.catch_up_s);
+  object["growing"] = trend.out_per_s ? boost::json::value(trend.is_growing) : boost::json::value(nullptr);
 }
 
 void add_trend_cells(const LagTrend& trend, boost::json::object& object) {
@@ -204,7 +217,10 @@ boost::json::object group_list_json(const GroupList& list, const ListStyle& styl
     object["retry"] = count_or_null(group.retry);
     object["broadcasts"] = group.broadcasts;
     boost::json::array& topics = object["topics"].emplace_array();
-    for (const LagRow& topic : group.topics) topics.push_back(lag_row_json("topic", topic, style));
+    for (const LagRow& topic : group.topics) {
+      topics.push_back(lag_row_json("topic", topic, style));
+      topics.back().as_object()["left"] = topic.is_left;
+    }
     groups.push_back(std::move(object));
   }
   boost::json::object document;

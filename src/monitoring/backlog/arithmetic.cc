@@ -98,6 +98,10 @@ QueueReading read_queue(const QueueFacts& facts, OffsetResetPolicy policy, Reaso
   const std::int64_t lag = std::max<std::int64_t>(0, *facts.broker_offset - *from);
   reading.lag = facts.scanned ? facts.scanned->lag : lag;
   reading.excluded = lag - *reading.lag;
+  if (facts.scanned) {
+    reading.unconfirmed = facts.scanned->unconfirmed;
+    reading.is_age_unconfirmed = facts.scanned->is_age_unconfirmed;
+  }
 
   if (reading.lag == 0) {
     reading.oldest_age_ms = 0;
@@ -149,15 +153,26 @@ void sum_up(LagReading& reading, bool complete) {
   reading.lag = sum(reading.queues, &QueueReading::lag);
   reading.in_flight = sum(reading.queues, &QueueReading::in_flight);
   reading.ready = sum(reading.queues, &QueueReading::ready);
-  std::int64_t oldest = 0;
+  reading.never_committed = has_never_committed(reading.queues);
+  reading.unconfirmed = 0;
+  for (const QueueReading& queue : reading.queues) reading.unconfirmed += reading.lag ? queue.unconfirmed : 0;
+  std::int64_t oldest = 0, oldest_confirmed = 0;
   for (const QueueReading& queue : reading.queues) {
     if (!queue.oldest_age_ms) {
       reading.oldest_age_ms = std::nullopt;
       return;
     }
     oldest = std::max(oldest, *queue.oldest_age_ms);
+    if (!queue.is_age_unconfirmed) oldest_confirmed = std::max(oldest_confirmed, *queue.oldest_age_ms);
   }
   reading.oldest_age_ms = oldest;
+  if (oldest_confirmed < oldest) reading.confirmed_age_ms = oldest_confirmed;
+}
+
+bool has_never_committed(const std::vector<QueueReading>& queues) {
+  const auto is_used = [](const QueueReading& queue) { return queue.broker_offset != 0; };
+  const auto has_commit = [&](const QueueReading& queue) { return is_used(queue) && !queue.never_committed; };
+  return std::ranges::any_of(queues, is_used) && std::ranges::none_of(queues, has_commit);
 }
 
 LagReading known_part_of(const LagReading& reading) {
@@ -169,6 +184,7 @@ LagReading known_part_of(const LagReading& reading) {
                         &LagReading::consumers, &LagReading::consumer_hosts}) {
     if (!(part.*one)) part.*one = (*reading.known_part).*one;
   }
+  part.unconfirmed = reading.known_part->unconfirmed;
   part.known_part = nullptr;
   return part;
 }

@@ -27,6 +27,8 @@ struct ScannedBacklog {
   std::int64_t ready = 0;  // Of these: not fetched.
   std::optional<std::int64_t> oldest_age_ms;
   std::string estimate;  // Why the figures are approximate. Empty if they are exact.
+  std::int64_t unconfirmed = 0;     // Of the lag: in the part that has not been scanned.
+  bool is_age_unconfirmed = false;  // The oldest message whose age is known may not match.
 };
 
 // What was read of one queue. Empty: not read.
@@ -72,6 +74,9 @@ void sum_up(LagReading& reading, bool complete);
 
 // The reading as if the topic had only the queues that were read. It keeps its gaps.
 LagReading known_part_of(const LagReading& reading);
+
+// Whether some queue has had a message, and the group has committed in none of those.
+bool has_never_committed(const std::vector<QueueReading>& queues);
 
 // Marks a summed reading as an estimate, because `broker` was read through a slave. A lag of 0 becomes unknown: the
 // master may hold messages that were never replicated.

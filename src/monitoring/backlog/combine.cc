@@ -43,6 +43,13 @@ void forget_in_flight(std::vector<QueueReading>& queues, Reasons& unknown) {
                        Cause::not_at_endpoint);
 }
 
+void mark_unconfirmed(std::vector<QueueReading>& queues) {
+  for (QueueReading& queue : queues) {
+    queue.unconfirmed = queue.lag.value_or(0);
+    queue.is_age_unconfirmed = true;
+  }
+}
+
 // Builds the reading of one pair, a broker at a time.
 class Combination {
  public:
@@ -143,8 +150,10 @@ class Combination {
           add_estimate(broker.name + ": " + queue.scanned->estimate);
       }
       queues = readings_of(std::move(broker.queues), group, facts_.policy, unknown);
-      if (std::ranges::any_of(queues, [](const QueueReading& queue) { return queue.lag > 0; })) add_doubts(broker);
+      if (std::ranges::any_of(queues, [](const QueueReading& queue) { return queue.lag > 0; }))
+        add_doubts(broker, queues);
     }
+    if (broker.is_slave || broker.is_disputed) mark_unconfirmed(queues);
     for (QueueReading& queue : queues) {
       if (!broker.sample.totals.empty()) queue.sampled = broker.sample.totals[queue.queue_id];
     }
@@ -155,12 +164,13 @@ class Combination {
   }
 
   // The missing details that could have made a backlog smaller.
-  void add_doubts(const FactsAtBroker& broker) {
+  void add_doubts(const FactsAtBroker& broker, std::vector<QueueReading>& queues) {
+    // An endpoint can respond with an error for a group without members.
+    const bool lacks_filter = broker.members && !*broker.members && !broker.profile.filter && !broker.is_behind_endpoint;
     if (broker.lite)
       add_estimate(broker.name + ": the group may read only lite topics: " + broker.lite->error().message);
-    // An endpoint can respond with an error for a group without members.
-    if (broker.members && !*broker.members && !broker.profile.filter && !broker.is_behind_endpoint)
-      add_estimate(broker.name + ": the group's filter is unknown, so all messages count");
+    if (lacks_filter) add_estimate(broker.name + ": the group's filter is unknown, so all messages count");
+    if (broker.lite || lacks_filter) mark_unconfirmed(queues);
   }
 
   void add_held_messages(FactsAtBroker& broker, std::vector<QueueReading>& queues, Reasons& unknown) {
@@ -172,7 +182,10 @@ class Combination {
     }
     if (facts_.held->outdated > 0)
       add_estimate(fmt::format("{} of the consumers count with an earlier report", facts_.held->outdated));
-    if (guessed_held_ > 0 && queues.front().lag) queues.front().nominal = nominal_guess(*facts_.held);
+    if (guessed_held_ > 0 && queues.front().lag) {
+      queues.front().nominal = nominal_guess(*facts_.held);
+      queues.front().unconfirmed += guessed_held_;
+    }
     const std::int64_t retried = add_held(*facts_.held, std::exchange(guessed_held_, 0), knows_all_held_, queues);
     if (broker.retries && *broker.retries) {
       Retries& retries = **broker.retries;
@@ -238,6 +251,8 @@ class Combination {
     if (members && broker.profile.unlisted_consumers)
       reading_.unknown.emplace_back(fmt::format("{}: consumers: {}", broker.name, kPopNotTold), Cause::pop_unreported);
     if (!broker.has_members()) return;
+    const auto& subscriptions = (*members)->subscription_table;
+    is_subscribed_ = is_subscribed_ || subscriptions.empty() || subscriptions.contains(facts_.topic);
     for (const wire::Connection& member : (*members)->connection_set)
       clients_.insert(queueing::client_of_member(member.client_id));
   }
@@ -260,6 +275,7 @@ class Combination {
     for (const std::string_view client : clients_) hosts.insert(client.substr(0, client.find('@')));
     reading_.consumers = std::ssize(clients_);
     reading_.consumer_hosts = std::ssize(hosts);
+    reading_.has_left_topic = !clients_.empty() && !is_subscribed_;
     for (const std::string_view client : clients_)
       reading_.member_hashes.push_back(std::hash<std::string_view>()(client));
   }
@@ -267,6 +283,7 @@ class Combination {
   PairFacts& facts_;
   LagReading reading_;
   bool is_complete_ = false;  // Every broker's offsets were read.
+  bool is_subscribed_ = false;
   bool uses_held_ = false;
   bool knows_all_held_ = false;
   std::int64_t guessed_held_;  // The first broker that lacks the held messages gets them.

@@ -50,6 +50,9 @@ struct QueueReading {
   bool is_lost = false;  // only holds the place of a queue that could not be read (triggers/flow_sampler.h)
   // Of the lag: a guessed message, or Kafka's offsets before the first record. These have no age, and are never late.
   std::int64_t nominal = 0;
+  // An estimate can be too high. These say how much of the lag, and whether the age, may not be real.
+  std::int64_t unconfirmed = 0;
+  bool is_age_unconfirmed = false;
 
   bool operator==(const QueueReading&) const = default;
 };
@@ -98,6 +101,11 @@ struct LagReading {
   std::vector<Gap> gaps{};  // what makes the lag a lower bound, the most serious first
   // While a broker or partition is lost, the sums above are empty. This has those of the rest, without its queues.
   std::shared_ptr<const LagReading> known_part{};
+  std::int64_t unconfirmed = 0;                    // of the lag; see QueueReading
+  std::optional<std::int64_t> confirmed_age_ms{};  // only if it is less than oldest_age_ms
+
+  bool never_committed = false;  // in any queue that has had a message
+  bool has_left_topic = false;   // the group has members, and none of them consumes this topic
 
   // RocketMQ, read for a trigger
   std::set<std::string> subscribed_topics{};  // all that the group's members were last seen to consume
@@ -134,7 +142,11 @@ struct LagReading {
 
   bool operator==(const LagReading&) const = default;
 
-  std::optional<std::int64_t> lag_at_least() const { return known_part ? known_part->lag : lag; }
+  // Without the part that is only estimated, so it is never too high.
+  std::optional<std::int64_t> lag_at_least() const {
+    const LagReading& known = known_part ? *known_part : *this;
+    return known.lag ? std::optional(*known.lag - known.unconfirmed) : std::nullopt;
+  }
   Certainty certainty() const {
     if (!lag_at_least()) return Certainty::unknown;
     return gaps.empty() ? Certainty::complete : Certainty::lower_bound;

@@ -169,6 +169,9 @@ class BacklogScanner::QueueScan {
     if (with_age && knows_age() && !uses_brokers_age())
       backlog.oldest_age_ms = std::max<std::int64_t>(0, now_ms - state_->oldest->store_time_ms);
     if (target_.filter.matches_everything()) return backlog;
+    const std::int64_t matches = state_->index.count(begin_, std::min(state_->index.scanned_to(), end_));
+    backlog.unconfirmed = backlog.lag - matches;
+    backlog.is_age_unconfirmed = matches == 0 || !(knows_age() || uses_brokers_age());
     if (state_->index.scanned_to() < end_) {
       backlog.estimate = state_->failure.empty() ? "the filter was applied to a part of the backlog"
                                                  : "the filter could not be applied: " + state_->failure;

@@ -40,6 +40,8 @@ struct LagOptions {
   bool delayed = false;
   std::optional<lag::MessageFilter> filter;
   std::vector<std::string> expected_brokers;
+  std::string included_groups, excluded_groups;
+  exporter::NameFilter group_names;  // from these two
 
   bool watches() const { return watch.count() > 0; }
   bool names_one_pair() const { return !group.empty() && !topic.empty() && !topic.contains(','); }
@@ -150,6 +152,7 @@ asio::awaitable<int> print_rocketmq_list(const LagOptions& options, asio::io_con
     if (list) exporter::add_trends(first, *list);
   }
   if (!list) co_return report(list.error());
+  std::erase_if(list->groups, [&](const auto& group) { return !options.group_names.accepts(group.name); });
   const ListStyle style{.by_topic = !options.group.empty(), .with_retries = true, .with_trends = options.watches()};
   print_group_list(*list, style, options.format);
   co_return kDone;
@@ -254,11 +257,11 @@ int run_kafka_cluster_lag(const LagOptions& options) {
   if (!selection) return report(selection.error());
   if (options.policy == "latest") selection->policy = kafka::ResetPolicy::latest;
   kafka::LagReader reader(*settings, {.probes = exporter::ClusterLister::kSingleRunTime});
-  auto list = exporter::list_kafka_groups(reader, *selection);
+  auto list = exporter::list_kafka_groups(reader, *selection, options.group_names);
   if (list && options.watches()) {
     const exporter::GroupList first = std::move(*list);
     std::this_thread::sleep_until(first.read_at + options.watch);
-    list = exporter::list_kafka_groups(reader, *selection);
+    list = exporter::list_kafka_groups(reader, *selection, options.group_names);
     if (list) exporter::add_trends(first, *list);
   }
   if (!list) return report(list.error());
@@ -315,6 +318,12 @@ void declare_lag(CLI::App& command, Invocation& invocation) {
   check_only_for_rocketmq(check_each_item(topic), options->kafka);
   CLI::Option* group = add_group(command, "--group,-g", options->group, "consumer group (default: list all groups)");
   check_only_for_rocketmq(group, options->kafka);
+  command.add_option("--include-groups", options->included_groups, "list only the groups whose name contains a match")
+      ->type_name("REGEX")
+      ->excludes(group);
+  command.add_option("--exclude-groups", options->excluded_groups, "leave out the groups whose name contains a match")
+      ->type_name("REGEX")
+      ->excludes(group);
   add_duration(command, "--watch", options->watch,
                "watch for this long, such as 30s, and add the rates and the time to catch up; for one Kafka group, add "
                "its status and end once that is known");
@@ -343,6 +352,9 @@ void declare_lag(CLI::App& command, Invocation& invocation) {
       throw CLI::ValidationError("--topic", "the name is empty");
     if (options->delayed && !options->names_one_pair())
       throw CLI::ValidationError("--delayed", "it needs --group and a single --topic");
+    auto names = exporter::NameFilter::create(options->included_groups, options->excluded_groups);
+    if (!names) throw CLI::ValidationError("--include-groups or --exclude-groups", names.error().message);
+    options->group_names = std::move(*names);
     invocation.run = [options] { return run_any_lag(*options); };
   });
 }

@@ -8,6 +8,11 @@
 namespace gantry::exporter {
 namespace {
 
+// Most consumers commit this often, so their lag rises and falls by that time's messages.
+constexpr double kCommitIntervalS = 5;
+constexpr std::int64_t kUsualWaitMaxMs = 6'000;  // With the time that a commit takes.
+constexpr std::int64_t kAbandonedAfterMs = std::chrono::milliseconds(std::chrono::days(1)).count();
+
 std::int64_t saturating_sum(std::int64_t first, std::int64_t second) {
   std::int64_t sum = 0;
   return __builtin_add_overflow(first, second, &sum) ? std::numeric_limits<std::int64_t>::max() : sum;
@@ -17,7 +22,10 @@ std::int64_t larger_of(std::int64_t first, std::int64_t second) { return std::ma
 
 void merge_figure(Figure& all, const Figure& part, std::int64_t (*merge)(std::int64_t, std::int64_t)) {
   all.is_complete = all.is_complete && part.exact().has_value();
-  if (part.at_least) all.at_least = merge(all.at_least.value_or(0), *part.at_least);
+  if (!part.at_least) return;
+  const std::int64_t likely = merge(all.likely().value_or(0), part.likely().value_or(0));
+  all.at_least = merge(all.at_least.value_or(0), *part.at_least);
+  all.unconfirmed = likely - *all.at_least;
 }
 
 void add_end_offset(std::optional<std::int64_t>& sum, std::optional<std::int64_t> part) {
@@ -28,8 +36,24 @@ bool has_no_lag(const GroupRow& group) { return group.is_unused() || group.broad
 
 // Rows with the larger key come first.
 auto urgency_of(const LagRow& row, bool may_have_lag) {
-  return std::tuple(row.oldest_age_ms.at_least.value_or(0), row.lag.at_least.value_or(0),
+  return std::tuple(row.oldest_age_ms.likely().value_or(0), row.lag.likely().value_or(0),
                     may_have_lag && !row.lag.exact(), may_have_lag);
+}
+
+// The longest wait that shows the group to be behind, or 0.
+std::int64_t real_wait_ms(const GroupRow& group) {
+  std::int64_t longest = 0;
+  for (const LagRow& topic : group.topics) {
+    if (!topic.is_left && !topic.never_committed) longest = std::max(longest, topic.oldest_age_ms.likely().value_or(0));
+  }
+  const bool is_behind = group.consumers == 0 ? longest < kAbandonedAfterMs : longest > kUsualWaitMaxMs;
+  return is_behind ? longest : 0;
+}
+
+bool has_grown(const LagRow& after, double rise, double out_per_s) {
+  if (after.consumers == 0) return rise > 0;
+  const auto wait_ms = after.oldest_age_ms.exact();
+  return rise > out_per_s * kCommitIntervalS && (!wait_ms || *wait_ms > kUsualWaitMaxMs);
 }
 
 template <class Row, class Urgency>
@@ -47,6 +71,10 @@ std::map<std::string_view, const Row*> rows_by_name(const std::vector<Row>& rows
 
 }  // namespace
 
+std::optional<std::int64_t> Figure::likely() const {
+  return at_least ? std::optional(*at_least + unconfirmed) : std::nullopt;
+}
+
 lag::Certainty Figure::certainty() const {
   if (!at_least) return lag::Certainty::unknown;
   return is_complete ? lag::Certainty::complete : lag::Certainty::lower_bound;
@@ -55,8 +83,14 @@ lag::Certainty Figure::certainty() const {
 LagRow to_row(std::string name, const lag::LagReading& reading) {
   const lag::LagReading& known = reading.known_part ? *reading.known_part : reading;
   const bool is_complete = reading.certainty() == lag::Certainty::complete;
-  LagRow row{std::move(name), {known.lag, is_complete}, {known.oldest_age_ms, is_complete}};
+  LagRow row{std::move(name), {reading.lag_at_least(), is_complete, known.unconfirmed}};
+  row.oldest_age_ms = {known.oldest_age_ms, is_complete};
+  if (known.oldest_age_ms && known.confirmed_age_ms)
+    row.oldest_age_ms = {known.confirmed_age_ms, is_complete, *known.oldest_age_ms - *known.confirmed_age_ms};
+  row.consumers = reading.consumers;
   row.broadcasts = reading.broadcasting;
+  row.never_committed = reading.never_committed;
+  row.is_left = reading.has_left_topic;
   row.estimates.insert(reading.estimates.begin(), reading.estimates.end());
   if (!reading.queues.empty() && !is_scan_unfinished(reading)) row.end_offset = 0;
   for (const lag::QueueReading& queue : reading.queues) add_end_offset(row.end_offset, queue.broker_offset);
@@ -86,14 +120,22 @@ GroupRow to_group_row(std::string name, std::vector<LagRow> topics, std::set<std
     group.unknown.insert(topic.unknown.begin(), topic.unknown.end());
     group.estimates.insert(topic.estimates.begin(), topic.estimates.end());
   }
+  const auto is_new_or_empty = [](const LagRow& topic) { return topic.never_committed || topic.end_offset == 0; };
+  group.never_committed =
+      std::ranges::any_of(topics, &LagRow::never_committed) && std::ranges::all_of(topics, is_new_or_empty);
   group.topics = std::move(topics);
   return group;
 }
 
 void sort_by_wait(GroupList& list) {
-  sort_rows(list.groups, [](const GroupRow& group) { return urgency_of(group, !has_no_lag(group)); });
-  for (GroupRow& group : list.groups)
+  for (GroupRow& group : list.groups) {
+    // A RocketMQ broker lists only the members that consume one of its topics.
+    for (LagRow& topic : group.topics) topic.is_left = topic.is_left || (group.consumers > 0 && topic.consumers == 0);
     sort_rows(group.topics, [](const LagRow& topic) { return urgency_of(topic, !topic.broadcasts); });
+  }
+  sort_rows(list.groups, [](const GroupRow& group) {
+    return std::pair(real_wait_ms(group), urgency_of(group, !has_no_lag(group)));
+  });
 }
 
 Figure total_lag(const GroupList& list) {
@@ -111,15 +153,17 @@ LagTrend trend_between(const LagRow& before, const LagRow& after, std::chrono::d
   // An end offset steps back when its topic is recreated, or after a failover.
   if (!is_known || *after.end_offset < *before.end_offset || elapsed.count() <= 0) return {};
   const auto arrived = static_cast<double>(*after.end_offset - *before.end_offset);
-  const auto drained = static_cast<double>(*before.lag.at_least - *after.lag.at_least);
+  const std::int64_t lag = after.lag.likely().value_or(0);
+  const auto drained = static_cast<double>(before.lag.likely().value_or(0) - lag);
   LagTrend trend;
   trend.in_per_s = arrived / elapsed.count();
   if (arrived + drained < 0) return trend;  // The group's offsets were reset.
   trend.out_per_s = (arrived + drained) / elapsed.count();
-  if (after.lag.at_least == 0) {
+  trend.is_growing = has_grown(after, -drained, *trend.out_per_s);
+  if (lag == 0) {
     trend.catch_up_s = 0;
   } else if (drained > 0) {
-    trend.catch_up_s = static_cast<double>(*after.lag.at_least) / drained * elapsed.count();
+    trend.catch_up_s = static_cast<double>(lag) / drained * elapsed.count();
   }
   return trend;
 }
@@ -140,6 +184,9 @@ void add_trends(const GroupList& before, GroupList& after) {
     if (!has_same_topics) continue;
     group.trend = trend_between(*earlier->second, group, elapsed);
     const auto was_reset = [](const LagRow& topic) { return !topic.trend.out_per_s; };
+    // A topic that the group has left only ever grows.
+    const auto grows = [](const LagRow& topic) { return topic.trend.is_growing && !topic.is_left; };
+    group.trend.is_growing = group.trend.is_growing && std::ranges::any_of(group.topics, grows);
     if (std::ranges::any_of(group.topics, was_reset)) group.trend.out_per_s = group.trend.catch_up_s = std::nullopt;
   }
 }

@@ -17,8 +17,10 @@ namespace gantry::exporter {
 struct Figure {
   std::optional<std::int64_t> at_least;  // Empty if nothing is known.
   bool is_complete = false;
+  std::int64_t unconfirmed = 0;  // What an estimate adds to `at_least`.
 
-  std::optional<std::int64_t> exact() const { return is_complete ? at_least : std::nullopt; }
+  std::optional<std::int64_t> likely() const;
+  std::optional<std::int64_t> exact() const { return is_complete ? likely() : std::nullopt; }
   lag::Certainty certainty() const;
 };
 
@@ -27,6 +29,7 @@ struct LagTrend {
   std::optional<double> in_per_s;
   std::optional<double> out_per_s;
   std::optional<double> catch_up_s;  // Also empty if the lag did not fall.
+  bool is_growing = false;           // The lag rose by more than the time between two commits explains.
 };
 
 // The backlog of a group in one topic, or in all of them.
@@ -35,7 +38,10 @@ struct LagRow {
   Figure lag{};
   Figure oldest_age_ms{};
   std::optional<std::int64_t> end_offset{};  // The sum over all queues, which only serves for rates.
+  std::optional<std::int64_t> consumers{};
   bool broadcasts = false;
+  bool never_committed = false;
+  bool is_left = false;  // The group's members consume only other topics.
   std::set<std::string> unknown{};  // Why a figure is unknown or a lower bound.
   std::set<std::string> estimates{};
   LagTrend trend{};
@@ -43,7 +49,6 @@ struct LagRow {
 
 struct GroupRow : LagRow {
   std::vector<LagRow> topics{};
-  std::optional<std::int64_t> consumers{};
   std::optional<std::int64_t> retry{};
 
   // Whether it is known to have neither offsets nor subscriptions.
@@ -65,7 +70,9 @@ LagRow to_row(std::string name, const lag::LagReading& reading);
 // Sums up `topics`. With a reason in `unknown`, the group may have further topics, so its sums are lower bounds.
 GroupRow to_group_row(std::string name, std::vector<LagRow> topics, std::set<std::string> unknown = {});
 
-// The longest wait is first. Then follow backlogs of unknown age, unknown lags, and the groups that are not behind.
+// The groups that are really behind are first. A wait does not show that in a topic that the group has left or has never
+// committed in, or after a day without consumers. Within each part, the longest wait is first. Then follow backlogs of
+// unknown age, unknown lags, and the groups that are not behind.
 void sort_by_wait(GroupList& list);
 
 // The lag of all groups. Those that are unused or broadcast have none, and do not make it a lower bound.

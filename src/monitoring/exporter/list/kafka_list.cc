@@ -15,12 +15,24 @@ Result<std::set<std::string>> selected_topics(const kafka::LagQuery& selection, 
   return selection.topics;
 }
 
+// Empty unless a stable assignment shows them.
+std::set<std::string> topics_of_members(const kafka::GroupLag& group) {
+  std::set<std::string> topics;
+  if (!group.description || group.description->rebalancing) return topics;
+  for (const kafka::GroupMember& member : group.description->members) {
+    for (const kafka::TopicPartition& partition : member.assignment) topics.insert(partition.topic);
+  }
+  return topics;
+}
+
 GroupRow kafka_group_row(const kafka::GroupLag& group, const std::set<std::string>& selected) {
+  const std::set<std::string> assigned = topics_of_members(group);
   std::vector<LagRow> topics;
   for (const auto partitions : group.by_topic()) {
     const std::string& topic = partitions.front().partition.topic;
-    if (selected.empty() || selected.contains(topic))
-      topics.push_back(to_row(topic, kafka::to_reading(group, partitions)));
+    if (!selected.empty() && !selected.contains(topic)) continue;
+    topics.push_back(to_row(topic, kafka::to_reading(group, partitions)));
+    topics.back().is_left = !assigned.empty() && !assigned.contains(topic);
   }
   GroupRow row = to_group_row(group.group, std::move(topics));
   if (group.description) {
@@ -33,7 +45,8 @@ GroupRow kafka_group_row(const kafka::GroupLag& group, const std::set<std::strin
 
 }  // namespace
 
-Result<GroupList> list_kafka_groups(kafka::LagReader& reader, const kafka::LagQuery& selection) {
+Result<GroupList> list_kafka_groups(kafka::LagReader& reader, const kafka::LagQuery& selection,
+                                    const NameFilter& names) {
   const auto cluster = reader.admin().metadata();
   if (!cluster) return std::unexpected(cluster.error());
   const auto selected = selected_topics(selection, **cluster);
@@ -45,6 +58,7 @@ Result<GroupList> list_kafka_groups(kafka::LagReader& reader, const kafka::LagQu
   if (!listed->complete) list.unknown.insert("a broker did not list its groups in time");
   std::vector<kafka::LagQuery> queries;
   for (const std::string& name : listed->names) {
+    if (!names.accepts(name)) continue;
     if (const auto valid = kafka::check_group_name(name)) {
       queries.push_back({name, {}, selection.policy});
     } else {

@@ -7,6 +7,7 @@
 #include <set>
 #include <utility>
 
+#include "backlog/arithmetic.h"
 #include "base/words.h"
 #include "kafka/groups/background_topics.h"
 #include "net/client_address.h"
@@ -191,6 +192,7 @@ lag::LagReading to_reading(const GroupLag& group, std::span<const PartitionLag> 
     queue.in_open_transaction = one.open_transaction;
     add_to_totals(reading, one);
   }
+  reading.never_committed = lag::has_never_committed(reading.queues);
   std::ranges::move(unknown_reasons(partitions), std::back_inserter(reading.unknown));
   if (!reading.lag) add_known_part(partitions, reading);
   return reading;

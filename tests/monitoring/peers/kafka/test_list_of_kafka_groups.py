@@ -54,3 +54,21 @@ def test_a_silent_broker_makes_the_list_incomplete(cluster, gantry, name):
     assert document["unknown"] == ["a broker did not list its groups in time"]
     [group] = [it for it in document["groups"] if it["group"] == group_at(1, name)]
     assert (group["lag"], group["lag_at_least"], group["certainty"]) == (None, 9, "lower_bound")
+
+
+def test_a_group_that_has_left_a_topic_follows_one_that_is_behind(broker, gantry, name):
+    moved, former, late = f"{name}-moved", f"{name}-former", f"{name}-late"
+    for topic, hours in (former, 60), (late, 1):
+        broker.create_topic(topic)
+        broker.produce(topic, [3], timestamp=int(time.time() - hours * 3600) * 1000)
+    broker.backlog(moved, [1], [1])
+    for group, topic in (moved, former), (former, former), (late, late):
+        broker.commit(group, topic, [1])
+    with broker.member(moved):
+        groups = listed(gantry, broker.bootstrap, "--include-groups", name)["groups"]
+        options = "--include-groups", name, "--exclude-groups", "former$"
+        table = gantry.run("lag", "--bootstrap-server", broker.bootstrap, *options).stdout
+    assert groups[0]["group"] == late
+    left = [(it["group"], topic["topic"]) for it in groups for topic in it["topics"] if topic["left"]]
+    assert left == [(moved, former)]
+    assert f"left {former}" in table and "2 groups" in table, table

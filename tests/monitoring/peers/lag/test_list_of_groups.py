@@ -72,9 +72,20 @@ def test_topics_alone_narrow_the_list(shop):
     assert lags(shop.namesrv, "-t", "audit,mails") == {"auditor": 2, "mailer": 280}
 
 
+def test_groups_are_included_and_excluded_by_name(shop):
+    assert lags(shop.namesrv, "--include-groups", "^(mailer|billing)$") == {"mailer": 560, "billing": 0}
+    assert gantry.document("lag", "-n", shop.namesrv, "--exclude-groups", "mail")["lag"] == 2
+
+
+def test_a_group_that_never_committed_is_marked(shop):
+    table = gantry.command("lag", "-n", shop.namesrv, "-g", "auditor", "-t", "audit,mails").stdout
+    assert "never committed in mails" in table, table
+
+
 @pytest.mark.parametrize(
     ("options", "code", "message"),
     [
+        (["--exclude-groups", "("], 2, "--exclude-groups"),
         (["-t", "mials"], 1, "topic mials does not exist"),
         (["-g", "mailer", "-t", "mails,mials"], 1, "mials"),
         (["-g", "mialer"], 1, "group mialer has no committed offsets"),

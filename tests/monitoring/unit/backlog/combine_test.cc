@@ -101,6 +101,30 @@ TEST_F(CombineTest, MissingOrOvertakenReportsLeaveALowerBound) {
   EXPECT_EQ(now().certainty(), Certainty::lower_bound);
 }
 
+TEST_F(CombineTest, NoEstimateRaisesALowerBound) {
+  facts_.brokers.front().failed = failure().error();
+  const FactsAtBroker whole = second();
+  second().queues[0].scanned = ScannedBacklog{.lag = 5, .estimate = "partly", .unconfirmed = 3};
+  EXPECT_EQ(now().lag_at_least(), 2);
+  EXPECT_EQ(known_part_of(now()).lag, 5) << "a trigger sizes by the estimate, as it does without the outage";
+  second() = whole;
+  second().is_slave = true;
+  EXPECT_EQ(now().lag_at_least(), 0) << "a slave's offsets can be a minute old";
+  second() = whole;
+  second().members.emplace(failure());
+  EXPECT_EQ(now().lag_at_least(), 0) << "the group may have a filter";
+}
+
+TEST_F(CombineTest, MembersThatSubscribeOnlyToOtherTopicsHaveLeft) {
+  const auto members = std::make_shared<wire::ConsumerConnection>();
+  members->connection_set.push_back({.client_id = "host@1"});
+  members->subscription_table["other"];
+  for (FactsAtBroker& broker : facts_.brokers) broker.members.emplace(members);
+  EXPECT_TRUE(now().has_left_topic);
+  members->subscription_table["t"];
+  EXPECT_FALSE(now().has_left_topic);
+}
+
 TEST_F(CombineTest, ASlaveOrADisputedMasterGivesAnEstimate) {
   second().is_slave = second().is_disputed = true;
   EXPECT_EQ(now().estimates.size(), 2U);

@@ -50,6 +50,58 @@ TEST(GroupListTest, TheLongestWaitIsFirstAndUnknownGroupsPrecedeIdleOnes) {
   EXPECT_EQ(order, "fedcba");
 }
 
+TEST(GroupListTest, GroupsThatAreReallyBehindPrecedeThoseWithLongerWaits) {
+  constexpr std::int64_t kDaysMs = 216'000'000;
+  const auto group = [](std::string name, std::int64_t consumers, std::vector<LagRow> topics) {
+    GroupRow row = to_group_row(std::move(name), std::move(topics));
+    row.consumers = consumers;
+    return row;
+  };
+  LagRow uncommitted = topic_with(900, kDaysMs + 2), left = topic_with(900, kDaysMs + 1);
+  uncommitted.never_committed = left.is_left = true;
+  GroupList list;
+  list.groups = {group("a-healthy", 2, {topic_with(3, 400)}),
+                 group("b-abandoned", 0, {topic_with(900, kDaysMs)}),
+                 group("c-left", 2, {left, topic_with(3, 400)}),
+                 group("d-console", 1, {uncommitted}),
+                 group("e-slow", 2, {topic_with(50, 40'000)}),
+                 group("f-left-and-slow", 2, {left, topic_with(50, 50'000)}),
+                 group("g-outage", 0, {topic_with(50, 200'000)}),
+                 group("h-stuck-for-days", 2, {topic_with(50, kDaysMs)})};
+  sort_by_wait(list);
+  std::string order;
+  for (const GroupRow& one : list.groups) order += one.name.front();
+  EXPECT_EQ(order, "hgfedcba");
+}
+
+TEST(GroupListTest, OnlyARiseBeyondTheCommitsNoiseIsGrowth) {
+  struct Case {
+    const char* what;
+    std::int64_t consumers, arrived, lag, wait_ms;
+    bool grows;
+  };
+  for (const Case& one : {Case{"between two commits", 2, 3'000, 450, 4'500, false},
+                          Case{"a single message", 2, 1, 1, 300, false},
+                          Case{"a slow handler that keeps up", 2, 3'000, 200, 20'000, false},
+                          Case{"falling behind", 2, 3'000, 900, 9'000, true},
+                          Case{"stuck", 2, 3, 3, 25'000, true},
+                          Case{"without consumers", 0, 1, 1, 300, true}}) {
+    LagRow after = topic_with(one.lag, one.wait_ms, 1'000 + one.arrived);
+    after.consumers = one.consumers;
+    EXPECT_EQ(trend_between(topic_with(0), after, std::chrono::seconds(30)).is_growing, one.grows) << one.what;
+  }
+}
+
+TEST(GroupListTest, ALowerBoundIncludesNoEstimate) {
+  lag::LagReading reading{.lag = 696, .oldest_age_ms = 9'000, .unconfirmed = 300, .confirmed_age_ms = 2'000};
+  const GroupRow whole = to_group_row("g", {to_row("t", reading), topic_with(100, 5'000)});
+  EXPECT_EQ(whole.lag.exact(), 796);
+  EXPECT_EQ(whole.oldest_age_ms.exact(), 9'000);
+  const GroupRow partial = to_group_row("g", whole.topics, {"broker-b was not read"});
+  EXPECT_EQ(partial.lag.at_least, 496);
+  EXPECT_EQ(partial.oldest_age_ms.at_least, 5'000);
+}
+
 TEST(GroupListTest, TwoReadingsGiveTheRatesAndTheTimeToCatchUp) {
   const auto trend = [](const LagRow& after) {
     const LagTrend found = trend_between(topic_with(300), after, std::chrono::seconds(10));
