@@ -59,7 +59,7 @@ const trigger = {
   desired: 'n?',
   delay: { $null: true, ...delay },
   replicas: { current: 'n?', hpa_desired: 'n?', min: 'n?', max: 'n?', hpa: 's', paused: 'b', fallback: 'b', observed: 's', problem: 's', unknown: 's' },
-  summary: 's', lag: 'n?', late: 'b', observed: 'b', formula: 's',
+  summary: 's', lag: 'n?', lag_seconds: 'n?', late: 'b', observed: 'b', formula: 's',
   comparison: { $null: true, seconds: 'n', upper_bound: 'b', real: side, predicted: side },
   error: 's', notice: 's', newest_error: 's', newest_error_at_ms: 'n?', asked_at_ms: 'n?', asked: 'n', pushes: 'b',
 };
@@ -101,10 +101,11 @@ export const elections = { elections: [{ ...election, cluster: 's', set: 's' }] 
 
 export const proxy = {
   now_ms: 'n', ready: 'b', why: 's', draining: 'b', config_error: 's?', rates_over_ms: 'n?', requests_rate: 'n?', failures_rate: 'n?',
+  outages: [{ topic: 's', requests: 's', failed: 'n', completed: 'n', code: 'n' }],
   listeners: [{ address: 's', broker: 's?', connections: 'n', refused: 'n' }],
   clusters: [{
     name: 's', name_servers: 's', answered: 'b',
-    brokers: [{ name: 's', master: 's?', slaves: 'n', hidden: 'b', ejected: 'b', hangs: 'b', connections: 'n', active: 'n', waiting: 'n', requests_rate: 'n?', unanswered_rate: 'n?' }],
+    brokers: [{ name: 's', master: 's?', slaves: 'n', hidden: 'b', ejected: 'b', hangs: 'b', connections: 'n', active: 'n', waiting: 'n', requests_rate: 'n?', unanswered_rate: 'n?', rejected_rate: 'n?', responded_ago_ms: 'n?' }],
   }],
   routes: [{ name: 's', match: 's', to: [{ cluster: 's', subset: 's', weight: 'n' }], balance: 's', retries: 'n' }],
 };

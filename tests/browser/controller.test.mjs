@@ -152,7 +152,7 @@ describe('the page of a real gantry controller', () => {
     }
     const [url] = nodes[0].found;
     await ready(url);
-    await join_(ports[0], 'orders-a');
+    const master = await join_(ports[0], 'orders-a');
     await nodes[2].stop();
     for (const n of [0, 1]) {  // one of them is a follower, which hears nothing of it by itself
       const { page: ofOne } = await opened(nodes[n].found[0]);
@@ -164,6 +164,10 @@ describe('the page of a real gantry controller', () => {
     await until('nobody leads', async () => /No leader elected/.test(await page.getByTestId('status').innerText()));
     assert.equal(await page.getByTestId('set').count(), 1);
     assert.match(await page.getByTestId('why').innerText(), /a majority of the controllers must run[\s\S]*Showing its last applied state/);
+    assert.match(await page.getByTestId('members').innerText(), /n1\s*voter\s*may be down/);
+    master.die();
+    await until('no live master', async () => (await page.getByTestId('set').getAttribute('data-state')) === 'no_master');
+    assert.equal((await get(url, '/api/sets?state=no_master')).matching, 1);
     await picture(page, 'controller-no-leader');
     await nodes[0].stop();
     await until('stale', async () => (await page.getByTestId('connection').count()) === 1);

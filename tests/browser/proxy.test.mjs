@@ -100,6 +100,45 @@ describe('the page of a real gantry proxy', () => {
     assert.ok(requests.every((asked) => asked.startsWith(url)), requests.find((asked) => !asked.startsWith(url)));
   });
 
+  /** Sends a message five times a second, until the returned function is called. */
+  const keepSending = (port, ...options) => {
+    const timer = setInterval(() => gantry(port, 'send', ...options).catch(() => {}), 200);
+    cleanup.push(() => clearInterval(timer));
+    return () => clearInterval(timer);
+  };
+
+  check('a broker that rejects every send is named, with the topic and the cause', async () => {
+    const own = await startBroker(binary, join(dir, 'strict'), '--message-bytes-max=1kb');
+    cleanup.push(own.stop);
+    const { url, port } = await started('--namesrv', own.found[0]);
+    await gantry(port, 'topic', 'create', 'orders');
+    const { page } = await opened(url);
+    const stop = keepSending(port, '--topic', 'orders', '--size', '5000');
+    const verdict = /Needs attention All recent sends of topic orders failed with MESSAGE_ILLEGAL \(code 13\)\. Brokers that reject sends: broker-a/;
+    await until('the outage', async () => verdict.test(await text(page, 'status')));
+    stop();
+    await until('its end', async () => !/Needs attention/.test(await text(page, 'status')));
+  });
+
+  check('the topics of a dead broker are named, also one that the proxy has not seen', async () => {
+    const own = await startBroker(binary, join(dir, 'dying'), '--name', 'broker-b');
+    cleanup.push(own.stop);
+    const mesh = join(dir, 'two.yaml');
+    writeFileSync(mesh, `clusters: {blue: "${broker.found[0]}", green: "${own.found[0]}"}\n`);
+    for (const topic of ['seen', 'unseen']) await gantry(own.found[0].split(':')[1], 'topic', 'create', topic);
+    const { url, port } = await started('--config', mesh);
+    await gantry(port, 'send', '--topic', 'seen', '--body', 'x');
+    const { page } = await opened(url);
+    await own.stop();
+    const stops = ['seen', 'unseen'].map((topic) => keepSending(port, '--topic', topic, '--body', 'x'));
+    await until('both topics', async () => {
+      const status = await text(page, 'status');
+      return /of topic seen failed/.test(status) && /lookups of topic unseen failed/.test(status);
+    });
+    assert.doesNotMatch(await text(page, 'status'), /use other brokers/);
+    for (const stop of stops) stop();
+  });
+
   check('GivenABrokerThatHangs_WhenSomebodyWaitsForIt_ThenThePageSaysSo', async () => {
     const own = await startBroker(binary, join(dir, 'hanging'));
     cleanup.push(() => own.stop());
@@ -107,7 +146,7 @@ describe('the page of a real gantry proxy', () => {
     await gantry(port, 'topic', 'create', 'orders', '--queues', '2');
     await gantry(port, 'send', '--topic', 'orders', '--body', 'x');
     const { page } = await opened(url);
-    await until('serving', async () => /serving/.test(await text(page, 'broker')));
+    await until('idle', async () => /idle .*last responded/.test(await text(page, 'broker')));
     own.signal('SIGSTOP');
     const sending = gantry(port, 'send', '--topic', 'orders', '--body', 'x').catch(() => {});
     await until('unresponsive', async () => /unresponsive/.test(await text(page, 'broker')));

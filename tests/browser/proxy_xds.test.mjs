@@ -45,7 +45,7 @@ test('the dashboard shows a route arriving, a read-only broker and stale routes'
   const { page } = await open(browser, url);
   const shown = (id, hasText) => page.getByTestId(id).filter({ hasText }).waitFor({ timeout: 30_000 });
 
-  await shown('broker', 'serving');
+  await shown('broker', 'no response yet');
   assert.equal(await page.getByTestId('xds-topic').count(), 0);
   await gantry('topic', 'create', 'orders', '-n', namesrv);
   await gantry('send', '--topic', 'orders', '--body', 'x', '-n', `127.0.0.1:${port}`);

@@ -213,6 +213,16 @@ describe('the page of a real gantry scaler', () => {
     await until('all again', async () => (await page.getByTestId('trigger').count()) === 100);
     await page.getByRole('button', { name: 'Lag', exact: true }).click();
     await until('the order', async () => /sort=lag/.test(page.url()) && (await page.getByTestId('trigger').nth(4).getAttribute('data-state')) === 'active');
+    assert.equal(await page.getByRole('columnheader', { name: 'Lag' }).getAttribute('aria-sort'), 'descending');
+    await page.getByLabel('Error').check();
+    await until('the errors', async () => (await page.getByTestId('trigger').count()) === 4);
+    await page.getByRole('button', { name: 'object-0007' }).click();
+    await page.getByTestId('details').waitFor();
+    await page.getByRole('searchbox').pressSequentially(' lagThreshold ');
+    await page.goBack();
+    await until('the filtered list', async () => (await page.getByTestId('details').count()) === 0);
+    assert.match(page.url(), /#state=error&sort=lag$/);
+    assert.equal((await get(url, '/api/scaled-objects?q=+lagthreshold+')).matched, 4);
     const bytes = Buffer.byteLength(await (await fetch(new URL('api/scaled-objects', url))).text());
     assert.ok(bytes < 100_000, `a list of ${bytes} bytes`);
     assert.deepEqual(errors, []);

@@ -62,7 +62,7 @@ export abstract class PolledFeed<Query extends object, View extends PolledView<Q
       if (!document.hidden) void this.ask();
     });
     addEventListener('online', () => void this.ask());
-    addEventListener('hashchange', () => {
+    addEventListener('popstate', () => {
       const query = this.parse(location.hash);
       if (this.toHash(query) !== this.toHash(this.view.query)) this.show(query, 0);
     });
@@ -75,8 +75,13 @@ export abstract class PolledFeed<Query extends object, View extends PolledView<Q
 
   choose(change: Partial<Query>): void {
     const query = this.changed(this.view.query, change);
-    history.replaceState(null, '', this.toHash(query) || location.pathname);
-    this.show(query, 'q' in change ? TYPING_MS : 0);
+    const address = this.toHash(query) || location.pathname;
+    const typed = 'q' in change && !('state' in change);
+    // Back undoes a click. It skips the keys of a search, and the corrections that the page makes itself.
+    const clicked = !typed && Object.keys(change).length > 0 && this.toHash(query) !== this.toHash(this.view.query);
+    if (clicked) history.pushState(null, '', address);
+    else history.replaceState(null, '', address);
+    this.show(query, typed ? TYPING_MS : 0);
   }
 
   private show(query: Query, delay_ms: number): void {

@@ -3,14 +3,15 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { Broker, Cluster, Proxy } from '../src/proxy/api';
 import { FIRST, listPath, parseHash, toHash, topicPath } from '../src/proxy/query';
-import { latency, p99Text, routeText, sendingText, shareText, stateOf, tabTitle, verdictOf } from '../src/proxy/words';
+import { idleText, latency, p99Text, routeText, sendingText, shareText, stateOf, tabTitle, verdictOf } from '../src/proxy/words';
 
 const broker = (change: Partial<Broker> = {}): Broker => ({
-  name: 'broker-a', master: '10.0.0.1:10911', slaves: 0, hidden: false, ejected: false, connections: 1, active: 0, waiting: 0, requests_rate: 1, unanswered_rate: 0, ...change,
+  name: 'broker-a', master: '10.0.0.1:10911', slaves: 0, hidden: false, ejected: false, connections: 1, active: 0, waiting: 0, requests_rate: 1, unanswered_rate: 0,
+  rejected_rate: 0, responded_ago_ms: 100, ...change,
 });
 const cluster = (change: Partial<Cluster> = {}): Cluster => ({ name: 'blue', name_servers: 'ns1:9876', answered: true, brokers: [broker()], ...change });
 const proxy = (change: Partial<Proxy> = {}): Proxy => ({
-  now_ms: 0, ready: true, why: 'LIVE', draining: false, config_error: null, rates_over_ms: 2000, requests_rate: 12, failures_rate: 0,
+  now_ms: 0, ready: true, why: 'LIVE', draining: false, config_error: null, rates_over_ms: 2000, requests_rate: 12, failures_rate: 0, outages: [],
   listeners: [{ address: '0.0.0.0:8080', broker: null, connections: 3, refused: 0 }], clusters: [cluster()], routes: [], ...change,
 });
 
@@ -36,6 +37,17 @@ test('GivenWhatTheProxySays_WhenJudged_ThenTheWorstIsTheTitleAndEachProblemSaysW
   assert.match(problems({ clusters: [cluster({ brokers: [broker({ master: null })] })] }), /has no master/);
   assert.match(problems({ clusters: [cluster({ brokers: [broker({ hidden: true })] })] }), /same name/);
   assert.match(problems({ config_error: 'mesh.yaml:3: unknown cluster' }), /stays in use: mesh\.yaml:3/);
+});
+
+test('a topic whose sends fail needs attention, and a broker without requests is only idle', () => {
+  const outages = [{ topic: 'orders', requests: 'sends' as const, failed: 7, completed: 7, code: 13 }];
+  const verdict = verdictOf(proxy({ outages, clusters: [cluster({ brokers: [broker({ rejected_rate: 3.5 })] })] }));
+  assert.equal(verdict.title, 'Needs attention');
+  assert.deepEqual(verdict.problems, ['All recent sends of topic orders failed with MESSAGE_ILLEGAL (code 13). Brokers that reject sends: broker-a.']);
+  const silent = broker({ responded_ago_ms: 35_000 });
+  assert.deepEqual([stateOf(silent, cluster()).name, idleText(silent)], ['idle', 'last responded 35 s ago']);
+  assert.equal(stateOf({ ...silent, waiting: 4 }, cluster()).name, 'serving');
+  assert.equal(verdictOf(proxy({ requests_rate: 0 })).title, 'Idle, with 3 connections');
 });
 
 test('GivenABroker_WhenItsClusterIsSilent_ThenItIsNotCalledServing', () => {

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <limits>
+#include <tuple>
 
 #include "base/letter_case.h"
 
@@ -10,6 +11,7 @@ namespace {
 
 bool matches(const ListRow& record, std::string_view lower_text) {
   if (contains_in_any_case(record.name, lower_text) || contains_in_any_case(record.id, lower_text)) return true;
+  if (record.state == TriggerState::error && contains_in_any_case(record.error, lower_text)) return true;
   return contains_in_any_case(fmt::format("{}/{}", record.namespace_, record.name), lower_text);
 }
 
@@ -35,7 +37,7 @@ bool before(const ListRow& a, const ListRow& b, ListOrder order) {
       return a.late ? a.wait_ratio > b.wait_ratio : a.state < b.state;
     case ListOrder::lag: return rank_of(a) > rank_of(b);
     case ListOrder::asked: return a.asked_at_ms > b.asked_at_ms;
-    case ListOrder::wait: return a.wait_ratio > b.wait_ratio;
+    case ListOrder::wait: return std::tie(a.wait_ratio, a.lag_seconds) > std::tie(b.wait_ratio, b.lag_seconds);
     case ListOrder::name: break;
   }
   return false;
@@ -85,6 +87,7 @@ ListRow row_of(const TriggerRecord& record, std::int64_t now_ms) {
   row.observed = record.observed;
   row.lag = record.measured_of(record.main_metric());
   if (const auto delay = record.delay(); delay && delay->wait_s) row.wait_ratio = *delay->wait_s / delay->target_s;
+  row.lag_seconds = record.measured_of(triggers::kLagSecondsMetric);
   row.asked_at_ms = record.asked_at_ms;
   row.record = &record;
   return row;

@@ -49,6 +49,7 @@ struct ListRow {
   std::int64_t asked_at_ms = 0;
   const TriggerRecord* record = nullptr;
   const boost::json::object* json = nullptr;
+  std::optional<double> lag_seconds{};  // as measured; the wait of a trigger without a delay target
 };
 
 ListRow row_of(const TriggerRecord& record, std::int64_t now_ms);

@@ -93,6 +93,7 @@ json::object trigger_of(const TriggerRecord& record, const Replicas& replicas, s
       {"summary", headline_of(record, sizes)},
       {"lag", or_null(record.measured_of(record.main_metric()))},
       {"late", is_late(record, now_ms)},
+      {"lag_seconds", or_null(record.measured_of(triggers::kLagSecondsMetric))},
       {"observed", record.observed},
       {"comparison", sizes.comparison ? json::value(comparison_json(*sizes.comparison)) : json::value(nullptr)},
       {"formula", sizes.formula},
@@ -140,6 +141,7 @@ void add_peer_rows(const json::object& response, std::int64_t now_ms, std::vecto
     row.late = holds("late");
     row.observed = holds("observed");
     row.lag = number_at(*trigger, "lag");
+    row.lag_seconds = number_at(*trigger, "lag_seconds");
     if (const json::object* delay = kube_api::object_of(*trigger, "delay"); delay != nullptr) {
       if (const auto wait_s = number_at(*delay, "wait_s"))
         row.wait_ratio = *wait_s / std::max(1.0, number_at(*delay, "target_s").value_or(1));

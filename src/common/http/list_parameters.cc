@@ -2,6 +2,7 @@
 
 #include "base/letter_case.h"
 #include "base/parse_number.h"
+#include "base/trim.h"
 
 namespace gantry::http {
 
@@ -22,7 +23,7 @@ void ListParameters::search(std::string_view name, std::string& to) {
   if (text == nullptr) return;
   if (text->size() > kSearchBytesMax)
     return refuse(name, fmt::format("up to {} bytes", kSearchBytesMax), text->substr(0, 20) + "…");
-  to = lowered(*text);
+  to = lowered(std::string(trimmed(*text)));
 }
 
 void ListParameters::number(std::string_view name, std::size_t most, std::size_t& to) {

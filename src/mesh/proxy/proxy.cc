@@ -253,7 +253,9 @@ class Proxy::Impl {
                                 .failures = endpoint.failures,
                                 .refused = endpoint.refused,
                                 .ejected = endpoint.health.is_ejected(),
-                                .hangs = endpoint.storing.hangs(steady_now_ms())});
+                                .hangs = endpoint.storing.hangs(steady_now_ms()),
+                                .rejected_sends = endpoint.rejected_sends});
+      if (endpoint.responded_ms) view.endpoints.back().silent_for_ms = steady_now_ms() - *endpoint.responded_ms;
     }
     view.converted_groups = converted_groups_->stats(steady_now_ms());
     view.has_unchecked_users = has_unchecked_users_;

@@ -4,7 +4,7 @@ import type { Level } from '../health';
 import type { Controller, Replica, ReplicaSet, SetState } from './api';
 
 export const STATES: Record<SetState, { name: string; tone: string; help: string }> = {
-  no_master: { name: 'no master', tone: 'tone-error', help: 'No in-sync replica is alive: writes fail until one returns' },
+  no_master: { name: 'no master', tone: 'tone-error', help: 'No master is alive: writes fail until one returns or is elected' },
   degraded: { name: 'degraded', tone: 'tone-warn', help: 'Has a master, but a replica is offline or out of sync' },
   new: { name: 'new', tone: 'tone-unknown', help: 'No master yet: the first broker to request an election becomes master' },
   healthy: { name: 'healthy', tone: '', help: 'All replicas are alive and in sync' },
@@ -62,19 +62,33 @@ export function ids(list: number[]): string {
   return list.length === 0 ? 'none' : list.join(', ');
 }
 
+/** Every digit of the offset, because the replicas differ in the last ones. */
 export function replicaText(replica: Replica): string {
-  return isKnown(replica.max_offset) ? `epoch ${replica.epoch}, offset ${count(replica.max_offset)}` : 'no heartbeat received';
+  if (!isKnown(replica.max_offset)) return 'no heartbeat received';
+  return `epoch ${replica.epoch}, offset ${replica.max_offset.toLocaleString('en-US')}`;
+}
+
+/** Of a set without a master, the replica whose last reported log is longer than every other. */
+export function longestLog(set: ReplicaSet): Replica | undefined {
+  if (set.state !== 'no_master') return undefined;
+  const isAhead = (a: Replica, b: Replica) => (a.epoch === b.epoch ? (a.max_offset ?? -1) > (b.max_offset ?? -1) : (a.epoch ?? -1) > (b.epoch ?? -1));
+  return set.replicas.find((one) => isKnown(one.max_offset) && set.replicas.every((other) => other === one || isAhead(one, other)));
 }
 
 /** What an operator does next about a set without a master; empty where nothing is to be done. */
-export function nextSteps(set: ReplicaSet, controller: { address: string }): string[] {
+export function nextSteps(set: ReplicaSet, controller: Pick<Controller, 'leader_address'>): string[] {
   const named = (all: Replica[]) => all.map((r) => `${r.id} (${r.address})`).join(', ');
   if (set.state === 'new') return ['Start a broker of the set: the first to request an election becomes master.'];
   if (set.state !== 'no_master') return [];
   const inSync = set.replicas.filter((r) => set.in_sync.includes(r.id));
   const others = set.replicas.filter((r) => r.alive && !set.in_sync.includes(r.id));
-  if (inSync.some((r) => r.alive))
-    return [`Broker ${named(inSync.filter((r) => r.alive))} is in sync and alive: it becomes master within seconds. If not, run an election: gantry controller elect ${set.set} --endpoints ${controller.address}`];
+  if (controller.leader_address === null) return ['Start the controllers that are down: only a majority of them can elect a master.'];
+  const alive = inSync.filter((r) => r.alive);
+  const missing = inSync.filter((r) => !r.alive);
+  if (alive.length > 0 && missing.length > 0)
+    return [`Start ${missing.length === 1 ? 'broker' : 'the brokers'} ${named(missing)}. Broker ${named(alive)} is alive, but is not elected while its log may lack messages that another one has.`];
+  if (alive.length > 0)
+    return [`Broker ${named(alive)} is in sync and alive: it becomes master within seconds. If not, run an election: gantry controller elect ${set.set} --endpoints ${controller.leader_address}`];
   const steps = [`Start ${inSync.length === 1 ? 'broker' : 'one of the brokers'} ${inSync.length > 0 ? named(inSync) : ids(set.in_sync)}: it was in sync, has every acknowledged message, and becomes master automatically.`];
   if (others.length > 0)
     steps.push(`Only if they are permanently lost: broker ${named(others)} is alive, but messages it has not replicated would be lost. mqadmin updateControllerConfig -a ${controller.address} -k enableElectUncleanMaster -v true lets it become master; run it on every controller, and set it back to false afterwards.`);

@@ -22,6 +22,8 @@ export interface Proxy {
   rates_over_ms: Maybe;
   requests_rate: Maybe;
   failures_rate: Maybe;
+  /** At most 20, the worst first. */
+  outages: Outage[];
   listeners: Listener[];
   clusters: Cluster[];
   routes: Route[];
@@ -29,6 +31,16 @@ export interface Proxy {
   xds?: Xds;
   /** Present with --pull-via-pop. Written by proxy/admin/converted_groups_view.cc. */
   pull_via_pop?: ConvertedGroup[];
+}
+
+/** At least half of a topic's requests of one kind have failed within `rates_over_ms`. */
+export interface Outage {
+  topic: string;
+  requests: 'sends' | 'reads' | 'lookups';
+  failed: number;
+  completed: number;
+  /** RocketMQ's response code of the last failure. */
+  code: number;
 }
 
 export interface ConvertedGroup {
@@ -121,6 +133,10 @@ export interface Broker {
   waiting: number;
   requests_rate: Maybe;
   unanswered_rate: Maybe;
+  /** Sends that it has responded to with an error. */
+  rejected_rate: Maybe;
+  /** null: it has not responded to a client yet. */
+  responded_ago_ms: Maybe;
 }
 
 export interface Route {

@@ -1,7 +1,7 @@
 // The mesh in words: the verdict over it, what is wrong with a broker, how long requests take. Pure.
 import { count, duration, isKnown, plural, rate } from '../format';
 import type { Level } from '../health';
-import type { Broker, Cluster, Proxy, Xds } from './api';
+import type { Broker, Cluster, Outage, Proxy, Xds } from './api';
 import { xdsProblems } from './xds';
 
 /** Why there is no rate. */
@@ -17,8 +17,44 @@ export function connections(p: Proxy): number {
   return p.listeners.reduce((sum, l) => sum + l.connections, 0);
 }
 
+/** Further outages follow their causes, which must not be cut off. */
+const OUTAGES_FIRST = 2;
+/** The names in RocketMQ's ResponseCode of the failures that clients usually meet. */
+const FAILURE_NAMES: Record<number, string> = {
+  1: 'SYSTEM_ERROR', 2: 'SYSTEM_BUSY', 3: 'REQUEST_CODE_NOT_SUPPORTED', 13: 'MESSAGE_ILLEGAL', 14: 'SERVICE_NOT_AVAILABLE',
+  16: 'NO_PERMISSION', 23: 'SUBSCRIPTION_PARSE_FAILED', 24: 'SUBSCRIPTION_NOT_EXIST', 25: 'SUBSCRIPTION_NOT_LATEST',
+  26: 'SUBSCRIPTION_GROUP_NOT_EXIST', 29: 'INVALID_PARAMETER', 211: 'BROKER_NOT_EXIST', 215: 'FLOW_CONTROL', 1500: 'GO_AWAY',
+};
+
+export function failureText(code: number): string {
+  return code in FAILURE_NAMES ? `${FAILURE_NAMES[code]} (code ${code})` : `code ${code}`;
+}
+
+function outageText(outage: Outage, p: Proxy): string {
+  const share = outage.failed >= outage.completed ? 'All' : `${count(outage.failed)} of ${count(outage.completed)}`;
+  const rejecting = p.clusters.flatMap((c) => c.brokers).filter((b) => outage.requests === 'sends' && rejects(b)).map((b) => b.name);
+  const brokers = rejecting.length > 0 ? ` Brokers that reject sends: ${rejecting.join(', ')}.` : '';
+  return `${share} recent ${outage.requests} of topic ${outage.topic} failed with ${failureText(outage.code)}.${brokers}`;
+}
+
+function rejects(broker: Broker): boolean {
+  return isKnown(broker.rejected_rate) && broker.rejected_rate > 0;
+}
+
+/** Without requests, the proxy cannot tell whether a broker still responds. */
+function isIdle(broker: Broker): boolean {
+  const RECENT_MS = 5000;
+  return broker.waiting === 0 && broker.active === 0 && !(isKnown(broker.responded_ago_ms) && broker.responded_ago_ms < RECENT_MS);
+}
+
+export function idleText(broker: Broker): string | null {
+  if (broker.hidden || !isIdle(broker)) return null;
+  return isKnown(broker.responded_ago_ms) ? `last responded ${duration(broker.responded_ago_ms)} ago` : 'no response yet';
+}
+
 export function problemsOf(p: Proxy): string[] {
-  const problems = p.xds ? xdsProblems(p.xds) : p.clusters.filter((c) => !c.answered).map((c) => `The name servers of ${c.name} do not answer (${c.name_servers}): ${c.brokers.length > 0 ? 'cached routes are in use' : 'nothing is known of it yet, and topics that may be there cannot be served'}.`);
+  const discovery = p.xds ? xdsProblems(p.xds) : p.clusters.filter((c) => !c.answered).map((c) => `The name servers of ${c.name} do not answer (${c.name_servers}): ${c.brokers.length > 0 ? 'cached routes are in use' : 'nothing is known of it yet, and topics that may be there cannot be served'}.`);
+  const problems = [...p.outages.slice(0, OUTAGES_FIRST).map((outage) => outageText(outage, p)), ...discovery];
   for (const cluster of p.clusters) {
     for (const broker of cluster.brokers) {
       const wrong = wrongWith(broker);
@@ -26,15 +62,15 @@ export function problemsOf(p: Proxy): string[] {
     }
   }
   if (p.config_error) problems.push(`The configuration file is invalid, so the previous version stays in use: ${p.config_error}`);
-  return problems;
+  return [...problems, ...p.outages.slice(OUTAGES_FIRST).map((outage) => outageText(outage, p))];
 }
 
 /** "gives no answers: ..."; null: nothing is. */
 export function wrongWith(broker: Broker): string | null {
   if (broker.hidden) return 'is not reached: another cluster has a broker of the same name. Give each a name of its own.';
   if (broker.master === null) return 'has no master: nothing can be sent to it.';
-  if (broker.ejected) return `is unresponsive (${broker.master}): sends fail fast and producers use other brokers.`;
-  if (broker.hangs) return `responds, but sends to it time out (${broker.master}): check its disk. Producers use other brokers.`;
+  if (broker.ejected) return `is unresponsive (${broker.master}): sends to it fail fast. Only topics that also have another broker keep working.`;
+  if (broker.hangs) return `responds, but sends to it time out (${broker.master}): check its disk. Only topics that also have another broker keep working.`;
   return null;
 }
 
@@ -45,7 +81,8 @@ export function verdictOf(p: Proxy): Verdict {
   if (!p.ready) return { level: 'error', title: `Not ready: ${p.why}`, problems };
   if (problems.length > 0) return { level: 'error', title: 'Needs attention', problems };
   if (clients === 0) return { level: 'idle', title: 'Ready, no clients connected', problems };
-  return { level: isKnown(p.requests_rate) && p.requests_rate > 0 ? 'busy' : 'idle', title: `Serving ${plural(clients, 'connection')}`, problems };
+  if (p.requests_rate === 0) return { level: 'idle', title: `Idle, with ${plural(clients, 'connection')}`, problems };
+  return { level: isKnown(p.requests_rate) ? 'busy' : 'idle', title: `Serving ${plural(clients, 'connection')}`, problems };
 }
 
 export function tabTitle(p: Proxy, live: boolean): string {
@@ -62,7 +99,8 @@ export function stateOf(broker: Broker, cluster: Cluster, xds?: Xds): { name: st
   if (broker.hangs) return { name: 'sends time out', tone: 'tone-error' };
   if (xds?.read_only_brokers.includes(broker.name)) return { name: 'read-only', tone: 'tone-warn' };
   if (!cluster.answered || xds?.stale_reason) return { name: 'cached', tone: 'tone-unknown' };
-  return { name: 'serving', tone: '' };
+  if (rejects(broker)) return { name: 'rejects sends', tone: 'tone-warn' };
+  return isIdle(broker) ? { name: 'idle', tone: 'tone-unknown' } : { name: 'serving', tone: '' };
 }
 
 /** 240 -> "0.24 ms"; from 10 ms on as everywhere. */

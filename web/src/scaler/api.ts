@@ -73,6 +73,8 @@ export interface Trigger {
   summary: string;
   /** The main metric as it was measured, which can differ from the value that is reported to KEDA. */
   lag: Maybe;
+  /** The metric lag-seconds as it was measured, which replicas need to sort their common list. */
+  lag_seconds: Maybe;
   late: boolean;
   /** Read by observe mode, and not for KEDA. */
   observed: boolean;

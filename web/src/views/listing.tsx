@@ -84,11 +84,15 @@ export function Head<Order extends string>({ columns, sort, descending, arrow, o
 export function Pager({ offset, shown, all, onChange }: { offset: number; shown: number; all: number; onChange: (change: { offset: number }) => void }) {
   if (all <= PAGE_ROWS && offset === 0) return null;
   const last = offset + shown;
+  const turnTo = (first: number) => {
+    onChange({ offset: first });
+    document.querySelector('.toolbar')?.scrollIntoView();
+  };
   return (
     <nav class="pager" aria-label="Pages" data-testid="pager">
       <span>{count(offset + 1)} to {count(last)} of {count(all)}</span>
-      <button type="button" disabled={offset === 0} onClick={() => onChange({ offset: Math.max(0, offset - PAGE_ROWS) })}>Previous</button>
-      <button type="button" disabled={last >= all} onClick={() => onChange({ offset: offset + PAGE_ROWS })}>Next</button>
+      <button type="button" disabled={offset === 0} onClick={() => turnTo(Math.max(0, offset - PAGE_ROWS))}>Previous</button>
+      <button type="button" disabled={last >= all} onClick={() => turnTo(offset + PAGE_ROWS)}>Next</button>
     </nav>
   );
 }

@@ -14,12 +14,20 @@ using replication::ElectionRecord;
 
 namespace {
 
+// Without a quorum, a dead master stays in the stored state. One that was never heard here may be alive.
+SetState shown_state(const SetView& view) {
+  const auto is_dead_master = [&](const replication::BrokerFacts& broker) {
+    return broker.broker_id == view.set.master_id && broker.epoch >= 0 && !broker.alive;
+  };
+  return std::ranges::any_of(view.facts, is_dead_master) ? SetState::no_master : state_of(view);
+}
+
 bool named(const SetView& view, std::string_view search) {
   return contains_in_any_case(view.set.broker_name, search) || contains_in_any_case(view.set.cluster_name, search);
 }
 
 bool matches(const SetView& view, const SetQuery& query) {
-  if (query.state && state_of(view) != *query.state) return false;
+  if (query.state && shown_state(view) != *query.state) return false;
   if (query.search.empty() || named(view, query.search)) return true;
   return std::ranges::any_of(view.set.members,
                              [&](const auto& member) { return contains_in_any_case(member.address, query.search); });
@@ -59,7 +67,7 @@ json::object row_json(const SetView& view) {
                                                                               : json::value(nullptr)}});
   }
   json::object row = json_of(set);
-  row["state"] = to_string(state_of(view));
+  row["state"] = to_string(shown_state(view));
   row["changed_at_ms"] = set.elections.empty() ? json::value(nullptr) : json::value(changed_at_ms(view));
   row["replicas"] = std::move(replicas);
   return row;
@@ -80,7 +88,7 @@ void sort_rows(std::vector<const SetView*>& rows, SetQuery::Sort sort) {
   switch (sort) {
     case SetQuery::Sort::name: return;
     case SetQuery::Sort::state:
-      std::ranges::stable_sort(rows, {}, [](const SetView* view) { return badness(state_of(*view)); });
+      std::ranges::stable_sort(rows, {}, [](const SetView* view) { return badness(shown_state(*view)); });
       return;
     case SetQuery::Sort::epoch:
       std::ranges::stable_sort(rows, std::ranges::greater{},
@@ -134,7 +142,7 @@ json::object node_json(const NodeView& node, const std::vector<SetView>& sets, s
                        {"lag", member.lag ? json::value(*member.lag) : json::value(nullptr)}});
   }
   std::uint64_t by_state[4] = {};
-  for (const SetView& view : sets) ++by_state[static_cast<std::size_t>(state_of(view))];
+  for (const SetView& view : sets) ++by_state[static_cast<std::size_t>(shown_state(view))];
   const auto count = [&](SetState state) { return by_state[static_cast<std::size_t>(state)]; };
   const Readiness readiness = readiness_of(node);
   return {{"now_ms", now_ms},

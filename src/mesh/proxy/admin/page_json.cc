@@ -12,6 +12,7 @@
 #include "proxy/admin/converted_groups_view.h"
 #include "proxy/admin/xds_view.h"
 #include "wire/code_names.h"
+#include "wire/codes.h"
 
 namespace gantry::proxy {
 
@@ -150,6 +151,48 @@ void sort_topics(std::vector<Topic>& topics, TopicQuery::Sort sort) {
   }
 }
 
+// Empty for the requests whose failure stops no messages.
+std::string_view outage_kind(std::int32_t code) {
+  if (code == wire::request_code::kGetRouteinfoByTopic) return "lookups";
+  if (routing::routed_as(code) == routing::kSends) return "sends";
+  return routing::routed_as(code) == routing::kReads ? "reads" : "";
+}
+
+// The kinds of request for a topic of which at least half have failed lately, those with the most failures first.
+json::array outages_json(const RecentViews::Span& seen) {
+  constexpr std::size_t kShownMax = 20;
+  struct Outage {
+    Counts lately;
+    std::int32_t code = 0;
+  };
+  const Rates rates(seen);
+  std::map<std::pair<std::string_view, std::string_view>, Outage> by_topic;
+  for (std::size_t place = 0; place < seen.now->traffic.size(); ++place) {
+    const Traffic::Series& series = seen.now->traffic[place];
+    const Traffic::Series* before = rates.before(place);
+    const std::string_view kind = outage_kind(series.code);
+    if (before == nullptr || kind.empty() || series.topic.empty()) continue;
+    Outage& outage = by_topic[{series.topic, kind}];
+    outage.lately.add(series, *before);
+    if (series.failed > before->failed) outage.code = series.last_failure;
+  }
+  std::erase_if(by_topic, [](const auto& entry) {
+    const Counts& lately = entry.second.lately;
+    return lately.failed == 0 || 2 * lately.failed < lately.answered;
+  });
+  std::vector<std::pair<std::pair<std::string_view, std::string_view>, Outage>> worst(by_topic.begin(), by_topic.end());
+  std::ranges::stable_sort(worst, std::greater(), [](const auto& entry) { return entry.second.lately.failed; });
+  json::array outages;
+  for (const auto& [key, outage] : worst | std::views::take(kShownMax)) {
+    outages.push_back(json::object{{"topic", key.first},
+                                   {"requests", key.second},
+                                   {"failed", outage.lately.failed},
+                                   {"completed", outage.lately.answered},
+                                   {"code", outage.code}});
+  }
+  return outages;
+}
+
 json::object broker_json(const BrokerView& broker, const RecentViews::Span& seen) {
   json::object one{{"name", broker.name},
                    {"master", text_or_null(broker.master)},
@@ -160,6 +203,8 @@ json::object broker_json(const BrokerView& broker, const RecentViews::Span& seen
                    {"connections", 0},
                    {"active", 0},
                    {"waiting", 0},
+                   {"responded_ago_ms", nullptr},
+                   {"rejected_rate", seen.before ? json::value(0) : json::value(nullptr)},
                    {"requests_rate", seen.before ? json::value(0) : json::value(nullptr)},
                    {"unanswered_rate", seen.before ? json::value(0) : json::value(nullptr)}};
   const EndpointView* endpoint = endpoint_at(*seen.now, broker.reached);
@@ -171,6 +216,8 @@ json::object broker_json(const BrokerView& broker, const RecentViews::Span& seen
   one["connections"] = endpoint->connections;
   one["active"] = endpoint->active;
   one["waiting"] = endpoint->waiting;
+  if (endpoint->silent_for_ms) one["responded_ago_ms"] = *endpoint->silent_for_ms;
+  one["rejected_rate"] = rates(endpoint->rejected_sends, before ? before->rejected_sends : 0);
   one["requests_rate"] = rates(endpoint->requests, before ? before->requests : 0);
   one["unanswered_rate"] = rates(endpoint->failures, before ? before->failures : 0);
   return one;
@@ -253,6 +300,7 @@ json::object proxy_json(const RecentViews::Span& seen, std::int64_t now_ms) {
                     {"rates_over_ms", seen.before ? json::value(seen.ms) : json::value(nullptr)},
                     {"requests_rate", rate(lately.requests, 0)},
                     {"failures_rate", rate(lately.failed, 0)},
+                    {"outages", outages_json(seen)},
                     {"listeners", std::move(listeners)},
                     {"clusters", std::move(clusters)},
                     {"routes", std::move(routes)}};

@@ -9,6 +9,23 @@ namespace gantry::proxy {
 
 namespace rc = wire::response_code;
 
+bool is_failure(std::int32_t response_code) {
+  switch (response_code) {
+    case rc::kSuccess:
+    case rc::kFlushDiskTimeout:  // these three: the message is there, only not as safe as was asked for
+    case rc::kSlaveNotAvailable:
+    case rc::kFlushSlaveTimeout:
+    case rc::kTopicNotExist:  // what clients ask before a topic is created
+    case rc::kPullNotFound:
+    case rc::kPullRetryImmediately:
+    case rc::kPullOffsetMoved:
+    case rc::kQueryNotFound:
+    case rc::kPollingFull:
+    case rc::kPollingTimeout: return false;
+    default: return true;
+  }
+}
+
 bool was_not_executed(const Error& error) {
   return error.code == Errc::unavailable || error.code == Errc::resource_exhausted;
 }

@@ -10,6 +10,9 @@
 
 namespace gantry::proxy {
 
+// Whether a response says that something went wrong; that there are no messages yet is none of that.
+bool is_failure(std::int32_t response_code);
+
 // Whether a transport error proves that the peer did not execute the request.
 bool was_not_executed(const Error& error);
 

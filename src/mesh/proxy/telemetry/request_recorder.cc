@@ -1,5 +1,6 @@
 #include "proxy/telemetry/request_recorder.h"
 
+#include <algorithm>
 #include <utility>
 
 namespace gantry::proxy {
@@ -20,10 +21,12 @@ void RequestRecorder::record(ActiveRequest& request, std::string_view broker) {
     return;
   }
   const std::string_view topic = request.topic();
-  // Lookups are not counted by topic, because mistyped names would use up the limited number of series.
-  const bool is_lookup = request.kind().answered_by == AnsweredBy::name_server;
+  // Mistyped names would use up the limited number of series, so lookups count by topic only while they can fail.
+  const auto responds = [](const ClusterPtr& one) { return one->discovery->state() == DiscoveryState::live; };
+  const bool is_routine_lookup =
+      request.kind().answered_by == AnsweredBy::name_server && std::ranges::all_of(clusters_.all(), responds);
   request.reply.came_at(request.received_us);
-  traffic_.begin(request, is_lookup ? std::string_view() : topic, cluster);
+  traffic_.begin(request, is_routine_lookup ? std::string_view() : topic, cluster);
   if (access_log_) access_log_->begin(request, {topic, cluster, broker}, user_of_ ? user_of_(request.from->id()) : "");
 }
 

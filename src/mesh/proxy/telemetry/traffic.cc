@@ -4,33 +4,14 @@
 #include <chrono>
 
 #include "proxy/protocol/request_table.h"
+#include "proxy/protocol/responses.h"
 #include "wire/code_names.h"
-#include "wire/codes.h"
 
 namespace gantry::proxy {
-
-namespace rc = wire::response_code;
 
 std::int64_t Traffic::clock_us() {
   return std::chrono::duration_cast<std::chrono::microseconds>(std::chrono::steady_clock::now().time_since_epoch())
       .count();
-}
-
-bool is_failure(std::int32_t response_code) {
-  switch (response_code) {
-    case rc::kSuccess:
-    case rc::kFlushDiskTimeout:  // these three: the message is there, only not as safe as was asked for
-    case rc::kSlaveNotAvailable:
-    case rc::kFlushSlaveTimeout:
-    case rc::kTopicNotExist:  // what clients ask before a topic is created
-    case rc::kPullNotFound:
-    case rc::kPullRetryImmediately:
-    case rc::kPullOffsetMoved:
-    case rc::kQueryNotFound:
-    case rc::kPollingFull:
-    case rc::kPollingTimeout: return false;
-    default: return true;
-  }
 }
 
 std::uint32_t Traffic::place_of(std::int32_t code, std::string_view topic, std::string_view cluster,

@@ -56,7 +56,4 @@ class Traffic final : public remoting::ReplyObserver {
   std::unordered_map<std::string, std::vector<std::uint32_t>, Hash, std::equal_to<>> by_topic_;
 };
 
-// Whether a response says that something went wrong; that there are no messages yet is none of that.
-bool is_failure(std::int32_t response_code);
-
 }  // namespace gantry::proxy

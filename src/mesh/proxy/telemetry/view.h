@@ -35,6 +35,8 @@ struct EndpointView {
   std::uint64_t requests = 0, failures = 0, refused = 0;
   bool ejected = false;  // it gives no answers
   bool hangs = false;    // it answers, but no messages that are sent
+  std::uint64_t rejected_sends = 0;
+  std::optional<std::int64_t> silent_for_ms{};  // since its last response; empty if there was none
 };
 
 struct ListenerView {

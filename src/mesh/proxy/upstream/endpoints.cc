@@ -48,6 +48,7 @@ Result<void> Endpoint::begin(const Load& load, std::size_t of_client) {
 void Endpoint::end(const Load& load, Outcome outcome) {
   if (outcome == Outcome::unanswered) ++failures;
   const std::int64_t now = steady_now_ms();
+  if (outcome == Outcome::answered) responded_ms = now;
   if (load.waits) {
     --waiting;
     if (outcome == Outcome::answered) health.heard(now);

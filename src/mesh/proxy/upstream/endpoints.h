@@ -48,6 +48,8 @@ class Endpoint {
   }
 
   std::uint64_t requests = 0, failures = 0, refused = 0;  // failures: without an answer
+  std::uint64_t rejected_sends = 0;
+  std::optional<std::int64_t> responded_ms;  // by the steady clock
   std::size_t connections = 0, active = 0, active_bytes = 0, waiting = 0;
   routing::EndpointHealth health;
   bool refuses_connections = false;  // when it was probed last: it has stopped, and does not only hang

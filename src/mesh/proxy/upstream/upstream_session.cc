@@ -183,6 +183,8 @@ void UpstreamSession::finish(InFlight& call, Result<wire::Command>&& result) {
   if (call.is_pop) --pops_;
   if (call.load.waits || counts_as_load)
     connection.endpoint->end(call.load, health_outcome(result, has_client() && client_->is_writable()));
+  if (call.load.stores && result && result->code != rc::kSuccess && is_failure(result->code))
+    ++connection.endpoint->rejected_sends;
   if (counts_as_load) {
     --connection.requests;
     connection.bytes -= call.load.bytes;

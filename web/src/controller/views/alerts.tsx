@@ -9,7 +9,7 @@ export function Alerts({ alerts }: { alerts: Alert[] }): JSX.Element {
         <li key={alert.message} class="card">
           <p class={alert.critical ? 'wrong-text' : ''}><strong>{alert.message}</strong></p>
           {/* The server puts commands between backticks. */}
-          <p>{alert.advice.split(/`(.*)`/).map((part, i) => (i === 1 ? <code key={part}>{part}</code> : part))}</p>
+          <p>{alert.advice.split(/`([^`]*)`/).map((part, i) => (i % 2 === 1 ? <code key={part}>{part}</code> : part))}</p>
         </li>
       ))}
     </ul>

@@ -2,7 +2,7 @@
 import { ago } from '../../format';
 import type { Controller, ReplicaSet } from '../api';
 import type { View } from '../feed';
-import { ids, nextSteps, replicaText } from '../words';
+import { ids, longestLog, nextSteps, replicaText } from '../words';
 
 export function Details({ set, view, controller, now_ms }: { set: ReplicaSet; view: View; controller: Controller; now_ms: number }) {
   const steps = nextSteps(set, controller);
@@ -25,6 +25,7 @@ export function Details({ set, view, controller, now_ms }: { set: ReplicaSet; vi
             <span class={`badge ${r.alive ? '' : 'tone-error'}`}>{r.alive ? 'alive' : 'offline'}</span>{' '}
             <span class={`badge ${r.in_sync ? '' : 'tone-warn'}`}>{r.in_sync ? 'in sync' : 'not in sync'}</span>{' '}
             <span class="muted">{replicaText(r)}</span>
+            {r === longestLog(set) && <> <span class="badge">longest log</span></>}
           </li>
         ))}
       </ul>

@@ -14,6 +14,9 @@ export function Members({ controller: c }: { controller: Controller }) {
             {member.alive === false && (
               <span class="badge tone-error" title="No response to the leader for at least a second. Check with: gantry controller members">unreachable</span>
             )}
+            {c.leader === null && member.name !== c.name && (
+              <span class="badge tone-unknown" title="Only a leader knows which controllers respond. Check each with: gantry controller status">may be down</span>
+            )}
             <span class="muted">{member.address}{member.name === c.name ? ' (this node)' : ''}</span>
           </li>
         );

@@ -2,7 +2,7 @@
 import { count, isKnown, plural, rate } from '../../format';
 import { Value } from '../../views/value';
 import type { Broker, Cluster, Proxy, Xds } from '../api';
-import { connections, NO_RATE, stateOf } from '../words';
+import { connections, idleText, NO_RATE, stateOf } from '../words';
 
 export function Mesh({ proxy }: { proxy: Proxy }) {
   const clients = connections(proxy);
@@ -61,6 +61,7 @@ function BrokerLine({ broker: b, cluster, xds }: { broker: Broker; cluster: Clus
         <span class="broker-facts" title={`${plural(b.connections, 'connection')}; ${count(b.active)} in flight, ${count(b.waiting)} waiting for messages`}>
           <Value value={b.requests_rate} show={rate} unit="/s" reason={NO_RATE} />
           {isKnown(b.unanswered_rate) && b.unanswered_rate > 0 && <span class="wrong-text"> {rate(b.unanswered_rate)}/s unanswered</span>}
+          {idleText(b) && <span class="muted">, {idleText(b)}</span>}
         </span>
       )}
     </li>

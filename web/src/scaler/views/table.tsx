@@ -19,11 +19,13 @@ const COLUMNS: Column<Order>[] = [
   { name: 'Scaled object', help: 'ScaledObject or ScaledJob, and what its trigger reads', order: 'name' },
   { name: 'State', help: 'Late objects first, then errors', order: 'state' },
   { name: 'Lag', help: 'Messages not yet consumed, as measured; for a query or a schedule, its value', order: 'lag', right: true },
-  { name: 'Wait', help: 'How long the oldest message has waited. Sorted by its part of the delay target', order: 'wait', right: true },
+  { name: 'Wait', help: 'How long the oldest message has waited. Delay targets come first, by the share of the target', order: 'wait', right: true },
   { name: 'Target', help: 'targetDelaySeconds, or else the threshold for one replica', order: null, right: true },
   { name: 'Replicas', help: 'Replicas that the workload has, and their bounds', order: null, right: true },
   { name: 'Last poll', help: 'When KEDA last polled this trigger', order: 'asked', right: true },
 ];
+
+const LARGEST_FIRST: Order[] = ['lag', 'wait', 'asked'];
 
 export function Table({ list, view, onChange, onOpen }: Props) {
   const { query } = view;
@@ -41,7 +43,7 @@ export function Table({ list, view, onChange, onOpen }: Props) {
           <Head
             columns={COLUMNS}
             sort={query.sort}
-            descending={query.reverse}
+            descending={LARGEST_FIRST.includes(query.sort) !== query.reverse}
             arrow={query.reverse ? '▴' : '▾'}
             onSort={(sort) => onChange({ sort, reverse: query.sort === sort && !query.reverse })}
           />
