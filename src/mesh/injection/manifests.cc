@@ -6,6 +6,7 @@
 
 #include "base/parse_number.h"
 #include "base/trim.h"
+#include "base/text_encoding.h"
 #include "base/utf8.h"
 #include "injection/pod.h"
 #include "injection/tree.h"
@@ -20,44 +21,25 @@ using yaml::Node;
 constexpr yaml::Limits kDocumentLimits{
     .text_bytes_max = kManifestBytesMax, .nodes_max = 1'000'000, .expanded_bytes_max = 2 * kManifestBytesMax};
 
-std::optional<char32_t> join_surrogates(char32_t high, char32_t low) {
-  if (high >> 10U != 0x36 || low >> 10U != 0x37) return std::nullopt;
-  return 0x10000 + ((high & 0x3ffU) << 10U) + (low & 0x3ffU);
-}
-
-// kubectl also reads UTF-16 with a byte order mark, which is what `>` writes in Windows PowerShell.
-std::string from_utf16(std::string_view bytes, bool big_endian) {
-  const auto unit = [&](std::size_t at) -> char32_t {
-    if (at + 1 >= bytes.size()) return kReplacementCharacter;
-    const auto first = static_cast<unsigned char>(bytes[at]);
-    const auto second = static_cast<unsigned char>(bytes[at + 1]);
-    return big_endian ? (first * 256U) + second : (second * 256U) + first;
-  };
-  std::string text;
-  for (std::size_t at = 0; at < bytes.size(); at += 2) {
-    const auto joined = join_surrogates(unit(at), unit(at + 2));
-    append_code_point(joined.value_or(unit(at)), text);
-    if (joined) at += 2;
-  }
-  return text;
-}
-
 // UTF-8 without a byte order mark, in which every line ends with LF.
 Result<std::string> normalized(std::string_view bytes, std::string_view file) {
-  const bool big_endian = bytes.starts_with("\xfe\xff");
-  const std::string decoded =
-      big_endian || bytes.starts_with("\xff\xfe") ? from_utf16(bytes.substr(2), big_endian) : std::string(bytes);
+  const std::string decoded = decode_text(bytes);
   if (decoded.contains('\0') || as_utf8(decoded) != decoded)
     return fail(Errc::invalid_argument, "{}: expected text in UTF-8, or in UTF-16 with a byte order mark", file);
   std::string text;
   char previous = 0;
-  for (const char c : without_byte_order_marks(decoded)) {
+  for (const char c : decoded) {
     if (c != '\n' || previous != '\r') text += c == '\r' ? '\n' : c;
     previous = c;
   }
   // kubectl does the same before it parses, which matters to a block scalar in the last line.
   if (!text.empty() && !text.ends_with('\n')) text += '\n';
   return text;
+}
+
+std::optional<char32_t> join_surrogates(char32_t high, char32_t low) {
+  if (high >> 10U != 0x36 || low >> 10U != 0x37) return std::nullopt;
+  return 0x10000 + ((high & 0x3ffU) << 10U) + (low & 0x3ffU);
 }
 
 // JSON escapes a character above U+FFFF as two surrogates, which YAML forbids. Other text is returned as it is.

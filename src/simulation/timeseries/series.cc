@@ -4,25 +4,12 @@
 #include <array>
 #include <cmath>
 
-#include "base/utf8.h"
+#include "base/text_encoding.h"
 #include "base/words.h"
 #include "timeseries/rates.h"
 
 namespace gantry::timeseries {
 namespace {
-
-// Excel and PowerShell write UTF-16 with a byte order mark.
-std::string decode_text(std::string_view bytes) {
-  const bool little_endian = bytes.starts_with("\xFF\xFE");
-  if (!little_endian && !bytes.starts_with("\xFE\xFF")) return std::string(without_byte_order_marks(bytes));
-  std::string text;
-  for (std::size_t i = 2; i + 1 < bytes.size(); i += 2) {
-    const char32_t first = static_cast<unsigned char>(bytes[i]);
-    const char32_t second = static_cast<unsigned char>(bytes[i + 1]);
-    append_code_point(little_endian ? second << 8 | first : first << 8 | second, text);
-  }
-  return text;
-}
 
 std::optional<std::string_view> compression_of(std::string_view bytes) {
   constexpr std::array<std::pair<std::string_view, std::string_view>, 4> kSignatures = {
