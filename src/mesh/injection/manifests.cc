@@ -5,8 +5,8 @@
 #include <algorithm>
 
 #include "base/parse_number.h"
-#include "base/trim.h"
 #include "base/text_encoding.h"
+#include "base/trim.h"
 #include "base/utf8.h"
 #include "injection/pod.h"
 #include "injection/tree.h"

@@ -166,7 +166,8 @@ class Combination {
   // The missing details that could have made a backlog smaller.
   void add_doubts(const FactsAtBroker& broker, std::vector<QueueReading>& queues) {
     // An endpoint can respond with an error for a group without members.
-    const bool lacks_filter = broker.members && !*broker.members && !broker.profile.filter && !broker.is_behind_endpoint;
+    const bool lacks_filter =
+        broker.members && !*broker.members && !broker.profile.filter && !broker.is_behind_endpoint;
     if (broker.lite)
       add_estimate(broker.name + ": the group may read only lite topics: " + broker.lite->error().message);
     if (lacks_filter) add_estimate(broker.name + ": the group's filter is unknown, so all messages count");

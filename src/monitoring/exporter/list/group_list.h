@@ -41,7 +41,7 @@ struct LagRow {
   std::optional<std::int64_t> consumers{};
   bool broadcasts = false;
   bool never_committed = false;
-  bool is_left = false;  // The group's members consume only other topics.
+  bool is_left = false;             // The group's members consume only other topics.
   std::set<std::string> unknown{};  // Why a figure is unknown or a lower bound.
   std::set<std::string> estimates{};
   LagTrend trend{};

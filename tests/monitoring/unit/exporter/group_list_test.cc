@@ -60,14 +60,11 @@ TEST(GroupListTest, GroupsThatAreReallyBehindPrecedeThoseWithLongerWaits) {
   LagRow uncommitted = topic_with(900, kDaysMs + 2), left = topic_with(900, kDaysMs + 1);
   uncommitted.never_committed = left.is_left = true;
   GroupList list;
-  list.groups = {group("a-healthy", 2, {topic_with(3, 400)}),
-                 group("b-abandoned", 0, {topic_with(900, kDaysMs)}),
-                 group("c-left", 2, {left, topic_with(3, 400)}),
-                 group("d-console", 1, {uncommitted}),
-                 group("e-slow", 2, {topic_with(50, 40'000)}),
-                 group("f-left-and-slow", 2, {left, topic_with(50, 50'000)}),
-                 group("g-outage", 0, {topic_with(50, 200'000)}),
-                 group("h-stuck-for-days", 2, {topic_with(50, kDaysMs)})};
+  list.groups = {
+      group("a-healthy", 2, {topic_with(3, 400)}),     group("b-abandoned", 0, {topic_with(900, kDaysMs)}),
+      group("c-left", 2, {left, topic_with(3, 400)}),  group("d-console", 1, {uncommitted}),
+      group("e-slow", 2, {topic_with(50, 40'000)}),    group("f-left-and-slow", 2, {left, topic_with(50, 50'000)}),
+      group("g-outage", 0, {topic_with(50, 200'000)}), group("h-stuck-for-days", 2, {topic_with(50, kDaysMs)})};
   sort_by_wait(list);
   std::string order;
   for (const GroupRow& one : list.groups) order += one.name.front();
@@ -80,12 +77,11 @@ TEST(GroupListTest, OnlyARiseBeyondTheCommitsNoiseIsGrowth) {
     std::int64_t consumers, arrived, lag, wait_ms;
     bool grows;
   };
-  for (const Case& one : {Case{"between two commits", 2, 3'000, 450, 4'500, false},
-                          Case{"a single message", 2, 1, 1, 300, false},
-                          Case{"a slow handler that keeps up", 2, 3'000, 200, 20'000, false},
-                          Case{"falling behind", 2, 3'000, 900, 9'000, true},
-                          Case{"stuck", 2, 3, 3, 25'000, true},
-                          Case{"without consumers", 0, 1, 1, 300, true}}) {
+  for (const Case& one :
+       {Case{"between two commits", 2, 3'000, 450, 4'500, false}, Case{"a single message", 2, 1, 1, 300, false},
+        Case{"a slow handler that keeps up", 2, 3'000, 200, 20'000, false},
+        Case{"falling behind", 2, 3'000, 900, 9'000, true}, Case{"stuck", 2, 3, 3, 25'000, true},
+        Case{"without consumers", 0, 1, 1, 300, true}}) {
     LagRow after = topic_with(one.lag, one.wait_ms, 1'000 + one.arrived);
     after.consumers = one.consumers;
     EXPECT_EQ(trend_between(topic_with(0), after, std::chrono::seconds(30)).is_growing, one.grows) << one.what;
