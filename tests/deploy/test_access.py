@@ -52,7 +52,7 @@ def controller_arguments(directory, port, host):
 @pytest.mark.parametrize(
     ("host", "protection", "expected"),
     [
-        ("0.0.0.0", None, "administration is open"),
+        ("0.0.0.0", None, "do not authenticate each other"),
         ("0.0.0.0", "keys", "do not authenticate each other"),
         ("0.0.0.0", "tls", None),
         ("127.0.0.1", None, None),

@@ -23,6 +23,7 @@
 #include "controller/elections/planned_switches.h"
 #include "controller/elections/replica.h"
 #include "controller/elections/startup_grace.h"
+#include "controller/forwarding/answers.h"
 #include "controller/forwarding/directory.h"
 #include "controller/forwarding/doors.h"
 #include "controller/forwarding/forwarder.h"
@@ -188,7 +189,7 @@ class Controller::Impl final : public ReplicatedLog {
       if (!timed) server_->use_shortcut(std::bind_front(&Impl::take_heartbeat, this, kind));
       server_->handle(route.code, [this, kind, timed, &route](remoting::Request&& request) {
         meters_.requests.begin(request, kind, timed);
-        if (auto allowed = check_operator(route, request); !allowed) return request.reply.fail(allowed.error());
+        if (auto allowed = check_operator(route, request); !allowed) return refuse(request.reply, allowed.error());
         route.handle(context_, std::move(request));
       });
     }
@@ -301,8 +302,15 @@ class Controller::Impl final : public ReplicatedLog {
   }
 
   Result<void> check_operator(const Route& route, const remoting::Request& request) const {
-    if (!guard_.enabled() || !route.needs_operator || !route.needs_operator(request.command)) return {};
-    return guard_.check(request.command, *request.from);
+    const NeedsOperator is_restricted = guard_.enabled() ? route.needs_operator : route.needs_same_host;
+    if (!is_restricted || !is_restricted(request.command)) return {};
+    if (guard_.enabled()) return guard_.check(request.command, *request.from);
+    if (!route.is_for_leader || replica_.leads())
+      return check_same_host(request.from->endpoint().address(), request.from->local_endpoint().address());
+    const auto leader = directory_.address_of(replica_.leadership().leader);
+    if (!leader) return fail(Errc::unavailable, "no controller leads just now; try again");
+    return fail(Errc::unavailable, "without operators' keys, send this to the leader {} at {}, from its own host",
+                directory_.name_of(replica_.leadership().leader), *leader);
   }
 
   ReplicaSettings replica_settings() const {

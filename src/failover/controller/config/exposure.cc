@@ -8,11 +8,6 @@ namespace gantry::controller {
 std::optional<Exposure> exposure_of(const Config& config) {
   if (!config.tls.ca_file.empty() || http::is_loopback_host(net::to_string(choose_listen_address(config).endpoint)))
     return std::nullopt;
-  if (config.operators.empty()) {
-    return Exposure{
-        "administration is open: anyone who reaches the port can remove members, change settings and force elections",
-        "set --user-file, or --tls-cert, --tls-key and --tls-ca"};
-  }
   return Exposure{"controllers do not authenticate each other: anyone who reaches the port can act as a peer",
                   "set --tls-cert, --tls-key and --tls-ca, or restrict network access to the port"};
 }

@@ -21,4 +21,17 @@ Result<void> Guard::check(const wire::Command& request, const remoting::Peer& fr
   return wire::verify(request, *found);
 }
 
+Result<void> check_same_host(const boost::asio::ip::address& source, const boost::asio::ip::address& destination) {
+  namespace ip = boost::asio::ip;
+  const auto unmapped = [](const ip::address& one) -> ip::address {
+    return one.is_v6() && one.to_v6().is_v4_mapped() ? ip::make_address_v4(ip::v4_mapped, one.to_v6()) : one;
+  };
+  const ip::address from = unmapped(source), to = unmapped(destination);
+  if (from == to || (from == ip::address(ip::address_v4::loopback()) && to.is_loopback())) return {};
+  return fail(Errc::unauthenticated,
+              "without operators' keys, only a caller on this controller's host may do this, and {} is not: run the "
+              "command there, or start the controllers with --user-file",
+              from.to_string());
+}
+
 }  // namespace gantry::controller

@@ -20,4 +20,8 @@ class Guard {
   bool by_certificate_;
 };
 
+// For controllers without keys or TLS. Fails with unauthenticated unless the connection's source is its destination, or
+// 127.0.0.1, which Linux uses for every loopback destination. Istio delivers other pods' connections from 127.0.0.6.
+Result<void> check_same_host(const boost::asio::ip::address& source, const boost::asio::ip::address& destination);
+
 }  // namespace gantry::controller

@@ -71,7 +71,8 @@ def fail_over(nodes: list[ControllerNode], name: str, in_sync: list[int], succes
             pass
         wait_for_master(nodes[0], name, successors)
         if successors == {None}:
-            force = ["controller", "elect", name, "--broker-id", "3", "--force", "--endpoints", nodes[0].address]
+            endpoints = ";".join(node.address for node in nodes)
+            force = ["controller", "elect", name, "--broker-id", "3", "--force", "--endpoints", endpoints]
             wire.wait_until(lambda: gantry.command(*force, check=False).returncode == 0, 60, "the forced election")
             wait_for_master(nodes[0], name, {3})
 

@@ -51,5 +51,20 @@ TEST(Operators, GivenAnElectionThenOnlyABrokersOwnWishIsOpen) {
   EXPECT_TRUE(needs_operator(garbage.code, garbage)) << "what cannot be read opens nothing";
 }
 
+TEST(SameHost, GivenSourceAndDestinationThenOnlyTheHostItselfPasses) {
+  const std::vector<std::tuple<const char*, const char*, bool>> cases = {{"10.0.0.1", "10.0.0.1", true},
+                                                                         {"::1", "::1", true},
+                                                                         {"127.0.0.1", "127.0.1.1", true},
+                                                                         {"::ffff:127.0.0.1", "::ffff:127.0.1.1", true},
+                                                                         {"10.0.0.2", "10.0.0.1", false},
+                                                                         {"127.0.0.1", "10.0.0.1", false},
+                                                                         {"127.0.0.6", "10.0.0.1", false},
+                                                                         {"127.0.0.6", "127.0.0.1", false},
+                                                                         {"::6", "fd00::1", false}};
+  using boost::asio::ip::make_address;
+  for (const auto& [source, destination, passes] : cases)
+    EXPECT_EQ(check_same_host(make_address(source), make_address(destination)).has_value(), passes) << source;
+}
+
 }  // namespace
 }  // namespace gantry::controller
