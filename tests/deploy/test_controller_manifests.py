@@ -9,7 +9,7 @@ import urllib.request
 import pytest
 import yaml
 from conftest import in_image
-from support import ports, wire
+from support import gantry, ports, wire
 from support.process import Process
 from test_manifests import CONTROLLERS, objects, options_of
 
@@ -47,6 +47,12 @@ def test_GivenTheManifest_WhenItsNamesAreCompared_ThenEachPeerIsAPodOfTheHeadles
     peers = yaml.safe_load(configuration(manifest))["peers"]
     assert peers == {f"n{n}": f"{name}-{n}.{service}.gantry-system.svc.cluster.local:{port}" for n in range(replicas)}
     assert controllers["spec"]["podManagementPolicy"] == "Parallel", "or the first would wait for ever to be ready"
+
+
+def test_the_notes_of_the_chart_print_the_recommended_broker_settings():
+    notes = (gantry.ROOT / "deploy/helm/gantry-controller/templates/NOTES.txt").read_text()
+    recommended = (gantry.ROOT / "deploy/rocketmq/broker.conf").read_text()
+    assert re.findall(r"^  (\w+=\w+)$", notes, re.MULTILINE) == re.findall(r"^\w+=.*", recommended, re.MULTILINE)
 
 
 def ready(port):

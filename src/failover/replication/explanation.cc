@@ -13,7 +13,7 @@ namespace {
 std::string_view words_of(ElectionReason reason) {
   switch (reason) {
     case ElectionReason::broker_asked: return "a broker asked";
-    case ElectionReason::operator_designated: return "designated by an operator";
+    case ElectionReason::operator_designated: return "designated, as in a planned switch";
     case ElectionReason::operator_asked: return "an operator asked for an election";
     case ElectionReason::connection_closed: return "the connection of the master closed";
     case ElectionReason::silent: return "the heartbeats of the master stopped";

@@ -309,17 +309,17 @@ TEST(ElectionHistory, GivenManyElectionsWhenExplainedThenTheNewestEightAndTheNew
   EXPECT_EQ(set.elections.size(), kElectionsKept);
   EXPECT_EQ(set.elections.back().master_epoch, 21);
   EXPECT_EQ(set.elections.front().master_epoch, 14);
-  EXPECT_THAT(explain(set), ElementsAre("master 3 (epoch 21) instead of 2: designated by an operator",
+  EXPECT_THAT(explain(set), ElementsAre("master 3 (epoch 21) instead of 2: designated, as in a planned switch",
                                         "  1: another one was asked for (in sync, epoch 4, offset 1,000)",
                                         "  2: another one was asked for (in sync, epoch 4, offset 2,000)",
                                         "  3: elected (in sync, epoch 4, offset 3,000, priority 7)",
-                                        "before: master 2 (epoch 20) instead of 1: designated by an operator",
-                                        "before: master 1 (epoch 19) instead of 3: designated by an operator",
-                                        "before: master 3 (epoch 18) instead of 2: designated by an operator",
-                                        "before: master 2 (epoch 17) instead of 1: designated by an operator",
-                                        "before: master 1 (epoch 16) instead of 3: designated by an operator",
-                                        "before: master 3 (epoch 15) instead of 2: designated by an operator",
-                                        "before: master 2 (epoch 14) instead of 1: designated by an operator"));
+                                        "before: master 2 (epoch 20) instead of 1: designated, as in a planned switch",
+                                        "before: master 1 (epoch 19) instead of 3: designated, as in a planned switch",
+                                        "before: master 3 (epoch 18) instead of 2: designated, as in a planned switch",
+                                        "before: master 2 (epoch 17) instead of 1: designated, as in a planned switch",
+                                        "before: master 1 (epoch 16) instead of 3: designated, as in a planned switch",
+                                        "before: master 3 (epoch 15) instead of 2: designated, as in a planned switch",
+                                        "before: master 2 (epoch 14) instead of 1: designated, as in a planned switch"));
 }
 
 TEST(ElectionHistory, GivenNoElectionWhenExplainedThenSaysSo) {
