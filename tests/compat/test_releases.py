@@ -14,6 +14,8 @@ LAST = json.loads((HERE / "last-interface.json").read_text())
 # The changes since the last release, by command and flag: the new default, or REMOVED. Each needs an upgrade note.
 REMOVED = None
 CHANGED_FLAGS = {
+    ("topic create", "--queues"): "",
+    ("topic create", "-q"): "",
     ("broker", "--flush"): "sync",
     ("proxy", "--pull-via-pop-quick-takeover"): REMOVED,
     ("scaler", "--grpc-listen"): "127.0.0.1:6000",

@@ -117,12 +117,11 @@ boost::asio::awaitable<void> check_stranded_retries(std::shared_ptr<rocketmq::Cl
   }
 }
 
-boost::asio::awaitable<std::vector<std::string>> warnings_before_ordering(std::shared_ptr<rocketmq::Cluster> cluster,
-                                                                          std::string group) {
+boost::asio::awaitable<OrderingRisk> risk_of_ordering(std::shared_ptr<rocketmq::Cluster> cluster, std::string group) {
   AdminQueries admin(cluster, std::chrono::steady_clock::now() + kRetrySearchTimeMax);
-  std::vector<std::string> warnings;
+  OrderingRisk risk;
   const auto masters = co_await admin.masters();
-  if (!masters) co_return warnings;
+  if (!masters) co_return risk;
   std::int64_t due = 0, invisible = 0;
   bool is_complete = true;
   for (const auto& master : *masters) {
@@ -138,21 +137,20 @@ boost::asio::awaitable<std::vector<std::string>> warnings_before_ordering(std::s
     if (!held) is_complete = false;
     invisible += held.value_or(0);
   }
-  if (due > 0)
-    warnings.push_back(fmt::format("{} retries wait for group {}, and an ordered group never gets them", due, group));
-  if (invisible > 0) {
-    warnings.push_back(
+  if (due > 0) {
+    risk.stranded = fmt::format("{} retries wait for group {}, and an ordered group never gets them", due, group);
+  } else if (invisible > 0) {
+    risk.stranded =
         fmt::format("{} messages of group {} are in flight or wait for a retry, which an ordered group may not get",
-                    invisible, group));
+                    invisible, group);
   }
   if (!is_complete) {
-    warnings.push_back(fmt::format(
+    risk.unknown = fmt::format(
         "the brokers do not report every message of group {} that waits for a retry, which an ordered group would not "
         "get; run gantry doctor after the group's longest retry delay",
-        group));
+        group);
   }
-  if (due + invisible > 0) warnings.back() += "; " + advice_on_stranded_retries(group);
-  co_return warnings;
+  co_return risk;
 }
 
 }  // namespace gantry::doctor

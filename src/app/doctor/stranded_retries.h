@@ -4,7 +4,6 @@
 #include <boost/asio/awaitable.hpp>
 #include <memory>
 #include <string>
-#include <vector>
 
 #include "doctor/findings.h"
 #include "rocketmq/cluster.h"
@@ -15,8 +14,12 @@ namespace gantry::doctor {
 // list their groups to this user.
 boost::asio::awaitable<void> check_stranded_retries(std::shared_ptr<rocketmq::Cluster> cluster, Findings& findings);
 
-// The warnings for a user who is about to make `group` ordered. Empty if that is known to strand nothing.
-boost::asio::awaitable<std::vector<std::string>> warnings_before_ordering(std::shared_ptr<rocketmq::Cluster> cluster,
-                                                                          std::string group);
+// What making a group ordered would do to its retries. Both are empty if that is known to strand nothing.
+struct OrderingRisk {
+  std::string stranded;  // the messages that are known to wait
+  std::string unknown;   // why more may wait
+};
+
+boost::asio::awaitable<OrderingRisk> risk_of_ordering(std::shared_ptr<rocketmq::Cluster> cluster, std::string group);
 
 }  // namespace gantry::doctor

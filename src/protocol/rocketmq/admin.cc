@@ -1,7 +1,5 @@
 #include "rocketmq/admin.h"
 
-#include <spdlog/spdlog.h>
-
 #include <algorithm>
 #include <boost/json/object.hpp>
 
@@ -131,16 +129,6 @@ asio::awaitable<Result<void>> AdminQueries::delete_topic(std::string topic) {
   for (const auto& [name, address] : *all) {
     auto response = co_await call_ok(address, wire::make_request(code::kDeleteTopicInBroker, header));
     if (!response) co_return std::unexpected(response.error());
-  }
-  // Apache's slaves copy the deletion of the definition, but would keep the queues and offsets.
-  const auto info = co_await cluster_info();
-  if (!info) co_return std::unexpected(info.error());
-  for (const auto& [name, broker] : info->broker_addr_table) {
-    for (const auto& [id, address] : broker.broker_addrs) {
-      if (all->contains(name) && all->at(name) == address) continue;
-      const auto response = co_await call_ok(address, wire::make_request(code::kDeleteTopicInBroker, header));
-      if (!response) spdlog::warn("a slave of {} keeps the messages of {}: {}", name, topic, response.error().message);
-    }
   }
   wire::DeleteTopicFromNamesrvRequestHeader from;
   from.topic = topic;

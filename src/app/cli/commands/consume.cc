@@ -5,6 +5,7 @@
 #include <chrono>
 #include <fstream>
 #include <iomanip>
+#include <set>
 
 #include "cli/commands/declarations.h"
 #include "cli/connection.h"
@@ -14,6 +15,8 @@
 #include "cli/values.h"
 #include "net/shutdown.h"
 #include "net/spawn.h"
+#include "queueing/subscription.h"
+#include "rocketmq/admin.h"
 #include "rocketmq/consumer.h"
 #include "rocketmq/pop_consumer.h"
 #include "rocketmq/wakeup.h"
@@ -38,6 +41,7 @@ struct ConsumeOptions {
   std::chrono::microseconds cost{0};
   std::string cost_file;
   std::chrono::microseconds invisible{60'000'000};
+  bool is_forced = false;
   bool one = false;
   std::vector<std::string> exec;  // the command of --one
   std::chrono::microseconds wait{10'000'000};
@@ -183,6 +187,33 @@ int conclude(const ConsumeOptions& options, const ConsumeState& state) {
   return kFailed;
 }
 
+std::set<std::string> tags_in(std::string_view filter) {
+  const queueing::Subscription subscription = queueing::subscribe("", filter, 0);
+  return {subscription.tags_set.begin(), subscription.tags_set.end()};
+}
+
+// A group has one offset for each queue, so a member with another filter moves it past the others' messages.
+// If the members cannot be read, consuming shows whether the broker works.
+asio::awaitable<Result<void>> check_filter(const ConsumeOptions& options, std::shared_ptr<rocketmq::Cluster> cluster) {
+  if (options.is_forced) co_return Result<void>{};
+  const std::string topic = cluster->full_name(options.topic);
+  const auto route = co_await cluster->route(topic);
+  const std::string* master =
+      route && !route->queues.empty() ? route->master(route->queues.front().broker_name) : nullptr;
+  if (master == nullptr) co_return Result<void>{};
+  rocketmq::AdminQueries admin(cluster);
+  const std::string group = cluster->full_name(options.group);
+  const auto members = co_await admin.consumer_connection(*master, group);
+  if (!members || members->connection_set.empty() || !members->subscription_table.contains(topic))
+    co_return Result<void>{};
+  const std::string& theirs = members->subscription_table.at(topic).sub_string;
+  if (tags_in(theirs) == tags_in(options.tags)) co_return Result<void>{};
+  co_return fail(Errc::unavailable,
+                 "the consumers of group {} have the filter {:?}, so one with {:?} would make the group skip messages; "
+                 "use another group, or --force",
+                 options.group, theirs, options.tags);
+}
+
 asio::awaitable<int> run_one(const ConsumeOptions& options, std::shared_ptr<rocketmq::Cluster> cluster) {
   using std::chrono::ceil, std::chrono::milliseconds;
   ConsumeOneOptions one;
@@ -196,7 +227,9 @@ asio::awaitable<int> run_one(const ConsumeOptions& options, std::shared_ptr<rock
   one.grace = ceil<milliseconds>(options.grace);
   one.retry_after = ceil<milliseconds>(options.retry_after);
   one.json = options.format == Format::json;
-  return consume_one(std::move(one), std::move(cluster));
+  const auto checked = co_await check_filter(options, cluster);
+  if (!checked) co_return report(checked.error());
+  co_return co_await consume_one(std::move(one), std::move(cluster));
 }
 
 // What goes with --one and what does not; thrown as wrong usage.
@@ -254,7 +287,8 @@ asio::awaitable<int> run_consume(const ConsumeOptions& options, std::shared_ptr<
         state->stop();
       },
       std::chrono::duration_cast<std::chrono::milliseconds>(options.cost) + std::chrono::seconds(25));
-  auto started = co_await state->consumer.start();
+  auto started = co_await check_filter(options, cluster);
+  if (started) started = co_await state->consumer.start();
   if (!started) {
     shutdown.finish();
     co_return report(
@@ -299,6 +333,7 @@ void declare_consume(CLI::App& command, Invocation& invocation) {
       ->capture_default_str();
   add_count(command, "--count,-c", options->count, "stop after this many messages (default: run until interrupted)");
   command.add_option("--tag", options->tags, "tag filter, such as \"A || B\"");
+  command.add_flag("--force", options->is_forced, "consume although the group's other consumers have another filter");
   command.add_option("--from", options->from, "start position of a new group")
       ->check(CLI::IsMember({"earliest", "latest"}))
       ->capture_default_str();

@@ -9,6 +9,7 @@
 #include "cli/output.h"
 #include "cli/values.h"
 #include "cli/verb.h"
+#include "cli/whole_sets.h"
 #include "doctor/stranded_retries.h"
 #include "lag/disabled_groups.h"
 #include "queueing/client_id.h"
@@ -17,6 +18,7 @@
 #include "rocketmq/cluster_groups.h"
 #include "rocketmq/identity.h"
 #include "wire/codes.h"
+#include "wire/headers/group.h"
 
 namespace gantry::cli {
 namespace {
@@ -33,6 +35,7 @@ struct GroupOptions {
   std::string topic;
   std::string to;
   bool keep_offsets = false;
+  bool is_forced = false;
   GroupSettings settings;
 };
 
@@ -67,6 +70,12 @@ asio::awaitable<Result<std::optional<wire::SubscriptionGroupConfig>>> stored_gro
   co_return std::move(found->second);
 }
 
+asio::awaitable<bool> has_copied_group(AdminQueries& admin, std::string group, Slave slave) {
+  const auto original = co_await stored_group(admin, slave.master, group);
+  const auto copy = co_await stored_group(admin, slave.address, group);
+  co_return original.has_value() && copy.has_value() && *original == *copy;
+}
+
 // Every broker is read before any is changed. One that lacks the group gets the settings of another.
 asio::awaitable<int> create_group(const GroupOptions& options, ClusterPtr cluster) {
   AdminQueries admin(cluster);
@@ -79,9 +88,14 @@ asio::awaitable<int> create_group(const GroupOptions& options, ClusterPtr cluste
     if (!stored) co_return report(stored.error());
     if (*stored) existing[name] = std::move(**stored);
   }
-  std::vector<std::string> warnings;
-  if (options.settings.is_ordered && !existing.empty())
-    warnings = co_await doctor::warnings_before_ordering(cluster, options.group);
+  const bool is_ordered =
+      std::ranges::all_of(existing, [](const auto& one) { return one.second.consume_message_orderly; });
+  if (options.settings.is_ordered && !is_ordered && !options.is_forced) {
+    const doctor::OrderingRisk risk = co_await doctor::risk_of_ordering(cluster, options.group);
+    if (!risk.stranded.empty())
+      co_return report(Error{Errc::unavailable, risk.stranded + "; let them finish first, or use --force"});
+    if (!risk.unknown.empty()) fmt::print(stderr, "warning: {}\n", risk.unknown);
+  }
   wire::SubscriptionGroupConfig model;
   model.group_name = options.group;
   if (!existing.empty()) model = existing.begin()->second;
@@ -103,7 +117,9 @@ asio::awaitable<int> create_group(const GroupOptions& options, ClusterPtr cluste
                 fmt::format("broker {} has ignored some settings: they need RocketMQ 5, and lite groups 5.5", name)});
     for (auto& [key, value] : group_settings_json(**stored)) result[key] = value;
   }
-  for (const std::string& warning : warnings) fmt::print(stderr, "warning: {}\n", warning);
+  const std::set<std::string> all_brokers;
+  const std::function has_change = [&](Slave slave) { return has_copied_group(admin, options.group, slave); };
+  co_await wait_for_slaves(cluster, all_brokers, has_change);
   print_object(result, options.format);
   co_return kDone;
 }
@@ -211,6 +227,32 @@ asio::awaitable<bool> is_lite_group(AdminQueries& admin, const GroupOptions& opt
       *group&& queueing::attribute_of((*group)->attributes, queueing::attribute::kLiteParent) == options.topic;
 }
 
+// A group that was deleted with --keep-offsets still has those. If a broker does not say, the group may exist.
+asio::awaitable<bool> may_exist(AdminQueries& admin, std::string group) {
+  const auto masters = co_await admin.masters();
+  if (!masters) co_return true;
+  for (const auto& [name, address] : *masters) {
+    const auto stored = co_await stored_group(admin, address, group);
+    if (!stored || stored->has_value()) co_return true;
+    const auto topics = co_await admin.topics_of_group(address, group);
+    if (!topics || !topics->empty()) co_return true;
+  }
+  co_return false;
+}
+
+// Running consumers move the master's offset on, so a copy can lie anywhere between it and the reset one.
+asio::awaitable<bool> has_copied_reset(AdminQueries& admin, std::string group, const rocketmq::ResetResult& reset,
+                                       Slave slave) {
+  for (const auto& [queue, offset] : reset.offsets) {
+    if (queue.broker_name != slave.broker) continue;
+    const auto copy = co_await admin.committed(slave.address, group, queue);
+    const auto original = co_await admin.committed(slave.master, group, queue);
+    if (!original || !original->has_value()) continue;
+    if (!copy || *copy < std::min(offset, **original) || *copy > std::max(offset, **original)) co_return false;
+  }
+  co_return true;
+}
+
 asio::awaitable<int> reset_group(const GroupOptions& options, ClusterPtr cluster) {
   auto time = parse_time(options.to, rocketmq::unix_now_ms());
   if (!time) co_return report(in_context("--to", time.error()));
@@ -220,34 +262,65 @@ asio::awaitable<int> reset_group(const GroupOptions& options, ClusterPtr cluster
         Error{Errc::invalid_argument,
               fmt::format("{} is a lite group: its consumers choose an offset when they subscribe", options.group)});
   }
+  if (!options.is_forced) {
+    const bool exists = co_await may_exist(admin, options.group);
+    if (!exists)
+      co_return report(Error{Errc::not_found, no_such_group(options.group).message + "; --force sets its offsets"});
+  }
   auto before = co_await committed_offsets(admin, options);
   if (!before) co_return report(before.error());
   auto result = co_await admin.reset_offsets(options.topic, options.group, *time);
   if (!result) co_return report(in_context("resetting group " + options.group, result.error()));
   json::array list;
+  std::set<std::string> brokers;
   for (const auto& [queue, offset] : result->offsets) {
+    brokers.insert(queue.broker_name);
     const auto was = before->find(queue);
     list.push_back(json::object{{"broker", queue.broker_name},
                                 {"queue_id", queue.queue_id},
                                 {"before", was == before->end() ? json::value(nullptr) : json::value(was->second)},
                                 {"offset", offset}});
   }
+  const std::function has_change = [&](Slave slave) { return has_copied_reset(admin, options.group, *result, slave); };
+  co_await wait_for_slaves(cluster, std::move(brokers), has_change);
   print_list(list, {"broker", "queue_id", "before", "offset"}, options.format);
   co_return kDone;
 }
 
-asio::awaitable<int> delete_group(const GroupOptions& options, ClusterPtr cluster) {
-  AdminQueries admin(cluster);
-  auto masters = co_await admin.masters();
-  if (!masters) co_return report(masters.error());
+asio::awaitable<Result<void>> check_idle_group(AdminQueries& admin, std::string group) {
+  const auto masters = co_await admin.masters();
+  if (!masters) co_return std::unexpected(masters.error());
   bool exists = false;
   for (const auto& [name, address] : *masters) {
-    auto known = co_await stored_group(admin, address, options.group);
-    if (!known) co_return report(known.error());
-    exists = exists || known->has_value();
+    const auto known = co_await stored_group(admin, address, group);
+    if (!known) co_return std::unexpected(known.error());
+    if (!known->has_value()) continue;
+    exists = true;
+    const auto members = co_await admin.consumer_connection(address, group);
+    if (!members && members.error().code != Errc::not_found) co_return std::unexpected(members.error());
+    if (members && !members->connection_set.empty())
+      co_return fail(Errc::unavailable, "group {} has connected consumers; stop them, or use --force", group);
   }
-  if (!exists) co_return report(no_such_group(options.group));
+  if (!exists) co_return std::unexpected(no_such_group(group));
+  co_return Result<void>{};
+}
+
+// Apache's slaves copy the deletion of the definition, but would keep the offsets.
+asio::awaitable<int> delete_group(const GroupOptions& options, ClusterPtr cluster) {
+  AdminQueries admin(cluster);
+  if (!options.is_forced) {
+    const auto idle = co_await check_idle_group(admin, options.group);
+    if (!idle) co_return report(idle.error());
+  }
+  const std::set<std::string> all_brokers;
+  const auto slaves = co_await slaves_for_deletion(cluster, all_brokers, options.is_forced);
+  if (!slaves) co_return report(in_context("deleting group " + options.group, slaves.error()));
+  wire::DeleteSubscriptionGroupRequestHeader header;
+  header.group_name = options.group;
+  header.clean_offset = !options.keep_offsets;
+  wire::Command request = wire::make_request(wire::request_code::kDeleteSubscriptiongroup, header);
   auto deleted = co_await admin.delete_group(options.group, !options.keep_offsets);
+  if (deleted) deleted = co_await send_to_slaves(cluster, *slaves, std::move(request));
   if (!deleted) co_return report(in_context("deleting group " + options.group, deleted.error()));
   print_object(json::object{{"group", options.group}, {"deleted", true}}, options.format);
   co_return kDone;
@@ -263,6 +336,7 @@ void declare_group(CLI::App& command, Invocation& invocation) {
                                   invocation, &create_group);
   add_group(create, "group,--group,-g", options->group, "consumer group")->required();
   add_group_settings(create, options->settings);
+  create.add_flag("--force", options->is_forced, "with --ordered: strand the retries that wait");
   CLI::App& describe = declare_verb(command, "describe", "show clients and subscriptions of a group", options,
                                     invocation, &describe_group);
   add_group(describe, "group,--group,-g", options->group, "consumer group")->required();
@@ -273,11 +347,13 @@ void declare_group(CLI::App& command, Invocation& invocation) {
       .add_option("--to", options->to,
                   "earliest, latest or now (skips the backlog), 2026-01-31T12:00:00Z, -10m, or Unix ms")
       ->required();
+  reset.add_flag("--force", options->is_forced, "set the offsets although the group does not exist");
   declare_group_switch(command, invocation);
   CLI::App& remove =
       declare_verb(command, "delete", "delete a group and its offsets", options, invocation, &delete_group);
   add_group(remove, "group,--group,-g", options->group, "consumer group")->required();
   remove.add_flag("--keep-offsets", options->keep_offsets, "keep the group's committed offsets");
+  remove.add_flag("--force", options->is_forced, "delete it although consumers are connected or a replica is down");
 }
 
 }  // namespace gantry::cli

@@ -9,9 +9,11 @@
 #include "cli/output.h"
 #include "cli/values.h"
 #include "cli/verb.h"
+#include "cli/whole_sets.h"
 #include "queueing/lite_topics.h"
 #include "rocketmq/admin.h"
 #include "wire/codes.h"
+#include "wire/headers/admin.h"
 
 namespace gantry::cli {
 namespace {
@@ -21,12 +23,15 @@ namespace json = boost::json;
 using rocketmq::AdminQueries;
 using ClusterPtr = std::shared_ptr<rocketmq::Cluster>;
 
+constexpr std::int32_t kNewTopicQueues = 8;
+
 struct TopicOptions {
   ConnectionOptions connection;
   Format format = Format::table;
   std::string topic;
   bool all = false;
-  std::int32_t queues = 8;
+  std::optional<std::int32_t> queues;
+  bool is_forced = false;
   bool order = false;
   bool shrink = false;
   std::string type;
@@ -94,47 +99,109 @@ asio::awaitable<int> list_topics(const TopicOptions& options, ClusterPtr cluster
   co_return kDone;
 }
 
-// Queues that brokers have of the topic already; empty when it does not exist.
-asio::awaitable<Result<std::map<std::string, std::int32_t>>> existing_queues(const TopicOptions& options,
-                                                                             ClusterPtr cluster) {
-  std::map<std::string, std::int32_t> queues;
-  auto route = co_await cluster->route(options.topic, rocketmq::Freshness::now);
-  if (!route && route.error().code == Errc::not_found) co_return queues;
+using ConfigsByBroker = std::map<std::string, wire::TopicConfig>;
+
+// Of the brokers that have the topic. RocketMQ 4 does not show one topic's settings, so its route stands in for them.
+asio::awaitable<Result<ConfigsByBroker>> existing_configs(std::string topic, ClusterPtr cluster) {
+  ConfigsByBroker configs;
+  auto route = co_await cluster->route(topic, rocketmq::Freshness::now);
+  if (!route && route.error().code == Errc::not_found) co_return configs;
   if (!route) co_return std::unexpected(route.error());
+  AdminQueries admin(cluster);
   for (const wire::QueueData& data : route->queues) {
-    if (options.brokers.empty() || std::ranges::find(options.brokers, data.broker_name) != options.brokers.end())
-      queues[data.broker_name] = std::max(data.read_queue_nums, data.write_queue_nums);
+    wire::TopicConfig& config = configs[data.broker_name];
+    config.topic_name = topic;
+    config.read_queue_nums = data.read_queue_nums;
+    config.write_queue_nums = data.write_queue_nums;
+    config.perm = data.perm;
+    const std::string* master = route->master(data.broker_name);
+    if (master == nullptr) continue;
+    auto stored = co_await admin.topic_config(*master, topic);
+    if (stored) config = std::move(*stored);
   }
-  co_return queues;
+  co_return configs;
+}
+
+std::int32_t queues_of(const wire::TopicConfig& config) {
+  return std::max(config.read_queue_nums, config.write_queue_nums);
+}
+
+// Only the given settings change. A broker that lacks the topic gets the queues and the type that another one has.
+Result<wire::TopicConfig> config_for(const std::string& broker, const ConfigsByBroker& existing,
+                                     const TopicOptions& options) {
+  wire::TopicConfig config;
+  config.topic_name = options.topic;
+  config.read_queue_nums = config.write_queue_nums = kNewTopicQueues;
+  if (const auto own = existing.find(broker); own != existing.end()) {
+    config = own->second;
+    config.attributes.clear();  // The broker keeps those that the request leaves out.
+    if (options.queues && *options.queues < queues_of(config) && !options.shrink) {
+      return fail(Errc::already_exists,
+                  "topic {} exists and has {} queues on {}: with {} nobody would see the messages of queues {} to {} "
+                  "any more; --shrink does it all the same",
+                  options.topic, queues_of(config), broker, *options.queues, *options.queues, queues_of(config) - 1);
+    }
+  } else if (!existing.empty()) {
+    const wire::TopicConfig& other = existing.begin()->second;
+    config.read_queue_nums = config.write_queue_nums = queues_of(other);
+    config.order = other.order;
+    config.attributes = other.attributes;
+  }
+  if (options.queues) config.read_queue_nums = config.write_queue_nums = *options.queues;
+  config.order = config.order || options.order;
+  for (const auto& [name, value] : changed_attributes(options)) config.attributes[name] = value;
+  return config;
+}
+
+asio::awaitable<bool> has_copied_topic(ClusterPtr cluster, std::string topic, Slave slave) {
+  AdminQueries admin(cluster);
+  const auto original = co_await admin.topic_config(slave.master, topic);
+  if (!original) co_return true;  // Nothing could show the copy.
+  const auto copy = co_await admin.topic_config(slave.address, topic);
+  co_return copy.has_value() && *copy == *original;
+}
+
+asio::awaitable<Result<void>> write_configs(const TopicOptions& options, ConfigsByBroker configs, ClusterPtr cluster) {
+  AdminQueries admin(cluster);
+  std::set<std::string> brokers;
+  for (const auto& [broker, config] : configs) {
+    std::set<std::string> only{broker};
+    const auto written = co_await admin.create_topic(config, std::move(only));
+    if (!written) co_return written;
+    brokers.insert(broker);
+  }
+  co_await warn_without_light_queues(options, cluster);
+  const std::function has_change = [&](Slave slave) { return has_copied_topic(cluster, options.topic, slave); };
+  co_await wait_for_slaves(cluster, std::move(brokers), has_change);
+  co_return Result<void>{};
 }
 
 asio::awaitable<int> create_topic(const TopicOptions& options, ClusterPtr cluster) {
   AdminQueries admin(cluster);
-  auto before = co_await existing_queues(options, cluster);
-  if (!before) co_return report(before.error());
-  std::int32_t most = 0;
-  for (const auto& [broker, queues] : *before) {
-    most = std::max(most, queues);
-    if (queues <= options.queues || options.shrink) continue;
-    co_return report(
-        Error{Errc::already_exists,
-              fmt::format("topic {} exists and has {} queues on {}: with {} nobody would see the messages of queues {} "
-                          "to {} any more; --shrink does it all the same",
-                          options.topic, queues, broker, options.queues, options.queues, queues - 1)});
+  const auto existing = co_await existing_configs(options.topic, cluster);
+  if (!existing) co_return report(existing.error());
+  const auto masters = co_await admin.masters();
+  if (!masters) co_return report(in_context("creating topic " + options.topic, masters.error()));
+  for (const std::string& broker : options.brokers) {
+    if (!masters->contains(broker))
+      co_return report(Error{Errc::not_found, fmt::format("broker {} does not exist or has no master", broker)});
   }
-  wire::TopicConfig config;
-  config.topic_name = options.topic;
-  config.read_queue_nums = config.write_queue_nums = options.queues;
-  config.order = options.order;
-  config.attributes = changed_attributes(options);
-  std::set<std::string> brokers(options.brokers.begin(), options.brokers.end());
-  auto created = co_await admin.create_topic(config, std::move(brokers));
+  ConfigsByBroker configs;
+  std::int32_t queues = 0, queues_before = 0;
+  for (const auto& [broker, address] : *masters) {
+    if (!options.brokers.empty() && std::ranges::count(options.brokers, broker) == 0) continue;
+    auto config = config_for(broker, *existing, options);
+    if (!config) co_return report(config.error());
+    queues = std::max(queues, queues_of(*config));
+    if (existing->contains(broker)) queues_before = std::max(queues_before, queues_of(existing->at(broker)));
+    configs[broker] = std::move(*config);
+  }
+  const auto created = co_await write_configs(options, std::move(configs), cluster);
   if (!created) co_return report(in_context("creating topic " + options.topic, created.error()));
-  co_await warn_without_light_queues(options, cluster);
   print_object(json::object{{"topic", options.topic},
-                            {"queues", options.queues},
-                            {"created", before->empty()},
-                            {"queues_before", before->empty() ? json::value(nullptr) : json::value(most)}},
+                            {"queues", queues},
+                            {"created", queues_before == 0},
+                            {"queues_before", queues_before == 0 ? json::value(nullptr) : json::value(queues_before)}},
                options.format);
   co_return kDone;
 }
@@ -159,21 +226,50 @@ asio::awaitable<int> update_topic(const TopicOptions& options, ClusterPtr cluste
     config->attributes = attributes;
     configs[broker] = std::move(*config);
   }
-  for (const auto& [broker, config] : configs) {
-    std::set<std::string> only{broker};
-    auto updated = co_await admin.create_topic(config, std::move(only));
-    if (!updated) co_return report(in_context("updating topic " + options.topic, updated.error()));
-  }
-  co_await warn_without_light_queues(options, cluster);
+  const auto updated = co_await write_configs(options, std::move(configs), cluster);
+  if (!updated) co_return report(in_context("updating topic " + options.topic, updated.error()));
   print_object(json::object{{"topic", options.topic}, {"updated", true}}, options.format);
   co_return kDone;
 }
 
-asio::awaitable<int> delete_topic(const TopicOptions& options, ClusterPtr cluster) {
+asio::awaitable<Result<void>> check_no_subscriber(AdminQueries& admin, std::string master, std::string topic) {
+  const auto groups = co_await admin.groups_of_topic(master, topic);
+  if (!groups) co_return std::unexpected(groups.error());
+  for (const std::string& group : *groups) {
+    const auto members = co_await admin.consumer_connection(master, group);
+    if (!members && members.error().code != Errc::not_found) co_return std::unexpected(members.error());
+    if (members && !members->connection_set.empty() && members->subscription_table.contains(topic))
+      co_return fail(Errc::unavailable, "group {} is consuming it; stop its consumers, or use --force", group);
+  }
+  co_return Result<void>{};
+}
+
+// Apache's slaves copy the deletion of the definition, but would keep the queues and offsets.
+asio::awaitable<Result<void>> delete_on_all_replicas(const TopicOptions& options, ClusterPtr cluster) {
   AdminQueries admin(cluster);
-  auto route = co_await cluster->route(options.topic);
-  if (!route) co_return report(route.error());
-  auto deleted = co_await admin.delete_topic(options.topic);
+  const auto route = co_await cluster->route(options.topic);
+  if (!route && !options.is_forced) co_return std::unexpected(route.error());
+  std::set<std::string> brokers;
+  if (route) {
+    for (const wire::QueueData& data : route->queues) brokers.insert(data.broker_name);
+  }
+  const auto slaves = co_await slaves_for_deletion(cluster, brokers, options.is_forced);
+  if (!slaves) co_return std::unexpected(slaves.error());
+  for (const std::string& broker : brokers) {
+    if (options.is_forced || route->master(broker) == nullptr) continue;
+    const auto unused = co_await check_no_subscriber(admin, *route->master(broker), options.topic);
+    if (!unused) co_return unused;
+  }
+  const auto deleted = co_await admin.delete_topic(options.topic);
+  if (!deleted) co_return deleted;
+  wire::DeleteTopicRequestHeader header;
+  header.topic = options.topic;
+  wire::Command request = wire::make_request(wire::request_code::kDeleteTopicInBroker, header);
+  co_return co_await send_to_slaves(cluster, *slaves, std::move(request));
+}
+
+asio::awaitable<int> delete_topic(const TopicOptions& options, ClusterPtr cluster) {
+  const auto deleted = co_await delete_on_all_replicas(options, cluster);
   if (!deleted) co_return report(in_context("deleting topic " + options.topic, deleted.error()));
   print_object(json::object{{"topic", options.topic}, {"deleted", true}}, options.format);
   co_return kDone;
@@ -236,11 +332,11 @@ void declare_topic(CLI::App& command, Invocation& invocation) {
   auto options = std::make_shared<TopicOptions>();
   CLI::App& list = declare_verb(command, "list", "list topics", options, invocation, &list_topics);
   list.add_flag("--all,-a", options->all, "include retry, dead-letter and system topics");
-  CLI::App& create = declare_verb(command, "create", "create or update a topic", options, invocation, &create_topic);
+  CLI::App& create = declare_verb(command, "create", "create a topic, or change the given settings of one", options,
+                                  invocation, &create_topic);
   add_topic(create, "topic,--topic,-t", options->topic, "name")->required();
-  create.add_option("--queues,-q", options->queues, "queues on each broker")
-      ->check(CLI::Range(1, 1024))
-      ->capture_default_str();
+  create.add_option("--queues,-q", options->queues, "queues on each broker (default: 8 for a new topic)")
+      ->check(CLI::Range(1, 1024));
   create.add_flag("--shrink", options->shrink, "allow removing queues, and their messages, from an existing topic");
   create.add_flag("--order", options->order, "mark the topic as ordered");
   add_attribute_options(create, *options);
@@ -250,6 +346,7 @@ void declare_topic(CLI::App& command, Invocation& invocation) {
   CLI::App& remove =
       declare_verb(command, "delete", "delete a topic and its messages", options, invocation, &delete_topic);
   add_topic(remove, "topic,--topic,-t", options->topic, "name")->required();
+  remove.add_flag("--force", options->is_forced, "delete it although consumers are connected or a replica is down");
   CLI::App& describe = declare_verb(command, "describe", "show brokers, queues and groups of a topic", options,
                                     invocation, &describe_topic);
   add_topic(describe, "topic,--topic,-t", options->topic, "name")->required();

@@ -93,11 +93,13 @@ def test_a_commit_after_a_check_succeeds_or_says_why_not(embedded, connect):
     assert [message.body for message in client.receive(topic, group)] == [b"COMMIT"]
 
 
-def test_making_a_group_ordered_warns_of_retries_and_doctor_finds_them(server, connect):
+def test_making_a_group_ordered_is_refused_while_retries_wait_and_doctor_finds_them(server, connect):
     client, topic, group = connect(server), server.topic(), server.group()
 
-    def make_ordered():
-        return run(server, "group", "create", group, "--ordered").stderr
+    def make_ordered(*options):
+        done = run(server, "group", "create", group, "--ordered", *options, check=False)
+        assert (done.returncode != 0) == ("--force" in done.stderr)
+        return done.stderr
 
     def findings():
         done = run(server, "doctor", "-o", "json", check=False)
@@ -117,6 +119,8 @@ def test_making_a_group_ordered_warns_of_retries_and_doctor_finds_them(server, c
     assert findings() == []
 
     assert f"10 retries wait for group {group}" in make_ordered()
+    assert findings() == []
+    assert make_ordered("--force") == ""
     (finding,) = findings()
     assert (finding["state"], finding["found"].startswith("10 are stranded")) == ("failed", True)
 

@@ -285,7 +285,7 @@ def test_lite_topics_need_no_setup_and_survive_a_restart(tmp_path, connect):
         consumer.sync("COMPLETE_ADD", "a")
         assert bodies(consumer.take(1) + consumer.poll()) == ["a1"]
         send(client, name, "a2")
-        run(server, "topic", "delete", name)
+        run(server, "topic", "delete", name, "--force")
         server.topic(name)
         send(connect(server), name, "a9")
         (message,) = consumer.take(1)
