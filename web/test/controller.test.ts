@@ -67,7 +67,7 @@ test('GivenASetWithoutAMaster_WhenOpened_ThenTheNextStepNamesWhoIsToBeStartedAnd
     cluster: 'c', set: 's', state: 'no_master', master_id: null, master_address: null, master_epoch: 2, sync_state_set_epoch: 3, in_sync: [1, 2],
     changed_at_ms: 1, replicas: [replica(1, false), replica(2, false), replica(3, false)], ...change,
   });
-  const steps = (change: Partial<ReplicaSet>) => nextSteps(set(change), { leader_address: 'n0:9878' });
+  const steps = (change: Partial<ReplicaSet>) => nextSteps(set(change), { address: 'n0:9878', leader_address: 'n0:9878' });
   assert.equal(steps({}).length, 1);
   assert.match(steps({})[0]!, /^Start one of the brokers 1 \(b1:1\), 2 \(b2:1\): it was in sync/);
   const alone = steps({ in_sync: [2], replicas: [replica(2, false), replica(3, true)] });
@@ -76,7 +76,7 @@ test('GivenASetWithoutAMaster_WhenOpened_ThenTheNextStepNamesWhoIsToBeStartedAnd
   assert.match(steps({ replicas: [replica(1, true)] })[0]!, /becomes master within seconds\. If not.*gantry controller elect s --endpoints n0:9878/);
   const behind = steps({ replicas: [{ ...replica(1, true), epoch: 2, max_offset: 48_200_100 }, { ...replica(2, false), epoch: 2, max_offset: 48_204_900 }] });
   assert.match(behind.join(), /^Start broker 2 \(b2:1\)\. Broker 1 \(b1:1\) is alive, but is not elected/);
-  assert.match(nextSteps(set({}), { leader_address: null })[0]!, /^Start the controllers/);
+  assert.match(nextSteps(set({}), { address: 'n0:9878', leader_address: null })[0]!, /^Start the controllers/);
   const logs = set({ replicas: [48_200_100, 48_204_900].map((max_offset, i) => ({ ...replica(i + 1, false), epoch: 2, max_offset })) });
   assert.equal(replicaText(longestLog(logs)!), 'epoch 2, offset 48,204,900');
   assert.match(steps({ state: 'new' })[0]!, /Start a broker/);

@@ -76,7 +76,7 @@ export function longestLog(set: ReplicaSet): Replica | undefined {
 }
 
 /** What an operator does next about a set without a master; empty where nothing is to be done. */
-export function nextSteps(set: ReplicaSet, controller: Pick<Controller, 'leader_address'>): string[] {
+export function nextSteps(set: ReplicaSet, controller: Pick<Controller, 'address' | 'leader_address'>): string[] {
   const named = (all: Replica[]) => all.map((r) => `${r.id} (${r.address})`).join(', ');
   if (set.state === 'new') return ['Start a broker of the set: the first to request an election becomes master.'];
   if (set.state !== 'no_master') return [];

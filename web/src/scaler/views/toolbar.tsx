@@ -17,7 +17,7 @@ export function Toolbar({ list, query, onChange }: Props) {
   const late = { state: 'late' as const, name: 'Late', help: 'Messages wait longer than the delay target', count: list.late, alarming: true };
   return (
     <ListToolbar<Filter>
-      label="Search namespace, name, topic, group or error"
+      label="Search namespace, name, topic or group"
       query={query}
       filters={[{ state: null, name: 'All', help: 'Every trigger', count: total(list) }, late, ...states]}
       onChange={onChange}
