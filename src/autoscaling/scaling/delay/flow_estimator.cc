@@ -41,6 +41,7 @@ Flow FlowEstimator::update(const FlowSample& sample, int32_t requested, int32_t 
   flow.rates_expected = starts_without_rates_ < kStartsWithoutRatesMax;
 
   flow.capacity = capacity_.capacity();
+  flow.follows_scale_in = capacity_.follows_scale_in();
   const bool shows_backlog = client_.measure(sample, history_, flow);
   time_startup(sample, requested, flow);
 

@@ -20,6 +20,9 @@ constexpr double kRecoveredShare = 0.8;  // of the best throughput
 constexpr double kSettledSeconds = 86'400;
 constexpr double kCostlyTrialAfterSeconds = 7 * kSettledSeconds;
 constexpr double kScaleInFailsWithinSeconds = 600;
+constexpr double kFirstSignWithinSeconds = 120;  // of a scale-in; a later one may be chance
+// A trial that ends at the first sign shows only that the capacity lies between the best throughput and its load.
+constexpr double kUnprovenFactor = 1.25;
 constexpr double kSameLoadShare = 0.25;
 constexpr double kExploredLoadMax = 2.6;  // times the busiest replica's load, which is enough to halve the group
 
@@ -47,6 +50,7 @@ void CapacityEstimate::on_kept_up(double step_s, const TimeScales& scales, const
   const double back_off = std::pow(kTrialBackOff, recovers ? failed_recoveries_ : failed_trials_);
   const double doubling_s = std::min(kDoublingSecondsMax, kDoublingReactions * scales.reaction() * back_off);
   double highest = capacity_.best.at_least;
+  if (failed_trials_ > 0) highest = std::clamp(limit_, highest, kUnprovenFactor * highest);
   if (!recovers && may_explore(scales, evidence)) highest = std::max(highest, kExploredLoadMax * evidence.load);
   limit_ = std::min(limit_ * std::exp2(std::min(1.0, step_s / doubling_s)), highest);
   phase_ = limit_ > capacity_.best.at_least ? Phase::exploring : Phase::recovering;
@@ -153,6 +157,10 @@ void CapacityEstimate::update(double now_s, const TimeScales& scales, const Thro
     on_measured(capacity_.best.at_least);
   } else if (evidence.outgrown && (!capacity_.is_known() || phase_ == Phase::exploring)) {
     on_outgrown(*evidence.outgrown, evidence.recent);
+  } else if (evidence.starts_to_wait && since_scale_in_s_ < kFirstSignWithinSeconds && !evidence.is_fragile &&
+             capacity_.best.at_least > 0 && (!capacity_.is_known() || capacity_.basis == Capacity::Basis::exploring)) {
+    on_measured(capacity_.best.at_least);
+    limit_ *= kUnprovenFactor;
   }
   if (phase_ == Phase::measured) failed_rate_ = evidence.arrival_rate;
 

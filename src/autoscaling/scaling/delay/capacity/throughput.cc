@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <cmath>
 
+#include "scaling/delay/capacity/failed_trial.h"
 #include "scaling/delay/evidence/slot_sums.h"
 
 namespace gantry::scaling {
@@ -13,6 +14,9 @@ using Point = OffsetHistory::Point;
 constexpr double kReadingAgeSeconds = 2;  // readings come from a cache
 constexpr double kMeasuredMessagesMin = 20;
 constexpr double kSaturatedShare = 0.9;  // of the work
+constexpr double kFirstSignShare = 0.3;  // the same
+constexpr double kFirstWaitSeconds = 8;
+constexpr double kFirstSignSeconds = 10;
 
 // What happened in some partitions during a window.
 struct Progress {
@@ -80,6 +84,7 @@ class ThroughputMeter {
       if (is_steady(partition)) worst_wait_s_ = std::max(worst_wait_s_, partition.wait_s);
     }
     evidence_.load = flow_.average_rate * busiest_share_;
+    evidence_.starts_to_wait = flow_.steps_wait && starts_to_wait();
     // A short window reacts quickly, and a long one sees a small difference.
     for (const double windows : {0.5, 1.0, 2.0, 6.0}) {
       const Point* from = history_.before(now_, windows * scales_.throughput_window());
@@ -94,6 +99,20 @@ class ThroughputMeter {
  private:
   bool is_steady(const PartitionFlow& partition) const { return partition.steady_s > scales_.throughput_window(); }
   double mean_share() const { return static_cast<double>(consumers_per_replica_) / consumers_; }
+
+  // Whether a good part of the work has missed a commit, and its lag grows although the group consumes.
+  bool starts_to_wait() const {
+    const Point* from = history_.before(now_, std::max(kFirstSignSeconds, 2 * scales_.commit));
+    if (from == nullptr || from->at_s < flow_.undisturbed_since_s()) return false;
+    Progress waiting, all;
+    for (size_t i = 0; i < flow_.partitions.size(); ++i) {
+      const PartitionFlow& one = flow_.partitions[i];
+      all.add(*from, now_, i, one);
+      if (one.hold == Hold::none && one.wait_s > std::max(kFirstWaitSeconds, scales_.commit_gap()))
+        waiting.add(*from, now_, i, one);
+    }
+    return waiting.share >= kFirstSignShare && all.consumed > 0 && waiting.produced > waiting.consumed;
+  }
 
   // Whether one step removed far more backlog than the group handles or receives, as an offset reset does.
   bool skips_backlog(const Point& from) const {
@@ -171,7 +190,7 @@ class ThroughputMeter {
     if (progress.has_constant_lag()) capacity = std::max(capacity, configured_ / 2);
     const double chance = 2 / std::sqrt(progress.consumed);
     // Messages that are handled, but not yet committed, are missing from the window.
-    const double error_s = 2 * flow_.usual_age_s + lead_s(from);
+    const double error_s = 2 * flow_.usual_age_s + lead_s(from) + (returns_from_trial(flow_) ? worst_wait_s_ : 0);
     const double uncommitted = error_s *
                                std::max(capacity, flow_.capacity.rate.value_or(flow_.capacity.best.at_least)) /
                                (now_.at_s - from.at_s);

@@ -29,6 +29,7 @@ struct ThroughputEvidence {
   // Such a group is scaled out before it can be measured. This is what it had proven when it began to fall behind.
   std::optional<double> outgrown{};
   std::optional<double> recent{};  // what the busiest replica's share of the group's throughput has just been
+  bool starts_to_wait = false;     // the first sign of that, long before a measurement is possible
   int32_t replicas = 0;            // that have joined the group
 };
 

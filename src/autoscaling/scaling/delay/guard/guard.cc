@@ -3,10 +3,12 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <cmath>
 #include <tuple>
 #include <utility>
 
 #include "base/words.h"
+#include "scaling/delay/capacity/failed_trial.h"
 #include "scaling/delay/summary.h"
 
 namespace gantry::scaling {
@@ -67,6 +69,18 @@ void suggest_maximum(const SuggestedMaximum& suggested, const FlowSample& sample
                   minutes, suggested.replicas));
 }
 
+// Whether a group may need more than its size before a scale-in, at which `earlier_rate` arrived. After a failed trial,
+// chance must not decide that, because one more rebalance would only add to the backlog.
+bool has_changed_since_scale_in(const Flow& flow, double earlier_rate) {
+  if (flow.capacity.rate && *flow.capacity.rate < kSameSpeed * flow.capacity.best.at_least) return true;
+  if (!returns_from_trial(flow)) return flow.arrival_rate > kSameArrivals * earlier_rate || has_late_message(flow);
+  const double chance = 3 * std::sqrt(earlier_rate / flow.scales.rate_window());
+  return flow.arrival_rate > (kSameArrivals * earlier_rate) + chance ||
+         std::ranges::any_of(flow.partitions, [&](const PartitionFlow& one) {
+           return one.hold == Hold::none && one.oldest_s > 2 * flow.scales.target;
+         });
+}
+
 BottleneckState shifted(BottleneckState state, double by_s) {
   state.since_s += by_s;
   state.resized_s += by_s;
@@ -120,10 +134,13 @@ std::optional<GuardRecord> Guard::take_record(Now now, const Proof& proof) {
 void Guard::check_trial(double now_s, const Flow& flow, int32_t current, Sizing& sizing) {
   if (current < current_ && flow.rates_known) trial_ = {current_, flow.average_rate, now_s};
   current_ = current;
-  const bool is_slower = flow.capacity.rate && *flow.capacity.rate < kSameSpeed * flow.capacity.best.at_least;
-  if (trial_ && (now_s - trial_->at_s > kTrialKeptSeconds || flow.arrival_rate > kSameArrivals * trial_->arrival_rate ||
-                 is_slower || has_late_message(flow)))
+  if (trial_ && (now_s - trial_->at_s > kTrialKeptSeconds || has_changed_since_scale_in(flow, trial_->arrival_rate)))
     trial_.reset();
+  const bool is_unproven = returns_from_trial(flow) && flow.capacity.rate > flow.capacity.best.at_least;
+  if (trial_ && is_unproven && current < trial_->from && sizing.replicas < trial_->from) {
+    change(sizing, trial_->from, fmt::format("returning to {}: the trial has failed", plural(trial_->from, "replica")),
+           "the group fell behind with fewer");
+  }
   if (const int32_t size = trial_ ? std::max(current, trial_->from) : kSizedReplicasMax; sizing.replicas > size)
     change(sizing, size, fmt::format("asking for only {}, which kept up with this load", plural(size, "replica")),
            "that size kept up with this load before the last scale-in");

@@ -18,6 +18,7 @@ constexpr double kScaleInReserve = 1.2;    // so that a scale-in is not undone b
 constexpr double kCatchUpFactorMax = 1.5;  // times backlog / target, for messages that cannot all meet their deadlines
 constexpr double kBusyRate = 4;            // A replica that handles fewer messages a second is likely to be idle.
 constexpr double kSerialBusyRate = 1;      // the same without a thread pool
+constexpr double kBusyPartitions = 0.3;    // for each replica, with a record that is older than a commit interval
 constexpr double kQuickRate = 67;          // A replica this fast finishes its polls and a rebalance within seconds.
 constexpr int64_t kTrialAfterMs = 60'000;  // without a change of the members
 constexpr int64_t kMeasuredAfterMs = 75'000;
@@ -162,6 +163,13 @@ class GroupSizer {
     return sample_.scale_in_pause_s.value_or(std::min(scales_.pause, scales_.budget()));
   }
 
+  // Records rarely wait for a serial poller that is mostly idle, however slow it is.
+  bool has_waiting_records() const {
+    const auto waiting = std::ranges::count_if(flow_.partitions,
+                                               [&](const PartitionFlow& one) { return one.oldest_s > scales_.commit; });
+    return sample_.is_serial && !flow_.single_step && static_cast<double>(waiting) > kBusyPartitions * current_;
+  }
+
   // A replica may be much slower than any estimate, so a step at most doubles the load that it has handled.
   int32_t smallest_trial() const {
     const double scale = replica_rate_ / std::max(flow_.capacity.best.at_least, 1e-9);
@@ -172,7 +180,8 @@ class GroupSizer {
     const int32_t half = round_up_replicas(proven / 2.0);
     const bool is_quick =
         best >= kQuickRate * options_.consumers_per_replica && flow_.partitions_behind == 0 && sample_.is_serial;
-    if (flow_.capacity.is_known() || best < busy_rate || is_quick) return std::min(current_, half);
+    if (flow_.capacity.is_known() || (best < busy_rate && !has_waiting_records()) || is_quick)
+      return std::min(current_, half);
     int32_t size = std::max(1, proven * 3 / 4);
     if (const double timed = flow_.timed.at_least; timed > 0)
       size = std::min(size, replicas_for({flow_.average_rate * kScaleInReserve * replica_rate_ / timed, 0}, half));
