@@ -93,6 +93,7 @@ CASES = {
     ),
     "GantryProxyConnectionsRefused": ({"gantry_proxy_connections_refused_total{}": ("5x60", "0+1x60")}, {}),
     "GantryProxyConfigInvalid": ({"gantry_proxy_config_valid{}": ON}, {}),
+    "GantryProxyUsersUnchecked": ({"gantry_proxy_acl_unchecked{}": OFF}, {}),
     "GantryXdsNameServersDown": ({'gantry_xds_name_servers_up{cluster="a"}': ON}, {"cluster": "a"}),
     "GantryXdsUpdatesRejected": (
         {

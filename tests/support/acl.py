@@ -6,6 +6,7 @@ import socket
 import socketserver
 import struct
 import threading
+import time
 import urllib.request
 
 from . import gantry, ports, wire
@@ -16,6 +17,9 @@ from .codes import (
     AUTH_GET_USER,
     AUTH_LIST_ACL,
     AUTH_LIST_USER,
+    GET_BROKER_CONFIG,
+    GET_CONSUMER_LIST_BY_GROUP,
+    GET_TOPIC_CONFIG,
     SEND_MESSAGE_V2,
 )
 from .process import Process
@@ -71,10 +75,11 @@ def send_fields(topic, group="producers", properties=""):
 class Proxy:
     """`gantry proxy` with a remoting port, a gRPC port and an admin port. It accepts connections on return."""
 
-    def __init__(self, *options, prefix=(), binary=None, address=None):
+    def __init__(self, *options, prefix=(), binary=None, address=None, is_public=False):
         self.address = address or ports.free_address()
         self.endpoint, self.admin = ports.free_address(), ports.free_address()
-        listeners = "--listen", self.address, "--grpc-listen", self.endpoint, "--admin-listen", self.admin
+        listen = self.address.removeprefix("127.0.0.1") if is_public else self.address
+        listeners = "--listen", listen, "--grpc-listen", self.endpoint, "--admin-listen", self.admin
         self.process = Process([*prefix, binary or gantry.path(), "proxy", *listeners, *options])
         try:
             self.wait_for_log("proxy: listens on")
@@ -160,6 +165,8 @@ class FakeBroker(contextlib.ExitStack):
         self.users, self.policies = {ADMIN[0]: user_info(ADMIN[0], userType="Super")}, {}
         self.ignores_lists = False  # And the lookups of single users.
         self.lists_passwords = False
+        self.settings = STORE  # None: it does not respond to a request for them.
+        self.holds_settings = False  # Delays that response until it is reset.
         self._connections = []
         self.requests = []  # All but the sends, which are only counted.
         self.sends = 0
@@ -203,6 +210,10 @@ class FakeBroker(contextlib.ExitStack):
         else:
             self.requests.append(request)
             body = self._body(request)
+        while request.code == GET_BROKER_CONFIG and self.holds_settings:
+            time.sleep(0.01)
+        if request.code == GET_BROKER_CONFIG and self.settings is None:
+            return b""
         if request.is_oneway or (
             self.ignores_lists and request.code in (AUTH_LIST_USER, AUTH_LIST_ACL, AUTH_GET_USER, AUTH_GET_ACL)
         ):
@@ -221,8 +232,12 @@ class FakeBroker(contextlib.ExitStack):
             return {"brokerAddrTable": table, "clusterAddrTable": {"Main": list(table)}}
         if code == 105:
             return {"brokerDatas": brokers, "queueDatas": [{"brokerName": it.name, **queues} for it in self.peers]}
-        if code == 26:
-            return "\n".join(STORE).encode()
+        if code == GET_BROKER_CONFIG:
+            return "\n".join(self.settings or ()).encode()
+        if code == GET_TOPIC_CONFIG and self.topic_attributes:
+            return {"topicName": request.fields["topic"], "attributes": self.topic_attributes, **queues}
+        if code == GET_CONSUMER_LIST_BY_GROUP:
+            return {"consumerIdList": []}
         if code == AUTH_GET_USER:
             return self.users.get(request.fields["username"])
         if code == AUTH_GET_ACL:

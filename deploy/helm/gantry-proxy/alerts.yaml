@@ -64,6 +64,13 @@ groups:
         annotations:
           summary: A proxy's routes file is invalid
           description: Running pods keep the previous routes, but new pods will not start. The log gives the reason.
+      - alert: GantryProxyUsersUnchecked
+        expr: max(gantry_proxy_acl_unchecked{job="gantry"}) == 1
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: A broker stores users that neither it nor a proxy checks
+          description: New pods will not start. Set acl.enabled, or add --acl=false to extraArgs. The log names the broker.
       # Each restart of a broker fails some pulls. The window is short, so that the restarts of a rollout do not add up.
       - alert: GantryProxyConsumersFailing
         expr: |

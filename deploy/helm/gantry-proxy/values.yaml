@@ -56,7 +56,8 @@ grpc:
   holdMax: "" # how long it is renewed; default: 3h
   clientTimeout: "" # silence after which a client's messages are released; default: 50s
 
-# Checks all clients against the ACL 2.0 users and policies that the brokers store.
+# Checks all clients against the ACL 2.0 users and policies that the brokers store. Without it, the proxy does not
+# start before brokers that store users and do not check them, unless extraArgs has --acl=false.
 acl:
   enabled: false
   secretName: "" # for brokers that authenticate: a Secret whose key `credentials` has a super user's ACCESS_KEY:SECRET_KEY

@@ -3,10 +3,13 @@
 #include <spdlog/spdlog.h>
 
 #include <boost/asio/io_context.hpp>
+#include <boost/asio/post.hpp>
 #include <chrono>
 #include <cstdio>
 #include <filesystem>
 #include <functional>
+#include <optional>
+#include <utility>
 
 #include "base/exit_code.h"
 #include "net/alarm.h"
@@ -49,7 +52,6 @@ std::string destinations_of(const routing::Route& route) {
 int run_proxy(Config config) {
   if (const auto token = check_admin_token(config); !token) return refused(token.error());
   config.open_files_max = net::raise_open_files_max();
-  config.acl.warns_if_unchecked = true;
   net::defer_stop_signals();
   boost::asio::io_context io(1);
   const std::string name_servers = config.xds ? "control plane " + config.xds->servers
@@ -79,10 +81,15 @@ int run_proxy(Config config) {
     (*proxy)->stop();
     shutdown.finish();
   };
+  std::optional<Error> refusal;
+  (*proxy)->on_unsafe_start([&](const Error& error) {
+    if (!std::exchange(refusal, error)) boost::asio::post(io, stop);
+  });
   // it never looks for work while there is none: a broker takes longer to answer, and needs the core meanwhile
   net::run_gathering_loop(io, "proxy", [&] { return (*proxy)->pause(); });
   unused.stop();  // a second signal ends the loop without it
   proxy->reset();
+  if (refusal) return refused(*refusal);
   return shutdown.forced() ? kForced : kDone;
 }
 

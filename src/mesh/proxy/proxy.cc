@@ -40,6 +40,10 @@ class Proxy::Impl {
   }
 
   Result<void> start() {
+    if (needs_broker_gate(config_)) {
+      pool_.gate = std::make_unique<BrokerGate>(io_, clusters_, pool_.shared,
+                                                [this](const Error& error) { on_unsafe_start_(error); });
+    }
     if (config_.access_log) {
       if (auto opened = recorder_.open_access_log(*config_.access_log); !opened) return opened;
     }
@@ -96,6 +100,8 @@ class Proxy::Impl {
     return {};
   }
 
+  void on_unsafe_start(std::function<void(const Error&)> callback) { on_unsafe_start_ = std::move(callback); }
+
   std::uint16_t port() const { return listeners_.main_port(); }
 
   std::string admin_url() const { return admin_ ? admin_->url() : std::string(); }
@@ -117,6 +123,7 @@ class Proxy::Impl {
     keys_alarm_.stop();
     grpc_.stop();
     if (access_) access_->users().stop();
+    if (pool_.gate) pool_.gate->stop();
     listeners_.stop();
     connections_.stop();
     pool_.transport.stop();
@@ -145,10 +152,7 @@ class Proxy::Impl {
   void on_brokers_changed() {
     assign_broker_ports();
     if (access_) access_->users().on_brokers_changed();
-    if (has_asked_for_acl_ || !config_.acl.warns_if_unchecked || config_.acl.is_required) return;
-    if (clusters_.any_pending() || clusters_.masters().empty()) return;
-    has_asked_for_acl_ = true;
-    warn_of_unchecked_users(config_, clusters_, pool_.shared, [this] { has_unchecked_users_ = true; });
+    if (pool_.gate) pool_.gate->on_brokers_changed();
   }
 
   void assign_broker_ports() {
@@ -258,7 +262,8 @@ class Proxy::Impl {
       if (endpoint.responded_ms) view.endpoints.back().silent_for_ms = steady_now_ms() - *endpoint.responded_ms;
     }
     view.converted_groups = converted_groups_->stats(steady_now_ms());
-    view.has_unchecked_users = has_unchecked_users_;
+    view.has_unchecked_users = pool_.gate && pool_.gate->knows_unchecked_users();
+    if (pool_.gate) view.start_problem = pool_.gate->why_not_ready();
     if (access_) view.access = access_->view();
     if (xds_) view.xds = std::make_shared<const XdsView>(xds_->view());
     return view;
@@ -295,7 +300,7 @@ class Proxy::Impl {
   GrpcListener grpc_;
 
   Gathering gathering_;
-  bool has_asked_for_acl_ = false, has_unchecked_users_ = false;
+  std::function<void(const Error&)> on_unsafe_start_ = [](const Error&) {};
   std::optional<std::vector<std::string>> converted_in_file_;  // As of start-up.
   std::shared_ptr<XdsDiscovery> xds_;  // null with name servers
   std::optional<route_config::WatchedMesh> watched_;
@@ -318,6 +323,7 @@ Result<std::unique_ptr<Proxy>> Proxy::start(asio::io_context& io, Config config)
   return proxy;
 }
 
+void Proxy::on_unsafe_start(std::function<void(const Error&)> callback) { impl_->on_unsafe_start(std::move(callback)); }
 std::uint16_t Proxy::port() const { return impl_->port(); }
 std::string Proxy::admin_url() const { return impl_->admin_url(); }
 void Proxy::drain(std::function<void()> done, bool others_go_on) { impl_->drain(std::move(done), others_go_on); }

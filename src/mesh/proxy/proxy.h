@@ -23,6 +23,9 @@ class Proxy {
   Proxy(const Proxy&) = delete;
   Proxy& operator=(const Proxy&) = delete;
 
+  // Called if one of the first brokers needs --acl, which the proxy lacks. The process should exit with the error.
+  void on_unsafe_start(std::function<void(const Error&)> callback);
+
   std::uint16_t port() const;
   std::string admin_url() const;  // "http://127.0.0.1:9901/"; empty: there is none
   // Takes no new clients, and lets those that are here go, as proxy/downstream/draining.h says. `done` is called, maybe at once, when none is left or it takes too

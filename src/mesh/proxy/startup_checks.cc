@@ -3,11 +3,9 @@
 #include <spdlog/spdlog.h>
 
 #include <algorithm>
-#include <set>
 
+#include "http/guard.h"
 #include "net/endpoint.h"
-#include "wire/acl.h"
-#include "wire/codes.h"
 
 namespace gantry::proxy {
 
@@ -47,30 +45,10 @@ void warn_of_settings(const Config& config, const Clusters& clusters) {
   }
 }
 
-void warn_of_unchecked_users(const Config& config, const Clusters& clusters, remoting::Client& client,
-                             const std::function<void()>& on_found) {
-  constexpr std::chrono::seconds kTimeout{10};
-  const std::string_view unchecked = config.checks_access() ? "remoting clients" : "clients";
-  for (const ClusterPtr& cluster : clusters.all()) {
-    std::set<std::string_view> asked;
-    for (const auto& [name, broker] : cluster->discovery->brokers()) {
-      const std::string* address = broker_address(broker, true);
-      if (address == nullptr || !asked.insert(broker.cluster).second) continue;
-      const auto connection = client.open(*address);
-      if (!connection) continue;
-      auto on_config = [connection = *connection, name, unchecked, on_found](Result<wire::Command>&& response) {
-        connection->close();
-        // A broker that authenticates rejects the request, which is unsigned.
-        if (!response || !wire::acl_settings_of(response->body).stores_users) return;
-        spdlog::warn(
-            "proxy: broker {} stores ACL users, but neither it nor this proxy checks {}: they can use every topic and "
-            "read all passwords. Start the proxy with --acl",
-            name, unchecked);
-        on_found();
-      };
-      (*connection)->send_request(wire::make_request(wire::request_code::kGetBrokerConfig), kTimeout, std::move(on_config));
-    }
-  }
+bool needs_broker_gate(const Config& config) {
+  const auto is_local = [](const net::Endpoint& listen) { return http::is_loopback_host(net::to_string(listen)); };
+  if (config.acl.is_required || config.acl.is_disabled) return false;
+  return !is_local(config.listen) || !is_local(config.grpc.listen.value_or(config.listen));
 }
 
 }  // namespace gantry::proxy

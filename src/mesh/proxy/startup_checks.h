@@ -1,13 +1,11 @@
 // Settings that are each as they should be, and do not go together with the rest of the world.
 #pragma once
 
-#include <functional>
 #include <string>
 
 #include "base/error.h"
 #include "proxy/config/config.h"
 #include "proxy/discovery/clusters.h"
-#include "remoting/client.h"
 
 namespace gantry::proxy {
 
@@ -17,8 +15,7 @@ Result<void> check_name_servers(const std::string& addresses, const net::Endpoin
 // What the log should say once the brokers are known.
 void warn_of_settings(const Config& config, const Clusters& clusters);
 
-// Asks one broker of each cluster whether it stores users that it does not check. For a proxy without --acl.
-void warn_of_unchecked_users(const Config& config, const Clusters& clusters, remoting::Client& client,
-                             const std::function<void()>& on_found);
+// Whether other machines can reach a proxy that checks nobody, without the operator having chosen that.
+bool needs_broker_gate(const Config& config);
 
 }  // namespace gantry::proxy

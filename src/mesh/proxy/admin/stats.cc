@@ -172,7 +172,7 @@ std::string prometheus_text(const ProxyView& view, std::string_view prefix) {
   out.sample({}, view.config_error.empty() ? 1 : 0);
   write_converted_group_metrics(out, view.converted_groups);
   out.family("gantry_proxy_acl_unchecked", SeriesType::gauge,
-             "1: at start-up, brokers stored users that neither they nor this proxy check for every client.");
+             "1: a broker stores users that nobody checks, and the proxy has neither --acl nor --acl=false.");
   out.sample({}, view.has_unchecked_users ? 1 : 0);
   if (view.access) write_access_metrics(out, *view.access);
   if (view.xds) write_xds_metrics(out, *view.xds);

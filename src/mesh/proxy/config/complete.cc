@@ -93,6 +93,8 @@ Result<void> check_acl(const Config& config) {
                 config.grpc.metadata_user);
   if (config.acl.credentials && !config.checks_access())
     return fail(Errc::invalid_argument, "--acl-credentials checks nobody without --acl or --grpc-credentials");
+  if (config.acl.identities && !config.acl.is_required)
+    return fail(Errc::invalid_argument, "--acl-identities checks nobody with --acl=false");
   if (config.acl.identities && config.limits.proxy_protocol_from.empty())
     return fail(Errc::invalid_argument, "--acl-identities needs --proxy-protocol-from, such as Istio's 127.0.0.6");
   if (config.acl.max_age < 2 * config.acl.refresh)

@@ -30,12 +30,12 @@ struct AdminAccess {
 // How the users and policies that the brokers store are applied.
 struct AclConfig {
   bool is_required = false;  // To every client. Otherwise only to gRPC clients, and only with --grpc-credentials.
+  bool is_disabled = false;  // --acl=false: remoting clients may use every broker unchecked.
   std::optional<wire::Credentials> credentials;
   std::string credentials_file;
   std::optional<authorization::Identities> identities;  // If set, they take the place of clients' keys.
   std::chrono::milliseconds refresh{10'000};
   std::chrono::milliseconds max_age{300'000};  // Of the last reading. After that, requests are denied.
-  bool warns_if_unchecked = false;             // Asks the brokers at start-up whether anybody checks their users.
 };
 
 // Limits on the requests in flight to one broker.

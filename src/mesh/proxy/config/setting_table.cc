@@ -155,8 +155,10 @@ settings::Table acl_settings(Config& config) {
     return std::chrono::milliseconds(ms);
   };
   return {
-      {"--acl", "check all clients against the ACL 2.0 users and policies that the brokers store",
-       Switch{turn_on(c.is_required)}},
+      {"--acl",
+       "check all clients against the ACL 2.0 users and policies that the brokers store; --acl=false serves brokers "
+       "that do not check their users",
+       Switch{turn_on(c.is_required), turn_on(c.is_disabled)}},
       {"--acl-credentials",
        "file with the proxy's own ACCESS_KEY:SECRET_KEY, a super user, for brokers that authenticate",
        key_file(config, c.credentials_file, load_own_key)},

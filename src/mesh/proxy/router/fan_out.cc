@@ -22,15 +22,26 @@ std::optional<Error> drop_barred(std::vector<BrokerAt>& brokers, const ActiveReq
   return brokers.empty() ? std::optional(barred_from(first)) : std::nullopt;
 }
 
-boost::asio::awaitable<Result<FannedOut>> fan_out(remoting::Client& transport, wire::Command request,
+boost::asio::awaitable<Result<void>> wait_for_admission(BrokerPool& pool, std::vector<BrokerAt> brokers) {
+  for (const BrokerAt& broker : brokers) {
+    if (!pool.gate || broker.address.empty()) continue;
+    auto admitted = co_await pool.gate->wait_for_admission(broker.address);
+    if (!admitted) co_return admitted;
+  }
+  co_return Result<void>();
+}
+
+boost::asio::awaitable<Result<FannedOut>> fan_out(BrokerPool& pool, wire::Command request,
                                                   std::vector<BrokerAt> brokers) {
   if (brokers.empty()) co_return fail(Errc::unavailable, "no broker is available");
   const auto deadline = std::chrono::steady_clock::now() + kAllPatience;
+  const auto admitted = co_await wait_for_admission(pool, brokers);
+  if (!admitted) co_return std::unexpected(admitted.error());
   FannedOut all;
   for (const BrokerAt& broker : brokers) {
     const auto left = std::chrono::ceil<std::chrono::milliseconds>(deadline - std::chrono::steady_clock::now());
     const auto time = std::clamp(left, std::chrono::milliseconds(1), kOnePatience);
-    auto answer = co_await transport.call(broker.address, request, time);
+    auto answer = co_await pool.shared.call(broker.address, request, time);
     if (!answer) co_return std::unexpected(in_context("broker " + broker.name, answer.error()));
     if (answer->code == wire::response_code::kSuccess) {
       all.answers.push_back({broker.cluster->name, std::move(answer->body)});

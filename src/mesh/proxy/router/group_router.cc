@@ -3,6 +3,7 @@
 #include <spdlog/spdlog.h>
 
 #include <algorithm>
+#include <tuple>
 #include <utility>
 #include <vector>
 
@@ -44,6 +45,9 @@ asio::awaitable<void> GroupRouter::broadcast_heartbeat(ActiveRequest request, wi
   std::vector<ClusterPtr> clusters = usable_clusters(request);
   Audience audience =
       co_await audience_of(std::move(client), registration.introduction().topics(), std::move(clusters));
+  for (const std::string& address : audience.addresses) {
+    if (context_.pool.gate) std::ignore = co_await context_.pool.gate->wait_for_admission(address);
+  }
   if (!session.has_client() || registration.reply_if_duplicate(request)) co_return;
   // The client must not stay a member on brokers that have left every cluster.
   if (const auto known = context_.clusters.all_addresses())
@@ -78,7 +82,7 @@ void GroupRouter::connect_to_any_master(const ActiveRequest& request) {
     return;
   for (const ClusterPtr& cluster : usable_clusters(request)) {
     for (const std::string& address : cluster->masters()) {
-      if (!context_.pool.endpoints.at(address).health.is_ejected() && session.connect(address)) return;
+      if (!context_.pool.avoids(address) && session.connect(address)) return;
     }
   }
 }
@@ -98,7 +102,7 @@ const std::string* GroupRouter::best_informed(const MeetingPlace& addresses) {
   const std::string* fallback = nullptr;
   for (const std::string& address : addresses) {
     const Endpoint& endpoint = context_.pool.endpoints.at(address);
-    if (endpoint.health.is_ejected() || context_.clusters.locate(address).broker.empty()) continue;
+    if (context_.pool.avoids(address) || context_.clusters.locate(address).broker.empty()) continue;
     const auto up_since_ms = endpoint.up_since_ms();
     if (up_since_ms && steady_now_ms() - *up_since_ms >= context_.config.members_known_after.count()) return &address;
     if (fallback == nullptr) fallback = &address;
@@ -117,14 +121,14 @@ asio::awaitable<void> GroupRouter::merge_member_lists(ActiveRequest request, std
   for (const ClusterPtr& cluster : context_.clusters.all()) {
     for (const auto& [name, broker] : cluster->discovery->brokers()) {
       const std::string* address = broker_address(broker, true);
-      if (address == nullptr || context_.pool.endpoints.at(*address).health.is_ejected()) continue;
+      if (address == nullptr || context_.pool.avoids(*address)) continue;
       if (addresses.empty() ? !request.is_barred_from(name) : addresses.contains(*address))
         brokers.push_back({cluster, name, *address});
     }
   }
   if (brokers.empty() || brokers.size() < addresses.size())
     co_return request.reply.send(rc::kServiceNotAvailable, "a broker that knows members of the group is unavailable");
-  auto responses = co_await fan_out(context_.pool.shared, request.command, std::move(brokers));
+  auto responses = co_await fan_out(context_.pool, request.command, std::move(brokers));
   if (!responses) co_return request.reply.fail(responses.error());
   if (responses->answers.empty()) co_return request.reply.send(std::move(*responses->refusal));
   respond_with_body(request.reply, merge_lists(responses->answers));

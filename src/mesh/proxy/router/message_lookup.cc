@@ -197,6 +197,11 @@ boost::asio::awaitable<bool> look_up_message(RouterContext context, ActiveReques
     request.reply.fail(*barred);
     co_return true;
   }
+  const auto admitted = co_await wait_for_admission(context.pool, *brokers);
+  if (!admitted) {
+    request.reply.fail(admitted.error());
+    co_return true;
+  }
   const auto lookup = std::make_shared<MessageLookup>(std::move(request), *offset, brokers->size());
   for (const BrokerAt& broker : *brokers) query_for_message(context.pool, broker, lookup);
   co_return true;

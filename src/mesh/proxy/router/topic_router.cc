@@ -53,8 +53,7 @@ asio::awaitable<void> TopicRouter::route(ActiveRequest request) {
 
 void TopicRouter::to_any_master(ActiveRequest&& request) {
   for (const std::string& address : context_.clusters.masters()) {
-    if (!context_.pool.endpoints.at(address).health.is_ejected() &&
-        !request.is_barred_from(context_.clusters.locate(address).broker))
+    if (!context_.pool.avoids(address) && !request.is_barred_from(context_.clusters.locate(address).broker))
       return context_.dispatcher.forward(address, std::move(request));
   }
   request.reply.send(rc::kServiceNotAvailable, "no broker is available");
@@ -104,7 +103,7 @@ asio::awaitable<void> TopicRouter::to_every_broker(std::vector<BrokerAt> brokers
   std::erase_if(brokers, [](const BrokerAt& broker) { return broker.address.empty(); });
   if (brokers.empty()) co_return request.reply.send(rc::kServiceNotAvailable, "no broker of the topic is available");
   if (brokers.size() == 1) co_return context_.dispatcher.forward(brokers.front().address, std::move(request));
-  auto responses = co_await fan_out(context_.pool.shared, request.command, std::move(brokers));
+  auto responses = co_await fan_out(context_.pool, request.command, std::move(brokers));
   if (!responses) co_return request.reply.fail(responses.error());
   if (responses->refusal) co_return request.reply.send(std::move(*responses->refusal));
   respond_with_body(request.reply, std::move(responses->answers.front().body));
@@ -138,7 +137,7 @@ asio::awaitable<void> TopicRouter::to_every_cluster(std::string topic, ActiveReq
   if (!rule && clusters.size() == 1 && !request.barred_brokers)
     co_return context_.dispatcher.forward(targets.front().address, std::move(request));
 
-  auto responses = co_await fan_out(context_.pool.shared, request.command, std::move(targets));
+  auto responses = co_await fan_out(context_.pool, request.command, std::move(targets));
   if (!responses) co_return request.reply.fail(responses.error());
   if (responses->refusal) co_return request.reply.send(std::move(*responses->refusal));
   const MayRead may_read = [&](std::string_view cluster, std::string_view broker) {
@@ -151,8 +150,7 @@ asio::awaitable<void> TopicRouter::to_every_cluster(std::string topic, ActiveReq
 
 const BrokerAt* TopicRouter::first_healthy(const std::vector<BrokerAt>& brokers) {
   const auto found = std::ranges::find_if(brokers, [&](const BrokerAt& broker) {
-    return !broker.address.empty() &&
-           (brokers.size() == 1 || !context_.pool.endpoints.at(broker.address).health.is_ejected());
+    return !broker.address.empty() && (brokers.size() == 1 || !context_.pool.avoids(broker.address));
   });
   return found == brokers.end() ? nullptr : &*found;
 }

@@ -15,6 +15,7 @@ const EndpointView* endpoint_at(const ProxyView& view, std::string_view address)
 
 Readiness readiness_of(const ProxyView& view) {
   if (view.draining) return {false, "draining"};
+  if (!view.start_problem.empty()) return {false, view.start_problem};
   // what name servers have said once goes on to serve clients while they are silent, and those that come anew must reach it
   const auto is_known = [](const ClusterView& cluster) { return cluster.answered || !cluster.brokers.empty(); };
   // A control plane may name no broker before the first request.

@@ -72,7 +72,8 @@ struct ProxyView {
   std::shared_ptr<const XdsView> xds{};  // null with name servers
   std::vector<pull_via_pop::GroupStats> converted_groups{};
   std::optional<AccessView> access{};  // Empty if nobody is checked.
-  bool has_unchecked_users = false;    // Brokers store users, and neither they nor this proxy check every client.
+  bool has_unchecked_users = false;    // A broker stores users that nobody checks, and the operator has not chosen that.
+  std::string start_problem{};         // Why no broker is served yet.
 };
 
 // Null: nobody has had to do with it.

@@ -8,6 +8,7 @@
 #include <unordered_map>
 
 #include "proxy/discovery/clusters.h"
+#include "proxy/upstream/broker_gate.h"
 #include "proxy/upstream/endpoints.h"
 #include "proxy/upstream/kept_bytes.h"
 #include "remoting/client.h"
@@ -29,6 +30,13 @@ struct BrokerPool {
   std::unordered_map<std::uint64_t, std::weak_ptr<UpstreamSession>> session_by_connection{};
   // A send to this address has failed in a way that a change of master would explain.
   std::function<void(const std::string& address)> on_send_failed = [](const std::string&) {};
+  // Must admit every request of a client. Null unless the proxy is open to other machines and checks nobody.
+  std::unique_ptr<BrokerGate> gate{};
+
+  // Whether a request that any broker can serve should go to another one.
+  bool avoids(const std::string& address) {
+    return endpoints.at(address).health.is_ejected() || (gate && gate->refuses(address));
+  }
 };
 
 }  // namespace gantry::proxy

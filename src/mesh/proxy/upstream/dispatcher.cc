@@ -46,6 +46,19 @@ Dispatcher::Dispatcher(boost::asio::io_context& io, net::Scope& scope, BrokerPoo
           [this](const std::string& address) { return oldest_connection(address); }) {}
 
 void Dispatcher::forward(const std::string& address, ActiveRequest&& request) {
+  const bool is_sensitive = pool_.gate && !request.is_internal && is_sensitive_request(request.command.code);
+  if (!pool_.gate || (!is_sensitive && pool_.gate->serves(address)))
+    return forward_admitted(address, std::move(request));
+  auto busy = request.session->keep_busy();
+  auto resume = [this, address, busy = std::move(busy), paused = std::move(request)](Result<void> admitted) mutable {
+    if (!admitted) return paused.reply.fail(admitted.error());
+    forward_admitted(address, std::move(paused));
+  };
+  if (is_sensitive) return pool_.gate->admit_sensitive(address, std::move(resume));
+  pool_.gate->admit(address, std::move(resume));
+}
+
+void Dispatcher::forward_admitted(const std::string& address, ActiveRequest&& request) {
   UpstreamSession& session = *request.session;
   if (!session.has_client() || request.is_shared) return forward_without_client(address, std::move(request));
   const bool is_send = routing::routed_as(request.command.code) == routing::kSends;
@@ -61,6 +74,13 @@ void Dispatcher::forward(const std::string& address, ActiveRequest&& request) {
 void Dispatcher::send(const std::string& address, const std::shared_ptr<UpstreamSession>& session,
                       wire::Command message, remoting::ResponseCallback on_result) {
   if (!session->has_client()) return on_result(fail(Errc::cancelled, "the client has disconnected"));
+  if (pool_.gate && !pool_.gate->serves(address)) {
+    return pool_.gate->admit(address, [this, address, session, busy = session->keep_busy(), message = std::move(message),
+                                       on_result = std::move(on_result)](Result<void> admitted) mutable {
+      if (!admitted) return on_result(std::unexpected(admitted.error()));
+      send(address, session, std::move(message), std::move(on_result));
+    });
+  }
   const Admission admission = admit(address, message);
   if (admission == Admission::send) return session->send(address, std::move(message), timeout_, std::move(on_result));
   if (admission == Admission::reject) {

@@ -34,6 +34,7 @@ class Dispatcher {
   enum class Admission { send, verify, hold, reject };
   Admission admit(const std::string& address, const wire::Command& message);
   bool has_healthy_alternative(std::string_view topic, std::string_view address) const;
+  void forward_admitted(const std::string& address, ActiveRequest&& request);
   void forward_without_client(const std::string& address, ActiveRequest&& request);
   bool is_foreign_retry_topic(const std::string& address, const ActiveRequest& request) const;
   void hide_foreign_retries(ActiveRequest&& request, std::chrono::milliseconds wait);

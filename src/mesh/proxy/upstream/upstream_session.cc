@@ -61,6 +61,8 @@ Result<std::shared_ptr<UpstreamSession::Connection>> UpstreamSession::connect(co
                                                                               bool even_if_ejected) {
   const auto found = connections_.find(address);
   if (found != connections_.end() && found->second->peer->is_open()) return found->second;
+  if (auto served = pool_.gate ? pool_.gate->on_connecting(address) : Result<void>(); !served)
+    return std::unexpected(served.error());
   Endpoint& endpoint = pool_.endpoints.at(address);
   if (auto healthy = endpoint.may_be_asked(); !healthy && !even_if_ejected) return std::unexpected(healthy.error());
   auto peer = pool_.transport.open(address);

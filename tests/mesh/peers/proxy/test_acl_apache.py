@@ -12,6 +12,7 @@ from support import acl, gantry, grpc_calls, grpc_clients, ports, wire
 from support.acl import ADMIN, entry
 from support.codes import (
     AUTH_DELETE_ACL,
+    AUTH_GET_USER,
     CONSUMER_SEND_MSG_BACK,
     END_TRANSACTION,
     GET_BROKER_CLUSTER_INFO,
@@ -183,6 +184,15 @@ def test_a_broker_that_denies_lookups_under_another_topic_gives_no_access(peer, 
         test_a_transaction_belongs_to_the_publishers_of_its_topic(newest)
 
 
+def test_a_public_proxy_without_acl_starts_only_before_brokers_that_check(stores, checks):
+    done = gantry.command("proxy", "--namesrv", stores.server.namesrv, "--listen", f":{ports.free(1)}", check=False)
+    assert (done.returncode, "--acl=false" in done.stderr) == (2, True)
+
+    with acl.Proxy("--namesrv", checks.server.namesrv, is_public=True) as proxy:
+        assert [proxy.send(user, "payroll").code for user in (ADMIN, None)] == [0, NO_PERMISSION]
+        assert proxy.call(ADMIN, AUTH_GET_USER, {"username": ADMIN[0]}).code == 0
+
+
 def test_doctor_reports_the_layout(stores, checks):
     for layout, state in (stores, "warning"), (checks, "ok"):
         options = "--namesrv", layout.server.namesrv, "--access-key", ADMIN[0], "--secret-key", ADMIN[1]
@@ -235,7 +245,6 @@ def test_before_brokers_without_users_the_key_file_decides(java_server, tmp_path
         with acl.Proxy("--namesrv", java_server.namesrv, *options) as proxy:
             clients = (grpc_calls.Client(proxy.endpoint, user=acl.key(name)) for name in ("listed", "unlisted"))
             assert [client.try_send(topic, b"x").status.code for client in clients] == codes
-            assert "neither" not in proxy.log()
 
 
 PYTHON_CLIENT = """

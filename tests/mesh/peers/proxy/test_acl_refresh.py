@@ -322,14 +322,6 @@ def test_denials_are_logged_and_counted(broker, tmp_path):
     assert alice[1] not in log.read_text() + proxy.log()
 
 
-def test_the_log_and_doctor_say_when_nobody_checks(broker):
-    def findings(*options):
-        listed = json.loads(gantry.command("doctor", *options, "-o", "json", check=False).stdout)
-        return [finding["state"] for finding in listed if finding["check"].endswith("access control")]
-
-    with acl.Proxy("--namesrv", broker.address) as proxy:
-        proxy.wait_for_log("neither it nor this proxy checks clients")
-        assert findings("--metrics", proxy.admin) == findings("--namesrv", broker.address) == ["warning"]
-    with checking(broker) as proxy:
-        proxy.wait_for_log("applies the brokers' access control")
-        assert (findings("--metrics", proxy.admin), "neither" in proxy.log()) == ([], False)
+def test_doctor_says_when_a_broker_does_not_check_its_users(broker):
+    listed = json.loads(gantry.command("doctor", "--namesrv", broker.address, "-o", "json", check=False).stdout)
+    assert [finding["state"] for finding in listed if finding["check"].endswith("access control")] == ["warning"]
