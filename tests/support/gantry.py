@@ -62,14 +62,17 @@ class Broker:
 class Proxy:
     """`gantry proxy` before the name server `namesrv`, up when the constructor returns."""
 
-    def __init__(self, executable, namesrv, *arguments, host="127.0.0.1"):
+    _credentials = None  # For the request that shows that it is up.
+
+    def __init__(self, executable, namesrv, *arguments, host="127.0.0.1", credentials=None):
+        self._credentials = credentials
         self.address = f"{host}:{ports.free(1)}"
         self._command = [executable, "proxy", "--namesrv", namesrv, "--listen", self.address, *arguments]
         self.start()
 
     def start(self):
         self._process = Process(self._command)
-        wire.wait_for_broker(self.address)
+        wire.wait_for_broker(self.address, credentials=self._credentials)
 
     def kill(self):
         self._process.kill()

@@ -73,7 +73,8 @@ def embedded(directory, *options, credentials=None, **arguments):
 @contextlib.contextmanager
 def proxied(behind, *options):
     endpoint = ports.free_address()
-    with gantry.Proxy(gantry.path(), behind.namesrv, "--grpc-listen", endpoint, *options) as proxy:
+    options = "--grpc-listen", endpoint, *options
+    with gantry.Proxy(gantry.path(), behind.namesrv, *options, credentials=behind.credentials) as proxy:
         yield dataclasses.replace(behind, endpoint=endpoint, process=proxy)
 
 

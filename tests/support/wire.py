@@ -158,9 +158,9 @@ def wait_until(ready, timeout_s, what):
     return eventually(ready, what, timeout_s=timeout_s, every_s=0.02)
 
 
-def wait_for_broker(namesrv, timeout_s=30):
+def wait_for_broker(namesrv, timeout_s=30, credentials=None):
     """Until the name server knows a broker: a server that is up registers a moment later."""
-    wait_until(lambda: b"brokerAddrs" in call(namesrv, 106).body, timeout_s, f"broker at {namesrv}")
+    wait_until(lambda: b"brokerAddrs" in call(namesrv, 106, credentials=credentials).body, timeout_s, f"broker at {namesrv}")
 
 
 def quote_keys(text):

@@ -51,7 +51,7 @@ port: 8080
 # RocketMQ 5's gRPC clients. Put further --grpc-* options into extraArgs.
 grpc:
   port: 0 # such as 8081; 0: off
-  secretName: "" # with ACL: a Secret whose key `credentials` has ACCESS_KEY:SECRET_KEY lines
+  secretName: "" # with ACL: a Secret whose key `credentials` has ACCESS_KEY:SECRET_KEY lines; all clients must then sign
   lease: "" # how long a push consumer's message stays invisible after each renewal; default: 1m
   holdMax: "" # how long it is renewed; default: 3h
   clientTimeout: "" # silence after which a client's messages are released; default: 50s

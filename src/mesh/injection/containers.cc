@@ -47,7 +47,9 @@ Texts proxy_args(const Settings& s, const Options& options) {
   if (s.has("grpc-port")) {
     args.push_back("--grpc-listen=127.0.0.1:" + s["grpc-port"]);
     if (s.has("grpc-invisible")) args.push_back("--grpc-invisible=" + s["grpc-invisible"]);
-    if (s.has("credentials-secret")) args.emplace_back("--grpc-credentials=/etc/gantry/credentials/credentials");
+    // Only the pod reaches the sidecar, and its remoting clients may sign with other keys.
+    if (s.has("credentials-secret"))
+      args.insert(args.end(), {"--grpc-credentials=/etc/gantry/credentials/credentials", "--acl=false"});
   }
   if (s.has("xds") && s.has("xds-tls-secret")) {
     args.emplace_back("--xds-tls-ca=/etc/gantry/xds-tls/ca.crt");

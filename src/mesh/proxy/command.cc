@@ -129,7 +129,7 @@ int check_proxy(const Config& config) {
   for (const std::string& group : converted) fmt::print("consumer group {}: pull via POP\n", group);
   for (const std::string& group : config.pull_via_pop.switchable_groups)
     fmt::print("consumer group {}: switchable\n", group);
-  if (config.checks_access()) fmt::print("access control: {} clients\n", config.acl.is_required ? "all" : "gRPC");
+  if (config.checks_access()) fmt::print("access control: {} clients\n", config.checks_remoting() ? "all" : "gRPC");
   fmt::print("clients: {}\nok\n", net::to_string(config.listen));
   return kDone;
 }

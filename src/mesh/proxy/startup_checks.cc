@@ -47,7 +47,7 @@ void warn_of_settings(const Config& config, const Clusters& clusters) {
 
 bool needs_broker_gate(const Config& config) {
   const auto is_local = [](const net::Endpoint& listen) { return http::is_loopback_host(net::to_string(listen)); };
-  if (config.acl.is_required || config.acl.is_disabled) return false;
+  if (config.checks_remoting() || config.acl.is_disabled) return false;
   return !is_local(config.listen) || !is_local(config.grpc.listen.value_or(config.listen));
 }
 

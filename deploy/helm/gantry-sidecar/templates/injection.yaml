@@ -53,7 +53,8 @@ spec:
         (variables.settings['grpc-port'] == '' ? [] :
           ['--grpc-listen=127.0.0.1:' + variables.settings['grpc-port']] +
           (variables.settings['grpc-invisible'] == '' ? [] : ['--grpc-invisible=' + variables.settings['grpc-invisible']]) +
-          ('credentials' in variables.secrets ? ['--grpc-credentials=/etc/gantry/credentials/credentials'] : [])) +
+          ('credentials' in variables.secrets ?
+            ['--grpc-credentials=/etc/gantry/credentials/credentials', '--acl=false'] : [])) +
         ('xds-tls' in variables.secrets ? [
           '--xds-tls-ca=/etc/gantry/xds-tls/ca.crt',
           '--xds-tls-cert=/etc/gantry/xds-tls/tls.crt',

@@ -81,6 +81,7 @@ struct Config {
 
   std::size_t buffer_bytes_max() const { return std::min(limits.memory_bytes_max, net::default_buffer_limit()); }
   bool checks_access() const { return acl.is_required || (grpc.listen && !grpc.users.empty()); }
+  bool checks_remoting() const { return acl.is_required || (checks_access() && !acl.is_disabled); }
   // The key with which the proxy asks brokers on its own behalf.
   std::optional<wire::Credentials> own_user() const {
     const auto named = grpc.users.find(grpc.metadata_user);

@@ -29,7 +29,7 @@ struct AdminAccess {
 
 // How the users and policies that the brokers store are applied.
 struct AclConfig {
-  bool is_required = false;  // To every client. Otherwise only to gRPC clients, and only with --grpc-credentials.
+  bool is_required = false;  // --acl. Otherwise clients are checked only with --grpc-credentials.
   bool is_disabled = false;  // --acl=false: remoting clients may use every broker unchecked.
   std::optional<wire::Credentials> credentials;
   std::string credentials_file;

@@ -197,7 +197,8 @@ settings::Table grpc_settings(Config& config) {
       {"--grpc-listen", "address for RocketMQ 5's gRPC clients, plaintext and TLS (default: off)",
        Text{unless_empty(store_parsed(c.listen, net::parse_listen_endpoint))}},
       {"--grpc-credentials",
-       "file of ACCESS_KEY:SECRET_KEY lines; makes gRPC clients sign, and applies stored policies",
+       "file of ACCESS_KEY:SECRET_KEY lines; makes all clients sign, or with --acl=false only gRPC clients, and "
+       "applies stored policies",
        key_file(config, config.grpc_users_file, load_grpc_keys)},
       {"--grpc-metadata-user", "the one of them that reads settings, users and policies", Text{store(c.metadata_user)}},
       {"--grpc-lease", "how long a push consumer's message stays invisible after each renewal (default: 1m)",

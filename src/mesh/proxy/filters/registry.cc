@@ -11,7 +11,7 @@ Result<std::vector<FilterFactory>> make_filters(const FilterEnvironment& environ
   std::vector<FilterFactory> filters;
   filters.push_back(offset_query_filter());
   filters.push_back(send_back_failure_filter(environment.scope));
-  if (config.acl.is_required) filters.push_back(authentication_filter(environment));
+  if (config.checks_remoting()) filters.push_back(authentication_filter(environment));
   if (!config.keep_store_hosts) filters.push_back(send_back_filter(environment.clusters));
   // The filters below see the group names that the brokers use.
   if (!config.consumer_groups.empty()) filters.push_back(group_rename_filter(config));

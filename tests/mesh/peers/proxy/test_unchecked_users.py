@@ -5,7 +5,7 @@ import json
 import urllib.error
 
 import pytest
-from support import acl, gantry, ports, wire
+from support import acl, gantry, grpc_servers, ports, wire
 from support.codes import (
     AUTH_CREATE_USER,
     AUTH_GET_USER,
@@ -178,3 +178,25 @@ def test_a_served_broker_that_restarts_in_place_raises_the_alert(broker):
         broker.disconnect()
 
         eventually(lambda: send(proxy).code == 0 and ALERT in proxy.get("/metrics"), timeout_s=200, every_s=1)
+
+
+@pytest.mark.parametrize(("options", "unsigned"), [([], NO_PERMISSION), (["--acl=false"], 0)])
+def test_grpc_credentials_close_the_remoting_port_to_stored_users_passwords(broker, tmp_path, options, unsigned):
+    broker.settings = UNCHECKED
+    with public_proxy(broker, "--grpc-credentials", acl.key_file(tmp_path / "keys", acl.ADMIN), *options) as proxy:
+        assert proxy.send(acl.ADMIN, "orders").code == 0
+        assert [send(proxy).code, proxy.call(None, AUTH_GET_USER, {"username": "rocketmq"}).code] == [unsigned] * 2
+
+
+@pytest.mark.parametrize("checks", [False, True])
+def test_the_keys_of_grpc_credentials_also_admit_remoting_clients(tmp_path, checks):
+    alice = acl.key("alice")
+    users = ["--user", ":".join(alice)] * checks
+    with grpc_servers.embedded(tmp_path / "data", *users, credentials=alice if checks else None) as server:
+        topic, keys = server.topic(), acl.key_file(tmp_path / "keys", alice)
+        with acl.Proxy("--namesrv", server.namesrv, "--grpc-credentials", keys) as proxy:
+            denied = None, acl.key("bob"), ("alice", "wrong")
+            assert [proxy.send(user, topic).code for user in denied] == [NO_PERMISSION] * 3
+            flags = "-n", proxy.address, "-t", topic, "--access-key", alice[0], "--secret-key", alice[1]
+            gantry.command("send", *flags, "--body=hello")
+            assert "consumed 1 in all" in gantry.command("consume", *flags, "-g", "billing", "-c", 1).stdout

@@ -135,7 +135,7 @@ void AccessControl::deny(ActiveRequest& request, std::string_view user, const Er
 
 AccessView AccessControl::view() const {
   AccessView view{.denials = denials_,
-                  .is_required = config_.acl.is_required,
+                  .is_required = config_.checks_remoting(),
                   .problem = users_.problem(),
                   .users = users_.user_count()};
   if (const auto age = users_.brokers().age()) view.age_s = std::chrono::duration<double>(*age).count();

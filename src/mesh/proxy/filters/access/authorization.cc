@@ -169,7 +169,7 @@ class AuthorizationFilter final : public Filter, public std::enable_shared_from_
 
 FilterFactory authorization_filter(const FilterEnvironment& environment) {
   return [&access = *environment.access,
-          checks_remoting = environment.config.acl.is_required](FilterContext context) -> std::shared_ptr<Filter> {
+          checks_remoting = environment.config.checks_remoting()](FilterContext context) -> std::shared_ptr<Filter> {
     if (!checks_remoting && !context.is_gateway()) return nullptr;
     return std::make_shared<AuthorizationFilter>(std::move(context), access);
   };

@@ -41,7 +41,7 @@ void RetryReturn::check(const ActiveRequest& request, const std::string& broker)
     if (source.is_busy || now_ms < source.next_check_ms) continue;
     source.next_check_ms = now_ms + kLeftoverCheckMs;
     const auto signer = environment_.config.pull_via_pop.users.authenticate(request.command);
-    if (!signer && !environment_.config.acl.is_required) continue;  // The proxy has no key for this consumer.
+    if (!signer && !environment_.config.checks_remoting()) continue;  // The proxy has no key for this consumer.
     signer_ = signer.value_or(std::nullopt);                        // With --acl, the filter chain signs.
     source.is_busy = true;
     query_committed(entry, [this, &entry](std::int64_t offset) { check_backlog(entry, offset); });
