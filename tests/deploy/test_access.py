@@ -6,7 +6,7 @@ import urllib.request
 
 import pytest
 import yaml
-from support import gantry, ports, wire
+from support import acl, gantry, grpc_calls, ports, wire
 from support.codes import GET_CONTROLLER_CONFIG, GET_MAX_OFFSET, HEART_BEAT, NO_PERMISSION
 from support.process import Process
 from support.scaler_calls import Scaler
@@ -209,3 +209,18 @@ def test_a_consumer_cannot_write_to_the_terminal(broker, command, output):
         assert not line.startswith("[info]")
     if output != "table":
         assert json.dumps(FORGED)[1:-1] in json.dumps(yaml.safe_load(done.stdout))
+
+
+@pytest.mark.parametrize(
+    ("options", "is_accepted"), [([], True), (["--tls-ca=ca.crt"], False), (["--tls-ca=ca.crt", "--tls-required=false"], True)]
+)
+def test_a_proxy_with_a_client_ca_rejects_plaintext(broker, authority, tmp_path, monkeypatch, options, is_accepted):
+    monkeypatch.chdir(secret(tmp_path, authority))
+    with acl.Proxy("--namesrv", broker.namesrv, "--tls-cert=tls.crt", "--tls-key=tls.key", *options) as proxy:
+        send = ["send", "--namesrv", proxy.address, "--topic", "payments", "--count", 1]
+        gantry.command(*send, "--tls-insecure", "--tls-cert=tls.crt", "--tls-key=tls.key")
+        with contextlib.closing(grpc_calls.Client(proxy.endpoint)) as client:
+            by_grpc = client.route("payments").status.code == grpc_calls.OK
+
+        assert [gantry.command(*send, check=False).returncode == 0, by_grpc] == [is_accepted] * 2
+        assert ("--tls-required" in proxy.log()) != is_accepted

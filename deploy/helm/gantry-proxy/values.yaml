@@ -96,8 +96,8 @@ proxyProtocolFrom: []
 # TLS for clients, beside plain on the same ports. A Secret with tls.crt and tls.key, for the host that clients are told (`advertise`).
 tls:
   secretName: ""
-  requireClientCertificate: false # of the authority ca.crt in the same Secret, from who comes with TLS
-  required: false # close plain connections
+  requireClientCertificate: false # from every client, verified with ca.crt in the same Secret
+  required: false # rejects plaintext also without requireClientCertificate
 
 # TLS to name servers and brokers.
 upstreamTls:

@@ -140,7 +140,7 @@ class FrontEnd::Impl {
   template <class Request>
   Outcome<void> handle(Handler<Request> handler, const CallPtr& call, const std::string& bytes) {
     if (context_->config.tls_required && !call->peer().is_secure)
-      return reject(v2::FORBIDDEN, "this port requires TLS: turn it on in the client");
+      return reject(v2::FORBIDDEN, "this port requires TLS: turn it on in the client, or set --tls-required=false");
     Request request;
     if (!request.ParseFromString(bytes))
       return reject(v2::BAD_REQUEST, "the request is not a valid {}", request.GetTypeName());

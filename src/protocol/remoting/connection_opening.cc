@@ -65,7 +65,7 @@ void Connection::sniff(std::shared_ptr<const OtherProtocol> other) {
     }
     if (!self->tls_context_ || first != kTlsHandshake) {
       if (self->tls_required_)
-        return self->shut({Errc::unauthenticated, "a plain connection, and this port wants TLS"});
+        return self->shut({Errc::unauthenticated, "a plain connection, and this port wants TLS; see --tls-required"});
       return self->open();
     }
     self->tls_ = std::make_unique<Tls>(self->socket_, self->tls_context_->native());

@@ -105,7 +105,7 @@ Result<void> check_acl(const Config& config) {
 }  // namespace
 
 Result<void> complete(Config& config) {
-  if (config.tls_required && !config.tls)
+  if (config.requires_tls() && !config.tls)
     return fail(Errc::invalid_argument, "--tls-required needs --tls-cert and --tls-key");
   if (config.upstream_tls)
     config.upstream_tls->advice =

@@ -57,7 +57,7 @@ struct Config {
   remoting::ServerLimits limits{.in_flight_max = 65'536};
   // Clients may come with TLS beside plain; its authority: that they must show a certificate of. Files that change are read again.
   std::optional<net::TlsFiles> tls;
-  bool tls_required = false;                  // plain connections are closed
+  std::optional<bool> tls_required;           // Empty: only with a CA for clients' certificates.
   std::optional<net::TlsFiles> upstream_tls;  // to name servers and brokers, of all clusters
   std::optional<net::Endpoint> admin;         // where operators are answered; none: nowhere
   std::string stat_prefix = "gantry";         // as of Envoy's filter, in the names of its numbers
@@ -80,6 +80,7 @@ struct Config {
   std::chrono::milliseconds keep_places{0};
 
   std::size_t buffer_bytes_max() const { return std::min(limits.memory_bytes_max, net::default_buffer_limit()); }
+  bool requires_tls() const { return tls_required.value_or(tls && !tls->ca_file.empty()); }
   bool checks_access() const { return acl.is_required || (grpc.listen && !grpc.users.empty()); }
   bool checks_remoting() const { return acl.is_required || (checks_access() && !acl.is_disabled); }
   // The key with which the proxy asks brokers on its own behalf.

@@ -223,7 +223,7 @@ settings::Table tls_settings(Config& c) {
   using Files = net::TlsFiles;
   return {
       {.flag = "--tls-cert",
-       .help = "server certificate (PEM); plaintext is still accepted",
+       .help = "server certificate (PEM); plaintext is still accepted without --tls-ca",
        .value = File{store_in(c.tls, &Files::certificate_file)},
        .needs = "--tls-key"},
       {.flag = "--tls-key",
@@ -234,7 +234,8 @@ settings::Table tls_settings(Config& c) {
        .help = "CA certificate used to verify TLS clients (mTLS)",
        .value = File{store_in(c.tls, &Files::ca_file)},
        .needs = "--tls-cert"},
-      {"--tls-required", "reject plaintext clients", Switch{turn_on(c.tls_required)}},
+      {"--tls-required", "reject plaintext clients (default: with --tls-ca); --tls-required=false accepts them",
+       Switch{[&c] { c.tls_required = true; }, [&c] { c.tls_required = false; }}},
       {"--upstream-tls", "TLS to name servers and brokers", Switch{[&c] { present(c.upstream_tls); }}},
       {"--upstream-tls-ca", "CA certificate used to verify upstream servers (default: system CAs)",
        File{store_in(c.upstream_tls, &Files::ca_file)}},

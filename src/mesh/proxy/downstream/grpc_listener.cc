@@ -13,7 +13,7 @@ Result<void> GrpcListener::start(boost::asio::io_context& io, const Config& conf
   messaging_server::Config settings = config.grpc;
   settings.users.clear();  // The guard has them.
   settings.tls = config.tls;
-  settings.tls_required = config.tls_required;
+  settings.tls_required = config.requires_tls();
   auto started = messaging_server::FrontEnd::start(
       io, std::move(settings), config.limits,
       {.dispatch = [&connections](remoting::Request&& request) { connections.on_request(std::move(request), {}); },

@@ -37,7 +37,7 @@ Result<void> Listeners::listen(const std::string& broker, std::uint16_t port) {
                                 .port = port,
                                 .limits = config_.limits,
                                 .tls = tls_,
-                                .tls_required = config_.tls_required,
+                                .tls_required = config_.requires_tls(),
                                 .open = open_connections_};
   remoting::Server& server = listeners_.emplace_back(io_, std::move(config), broker).server;
   connections_.serve(server, broker);
