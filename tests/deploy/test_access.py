@@ -7,7 +7,7 @@ import urllib.request
 import pytest
 import yaml
 from support import acl, gantry, grpc_calls, ports, wire
-from support.codes import GET_CONTROLLER_CONFIG, GET_MAX_OFFSET, HEART_BEAT, NO_PERMISSION
+from support.codes import GET_BROKER_CONFIG, GET_CONTROLLER_CONFIG, GET_MAX_OFFSET, HEART_BEAT, NO_PERMISSION
 from support.process import Process
 from support.scaler_calls import Scaler
 
@@ -111,13 +111,15 @@ def broker(binary, tmp_path_factory):
     started.stop()
 
 
-@pytest.mark.parametrize(("options", "is_open"), [([], True), (["--admin-drain-from", "127.0.0.1"], False)])
-def test_an_open_proxy_is_named(binary, broker, options, is_open):
-    port = ports.free(1)
-    with gantry.Proxy(binary, broker.namesrv, "--admin-listen", f":{port}", *options) as proxy:
-        wire.wait_until(lambda: "proxy: page" in proxy.tail(), 30, "the admin port")
-        ((state, _),) = access_findings("--metrics", f"127.0.0.1:{port}")
-        assert (state, "can drain" in proxy.tail()) == ("warning" if is_open else "ok", is_open)
+def test_a_proxy_whose_broker_stops_checking_its_users_is_named():
+    with acl.FakeBroker() as fake:
+        fake.settings = (*acl.STORE, "authenticationEnabled=true")
+        with acl.Proxy("--namesrv", fake.address, is_public=True) as proxy:
+            assert proxy.send(None, "orders").code == 0
+            assert [state for state, _ in access_findings("--metrics", proxy.admin)] == ["ok"]
+            fake.settings = acl.STORE
+            assert proxy.call(None, GET_BROKER_CONFIG).code == NO_PERMISSION
+            assert [state for state, _ in access_findings("--metrics", proxy.admin)] == ["warning"]
 
 
 def test_doctor_does_not_call_an_unknown_server_closed(binary, tmp_path):

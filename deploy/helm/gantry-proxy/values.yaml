@@ -85,8 +85,7 @@ service:
 # For operators: the page, metrics, and the request to take no new clients. Reading needs no password, so it is on a Service of its own.
 admin:
   port: 9901
-  # With neither of these two, everyone whom the NetworkPolicy admits may POST /drain_listeners.
-  # Addresses or CIDR ranges that may, besides the pod itself and `kubectl port-forward`. [127.0.0.1] allows only those.
+  # Addresses or CIDR ranges that may POST /drain_listeners, besides the pod itself and `kubectl port-forward`.
   drainFrom: []
   tokenSecretName: "" # a Secret with the key `token`: a bearer token that may drain from any address
 

@@ -17,9 +17,9 @@ struct OpenGauge {
 };
 
 constexpr std::array kOpenGauges = {
-    OpenGauge{"proxy", "gantry_proxy_admin_open", "anyone who reaches the admin port can drain the proxy",
-              "drains are restricted",
-              "set --admin-drain-from or --admin-token-file (chart: admin.drainFrom or admin.tokenSecretName)"},
+    OpenGauge{"proxy", "gantry_proxy_acl_unchecked", "a broker stores users that neither it nor this proxy checks",
+              "no broker needs --acl, or the proxy's settings decide that",
+              "start the proxy with --acl (chart: acl.enabled), or with --acl=false"},
     OpenGauge{"scaler", "gantry_scaler_open",
               "anyone who reaches the gRPC port can make the scaler send requests to any address",
               "callers or addresses are restricted",
@@ -29,10 +29,6 @@ constexpr std::array kOpenGauges = {
 }  // namespace
 
 void advise_on_open_gauges(const std::string& address, std::string_view metrics, Findings& findings) {
-  if (metrics.contains("\ngantry_proxy_acl_unchecked 1\n"))
-    findings.add(Findings::State::warning, fmt::format("proxy {} access control", address),
-                 "the brokers store users, but neither they nor this proxy check all clients",
-                 "start the proxy with --acl (chart: acl.enabled)");
   for (const OpenGauge& gauge : kOpenGauges) {
     std::string check = fmt::format("{} {} access", gauge.role, address);
     if (metrics.contains(fmt::format("\n{} 1\n", gauge.name))) {

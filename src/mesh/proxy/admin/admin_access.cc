@@ -48,7 +48,11 @@ Result<void> authorize_drain(const AdminAccess& access, const http::Request& req
   // Only browsers send Origin. Comparing it with Host is not enough, because DNS rebinding makes the two equal.
   if (!request.header("origin").empty() && !http::check_local(request))
     return fail(Errc::permission_denied, "web pages of other origins may not drain the proxy");
-  if (access.is_open() || comes_from(request, access.drain_from)) return {};
+  // Not all of 127.0.0.0/8, because Istio delivers remote callers from 127.0.0.6.
+  const std::vector<net::Subnet> local{{boost::asio::ip::address_v4::loopback(), 32},
+                                       {boost::asio::ip::address_v6::loopback(), 128}};
+  const bool is_default = access.drain_from.empty() && access.token_file.empty();
+  if (comes_from(request, is_default ? local : access.drain_from)) return {};
   if (access.token_file.empty())
     return fail(Errc::permission_denied, "{} is not in --admin-drain-from", request.remote);
   const auto token = read_admin_token(access.token_file);

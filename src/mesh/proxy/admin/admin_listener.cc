@@ -5,10 +5,8 @@
 #include <utility>
 
 #include "base/parse_number.h"
-#include "http/guard.h"
 #include "http/metrics_response.h"
 #include "http/server_thread.h"
-#include "prometheus/text_writer.h"
 #include "proxy/admin/admin_json.h"
 #include "proxy/admin/page_json.h"
 #include "proxy/admin/recent_views.h"
@@ -81,9 +79,6 @@ class AdminListener::Impl {
         http_("admin", io) {}
 
   Result<void> start(const net::Endpoint& listen) {
-    is_open_ = access_.is_open() && !http::is_loopback_host(net::to_string(listen));
-    if (is_open_)
-      spdlog::warn("proxy: anyone who reaches the admin port can drain it: set --admin-drain-from or --admin-token-file");
     return http_.start(listen, [this](http::Server& server) { add_routes(server); });
   }
   std::string url() { return http_.url(); }
@@ -91,11 +86,7 @@ class AdminListener::Impl {
 
  private:
   http::Response metrics(const ProxyView& view) const {
-    prometheus::TextWriter writer(1'024);
-    writer.family("gantry_proxy_admin_open", prometheus::SeriesType::gauge,
-                  "1 if anyone who reaches the admin port can drain the proxy.");
-    writer.sample("", is_open_ ? 1 : 0);
-    return http::metrics_response(prometheus_text(view, stat_prefix_) + writer.take() + rpc::call_series());
+    return http::metrics_response(prometheus_text(view, stat_prefix_) + rpc::call_series());
   }
 
   void add_routes(http::Server& server) {
@@ -212,7 +203,6 @@ class AdminListener::Impl {
   const AdminAccess access_;
   const std::string stat_prefix_;
   const Sources sources_;
-  bool is_open_ = false;
   http::ServerThread http_;
   // On its thread:
   RecentViews recent_;

@@ -19,12 +19,10 @@ struct AccessLogConfig {
   std::uint32_t one_in = 1;  // 1 logs every request.
 };
 
-// A caller needs a listed address or the token. With neither configured, every caller may drain.
+// A caller needs a listed address or the token. With neither configured, 127.0.0.1 and ::1 may drain.
 struct AdminAccess {
   std::vector<net::Subnet> drain_from;
   std::string token_file;  // read for each request, so that the token can be rotated
-
-  bool is_open() const { return drain_from.empty() && token_file.empty(); }
 };
 
 // How the users and policies that the brokers store are applied.

@@ -118,7 +118,8 @@ settings::Table access_settings(Config& c) {
   return {
       {"--admin-listen", "address of the dashboard and admin API",
        Text{unless_empty(store_parsed(c.admin, net::parse_listen_endpoint))}},
-      {"--admin-drain-from", "addresses that may drain without a token (default: all, unless a token is set)",
+      {"--admin-drain-from",
+       "addresses that may drain without a token (default: 127.0.0.1 and ::1, unless a token is set)",
        subnets(c.admin_access.drain_from)},
       {"--admin-token-file", "file with a bearer token that may drain", File{store(c.admin_access.token_file)}},
       {"--proxy-protocol-from", "load balancers that may send a PROXY protocol header (v1 or v2)",

@@ -191,7 +191,7 @@ def test_cert_manager_injects_the_ca_of_the_metrics_api(helm):
         ({"tokenSecretName": "t"}, ["--admin-drain-from=127.0.0.1,::1", "--admin-token-file=/etc/gantry/admin/token"]),
     ],
 )
-def test_drains_are_restricted_only_on_request(helm, admin, expected):
+def test_the_pod_may_drain_beside_those_that_the_values_name(helm, admin, expected):
     arguments = arguments_of(render_role(helm, "proxy", {"admin": admin}))
     assert [one for one in arguments if one.startswith(("--admin-drain", "--admin-token"))] == expected
 
@@ -401,7 +401,7 @@ def test_an_upgrade_cannot_take_the_controllers_quorum(new_releases, bare_plane)
     output(releases.run("upgrade", chart, {"replicas": 1}))
 
 
-@pytest.mark.parametrize("role", ROLES)
+@pytest.mark.parametrize("role", ["scaler", "xds", "controller"])
 def test_the_notes_warn_unless_the_profile_is_hardened(new_releases, role):
     releases = new_releases()
 

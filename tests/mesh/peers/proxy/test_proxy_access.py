@@ -146,8 +146,11 @@ LOCAL, TOKEN = "--admin-drain-from=127.0.0.1,::1", "--admin-token-file=token"
 @pytest.mark.parametrize(
     ("options", "source", "headers", "status"),
     [
-        ([], CLIENT, {}, 200),
-        ([], CLIENT, {"Origin": "http://other.example"}, 403),
+        ([], "127.0.0.1", {}, 200),
+        ([], "127.0.0.6", {}, 403),
+        ([], CLIENT, {}, 403),
+        (["--admin-drain-from=127.0.0.0/8"], CLIENT, {}, 200),
+        ([], "127.0.0.1", {"Origin": "http://other.example"}, 403),
         ([LOCAL], CLIENT, {}, 403),
         ([LOCAL], "127.0.0.1", {}, 200),
         ([LOCAL], "127.0.0.1", {"Origin": "http://rebound.example", "Host": "rebound.example"}, 403),
