@@ -9,10 +9,18 @@
 namespace gantry::messaging_server {
 namespace {
 
-std::string name_at_brokers(const ClientPeer& peer, const v2::Resource& resource) {
-  if (!peer.context().config.maps_namespaces || resource.name().empty()) return resource.name();
+// Ignoring a namespace would give its messages to the others, and mapping it would strand the existing backlog.
+Outcome<std::string> name_at_brokers(const ClientPeer& peer, const v2::Resource& resource) {
+  const Config& config = peer.context().config;
   const std::string& stated = resource.resource_namespace();
-  return queueing::with_namespace(stated.empty() ? peer.identity().name_space : stated, resource.name());
+  const std::string& name_space = stated.empty() ? peer.identity().name_space : stated;
+  if (name_space.empty() || resource.name().empty()) return resource.name();
+  if (config.maps_namespaces) return queueing::with_namespace(name_space, resource.name());
+  if (config.ignores_namespaces || !config.is_proxy) return resource.name();
+  return reject(v2::FORBIDDEN,
+                "the client has the namespace {:?}: start the proxy with --grpc-namespaces to give each namespace its "
+                "own topics and groups, or with --grpc-namespaces=false to let all share them, as Apache's proxy does",
+                name_space.substr(0, 100));
 }
 
 }  // namespace
@@ -32,7 +40,9 @@ Client::Client(const std::shared_ptr<ClientPeer>& its_peer, std::shared_ptr<Leas
 }
 
 Outcome<std::string> Client::topic_name(const v2::Resource& topic) const {
-  std::string name = name_at_brokers(*peer, topic);
+  auto mapped = name_at_brokers(*peer, topic);
+  if (!mapped) return mapped;
+  std::string name = std::move(*mapped);
   if (peer->context().config.is_strict) {
     if (auto valid = messaging::check_topic_strictly(name); !valid) return std::unexpected(valid.error());
   }
@@ -41,7 +51,9 @@ Outcome<std::string> Client::topic_name(const v2::Resource& topic) const {
 }
 
 Outcome<std::string> Client::group_name(const v2::Resource& group) const {
-  std::string name = name_at_brokers(*peer, group);
+  auto mapped = name_at_brokers(*peer, group);
+  if (!mapped) return mapped;
+  std::string name = std::move(*mapped);
   if (peer->context().config.is_strict) {
     if (auto valid = messaging::check_group_strictly(name); !valid) return std::unexpected(valid.error());
   }

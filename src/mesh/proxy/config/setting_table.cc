@@ -214,7 +214,9 @@ settings::Table grpc_settings(Config& config) {
        Switch{turn_on(c.keeps_messages)}},
       {"--grpc-strict", "apply the limits of Apache's proxy, and reject unknown topics", Switch{turn_on(c.is_strict)}},
       {"--grpc-message-bytes-max", "maximum message body size, up to 15mb", settings::size_of(c.body_bytes_max)},
-      {"--grpc-namespaces", "map a client's namespace to NAMESPACE%name", Switch{turn_on(c.maps_namespaces)}},
+      {"--grpc-namespaces",
+       "map a client's namespace to NAMESPACE%name; --grpc-namespaces=false ignores it (default: reject the client)",
+       Switch{turn_on(c.maps_namespaces), turn_on(c.ignores_namespaces)}},
   };
   for (settings::Setting& setting : table | std::views::drop(1)) setting.needs = "--grpc-listen";
   return table;

@@ -153,6 +153,17 @@ def test_namespaces_isolate_when_asked_to_9341(embedded, connect):
     assert [message.body for message in connect(embedded).collect("blue%shared", "g", 1)] == [b"blue"]
 
 
+def test_a_namespace_is_rejected_until_the_operator_has_chosen(embedded, connect):
+    topic = embedded.topic()
+    with grpc_servers.proxied(embedded) as server:
+        connect(server).send(topic, b"x")
+        staging = connect(server, namespace="staging")
+        for response in staging.route(topic), staging.try_send(topic, b"y"), next(staging.start_receive(topic, "g")):
+            assert (response.status.code, "--grpc-namespaces=false" in response.status.message) == (40300, True)
+    with grpc_servers.proxied(embedded, "--grpc-namespaces=false") as server:
+        assert [message.body for message in connect(server, namespace="staging").collect(topic, "g", 1)] == [b"x"]
+
+
 def test_a_canary_gets_its_own_groups_settings_and_is_counted(embedded, tmp_path, connect):
     topic, canary, admin = embedded.topic(), embedded.group(consumeMessageOrderly=True), ports.free_address()
     options = "--consumer-group", f"app={canary}", "--admin-listen", admin, "--access-log", tmp_path / "log"
