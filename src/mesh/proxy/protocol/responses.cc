@@ -40,6 +40,11 @@ bool may_be_master_change(const wire::Command& response) {
   }
 }
 
+// Other brokers report too few in-sync replicas before the append. DLedger does so 2.5 s after it, for a missing quorum.
+bool may_be_stored(const wire::Command& response, std::chrono::steady_clock::duration took) {
+  return response.code == rc::kSystemError && took >= std::chrono::seconds(2);
+}
+
 wire::Command transport_failure(std::string_view peer, const Error& error) {
   // A timeout must not become SYSTEM_BUSY, which tells a proxy in front of this one that nothing was stored.
   const bool is_unknown = !was_not_executed(error);

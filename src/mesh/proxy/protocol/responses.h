@@ -1,6 +1,7 @@
 // Responses that the proxy builds itself.
 #pragma once
 
+#include <chrono>
 #include <cstdint>
 #include <string>
 #include <string_view>
@@ -16,8 +17,10 @@ bool is_failure(std::int32_t response_code);
 // Whether a transport error proves that the peer did not execute the request.
 bool was_not_executed(const Error& error);
 
-// Whether the response to a send can mean that the master is changing. Such a send has certainly not been stored.
+// Whether the response to a send can mean that the master is changing.
 bool may_be_master_change(const wire::Command& response);
+// Whether the broker may have stored the send in spite of such a response, which took this long.
+bool may_be_stored(const wire::Command& response, std::chrono::steady_clock::duration took);
 
 // The retryable response for a request that `peer` ("broker" or "client") did not respond to.
 wire::Command transport_failure(std::string_view peer, const Error& error);

@@ -84,6 +84,7 @@ void FailoverHold::hold(const SendPtr& send, const std::string& set) {
 
 void FailoverHold::attempt(const SendPtr& send) {
   *send->request.chosen_broker = send->request.broker_name();
+  send->attempted = Clock::now();
   route_(copy_with_reply(send->request, context_.scope.guard([this, send](wire::Command&& response) {
     on_response(send, std::move(response));
   })));
@@ -95,7 +96,8 @@ void FailoverHold::on_response(const SendPtr& send, wire::Command&& response) {
   const auto change = is_oneway ? changes_.end() : changes_.find(send->held_for);
   if (change != changes_.end()) change->second.repeating_to.clear();
   const std::string& chosen = *request.chosen_broker;
-  if (!is_oneway && may_be_master_change(response) && request.session->has_client()) {
+  const bool is_refused = may_be_master_change(response) && !may_be_stored(response, Clock::now() - send->attempted);
+  if (!is_oneway && is_refused && request.session->has_client()) {
     const std::string set = chosen.empty() ? set_of(request) : chosen;
     if (may_hold(set) && !send->has_expired) return hold(send, set);
   }

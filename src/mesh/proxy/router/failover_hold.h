@@ -40,6 +40,7 @@ class FailoverHold {
     ActiveRequest request;  // Each attempt gets a copy.
     UpstreamSession::BusyGuard busy;
     Clock::time_point arrived = Clock::now();
+    Clock::time_point attempted{};  // The start of its latest attempt.
     std::string held_for{};  // the replica set; empty if it has not been held
     bool has_expired = false;
   };

@@ -27,6 +27,7 @@ class ReplicaSetTest : public testing::Test {
         if (request.command.code != wire::request_code::kSendMessageV2) return request.reply.send(kStored);
         ++sends;
         if (code == kStored) stored.push_back(request.command.body);
+        if (std::exchange(delays_next, false)) return delayed.push_back(std::move(request.reply));
         request.reply.send(code, remark);
       });
       EXPECT_TRUE(server.start());
@@ -42,6 +43,8 @@ class ReplicaSetTest : public testing::Test {
     std::string remark;
     std::vector<std::string> stored;
     int sends = 0;
+    bool delays_next = false;
+    std::vector<remoting::Reply> delayed;
   };
 
   void start(std::optional<Milliseconds> hold) {
@@ -206,6 +209,17 @@ TEST_F(ReplicaSetTest, ASendThatMayHaveBeenStoredIsNotRepeated) {
     EXPECT_EQ(result_of(send("1")), code);
     EXPECT_EQ(first_.sends, 1);
   }
+}
+
+TEST_F(ReplicaSetTest, ASendThatHasWaitedForAQuorumIsNotRepeated) {
+  start(Milliseconds(2'000));
+  first_.delays_next = true;
+  const Pending result = send("1", nullptr);
+  ASSERT_TRUE(test::run_until(io_, [&] { return !first_.delayed.empty(); }));
+  io_.run_for(Milliseconds(2'500));  // DLedger's own wait.
+  first_.delayed.front().send(wire::response_code::kSystemError, "in-sync replicas not enough");
+  EXPECT_EQ(result_of(result), wire::response_code::kSystemError);
+  EXPECT_THAT(first_.stored, testing::ElementsAre("1"));
 }
 
 TEST_F(ReplicaSetTest, TheRetryOfAnExpiredSendIsNotHeldAgain) {
