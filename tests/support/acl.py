@@ -18,7 +18,6 @@ from .codes import (
     AUTH_LIST_ACL,
     AUTH_LIST_USER,
     GET_BROKER_CONFIG,
-    GET_CONSUMER_LIST_BY_GROUP,
     GET_TOPIC_CONFIG,
     SEND_MESSAGE_V2,
 )
@@ -167,6 +166,7 @@ class FakeBroker(contextlib.ExitStack):
         self.lists_passwords = False
         self.settings = STORE  # None: it does not respond to a request for them.
         self.holds_settings = False  # Delays that response until it is reset.
+        self.topic_attributes = None
         self._connections = []
         self.requests = []  # All but the sends, which are only counted.
         self.sends = 0
@@ -236,8 +236,6 @@ class FakeBroker(contextlib.ExitStack):
             return "\n".join(self.settings or ()).encode()
         if code == GET_TOPIC_CONFIG and self.topic_attributes:
             return {"topicName": request.fields["topic"], "attributes": self.topic_attributes, **queues}
-        if code == GET_CONSUMER_LIST_BY_GROUP:
-            return {"consumerIdList": []}
         if code == AUTH_GET_USER:
             return self.users.get(request.fields["username"])
         if code == AUTH_GET_ACL:

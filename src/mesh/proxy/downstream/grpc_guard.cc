@@ -104,7 +104,8 @@ class GrpcGuard final : public messaging_server::Guard {
   void sign(const authorization::Account& account, wire::Command& request) const {
     namespace code = wire::request_code;
     if (request.code == code::kGetTopicConfig || request.code == code::kGetSubscriptiongroupConfig ||
-        request.code == code::kViewMessageById || request.code == code::kGetConsumerRunningInfo) {
+        request.code == code::kViewMessageById || request.code == code::kGetConsumerRunningInfo ||
+        request.code == code::kGetBrokerConfig) {
       // During a rotation, the super user has the one of the proxy's keys that the brokers accept.
       const auto own = config_.own_user();
       const auto& super_user = access_.users().brokers().super_user();

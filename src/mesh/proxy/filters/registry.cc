@@ -16,6 +16,7 @@ Result<std::vector<FilterFactory>> make_filters(const FilterEnvironment& environ
   // The filters below see the group names that the brokers use.
   if (!config.consumer_groups.empty()) filters.push_back(group_rename_filter(config));
   if (config.checks_access()) filters.push_back(authorization_filter(environment));
+  filters.push_back(lite_support_filter());
   if (!config.broker_port_range) filters.push_back(unnamed_broker_filter());
   if (config.pull_via_pop.has_groups()) {
     filters.push_back(orderly_takeover_filter(config));

@@ -34,6 +34,7 @@ Result<std::vector<FilterFactory>> make_filters(const FilterEnvironment& environ
 FilterFactory authentication_filter(const FilterEnvironment& environment);
 FilterFactory authorization_filter(const FilterEnvironment& environment);
 FilterFactory group_rename_filter(const Config& config);
+FilterFactory lite_support_filter();
 FilterFactory member_list_filter();
 FilterFactory offset_query_filter();
 FilterFactory orderly_takeover_filter(const Config& config);

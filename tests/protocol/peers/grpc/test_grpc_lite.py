@@ -1,11 +1,12 @@
 """Lite topics and priority messages. The runs with Apache's proxy show that the expectations are Apache's behaviour."""
 
+import contextlib
 import dataclasses
 import time
 
 import pytest
-from support import acl, gantry, grpc_clients, grpc_servers, java, ports, wire
-from support.codes import GET_ROUTEINFO_BY_TOPIC, UPDATE_BROKER_CONFIG
+from support import acl, gantry, grpc_calls, grpc_clients, grpc_servers, java, ports, wire
+from support.codes import GET_BROKER_CONFIG, GET_ROUTEINFO_BY_TOPIC, UPDATE_BROKER_CONFIG
 from support.grpc_calls import OK, duration
 from support.process import Process
 
@@ -361,14 +362,36 @@ def test_the_proxy_can_rename_a_lite_group(embedded, connect):
     assert run(embedded, "lag", "--topic", name, "--group", f"{name}-blue")["lag"] == 1
 
 
+@pytest.mark.parametrize("lacking", ["enableLmq", "enableMultiDispatch"])
+def test_a_lite_message_is_rejected_until_its_broker_can_deliver_it(lacking):
+    with acl.FakeBroker() as broker, acl.Proxy("--namesrv", broker.address) as proxy:
+        broker.settings, broker.topic_attributes = (f"{lacking}=false",), {"message.type": "LITE"}
+        with contextlib.closing(grpc_calls.Client(proxy.endpoint)) as client:
+
+            def send_lite():
+                return client.try_send("sessions", b"x", lite_topic="a", message_type="LITE").status
+
+            assert (f"{lacking}=true" in send_lite().message, broker.sends) == (True, 0)
+            broker.settings = grpc_servers.LITE_SETTINGS
+            wire.wait_until(lambda: send_lite().code == OK, 60, "an accepted message")
+            readings = broker.count(GET_BROKER_CONFIG)
+            assert [send_lite().code for _ in range(20)] == [OK] * 20
+            assert broker.count(GET_BROKER_CONFIG) == readings
+
+
 @pytest.mark.long
-def test_a_broker_without_light_queues_gets_a_warning(apache55_proxied):
+def test_a_broker_without_light_queues_gets_a_warning_and_no_message(apache55_proxied, connect):
     server, address = apache55_proxied, apache55_proxied.brokers["broker-b"]
     create = "topic", "create", "warned", "--type", "LITE", "--namesrv", server.namesrv
     assert gantry.command(*create).stderr == ""
     assert wire.call(address, UPDATE_BROKER_CONFIG, body=b"enableLmq=false").code == 0
     try:
         assert "broker broker-b delivers no lite messages" in gantry.command(*create).stderr
+        with grpc_servers.proxied(server) as fresh:
+            client = connect(fresh)
+            results = [client.try_send("warned", b"x", lite_topic=it, message_type="LITE") for it in "abcdefghijkl"]
+        outcomes = {"broker-b delivers no lite" in it.status.message or it.status.code for it in results}
+        assert outcomes == {True, OK}
     finally:
         wire.call(address, UPDATE_BROKER_CONFIG, body=b"enableLmq=true")
 
