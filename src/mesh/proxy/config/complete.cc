@@ -107,6 +107,10 @@ Result<void> check_acl(const Config& config) {
 Result<void> complete(Config& config) {
   if (config.requires_tls() && !config.tls)
     return fail(Errc::invalid_argument, "--tls-required needs --tls-cert and --tls-key");
+  if (config.keep_store_hosts && !config.consumer_groups.empty())
+    return fail(Errc::invalid_argument,
+                "--keep-store-hosts lets clients send a canary's failed messages to the production group: remove it, "
+                "or change the group in the application instead of --consumer-group");
   if (config.upstream_tls)
     config.upstream_tls->advice =
         "--upstream-tls-ca FILE names the authority to trust; --upstream-tls-insecure accepts any certificate, for a "

@@ -40,3 +40,12 @@ def test_grpc_and_push_consumers_in_one_group(tmp_path, is_mixed):
             wire.wait_until(lambda: len(members()) == 1 + is_mixed, 30, "all members")
         client.close()
     assert ('group "billing" has gRPC consumers and remoting' in server.process.tail()) == is_mixed
+
+
+def test_a_canary_may_not_see_the_brokers_addresses():
+    flags = ["--consumer-group=billing=billing-canary", "--keep-store-hosts"]
+    assert [gantry.command("proxy", "--check", flag, check=False).returncode for flag in flags] == [0, 0]
+
+    done = gantry.command("proxy", "--check", *flags, check=False)
+
+    assert (done.returncode, "production group" in done.stderr) == (2, True)
