@@ -59,8 +59,7 @@ class Proxy::Impl {
     if (auto listening = listeners_.start(); !listening) return listening;
     if (auto listening = grpc_.start(io_, config_, connections_, access_.get()); !listening) return listening;
     if (!key_files_.is_empty()) reload_keys();
-    pool_.on_send_failed =
-        scope_.guard([this](const std::string& address) { master_search_.on_send_failed(address); });
+    pool_.on_send_failed = scope_.guard([this](const std::string& address) { on_send_failed(address); });
     dispatcher_.start();
     clusters_.refresh([this] { warn_of_settings(config_, clusters_); });
     return config_.admin ? start_admin() : Result<void>();
@@ -161,6 +160,19 @@ class Proxy::Impl {
       for (const auto& [name, broker] : cluster->discovery->brokers()) brokers.insert(name);
     }
     listeners_.assign_ports(brokers);
+    if (!held_.is_empty()) return;  // Closing a connection would fail its held sends.
+    for (const ClusterPtr& cluster : clusters_.all()) {
+      for (const auto& [name, outage] : cluster->outages) {
+        if (!brokers.contains(name)) listeners_.close_port(name);
+      }
+    }
+  }
+
+  void on_send_failed(const std::string& address) {
+    master_search_.on_send_failed(address);
+    // Sends get errors until the port of a broker that has stopped is closed.
+    const bool has_ports = config_.broker_port_range || !config_.broker_ports.empty();
+    if (has_ports && !clusters_.has_slaves(clusters_.locate(address).broker)) clusters_.refresh([] {});
   }
 
   Result<void> start_tls() {

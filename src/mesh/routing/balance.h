@@ -31,6 +31,7 @@ struct Sending {
   // On other brokers, of a message that surely was not stored. Not said: one, but none by key, which has its own queue.
   std::optional<std::uint32_t> retries;
 
+  bool moves_messages() const { return balance != Balance::producer || retries.value_or(0) > 0; }
   std::uint32_t retries_max() const { return retries.value_or(balance == Balance::key ? 0 : 1); }
 };
 

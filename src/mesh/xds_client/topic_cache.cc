@@ -123,6 +123,9 @@ std::vector<std::string> TopicCache::apply(const Update& update, std::int64_t no
     set_deadline(name, topic, std::nullopt);
     fetched.push_back(name);
   }
+  // A broker that has left must not look like one that is up and excluded from its topics, whose sends are moved.
+  if (listed_brokers_ && brokers_.size() > listed_brokers_->size() && std::exchange(may_have_unused_brokers_, false))
+    prune_brokers();
   return fetched;
 }
 

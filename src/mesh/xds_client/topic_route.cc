@@ -66,7 +66,7 @@ routing::Route read_rule(const ResolvedRoute& resolved, const std::vector<Member
   return rule;
 }
 
-// Brokers that are between masters. The proxy's failover decides about their sends, and it respects message order.
+// Brokers that are between masters. Their sends fail, unless the route has retries.
 BrokerNames brokers_without_master(const std::vector<Member>& members) {
   BrokerNames names;
   for (const Member& member : members) names.insert(member.endpoint->broker_name);
@@ -84,8 +84,12 @@ routing::Route send_rule(const ResolvedRoute& resolved, const std::vector<Member
   std::map<Tier, std::map<const xds::Locality*, BrokerNames>> tiers;
   BrokerNames not_advertised = brokers_without_master(members);
   for (const auto& [locality, endpoint] : members) {
-    if (!is_writable(*endpoint)) continue;
-    if (is_weighted && locality->weight == 0) {
+    if (!is_writable(*endpoint)) {
+      // A master is unhealthy or read-only during its restart. Only DRAINING asks for its sends to be moved.
+      if (endpoint->broker_id == 0 && endpoint->health != xds::Health::draining &&
+          !resolved.cluster->sending.moves_messages())
+        not_advertised.insert(endpoint->broker_name);
+    } else if (is_weighted && locality->weight == 0) {
       not_advertised.insert(endpoint->broker_name);
     } else {
       const Tier tier{endpoint->health == xds::Health::degraded, locality->priority};

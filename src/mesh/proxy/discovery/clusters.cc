@@ -23,6 +23,23 @@ void update_labels(Cluster& cluster) {
   }
 }
 
+// Call it before note_lost_masters(), whose record still shows the previous update.
+void note_outages(Cluster& cluster) {
+  constexpr std::chrono::minutes kAbsenceMax{10}, kRegistrationMax{1};
+  const auto now = std::chrono::steady_clock::now();
+  const auto has_master = [&](std::string_view name) {
+    const wire::BrokerData* broker = find_broker(cluster, name);
+    return broker != nullptr && rocketmq::master_of(*broker) != nullptr;
+  };
+  for (const auto& [name, until] : cluster.had_master_until) {
+    if (until > now && !has_master(name)) cluster.outages[name] = {.ends_at = now + kAbsenceMax};
+  }
+  for (auto& [name, outage] : cluster.outages) {
+    if (!outage.has_returned && has_master(name)) outage = {.ends_at = now + kRegistrationMax, .has_returned = true};
+  }
+  std::erase_if(cluster.outages, [&](const auto& entry) { return entry.second.ends_at <= now; });
+}
+
 void note_lost_masters(Cluster& cluster) {
   const auto before = std::exchange(cluster.had_master_until, {});
   for (const auto& [name, broker] : cluster.discovery->brokers()) {
@@ -139,6 +156,12 @@ bool Clusters::had_master_within(std::string_view broker, std::chrono::seconds p
   return found != cluster->had_master_until.end() && found->second > std::chrono::steady_clock::now() - period;
 }
 
+bool Clusters::is_restarting(std::string_view broker) const {
+  return std::ranges::any_of(all_, [&](const ClusterPtr& cluster) {
+    return cluster->outages.contains(broker) || cluster->discovery->presence(broker) == BrokerPresence::retained;
+  });
+}
+
 std::vector<std::string> Clusters::masters() const {
   std::vector<std::string> addresses;
   for (const ClusterPtr& cluster : all_) std::ranges::move(cluster->masters(), std::back_inserter(addresses));
@@ -213,6 +236,7 @@ void Clusters::warn_of_hidden_brokers() {
 
 void Clusters::updated(Cluster& cluster) {
   update_labels(cluster);
+  note_outages(cluster);
   note_lost_masters(cluster);
   warn_of_hidden_brokers();
   on_update_();

@@ -31,6 +31,11 @@ struct Cluster {
   std::map<std::string, routing::Labels, std::less<>> labels;  // By broker. Clusters keeps them current.
   // By broker: when it was first listed without its master, or max() while it has one. Clusters keeps it current.
   std::map<std::string, std::chrono::steady_clock::time_point, std::less<>> had_master_until;
+  struct Outage {
+    std::chrono::steady_clock::time_point ends_at;  // When it is forgotten.
+    bool has_returned = false;
+  };
+  std::map<std::string, Outage, std::less<>> outages;  // By broker. See Clusters::is_restarting().
 };
 // A lookup in flight holds one, because a configuration reload can remove the cluster.
 using ClusterPtr = std::shared_ptr<Cluster>;
@@ -64,6 +69,9 @@ class Clusters {
   std::vector<std::string> masters() const;
   bool has_slaves(std::string_view broker) const;
   bool had_master_within(std::string_view broker, std::chrono::seconds period) const;
+  // Whether the broker has lost its master in the last ten minutes, or has had one again for less than a minute. A route
+  // that lacks such a broker says nothing about where its topic belongs.
+  bool is_restarting(std::string_view broker) const;
   struct Location {
     std::string cluster, broker;  // Empty for an unknown address.
   };

@@ -47,6 +47,10 @@ void ConnectionManager::on_request(remoting::Request&& received, const std::stri
   Result<void> accepted = check_body(request.command);
   if (accepted) request.broker = named_broker(request.command);
   if (!request.broker && request.is_on_broker_port) request.broker = port_broker;
+  if (request.is_on_broker_port && routing::routed_as(request.command.code) == routing::kSends) {
+    request.broker = port_broker;  // An asynchronous Java send that is retried still names the first broker.
+    if (connection.sends_to.empty()) connection.sends_to = port_broker;
+  }
   if (draining_.has_begun() && !draining_.admit(request)) return;
   if (accepted && requests_per_s_max_ > 0) accepted = check_rate(connection, request);
   if (!accepted) {
@@ -76,6 +80,12 @@ Result<void> ConnectionManager::check_rate(ClientConnection& connection, const A
                  requests_per_s_max_);
   return fail(Errc::resource_exhausted, "flow control: a client may make {} requests a second at this proxy",
               requests_per_s_max_);
+}
+
+void ConnectionManager::close_producers_of(std::string_view broker) {
+  for (const auto& [id, connection] : connections_) {
+    if (connection.sends_to == broker) connection.session->client()->close();  // on_disconnect() runs later.
+  }
 }
 
 void ConnectionManager::on_disconnect(std::uint64_t client_id) {

@@ -34,6 +34,8 @@ class ConnectionManager {
   void on_disconnect(std::uint64_t client_id);
   void drain(std::chrono::milliseconds linger, std::function<void()> done);  // See Draining::begin().
   void stop();
+  // Closes the connections that have sent messages on the broker's own port. Converted consumers keep their receipts.
+  void close_producers_of(std::string_view broker);
 
   bool is_draining() const { return draining_.has_begun(); }
   const Counters& counters() const { return counters_; }
@@ -44,6 +46,7 @@ class ConnectionManager {
     std::shared_ptr<UpstreamSession> session;
     std::shared_ptr<FilterChain> filters;
     routing::RateLimit rate;
+    std::string sends_to;  // The broker of its port, once it has sent a message there.
   };
 
   ClientConnection& connection_of(const std::shared_ptr<remoting::Peer>& client);

@@ -2,6 +2,7 @@
 
 #include <spdlog/spdlog.h>
 
+#include <algorithm>
 #include <utility>
 
 #include "net/endpoint.h"
@@ -62,7 +63,30 @@ void Listeners::stop() {
   for (Listener& listener : listeners_) listener.server.stop();
 }
 
+void Listeners::close_port(const std::string& broker) {
+  const auto serves = [&](const Listener& one) { return one.broker == broker && !one.is_withdrawn; };
+  const auto first = std::ranges::find_if(listeners_, serves);  // Its VIP channel comes second.
+  if (broker.empty() || first == listeners_.end() || !is_accepting_) return;
+  spdlog::info("proxy: port {} is closed until broker {} returns", first->server.port(), broker);
+  closed_[broker] = first->server.port();
+  stop_listening(broker);
+  connections_.close_producers_of(broker);
+}
+
+void Listeners::reopen_port(std::string_view broker) {
+  const auto closed = closed_.find(broker);
+  if (closed == closed_.end() || !is_accepting_) return;
+  listeners_.remove_if([](const Listener& one) { return one.is_withdrawn && one.server.stats().connections == 0; });
+  if (const auto opened = open(closed->first, closed->second)) {
+    spdlog::info("proxy: port {} serves broker {} again", closed->second, broker);
+    closed_.erase(closed);
+  } else if (log_limit_.admit()) {
+    spdlog::error("proxy: broker {} has returned, but its port stays closed: {}", broker, opened.error().message);
+  }
+}
+
 void Listeners::assign_port(std::string_view broker) {
+  reopen_port(broker);
   if (!config_.broker_port_range || !is_accepting_ || broker.empty() || config_.broker_ports.contains(broker)) return;
   const std::uint16_t port = port_of_broker(broker, *config_.broker_port_range);
   const auto [rivals, retired] = claims_.claim(port, broker, steady_now_ms());
@@ -96,7 +120,12 @@ void Listeners::assign_ports(const PortClaims::Names& all_brokers) {
 // Open connections stay with the broker that they were made for.
 void Listeners::withdraw_port(const std::string& broker) {
   assigned_.erase(broker);
+  closed_.erase(broker);
   addresses_.remove_broker_port(broker);
+  stop_listening(broker);
+}
+
+void Listeners::stop_listening(const std::string& broker) {
   for (Listener& listener : listeners_) {
     if (listener.broker != broker) continue;
     listener.is_withdrawn = true;

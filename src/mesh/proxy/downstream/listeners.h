@@ -4,11 +4,13 @@
 #include <boost/asio/io_context.hpp>
 #include <cstdint>
 #include <list>
+#include <map>
 #include <memory>
 #include <string>
 #include <string_view>
 #include <vector>
 
+#include "net/log_limit.h"
 #include "proxy/config/config.h"
 #include "proxy/discovery/advertised_addresses.h"
 #include "proxy/downstream/connection_manager.h"
@@ -33,6 +35,9 @@ class Listeners {
   // brokers map to it, they are served on the main port and the problem is logged once.
   void assign_port(std::string_view broker);
   void assign_ports(const PortClaims::Names& all_brokers);
+  // Closes the broker's own port, if it has one, until assign_port() names it again. Clients then try another broker
+  // as they do without a proxy. Asynchronous Java sends do not do that after an error response.
+  void close_port(const std::string& broker);
   std::size_t brokers_without_port() const { return unassigned_.size(); }
   std::vector<ListenerView> views() const;
 
@@ -48,6 +53,8 @@ class Listeners {
   Result<void> open(const std::string& broker, std::uint16_t port);
   Result<void> listen(const std::string& broker, std::uint16_t port);
   void withdraw_port(const std::string& broker);
+  void stop_listening(const std::string& broker);
+  void reopen_port(std::string_view broker);
   void retire(const std::string& broker);
 
   boost::asio::io_context& io_;
@@ -61,6 +68,8 @@ class Listeners {
 
   PortClaims claims_;
   PortClaims::Names assigned_, unassigned_;
+  std::map<std::string, std::uint16_t, std::less<>> closed_;  // The ports of absent brokers.
+  net::LogLimit log_limit_;
 };
 
 }  // namespace gantry::proxy

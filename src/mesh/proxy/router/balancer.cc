@@ -10,8 +10,6 @@
 #include "proxy/protocol/named_broker.h"
 #include "proxy/protocol/request_table.h"
 #include "proxy/protocol/responses.h"
-#include "wire/bodies/queue_lock.h"
-#include "wire/body.h"
 #include "wire/codes.h"
 #include "wire/headers/send.h"
 #include "wire/message.h"
@@ -40,7 +38,7 @@ bool must_stay(const wire::Command& message) {
   return !flags || (*flags & wire::sys_flag::kTransactionMask) != 0;
 }
 
-// The gRPC front end has chosen the queue of its message group or lite topic. Its consumers take no queue locks to say so.
+// The gRPC front end has chosen the queue of its message group or lite topic.
 bool is_grpc_fifo(const ActiveRequest& request) {
   if (!request.session->is_gateway()) return false;
   const std::string_view properties = properties_of(request.command);
@@ -106,44 +104,23 @@ struct Balancer::Sending {
   UpstreamSession::BusyGuard busy;
 };
 
-// One that only hangs may go on in a moment, and what was sent to it before would come after this.
-bool Balancer::is_away(const ActiveRequest& request, const std::string& broker) const {
-  const std::string* address = context_.clusters.master(broker);
-  if (address == nullptr) return true;
-  const Endpoint& endpoint = context_.pool.endpoints.at(*address);
-  if (endpoint.health.is_ejected()) return endpoint.refuses_connections;
-  return (endpoint.is_suspect || !request.session->is_connected_to(*address)) && request.session->has_client();
-}
-
-void Balancer::reads_in_order(const wire::Command& lock) {
-  const auto body = wire::decode_body<wire::LockBatchRequestBody>(lock.body);
-  if (!body) return;
-  for (const wire::MessageQueue& queue : body->mq_set) {
-    if (queue.topic.size() > kTopicBytesMax) continue;
-    if (ordered_.size() >= kTopicsMax) ordered_.clear();  // consumers say it again every 20 s
-    ordered_.insert(queue.topic);
-  }
-}
-
 Balancer::Ruling Balancer::ruling_of(const ActiveRequest& request, std::string_view topic) const {
   const auto& broker = request.broker;
   // of a longer name there is none, and what is asked for is kept
   if (topic.size() > kTopicBytesMax) return {};
   auto route = context_.rules.find(routing::kSends, topic, request);
+  if (!route) return {};
   const bool stays = must_stay(request.command) || is_grpc_fifo(request), is_bound = is_signed(request.command);
-  if (route && context_.rules.is_misdirected(*route, request)) {
+  const bool may_move = route->sending.moves_messages();
+  if (context_.rules.is_misdirected(*route, request)) {
     // On-demand rules also leave out a broker that is only restarting. Moving its messages would break their order.
-    const bool is_ordered = context_.clusters.on_demand() != nullptr && ordered_.contains(topic);
-    return {route, true, stays || is_bound || is_ordered};
+    const bool is_absent = context_.clusters.on_demand() != nullptr && context_.clusters.is_restarting(*broker);
+    return {route, true, stays || is_bound || (is_absent && !may_move)};
   }
-  if (stays) return {};
-  const bool chooses = route && route->sending.balance != Balance::producer;
-  if (chooses && !is_bound) return {std::move(route)};
-  if (!broker || request.command.is_oneway()) return {};
-  const bool is_said = route && route->sending.retries;
-  if (is_said && *route->sending.retries == 0) return {};
-  if (!is_said && (ordered_.contains(topic) || !is_away(request, *broker))) return {};
-  return {route ? std::move(route) : context_.rules.configured().everywhere()};
+  if (stays || !may_move) return {};
+  const bool chooses = route->sending.balance != Balance::producer && !is_bound;
+  if (!chooses && (!broker || request.command.is_oneway())) return {};
+  return {std::move(route)};
 }
 
 void Balancer::send(ActiveRequest&& request, Ruling ruling) {

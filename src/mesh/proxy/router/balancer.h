@@ -1,5 +1,5 @@
-// Messages whose queue a route lets the proxy choose, and those whose broker is away: another one of the topic takes them, as stock clients
-// would have it when they cannot connect. To them the proxy is still there, and a refusal by it ends an asynchronous send. Lives on the proxy's thread.
+// Sends that a route moves: by its `balance` or its `retries`, or because it excludes their broker. No request says
+// whether its producer chose the queue, so nothing else moves a message. Lives on the proxy's thread.
 #pragma once
 
 #include <boost/asio/awaitable.hpp>
@@ -9,7 +9,6 @@
 #include <memory>
 #include <optional>
 #include <random>
-#include <set>
 #include <string>
 #include <vector>
 
@@ -34,8 +33,6 @@ class Balancer {
   };
   Ruling ruling_of(const ActiveRequest& request, std::string_view topic) const;
   void send(ActiveRequest&& request, Ruling ruling);
-  // A consumer locks queues, as those do that read in order: their messages stay with the producer's choice.
-  void reads_in_order(const wire::Command& lock);
 
  private:
   static constexpr std::chrono::seconds kQueuesMaxAge{5}, kNoQueuesMaxAge{1};
@@ -58,8 +55,6 @@ class Balancer {
   };
   using QueuesPtr = std::shared_ptr<Queues>;
 
-  bool is_away(const ActiveRequest& request,
-               const std::string& broker) const;  // or its client is not connected yet
   void find_queues(const SendingPtr& sending);
   QueuesPtr queues_of(const RoutePtr& route, const std::string& topic);
   // model: the topic after which brokers create it.
@@ -72,7 +67,6 @@ class Balancer {
   const RouterContext context_;
   NameService& names_;
   routing::TopicMap<QueuesPtr> queues_{kTopicsMax};         // by route and topic
-  std::set<std::string, std::less<>> ordered_;                // topics that are read in order
   std::shared_ptr<const routing::RouteTable> queues_are_of_;  // with others they are asked for anew
   std::mt19937_64 random_{std::random_device{}()};
 };

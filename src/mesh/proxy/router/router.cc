@@ -55,7 +55,6 @@ void Router::route_loaded(ActiveRequest&& request) {
   if (request_code == code::kHeartBeat) return groups_.heartbeat(std::move(request));
   if (request_code == code::kUnregisterClient) return groups_.unregister(std::move(request));
   if (answered_by == AnsweredBy::broker_of_group && !request.broker) return groups_.list_members(std::move(request));
-  if (request_code == code::kLockBatchMq) balancer_.reads_in_order(request.command);
   route_to_broker(std::move(request), true);
 }
 

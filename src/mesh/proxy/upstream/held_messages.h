@@ -41,6 +41,7 @@ class HeldMessages {
     std::move_only_function<void(bool is_released)> resume;
   };
   void hold(Message message);
+  bool is_empty() const { return held_.empty(); }
   bool has_expired(const std::string& id) const;
 
   // Messages resume in the order of their first arrival.

@@ -59,6 +59,13 @@ def start_http2_proxy(cleanup, envoy, servers):
     return address
 
 
+def routes_with_retries(directory):
+    path = directory / "retries.yaml"
+    path.write_text("routes: [{name: any, retries: 1, to: [{cluster: default}]}]")
+    path.chmod(0o644)
+    return path
+
+
 def send_to_both(address, count):
     """Returns how often each response code came."""
     sends = (send_fields("orders", broker, number % QUEUES) for number in range(count) for broker in "ab")
@@ -117,7 +124,7 @@ def test_sends_move_from_a_dead_broker_whose_connections_are_accepted(cleanup, t
         broker.create("orders")
     brokers = {"a": {"0": link.address}, "b": {"0": b.broker}}
     namesrv = cleanup.enter_context(FakeNameServer(brokers, {"orders": dict.fromkeys("ab", QUEUES)}))
-    proxy = XdsProxy(cleanup, "--namesrv", namesrv.address)
+    proxy = XdsProxy(cleanup, "--namesrv", namesrv.address, "--config", routes_with_retries(tmp_path))
     assert send_to_both(proxy.address, 10) == {OK: 20}
 
     a.kill()
@@ -165,7 +172,9 @@ def test_capture_and_a_dead_broker_beside_envoy(pod, cleanup, tmp_path):
     with machine:
         gantry.command("sidecar", "capture", "--exempt-user=19876", "--redirect=9876:19876")
         listen = "--listen=127.0.0.1:19876", "--admin-listen=127.0.0.1:19901"
-        proxy = Process([*as_user(19876, gantry.path()), "proxy", "--namesrv", f"{a.namesrv};{b.namesrv}", *listen])
+        *prefix, program = as_user(19876, gantry.path())
+        routes = "--config", routes_with_retries(pathlib.Path(program).parent)
+        proxy = Process([*prefix, program, "proxy", "--namesrv", f"{a.namesrv};{b.namesrv}", *listen, *routes])
         cleanup.callback(proxy.kill)
         wait_until(lambda: http_get("127.0.0.1:19901", "/ready")[0] == 200, "readiness")
         assert send_to_both(a.namesrv, 10) == {OK: 20}  # Only the proxy takes sends at this address.

@@ -21,8 +21,8 @@ from proxy_support import (
     restart,
     send_fields,
 )
-from support import gantry, ports, wire
-from support.codes import LOCK_BATCH_MQ, SEND_MESSAGE_V2
+from support import acl, gantry, ports, wire
+from support.codes import SEND_MESSAGE_V2
 
 
 @pytest.fixture
@@ -130,13 +130,27 @@ def test_idle_topic_is_unsubscribed_and_fetched_again(cleanup, plane, tmp_path):
     proxy.wait_for_queues("orders", a=(4, 4), b=(4, 4))
 
 
-def test_sends_for_a_queue_that_is_read_in_order_are_not_moved(proxy, brokers):
-    lock = {"consumerGroup": "g", "clientId": "c", "mqSet": [{"topic": "orders", "brokerName": "b", "queueId": 0}]}
-    assert wire.call(proxy.address, LOCK_BATCH_MQ, {"bname": "b"}, json.dumps(lock).encode()).code == OK
+def test_sends_for_a_read_only_queue_are_not_moved(proxy, brokers):
     brokers[1].create("orders", READ_ONLY)
     proxy.wait_for_queues("orders", a=(4, 4), b=(4, 0))
-    assert proxy.send("orders", "b").code == TOPIC_NOT_EXIST
-    assert brokers[0].stored("orders") == 0
+    assert proxy.send("orders", "b").code == wire.call(brokers[1].broker, SEND_MESSAGE_V2, send_fields("orders", "b")).code
+    assert [broker.stored("orders") for broker in brokers] == [0, 0]
+
+
+def test_sends_for_a_broker_that_returns_without_the_topic_are_not_moved(cleanup, brokers):
+    a, b = brokers
+    names = cleanup.enter_context(FakeNameServer({"a": {0: a.broker}, "b": {0: b.broker}}, {"orders": {"a": 4, "b": 4}}))
+    proxy = XdsProxy(cleanup, "--xds", cleanup.enter_context(ControlPlane("--namesrv", names.address)).address)
+    proxy.wait_for_queues("orders", a=(4, 4), b=(4, 4))
+    del names.brokers["b"], names.topics["orders"]["b"]
+    b.kill()
+    proxy.wait_for_queues("orders", a=(4, 4))
+    assert proxy.send("orders", "b").code == UNAVAILABLE
+
+    with acl.FakeBroker("b") as returned:
+        names.brokers["b"] = {0: returned.address}
+        wait_until(lambda: proxy.send("orders", "b").code == TOPIC_NOT_EXIST)
+    assert a.stored("orders") == 0
 
 
 @pytest.mark.long
@@ -188,10 +202,11 @@ def test_proxy_leaves_a_hung_replica(cleanup, plane, brokers, tmp_path):
     load.assert_all_stored_once(brokers)
 
 
-def test_brokers_change_and_then_the_name_server_fails(cleanup, brokers):
+def test_brokers_change_and_then_the_name_server_fails(cleanup, brokers, tmp_path):
     a, b = brokers
     names = cleanup.enter_context(FakeNameServer({"a": {0: a.broker}}, {"orders": {"a": 4, "b": 4}}))
-    plane = cleanup.enter_context(ControlPlane("--namesrv", names.address))
+    (tmp_path / "routes").write_text("routes: [{name: any, match: {topic: orders}, retries: 1, to: [{cluster: default}]}]")
+    plane = cleanup.enter_context(ControlPlane("--namesrv", names.address, "--config", tmp_path / "routes"))
     proxy = XdsProxy(cleanup, "--xds", plane.address)
     proxy.wait_for_queues("orders", a=(4, 4))
     load = Load(cleanup, proxy)

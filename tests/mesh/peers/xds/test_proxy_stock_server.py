@@ -87,8 +87,8 @@ def test_weights_health_and_permissions_steer_sends(mesh):
     cases = [
         ((locality(a, weight=80), locality(b, weight=20)), {"a": (4, 4), "b": (4, 1)}, b),
         ((locality(a), locality(b, health="DRAINING")), {"a": (4, 4), "b": (4, 0)}, a),
-        ((locality(a), locality(b, health="UNHEALTHY")), {"a": (4, 4)}, a),
-        ((locality(a), locality(b, perm=READ_ONLY)), {"a": (4, 4), "b": (4, 0)}, a),
+        ((locality(a), locality(b, health="UNHEALTHY")), {"a": (4, 4)}, b),
+        ((locality(a), locality(b, perm=READ_ONLY)), {"a": (4, 4), "b": (4, 0)}, b),
     ]
     for localities, queues, receiver in cases:
         server.set(endpoints("x1", *localities))
@@ -97,7 +97,7 @@ def test_weights_health_and_permissions_steer_sends(mesh):
         assert proxy.send("orders", "b").code == OK
         assert receiver.stored("orders") == before + 1
 
-    server.set(endpoints("x1", locality(b, perm=READ_ONLY)))
+    server.set(endpoints("x1", locality(b, health="DRAINING")))
     proxy.wait_for_queues("orders", b=(4, 0))
     assert proxy.send("orders", "b").code == UNAVAILABLE
 

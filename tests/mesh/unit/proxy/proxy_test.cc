@@ -1328,9 +1328,9 @@ TEST_F(MeshTest, GivenAQuestionToNameServersWhenWeDrainThenItsClientHasItsAnswer
   EXPECT_EQ(answered, rc::kSuccess);
 }
 
-// Java's asynchronous sends end with an answer that refuses them; without a proxy the client cannot connect, and takes another broker.
-TEST_F(MeshTest, GivenABrokerThatHasGoneWhenSentToThenAnotherOfTheTopicTakesIt) {
-  use("", "");
+TEST_F(MeshTest, GivenABrokerThatHasGoneWhenSentToThenOnlyARouteWithRetriesMovesTheMessage) {
+  EXPECT_EQ(send("gone", "2").code, rc::kServiceNotAvailable);
+  use("routes: [{name: again, retries: 1, to: [{cluster: blue}, {cluster: green}]}]", "again");
   for (int i = 0; i < 8; ++i) EXPECT_EQ(send("gone", std::to_string(i % 4)).code, rc::kSuccess);
   auto queues = blue.broker.queues;
   queues.insert(queues.end(), green.broker.queues.begin(), green.broker.queues.end());
@@ -1353,21 +1353,12 @@ TEST_F(MeshTest, GivenABrokerThatHasGoneWhenSentToThenAnotherOfTheTopicTakesIt) 
 }
 
 // It serves what a master does but for messages.
-TEST_F(MeshTest, GivenAnActingMasterWhenSentToThenAnotherBrokerTakesIt) {
+TEST_F(MeshTest, GivenAnActingMasterAndRetriesWhenSentToThenAnotherBrokerTakesIt) {
   blue.is_slave = true;
-  use("", "");
+  write("routes: [{name: again, retries: 1, to: [{cluster: blue}, {cluster: green}]}]");
   proxy->stop();
   start();
   EXPECT_EQ(send("a", "2").remark, "b");
-}
-
-TEST_F(MeshTest, GivenATopicThatIsReadInOrderWhenItsBrokerHasGoneThenItsMessagesDoNotGoElsewhere) {
-  use("", "");
-  EXPECT_EQ(send("gone", "2").code, rc::kSuccess);
-  auto lock = wire::make_request(code::kLockBatchMq);
-  lock.body = R"({"clientId":"c","consumerGroup":"g","mqSet":[{"topic":"t","brokerName":"a","queueId":0}]})";
-  call(std::move(lock));
-  EXPECT_EQ(send("gone", "2").code, rc::kServiceNotAvailable);
 }
 
 TEST_F(MeshTest, GivenATopicInStrictOrderWhenItsBrokerHasGoneThenMessagesWaitForIt) {

@@ -33,19 +33,20 @@ TEST(TopicRouteTest, SelectsBrokersForSendsAndReads) {
   const xds::Endpoint a = broker("a"), b = broker("b");
   const std::vector<Case> cases{
       {{{.endpoints = {a}}, {.endpoints = {b}}}, "a,b:1", "a,b:1"},
-      {{{.endpoints = {broker("a", 4), broker("b", 2)}}}, "b:1", "a:1"},
+      {{{.endpoints = {broker("a", 4), broker("b", 2)}}}, "b:1 a:0", "a:1"},
+      {{{.endpoints = {broker("a", 4), b}}}, "b:1", "a,b:1", {}, {.sending = {.retries = 1}}},
       {{{.endpoints = {a, broker("b", 6, draining)}}}, "a:1", "a,b:1"},
-      {{{.endpoints = {a, broker("b", 6, unhealthy), broker("c", 6, timeout)}}}, "a:1", "a:1"},
+      {{{.endpoints = {a, broker("b", 6, unhealthy), broker("c", 6, timeout)}}}, "a:1 b,c:0", "a:1"},
       {{{.endpoints = {a, broker("b", 6, degraded)}}}, "a:1", "a,b:1"},
       {{{.endpoints = {broker("b", 6, degraded)}}}, "b:1", "b:1"},
       {{{.endpoints = {a, slave_of("b")}}}, "a:1 b:0", "a,b:1"},
       {{{.weight = 90, .endpoints = {a}}, {.weight = 10, .endpoints = {b}}}, "a:90 b:10", "a,b:1"},
       {{{.weight = 5, .endpoints = {a}}, {.endpoints = {b}}}, "a:5 b:0", "a,b:1"},
       {{{.endpoints = {a}}, {.priority = 1, .endpoints = {b}}}, "a:1", "a,b:1"},
-      {{{.endpoints = {broker("a", 4)}}, {.priority = 1, .endpoints = {b}}}, "b:1", "a,b:1"},
+      {{{.endpoints = {broker("a", 4)}}, {.priority = 1, .endpoints = {b}}}, "b:1 a:0", "a,b:1"},
       {{{.endpoints = {a, b}}}, "b:1", "b:1", {.metadata_match = {{"broker_name", "b"}}}},
       {{{.endpoints = {a}}}, "", "a:1", {.match = {.codes = {routing::kReads}}}},
-      {{{.endpoints = {a, broker("b", 4)}}}, "a:1 :0", "a,b:1", {}, {.order_topic_conf = "a:4;b:4"}},
+      {{{.endpoints = {a, broker("b", 4)}}}, "a:1 b:0 :0", "a,b:1", {}, {.order_topic_conf = "a:4;b:4"}},
       {{}, "", ""},
   };
   for (const Case& one : cases) {
