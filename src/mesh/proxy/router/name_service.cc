@@ -1,14 +1,19 @@
 #include "proxy/router/name_service.h"
 
+#include <fmt/ranges.h>
+
 #include <algorithm>
 #include <optional>
 #include <utility>
 
+#include "proxy/discovery/broker_directory.h"
 #include "proxy/protocol/responses.h"
 #include "proxy/upstream/upstream_session.h"
 #include "rocketmq/gather.h"
 #include "rocketmq/name_server_merge.h"
 #include "rocketmq/proxy_mark.h"
+#include "rocketmq/wakeup.h"
+#include "wire/body.h"
 #include "wire/codes.h"
 
 namespace gantry::proxy {
@@ -16,6 +21,40 @@ namespace gantry::proxy {
 namespace asio = boost::asio;
 namespace code = wire::request_code;
 namespace rc = wire::response_code;
+
+namespace {
+
+// Clients that can get different routes for a topic must not share its layout.
+std::string fifo_layout_key(const std::string& topic, const routing::Route* sends, const ActiveRequest& request) {
+  std::string key = topic;
+  if (sends != nullptr) {
+    for (const routing::NamedMatch& label : sends->match.source)
+      key += fmt::format(" {} {}", label.name, routing::describe(label));
+  }
+  if (request.barred_brokers) key += fmt::format(" without {}", fmt::join(*request.barred_brokers, " "));
+  return key;
+}
+
+}  // namespace
+
+asio::awaitable<std::string> NameService::keep_fifo_queues(std::string key, std::string body) {
+  auto route = wire::decode_body<wire::TopicRouteData>(body);
+  if (!route || !route->order_topic_conf.value_or("").empty()) co_return body;
+  const std::vector<std::string> lost = fifo_layouts_.lost_brokers(key, *route);
+  const auto is_restarting = [this](const std::string& broker) { return clusters_.is_restarting(broker); };
+  if (!lost.empty() && std::ranges::none_of(lost, is_restarting)) {  // The route can be newer than the broker list.
+    const auto refreshed = std::make_shared<rocketmq::Wakeup>(io_);
+    co_await refreshed->wait(BrokerDirectory::kNotBefore);
+    clusters_.refresh([refreshed] { refreshed->notify(); });
+    co_await refreshed->wait(kDiscoveryTimeout);
+  }
+  if (std::ranges::none_of(lost, is_restarting)) {
+    fifo_layouts_.remember(key, *route, steady_now_ms());
+    co_return body;
+  }
+  route->order_topic_conf = fifo_layouts_.order_configuration(key, steady_now_ms());
+  co_return wire::encode_body(*route);
+}
 
 View NameService::view_for(const remoting::Peer* client) const {
   return {
@@ -124,6 +163,10 @@ asio::awaitable<void> NameService::answer(ActiveRequest request) {
               : asked->answers.size() > 1               ? merge_lists(asked->answers)
                                                         : std::move(asked->answers.front().body);
   if (!body) co_return request.reply.fail(in_context("the name servers' answer", body.error()));
+  if (is_routed && request.session->is_gateway()) {
+    std::string key = fifo_layout_key(topic, sends.get(), request);
+    *body = co_await keep_fifo_queues(std::move(key), std::move(*body));
+  }
   auto response = request.reply.response(rc::kSuccess);
   response.fields.add(rocketmq::kProxyMarkField, "true");
   response.body = std::move(*body);

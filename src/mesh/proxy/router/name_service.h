@@ -16,6 +16,7 @@
 #include "proxy/router/route_rules.h"
 #include "remoting/server.h"
 #include "routing/route_table.h"
+#include "routing/fifo_layouts.h"
 
 namespace gantry::proxy {
 
@@ -49,7 +50,7 @@ class NameService {
   // switch would otherwise have no queues there until its next refresh, which is 30 s later.
   static constexpr std::chrono::seconds kMasterAwaitedFor{5};
 
-  NameService(boost::asio::io_context& io, const Clusters& clusters, const RouteRules& rules, bool holds_sends,
+  NameService(boost::asio::io_context& io, Clusters& clusters, const RouteRules& rules, bool holds_sends,
               Address address)
       : io_(io), clusters_(clusters), rules_(rules), holds_sends_(holds_sends), address_(std::move(address)) {}
 
@@ -75,16 +76,19 @@ class NameService {
   std::vector<ClusterPtr> clusters_of(const routing::Route* sends, const routing::Route* reads) const;
   std::string why_none(const std::string& topic, const routing::Destination& destination,
                        const std::vector<routing::Queues>& all) const;
+  // Gives a gRPC client's route the remembered queues as its order configuration, while one of their brokers is absent.
+  boost::asio::awaitable<std::string> keep_fifo_queues(std::string key, std::string body);
   View view_for(const remoting::Peer* client) const;
   // route: null for all clusters.
   boost::asio::awaitable<Result<std::vector<routing::Queues>>> queues_of_topic(std::string topic,
                                                                                const routing::Route* route);
 
   boost::asio::io_context& io_;
-  const Clusters& clusters_;
+  Clusters& clusters_;
   const RouteRules& rules_;
   const bool holds_sends_;
   Address address_;
+  routing::FifoLayouts fifo_layouts_;
 };
 
 }  // namespace gantry::proxy

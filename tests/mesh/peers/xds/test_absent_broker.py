@@ -1,6 +1,7 @@
 """While one of two brokers is down, messages stay in their queues, with name servers and with a control plane."""
 
 import contextlib
+import json
 import socket
 
 import pytest
@@ -91,3 +92,48 @@ def test_the_port_stays_open_for_a_slave(cluster):
     cluster.stop("a", keeps_slave=True)
     wait_until(lambda: "has no master" in proxy.send("orders", "a").remark)
     assert is_listening(own)
+
+
+def queues_of_keys(cluster, endpoint):
+    """The queue that stores each message group of a new client, or None if its send fails."""
+    queues = []
+    with contextlib.closing(grpc_calls.Client(endpoint)) as client:
+        for key in range(16):
+            before = cluster.offsets()
+            status = client.try_send("orders", b"x", message_group=f"key-{key}").status
+            grown = [queue for queue, offset in cluster.offsets().items() if offset != before[queue]]
+            assert len(grown) == (status.code == grpc_calls.OK)
+            queues.append(grown[0] if grown else None)
+    return queues
+
+
+@pytest.mark.parametrize("keeps_slave", [False, True])
+def test_fifo_keys_of_the_absent_broker_fail_and_the_others_stay(cluster, keeps_slave):
+    endpoint = ports.free_address()
+    proxy = cluster.proxy("--grpc-listen", endpoint)
+    before = queues_of_keys(cluster, endpoint)
+    assert {broker for broker, _ in before} == {"a", "b"}
+
+    cluster.stop("a", keeps_slave)
+    wait_until(lambda: keeps_slave or "a" not in proxy.queues("orders"))
+    assert queues_of_keys(cluster, endpoint) == [queue if queue[0] == "b" else None for queue in before]
+    with contextlib.closing(grpc_calls.Client(endpoint)) as client:
+        wait_until(lambda: all(client.try_send("orders", b"x").status.code == grpc_calls.OK for _ in range(8)))
+
+    cluster.start("a")
+    wait_until(lambda: proxy.send("orders", "a").code == OK)
+    assert queues_of_keys(cluster, endpoint) == before
+
+
+@pytest.mark.parametrize("change", ["read-only", "topic deleted"])
+def test_fifo_keys_leave_a_running_broker_that_no_longer_takes_the_topic(cluster, change):
+    endpoint = ports.free_address()
+    proxy = cluster.proxy("--grpc-listen", endpoint)
+    queues_of_keys(cluster, endpoint)
+    if change == "read-only":
+        cluster.names.read_only.add("a")
+    else:
+        del cluster.names.topics["orders"]["a"]
+    wait_until(lambda: [it["perm"] for it in json.loads(proxy.lookup("orders").body)["queueDatas"]] != [6, 6])
+
+    assert {broker for broker, _ in queues_of_keys(cluster, endpoint)} == {"b"}
