@@ -7,6 +7,7 @@
 #include <map>
 #include <optional>
 #include <string>
+#include <vector>
 
 #include "base/error.h"
 #include "net/endpoint.h"
@@ -31,6 +32,7 @@ struct Config {
   std::string metadata_user;  // Reads the settings of topics and groups. Empty: each caller does.
   bool maps_namespaces = false;
   bool ignores_namespaces = false;  // With neither, a proxy rejects clients that have one.
+  std::vector<std::string> unordered_groups;  // They read FIFO messages concurrently on purpose.
   bool is_strict = false;  // Rejects what Apache's proxy rejects: see messaging/strict_limits.h.
   bool is_proxy = true;    // Other replicas may serve the same clients.
   // A push consumer's messages are invisible for `lease_ms` at a time, and renewed for up to `hold_ms_max`.

@@ -88,6 +88,7 @@ class MessageStream : public std::enable_shared_from_this<MessageStream> {
   void warn_if_fifo(const Popped& message) {
     if (client_->has_warned_of_order || !message.record.property(wire::property::kShardingKey)) return;
     client_->has_warned_of_order = true;
+    if (std::ranges::count(client_->peer->context().config.unordered_groups, request_->group) > 0) return;
     spdlog::warn(
         "gRPC: group {0} receives the FIFO messages of topic {1} out of order, because it is not a FIFO group; run "
         "gantry group create {0} --ordered once gantry lag shows no retries and nothing in flight",

@@ -7,6 +7,7 @@
 #include "messaging/client_settings.h"
 #include "messaging/strict_limits.h"
 #include "messaging_server/batch_fill.h"
+#include "messaging_server/fifo_groups.h"
 #include "messaging_server/handlers.h"
 #include "net/alarm.h"
 #include "queueing/pop_size.h"
@@ -91,7 +92,19 @@ class Receive : public std::enable_shared_from_this<Receive> {
     });
   }
 
+  void check_order(const messaging::TopicRoute& route) {
+    is_busy_ = true;
+    const std::string& stored_name = request_->settings->group_name;  // It differs for a canary.
+    check_unordered_group(client_, request_->group, stored_name.empty() ? request_->group : stored_name, topic(), route,
+                          [self = shared_from_this()](const Outcome<void>& allowed) {
+                            self->is_busy_ = false;
+                            if (!allowed) return respond(*self->call_, allowed.error());
+                            self->step();
+                          });
+  }
+
   void poll(const messaging::TopicRoute& route) {
+    if (!is_fifo() && needs_order_check(*client_, request_->group, topic(), route)) return check_order(route);
     std::vector<std::string> brokers;
     for (const messaging::BrokerQueues& broker : route.brokers) {
       if (broker.readable > 0) brokers.push_back(broker.name);

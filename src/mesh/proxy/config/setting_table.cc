@@ -217,6 +217,8 @@ settings::Table grpc_settings(Config& config) {
       {"--grpc-namespaces",
        "map a client's namespace to NAMESPACE%name; --grpc-namespaces=false ignores it (default: reject the client)",
        Switch{turn_on(c.maps_namespaces), turn_on(c.ignores_namespaces)}},
+      {"--grpc-unordered", "let this new group read a FIFO topic out of order; repeatable",
+       List{settings::store_list(c.unordered_groups), "GROUP"}},
   };
   for (settings::Setting& setting : table | std::views::drop(1)) setting.needs = "--grpc-listen";
   return table;

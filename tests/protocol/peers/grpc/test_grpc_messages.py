@@ -213,9 +213,11 @@ def test_a_recalled_message_is_not_delivered(server, client):
     assert time.time() >= due
 
 
-def test_an_ordinary_group_on_a_fifo_topic_is_warned_of_8154(embedded_proxied, connect):
+def test_an_ordinary_group_on_a_fifo_topic_is_warned_of_8154(embedded, embedded_proxied, connect):
     client, topic = connect(embedded_proxied), embedded_proxied.topic(message_type="FIFO")
     client.send(topic, b"x", message_group="g")
+    connect(embedded).collect(topic, "unordered", 1)  # A group with offsets is not rejected.
+    client.send(topic, b"y", message_group="g")
     client.collect(topic, "unordered", 1)
     wire.wait_until(lambda: "gantry group create unordered --ordered" in embedded_proxied.process.tail(), 30, "warning")
 
