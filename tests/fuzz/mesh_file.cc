@@ -15,7 +15,7 @@ FUZZ_TARGET(input) {
   }
   FUZZ_CHECK(!mesh->clusters.empty());
   for (const auto& route : mesh->routes) {
-    FUZZ_CHECK(!route.destinations.empty());
+    FUZZ_CHECK(!route.destinations.empty() || &route == &mesh->routes.back());
     for (const auto& destination : route.destinations) {
       FUZZ_CHECK(std::ranges::find(mesh->clusters, destination.cluster, &route_config::NameServers::cluster) !=
                  mesh->clusters.end());

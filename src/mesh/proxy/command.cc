@@ -44,7 +44,7 @@ std::string destinations_of(const routing::Route& route) {
   std::string all;
   for (const routing::Destination& to : route.destinations)
     all += fmt::format("{}{} {}", all.empty() ? "" : ", ", to.cluster, to.weight);
-  return all;
+  return all.empty() ? "no cluster" : all;
 }
 
 }  // namespace

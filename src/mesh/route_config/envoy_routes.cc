@@ -189,6 +189,17 @@ struct RouteConfiguration {
   routing::RouteTable routes;
 };
 
+// Envoy serves only the topics that its routes list. Clients use some further ones without naming them.
+void reject_unlisted_topics(Mesh& mesh) {
+  routing::Route implied{.name = "(retry, dead-letter, reply and trace topics)"};
+  implied.match.topic =
+      *routing::StringMatch::create(routing::StringMatch::Kind::regex,
+                                    "%RETRY%.*|%DLQ%.*|.*_REPLY_TOPIC|RMQ_SYS_TRACE_TOPIC|rmq_sys_TRACE_DATA_.*|TBW102");
+  for (const NameServers& cluster : mesh.clusters) implied.destinations.push_back({cluster.cluster, 1, {}});
+  mesh.routes.push_back(std::move(implied));
+  mesh.routes.push_back({.name = "(unlisted topics)"});
+}
+
 }  // namespace
 
 void read_envoy_routes(Reading& reading, const Node& node, Mesh& mesh) {
@@ -203,6 +214,7 @@ void read_envoy_routes(Reading& reading, const Node& node, Mesh& mesh) {
       .read(reading, node, config);
   mesh.routes = std::move(config.routes);
   for (std::size_t i = 0; i < mesh.routes.size(); ++i) mesh.routes[i].name = fmt::format("{}[{}]", config.name, i);
+  reject_unlisted_topics(mesh);
 }
 
 }  // namespace gantry::route_config

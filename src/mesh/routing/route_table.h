@@ -50,7 +50,7 @@ struct Destination {
 struct Route {
   std::string name;
   Match match;
-  std::vector<Destination> destinations;  // at least one
+  std::vector<Destination> destinations;  // None: the topic is rejected.
   Sending sending{};
 };
 using RouteTable = std::vector<Route>;

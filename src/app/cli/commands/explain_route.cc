@@ -93,6 +93,14 @@ json::array rows_of(const json::object& answer, bool text) {
                                 {"share", std::move(share)},
                                 {"reason", std::move(reason)}});
   }
+  if (rows.empty()) {
+    rows.push_back(json::object{{"route", answer.at("route")},
+                                {"cluster", nullptr},
+                                {"subset", nullptr},
+                                {"endpoint", nullptr},
+                                {"share", nullptr},
+                                {"reason", "the topic is rejected: " + reason_of(answer)}});
+  }
   return rows;
 }
 

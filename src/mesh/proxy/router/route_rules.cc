@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "proxy/protocol/named_broker.h"
 #include "proxy/upstream/upstream_session.h"
 
 namespace gantry::proxy {
@@ -32,6 +33,21 @@ bool RouteRules::has_writable_broker(const routing::Route& route, std::string_vi
     const auto* destination = routing::destination_of(route, cluster.name, cluster.labels_of(broker.broker_name));
     return destination != nullptr && destination->weight > 0 && clusters_.master(broker.broker_name) != nullptr;
   });
+}
+
+bool RouteRules::rejects(const ActiveRequest& request) const {
+  const routing::RouteTable& table = *configured_.table();
+  if (table.empty() || !table.back().destinations.empty() || request.is_internal) return false;
+  const std::string topic = named_topic(request.command).value_or("");
+  const bool is_lookup = request.command.code == wire::request_code::kGetRouteinfoByTopic;
+  const auto leads_nowhere = [&](std::int32_t direction) {
+    const routing::Request routed{topic, direction, request.command.fields, request.session->client_labels()};
+    const RoutePtr route = find(routed);
+    return route && route->destinations.empty() && (is_lookup || !routing::depends_on_headers(table, routed));
+  };
+  if (is_lookup) return leads_nowhere(routing::kSends) && leads_nowhere(routing::kReads);
+  const auto direction = routing::routed_as(request.command.code);
+  return direction && leads_nowhere(*direction);
 }
 
 bool RouteRules::is_misdirected(const routing::Route& route, const ActiveRequest& send) const {

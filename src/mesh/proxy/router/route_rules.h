@@ -30,6 +30,8 @@ class RouteRules {
   RoutePtr find(std::int32_t direction, std::string_view topic, const ActiveRequest& request) const;
   // Whether a send names a broker outside its rule, where no consumer would look. The producer's route is outdated.
   bool is_misdirected(const routing::Route& route, const ActiveRequest& send) const;
+  // Whether the file's routes lead nowhere for this send, read or route lookup.
+  bool rejects(const ActiveRequest& request) const;
 
  private:
   bool has_writable_broker(const routing::Route& route, std::string_view topic) const;

@@ -38,6 +38,12 @@ void Router::route_loaded(ActiveRequest&& request) {
   const std::int32_t request_code = request.command.code;
   if (request.broker && request.is_barred_from(*request.broker)) [[unlikely]]
     return request.reply.fail(barred_from(*request.broker));
+  if (context_.rules.rejects(request)) [[unlikely]] {
+    context_.recorder.record(request, {});
+    return request.reply.send(rc::kTopicNotExist,
+                              "no route in the proxy's Envoy configuration lists this topic: add one, or a last route "
+                              "with `match: {}` for all topics");
+  }
   // A filter sends only retries, which stay on their broker whatever the routes say.
   if (routing::routed_as(request_code) == routing::kSends && !request.is_internal) {
     if (context_.config.failover_hold) return failover_hold_.send(std::move(request));
