@@ -78,6 +78,32 @@ class Proxy::Impl {
 
   Result<void> use(Mesh mesh) {
     use_converted_groups(mesh.pull_via_pop);
+    if (auto applied = apply(mesh); !applied) return applied;
+    refused_mesh_.clear();
+    // Only the name servers know the brokers' names.
+    clusters_.refresh(scope_.guard([this, mesh = std::move(mesh), version = ++mesh_version_] {
+      scope_.after({}, [this, mesh, version] {
+        if (version == mesh_version_) check_broker_names(mesh);
+      });
+    }));
+    return {};
+  }
+
+  // Names that became equal later keep their owners, and must not block a change of the routes.
+  void check_broker_names(const Mesh& mesh) {
+    const bool has_new_clusters = !accepted_mesh_ || accepted_mesh_->clusters != mesh.clusters;
+    const auto unique = clusters_.check_broker_names();
+    if (unique || !has_new_clusters || config_.allows_equal_broker_names) {
+      accepted_mesh_ = mesh;
+    } else if (!accepted_mesh_) {
+      on_unsafe_start_(unique.error());
+    } else if (apply(*accepted_mesh_)) {
+      refused_mesh_ = unique.error().message;
+      spdlog::error("routes: the change of {} is undone: {}", config_.mesh_file, refused_mesh_);
+    }
+  }
+
+  Result<void> apply(Mesh mesh) {
     for (const NameServers& cluster : mesh.clusters) {
       if (auto other = check_name_servers(cluster.addresses, config_.listen); !other) return other;
     }
@@ -245,7 +271,7 @@ class Proxy::Impl {
                    .rate_limited = connections_.counters().rate_limited,
                    .brokers_without_port = listeners_.brokers_without_port(),
                    .routes = rules_.configured().table(),
-                   .config_error = watched_ ? watched_->error() : std::string(),
+                   .config_error = watched_ && !watched_->error().empty() ? watched_->error() : refused_mesh_,
                    .draining = connections_.is_draining()};
     for (const ClusterPtr& upstream : clusters_.all()) {
       auto& cluster = view.clusters.emplace_back(upstream->name, upstream->discovery->source(),
@@ -313,6 +339,9 @@ class Proxy::Impl {
 
   Gathering gathering_;
   std::function<void(const Error&)> on_unsafe_start_ = [](const Error&) {};
+  std::optional<Mesh> accepted_mesh_;  // The last one whose brokers' names were checked.
+  std::uint64_t mesh_version_ = 0;
+  std::string refused_mesh_;  // Why the file's last change was undone.
   std::optional<std::vector<std::string>> converted_in_file_;  // As of start-up.
   std::shared_ptr<XdsDiscovery> xds_;  // null with name servers
   std::optional<route_config::WatchedMesh> watched_;

@@ -23,7 +23,7 @@ class Proxy {
   Proxy(const Proxy&) = delete;
   Proxy& operator=(const Proxy&) = delete;
 
-  // Called if one of the first brokers needs --acl, which the proxy lacks. The process should exit with the error.
+  // Called if the first brokers need --acl, which the proxy lacks, or share a name. The process should exit with the error.
   void on_unsafe_start(std::function<void(const Error&)> callback);
 
   std::uint16_t port() const;

@@ -2,6 +2,7 @@
 
 #include <spdlog/spdlog.h>
 
+#include <algorithm>
 #include <set>
 
 #include "xds/codec.h"
@@ -13,20 +14,25 @@ using xds::Type;
 void ClusterPublisher::set_brokers(std::vector<std::pair<std::string, Brokers>> clusters,
                                    const std::string& stale_reason, Clock::time_point now) {
   BrokersByCluster before = std::exchange(brokers_, {});
-  std::set<std::string> taken;
-  for (auto& [cluster, listed] : clusters) {
+  // A name stays with its cluster, because a change would hide the messages that the former owner has stored.
+  std::map<std::string, std::string> owners;
+  for (const auto& [cluster, listed] : clusters) {
     for (const auto& [name, broker] : before[cluster]) {
+      owners.emplace(name, cluster);
       if (!listed.contains(name)) departed_at_[{cluster, name}] = now;
     }
+  }
+  for (const auto& [departed, at] : departed_at_) {
+    if (std::ranges::count(clusters, departed.first, &std::pair<std::string, Brokers>::first) > 0)
+      owners.emplace(departed.second, departed.first);
+  }
+  for (auto& [cluster, listed] : clusters) {
     for (auto& [name, broker] : listed) {
-      if (taken.insert(name).second) {
+      if (const std::string& owner = owners.emplace(name, cluster).first->second; owner == cluster) {
         brokers_[cluster].emplace(name, std::move(broker));
       } else {
-        spdlog::warn("xds: broker {:?} of cluster {} is hidden: an earlier cluster uses its name", name, cluster);
+        spdlog::warn("xds: broker {:?} of cluster {} is hidden, because cluster {} uses its name", name, cluster, owner);
       }
-    }
-    for (const auto& [departed, at] : departed_at_) {
-      if (departed.first == cluster) taken.insert(departed.second);
     }
   }
 

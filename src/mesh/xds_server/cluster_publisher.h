@@ -24,7 +24,7 @@ class ClusterPublisher {
 
   explicit ClusterPublisher(ResourceCache& cache) : cache_(cache) {}
 
-  // `clusters` is in the order of the configuration. If a broker name occurs twice, the first cluster keeps it.
+  // `clusters` is in the order of the configuration. A broker name stays with the cluster that had it first.
   void set_brokers(std::vector<std::pair<std::string, Brokers>> clusters, const std::string& stale_reason,
                    Clock::time_point now);
   const BrokersByCluster& brokers() const { return brokers_; }

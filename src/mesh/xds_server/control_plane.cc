@@ -51,7 +51,11 @@ class ControlPlane {
               [this](const route_config::Mesh& mesh) { return configure(mesh); }),
         grpc_(io, grpc_config(config, std::move(tls))),
         ads_(io, grpc_, cache_),
-        health_(rpc::Health::serve(grpc_, {std::string(xds::kAdsService)})) {}
+        health_(rpc::Health::serve(grpc_, {std::string(xds::kAdsService)})) {
+    publisher_.accepts_broker_names = [this](const Result<void>& unique) { return accepts_broker_names(unique); };
+  }
+
+  const std::optional<Error>& refused_start() const { return refused_start_; }
 
   Result<void> listen() {
     if (auto started = grpc_.start(); !started) return started;
@@ -60,7 +64,7 @@ class ControlPlane {
                  security);
     if (!config_.admin) return {};
     admin_.emplace(io_, http::ServerConfig{.host = config_.admin->host, .port = config_.admin->port});
-    add_admin_routes(*admin_, {cache_, publisher_, ads_, [this] { return file_.error(); }});
+    add_admin_routes(*admin_, {cache_, publisher_, ads_, [this] { return file_.error().empty() ? refused_mesh_ : file_.error(); }});
     if (auto started = admin_->start(); !started) return started;
     spdlog::info("xds: admin on {}", admin_->url());
     return {};
@@ -68,6 +72,7 @@ class ControlPlane {
 
   // Ends the sessions while everything that they refer to exists.
   ~ControlPlane() {
+    scope_.cancel();
     if (admin_) admin_->stop();
     grpc_.stop();
     net::join_cancelled_scopes(io_);
@@ -83,7 +88,32 @@ class ControlPlane {
  private:
   Result<void> configure(const route_config::Mesh& mesh) {
     for (const std::string& warning : mesh.warnings) spdlog::warn("xds: {}", warning);
-    return publisher_.configure(mesh);
+    const route_config::Mesh previous = std::exchange(mesh_, mesh);
+    refused_mesh_.clear();
+    auto configured = publisher_.configure(mesh);
+    if (!configured) mesh_ = previous;
+    return configured;
+  }
+
+  // Names that became equal later keep their owners, and must not block a change of the routes.
+  bool accepts_broker_names(const Result<void>& unique) {
+    const bool has_new_clusters = !accepted_mesh_ || accepted_mesh_->clusters != mesh_.clusters;
+    if (unique || !has_new_clusters || config_.allows_equal_broker_names) {
+      accepted_mesh_ = mesh_;
+      return true;
+    }
+    if (!accepted_mesh_) {
+      refused_start_ = unique.error();
+      io_.stop();
+      return false;
+    }
+    // The poller that is calling may be among those that this removes.
+    scope_.after({}, [this, mesh = *accepted_mesh_, reason = unique.error().message] {
+      if (!configure(mesh)) return;
+      refused_mesh_ = reason;
+      spdlog::error("routes: the change of {} is undone: {}", config_.routes_file, reason);
+    });
+    return false;
   }
 
   boost::asio::io_context& io_;
@@ -95,6 +125,11 @@ class ControlPlane {
   AdsService ads_;
   std::shared_ptr<rpc::Health> health_;
   std::optional<http::Server> admin_;
+  route_config::Mesh mesh_;
+  std::optional<route_config::Mesh> accepted_mesh_;  // The last one whose brokers' names were checked.
+  std::string refused_mesh_;                         // Why the file's last change was undone.
+  std::optional<Error> refused_start_;
+  net::Scope scope_{io_};
 };
 
 }  // namespace
@@ -113,7 +148,9 @@ Result<int> run_control_plane(const Config& config) {
   };
   const net::Shutdown shutdown(io, on_signal, kShutdownTimeout);
   net::run_loop(io, "xds", net::IdleLoop::sleeps);
+  const std::optional<Error> refusal = (*plane)->refused_start();
   plane->reset();
+  if (refusal) return std::unexpected(*refusal);
   return shutdown.forced() ? kForced : kDone;
 }
 

@@ -26,6 +26,7 @@ struct Config {
   std::chrono::microseconds poll_interval = std::chrono::seconds(1);
   std::size_t poll_topics = 5'000;
   std::size_t connections_max = 10'000;
+  bool allows_equal_broker_names = false;
 };
 
 // Serves until SIGINT or SIGTERM, and returns the exit code. Errors are those of starting.

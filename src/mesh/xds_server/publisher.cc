@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "routing/broker_names.h"
 #include "net/endpoint.h"
 #include "wire/headers/send.h"
 #include "xds/codec.h"
@@ -56,6 +57,7 @@ Result<void> Publisher::configure(const route_config::Mesh& mesh) {
     pollers_.back()->name_servers().set_addresses(addresses[name]);
   }
   rules_.use(mesh.routes, names, now_ms());
+  has_checked_names_ = false;
   publish_brokers();
   return {};
 }
@@ -113,6 +115,13 @@ void Publisher::publish_brokers() {
   }
   // A replica that has just started must not replace what the proxies know with an incomplete list.
   if (!cache_.is_warm() && (!any_known || any_awaited)) return;
+  if (!any_awaited && !std::exchange(has_checked_names_, true)) {
+    routing::BrokerNames names;
+    for (const auto& [cluster, brokers] : clusters) {
+      for (const auto& [name, broker] : brokers) names.add(cluster, broker);
+    }
+    if (!accepts_broker_names(names.check())) return;
+  }
   clusters_.set_brokers(std::move(clusters), fmt::format("{}", fmt::join(stale, "; ")), Clock::now());
   republish_all();
 }

@@ -5,6 +5,7 @@
 #include <boost/asio/io_context.hpp>
 #include <chrono>
 #include <cstddef>
+#include <functional>
 #include <map>
 #include <memory>
 #include <optional>
@@ -34,6 +35,10 @@ class Publisher {
 
   // After an error, nothing has changed.
   Result<void> configure(const route_config::Mesh& mesh);
+
+  // Called once for each configure(), when the brokers of all its clusters are known and before they are published.
+  // The argument is the result of routing::BrokerNames. If it returns false, they are not published.
+  std::function<bool(const Result<void>&)> accepts_broker_names = [](const Result<void>&) { return true; };
 
   const std::vector<std::unique_ptr<ClusterPoller>>& pollers() const { return pollers_; }
   std::size_t topics() const { return topics_.size(); }
@@ -67,6 +72,7 @@ class Publisher {
   std::optional<std::string> republish_from_;  // the next topic of the pass in progress
   bool republish_again_ = false;
   bool was_migrating_ = false;
+  bool has_checked_names_ = false;
   net::Alarm republish_alarm_;
   net::Alarm tick_alarm_;
 };

@@ -50,6 +50,8 @@ settings::Table control_plane_settings(ControlPlaneOptions& options) {
       {"--admin-listen", "address of health checks, metrics and the list of proxies",
        Text{unless_empty(store_parsed(c.admin, net::parse_listen_endpoint))}},
       {"--config", "YAML file of clusters and routes; reloaded when it changes", File{settings::store(c.routes_file)}},
+      {"--allow-equal-broker-names", "accept clusters whose brokers share a name; only one of those is served",
+       toggle(c.allows_equal_broker_names)},
       {"--check", "validate the configuration and exit", toggle(options.check)},
       {"--poll-interval", "pause between name server polls",
        Duration{store_parsed(c.poll_interval, parse_interval), "1s"}},

@@ -43,6 +43,7 @@ struct Config {
   // requests which broker they mean.
   std::map<std::string, std::uint16_t, std::less<>> broker_ports;
   std::optional<PortRange> broker_port_range;  // Gives every other broker a port.
+  bool allows_equal_broker_names = false;
   bool keep_store_hosts = false;               // Leaves the brokers' addresses in messages and message IDs.
   // Consumer groups that brokers know by other names than clients do: these by those. No two have the same.
   std::map<std::string, std::string, std::less<>> consumer_groups;

@@ -110,6 +110,8 @@ settings::Table routing_settings(Config& c) {
       {"--consumer-group", "GROUP=OTHER: rename a consumer group, so that a canary gets every message",
        List{store_parsed(c.consumer_groups, parse_renamed_groups)}},
       {"--config", "routes in Gantry's or Envoy's YAML; reloaded when they change", File{store(c.mesh_file)}},
+      {"--allow-equal-broker-names", "accept clusters whose brokers share a name; only one of those is served",
+       Switch{turn_on(c.allows_equal_broker_names)}},
       {"--check", "validate the configuration and exit", Switch{turn_on(c.check_only)}},
   };
 }

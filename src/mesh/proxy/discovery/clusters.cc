@@ -5,6 +5,8 @@
 #include <algorithm>
 #include <iterator>
 
+#include "routing/broker_names.h"
+
 namespace gantry::proxy {
 
 namespace {
@@ -77,7 +79,12 @@ std::string no_such_broker(std::string_view name) {
 }
 
 void Clusters::use(std::vector<ClusterPtr> clusters) {
+  // A single cluster owns its brokers too.
+  if (all_.size() == 1) keep_owners();
   const auto previous = std::exchange(all_, std::move(clusters));
+  std::erase_if(owners_, [this](const auto& entry) {
+    return all_.size() == 1 || std::ranges::none_of(all_, [&](const ClusterPtr& one) { return one.get() == entry.second; });
+  });
   on_demand_ = all_.size() == 1 ? all_.front()->discovery->on_demand() : nullptr;
   for (const ClusterPtr& cluster : all_) {
     if (std::ranges::find(previous, cluster) != previous.end()) continue;
@@ -104,7 +111,32 @@ bool Clusters::has_missing_brokers() const {
   return std::ranges::any_of(all_, [](const auto& cluster) { return cluster->discovery->has_missing_brokers(); });
 }
 
+Result<void> Clusters::check_broker_names() const {
+  routing::BrokerNames names;
+  for (const ClusterPtr& cluster : all_) {
+    for (const auto& [name, broker] : cluster->discovery->brokers()) names.add(cluster->name, broker);
+  }
+  return names.check();
+}
+
+// A change of the owner would hide the messages that the former one has stored.
+void Clusters::keep_owners() {
+  std::erase_if(owners_, [](const auto& entry) {
+    return entry.second->discovery->presence(entry.first) == BrokerPresence::unknown;
+  });
+  for (const ClusterPtr& cluster : all_) {
+    for (const auto& [name, broker] : cluster->discovery->brokers()) {
+      if (const Cluster* current = owner(name)) owners_[name] = current;
+    }
+  }
+}
+
 const Cluster* Clusters::owner(std::string_view broker) const {
+  if (const auto kept = owners_.find(broker); kept != owners_.end()) {
+    const BrokerPresence presence = kept->second->discovery->presence(broker);
+    if (presence == BrokerPresence::retained) return owner_of_retained(*kept->second, broker);
+    if (presence != BrokerPresence::unknown) return kept->second;
+  }
   for (const ClusterPtr& cluster : all_) {
     const BrokerPresence presence = cluster->discovery->presence(broker);
     if (presence == BrokerPresence::retained) return owner_of_retained(*cluster, broker);
@@ -238,6 +270,7 @@ void Clusters::updated(Cluster& cluster) {
   update_labels(cluster);
   note_outages(cluster);
   note_lost_masters(cluster);
+  if (all_.size() > 1) keep_owners();
   warn_of_hidden_brokers();
   on_update_();
   std::vector<Discovery::Done> ready;

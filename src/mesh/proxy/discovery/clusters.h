@@ -62,7 +62,10 @@ class Clusters {
   bool any_pending() const;
   bool has_missing_brokers() const;
 
-  // The first cluster with a broker of this name. Null if there is none, or if an earlier cluster is still pending.
+  Result<void> check_broker_names() const;  // See routing/broker_names.h.
+
+  // The cluster that has had a broker of this name the longest, or else the first that has one. Null if there is none,
+  // or if an earlier cluster is still pending.
   const Cluster* owner(std::string_view broker) const;
   const std::string* address(std::string_view broker, bool reads) const;  // See broker_address().
   const std::string* master(std::string_view broker) const;               // Never an acting master.
@@ -96,12 +99,14 @@ class Clusters {
   const wire::BrokerData* find(std::string_view broker) const;
   const Cluster* owner_of_retained(const Cluster& former, std::string_view broker) const;
   void updated(Cluster& cluster);
+  void keep_owners();
   void warn_of_hidden_brokers();
 
   const std::function<void()> on_update_;
   std::shared_ptr<net::TlsContext> tls_;
   std::vector<ClusterPtr> all_;
   OnDemandTopics* on_demand_ = nullptr;
+  std::map<std::string, const Cluster*, std::less<>> owners_;  // By broker. Empty with a single cluster.
   std::list<std::shared_ptr<Waiter>> waiters_;
   std::set<std::pair<std::string, std::string>> hidden_;  // The clusters and brokers that were logged.
 };

@@ -1,23 +1,10 @@
 """Set-ups that can lose messages at default settings, of which the proxy warns. Needs no JVM."""
 
-import contextlib
 import json
 
 import pytest
 from support import gantry, grpc_calls, grpc_servers, wire
 from support.codes import GET_CONSUMER_LIST_BY_GROUP, HEART_BEAT
-
-
-@pytest.mark.parametrize(("second_name", "warnings"), [("broker-a", 1), ("broker-b", 0)])
-def test_a_broker_name_in_two_clusters(tmp_path, second_name, warnings):
-    with contextlib.ExitStack() as stack:
-        blue = stack.enter_context(grpc_servers.embedded(tmp_path / "blue", "--name", "broker-a"))
-        green = stack.enter_context(grpc_servers.embedded(tmp_path / "green", "--name", second_name))
-        routes = tmp_path / "mesh.yaml"
-        routes.write_text(f"clusters:\n  blue: {blue.namesrv}\n  green: {green.namesrv}\n")
-        with gantry.Proxy(gantry.path(), blue.namesrv, "--config", routes) as proxy:
-            gantry.command("send", "-n", proxy.address, "-t", "orders", "--body=hello")
-        assert proxy.tail().count('"broker-a" of cluster green is hidden') == warnings, proxy.tail()
 
 
 @pytest.mark.parametrize("is_mixed", [True, False])

@@ -1021,9 +1021,13 @@ TEST(Proxy, GivenItsOwnAddressForANameServerThenItDoesNotStart) {
 
 TEST_F(MeshTest, GivenTwoBrokersOfOneNameWhenTheFirstIsRestartedThenTheOtherClustersGetsNothingOfIts) {
   Cluster twin(io, "a");
+  twin.forgets = true;  // Otherwise the file would be refused.
   std::ofstream(file) << fmt::format("clusters: {{blue: '127.0.0.1:{}', twin: '127.0.0.1:{}'}}\n", blue.names.port(),
                                      twin.names.port());
   ASSERT_TRUE(test::run_until(io, [&] { return get("/config_dump").body.find("twin") != std::string::npos; }));
+  ASSERT_TRUE(test::run_until(io, [&] { return get("/ready").body.starts_with("LIVE\n"); }));
+  twin.forgets = false;
+  ASSERT_TRUE(test::run_until(io, [&] { return get("/clusters").body.contains("hidden"); }, 8s));
   EXPECT_EQ(call(code::kPullMessage, "bname", "a").code, rc::kSuccess);
   EXPECT_EQ(blue.broker.asked.size(), 1u);
   blue.forgets = blue.broker.hangs = true;
