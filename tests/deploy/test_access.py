@@ -214,7 +214,8 @@ def test_a_consumer_cannot_write_to_the_terminal(broker, command, output):
 
 
 @pytest.mark.parametrize(
-    ("options", "is_accepted"), [([], True), (["--tls-ca=ca.crt"], False), (["--tls-ca=ca.crt", "--tls-required=false"], True)]
+    ("options", "is_accepted"),
+    [([], True), (["--tls-ca=ca.crt"], False), (["--tls-ca=ca.crt", "--tls-required=false"], True)],
 )
 def test_a_proxy_with_a_client_ca_rejects_plaintext(broker, authority, tmp_path, monkeypatch, options, is_accepted):
     monkeypatch.chdir(secret(tmp_path, authority))

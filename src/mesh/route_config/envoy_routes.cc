@@ -192,9 +192,9 @@ struct RouteConfiguration {
 // Envoy serves only the topics that its routes list. Clients use some further ones without naming them.
 void reject_unlisted_topics(Mesh& mesh) {
   routing::Route implied{.name = "(retry, dead-letter, reply and trace topics)"};
-  implied.match.topic =
-      *routing::StringMatch::create(routing::StringMatch::Kind::regex,
-                                    "%RETRY%.*|%DLQ%.*|.*_REPLY_TOPIC|RMQ_SYS_TRACE_TOPIC|rmq_sys_TRACE_DATA_.*|TBW102");
+  implied.match.topic = *routing::StringMatch::create(
+      routing::StringMatch::Kind::regex,
+      "%RETRY%.*|%DLQ%.*|.*_REPLY_TOPIC|RMQ_SYS_TRACE_TOPIC|rmq_sys_TRACE_DATA_.*|TBW102");
   for (const NameServers& cluster : mesh.clusters) implied.destinations.push_back({cluster.cluster, 1, {}});
   mesh.routes.push_back(std::move(implied));
   mesh.routes.push_back({.name = "(unlisted topics)"});

@@ -31,7 +31,8 @@ void ClusterPublisher::set_brokers(std::vector<std::pair<std::string, Brokers>> 
       if (const std::string& owner = owners.emplace(name, cluster).first->second; owner == cluster) {
         brokers_[cluster].emplace(name, std::move(broker));
       } else {
-        spdlog::warn("xds: broker {:?} of cluster {} is hidden, because cluster {} uses its name", name, cluster, owner);
+        spdlog::warn("xds: broker {:?} of cluster {} is hidden, because cluster {} uses its name", name, cluster,
+                     owner);
       }
     }
   }

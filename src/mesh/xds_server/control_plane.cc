@@ -64,7 +64,8 @@ class ControlPlane {
                  security);
     if (!config_.admin) return {};
     admin_.emplace(io_, http::ServerConfig{.host = config_.admin->host, .port = config_.admin->port});
-    add_admin_routes(*admin_, {cache_, publisher_, ads_, [this] { return file_.error().empty() ? refused_mesh_ : file_.error(); }});
+    add_admin_routes(
+        *admin_, {cache_, publisher_, ads_, [this] { return file_.error().empty() ? refused_mesh_ : file_.error(); }});
     if (auto started = admin_->start(); !started) return started;
     spdlog::info("xds: admin on {}", admin_->url());
     return {};

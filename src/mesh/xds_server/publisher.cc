@@ -3,8 +3,8 @@
 #include <algorithm>
 #include <utility>
 
-#include "routing/broker_names.h"
 #include "net/endpoint.h"
+#include "routing/broker_names.h"
 #include "wire/headers/send.h"
 #include "xds/codec.h"
 

@@ -48,8 +48,8 @@ struct Client {
   std::optional<bool> is_lite;                                 // Empty until one of its calls has told its type.
   std::string lite_group, lite_parent;                         // Of its last lite subscription.
   std::set<std::pair<std::string, std::string>> unordered_readers;  // Groups and FIFO topics: see fifo_groups.h.
-  std::uint64_t turn = 0;                                      // For the choice of a queue or a broker.
-  std::string failed_broker;                                   // Sends avoid it for a while.
+  std::uint64_t turn = 0;                                           // For the choice of a queue or a broker.
+  std::string failed_broker;                                        // Sends avoid it for a while.
   Clock::time_point failed_until;
   Clock::time_point last_call;
   std::string verified_signature;  // With its date. It changes once a second.

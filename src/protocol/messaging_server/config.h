@@ -31,10 +31,10 @@ struct Config {
   std::map<std::string, std::string, std::less<>> users;
   std::string metadata_user;  // Reads the settings of topics and groups. Empty: each caller does.
   bool maps_namespaces = false;
-  bool ignores_namespaces = false;  // With neither, a proxy rejects clients that have one.
+  bool ignores_namespaces = false;            // With neither, a proxy rejects clients that have one.
   std::vector<std::string> unordered_groups;  // They read FIFO messages concurrently on purpose.
-  bool is_strict = false;  // Rejects what Apache's proxy rejects: see messaging/strict_limits.h.
-  bool is_proxy = true;    // Other replicas may serve the same clients.
+  bool is_strict = false;                     // Rejects what Apache's proxy rejects: see messaging/strict_limits.h.
+  bool is_proxy = true;                       // Other replicas may serve the same clients.
   // A push consumer's messages are invisible for `lease_ms` at a time, and renewed for up to `hold_ms_max`.
   std::int64_t lease_ms = 60'000;
   std::int64_t hold_ms_max = std::int64_t{3} * 3'600'000;

@@ -83,7 +83,8 @@ void Clusters::use(std::vector<ClusterPtr> clusters) {
   if (all_.size() == 1) keep_owners();
   const auto previous = std::exchange(all_, std::move(clusters));
   std::erase_if(owners_, [this](const auto& entry) {
-    return all_.size() == 1 || std::ranges::none_of(all_, [&](const ClusterPtr& one) { return one.get() == entry.second; });
+    return all_.size() == 1 ||
+           std::ranges::none_of(all_, [&](const ClusterPtr& one) { return one.get() == entry.second; });
   });
   on_demand_ = all_.size() == 1 ? all_.front()->discovery->on_demand() : nullptr;
   for (const ClusterPtr& cluster : all_) {

@@ -41,7 +41,7 @@ class FailoverHold {
     UpstreamSession::BusyGuard busy;
     Clock::time_point arrived = Clock::now();
     Clock::time_point attempted{};  // The start of its latest attempt.
-    std::string held_for{};  // the replica set; empty if it has not been held
+    std::string held_for{};         // the replica set; empty if it has not been held
     bool has_expired = false;
   };
   using SendPtr = std::shared_ptr<Send>;

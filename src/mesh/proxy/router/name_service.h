@@ -15,8 +15,8 @@
 #include "proxy/router/cluster_answers.h"
 #include "proxy/router/route_rules.h"
 #include "remoting/server.h"
-#include "routing/route_table.h"
 #include "routing/fifo_layouts.h"
+#include "routing/route_table.h"
 
 namespace gantry::proxy {
 

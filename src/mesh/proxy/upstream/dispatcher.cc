@@ -75,11 +75,12 @@ void Dispatcher::send(const std::string& address, const std::shared_ptr<Upstream
                       wire::Command message, remoting::ResponseCallback on_result) {
   if (!session->has_client()) return on_result(fail(Errc::cancelled, "the client has disconnected"));
   if (pool_.gate && !pool_.gate->serves(address)) {
-    return pool_.gate->admit(address, [this, address, session, busy = session->keep_busy(), message = std::move(message),
-                                       on_result = std::move(on_result)](Result<void> admitted) mutable {
-      if (!admitted) return on_result(std::unexpected(admitted.error()));
-      send(address, session, std::move(message), std::move(on_result));
-    });
+    return pool_.gate->admit(address,
+                             [this, address, session, busy = session->keep_busy(), message = std::move(message),
+                              on_result = std::move(on_result)](Result<void> admitted) mutable {
+                               if (!admitted) return on_result(std::unexpected(admitted.error()));
+                               send(address, session, std::move(message), std::move(on_result));
+                             });
   }
   const Admission admission = admit(address, message);
   if (admission == Admission::send) return session->send(address, std::move(message), timeout_, std::move(on_result));

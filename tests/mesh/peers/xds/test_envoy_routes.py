@@ -50,4 +50,7 @@ def test_requests_that_skip_the_lookup_are_rejected_too(cleanup, broker, tmp_pat
     for response in wire.call(proxy.address, PULL_MESSAGE, pull), proxy.send("payroll", "a"):
         assert (response.code, "match: {}" in response.remark) == (TOPIC_NOT_EXIST, True)
     assert not [topic for topic in IMPLIED if "Envoy" in (proxy.lookup(topic).remark or "")]
-    assert "(unlisted topics)" in gantry.command("explain", "route", "--admin", proxy.admin, "--topic", "payroll", check=False).stdout
+    assert (
+        "(unlisted topics)"
+        in gantry.command("explain", "route", "--admin", proxy.admin, "--topic", "payroll", check=False).stdout
+    )

@@ -133,13 +133,17 @@ def test_idle_topic_is_unsubscribed_and_fetched_again(cleanup, plane, tmp_path):
 def test_sends_for_a_read_only_queue_are_not_moved(proxy, brokers):
     brokers[1].create("orders", READ_ONLY)
     proxy.wait_for_queues("orders", a=(4, 4), b=(4, 0))
-    assert proxy.send("orders", "b").code == wire.call(brokers[1].broker, SEND_MESSAGE_V2, send_fields("orders", "b")).code
+    assert (
+        proxy.send("orders", "b").code == wire.call(brokers[1].broker, SEND_MESSAGE_V2, send_fields("orders", "b")).code
+    )
     assert [broker.stored("orders") for broker in brokers] == [0, 0]
 
 
 def test_sends_for_a_broker_that_returns_without_the_topic_are_not_moved(cleanup, brokers):
     a, b = brokers
-    names = cleanup.enter_context(FakeNameServer({"a": {0: a.broker}, "b": {0: b.broker}}, {"orders": {"a": 4, "b": 4}}))
+    names = cleanup.enter_context(
+        FakeNameServer({"a": {0: a.broker}, "b": {0: b.broker}}, {"orders": {"a": 4, "b": 4}})
+    )
     proxy = XdsProxy(cleanup, "--xds", cleanup.enter_context(ControlPlane("--namesrv", names.address)).address)
     proxy.wait_for_queues("orders", a=(4, 4), b=(4, 4))
     del names.brokers["b"], names.topics["orders"]["b"]
@@ -205,7 +209,9 @@ def test_proxy_leaves_a_hung_replica(cleanup, plane, brokers, tmp_path):
 def test_brokers_change_and_then_the_name_server_fails(cleanup, brokers, tmp_path):
     a, b = brokers
     names = cleanup.enter_context(FakeNameServer({"a": {0: a.broker}}, {"orders": {"a": 4, "b": 4}}))
-    (tmp_path / "routes").write_text("routes: [{name: any, match: {topic: orders}, retries: 1, to: [{cluster: default}]}]")
+    (tmp_path / "routes").write_text(
+        "routes: [{name: any, match: {topic: orders}, retries: 1, to: [{cluster: default}]}]"
+    )
     plane = cleanup.enter_context(ControlPlane("--namesrv", names.address, "--config", tmp_path / "routes"))
     proxy = XdsProxy(cleanup, "--xds", plane.address)
     proxy.wait_for_queues("orders", a=(4, 4))

@@ -56,8 +56,10 @@ TEST(EnvoyFile, MatchersSelectSendsAndReads) {
     SCOPED_TRACE(one.match);
     const auto mesh = parse_envoy(route_matching(one.match));
     ASSERT_TRUE(mesh) << mesh.error().message;
-    EXPECT_EQ(routing::find_route(mesh->routes, {"Orders", routing::kSends, headers, source}) == mesh->routes.data(), one.sends);
-    EXPECT_EQ(routing::find_route(mesh->routes, {"Orders", routing::kReads, headers, source}) == mesh->routes.data(), one.reads);
+    EXPECT_EQ(routing::find_route(mesh->routes, {"Orders", routing::kSends, headers, source}) == mesh->routes.data(),
+              one.sends);
+    EXPECT_EQ(routing::find_route(mesh->routes, {"Orders", routing::kReads, headers, source}) == mesh->routes.data(),
+              one.reads);
   }
 }
 

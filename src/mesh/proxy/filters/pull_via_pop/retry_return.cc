@@ -42,7 +42,7 @@ void RetryReturn::check(const ActiveRequest& request, const std::string& broker)
     source.next_check_ms = now_ms + kLeftoverCheckMs;
     const auto signer = environment_.config.pull_via_pop.users.authenticate(request.command);
     if (!signer && !environment_.config.checks_remoting()) continue;  // The proxy has no key for this consumer.
-    signer_ = signer.value_or(std::nullopt);                        // With --acl, the filter chain signs.
+    signer_ = signer.value_or(std::nullopt);                          // With --acl, the filter chain signs.
     source.is_busy = true;
     query_committed(entry, [this, &entry](std::int64_t offset) { check_backlog(entry, offset); });
   }
