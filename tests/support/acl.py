@@ -18,6 +18,7 @@ from .codes import (
     AUTH_LIST_ACL,
     AUTH_LIST_USER,
     GET_BROKER_CONFIG,
+    GET_CONSUMER_LIST_BY_GROUP,
     GET_TOPIC_CONFIG,
     SEND_MESSAGE_V2,
 )
@@ -236,6 +237,8 @@ class FakeBroker(contextlib.ExitStack):
             return "\n".join(self.settings or ()).encode()
         if code == GET_TOPIC_CONFIG and self.topic_attributes:
             return {"topicName": request.fields["topic"], "attributes": self.topic_attributes, **queues}
+        if code == GET_CONSUMER_LIST_BY_GROUP:
+            return {"consumerIdList": []}
         if code == AUTH_GET_USER:
             return self.users.get(request.fields["username"])
         if code == AUTH_GET_ACL:
