@@ -200,3 +200,15 @@ def test_the_keys_of_grpc_credentials_also_admit_remoting_clients(tmp_path, chec
             flags = "-n", proxy.address, "-t", topic, "--access-key", alice[0], "--secret-key", alice[1]
             gantry.command("send", *flags, "--body=hello")
             assert "consumed 1 in all" in gantry.command("consume", *flags, "-g", "billing", "-c", 1).stdout
+
+
+@pytest.mark.parametrize("user", [None, acl.key("alice")])
+def test_a_public_proxy_needs_no_setting_before_gantrys_broker(tmp_path, user):
+    keys = ["--access-key", user[0], "--secret-key", user[1]] if user else []
+    users = ["--user", ":".join(user)] if user else []
+    with grpc_servers.embedded(tmp_path / "data", *users, credentials=user) as server:
+        topic = server.topic()
+        with acl.Proxy("--namesrv", server.namesrv, is_public=True) as proxy:
+            flags = "-n", proxy.address, "-t", topic, *keys
+            gantry.command("send", *flags, "--body=hello")
+            assert "consumed 1 in all" in gantry.command("consume", *flags, "-g", "billing", "-c", 1).stdout
