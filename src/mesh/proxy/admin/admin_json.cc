@@ -60,7 +60,7 @@ json::value route_json(const routing::Route& route) {
                       {"match", std::move(match)},
                       {"to", std::move(destinations)},
                       {"balance", routing::to_string(route.sending.balance)},
-                      {"retries", route.sending.retries_max()}};
+                      {"retries", route.sending.moves_messages() ? route.sending.retries_max() : 0}};
 }
 
 }  // namespace

@@ -246,7 +246,7 @@ json::object route_row(const routing::Route& route) {
           {"match", text_of(route.match)},
           {"to", std::move(to)},
           {"balance", routing::to_string(route.sending.balance)},
-          {"retries", route.sending.retries_max()}};
+          {"retries", route.sending.moves_messages() ? route.sending.retries_max() : 0}};
 }
 
 constexpr std::pair<std::string_view, bool> kStateWords[] = {{"failing", true}};
