@@ -7,7 +7,7 @@ import { createServer } from 'node:http';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, before, describe, test } from 'node:test';
-import { pathToFileURL } from 'node:url';
+import { fileURLToPath, pathToFileURL } from 'node:url';
 import { promisify } from 'node:util';
 import { launch } from './browser.mjs';
 import { binary, without } from './real.mjs';
@@ -26,7 +26,7 @@ function answer(request, response) {
     ['kafka_consumergroup_members', group, () => 8],
     ['kafka_consumergroup_current_offset', { ...group, ...topic }, offset],
     ['kafka_topic_partition_current_offset', topic, offset],
-  ].find(([text]) => query.includes(text));
+  ].find(([text]) => query.includes(text) && /kafka_(consumergroup_(members|current)|topic)/.test(query));
   const times = Array.from({ length: (end - start) / step + 1 }, (_, index) => Number(start) + index * step);
   const result = known ? [{ metric: known[1], values: times.map((time) => [time, `${known[2](time)}`]) }] : [];
   response.end(JSON.stringify({ status: 'success', warnings: [MARKUP], data: { resultType: 'matrix', result } }));
@@ -57,18 +57,57 @@ describe('the survey page', { skip: without }, () => {
 
   test('the example has a total, charts and a table that sorts, and fits a phone', async () => {
     const { page, problems } = await report(['--example'], 390);
-    assert.match(await page.locator('h1').innerText(), /would have saved at least [\d,]+ of [\d,]+ replica-hours/);
+    assert.match(await page.locator('h1').innerText(), /would have saved at least [\d,]+ of [\d,]+ member-hours/);
     assert.equal(await page.locator('section h3').first().innerText(), 'order-fulfilment kafka');
     assert.ok((await page.locator('path.predicted').count()) >= 4);
     const column = (number) => page.locator(`#groups td:nth-child(${number})`).allInnerTexts();
-    await page.getByRole('button', { name: 'Replica-hours' }).click();
+    await page.getByRole('button', { name: 'Member-hours' }).click();
     assert.deepEqual(await column(3), ['4,032', '2,688', '2,016', '1,344', '672', '504']);
-    await page.getByRole('button', { name: 'Replica-hours' }).press('Enter');
+    await page.getByRole('button', { name: 'Member-hours' }).press('Enter');
     assert.equal((await column(3))[0], '504');
     await page.getByRole('button', { name: 'Group' }).click();
     assert.equal((await column(1))[0].trim(), 'audit-log');
     assert.ok(await page.evaluate(() => document.documentElement.scrollWidth <= window.innerWidth));
     assert.deepEqual(problems, []);
+  });
+
+  /** The cells and swatches that lie beyond the right edge, or that a printer would leave blank. */
+  const hidden = (page) =>
+    page.evaluate(() => [
+      ...[...document.querySelectorAll('th, td')].filter((cell) => cell.getBoundingClientRect().right > innerWidth),
+      ...[...document.querySelectorAll('.legend i')].filter((i) => getComputedStyle(i).borderTopWidth === '0px'),
+    ].map((element) => element.outerHTML));
+
+  test('a phone shows every figure with its heading, and chart labels that can be read', async () => {
+    const { page } = await report(['--example'], 390);
+    assert.deepEqual(await hidden(page), []);
+    const heading = (cell) => getComputedStyle(cell, '::before').content;
+    assert.equal(await page.locator('td.saving').first().evaluate(heading), '"Saving"');
+    assert.ok((await page.locator('.cards b').first().boundingBox()).y < 700);
+    assert.ok((await page.locator('svg text').first().boundingBox()).height >= 11);
+  });
+
+  test('all columns of both reports fit on A4', async () => {
+    const printableWidth = 700;
+    const { page } = await report(['--example'], printableWidth);
+    await page.emulateMedia({ media: 'print' });
+    assert.deepEqual(await hidden(page), []);
+    const file = join(directory, 'simulation.html');
+    const policy = fileURLToPath(new URL('../../examples/policies/threshold.yaml', import.meta.url));
+    const flags = ['--policy', policy, '--load', 'burst', '--target-delay', '30s', '--report', file];
+    await promisify(execFile)(binary, ['simulate', ...flags]);
+    await page.goto(pathToFileURL(file).href);
+    assert.deepEqual(await hidden(page), []);
+  });
+
+  test('the headline claims no target that groups miss', async () => {
+    for (const flags of [['--target-delay', '5s'], ['--startup', '20m', '--rebalance-pause', '5m']]) {
+      const { page } = await report(['--example', ...flags]);
+      const text = await page.locator('h1').innerText();
+      const meeting = await page.locator('#groups td[data-label="Predicted late"]:not(.late)').count();
+      assert.ok(meeting < 6 && /(would|might) miss the target/.test(text), text);
+      assert.equal(Number(/ in (\d) group/.exec(text)?.[1] ?? 0), meeting);
+    }
   });
 
   test('markup in names stays text', async () => {

@@ -12,6 +12,8 @@
 #include "base/escape.h"
 #include "base/json_text.h"
 #include "base/words.h"
+#include "cli/prometheus_client.h"
+#include "cli/survey_manifests.h"
 #include "survey/example.h"
 #include "survey/page.h"
 #include "survey/reader.h"
@@ -21,7 +23,6 @@ namespace {
 
 constexpr unsigned kSurveyThreadsMax = 8;
 constexpr std::ptrdiff_t kQueriesAtOnce = 2;  // The server has other users.
-constexpr int kTimeoutsInRowMax = 8;          // Then the remaining queries fail at once.
 
 // One line on a terminal's standard error, which is cleared at the end.
 class SurveyProgress {
@@ -39,47 +40,53 @@ class SurveyProgress {
   bool is_terminal_ = isatty(STDERR_FILENO) != 0;
 };
 
+struct SurveyOutcome {
+  survey::Survey survey;
+  std::string missing{};  // what failed queries have left out
+};
+
 class PrometheusSurvey {
  public:
-  explicit PrometheusSurvey(const SurveyOptions& options) : options_(options) {}
+  PrometheusSurvey(const SurveyOptions& options, PrometheusClient& client) : options_(options), client_(client) {}
 
-  Result<survey::Survey> run() {
-    const auto range = prometheus_range(options_.prometheus);
+  // Without `workloads`, it predicts all groups.
+  Result<SurveyOutcome> run(std::vector<survey::ManifestWorkload> workloads) {
+    const PrometheusOptions& prometheus = options_.prometheus;
+    const auto range = prometheus_range(prometheus);
     if (!range) return std::unexpected(range.error());
-    const auto address = prometheus_address(options_.prometheus);
-    if (!address) return std::unexpected(address.error());
     progress_.show("looking for consumer groups");
-    const auto plan = survey::plan_survey(run_query_, *range, {options_.prometheus.selector, options_.cluster_label});
-    if (!plan) return std::unexpected(with_advice(plan.error(), *address));
+    auto plan = survey::plan_survey(run_query_, *range,
+                                    {prometheus.selector, options_.cluster_label, prometheus.step.count() != 0});
+    if (!plan) return std::unexpected(with_advice(plan.error()));
+    if (!workloads.empty()) workloads_.emplace(std::move(workloads), options_.assumptions, *plan);
     for (const survey::Batch& batch : plan->batches) groups_ += batch.groups.size();
     predict_all(plan->batches);
-    if (failures_.size() == groups_) return fail(Errc::unavailable, "no group could be read: {}", failures_.front());
-    survey::Survey survey{"Prometheus at " + *address, plan->grid, options_.assumptions, std::move(results_),
-                          plan->warnings};
-    for (const std::string& warning : server_warnings_) survey.warnings.push_back("the server warns: " + warning);
-    if (!failures_.empty())
-      survey.warnings.push_back(plural(std::ssize(failures_), "group") + " could not be read, so the total lacks them");
-    return survey;
+    SurveyOutcome outcome{
+        {"Prometheus at " + client_.address(), plan->grid, options_.assumptions, std::move(results_), plan->warnings}};
+    survey::Survey& survey = outcome.survey;
+    if (workloads_) survey.workloads = workloads_->take_results();
+    std::ranges::move(client_.warnings(), std::back_inserter(survey.warnings));
+    if (!failures_.empty()) {
+      const std::string unread = plural(std::ssize(failures_), "group") + " could not be read";
+      survey.warnings.push_back(unread + ", so the total lacks them");
+      outcome.missing = fmt::format("{}: {}", unread, failures_.front());
+    } else if (client_.has_used_partial()) {
+      outcome.missing = "groups may be missing, because the server's list of them was partial";
+    }
+    return outcome;
   }
 
  private:
-  Error with_advice(Error error, const std::string& address) const {
+  Error with_advice(Error error) const {
     if (error.code != Errc::not_found) return error;
-    error.message += options_.prometheus.selector.empty()
-                         ? "; let it scrape kafka_exporter, rocketmq-exporter or gantry exporter, or try --example"
-                         : " with this --selector";
-    return in_context("Prometheus at " + address, std::move(error));
+    if (options_.prometheus.selector.empty()) error.message += "; let it scrape one, or try --example";
+    return in_context("Prometheus at " + client_.address(), std::move(error));
   }
 
   Result<survey::Matrix> query(const survey::Query& query) {
-    if (timeouts_in_row_ >= kTimeoutsInRowMax) return fail(Errc::timeout, "Prometheus has stopped responding");
-    std::set<std::string> warnings;
     query_slots_.acquire();
-    auto matrix = read_prometheus_matrix(options_.prometheus, query, warnings);
+    auto matrix = client_.read_matrix(query);
     query_slots_.release();
-    timeouts_in_row_ = !matrix && matrix.error().code == Errc::timeout ? timeouts_in_row_ + 1 : 0;
-    const std::scoped_lock lock(mutex_);
-    if (server_warnings_.empty()) server_warnings_ = std::move(warnings);
     return matrix;
   }
 
@@ -97,24 +104,44 @@ class PrometheusSurvey {
   }
 
   void predict(const survey::GroupHistory& history) {
-    survey::GroupResult result = survey::predict(history, options_.assumptions);
-    const std::scoped_lock lock(mutex_);
+    std::unique_lock lock(mutex_, std::defer_lock);
+    if (workloads_) {
+      auto parts = workloads_->predict(history);
+      lock.lock();
+      for (auto& part : parts) workloads_->add(std::move(part));
+    } else {
+      survey::GroupResult result = survey::predict(history, options_.assumptions);
+      lock.lock();
+      results_.push_back(std::move(result));
+    }
     if (!history.failure.empty()) failures_.push_back(history.failure);
-    results_.push_back(std::move(result));
-    progress_.show(fmt::format("surveyed {} of {} groups", results_.size(), groups_));
+    progress_.show(fmt::format("surveyed {} of {} groups", ++surveyed_, groups_));
   }
 
   const SurveyOptions& options_;
+  PrometheusClient& client_;
   const survey::RunQuery run_query_ = [this](const survey::Query& one) { return query(one); };
   SurveyProgress progress_;
   std::size_t groups_ = 0;
   std::counting_semaphore<> query_slots_{kQueriesAtOnce};
-  std::atomic<int> timeouts_in_row_ = 0;
   std::mutex mutex_;  // for the members below
+  std::size_t surveyed_ = 0;
   std::vector<survey::GroupResult> results_;
+  std::optional<survey::WorkloadSurvey> workloads_;
   std::vector<std::string> failures_;
-  std::set<std::string> server_warnings_;
 };
+
+Result<SurveyOutcome> prometheus_survey(const SurveyOptions& options) {
+  std::vector<survey::ManifestWorkload> workloads;
+  if (!options.manifests.empty()) {
+    auto read = read_survey_manifests(options.manifests);
+    if (!read) return std::unexpected(read.error());
+    workloads = std::move(*read);
+  }
+  const auto client = PrometheusClient::open(options.prometheus);
+  if (!client) return std::unexpected(client.error());
+  return PrometheusSurvey(options, **client).run(std::move(workloads));
+}
 
 survey::Survey example_survey(const survey::Assumptions& assumptions) {
   const auto histories = survey::example_histories();
@@ -129,7 +156,7 @@ void print_survey(const survey::Survey& survey, Format format) {
     const boost::json::value document = survey::survey_json(survey);
     return print(format == Format::json ? json_text(document) + "\n" : to_yaml(document));
   }
-  std::string text = fmt::format("{} from {}, {}\n{}\n", plural(std::ssize(survey.groups), "group"), survey.origin,
+  std::string text = fmt::format("{} from {}, {}\n{}\n", survey::subject_text(survey), survey.origin,
                                  survey::period_text(survey.grid), survey::headline(survey));
   if (const auto rows = survey::survey_rows(survey); rows.size() > 1) text += "\n" + to_table(rows);
   for (const std::string& line : survey::closing_lines(survey)) text += escape_line(line) + "\n";
@@ -155,11 +182,16 @@ Result<void> run_survey(const SurveyOptions& options) {
     if (auto writable = write_page(path, "", std::ios::app); !writable) return writable;
     if (!existed) std::filesystem::remove(path, ignored);
   }
-  auto survey = options.is_example ? example_survey(options.assumptions) : PrometheusSurvey(options).run();
-  if (!survey) return std::unexpected(survey.error());
-  survey::rank(survey->groups);
-  print_survey(*survey, options.format);
-  return path.empty() ? Result<void>() : write_page(path, survey::survey_html(*survey), std::ios::trunc);
+  auto outcome = options.is_example ? SurveyOutcome{example_survey(options.assumptions)} : prometheus_survey(options);
+  if (!outcome) return std::unexpected(outcome.error());
+  survey::rank(outcome->survey);
+  print_survey(outcome->survey, options.format);
+  if (!path.empty()) {
+    if (auto written = write_page(path, survey::survey_html(outcome->survey), std::ios::trunc); !written)
+      return written;
+  }
+  if (outcome->missing.empty()) return {};
+  return fail(Errc::unavailable, "{}", escape_line(outcome->missing));
 }
 
 }  // namespace gantry::cli

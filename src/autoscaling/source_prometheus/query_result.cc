@@ -20,13 +20,14 @@ std::string string_at(const json::value& document, std::string_view pointer) {
   return value != nullptr && value->is_string() ? std::string(value->get_string()) : std::string();
 }
 
-std::unexpected<Error> query_failure(int status, const json::value& document) {
+std::unexpected<Error> query_failure(int status, const json::value& document, FailureAdvice advice) {
   if (status == 401 || status == 403) {
-    return fail(Errc::unauthenticated, "HTTP status {}: check authModes and the credentials", status);
+    return fail(Errc::unauthenticated, "HTTP status {}: {}", status, advice.for_login);
   }
   // The HTTP client removes secrets only from responses that are not 2xx, so no other is quoted.
   if (status / 100 == 2 || string_at(document, "/errorType").empty()) {
-    return fail(Errc::unavailable, "HTTP status {} without a query result: check serverAddress", status);
+    return fail(Errc::unavailable, "HTTP status {} without a query result{}{}", status,
+                advice.for_address.empty() ? "" : ": ", advice.for_address);
   }
   std::string reason = string_at(document, "/error").substr(0, kQuotedErrorBytesMax);
   std::ranges::replace_if(reason, [](char c) { return c < ' ' || c > '~'; }, ' ');
@@ -35,12 +36,12 @@ std::unexpected<Error> query_failure(int status, const json::value& document) {
 
 }  // namespace
 
-Result<json::value> parse_query_response(int status, std::string_view body) {
+Result<json::value> parse_query_response(int status, std::string_view body, FailureAdvice advice) {
   boost::system::error_code invalid;
   json::value document = json::parse(body, invalid);
   const json::value* result = document.find_pointer("/data/result", invalid);
   if (status / 100 != 2 || string_at(document, "/status") != "success" || result == nullptr || !result->is_array()) {
-    return query_failure(status, document);
+    return query_failure(status, document, advice);
   }
   return document;
 }

@@ -10,9 +10,15 @@
 
 namespace gantry::source_prometheus {
 
+// What an error tells its reader to check, if anything.
+struct FailureAdvice {
+  std::string_view for_address = "check serverAddress";
+  std::string_view for_login = "check authModes and the credentials";
+};
+
 // The document of a successful query, in which data.result is an array.
 // Errors quote only Prometheus' own error field, never the body of some other server.
-Result<boost::json::value> parse_query_response(int status, std::string_view body);
+Result<boost::json::value> parse_query_response(int status, std::string_view body, FailureAdvice advice = {});
 
 // The one value of a vector or scalar result, which can be NaN or infinite. Empty when the vector is empty.
 Result<std::optional<double>> parse_query_result(int status, std::string_view body);

@@ -8,6 +8,7 @@
 #include "policy_file/objects.h"
 #include "triggers/manifest_trigger.h"
 #include "triggers/modelled_trigger.h"
+#include "triggers/option_reader.h"
 
 namespace gantry::policy_file {
 namespace {
@@ -39,6 +40,19 @@ triggers::TriggerDefinition offline_definition(const kube::Trigger& trigger) {
   return definition;
 }
 
+TriggerSubject subject_of(const kube::Trigger& trigger, const triggers::TriggerInfo& info) {
+  const triggers::TriggerDefinition definition = triggers::definition_of(trigger, {}, {});
+  triggers::OptionReader reader(definition);
+  const bool is_kafka = lag_source_of(trigger) == "kafka";
+  return {is_kafka,
+          triggers::normal_addresses(reader.text(is_kafka ? "bootstrapServers" : "nameServers").value_or("")),
+          is_kafka ? "" : reader.text("namespace").value_or(""),
+          reader.text("consumerGroup").value_or(""),
+          reader.list(definition.metadata.contains("topics") ? "topics" : "topic"),
+          info.shared_queues,
+          info.group_share};
+}
+
 class PolicyBuilder {
  public:
   PolicyBuilder(const kube::ScaledObject& object, const triggers::SourceTable& sources, std::vector<std::string>& notes)
@@ -49,6 +63,7 @@ class PolicyBuilder {
       const kube::Trigger& trigger = object_.triggers[i];
       if (lag_source_of(trigger).empty()) {
         note(trigger.line, fmt::format("the {} trigger is not simulated", trigger.type));
+        result_.other_triggers.push_back(trigger.source.empty() ? trigger.type : trigger.source);
       } else if (const auto added = add_trigger(trigger, i); !added) {
         return std::unexpected(added.error());
       }
@@ -63,6 +78,10 @@ class PolicyBuilder {
     result_.policy.name = object_.metadata.name;
     result_.policy.spec = std::move(*spec);
     result_.line = object_.line;
+    result_.namespace_name = object_.metadata.namespace_;
+    const auto& annotations = object_.metadata.annotations;
+    if (const auto cpu = annotations.find("gantry/cpu-request"); cpu != annotations.end())
+      result_.cpu_request = cpu->second;
     return std::move(result_);
   }
 
@@ -96,6 +115,7 @@ class PolicyBuilder {
     specs_.push_back({fmt::format("s{}", position), info->activation_threshold, info->metrics});
     result_.policy.shared_queues |= info->shared_queues;
     result_.positions.push_back(position);
+    result_.subjects.push_back(subject_of(trigger, *info));
     return {};
   }
 
@@ -103,6 +123,7 @@ class PolicyBuilder {
     const bool named_lag = contains_in_any_case(metric.name, "lag");
     if (metric.is_resource() || (!named_lag && object_.hpa_metrics.size() > 1)) {
       note(metric.line, fmt::format("the metric {} is not simulated", metric.name));
+      result_.other_triggers.push_back(metric.name);
       return {};
     }
     const bool in_seconds = metric.name.ends_with("seconds");
@@ -128,8 +149,8 @@ class PolicyBuilder {
 
 }  // namespace
 
-Result<PolicyFile> read_policies(std::string_view text, const std::string& file, const triggers::SourceTable& sources,
-                                 std::optional<std::int64_t> sync_period_ms) {
+Result<PolicyFile> read_any_policies(std::string_view text, const std::string& file,
+                                     const triggers::SourceTable& sources, std::optional<std::int64_t> sync_period_ms) {
   auto objects = read_objects(text, file);
   if (!objects) return std::unexpected(objects.error());
   if (!objects->problems.empty()) return std::unexpected(yaml::to_error(objects->problems));
@@ -149,7 +170,13 @@ Result<PolicyFile> read_policies(std::string_view text, const std::string& file,
     }
     result.policies.push_back(std::move(*built));
   }
-  if (!result.policies.empty()) return result;
+  return result;
+}
+
+Result<PolicyFile> read_policies(std::string_view text, const std::string& file, const triggers::SourceTable& sources,
+                                 std::optional<std::int64_t> sync_period_ms) {
+  auto read = read_any_policies(text, file, sources, sync_period_ms);
+  if (!read || !read->policies.empty()) return read;
   return fail(Errc::invalid_argument,
               "{}: expected a ScaledObject with a RocketMQ or Kafka trigger, or an HPA on a lag metric", file);
 }

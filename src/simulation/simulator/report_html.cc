@@ -33,6 +33,11 @@ path { fill: none; stroke-width: 1.5; stroke-linejoin: round; } line { stroke: #
 line.target { stroke: #e5484d; stroke-dasharray: 5 4; } text.target { fill: #e5484d; opacity: 1; }
 main.observed { grid-template-columns: repeat(auto-fit, minmax(min(520px, 100%), 1fr)); }
 p.legend { margin-bottom: 8px; font-weight: 600; opacity: 1; } p.legend span { margin-right: 20px; }
+@media print {
+  :root { color-scheme: light; font-size: 11px; } body { margin: 0; padding: 0; } section { break-inside: avoid; }
+  .summary { overflow: visible; } th { font-size: 9px; } th, td { padding: 3px; }
+  td:first-child { overflow-wrap: anywhere; min-width: 70px; }
+}
 </style>
 )";
 

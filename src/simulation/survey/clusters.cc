@@ -11,7 +11,7 @@
 namespace gantry::survey {
 namespace {
 
-constexpr double kScrapeSkewSeconds = 300;   // between two exporters' readings of one offset
+constexpr double kScrapeSkewSeconds = 900;   // between two exporters' readings of one offset, or a dead one's
 constexpr double kSuccessorRateFactor = 10;  // how much faster offsets may have moved while no exporter ran
 
 struct Merged {
@@ -116,7 +116,7 @@ const Exporter* longest_record(const Merged& cluster) {
 
 // Labels that users choose come before those that change with each pod.
 std::size_t rank_of(std::string_view label, std::string_view cluster_label) {
-  const std::array<std::string_view, 6> preferred = {cluster_label, "cluster",   "env",
+  const std::array<std::string_view, 7> preferred = {cluster_label, "cluster",   "cluster_name", "env",
                                                      "environment", "namespace", "job"};
   if (label == "instance" || label == "pod") return preferred.size() + 1;
   return std::ranges::find(preferred, label) - preferred.begin();
@@ -132,27 +132,54 @@ Matchers matchers_of(const std::vector<const Source*>& own, const std::vector<co
       for (const auto& [label, value] : source->labels) all.try_emplace(label);
     }
   }
-  std::set<std::tuple<std::size_t, std::size_t, std::string>> sufficient;
+  std::set<std::tuple<bool, std::size_t, std::size_t, std::string>> sufficient;
   for (auto& entry : all) {
     for (const Source* source : own) entry.second.insert(label_of(source->labels, entry.first));
     const auto matches = [&](const Source* other) {
       return entry.second.contains(label_of(other->labels, entry.first));
     };
     if (std::ranges::none_of(others, matches))
-      sufficient.emplace(entry.second.size(), rank_of(entry.first, cluster_label), entry.first);
+      sufficient.emplace(!is_plain_label(entry.first), entry.second.size(), rank_of(entry.first, cluster_label),
+                         entry.first);
   }
-  return sufficient.empty() ? all : Matchers{*all.find(std::get<2>(*sufficient.begin()))};
+  return sufficient.empty() ? all : Matchers{*all.find(std::get<3>(*sufficient.begin()))};
 }
 
 std::string name_of(const Cluster& cluster, const Labels& labels, const std::string& cluster_label) {
   if (std::string name = label_of(labels, cluster_label); !name.empty()) return name;
-  if (cluster.matchers.empty() && labels.contains("cluster")) return label_of(labels, "cluster");
+  for (const char* label : {"cluster", "cluster_name"}) {
+    if (cluster.matchers.empty() && labels.contains(label)) return label_of(labels, label);
+  }
   std::vector<std::string> values;
-  for (const auto& [label, allowed] : cluster.matchers) {
+  // Where other exporters record Kafka clusters too, "kafka" would name none of them.
+  const bool needs_identity = cluster.matchers.empty() && cluster.exporter->is_kafka;
+  for (const auto& [label, allowed] : needs_identity ? cluster.identity : cluster.matchers) {
     if (!allowed.rbegin()->empty()) values.push_back(*allowed.rbegin());
   }
   if (values.empty()) return cluster.exporter->is_kafka ? "kafka" : "rocketmq";
   return fmt::format("{}", fmt::join(values, "/"));
+}
+
+Names idle_groups_of(const std::vector<const Source*>& sources) {
+  std::map<GroupAndTopic, std::set<double>> offsets;
+  std::map<std::string, std::set<std::size_t>> points;
+  for (const Source* source : sources) {
+    for (const auto& [key, values] : source->offsets) {
+      for (std::size_t i = 0; i < values.size(); ++i) {
+        if (!is_recorded(values[i])) continue;
+        offsets[key].insert(values[i]);
+        points[key.first].insert(i);
+      }
+    }
+  }
+  Names idle;
+  for (const auto& [group, own_points] : points) {
+    if (own_points.size() > 1) idle.insert(group);
+  }
+  for (const auto& [key, distinct] : offsets) {
+    if (distinct.size() > 1) idle.erase(key.first);
+  }
+  return idle;
 }
 
 }  // namespace
@@ -161,10 +188,15 @@ std::vector<Source> sources_of(const Exporter& exporter, Matrix offsets) {
   std::map<Labels, Source> by_labels;
   for (auto& [all_labels, values] : offsets) {
     if (std::ranges::none_of(values, is_recorded)) continue;
+    Scope scope{&exporter, ""};
+    scope.has_exported_group = all_labels.contains(fmt::format("exported_{}", exporter.group_label));
+    const std::string group_label = scope.group_label();
     Labels labels = all_labels;
-    std::erase_if(labels, [&](const auto& one) { return one.first == exporter.group_label || one.first == "topic"; });
-    Source& source = by_labels.try_emplace(labels, Source{&exporter, labels}).first->second;
-    source.offsets[{label_of(all_labels, exporter.group_label), label_of(all_labels, "topic")}] = std::move(values);
+    std::erase_if(labels,
+                  [&](const auto& one) { return one.first == group_label || one.first == exporter.topic_label; });
+    Source& source =
+        by_labels.try_emplace(labels, Source{&exporter, labels, {}, scope.has_exported_group}).first->second;
+    source.offsets[{label_of(all_labels, group_label), label_of(all_labels, exporter.topic_label)}] = std::move(values);
   }
   std::vector<Source> sources;
   sources.reserve(by_labels.size());
@@ -179,15 +211,19 @@ std::vector<Cluster> find_clusters(const std::vector<Source>& sources, const Gri
   for (const Merged& merged : merge_sources(sources, grid, cluster_label)) {
     Cluster& cluster = clusters.emplace_back();
     cluster.exporter = longest_record(merged);
-    std::vector<const Source*> own, others;
+    std::vector<const Source*> own, others, all_others;
     for (const Source& source : sources) {
-      if (source.exporter == cluster.exporter)
-        (std::ranges::count(merged.sources, &source) > 0 ? own : others).push_back(&source);
+      const bool is_own = std::ranges::count(merged.sources, &source) > 0;
+      if (source.exporter == cluster.exporter) (is_own ? own : others).push_back(&source);
+      if (!is_own && source.exporter->is_kafka == cluster.exporter->is_kafka) all_others.push_back(&source);
     }
     for (const Source* source : own) {
       for (const auto& [key, values] : source->offsets) cluster.groups[key.first].insert(key.second);
     }
+    cluster.idle_groups = idle_groups_of(own);
+    cluster.has_exported_group = own.back()->has_exported_group;
     cluster.matchers = matchers_of(own, others, cluster_label);
+    cluster.identity = matchers_of(own, all_others, cluster_label);
     cluster.name = name_of(cluster, own.front()->labels, cluster_label);
     if (const int uses = ++name_uses[cluster.name]; uses > 1) cluster.name += fmt::format(" ({})", uses);
   }

@@ -13,13 +13,17 @@ struct Source {
   const Exporter* exporter = nullptr;
   Labels labels;
   std::map<GroupAndTopic, Values> offsets{};  // on the grid that all sources share
+  bool has_exported_group = false;            // as in Scope
 };
 
 struct Cluster {
   std::string name;
   const Exporter* exporter = nullptr;   // the one with the longest record
   Matchers matchers;                    // they exclude the other clusters' series
+  Matchers identity;                    // they also exclude the clusters that other exporters record
   std::map<std::string, Names> groups;  // with their topics
+  Names idle_groups;                    // All samples of their offsets are equal, and there are several.
+  bool has_exported_group = false;
 };
 
 // Splits the result of Scope::committed_by_source() or produced_by_source().

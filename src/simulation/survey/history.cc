@@ -3,15 +3,16 @@
 #include <algorithm>
 #include <cmath>
 #include <limits>
-#include <optional>
 
 #include "survey/offsets.h"
+#include "survey/waits.h"
 
 namespace gantry::survey {
 namespace {
 
 constexpr double kNotCovered = std::numeric_limits<double>::quiet_NaN();
 constexpr double kLeftAfterSeconds = 86'400;  // without a commit; or half of a shorter history
+constexpr double kDominantTopicShare = 0.9;
 
 // The exporter's lag is better than the difference of two sums: both of its offsets are from one moment, and it leaves
 // out partitions without a commit.
@@ -74,14 +75,59 @@ std::vector<bool> add_topics(const GroupHistory& history, GroupFlow& flow) {
   return is_read;
 }
 
-// The messages that were consumed within `steps` from the start of step `first`. Empty if the record ends before that.
-std::optional<double> consumed_within(const GroupFlow& flow, const Flow& topic, std::size_t first, double steps) {
-  double consumed = 0;
-  for (std::size_t i = first; steps > 0 && consumed < topic.lag[first]; ++i, --steps) {
-    if (i == flow.members.size() || std::isnan(flow.members[i])) return std::nullopt;
-    consumed += topic.consumed[i] * std::min(1.0, steps);
+// What arrives is either consumed or adds to the lag. If that often fails, some partitions are missing from one series.
+// A reset of offsets breaks the rule only once.
+Result<void> check_balance(const GroupFlow& flow) {
+  constexpr std::size_t kBlockSteps = 60;
+  constexpr double kErrorShareMax = 0.1, kErrorMessagesMax = 20, kWrongBlockShareMax = 0.1;
+  const Flow& total = flow.total;
+  double blocks = 0, too_few = 0, too_many = 0;
+  for (std::size_t first = 0; first < total.lag.size(); first += kBlockSteps) {
+    double arrived = 0, accounted = 0;
+    for (std::size_t i = first; i < first + kBlockSteps && i + 1 < total.lag.size(); ++i) {
+      if (std::isnan(flow.members[i] + flow.members[i + 1])) continue;
+      arrived += total.arrived[i];
+      accounted += total.consumed[i] + total.lag[i + 1] - total.lag[i];
+    }
+    const double larger = std::max(arrived, accounted);
+    if (larger <= kErrorMessagesMax) continue;
+    ++blocks;
+    if (std::abs(arrived - accounted) > kErrorShareMax * larger + kErrorMessagesMax)
+      ++(arrived < accounted ? too_few : too_many);
   }
-  return consumed;
+  if (too_few + too_many <= std::max(2.0, kWrongBlockShareMax * blocks) && too_few + too_many <= blocks / 2) return {};
+  if (too_few > too_many)
+    return fail(Errc::not_found, "it consumed more than arrived, so Prometheus lacks some of its topics' end offsets");
+  return fail(Errc::not_found,
+              "more arrived than its commits and its lag show, as when some partitions have no commits");
+}
+
+void add_hot_partition(const HotPartition& recorded, const Flow& topic, GroupFlow& flow) {
+  const TopicHistory part{recorded.produced, recorded.committed};
+  Flow hot{messages_by_step(part.produced, flow.grid), messages_by_step(part.committed, flow.grid),
+           lag_of(part, flow.grid)};
+  for (std::size_t i = 0; i < hot.lag.size(); ++i) {
+    const auto within = [&](double own, double whole) {
+      return std::isnan(own) ? whole * recorded.skew.hot_share : std::min(own, whole);
+    };
+    hot.arrived[i] = within(hot.arrived[i], topic.arrived[i]);
+    hot.consumed[i] = within(hot.consumed[i], topic.consumed[i]);
+    hot.lag[i] = within(hot.lag[i], topic.lag[i]);
+  }
+  leave_out_handled_lag(hot, 1, flow.grid);
+  flow.hot = std::move(hot);
+  flow.skew = recorded.skew;
+}
+
+void keep_waiting_messages(const GroupHistory& history, GroupFlow& flow) {
+  std::ranges::fill(flow.total.lag, 0);
+  for (auto& [name, topic] : flow.topics) {
+    const TopicHistory& recorded = history.topics.at(name);
+    if (recorded.hot && sum_of(topic.arrived) >= kDominantTopicShare * sum_of(flow.total.arrived))
+      add_hot_partition(*recorded.hot, topic, flow);
+    leave_out_handled_lag(topic, history.is_kafka ? recorded.queues : 0, flow.grid);
+    std::ranges::transform(flow.total.lag, topic.lag, flow.total.lag.begin(), std::plus<>());
+  }
 }
 
 }  // namespace
@@ -104,7 +150,7 @@ Result<GroupFlow> flow_of(const GroupHistory& history) {
   // The count at a point is the most in the step that ends there.
   flow.members.erase(flow.members.begin());
   const std::vector<bool> is_read = add_topics(history, flow);
-  if (flow.topics.empty()) return fail(Errc::not_found, "its committed offsets never moved");
+  if (flow.topics.empty()) return fail(Errc::not_found, "{}", kNeverMoved);
   for (std::size_t i = 0; i < steps; ++i) {
     if (!is_read[i]) flow.members[i] = kNotCovered;
     for (auto& [name, topic] : flow.topics) {
@@ -114,22 +160,9 @@ Result<GroupFlow> flow_of(const GroupHistory& history) {
       flow.total.lag[i] += topic.lag[i];
     }
   }
+  if (const auto balanced = check_balance(flow); !balanced) return std::unexpected(balanced.error());
+  keep_waiting_messages(history, flow);
   return flow;
-}
-
-double late_share_of(const GroupFlow& flow, double target_s) {
-  double late = 0, all = 0;
-  for (const auto& [name, topic] : flow.topics) {
-    for (std::size_t i = 1; i < topic.lag.size(); ++i) {
-      // A message that arrives at this point waits until the whole lag before it has been consumed.
-      const auto consumed = consumed_within(flow, topic, i, target_s / flow.grid.step_s());
-      if (!consumed) continue;
-      const double arrived = (topic.arrived[i - 1] + topic.arrived[i]) / 2;
-      all += arrived;
-      if (*consumed < topic.lag[i]) late += arrived;
-    }
-  }
-  return all > 0 ? late / all : 0;
 }
 
 }  // namespace gantry::survey

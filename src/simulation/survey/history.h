@@ -1,9 +1,23 @@
 // What Prometheus has recorded of one group, and the flow of messages that follows from it.
 #pragma once
 
+#include <optional>
+
 #include "survey/queries.h"
 
 namespace gantry::survey {
+
+// How a topic's messages are spread, if one partition has far more than its share.
+struct Skew {
+  double hot_share = 0;    // of the busiest partition
+  double usual_share = 0;  // the median
+};
+
+struct HotPartition {
+  Skew skew;
+  Values produced;
+  Values committed;
+};
 
 // Each has a value for every point of the grid, or is empty if Prometheus lacks the series.
 struct TopicHistory {
@@ -11,6 +25,7 @@ struct TopicHistory {
   Values committed;
   Values lag{};
   std::int32_t queues = 0;  // or partitions; 0: unknown
+  std::optional<HotPartition> hot{};
 };
 
 struct GroupHistory {
@@ -20,14 +35,15 @@ struct GroupHistory {
   Grid grid{};
   Values members{};
   std::map<std::string, TopicHistory> topics{};
-  std::string failure{};  // why it could not be read
+  std::string failure{};  // why its queries failed
+  std::string skipped{};  // why it was not read
 };
 
 // One value for each step. A step that is not covered has 0.
 struct Flow {
   Values arrived;
   Values consumed;
-  Values lag;  // at the start of the step
+  Values lag;  // at the start of the step; in a GroupFlow, only the messages that still wait
 };
 
 struct GroupFlow {
@@ -35,14 +51,15 @@ struct GroupFlow {
   Values members;  // the most in each step; NaN for a step that the series do not cover
   std::map<std::string, Flow> topics;
   Flow total;
-  Names left_topics;  // Their messages do not count after their last commit, if they have one.
+  Names left_topics;          // Their messages do not count after their last commit, if they have one.
+  std::optional<Flow> hot{};  // a part of `total`, if one topic has nearly all messages and a hot partition
+  Skew skew{};
 };
 
-// Errors: not_found, with the reason why the history shows no flow.
+// Errors: not_found, with the reason why the history shows no flow, or only a part of it.
 Result<GroupFlow> flow_of(const GroupHistory& history);
 
-// The share of the arrivals that waited longer than the target, if each topic was consumed in order.
-double late_share_of(const GroupFlow& flow, double target_s);
+inline constexpr const char* kNeverMoved = "its committed offsets never moved";
 
 double sum_of(std::span<const double> values);  // without the unknown ones
 

@@ -6,7 +6,6 @@
 #include <cmath>
 
 #include "base/escape.h"
-#include "base/words.h"
 #include "simulator/html.h"
 
 namespace gantry::survey {
@@ -42,7 +41,24 @@ svg { display: block; width: 100%; margin-top: 8px; } text { font-size: 11px; fi
 line { stroke: #8883; } path { fill: none; stroke-width: 1.5; stroke-linejoin: round; }
 path.real { stroke: #7d8590; } path.predicted { stroke: var(--blue); } path.between { fill: #2da44e26; }
 .legend { margin-bottom: 10px; } .legend span { margin-right: 18px; }
-.legend i { display: inline-block; width: 16px; height: 3px; margin-right: 6px; vertical-align: middle; }
+.legend i { display: inline-block; width: 16px; margin-right: 6px; vertical-align: middle; border-top: 3px solid; }
+@media screen and (max-width: 900px) {
+  h1 { font-size: 20px; } table, thead, tbody { display: block; }
+  thead tr { display: flex; flex-wrap: wrap; gap: 6px; padding: 6px 2px; }
+  th { border: 1px solid #8884; border-radius: 14px; padding: 3px 10px; }
+  tbody tr { display: grid; grid-template-columns: repeat(3, 1fr); border-bottom: 1px solid #8884; padding: 8px 0; }
+  td { border: 0; padding: 3px 6px 3px 0; text-align: left; white-space: normal; overflow-wrap: anywhere; }
+  td:first-child { grid-column: 1 / -1; order: -2; font-weight: 600; } td.saving { order: -1; font-weight: 600; }
+  td[data-label]::before { content: attr(data-label); display: block; font-size: 12px; font-weight: 400; opacity: .72; }
+}
+@media screen and (max-width: 520px) { text { font-size: 18px; } }
+@media print {
+  :root { color-scheme: light; font-size: 12px; } body { margin: 0; padding: 0; } h1 { font-size: 20px; }
+  .cards { grid-template-columns: repeat(4, 1fr); } .cards b { font-size: 20px; } .hint { display: none; }
+  .charts { grid-template-columns: 1fr 1fr; } text { font-size: 16px; } h2, .legend { break-after: avoid; }
+  .scroll { overflow: visible; } tr { break-inside: avoid; } th { font-size: 10px; }
+  th, td { padding: 4px; white-space: normal; } td:first-child { min-width: 110px; } td.text { overflow-wrap: anywhere; }
+}
 </style></head><body>
 )";
 
@@ -62,37 +78,45 @@ headings.forEach((heading, column) => heading.addEventListener('click', () => {
 </script></body></html>
 )";
 
-// The plot area within a view box of 520 x 170.
-constexpr double kLeft = 32, kWidth = 482, kBottom = 148, kHeight = 140;
+// The plot area within a view box of 520 x 178.
+constexpr double kLeft = 44, kWidth = 470, kBottom = 150, kHeight = 138;
 
 std::string html_text(std::string_view text) { return simulator::escape_html(escape_line(text)); }
+
+std::string with_capital(std::string_view text) { return in_capitals(text.substr(0, 1)) + std::string(text.substr(1)); }
 
 std::string card(std::string_view label, std::string_view figure, std::string_view detail, bool is_saving = false) {
   return fmt::format("<div>{}<b{}>{}</b><small>{}</small></div>\n", label, is_saving ? R"( class="saved")" : "", figure,
                      detail);
 }
 
-std::string cards(const Survey& survey) {
+std::string cards(const Survey& survey, const std::vector<Row>& rows, const Terms& terms) {
   const Total total = total_of(survey);
   if (total.replica_hours == 0) return {};
   const double hours = static_cast<double>(survey.grid.points - 1) * survey.grid.step_s() / 3'600;
-  const auto mean = [&](double replica_hours) {
-    return fmt::format("replica-hours, or {} replicas on average", hours_text(replica_hours / hours));
+  const auto usage_card = [&](std::string_view label, double replica_hours) {
+    return card(label, hours_text(replica_hours),
+                fmt::format("{0}-hours, or {1} {0}s on average", terms.replica, hours_text(replica_hours / hours)));
   };
   const double saved = total.saved_hours();
   const char* saving_label = total.is_lower_bound ? "Saving, at least" : "Saving";
-  const auto late_groups = [&](std::optional<Usage> GroupResult::* usage) {
-    return std::ranges::count_if(survey.groups, [&](const GroupResult& group) {
-      return group.predicted && (group.*usage)->late_share > kLateShareMax;
-    });
-  };
-  return "<div class=\"cards\">\n" + card("As it ran", hours_text(total.replica_hours), mean(total.replica_hours)) +
-         card("With a delay target", hours_text(total.predicted_replica_hours), mean(total.predicted_replica_hours)) +
+  std::int64_t late_today = 0, newly_late = 0;
+  for (const Row& row : rows) {
+    if (!row.estimate->predicted) continue;
+    const bool is_late = row.estimate->real->late_share > kLateShareMax;
+    late_today += is_late ? 1 : 0;
+    newly_late += !is_late && row.estimate->misses_target() ? 1 : 0;
+  }
+  std::string late_detail = "with over 1 % of their messages late";
+  if (newly_late > 0) late_detail += fmt::format("; {} met it as it ran", newly_late);
+  if (total.maybe_late > 0) late_detail += fmt::format("; {} more might miss it", total.maybe_late);
+  return "<div class=\"cards\">\n" +
          card(saved < 0 ? "Extra cost" : saving_label, percent_text(std::abs(saved) / total.replica_hours),
-              hours_text(std::abs(saved)) + " replica-hours", saved > 0) +
-         card("Groups that miss the target",
-              fmt::format("{} &rarr; {}", late_groups(&GroupResult::real), late_groups(&GroupResult::predicted)),
-              "with over 1 % of their messages late") +
+              fmt::format("{} {}-hours", hours_text(std::abs(saved)), terms.replica), saved > 0) +
+         usage_card("As it ran", total.replica_hours) +
+         usage_card(fmt::format("With {}", terms.policy), total.predicted_replica_hours) +
+         card(with_capital(terms.subject) + "s that miss the target",
+              fmt::format("{} &rarr; {}", late_today, total.missing_target), late_detail) +
          "</div>\n";
 }
 
@@ -105,7 +129,7 @@ std::string chart_axes(const Grid& grid, double top) {
     const char* inner_anchor = part == 0 ? "start" : "middle";
     svg += fmt::format(R"(<line x1="{0}" x2="{1}" y1="{2}" y2="{2}"/>)"
                        R"(<text x="{0}" y="{2}" dx="-6" dy="4" text-anchor="end">{3:g}</text>)"
-                       R"(<text x="{4}" y="165" text-anchor="{5}">{6}</text>)",
+                       R"(<text x="{4}" y="173" text-anchor="{5}">{6}</text>)",
                        kLeft, kLeft + kWidth, kBottom - part * kHeight, part * top, kLeft + part * kWidth,
                        part == 1 ? "end" : inner_anchor,
                        length_ms < kDatesFromMs ? fmt::format("{:%b %d %H:%M}", time) : fmt::format("{:%b %d}", time));
@@ -114,10 +138,10 @@ std::string chart_axes(const Grid& grid, double top) {
 }
 
 // Two lines and the area between them, for each run of covered points.
-std::string chart_svg(const GroupResult& group) {
+std::string chart_svg(const Estimate& group) {
   double peak = 0;
   for (const auto& point : group.chart) {
-    if (point) peak = std::max({peak, point->members, point->predicted_replicas});
+    if (point) peak = std::max({peak, point->replicas, point->predicted_replicas});
   }
   const double top = simulator::round_axis_top(peak * 1.05);
   const auto at = [&](std::size_t i, double value) {
@@ -129,75 +153,97 @@ std::string chart_svg(const GroupResult& group) {
     std::string real, predicted, saved_backwards;
     for (; i < group.chart.size() && group.chart[i]; ++i) {
       const ChartPoint& point = *group.chart[i];
-      real += at(i, point.members);
+      real += at(i, point.replicas);
       predicted += at(i, point.predicted_replicas);
-      saved_backwards.insert(0, at(i, std::min(point.members, point.predicted_replicas)));
+      saved_backwards.insert(0, at(i, std::min(point.replicas, point.predicted_replicas)));
     }
     if (real.empty()) continue;
     paths += fmt::format(R"(<path class="between" d="M{0}{2}Z"/><path class="real" d="M{0}"/>)"
                          R"(<path class="predicted" d="M{1}"/>)",
                          real, predicted, saved_backwards);
   }
-  return fmt::format(R"(<svg viewBox="0 0 520 170" role="img" aria-label="Real and predicted replicas">{}{}</svg>)",
+  return fmt::format(R"(<svg viewBox="0 0 520 178" role="img" aria-label="Real and predicted replicas">{}{}</svg>)",
                      chart_axes(group.grid, top), paths);
 }
 
-std::string charts(const Survey& survey) {
+// The swatches are borders, because browsers print no backgrounds.
+std::string charts(const std::vector<Row>& rows, const Terms& terms) {
   std::string sections;
-  for (const GroupResult& group : std::span(survey.groups).first(std::min(kChartsMax, survey.groups.size()))) {
-    if (group.saved_hours() <= 0) continue;
+  std::size_t count = 0;
+  for (const Row& row : rows) {
+    const Estimate& one = *row.estimate;
+    if (one.saved_hours() <= 0 || !one.meets_target() || ++count > kChartsMax) continue;
     sections += fmt::format(
-        "<section><h3>{} <small>{}</small></h3>\n<p>Saves <b class=\"saved\">{}</b>: {} replica-hours instead of "
-        "{}.</p>\n"
+        "<section><h3>{} <small>{}</small></h3>\n<p>Saves <b class=\"saved\">{}</b>: {} {}-hours instead of {}.</p>\n"
         "{}</section>\n",
-        html_text(group.group), html_text(group.cluster), saving_text(group),
-        hours_text(group.predicted->replica_hours), hours_text(group.real->replica_hours), chart_svg(group));
+        html_text(row.name), html_text(row.place), saving_text(one), hours_text(one.predicted->replica_hours),
+        terms.replica, hours_text(one.real->replica_hours), chart_svg(one));
   }
   if (sections.empty()) return {};
-  return R"(<h2>The largest savings</h2>
-<p class="legend"><span><i style="background: #7d8590"></i>Replicas as it ran</span>
-<span><i style="background: #2f81f7"></i>With a delay target</span>
-<span><i style="background: #2da44e26; height: 12px"></i>Saved</span></p>
-<div class="charts">)" +
-         sections + "</div>\n";
+  return fmt::format(R"(<h2>The largest savings</h2>
+<p class="legend"><span><i style="border-color: #7d8590"></i>{}s as it ran</span>
+<span><i style="border-color: #2f81f7"></i>With {}</span>
+<span><i style="border-top: 12px solid #2da44e26"></i>Saved</span></p>
+<div class="charts">{}</div>
+)",
+                     with_capital(terms.replica), terms.policy, sections);
 }
 
-std::string number_cell(double key, std::string_view text, bool warns = false) {
-  return fmt::format(R"(<td data-key="{:.6g}"{}>{}</td>)", key, warns ? R"( class="late")" : "", text);
+struct Cell {
+  std::string heading;
+  double key = 0;
+  std::string text;
+  std::string_view style{};
+};
+
+std::vector<Cell> number_cells(const Row& row, const Terms& terms) {
+  const Estimate& one = *row.estimate;
+  const Usage &real = *one.real, &predicted = *one.predicted;
+  return {
+      {with_capital(terms.replica) + "-hours", real.replica_hours, hours_text(real.replica_hours)},
+      {"Predicted", predicted.replica_hours, hours_text(predicted.replica_hours)},
+      {"Hours saved", one.saved_hours(), hours_text(one.saved_hours())},
+      {"Saving", one.saving_share(), saving_text(one), "saving"},
+      {"Late", real.late_share, percent_text(real.late_share), real.late_share > kLateShareMax ? "late" : ""},
+      {"Predicted late", predicted.late_share, predicted_late_text(one), one.meets_target() ? "" : "late"},
+      {with_capital(terms.extra), row.extra, row.extra_text},
+  };
 }
 
-std::string group_row(const GroupResult& group, const Assumptions& assumptions) {
-  const Usage &real = *group.real, &predicted = *group.predicted;
+// On a narrow screen, each row becomes a block whose cells show their headings.
+std::string table_row(const Row& row, const Terms& terms) {
   std::string notes;
-  for (const std::string& note : group.notes) notes += fmt::format("<small>{}</small>", html_text(note));
-  std::string row = fmt::format(
-      R"(<tr><td class="text" data-key="{0}"><details><summary>{0}</summary><code>{1}</code></details>{2}</td>)"
-      R"(<td class="text" data-key="{3}">{3}</td>)",
-      html_text(group.group), html_text(init_command(group, assumptions)), notes, html_text(group.cluster));
-  for (const double hours : {real.replica_hours, predicted.replica_hours, group.saved_hours()})
-    row += number_cell(hours, hours_text(hours));
-  row += number_cell(group.saving_share(), saving_text(group));
-  for (const double share : {real.late_share, predicted.late_share})
-    row += number_cell(share, percent_text(share), share > kLateShareMax);
-  return row + number_cell(group.rate.per_member, rate_text(group.rate)) + "</tr>\n";
+  for (const std::string& note : row.estimate->notes) notes += fmt::format("<small>{}</small>", html_text(note));
+  std::string cells =
+      fmt::format(R"(<td class="text" data-key="{0}"><details><summary>{0}</summary><code>{1}</code></details>{2}</td>)"
+                  R"(<td class="text" data-label="{4}" data-key="{3}">{3}</td>)",
+                  html_text(row.name), html_text(row.detail), notes, html_text(row.place), with_capital(terms.place));
+  for (const Cell& cell : number_cells(row, terms)) {
+    cells += fmt::format(R"(<td class="{}" data-label="{}" data-key="{:.6g}">{}</td>)", cell.style, cell.heading,
+                         cell.key, cell.text);
+  }
+  return "<tr>" + cells + "</tr>\n";
 }
 
-std::string group_table(const Survey& survey) {
-  std::string rows;
-  for (const GroupResult& group : survey.groups) {
-    if (group.predicted) rows += group_row(group, survey.assumptions);
+std::string group_table(const std::vector<Row>& rows, const Terms& terms) {
+  if (rows.empty() || !rows.front().estimate->predicted) return {};
+  std::string headings, body;
+  for (const Cell& cell : number_cells(rows.front(), terms)) {
+    headings += fmt::format("<th{}><button>{}</button></th>",
+                            cell.heading == "Hours saved" ? R"( aria-sort="descending")" : "", cell.heading);
   }
-  if (rows.empty()) return {};
-  return R"(<h2>Groups</h2>
-<p class="quiet">Select a heading to sort, or a group to see its next command.</p>
+  for (const Row& row : rows) {
+    if (row.estimate->predicted) body += table_row(row, terms);
+  }
+  return fmt::format(R"(<h2>{0}s</h2>
+<p class="quiet hint">Select a heading to sort, or a name to see more.</p>
 <div class="scroll"><table id="groups"><thead><tr>
-<th class="text"><button>Group</button></th><th class="text"><button>Cluster</button></th>
-<th><button>Replica-hours</button></th><th><button>Predicted</button></th>
-<th aria-sort="descending"><button>Hours saved</button></th><th><button>Saving</button></th>
-<th><button>Late</button></th><th><button>Predicted late</button></th><th><button>Messages/s per member</button></th>
+<th class="text"><button>{0}</button></th><th class="text"><button>{1}</button></th>
+{2}
 </tr></thead><tbody>
-)" + rows +
-         "</tbody></table></div>\n";
+{3}</tbody></table></div>
+)",
+                     with_capital(terms.subject), with_capital(terms.place), headings, body);
 }
 
 std::string list_section(std::string_view heading, const std::vector<std::string>& items) {
@@ -210,20 +256,19 @@ std::string list_section(std::string_view heading, const std::vector<std::string
 }  // namespace
 
 std::string survey_html(const Survey& survey) {
-  std::vector<std::string> unpredicted;
-  for (const GroupResult& group : survey.groups) {
-    if (!group.predicted) unpredicted.push_back(fmt::format("{} in {}: {}.", group.group, group.cluster, group.reason));
-  }
+  const std::vector<Row> rows = rows_of(survey);
+  const Terms terms = terms_of(survey);
   std::string page(kSurveyHead);
   page += fmt::format("<p class=\"quiet\">Gantry survey of {} &middot; {} &middot; {}</p>\n<h1>{}</h1>\n",
-                      plural(std::ssize(survey.groups), "consumer group"), html_text(survey.origin),
-                      period_text(survey.grid), html_text(headline(survey)));
-  page += cards(survey);
+                      subject_text(survey), html_text(survey.origin), period_text(survey.grid),
+                      html_text(headline(survey)));
+  page += cards(survey, rows, terms);
   page +=
       "<p class=\"quiet\" style=\"margin-top: 12px\">With a delay target, Gantry adds and removes consumers so that "
       "messages wait no longer than the target. These figures are a simulation on the recorded traffic.</p>\n";
-  page += list_section("Warnings", survey.warnings) + charts(survey) + group_table(survey);
-  page += list_section("No prediction", unpredicted) + list_section("What this rests on", basis_sentences(survey));
+  page += list_section("Warnings", survey.warnings) + charts(rows, terms) + group_table(rows, terms);
+  page +=
+      list_section("No prediction", reason_lines(survey)) + list_section("What this rests on", basis_sentences(survey));
   return page + std::string(kSurveyEnd);
 }
 

@@ -5,7 +5,7 @@
 
 namespace gantry::survey {
 
-// One file without external resources. Only the sorting of its table needs a script.
+// The survey must be ranked. One file without external resources. Only the sorting of its table needs a script.
 std::string survey_html(const Survey& survey);
 
 }  // namespace gantry::survey

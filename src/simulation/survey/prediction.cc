@@ -3,30 +3,26 @@
 #include <algorithm>
 #include <cmath>
 
-#include "base/list_text.h"
-#include "base/words.h"
-#include "simulator/report.h"
+#include "survey/group_model.h"
 #include "survey/thinning.h"
 
 namespace gantry::survey {
 namespace {
 
-constexpr double kCoveredSecondsMin = 1'800;
-constexpr double kMemberlessShareMax = 0.05;  // of the consumed messages
-constexpr double kSkippedFactor = 1.5;        // Offsets that advance this much faster than proven show no work.
-constexpr double kMajorTopicShare = 0.1;
 constexpr double kSavingShareMin = 0.01;
-constexpr std::int32_t kDefaultReplicasMax = 100;  // as in `gantry init`
-constexpr std::int32_t kModelledQueuesMax = 10'000;
+constexpr double kDefaultReplicasMax = 100;  // as in `gantry init`
 constexpr double kLagThresholdMin = 10;
+constexpr double kSpareFactor = 1.05;  // Members that never fell behind were not busy all the time.
 constexpr std::int64_t kCommitIntervalMs = 5'000;
 
 // What `gantry init` writes for a group whose capacity it could not measure.
-simulator::Policy delay_target(const GroupResult& group, std::int32_t replicas_max, double target_s) {
+simulator::Policy delay_target(const GroupResult& group, const GroupModel& model, double target_s) {
   const double threshold = std::max(kLagThresholdMin, std::round(group.rate.per_member * target_s / 2));
+  double replicas_max = kDefaultReplicasMax;
+  for (const double members : model.members) replicas_max = std::fmax(replicas_max, members);
   simulator::Policy policy;
   policy.spec.min_replica_count = 1;
-  policy.spec.max_replica_count = replicas_max;
+  policy.spec.max_replica_count = static_cast<std::int32_t>(std::min<double>(group.queues, replicas_max));
   policy.spec.has_behavior = false;
   policy.spec.triggers.push_back({"s0", 0, {{"lag", scaling::TargetType::average_value, threshold}}});
   policy.triggers.push_back({.lag_threshold = threshold, .lag_at_commit = group.is_kafka, .is_kafka = group.is_kafka});
@@ -36,175 +32,166 @@ simulator::Policy delay_target(const GroupResult& group, std::int32_t replicas_m
 
 class Predictor {
  public:
-  Predictor(const GroupHistory& history, const Assumptions& assumptions, GroupFlow flow, GroupResult& result)
-      : history_(history), assumptions_(assumptions), flow_(std::move(flow)), result_(result) {
-    for (std::size_t i = 0; i < flow_.members.size(); ++i) {
-      if (std::isnan(flow_.members[i])) continue;
-      covered_.push_back(i);
-      peak_members_ = std::max(peak_members_, std::min<double>(kModelledQueuesMax, flow_.members[i]));
+  Predictor(const GroupModel& model, const Assumptions& assumptions, simulator::Policy policy, GroupResult& result)
+      : model_(model),
+        assumptions_(assumptions),
+        policy_(std::move(policy)),
+        result_(result),
+        members_per_replica_(policy_.triggers.front().delay.consumers_per_replica) {
+    sizes_.real = model.members;
+    for (std::size_t i = 0; i < sizes_.real.size(); ++i) {
+      sizes_.real[i] = std::ceil(sizes_.real[i] / members_per_replica_);
+      if (!std::isnan(sizes_.real[i])) covered_.push_back(i);
     }
+    describe_workload();
   }
 
-  Result<void> run() {
-    describe_history();
-    if (covered_seconds() < kCoveredSecondsMin)
-      return fail(Errc::not_found, "its series cover less than {}", simulator::duration_text(kCoveredSecondsMin));
-    if (memberless_messages() > kMemberlessShareMax * sum_of(flow_.total.consumed)) {
-      return fail(Errc::not_found, "its offsets advance while the exporter shows no members, as with {}",
-                  history_.is_kafka ? "KIP-848 or assign()" : "consumers behind Apache's proxy");
+  // If the rate is only a lower bound, the history cannot show that the group needs more than it has. Without
+  // `has_own_limits`, the policy's limits are only the survey's assumption.
+  Sizes run(bool has_own_limits) {
+    const Simulated simulated = simulate();
+    sizes_.predicted = has_own_limits ? within_limits(sizes_.real, policy_.spec) : sizes_.real;
+    result_.predicted = result_.real;
+    const bool is_cut =
+        std::ranges::any_of(covered_, [&](std::size_t i) { return sizes_.predicted[i] < sizes_.real[i]; });
+    if (!result_.is_lower_bound || is_cut ||
+        sum_of(simulated.replicas) < (1 - kSavingShareMin) * sum_of(sizes_.predicted)) {
+      for (std::size_t i = 0; i < covered_.size(); ++i) sizes_.predicted[covered_[i]] = simulated.replicas[i];
+      count_late(simulated);
     }
-    count_queues();
-    result_.rate = proven_rate(flow_.total, workers_, flow_.grid);
-    if (result_.rate.per_member > 0) leave_out_skipped_messages();
-    result_.real = {sum_of(flow_.members) * step_s() / 3'600, late_share_of(flow_, target_s())};
-    if (result_.rate.per_member == 0)
-      return fail(Errc::not_found, "it consumed too rarely or too briefly to prove a rate");
-    if (result_.rate.rests_on_one_backlog)
-      note("Its rate rests on one backlog. If the members skipped those messages, the saving is too high.");
-    simulate();
-    return {};
+    if (result_.may_be_late) count_late_with_spare_time();
+    result_.set_sizes(sizes_);
+    return std::move(sizes_);
   }
 
  private:
-  double step_s() const { return flow_.grid.step_s(); }
-  double target_s() const { return static_cast<double>(assumptions_.target_delay_ms) / 1'000; }
-  double covered_seconds() const { return static_cast<double>(covered_.size()) * step_s(); }
-  void note(std::string sentence) { result_.notes.push_back(std::move(sentence)); }
+  double step_s() const { return result_.grid.step_s(); }
 
-  void describe_history() {
-    result_.covered_hours = covered_seconds() / 3'600;
-    if (!flow_.left_topics.empty())
-      note(fmt::format("Its commits have stopped in {}, so later messages there are left out.",
-                       list_text(flow_.left_topics)));
-    if (static_cast<double>(covered_.size()) < 0.95 * static_cast<double>(flow_.members.size()))
-      note(fmt::format("Its figures cover only {}.", simulator::duration_text(covered_seconds())));
-  }
-
-  double memberless_messages() const {
-    double messages = 0;
-    for (const std::size_t i : covered_) {
-      if (flow_.members[i] == 0 && (i == 0 || !(flow_.members[i - 1] > 0))) messages += flow_.total.consumed[i];
+  // The simulator's replica is one member. A pod of several becomes one member that reads bundles of partitions, each
+  // of which its members read side by side.
+  void describe_workload() {
+    const double queues = result_.queues, bundles = std::ceil(queues / members_per_replica_);
+    const double bundle = policy_.shared_queues ? members_per_replica_ : queues / bundles;
+    scaling::ScaledObjectSpec& spec = policy_.spec;
+    const double first_size = std::clamp<double>(sizes_.real[covered_.front()], spec.min_replica_count,
+                                                 std::max(spec.min_replica_count, spec.max_replica_count));
+    workload_ = {.capacity = result_.rate.per_member * bundle,
+                 .startup_ms = assumptions_.startup_ms,
+                 .rebalance_pause_ms = assumptions_.rebalance_pause_ms,
+                 .partitions = static_cast<std::int32_t>(bundles),
+                 .initial_replicas = static_cast<std::int32_t>(first_size),
+                 .commit_interval_ms = std::max(kCommitIntervalMs, policy_.commit_interval_ms)};
+    if (model_.skew && queues > 1) {
+      // A bundle is as late as its busiest partition, so it counts as if all its partitions were that busy.
+      const double hot = bundle * model_.skew->hot_share, other = bundle * (1 - model_.skew->hot_share) / (queues - 1);
+      load_factor_ = hot + (bundles - 1) * other;
+      workload_.hot_share = std::clamp((hot - other) / load_factor_, 0.0, 0.999);
     }
-    return messages;
-  }
-
-  void count_queues() {
-    const auto members = static_cast<std::int32_t>(std::ceil(peak_members_));
-    std::int32_t most = 0, all = 0;
-    bool knows_all = true;
-    for (const auto& [name, topic] : flow_.topics) {
-      std::int32_t queues = history_.topics.at(name).queues;
-      if (queues == 0 && !history_.is_kafka) queues = assumptions_.queues.value_or(0);
-      knows_all &= queues > 0;
-      most = std::max(most, queues);
-      all += queues;
-    }
-    workers_ = flow_.members;
-    if (history_.is_kafka && knows_all) {
-      // A member without a partition is idle.
-      for (const std::size_t i : covered_) workers_[i] = std::min<double>(workers_[i], all);
-      result_.queues = members > most ? all : most;
-    } else {
-      // More members than queues can all work if they use POP.
-      result_.queues = std::max(most, members);
-    }
-    result_.queues = std::clamp(result_.queues, 1, kModelledQueuesMax);
-    if (most == 0)
-      note(fmt::format("Prometheus has no count of its queues, so {}, one for each member, are assumed; set --queues.",
-                       result_.queues));
-  }
-
-  // The members passed these messages within a step, so they were at most one step's work. A filter skipped them, or a
-  // part of a sum appeared.
-  void leave_out_skipped_messages() {
-    const Values& consumed = flow_.total.consumed;
-    for (const std::size_t i : covered_) {
-      const double limit = result_.rate.per_member * std::max(1.0, workers_[i]) * step_s();
-      if (consumed[i] <= limit * kSkippedFactor || flow_.total.arrived[i] <= limit) continue;
-      const double skipped =
-          consumed[i] - limit + (i + 1 < consumed.size() ? std::max(0.0, consumed[i + 1] - limit) : 0);
-      const double kept = std::max(limit, flow_.total.arrived[i] - skipped) / flow_.total.arrived[i];
-      flow_.total.arrived[i] *= kept;
-      for (auto& [name, topic] : flow_.topics) topic.arrived[i] *= kept;
+    // A threshold asks for up to one pod for each partition, and not for each bundle.
+    if (simulator::LagTrigger& trigger = policy_.triggers.front();
+        trigger.capped && !trigger.delay.target_s && bundles < queues && !policy_.shared_queues) {
+      trigger.capped = false;
+      spec.max_replica_count = std::max(spec.min_replica_count, std::min(spec.max_replica_count, result_.queues));
     }
   }
 
-  // One topic's messages can cost far more than another's. A topic that arrives as fast as the members have ever
-  // handled it therefore counts as a full load.
+  // In a slow spell, the time that the busy replicas lose counts as further messages.
   Values covered_rates() const {
-    Values arrived = flow_.total.arrived;
-    const double major_messages = kMajorTopicShare * sum_of(arrived);
-    for (const auto& [name, topic] : flow_.topics) {
-      if (flow_.topics.size() == 1 || sum_of(topic.arrived) < major_messages) continue;
-      const double own_rate = proven_rate(topic, workers_, flow_.grid).per_member;
-      if (own_rate == 0) continue;
-      for (const std::size_t i : covered_)
-        arrived[i] = std::max(arrived[i], topic.arrived[i] * result_.rate.per_member / own_rate);
-    }
+    const double most = workload_.capacity * useful_replicas(policy_, workload_);
     Values rates;
     rates.reserve(covered_.size());
-    for (const std::size_t i : covered_) rates.push_back(arrived[i] / step_s());
+    for (const std::size_t i : covered_) {
+      const double rate = model_.work[i] * load_factor_ / step_s(), speed = model_.speeds[i];
+      const double busy = rate > most * speed ? most : rate / std::max(speed, 1e-9);
+      rates.push_back(rate + busy * (1 - speed));
+    }
     return rates;
   }
 
-  void simulate() {
-    const auto members = static_cast<std::int32_t>(peak_members_);
-    const std::int32_t replicas_max = std::min(result_.queues, std::max(kDefaultReplicasMax, members));
-    const auto first_members = static_cast<std::int32_t>(std::min(peak_members_, flow_.members[covered_.front()]));
-    const simulator::Workload workload{.capacity = result_.rate.per_member,
-                                       .startup_ms = assumptions_.startup_ms,
-                                       .rebalance_pause_ms = assumptions_.rebalance_pause_ms,
-                                       .partitions = result_.queues,
-                                       .initial_replicas = std::clamp(first_members, 1, replicas_max),
-                                       .commit_interval_ms = kCommitIntervalMs};
-    const Simulated simulated = simulate_thinned(delay_target(result_, replicas_max, target_s()), workload,
-                                                 covered_rates(), flow_.grid, target_s() * 1'000);
-    // If the rate is only a lower bound, the history cannot show that the group needs more than it has.
-    const bool shows_change =
-        result_.rate.is_measured || simulated.replica_hours < (1 - kSavingShareMin) * result_.real->replica_hours;
-    result_.predicted = shows_change ? Usage{simulated.replica_hours, simulated.late_share} : result_.real;
-    if (shows_change) draw_chart(simulated.replicas);
+  Simulated simulate() const {
+    return simulate_thinned(policy_, workload_, covered_rates(), result_.grid, assumptions_.target_s() * 1'000);
   }
 
-  void draw_chart(const Values& replicas) {
-    const std::size_t steps = flow_.members.size(), points = std::min(kChartPointsMax, steps);
-    std::vector<ChartPoint> sums(points);
-    Values counts(points);
-    for (std::size_t i = 0; i < covered_.size(); ++i) {
-      const std::size_t point = covered_[i] * points / steps;
-      sums[point].members += flow_.members[covered_[i]];
-      sums[point].predicted_replicas += replicas[i];
-      ++counts[point];
+  // More replicas may not help in a slow spell, so what was late in one stays late.
+  void count_late(const Simulated& simulated) {
+    const Values rates = covered_rates();
+    double late = 0, late_in_spells = 0, real_share = 1;
+    for (std::size_t n = 0; n < covered_.size(); ++n) {
+      const std::size_t i = covered_[n];
+      const bool is_slow = model_.speeds[i] < 1;
+      // The share of the simulated messages that are real ones. A backlog keeps that of the step that caused it.
+      const double own_share = model_.has_skipped[i] || rates[n] == 0 ? 0 : model_.arrived[i] / step_s() / rates[n];
+      if (rates[n] > 0 && (is_slow || model_.has_skipped[i] || n == 0 || simulated.late[n - 1] == 0))
+        real_share = own_share;
+      late += std::max(simulated.late[n] * step_s() * real_share, is_slow ? model_.late[i] : 0);
+      late_in_spells += is_slow ? model_.late[i] : 0;
     }
-    result_.chart.resize(points);
-    for (std::size_t i = 0; i < points; ++i) {
-      if (counts[i] == 0) continue;
-      result_.chart[i] = {sums[i].members / counts[i], sums[i].predicted_replicas / counts[i]};
+    const double all = std::max(1.0, sum_of(model_.arrived));
+    result_.predicted->late_share = std::min(1.0, late / all);
+    result_.may_be_late = result_.is_lower_bound && !result_.meets_target() && late_in_spells / all <= kLateShareMax;
+  }
+
+  // At a lower bound, the peak takes all the members' time, so even the backlog of one rebalance would last for hours.
+  // The saving stays that of the proven rate.
+  void count_late_with_spare_time() {
+    workload_.capacity *= kSpareFactor;
+    count_late(simulate());
+    if (result_.may_be_late) {
+      result_.notes.emplace_back(
+          "At its proven rate it would miss the target, but its members may be faster. Observe mode can tell.");
     }
   }
 
-  const GroupHistory& history_;
+  const GroupModel& model_;
   const Assumptions& assumptions_;
-  GroupFlow flow_;
+  simulator::Policy policy_;
   GroupResult& result_;
+  double members_per_replica_;
+  simulator::Workload workload_;
+  double load_factor_ = 1;
   std::vector<std::size_t> covered_;  // steps
-  double peak_members_ = 0;
-  Values workers_;
+  Sizes sizes_;
 };
+
+Prediction predict_under(const GroupHistory& history, const Assumptions& assumptions, const simulator::Policy* policy) {
+  Prediction prediction;
+  GroupResult& result = prediction.result;
+  result.cluster = history.cluster;
+  result.group = history.group;
+  result.is_kafka = history.is_kafka;
+  result.grid = history.grid;
+  for (const auto& [name, topic] : history.topics) result.topics.insert(name);
+  result.reason = history.failure + history.skipped;
+  if (!result.reason.empty()) return prediction;
+  const auto model = model_of(history, assumptions, result);
+  if (!model) {
+    result.reason = model.error().message;
+    return prediction;
+  }
+  simulator::Policy chosen = policy != nullptr ? *policy : delay_target(result, *model, assumptions.target_s());
+  prediction.sizes = Predictor(*model, assumptions, std::move(chosen), result).run(policy != nullptr);
+  return prediction;
+}
 
 }  // namespace
 
 GroupResult predict(const GroupHistory& history, const Assumptions& assumptions) {
-  GroupResult result{history.cluster, history.group, history.is_kafka};
-  result.grid = history.grid;
-  result.reason = history.failure;
-  for (const auto& [name, topic] : history.topics) result.topics.insert(name);
-  if (!history.failure.empty()) return result;
-  auto flow = flow_of(history);
-  const auto done = flow ? Predictor(history, assumptions, std::move(*flow), result).run()
-                         : Result<void>(std::unexpect, flow.error());
-  if (!done) result.reason = done.error().message;
-  return result;
+  return predict_under(history, assumptions, nullptr).result;
+}
+
+Prediction predict_pods(const GroupHistory& history, Assumptions assumptions, const simulator::Policy& policy) {
+  const scaling::DelayOptions& delay = policy.triggers.front().delay;
+  if (delay.target_s) assumptions.target_delay_ms = std::llround(*delay.target_s * 1'000);
+  if (delay.startup_s) assumptions.startup_ms = std::llround(*delay.startup_s * 1'000);
+  return predict_under(history, assumptions, &policy);
+}
+
+Values within_limits(Values sizes, const scaling::ScaledObjectSpec& spec) {
+  for (double& size : sizes) {
+    if (!std::isnan(size))
+      size = std::max<double>(spec.min_replica_count, std::min<double>(size, spec.max_replica_count));
+  }
+  return sizes;
 }
 
 }  // namespace gantry::survey

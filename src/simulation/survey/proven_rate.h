@@ -15,4 +15,8 @@ struct ProvenRate {
 // `workers` has the members that could work in each step, or NaN.
 ProvenRate proven_rate(const Flow& flow, const Values& workers, const Grid& grid);
 
+// For each step, the members' speed as a share of `per_member`. It is below 1 only in a slow spell, in which they were
+// behind and handled clearly less.
+Values speeds_of(const Flow& flow, const Values& workers, const Grid& grid, double per_member);
+
 }  // namespace gantry::survey

@@ -11,6 +11,8 @@ namespace {
 // A retry arrives after a delay that is meant, and is no new load.
 constexpr std::string_view kWithoutRetries = R"(topic!~"%(RETRY|DLQ)%.*")";
 
+constexpr std::int64_t kInstantStepMsMax = 60'000;
+
 // A PromQL string with a regular expression that matches exactly these values.
 std::string alternatives(const Names& values) {
   constexpr std::string_view kSpecial = R"(\.+*?()|[]{}^$)";
@@ -26,8 +28,13 @@ std::string alternatives(const Names& values) {
   return fmt::format("\"{}\"", text);
 }
 
+// Prometheus 3 takes other names only in quotes, and Prometheus 2 rejects quotes.
+std::string label_text(std::string_view label) {
+  return is_plain_label(label) ? std::string(label) : fmt::format("{:?}", label);
+}
+
 std::string matcher(std::string_view label, const Names& values) {
-  return fmt::format("{}=~{}", label, alternatives(values));
+  return fmt::format("{}=~{}", label_text(label), alternatives(values));
 }
 
 // Changes each matcher `label="x"` or `label=~"x"` of a selector so that a series without the label matches too.
@@ -50,62 +57,152 @@ std::string series(const Scope& scope, std::string_view metric, std::vector<std:
   std::string selector = scope.selector;
   if (lacks_cluster) selector = allowing_absence(allowing_absence(selector, "cluster"), "exported_cluster");
   if (metric == exporter.produced || metric == exporter.queues)
-    selector = allowing_absence(selector, exporter.group_label);
+    selector = allowing_absence(selector, scope.group_label());
+  if (metric == exporter.members) selector = allowing_absence(selector, exporter.topic_label);
+  if (metric == exporter.produced && !exporter.produced_matcher.empty())
+    matchers.emplace_back(exporter.produced_matcher);
   if (!selector.empty()) matchers.push_back(std::move(selector));
   return fmt::format("{}{{{}}}", metric, fmt::join(matchers, ","));
 }
 
+std::string of_groups(const Scope& scope, std::string_view metric, const Names& groups) {
+  return series(scope, metric, {matcher(scope.group_label(), groups)});
+}
+
+std::string end_offsets(const Scope& scope, const Names& topics) {
+  return series(scope, scope.exporter->produced, {matcher(scope.exporter->topic_label, topics)});
+}
+
+// Series can expire between an exporter's collections, and every point of a grid with their period can miss them.
+std::string latest(const std::string& series, const Grid& grid) {
+  if (grid.step_ms <= kInstantStepMsMax) return series;
+  return fmt::format("last_over_time({}[{}s])", series, 2 * grid.step_ms / 1'000);
+}
+
+// The window also keeps VictoriaMetrics from looking back a whole step.
+std::string recent(const std::string& series) { return fmt::format("max_over_time({}[5m])", series); }
+
+// The exporter that labels offsets with their member gives NaN for a partition without a commit. The others give -1
+// or nothing, which adds next to nothing to a sum.
+std::string only_commits(const Scope& scope, const std::string& offsets) {
+  return scope.exporter->member_label.empty() ? offsets : offsets + " >= 0";
+}
+
+std::string group_and_topic(const Scope& scope) {
+  return fmt::format("{}, {}", scope.group_label(), scope.exporter->topic_label);
+}
+
+std::string max_by_part(const Scope& scope, std::string_view labels, std::string_view expression) {
+  return fmt::format("max by ({}, {}) ({})", labels, scope.exporter->part_label, expression);
+}
+
 std::string sum_of_parts(const Scope& scope, std::string_view labels, std::string_view expression) {
-  return fmt::format("sum by ({0}) (max by ({0}, {1}) ({2}))", labels, scope.exporter->part_label, expression);
+  return fmt::format("sum by ({}) ({})", labels, max_by_part(scope, labels, expression));
+}
+
+std::string sum_by_source(const Scope& scope, std::string offsets) {
+  const Exporter& exporter = *scope.exporter;
+  if (exporter.is_in_brokers) {
+    // Besides the job, these are labels that no two brokers of a cluster differ in.
+    const std::string cluster =
+        scope.cluster_label.empty() ? "job, cluster, env, environment, namespace" : label_text(scope.cluster_label);
+    return sum_of_parts(scope, fmt::format("{}, {}", group_and_topic(scope), cluster), offsets);
+  }
+  if (!exporter.member_label.empty())
+    offsets = fmt::format("max without ({}, {}) ({})", exporter.member_label, exporter.member_details, offsets);
+  return fmt::format("sum without ({}) ({})", exporter.part_label, offsets);
+}
+
+std::string most_in_whole_hour(const Scope& scope, std::string_view function) {
+  return fmt::format("max({0}({1}[1h]) and {1} offset 1h)", function, series(scope, scope.exporter->produced, {}));
 }
 
 }  // namespace
 
-std::string Scope::committed(const Names& groups) const {
-  // kafka_exporter's -1 for a partition without a commit adds next to nothing to the sum.
-  return sum_of_parts(*this, fmt::format("{}, topic", exporter->group_label),
-                      series(*this, exporter->committed, {matcher(exporter->group_label, groups)}));
+Grid Grid::coarse(std::size_t steps) const {
+  const std::size_t stride = std::max<std::size_t>(1, (points - 1) / steps);
+  return {time_ms((points - 1) % stride), step_ms * static_cast<std::int64_t>(stride), (points - 1) / stride + 1};
 }
 
-std::string Scope::lag(const Names& groups) const {
+std::string Scope::group_label() const {
+  return fmt::format("{}{}", has_exported_group ? "exported_" : "", exporter->group_label);
+}
+
+std::string Scope::committed(const Names& groups, const Grid& grid) const {
+  return sum_of_parts(*this, group_and_topic(*this),
+                      only_commits(*this, latest(of_groups(*this, exporter->committed, groups), grid)));
+}
+
+std::string Scope::lag(const Names& groups, const Grid& grid) const {
+  if (exporter->lag.empty()) return {};
   // The offsets are the latest exporter's. An earlier, higher lag beside them would look like late messages.
-  return fmt::format("min by ({}, topic) ({})", exporter->group_label,
-                     series(*this, exporter->lag, {matcher(exporter->group_label, groups)}));
+  return fmt::format("min by ({}) ({})", group_and_topic(*this), latest(of_groups(*this, exporter->lag, groups), grid));
+}
+
+std::string Scope::part_progress(const Names& groups, const Grid& grid) const {
+  if (exporter->part_lag.empty()) return committed(groups, grid);
+  return fmt::format("min by ({}) ({})", group_and_topic(*this),
+                     latest(of_groups(*this, exporter->part_lag, groups), grid));
 }
 
 std::string Scope::members(const Names& groups, const Grid& grid) const {
-  return fmt::format("max by ({}) (max_over_time({}[{}s]))", exporter->group_label,
-                     series(*this, exporter->members, {matcher(exporter->group_label, groups)}), grid.step_ms / 1'000);
+  const std::string all = of_groups(*this, exporter->members, groups);
+  if (exporter->member_label.empty())
+    return fmt::format("max by ({}) (max_over_time({}[{}s]))", group_label(), all, grid.step_ms / 1'000);
+  // The partitions of a group without members belong to "unknown".
+  const std::string assigned =
+      series(*this, exporter->members,
+             {matcher(group_label(), groups), fmt::format(R"({}!="unknown")", exporter->member_label)});
+  return fmt::format("count by ({0}) (count by ({0}, {1}) ({2})) or 0 * count by ({0}) ({3})", group_label(),
+                     exporter->member_label, assigned, all);
 }
 
-std::string Scope::produced(const Names& topics) const {
-  return sum_of_parts(*this, "topic", series(*this, exporter->produced, {matcher("topic", topics)}));
+std::string Scope::produced(const Names& topics, const Grid& grid) const {
+  return sum_of_parts(*this, exporter->topic_label, latest(end_offsets(*this, topics), grid));
+}
+
+std::string Scope::arrival_rate(const Names& topics, const Grid& grid) const {
+  // rate() takes a backward step for a restart from zero, and misreads offsets that are collected once a minute.
+  constexpr std::int64_t kDipSecondsMax = 900;
+  const std::int64_t step_s = grid.step_ms / 1'000;
+  const std::string rates = fmt::format("({0} - {0} offset {1}s) / {1} unless resets({0}[{2}s]) > 0",
+                                        end_offsets(*this, topics), step_s, 2 * step_s + kDipSecondsMax);
+  return fmt::format("sum({})", max_by_part(*this, exporter->topic_label, rates));
 }
 
 std::string Scope::queues() const {
-  if (!exporter->is_kafka) return sum_of_parts(*this, "topic", series(*this, exporter->queues, {}));
-  return fmt::format("count by (topic) (max by (topic, partition) ({}))", series(*this, exporter->produced, {}));
+  const std::string_view topic = exporter->topic_label;
+  if (!exporter->is_kafka) return sum_of_parts(*this, topic, recent(series(*this, exporter->queues, {})));
+  return fmt::format("count by ({}) ({})", topic,
+                     max_by_part(*this, topic, recent(series(*this, exporter->produced, {}))));
 }
 
-std::string Scope::arrival_rate(const Names& topics, std::int64_t window_s) const {
-  // rate() takes a backward step for a restart from zero, and the return from a dip for arrivals.
-  constexpr std::int64_t kDipSecondsMax = 900;
-  const std::string offsets = series(*this, exporter->produced, {matcher("topic", topics)});
-  return sum_of_parts(
-      *this, "topic",
-      fmt::format("rate({0}[{1}s]) unless resets({0}[{2}s]) > 0", offsets, window_s, 2 * window_s + kDipSecondsMax));
+std::string Scope::produced_by_part(const Names& topics) const {
+  return max_by_part(*this, exporter->topic_label, recent(end_offsets(*this, topics)));
 }
 
 std::string Scope::committed_by_source() const {
-  return fmt::format("sum without ({}) ({})", exporter->part_label, series(*this, exporter->committed, {}));
+  return sum_by_source(*this, only_commits(*this, recent(series(*this, exporter->committed, {}))));
 }
 
 std::string Scope::produced_by_source(const Names& topics) const {
-  return fmt::format("sum without ({}) ({})", exporter->part_label,
-                     series(*this, exporter->produced, {matcher("topic", topics)}));
+  return sum_by_source(*this, recent(end_offsets(*this, topics)));
 }
 
-std::string Scope::presence() const { return fmt::format("count({})", series(*this, exporter->members, {})); }
+std::string Scope::hourly_samples() const { return most_in_whole_hour(*this, "count_over_time"); }
+std::string Scope::hourly_changes() const { return most_in_whole_hour(*this, "changes"); }
+
+std::string Scope::presence() const { return fmt::format("count({})", recent(series(*this, exporter->members, {}))); }
+
+std::string Scope::presence(const Names& topics) const {
+  return fmt::format("count({})", recent(end_offsets(*this, topics)));
+}
+
+std::string presence_of(const UnusableSource& source, const std::string& selector) {
+  return fmt::format("count({}{{{}}})", source.metric, selector);
+}
+
+bool is_plain_label(std::string_view label) { return RE2::FullMatch(std::string(label), "[a-zA-Z_][a-zA-Z0-9_]*"); }
 
 std::string bare_selector(std::string_view text) {
   const std::size_t first = text.find_first_not_of(" {");
@@ -117,6 +214,12 @@ std::string selector_text(const Matchers& matchers) {
   std::vector<std::string> parts;
   for (const auto& [label, values] : matchers) parts.push_back(matcher(label, values));
   return fmt::format("{}", fmt::join(parts, ","));
+}
+
+std::string shell_word(std::string_view text) {
+  std::string quoted = "'";
+  for (const char c : text) quoted += c == '\'' ? std::string(R"('\'')") : std::string(1, c);
+  return quoted + "'";
 }
 
 std::string label_of(const Labels& labels, std::string_view name) {

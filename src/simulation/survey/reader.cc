@@ -3,83 +3,96 @@
 #include <algorithm>
 #include <cmath>
 
+#include "survey/offsets.h"
+
 namespace gantry::survey {
 namespace {
 
-constexpr std::size_t kPresenceSteps = 2'000;
-constexpr std::size_t kDiscoverySteps = 56;   // every six hours of two weeks
-constexpr std::size_t kBatchPairsMax = 8;     // of a group and a topic
-constexpr std::size_t kBatchQueuesMax = 200;  // so that a query takes a server about a second
-
-// About `steps` steps with the same end.
-Grid coarse_grid(const Grid& grid, std::size_t steps) {
-  const std::size_t stride = std::max<std::size_t>(1, (grid.points - 1) / steps);
-  const std::size_t points = (grid.points - 1) / stride + 1;
-  return {grid.time_ms((grid.points - 1) % stride), grid.step_ms * static_cast<std::int64_t>(stride), points};
-}
-
-// Prometheus may keep less than the range, and a coarse grid over all of it could miss a short history.
-Result<Grid> recorded_part(const RunQuery& run, const Grid& range, const std::vector<std::string>& presence_queries) {
-  const Grid coarse = coarse_grid(range, kPresenceSteps);
-  std::int64_t first_ms = range.time_ms(range.points), last_ms = 0;
-  for (const std::string& query : presence_queries) {
-    const auto presence = run({query, coarse});
-    if (!presence) return std::unexpected(presence.error());
-    for (const auto& [labels, counts] : *presence) {
-      for (std::size_t i = 0; i < counts.size(); ++i) {
-        if (std::isnan(counts[i])) continue;
-        first_ms = std::min(first_ms, std::max(range.start_ms, coarse.time_ms(i) - coarse.step_ms));
-        last_ms = std::max(last_ms, std::min(range.time_ms(range.points - 1), coarse.time_ms(i) + coarse.step_ms));
-      }
-    }
-  }
-  if (last_ms <= first_ms) return range;
-  return Grid{first_ms, range.step_ms, static_cast<std::size_t>((last_ms - first_ms) / range.step_ms) + 1};
-}
-
-std::map<std::string, std::int32_t> queues_by_topic(const Matrix& counts) {
-  constexpr double kQueuesMax = 1e6;
-  std::map<std::string, std::int32_t> queues;
-  for (const auto& [labels, values] : counts) {
-    double most = 0;
-    for (const double count : values) most = std::fmax(most, count);
-    queues[label_of(labels, "topic")] = static_cast<std::int32_t>(std::min(most, kQueuesMax));
-  }
-  return queues;
-}
-
-std::size_t pairs_of(const Batch& batch) {
-  std::size_t pairs = 0;
-  for (const auto& [group, topics] : batch.groups) pairs += topics.size();
-  return pairs;
-}
-
-std::size_t queues_of(const Batch& batch) {
-  std::size_t queues = 0;
-  for (const auto& [group, topics] : batch.groups) {
-    for (const std::string& topic : topics) queues += std::max(1, batch.queues.at(topic));
-  }
-  return queues;
-}
-
-// Groups with the same topics are neighbours, so that their batch reads those once.
-void add_batches(const Cluster& cluster, const Batch& empty, std::map<std::string, std::int32_t> queues, Plan& plan) {
-  std::multimap<Names, std::string> by_topics;
-  for (const auto& [group, topics] : cluster.groups) by_topics.emplace(topics, group);
-  Batch batch = empty;
-  for (const auto& [topics, group] : by_topics) {
-    if (pairs_of(batch) + topics.size() > kBatchPairsMax || queues_of(batch) >= kBatchQueuesMax) {
-      if (!batch.groups.empty()) plan.batches.push_back(std::exchange(batch, empty));
-    }
-    batch.groups[group] = topics;
-    for (const std::string& topic : topics) batch.queues[topic] = queues[topic];
-  }
-  plan.batches.push_back(std::move(batch));
-}
+constexpr std::size_t kSkewSteps = 14;
+constexpr double kHotFactor = 1.5;          // times the even share
+constexpr double kSkewMessagesMin = 1'000;  // Fewer are uneven by chance.
 
 Values values_of(const Matrix& matrix, const Labels& labels) {
   const auto found = matrix.find(labels);
   return found == matrix.end() ? Values() : found->second;
+}
+
+Labels labels_of(const Scope& scope, const std::string& topic) {
+  return {{std::string(scope.exporter->topic_label), topic}};
+}
+
+Labels labels_of(const Scope& scope, const std::string& topic, const std::string& group) {
+  Labels labels = labels_of(scope, topic);
+  labels[scope.group_label()] = group;
+  return labels;
+}
+
+Result<std::vector<Matrix>> run_all(const RunQuery& run, const Batch& batch, const std::vector<std::string>& queries) {
+  std::vector<Matrix> results;
+  for (const std::string& text : queries) {
+    auto result = text.empty() ? Matrix() : run({text, batch.grid, batch.all_queues(), batch.pairs()});
+    if (!result) return std::unexpected(result.error());
+    results.push_back(std::move(*result));
+  }
+  return results;
+}
+
+double rise_of(const Values& offsets) {
+  double rise = 0, previous = std::nan("");
+  for (const double offset : offsets) {
+    if (!(offset >= 0)) continue;
+    if (offset > previous) rise += offset - previous;
+    previous = offset;
+  }
+  return rise;
+}
+
+struct SkewedTopic {
+  std::string topic;
+  std::string partition;  // the hot one
+  Skew skew;
+};
+
+std::vector<SkewedTopic> skewed_topics(const Matrix& offsets, const Exporter& exporter) {
+  std::map<std::string, std::multimap<double, std::string>> partitions;  // of each topic, by their messages
+  for (const auto& [labels, values] : offsets)
+    partitions[label_of(labels, exporter.topic_label)].emplace(rise_of(values), label_of(labels, exporter.part_label));
+  std::vector<SkewedTopic> skewed;
+  for (const auto& [topic, by_messages] : partitions) {
+    double all = 0;
+    for (const auto& [messages, partition] : by_messages) all += messages;
+    const auto& [most, hot] = *by_messages.rbegin();
+    if (all < kSkewMessagesMin || most * static_cast<double>(by_messages.size()) < kHotFactor * all) continue;
+    const double median = std::next(by_messages.begin(), (std::ssize(by_messages) - 2) / 2)->first;
+    skewed.push_back({topic, hot, {most / all, median / all}});
+  }
+  return skewed;
+}
+
+Result<void> read_hot_partition(const RunQuery& run, Batch batch, const Names& groups, const SkewedTopic& skewed,
+                                std::vector<GroupHistory>& histories) {
+  Scope& scope = batch.scope;
+  scope.cluster[std::string(scope.exporter->topic_label)] = {skewed.topic};
+  scope.cluster[std::string(scope.exporter->part_label)] = {skewed.partition};
+  const auto results =
+      run_all(run, batch, {scope.produced({skewed.topic}, batch.grid), scope.part_progress(groups, batch.grid)});
+  if (!results) return std::unexpected(results.error());
+  for (GroupHistory& history : histories) {
+    const auto topic = history.topics.find(skewed.topic);
+    HotPartition hot{skewed.skew, values_of(results->front(), labels_of(scope, skewed.topic)),
+                     values_of(results->back(), labels_of(scope, skewed.topic, history.group))};
+    if (topic == history.topics.end() || hot.produced.empty() || hot.committed.empty()) continue;
+    if (!scope.exporter->part_lag.empty())
+      std::ranges::transform(hot.produced, hot.committed, hot.committed.begin(), std::minus<>());
+    topic->second.hot = std::move(hot);
+  }
+  return {};
+}
+
+GroupHistory empty_history(const Batch& batch, const std::string& group) {
+  GroupHistory history{batch.cluster, group, batch.scope.exporter->is_kafka, batch.grid};
+  for (const std::string& topic : batch.groups.at(group)) history.topics.try_emplace(topic);
+  return history;
 }
 
 Result<std::vector<GroupHistory>> read_together(const RunQuery& run, const Batch& batch) {
@@ -88,72 +101,51 @@ Result<std::vector<GroupHistory>> read_together(const RunQuery& run, const Batch
     groups.insert(group);
     topics.insert(own_topics.begin(), own_topics.end());
   }
-  if (topics.size() > kGroupTopicsMax)
-    return fail(Errc::resource_exhausted, "it has more than {} topics", kGroupTopicsMax);
   const Scope& scope = batch.scope;
-  std::vector<Matrix> results;
-  for (const std::string& text :
-       {scope.members(groups, batch.grid), scope.committed(groups), scope.produced(topics), scope.lag(groups)}) {
-    auto result = run({text, batch.grid, queues_of(batch), pairs_of(batch)});
-    if (!result) return std::unexpected(result.error());
-    results.push_back(std::move(*result));
-  }
-  const Matrix &members = results[0], &committed = results[1], &produced = results[2], &lag = results[3];
-  const std::string group_label(scope.exporter->group_label);
+  const Grid& grid = batch.grid;
+  const auto results = run_all(run, batch,
+                               {scope.members(groups, grid), scope.committed(groups, grid),
+                                scope.produced(topics, grid), scope.lag(groups, grid)});
+  if (!results) return std::unexpected(results.error());
+  const Matrix &members = (*results)[0], &committed = (*results)[1], &produced = (*results)[2], &lag = (*results)[3];
   std::vector<GroupHistory> histories;
-  for (const auto& [group, own_topics] : batch.groups) {
-    GroupHistory& history = histories.emplace_back(GroupHistory{
-        batch.cluster, group, scope.exporter->is_kafka, batch.grid, values_of(members, {{group_label, group}})});
-    for (const std::string& topic : own_topics) {
-      const Labels pair{{group_label, group}, {"topic", topic}};
-      history.topics[topic] = {values_of(produced, {{"topic", topic}}), values_of(committed, pair),
-                               values_of(lag, pair), batch.queues.at(topic)};
+  for (const std::string& group : groups) {
+    GroupHistory& history = histories.emplace_back(empty_history(batch, group));
+    history.members = values_of(members, {{scope.group_label(), group}});
+    for (auto& [topic, recorded] : history.topics) {
+      const Labels pair = labels_of(scope, topic, group);
+      recorded = {values_of(produced, labels_of(scope, topic)), values_of(committed, pair), values_of(lag, pair),
+                  batch.queues.at(topic)};
     }
   }
+  // RocketMQ's exporters have no series for single queues.
+  if (!scope.exporter->is_kafka) return histories;
+  const auto by_part = run({scope.produced_by_part(topics), grid.coarse(kSkewSteps)});
+  if (!by_part) return std::unexpected(by_part.error());
+  for (const SkewedTopic& skewed : skewed_topics(*by_part, *scope.exporter)) {
+    if (const auto read = read_hot_partition(run, batch, groups, skewed, histories); !read)
+      return std::unexpected(read.error());
+  }
+  return histories;
+}
+
+std::vector<GroupHistory> unread(const Batch& batch, std::string GroupHistory::* field, const std::string& reason) {
+  std::vector<GroupHistory> histories;
+  for (const auto& [group, topics] : batch.groups) histories.emplace_back(empty_history(batch, group)).*field = reason;
   return histories;
 }
 
 }  // namespace
 
-Result<Plan> plan_survey(const RunQuery& run, const Grid& range, const Selection& selection) {
-  std::vector<std::string> presence_queries;
-  presence_queries.reserve(kExporters.size());
-  for (const Exporter& exporter : kExporters)
-    presence_queries.push_back(Scope{&exporter, selection.selector}.presence());
-  const auto grid = recorded_part(run, range, presence_queries);
-  if (!grid) return std::unexpected(grid.error());
-  Plan plan{*grid};
-  const Grid coarse = coarse_grid(*grid, kDiscoverySteps);
-  std::vector<Source> sources;
-  for (const Exporter& exporter : kExporters) {
-    auto offsets = run({Scope{&exporter, selection.selector}.committed_by_source(), coarse});
-    if (!offsets) return std::unexpected(offsets.error());
-    std::ranges::move(sources_of(exporter, std::move(*offsets)), std::back_inserter(sources));
-  }
-  if (sources.empty()) {
-    return fail(Errc::not_found, "found no {}, {} or {}", kExporters[0].committed, kExporters[1].committed,
-                kExporters[2].committed);
-  }
-  const auto has_label = [&](const Source& source) { return source.labels.contains(selection.cluster_label); };
-  if (!selection.cluster_label.empty() && std::ranges::none_of(sources, has_label))
-    return fail(Errc::invalid_argument, "--cluster-label: no series has the label {}", selection.cluster_label);
-  for (const Cluster& cluster : find_clusters(sources, coarse, selection.cluster_label)) {
-    const Scope scope{cluster.exporter, selection.selector, cluster.matchers};
-    const auto queues = run({scope.queues(), coarse});
-    if (!queues) plan.warnings.push_back(fmt::format("{}: no queue counts: {}", cluster.name, queues.error().message));
-    add_batches(cluster, {cluster.name, scope, *grid}, queues_by_topic(queues.value_or(Matrix())), plan);
-  }
-  return plan;
-}
-
 std::vector<GroupHistory> read_batch(const RunQuery& run, const Batch& batch) {
+  if (batch.is_idle) return unread(batch, &GroupHistory::skipped, kNeverMoved);
+  // Such a group is alone in its batch.
+  if (batch.pairs() > kGroupTopicsMax)
+    return unread(batch, &GroupHistory::skipped, fmt::format("it has more than {} topics", kGroupTopicsMax));
   auto together = read_together(run, batch);
   if (together) return std::move(*together);
-  if (batch.groups.size() == 1) {
-    GroupHistory unread{batch.cluster, batch.groups.begin()->first, batch.scope.exporter->is_kafka, batch.grid};
-    unread.failure = together.error().message;
-    return {unread};
-  }
+  if (batch.groups.size() == 1 || together.error().code != Errc::resource_exhausted)
+    return unread(batch, &GroupHistory::failure, together.error().message);
   std::vector<GroupHistory> histories;
   for (const auto& group : batch.groups) {
     Batch single = batch;
@@ -163,14 +155,25 @@ std::vector<GroupHistory> read_batch(const RunQuery& run, const Batch& batch) {
   return histories;
 }
 
-Result<std::vector<Cluster>> clusters_with_topics(const RunQuery& run, const Scope& scope, const Grid& range,
-                                                  const Names& topics) {
-  const auto grid = recorded_part(run, range, {scope.produced(topics)});
-  if (!grid) return std::unexpected(grid.error());
-  const Grid coarse = coarse_grid(*grid, kDiscoverySteps);
-  auto offsets = run({scope.produced_by_source(topics), coarse});
+Result<timeseries::Series> read_arrivals(const RunQuery& run, const Batch& cluster, const Names& topics) {
+  const Grid& grid = cluster.grid;
+  const auto offsets = run({cluster.scope.produced(topics, grid), grid, topics.size(), topics.size()});
   if (!offsets) return std::unexpected(offsets.error());
-  return find_clusters(sources_of(*scope.exporter, std::move(*offsets)), coarse, "");
+  Values all(grid.points - 1);
+  for (const std::string& topic : topics) {
+    Values messages = messages_by_step(values_of(*offsets, labels_of(cluster.scope, topic)), grid);
+    messages.resize(all.size(), std::nan(""));
+    std::ranges::transform(all, messages, all.begin(), std::plus<>());
+  }
+  timeseries::Series load;
+  for (const double messages : all) {
+    if (std::isnan(messages)) continue;
+    const double rate = std::min(timeseries::kValueMax, messages / grid.step_s());
+    load.points.push_back({std::ssize(load.points) * grid.step_ms, rate});
+  }
+  if (load.points.empty()) return fail(Errc::not_found, "the end offsets have too few samples");
+  load.points.push_back({std::ssize(load.points) * grid.step_ms, load.points.back().value});
+  return load;
 }
 
 }  // namespace gantry::survey

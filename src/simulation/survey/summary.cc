@@ -4,6 +4,7 @@
 
 #include <algorithm>
 #include <boost/json/array.hpp>
+#include <cctype>
 #include <cmath>
 #include <tuple>
 
@@ -16,69 +17,165 @@ namespace {
 
 namespace json = boost::json;
 
+constexpr std::size_t kListedNamesMax = 20;
+
 std::string ms_text(std::int64_t ms) { return simulator::duration_text(static_cast<double>(ms) / 1'000); }
 
-std::string shell_word(std::string_view text) {
-  std::string quoted = "'";
-  for (const char c : text) quoted += c == '\'' ? std::string(R"('\'')") : std::string(1, c);
-  return quoted + "'";
+std::string rate_text(const ProvenRate& rate) {
+  const double value = rate.per_member;
+  return (rate.is_measured ? "" : "at least ") +
+         (value < 100 ? fmt::format("{:.3g}", value) : grouped(std::llround(value)));
 }
 
-std::string full_name(const Survey& survey, const GroupResult& group) {
-  const auto is_elsewhere = [&](const GroupResult& other) { return other.cluster != group.cluster; };
-  return std::ranges::any_of(survey.groups, is_elsewhere) ? group.cluster + "/" + group.group : group.group;
+// It has placeholders for the brokers and the workload. It never sets a capacity, which is an upper bound for a pod.
+std::string init_command(const GroupResult& group, const Assumptions& assumptions) {
+  return fmt::format("gantry init {} --group={} --deployment NAME --target-delay {}s",
+                     group.is_kafka ? "--bootstrap-server HOST:9092" : "--namesrv HOST:9876", shell_word(group.group),
+                     assumptions.target_s());
 }
 
-// One line for each distinct text, with the groups that it applies to.
-void add_by_text(const std::map<std::string, std::vector<std::string>>& groups_by_text, const char* heading,
-                 std::vector<std::string>& lines) {
-  constexpr std::size_t kNamesMax = 20;
-  if (!groups_by_text.empty()) lines.insert(lines.end(), {"", heading});
-  for (const auto& [text, names] : groups_by_text)
-    lines.push_back(fmt::format("  {}: {}", list_text(names, kNamesMax), text));
+// Clusters can differ in it.
+std::int64_t longest_step_ms(const Survey& survey) {
+  std::int64_t step_ms = survey.grid.step_ms;
+  for (const Row& row : rows_of(survey)) step_ms = std::max(step_ms, row.estimate->grid.step_ms);
+  return step_ms;
+}
+
+// One line for each distinct text, with the rows that it applies to.
+template <class TextsOf>
+std::vector<std::string> lines_by_text(const Survey& survey, TextsOf texts_of) {
+  const std::vector<Row> rows = rows_of(survey);
+  const bool has_one_place = std::ranges::all_of(rows, [&](const Row& row) { return row.place == rows[0].place; });
+  std::map<std::string, std::vector<std::string>> names_by_text;
+  for (const Row& row : rows) {
+    for (const std::string& text : texts_of(*row.estimate))
+      names_by_text[text].push_back(has_one_place ? row.name : row.place + "/" + row.name);
+  }
+  std::vector<std::string> lines;
+  for (const auto& [text, names] : names_by_text)
+    lines.push_back(fmt::format("{}: {}", list_text(names, kListedNamesMax), text));
+  return lines;
+}
+
+void add_section(const char* heading, const std::vector<std::string>& items, std::vector<std::string>& lines) {
+  if (!items.empty()) lines.insert(lines.end(), {"", heading});
+  for (const std::string& item : items) lines.push_back("  " + item);
+}
+
+std::string total_sentence(const Survey& survey, const Total& total) {
+  const Terms terms = terms_of(survey);
+  const std::string target = ms_text(survey.assumptions.target_delay_ms), rows = plural(total.rows, terms.subject);
+  const std::string policy = survey.workloads.empty() ? "A delay target of " + target : "These ScaledObjects";
+  const double saved = total.saved_hours();
+  if (saved == 0) return fmt::format("{} would have made no proven difference in {}.", policy, rows);
+  if (saved < 0) {
+    return fmt::format("{} would have needed {} {}-hours instead of {} in {}.", policy,
+                       hours_text(total.predicted_replica_hours), terms.replica, hours_text(total.replica_hours), rows);
+  }
+  const double saved_cores = total.core_hours ? *total.core_hours - total.predicted_core_hours : 0;
+  return fmt::format("{} would have saved {}{} of {} {}-hours ({}){} in {}.", policy,
+                     total.is_lower_bound ? "at least " : "", hours_text(saved), hours_text(total.replica_hours),
+                     terms.replica, percent_text(saved / total.replica_hours),
+                     saved_cores > 0 ? fmt::format(", or {} core-hours,", hours_text(saved_cores)) : "", rows);
 }
 
 json::value number_or_null(bool is_known, double value) { return is_known ? json::value(value) : json::value(); }
 
+// `unit` is "replica" or "pod".
+void add_estimate(const Estimate& estimate, const std::string& unit, json::object& object) {
+  const bool has_real = estimate.real.has_value(), has_prediction = estimate.predicted.has_value();
+  const Usage real = estimate.real.value_or(Usage()), predicted = estimate.predicted.value_or(Usage());
+  object["covered_hours"] = estimate.covered_hours;
+  object[unit + "_hours"] = number_or_null(has_real, real.replica_hours);
+  object["predicted_" + unit + "_hours"] = number_or_null(has_prediction, predicted.replica_hours);
+  object["saving_share"] = number_or_null(has_prediction, estimate.saving_share());
+  object["lower_bound"] = has_prediction ? json::value(estimate.is_lower_bound) : json::value();
+  object["late_share"] = number_or_null(has_real, real.late_share);
+  object["predicted_late_share"] = number_or_null(has_prediction && !estimate.may_be_late, predicted.late_share);
+  object["in_total"] = estimate.meets_target();
+  object["reason"] = has_prediction ? json::value() : json::value(estimate.reason);
+  object["notes"] = json::array(estimate.notes.begin(), estimate.notes.end());
+}
+
 json::object group_json(const GroupResult& group, const Assumptions& assumptions) {
-  const bool has_real = group.real.has_value(), has_prediction = group.predicted.has_value();
-  const Usage real = group.real.value_or(Usage()), predicted = group.predicted.value_or(Usage());
   json::object object;
   object["cluster"] = group.cluster;
   object["group"] = group.group;
   object["source"] = group.is_kafka ? "kafka" : "rocketmq";
   object["topics"] = json::array(group.topics.begin(), group.topics.end());
-  object["covered_hours"] = group.covered_hours;
-  object["replica_hours"] = number_or_null(has_real, real.replica_hours);
-  object["predicted_replica_hours"] = number_or_null(has_prediction, predicted.replica_hours);
-  object["saving_share"] = number_or_null(has_prediction, group.saving_share());
-  object["lower_bound"] = has_prediction ? json::value(!group.rate.is_measured) : json::value();
-  object["late_share"] = number_or_null(has_real, real.late_share);
-  object["predicted_late_share"] = number_or_null(has_prediction, predicted.late_share);
-  object["rate_per_member"] = number_or_null(has_prediction, group.rate.per_member);
-  object["queues"] = number_or_null(has_prediction, group.queues);
-  object["reason"] = has_prediction ? json::value() : json::value(group.reason);
-  object["notes"] = json::array(group.notes.begin(), group.notes.end());
+  add_estimate(group, "replica", object);
+  object["rate_per_member"] = number_or_null(group.predicted.has_value(), group.rate.per_member);
+  object["queues"] = number_or_null(group.predicted.has_value(), group.queues);
+  object["step_s"] = group.grid.step_s();
   object["init_command"] = init_command(group, assumptions);
+  return object;
+}
+
+json::object workload_json(const WorkloadResult& workload) {
+  json::object object;
+  object["namespace"] = workload.namespace_name;
+  object["name"] = workload.name;
+  object["groups"] = json::array(workload.groups.begin(), workload.groups.end());
+  add_estimate(workload, "pod", object);
+  for (const auto& [key, usage] :
+       {std::pair{"core_hours", workload.real}, {"predicted_core_hours", workload.predicted}})
+    object[key] =
+        number_or_null(usage && workload.cores, usage ? usage->replica_hours * workload.cores.value_or(0) : 0);
   return object;
 }
 
 }  // namespace
 
-void rank(std::vector<GroupResult>& groups) {
-  std::ranges::sort(groups, {}, [](const GroupResult& one) {
-    return std::tuple(!one.predicted, -one.saved_hours(), std::string_view(one.cluster), std::string_view(one.group));
-  });
+void rank(Survey& survey) {
+  const auto key = [](const Estimate& one, std::string_view place, std::string_view name) {
+    return std::tuple(!one.predicted, -one.saved_hours(), place, name);
+  };
+  std::ranges::sort(survey.groups, {}, [&](const GroupResult& one) { return key(one, one.cluster, one.group); });
+  std::ranges::sort(survey.workloads, {},
+                    [&](const WorkloadResult& one) { return key(one, one.namespace_name, one.name); });
+}
+
+Terms terms_of(const Survey& survey) {
+  if (survey.workloads.empty()) return {"group", "cluster", "member", "a delay target", "messages/s per member"};
+  return {"workload", "namespace", "pod", "the ScaledObjects", "core-hours saved"};
+}
+
+std::vector<Row> rows_of(const Survey& survey) {
+  std::vector<Row> rows;
+  rows.reserve(survey.groups.size() + survey.workloads.size());
+  for (const GroupResult& group : survey.groups) {
+    rows.push_back({&group, group.group, group.cluster, init_command(group, survey.assumptions), group.rate.per_member,
+                    rate_text(group.rate)});
+  }
+  for (const WorkloadResult& workload : survey.workloads) {
+    const double cores = workload.saved_hours() * workload.cores.value_or(0);
+    rows.push_back({&workload, workload.name, workload.namespace_name,
+                    "Groups: " + list_text(workload.groups, kListedNamesMax), cores,
+                    workload.cores ? hours_text(cores) : "-"});
+  }
+  return rows;
 }
 
 Total total_of(const Survey& survey) {
   Total total;
-  for (const GroupResult& group : survey.groups) {
-    if (!group.predicted) continue;
-    ++total.groups;
-    total.replica_hours += group.real->replica_hours;
-    total.predicted_replica_hours += group.predicted->replica_hours;
-    total.is_lower_bound |= !group.rate.is_measured;
+  for (const Row& row : rows_of(survey)) {
+    const Estimate& estimate = *row.estimate;
+    total.missing_target += estimate.misses_target() ? 1 : 0;
+    total.maybe_late += estimate.may_be_late ? 1 : 0;
+    if (!estimate.meets_target()) continue;
+    ++total.rows;
+    total.replica_hours += estimate.real->replica_hours;
+    total.predicted_replica_hours += estimate.predicted->replica_hours;
+    total.is_lower_bound |= estimate.is_lower_bound;
+  }
+  for (const WorkloadResult& workload : survey.workloads) {
+    if (!workload.meets_target()) continue;
+    if (!workload.cores) {
+      total.core_hours.reset();
+      break;
+    }
+    total.core_hours = total.core_hours.value_or(0) + workload.real->replica_hours * *workload.cores;
+    total.predicted_core_hours += workload.predicted->replica_hours * *workload.cores;
   }
   return total;
 }
@@ -87,114 +184,125 @@ std::string hours_text(double hours) {
   return std::abs(hours) < 10 ? fmt::format("{:.1f}", hours) : grouped(std::llround(hours));
 }
 
-std::string percent_text(double share) {
-  return fmt::format("{:.{}f} %", share * 100, share > 0 && share < 0.0995 ? 1 : 0);
+std::string in_capitals(std::string_view text) {
+  std::string capitals(text);
+  for (char& c : capitals) c = static_cast<char>(std::toupper(static_cast<unsigned char>(c)));
+  return capitals;
+}
+
+std::string subject_text(const Survey& survey) {
+  return plural(std::ssize(survey.groups) + std::ssize(survey.workloads), terms_of(survey).subject);
 }
 
 std::string headline(const Survey& survey) {
   const Total total = total_of(survey);
-  if (total.replica_hours == 0) return "The history supports no prediction for any group.";
-  const std::string target = ms_text(survey.assumptions.target_delay_ms), groups = plural(total.groups, "group");
-  const double saved = total.saved_hours();
-  if (saved == 0) return fmt::format("The history shows no saving for {} with a delay target of {}.", groups, target);
-  if (saved < 0) {
-    return fmt::format("To meet a delay target of {}, {} would have needed {} replica-hours instead of {}.", target,
-                       groups, hours_text(total.predicted_replica_hours), hours_text(total.replica_hours));
+  const std::string_view subject = terms_of(survey).subject;
+  if (total.rows + total.missing_target + total.maybe_late == 0)
+    return fmt::format("The history supports no prediction for any {}.", subject);
+  std::vector<std::string> others;
+  if (total.missing_target > 0) others.push_back(plural(total.missing_target, subject) + " that would miss the target");
+  if (total.maybe_late > 0) {
+    others.push_back(others.empty() ? plural(total.maybe_late, subject) + " that might miss the target"
+                                    : fmt::format("{} that might", total.maybe_late));
   }
-  return fmt::format("A delay target of {} would have saved {}{} of {} replica-hours ({}) in {}.", target,
-                     total.is_lower_bound ? "at least " : "", hours_text(saved), hours_text(total.replica_hours),
-                     percent_text(saved / total.replica_hours), groups);
+  if (total.rows == 0) return fmt::format("The history shows only {}.", fmt::join(others, ", and "));
+  const std::string sentence = total_sentence(survey, total);
+  return others.empty() ? sentence : fmt::format("{} This leaves out {}.", sentence, fmt::join(others, ", and "));
 }
 
 std::string period_text(const Grid& grid) {
-  const std::int64_t end_ms = grid.time_ms(grid.points - 1);
+  const std::int64_t end_ms = grid.end_ms();
   return fmt::format("{} until {:%Y-%m-%d %H:%M} UTC", ms_text(end_ms - grid.start_ms), fmt::gmtime(end_ms / 1'000));
 }
 
 std::vector<std::string> basis_sentences(const Survey& survey) {
   const Assumptions& assumed = survey.assumptions;
+  const bool has_pods = !survey.workloads.empty();
   return {
-      ("A replica here is a member of the group, and not a pod. A pod can hold several members, and may have other "
-       "work."),
+      has_pods ? "A workload's pods are its largest group's members, divided by the trigger's consumersPerReplica. "
+                 "Pods may have other work."
+               : "A member of a group is not a pod, which can hold several and may have other work. For pod-hours, "
+                 "pass your ScaledObjects with -f.",
       "Each group is simulated on its recorded arrivals, at the rate for each member that its history proves.",
+      "A group has a figure only if a replay at that rate reproduces its recorded waits.",
       "\"At least\" marks a group without a recorded backlog. Its members may be much faster; observe mode can tell.",
       "\"None proven\" does not promise an equal cost: for short, frequent batches, a delay target can cost more.",
-      fmt::format("A message is late after {}. Bursts shorter than {} are averaged away, which can hide cost and late "
-                  "messages.",
-                  ms_text(assumed.target_delay_ms), ms_text(survey.grid.step_ms)),
-      fmt::format("Assumed: a replica starts in {}, a rebalance pauses the group for {}, and one replica always runs.",
-                  ms_text(assumed.startup_ms), ms_text(assumed.rebalance_pause_ms)),
+      fmt::format("A message is late after {}{}, and a target allows that for 1 %. Bursts shorter than {} are averaged "
+                  "away, which can hide cost and late messages.",
+                  has_pods ? "its trigger's target, or else " : "", ms_text(assumed.target_delay_ms),
+                  ms_text(longest_step_ms(survey))),
+      fmt::format("Assumed: a {} starts in {}, and a rebalance pauses the group for {}.{}", terms_of(survey).replica,
+                  ms_text(assumed.startup_ms), ms_text(assumed.rebalance_pause_ms),
+                  has_pods ? "" : " One member always runs."),
   };
 }
 
-std::string saving_text(const GroupResult& group) {
-  const double share = group.saving_share();
+std::string saving_text(const Estimate& estimate) {
+  const double share = estimate.saving_share();
   if (share < 0) return percent_text(-share) + " more";
-  if (group.rate.is_measured) return percent_text(share);
+  if (!estimate.is_lower_bound) return percent_text(share);
   return share == 0 ? "none proven" : "at least " + percent_text(share);
 }
 
-std::string rate_text(const ProvenRate& rate) {
-  const double value = rate.per_member;
-  return (rate.is_measured ? "" : "at least ") +
-         (value < 100 ? fmt::format("{:.3g}", value) : grouped(std::llround(value)));
-}
-
-std::string init_command(const GroupResult& group, const Assumptions& assumptions) {
-  return fmt::format("gantry init {} --group={} --deployment NAME --target-delay {}s",
-                     group.is_kafka ? "--bootstrap-server HOST:9092" : "--namesrv HOST:9876", shell_word(group.group),
-                     static_cast<double>(assumptions.target_delay_ms) / 1'000);
+std::string predicted_late_text(const Estimate& estimate) {
+  return estimate.may_be_late ? "unknown" : percent_text(estimate.predicted->late_share);
 }
 
 std::vector<std::vector<std::string>> survey_rows(const Survey& survey) {
-  std::vector<std::vector<std::string>> rows{
-      {"CLUSTER", "GROUP", "REPLICA-HOURS", "PREDICTED", "SAVING", "LATE", "PREDICTED LATE", "MESSAGES/S PER MEMBER"}};
-  for (const GroupResult& group : survey.groups) {
-    if (!group.predicted) continue;
-    rows.push_back({group.cluster, group.group, hours_text(group.real->replica_hours),
-                    hours_text(group.predicted->replica_hours), saving_text(group),
-                    percent_text(group.real->late_share), percent_text(group.predicted->late_share),
-                    rate_text(group.rate)});
+  const Terms terms = terms_of(survey);
+  std::vector<std::vector<std::string>> table{{in_capitals(terms.place), in_capitals(terms.subject),
+                                               in_capitals(terms.replica) + "-HOURS", "PREDICTED", "SAVING", "LATE",
+                                               "PREDICTED LATE", in_capitals(terms.extra)}};
+  for (const Row& row : rows_of(survey)) {
+    const Estimate& one = *row.estimate;
+    if (!one.predicted) continue;
+    table.push_back({row.place, row.name, hours_text(one.real->replica_hours), hours_text(one.predicted->replica_hours),
+                     saving_text(one), percent_text(one.real->late_share), predicted_late_text(one), row.extra_text});
   }
-  return rows;
+  return table;
+}
+
+std::vector<std::string> reason_lines(const Survey& survey) {
+  return lines_by_text(
+      survey, [](const Estimate& one) { return one.predicted ? std::vector<std::string>() : std::vector{one.reason}; });
 }
 
 std::vector<std::string> closing_lines(const Survey& survey) {
-  std::map<std::string, std::vector<std::string>> reasons, notes;
   std::vector<std::string> lines, commands;
   for (const GroupResult& group : survey.groups) {
-    if (!group.predicted) {
-      reasons[group.reason].push_back(full_name(survey, group));
-      continue;
-    }
-    for (const std::string& note : group.notes) notes[note].push_back(full_name(survey, group));
-    if (group.saved_hours() != 0) commands.push_back("  " + init_command(group, survey.assumptions));
+    if (group.saved_hours() != 0) commands.push_back(init_command(group, survey.assumptions));
   }
-  add_by_text(reasons, "No prediction:", lines);
-  add_by_text(notes, "Notes:", lines);
-  lines.insert(lines.end(), {"", "What this rests on:"});
-  for (const std::string& sentence : basis_sentences(survey)) lines.push_back("  " + sentence);
-  if (!commands.empty()) lines.insert(lines.end(), {"", "Next, with your HOST and NAME, in the order of the table:"});
-  lines.insert(lines.end(), commands.begin(), commands.end());
+  const auto notes_of = [](const Estimate& one) { return one.predicted ? one.notes : std::vector<std::string>(); };
+  add_section("No prediction:", reason_lines(survey), lines);
+  add_section("Notes:", lines_by_text(survey, notes_of), lines);
+  add_section("What this rests on:", basis_sentences(survey), lines);
+  add_section("Next, with your HOST and NAME, in the order of the table:", commands, lines);
   return lines;
 }
 
 json::object survey_json(const Survey& survey) {
   const Total total = total_of(survey);
   const auto seconds = [](std::int64_t ms) { return static_cast<double>(ms) / 1'000; };
-  json::array groups;
-  for (const GroupResult& group : survey.groups) groups.push_back(group_json(group, survey.assumptions));
+  const bool has_pods = !survey.workloads.empty();
+  const std::string hours = has_pods ? "pod_hours" : "replica_hours";
   json::object object;
   object["start_ms"] = survey.grid.start_ms;
-  object["end_ms"] = survey.grid.time_ms(survey.grid.points - 1);
-  object["step_s"] = survey.grid.step_s();
-  object["target_delay_s"] = seconds(survey.assumptions.target_delay_ms);
+  object["end_ms"] = survey.grid.end_ms();
+  object["step_s"] = seconds(longest_step_ms(survey));
+  object["target_delay_s"] = survey.assumptions.target_s();
   object["startup_s"] = seconds(survey.assumptions.startup_ms);
   object["rebalance_pause_s"] = seconds(survey.assumptions.rebalance_pause_ms);
-  object["replica_hours"] = number_or_null(total.groups > 0, total.replica_hours);
-  object["predicted_replica_hours"] = number_or_null(total.groups > 0, total.predicted_replica_hours);
+  object[hours] = number_or_null(total.rows > 0, total.replica_hours);
+  object["predicted_" + hours] = number_or_null(total.rows > 0, total.predicted_replica_hours);
+  if (has_pods) {
+    object["core_hours"] = number_or_null(total.core_hours.has_value(), total.core_hours.value_or(0));
+    object["predicted_core_hours"] = number_or_null(total.core_hours.has_value(), total.predicted_core_hours);
+  }
   object["warnings"] = json::array(survey.warnings.begin(), survey.warnings.end());
-  object["groups"] = std::move(groups);
+  json::array rows;
+  for (const GroupResult& group : survey.groups) rows.push_back(group_json(group, survey.assumptions));
+  for (const WorkloadResult& workload : survey.workloads) rows.push_back(workload_json(workload));
+  object[has_pods ? "workloads" : "groups"] = std::move(rows);
   return object;
 }
 

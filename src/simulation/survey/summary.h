@@ -3,49 +3,77 @@
 
 #include <boost/json/object.hpp>
 
-#include "survey/prediction.h"
+#include "survey/estimate.h"
 
 namespace gantry::survey {
 
+// It has either groups, in members, or workloads, in pods.
 struct Survey {
   std::string origin;  // "Prometheus at HOST:PORT"
   Grid grid;
   Assumptions assumptions;
   std::vector<GroupResult> groups{};
   std::vector<std::string> warnings{};
+  std::vector<WorkloadResult> workloads{};
 };
 
-// Over the groups that have a prediction.
+// The words in which the two kinds of survey differ.
+struct Terms {
+  std::string_view subject;  // "group"
+  std::string_view place;    // "cluster"
+  std::string_view replica;  // "member"
+  std::string_view policy;   // "a delay target"
+  std::string_view extra;    // the heading of the last column
+};
+
+// A group or a workload of a survey, to which it refers.
+struct Row {
+  const Estimate* estimate = nullptr;
+  std::string name;
+  std::string place;
+  std::string detail;  // a group's next command, or a workload's groups
+  double extra = 0;
+  std::string extra_text;
+};
+
+// Over the rows that meet their target, unless a member says otherwise.
 struct Total {
-  std::int64_t groups = 0;
+  std::int64_t rows = 0;
   double replica_hours = 0;
   double predicted_replica_hours = 0;
+  std::optional<double> core_hours{};  // if all have a CPU request
+  double predicted_core_hours = 0;
   bool is_lower_bound = false;
+  std::int64_t missing_target = 0;  // these two are the other rows with a prediction
+  std::int64_t maybe_late = 0;
 
   double saved_hours() const { return replica_hours - predicted_replica_hours; }
 };
 
-// The largest saving comes first, and groups without a prediction last.
-void rank(std::vector<GroupResult>& groups);
+// The largest saving comes first, and those without a prediction last.
+void rank(Survey& survey);
 
+Terms terms_of(const Survey& survey);
+std::vector<Row> rows_of(const Survey& survey);
 Total total_of(const Survey& survey);
 
+std::string subject_text(const Survey& survey);  // "7 groups"
 std::string headline(const Survey& survey);
 std::string period_text(const Grid& grid);
 std::vector<std::string> basis_sentences(const Survey& survey);  // what the predictions rest on
 
-std::string hours_text(double hours);               // "1,344", "2.5"
-std::string percent_text(double share);             // "12 %", "0.3 %"
-std::string saving_text(const GroupResult& group);  // "41 %", "at least 41 %", "12 % more"
-std::string rate_text(const ProvenRate& rate);      // "250", "at least 250"
+std::string in_capitals(std::string_view text);
+std::string hours_text(double hours);                       // "1,344", "2.5"
+std::string saving_text(const Estimate& estimate);          // "41 %", "at least 41 %", "12 % more"
+std::string predicted_late_text(const Estimate& estimate);  // "0.3 %", "unknown"
 
-// It has placeholders for the brokers and the workload. It never sets a capacity, which is an upper bound for a pod.
-std::string init_command(const GroupResult& group, const Assumptions& assumptions);
-
-// A heading row, and one row for each group with a prediction.
+// A heading row, and one row for each prediction.
 std::vector<std::vector<std::string>> survey_rows(const Survey& survey);
 
-// What follows the table: the groups without a prediction, the notes, the basis and the next commands.
+// The names of the rows without a prediction, for each reason.
+std::vector<std::string> reason_lines(const Survey& survey);
+
+// What follows the table: the rows without a prediction, the notes, the basis and the next commands.
 std::vector<std::string> closing_lines(const Survey& survey);
 
 boost::json::object survey_json(const Survey& survey);

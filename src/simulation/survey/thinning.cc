@@ -58,10 +58,10 @@ struct ThinnedLoad {
   std::vector<std::size_t> stand_ins;  // for each original step, the step of `rates` that represents it
 };
 
-ThinnedLoad thin_load(const Values& rates, const Grid& grid, double replica_rate, std::int32_t replicas_max) {
+ThinnedLoad thin_load(const Values& rates, const Grid& grid, double replica_rate, double group_rate) {
   const std::size_t length = std::max<std::size_t>(1, grid.steps_in(kStretchSeconds));
   const bool is_long = rates.size() > grid.steps_in(kUnthinnedSecondsMax);
-  const std::vector<Stretch> stretches = stretches_of(rates, length, replica_rate * replicas_max);
+  const std::vector<Stretch> stretches = stretches_of(rates, length, group_rate);
   ThinnedLoad thinned;
   for (std::size_t first = 0; first < stretches.size();) {
     const auto run = std::span(stretches).subspan(first, is_long ? alike_run(stretches, first, replica_rate) : 1);
@@ -76,9 +76,16 @@ ThinnedLoad thin_load(const Values& rates, const Grid& grid, double replica_rate
 
 }  // namespace
 
+double useful_replicas(const simulator::Policy& policy, const simulator::Workload& workload) {
+  const double replicas_max = std::max(1, policy.spec.max_replica_count);
+  if (policy.shared_queues) return replicas_max;
+  return std::min(replicas_max, 1 / (workload.hot_share + (1 - workload.hot_share) / workload.partitions));
+}
+
 Simulated simulate_thinned(const simulator::Policy& policy, const simulator::Workload& workload, const Values& rates,
                            const Grid& grid, double target_ms) {
-  const ThinnedLoad thinned = thin_load(rates, grid, workload.capacity, policy.spec.max_replica_count);
+  const ThinnedLoad thinned =
+      thin_load(rates, grid, workload.capacity, workload.capacity * useful_replicas(policy, workload));
   timeseries::Series load;
   for (const double rate : thinned.rates) load.points.push_back({std::ssize(load.points) * grid.step_ms, rate});
   load.points.push_back({std::ssize(load.points) * grid.step_ms, thinned.rates.back()});
@@ -92,19 +99,16 @@ Simulated simulate_thinned(const simulator::Policy& policy, const simulator::Wor
     const std::span samples(sample_at(i), std::max(sample_at(i) + 1, sample_at(i + 1)));
     for (const simulator::Sample& sample : samples) {
       replicas[i] += sample.replicas / static_cast<double>(samples.size());
-      late[i] += sample.oldest_age_ms > target_ms ? 1 : 0;
+      late[i] += sample.oldest_age_ms > target_ms ? std::max(1, sample.replicas) : 0;
     }
   }
+  // The simulator counts the late messages of the whole run. They are spread over the times at which any were late.
+  const double all_late = outcome.late_share.value_or(0) * sum_of(thinned.rates), weights = sum_of(late);
   Simulated simulated;
-  double weighted_late = 0;
   for (const std::size_t stand_in : thinned.stand_ins) {
     simulated.replicas.push_back(replicas[stand_in]);
-    weighted_late += late[stand_in];
+    simulated.late.push_back(weights > 0 ? all_late * late[stand_in] / weights : all_late / std::ssize(late));
   }
-  const double late_weight = weighted_late > 0 ? weighted_late / sum_of(late) : 1;
-  const double late_messages = outcome.late_share.value_or(0) * sum_of(thinned.rates) * late_weight;
-  simulated.replica_hours = sum_of(simulated.replicas) * grid.step_s() / 3'600;
-  simulated.late_share = late_messages > 0 ? std::min(1.0, late_messages / sum_of(rates)) : 0;
   return simulated;
 }
 

@@ -7,11 +7,14 @@
 
 namespace gantry::survey {
 
+// Each has a value for every step.
 struct Simulated {
-  double replica_hours = 0;
-  double late_share = 0;
-  Values replicas;  // the mean in each step
+  Values replicas;  // the mean
+  Values late;      // the messages a second that were handled late
 };
+
+// The most work that the group can do, in replicas. Its busiest partition limits that.
+double useful_replicas(const simulator::Policy& policy, const simulator::Workload& workload);
 
 // `rates` has the messages a second in each step. A load of up to two days is simulated in full.
 Simulated simulate_thinned(const simulator::Policy& policy, const simulator::Workload& workload, const Values& rates,

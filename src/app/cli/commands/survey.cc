@@ -11,7 +11,7 @@ void declare_survey(CLI::App& command, Invocation& invocation) {
   auto options = std::make_shared<SurveyOptions>();
   survey::Assumptions& assumed = options->assumptions;
   add_simulated_time(command, "--target-delay", assumed.target_delay_ms, 1'000,
-                     "how long a message may wait (default: 60s)");
+                     "how long a message may wait, unless a trigger of -f says so (default: 60s)");
   add_simulated_time(command, "--startup", assumed.startup_ms, 0, "time until a new replica works (default: 30s)");
   add_simulated_time(command, "--rebalance-pause", assumed.rebalance_pause_ms, 0,
                      "how long a group stops when its members change (default: 10s)");
@@ -29,6 +29,12 @@ void declare_survey(CLI::App& command, Invocation& invocation) {
                   "the label that names a cluster (default: clusters are told apart by their offsets)")
       ->type_name("LABEL")
       ->group("Prometheus")
+      ->needs(url);
+  command
+      .add_option("-f,--file", options->manifests,
+                  "predict the pods of the ScaledObjects in this file or directory, or - for standard input")
+      ->type_name("MANIFESTS")
+      ->check(check_file_name)
       ->needs(url);
   command.add_flag("--example", options->is_example, "survey a generated week instead of a Prometheus")->excludes(url);
   command.callback([options, &invocation] {

@@ -2,6 +2,7 @@
 
 import contextlib
 import http.server
+import itertools
 import json
 import pathlib
 import re
@@ -34,6 +35,13 @@ def steady_day(labels, end, rate=50, change=lambda _: 0):
         yield f'rocketmq_producer_offset{{broker="broker-a",{labels}}} {offset} {end + 60 * (minute - 1449)}\n'
 
 
+def collected_each_minute(topic, end, phase_s):
+    """Apache's exporter at 50 messages a second, scraped every 30 s."""
+    for at in range(end - 87_000, end + 1, 30):
+        offset = 50 * ((at - end + phase_s) // 60 * 60 + 90_000)
+        yield f'rocketmq_producer_offset{{broker="broker-a",topic="{topic}"}} {offset} {at}\n'
+
+
 FAULTS = {
     "steady": lambda _: 0,
     "stepped-back": lambda minute: -3020 * (minute == 700),
@@ -58,6 +66,8 @@ def recorded(prometheus, tmp_path_factory, pages):
         for pod, ahead in (("a", 0), ("b", 700)):
             lines = steady_day(f'topic="new",pod="{pod}"', end, change=lambda _, ahead=ahead: ahead)
             file.writelines(list(lines)[-120:])
+        for topic, phase_s in (("collected-early", 10), ("collected-late", 40)):
+            file.writelines(collected_each_minute(topic, end, phase_s))
         file.write("# EOF\n")
     backfill = "promtool tsdb create-blocks-from --quiet --max-block-duration=1000h openmetrics samples data"
     subprocess.run(backfill.split(), cwd=directory, check=True)
@@ -125,6 +135,15 @@ def test_tls_and_a_login(gantry, secured_prometheus, certificate, monkeypatch):
     assert "HTTP status 401" in refused and "hunter" not in refused
 
 
+def test_tls_and_a_login_from_files(gantry, secured_prometheus, certificate, tmp_path):
+    (tmp_path / "password").write_text("hunter2\n")
+    login = ["--range=1h", "--prometheus-user=reader", "--prometheus-password-file", tmp_path / "password"]
+    login += ["--prometheus-tls-cert", certificate.cert, "--prometheus-tls-key", certificate.key]
+    for ca in (f"--prometheus-tls-ca={certificate.cert}", f"--prometheus-option=ca={certificate.cert}"):
+        assert "up to 250 messages" in simulate(gantry, secured_prometheus.url, "vector(250)", *login, ca).stdout
+    assert "certificate" in simulate(gantry, secured_prometheus.url, "vector(250)", *login).stderr
+
+
 def test_a_slow_or_unreachable_server(gantry):
     with socket.create_server(("127.0.0.1", 0)) as silent:
         address = f"127.0.0.1:{silent.getsockname()[1]}"
@@ -152,18 +171,20 @@ def matrix(values, **more):
     ],
 )
 def test_a_fault_in_a_later_response(gantry, second, code, expected):
-    responses = [matrix([[60, "5"], [120, "5"]]), second, matrix([])]
+    first = iter([matrix([[60, "5"], [120, "5"]])])
+    # A failure lasts, because the command tries again.
+    later = itertools.repeat(second) if second[0] != 200 else iter([second, matrix([])])
 
     class Handler(http.server.BaseHTTPRequestHandler):
         def do_GET(self):
-            status, body = responses.pop(0)
+            status, body = next(first, None) or next(later)
             self.send_response(status)
             self.end_headers()
             self.wfile.write(body.encode())
 
     with http.server.HTTPServer(("127.0.0.1", 0), Handler) as server:
         threading.Thread(target=server.serve_forever, daemon=True).start()
-        done = simulate(gantry, f"http://127.0.0.1:{server.server_port}", RATE)
+        done = simulate(gantry, f"http://127.0.0.1:{server.server_port}", RATE, "--prometheus-retry-for=1s")
         server.shutdown()
     assert done.returncode == code and expected in done.stderr, done.stderr
 
@@ -194,8 +215,8 @@ def test_init_says_what_the_simulation_lacks(recorded, group):
     assert "up to 7 messages" in group.init("--prometheus", recorded, "--query", "vector(7)").stdout
 
 
-@pytest.mark.parametrize("topic", FAULTS)
-def test_init_is_not_misled_by_a_backward_step(recorded, group, topic):
+@pytest.mark.parametrize("topic", [*FAULTS, "collected-early", "collected-late"])
+def test_init_is_not_misled_by_a_backward_step_or_a_collection_cycle(recorded, group, topic):
     group.commit(group.topic(4, topic))
     text = group.init("--prometheus", recorded, "--range=1d", "--capacity=40", "--replicas=4").stdout
     assert "up to 50 messages a second" in text and "(50 % fewer replica-hours)" in text, text

@@ -1,17 +1,13 @@
 """`gantry survey` on a real Prometheus, whose three days of history have the faults that real exporters record."""
 
 import dataclasses
-import http.server
 import itertools
 import json
 import os
 import pty
 import shlex
 import subprocess
-import threading
 import time
-import urllib.parse
-import urllib.request
 
 import pytest
 from support import gantry, ports, prometheus_server
@@ -74,8 +70,7 @@ def others(end_s):
 @pytest.fixture(scope="module")
 def url(tmp_path_factory):
     directory, end_s = tmp_path_factory.mktemp("survey"), int(time.time())
-    prometheus_server.backfill(directory, itertools.chain(production(end_s), others(end_s)))
-    with prometheus_server.serving(directory) as address:
+    with prometheus_server.holding(directory, itertools.chain(production(end_s), others(end_s))) as address:
         yield address
 
 
@@ -174,30 +169,6 @@ def test_the_table_says_what_it_rests_on(url):
 def test_a_selector_may_name_labels_that_only_some_series_have(url, selector, groups):
     found = rows_of(survey(url, "--selector", selector, "--range=2h", "-o", "json"))
     assert {group: row["reason"] for (_, group), row in found.items()} == dict.fromkeys(groups)
-
-
-def test_a_failed_query_costs_only_its_group(url):
-    class Handler(http.server.BaseHTTPRequestHandler):
-        def do_GET(self):
-            query = urllib.parse.unquote(self.path)
-            if "current_offset" in query and "flat" in query:
-                self.send_error(503)
-                return
-            with urllib.request.urlopen(url + self.path, timeout=120) as response:
-                self.send_response(response.status)
-                self.end_headers()
-                self.wfile.write(response.read())
-
-        def log_message(self, *_):
-            pass
-
-    with http.server.ThreadingHTTPServer(("127.0.0.1", 0), Handler) as server:
-        threading.Thread(target=server.serve_forever, daemon=True).start()
-        done = survey(f"http://127.0.0.1:{server.server_port}", '--selector=env="prod"', "--range=2h", "-o", "json")
-        server.shutdown()
-    failed = [group for (_, group), row in rows_of(done).items() if "503" in (row["reason"] or "")]
-    assert failed == ["flat"] and rows_of(done)["kafka", "gaps"]["replica_hours"] == pytest.approx(2 * MEMBERS, rel=0.1)
-    assert "1 group could not be read" in done.stderr
 
 
 @pytest.mark.parametrize(

@@ -3,10 +3,14 @@
 
 #include <cmath>
 #include <functional>
+#include <numbers>
+#include <random>
 
 #include "survey/clusters.h"
 #include "survey/offsets.h"
 #include "survey/prediction.h"
+#include "survey/step.h"
+#include "survey/summary.h"
 
 namespace gantry::survey {
 namespace {
@@ -64,6 +68,15 @@ TEST(SurveyRate, AResetForwardsProvesNothing) {
   TopicHistory topic = topic_with(busy_mornings);
   std::fill(&topic.committed[600], &topic.committed[1'200], topic.committed[600]);
   EXPECT_DOUBLE_EQ(predict(group_with(topic), {}).rate.per_member, 50);
+}
+
+TEST(SurveyCheck, ABacklogThatAResetSkipsIsNotReplayed) {
+  GroupHistory history = group_with(topic_with(busy_mornings));
+  const double plain = predict(history, {}).saving_share();
+  for (std::size_t minute = 0; minute < 3; ++minute) history.topics["topic"].committed[minute] -= 2e7;
+  for (Values* offsets : {&history.topics["topic"].produced, &history.topics["topic"].committed})
+    std::ranges::for_each(*offsets, [](double& offset) { offset += 2e7; });
+  EXPECT_NEAR(predict(history, {}).saving_share(), plain, 0.02);
 }
 
 TEST(SurveyRate, ARebalanceWithFewMembersProvesNothing) {
@@ -134,6 +147,142 @@ TEST(SurveyPrediction, ThinningALongLoadIsCautiousAndClose) {
   const double full = predict(history, {}).saving_share();
   EXPECT_GT(full, 0.2);
   EXPECT_NEAR(thinned, full - 0.01, 0.02);
+}
+
+// Twelve members that handle 100 messages a second each, at `speed`. Their commits are `commit_s` apart, and drift.
+GroupHistory twelve_members(const RateByMinute& rate, const RateByMinute& speed, std::size_t commit_s = 5) {
+  std::minstd_rand random;  // NOLINT(bugprone-random-generator-seed): The test repeats.
+  TopicHistory topic{{0}, {0}, {}, 12};
+  double produced = 0, consumed = 0, committed = 0;
+  for (std::size_t second = 0; topic.produced.size() < kThreeDays.points;) {
+    const double now = rate(second / 60) * (0.95 + static_cast<double>(random() % 100) / 1'000);
+    const double capacity = 1'200 * speed(second / 60);
+    for (const std::size_t end = second + 60; second < end; ++second) {
+      consumed = std::min(produced += now, consumed + capacity);
+      if (second % (commit_s + 1) == 0) committed = consumed;
+    }
+    topic.produced.push_back(std::floor(produced));
+    topic.committed.push_back(std::floor(committed));
+  }
+  return {"cluster", "group", true, kThreeDays, Values(kThreeDays.points, 12), {{"topic", topic}}};
+}
+
+double wave(std::size_t minute) { return 330 - 270 * std::cos(static_cast<double>(minute) / 720 * std::numbers::pi); }
+double full_speed(std::size_t /*minute*/) { return 1; }
+
+TEST(SurveySpells, ANightlyBackupKeepsTheSaving) {
+  const double plain = predict(twelve_members(wave, full_speed), {}).saving_share();
+  EXPECT_GT(plain, 0.3);
+  for (const double speed : {0.0, 0.02, 0.04}) {
+    const auto result =
+        predict(twelve_members(wave, [&](std::size_t m) { return m % 1'440 / 15 == 4 ? speed : 1; }), {});
+    EXPECT_NEAR(result.saving_share(), plain - 0.02, 0.03) << speed;
+    EXPECT_TRUE(result.meets_target()) << speed;
+  }
+}
+
+TEST(SurveySpells, ALongSpellKeepsItsCostAndItsLateMessages) {
+  const auto slow_mornings = [](std::size_t m) { return m % 1'440 / 120 == 2 ? 0.1 : 1; };
+  const auto result = predict(twelve_members(wave, slow_mornings), {});
+  ASSERT_TRUE(result.misses_target()) << result.reason;
+  EXPECT_GE(result.predicted->late_share, 0.7 * result.real->late_share);
+  EXPECT_THAT(result.notes, ::testing::Contains(HasSubstr("members were slower")));
+}
+
+TEST(SurveyWaits, UncommittedWorkIsNoBacklog) {
+  for (const std::size_t commit_s : {30, 59, 60, 90}) {
+    const auto result = predict(twelve_members([](std::size_t m) { return wave(m) / 3; }, full_speed, commit_s), {});
+    ASSERT_TRUE(result.meets_target()) << commit_s << result.reason;
+    EXPECT_TRUE(result.is_lower_bound) << commit_s;
+    EXPECT_LT(result.real->late_share, 0.01) << commit_s;
+  }
+}
+
+TEST(SurveyWaits, ATransactionMarkerIsNoMessage) {
+  TopicHistory topic = topic_with([](std::size_t) { return 0.2; });
+  topic.queues = 24;
+  for (double& offset : topic.produced) offset += 24;
+  EXPECT_EQ(predict(group_with(topic), {}).real->late_share, 0);
+  // Without markers, as few messages are late if they wait.
+  TopicHistory stalled = topic_with([](std::size_t) { return 1.0 / 60; });
+  stalled.queues = 24;
+  for (std::size_t m = 0; m < stalled.committed.size(); ++m) stalled.committed[m] -= m % 100 < 20 ? m % 100 : 0;
+  EXPECT_GT(predict(group_with(stalled), {}).real->late_share, 0.15);
+}
+
+TEST(SurveyWaits, ALowerBoundOfTheRatePredictsNoLateMessages) {
+  std::minstd_rand random;  // NOLINT(bugprone-random-generator-seed): The test repeats.
+  const auto result =
+      predict(group_with(topic_with([&](std::size_t) { return random() % 10 == 0 ? 1.0 / 60 : 0; })), {});
+  EXPECT_FALSE(result.misses_target());
+}
+
+TEST(SurveyCheck, AHistoryThatTheModelCannotExplainGivesAReason) {
+  const std::vector<std::pair<std::function<void(TopicHistory&)>, const char*>> cases = {
+      {[](TopicHistory& t) { std::ranges::for_each(t.produced, [](double& offset) { offset /= 2; }); },
+       "consumed more than arrived"},
+      {[](TopicHistory& t) {
+         t.lag.assign(t.produced.size(), 0);
+         std::ranges::for_each(t.produced, [](double& offset) { offset *= 1.5; });
+       },
+       "some partitions have no commits"},
+      {[](TopicHistory& t) { std::ranges::for_each(t.produced, [](double& offset) { offset *= 1.2; }); },
+       "stuck or hot queue"},
+      {[](TopicHistory& t) { std::ranges::for_each(t.produced, [](double& offset) { offset += 1e6; }); }, "a replay"},
+  };
+  for (const auto& [damage, reason] : cases) {
+    GroupHistory history = twelve_members(wave, full_speed);
+    damage(history.topics["topic"]);
+    const auto result = predict(history, {});
+    EXPECT_FALSE(result.predicted);
+    EXPECT_THAT(result.reason, HasSubstr(reason));
+  }
+}
+
+TEST(SurveyStep, ItFollowsTheScrapesAndTheCollections) {
+  const std::vector<std::tuple<const char*, HourlyCounts, std::int64_t>> cases = {
+      {"unknown", {0, 0}, 60},
+      {"every 15 s", {241, 240}, 60},
+      {"every 45 s", {81, 80}, 90},
+      {"every minute, with a failed scrape", {59, 58}, 60},
+      {"every two minutes", {31, 30}, 120},
+      {"every five minutes", {13, 12}, 300},
+      {"collected every two minutes", {240, 29}, 120},
+      {"a quiet cluster", {240, 6}, 60},
+      {"irregular messages", {240, 80}, 60},
+  };
+  for (const auto& [name, counts, step_s] : cases) EXPECT_EQ(step_for(60'000, counts), step_s * 1'000) << name;
+}
+
+TEST(SurveyHeadline, ItCountsOnlyGroupsThatMeetTheTarget) {
+  const auto group = [](double late_share, bool may_be_late) {
+    return GroupResult{{.real = Usage{100, 0}, .predicted = Usage{40, late_share}, .may_be_late = may_be_late}};
+  };
+  Survey survey{"", kThreeDays, {}, {group(0.3, false), group(0.3, true)}};
+  EXPECT_EQ(headline(survey), "The history shows only 1 group that would miss the target, and 1 that might.");
+  survey.groups.push_back(group(0.005, false));
+  EXPECT_EQ(headline(survey),
+            "A delay target of 60 s would have saved 60 of 100 member-hours (60 %) in 1 group. This leaves out 1 group "
+            "that would miss the target, and 1 that might.");
+}
+
+TEST(SurveyClusters, OnlyALabelThatNeedsQuotesGetsThemAndItComesLast) {
+  EXPECT_EQ(selector_text({{"k8s.cluster.name", {"a"}}, {"pod", {"b"}}}), R"("k8s.cluster.name"=~"a",pod=~"b")");
+  const auto pod = [](const char* name, const Values& offsets) {
+    return Source{kExporters.data(), {{"k8s.cluster.name", name}, {"pod", name}}, {{{"group", "topic"}, offsets}}};
+  };
+  const auto clusters = find_clusters({pod("a", {5'000, 6'000}), pod("b", {10, 20})}, {0, 21'600'000, 2}, "");
+  EXPECT_EQ(selector_text(clusters.at(0).matchers), R"(pod=~"a")");
+}
+
+TEST(SurveyClusters, AGroupWithOneSampleIsNotTakenForIdle) {
+  const Source source{kExporters.data(),
+                      {},
+                      {{{"idle", "a"}, {7, kGap, 7}},
+                       {{"new", "a"}, {kGap, kGap, 7}},
+                       {{"busy", "a"}, {7, 7, 7}},
+                       {{"busy", "b"}, {7, 7, 8}}}};
+  EXPECT_EQ(find_clusters({source}, {0, 21'600'000, 3}, "").at(0).idle_groups, Names{"idle"});
 }
 
 TEST(SurveyClusters, ReplacedPodsJoinTheirOwnCluster) {

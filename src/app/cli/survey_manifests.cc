@@ -1,0 +1,100 @@
+#include "cli/survey_manifests.h"
+
+#include <algorithm>
+#include <filesystem>
+
+#include "base/list_text.h"
+#include "cli/sources.h"
+#include "cli/values.h"
+#include "kube/quantity.h"
+#include "policy_file/policies.h"
+#include "queueing/topic_names.h"
+
+namespace gantry::cli {
+namespace {
+
+Result<std::vector<std::string>> manifest_files(const std::string& path) {
+  namespace fs = std::filesystem;
+  std::error_code error;
+  if (!fs::is_directory(path, error)) return std::vector{path};
+  std::vector<std::string> files;
+  for (fs::directory_iterator entry(path, error), end; !error && entry != end; entry.increment(error)) {
+    const fs::path& file = entry->path();
+    const bool is_manifest = file.extension() == ".yaml" || file.extension() == ".yml" || file.extension() == ".json";
+    if (is_manifest && file.stem() != "kustomization") files.push_back(file);
+  }
+  if (error) return fail(Errc::invalid_argument, "{}: {}", path, error.message());
+  std::ranges::sort(files);
+  return files;
+}
+
+survey::GroupTrigger group_trigger(const policy_file::FilePolicy& object, std::size_t index) {
+  const policy_file::TriggerSubject& subject = object.subjects[index];
+  const auto full_name = [&](const std::string& name) {
+    return queueing::with_namespace(subject.rocketmq_namespace, name);
+  };
+  survey::GroupTrigger trigger{subject.is_kafka, full_name(subject.group), {}, subject.servers, object.policy};
+  for (const std::string& topic : subject.topics) trigger.topics.insert(full_name(topic));
+  trigger.policy.triggers = {object.policy.triggers[index]};
+  trigger.policy.spec.triggers = {object.policy.spec.triggers[index]};
+  trigger.policy.shared_queues = subject.has_shared_queues;
+  return trigger;
+}
+
+Result<survey::ManifestWorkload> manifest_workload(const policy_file::FilePolicy& object, const std::string& file) {
+  survey::ManifestWorkload workload{object.namespace_name, object.policy.name};
+  if (!object.cpu_request.empty()) {
+    const auto cores = kube::parse_quantity(object.cpu_request);
+    if (!cores || cores->value < 0) {
+      return fail(Errc::invalid_argument, "{}:{}: gantry/cpu-request: expected a quantity such as 500m, got {:?}", file,
+                  object.line, object.cpu_request);
+    }
+    if (cores->value > 0) workload.cores = cores->value;
+  }
+  if (!object.other_triggers.empty())
+    workload.reason =
+        fmt::format("its trigger on {} is not simulated, and may keep more pods", list_text(object.other_triggers));
+  for (std::size_t i = 0; i < object.subjects.size(); ++i) {
+    const policy_file::TriggerSubject& subject = object.subjects[i];
+    if (subject.group.empty()) {
+      workload.reason = "a trigger does not name its group in consumerGroup";
+      continue;
+    }
+    if (subject.group_share != 1)
+      workload.reason = "it has only a share of its group, whose members are counted together";
+    workload.triggers.push_back(group_trigger(object, i));
+  }
+  return workload;
+}
+
+}  // namespace
+
+Result<std::vector<survey::ManifestWorkload>> read_survey_manifests(const std::vector<std::string>& paths) {
+  constexpr std::int64_t kHpaSyncPeriodMs = 15'000;  // of a cluster; the annotation is for `gantry up`
+  const triggers::SourceTable sources = trigger_sources();
+  std::vector<survey::ManifestWorkload> workloads;
+  std::set<std::pair<std::string, std::string>> names;
+  for (const std::string& path : paths) {
+    const auto files = manifest_files(path);
+    if (!files) return std::unexpected(files.error());
+    for (const std::string& file : *files) {
+      const auto text = read_file_or_input(file);
+      if (!text) return fail(Errc::invalid_argument, "{}", text.error().message);
+      const auto read = policy_file::read_any_policies(*text, file, sources, kHpaSyncPeriodMs);
+      if (!read) return std::unexpected(read.error());
+      for (const policy_file::FilePolicy& object : read->policies) {
+        if (!names.emplace(object.namespace_name, object.policy.name).second) {
+          return fail(Errc::invalid_argument, "{}:{}: {}/{} is given twice", file, object.line, object.namespace_name,
+                      object.policy.name);
+        }
+        auto workload = manifest_workload(object, file);
+        if (!workload) return std::unexpected(workload.error());
+        workloads.push_back(std::move(*workload));
+      }
+    }
+  }
+  if (!workloads.empty()) return workloads;
+  return fail(Errc::invalid_argument, "{}: expected a ScaledObject with a RocketMQ or Kafka trigger", list_text(paths));
+}
+
+}  // namespace gantry::cli

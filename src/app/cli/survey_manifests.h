@@ -1,0 +1,12 @@
+// Reads the ScaledObjects that `gantry survey -f` predicts.
+#pragma once
+
+#include "survey/workloads.h"
+
+namespace gantry::cli {
+
+// Each path is a file, a directory of YAML and JSON files, or "-". Errors: invalid_argument, also if no object has a
+// Kafka or RocketMQ trigger.
+Result<std::vector<survey::ManifestWorkload>> read_survey_manifests(const std::vector<std::string>& paths);
+
+}  // namespace gantry::cli

@@ -1,0 +1,24 @@
+// What a history shows of a group's work: the members' rate, their slow spells and the messages' waits. The model is
+// checked against the history before anything is predicted from it.
+#pragma once
+
+#include "survey/estimate.h"
+#include "survey/history.h"
+
+namespace gantry::survey {
+
+// Each list has a value for every step of the grid.
+struct GroupModel {
+  Values members;  // NaN for a step that the series do not cover
+  Values arrived;  // messages, without those that the members skipped
+  Values work;     // the same, but with more for the messages of a topic that costs more
+  Values speeds;   // of the members, below 1 in a slow spell
+  Values late;     // messages, as recorded
+  std::vector<bool> has_skipped;
+  std::optional<Skew> skew;
+};
+
+// Fills in what `result` says of the group as it ran. Errors: not_found, with the reason why there is no model.
+Result<GroupModel> model_of(const GroupHistory& history, const Assumptions& assumptions, GroupResult& result);
+
+}  // namespace gantry::survey
