@@ -43,7 +43,7 @@ struct Estimate {
   std::optional<Usage> real{};
   std::optional<Usage> predicted{};
   bool is_lower_bound = false;       // The members may be faster than proven, and so save more.
-  bool may_be_late = false;          // Too many messages are late at that rate, so the predicted share is unknown.
+  bool may_be_late = false;          // The model cannot tell whether it meets the target.
   std::string reason{};              // why there is no prediction
   std::vector<std::string> notes{};  // sentences
   Grid grid{};
@@ -51,7 +51,7 @@ struct Estimate {
 
   double saved_hours() const { return predicted ? real->replica_hours - predicted->replica_hours : 0; }
   double saving_share() const { return saved_hours() == 0 ? 0 : saved_hours() / real->replica_hours; }
-  bool meets_target() const { return predicted && predicted->late_share <= kLateShareMax; }
+  bool meets_target() const { return predicted && !may_be_late && predicted->late_share <= kLateShareMax; }
   bool misses_target() const { return predicted && !meets_target() && !may_be_late; }
 
   // Sets the hours of both usages, which must exist, and the chart.

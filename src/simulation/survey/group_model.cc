@@ -76,6 +76,8 @@ class ModelBuilder {
     if (rate() == 0) return fail(Errc::not_found, "it consumed too rarely or too briefly to prove a rate");
     if (const auto checked = check_by_replay(); !checked) return std::unexpected(checked.error());
     model_.work = work();
+    if (result_.is_lower_bound) result_.rate.per_member = std::max(rate(), rate_with_most_partitions());
+    model_.commit_interval_s = flow_.commit_interval_s;
     model_.late = std::move(waits.late);
     model_.members = std::move(flow_.members);
     model_.arrived = std::move(flow_.total.arrived);
@@ -219,6 +221,29 @@ class ModelBuilder {
           "were.");
     }
     return {};
+  }
+
+  // If the members do not divide the partitions, some have one more, and prove a higher rate than the average does.
+  double rate_with_most_partitions() const {
+    if (flow_.topics.size() > 1 || flow_.hot) return 0;
+    const TopicHistory& topic = history_.topics.at(flow_.topics.begin()->first);
+    const Flow& total = flow_.total;
+    const std::size_t steps = workers_.size();
+    Flow busiest{Values(steps), Values(steps), Values(steps)};
+    Values one_member = workers_;
+    for (const std::size_t i : covered_) {
+      if (workers_[i] == 0 || i + 1 == steps) continue;
+      // The count can change within a step, and commits trail the work.
+      const double members = std::ceil(std::fmax(workers_[i], workers_[i - std::min<std::size_t>(i, 1)]));
+      const double share = std::ceil(topic.queues / members) * topic.least_share;
+      // Whatever the lag gained may all be theirs.
+      const double unhandled = std::max(0.0, total.lag[i + 1] - total.lag[i]);
+      const double busiest_members = std::max(1.0, std::fmod(topic.queues, members));
+      busiest.consumed[i] =
+          std::max(0.0, share * std::min(total.arrived[i], total.consumed[i]) - unhandled / busiest_members);
+      one_member[i] = 1;
+    }
+    return proven_rate(busiest, one_member, flow_.grid).per_member;
   }
 
   // One topic's messages can cost far more than another's. A topic that arrives as fast as the members have ever

@@ -16,6 +16,7 @@ struct GroupModel {
   Values late;     // messages, as recorded
   std::vector<bool> has_skipped;
   std::optional<Skew> skew;
+  double commit_interval_s = 0;
 };
 
 // Fills in what `result` says of the group as it ran. Errors: not_found, with the reason why there is no model.

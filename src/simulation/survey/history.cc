@@ -121,11 +121,16 @@ void add_hot_partition(const HotPartition& recorded, const Flow& topic, GroupFlo
 
 void keep_waiting_messages(const GroupHistory& history, GroupFlow& flow) {
   std::ranges::fill(flow.total.lag, 0);
+  double most_messages = 0;
   for (auto& [name, topic] : flow.topics) {
     const TopicHistory& recorded = history.topics.at(name);
     if (recorded.hot && sum_of(topic.arrived) >= kDominantTopicShare * sum_of(flow.total.arrived))
       add_hot_partition(*recorded.hot, topic, flow);
-    leave_out_handled_lag(topic, history.is_kafka ? recorded.queues : 0, flow.grid);
+    const double commit_interval_s = leave_out_handled_lag(topic, history.is_kafka ? recorded.queues : 0, flow.grid);
+    if (const double messages = sum_of(topic.arrived); messages > most_messages) {
+      most_messages = messages;
+      flow.commit_interval_s = commit_interval_s;
+    }
     std::ranges::transform(flow.total.lag, topic.lag, flow.total.lag.begin(), std::plus<>());
   }
 }

@@ -26,6 +26,7 @@ struct TopicHistory {
   Values lag{};
   std::int32_t queues = 0;  // or partitions; 0: unknown
   std::optional<HotPartition> hot{};
+  double least_share = 0;  // of the messages, in the Kafka partition with the fewest; 0: unknown
 };
 
 struct GroupHistory {
@@ -54,6 +55,7 @@ struct GroupFlow {
   Names left_topics;          // Their messages do not count after their last commit, if they have one.
   std::optional<Flow> hot{};  // a part of `total`, if one topic has nearly all messages and a hot partition
   Skew skew{};
+  double commit_interval_s = 0;  // in the topic with the most messages
 };
 
 // Errors: not_found, with the reason why the history shows no flow, or only a part of it.

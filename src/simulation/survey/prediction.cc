@@ -13,7 +13,14 @@ constexpr double kSavingShareMin = 0.01;
 constexpr double kDefaultReplicasMax = 100;  // as in `gantry init`
 constexpr double kLagThresholdMin = 10;
 constexpr double kSpareFactor = 1.05;  // Members that never fell behind were not busy all the time.
-constexpr std::int64_t kCommitIntervalMs = 5'000;
+constexpr double kCommitSecondsMin = 5;
+constexpr double kCommitShareMax =
+    0.75;  // of the target. `gantry init` advises half, but this interval is an estimate.
+constexpr double kCloseLateShare = 2 * kLateShareMax;  // Up to this, the model's error can decide.
+
+std::int64_t commit_seconds(const GroupModel& model) {
+  return std::llround(std::max(kCommitSecondsMin, model.commit_interval_s));
+}
 
 // What `gantry init` writes for a group whose capacity it could not measure.
 simulator::Policy delay_target(const GroupResult& group, const GroupModel& model, double target_s) {
@@ -27,6 +34,7 @@ simulator::Policy delay_target(const GroupResult& group, const GroupModel& model
   policy.spec.triggers.push_back({"s0", 0, {{"lag", scaling::TargetType::average_value, threshold}}});
   policy.triggers.push_back({.lag_threshold = threshold, .lag_at_commit = group.is_kafka, .is_kafka = group.is_kafka});
   policy.triggers.front().delay.target_s = target_s;
+  if (group.is_kafka) policy.triggers.front().delay.commit_interval_s = static_cast<double>(commit_seconds(model));
   return policy;
 }
 
@@ -58,8 +66,8 @@ class Predictor {
         sum_of(simulated.replicas) < (1 - kSavingShareMin) * sum_of(sizes_.predicted)) {
       for (std::size_t i = 0; i < covered_.size(); ++i) sizes_.predicted[covered_[i]] = simulated.replicas[i];
       count_late(simulated);
+      doubt_late_share();
     }
-    if (result_.may_be_late) count_late_with_spare_time();
     result_.set_sizes(sizes_);
     return std::move(sizes_);
   }
@@ -80,7 +88,7 @@ class Predictor {
                  .rebalance_pause_ms = assumptions_.rebalance_pause_ms,
                  .partitions = static_cast<std::int32_t>(bundles),
                  .initial_replicas = static_cast<std::int32_t>(first_size),
-                 .commit_interval_ms = std::max(kCommitIntervalMs, policy_.commit_interval_ms)};
+                 .commit_interval_ms = std::max(commit_seconds(model_) * 1'000, policy_.commit_interval_ms)};
     if (model_.skew && queues > 1) {
       // A bundle is as late as its busiest partition, so it counts as if all its partitions were that busy.
       const double hot = bundle * model_.skew->hot_share, other = bundle * (1 - model_.skew->hot_share) / (queues - 1);
@@ -128,18 +136,29 @@ class Predictor {
     }
     const double all = std::max(1.0, sum_of(model_.arrived));
     result_.predicted->late_share = std::min(1.0, late / all);
-    result_.may_be_late = result_.is_lower_bound && !result_.meets_target() && late_in_spells / all <= kLateShareMax;
+    result_.may_be_late = result_.is_lower_bound && result_.predicted->late_share > kLateShareMax &&
+                          late_in_spells / all <= kLateShareMax;
   }
 
-  // At a lower bound, the peak takes all the members' time, so even the backlog of one rebalance would last for hours.
-  // The saving stays that of the proven rate.
-  void count_late_with_spare_time() {
-    workload_.capacity *= kSpareFactor;
-    count_late(simulate());
+  void doubt_late_share() {
     if (result_.may_be_late) {
+      // At a lower bound, the peak takes all the members' time, so even the backlog of one rebalance would last for
+      // hours. The saving stays that of the proven rate.
+      workload_.capacity *= kSpareFactor;
+      count_late(simulate());
+    }
+    if (result_.misses_target() && result_.predicted->late_share > kCloseLateShare) return;
+    if (model_.commit_interval_s > kCommitShareMax * assumptions_.target_s()) {
+      result_.notes.emplace_back("Its commits are too rare for this target, which should be twice their interval.");
+    } else if (result_.may_be_late) {
       result_.notes.emplace_back(
           "At its proven rate it would miss the target, but its members may be faster. Observe mode can tell.");
+    } else if (result_.misses_target()) {
+      result_.notes.emplace_back("It would miss the target, but too narrowly to be sure.");
+    } else {
+      return;
     }
+    result_.may_be_late = true;
   }
 
   const GroupModel& model_;

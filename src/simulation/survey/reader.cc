@@ -53,20 +53,20 @@ struct SkewedTopic {
   Skew skew;
 };
 
-std::vector<SkewedTopic> skewed_topics(const Matrix& offsets, const Exporter& exporter) {
-  std::map<std::string, std::multimap<double, std::string>> partitions;  // of each topic, by their messages
+using Partitions = std::multimap<double, std::string>;  // by their messages
+
+std::map<std::string, Partitions> partitions_by_topic(const Matrix& offsets, const Exporter& exporter) {
+  std::map<std::string, Partitions> partitions;
   for (const auto& [labels, values] : offsets)
     partitions[label_of(labels, exporter.topic_label)].emplace(rise_of(values), label_of(labels, exporter.part_label));
-  std::vector<SkewedTopic> skewed;
-  for (const auto& [topic, by_messages] : partitions) {
-    double all = 0;
-    for (const auto& [messages, partition] : by_messages) all += messages;
-    const auto& [most, hot] = *by_messages.rbegin();
-    if (all < kSkewMessagesMin || most * static_cast<double>(by_messages.size()) < kHotFactor * all) continue;
-    const double median = std::next(by_messages.begin(), (std::ssize(by_messages) - 2) / 2)->first;
-    skewed.push_back({topic, hot, {most / all, median / all}});
-  }
-  return skewed;
+  return partitions;
+}
+
+std::optional<SkewedTopic> skew_of(const std::string& topic, const Partitions& partitions, double messages) {
+  const auto& [most, hot] = *partitions.rbegin();
+  if (most * static_cast<double>(partitions.size()) < kHotFactor * messages) return std::nullopt;
+  const double median = std::next(partitions.begin(), (std::ssize(partitions) - 2) / 2)->first;
+  return SkewedTopic{topic, hot, {most / messages, median / messages}};
 }
 
 Result<void> read_hot_partition(const RunQuery& run, Batch batch, const Names& groups, const SkewedTopic& skewed,
@@ -122,8 +122,18 @@ Result<std::vector<GroupHistory>> read_together(const RunQuery& run, const Batch
   if (!scope.exporter->is_kafka) return histories;
   const auto by_part = run({scope.produced_by_part(topics), grid.coarse(kSkewSteps)});
   if (!by_part) return std::unexpected(by_part.error());
-  for (const SkewedTopic& skewed : skewed_topics(*by_part, *scope.exporter)) {
-    if (const auto read = read_hot_partition(run, batch, groups, skewed, histories); !read)
+  for (const auto& [topic, partitions] : partitions_by_topic(*by_part, *scope.exporter)) {
+    double messages = 0;
+    for (const auto& [own, partition] : partitions) messages += own;
+    if (messages < kSkewMessagesMin) continue;
+    for (GroupHistory& history : histories) {
+      const auto found = history.topics.find(topic);
+      if (found != history.topics.end() && found->second.queues == std::ssize(partitions))
+        found->second.least_share = partitions.begin()->first / messages;
+    }
+    const auto skewed = skew_of(topic, partitions, messages);
+    if (!skewed) continue;
+    if (const auto read = read_hot_partition(run, batch, groups, *skewed, histories); !read)
       return std::unexpected(read.error());
   }
   return histories;

@@ -9,12 +9,14 @@ namespace {
 constexpr double kUncommittedSecondsMax = 150;  // of work. A usual lag above this is a backlog.
 constexpr double kResetFactor = 10;             // A lag that falls by this many times the capacity was skipped.
 
-double median_of(Values values) {
+double quantile_of(Values values, double share) {
   if (values.empty()) return 0;
-  const auto middle = values.begin() + std::ssize(values) / 2;
-  std::ranges::nth_element(values, middle);
-  return *middle;
+  const auto found = values.begin() + static_cast<std::ptrdiff_t>(share * static_cast<double>(values.size()));
+  std::ranges::nth_element(values, found);
+  return *found;
 }
+
+double median_of(Values values) { return quantile_of(std::move(values), 0.5); }
 
 // The messages of a step around the point, over enough steps for commits that are further apart than those.
 double usual_messages(const Values& messages, std::size_t point) {
@@ -48,17 +50,20 @@ std::optional<double> consumed_within(const Flow& flow, const Values& members, s
 
 }  // namespace
 
-void leave_out_handled_lag(Flow& flow, std::int32_t marker_partitions, const Grid& grid) {
+double leave_out_handled_lag(Flow& flow, std::int32_t marker_partitions, const Grid& grid) {
   const std::vector<std::size_t> points = light_points(flow);
   Values lags, steps_of_work;
   for (const std::size_t i : points) lags.push_back(flow.lag[i]);
   const double markers = std::min<double>(marker_partitions, median_of(std::move(lags)));
   for (const std::size_t i : points)
     steps_of_work.push_back((flow.lag[i] - markers) / usual_messages(flow.consumed, i));
-  double uncommitted = std::max(0.0, median_of(std::move(steps_of_work)));
+  double uncommitted = std::max(0.0, median_of(steps_of_work));
   if (uncommitted * grid.step_s() > kUncommittedSecondsMax) uncommitted = 0;
   for (std::size_t i = 0; i < flow.lag.size(); ++i)
     flow.lag[i] = std::max(0.0, flow.lag[i] - markers - uncommitted * usual_messages(flow.consumed, i));
+  // The age of the last commit is spread evenly up to the interval. Backlogs hide the upper half, so it is mirrored.
+  const double lower_quartile = std::clamp(quantile_of(std::move(steps_of_work), 0.25), 0.0, uncommitted);
+  return (uncommitted + 2 * (uncommitted - lower_quartile)) * grid.step_s();
 }
 
 void Waits::add(const Flow& flow, const Values& members, const Grid& grid, double target_s) {

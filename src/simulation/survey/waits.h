@@ -7,7 +7,8 @@ namespace gantry::survey {
 
 // An exporter's lag includes messages that are handled but not yet committed, and in each of `marker_partitions` the
 // marker that ends a transaction. Lowers the lag by what it usually has of both while the load is light.
-void leave_out_handled_lag(Flow& flow, std::int32_t marker_partitions, const Grid& grid);
+// Returns the commit interval in seconds that this lag shows.
+double leave_out_handled_lag(Flow& flow, std::int32_t marker_partitions, const Grid& grid);
 
 // The arrivals around each point whose wait the record shows, and those of them that waited longer than the target.
 struct Waits {

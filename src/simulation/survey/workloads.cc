@@ -46,7 +46,7 @@ Result<void> join(const std::vector<Prediction>& parts, const scaling::ScaledObj
   Usage real, predicted;
   Names notes;
   double longest_hours = 0;
-  bool misses_target = false, needs_more = false;
+  bool misses_target = false, may_be_late = false, needs_more = false;
   result.grid = parts.front().result.grid;
   for (const Prediction& part : parts) {
     const GroupResult& group = part.result;
@@ -57,6 +57,7 @@ Result<void> join(const std::vector<Prediction>& parts, const scaling::ScaledObj
     longest_hours = std::max(longest_hours, group.covered_hours);
     result.is_lower_bound |= group.is_lower_bound;
     misses_target |= group.misses_target();
+    may_be_late |= group.may_be_late;
     needs_more |= !group.is_lower_bound && group.saved_hours() < 0;
     for (const std::string& note : group.notes)
       notes.insert(result.groups.size() > 1 ? fmt::format("Group {}: {}", group.group, note) : note);
@@ -72,7 +73,7 @@ Result<void> join(const std::vector<Prediction>& parts, const scaling::ScaledObj
   result.notes.insert(result.notes.end(), notes.begin(), notes.end());
   result.real = real;
   result.predicted = predicted;
-  result.may_be_late = !misses_target && !result.meets_target();
+  result.may_be_late = may_be_late && !misses_target;
   result.set_sizes(sizes);
   return {};
 }

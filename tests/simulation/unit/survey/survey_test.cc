@@ -192,9 +192,31 @@ TEST(SurveySpells, ALongSpellKeepsItsCostAndItsLateMessages) {
 TEST(SurveyWaits, UncommittedWorkIsNoBacklog) {
   for (const std::size_t commit_s : {30, 59, 60, 90}) {
     const auto result = predict(twelve_members([](std::size_t m) { return wave(m) / 3; }, full_speed, commit_s), {});
-    ASSERT_TRUE(result.meets_target()) << commit_s << result.reason;
+    ASSERT_TRUE(result.predicted) << commit_s << result.reason;
+    EXPECT_FALSE(result.misses_target()) << commit_s;
+    // A scaler that sees progress only once within the target cannot promise it.
+    EXPECT_EQ(result.meets_target(), commit_s == 30) << commit_s;
     EXPECT_TRUE(result.is_lower_bound) << commit_s;
     EXPECT_LT(result.real->late_share, 0.01) << commit_s;
+  }
+}
+
+TEST(SurveyPrediction, SlowCommitsCostReplicas) {
+  const auto saving = [](std::size_t commit_s) {
+    GroupHistory history = twelve_members(wave, full_speed, commit_s);
+    history.is_kafka = false;
+    return predict(history, {}).saving_share();
+  };
+  EXPECT_LT(saving(60), saving(5) - 0.05);
+}
+
+TEST(SurveyRate, AMemberWithMorePartitionsProvesItsOwnRate) {
+  // Four members read five partitions, so one reads two. An empty partition may be one of them.
+  for (const auto& [least_share, rate] : {std::pair{0.2, 80.0}, {0.15, 60.0}, {0.0, 50.0}}) {
+    TopicHistory topic = topic_with(busy_mornings);
+    topic.queues = 5;
+    topic.least_share = least_share;
+    EXPECT_NEAR(predict(group_with(topic), {}).rate.per_member, rate, 0.01) << least_share;
   }
 }
 
