@@ -8,8 +8,10 @@ from support import gantry, prometheus_server
 from support.group_histories import EXPORTERS, AssignedGroup, Recorder, daily_wave, fixed_group, rates_of
 from support.prometheus_server import Series
 
-DAYS, MEMBERS, QUEUES = 2, 4, 8
-SCRAPES = DAYS * 1440 + 1
+# A longer history is simulated only in part, and Prometheus repeats the last samples for some minutes.
+DAYS = 47.5 / 24
+MEMBERS, QUEUES = 4, 8
+SCRAPES = round(DAYS * 1440) + 1
 WAVE = AssignedGroup(rates_of(daily_wave(190), DAYS), MEMBERS, 100, QUEUES)
 HOT = AssignedGroup(rates_of(daily_wave(240), DAYS), MEMBERS, 100, QUEUES, hot_share=0.25)
 KAFKA_EXPORTERS = [name for name, names in EXPORTERS.items() if names.part != "broker"]

@@ -9,7 +9,8 @@ import pytest
 from support import gantry, prometheus_server
 from support.group_histories import TICK_S, Recorder, daily_wave, fixed_group, rates_of
 
-DAYS = 2
+# A longer history is simulated only in part, and Prometheus repeats the last samples for some minutes.
+DAYS = 47.5 / 24
 HOURS = DAYS * 24
 WAVE = rates_of(daily_wave(700), DAYS)
 NIGHTLY = WAVE[len(WAVE) // 4 :] + WAVE[: len(WAVE) // 4]
