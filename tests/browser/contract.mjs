@@ -92,7 +92,7 @@ const election = { at_ms: 'n', epoch: 'n', old_master: 'n?', new_master: 'n?', r
 const replicaSet = {
   cluster: 's', set: 's', state: 's', master_id: 'n?', master_address: 's?', master_epoch: 'n', sync_state_set_epoch: 'n', in_sync: ['n'],
   changed_at_ms: 'n?',
-  replicas: [{ id: 'n', address: 's', alive: 'b', in_sync: 'b', epoch: 'n?', max_offset: 'n?' }],
+  replicas: [{ id: 'n', address: 's', alive: 'b', in_sync: 'b', fitness: 's', epoch: 'n?', max_offset: 'n?' }],
 };
 
 export const sets = { total: 'n', matching: 'n', offset: 'n', sets: [replicaSet] };

@@ -62,7 +62,7 @@ test('GivenMembers_WhenNamed_ThenNobodyIsAFollowerOfNobody', () => {
 });
 
 test('GivenASetWithoutAMaster_WhenOpened_ThenTheNextStepNamesWhoIsToBeStartedAndWhatTheOtherWayLoses', () => {
-  const replica = (id: number, alive: boolean): Replica => ({ id, address: `b${id}:1`, alive, in_sync: false, epoch: null, max_offset: null });
+  const replica = (id: number, alive: boolean): Replica => ({ id, address: `b${id}:1`, alive, in_sync: false, fitness: 'unknown', epoch: null, max_offset: null });
   const set = (change: Partial<ReplicaSet>): ReplicaSet => ({
     cluster: 'c', set: 's', state: 'no_master', master_id: null, master_address: null, master_epoch: 2, sync_state_set_epoch: 3, in_sync: [1, 2],
     changed_at_ms: 1, replicas: [replica(1, false), replica(2, false), replica(3, false)], ...change,

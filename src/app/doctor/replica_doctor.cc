@@ -128,6 +128,10 @@ void advise_on_replicas(const std::string& set, const DifferenceBySlave& differe
               slave, controller::describe_keys(keys)),
           std::string(controller::kStaleTopicRemedy));
     }
+    if (const auto offset = difference->queues.other_messages_at) {
+      const controller::Alert alert = controller::other_messages_alert(set, slave, *offset);
+      findings.add(Findings::State::failed, check, alert.message, alert.advice);
+    }
     if (const auto keys = difference->queues.short_topics(); !keys.empty()) {
       findings.add(Findings::State::failed, check,
                    fmt::format("queues of {} end too early on the slave {}, so consumers would skip new messages there",

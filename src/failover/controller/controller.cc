@@ -392,6 +392,12 @@ class Controller::Impl final : public ReplicatedLog {
       handovers_.begin(*set, planned ? planned : survey_.inheritance(*set));
     };
     replica_.probe = std::bind_front(&BrokerWatch::probe, &broker_watch_);
+    replica_.find_comparison = [this](std::string_view set, std::string_view address) {
+      const QueueSurvey::Comparisons& slaves = queue_survey_.comparisons(set);
+      const auto found = slaves.find(address);
+      return found == slaves.end() ? nullptr : &found->second;
+    };
+    replica_.on_loss = std::bind_front(&FailoverMonitor::on_loss, &monitor_);
     stalls_.on_switched = std::bind_front(&FailoverMonitor::on_automatic_switch, &monitor_);
     replica_.on_caught_up = std::bind_front(&FailoverMonitor::on_caught_up, &monitor_);
     replica_.on_short_master = std::bind_front(&FailoverMonitor::on_short_master, &monitor_);

@@ -65,12 +65,14 @@ std::string line_of(const ElectionRecord& record) {
 
 std::string line_of(const Candidate& candidate) {
   const BrokerFacts& facts = candidate.facts;
-  std::string line = fmt::format("{}: {} ({}", facts.broker_id, words_of(candidate.verdict),
+  std::string line = fmt::format("{}: {} ({}", facts.broker_id,
+ facts.is_passed_over() ? "passed over" : words_of(candidate.verdict),
                                  candidate.in_sync ? "in sync" : "not in sync");
   line += facts.epoch < 0 ? std::string(", epoch unknown") : fmt::format(", epoch {}", facts.epoch);
   line +=
       facts.max_offset < 0 ? std::string(", offset unknown") : fmt::format(", offset {}", grouped(facts.max_offset));
-  if (facts.priority != std::numeric_limits<std::int32_t>::max()) line += fmt::format(", priority {}", facts.priority);
+  if (facts.priority != std::numeric_limits<std::int32_t>::max() && !facts.is_passed_over())
+    line += fmt::format(", priority {}", facts.priority);
   return line + ")";
 }
 

@@ -18,6 +18,11 @@ struct BrokerFacts {
   // brokerElectionPriority: the *lower* number is preferred; brokers send 2^31-1 unless configured.
   std::int32_t priority = std::numeric_limits<std::int32_t>::max();
 
+  // A live broker that must not win is proposed as not alive. This priority, which then decides nothing, tells it from a
+  // dead one without a change of the log's format.
+  static constexpr std::int32_t kPassedOver = std::numeric_limits<std::int32_t>::min();
+  bool is_passed_over() const { return !alive && priority == kPassedOver; }
+
   bool operator==(const BrokerFacts&) const = default;
 };
 

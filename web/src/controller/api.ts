@@ -84,6 +84,8 @@ export interface Replica {
   address: string;
   alive: boolean;
   in_sync: boolean;
+  /** Whether consumers would get every message from it as the master. Only the leader knows it of slaves. */
+  fitness: 'fit' | 'unfit' | 'unknown';
   /** Of its data, as its newest heartbeat said; null: never heard here. */
   epoch: Maybe;
   max_offset: Maybe;

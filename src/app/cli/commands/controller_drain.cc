@@ -70,7 +70,11 @@ asio::awaitable<int> check_broker_ready(const ReadyOptions& options, ClientPtr c
   const auto set = co_await leader.read_set(options.set);
   if (!set) co_return report(set.error());
   if (const auto ready = controller::check_in_sync(*set, options.broker); !ready) co_return report(ready.error());
-  print_object({{"set", options.set}, {"broker", options.broker}, {"ready", true}}, options.controllers.format);
+  json::object result{{"set", options.set}, {"broker", options.broker}, {"ready", true}};
+  for (const controller::ReplicaStatus& replica : set->replicas) {
+    if (replica.address == options.broker && replica.alive) result["fitness"] = replica.fitness;
+  }
+  print_object(result, options.controllers.format);
   co_return kDone;
 }
 

@@ -9,6 +9,7 @@
 
 #include "base/words.h"
 #include "controller/elections/recommended_broker.h"
+#include "controller/metadata/log_comparison.h"
 
 namespace gantry::controller {
 
@@ -116,6 +117,29 @@ Alert queue_mismatch_alert(std::string_view set, std::string_view slave_address,
                   "messages",
                   topics, where, slave_address, set),
       std::string(remedy)};
+}
+
+Alert other_messages_alert(std::string_view set, std::string_view slave_address, std::int64_t offset) {
+  return {"log_mismatch", true,
+          fmt::format("the slave {} of {} has other messages than its master from offset {}, so a change of master to "
+                      "it would lose the master's",
+                      slave_address, set, offset),
+          std::string(kOtherMessagesRemedy)};
+}
+
+Alert stuck_slave_alert(const replication::ReplicaSet& set, const replication::BrokerFacts& slave) {
+  return {"slave_stuck", false,
+          fmt::format("the slave {} of {} stays at epoch {}, and does not follow its master",
+                      set.address_of(slave.broker_id), set.broker_name, slave.epoch),
+          "restart it if its store.log says \"is not align\"; otherwise check its network to the master"};
+}
+
+Alert loss_alert(const replication::ReplicaSet& set, std::int64_t bytes) {
+  return {"messages_lost", false,
+          fmt::format("the failover of {} has lost at least {} bytes of messages, which only the old master had",
+                      set.broker_name, grouped(bytes)),
+          "have the producers send the last messages before the failure again; allAckInSyncStateSet=true and "
+          "minInSyncReplicas=2 make a master wait for its slaves"};
 }
 
 Alert caught_up_alert(const replication::ReplicaSet& set, std::int32_t stored_epoch) {

@@ -62,6 +62,9 @@ Alert metadata_missing_alert(std::string_view set, std::string_view slave_addres
 // `topics`: from describe_keys(). `where`: "earlier" or "later".
 Alert queue_mismatch_alert(std::string_view set, std::string_view slave_address, std::string_view topics,
                            std::string_view where, std::string_view remedy);
+Alert other_messages_alert(std::string_view set, std::string_view slave_address, std::int64_t offset);
+Alert stuck_slave_alert(const replication::ReplicaSet& set, const replication::BrokerFacts& slave);
+Alert loss_alert(const replication::ReplicaSet& set, std::int64_t bytes);
 Alert caught_up_alert(const replication::ReplicaSet& set, std::int32_t stored_epoch);
 Alert election_withheld_alert(const replication::ReplicaSet& set, std::int64_t candidate);
 Alert short_log_alert(const replication::ReplicaSet& set, const ShortLog& log);

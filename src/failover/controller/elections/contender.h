@@ -28,6 +28,7 @@ struct Contender {
   bool measured = false;   // It has told this round of probes the end of its log.
   ConfirmOffsets confirmed{};
   bool barred = false;  // It may not be elected, because its log is too short (short_logs.h).
+  bool unfit = false;   // Consumers would miss messages on it (fitness.h).
 };
 
 using LogPosition = std::pair<std::int32_t, std::int64_t>;  // Epoch and offset.
@@ -53,6 +54,7 @@ std::vector<replication::BrokerFacts> facts_with_alive(std::span<const Contender
   for (const Contender& broker : brokers) {
     facts.push_back(broker.facts);
     facts.back().alive = broker.facts.alive && counts_as_alive(broker);
+    if (broker.facts.alive && !facts.back().alive) facts.back().priority = replication::BrokerFacts::kPassedOver;
   }
   return facts;
 }

@@ -13,6 +13,7 @@ namespace {
 // The pause between scans grows with their cost.
 constexpr MonotonicMs kScanPauseMinMs = 500, kScanPauseMaxMs = 3'000, kScanPausePerBrokerMs = 3;
 constexpr MonotonicMs kHourMs = 3'600'000;
+constexpr MonotonicMs kStuckSlaveMs = 30'000;
 constexpr std::size_t kScannedPerTick = 200;
 constexpr std::size_t kAlertExamplesMax = 5;
 constexpr std::size_t kRefusedBrokersMax = 1'000;  // Further ones are logged but not counted.
@@ -127,24 +128,45 @@ void FailoverMonitor::scan_set(const replication::ReplicaSet& set) {
       stall && ++found.sets_stalled <= kAlertExamplesMax)
     found.alerts.push_back(stall_alert(set.broker_name, stall->confirm_offset, stall->stuck_slaves));
   if (queues_) scan_queues(set);
+  if (replica_.judges()) scan_followers(set);
 }
 
 void FailoverMonitor::scan_queues(const replication::ReplicaSet& set) {
-  for (const QueueSurvey::Mismatch& slave : queues_->mismatches(set.broker_name)) {
+  for (const auto& [address, slave] : queues_->comparisons(set.broker_name)) {
+    if (!judge_fitness(slave).is_unfit() && slave.renumbered.empty()) continue;
     if (++scan_.found.slaves_with_mismatched_queues > kAlertExamplesMax) continue;
     const auto raise = [&](const std::set<MetadataKey>& topics, std::string_view where, std::string_view remedy) {
       if (topics.empty()) return;
       scan_.found.alerts.push_back(
-          queue_mismatch_alert(set.broker_name, slave.slave_address, describe_keys(topics), where, remedy));
+          queue_mismatch_alert(set.broker_name, address, describe_keys(topics), where, remedy));
     };
-    raise(slave.short_topics, "earlier", kShortQueueRemedy);
+    raise(slave.short_topics(), "earlier", kShortQueueRemedy);
     raise(slave.renumbered, "later", kRenumberedQueueRemedy);
     raise(slave.differing, "later", kStaleTopicRemedy);
+    if (slave.other_messages_at)
+      scan_.found.alerts.push_back(other_messages_alert(set.broker_name, address, *slave.other_messages_at));
+  }
+}
+
+// Apache's slave cannot cut its log in the middle of a message, and then stays at its epoch until it is restarted.
+void FailoverMonitor::scan_followers(const replication::ReplicaSet& set) {
+  if (!set.master_id || set.sync_state_set.size() == set.members.size()) return;
+  const std::vector<replication::BrokerFacts> brokers = replica_.facts(set.broker_name);
+  const std::int32_t master_epoch = replication::facts_of(brokers, *set.master_id).epoch;
+  for (const replication::BrokerFacts& broker : brokers) {
+    if (!broker.alive || set.in_sync(broker.broker_id) || broker.epoch <= 0 || broker.epoch >= master_epoch) continue;
+    const auto key = std::tuple(set.broker_name, broker.broker_id, broker.max_offset);
+    const auto earlier = behind_since_.find(key);
+    const MonotonicMs since = scan_.behind_since[key] =
+        earlier == behind_since_.end() ? replica_.now() : earlier->second;
+    if (replica_.now() - since >= kStuckSlaveMs && ++scan_.stuck_slaves <= kAlertExamplesMax)
+      scan_.found.alerts.push_back(stuck_slave_alert(set, broker));
   }
 }
 
 void FailoverMonitor::publish() {
   health_ = std::move(scan_.found);
+  behind_since_ = std::move(scan_.behind_since);
   // A follower can receive a new broker's heartbeat just before it applies the registration, so one scan is no proof.
   if (!std::exchange(unknown_in_previous_scan_, health_.unknown_brokers > 0)) health_.unknown_brokers = 0;
   // The same holds for a heartbeat with the epoch of an election that it has yet to apply.

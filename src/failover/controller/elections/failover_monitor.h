@@ -34,6 +34,7 @@ class FailoverMonitor {
   void set_certificates(std::vector<net::CertificateExpiry> certificates) { certificates_ = std::move(certificates); }
   // Each of these raises an alert for an hour.
   void on_short_master(const replication::ReplicaSet& set, const ShortLog& log);
+  void on_loss(const replication::ReplicaSet& set, std::int64_t bytes) { raise_for_an_hour(loss_alert(set, bytes)); }
   void on_caught_up(const replication::ReplicaSet& set, std::int32_t stored_epoch);
   void on_automatic_switch(const replication::ReplicaSet& set) { raise_for_an_hour(automatic_switch_alert(set)); }
 
@@ -50,11 +51,15 @@ class FailoverMonitor {
   void warn(const Alert& alert);
 
  private:
+  // Since when each slave has been at an old epoch, by its set, its ID and the end of its log.
+  using BehindSince = std::map<std::tuple<std::string, std::int64_t, std::int64_t>, MonotonicMs>;
   struct Scan {
     std::optional<std::size_t> next_broker = 0;  // Empty once all brokers were visited.
     std::string last_set;
     std::vector<std::string> unknown_examples;
     FailoverHealth found;
+    BehindSince behind_since;
+    std::size_t stuck_slaves = 0;
   };
   struct Refused {
     std::string address;
@@ -71,6 +76,7 @@ class FailoverMonitor {
   bool scan_sets();  // True when the last set was visited.
   void scan_set(const replication::ReplicaSet& set);
   void scan_queues(const replication::ReplicaSet& set);
+  void scan_followers(const replication::ReplicaSet& set);
   void publish();
   void raise_for_an_hour(const Alert& alert);
 
@@ -85,6 +91,7 @@ class FailoverMonitor {
   bool unknown_in_previous_scan_ = false;
   bool behind_in_previous_scan_ = false;
   FailoverHealth health_;
+  BehindSince behind_since_;
   std::vector<net::CertificateExpiry> certificates_;
   MonotonicMs next_certificate_check_at_ = 0;
   std::map<std::string, Event> events_;  // The latest of each kind.

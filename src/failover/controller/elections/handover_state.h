@@ -34,6 +34,8 @@ struct Handovers::Handover : std::enable_shared_from_this<Handover> {
   bool old_master_identified = false;
   bool reads_stopped_master = false;
   MetadataPtr inheritance;
+  QueueComparison unfit_master;     // Its short queues, until their groups' offsets are lowered.
+  std::shared_ptr<bool> lowering;   // Those requests end when this is reset.
   std::shared_ptr<bool> restoring;  // The copy ends when this is reset.
   int restores = 0;
   std::set<std::string> name_servers;  // Those that have yet to name the new master.

@@ -3,6 +3,7 @@
 #include <spdlog/spdlog.h>
 
 #include <algorithm>
+#include <array>
 #include <set>
 #include <utility>
 #include <vector>
@@ -24,7 +25,9 @@ constexpr MonotonicMs kIdentifyTimeoutMs = 300;
 constexpr MonotonicMs kDemoteTimeoutMs = 1'500;
 constexpr MonotonicMs kAfterDemoteMs = 100;      // For the slaves to see their connections end.
 constexpr MonotonicMs kNoticeTimeoutMs = 7'000;  // A broker can sleep for 5 s while it changes its role.
-constexpr MonotonicMs kRouteTimeoutMs = 300;     // Of one request, and the wait if no name server can be asked.
+constexpr MonotonicMs kLoweringMaxMs = 1'500;    // Of that time.
+constexpr std::size_t kLoweredAtOnce = 64;
+constexpr MonotonicMs kRouteTimeoutMs = 300;  // Of one request, and the wait if no name server can be asked.
 constexpr MonotonicMs kObserveAfterMs = 500;
 constexpr MonotonicMs kPlaceholderWaitMs = 3'000;  // For another slave to join before the old master connects.
 constexpr MonotonicMs kFirstReportWaitMs = 1'000;
@@ -68,6 +71,9 @@ void Handovers::begin(const ReplicaSet& set, MetadataPtr inheritance) {
       after_stop && history.back().reason == replication::ElectionReason::operator_designated && handover->inheritance;
   handover->reads_stopped_master =
       after_stop && !stopped && history.back().reason != replication::ElectionReason::operator_designated;
+  // A planned switch has lowered the offsets by its own comparison.
+  if (const QueueComparison* queues = stopped ? nullptr : replica_.comparison(set, *set.master_id))
+    handover->unfit_master.short_queues = queues->short_queues;
   enter(*handover, stopped ? Step::promote : Step::demote, 0);
 }
 
@@ -229,11 +235,46 @@ void Handovers::observe(Handover& handover, const ReplicaSet& set, std::int64_t 
       });
 }
 
+// Otherwise the groups would skip the next messages of these queues.
+void Handovers::lower_offsets(Handover& handover, const ReplicaSet& set) {
+  static constexpr std::array kOffsets{wire::request_code::kGetAllConsumerOffset};
+  handover.lowering = std::make_shared<bool>();
+  if (handover.inheritance)
+    handover.inheritance =
+        std::make_shared<BrokerMetadata>(with_offsets_for(handover.unfit_master, *handover.inheritance));
+  const BrokerCall call = while_alive(call_, handover.lowering);
+  const std::string master(set.master_address());
+  read_metadata(call, master, kOffsets, [call, master, &handover](const Result<MetadataPtr>& stored) {
+    std::vector<wire::Command> requests;
+    const BrokerMetadata lowered = stored ? with_offsets_for(handover.unfit_master, **stored) : BrokerMetadata();
+    for (const auto& [key, offset] : lowered.entries) {
+      if (offset != (*stored)->entries.at(key))
+        requests.push_back(request_to_close({.key = key, .wanted = offset, .writable = true}));
+    }
+    const auto send = [call, master, requests](std::size_t index, const TaskDone& done) {
+      call(master, requests[index], kLoweringMaxMs, [done](const Result<wire::Command>&) { done(); });
+    };
+    for_each_index(requests.size(), kLoweredAtOnce, send, [&handover] { handover.unfit_master = {}; });
+  });
+}
+
 void Handovers::promote(Handover& handover, const ReplicaSet& set) {
   const std::int64_t master = *set.master_id;
-  if (!replication::is_alive(replica_.facts(set.broker_name), master)) return enter(handover, Step::replicate, 0);
+  if (!replication::is_alive(replica_.facts(set.broker_name), master)) {
+    handover.lowering.reset();
+    handover.unfit_master = {};
+    return enter(handover, Step::replicate, 0);
+  }
+  if (!handover.unfit_master.short_queues.empty()) {
+    if (!handover.lowering) lower_offsets(handover, set);
+    if (replica_.now() - handover.step_began < kLoweringMaxMs) return;
+    spdlog::warn(
+        "controller: groups may skip messages in {} of {}: the new master has not lowered their offsets in time",
+        describe_keys(std::exchange(handover.unfit_master, {}).short_topics()), set.broker_name);
+  }
+  const MonotonicMs used_ms = std::exchange(handover.lowering, nullptr) ? replica_.now() - handover.step_began : 0;
   handover.awaited = 1;
-  notify(handover, set, master, kNoticeTimeoutMs,
+  notify(handover, set, master, kNoticeTimeoutMs - std::min(used_ms, kLoweringMaxMs),
          [this, address = std::string(set.master_address())](Handover& same, const Result<wire::Command>& response) {
            if (!succeeded(response)) return enter(same, same.inheritance ? Step::restore : Step::replicate, 0);
            ask(same, address, wire::make_request(wire::request_code::kGetBrokerConfig), kDemoteTimeoutMs,
@@ -417,7 +458,7 @@ bool Handovers::holds(std::string_view broker_name, std::int64_t broker_id) cons
   const Handover& handover = *found->second;
   if (!handover.holding || handover.readers.size() >= kHeldReadersMax) return false;
   if (handover.progress.step == Step::demote) return broker_id != set->previous_master_id;
-  return broker_id != set->master_id || !handover.kept.empty();
+  return broker_id != set->master_id || !handover.kept.empty() || !handover.unfit_master.short_queues.empty();
 }
 
 void Handovers::hold(std::string_view broker_name, Reader reader) {

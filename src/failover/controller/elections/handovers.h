@@ -2,7 +2,7 @@
 //
 // 1. demote: the old master is notified (NOTIFY_BROKER_ROLE_CHANGED). It stops taking sends and drops its slaves.
 //    A planned switch has done that before the election.
-// 2. promote: the new master is notified.
+// 2. promote: the new master is notified. If it has queues that end too early, their groups' offsets are lowered first.
 // 3. restore: it is given what it lacks of the old master's metadata, before the slaves copy that from it.
 // 4. route: the name servers are polled until they name it, because a notified slave asks them for its master.
 // 5. replicate: each slave is notified and given the master's replication address (EXCHANGE_BROKER_HA_INFO). A slave
@@ -94,6 +94,7 @@ class Handovers {
   void demote(Handover& handover, const replication::ReplicaSet& set);
   void read_stopped_master(Handover& handover, const replication::ReplicaSet& set);
   void observe(Handover& handover, const replication::ReplicaSet& set, std::int64_t broker_id);
+  void lower_offsets(Handover& handover, const replication::ReplicaSet& set);
   void promote(Handover& handover, const replication::ReplicaSet& set);
   void restore(Handover& handover, const replication::ReplicaSet& set);
   void tune(Handover& handover, const std::string& address);

@@ -10,6 +10,7 @@
 #include "controller/elections/broker_requests.h"
 #include "controller/elections/message_boundary.h"
 #include "controller/metadata/copy_time.h"
+#include "controller/metadata/fitness.h"
 #include "controller/metadata/switch_findings.h"
 #include "wire/codes.h"
 
@@ -247,10 +248,11 @@ class PlannedSwitches::Switch : public std::enable_shared_from_this<Switch> {
       return give_up(
           fmt::format("it holds deleted messages in {}: {}", describe_keys(queues->differing), kStaleTopicRemedy));
     }
-    if ((!queues_.short_queues.empty() || !queues_.unread.empty()) && take_next_successor()) return;
+    queues_.differing.clear();  // The second reading has not confirmed them.
     if (!queues->unknown.empty()) queues_.unknown = queues->unknown;
-    if (auto losses = losses_of(queues_); request_.abort_on_loss && !losses.empty())
-      return finish(aborted_for(std::move(losses)));
+    Fitness fitness = judge_fitness(queues_);
+    if (fitness.is_unfit() && take_next_successor()) return;
+    if (request_.abort_on_loss && !fitness.reasons.empty()) return finish(aborted_for(std::move(fitness.reasons)));
     warnings_ = warnings_of(queues_);
     next(Step::keep_up);
   }

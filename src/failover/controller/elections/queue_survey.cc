@@ -4,6 +4,7 @@
 #include <array>
 #include <utility>
 
+#include "controller/metadata/log_comparison.h"
 #include "controller/metadata/metadata_transfer.h"
 
 namespace gantry::controller {
@@ -24,7 +25,7 @@ struct QueueSurvey::Visit {
   std::set<MetadataKey> topics{};
   std::set<MetadataKey> suspects{};
   std::set<MetadataKey> absent{};
-  std::vector<Mismatch> mismatches{};
+  Comparisons comparisons{};
 };
 
 void QueueSurvey::tick() {
@@ -58,6 +59,7 @@ void QueueSurvey::visit_if_due(const replication::ReplicaSet& set) {
     watched.sync_state_set_epoch = set.sync_state_set_epoch;
     watched.all_topics_at = watched.recheck_at = now + kSettleMs;
     visits_.erase(set.broker_name);
+    if (set.master_id) watched.comparisons.erase(std::string(set.master_address()));
   }
   const bool has_all_topics = now >= watched.all_topics_at;
   const bool needs_recheck = now >= watched.recheck_at && !(watched.suspects.empty() && watched.absent.empty());
@@ -96,24 +98,41 @@ void QueueSurvey::compare_next_slave(Visit& visit) {
   compare_queue_ends(visit.call, visit.master_address, visit.slave_addresses.back(), visit.topics,
                      [this, &visit](const Result<QueueComparison>& queues) {
                        if (!queues) return end_visit(visit, false);
-                       add_comparison(visit, *queues);
-                       visit.slave_addresses.pop_back();
-                       compare_next_slave(visit);
+                       compare_log(visit, *queues);
                      });
 }
 
-void QueueSurvey::add_comparison(Visit& visit, const QueueComparison& queues) {
-  const std::set<MetadataKey>& earlier = watched_.at(visit.set).suspects;
-  Mismatch mismatch{visit.slave_addresses.back(), queues.short_topics(), queues.renumbered, queues.differing};
-  bool is_lasting = false;
-  for (std::set<MetadataKey>* topics : {&mismatch.short_topics, &mismatch.renumbered, &mismatch.differing}) {
-    visit.suspects.insert(topics->begin(), topics->end());
-    std::erase_if(*topics, [&](const MetadataKey& topic) { return !earlier.contains(topic); });
-    is_lasting |= !topics->empty();
-  }
-  if (is_lasting) visit.mismatches.push_back(std::move(mismatch));
+// A log can only come to differ while its broker is out of sync, so a recheck keeps the last finding.
+void QueueSurvey::compare_log(Visit& visit, QueueComparison queues) {
+  const std::string& slave = visit.slave_addresses.back();
+  const Comparisons& earlier = watched_.at(visit.set).comparisons;
+  if (const auto found = earlier.find(slave); found != earlier.end())
+    queues.other_messages_at = found->second.other_messages_at;
+  auto go_on = [this, &visit, queues](std::optional<std::int64_t> offset) mutable {
+    queues.other_messages_at = offset;
+    add_comparison(visit, std::move(queues));
+    visit.slave_addresses.pop_back();
+    compare_next_slave(visit);
+  };
+  if (!visit.has_all_topics) return go_on(queues.other_messages_at);
+  find_other_messages(visit.call, visit.master_address, slave, go_on);
+}
+
+void QueueSurvey::add_comparison(Visit& visit, QueueComparison queues) {
   // A broker that denies the requests would otherwise be asked for every topic at each recheck.
   if (queues.unknown.empty()) visit.absent.insert(queues.absent.begin(), queues.absent.end());
+  const auto is_new = [&](const MetadataKey& topic) {
+    visit.suspects.insert(topic);
+    return !watched_.at(visit.set).suspects.contains(topic);
+  };
+  std::size_t unconfirmed = std::erase_if(queues.differing, is_new);
+  unconfirmed +=
+      std::erase_if(queues.short_queues, [&](const auto& queue) { return is_new({.topic = queue.first.topic}); });
+  std::erase_if(queues.renumbered, is_new);
+  if (queues.unknown.empty() && (unconfirmed > 0 || !queues.absent.empty()))
+    queues.unknown = "some topics have yet to be compared again";
+  queues.absent.clear();
+  visit.comparisons[visit.slave_addresses.back()] = std::move(queues);
 }
 
 // After an incomplete visit, the last findings stay.
@@ -125,14 +144,15 @@ void QueueSurvey::end_visit(Visit& visit, bool is_complete) {
   if (is_complete) {
     watched.suspects = std::move(visit.suspects);
     watched.absent = std::move(visit.absent);
-    watched.mismatches = std::move(visit.mismatches);
+    watched.comparisons = std::move(visit.comparisons);
   }
   visits_.erase(visits_.find(visit.set));
 }
 
-std::vector<QueueSurvey::Mismatch> QueueSurvey::mismatches(std::string_view set) const {
+const QueueSurvey::Comparisons& QueueSurvey::comparisons(std::string_view set) const {
+  static const Comparisons kNone;
   const auto found = watched_.find(set);
-  return found == watched_.end() ? std::vector<Mismatch>() : found->second.mismatches;
+  return found == watched_.end() ? kNone : found->second.comparisons;
 }
 
 }  // namespace gantry::controller

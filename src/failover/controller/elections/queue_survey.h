@@ -27,20 +27,16 @@ class QueueSurvey {
   static constexpr MonotonicMs kAllTopicsMs = 600'000;
   static constexpr std::size_t kSetsAtOnce = 4;
 
-  // The topics of one slave that differed in two readings in a row, by the remedy that they need.
-  struct Mismatch {
-    std::string slave_address;
-    std::set<MetadataKey> short_topics;
-    std::set<MetadataKey> renumbered;
-    std::set<MetadataKey> differing;
-  };
+  // By the slave's address. Only what differed in two readings in a row is a difference; until then it is unknown.
+  using Comparisons = std::map<std::string, QueueComparison, std::less<>>;
 
   // `replica` must outlive this object.
   QueueSurvey(const Replica& replica, BrokerCall call) : replica_(replica), call_(std::move(call)) {}
 
   void tick();
 
-  std::vector<Mismatch> mismatches(std::string_view set) const;
+  // Valid until the next tick. They outlast the loss of the master that they were made with.
+  const Comparisons& comparisons(std::string_view set) const;
 
  private:
   struct Watched {
@@ -50,14 +46,15 @@ class QueueSurvey {
     MonotonicMs recheck_at = 0;
     std::set<MetadataKey> suspects{};  // The topics that differed on any slave in the last reading.
     std::set<MetadataKey> absent{};    // Those that a slave had not copied yet.
-    std::vector<Mismatch> mismatches{};
+    Comparisons comparisons{};
   };
   struct Visit;
 
   void visit_if_due(const replication::ReplicaSet& set);
   void read_topics(Visit& visit, const replication::ReplicaSet& set);
   void compare_next_slave(Visit& visit);
-  void add_comparison(Visit& visit, const QueueComparison& queues);
+  void compare_log(Visit& visit, QueueComparison queues);
+  void add_comparison(Visit& visit, QueueComparison queues);
   void end_visit(Visit& visit, bool is_complete);
 
   const Replica& replica_;

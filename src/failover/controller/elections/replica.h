@@ -20,6 +20,7 @@
 #include "controller/elections/catch_up.h"
 #include "controller/elections/succession.h"
 #include "controller/elections/turns.h"
+#include "controller/metadata/fitness.h"
 #include "controller/raft_log/writes.h"
 #include "net/log_limit.h"
 #include "replication/formats.h"
@@ -112,6 +113,12 @@ class Replica final : public LogListener {
   Liveness& liveness() { return liveness_; }
   std::vector<replication::BrokerFacts> facts(std::string_view broker_name) const;
   StateAge state_age(const replication::ReplicaSet& set) const;
+  // As the leader last compared the broker with its master. Null if it has not. Valid until the next tick.
+  const QueueComparison* comparison(const replication::ReplicaSet& set, std::int64_t broker_id) const {
+    return find_comparison ? find_comparison(set.broker_name, set.address_of(broker_id)) : nullptr;
+  }
+  // A master is fit, because the others are compared with it.
+  Fitness fitness(const replication::ReplicaSet& set, std::int64_t broker_id) const;
   // The lone candidate that this leader does not elect: see Succession::Action::withhold.
   std::optional<std::int64_t> withheld_candidate(std::string_view broker_name) const;
   // The longest log of a set that has no master because all are too short: see Succession::Action::await_log.
@@ -142,6 +149,9 @@ class Replica final : public LogListener {
   // the broker does not respond, and must not be called from within. Optional.
   using Probed = std::function<void(std::optional<BrokerProfile>)>;
   std::function<void(const std::string& broker_name, const std::string& address, Probed done)> probe;
+  std::function<const QueueComparison*(std::string_view broker_name, std::string_view address)> find_comparison;
+  // This leader has elected a master that lacks the end of its predecessor's log: see Succession::lost_bytes.
+  std::function<void(const replication::ReplicaSet& set, std::int64_t bytes)> on_loss;
   // This leader has moved a set, which was at `stored_epoch`, past the epochs of its brokers.
   std::function<void(const replication::ReplicaSet& set, std::int32_t stored_epoch)> on_caught_up;
   // This leader has elected a master that lacks acknowledged messages, because no better one could return.

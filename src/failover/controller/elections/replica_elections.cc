@@ -70,6 +70,7 @@ std::vector<Contender> Replica::contenders(const ReplicaSet& set) const {
     Contender& one = all.emplace_back(facts, std::string(set.address_of(facts.broker_id)));
     one.probing = one.measuring = facts.alive && probe;
     one.learner = is_learner(set, facts.broker_id);
+    one.unfit = fitness(set, facts.broker_id).is_unfit();
     one.confirmed = liveness_.confirm_offsets(set, facts.broker_id);
     const MonotonicMs advanced = liveness_.last_advanced(set.cluster_name, set.broker_name, facts.broker_id);
     one.receiving = advanced > std::max(master_heard + kReceivingMs, now() - kReceivingMs);
@@ -209,6 +210,12 @@ std::optional<replication::Outcome> Replica::refuse_short_log(const ElectMaster&
 std::optional<ShortLog> Replica::rejected_log(std::string_view broker_name) const {
   const auto vacancy = vacancies_.find(broker_name);
   return vacancy == vacancies_.end() ? std::nullopt : vacancy->second.rejected_log;
+}
+
+Fitness Replica::fitness(const ReplicaSet& set, std::int64_t broker_id) const {
+  if (broker_id == set.master_id) return {Fitness::Verdict::fit};
+  const QueueComparison* compared = comparison(set, broker_id);
+  return compared ? judge_fitness(*compared) : Fitness();
 }
 
 StateAge Replica::state_age(const ReplicaSet& set) const { return age_of(set, liveness_.facts(set, now())); }
@@ -371,6 +378,13 @@ void Replica::submit_succession(ElectMaster election, const Succession& plan, Wr
     done = [this, log = *plan.short_log, done = std::move(done)](const Result<replication::Applied>& applied) mutable {
       if (applied && applied->role_changed && applied->role_changed->master_id == log.broker_id)
         on_short_master(*state_.find(applied->role_changed->broker_name), log);
+      done(applied);
+    };
+  }
+  if (plan.lost_bytes > 0 && on_loss) {
+    done = [this, bytes = plan.lost_bytes,
+            done = std::move(done)](const Result<replication::Applied>& applied) mutable {
+      if (applied && applied->role_changed) on_loss(*state_.find(applied->role_changed->broker_name), bytes);
       done(applied);
     };
   }

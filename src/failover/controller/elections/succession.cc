@@ -19,16 +19,34 @@ bool is_learner(const replication::ReplicaSet& set, const Contender& broker) {
   return broker.learner && !set.in_sync(broker.facts.broker_id);
 }
 
-// A broker that can take up the role at once with all that the blocked candidate has, or else the candidate.
-const Contender& stand_in_for(const replication::ReplicaSet& set, std::span<const Contender> members,
-                              std::int64_t candidate_id) {
-  const Contender& candidate = contender_of(members, candidate_id);
-  if (!is_blocked(candidate) || !candidate.measured) return candidate;
-  const auto found = std::ranges::find_if(members, [&](const Contender& one) {
-    return one.heard && one.measured && !one.barred && !is_blocked(one) && set.in_sync(one.facts.broker_id) &&
-           position_of(one) >= position_of(candidate);
-  });
-  return found == members.end() ? candidate : *found;
+// If the candidate is blocked or unfit, chooses among the brokers that have its whole log and can take up the role at
+// once. An unfit one stands in only for a blocked one, and only if no other can.
+void prefer_stand_in(const replication::ReplicaSet& set, std::span<const Contender> members, Succession& plan) {
+  const Contender& candidate = contender_of(members, plan.candidate);
+  if (!candidate.measured || !(is_blocked(candidate) || candidate.unfit)) return;
+  for (const bool accepts_unfit : {false, is_blocked(candidate)}) {
+    auto facts = facts_with_alive(members, [&](const Contender& one) {
+      return one.heard && one.measured && !one.barred && !is_blocked(one) && (accepts_unfit || !one.unfit) &&
+             position_of(one) >= position_of(candidate);
+    });
+    if (const auto stand_in = replication::elect(set, {facts, std::nullopt, false}).master) {
+      plan.candidate = *stand_in;
+      plan.facts = std::move(facts);
+      return;
+    }
+  }
+}
+
+// A master that waits for all slaves has acknowledged nothing that they lack.
+std::int64_t bytes_lost_with(const replication::ReplicaSet& set, std::span<const Contender> members,
+                             const Contender& elected) {
+  const auto old = set.master_id ? set.master_id : set.previous_master_id;
+  if (!old || !set.member(*old) || !elected.measured || !elected.profile->settings ||
+      elected.profile->settings->all_ack)
+    return 0;
+  const replication::BrokerFacts& master = contender_of(members, *old).facts;
+  return master.epoch < elected.facts.epoch ? 0
+                                            : std::max<std::int64_t>(0, master.max_offset - elected.facts.max_offset);
 }
 
 // Empty if the stopped master is gone, or has restarted with less than another replica has.
@@ -151,9 +169,9 @@ Succession plan_succession(const replication::ReplicaSet& set, std::vector<Conte
     }
     return plan;
   }
-  const Contender& elected = stand_in_for(set, members, plan.candidate);
-  if (std::exchange(plan.candidate, elected.facts.broker_id) != elected.facts.broker_id)
-    plan.facts = facts_with_alive(members, [&](const Contender& one) { return &one == &elected; });
+  prefer_stand_in(set, members, plan);
+  const Contender& elected = contender_of(members, plan.candidate);
+  plan.lost_bytes = bytes_lost_with(set, members, elected);
   plan.kept = kept_after(set, members, elected);
   return plan;
 }

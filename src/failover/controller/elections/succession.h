@@ -34,6 +34,8 @@ struct Succession {
   KeptReplicas kept{};
   std::optional<ShortLog> short_log{};  // The longest log of the live in-sync brokers, if all of them are short.
   bool readmits_candidate = false;      // It must first be added to the sync-state set.
+  std::int64_t lost_bytes =
+      0;  // That the lost master had reported, without waiting for slaves, and the candidate lacks.
 };
 
 // `members`: one for each member of `set`, whose master is lost or absent. `patient`: the best candidate may still be

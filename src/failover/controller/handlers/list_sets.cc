@@ -5,6 +5,7 @@
 #include <boost/json/value.hpp>
 
 #include "controller/forwarding/answers.h"
+#include "controller/forwarding/forwarder.h"
 #include "controller/handlers/handlers.h"
 #include "controller/status/set_json.h"
 #include "replication/explanation.h"
@@ -51,7 +52,8 @@ json::object to_json(const replication::ReplicaSet& set, const Replica& replica)
                         {"alive", replica.liveness().alive(set.cluster_name, set.broker_name, id, replica.now())},
                         {"epoch", facts.epoch < 0 ? json::value(nullptr) : json::value(facts.epoch)},
                         {"priority", facts.priority},
-                        {"learner", replica.is_learner(set, id)}});
+                        {"learner", replica.is_learner(set, id)},
+                        {"fitness", to_string(replica.fitness(set, id).verdict)}});
   }
   json::object object = json_of(set);
   object["replicas"] = std::move(replicas);
@@ -66,6 +68,10 @@ json::array answer(const Question& question, const Replica& replica) {
       auto lines = replication::explain(*set);
       for (const auto& facts : replica.facts(question.set)) {
         if (!facts.alive) continue;
+        if (const Fitness fitness = replica.fitness(*set, facts.broker_id); fitness.is_unfit()) {
+          for (const std::string& reason : fitness.reasons)
+            lines.push_back(fmt::format("now: broker {} is unfit to be the master: {}", facts.broker_id, reason));
+        }
         if (facts.epoch > set->master_epoch && !set->sync_state_set.empty()) {
           lines.push_back(fmt::format("now: broker {} is at epoch {}, above this set's", facts.broker_id, facts.epoch));
         } else if (!set->master_id && !set->stopped_for_switch() && set->in_sync(facts.broker_id)) {
@@ -93,6 +99,8 @@ json::array answer(const Question& question, const Replica& replica) {
 void handle_list_sets(ControllerContext& controller, remoting::Request&& request) {
   auto question = parse(request.command.body);
   if (!question) return refuse(request.reply, question.error());
+  // Only the leader knows which brokers are fit, and why an election waits.
+  if (!question->set.empty() && !controller.replica.leads()) return controller.forwarder.forward(std::move(request));
   controller.replica.read([reply = std::move(request.reply), &replica = controller.replica,
                            question = std::move(*question)](const Result<void>& ready) mutable {
     if (!ready) return refuse(reply, ready.error());

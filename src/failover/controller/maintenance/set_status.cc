@@ -36,6 +36,8 @@ SetStatus set_status_of(const json::value& set) {
                                .master = set.at("master_id") == replica.at("id"),
                                .learner = learner != nullptr && *learner == true,
                                .priority = priority ? priority->to_number<std::int64_t>() : 0});
+    if (const json::value* fitness = replica.as_object().if_contains("fitness"))
+      status.replicas.back().fitness = fitness->as_string();
   }
   return status;
 }

@@ -22,7 +22,8 @@ struct ReplicaStatus {
   bool alive = false, in_sync = false, master = false;
   bool learner = false;  // It never joins the sync-state set.
   std::int64_t priority = 0;
-  bool blocked = false;  // It is stuck in a change of role, which ends by itself.
+  bool blocked = false;             // It is stuck in a change of role, which ends by itself.
+  std::string fitness = "unknown";  // See fitness.h.
 };
 
 struct SetStatus {

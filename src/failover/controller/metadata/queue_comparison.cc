@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "base/parse_number.h"
+#include "controller/metadata/log_comparison.h"
 #include "controller/metadata/log_progress.h"
 #include "controller/metadata/metadata_transfer.h"
 #include "wire/bodies/stats.h"
@@ -45,7 +46,11 @@ class QueueComparer : public std::enable_shared_from_this<QueueComparer> {
 
   void start(std::function<void(const Result<QueueComparison>&)> done) {
     done_ = std::move(done);
-    for_each(topics_.size(), &QueueComparer::compare_lengths, &QueueComparer::check_first_messages);
+    if (scope_ == Scope::ends) return check_lengths();
+    find_other_messages(call_, master_, slave_, [self = shared_from_this()](std::optional<std::int64_t> offset) {
+      self->result_.other_messages_at = offset;
+      self->check_lengths();
+    });
   }
 
  private:
@@ -107,6 +112,10 @@ class QueueComparer : public std::enable_shared_from_this<QueueComparer> {
       result_.unknown = stats.error().message;
     }
     return ranges;
+  }
+
+  void check_lengths() {
+    for_each(topics_.size(), &QueueComparer::compare_lengths, &QueueComparer::check_first_messages);
   }
 
   void compare_lengths(std::size_t index, const TaskDone& done) {

@@ -9,6 +9,7 @@
 
 #include <functional>
 #include <map>
+#include <optional>
 #include <set>
 #include <string>
 #include <string_view>
@@ -48,6 +49,7 @@ struct QueueComparison {
   std::set<MetadataKey> renumbered{};
   // The topics that one of the two does not have, and that were not compared.
   std::set<MetadataKey> absent{};
+  std::optional<std::int64_t> other_messages_at{};  // See log_comparison.h.
 
   std::set<MetadataKey> short_topics() const;
 };
@@ -58,11 +60,12 @@ BrokerMetadata with_offsets_for(const QueueComparison& slave, BrokerMetadata mas
 // The topics that are not the broker's own.
 std::set<MetadataKey> application_topics(const BrokerMetadata& broker, const SystemTopics& system);
 
-// Compares the first messages of at most 20,000 queues, and the lengths of all. Fails if a broker does not respond.
-// Without topics, `done` is called from within.
+// Compares the logs, the first messages of at most 20,000 queues, and the lengths of all. Fails if a broker does not
+// respond.
 void compare_queues(const BrokerCall& call, const std::string& master, const std::string& slave,
                     const std::set<MetadataKey>& topics, std::function<void(const Result<QueueComparison>&)> done);
-// The same with one request for each topic and broker. It reads no first messages, and leaves `unread` empty.
+// The same with one request for each topic and broker. It reads no messages, and leaves `unread` empty. Without
+// topics, `done` is called from within.
 void compare_queue_ends(const BrokerCall& call, const std::string& master, const std::string& slave,
                         const std::set<MetadataKey>& topics, std::function<void(const Result<QueueComparison>&)> done);
 

@@ -54,6 +54,10 @@ std::vector<std::string> warnings_of(const QueueComparison& queues) {
   std::vector<std::string> warnings;
   if (!queues.unknown.empty())
     warnings.push_back("whether the new master's queues match is unknown: " + queues.unknown);
+  if (queues.other_messages_at) {
+    warnings.push_back(
+        fmt::format("the new master has other messages than the old one from offset {}", *queues.other_messages_at));
+  }
   if (!queues.short_queues.empty()) {
     warnings.push_back(
         fmt::format("idle queues of {} begin again at a lower offset on the new master, and the groups' "
@@ -64,20 +68,6 @@ std::vector<std::string> warnings_of(const QueueComparison& queues) {
     warnings.push_back(
         fmt::format("the new master lacks old messages of {} that a group has not read", describe_keys(queues.unread)));
   return warnings;
-}
-
-std::vector<std::string> losses_of(const QueueComparison& queues) {
-  std::vector<std::string> losses;
-  if (!queues.unknown.empty()) losses.push_back("whether the successor's queues match is unknown: " + queues.unknown);
-  if (!queues.unread.empty()) {
-    losses.push_back(fmt::format("the successor lacks old messages of {} that a group has not read: let it catch up",
-                                 describe_keys(queues.unread)));
-  }
-  if (!queues.short_queues.empty()) {
-    losses.push_back(fmt::format("idle queues of {} would begin again at a lower offset on the successor: {}",
-                                 describe_keys(queues.short_topics()), kShortQueueRemedy));
-  }
-  return losses;
 }
 
 }  // namespace gantry::controller

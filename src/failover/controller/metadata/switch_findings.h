@@ -19,7 +19,4 @@ std::string essential_lack(const MetadataCopied& copied);
 std::vector<std::string> warnings_of(const BrokerMetadata& source, const MetadataCopied& copied);
 std::vector<std::string> warnings_of(const QueueComparison& queues);
 
-// What consumers would or might miss on the successor, each with its remedy. Empty if the switch is safe.
-std::vector<std::string> losses_of(const QueueComparison& queues);
-
 }  // namespace gantry::controller

@@ -117,7 +117,10 @@ std::vector<SetView> sets_after(const Replica& replica, std::string_view after, 
   const auto& sets = replica.state().sets();
   for (auto set = sets.upper_bound(after); set != sets.end() && views.size() < count; ++set) {
     SetView& view = views.emplace_back(set->second, replica.liveness().facts(set->second, replica.now()));
-    for (const auto& member : view.set.members) view.learners += replica.is_learner(view.set, member.broker_id);
+    for (const auto& member : view.set.members) {
+      view.learners += replica.is_learner(view.set, member.broker_id);
+      view.fitness.push_back(replica.fitness(view.set, member.broker_id));
+    }
   }
   return views;
 }

@@ -96,6 +96,7 @@ struct SetView {
   replication::ReplicaSet set;
   std::vector<replication::BrokerFacts> facts;  // as `set.members`
   std::size_t learners = 0;                     // Members that never join the sync-state set.
+  std::vector<Fitness> fitness{};               // as `set.members`
 
   std::size_t alive() const;
 };

@@ -33,8 +33,9 @@ class QueueSurveyTest : public testing::Test {
       survey.tick();
     }
     std::string kinds;
-    for (const QueueSurvey::Mismatch& slave : survey.mismatches("set")) {
-      kinds += fmt::format("{}{}{}", slave.short_topics.empty() ? "" : "short",
+    for (const auto& [address, slave] : survey.comparisons("set")) {
+      if (slave.other_messages_at) kinds += fmt::format("other at {}", *slave.other_messages_at);
+      kinds += fmt::format("{}{}{}", slave.short_queues.empty() ? "" : "short",
                            slave.renumbered.empty() ? "" : "renumbered", slave.differing.empty() ? "" : "differing");
     }
     return kinds;
@@ -46,6 +47,10 @@ class QueueSurveyTest : public testing::Test {
     wire::Command response;
     response.code = wire::response_code::kSuccess;
     response.body = R"({"topicConfigTable":{"t":{}},"table":{"dispatchBehindBytes":"0"}})";
+    if (code == wire::request_code::kGetBrokerEpochCache)
+      response.body = R"({"maxOffset":900,"epochList":[{"startOffset":0},{"startOffset":500},{"startOffset":900}]})";
+    if (code == wire::request_code::kViewMessageById) response.body = is_slave ? slave_message : "new";
+    if (is_slave && response.body.empty()) response.code = wire::response_code::kSystemError;
     if (code != wire::request_code::kGetTopicStatsInfo) return response;
     ++queue_requests;
     if (is_slave && !slave_has_topic) response.code = wire::response_code::kTopicNotExist;
@@ -68,6 +73,7 @@ class QueueSurveyTest : public testing::Test {
   MonotonicMs now = 1'000;
   Range master{100, 100};
   Range slave{100, 100};
+  std::string slave_message = "new";  // At the start of the epoch. Empty: it has none there.
   bool slave_has_topic = true;
   bool slave_responds = true;
   int queue_requests = 0;
@@ -110,6 +116,27 @@ TEST_F(QueueSurveyTest, AQueueThatBeganAgainOnTheMasterIsReportedBeforeAndAfterI
   EXPECT_EQ(after(12'000), "differing");
   set_in_sync({1});
   EXPECT_EQ(after(8'000), "");
+}
+
+TEST_F(QueueSurveyTest, ASlaveIsUnknownUntilItIsFitOrDiffersTwice) {
+  const auto verdict = [&] { return judge_fitness(survey.comparisons("set").at("a:2")).verdict; };
+  slave = {0, 0};
+  after(10'000);
+  EXPECT_EQ(verdict(), Fitness::Verdict::unknown);
+  after(12'000);
+  EXPECT_EQ(verdict(), Fitness::Verdict::unfit);
+  slave = master;
+  after(12'000);
+  EXPECT_EQ(verdict(), Fitness::Verdict::fit);
+}
+
+TEST_F(QueueSurveyTest, ASlaveWithAnotherMessageAtTheStartOfAnEpochIsReportedButNotOneThatLacksIt) {
+  slave_message = "discarded";
+  slave_has_topic = false;
+  EXPECT_EQ(after(8'000), "other at 500");
+  EXPECT_EQ(after(30'000), "other at 500") << "a recheck of its topics keeps that";
+  slave_message.clear();
+  EXPECT_EQ(after(QueueSurvey::kAllTopicsMs), "");
 }
 
 TEST_F(QueueSurveyTest, OneReadingIsNoEvidence) {

@@ -12,6 +12,7 @@
 #include "controller/elections/replica_survey.h"
 #include "controller/elections/stall_watch.h"
 #include "controller/membership/backup.h"
+#include "replication/explanation.h"
 #include "unit/controller/log_of_one.h"
 #include "wire/codes.h"
 
@@ -89,6 +90,12 @@ class SuccessionTest : public testing::Test {
     wire::Command response;
     response.code = wire::response_code::kSuccess;
     response.fields.add("masterHaAddress", "ha:1");
+    if (request.code == wire::request_code::kGetAllConsumerOffset) {
+      if (!returns_offsets) return time_out(now + timeout_ms, done);
+      response.body = R"({"offsetTable":{"t@g":{0:20,1:7}}})";
+    }
+    if (request.code == wire::request_code::kUpdateConsumerOffset)
+      requests.back() += fmt::format(" {}={}", request.fields.get("queueId"), request.fields.get("commitOffset"));
     responses.emplace_back([done, response] { done(response); });
   }
   void respond_at(MonotonicMs at, const std::function<void()>& respond) {
@@ -129,6 +136,20 @@ class SuccessionTest : public testing::Test {
     pass(2'000);
   }
 
+  // Queue 0 of topic t ends at 20, and at 0 on these brokers.
+  void make_unfit(std::set<std::string, std::less<>> addresses) {
+    short_queue.short_queues[{.topic = "t", .index = "0"}] = {.slave = 0, .master = 20};
+    replica.find_comparison = [this, addresses](std::string_view, std::string_view address) {
+      return addresses.contains(address) ? &short_queue : nullptr;
+    };
+  }
+
+  void kill_master() {
+    requests.clear();
+    brokers[1].running = false;
+    replica.connection_closed(1, true);
+  }
+
   void restore() {
     const auto restored = as_unconfirmed(replica.state(), 1);
     replica.on_restore(log.next() - 1, replication::encode_snapshot(restored.value(), 1));
@@ -147,6 +168,8 @@ class SuccessionTest : public testing::Test {
   std::int32_t version = kV533;
   bool all_ack = false;
   bool denies_probes = false;
+  bool returns_offsets = true;
+  QueueComparison short_queue;
   std::map<std::int64_t, Broker> brokers{{1, {}}, {2, {}}, {3, {}}};
   std::vector<std::function<void()>> responses;
   std::vector<std::string> requests;
@@ -347,6 +370,58 @@ TEST_F(SuccessionTest, StoppedMasterGetsItsRoleBackAlthoughASlaveSeemsAhead) {
   log.lead(replica, 3);
   pass(300);
   EXPECT_EQ(set().master_id, 1);
+}
+
+TEST_F(SuccessionTest, UnfitBrokerYieldsToOneWithAnEquallyLongLogAndIsNotCalledDead) {
+  make_unfit({"a:2"});
+  kill_master();
+  pass(400);
+  EXPECT_EQ(set().master_id, 3);
+  EXPECT_THAT(replication::explain(set()),
+              testing::IsSupersetOf({testing::StartsWith("  1: not alive"), testing::StartsWith("  2: passed over")}));
+}
+
+TEST_F(SuccessionTest, UnfitBrokerWithALongerLogWinsAndHasItsOffsetsLoweredBeforeItsNotice) {
+  make_unfit({"a:2"});
+  brokers[2].unreported = 1;
+  kill_master();
+  pass(1'000);
+  EXPECT_EQ(set().master_id, 2);
+  ASSERT_GE(requests.size(), 3);
+  requests.resize(3);
+  EXPECT_THAT(requests, testing::ElementsAre("a:2 43", "a:2 15 0=0", "a:2 1008"));
+}
+
+TEST_F(SuccessionTest, UnfitBrokersStillGiveAMasterAlthoughItDoesNotReturnItsOffsets) {
+  make_unfit({"a:2", "a:3"});
+  returns_offsets = false;
+  kill_master();
+  pass(400);
+  EXPECT_EQ(set().master_id, 2);
+  pass(2'000);
+  EXPECT_THAT(requests, testing::Contains("a:2 1008"));
+}
+
+TEST_F(SuccessionTest, AsynchronousMasterThatWasAheadIsReplacedAndItsLossIsReported) {
+  std::vector<std::int64_t> losses;
+  replica.on_loss = [&](const auto&, std::int64_t bytes) { losses.push_back(bytes); };
+  brokers[1].offset = 900;
+  brokers[3].unreported = 50;
+  pass(1'000);
+  kill_master();
+  pass(400);
+  EXPECT_EQ(set().master_id, 3);
+  EXPECT_THAT(losses, testing::ElementsAre(750));
+}
+
+TEST_F(SuccessionTest, WhatASynchronousMasterHadNotAcknowledgedIsNoLoss) {
+  replica.on_loss = [](const auto&, std::int64_t bytes) { ADD_FAILURE() << bytes; };
+  all_ack = true;
+  brokers[1].offset = 900;
+  pass(1'000);
+  kill_master();
+  pass(400);
+  EXPECT_EQ(set().master_id, 2);
 }
 
 TEST_F(SuccessionTest, StoppedMasterThatIsBlockedYieldsToABrokerWithItsWholeLog) {
