@@ -117,7 +117,11 @@ spec:
             preStop:
               exec:
                 # No broker can take over while the whole set stops, so that procedure creates this file first.
-                command: [sh, -c, "test -e /tmp/skip-drain || gantry controller drain --host $POD_IP --timeout 240s"]
+                # The pod stops even if the drain fails, and a crash election would lose more than the switch.
+                command:
+                  - sh
+                  - -c
+                  - test -e /tmp/skip-drain || gantry controller drain --host $POD_IP --timeout 240s --abort-on-loss=false
           # Ready means in sync, so an update or an eviction waits until this broker has caught up.
           readinessProbe:
             exec:

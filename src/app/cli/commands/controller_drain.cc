@@ -14,20 +14,20 @@ namespace json = boost::json;
 
 struct DrainOptions : controller::DrainRequest {
   ControllersOptions controllers;
-  bool abort_on_loss = false;
+  AbortOnLoss abort_on_loss;
 };
 
 class LiveDrainEnvironment final : public controller::DrainEnvironment {
  public:
-  LiveDrainEnvironment(ClientPtr client, Format format, OnLoss on_loss)
-      : leader_(std::move(client)), format_(format), on_loss_(on_loss) {}
+  LiveDrainEnvironment(ClientPtr client, Format format, AbortOnLoss abort_on_loss)
+      : leader_(std::move(client)), format_(format), abort_on_loss_(abort_on_loss) {}
 
   asio::awaitable<Result<controller::SetStatus>> read_set(std::string name) override {
     return leader_.read_set(std::move(name));
   }
   asio::awaitable<Result<json::value>> switch_master(std::string set, std::int64_t broker_id,
                                                      std::vector<std::int64_t> alternatives) override {
-    return leader_.elect(std::string(), std::move(set), broker_id, std::move(alternatives), on_loss_);
+    return leader_.elect(std::string(), std::move(set), broker_id, std::move(alternatives), abort_on_loss_);
   }
   asio::awaitable<Result<json::value>> claim(std::string body) override {
     return leader_.call(wire::request_code::kGantryControllerClaimDrain, std::move(body), kAnswerWithin);
@@ -42,7 +42,7 @@ class LiveDrainEnvironment final : public controller::DrainEnvironment {
  private:
   LeaderRequests leader_;
   Format format_;
-  OnLoss on_loss_;
+  AbortOnLoss abort_on_loss_;
 };
 
 asio::awaitable<int> drain_masters(const DrainOptions& options, ClientPtr client) {
@@ -54,7 +54,7 @@ asio::awaitable<int> drain_masters(const DrainOptions& options, ClientPtr client
   for (const json::value& set : *listed) sets.push_back(controller::set_status_of(set));
   controller::DrainRequest request = options;
   request.controller_address = client->endpoints().front();
-  LiveDrainEnvironment environment(client, options.controllers.format, on_loss_of(options.abort_on_loss));
+  LiveDrainEnvironment environment(client, options.controllers.format, options.abort_on_loss);
   const auto drained = co_await controller::drain_masters(std::move(request), std::move(sets), environment);
   co_return drained ? kDone : report(drained.error());
 }

@@ -21,7 +21,8 @@ struct MasterOptions {
   ControllersOptions controllers;
   std::string set, cluster;
   std::int64_t broker_id = -1;
-  bool wait = false, force = false, abort_on_loss = false;
+  bool wait = false, force = false;
+  AbortOnLoss abort_on_loss;
   std::chrono::microseconds timeout = std::chrono::seconds(60);
 };
 
@@ -58,8 +59,8 @@ asio::awaitable<int> elect_master(const MasterOptions& options, ClientPtr client
   } else {
     LeaderRequests leader(client);
     const std::vector<std::int64_t> no_alternatives;
-    elected = co_await leader.elect(options.cluster, options.set, options.broker_id, no_alternatives,
-                                    on_loss_of(options.abort_on_loss));
+    elected =
+        co_await leader.elect(options.cluster, options.set, options.broker_id, no_alternatives, options.abort_on_loss);
   }
   if (!elected) co_return report(elected.error());
   json::object result{{"set", options.set}};

@@ -1,13 +1,9 @@
 #include "cli/commands/controller_switch.h"
 
 #include <fmt/ranges.h>
-#include <poll.h>
-#include <unistd.h>
 
 #include <algorithm>
 #include <boost/json/serialize.hpp>
-#include <cstdio>
-#include <iostream>
 
 #include "controller/elections/planned_switches.h"
 #include "wire/gantry_codes.h"
@@ -47,28 +43,13 @@ std::vector<std::string> losses_in(const Result<json::value>& response) {
   return losses;
 }
 
-// The event loop keeps running, so that it notices connections that close while the operator thinks.
-asio::awaitable<bool> confirm_switch(std::string set) {
-  std::fprintf(stderr, "Switch the master of %s anyway? [y/N] ", set.c_str());
-  pollfd input{.fd = STDIN_FILENO, .events = POLLIN, .revents = 0};
-  while (::poll(&input, 1, 0) == 0) co_await wait_for(controller::kMasterPoll);
-  std::string answer;
-  std::getline(std::cin, answer);
-  co_return answer == "y" || answer == "Y" || answer == "yes";
-}
-
 }  // namespace
 
-OnLoss on_loss_of(bool abort_on_loss) {
-  if (abort_on_loss) return OnLoss::abort;
-  const bool is_interactive = ::isatty(STDERR_FILENO) == 1 && ::tcgetpgrp(STDIN_FILENO) == ::getpgrp();
-  return is_interactive ? OnLoss::ask : OnLoss::warn;
-}
-
-CLI::Option* add_abort_on_loss(CLI::App& command, bool& abort_on_loss) {
-  return command.add_flag("--abort-on-loss", abort_on_loss,
-                          "fail before a switch that would lose unread messages or renumber a queue, or that cannot be "
-                          "checked (default: ask on a terminal, otherwise switch and warn)");
+CLI::Option* add_abort_on_loss(CLI::App& command, AbortOnLoss& abort_on_loss) {
+  return command.add_flag_function(
+      "--abort-on-loss", [&abort_on_loss](std::int64_t count) { abort_on_loss = count > 0; },
+      "also refuse a switch that cannot be checked. By default, only a known loss is refused; --abort-on-loss=false "
+      "accepts that too");
 }
 
 asio::awaitable<Result<json::value>> LeaderRequests::call(std::int32_t code, std::string body,
@@ -127,27 +108,19 @@ asio::awaitable<Result<json::value>> LeaderRequests::request_switch(json::object
 }
 
 asio::awaitable<Result<json::value>> LeaderRequests::elect(std::string cluster, std::string set, std::int64_t broker_id,
-                                                           std::vector<std::int64_t> alternatives, OnLoss on_loss) {
+                                                           std::vector<std::int64_t> alternatives,
+                                                           AbortOnLoss abort_on_loss) {
   if (broker_id < 0) co_return co_await request_election(client_, cluster, set);
   json::object request{{"cluster", cluster}, {"set", set}};
   request["alternatives"] = json::array(alternatives.begin(), alternatives.end());
-  Result<json::value> elected;
-  bool accepts_loss = on_loss == OnLoss::warn;
-  if (!accepts_loss) {
-    json::object guarded = request;
-    guarded["broker_id_unless_loss"] = broker_id;
-    elected = co_await request_switch(std::move(guarded));
-    const std::vector<std::string> losses = losses_in(elected);
-    if (!losses.empty()) {
-      for (const std::string& loss : losses) print_error(fmt::format("{}: {}", set, loss));
-      if (on_loss == OnLoss::ask) accepts_loss = co_await confirm_switch(set);
-      if (!accepts_loss)
-        co_return fail(Errc::cancelled, "{} keeps its master, because a switch could lose messages", set);
-    }
-  }
-  if (accepts_loss) {
-    request["broker_id"] = broker_id;
-    elected = co_await request_switch(std::move(request));
+  request[abort_on_loss.value_or(true) ? "broker_id_unless_loss" : "broker_id"] = broker_id;
+  if (!abort_on_loss.has_value()) request["accepts_unchecked"] = true;
+  Result<json::value> elected = co_await request_switch(std::move(request));
+  if (const std::vector<std::string> losses = losses_in(elected); !losses.empty()) {
+    for (const std::string& loss : losses) print_error(fmt::format("{}: {}", set, loss));
+    co_return fail(Errc::cancelled,
+                   "{} keeps its master, because a switch could lose messages; --abort-on-loss=false accepts that",
+                   set);
   }
   if (elected) {
     for (const json::value& warning : elected->at("warnings").as_array())

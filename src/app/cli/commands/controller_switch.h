@@ -5,6 +5,7 @@
 #include <boost/json/value.hpp>
 #include <chrono>
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -13,11 +14,9 @@
 
 namespace gantry::cli {
 
-// What to do before a switch that would lose unread messages or renumber a queue, or that cannot be checked.
-enum class OnLoss : std::uint8_t { warn, ask, abort };
-// Without --abort-on-loss, a command asks only if it runs in the foreground of a terminal.
-OnLoss on_loss_of(bool abort_on_loss);
-CLI::Option* add_abort_on_loss(CLI::App& command, bool& abort_on_loss);
+// The value of --abort-on-loss. Without one, a switch is refused only if it is known to lose messages.
+using AbortOnLoss = std::optional<bool>;
+CLI::Option* add_abort_on_loss(CLI::App& command, AbortOnLoss& abort_on_loss);
 
 // Sends requests to the controllers' leader, and looks for it again after one fails.
 class LeaderRequests {
@@ -29,10 +28,11 @@ class LeaderRequests {
   boost::asio::awaitable<Result<controller::SetStatus>> read_set(std::string name);
   // A planned switch to `broker_id`, or an ordinary election if that is negative. Prints the leader's warnings.
   // `alternatives`: see PlannedSwitches::Request.
-  // Returns {"changed", "master_id", "master_address", "master_epoch"}. Fails with cancelled if `on_loss` has prevented
-  // the switch.
+  // Returns {"changed", "master_id", "master_address", "master_epoch"}. Fails with cancelled if the switch was refused
+  // because of a loss.
   boost::asio::awaitable<Result<boost::json::value>> elect(std::string cluster, std::string set, std::int64_t broker_id,
-                                                           std::vector<std::int64_t> alternatives, OnLoss on_loss);
+                                                           std::vector<std::int64_t> alternatives,
+                                                           AbortOnLoss abort_on_loss);
 
  private:
   // Sends the request of a planned switch, and waits for its end.

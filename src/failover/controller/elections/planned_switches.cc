@@ -1,5 +1,6 @@
 #include "controller/elections/planned_switches.h"
 
+#include <fmt/ranges.h>
 #include <spdlog/spdlog.h>
 
 #include <algorithm>
@@ -33,7 +34,9 @@ replication::ElectMaster designation(const PlannedSwitches::Request& request) {
 }
 
 PlannedSwitches::Switched aborted_for(std::vector<std::string> losses) {
-  return {.outcome = {.verdict = replication::Verdict::elect_master_failed}, .losses = std::move(losses)};
+  std::string remark = fmt::format("a switch could lose messages: {}", fmt::join(losses, "; "));
+  return {.outcome = {.verdict = replication::Verdict::elect_master_failed, .remark = std::move(remark)},
+          .losses = std::move(losses)};
 }
 
 }  // namespace
@@ -252,7 +255,8 @@ class PlannedSwitches::Switch : public std::enable_shared_from_this<Switch> {
     if (!queues->unknown.empty()) queues_.unknown = queues->unknown;
     Fitness fitness = judge_fitness(queues_);
     if (fitness.is_unfit() && take_next_successor()) return;
-    if (request_.abort_on_loss && !fitness.reasons.empty()) return finish(aborted_for(std::move(fitness.reasons)));
+    const Refusal needed = fitness.is_unfit() ? Refusal::known_loss : Refusal::possible_loss;
+    if (!fitness.reasons.empty() && request_.refuses >= needed) return finish(aborted_for(std::move(fitness.reasons)));
     warnings_ = warnings_of(queues_);
     next(Step::keep_up);
   }
@@ -408,7 +412,7 @@ class PlannedSwitches::Switch : public std::enable_shared_from_this<Switch> {
         fmt::format("whether the new master has all messages, topics and offsets is unknown, because the "
                     "leader cannot read the old master at {}: {}",
                     master_address_, problem_)};
-    if (request_.abort_on_loss) return finish(aborted_for(warnings_));
+    if (request_.refuses == Refusal::possible_loss) return finish(aborted_for(warnings_));
     elect({});
   }
 
@@ -519,7 +523,7 @@ void PlannedSwitches::begin(Request request, Done done) {
                        (request.cluster_name.empty() || request.cluster_name == set->cluster_name) &&
                        replication::is_alive(facts, *set->master_id) &&
                        replication::is_alive(facts, request.successor) && replica_.state_age(*set) != StateAge::old;
-  if (planned && !enabled_ && request.abort_on_loss)
+  if (planned && !enabled_ && request.refuses == Refusal::possible_loss)
     return done(aborted_for({"no switch is checked while the leader has notifyBrokerRoleChanged=false"}));
   if (!planned || !enabled_) {
     return replica_.request(designation(request),

@@ -41,21 +41,23 @@ class PlannedSwitches {
   static constexpr MonotonicMs kQuietMs = 250;
   static constexpr MonotonicMs kResponseMs = 100'000;  // A client that has waited this long asks again: see await().
 
+  enum class Refusal : std::uint8_t { none, known_loss, possible_loss };
+
   struct Request {
     std::string cluster_name;  // May be empty.
     std::string broker_name;
     std::int64_t successor = 0;
     // Waits for the successor's own copy of what no request can write. Without it, more messages are delivered twice.
     bool patient = false;
-    // If consumers would miss messages on the successor, these take its place in turn. The last is elected with a warning.
+    // If the successor is unfit (fitness.h), these take its place in turn.
     std::vector<std::int64_t> alternatives{};
-    // Instead of that warning, the switch ends before it changes a role. So does one that cannot be checked.
-    bool abort_on_loss = false;
+    // What ends the switch before it changes a role. Whatever is accepted gives a warning.
+    Refusal refuses = Refusal::known_loss;
   };
   struct Switched {
     replication::Outcome outcome;  // Its verdict is elect_master_failed if the switch was given up.
     std::vector<std::string> warnings{};
-    std::vector<std::string> losses{};  // The reasons, if `abort_on_loss` has ended the switch.
+    std::vector<std::string> losses{};  // The reasons, if `Request::refuses` has ended the switch.
   };
   // Errors: unavailable if no role was changed, and timeout if the outcome is unknown.
   using Done = std::move_only_function<void(const Result<Switched>&)>;

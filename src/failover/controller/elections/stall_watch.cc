@@ -143,6 +143,8 @@ void StallWatch::switch_master(const ReplicaSet& set) {
       "broker {} to close its stale replication connections",
       set.broker_name, request.successor);
   switches_.begin(std::move(request), [this, name = set.broker_name](const Result<PlannedSwitches::Switched>& done) {
+    if (done && !done->losses.empty())
+      spdlog::warn("controller: {} keeps its master, because {}", name, done->outcome.remark);
     const ReplicaSet* switched = replica_.state().find(name);
     if (done && done->outcome.changed && switched && on_switched) on_switched(*switched);
   });

@@ -22,11 +22,13 @@ Result<MasterChange> parse_master_change(std::string_view text) {
     const boost::json::object body = boost::json::parse(text).as_object();
     // A leader that cannot abort must reject the request. It would ignore a flag, so the ID has another name instead.
     const bool abort_on_loss = body.contains("broker_id_unless_loss");
+    using Refusal = PlannedSwitches::Refusal;
+    const Refusal refusal = body.contains("accepts_unchecked") ? Refusal::known_loss : Refusal::possible_loss;
     MasterChange change{{.cluster_name = std::string(body.at("cluster").as_string()),
                          .broker_name = std::string(body.at("set").as_string()),
                          .successor = body.at(abort_on_loss ? "broker_id_unless_loss" : "broker_id").as_int64(),
                          .patient = true,
-                         .abort_on_loss = abort_on_loss},
+                         .refuses = abort_on_loss ? refusal : Refusal::none},
                         body.contains("resume") && body.at("resume").as_bool()};
     if (const boost::json::value* alternatives = body.if_contains("alternatives")) {
       for (const boost::json::value& id : alternatives->as_array()) {

@@ -2,7 +2,6 @@
 
 import contextlib
 import os
-import pty
 import subprocess
 import time
 from collections.abc import Iterator
@@ -80,18 +79,6 @@ class GrowingSet:
         wire.wait_until(lambda: time.sleep(1) or ("end earlier" in status()) == is_raised, 120, "the alert to change")
         return status()
 
-    def drain_on_a_terminal(self, answer: bytes) -> tuple[int, str]:
-        command = ["setsid", "--ctty", "--wait", gantry.path(), "controller", "drain"]
-        command += ["--broker", self.master().address, "--endpoints", self.controllers.addresses]
-        ours, theirs = pty.openpty()
-        try:
-            os.write(ours, answer)
-            done = subprocess.run(command, stdin=theirs, stdout=theirs, stderr=theirs, timeout=200, check=False)
-            return done.returncode, os.read(ours, 65_536).decode()
-        finally:
-            os.close(ours)
-            os.close(theirs)
-
 
 @pytest.fixture
 def grown(peer, tmp_path: Path) -> Iterator[GrowingSet]:
@@ -122,43 +109,60 @@ def grown(peer, tmp_path: Path) -> Iterator[GrowingSet]:
         yield brokers
 
 
-def test_the_alert_and_abort_on_loss_lead_to_restarts_that_lose_nothing(grown: GrowingSet) -> None:
+def test_the_alert_and_the_refusal_lead_to_restarts_that_lose_nothing(grown: GrowingSet) -> None:
     first, second = grown.brokers
     epoch = grown.state()["epoch"]
     status = grown.wait_for_alert(True)
     assert f'queues of 2 topics ("mixed", "old") end earlier on the slave {second.address}' in status
     assert "send one message to each queue" in status
-    refused = grown.run("drain", "--broker", first.address, "--abort-on-loss")
+    refused = grown.run("drain", "--broker", first.address)
     assert refused.returncode == 1
     assert 'idle queues of 2 topics ("mixed", "old") would begin again' in refused.stderr
     assert 'lacks old messages of 1 topic ("old")' in refused.stderr
-    code, screen = grown.drain_on_a_terminal(b"\n")
-    assert (code, "anyway? [y/N]" in screen) == (1, True)
+    designation = {
+        "clusterName": replicas.CLUSTER,
+        "brokerName": replicas.SET,
+        "brokerId": "2",
+        "designateElect": "true",
+    }
+    as_mqadmin = wire.call(grown.controllers.addresses, codes.CONTROLLER_ELECT_MASTER, designation, timeout_s=60)
+    assert "a switch could lose messages" in as_mqadmin.remark
 
     for topic, queues in ("mixed", 2), ("old", 1):
         gantry.command("send", "--namesrv", grown.namesrv, "--topic", topic, "--count", str(queues), "--tag", "repair")
     grown.wait_for_alert(False)
-    refused = grown.run("elect", replicas.SET, "--broker-id", "2", "--abort-on-loss")
+    refused = grown.run("elect", replicas.SET, "--broker-id", "2")
     assert (refused.returncode, "a group has not read" in refused.stderr) == (1, True)
     assert grown.state()["epoch"] == epoch
 
     grown.commit("old", 31)
-    assert grown.run("drain", "--broker", first.address, "--abort-on-loss").returncode == 0
+    assert grown.run("drain", "--broker", first.address).returncode == 0
     first.terminate(120)
     first.start().up()
     grown.wait_for_sync()
     grown.send("mixed", 0, 30)
-    assert grown.run("drain", "--broker", second.address, "--abort-on-loss").returncode == 0
+    assert grown.run("drain", "--broker", second.address).returncode == 0
     assert grown.master() is first
     assert grown.offset(codes.QUERY_CONSUMER_OFFSET, "mixed") == 100
     assert (grown.offset(codes.GET_MIN_OFFSET, "mixed"), grown.offset(codes.GET_MAX_OFFSET, "mixed")) == (100, 131)
 
 
-def test_an_accepted_loss_keeps_the_alert_and_a_stop_of_both_brokers_elects_neither(grown: GrowingSet) -> None:
+@pytest.mark.parametrize("is_last_release", [False, True])
+def test_an_accepted_loss_keeps_the_alert_and_a_stop_of_both_brokers_elects_neither(
+    grown: GrowingSet, is_last_release: bool
+) -> None:
     first, second = grown.brokers
     grown.wait_for_alert(True)
-    code, screen = grown.drain_on_a_terminal(b"y\n")
-    assert (code, "begin again at a lower offset on the new master" in screen) == (0, True), screen
+    binary = (
+        subprocess.check_output([gantry.ROOT / "tools/released-binary"], text=True).strip()
+        if is_last_release
+        else gantry.path()
+    )
+    hook = ["controller", "drain", "--broker", first.address, "--endpoints", grown.controllers.addresses]
+    done = subprocess.run(
+        [binary, *hook, "--abort-on-loss=false"], capture_output=True, text=True, timeout=200, check=False
+    )
+    assert (done.returncode, "begin again at a lower offset on the new master" in done.stderr) == (0, True), done.stderr
     grown.wait_for_sync()
     grown.wait_for_alert(False)
     status = grown.run("status")

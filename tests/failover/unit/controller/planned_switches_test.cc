@@ -60,9 +60,9 @@ class PlannedSwitchTest : public testing::Test {
     result.reset();
     switches.begin({"", "set", 3 - *set().master_id, patient}, [this](const auto& done) { result = done.value(); });
   }
-  void begin_unless_loss() {
+  void begin_refusing(PlannedSwitches::Refusal refusal) {
     result.reset();
-    switches.begin({.broker_name = "set", .successor = 2, .abort_on_loss = true},
+    switches.begin({.broker_name = "set", .successor = 2, .refuses = refusal},
                    [this](const auto& done) { result = done.value(); });
   }
   const replication::ReplicaSet& set() const { return *replica.state().find("set"); }
@@ -112,15 +112,16 @@ TEST_F(PlannedSwitchTest, ASuccessorThatCannotBeGivenATopicIsRefusedAndTheMaster
   EXPECT_EQ(set().master_epoch, 1);
 }
 
-TEST_F(PlannedSwitchTest, ASwitchThatWouldRenumberAQueueAbortsOnlyIfAsked) {
+TEST_F(PlannedSwitchTest, ASwitchThatWouldRenumberAQueueIsRefusedUnlessTheLossIsAccepted) {
   topics["a:1"] = topics["a:2"] = R"({"t":{}})";
   queue_ends = {{"a:1", 100}, {"a:2", 0}};
-  begin_unless_loss();
+  begin(false);
   pass(2'000);
   EXPECT_THAT(result.value().losses, testing::ElementsAre(testing::HasSubstr("send one message to each queue")));
+  EXPECT_THAT(result.value().outcome.remark, testing::HasSubstr("send one message")) << "which mqadmin prints";
   EXPECT_FALSE(stopped);
   EXPECT_EQ(set().master_epoch, 1);
-  begin(false);
+  begin_refusing(PlannedSwitches::Refusal::none);
   pass(2'000);
   EXPECT_THAT(result.value().warnings, testing::ElementsAre(testing::HasSubstr("begin again")));
   EXPECT_EQ(set().master_id, 2);
@@ -129,18 +130,18 @@ TEST_F(PlannedSwitchTest, ASwitchThatWouldRenumberAQueueAbortsOnlyIfAsked) {
 TEST_F(PlannedSwitchTest, ASwitchBackToTheBrokerThatKnowsTheEndOfAQueueIsNoLoss) {
   topics["a:1"] = topics["a:2"] = R"({"t":{}})";
   queue_ends = {{"a:1", 0}, {"a:2", 100}};
-  begin_unless_loss();
+  begin_refusing(PlannedSwitches::Refusal::possible_loss);
   pass(2'000);
   EXPECT_EQ(set().master_id, 2);
 }
 
-TEST_F(PlannedSwitchTest, ASwitchThatCannotBeCheckedAbortsToo) {
+TEST_F(PlannedSwitchTest, ASwitchThatCannotBeCheckedIsRefusedOnRequest) {
   switches.tick(false);
-  begin_unless_loss();
+  begin_refusing(PlannedSwitches::Refusal::possible_loss);
   EXPECT_THAT(result.value().losses, testing::ElementsAre(testing::HasSubstr("notifyBrokerRoleChanged")));
   switches.tick(true);
   failure = Error{Errc::unavailable, "refused"};
-  begin_unless_loss();
+  begin_refusing(PlannedSwitches::Refusal::possible_loss);
   pass(400);
   EXPECT_THAT(result.value().losses, testing::ElementsAre(testing::HasSubstr("is unknown")));
   EXPECT_EQ(set().master_epoch, 1);
