@@ -9,6 +9,7 @@ namespace gantry::up {
 std::optional<std::vector<Scorecard::Queue>> WaitingMessages::read(const Readings& readings, std::int64_t now_ms) {
   std::vector<Scorecard::Queue> queues;
   for (const Result<lag::LagReading>& reading : readings) {
+    if (reading && reading->background) continue;  // Its records wait on purpose.
     if (!reading || !reading->lag || reading->omits_held_messages()) return std::nullopt;
     for (const lag::QueueReading& queue : reading->queues) {
       if (!queue.broker_offset || !queue.lag) return std::nullopt;

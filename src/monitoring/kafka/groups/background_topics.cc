@@ -7,7 +7,9 @@
 namespace gantry::kafka {
 
 bool is_retry_topic(std::string_view topic, const std::set<std::string>& topics) {
-  static const RE2 pattern(R"((?i)(.+?)[-._](?:retry(?:[-._]?\d+[a-z]{0,2})?|dlt|dlq|dead[-._]?letters?))");
+  // Spring numbers the topics that repeat a delay, as in orders-retry-300000-1.
+  static const RE2 pattern(
+      R"((?i)(.+?)[-._](?:retry(?:[-._]?\d+[a-z]{0,2}(?:[-._]\d+)?)?|dlt|dlq|dead[-._]?letters?))");
   std::string main_topic;
   return RE2::FullMatch(std::string(topic), pattern, &main_topic) && topics.contains(main_topic);
 }

@@ -18,6 +18,10 @@ TEST(BackgroundTopics, ARetryTopicIsNamedAfterAnotherTopicOfTheGroup) {
   for (const char* name : {"orders-retry", "orders-retry-0", "orders-retry-120000", "orders.retry.5m", "orders-dlt",
                            "orders.DLT", "orders_dlq", "orders-dead-letter"})
     EXPECT_TRUE(is_retry_topic(name, {"orders"})) << name;
+  for (const char* name : {"orders-retry-300000-0", "orders-retry-300000-12", "orders.retry.5m.1"})
+    EXPECT_TRUE(is_retry_topic(name, {"orders"})) << name;
+  for (const char* name : {"orders-retry-1-eu", "orders-retry-2026-01-31", "orders-eu-dlt", "orders-dlt-1"})
+    EXPECT_FALSE(is_retry_topic(name, {"orders"})) << name;
   for (const char* name : {"orders", "orders-retrying", "orders-retry-policies", "payments-retry", "orders-eu", "-dlt"})
     EXPECT_FALSE(is_retry_topic(name, {"orders"})) << name;
   EXPECT_THAT(find_background_topics(group_reading({"orders", "orders-dlt", "orders-retry"})),
