@@ -13,6 +13,7 @@
 #include "doctor/group_doctor.h"
 #include "doctor/pull_via_pop_doctor.h"
 #include "doctor/replica_doctor.h"
+#include "doctor/stranded_retries.h"
 #include "rocketmq/admin.h"
 #include "rocketmq/client_endpoint.h"
 #include "rocketmq/connection_advice.h"
@@ -281,8 +282,10 @@ asio::awaitable<Findings> diagnose_cluster(ClusterPtr cluster, std::set<std::str
       co_await check_users_agree(cluster, *info, findings);
       std::vector<std::string> addresses(controllers.begin(), controllers.end());
       co_await check_controllers(cluster, std::move(addresses), findings);
-      co_await check_converted_groups(cluster, findings);
-      co_await check_consumer_groups(cluster, findings);
+      const auto masters = co_await read_master_groups(cluster, *info, findings);
+      co_await check_converted_groups(cluster, masters, findings);
+      co_await check_consumer_groups(cluster, masters, findings);
+      co_await check_stranded_retries(cluster, masters, findings);
       auto creating = co_await cluster->route(wire::kAutoCreateTopic);
       if (creating) {
         findings.add(FindingState::warning, "autoCreateTopicEnable", "on: a send to an unknown topic creates it",

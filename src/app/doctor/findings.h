@@ -19,6 +19,10 @@ class Findings {
                                         {"advice", std::move(advice)}});
     if (state == State::failed) failed_ = true;
   }
+  void append(const Findings& others) {
+    list_.insert(list_.end(), others.list_.begin(), others.list_.end());
+    failed_ |= others.failed_;
+  }
   bool failed() const { return failed_; }
   const boost::json::array& list() const { return list_; }
 

@@ -6,10 +6,8 @@
 #include <vector>
 
 #include "base/list_text.h"
-#include "doctor/stranded_retries.h"
 #include "lag/rocketmq_lag.h"
 #include "queueing/topic_names.h"
-#include "wire/bodies/consumer_offsets.h"
 #include "wire/bodies/heartbeat.h"
 #include "wire/codes.h"
 
@@ -18,29 +16,20 @@ namespace {
 
 struct GroupPlace {
   std::string topic;
-  std::string broker_address;
+  const MasterGroups* master;
 };
 
 // One topic and broker of each group that has committed an offset.
-boost::asio::awaitable<std::map<std::string, GroupPlace>> place_of_each_group(
-    std::shared_ptr<rocketmq::Cluster> cluster) {
+std::map<std::string, GroupPlace> place_of_each_group(const std::vector<MasterGroups>& masters) {
   std::map<std::string, GroupPlace> places;
-  rocketmq::AdminQueries admin(cluster);
-  const auto masters = co_await admin.masters();
-  if (!masters) co_return places;
-  for (const auto& master : *masters) {
-    wire::Command request = wire::make_request(wire::request_code::kGetAllConsumerOffset);
-    const auto response = co_await cluster->call_ok(master.second, std::move(request));
-    if (!response) continue;
-    const auto stored = wire::decode_body<wire::ConsumerOffsets>(response->body);
-    if (!stored) continue;
-    for (const auto& [key, offsets] : stored->offset_table) {
+  for (const MasterGroups& master : masters) {
+    for (const auto& [key, offsets] : master.offsets.offset_table) {
       const std::size_t at = key.find('@');
       if (!queueing::is_retry_topic(key) && !key.starts_with("rmq_sys_"))
-        places.emplace(key.substr(at + 1), GroupPlace{key.substr(0, at), master.second});
+        places.emplace(key.substr(at + 1), GroupPlace{key.substr(0, at), &master});
     }
   }
-  co_return places;
+  return places;
 }
 
 // Go's remoting client takes any response to CONSUMER_SEND_MSG_BACK for a success. Its gRPC client is not affected,
@@ -61,37 +50,43 @@ void warn_of_lost_retries(const std::vector<std::string>& groups, Findings& find
                "connect them through gantry proxy, which prevents that; a broker cannot tell whether they already do");
 }
 
-}  // namespace
-
-boost::asio::awaitable<void> check_consumer_groups(std::shared_ptr<rocketmq::Cluster> cluster, Findings& findings) {
-  const auto deadline = std::chrono::steady_clock::now() + std::chrono::seconds(20);
-  lag::RocketmqLag source(cluster);
-  rocketmq::AdminQueries admin(cluster);
-  std::vector<std::string> losing_retries;
-  const auto places = co_await place_of_each_group(cluster);
-  for (const auto& entry : places) {
-    if (std::chrono::steady_clock::now() >= deadline) {
-      findings.add(Findings::State::warning, "consumer groups",
-                   fmt::format("the check of messages in flight timed out before group {}", entry.first));
-      break;
-    }
-    const auto members = co_await admin.consumer_connection(entry.second.broker_address, entry.first);
-    if (members && ignores_rejected_retries(*members)) losing_retries.push_back(entry.first);
-    lag::LagQuery query{.topic = entry.second.topic, .group = entry.first};
-    query.needs = {.age = false, .retry = false, .dead_letter = false};
-    const auto reading = co_await source.read(std::move(query));
-    if (!reading || !reading->omits_held_messages()) continue;
-    if (!reading->gaps.empty()) {
-      findings.add(Findings::State::warning, "group " + entry.first + " in flight",
-                   "its lag is a lower bound, so a scaler does not shrink it: " + reading->gaps.front().reason);
-      continue;
-    }
-    findings.add(Findings::State::warning, "group " + entry.first + " in flight",
+boost::asio::awaitable<Result<Findings>> check_messages_in_flight(lag::RocketmqLag& source, std::string group,
+                                                                  std::string topic) {
+  lag::LagQuery query{.topic = std::move(topic), .group = group};
+  query.needs = {.age = false, .retry = false, .dead_letter = false};
+  const auto reading = co_await source.read(std::move(query));
+  if (!reading) co_return std::unexpected(reading.error());
+  Findings findings;
+  if (!reading->omits_held_messages()) co_return findings;
+  if (!reading->gaps.empty()) {
+    findings.add(Findings::State::warning, "group " + group + " in flight",
+                 "its lag is a lower bound, so a scaler does not shrink it: " + reading->gaps.front().reason);
+  } else {
+    findings.add(Findings::State::warning, "group " + group + " in flight",
                  "its lag leaves out the messages that its POP consumers hold, so a scaler can stop busy consumers",
                  "connect them through a current gantry proxy, or set minReplicaCount to at least 1");
   }
+  co_return findings;
+}
+
+}  // namespace
+
+boost::asio::awaitable<void> check_consumer_groups(std::shared_ptr<rocketmq::Cluster> cluster,
+                                                   const std::vector<MasterGroups>& masters, Findings& findings) {
+  const auto places = place_of_each_group(masters);
+  std::vector<std::string> groups;
+  std::vector<std::string> losing_retries;
+  for (const auto& [group, place] : places) {
+    groups.push_back(group);
+    const auto members = place.master->members_of(group);
+    if (members && ignores_rejected_retries(*members)) losing_retries.push_back(group);
+  }
+  lag::RocketmqLag source(cluster);
+  rocketmq::IndexedWork<Result<Findings>> check = [&](std::size_t i) {
+    return check_messages_in_flight(source, groups[i], places.at(groups[i]).topic);
+  };
+  co_await check_groups(cluster->io(), "the messages in flight", groups, std::move(check), findings);
   if (!losing_retries.empty()) warn_of_lost_retries(losing_retries, findings);
-  co_await check_stranded_retries(cluster, findings);
 }
 
 }  // namespace gantry::doctor

@@ -4,14 +4,14 @@
 #include <boost/asio/awaitable.hpp>
 #include <memory>
 
-#include "doctor/findings.h"
+#include "doctor/group_checks.h"
 #include "rocketmq/cluster.h"
 
 namespace gantry::doctor {
 
 // Warns of each active POP group that a scaler would see as idle while its consumers are busy, and of clients that can
-// lose retries, and finds stranded retries. Adds nothing for other groups, or for brokers that do not list their
-// offsets to this user.
-boost::asio::awaitable<void> check_consumer_groups(std::shared_ptr<rocketmq::Cluster> cluster, Findings& findings);
+// lose retries. Adds nothing for other groups.
+boost::asio::awaitable<void> check_consumer_groups(std::shared_ptr<rocketmq::Cluster> cluster,
+                                                   const std::vector<MasterGroups>& masters, Findings& findings);
 
 }  // namespace gantry::doctor

@@ -1,6 +1,7 @@
 #include "doctor/manifest_doctor.h"
 
 #include <algorithm>
+#include <array>
 
 #include "base/list_text.h"
 #include "doctor/fallback_advice.h"
@@ -63,6 +64,9 @@ std::string gantry_source_of(const kube::Trigger& trigger, bool is_hpa) {
 }
 
 bool is_resource_trigger(const kube::Trigger& trigger) { return trigger.type == "cpu" || trigger.type == "memory"; }
+
+// A cluster's groups as one user sees them. They are read once, for all objects of the file.
+using KnownProcesses = std::optional<Result<init::GroupProcesses>>;
 
 class ManifestDoctor {
  public:
@@ -214,7 +218,7 @@ class ManifestDoctor {
         counted.insert(group->second);
     }
     const TriggerPlace place{autoscaler.metadata.name, autoscaler.min_replicas};
-    for (const auto& [cluster, processes] : processes_) advise_on_other_groups(place, counted, processes, findings_);
+    for (const auto& [cluster, processes] : processes_) advise_on_other_groups(place, counted, *processes, findings_);
   }
 
   void check_scaler_limits(const Autoscaler& autoscaler, const kube::Trigger& trigger, const TriggerPlace& place,
@@ -343,7 +347,8 @@ class ManifestDoctor {
   }
 
   std::optional<init::GroupFacts> inspect_group(const TriggerPlace& place, const triggers::TriggerInfo& info,
-                                                init::LiveGroup& group, const init::Topics& topics) {
+                                                init::LiveGroup& group, const init::Topics& topics,
+                                                KnownProcesses& processes) {
     auto facts = group.inspect(topics);
     if (!facts) {
       advise_on_read_failure(place.name + " group", facts.error(), findings_);
@@ -354,8 +359,8 @@ class ManifestDoctor {
     const std::int32_t joined = std::max(width.joined_replicas, widest_ ? widest_->joined_replicas : 0);
     if (!widest_ || width.useful_replicas > widest_->useful_replicas) widest_ = std::move(width);
     widest_->joined_replicas = joined;
-    if (const std::string cluster = triggers::normal_addresses(info.addresses); !processes_.contains(cluster))
-      processes_[cluster] = group.read_all_processes();
+    if (!processes) processes = group.read_all_processes();
+    processes_.try_emplace(triggers::normal_addresses(info.addresses), &*processes);
     Coverage& coverage = coverage_[facts->group];
     if (facts->has_subscription) coverage.consumed.insert(facts->consumed.begin(), facts->consumed.end());
     coverage.counted.insert(topics.begin(), topics.end());
@@ -381,11 +386,13 @@ class ManifestDoctor {
     }
     auto config = options_.rocketmq(*options);
     if (!config) return std::unexpected(config.error());
+    const std::string user = config->credentials ? config->credentials->access_key : "";
+    KnownProcesses& processes = rocketmq_processes_[{config->name_servers, config->namespace_v2, user}];
     const auto cluster = rocketmq::Cluster::create(io_, std::move(*config));
     if (!cluster) return std::unexpected(cluster.error());
     const auto group = init::rocketmq_group(*cluster, info.subscriptions.front().group);
     if (const auto topics = read_trigger(place, definition, source_rocketmq::source_type_on(*cluster))) {
-      if (const auto facts = inspect_group(place, info, *group, *topics))
+      if (const auto facts = inspect_group(place, info, *group, *topics, processes))
         advise_on_rocketmq_trigger(place, *options, *facts, findings_);
     }
     check_ports(place, info, *group);
@@ -413,7 +420,7 @@ class ManifestDoctor {
     }
     const auto group = init::kafka_group(settings, info.consumer_group);
     if (const auto topics = read_trigger(place, definition, source_kafka::source_type_on(settings)))
-      inspect_group(place, info, *group, *topics);
+      inspect_group(place, info, *group, *topics, kafka_processes_[settings]);
     check_ports(place, info, *group);
     return {};
   }
@@ -421,10 +428,12 @@ class ManifestDoctor {
   const ManifestDoctorOptions& options_;
   const kube::Manifest* manifest_ = nullptr;
   boost::asio::io_context io_{1};
-  std::set<int> formula_lines_;  // where scalingModifiers stand
+  std::set<int> formula_lines_;                                              // where scalingModifiers stand
+  std::map<std::array<std::string, 3>, KnownProcesses> rocketmq_processes_;  // by name servers, instance and user
+  std::map<kafka::ConnectionSettings, KnownProcesses> kafka_processes_;
   // These four are of the current object.
-  std::map<std::string, Coverage> coverage_;                       // by group
-  std::map<std::string, Result<init::GroupProcesses>> processes_;  // by cluster
+  std::map<std::string, Coverage> coverage_;                              // by group
+  std::map<std::string, const Result<init::GroupProcesses>*> processes_;  // by cluster
   std::optional<TriggerWidth> widest_;
   std::set<std::pair<std::string, std::string>> named_risks_;
   Findings findings_;

@@ -20,17 +20,16 @@
 namespace gantry::doctor {
 namespace {
 
-using BrokerByGroup = std::map<std::string, std::string>;  // The address of one broker that the group reads from.
+using BrokerByGroup = std::map<std::string, const MasterGroups*>;  // One broker that the group reads from.
 
-void check_stored_offsets(const std::string& address, const wire::ConsumerOffsets& stored, BrokerByGroup& groups,
-                          Findings& findings) {
-  for (const auto& [key, offsets] : stored.offset_table) {
+void check_stored_offsets(const MasterGroups& master, BrokerByGroup& groups, Findings& findings) {
+  for (const auto& [key, offsets] : master.offsets.offset_table) {
     const std::size_t at = key.find('@');
     const std::string topic = key.substr(0, at), group = key.substr(at + 1);
-    groups.emplace(group, address);
+    groups.emplace(group, &master);
     if (std::ranges::none_of(offsets | std::views::values, pull_via_pop::is_virtual)) continue;
     findings.add(Findings::State::failed, "group " + group,
-                 fmt::format("broker {} has stored a virtual offset for topic {}", address, topic),
+                 fmt::format("broker {} has stored a virtual offset for topic {}", master.address, topic),
                  "a --pull-via-pop consumer bypassed the proxy, and the backlog will be skipped: stop the group, then "
                  "use gantry group reset");
   }
@@ -44,13 +43,6 @@ TopicsByGroup topics_by_group(const wire::ConsumerOffsets& stored) {
     if (!queueing::is_retry_topic(key)) of_group.insert(key.substr(0, at));
   }
   return topics;
-}
-
-boost::asio::awaitable<Result<wire::ConsumerOffsets>> stored_offsets(rocketmq::Cluster& cluster, std::string address) {
-  wire::Command request = wire::make_request(wire::request_code::kGetAllConsumerOffset);
-  const auto response = co_await cluster.call_ok(address, std::move(request));
-  if (!response) co_return std::unexpected(response.error());
-  co_return wire::decode_body<wire::ConsumerOffsets>(response->body);
 }
 
 boost::asio::awaitable<Result<controller::Properties>> broker_settings(rocketmq::Cluster& cluster,
@@ -74,13 +66,12 @@ struct Conversion {
 };
 
 // A proxy responds for a consumer that it converts, or else the consumer's report shows which kind of offset it uses.
-boost::asio::awaitable<Conversion> check_member_offsets(rocketmq::Cluster& cluster, rocketmq::AdminQueries& admin,
-                                                        std::string address, std::string group, Findings& findings) {
-  const auto members = co_await admin.consumer_connection(address, group);
-  if (!members) co_return Conversion();
+boost::asio::awaitable<Conversion> check_member_offsets(rocketmq::Cluster& cluster, std::string address,
+                                                        std::string group, const wire::ConsumerConnection& members,
+                                                        Findings& findings) {
   std::size_t converted = 0, on_broker_port = 0;
   std::vector<std::string> native;
-  rocketmq::ReportQuery query = query_for_members(address, group, *members);
+  rocketmq::ReportQuery query = query_for_members(address, group, members);
   query.kind = rocketmq::ReportKind::held;
   query.members = rocketmq::member_ids(query.lists);
   std::erase_if(query.members, queueing::is_proxy_member);
@@ -97,18 +88,28 @@ boost::asio::awaitable<Conversion> check_member_offsets(rocketmq::Cluster& clust
     }
   }
   if (converted == 0) co_return Conversion();
-  const std::string found = fmt::format("{} of {} consumers pull via POP", converted, members->connection_set.size());
+  const std::string found = fmt::format("{} of {} consumers pull via POP", converted, members.connection_set.size());
   const std::string advice = "give every proxy the same --pull-via-pop groups, and connect every consumer to a proxy";
   if (!native.empty()) {
     findings.add(Findings::State::failed, "group " + group,
                  fmt::format("half converted: {}, but {:?} does not", found, native.front()), advice);
-  } else if (converted < members->connection_set.size()) {
+  } else if (converted < members.connection_set.size()) {
     findings.add(Findings::State::warning, "group " + group, found + "; the others report no pulled queues", advice);
   } else {
     findings.add(Findings::State::ok, "group " + group, found);
   }
   const Conversion conversion{.is_converted = true, .has_broker_ports = on_broker_port == reports.size()};
   co_return conversion;
+}
+
+boost::asio::awaitable<Result<Findings>> check_for_conversion(rocketmq::Cluster& cluster, const MasterGroups& master,
+                                                              std::string group, std::set<std::string>& converted) {
+  const auto members = master.members_of(group);
+  if (!members) co_return std::unexpected(members.error());
+  Findings findings;
+  const Conversion found = co_await check_member_offsets(cluster, master.address, group, *members, findings);
+  if (found.is_converted) converted.insert(std::move(group));
+  co_return findings;
 }
 
 bool is_outage(const Error& error) { return error.code == Errc::timeout || error.code == Errc::unavailable; }
@@ -216,7 +217,7 @@ class ConversionCheck {
       for (const std::string& topic : members.subscription_table | std::views::keys) ordered_topics_.insert(topic);
     }
     if (!is_first) co_return;
-    const Conversion found = co_await check_member_offsets(*cluster_, admin_, address, group_, findings_);
+    const Conversion found = co_await check_member_offsets(*cluster_, address, group_, members, findings_);
     is_converted_ = found.is_converted;
     has_broker_ports_ = found.has_broker_ports;
   }
@@ -253,37 +254,26 @@ class ConversionCheck {
 
 }  // namespace
 
-boost::asio::awaitable<void> check_converted_groups(std::shared_ptr<rocketmq::Cluster> cluster, Findings& findings) {
-  rocketmq::AdminQueries admin(cluster, std::chrono::steady_clock::now() + std::chrono::seconds(20));
-  const auto info = co_await admin.cluster_info();
-  if (!info) co_return;
-  BrokerByGroup groups;
-  std::vector<std::pair<ConversionBroker, TopicsByGroup>> brokers;
-  for (const auto& entry : info->broker_addr_table) {
-    const std::string* master = rocketmq::master_of(entry.second);
-    if (master == nullptr) continue;
-    const auto stored = co_await stored_offsets(*cluster, *master);
-    if (!stored) continue;
-    check_stored_offsets(*master, *stored, groups, findings);
-    auto settings = co_await broker_settings(*cluster, *master);
+boost::asio::awaitable<void> check_converted_groups(std::shared_ptr<rocketmq::Cluster> cluster,
+                                                    const std::vector<MasterGroups>& masters, Findings& findings) {
+  BrokerByGroup brokers;
+  for (const MasterGroups& master : masters) check_stored_offsets(master, brokers, findings);
+  std::vector<std::string> groups;
+  for (const auto& [group, master] : brokers) groups.push_back(group);
+  std::set<std::string> converted;
+  rocketmq::IndexedWork<Result<Findings>> check = [&](std::size_t i) {
+    return check_for_conversion(*cluster, *brokers.at(groups[i]), groups[i], converted);
+  };
+  co_await check_groups(cluster->io(), "the consumers", groups, std::move(check), findings);
+  if (converted.empty()) co_return;
+  for (const MasterGroups& master : masters) {
+    auto settings = co_await broker_settings(*cluster, master.address);
     if (!settings) continue;
-    const bool has_slaves = entry.second.broker_addrs.size() > 1;
-    brokers.emplace_back(ConversionBroker{entry.first, std::move(*settings), {}, has_slaves}, topics_by_group(*stored));
-  }
-  std::set<std::string> checked_brokers;
-  for (const auto& group : groups) {
-    if (admin.out_of_time()) {
-      findings.add(Findings::State::warning, "consumer groups",
-                   fmt::format("the --pull-via-pop check timed out before group {}", group.first));
-      break;
-    }
-    const Conversion found = co_await check_member_offsets(*cluster, admin, group.second, group.first, findings);
-    if (!found.is_converted) continue;
-    for (const auto& [broker, topics] : brokers) {
-      advise_on_retry_topics(broker, group.first, topics, findings);
-      if (topics.contains(group.first) && checked_brokers.insert(broker.name).second)
-        advise_on_failover_loss(broker, findings);
-    }
+    const ConversionBroker broker{master.name, std::move(*settings), {}, master.has_slaves};
+    const TopicsByGroup topics = topics_by_group(master.offsets);
+    for (const std::string& group : converted) advise_on_retry_topics(broker, group, topics, findings);
+    const auto reads_here = [&topics](const std::string& group) { return topics.contains(group); };
+    if (std::ranges::any_of(converted, reads_here)) advise_on_failover_loss(broker, findings);
   }
 }
 

@@ -5,14 +5,15 @@
 #include <memory>
 #include <string>
 
-#include "doctor/findings.h"
+#include "doctor/group_checks.h"
 #include "rocketmq/cluster.h"
 
 namespace gantry::doctor {
 
 // Reports converted groups, half-converted groups and virtual offsets that a broker has stored. Adds nothing for
-// other groups, or for brokers that do not list their offsets to this user.
-boost::asio::awaitable<void> check_converted_groups(std::shared_ptr<rocketmq::Cluster> cluster, Findings& findings);
+// other groups.
+boost::asio::awaitable<void> check_converted_groups(std::shared_ptr<rocketmq::Cluster> cluster,
+                                                    const std::vector<MasterGroups>& masters, Findings& findings);
 
 // `gantry doctor --pull-via-pop GROUP`: checks whether the group can be converted. What cannot be checked counts as a
 // failure. Errors: invalid_argument.

@@ -77,44 +77,47 @@ std::string advice_on_stranded_retries(const std::string& group) {
       group);
 }
 
-boost::asio::awaitable<void> check_ordered_group(AdminQueries& admin, std::string broker, std::string address,
-                                                 std::string group, Findings& findings) {
-  const auto retries = co_await due_retries(admin, address, group);
+boost::asio::awaitable<Result<Findings>> check_ordered_group(AdminQueries& admin, const MasterGroups& master,
+                                                             std::string group) {
+  const auto retries = co_await due_retries(admin, master.address, group);
+  Findings findings;
   if (!retries) {
+    if (retries.error().code == Errc::timeout || retries.error().code == Errc::unavailable)
+      co_return std::unexpected(retries.error());
     findings.add(Findings::State::warning, "group " + group + " retries",
-                 fmt::format("cannot be counted on {}: {}", broker, retries.error().message));
-    co_return;
+                 fmt::format("cannot be counted on {}: {}", master.name, retries.error().message));
+    co_return findings;
   }
-  if (retries->empty()) co_return;
   // Remoting consumers ignore the group's setting, so they may be reading these retries.
-  const auto members = co_await admin.consumer_connection(address, group);
+  const auto members = master.members_of(group);
   const bool may_be_read = members && members->consume_type != wire::kConsumePop;
   for (const auto& [topic, count] : *retries) {
     findings.add(may_be_read ? Findings::State::warning : Findings::State::failed, "group " + group + " retries",
                  fmt::format("{} are stranded in {} on {}: the gRPC consumers of an ordered group do not read them",
-                             count, topic, broker),
+                             count, topic, master.name),
                  advice_on_stranded_retries(group) + "; to drop them, run gantry topic delete " + topic);
   }
+  co_return findings;
 }
 
 }  // namespace
 
-boost::asio::awaitable<void> check_stranded_retries(std::shared_ptr<rocketmq::Cluster> cluster, Findings& findings) {
-  AdminQueries admin(cluster, std::chrono::steady_clock::now() + kRetrySearchTimeMax);
-  const auto masters = co_await admin.masters();
-  if (!masters) co_return;
-  for (const auto& master : *masters) {
-    const auto groups = co_await admin.groups(master.second);
-    if (!groups) continue;
-    for (const auto& group : groups->subscription_group_table) {
-      if (!group.second.consume_message_orderly) continue;
-      co_await check_ordered_group(admin, master.first, master.second, group.first, findings);
-      if (!admin.out_of_time()) continue;
-      findings.add(Findings::State::warning, "ordered groups",
-                   fmt::format("the search for stranded retries timed out at group {}", group.first));
-      co_return;
+boost::asio::awaitable<void> check_stranded_retries(std::shared_ptr<rocketmq::Cluster> cluster,
+                                                    const std::vector<MasterGroups>& masters, Findings& findings) {
+  AdminQueries admin(cluster);
+  std::vector<std::string> groups;
+  std::vector<const MasterGroups*> brokers;  // of each of those
+  for (const MasterGroups& master : masters) {
+    for (const auto& [name, group] : master.groups) {
+      if (!group.config.consume_message_orderly) continue;
+      groups.push_back(name);
+      brokers.push_back(&master);
     }
   }
+  rocketmq::IndexedWork<Result<Findings>> check = [&](std::size_t i) {
+    return check_ordered_group(admin, *brokers[i], groups[i]);
+  };
+  co_await check_groups(cluster->io(), "the retries", groups, std::move(check), findings);
 }
 
 boost::asio::awaitable<OrderingRisk> risk_of_ordering(std::shared_ptr<rocketmq::Cluster> cluster, std::string group) {

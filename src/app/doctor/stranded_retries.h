@@ -5,14 +5,14 @@
 #include <memory>
 #include <string>
 
-#include "doctor/findings.h"
+#include "doctor/group_checks.h"
 #include "rocketmq/cluster.h"
 
 namespace gantry::doctor {
 
-// Adds a finding for each retry topic in which messages wait for an ordered group. Adds nothing for brokers that do not
-// list their groups to this user.
-boost::asio::awaitable<void> check_stranded_retries(std::shared_ptr<rocketmq::Cluster> cluster, Findings& findings);
+// Adds a finding for each retry topic in which messages wait for an ordered group.
+boost::asio::awaitable<void> check_stranded_retries(std::shared_ptr<rocketmq::Cluster> cluster,
+                                                    const std::vector<MasterGroups>& masters, Findings& findings);
 
 // What making a group ordered would do to its retries. Both are empty if that is known to strand nothing.
 struct OrderingRisk {

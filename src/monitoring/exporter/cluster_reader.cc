@@ -92,9 +92,11 @@ std::size_t requests_at_each_broker(const Config& config, const ClusterFacts& fa
 
 }  // namespace
 
-ClusterReader::ClusterReader(std::shared_ptr<rocketmq::Cluster> cluster, Config config, Spawn spawn)
+ClusterReader::ClusterReader(std::shared_ptr<rocketmq::Cluster> cluster, Config config, Spawn spawn,
+                             std::set<std::string> topics)
     : cluster_(cluster),
       config_(config),
+      topics_(std::move(topics)),
       admin_(cluster),
       details_(cluster->io(), config_),
       pop_pairs_(cluster, config_),
@@ -195,8 +197,9 @@ asio::awaitable<void> ClusterReader::read(ClusterFacts& facts) {
     co_return;
   }
   const std::size_t width = requests_at_each_broker(config_, facts);
-  const BrokerRuns::ReadBroker read_one = [this, own_topics = cycle.own_topics, width](ClusterFacts& one) {
-    return read_broker(one, own_topics, width);
+  const std::optional<TopicSelection> selection = co_await select_groups(cluster_, topics_, facts);
+  const BrokerRuns::ReadBroker read_one = [this, own_topics = cycle.own_topics, width, selection](ClusterFacts& one) {
+    return read_broker(one, own_topics, width, selection);
   };
   co_await runs_.read(facts, read_one);
   std::erase_if(facts.brokers, [&](const BrokerFacts& broker) {
@@ -263,11 +266,12 @@ std::vector<ClusterReader::Job> ClusterReader::delay_jobs(BrokerFacts& broker) c
 }
 
 asio::awaitable<void> ClusterReader::read_broker(ClusterFacts& facts, std::set<std::string> own_topics,
-                                                 std::size_t width) {
+                                                 std::size_t width, std::optional<TopicSelection> selection) {
   Cycle cycle{facts, std::move(own_topics), width};
   BrokerFacts& broker = facts.brokers.front();
   const auto began = std::chrono::steady_clock::now();
   co_await read_lists(cycle, broker);
+  if (selection) keep_selected(*selection, broker);
   co_await check_write_permission(broker);
 
   std::vector<Job> jobs;

@@ -15,6 +15,7 @@
 #include "exporter/held_messages.h"
 #include "exporter/pair_details_reader.h"
 #include "exporter/pop_pair_reader.h"
+#include "exporter/topic_selection.h"
 #include "rocketmq/admin.h"
 #include "rocketmq/cluster.h"
 #include "wire/bodies/stats.h"
@@ -23,7 +24,9 @@ namespace gantry::exporter {
 
 class ClusterReader {
  public:
-  ClusterReader(std::shared_ptr<rocketmq::Cluster> cluster, Config config, Spawn spawn);
+  // With `topics`, it may leave out the groups that consume none of them.
+  ClusterReader(std::shared_ptr<rocketmq::Cluster> cluster, Config config, Spawn spawn,
+                std::set<std::string> topics = {});
 
   // Facts that could not be read are empty, and counted in `errors`. `facts` must outlive the call; when the name
   // servers do not answer, it has no brokers.
@@ -35,7 +38,8 @@ class ClusterReader {
 
   boost::asio::awaitable<Result<void>> list_brokers(Cycle& cycle);
   // Reads the only broker in `facts`, with `width` requests in flight.
-  boost::asio::awaitable<void> read_broker(ClusterFacts& facts, std::set<std::string> own_topics, std::size_t width);
+  boost::asio::awaitable<void> read_broker(ClusterFacts& facts, std::set<std::string> own_topics, std::size_t width,
+                                           std::optional<TopicSelection> selection);
   boost::asio::awaitable<void> read_lists(Cycle& cycle, BrokerFacts& broker);
   std::vector<Job> delay_jobs(BrokerFacts& broker) const;
   // Finds in the routes which topics the failed brokers hold.
@@ -72,6 +76,7 @@ class ClusterReader {
 
   std::shared_ptr<rocketmq::Cluster> cluster_;
   Config config_;
+  std::set<std::string> topics_;
   rocketmq::AdminQueries admin_;
   PairDetailsReader details_;
   PopPairReader pop_pairs_;

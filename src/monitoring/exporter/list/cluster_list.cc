@@ -120,8 +120,9 @@ ClusterLister::ClusterLister(const std::shared_ptr<rocketmq::Cluster>& cluster, 
                              std::set<std::string> topics)
     : config_(single_run_config(std::move(config))),
       topics_(std::move(topics)),
-      reader_(cluster, config_,
-              [this](net::Scope::MakeCoroutine task) { scope_.spawn("a broker's reading", std::move(task)); }),
+      reader_(
+          cluster, config_,
+          [this](net::Scope::MakeCoroutine task) { scope_.spawn("a broker's reading", std::move(task)); }, topics_),
       scope_(cluster->io()) {}
 
 boost::asio::awaitable<Result<GroupList>> ClusterLister::read() {
