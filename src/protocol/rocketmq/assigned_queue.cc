@@ -16,6 +16,9 @@ namespace {
 constexpr milliseconds kLocalRetryDelay{5'000};  // a message that could not be sent back; Java's delay as well
 // For the answer to a commit when the queue goes away. A commit ends earlier by the timeouts of its requests.
 constexpr milliseconds kCommitMax{10'000};
+// A handled message is kept until a commit covers it. So many bring the commit forward, and so many pause the reading.
+constexpr std::size_t kProcessedBytesToCommit = std::size_t{1} << 20;
+constexpr std::size_t kProcessedBytesMax = std::size_t{8} << 20;
 
 std::string name_of(const MessageQueue& queue) {
   return fmt::format("queue {} of {} on broker {}", queue.queue_id, queue.topic, queue.broker_name);
@@ -72,6 +75,7 @@ asio::awaitable<Result<std::int64_t>> AssignedQueue::first_offset() {
 
 bool AssignedQueue::has_room() const {
   const ConsumerConfig& config = shared_->config;
+  if (held_->processed_bytes() >= kProcessedBytesMax) return false;
   if (config.mode == ConsumeMode::pull) return held_->buffered() == 0 && held_->at_hand() == 0;
   return held_->buffered() < config.prefetch_max && held_->buffered_bytes() < config.prefetch_bytes_max;
 }
@@ -181,6 +185,7 @@ asio::awaitable<void> AssignedQueue::settle(std::shared_ptr<ProcessQueue> held, 
   } else {
     held->done(std::move(message));
     if (held->given_up()) give_up(*held);
+    if (held->processed_bytes() >= kProcessedBytesToCommit && !commit_error_) begin_commit();
   }
   room_.notify();
   progress_.notify();
@@ -229,6 +234,7 @@ asio::awaitable<bool> AssignedQueue::commit() {
   for (const ReceivedMessage& message : held->committed(offset)) {
     tell(&Listener::acknowledged, message, Outcome::success);
   }
+  room_.notify();
   co_return true;
 }
 

@@ -4,6 +4,14 @@
 #include <utility>
 
 namespace gantry::rocketmq {
+namespace {
+
+std::size_t memory_bytes(const ReceivedMessage& message) {
+  constexpr std::size_t kFieldBytes = 1'024;
+  return message.body.size() + kFieldBytes;
+}
+
+}  // namespace
 
 void ProcessQueue::put(std::vector<ReceivedMessage> messages, std::int64_t next) {
   for (ReceivedMessage& message : messages) {
@@ -27,6 +35,7 @@ std::optional<ReceivedMessage> ProcessQueue::take() {
 void ProcessQueue::done(ReceivedMessage message) {
   const std::int64_t offset = message.queue_offset;
   if (pending_.erase(offset) == 0) return;
+  processed_bytes_ += memory_bytes(message);
   processed_.emplace(offset, std::move(message));
 }
 
@@ -42,6 +51,7 @@ std::vector<ReceivedMessage> ProcessQueue::committed(std::int64_t offset) {
   const auto end = processed_.lower_bound(committed_);
   for (auto it = processed_.begin(); it != end; ++it) covered.push_back(std::move(it->second));
   processed_.erase(processed_.begin(), end);
+  for (const ReceivedMessage& message : covered) processed_bytes_ -= memory_bytes(message);
   return covered;
 }
 
@@ -51,6 +61,7 @@ std::vector<ReceivedMessage> ProcessQueue::give_up() {
   rest.reserve(processed_.size());
   for (auto& [offset, message] : processed_) rest.push_back(std::move(message));
   processed_.clear();
+  processed_bytes_ = 0;
   return rest;
 }
 

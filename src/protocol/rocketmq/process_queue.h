@@ -41,12 +41,15 @@ class ProcessQueue {
 
   std::size_t buffered() const { return ready_.size(); }
   std::size_t buffered_bytes() const { return bytes_; }
+  // About the memory of the messages that wait for a commit.
+  std::size_t processed_bytes() const { return processed_bytes_; }
   std::size_t at_hand() const { return pending_.size() - ready_.size(); }
 
  private:
   std::int64_t next_offset_;
   std::int64_t committed_;
   std::size_t bytes_ = 0;
+  std::size_t processed_bytes_ = 0;
   bool given_up_ = false;
   std::deque<ReceivedMessage> ready_;
   std::set<std::int64_t> pending_;                     // offsets fetched and not processed, at hand or not

@@ -355,6 +355,37 @@ TEST_F(ConsumerTest, GivenCommitsThatAreRefusedWhenStoppedThenWhatWasHandledIsTo
   EXPECT_THAT(doubt, HasSubstr("refused by the test"));
 }
 
+TEST_F(ConsumerTest, ManyHandledMessagesBringTheCommitForward) {
+  for (int i = 0; i < 20; ++i) broker->store("t", 0, std::string(100'000, 'x'));
+  auto settings = config();
+  settings.commit_interval = 1h;
+  Consumer consumer(cluster, settings, take(), note());
+  ASSERT_TRUE(await(io, consumer.start()));
+  EXPECT_TRUE(until([&] { return acknowledged.size() >= 10; }));
+  await(io, consumer.stop());
+}
+
+TEST_F(ConsumerTest, AQueuePausesWhileItsCommitsFailAndThenContinues) {
+  constexpr std::size_t kMessages = 300;
+  for (std::size_t i = 0; i < kMessages; ++i) broker->store("t", 0, std::string(100'000, 'x'));
+  int refused = 0;
+  bool refuses = true;
+  broker->on(code::kUpdateConsumerOffset, [&](remoting::Request& request) {
+    refused += refuses && handled.size() >= 80 ? 1 : 0;
+    request.reply.send(refuses ? rc::kSystemError : rc::kSuccess);
+  });
+  auto settings = config();
+  settings.prefetch_max = 8;
+  Consumer consumer(cluster, settings, take(), note());
+  ASSERT_TRUE(await(io, consumer.start()));
+  ASSERT_TRUE(until([&] { return refused >= 10; }));
+  EXPECT_LT(handled.size(), 130U);  // 8 MiB, and what was fetched
+  refuses = false;
+  EXPECT_TRUE(until([&] { return acknowledged.size() == kMessages; }));
+  EXPECT_EQ(handled.size(), kMessages);
+  await(io, consumer.stop());
+}
+
 TEST_F(ConsumerTest, GivenACommitWhoseAnswerIsLostWhenTheQueueIsTakenAwayThenItIsToldAsUnacknowledged) {
   broker->store("t", 0, "x");
   bool swallow = true;
