@@ -78,7 +78,7 @@ gantry_layer(survey PURE base scaling timeseries simulator)
 gantry_layer(policy_file EDGE base yaml scaling simulator kube triggers autoscaler)
 
 gantry_group(app common protocol embedded_broker failover mesh monitoring autoscaling simulation)
-gantry_layer(up EDGE base wire net http kube scaling backlog lag rocketmq workload triggers autoscaler broker scrape
+gantry_layer(up EDGE base yaml wire net http kube scaling backlog lag rocketmq workload triggers autoscaler broker scrape
              source_rocketmq prometheus)
 gantry_layer(init EDGE base yaml wire queueing net rocketmq backlog lag kafka kube kube_api scaling triggers
              autoscaler timeseries simulator)

@@ -12,6 +12,7 @@
 #include "policy_file/policy_editor.h"
 #include "simulator/patterns.h"
 #include "simulator/report.h"
+#include "yaml/kubectl_yaml.h"
 
 namespace gantry::cli {
 namespace {
@@ -76,7 +77,7 @@ class SimulateRun {
     if (options_.policy_files.empty() && !options_.observed.empty()) return {};
     if (options_.policy_files.empty()) return add_policies(std::string(policy_file::kStarterPolicy), "built-in policy");
     for (const std::string& file : options_.policy_files) {
-      auto text = net::read_text_file(file);
+      auto text = net::read_text_file(file, yaml::kManifestLimits.text_bytes_max);
       if (!text) return std::unexpected(text.error());
       if (auto added = add_policies(std::move(*text), file); !added) return added;
     }

@@ -10,6 +10,7 @@
 #include "base/parse_number.h"
 #include "net/text_file.h"
 #include "queueing/topic_names.h"
+#include "yaml/kubectl_yaml.h"
 
 namespace gantry::cli {
 
@@ -131,7 +132,7 @@ CLI::Option* add_file(CLI::App& command, const std::string& name, std::string& v
 
 // A container's user may not be allowed to open /dev/stdin.
 Result<std::string> read_file_or_input(const std::string& name) {
-  constexpr std::size_t kInputBytesMax = std::size_t{16} << 20;
+  constexpr std::size_t kInputBytesMax = yaml::kManifestLimits.text_bytes_max;
   if (name != "-") return net::read_text_file(name, kInputBytesMax);
   std::string text;
   std::array<char, 4'096> chunk{};

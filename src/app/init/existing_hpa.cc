@@ -30,7 +30,7 @@ const yaml::Node* node_at(const yaml::Node* node, std::initializer_list<std::str
 Result<yaml::Node> read_only_object(std::string_view text, const std::string& file, std::string_view kind,
                                     std::string_view resource) {
   std::vector<yaml::Problem> warnings;
-  const yaml::Documents read = yaml::read_kubectl_documents(text, file, {}, warnings);
+  const yaml::Documents read = yaml::read_kubectl_documents(text, file, yaml::kManifestLimits, warnings);
   if (!read.problems.empty()) return std::unexpected(yaml::to_error(read.problems));
   std::vector<const yaml::Node*> objects;
   for (const yaml::Node& document : read.documents) collect_objects(document, kind, objects);

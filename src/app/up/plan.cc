@@ -9,6 +9,7 @@
 #include "net/text_file.h"
 #include "net/address_list.h"
 #include "up/example.h"
+#include "yaml/kubectl_yaml.h"
 
 namespace gantry::up {
 namespace {
@@ -269,12 +270,12 @@ Redirect Plan::redirect(const ClusterKind& kind, std::string to) const {
 Result<Plan> make_plan(const Options& options) {
   std::vector<kube::Source> sources;
   for (const std::string& file : options.files) {
-    auto text = net::read_text_file(file);
+    auto text = net::read_text_file(file, yaml::kManifestLimits.text_bytes_max);
     if (!text) return std::unexpected(text.error());
     sources.push_back({file, std::move(*text)});
   }
   if (sources.empty()) sources.push_back({std::string(kExampleName), std::string(example_yaml())});
-  auto manifest = kube::parse_manifests(sources);
+  auto manifest = kube::parse_manifests(sources, yaml::kManifestLimits);
   if (!manifest) return std::unexpected(kube::to_error(manifest.error()));
 
   Plan plan;

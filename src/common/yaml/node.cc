@@ -85,6 +85,18 @@ class Builder final : public YAML::EventHandler {
   void OnSequenceEnd() override { end(); }
   void OnMapEnd() override { end(); }
 
+  // yaml-cpp holds the tokens of a whole flow collection, such as a JSON file, before it reports any of them. This
+  // bounds them by the characters that can start one.
+  void count_lookahead(std::string_view text) {
+    constexpr std::size_t kTokensPerNode = 4;
+    for (const char c : text) {
+      if (c == '[' || c == '{') lookahead_tokens_ += 3;
+      if (c == ',' || c == ':') lookahead_tokens_ += 2;
+      if (std::string_view("]}\"'?&*!#").contains(c)) ++lookahead_tokens_;
+    }
+    if (lookahead_tokens_ > kTokensPerNode * limits_.nodes_max) stop_at_nodes_max(last_line_);
+  }
+
  private:
   struct Frame {
     Node node;
@@ -106,10 +118,16 @@ class Builder final : public YAML::EventHandler {
     throw Stop{Problem{file_, line, path(), std::move(message)}};
   }
 
+  [[noreturn]] void stop_at_nodes_max(int line) const {
+    stop(line, fmt::format("expected at most {} values in a file", limits_.nodes_max));
+  }
+
   void count(std::size_t nodes, std::size_t bytes, int line) {
+    lookahead_tokens_ = 0;
+    last_line_ = line;
     nodes_ += nodes;
     bytes_ += bytes;
-    if (nodes_ > limits_.nodes_max) stop(line, fmt::format("expected at most {} values in a file", limits_.nodes_max));
+    if (nodes_ > limits_.nodes_max) stop_at_nodes_max(line);
     if (bytes_ > limits_.expanded_bytes_max) {
       stop(line, fmt::format("expected at most {} bytes after aliases are expanded", limits_.expanded_bytes_max));
     }
@@ -230,16 +248,33 @@ class Builder final : public YAML::EventHandler {
   std::map<YAML::anchor_t, Anchored> anchors_;
   Node root_;
   std::size_t nodes_ = 0, bytes_ = 0;
+  std::size_t lookahead_tokens_ = 0;  // since the last value
+  int last_line_ = 1;
   int document_at_ = -1;
 };
 
-// A stream over text that is not copied.
+// A stream over text that is not copied. It shows each piece to the builder before the parser gets it.
 class ViewBuffer : public std::streambuf {
  public:
-  explicit ViewBuffer(std::string_view text) {
+  ViewBuffer(std::string_view text, Builder& builder) : rest_(text), builder_(builder) {
     char* begin = const_cast<char*>(text.data());
-    setg(begin, begin, begin + text.size());
+    setg(begin, begin, begin);
   }
+
+ protected:
+  int_type underflow() override {
+    constexpr std::size_t kPieceBytes = 4'096;
+    if (rest_.empty()) return traits_type::eof();
+    const std::string_view piece = rest_.substr(0, kPieceBytes);
+    builder_.count_lookahead(piece);
+    rest_.remove_prefix(piece.size());
+    setg(eback(), gptr(), egptr() + piece.size());
+    return traits_type::to_int_type(*gptr());
+  }
+
+ private:
+  std::string_view rest_;
+  Builder& builder_;
 };
 
 // yaml-cpp reports a tab in the indentation as some other syntax error. `line` counts from 0.
@@ -279,9 +314,9 @@ Documents parse_documents(std::string_view text, std::string_view file, const Li
     return out;
   }
   try {
-    ViewBuffer buffer(text);
-    std::istream stream(&buffer);
     Builder builder(file, limits, out, warnings);
+    ViewBuffer buffer(text, builder);
+    std::istream stream(&buffer);
     YAML::Parser parser(stream);
     while (parser.HandleNextDocument(builder)) {
     }

@@ -18,9 +18,6 @@ namespace {
 
 using yaml::Node;
 
-constexpr yaml::Limits kDocumentLimits{
-    .text_bytes_max = kManifestBytesMax, .nodes_max = 1'000'000, .expanded_bytes_max = 2 * kManifestBytesMax};
-
 // UTF-8 without a byte order mark, in which every line ends with LF.
 Result<std::string> normalized(std::string_view bytes, std::string_view file) {
   const std::string decoded = decode_text(bytes);
@@ -101,7 +98,7 @@ class FileInjector {
 
  private:
   void note(std::vector<yaml::Problem>& list, int line, std::string path, std::string message) const {
-    if (list.size() < kDocumentLimits.problems_max)
+    if (list.size() < yaml::kManifestLimits.problems_max)
       list.push_back({file_, lines_before_ + line, std::move(path), std::move(message)});
   }
 
@@ -113,7 +110,7 @@ class FileInjector {
   std::string injected_text(const std::string& text) {
     std::vector<yaml::Problem> duplicates;
     const yaml::Documents read =
-        yaml::read_kubectl_documents(without_surrogates(text), file_, kDocumentLimits, duplicates);
+        yaml::read_kubectl_documents(without_surrogates(text), file_, yaml::kManifestLimits, duplicates);
     for (const auto& one : duplicates) note(result_.warnings, one.line, one.path, one.message);
     for (const auto& one : read.problems) note(problems_, one.line, one.path, one.message);
     if (!read.problems.empty()) return {};
@@ -144,7 +141,7 @@ class FileInjector {
 
   bool reads_as(const std::string& text, const Node& expected) const {
     std::vector<yaml::Problem> duplicates;
-    const yaml::Documents read = yaml::read_kubectl_documents(text, file_, kDocumentLimits, duplicates);
+    const yaml::Documents read = yaml::read_kubectl_documents(text, file_, yaml::kManifestLimits, duplicates);
     return read.problems.empty() && read.documents.size() == 1 && same_content(read.documents.front(), expected);
   }
 

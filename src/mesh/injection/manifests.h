@@ -11,8 +11,6 @@
 
 namespace gantry::injection {
 
-inline constexpr std::size_t kManifestBytesMax = std::size_t{32} << 20;  // Of a file. A larger one is an error.
-
 struct Injected {
   std::string text;
   std::size_t labelled_pods = 0;  // With either value of the label.

@@ -71,7 +71,7 @@ class ObjectCollector {
 
 Result<Objects> read_objects(std::string_view text, const std::string& file) {
   std::vector<yaml::Problem> warnings;
-  const yaml::Documents read = yaml::read_kubectl_documents(text, file, {}, warnings);
+  const yaml::Documents read = yaml::read_kubectl_documents(text, file, yaml::kManifestLimits, warnings);
   if (!read.problems.empty()) return std::unexpected(yaml::to_error(read.problems));
   ObjectCollector collector(file);
   for (const yaml::Node& document : read.documents) collector.add(document);

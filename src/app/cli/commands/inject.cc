@@ -5,8 +5,8 @@
 #include "cli/commands/declarations.h"
 #include "cli/connection.h"
 #include "cli/output.h"
+#include "cli/values.h"
 #include "injection/manifests.h"
-#include "net/text_file.h"
 
 namespace gantry::cli {
 namespace {
@@ -28,18 +28,6 @@ Result<injection::Values> parse_sidecar_defaults(const std::vector<std::string>&
   return defaults;
 }
 
-Result<std::string> read_manifest_file(const std::string& file) {
-  if (file != "-") return net::read_text_file(file, injection::kManifestBytesMax);
-  std::string text;
-  for (int c = std::getchar(); c != EOF; c = std::getchar()) {
-    if (text.size() == injection::kManifestBytesMax)
-      return fail(Errc::invalid_argument, "standard input: has more than {} bytes", text.size());
-    text += static_cast<char>(c);
-  }
-  if (std::ferror(stdin) != 0) return fail(Errc::invalid_argument, "standard input: cannot be read");
-  return text;
-}
-
 // Prints nothing unless every file succeeds, so that `kubectl apply` in a pipe does not get half of them.
 int run_inject(InjectOptions& options) {
   auto defaults = parse_sidecar_defaults(options.defaults);
@@ -50,7 +38,7 @@ int run_inject(InjectOptions& options) {
   std::string output;
   std::size_t labelled_pods = 0;
   for (const std::string& file : options.files) {
-    const auto text = read_manifest_file(file);
+    const auto text = read_file_or_input(file);
     if (!text) return report(text.error());
     const auto injected = injection::inject_manifests(*text, file == "-" ? "standard input" : file, options.injection);
     if (!injected) return report(injected.error());
