@@ -37,6 +37,7 @@ def run(command, prints=TABLE, *needs):
 
 
 RUNS = [
+    run("app/commands --groups 10 --messages 20"),
     run("app/soak --minutes 1", r"memory_kib"),
     run("autoscaling/activation 9", r"activation by push.*\d", kubernetes),
     run("autoscaling/apache_proxy --minutes 0.5"),
