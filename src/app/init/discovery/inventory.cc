@@ -99,6 +99,7 @@ void add_pod(const Json& object, const ObjectId& id, Inventory& inventory) {
   if (text_at(object, "/status/phase") != "Running" || json_at(object, "/spec/hostNetwork") == Json(true)) return;
   RunningPod& pod = inventory.pods.emplace_back();
   pod.owner = controller_of(object, id);
+  if (pod.owner.kind == "ReplicaSet") inventory.replica_set_owners.try_emplace(pod.owner, pod.owner);
   pod.name = id.name;
   pod.host_name = text_at(object, "/spec/hostname");
   if (pod.host_name.empty()) pod.host_name = id.name;
@@ -115,7 +116,10 @@ void add_pod(const Json& object, const ObjectId& id, Inventory& inventory) {
   add_containers(json_at(object, "/spec"), pod);
 }
 
+// A Deployment keeps ten empty ReplicaSets, which would take more memory than its pods. One matters only while a pod of it
+// terminates, and kubectl lists the pods first.
 void add_replica_set(const Json& object, const ObjectId& id, Inventory& inventory) {
+  if (integer_at(object, "/spec/replicas") == 0 && !inventory.replica_set_owners.contains(id)) return;
   const ObjectId owner = controller_of(object, id);
   if (!owner.kind.empty()) inventory.replica_set_owners[id] = owner;
 }
@@ -207,13 +211,6 @@ void remove_repeated_pods(std::vector<RunningPod>& pods) {
   pods.erase(repeated.begin(), repeated.end());
 }
 
-// A Deployment keeps ten old ReplicaSets, which take more memory than its pods.
-void remove_unused_replica_sets(Inventory& inventory) {
-  std::map<ObjectId, ObjectId> used;
-  for (const RunningPod& pod : inventory.pods) used.insert(inventory.replica_set_owners.extract(pod.owner));
-  inventory.replica_set_owners = std::move(used);
-}
-
 }  // namespace
 
 std::string to_string(const ObjectId& id) { return fmt::format("{} {}/{}", id.kind, id.namespace_name, id.name); }
@@ -251,7 +248,6 @@ Result<Inventory> read_inventory(std::istream& input) {
                 kInventoryKinds);
   }
   remove_repeated_pods(inventory.pods);
-  remove_unused_replica_sets(inventory);
   return inventory;
 }
 

@@ -66,7 +66,7 @@ struct KubeAutoscaler {
 
 struct Inventory {
   std::vector<RunningPod> pods;
-  std::map<ObjectId, ObjectId> replica_set_owners;
+  std::map<ObjectId, ObjectId> replica_set_owners;      // One whose owner is unknown stands for itself.
   std::map<ObjectId, KubeWorkload> workloads;           // Deployments, StatefulSets and Argo's Rollouts
   std::multimap<std::string, KubeService> services;     // by namespace
   std::multimap<ObjectId, KubeAutoscaler> autoscalers;  // HPAs and ScaledObjects, by their target

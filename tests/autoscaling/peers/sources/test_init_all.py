@@ -119,6 +119,18 @@ def test_applying_everything_takes_away_no_replica_that_may_be_needed(site, obje
     assert bounds("--name", "w*", "--name", "safe", "--max-replicas", 6) == {"safe": (1, 6), "wide": (1, 6)}
 
 
+def test_a_terminating_pod_of_an_old_release_belongs_to_its_deployment(site, objects):
+    pods = objects.workload("billing")
+    deployment = next(one for one in objects.items if one["kind"] == "Deployment")
+    old = objects.pod(
+        {"apiVersion": "apps/v1", "kind": "ReplicaSet", "metadata": {"name": "old", "namespace": "shop"}}, ""
+    )
+    old["metadata"]["deletionTimestamp"] = "2027-01-01T00:00:00Z"
+    objects.add("apps/v1", "ReplicaSet", "old", owner=deployment, spec={"replicas": 0})
+    site.run("pay", [*pods, old])
+    assert groups_of(objects_of(site.init("--all"))["billing"]) == {"pay": 1}
+
+
 def test_pods_with_ports_keep_their_replicas_while_the_services_are_unknown(site, objects):
     objects.items.clear()
     for name, declared in {"api": [{"containerPort": 8080}], "worker": []}.items():
