@@ -1,5 +1,5 @@
 """A workload that may reach zero handles every message that a twin with one permanent replica handles, and repeats no
-more. Its trigger comes from `gantry init` or from the manual. TWIN_SEED draws the order and the moments of the events."""
+more. Its trigger comes from `gantry init` or from the manual. TWIN_SEED draws the events' order and moments."""
 
 import concurrent.futures
 import contextlib
@@ -38,7 +38,7 @@ def trigger_in_manual(page):
 
 
 def trigger_of_init(twins, *connection):
-    arguments = ["-g", twins.name, "--deployment", twins.name, "--watch", "2s", *connection]
+    arguments = ["-g", twins.name, "--deployment", twins.name, "--min-replicas", "0", "--watch", "2s", *connection]
     return init_groups.trigger_of(gantry.command("init", *arguments, timeout_s=120))
 
 
