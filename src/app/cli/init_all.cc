@@ -175,6 +175,7 @@ class InitAllRun {
     if (auto saved = directory_ ? directory_->write(id, manifest) : Result<void>(); !saved) return saved;
     if (!directory_) stream_ += "---\n" + manifest;
     std::vector<std::string> groups;
+    groups.reserve(workload.groups.size());
     for (const init::WatchedGroup& group : workload.groups) groups.push_back(group.facts.group);
     written_.push_back(fmt::format("{}: {} to {} replicas for {}{}", init::to_string(id), proposal->min_replicas.value,
                                    proposal->max_replicas.value, list_text(groups),

@@ -61,6 +61,7 @@ std::vector<LagMetric> lag_metrics(const Request& request, const WorkloadProposa
   const std::string name =
       fmt::format("{}{}{}-lag", request.namespace_, request.namespace_.empty() ? "" : ".", request.name);
   std::vector<LagMetric> metrics;
+  metrics.reserve(proposal.groups.size());
   for (const Proposal& group : proposal.groups) {
     metrics.push_back({metrics.empty() ? name : fmt::format("{}-{}", name, metrics.size() + 1), group.trigger,
                        group.lag_threshold, group.trigger_name});

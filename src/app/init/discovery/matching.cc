@@ -85,6 +85,7 @@ class Matcher {
       return "a member runs in a pod that no workload owns";
     if (match.workloads.size() > 1) {
       std::vector<std::string> names;
+      names.reserve(match.workloads.size());
       for (const ObjectId& id : match.workloads) names.push_back(to_string(id));
       return fmt::format("its members run in several workloads: {}", list_text(names));
     }

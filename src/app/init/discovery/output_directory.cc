@@ -38,7 +38,7 @@ Result<std::optional<std::string>> read_unedited(const fs::path& file) {
   auto text = net::read_text_file(file);
   if (!text) return std::unexpected(text.error());
   std::erase(*text, '\r');  // Git can add these.
-  const std::string body = text->substr(0, text->size() - std::min(text->size(), checksum_line("").size()));
+  std::string body = text->substr(0, text->size() - std::min(text->size(), checksum_line("").size()));
   if (*text == body + checksum_line(body)) return body;
   return fail(Errc::already_exists, "{} was edited, so it is not overwritten", file.string());
 }
