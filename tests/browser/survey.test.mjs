@@ -14,11 +14,12 @@ import { binary, without } from './real.mjs';
 
 const MARKUP = '"><img src=x onerror="document.title=1"></script><b>&amp;';
 
-/** A Prometheus with one group of 8 members, which is busy for one hour in four. */
+/** A Prometheus with one group of 8 members, whose load is a daily wave. */
 function answer(request, response) {
   const parameters = new URL(request.url, 'http://127.0.0.1').searchParams;
   const [query, start, end, step] = ['query', 'start', 'end', 'step'].map((name) => parameters.get(name));
-  const offset = (time) => 10 * time + 390 * (Math.floor(time / 14400) * 3600 + Math.min(3600, time % 14400));
+  const radiansPerSecond = (2 * Math.PI) / 86400;
+  const offset = (time) => Math.round(200 * time - (120 / radiansPerSecond) * Math.sin(radiansPerSecond * time));
   const [group, topic] = [{ consumergroup: MARKUP }, { topic: MARKUP }];
   const known = [
     ['count by', topic, () => 8],
