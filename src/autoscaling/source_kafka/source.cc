@@ -100,6 +100,15 @@ std::vector<std::uint64_t> member_hashes_of(const kafka::GroupLag& group) {
   return hashes;
 }
 
+void count_hosts(const kafka::GroupLag& group, triggers::TriggerRead& read) {
+  if (!group.description) return;
+  std::set<std::string_view> hosts;
+  for (const kafka::GroupMember& member : group.description->members) hosts.insert(member.host);
+  for (auto& topic : read.readings) {
+    if (topic) topic->consumer_hosts = std::ssize(hosts);
+  }
+}
+
 class KafkaTrigger : public triggers::Trigger {
  public:
   KafkaTrigger(std::shared_ptr<KafkaSource> source, triggers::TriggerDefinition definition, TriggerOptions options)
@@ -128,6 +137,9 @@ class KafkaTrigger : public triggers::Trigger {
     add_missing_topics((*reading)->group, read);
     if (!definition_.is_read_once)
       triggers::keep_replica_for(unnamed_backlogs(**cluster, (*reading)->group), info(), read);
+    // Nodes can hide their pods' addresses from the brokers, so these count only until a new HPA shows the size.
+    const bool needs_size = read.gap || definition_.with_details;
+    if (needs_size && find_scale_ && find_scale_().awaits_hpa) count_hosts((*reading)->group, read);
     co_return read;
   }
 
@@ -144,6 +156,7 @@ class KafkaTrigger : public triggers::Trigger {
   }
 
   void set_workload(const scaling::WorkloadSize& size) override { workload_ = size; }
+  void set_scale(const std::function<triggers::Scale()>& find) override { find_scale_ = find; }
 
  private:
   triggers::TriggerRead to_trigger_read(const SharedReading& reading) const {
@@ -268,6 +281,7 @@ class KafkaTrigger : public triggers::Trigger {
   triggers::TriggerDefinition definition_;
   TriggerOptions options_;
   std::optional<scaling::WorkloadSize> workload_;
+  std::function<triggers::Scale()> find_scale_;
 };
 
 triggers::Parsed<std::shared_ptr<triggers::Trigger>> KafkaSource::bind(const triggers::TriggerDefinition& definition) {

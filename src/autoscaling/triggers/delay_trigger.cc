@@ -68,7 +68,10 @@ class DelayTrigger : public Trigger {
     lag_->set_workload(size);
   }
 
-  void set_scale(const std::function<Scale()>& find) override { scale_ = find(); }
+  void set_scale(const std::function<Scale()>& find) override {
+    scale_ = find();
+    lag_->set_scale([scale = scale_] { return scale; });
+  }
 
  private:
   using Workload = std::optional<scaling::WorkloadSize>;

@@ -51,14 +51,14 @@ class Gantry:
             assert process.wait(60) == 0, log.read_text()
 
     @contextlib.contextmanager
-    def scaler(self, kafka=UNCACHED, **config):
+    def scaler(self, kafka=UNCACHED, flags=(), **config):
         port, metrics_port = free_ports(2)
         file = self.directory / f"{port}.yaml"
         file.write_text(json.dumps({"sources": {"kafka": kafka}, **config}))
         address = f"127.0.0.1:{port}"
         listeners = ["--grpc-listen", address, "--metrics-listen", f"127.0.0.1:{metrics_port}"]
         with (
-            self.server(port, "scaler", "--config", file, *listeners) as process,
+            self.server(port, "scaler", "--config", file, *listeners, *flags) as process,
             ScalerClient(address, timeout_s=90) as client,
         ):
             yield KafkaTriggers(client, process.pid, metrics_port)
