@@ -1,4 +1,4 @@
-"""Stores a benchmark's rounds as JSON, and turns them into the tables of docs/performance."""
+"""Stores a benchmark's rounds as JSON, and turns them into the published tables."""
 
 import dataclasses
 import json
@@ -135,9 +135,9 @@ def with_tables(page: str, results: Path) -> str:
     return REGION.sub(replace, page)
 
 
-def publish(tables: Sequence[Table], docs: Path) -> None:
+def publish(tables: Sequence[Table], docs: Path, *other_pages: Path) -> None:
     """Stores the results in docs/results and rewrites the pages. If one table is refused, nothing changes."""
-    pages = {path: path.read_text() for path in docs.glob("*.md")}
+    pages = {path: path.read_text() for path in (*docs.glob("*.md"), *other_pages)}
     marked = {region[2] for text in pages.values() for region in REGION.finditer(text)}
     for table in tables:
         if table.not_publishable:

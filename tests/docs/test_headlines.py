@@ -5,7 +5,7 @@ import re
 import pytest
 from doc_pages import ROOT
 
-ROW = re.compile(r"^\| \[[^]]+\]\((docs/\w+/[\w-]+\.md)#([\w-]+)\) \| ([^|]+) \|", re.MULTILINE)
+ROW = re.compile(r"^\| \[[^]]+\]\((docs/performance\.md)#([\w-]+)\) \| ([^|]+) \|", re.MULTILINE)
 
 
 def numbers(text):

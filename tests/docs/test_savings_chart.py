@@ -15,7 +15,7 @@ def chart(*arguments):
 
 @pytest.mark.parametrize(("picture", "flags"), [("docs/savings.svg", []), ("docs/zh-CN/savings.svg", ["--chinese"])])
 def test_the_picture_is_current(picture, flags):
-    assert chart(ROOT / "docs/performance/common-policies.csv", *flags).stdout == (ROOT / picture).read_text()
+    assert chart(ROOT / "bench/reports/common-policies.csv", *flags).stdout == (ROOT / picture).read_text()
 
 
 def test_traces_are_ranked_at_their_less_favourable_start_up(tmp_path):

@@ -236,9 +236,11 @@ def test_a_refused_table_changes_nothing(measure, tmp_path, arguments):
     assert not (tmp_path / "results").exists()
 
 
-@pytest.mark.parametrize("page", sorted(ROOT.glob("docs/performance/*.md")), ids=lambda page: page.name)
+@pytest.mark.parametrize(
+    "page", [ROOT / "docs/performance.md", *sorted(ROOT.glob("bench/reports/*.md"))], ids=lambda page: page.name
+)
 def test_published_tables_match_their_results(page):
-    assert tables.with_tables(page.read_text(), page.parent / "results") == page.read_text()
+    assert tables.with_tables(page.read_text(), ROOT / "bench/reports/results") == page.read_text()
 
 
 def test_the_machine_tells_own_processes_from_others(tmp_path):

@@ -9,7 +9,7 @@ import pytest
 HERE = pathlib.Path(__file__).resolve().parent
 ROOT = HERE.parents[3]
 GANTRY = pathlib.Path(os.environ.get("GANTRY", ROOT / "build" / "release" / "gantry")).absolute()
-RECOVER_MS_MAX = 5_000  # on a machine with other work; quiet ones take a tenth of it: docs/performance/controller.md
+RECOVER_MS_MAX = 5_000  # on a machine with other work; quiet ones take a tenth of it: bench/reports/controller.md
 LACKING = 77
 
 
