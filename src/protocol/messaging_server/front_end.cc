@@ -5,6 +5,7 @@
 #include <utility>
 #include <vector>
 
+#include "messaging/authentication.h"
 #include "messaging_server/certificate.h"
 #include "messaging_server/client_table.h"
 #include "messaging_server/guarded_calls.h"

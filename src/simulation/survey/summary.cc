@@ -52,6 +52,7 @@ std::vector<std::string> lines_by_text(const Survey& survey, TextsOf texts_of) {
       names_by_text[text].push_back(has_one_place ? row.name : row.place + "/" + row.name);
   }
   std::vector<std::string> lines;
+  lines.reserve(names_by_text.size());
   for (const auto& [text, names] : names_by_text)
     lines.push_back(fmt::format("{}: {}", list_text(names, kListedNamesMax), text));
   return lines;

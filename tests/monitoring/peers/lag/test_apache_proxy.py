@@ -160,6 +160,11 @@ def test_grpc_consumers_keep_a_replica_for_as_long_as_they_acknowledge(server, s
     topic, group = server.topic(message_type="NORMAL"), server.group()
     readers = Readers(stack, server.namesrv)
     with contextlib.closing(grpc_calls.Client(server.endpoint)) as client:
+        stream = client.telemetry(
+            client_type="PUSH_CONSUMER", subscription={"group": {"name": group}, "subscriptions": [subscription]}
+        )
+        stack.callback(stream.cancel)
+        next(stream)
         client.receive(topic, group, broker="broker-a", invisible_s=600)
         broker_of(server, "broker-a").send(topic, 20)
         held = client.collect(topic, group, 20, acknowledge=False, broker="broker-a", invisible_s=600)

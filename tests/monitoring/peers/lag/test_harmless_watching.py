@@ -65,7 +65,7 @@ def test_every_reader_works_and_changes_nothing(stack, tmp_path, version):
     readers.expect(32, "orders", "billing", includeDelayed="true")
     assert readers.series("gantry_rocketmq_broker_up") == 1
     assert readers.series("gantry_exporter_errors_total", request="producers") is None
-    settles(lambda: readers.scaler("orders", "typo", tagFilter="B"), 0)
+    settles(lambda: readers.scaler("orders", "typo", tagFilter="B"), 2)  # Each queue awaits a first commit.
     assert readers.cli("orders", "typo")["lag"] == 32
     assert gantry.document("group", "describe", "billing", "-n", broker.namesrv)["topics"] == ["empty", "orders"]
     gantry.command("topic", "describe", "orders", "-n", broker.namesrv)
