@@ -1,5 +1,6 @@
 #include "scaler/replicas.h"
 
+#include <absl/time/time.h>
 #include <fmt/ranges.h>
 
 #include <algorithm>
@@ -14,6 +15,8 @@ namespace {
 namespace json = boost::json;
 
 constexpr std::size_t kProblemCharsMax = 500;
+// An HPA that is created later than this after its ScaledObject replaces an earlier one, as after a pause.
+constexpr std::int64_t kFirstHpaWithinMs = 60'000;
 
 const json::object* object_in(const json::object& object, std::string_view key) {
   const json::value* value = object.if_contains(key);
@@ -37,6 +40,12 @@ std::optional<std::pair<std::string, std::string>> name_of(const json::object& o
   const json::object* metadata = object_in(object, "metadata");
   if (metadata == nullptr) return std::nullopt;
   return std::pair(text_in(*metadata, "namespace"), text_in(*metadata, "name"));
+}
+
+std::optional<std::int64_t> created_ms(const json::object& metadata) {
+  absl::Time time;
+  if (!absl::ParseTime(absl::RFC3339_full, text_in(metadata, "creationTimestamp"), &time, nullptr)) return std::nullopt;
+  return absl::ToUnixMillis(time);
 }
 
 struct Condition {
@@ -193,6 +202,8 @@ void Replicas::put_scaled_object(const json::object& object) {
       return options != nullptr && is_own_address(text_in(*options, "scalerAddress"), own_address_);
     });
   }
+  to.created_ms = created_ms(metadata);
+  to.original_replicas = count_in(status, "originalReplicaCount").value_or(0);
   if (status != nullptr) to.hpa = text_in(*status, "hpaName");
   if (to.hpa.empty()) to.hpa = "keda-hpa-" + name.second;
   if (const Condition ready = condition_of(status, "Ready"); ready.status == "False")
@@ -209,6 +220,7 @@ void Replicas::put_hpa(const json::object& object) {
   Hpa& to = *put;
   const json::object& metadata = *object_in(object, "metadata");
   to.uid = text_in(metadata, "uid");
+  to.created_ms = created_ms(metadata);
   to.max = count_in(object_in(object, "spec"), "maxReplicas");
   to.tolerance = scale_down_tolerance(object_in(object, "spec"));
   to.metrics = metric_identities(object_in(object, "spec"));
@@ -268,7 +280,15 @@ std::optional<scaling::WorkloadSize> Replicas::workload_of(const std::string& na
   const auto object = scaled_objects_.kept.find(Name(namespace_, name));
   if (object == scaled_objects_.kept.end()) return std::nullopt;
   const auto hpa = hpas_.kept.find(Name(namespace_, object->second.hpa));
-  return hpa == hpas_.kept.end() ? std::nullopt : hpa->second.workload();
+  if (hpa == hpas_.kept.end()) return std::nullopt;
+  return hpa->second.current ? hpa->second.workload() : original_workload(object->second, hpa->second);
+}
+
+// KEDA records the workload's size just before it creates the first HPA. The members would show more in a rollout.
+std::optional<scaling::WorkloadSize> Replicas::original_workload(const ScaledObject& object, const Hpa& hpa) {
+  const bool is_first = object.created_ms && hpa.created_ms && *hpa.created_ms - *object.created_ms <= kFirstHpaWithinMs;
+  if (!is_first || object.original_replicas == 0) return std::nullopt;  // KEDA itself starts a workload from zero.
+  return scaling::WorkloadSize{.desired = object.original_replicas, .ready = std::nullopt, .max = hpa.max};
 }
 
 std::optional<scaling::WorkloadSize> Replicas::workload_by_metric(const std::string& namespace_,

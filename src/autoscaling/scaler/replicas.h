@@ -91,7 +91,7 @@ class Replicas {
   // As last seen, even while the watch is stale. Null if there is none.
   const ObjectIdentity* identity(const std::string& namespace_, const std::string& name) const;
 
-  // The size after the HPA's last decision, for a ScaledObject. Both functions ignore unknown().
+  // The size after the HPA's last decision, or before its first, for a ScaledObject. Both functions ignore unknown().
   std::optional<scaling::WorkloadSize> workload_of(const std::string& namespace_, const std::string& name) const;
   // The same for the only HPA that has this metric. `selector` is as the HPA sends it: "a=1,b=2", sorted by key.
   std::optional<scaling::WorkloadSize> workload_by_metric(const std::string& namespace_, std::string_view metric,
@@ -117,12 +117,15 @@ class Replicas {
     bool names_scaler = false;
     triggers::Scale::Kind scale_kind = triggers::Scale::Kind::per_replica;
     std::int32_t polling_interval_s = 30;
+    std::optional<std::int64_t> created_ms;
+    std::int32_t original_replicas = 0;  // The workload had these when KEDA first saw the object.
   };
   struct Hpa {
     std::uint64_t generation = 0;
     std::optional<std::int32_t> current, desired;
     std::optional<std::int32_t> size;  // of the workload, after the HPA's last decision
     std::optional<std::int32_t> max;
+    std::optional<std::int64_t> created_ms;
     double tolerance = scaling::kDefaultHpaTolerance;  // for a scale-down
     std::string uid, problem, limit;
     std::map<std::string, triggers::Scale> metrics;  // by "NAME?SELECTOR", unless KEDA serves them
@@ -130,6 +133,7 @@ class Replicas {
 
     std::optional<scaling::WorkloadSize> workload() const;
   };
+  static std::optional<scaling::WorkloadSize> original_workload(const ScaledObject& object, const Hpa& hpa);
   template <class Kept>
   struct List {
     // Null: no name, or no room. `before` receives the entry that is replaced.

@@ -51,5 +51,31 @@ TEST(ScaleOfAnObject, AwaitsTheFirstSyncOfItsHpaAndHasItsTolerance) {
   EXPECT_DOUBLE_EQ(replicas.scale_of("shop", "a").tolerance, 0.05);
 }
 
+TEST(ScaleOfAnObject, IsWhatKedaRecordedUntilTheFirstSyncOfItsFirstHpa) {
+  struct Case {
+    std::string why;
+    int original;
+    std::string hpa_created, hpa_status;
+    std::optional<int32_t> replicas;
+  };
+  const std::string synced = R"({"desiredReplicas": 5, "conditions": [{"type": "ScalingActive", "status": "True"}]})";
+  const std::vector<Case> cases{
+      {"a new object", 2, "2026-05-01T10:00:01Z", "{}", 2},
+      {"the HPA's decision replaces it", 2, "2026-05-01T10:00:01Z", synced, 5},
+      {"after a pause, the record is old", 2, "2026-05-03T08:00:00Z", "{}", std::nullopt},
+      {"KEDA may have started a replica since", 0, "2026-05-01T10:00:01Z", "{}", std::nullopt},
+  };
+  for (const Case& one : cases) {
+    Replicas replicas;
+    replicas.set_unknown("");
+    replicas.put_scaled_object(
+        {{"metadata", {{"namespace", "shop"}, {"name", "a"}, {"creationTimestamp", "2026-05-01T10:00:00Z"}}},
+         {"status", boost::json::object{{"originalReplicaCount", one.original}}}});
+    replicas.put_hpa({{"metadata", {{"namespace", "shop"}, {"name", "keda-hpa-a"}, {"creationTimestamp", one.hpa_created}}},
+                      {"status", boost::json::parse(one.hpa_status)}});
+    EXPECT_EQ(replicas.scale_of("shop", "a").replicas, one.replicas) << one.why;
+  }
+}
+
 }  // namespace
 }  // namespace gantry::scaler
