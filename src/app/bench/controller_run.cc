@@ -11,6 +11,7 @@
 #include <optional>
 
 #include "base/escape.h"
+#include "base/json_members.h"
 #include "base/json_text.h"
 #include "bench/controller.h"
 #include "bench/controller_cases.h"
@@ -69,10 +70,6 @@ struct CpuClock {
     }
   }
 };
-
-boost::json::value or_null(std::optional<double> value) {
-  return value ? boost::json::value(*value) : boost::json::value(nullptr);
-}
 
 void print_controller_row(const ControllerRow& row, const ControllerOptions& options, std::size_t sets) {
   if (options.json) {

@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 
+#include "base/json_members.h"
 #include "cli/output.h"
 
 namespace gantry::cli {
@@ -14,19 +15,14 @@ std::string member(const json::object& object, std::string_view name) {
   return value == nullptr ? std::string("-") : to_cell(*value);
 }
 
-const json::array* list(const json::object& object, std::string_view name) {
-  const json::value* value = object.if_contains(name);
-  return value != nullptr ? value->if_array() : nullptr;
-}
-
 }  // namespace
 
 Result<json::array> scaled_objects(const json::object& state, const std::string& name) {
-  const json::array* all = list(state, "scaled_objects");
+  const json::array* all = member_in(state, "scaled_objects").if_array();
   if (all == nullptr)
     return fail(Errc::corrupt, "the state has no scaled_objects: is it a gantry up of another version?");
   json::array both = *all;
-  if (const json::array* jobs = list(state, "scaled_jobs")) both.insert(both.end(), jobs->begin(), jobs->end());
+  if (const json::array* jobs = member_in(state, "scaled_jobs").if_array()) both.insert(both.end(), jobs->begin(), jobs->end());
   json::array chosen;
   std::string known;
   for (const json::value& item : both) {
@@ -65,7 +61,7 @@ std::string explanation_text(const json::array& objects, bool with_namespaces) {
                          desired == "1" ? "replica" : "replicas", member(object, "min"), member(object, "max"));
     }
     std::vector<std::vector<std::string>> rows;
-    if (const json::array* lines = list(object, "explanation")) {
+    if (const json::array* lines = member_in(object, "explanation").if_array()) {
       for (const json::value& line : *lines) {
         if (const json::object* entry = line.if_object()) {
           rows.push_back({"  " + member(*entry, "key"), member(*entry, "text")});

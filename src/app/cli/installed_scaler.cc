@@ -4,6 +4,7 @@
 #include <cstdlib>
 #include <thread>
 
+#include "base/json_members.h"
 #include "cli/sources.h"
 #include "http/client.h"
 #include "init/blocking.h"
@@ -20,19 +21,6 @@ std::string chart_variable(const char* name) {
   return value == nullptr ? "" : value;
 }
 
-std::span<const boost::json::value> items_of(const boost::json::value& parent, std::string_view pointer) {
-  boost::system::error_code missing;
-  const boost::json::value* found = parent.find_pointer(pointer, missing);
-  if (found == nullptr || !found->is_array()) return {};
-  return {found->get_array().data(), found->get_array().size()};
-}
-
-std::string_view text_of(const boost::json::value& parent, std::string_view pointer) {
-  boost::system::error_code missing;
-  const boost::json::value* found = parent.find_pointer(pointer, missing);
-  return found != nullptr && found->is_string() ? std::string_view(found->get_string()) : std::string_view();
-}
-
 doctor::ScalerProblem read_problem(const std::string& url) {
   boost::asio::io_context io(1);
   const auto response = init::run_blocking(io, http::get(url));
@@ -41,10 +29,10 @@ doctor::ScalerProblem read_problem(const std::string& url) {
   const boost::json::value body = boost::json::parse(response->body, error);
   if (error) return {"the running scaler could not be queried: its response is not JSON"};
   doctor::ScalerProblem problem;
-  for (const boost::json::value& object : items_of(body, "/scaled_objects")) {  // None if it has not been applied yet.
-    for (const boost::json::value& line : items_of(object, "/explanation")) {
-      const std::string_view key = text_of(line, "/key");
-      const std::string_view text = text_of(line, "/text");
+  for (const boost::json::value& object : items_in(body, "scaled_objects")) {  // None if it has not been applied yet.
+    for (const boost::json::value& line : items_in(object, "explanation")) {
+      const std::string_view key = text_in(line, "key");
+      const std::string_view text = text_in(line, "text");
       if (text.starts_with("KEDA does not poll")) return {std::string(text), true};
       if (key == "invalid" || key == "unknown" || key == "problem") problem.text = text;
     }

@@ -8,6 +8,7 @@
 #include <utility>
 #include <vector>
 
+#include "base/json_members.h"
 #include "wire/acl.h"
 #include "wire/codes.h"
 #include "wire/fastjson.h"
@@ -20,16 +21,6 @@ struct ComparedUser {
   std::multiset<std::string> policy;  // Its entries.
 };
 using ComparedUsers = std::map<std::string, ComparedUser>;
-
-std::string member_text(const boost::json::value& object, std::string_view name) {
-  const boost::json::value* member = object.is_object() ? object.get_object().if_contains(name) : nullptr;
-  return member != nullptr && member->is_string() ? std::string(member->get_string()) : std::string();
-}
-
-boost::json::array member_list(const boost::json::value& object, std::string_view name) {
-  const boost::json::value* member = object.is_object() ? object.get_object().if_contains(name) : nullptr;
-  return member != nullptr && member->is_array() ? member->get_array() : boost::json::array();
-}
 
 // Null for a response without a body.
 boost::asio::awaitable<Result<boost::json::value>> read_acl_json(rocketmq::Cluster& cluster, std::string address,
@@ -46,17 +37,17 @@ void add_policies(const boost::json::value& acls, ComparedUsers& users) {
   constexpr std::string_view kPrefix = "User:";
   if (!acls.is_array()) return;
   for (const boost::json::value& acl : acls.get_array()) {
-    const std::string subject = member_text(acl, "subject");
+    const std::string subject(text_in(acl, "subject"));
     const auto user = subject.starts_with(kPrefix) ? users.find(subject.substr(kPrefix.size())) : users.end();
     if (user == users.end()) continue;
-    for (const boost::json::value& policy : member_list(acl, "policies")) {
-      for (const boost::json::value& entry : member_list(policy, "entries")) {
+    for (const boost::json::value& policy : items_in(acl, "policies")) {
+      for (const boost::json::value& entry : items_in(policy, "entries")) {
         std::set<std::string> items;
         for (const std::string_view list : {"actions", "sourceIps"}) {
-          for (const boost::json::value& item : member_list(entry, list)) items.insert(boost::json::serialize(item));
+          for (const boost::json::value& item : items_in(entry, list)) items.insert(boost::json::serialize(item));
         }
-        user->second.policy.insert(fmt::format("{} {} {} {}", member_text(policy, "policyType"),
-                                               member_text(entry, "resource"), member_text(entry, "decision"),
+        user->second.policy.insert(fmt::format("{} {} {} {}", text_in(policy, "policyType"),
+                                               text_in(entry, "resource"), text_in(entry, "decision"),
                                                fmt::join(items, ",")));
       }
     }
@@ -75,16 +66,16 @@ boost::asio::awaitable<Result<std::optional<ComparedUsers>>> read_compared_users
   users.emplace();
   const boost::json::array list = listed->is_array() ? listed->get_array() : boost::json::array();
   for (const boost::json::value& user : list) {
-    const std::string name = member_text(user, "username");
+    const std::string name(text_in(user, "username"));
     ComparedUser& compared = (*users)[name];
-    compared.kind = member_text(user, "userType") + " " + member_text(user, "userStatus");
-    compared.password = member_text(user, "password");
+    compared.kind = fmt::format("{} {}", text_in(user, "userType"), text_in(user, "userStatus"));
+    compared.password = text_in(user, "password");
     if (!compared.password.empty()) continue;
     wire::Command request = wire::make_request(code::kAuthGetUser);  // Newer brokers do not list passwords.
     request.fields.add("username", name);
     const auto read = co_await read_acl_json(cluster, address, std::move(request));
     if (!read) co_return std::unexpected(read.error());
-    compared.password = member_text(*read, "password");
+    compared.password = text_in(*read, "password");
   }
   if (!wire::acl_settings_of(config->body).stores_policies) co_return users;
   const auto acls = co_await read_acl_json(cluster, address, wire::make_request(code::kAuthListAcl));

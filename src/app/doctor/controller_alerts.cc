@@ -10,16 +10,13 @@
 #include <string>
 #include <string_view>
 
+#include "base/json_members.h"
+
 namespace gantry::doctor {
 
 namespace {
 
 namespace json = boost::json;
-
-std::string status_text(const json::object& object, std::string_view name) {
-  const json::value* value = object.if_contains(name);
-  return value && value->is_string() ? std::string(value->get_string()) : std::string();
-}
 
 std::optional<std::int64_t> status_count(const NodeAnswer& node, std::string_view name) {
   const json::value* value = node.status ? node.status->if_contains(name) : nullptr;
@@ -35,11 +32,11 @@ void advise_on_heartbeats(const std::vector<NodeAnswer>& answers, Findings& find
     if (!alive) continue;
     const std::int64_t direct = status_count(node, "brokers_direct").value_or(*alive);
     if (direct >= brokers) continue;
-    const bool leader_sees_none = *alive == 0 && status_text(*node.status, "role") == "leader";
+    const bool leader_sees_none = *alive == 0 && text_in(*node.status, "role") == "leader";
     findings.add(
         leader_sees_none ? Findings::State::failed : Findings::State::warning, "controller " + node.address,
         fmt::format("{} receives heartbeats from {} of {} brokers directly, and {} through other controllers",
-                    status_text(*node.status, "name"), direct, brokers, *alive - direct),
+                    text_in(*node.status, "name"), direct, brokers, *alive - direct),
         *alive == brokers
             ? "failover works; this is normal behind a load balancer, otherwise add it to controllerAddr"
             : "as leader it cannot fail over the others: add it to controllerAddr, or upgrade all controllers");
@@ -57,12 +54,12 @@ json::array controller_alerts(const std::vector<NodeAnswer>& answers) {
     for (const json::value& value : alerts->get_array()) {
       const json::object* alert = value.if_object();
       if (!alert) continue;
-      const std::string kind = status_text(*alert, "kind");
+      const std::string kind(text_in(*alert, "kind"));
       if (source_of_kind.try_emplace(kind, &node).first->second != &node) continue;
       merged.push_back(json::object{{"kind", kind},
                                     {"critical", alert->contains("critical") && alert->at("critical") == true},
-                                    {"message", status_text(*alert, "message")},
-                                    {"advice", status_text(*alert, "advice")}});
+                                    {"message", text_in(*alert, "message")},
+                                    {"advice", text_in(*alert, "advice")}});
     }
   };
   const NodeAnswer* leader = way_to_leader(answers);
@@ -77,7 +74,7 @@ void advise_on_failover(const std::vector<NodeAnswer>& answers, Findings& findin
   for (const json::value& value : controller_alerts(answers)) {
     const json::object& alert = value.as_object();
     findings.add(alert.at("critical").as_bool() ? Findings::State::failed : Findings::State::warning, "failover",
-                 status_text(alert, "message"), status_text(alert, "advice"));
+                 std::string(text_in(alert, "message")), std::string(text_in(alert, "advice")));
   }
   advise_on_heartbeats(answers, findings);
 }

@@ -12,6 +12,7 @@
 #include <boost/json/serialize.hpp>
 #include <memory>
 
+#include "base/json_members.h"
 #include "controller/maintenance/set_status.h"
 #include "controller/status/view.h"
 #include "rocketmq/cluster.h"
@@ -31,12 +32,7 @@ constexpr std::size_t kMembersMax = 100;                           // that are a
 constexpr std::int64_t kBehindEntries = controller::kReadyLagMax;  // doctor and /readyz must not disagree
 
 std::int64_t number(const json::object& object, std::string_view name) {
-  const json::value* value = object.if_contains(name);
-  return value && value->is_number() ? value->to_number<std::int64_t>() : 0;
-}
-std::string text(const json::object& object, std::string_view name) {
-  const json::value* value = object.if_contains(name);
-  return value && value->is_string() ? std::string(value->as_string()) : std::string();
+  return integer_in(object, name).value_or(0);
 }
 // It has no replicas if the controller left out their details.
 controller::SetStatus set_status_or_empty(const json::value& set) {
@@ -97,7 +93,7 @@ const NodeAnswer* newest(const std::vector<NodeAnswer>& answers) {
 
 const NodeAnswer* answer_of(const std::vector<NodeAnswer>& answers, const json::object& member) {
   for (const NodeAnswer& one : answers) {
-    if (one.status && (text(*one.status, "name") == text(member, "name") || one.address == text(member, "address")))
+    if (one.status && (text_in(*one.status, "name") == text_in(member, "name") || one.address == text_in(member, "address")))
       return &one;
   }
   return nullptr;
@@ -106,7 +102,7 @@ const NodeAnswer* answer_of(const std::vector<NodeAnswer>& answers, const json::
 const NodeAnswer* leader_among(const std::vector<NodeAnswer>& answers) {
   const NodeAnswer* best = nullptr;
   for (const NodeAnswer& one : answers) {
-    if (!is_member(one) || text(*one.status, "role") != "leader") continue;
+    if (!is_member(one) || text_in(*one.status, "role") != "leader") continue;
     if (!best || number(*one.status, "term") > number(*best->status, "term")) best = &one;
   }
   return best;
@@ -129,12 +125,12 @@ Voters voters_of(const std::vector<NodeAnswer>& answers, const json::object& kno
     const NodeAnswer* answer = answer_of(answers, member);
     if (answer && is_member(*answer)) {
       ++voters.answered;
-      list(voters.present, text(member, "name"));
+      list(voters.present, std::string(text_in(member, "name")));
     } else if (answer && answer->status) {
       ++voters.without_data;
-      list(voters.empty, text(member, "name"));
+      list(voters.empty, std::string(text_in(member, "name")));
     } else {
-      list(voters.silent, fmt::format("{} at {}", text(member, "name"), text(member, "address")));
+      list(voters.silent, fmt::format("{} at {}", text_in(member, "name"), text_in(member, "address")));
     }
   }
   voters.needed = voters.all / 2 + 1;
@@ -174,9 +170,9 @@ asio::awaitable<std::vector<NodeAnswer>> ask_group(remoting::Client& client, std
   if (const NodeAnswer* knows = newest(answers)) {
     for (const json::value& value : members_of(*knows->status)) {
       const json::object& member = value.as_object();
-      if (!answer_of(answers, member) && !std::ranges::count(addresses, text(member, "address")) &&
+      if (!answer_of(answers, member) && !std::ranges::count(addresses, text_in(member, "address")) &&
           others.size() < kMembersMax)
-        others.push_back(text(member, "address"));
+        others.emplace_back(text_in(member, "address"));
     }
   }
   auto more = co_await ask_nodes(client, others, timeout);
@@ -187,7 +183,7 @@ asio::awaitable<std::vector<NodeAnswer>> ask_group(remoting::Client& client, std
 const NodeAnswer* way_to_leader(const std::vector<NodeAnswer>& answers) {
   if (const NodeAnswer* leader = leader_among(answers)) return leader;
   for (const NodeAnswer& one : answers) {
-    if (is_member(one) && !text(*one.status, "leader").empty()) return &one;
+    if (is_member(one) && !text_in(*one.status, "leader").empty()) return &one;
   }
   return nullptr;
 }
@@ -212,11 +208,11 @@ json::array members_unconfirmed(const std::vector<NodeAnswer>& answers) {
     return std::ranges::any_of(rows, [&](const json::value& row) { return row.at("name") == json::value(name); });
   };
   for (const NodeAnswer& one : answers) {
-    if (!one.status || is_member(one) || is_listed(text(*one.status, "name"))) continue;
+    if (!one.status || is_member(one) || is_listed(text_in(*one.status, "name"))) continue;
     rows.push_back(json::object{{"id", nullptr},
-                                {"name", text(*one.status, "name")},
+                                {"name", text_in(*one.status, "name")},
                                 {"address", one.address},
-                                {"role", text(*one.status, "role")},
+                                {"role", text_in(*one.status, "role")},
                                 {"voter", nullptr},
                                 {"alive", true},
                                 {"lag", nullptr},
@@ -229,7 +225,7 @@ std::string whose_knowledge(const std::vector<NodeAnswer>& answers) {
   const NodeAnswer* knows = newest(answers);
   if (!knows) return {};
   return fmt::format("shown is what {} knows (term {}, entry {}), not confirmed by a majority",
-                     text(*knows->status, "name"), number(*knows->status, "term"),
+                     text_in(*knows->status, "name"), number(*knows->status, "term"),
                      number(*knows->status, "applied_index"));
 }
 
@@ -239,8 +235,8 @@ std::string why_no_leader(const std::vector<NodeAnswer>& answers) {
     std::string waiting, failed;
     for (const NodeAnswer& one : answers) {
       if (one.status) {
-        const std::string why = text(*one.status, "waits_for");
-        waiting += fmt::format("{}{}{}{}", waiting.empty() ? "" : "; ", text(*one.status, "name"),
+        const std::string why(text_in(*one.status, "waits_for"));
+        waiting += fmt::format("{}{}{}{}", waiting.empty() ? "" : "; ", text_in(*one.status, "name"),
                                why.empty() ? " waits for it" : ": ", why);
       } else {
         failed += (failed.empty() ? "" : "; ") + one.status.error().message;
@@ -259,7 +255,7 @@ std::string why_no_leader(const std::vector<NodeAnswer>& answers) {
                   voters.all, voters.present.empty() ? "none" : voters.present, voters.needed);
   if (const NodeAnswer* way = way_to_leader(answers)) {
     return fmt::format("{} takes {} for the leader, which does not answer: look at its log; {}",
-                       text(*way->status, "name"), text(*way->status, "leader"), counted);
+                       text_in(*way->status, "name"), text_in(*way->status, "leader"), counted);
   }
   std::string next = "those that run do not elect: do they reach each other, and what do their logs say?";
   if (voters.answered < voters.needed) {
@@ -294,7 +290,8 @@ std::vector<BrokerOfSet> brokers_of_sets(std::string_view answer) {
       const json::value* alive = replica ? replica->if_contains("alive") : nullptr;
       if (!alive || *alive != true || brokers.size() == kBrokersMax) continue;
       const std::int64_t id = number(*replica, "id");
-      brokers.push_back({text(*set, "set"), text(*replica, "address"), id, id == number(*set, "master_id")});
+      brokers.push_back({std::string(text_in(*set, "set")), std::string(text_in(*replica, "address")), id,
+                         id == number(*set, "master_id")});
     }
   }
   return brokers;
@@ -317,7 +314,7 @@ void advise_on_sets(std::string_view answer, Findings& findings, std::string_vie
     const std::size_t all = replicas->as_array().size() - static_cast<std::size_t>(never_in_sync);
     const std::size_t synced = in_sync->as_array().size();
     if (all == 0 || synced == 0) continue;  // it never had a master
-    const std::string name = text(*set, "set");
+    const std::string name(text_in(*set, "set"));
     if (!set->contains("master_id") || set->at("master_id").is_null()) {
       if (++masterless <= kToldMax)
         findings.add(State::failed, "set " + name, "has no master: nothing can be sent to it",
@@ -359,15 +356,15 @@ void advise_on_group(const std::vector<NodeAnswer>& answers, Findings& findings)
     }
     const json::object& status = *one.status;
     if (!is_member(one)) {
-      const std::string why = text(status, "waits_for");
-      findings.add(State::warning, check, text(status, "name") + " takes no part in a group",
+      const std::string why(text_in(status, "waits_for"));
+      findings.add(State::warning, check, fmt::format("{} takes no part in a group", text_in(status, "name")),
                    why.empty() ? "its log says whom it waits for" : why);
       continue;
     }
     const std::int64_t applied = number(status, "applied_index");
     const std::int64_t behind = committed - std::min(committed, applied);
-    const std::string found = fmt::format("{}, {}, term {}, entry {} applied, {} behind", text(status, "name"),
-                                          text(status, "role"), number(status, "term"), applied, behind);
+    const std::string found = fmt::format("{}, {}, term {}, entry {} applied, {} behind", text_in(status, "name"),
+                                          text_in(status, "role"), number(status, "term"), applied, behind);
     if (behind > kBehindEntries) {
       findings.add(State::warning, check, found, "it catches up, or its disk or network is too slow: see its log");
     } else {
@@ -385,10 +382,10 @@ void advise_on_group(const std::vector<NodeAnswer>& answers, Findings& findings)
     return;
   }
   const Voters voters = voters_of(answers, *leader->status);
-  const std::string name = text(*leader->status, "name");
+  const std::string name(text_in(*leader->status, "name"));
   for (const NodeAnswer& one : answers) {
     if (!is_member(one)) continue;
-    const std::string other = text(*one.status, "leader");
+    const std::string other(text_in(*one.status, "leader"));
     const bool same_term = number(*one.status, "term") == number(*leader->status, "term");
     if (same_term && other != name)
       findings.add(State::warning, "controller " + one.address,

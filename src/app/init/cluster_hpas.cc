@@ -2,6 +2,7 @@
 
 #include <boost/json/serialize.hpp>
 
+#include "base/json_members.h"
 #include "init/blocking.h"
 #include "kube_api/scale.h"
 
@@ -9,12 +10,12 @@ namespace gantry::init {
 namespace {
 
 bool scales(const boost::json::object& hpa, const Request& request) {
-  const boost::json::object* metadata = kube_api::object_of(hpa, "metadata");
-  const boost::json::object* spec = kube_api::object_of(hpa, "spec");
-  const boost::json::object* target = spec == nullptr ? nullptr : kube_api::object_of(*spec, "scaleTargetRef");
-  return metadata != nullptr && target != nullptr && kube_api::text_of(*target, "name") == request.name &&
-         kube_api::text_of(*target, "kind") == request.kind &&
-         kube_api::text_of(*metadata, "name") != "keda-hpa-" + request.name;
+  const boost::json::object* metadata = object_in(hpa, "metadata");
+  const boost::json::object* spec = object_in(hpa, "spec");
+  const boost::json::object* target = spec == nullptr ? nullptr : object_in(*spec, "scaleTargetRef");
+  return metadata != nullptr && target != nullptr && text_in(*target, "name") == request.name &&
+         text_in(*target, "kind") == request.kind &&
+         text_in(*metadata, "name") != "keda-hpa-" + request.name;
 }
 
 }  // namespace

@@ -3,6 +3,7 @@
 #include <boost/json/parse.hpp>
 #include <fstream>
 
+#include "base/json_members.h"
 #include "http/percent_encoding.h"
 #include "kube/scalar.h"
 #include "kube_api/exec_plugin.h"
@@ -61,19 +62,9 @@ Error error_of(int status, std::string_view body) {
     default: break;
   }
   auto object = parse_object(body);
-  const std::string_view message = object ? text_of(*object, "message") : std::string_view();
+  const std::string_view message = object ? text_in(*object, "message") : std::string_view();
   if (message.empty()) return {code, fmt::format("the API server answers {}", status)};
   return {code, fmt::format("the API server answers {}: {}", status, message)};
-}
-
-std::string_view text_of(const json::object& object, std::string_view key) {
-  const json::value* value = object.if_contains(key);
-  return value != nullptr && value->is_string() ? std::string_view(value->get_string()) : std::string_view();
-}
-
-const json::object* object_of(const json::object& object, std::string_view key) {
-  const json::value* value = object.if_contains(key);
-  return value == nullptr ? nullptr : value->if_object();
 }
 
 Client::Client(asio::io_context& io, Access access) : io_(io), access_(std::move(access)) {
@@ -191,10 +182,10 @@ asio::awaitable<Result<std::string>> Client::list(std::string path, ListOptions 
           item(value.get_object());
         }
       }
-      const json::object* metadata = object_of(*page, "metadata");
+      const json::object* metadata = object_in(*page, "metadata");
       if (metadata == nullptr) co_return fail(Errc::corrupt, "a list of the API server has no metadata");
-      next = text_of(*metadata, "continue");
-      if (next.empty()) co_return std::string(text_of(*metadata, "resourceVersion"));
+      next = text_in(*metadata, "continue");
+      if (next.empty()) co_return std::string(text_in(*metadata, "resourceVersion"));
     }
   }
   co_return std::unexpected(last);

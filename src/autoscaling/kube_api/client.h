@@ -84,9 +84,4 @@ Result<boost::json::object> parse_object(std::string_view text, boost::json::sto
 // The error that a Status object, or another answer with that HTTP status, stands for.
 Error error_of(int status, std::string_view body);
 
-// Members of objects without exceptions; empty, or null, when there is none of that type.
-std::string_view text_of(const boost::json::object& object, std::string_view key);
-void text_of(Temporary<boost::json::object> auto&& object, std::string_view key) = delete;
-const boost::json::object* object_of(const boost::json::object& object, std::string_view key);
-
 }  // namespace gantry::kube_api

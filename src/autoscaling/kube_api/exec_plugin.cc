@@ -6,6 +6,7 @@
 #include <boost/asio/redirect_error.hpp>
 #include <boost/asio/use_awaitable.hpp>
 
+#include "base/json_members.h"
 #include "kube_api/client.h"
 
 namespace gantry::kube_api {
@@ -33,19 +34,19 @@ workload::Command plugin_command(const ExecConfig& config) {
 
 Result<ExecCredential> parse_exec_credential(std::string_view output, std::string_view api_version) {
   const auto object = parse_object(output);
-  const boost::json::object* status = object ? object_of(*object, "status") : nullptr;
-  if (status == nullptr || text_of(*object, "kind") != "ExecCredential" ||
-      text_of(*object, "apiVersion") != api_version)
+  const boost::json::object* status = object ? object_in(*object, "status") : nullptr;
+  if (status == nullptr || text_in(*object, "kind") != "ExecCredential" ||
+      text_in(*object, "apiVersion") != api_version)
     return fail(Errc::unauthenticated, "expected an ExecCredential of {} as JSON on standard output", api_version);
   ExecCredential credential;
-  credential.token = text_of(*status, "token");
-  credential.certificate = text_of(*status, "clientCertificateData");
-  credential.key = text_of(*status, "clientKeyData");
+  credential.token = text_in(*status, "token");
+  credential.certificate = text_in(*status, "clientCertificateData");
+  credential.key = text_in(*status, "clientKeyData");
   if (credential.certificate.empty() != credential.key.empty() || (credential.token.empty() && credential.key.empty()))
     return fail(Errc::unauthenticated, "expected a token, or both clientCertificateData and clientKeyData");
   if (std::ranges::any_of(credential.token, [](unsigned char c) { return c < ' '; }))
     return fail(Errc::unauthenticated, "the token contains a control character");
-  if (const std::string expiry(text_of(*status, "expirationTimestamp")); !expiry.empty()) {
+  if (const std::string expiry(text_in(*status, "expirationTimestamp")); !expiry.empty()) {
     absl::Time time;
     if (!absl::ParseTime(absl::RFC3339_full, expiry, &time, nullptr))
       return fail(Errc::unauthenticated, "expirationTimestamp: expected a time such as 2030-01-31T12:00:00Z");

@@ -2,6 +2,8 @@
 
 #include <utility>
 
+#include "base/json_members.h"
+
 namespace gantry::kube_api {
 
 namespace json = boost::json;
@@ -10,21 +12,21 @@ namespace {
 
 // A pod that has no address yet is none that a consumer connects from.
 std::optional<Pod> pod_of(const json::object& object) {
-  const json::object* metadata = object_of(object, "metadata");
-  const json::object* status = object_of(object, "status");
-  if (metadata == nullptr || status == nullptr || text_of(*status, "phase") != "Running") return std::nullopt;
+  const json::object* metadata = object_in(object, "metadata");
+  const json::object* status = object_in(object, "status");
+  if (metadata == nullptr || status == nullptr || text_in(*status, "phase") != "Running") return std::nullopt;
   Pod pod;
-  pod.name = text_of(*metadata, "name");
-  pod.ip = text_of(*status, "podIP");
+  pod.name = text_in(*metadata, "name");
+  pod.ip = text_in(*status, "podIP");
   if (pod.name.empty() || pod.ip.empty()) return std::nullopt;
-  if (const json::object* labels = object_of(*metadata, "labels")) {
+  if (const json::object* labels = object_in(*metadata, "labels")) {
     for (const auto& [key, value] : *labels) {
       if (value.is_string()) pod.labels.emplace(key, std::string(value.get_string()));
     }
   }
-  if (const json::object* annotations = object_of(*metadata, "annotations")) {
+  if (const json::object* annotations = object_in(*metadata, "annotations")) {
     for (const auto& [key, value] : *annotations) {
-      if (key.starts_with("prometheus.io/")) pod.scrape_annotations.emplace(key, text_of(*annotations, key));
+      if (key.starts_with("prometheus.io/")) pod.scrape_annotations.emplace(key, text_in(*annotations, key));
     }
   }
   return pod;
@@ -56,16 +58,16 @@ PodWatch::PodWatch(std::shared_ptr<Client> client, PodWatchConfig config) : conf
     pods->listing = false;
   };
   owner.put = [pods = pods_](const json::object& object) {
-    const json::object* metadata = object_of(object, "metadata");
+    const json::object* metadata = object_in(object, "metadata");
     if (metadata == nullptr) return;
-    const std::string namespace_(text_of(*metadata, "namespace"));
+    const std::string namespace_(text_in(*metadata, "namespace"));
     auto& into = pods->listing ? pods->coming : pods->kept;
-    forget(into, namespace_, text_of(*metadata, "name"));
+    forget(into, namespace_, text_in(*metadata, "name"));
     if (auto pod = pod_of(object)) into[namespace_].emplace(pod->name, std::move(*pod));
   };
   owner.erase = [pods = pods_](const json::object& object) {
-    const json::object* metadata = object_of(object, "metadata");
-    if (metadata != nullptr) forget(pods->kept, text_of(*metadata, "namespace"), text_of(*metadata, "name"));
+    const json::object* metadata = object_in(object, "metadata");
+    if (metadata != nullptr) forget(pods->kept, text_in(*metadata, "namespace"), text_in(*metadata, "name"));
   };
   watch_ = std::make_unique<Watch>(std::move(client), std::move(watch), std::move(owner));
 }

@@ -2,6 +2,8 @@
 
 #include <limits>
 
+#include "base/json_members.h"
+
 namespace gantry::kube_api {
 
 // Only the API server knows a kind's plural.
@@ -14,8 +16,8 @@ boost::asio::awaitable<Result<std::string>> ScaleReader::discover_path() {
   if (resources != nullptr && resources->is_array()) {
     for (const boost::json::value& item : resources->get_array()) {
       const boost::json::object* resource = item.if_object();
-      if (resource == nullptr || text_of(*resource, "kind") != target_.kind) continue;
-      const std::string_view plural = text_of(*resource, "name");
+      if (resource == nullptr || text_in(*resource, "kind") != target_.kind) continue;
+      const std::string_view plural = text_in(*resource, "name");
       if (!plural.contains('/'))
         co_return fmt::format("{}/namespaces/{}/{}/{}/scale", group, namespace_, plural, target_.name);
     }
@@ -31,7 +33,7 @@ boost::asio::awaitable<Result<std::int32_t>> ScaleReader::read() {
   }
   const auto scale = co_await client_->get(path_);
   if (!scale) co_return std::unexpected(scale.error());
-  const boost::json::object* spec = object_of(*scale, "spec");
+  const boost::json::object* spec = object_in(*scale, "spec");
   const boost::json::value* replicas = spec == nullptr ? nullptr : spec->if_contains("replicas");
   if (spec != nullptr && replicas == nullptr) co_return 0;  // The API server leaves out a count of 0.
   const std::int64_t* count = replicas == nullptr ? nullptr : replicas->if_int64();

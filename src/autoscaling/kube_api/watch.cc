@@ -6,6 +6,7 @@
 #include <boost/json/monotonic_resource.hpp>
 #include <utility>
 
+#include "base/json_members.h"
 #include "net/scope.h"
 
 namespace gantry::kube_api {
@@ -123,19 +124,19 @@ class Watch::Loop : public std::enable_shared_from_this<Loop> {
   }
 
   Result<void> take(const json::object& event) {
-    const std::string_view type = text_of(event, "type");
-    const json::object* object = object_of(event, "object");
+    const std::string_view type = text_in(event, "type");
+    const json::object* object = object_in(event, "object");
     if (object == nullptr) return fail(Errc::corrupt, "an event of {} has no object", config_.path);
     if (type == "ERROR") {
       const json::value* code = object->if_contains("code");
       const int status = code != nullptr && code->is_int64() ? static_cast<int>(code->get_int64()) : 500;
-      const std::string_view message = text_of(*object, "message");
+      const std::string_view message = text_in(*object, "message");
       const bool needs_list = status == 410 || message.contains("Too large resource version");
       return std::unexpected(Error{needs_list ? Errc::cancelled : Errc::unavailable,
                                    fmt::format("the API server ends the watch: {}", message)});
     }
-    const json::object* metadata = object_of(*object, "metadata");
-    const std::string_view version = metadata == nullptr ? std::string_view() : text_of(*metadata, "resourceVersion");
+    const json::object* metadata = object_in(*object, "metadata");
+    const std::string_view version = metadata == nullptr ? std::string_view() : text_in(*metadata, "resourceVersion");
     if (version.empty()) return fail(Errc::corrupt, "an event of {} has no resourceVersion", config_.path);
     if (type == "ADDED" || type == "MODIFIED") {
       owner_.put(*object);

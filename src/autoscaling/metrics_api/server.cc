@@ -6,6 +6,7 @@
 #include <cmath>
 #include <utility>
 
+#include "base/json_members.h"
 #include "http/server.h"
 #include "kube/selector.h"
 #include "kube_api/pod_watch.h"
@@ -118,8 +119,8 @@ class Server::Impl : public std::enable_shared_from_this<Impl> {
 
   void use_front_proxy(const boost::json::object& map) {
     std::map<std::string, std::string> data;
-    if (const boost::json::object* entries = kube_api::object_of(map, "data")) {
-      for (const auto& [key, value] : *entries) data.emplace(key, kube_api::text_of(*entries, key));
+    if (const boost::json::object* entries = object_in(map, "data")) {
+      for (const auto& [key, value] : *entries) data.emplace(key, text_in(*entries, key));
     }
     auto proxy = front_proxy_of(data);
     Result<void> used;

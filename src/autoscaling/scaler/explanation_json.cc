@@ -6,6 +6,7 @@
 #include <map>
 #include <set>
 
+#include "base/json_members.h"
 #include "kube_api/client.h"
 #include "scaler/arithmetic.h"
 #include "scaler/silence.h"
@@ -84,25 +85,20 @@ json::object explain_object(const std::vector<const TriggerRecord*>& triggers, c
           {"explanation", std::move(lines)}};
 }
 
-std::int64_t integer_or(const json::object& object, std::string_view key, std::int64_t fallback) {
-  const json::value* value = object.if_contains(key);
-  return value != nullptr && value->is_int64() ? value->get_int64() : fallback;
-}
-
 // Replicas of the scaler can overlap, so `left_out` is a lower bound.
 struct MergedExplanations {
   void add(json::object object) {
     const auto age_ms = [](const json::object& one) {
-      return integer_or(one, "polled_ago_ms", std::numeric_limits<std::int64_t>::max());
+      return integer_in(one, "polled_ago_ms").value_or(std::numeric_limits<std::int64_t>::max());
     };
     json::object& kept =
-        by_name[{std::string(kube_api::text_of(object, "namespace")), std::string(kube_api::text_of(object, "name")),
+        by_name[{std::string(text_in(object, "namespace")), std::string(text_in(object, "name")),
                  object.contains("observed") && object.at("observed") == true}];
     if (kept.empty() || age_ms(object) < age_ms(kept)) kept = std::move(object);
   }
 
   void add_response(const json::object& response) {
-    left_out = std::max(left_out, integer_or(response, "left_out", 0));
+    left_out = std::max(left_out, integer_in(response, "left_out").value_or(0));
     const json::value* objects = response.if_contains("scaled_objects");
     if (objects == nullptr || !objects->is_array()) return;
     for (const json::value& object : objects->get_array()) {

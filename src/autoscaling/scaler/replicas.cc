@@ -5,6 +5,7 @@
 
 #include <algorithm>
 
+#include "base/json_members.h"
 #include "kube/quantity.h"
 #include "kube/trigger.h"
 #include "triggers/formula.h"
@@ -18,48 +19,33 @@ constexpr std::size_t kProblemCharsMax = 500;
 // An HPA that is created later than this after its ScaledObject replaces an earlier one, as after a pause.
 constexpr std::int64_t kFirstHpaWithinMs = 60'000;
 
-const json::object* object_in(const json::object& object, std::string_view key) {
-  const json::value* value = object.if_contains(key);
-  return value == nullptr ? nullptr : value->if_object();
-}
-
-std::string text_in(const json::object& object, std::string_view key) {
-  const json::value* value = object.if_contains(key);
-  const json::string* text = value == nullptr ? nullptr : value->if_string();
-  return text == nullptr ? std::string() : std::string(*text);
-}
-
-std::optional<std::int32_t> count_in(const json::object* object, std::string_view key) {
-  const json::value* value = object == nullptr ? nullptr : object->if_contains(key);
-  const std::int64_t* number = value == nullptr ? nullptr : value->if_int64();
-  if (number == nullptr || *number < 0 || *number > INT32_MAX) return std::nullopt;
+std::optional<std::int32_t> count_in(JsonParent object, std::string_view key) {
+  const auto number = integer_in(object, key);
+  if (!number || *number < 0 || *number > INT32_MAX) return std::nullopt;
   return static_cast<std::int32_t>(*number);
 }
 
 std::optional<std::pair<std::string, std::string>> name_of(const json::object& object) {
   const json::object* metadata = object_in(object, "metadata");
   if (metadata == nullptr) return std::nullopt;
-  return std::pair(text_in(*metadata, "namespace"), text_in(*metadata, "name"));
+  return std::pair<std::string, std::string>(text_in(*metadata, "namespace"), text_in(*metadata, "name"));
 }
 
 std::optional<std::int64_t> created_ms(const json::object& metadata) {
+  const std::string created(text_in(metadata, "creationTimestamp"));
   absl::Time time;
-  if (!absl::ParseTime(absl::RFC3339_full, text_in(metadata, "creationTimestamp"), &time, nullptr)) return std::nullopt;
+  if (!absl::ParseTime(absl::RFC3339_full, created, &time, nullptr)) return std::nullopt;
   return absl::ToUnixMillis(time);
 }
 
 struct Condition {
-  std::string status, reason, message;
+  std::string_view status, reason, message;
 };
 
 Condition condition_of(const json::object* status, std::string_view type) {
-  const json::value* value = status == nullptr ? nullptr : status->if_contains("conditions");
-  const json::array* conditions = value == nullptr ? nullptr : value->if_array();
-  if (conditions == nullptr) return {};
-  for (const json::value& each : *conditions) {
-    const json::object* condition = each.if_object();
-    if (condition != nullptr && text_in(*condition, "type") == type)
-      return {text_in(*condition, "status"), text_in(*condition, "reason"), text_in(*condition, "message")};
+  for (const json::value& condition : items_in(status, "conditions")) {
+    if (text_in(condition, "type") == type)
+      return {text_in(condition, "status"), text_in(condition, "reason"), text_in(condition, "message")};
   }
   return {};
 }
@@ -72,12 +58,12 @@ std::string complaint(std::string_view who, const Condition& condition) {
 // Empty for a metric of KEDA, of pods or resources, or with matchExpressions.
 std::string metric_identity(const json::object& entry) {
   const json::object* source = object_in(entry, entry.contains("external") ? "external" : "object");
-  const json::object* metric = source == nullptr ? nullptr : object_in(*source, "metric");
+  const json::object* metric = object_in(source, "metric");
   if (metric == nullptr) return {};
   const json::object* selector = object_in(*metric, "selector");
   if (selector != nullptr && selector->contains("matchExpressions")) return {};
   std::map<std::string_view, std::string> requirements;
-  if (const json::object* labels = selector == nullptr ? nullptr : object_in(*selector, "matchLabels")) {
+  if (const json::object* labels = object_in(selector, "matchLabels")) {
     if (labels->contains("scaledobject.keda.sh/name")) return {};
     for (const auto& [key, value] : *labels) requirements[key] = text_in(*labels, key);
   }
@@ -111,8 +97,8 @@ std::map<std::string, triggers::Scale> metric_identities(const json::object* spe
 
 // The cluster's own default cannot be read, and is taken to be that of Kubernetes.
 double scale_down_tolerance(const json::object* spec) {
-  const json::object* behavior = spec == nullptr ? nullptr : object_in(*spec, "behavior");
-  const json::object* rules = behavior == nullptr ? nullptr : object_in(*behavior, "scaleDown");
+  const json::object* behavior = object_in(spec, "behavior");
+  const json::object* rules = object_in(behavior, "scaleDown");
   if (rules == nullptr) return scaling::kDefaultHpaTolerance;
   const auto quantity = kube::parse_quantity(text_in(*rules, "tolerance"));
   return quantity ? quantity->value : scaling::kDefaultHpaTolerance;
@@ -120,9 +106,7 @@ double scale_down_tolerance(const json::object* spec) {
 
 std::vector<const json::object*> objects_in(const json::object* parent, std::string_view key) {
   std::vector<const json::object*> objects;
-  const json::value* items = parent == nullptr ? nullptr : parent->if_contains(key);
-  if (items == nullptr || !items->is_array()) return objects;
-  for (const json::value& item : items->get_array()) {
+  for (const json::value& item : items_in(parent, key)) {
     if (item.is_object()) objects.push_back(&item.get_object());
   }
   return objects;
@@ -152,9 +136,9 @@ bool is_own_address(std::string_view address, std::string_view own) {
 // The formula as text, and its threshold.
 std::pair<std::string, std::optional<std::int64_t>> formula_of(const json::object& spec) {
   const json::object* advanced = object_in(spec, "advanced");
-  const json::object* modifiers = advanced == nullptr ? nullptr : object_in(*advanced, "scalingModifiers");
+  const json::object* modifiers = object_in(advanced, "scalingModifiers");
   if (modifiers == nullptr || text_in(*modifiers, "formula").empty()) return {};
-  const std::string formula = text_in(*modifiers, "formula"), target = text_in(*modifiers, "target");
+  const std::string_view formula = text_in(*modifiers, "formula"), target = text_in(*modifiers, "target");
   return {fmt::format("({}) / {}", formula, target).substr(0, kProblemCharsMax),
           triggers::formula_threshold(formula, target)};
 }
@@ -186,10 +170,10 @@ void Replicas::put_scaled_object(const json::object& object) {
   const json::object* spec = object_in(object, "spec");
   const json::object* status = object_in(object, "status");
   const json::object& metadata = *object_in(object, "metadata");
-  to.identity = {text_in(metadata, "uid"), count_in(&metadata, "generation").value_or(0)};
+  to.identity = {std::string(text_in(metadata, "uid")), count_in(&metadata, "generation").value_or(0)};
   if (spec != nullptr) {  // with the defaults of KEDA's ScaledObjectSpec
     if (const json::object* target = object_in(*spec, "scaleTargetRef")) {
-      const std::string kind = text_in(*target, "kind");
+      const std::string_view kind = text_in(*target, "kind");
       to.target = fmt::format("{}/{}", kind.empty() ? "Deployment" : kind, text_in(*target, "name"));
     }
     to.min = count_in(spec, "minReplicaCount").value_or(0);
@@ -260,8 +244,9 @@ void Replicas::report_resize(const json::object& metadata, const Hpa& before, co
   for (const json::value& each : owners->get_array()) {
     const json::object* owner = each.if_object();
     if (owner == nullptr || text_in(*owner, "kind") != "ScaledObject") continue;
-    on_resize_({text_in(metadata, "namespace"), text_in(*owner, "name"), text_in(*owner, "uid"), *from, *after.size,
-                after.limit, text_in(metadata, "resourceVersion")});
+    on_resize_({std::string(text_in(metadata, "namespace")), std::string(text_in(*owner, "name")),
+                std::string(text_in(*owner, "uid")), *from, *after.size, after.limit,
+                std::string(text_in(metadata, "resourceVersion"))});
   }
 }
 

@@ -3,6 +3,7 @@
 #include <boost/json/array.hpp>
 #include <boost/json/value.hpp>
 
+#include "base/json_members.h"
 #include "kube_api/client.h"
 #include "scaler/arithmetic.h"
 #include "scaler/silence.h"
@@ -12,11 +13,6 @@ namespace gantry::scaler {
 namespace {
 
 namespace json = boost::json;
-
-template <class T>
-json::value or_null(const std::optional<T>& value) {
-  return value ? json::value(*value) : json::value(nullptr);
-}
 
 json::value instant(std::int64_t at_ms) { return at_ms == 0 ? json::value(nullptr) : json::value(at_ms); }
 
@@ -122,11 +118,6 @@ json::array history_of(const TriggerRecord& record) {
   return history;
 }
 
-std::optional<double> number_at(const json::object& object, std::string_view key) {
-  const json::value* value = object.if_contains(key);
-  return value != nullptr && value->is_number() ? std::optional(value->to_number<double>()) : std::nullopt;
-}
-
 // Replicas of an earlier release send no `lag`, and their rows lack what the dashboard needs.
 void add_peer_rows(const json::object& response, std::int64_t now_ms, std::vector<ListRow>& rows) {
   const json::value* triggers = response.if_contains("triggers");
@@ -134,20 +125,20 @@ void add_peer_rows(const json::object& response, std::int64_t now_ms, std::vecto
   for (const json::value& item : triggers->get_array()) {
     const json::object* trigger = item.if_object();
     if (trigger == nullptr || !trigger->contains("lag")) continue;
-    const auto text = [&](std::string_view key) { return kube_api::text_of(*trigger, key); };
+    const auto text = [&](std::string_view key) { return text_in(*trigger, key); };
     const auto holds = [&](std::string_view key) { return trigger->contains(key) && trigger->at(key) == true; };
     ListRow row{text("namespace"), text("name"), text("id"), text("error")};
     row.state = parse_state(text("state")).value_or(TriggerState::not_asked);
     row.late = holds("late");
     row.observed = holds("observed");
-    row.lag = number_at(*trigger, "lag");
-    row.lag_seconds = number_at(*trigger, "lag_seconds");
-    if (const json::object* delay = kube_api::object_of(*trigger, "delay"); delay != nullptr) {
-      if (const auto wait_s = number_at(*delay, "wait_s"))
-        row.wait_ratio = *wait_s / std::max(1.0, number_at(*delay, "target_s").value_or(1));
+    row.lag = real_in(*trigger, "lag");
+    row.lag_seconds = real_in(*trigger, "lag_seconds");
+    if (const json::object* delay = object_in(*trigger, "delay"); delay != nullptr) {
+      if (const auto wait_s = real_in(*delay, "wait_s"))
+        row.wait_ratio = *wait_s / std::max(1.0, real_in(*delay, "target_s").value_or(1));
     }
     // The clocks of two nodes can differ.
-    const double age_ms = number_at(response, "now_ms").value_or(0) - number_at(*trigger, "asked_at_ms").value_or(0);
+    const double age_ms = real_in(response, "now_ms").value_or(0) - real_in(*trigger, "asked_at_ms").value_or(0);
     row.asked_at_ms = now_ms - static_cast<std::int64_t>(std::clamp(age_ms, 0.0, static_cast<double>(now_ms)));
     row.json = trigger;
     rows.push_back(row);

@@ -4,6 +4,7 @@
 #include <boost/json/parse.hpp>
 #include <cmath>
 
+#include "base/json_members.h"
 #include "prometheus/text_reader.h"
 
 namespace gantry::source_prometheus {
@@ -13,23 +14,16 @@ namespace json = boost::json;
 
 constexpr std::size_t kQuotedErrorBytesMax = 300;
 
-// The string at a JSON pointer; empty when there is none.
-std::string string_at(const json::value& document, std::string_view pointer) {
-  boost::system::error_code missing;
-  const json::value* value = document.find_pointer(pointer, missing);
-  return value != nullptr && value->is_string() ? std::string(value->get_string()) : std::string();
-}
-
 std::unexpected<Error> query_failure(int status, const json::value& document, FailureAdvice advice) {
   if (status == 401 || status == 403) {
     return fail(Errc::unauthenticated, "HTTP status {}: {}", status, advice.for_login);
   }
   // The HTTP client removes secrets only from responses that are not 2xx, so no other is quoted.
-  if (status / 100 == 2 || string_at(document, "/errorType").empty()) {
+  if (status / 100 == 2 || json_string(value_at(document, "/errorType")).empty()) {
     return fail(Errc::unavailable, "HTTP status {} without a query result{}{}", status,
                 advice.for_address.empty() ? "" : ": ", advice.for_address);
   }
-  std::string reason = string_at(document, "/error").substr(0, kQuotedErrorBytesMax);
+  std::string reason(json_string(value_at(document, "/error")).substr(0, kQuotedErrorBytesMax));
   std::ranges::replace_if(reason, [](char c) { return c < ' ' || c > '~'; }, ' ');
   return fail(Errc::unavailable, "the query failed: {}", reason);
 }
@@ -40,7 +34,7 @@ Result<json::value> parse_query_response(int status, std::string_view body, Fail
   boost::system::error_code invalid;
   json::value document = json::parse(body, invalid);
   const json::value* result = document.find_pointer("/data/result", invalid);
-  if (status / 100 != 2 || string_at(document, "/status") != "success" || result == nullptr || !result->is_array()) {
+  if (status / 100 != 2 || json_string(value_at(document, "/status")) != "success" || result == nullptr || !result->is_array()) {
     return query_failure(status, document, advice);
   }
   return document;
@@ -51,7 +45,7 @@ Result<std::optional<double>> parse_query_result(int status, std::string_view bo
   if (!response) return std::unexpected(response.error());
   const json::value& document = *response;
   const json::value* result = &document.at_pointer("/data/result");
-  const std::string type = string_at(document, "/data/resultType");
+  const std::string type(json_string(value_at(document, "/data/resultType")));
   if (type == "vector") {
     const std::size_t series = result->get_array().size();
     if (series == 0) return std::nullopt;
@@ -62,7 +56,7 @@ Result<std::optional<double>> parse_query_result(int status, std::string_view bo
   } else if (type != "scalar") {
     return fail(Errc::invalid_argument, "the query must return an instant vector or a scalar");
   }
-  const auto value = prometheus::parse_sample_value(string_at(*result, type == "vector" ? "/0/value/1" : "/1"));
+  const auto value = prometheus::parse_sample_value(json_string(value_at(*result, type == "vector" ? "/0/value/1" : "/1")));
   if (!value) return fail(Errc::corrupt, "the query's result is not a number");
   return value;
 }
@@ -101,7 +95,7 @@ void note_partial_response(const Options& options, std::string_view body, trigge
   const json::value document = json::parse(body, invalid);
   const json::value* partial = document.find_pointer("/isPartial", invalid);
   if (partial == nullptr || *partial != true) {
-    const std::string warning = string_at(document, "/warnings/0").substr(0, kQuotedErrorBytesMax);
+    const std::string warning(json_string(value_at(document, "/warnings/0")).substr(0, kQuotedErrorBytesMax));
     if (!warning.empty())
       read.notice = fmt::format("the value may be too low, because the server warns: {:?}", warning);
   } else if (options.ignore_null_values) {

@@ -4,6 +4,8 @@
 
 #include <boost/json/value.hpp>
 
+#include "base/json_members.h"
+
 namespace gantry::triggers {
 
 using scaling::DelayStatus;
@@ -49,7 +51,6 @@ std::string delay_measurements(const DelayStatus& status) {
 }
 
 boost::json::object delay_json(const DelayStatus& status) {
-  const auto or_null = [](const auto& value) { return value ? boost::json::value(*value) : boost::json::value(); };
   return {{"target_s", status.target_s},
           {"wait_s", or_null(status.wait_s)},
           {"late_ratio", or_null(status.late_share)},

@@ -4,6 +4,7 @@
 #include <span>
 #include <utility>
 
+#include "base/json_members.h"
 #include "wire/fastjson.h"
 
 namespace gantry::authorization {
@@ -12,20 +13,6 @@ namespace {
 namespace json = boost::json;
 
 constexpr std::int16_t kBroker5_4_0 = 493;
-
-const json::value* member_of(const json::value& object, std::string_view name) {
-  const json::value* member = object.is_object() ? object.get_object().if_contains(name) : nullptr;
-  return member == nullptr || member->is_null() ? nullptr : member;
-}
-
-std::string_view text_of(const json::value* value) {
-  return value != nullptr && value->is_string() ? std::string_view(value->get_string()) : std::string_view();
-}
-
-std::span<const json::value> elements_of(const json::value* value) {
-  if (value == nullptr || !value->is_array()) return {};
-  return {value->get_array().data(), value->get_array().size()};
-}
 
 // A broker sends no body for an empty list, or for what it does not have.
 Result<json::value> parse_response(std::string_view text, json::kind kind, std::string_view what) {
@@ -36,18 +23,18 @@ Result<json::value> parse_response(std::string_view text, json::kind kind, std::
               kind == json::kind::array ? "array" : "object");
 }
 
-bool is_super_user(const json::value& user) { return text_of(member_of(user, "userType")) == "Super"; }
+bool is_super_user(const json::value& user) { return text_in(user, "userType") == "Super"; }
 
 std::optional<PolicyEntry> parse_entry(const json::value& stored) {
-  auto entry = PolicyEntry::of_resource(text_of(member_of(stored, "resource")));
+  auto entry = PolicyEntry::of_resource(text_in(stored, "resource"));
   if (!entry) return std::nullopt;
-  entry->allows = text_of(member_of(stored, "decision")) == "Allow";
-  for (const json::value& action : elements_of(member_of(stored, "actions")))
-    entry->actions |= action_named(text_of(&action));
-  const auto sources = elements_of(member_of(stored, "sourceIps"));
+  entry->allows = text_in(stored, "decision") == "Allow";
+  for (const json::value& action : items_in(stored, "actions"))
+    entry->actions |= action_named(json_string(action));
+  const json::array& sources = items_in(stored, "sourceIps");
   if (!sources.empty()) entry->sources.emplace();
   for (const json::value& source : sources) {
-    if (const auto range = AddressRange::parse(text_of(&source))) {
+    if (const auto range = AddressRange::parse(json_string(source))) {
       entry->sources->push_back(*range);
     } else if (!entry->allows) {  // It may mean any caller.
       entry->sources.reset();
@@ -60,9 +47,9 @@ std::optional<PolicyEntry> parse_entry(const json::value& stored) {
 // Brokers use only the first policy of each type.
 std::vector<PolicyEntry> parse_entries(const json::value& acl, std::string_view type) {
   std::vector<PolicyEntry> entries;
-  for (const json::value& policy : elements_of(member_of(acl, "policies"))) {
-    if (text_of(member_of(policy, "policyType")) != type) continue;
-    for (const json::value& stored : elements_of(member_of(policy, "entries"))) {
+  for (const json::value& policy : items_in(acl, "policies")) {
+    if (text_in(policy, "policyType") != type) continue;
+    for (const json::value& stored : items_in(policy, "entries")) {
       if (auto entry = parse_entry(stored)) entries.push_back(std::move(*entry));
     }
     break;
@@ -76,8 +63,9 @@ Result<UserNames> parse_user_names(std::string_view text) {
   const auto users = parse_response(text, json::kind::array, "the list of users");
   if (!users) return std::unexpected(users.error());
   UserNames names;
-  for (const json::value& user : elements_of(&*users)) {
-    if (const auto name = text_of(member_of(user, "username")); !name.empty()) names.emplace(name, is_super_user(user));
+  if (!users->is_array()) return names;
+  for (const json::value& user : users->get_array()) {
+    if (const auto name = text_in(user, "username"); !name.empty()) names.emplace(name, is_super_user(user));
   }
   return names;
 }
@@ -87,11 +75,11 @@ Result<StoredUser> parse_user(const UserText& text) {
   if (!user) return std::unexpected(user.error());
   const auto acl = parse_response(text.policy, json::kind::object, "the user's policy");
   if (!acl) return std::unexpected(acl.error());
-  const json::value* status = member_of(*user, "userStatus");
+  const json::value& status = member_in(*user, "userStatus");
   return StoredUser{
-      .secret = std::string(text_of(member_of(*user, "password"))),
+      .secret = std::string(text_in(*user, "password")),
       .is_super = is_super_user(*user),
-      .is_disabled = status != nullptr && text_of(status) != "enable",
+      .is_disabled = !status.is_null() && json_string(status) != "enable",
       .policy = std::make_shared<const Policy>(parse_entries(*acl, "Custom"), parse_entries(*acl, "Default"),
                                                text.cluster, text.broker_version < kBroker5_4_0)};
 }

@@ -8,6 +8,7 @@
 #include <string_view>
 #include <utility>
 
+#include "base/json_members.h"
 #include "base/json_text.h"
 #include "rocketmq/proxy_mark.h"
 #include "wire/bodies/topic.h"
@@ -33,19 +34,13 @@ struct Claim {
 };
 using ClaimsByBroker = std::map<std::string, std::vector<Claim>>;
 
-std::string_view text_member(const json::object& object, std::string_view name) {
-  const json::value* value = object.if_contains(name);
-  return value != nullptr && value->is_string() ? std::string_view(value->get_string()) : std::string_view();
-}
-
 std::int64_t number_member(const json::object& object, std::string_view name) {
-  const json::value* value = object.if_contains(name);
-  return value != nullptr && value->is_int64() ? value->get_int64() : 0;
+  return integer_in(object, name).value_or(0);
 }
 
 std::string_view claimed_master(const Claim& claim) {
   const json::value* addresses = claim.entry->if_contains("brokerAddrs");
-  return addresses != nullptr && addresses->is_object() ? text_member(addresses->get_object(), "0") : "";
+  return addresses != nullptr && addresses->is_object() ? text_in(addresses->get_object(), "0") : "";
 }
 
 // Proxies can be listed in place of name servers. Apache's has no mark, but names its own port as the master's.
@@ -61,7 +56,7 @@ ClaimsByBroker claims_in(const std::vector<Listing>& listings, std::string_view 
   for (const Listing& listing : listings) {
     const auto add = [&](const json::value& value) {
       const json::object* entry = value.if_object();
-      if (entry != nullptr) claims[std::string(text_member(*entry, "brokerName"))].push_back({&listing, entry});
+      if (entry != nullptr) claims[std::string(text_in(*entry, "brokerName"))].push_back({&listing, entry});
     };
     const json::value* entries = listing.body.if_contains(member);
     if (entries == nullptr) continue;

@@ -6,6 +6,7 @@
 #include <boost/json/value.hpp>
 #include <map>
 
+#include "base/json_members.h"
 #include "base/json_text.h"
 #include "timeseries/cells.h"
 #include "timeseries/formats.h"
@@ -39,13 +40,6 @@ Result<void> check_json_size(std::string_view text) {
   return {};
 }
 
-// Null when there is no such member.
-const json::value& member(const json::value& value, std::string_view key) {
-  static const json::value null;
-  const json::value* found = value.is_object() ? value.get_object().if_contains(key) : nullptr;
-  return found != nullptr ? *found : null;
-}
-
 std::optional<double> number_in(const json::value& value) {
   if (value.is_number()) return value.to_number<double>();
   return value.is_string() ? parse_plain_number(value.get_string()) : std::nullopt;
@@ -66,7 +60,7 @@ std::optional<bool> matches_selector(const json::value& labels, const std::strin
       R"re(\s*(\w+)\s*(=~|!~|!=|=)\s*(?:"((?:[^"\\]|\\.)*)"|'([^']*)'|([^\s,}"']+))\s*[,}]?\s*)re");
   static const RE2 escape(R"(\\(.))");
   const auto label = [&](std::string_view name) {
-    const json::string* value = member(labels, name).if_string();
+    const json::string* value = member_in(labels, name).if_string();
     return value != nullptr ? std::string(*value) : std::string();
   };
   re2::StringPiece rest(selector);
@@ -85,7 +79,7 @@ std::optional<bool> matches_selector(const json::value& labels, const std::strin
 
 std::string selector_of(const json::value& series) {
   std::string text;
-  if (const json::object* labels = member(series, "metric").if_object()) {
+  if (const json::object* labels = member_in(series, "metric").if_object()) {
     for (const auto& [name, value] : *labels)
       text += fmt::format("{}{}={}", text.empty() ? "" : ",", quote_cell(name).substr(1, quote_cell(name).size() - 2),
                           json_text(value));
@@ -97,7 +91,7 @@ Result<std::vector<const json::value*>> select_series(const json::array& result,
   if (result.empty()) return fail(Errc::invalid_argument, "the query matched no series");
   std::vector<const json::value*> matches;
   for (const json::value& series : result) {
-    const json::value& labels = member(series, "metric");
+    const json::value& labels = member_in(series, "metric");
     if (matches_selector(labels, options.column).value_or(json_text(labels).contains(options.column)))
       matches.push_back(&series);
   }
@@ -108,13 +102,13 @@ Result<std::vector<const json::value*>> select_series(const json::array& result,
 }
 
 Result<RawSeries> read_range_series(const json::value& series, const ReadOptions& options) {
-  const json::string* label = member(member(series, "metric"), "__name__").if_string();
+  const json::string* label = member_in(member_in(series, "metric"), "__name__").if_string();
   const std::string name = label != nullptr ? std::string(*label) : "";
   Unit unit = unit_of_name(name);
   if (unit.kind == Unit::Kind::per_row && name.ends_with("_count")) unit.kind = Unit::Kind::counter;
   if (options.quantity == Quantity::lag && (name.ends_with("_total") || name.ends_with("_offset")))
     return fail(Errc::invalid_argument, "{} is a counter, not a lag", quote_cell(name));
-  const json::array* values = member(series, "values").if_array();
+  const json::array* values = member_in(series, "values").if_array();
   if (values == nullptr) return fail(Errc::invalid_argument, "expected a range result; use /api/v1/query_range");
   std::vector<RawPoint> points;
   for (const json::value& pair : *values) {
@@ -149,8 +143,8 @@ Unit cloudwatch_unit(std::string label) {
 }
 
 Result<RawSeries> read_cloudwatch_series(const json::value& result, const ReadOptions& options) {
-  const json::array* times = member(result, "Timestamps").if_array();
-  const json::array* values = member(result, "Values").if_array();
+  const json::array* times = member_in(result, "Timestamps").if_array();
+  const json::array* values = member_in(result, "Values").if_array();
   if (times == nullptr || values == nullptr || times->size() != values->size())
     return fail(Errc::invalid_argument, "expected as many Timestamps as Values in each of MetricDataResults");
   Column cells;
@@ -165,7 +159,7 @@ Result<RawSeries> read_cloudwatch_series(const json::value& result, const ReadOp
     if (!point) return std::unexpected(point.error());
     points.push_back(*point);
   }
-  const json::string* label = member(result, "Label").if_string();
+  const json::string* label = member_in(result, "Label").if_string();
   const std::string name = label != nullptr ? std::string(*label) : "";
   return RawSeries{std::move(points), parse_unit(options.unit).value_or(cloudwatch_unit(name)), name, true};
 }
@@ -174,8 +168,8 @@ Result<RawSeries> read_cloudwatch_series(const json::value& result, const ReadOp
 Result<std::vector<RawSeries>> read_cloudwatch(const json::array& results, const ReadOptions& options) {
   std::map<std::string, RawSeries> by_query;
   for (const json::value& result : results) {
-    const json::value &id = member(result, "Id"), &label = member(result, "Label"),
-                      &status = member(result, "StatusCode");
+    const json::value &id = member_in(result, "Id"), &label = member_in(result, "Label"),
+                      &status = member_in(result, "StatusCode");
     if (!options.column.empty() && id != options.column.c_str() && label != options.column.c_str()) continue;
     if (status == "InternalError" || status == "Forbidden")
       return fail(Errc::invalid_argument, "the query {:.100} failed: {}", json_text(id), json_text(status));
@@ -198,8 +192,8 @@ Result<std::vector<RawSeries>> read_cloudwatch(const json::array& results, const
 Result<std::vector<RawPoint>> read_up_report(const json::array& samples, Quantity quantity) {
   std::vector<RawPoint> points;
   for (const json::value& sample : samples) {
-    const auto point = json_point(points.size() + 1, member(sample, "t_s"),
-                                  member(sample, quantity == Quantity::lag ? "lag" : "incoming"));
+    const auto point = json_point(points.size() + 1, member_in(sample, "t_s"),
+                                  member_in(sample, quantity == Quantity::lag ? "lag" : "incoming"));
     if (!point) return std::unexpected(point.error());
     points.push_back(*point);
   }
@@ -228,17 +222,17 @@ Result<std::vector<RawSeries>> read_json_series(std::string_view text, const Rea
                 std::ranges::count(text.substr(0, parsed), '\n') + 1, error.message());
   }
   const json::value root = parser.release();
-  if (const json::array* samples = member(root, "samples").if_array()) {
+  if (const json::array* samples = member_in(root, "samples").if_array()) {
     auto points = read_up_report(*samples, options.quantity);
     if (!points) return std::unexpected(points.error());
     return std::vector<RawSeries>{{std::move(*points), *parse_unit("per-second")}};
   }
-  if (const json::array* results = member(root, "MetricDataResults").if_array())
+  if (const json::array* results = member_in(root, "MetricDataResults").if_array())
     return read_cloudwatch(*results, options);
-  if (member(root, "status") == "error")
-    return fail(Errc::invalid_argument, "the query failed: {:.200}", json_text(member(root, "error")));
+  if (member_in(root, "status") == "error")
+    return fail(Errc::invalid_argument, "the query failed: {:.200}", json_text(member_in(root, "error")));
   // The HTTP response, its `data` member, or the output of promtool.
-  for (const json::value* result : {&member(member(root, "data"), "result"), &member(root, "result"), &root}) {
+  for (const json::value* result : {&member_in(member_in(root, "data"), "result"), &member_in(root, "result"), &root}) {
     if (result->is_array()) return read_range_result(result->get_array(), options);
   }
   return fail(Errc::invalid_argument,

@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <boost/json/serialize.hpp>
 
+#include "base/json_members.h"
 #include "controller/elections/planned_switches.h"
 #include "wire/gantry_codes.h"
 
@@ -26,7 +27,6 @@ asio::awaitable<Result<json::value>> request_election(ClientPtr client, std::str
   auto elected = co_await client->elect_master(std::move(header));
   if (!elected) co_return std::unexpected(elected.error().error);
   const auto& master = elected->master;
-  const auto or_null = [](const auto& value) { return value ? json::value(*value) : json::value(nullptr); };
   json::object result{{"changed", elected->changed},
                       {"master_id", or_null(master.master_broker_id)},
                       {"master_address", or_null(master.master_address)},

@@ -7,6 +7,7 @@
 #include <thread>
 
 #include "base/escape.h"
+#include "base/json_members.h"
 #include "cli/commands/declarations.h"
 #include "cli/connection.h"
 #include "cli/kafka_group.h"
@@ -52,8 +53,6 @@ std::set<std::string> split_topics(const std::string& list) {
   for (const auto item : std::views::split(list, ',')) topics.emplace(item.begin(), item.end());
   return topics;
 }
-
-json::value or_null(std::optional<std::int64_t> value) { return value ? json::value(*value) : json::value(nullptr); }
 
 json::object to_json(const lag::LagReading& reading, bool delayed) {
   json::array queues;

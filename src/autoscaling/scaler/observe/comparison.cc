@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <boost/json/value.hpp>
 
+#include "base/json_members.h"
 #include "base/words.h"
 
 namespace gantry::scaler {
@@ -82,7 +83,6 @@ std::string comparison_text(const Comparison& comparison) {
 
 boost::json::object comparison_json(const Comparison& comparison) {
   using boost::json::value;
-  const auto or_null = [](const auto& number) { return number ? value(*number) : value(); };
   const auto side = [&](const Comparison::Side& now, const ObservedTotals::Side& total, bool has_waits) {
     has_waits = has_waits && comparison.totals.seconds > 0;
     return boost::json::object{

@@ -2,6 +2,7 @@
 
 #include <fmt/ranges.h>
 
+#include "base/json_members.h"
 #include "triggers/member_reports.h"
 
 namespace gantry::scaler {
@@ -143,7 +144,7 @@ void Observer::take_over(const boost::json::object& from) {
   const ObservedTotals totals = read_totals(from);
   if (totals.seconds <= taken_over_.seconds) return;
   taken_over_ = totals;
-  const boost::json::object* model = kube_api::object_of(from, "model");
+  const boost::json::object* model = object_in(from, "model");
   if (auto checkpoint = model != nullptr ? read_checkpoint(*model) : std::nullopt)
     prediction_.take_over(std::move(*checkpoint));
 }

@@ -1,5 +1,6 @@
 #include "scaler/observe/observers.h"
 
+#include "base/json_members.h"
 #include "prometheus/text_writer.h"
 #include "scaler/peers.h"
 
@@ -18,7 +19,7 @@ boost::asio::awaitable<void> Observers::begin(std::optional<net::Endpoint> peers
   for (Observer& observer : observers_) {
     const std::string fingerprint = observer.observed().fingerprint();
     for (const auto& response : responses) {
-      const boost::json::object* from = response ? kube_api::object_of(*response, fingerprint) : nullptr;
+      const boost::json::object* from = response ? object_in(*response, fingerprint) : nullptr;
       if (from != nullptr) observer.take_over(*from);
     }
     scope_.spawn("the observer of " + observer.observed().object.metadata.name,

@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <cstdlib>
 
+#include "base/json_members.h"
 #include "base/json_text.h"
 #include "http/percent_encoding.h"
 #include "rocketmq/identity.h"
@@ -80,8 +81,8 @@ void StateStore::stop() {
 void StateStore::load(const boost::json::object& config_map) {
   is_listed_ = true;
   triggers::GuardRecords::Stored stored;
-  if (const boost::json::object* data = kube_api::object_of(config_map, "data")) {
-    for (const auto& entry : *data) stored.emplace(entry.key(), kube_api::text_of(*data, entry.key()));
+  if (const boost::json::object* data = object_in(config_map, "data")) {
+    for (const auto& entry : *data) stored.emplace(entry.key(), text_in(*data, entry.key()));
   }
   const auto ignored = records_->load(std::move(stored), rocketmq::unix_now_ms());
   if (ignored.empty() || !read_log_limit_.admit()) return;

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <ranges>
 
+#include "base/json_members.h"
 #include "base/letter_case.h"
 #include "controller/status/set_json.h"
 #include "replication/explanation.h"
@@ -31,11 +32,6 @@ bool matches(const SetView& view, const SetQuery& query) {
   if (query.search.empty() || named(view, query.search)) return true;
   return std::ranges::any_of(view.set.members,
                              [&](const auto& member) { return contains_in_any_case(member.address, query.search); });
-}
-
-template <class T>
-json::value or_null(const std::optional<T>& value) {
-  return value ? json::value(*value) : json::value(nullptr);
 }
 
 std::int64_t changed_at_ms(const SetView& view) {

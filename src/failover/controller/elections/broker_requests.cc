@@ -4,6 +4,7 @@
 #include <boost/json/value.hpp>
 #include <utility>
 
+#include "base/json_members.h"
 #include "controller/metadata/broker_call.h"
 #include "wire/bodies/controller.h"
 #include "wire/codes.h"
@@ -25,16 +26,6 @@ wire::Command notice_of(const replication::ReplicaSet& set, std::optional<std::i
   wire::encode_header(header, notice.fields);
   notice.body = wire::encode_body(wire::SyncStateSet{set.sync_state_set, set.sync_state_set_epoch});
   return notice;
-}
-
-std::optional<std::int64_t> integer_member(const boost::json::value& object, std::string_view name) {
-  const boost::json::value* value = object.is_object() ? object.get_object().if_contains(name) : nullptr;
-  return value != nullptr && value->is_int64() ? std::optional(value->get_int64()) : std::nullopt;
-}
-
-bool is_member_true(const boost::json::value& object, std::string_view name) {
-  const boost::json::value* value = object.is_object() ? object.get_object().if_contains(name) : nullptr;
-  return value != nullptr && value->is_bool() && value->get_bool();
 }
 
 }  // namespace
@@ -95,7 +86,7 @@ std::optional<BrokerSettings> settings_in(const Result<wire::Command>& response)
 std::optional<LogEnd> log_end_of(const Result<wire::Command>& response) {
   if (!succeeded(response)) return std::nullopt;
   const auto body = wire::parse_fastjson(response->body);
-  const auto offset = body ? integer_member(*body, "maxOffset") : std::nullopt;
+  const auto offset = body ? integer_in(*body, "maxOffset") : std::nullopt;
   if (!offset) return std::nullopt;
   LogEnd end{.offset = *offset};
   const boost::json::object& cache = body->get_object();
@@ -103,7 +94,7 @@ std::optional<LogEnd> log_end_of(const Result<wire::Command>& response) {
     end.broker_name = name->get_string();
   if (const auto* epochs = cache.if_contains("epochList"); epochs != nullptr && epochs->is_array()) {
     for (const boost::json::value& entry : epochs->get_array()) {
-      const std::int64_t epoch = integer_member(entry, "epoch").value_or(-1);
+      const std::int64_t epoch = integer_in(entry, "epoch").value_or(-1);
       if (std::in_range<std::int32_t>(epoch)) end.epoch = std::max(end.epoch, static_cast<std::int32_t>(epoch));
     }
   }
@@ -113,13 +104,13 @@ std::optional<LogEnd> log_end_of(const Result<wire::Command>& response) {
 std::optional<ReplicationStatus> replication_status_of(const Result<wire::Command>& response) {
   if (!succeeded(response)) return std::nullopt;
   const auto body = wire::parse_fastjson(response->body);
-  if (!body || !is_member_true(*body, "master")) return std::nullopt;
-  const auto slaves = integer_member(*body, "inSyncSlaveNums");
+  if (!body || member_in(*body, "master") != true) return std::nullopt;
+  const auto slaves = integer_in(*body, "inSyncSlaveNums");
   if (!slaves || !std::in_range<std::int32_t>(*slaves)) return std::nullopt;
   ReplicationStatus status{.awaited = *slaves + 1, .connected = 1};
   if (const auto* list = body->get_object().if_contains("haConnectionInfo"); list != nullptr && list->is_array()) {
     status.connected += std::ranges::count_if(list->get_array(), [](const boost::json::value& connection) {
-      return is_member_true(connection, "inSync") && integer_member(connection, "slaveAckOffset").value_or(-1) >= 0;
+      return member_in(connection, "inSync") == true && integer_in(connection, "slaveAckOffset").value_or(-1) >= 0;
     });
   }
   return status;

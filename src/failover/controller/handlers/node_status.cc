@@ -2,6 +2,7 @@
 #include <boost/json/serialize.hpp>
 #include <boost/json/value.hpp>
 
+#include "base/json_members.h"
 #include "controller/config/config.h"
 #include "controller/forwarding/directory.h"
 #include "controller/config/exposure.h"
@@ -13,10 +14,6 @@ namespace gantry::controller {
 namespace {
 
 namespace json = boost::json;
-
-json::value or_null(const std::optional<raft::Index>& value) {
-  return value ? json::value(*value) : json::value(nullptr);
-}
 
 json::object to_json(const raft::GroupStatus& status, const ControllerContext& controller) {
   const auto of_the_log = [&](std::uint64_t number) {  // without a group there is none

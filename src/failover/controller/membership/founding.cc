@@ -7,6 +7,7 @@
 #include <boost/json/value.hpp>
 #include <utility>
 
+#include "base/json_members.h"
 #include "wire/codes.h"
 #include "wire/gantry_codes.h"
 
@@ -125,11 +126,6 @@ std::string peer_identity_body(const Config& config, const Identity& identity, c
 
 namespace {
 
-std::string text_of(const json::object& object, std::string_view name) {
-  const json::value* value = object.if_contains(name);
-  return value && value->is_string() ? std::string(value->get_string()) : std::string();
-}
-
 // What is missing or odd is left out: a member that cannot be read is not ours.
 raft::Members members_of(const json::value& list) {
   raft::Members members;
@@ -141,8 +137,8 @@ raft::Members members_of(const json::value& list) {
     const auto number = id ? id->to_number<std::uint64_t>(not_a_number) : 0;
     if (number == 0 || not_a_number) continue;
     const json::value* voter = object->if_contains("voter");
-    members.list.push_back({number, text_of(*object, "address"), voter && voter->is_bool() && voter->get_bool(),
-                            text_of(*object, "name"), text_of(*object, "token")});
+    members.list.push_back({number, std::string(text_in(*object, "address")), voter && voter->is_bool() && voter->get_bool(),
+                            std::string(text_in(*object, "name")), std::string(text_in(*object, "token"))});
   }
   return members;
 }
@@ -164,9 +160,9 @@ Result<PeerIdentity> parse_peer_identity(std::string_view body) {
   return PeerIdentity{std::string(group->get_string()),
                       std::string(peers->get_string()),
                       std::move(*parsed),
-                      text_of(*object, "name"),
+                      std::string(text_in(*object, "name")),
                       members ? members_of(*members) : raft::Members{},
-                      {text_of(*object, "instance"), text_of(*object, "where")}};
+                      {std::string(text_in(*object, "instance")), std::string(text_in(*object, "where"))}};
 }
 
 }  // namespace gantry::controller

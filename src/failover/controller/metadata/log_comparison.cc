@@ -6,6 +6,7 @@
 #include <utility>
 #include <vector>
 
+#include "base/json_members.h"
 #include "controller/metadata/metadata_transfer.h"
 #include "wire/codes.h"
 #include "wire/fastjson.h"
@@ -16,23 +17,15 @@ namespace {
 
 constexpr std::size_t kComparedEpochsMax = 3;
 
-std::optional<std::int64_t> number_at(const boost::json::value& root, std::string_view pointer) {
-  boost::system::error_code missing;
-  const boost::json::value* value = root.find_pointer(pointer, missing);
-  return value != nullptr && value->is_int64() ? std::optional(value->get_int64()) : std::nullopt;
-}
-
 // From the response to GET_BROKER_EPOCH_CACHE.
 std::vector<std::int64_t> last_epoch_starts(const Result<wire::Command>& response) {
   if (!succeeded(response)) return {};
   const boost::json::value cache = wire::parse_fastjson(response->body).value_or(boost::json::value());
-  const boost::json::value* epochs = cache.is_object() ? cache.get_object().if_contains("epochList") : nullptr;
-  if (epochs == nullptr || !epochs->is_array()) return {};
   std::set<std::int64_t> starts;
-  for (const boost::json::value& epoch : epochs->get_array()) {
-    const auto start = number_at(epoch, "/startOffset");
+  for (const boost::json::value& epoch : items_in(cache, "epochList")) {
+    const auto start = integer_in(epoch, "startOffset");
     // For offset 0, a broker returns the first message that it still has.
-    if (start > 0 && start < number_at(cache, "/maxOffset")) starts.insert(*start);
+    if (start > 0 && start < integer_in(cache, "maxOffset")) starts.insert(*start);
   }
   while (starts.size() > kComparedEpochsMax) starts.erase(starts.begin());
   return {starts.begin(), starts.end()};

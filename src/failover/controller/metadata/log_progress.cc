@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <boost/json/value.hpp>
 
+#include "base/json_members.h"
 #include "base/parse_number.h"
 #include "controller/metadata/broker_call.h"
 #include "wire/fastjson.h"
@@ -12,13 +13,6 @@
 namespace gantry::controller {
 
 namespace {
-
-// Null if there is none.
-boost::json::value value_at(const boost::json::value& root, std::string_view pointer) {
-  boost::system::error_code missing;
-  const boost::json::value* value = root.find_pointer(pointer, missing);
-  return value != nullptr ? *value : boost::json::value();
-}
 
 boost::json::value body_or_null(const Result<wire::Command>& response) {
   if (!succeeded(response)) return {};
@@ -29,12 +23,12 @@ boost::json::value body_or_null(const Result<wire::Command>& response) {
 
 std::optional<LogProgress> log_progress_of(const Result<wire::Command>& ha_status) {
   const boost::json::value body = body_or_null(ha_status);
-  const boost::json::value end = value_at(body, "/masterCommitLogMaxOffset");
-  const boost::json::value connections = value_at(body, "/haConnectionInfo");
+  const boost::json::value& end = value_at(body, "/masterCommitLogMaxOffset");
+  const boost::json::value& connections = value_at(body, "/haConnectionInfo");
   if (value_at(body, "/master") != true || !end.is_int64() || !connections.is_array()) return std::nullopt;
   LogProgress progress{end.get_int64(), end.get_int64()};
   for (const boost::json::value& connection : connections.get_array()) {
-    const boost::json::value offset = value_at(connection, "/slaveAckOffset");
+    const boost::json::value& offset = value_at(connection, "/slaveAckOffset");
     if (value_at(connection, "/inSync") == true && offset.is_int64() && offset.get_int64() >= 0)
       progress.confirmed = std::min(progress.confirmed, offset.get_int64());
   }
@@ -42,9 +36,8 @@ std::optional<LogProgress> log_progress_of(const Result<wire::Command>& ha_statu
 }
 
 std::optional<std::int64_t> runtime_number(const Result<wire::Command>& runtime_info, std::string_view name) {
-  const boost::json::value text = value_at(body_or_null(runtime_info), fmt::format("/table/{}", name));
-  if (!text.is_string()) return std::nullopt;
-  return parse_number<std::int64_t>(text.get_string());
+  const boost::json::value body = body_or_null(runtime_info);
+  return parse_number<std::int64_t>(text_in(object_in(body, "table"), name));
 }
 
 }  // namespace gantry::controller

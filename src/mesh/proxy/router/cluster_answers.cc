@@ -8,6 +8,7 @@
 #include <set>
 #include <utility>
 
+#include "base/json_members.h"
 #include "base/parse_number.h"
 #include "proxy/router/strict_order.h"
 #include "wire/bodies/topic.h"
@@ -21,16 +22,8 @@ namespace {
 
 constexpr std::int64_t kMasterId = 0;
 
-std::string text_of(const json::object& object, std::string_view name) {
-  const auto* value = object.if_contains(name);
-  const auto* text = value == nullptr ? nullptr : value->if_string();
-  return text == nullptr ? std::string() : std::string(text->data(), text->size());
-}
-
 std::int32_t number_of(const json::object& object, std::string_view name) {
-  const auto* value = object.if_contains(name);
-  const auto* number = value == nullptr ? nullptr : value->if_int64();
-  return number == nullptr ? 0 : static_cast<std::int32_t>(std::clamp<std::int64_t>(*number, 0, 1 << 20));
+  return static_cast<std::int32_t>(std::clamp<std::int64_t>(integer_in(object, name).value_or(0), 0, 1 << 20));
 }
 
 // Null: there is no such list.
@@ -58,7 +51,7 @@ void replace_addresses(json::value& broker, const View& view) {
   const auto lowest = data == nullptr ? std::nullopt : lowest_id(*data);
   if (lowest)
     (*data)["brokerAddrs"] =
-        json::object{{std::to_string(*lowest), json::string(view.address(text_of(*data, "brokerName")))}};
+        json::object{{std::to_string(*lowest), json::string(view.address(std::string(text_in(*data, "brokerName"))))}};
 }
 
 // Adds what `more` has beside `all`: members of objects, elements of lists.
@@ -109,7 +102,7 @@ Result<std::string> merged(std::vector<Part> parts) {
 
 std::string name_of(const json::value& data) {
   const auto* object = data.if_object();
-  return object == nullptr ? std::string() : text_of(*object, "brokerName");
+  return object == nullptr ? std::string() : std::string(text_in(*object, "brokerName"));
 }
 
 // The address is a placeholder, which replace_addresses() fills in.
@@ -131,7 +124,7 @@ Result<std::vector<routing::Queues>> queues_in(std::vector<Part>& parts, const V
     if (brokers == nullptr) return fail(Errc::corrupt, "cluster {}: a route without brokerDatas", part.cluster);
     if (queues == nullptr) continue;
     // RocketMQ's strict order (mqadmin updateOrderConf)
-    const bool is_ordered = part.body.is_object() && !text_of(part.body.get_object(), "orderTopicConf").empty();
+    const bool is_ordered = !text_in(part.body, "orderTopicConf").empty();
     std::map<std::string, const json::object*> by_name;
     for (const json::value& broker : *brokers) {
       // An entry that is not an object has no name either, so it must not match a broker without one.
@@ -143,8 +136,8 @@ Result<std::vector<routing::Queues>> queues_in(std::vector<Part>& parts, const V
       if (data == nullptr || broker == by_name.end() || !view.is_reached(broker->first, part.cluster)) continue;
       const std::int32_t perm = number_of(*data, "perm");
       const bool has_master = lowest_id(*broker->second) == kMasterId;
-      routing::Labels labels{{"broker", broker->first}, {"cluster", text_of(*broker->second, "cluster")}};
-      if (auto zone = text_of(*broker->second, "zoneName"); !zone.empty()) labels.emplace("zone", std::move(zone));
+      routing::Labels labels{{"broker", broker->first}, {"cluster", std::string(text_in(*broker->second, "cluster"))}};
+      if (auto zone = std::string(text_in(*broker->second, "zoneName")); !zone.empty()) labels.emplace("zone", std::move(zone));
       all.push_back(
           {part.cluster, std::move(labels), (perm & wire::perm::kRead) != 0 ? number_of(*data, "readQueueNums") : 0,
            (perm & wire::perm::kWrite) != 0 && has_master ? number_of(*data, "writeQueueNums") : 0, is_ordered});
@@ -171,7 +164,7 @@ void leave_announced(Part& part, const std::vector<routing::Queues>& announced) 
                 queues->end());
   for (json::value& value : *queues) {
     json::object& data = value.get_object();
-    const routing::Queues& left = *find(text_of(data, "brokerName"));
+    const routing::Queues& left = *find(std::string(text_in(data, "brokerName")));
     std::int32_t perm = number_of(data, "perm");
     if (left.readable == 0) perm &= ~wire::perm::kRead;
     if (left.writable == 0) perm &= ~wire::perm::kWrite;
@@ -185,7 +178,7 @@ void weigh_strict_order(std::vector<Part>& parts, const std::vector<routing::Que
                         const routing::Route& sends) {
   std::map<std::string, std::string> lists;
   for (const Part& part : parts) {
-    if (auto list = text_of(part.body.get_object(), "orderTopicConf"); !list.empty())
+    if (auto list = std::string(text_in(part.body.get_object(), "orderTopicConf")); !list.empty())
       lists.emplace(part.cluster, std::move(list));
   }
   if (!lists.empty()) parts.front().body.get_object()["orderTopicConf"] = weighted_order_list(lists, queues, sends);
@@ -271,7 +264,7 @@ Result<std::string> merge_system_topics(std::span<const ClusterAnswer> answers, 
   if (!parts) return std::unexpected(parts.error());
   for (Part& part : *parts) {
     auto* fields = part.body.if_object();
-    if (fields != nullptr && !text_of(*fields, "brokerAddr").empty()) (*fields)["brokerAddr"] = view.address({});
+    if (fields != nullptr && !text_in(*fields, "brokerAddr").empty()) (*fields)["brokerAddr"] = view.address({});
   }
   return merged(std::move(*parts));
 }
